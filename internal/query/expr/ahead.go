@@ -1,10 +1,11 @@
 package expr
 
-// aheadRule is the reason why an item without Future cannot use ahead.
-const aheadRule = "it reads the future, so it is allowed only in output columns, and not in a condition, a sort key or a grouping"
+// aheadRule explains, in error messages, why an item without Item.Future cannot use ahead.
+const aheadRule = "it reads the future, so it is allowed only in output columns, " +
+	"and not in a condition, a sort key or a grouping"
 
-// checkAhead rejects ahead in the current item, also through the name of a column, unless the item
-// may read the future.
+// checkAhead returns an error if the current item uses ahead, directly or through a named column,
+// unless the item may read the future.
 func (c *compiler) checkAhead() error {
 	if c.items[c.item].Future {
 		return nil
@@ -25,18 +26,19 @@ func ReadsAhead(items []Item, item int) bool {
 	return c.findAhead(items[item].Tree.root, map[int]bool{}) != nil
 }
 
-// findAhead returns the first call of ahead below a node, or the first name of a column that has
-// one, or nil. clean has the items that are known to have none.
+// findAhead returns the first call to ahead under n, or the first name of a column that uses ahead.
+// It returns nil if there is neither. clean records the items that are known not to use ahead.
 func (c *compiler) findAhead(n *node, clean map[int]bool) *node {
 	if n.op == opCall && n.fn.id == fnAhead {
 		return n
 	}
 	if n.op == opName {
-		if i := c.named(n); i >= 0 && !clean[i] {
+		if i := c.namedItem(n); i >= 0 && !clean[i] {
 			before := c.item
 			c.item = i
 			clean[i] = c.findAhead(c.items[i].Tree.root, clean) == nil
-			if c.item = before; !clean[i] {
+			c.item = before
+			if !clean[i] {
 				return n
 			}
 		}

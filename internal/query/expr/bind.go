@@ -13,10 +13,11 @@ const MaxBytes = syntax.MaxBytes
 
 const secondsPerDay = 86_400
 
-// Parse reads an expression. Its errors are of type *Error.
+// Parse parses an expression that has no parameters. Errors are of type *Error.
 func Parse(text string) (*Tree, error) { return Bind(text, nil) }
 
-// Bind is Parse for an expression that may have parameters.
+// Bind parses an expression and substitutes the values of its parameters. Errors are of type
+// *Error.
 func Bind(text string, params Params) (*Tree, error) {
 	parsed, err := syntax.Parse(text, params.binder(text))
 	if err != nil {
@@ -25,22 +26,25 @@ func Bind(text string, params Params) (*Tree, error) {
 	return bindTree(text, parsed, params)
 }
 
-// bindTree gives the nodes of a parsed text their implementations, parameters and dates.
+// bindTree converts a parsed text to a Tree. It binds calls to their implementations, and resolves
+// parameters and dates.
 func bindTree(text string, parsed syntax.Tree, params Params) (*Tree, error) {
-	b := binding{tree: &Tree{text: text, nodes: parsed.Nodes}, params: params, free: make([]nodeStorage, parsed.Nodes)}
-	b.tree.root = b.node(parsed.Root)
+	b := treeBuilder{tree: &Tree{text: text, nodes: parsed.Nodes}, params: params, free: make([]nodeStorage, parsed.Nodes)}
+	b.tree.root = b.bindNode(parsed.Root)
 	if b.err != nil {
 		return nil, b.err
 	}
 	return b.tree, nil
 }
 
-// binding builds a Tree.
-type binding struct {
+// treeBuilder converts syntax nodes to the nodes of a Tree.
+type treeBuilder struct {
 	tree   *Tree
 	params Params
-	free   []nodeStorage
-	err    error // the first
+	// free is preallocated storage for the nodes that have not been built yet.
+	free []nodeStorage
+	// err is the first error that occurred.
+	err error
 }
 
 // nodeStorage has room for the arguments of most nodes, so that a tree takes few allocations.
@@ -49,41 +53,54 @@ type nodeStorage struct {
 	args [2]*node
 }
 
-func (b *binding) node(from *syntax.Node) *node {
-	n, args := &b.free[0].node, b.free[0].args[:0]
-	b.free = b.free[1:]
+// bindNode converts a syntax node and its descendants, and appends their literals to the constants
+// of the tree.
+func (t *treeBuilder) bindNode(from *syntax.Node) *node {
+	n, args := &t.free[0].node, t.free[0].args[:0]
+	t.free = t.free[1:]
 	*n = node{
-		op: from.Op, quoted: from.Quoted, pos: from.Pos, name: from.Name, table: from.Table, value: from.Value,
-		span: Span(from.Span), every: Span(from.Every), count: from.Count, order: from.Order, param: from.Param, keyed: from.Keyed,
+		op:        from.Op,
+		quoted:    from.Quoted,
+		pos:       from.Pos,
+		name:      from.Name,
+		table:     from.Table,
+		value:     from.Value,
+		span:      Span(from.Span),
+		every:     Span(from.Every),
+		count:     from.Count,
+		ascending: from.Order,
+		param:     from.Param,
+		keyed:     from.Keyed,
 	}
 	switch {
 	case from.Bound != "":
-		n.bound = b.params.find(from.Bound)
+		n.bound = t.params.find(from.Bound)
 		n.op = n.bound.op
 	case n.op == opDate:
-		day, err := dayOf(b.tree.text, int(n.pos), n.name)
+		day, err := dayOf(t.tree.text, int(n.pos), n.name)
 		n.name, n.value = "", day
-		b.err = cmp.Or(b.err, err)
+		t.err = cmp.Or(t.err, err)
 	case n.op == opCall:
 		n.fn = implementations[from.Fn]
 		n.last = from.Last || n.fn.id == fnEOM
 	}
 	switch n.op {
 	case opNumber, opDate, opText, opTruth, opList:
-		n.constant = len(b.tree.constants)
-		b.tree.constants = append(b.tree.constants, Constant{Number: n.value, Text: n.name, Bound: n.bound != nil})
+		n.constant = len(t.tree.constants)
+		t.tree.constants = append(t.tree.constants, Constant{Number: n.value, Text: n.name, Bound: n.bound != nil})
 	}
 	for _, arg := range from.Args {
-		args = append(args, b.node(arg))
+		args = append(args, t.bindNode(arg))
 	}
 	n.args = slices.Clip(args)
 	if from.By != nil {
-		n.by = b.node(from.By)
+		n.by = t.bindNode(from.By)
 	}
 	return n
 }
 
-// dayOf returns a date as days since 1970-01-01. An error is one at pos of the whole text.
+// dayOf parses a date and returns it as days since 1970-01-01. An error points at position pos of
+// the expression text.
 func dayOf(text string, pos int, date string) (float64, error) {
 	span, err := times.Parse(date)
 	if err != nil {

@@ -2,10 +2,10 @@ package expr
 
 import "math/bits"
 
-// Bits has a bit for each subject of a block.
+// Bits is a bitmap with one bit for each row of a block.
 type Bits [BlockSize / 64]uint64
 
-// FirstBits returns the bits of the first n subjects.
+// FirstBits returns a bitmap in which the first n bits are set.
 func FirstBits(n int) (b Bits) {
 	for i := range b {
 		if left := n - i*64; left >= 64 {
@@ -17,13 +17,13 @@ func FirstBits(n int) (b Bits) {
 	return b
 }
 
-// Has reports whether the bit of a subject is set.
+// Has reports whether the bit of row i is set.
 func (b *Bits) Has(i int) bool { return b[uint(i)/64%uint(len(b))]>>(uint(i)%64)&1 != 0 }
 
-// Set sets the bit of a subject.
+// Set sets the bit of row i.
 func (b *Bits) Set(i int) { b[uint(i)/64%uint(len(b))] |= 1 << (uint(i) % 64) }
 
-// And returns the bits that both sets have.
+// And returns the intersection of two bitmaps.
 func (b *Bits) And(other Bits) Bits {
 	for i := range other {
 		other[i] &= b[i]
@@ -31,7 +31,7 @@ func (b *Bits) And(other Bits) Bits {
 	return other
 }
 
-// Or returns the bits that either set has.
+// Or returns the union of two bitmaps.
 func (b *Bits) Or(other Bits) Bits {
 	for i := range other {
 		other[i] |= b[i]
@@ -39,7 +39,7 @@ func (b *Bits) Or(other Bits) Bits {
 	return other
 }
 
-// Rows iterates over the bits that are set, in ascending order.
+// Rows iterates over the rows whose bits are set, in ascending order.
 func (b *Bits) Rows(yield func(int) bool) {
 	for word, left := range b {
 		for ; left != 0; left &= left - 1 {

@@ -2,55 +2,64 @@ package expr
 
 import "iter"
 
-// Type is what a value is.
+// Type is the type of a value.
 type Type uint8
 
-// The types. A condition is true, false or unknown.
+// These are the types of values. A Date is a UTC day, and a Set is a set of texts. A Condition is
+// true, false or unknown.
 const (
 	Number Type = iota
 	Text
-	Date // a UTC day
-	Set  // of texts
+	Date
+	Set
 	Condition
 )
 
 var typeNames = [...]string{"a number", "a text", "a date", "a set of texts", "a condition"}
 
-// String returns the type with its article, as errors name it.
+// String returns the name of the type with its article, for use in error messages.
 func (t Type) String() string { return typeNames[t] }
 
-// Kind says what the values of an indicator measure, which decides how single quarters and sums of
-// twelve months come from them.
+// Kind says what an indicator measures. It determines how single quarters and twelve-month sums are
+// derived from the reported values.
 type Kind uint8
 
-// The kinds of indicators.
+// These are the kinds of indicators.
 const (
 	NoKind Kind = iota
-	Stock       // a state at the report date
-	YTD         // a flow since the fiscal year began
-	Flow        // a flow of the report's own span
+	// Stock is a balance at the report date.
+	Stock
+	// YTD is a flow that accumulates from the start of the fiscal year.
+	YTD
+	// Flow is a flow over the months that the report itself spans.
+	Flow
 	Ratio
 )
 
-// Table is how a Catalog describes a table.
+// Table describes a table of a Catalog.
 type Table struct {
-	Slot    int  // as the Catalog numbers it
-	Monthly bool // its periods are calendar months (cadence month or day), not fiscal quarters
-	Daily   bool // its cadence is day
+	// Slot is the number of the table in the Catalog.
+	Slot int
+	// Monthly is true if the periods are calendar months (cadence month or day) instead of fiscal
+	// quarters.
+	Monthly bool
+	// Daily is true if the cadence is day.
+	Daily bool
 }
 
-// Indicator is how a Catalog describes an indicator.
+// Indicator describes an indicator of a Catalog.
 type Indicator struct {
-	Column int // within its table, as the Catalog numbers it
+	// Column is the number of the indicator within its table.
+	Column int
 	Kind   Kind
-	// Formula computes the column; nil = it is stored.
+	// Formula computes the column. It is nil for a stored indicator.
 	Formula *Formula
 }
 
-// Catalog resolves the names of an expression. The sequences are read for errors, which suggest a
-// name that is like the one found.
+// Catalog resolves the names in an expression. The methods that return sequences are used only to
+// suggest a similar name in an error message.
 type Catalog interface {
-	// Table returns a table by its name; "" is the table that the expression is asked of.
+	// Table returns a table by its name. The empty name stands for the query's own table.
 	Table(name string) (Table, bool)
 	Tables() iter.Seq[string]
 	// Indicator returns an indicator of a table by its id or code.
@@ -59,17 +68,18 @@ type Catalog interface {
 	// HasTagKind reports whether subjects can have tags of a kind.
 	HasTagKind(kind string) bool
 	TagKinds() iter.Seq[string]
-	// HasSubject reports whether a subject has a key, and SubjectsNear returns keys that are like
-	// it.
+	// HasSubject reports whether a subject with the key exists.
 	HasSubject(key string) bool
+	// SubjectsNear returns the keys of subjects that are similar to key.
 	SubjectsNear(key string) iter.Seq[string]
 }
 
-// Attribute is what a name stands for that is no indicator.
+// Attribute is a built-in property of a subject or a report, which an expression can name like an
+// indicator.
 type Attribute uint8
 
-// The attributes. Those of a report come from the report that an expression looks at, the others
-// from the subject.
+// These are the attributes. SubjectKey to ListingDate, and Topics, describe the subject. ReportType
+// to Year describe the report at which the expression is evaluated.
 const (
 	SubjectKey Attribute = iota
 	Name
@@ -82,25 +92,35 @@ const (
 	DeclareDate
 	Year
 	Topics
-	At // the date of the query; unlike the others, its name is not reserved
+	// At is the date of the query. Unlike the names of the other attributes, its name is not
+	// reserved.
+	At
 )
 
-// attribute is the name and type of an Attribute.
-type attribute struct {
+// attributeInfo is the name and type of an Attribute.
+type attributeInfo struct {
 	name string
 	typ  Type
 }
 
-var attributes = [...]attribute{
-	SubjectKey: {"subject", Text}, Name: {"name", Text}, Status: {"status", Text}, Category: {"category", Text},
-	ListingDate: {"listing_date", Date}, ReportType: {"report_type", Text}, Period: {"period", Text}, ReportDate: {"report_date", Date},
-	DeclareDate: {"declare_date", Date}, Year: {"year", Number}, Topics: {"topic", Set},
+var attributes = [...]attributeInfo{
+	SubjectKey:  {"subject", Text},
+	Name:        {"name", Text},
+	Status:      {"status", Text},
+	Category:    {"category", Text},
+	ListingDate: {"listing_date", Date},
+	ReportType:  {"report_type", Text},
+	Period:      {"period", Text},
+	ReportDate:  {"report_date", Date},
+	DeclareDate: {"declare_date", Date},
+	Year:        {"year", Number},
+	Topics:      {"topic", Set},
 }
 
 // OfReport reports whether an attribute differs between the reports of a subject.
 func (a Attribute) OfReport() bool { return a >= ReportType && a <= Year }
 
-// attributeOf returns the attribute of a name.
+// attributeOf looks up an attribute by its name.
 func attributeOf(name string) (Attribute, bool) {
 	for i := range attributes {
 		if attributes[i].name == name {

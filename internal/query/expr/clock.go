@@ -6,42 +6,58 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// stepping says on which rows an expression is evaluated. The zero value is the subjects of the
-// query.
-type stepping struct {
-	active   bool // on the steps of a walk
-	table    int  // whose reports the steps are, or NoTable
-	clock    int  // the table that the innermost function over time steps through, or the query's
-	flows    bool // a flow counts only in reports that span the same months as at step 0
-	foreign  bool // the innermost function is of
-	yearEnds bool // see readsYearEnds
+// stepContext describes the rows on which an expression is evaluated. The zero value stands for the
+// subjects of the query.
+type stepContext struct {
+	// active is true if the rows are the steps of a walk.
+	active bool
+	// table is the slot of the table whose reports are the steps, or NoTable.
+	table int
+	// clock is the slot of the table that the innermost function over time steps through, or else
+	// of the query's table.
+	clock int
+	// sameSpan is true if a flow counts only in reports that span as many months as the report at
+	// step 0.
+	sameSpan bool
+	// otherSubject is true if the innermost function is of().
+	otherSubject bool
+	// yearEnds is true if flows are read as YearEnd. See readsYearEnds.
+	yearEnds bool
 }
 
-// tableUse is how an expression reads a table.
+// tableUse describes how an expression reads one table.
 type tableUse struct {
 	Table
-	flows bool // an indicator of kind Flow
-	aged  bool // with within
+	// flows is true if the expression reads an indicator of kind Flow.
+	flows bool
+	// aged is true if the expression limits the age of a report with "within".
+	aged bool
 }
 
-// tableUses is what an expression reads, through nested calls and named columns.
+// tableUses describes what an expression reads, including through nested calls and named columns.
 type tableUses struct {
-	tables []tableUse // in the order of the text
-	last   bool       // through a window with last
-	others bool       // other subjects
+	// tables is in order of first appearance in the text.
+	tables []tableUse
+	// hasLast is true if the expression contains a window with "last".
+	hasLast bool
+	// otherSubjects is true if the expression contains a call to of().
+	otherSubjects bool
 }
 
+// add records a use of a table, and merges it with any earlier use of the same table.
 func (t *tableUses) add(use tableUse) {
 	for i := range t.tables {
 		if have := &t.tables[i]; have.Slot == use.Slot {
-			have.flows, have.aged = have.flows || use.flows, have.aged || use.aged
+			have.flows = have.flows || use.flows
+			have.aged = have.aged || use.aged
 			return
 		}
 	}
 	t.tables = append(t.tables, use)
 }
 
-// uses returns what a node reads. It ignores unknown names, which compiling the node reports.
+// uses returns what a node reads. It ignores unknown names, because compiling the node reports
+// them.
 func (c *compiler) uses(n *node) tableUses {
 	u, ok := c.usesOf[n]
 	if ok {
@@ -54,74 +70,81 @@ func (c *compiler) uses(n *node) tableUses {
 	}
 	isFlow := n.op == opCall && (n.fn.id == fnSQ || n.fn.id == fnTTM)
 	for _, arg := range n.args {
-		of := c.usesOfOperand(arg)
-		u.last = u.last || of.last
-		u.others = u.others || of.others || arg.op == opCall && arg.fn.id == fnOf
-		for _, t := range of.tables {
+		argUses := c.usesOfOperand(arg)
+		u.hasLast = u.hasLast || argUses.hasLast
+		u.otherSubjects = u.otherSubjects || argUses.otherSubjects || arg.op == opCall && arg.fn.id == fnOf
+		for _, t := range argUses.tables {
 			t.flows = t.flows && !isFlow
 			u.add(t)
 		}
 	}
 	if n.op == opCall && n.fn.Family == syntax.OfPeriods && c.borrowsClock(n, u) {
-		u.add(tableUse{Table: c.ownOf(n)})
+		u.add(tableUse{Table: c.ownTableAt(n)})
 	}
 	c.usesOf[n] = u
 	return u
 }
 
-// usesOfOperand is uses for the node around n. The value of a window with last changes from day to
-// day without a report, so the query's table can step through it.
+// usesOfOperand returns what n reads from the point of view of its parent. The value of a window
+// with "last" changes from day to day even without a new report, so such a window also counts as
+// reading the query's table.
 func (c *compiler) usesOfOperand(n *node) tableUses {
 	u := c.uses(n)
 	if n.last {
-		u.tables, u.last = slices.Clone(u.tables), true
-		u.add(tableUse{Table: c.ownOf(n)})
+		u.tables = slices.Clone(u.tables)
+		u.hasLast = true
+		u.add(tableUse{Table: c.ownTableAt(n)})
 	}
 	return u
 }
 
+// usesOfName returns what the name of an attribute, a column or an indicator reads.
 func (c *compiler) usesOfName(n *node) (u tableUses) {
 	if a, ok := attributeOf(n.name); ok && !n.quoted && n.table == "" {
 		if a.OfReport() {
-			u.add(tableUse{Table: c.ownOf(n)})
+			u.add(tableUse{Table: c.ownTableAt(n)})
 		}
 		return u
 	}
-	if i := c.named(n); i >= 0 {
+	if i := c.namedItem(n); i >= 0 {
 		before, root := c.item, c.items[i].Tree.root
 		c.item = i
 		u = c.usesOfOperand(root)
-		c.item, u.others = before, u.others || root.op == opCall && root.fn.id == fnOf
+		c.item = before
+		u.otherSubjects = u.otherSubjects || root.op == opCall && root.fn.id == fnOf
 		return u
 	}
 	if table, ok := c.catalog.Table(n.table); ok {
-		if in, ok := c.catalog.Indicator(table.Slot, n.name); ok {
-			u.add(tableUse{Table: table, flows: in.Kind == Flow, aged: n.span.N > 0})
+		if indicator, ok := c.catalog.Indicator(table.Slot, n.name); ok {
+			u.add(tableUse{Table: table, flows: indicator.Kind == Flow, aged: n.span.N > 0})
 		}
 	}
 	return u
 }
 
-// fineness orders the cadences.
+// fineness ranks the cadence of a table: 0 is quarterly, 1 is monthly, and 2 is daily.
 func (t Table) fineness() uint64 { return bit(t.Monthly) + bit(t.Daily) }
 
-// clockOf returns the table through which a function over time steps: the finest one that its
-// arguments read; on a tie the query's, or else the first.
+// clockOf returns the table through which a function over time steps. This is the table with the
+// finest cadence among the tables that the arguments read. On a tie, the query's table wins, and
+// otherwise the first table in the text.
 func (c *compiler) clockOf(n *node) Table {
-	own := c.ownOf(n)
+	own := c.ownTableAt(n)
 	clock := own
 	for i, t := range c.uses(n).tables {
-		if i == 0 || t.fineness() > clock.fineness() || t.fineness() == clock.fineness() && t.Slot == own.Slot {
+		winsTie := t.fineness() == clock.fineness() && t.Slot == own.Slot
+		if i == 0 || t.fineness() > clock.fineness() || winsTie {
 			clock = t.Table
 		}
 	}
 	return clock
 }
 
-// borrowsClock reports whether a call steps through quarterly tables by the month. A query on a
-// finer table can sample them so, and the call then counts as reading that table.
+// borrowsClock reports whether a call reads only quarterly tables, but has a step that is not a
+// whole number of quarters. A query on a monthly or daily table can sample the quarterly tables at
+// such steps, and the call then counts as reading the query's table.
 func (c *compiler) borrowsClock(n *node, u tableUses) bool {
-	return c.ownOf(n).Monthly && n.step().Months()%quarterMonths != 0 && len(u.tables) > 0 &&
+	return c.ownTableAt(n).Monthly && n.step().Months()%quarterMonths != 0 && len(u.tables) > 0 &&
 		!slices.ContainsFunc(u.tables, func(t tableUse) bool { return t.Monthly })
 }
 
@@ -129,7 +152,7 @@ func (c *compiler) borrowsClock(n *node, u tableUses) bool {
 func (n *node) step() Span {
 	switch {
 	case n.last:
-		return Span{} // from report to report
+		return Span{} // The steps go from report to report.
 	case n.fn.id == fnYoY:
 		return Span{1, 'y'}
 	case n.fn.id == fnQoQ:
@@ -144,24 +167,36 @@ func (n *node) step() Span {
 	return n.span
 }
 
-// emaSpans is how many times its span an exponential mean looks back.
+// emaSpans is how far an exponential mean looks back, as a multiple of its span.
 const emaSpans = 10
 
-// wholeHistory is more steps than a series has days.
+// wholeHistory is a number of steps that exceeds the length of any series.
 const wholeHistory = 1 << 22
 
-// plan resolves a function over time or of: which reports it reads, and how it reduces them. It
-// returns the window without arguments, and the context in which to compile them.
-func (c *compiler) plan(n *node, at context) (*window, context, error) {
+// planCall decides which reports a function over time or a call to of() reads, and how it reduces
+// them. It returns the window, still without arguments, and the context in which to compile the
+// arguments.
+func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, error) {
 	stepped := n.withoutKey()
 	clock, uses, step := c.clockOf(stepped), c.uses(stepped), n.step()
-	w := &window{fn: fnAgo, keyTree: n.key(), keyItem: c.item, param: n.param, walk: Walk{Table: clock.Slot, Days: step.weekDays(), Months: step.Months(), Count: 1}}
-	inner := context{pass: at.pass, steps: stepping{active: true, table: clock.Slot, clock: clock.Slot, yearEnds: readsYearEnds(n, at)}}
+	w := &window{
+		fn:      fnAgo,
+		keyTree: n.computedKey(),
+		keyItem: c.item,
+		param:   n.param,
+		walk:    Walk{Table: clock.Slot, Days: step.weekDays(), Months: step.Months(), Count: 1},
+	}
+	inner := evalContext{
+		pass:  ctx.pass,
+		steps: stepContext{active: true, table: clock.Slot, clock: clock.Slot, yearEnds: readsYearEnds(n, ctx)},
+	}
 	switch n.fn.id {
 	case fnOf:
-		w.walk.Kind, w.walk.Subject, inner.steps.foreign = OtherSubject, n.name, true
-		if inner.steps.clock = c.ownOf(n).Slot; at.steps.active {
-			inner.steps.clock = at.steps.clock
+		w.walk.Kind, w.walk.Subject = OtherSubject, n.name
+		inner.steps.otherSubject = true
+		inner.steps.clock = c.ownTableAt(n).Slot
+		if ctx.steps.active {
+			inner.steps.clock = ctx.steps.clock
 		}
 		if clock.Slot != inner.steps.clock {
 			w.walk.Table, inner.steps.table = NoTable, NoTable
@@ -171,16 +206,19 @@ func (c *compiler) plan(n *node, at context) (*window, context, error) {
 	case fnEOM:
 		w.walk.Kind, w.walk.Last = MonthEnd, n.span
 	case fnAhead:
-		w.walk.Kind, inner.steps.flows = Ahead, !clock.Daily
+		w.walk.Kind = Ahead
+		inner.steps.sameSpan = !clock.Daily
 	default:
-		inner.steps.flows = !clock.Daily
+		inner.steps.sameSpan = !clock.Daily
 	}
-	w.walk.Joins = uses.others
+	w.walk.Joins = uses.otherSubjects
 	for _, t := range uses.tables {
 		if t.Slot == w.walk.Table {
-			w.walk.Flows, w.walk.Aged = t.flows && inner.steps.flows, t.aged
+			w.walk.Flows = t.flows && inner.steps.sameSpan
+			w.walk.Aged = t.aged
 		} else {
-			w.walk.Joins, w.walk.OtherFlows = true, w.walk.OtherFlows || t.flows && inner.steps.flows
+			w.walk.Joins = true
+			w.walk.OtherFlows = w.walk.OtherFlows || t.flows && inner.steps.sameSpan
 		}
 	}
 	if step.Unit == 'd' {
@@ -193,16 +231,19 @@ func (c *compiler) plan(n *node, at context) (*window, context, error) {
 	case n.fn.Window:
 		err = c.planWindow(n, w)
 	case n.fn.id == fnCumsum:
-		w.fn, w.row, w.need, w.walk.Reports, w.walk.Count = fnCumsum, n.fn, 1, 1, wholeHistory
+		w.fn, w.function = fnCumsum, n.fn
+		w.minValues = 1
+		w.walk.Reports, w.walk.Count = 1, wholeHistory
 	case n.fn.id == fnStreak:
-		w.fn, w.walk.Count = fnStreak, firstStreak
+		w.fn = fnStreak
+		w.walk.Count = initialStreakSteps
 	default:
 		w.walk.Skip = 1
 	}
 	return w, inner, err
 }
 
-// checkStep rejects a step that the clock does not have.
+// checkStep rejects a span or a step that does not fit the function or the cadence of its clock.
 func (c *compiler) checkStep(n *node, clock Table) error {
 	step, found := n.step(), n.span
 	if n.every.N > 0 {
@@ -215,8 +256,9 @@ func (c *compiler) checkStep(n *node, clock Table) error {
 		return c.fail(n, ErrType, "found cross without a span, expected one as in cross(a, b, 1q): the table is not daily")
 	case n.last:
 	case n.span.Unit == 'd' && !clock.Daily:
-		return c.fail(n, ErrType, "found %s, expected a span in months, quarters or years: d counts the reports of a daily table, and "+
-			`this one has one report per %s; "kamaitachi catalog set -cadence day" marks a table as daily`, n.span,
+		return c.fail(n, ErrType, "found %s, expected a span in months, quarters or years: "+
+			"d counts the reports of a daily table, and this one has one report per %s; "+
+			`"kamaitachi catalog set -cadence day" marks a table as daily`, n.span,
 			[]string{"quarter", "month"}[clock.fineness()])
 	case n.span.Unit == 'w' && !clock.Daily:
 		return c.fail(n, ErrType, "found %s, expected a span in months, quarters or years: only a daily table has weeks", n.span)
@@ -227,29 +269,37 @@ func (c *compiler) checkStep(n *node, clock Table) error {
 	case n.every.N > 0 && (n.every.Unit == 'd') != (n.span.Unit == 'd'):
 		return c.fail(n, ErrType, "found every = %s for a span of %s, expected both in d, or both in m, q or y", n.every, n.span)
 	case step.Months()%quarterMonths != 0 && !clock.Monthly:
-		return c.fail(n, ErrType, "found %s, expected a span in whole quarters, such as 2q: the table has one report per quarter", found)
+		return c.fail(n, ErrType,
+			"found %s, expected a span in whole quarters, such as 2q: the table has one report per quarter", found)
 	}
 	return nil
 }
 
-// planWindow sets the length of a window, and how many values it needs.
+// planWindow sets the length of a window, and the minimum number of values that it needs for a
+// result.
 func (c *compiler) planWindow(n *node, w *window) error {
-	w.fn, w.row = n.fn.id, n.fn
+	w.fn, w.function = n.fn.id, n.fn
 	smooths := w.fn == fnEMA || w.fn == fnRMA
-	least := n.count
-	if w.row.reducer == bySearch {
-		least = max(least, 1)
+	minValues := n.count
+	if w.function.reducer == bySearch {
+		minValues = max(minValues, 1)
 	}
-	if n.last || w.daily && n.span.Unit != 'd' && n.every.N == 0 {
+	// A dated window covers a range of dates, so its number of steps is not fixed.
+	dated := n.last || w.daily && n.span.Unit != 'd' && n.every.N == 0
+	if dated {
 		if smooths && n.last {
-			return c.fail(n, ErrType, "found last %s, expected a window without last: %s needs a fixed number of values", n.span, n.fn.Name)
+			return c.fail(n, ErrType,
+				"found last %s, expected a window without last: %s needs a fixed number of values", n.span, n.fn.Name)
 		}
 		if smooths {
 			return c.fail(n, ErrType, "found %s, expected a number of reports such as 12d, or a step such as every = 1m: %s needs a "+
 				"fixed number of values", n.span, n.fn.Name)
 		}
-		w.walk.Kind, w.walk.Months, w.walk.Whole, w.need = Dated, n.span.Months(), least == 0, max(least, 1)
-		if w.walk.Days = n.span.weekDays(); n.last {
+		w.walk.Kind = Dated
+		w.walk.Months, w.walk.Days = n.span.Months(), n.span.weekDays()
+		w.walk.Whole = minValues == 0
+		w.minValues = max(minValues, 1)
+		if n.last {
 			w.walk.Last, w.walk.Whole = n.span, false
 		}
 		return nil
@@ -265,20 +315,24 @@ func (c *compiler) planWindow(n *node, w *window) error {
 	case n.count > steps:
 		return c.fail(n, ErrType, "found %d values of %s, expected 1 to %d", n.count, n.span, steps)
 	}
-	if w.walk.Count, w.need = steps, least; w.need == 0 {
-		w.need = steps
+	w.walk.Count = steps
+	w.minValues = minValues
+	if w.minValues == 0 {
+		w.minValues = steps
 	}
 	if smooths {
-		if w.walk.Count, w.param = emaSpans*steps, 1/float64(steps); w.fn == fnEMA {
+		w.walk.Count = emaSpans * steps
+		w.param = 1 / float64(steps)
+		if w.fn == fnEMA {
 			w.param = 2 / float64(steps+1)
 		}
 	}
 	return nil
 }
 
-// readsOnly reports whether the arguments of a call read nothing but the subject's own reports in
-// one table.
+// readsOnly reports whether the arguments of a call read only the subject's own reports, and only
+// in the given table.
 func (c *compiler) readsOnly(n *node, table int) bool {
 	u := c.uses(n)
-	return !u.others && !slices.ContainsFunc(u.tables, func(t tableUse) bool { return t.Slot != table })
+	return !u.otherSubjects && !slices.ContainsFunc(u.tables, func(t tableUse) bool { return t.Slot != table })
 }

@@ -7,24 +7,40 @@ import (
 	"unsafe"
 )
 
-// opcode is what an instruction does with blocks.
+// opcode identifies the operation of an instruction. The order of the opcodes matters:
+// Machine.execute and instructionList.emit test for ranges of them.
 type opcode uint8
 
 const (
-	codeConstant opcode = iota // operand: number of the constant
+	// These instructions load a register. A constant is supplied with each run, whereas an
+	// immediate is part of the program. The operand of codeConstant and codeConstantText is the
+	// index of the constant.
+	codeConstant opcode = iota
 	codeImmediate
 	codeImmediateText
 	codeConstantText
-	codeColumn // operand: column
-	codeValue  // operand: attribute
-	codeText   // operand: attribute
+	// codeColumn loads the indicator whose column is the operand.
+	codeColumn
+	// codeValue and codeText load the Attribute that is the operand.
+	codeValue
+	codeText
+	// codeSet loads the tags whose kind is instruction.text, or the topics if the text is empty.
 	codeSet
+	// codePosition loads the position of a report in its series.
 	codePosition
-	codeWindow   // operand: number among the windows of the list
-	codeUniverse // operand: number of the aggregate
-	codeSection  // operand: number of the section; text: its id
-	codeDerived  // operand: number of the derived column; text: its id
+	// codeWindow computes a function over time. The operand is an index into
+	// instructionList.windows.
+	codeWindow
+	// codeUniverse loads the result of an aggregate. The operand is an index into
+	// Program.aggregates.
+	codeUniverse
+	// codeSection and codeDerived load a Section or a derived column. The operand is its index in
+	// the program, and instruction.text is its id.
+	codeSection
+	codeDerived
 
+	// These instructions compute numbers from numbers. The operand of codeRound is the number of
+	// decimals.
 	codeAdd
 	codeSubtract
 	codeMultiply
@@ -33,10 +49,11 @@ const (
 	codeNegate
 	codeAbs
 	codeScalar
-	codeRound // operand: decimals
+	codeRound
 	codeMin
 	codeMax
 
+	// These instructions compute conditions.
 	codeAtLeast
 	codeEqual
 	codeAtLeastText
@@ -46,41 +63,51 @@ const (
 	codeEndsWith
 	codeHas
 	codeSetContains
-	codeInList  // operand: the type of args[0]; args[1] is a packedList
-	codeInItems // the same, but each further argument is a uniform item
+	// codeInList looks up args[0] in the packedList args[1]. The operand is the Type of args[0].
+	codeInList
+	// codeInItems is like codeInList, but each argument after args[0] is one uniform item of the
+	// list.
+	codeInItems
 	codeAnd
 	codeOr
 	codeNot
-	codeMissing // of a number
+	codeMissing
 	codeMissingText
 	codeMissingSet
 	codeMissingTruth
 
-	codeSelect // where args[0] is true args[1], else args[2]; a negative one is missing
+	// These instructions take args[1] in the rows where args[0] is true, and args[2] in all other
+	// rows. A negative argument stands for a missing value.
+	codeSelect
 	codeSelectText
 	codeSelectSet
 	codeSelectTruth
 
 	codeLower
-	codeLeast // text of a set
-	codePack  // a text or set as a number; operand: the type
+	// codeFirstText takes the first text of a set in byte order.
+	codeFirstText
+	// codePack interns a text or a set as a number, and codeUnpack reverses that. The operand of
+	// codePack is the Type.
+	codePack
 	codeUnpack
-	codeDate // the earliest day of a set
+	// codeDate takes the earliest day in a set.
+	codeDate
 )
 
-// bank is the kind of a register.
-type bank uint8
+// registerBank identifies a group of registers that hold one kind of data. Each bank numbers its
+// registers from 0.
+type registerBank uint8
 
 const (
-	bankNumbers bank = iota
+	bankNumbers registerBank = iota
 	bankTruths
 	bankTexts
 	bankSets
-	banks
+	bankCount
 )
 
-// bankOf returns where values of a type are.
-func bankOf(t Type) bank {
+// bankOf returns the bank that holds the values of a type.
+func bankOf(t Type) registerBank {
 	switch t {
 	case Text:
 		return bankTexts
@@ -92,27 +119,35 @@ func bankOf(t Type) bank {
 	return bankNumbers
 }
 
-// instruction computes one register from others, for all subjects of a block.
+// instruction computes one register from other registers, for all rows of a block.
 type instruction struct {
-	code    opcode
-	bank    bank
-	uniform bool // the same for all blocks of a run
-	needs   need // of a condition: what of it is read
-	dst     int32
-	args    []int32
-	inputs  []int32 // the positions of the instructions that compute args, once registers are assigned
-	list    int32   // of codeInList and codeInItems: the index in frame.lists
+	code opcode
+	bank registerBank
+	// uniform is true if the result is the same for all rows of a run.
+	uniform bool
+	// needs says which halves of a condition are read.
+	needs truthNeed
+	// dst is the register of the result, and args are the registers of the arguments.
+	dst  int32
+	args []int32
+	// inputs holds the positions of the instructions that compute args. assignRegisters sets it.
+	inputs []int32
+	// itemSet is the index into frame.itemSets for codeInList and codeInItems.
+	itemSet int32
+	// The meaning of place, operand, number and text depends on the opcode.
 	place   Place
 	operand int
 	number  float64
 	text    string
-	window  *window   // text is its identity
-	fn      *function // of codeScalar; text is its name
+	// window is set for codeWindow. text then holds the identity of the window.
+	window *window
+	// fn is set for codeScalar. text then holds the name of the function.
+	fn      *function
 	section *Section
 }
 
-// key appends what tells an instruction from others.
-func (i *instruction) key(dst []byte) []byte {
+// appendKey appends bytes that are equal for two instructions only if they compute the same result.
+func (i *instruction) appendKey(dst []byte) []byte {
 	dst = append(dst, byte(i.code), byte(i.bank), i.place.Within.Unit, byte(i.place.Flow))
 	dst = append(dst, byte(bit(i.place.Other)), byte(bit(i.place.SameSpan)), byte(bit(i.place.Exists)))
 	for _, n := range []int{i.place.Table, i.place.Within.N, i.place.Earlier, i.operand, len(i.text), len(i.args)} {
@@ -126,80 +161,97 @@ func (i *instruction) key(dst []byte) []byte {
 	return dst
 }
 
-// need says what of a condition is read: of which subjects it is true, of which it is false, or
-// both. The condition of a screen needs the former only, and so computes half of each comparison.
-type need uint8
+// truthNeed says which halves of a condition are read: the rows where it is true, the rows where it
+// is false, or both. The condition of a screen needs only the true rows, which halves the work of
+// each comparison.
+type truthNeed uint8
 
 const (
-	needTrue need = 1 << iota
+	needTrue truthNeed = 1 << iota
 	needFalse
 	needBoth = needTrue | needFalse
 )
 
-// negated returns what is read of the condition whose negation is read so.
-func (n need) negated() need { return n>>1 | n<<1&needBoth }
+// negated swaps needTrue and needFalse. It gives the need of x from the need of "not x".
+func (t truthNeed) negated() truthNeed { return t>>1 | t<<1&needBoth }
 
-// code is a list of instructions that is run once over all blocks. While it is built, registers are
-// numbered as the instructions are.
-type code struct {
-	list    []instruction
-	index   map[string]int32 // instructions that are there, so that none is done twice
+// instructionList is a sequence of instructions that runs once for each block. While the list is
+// being built, the register of an instruction equals its position. assignRegisters then replaces
+// the positions by reusable registers.
+type instructionList struct {
+	instructions []instruction
+	// index maps the key of each instruction to its position, so that common subexpressions are
+	// emitted once.
+	index   map[string]int32
 	scratch []byte
-	kept    []int32 // registers that are read when a block is done
-	keeps   []need  // what is read of them; those behind its end are read whole
-	results []int32 // the positions of the instructions that compute kept, once registers are assigned
-	lists   int32   // the length of frame.lists
-	texts   int     // the number of textual instructions
-	size    [banks]int32
-	windows []*window // of its instructions, once registers are assigned
+	// outputs holds the registers that are read after the list has run on a block.
+	outputs []int32
+	// outputNeeds says which halves of each output are read. Outputs beyond its length are read in
+	// full.
+	outputNeeds []truthNeed
+	// outputPositions holds the positions of the instructions that compute the outputs.
+	// assignRegisters sets it and all following fields.
+	outputPositions []int32
+	// itemSetCount is the length of frame.itemSets.
+	itemSetCount int32
+	// textualCount is the number of textual instructions.
+	textualCount   int
+	registerCounts [bankCount]int32
+	// windows holds the windows of the codeWindow instructions.
+	windows []*window
 }
 
-// emit adds an instruction, unless it is there, and returns its register.
-func (c *code) emit(in instruction) int32 {
-	c.scratch = in.key(c.scratch[:0])
-	if have, ok := c.index[string(c.scratch)]; ok {
+// emit appends an instruction and returns its register. If the list already has an equal
+// instruction, emit returns the register of that instruction instead.
+func (il *instructionList) emit(in instruction) int32 {
+	il.scratch = in.appendKey(il.scratch[:0])
+	if have, ok := il.index[string(il.scratch)]; ok {
 		return have
 	}
+	// Constants and immediates are uniform, and so is any computation whose arguments are all
+	// uniform.
 	in.uniform = in.code <= codeConstantText
 	if in.code > codeDerived && len(in.args) > 0 {
 		in.uniform = true
 		for _, arg := range in.args {
-			in.uniform = in.uniform && (arg < 0 || c.list[arg].uniform)
+			in.uniform = in.uniform && (arg < 0 || il.instructions[arg].uniform)
 		}
 	}
-	in.dst = int32(len(c.list))
-	c.list = append(c.list, in)
-	if c.index == nil {
-		c.index = map[string]int32{}
+	in.dst = int32(len(il.instructions))
+	il.instructions = append(il.instructions, in)
+	if il.index == nil {
+		il.index = map[string]int32{}
 	}
-	c.index[string(c.scratch)] = in.dst
+	il.index[string(il.scratch)] = in.dst
 	return in.dst
 }
 
-// each calls f with all instructions, including those of the arguments and keys of windows.
-func (c *code) each(f func(in *instruction)) {
-	for i := range c.list {
-		in := &c.list[i]
-		if f(in); in.window != nil {
-			in.window.each(f)
+// eachInstruction calls f with all instructions, including those of the arguments and keys of
+// windows.
+func (il *instructionList) eachInstruction(f func(in *instruction)) {
+	for i := range il.instructions {
+		in := &il.instructions[i]
+		f(in)
+		if in.window != nil {
+			in.window.eachInstruction(f)
 		}
 	}
 }
 
-// each calls f with all instructions of the window's key and arguments.
-func (w *window) each(f func(in *instruction)) {
+// eachInstruction calls f with all instructions of the window's key and arguments.
+func (w *window) eachInstruction(f func(in *instruction)) {
 	if w.key != nil {
-		w.key.args.each(f)
+		w.key.args.eachInstruction(f)
 	}
-	w.args.each(f)
+	w.args.eachInstruction(f)
 }
 
-// bytes returns the memory that the instructions take.
-func (c *code) bytes() int {
-	n := cap(c.list) * int(unsafe.Sizeof(instruction{}))
-	for i := range c.list {
-		n += 2*max(cap(c.list[i].args)*int(unsafe.Sizeof(int32(0))), leastBytes) + len(c.list[i].text)
-		if w := c.list[i].window; w != nil {
+// bytes estimates the memory of the instructions.
+func (il *instructionList) bytes() int {
+	n := cap(il.instructions) * int(unsafe.Sizeof(instruction{}))
+	for i := range il.instructions {
+		n += 2*max(cap(il.instructions[i].args)*int(unsafe.Sizeof(int32(0))), minAllocBytes) + len(il.instructions[i].text)
+		if w := il.instructions[i].window; w != nil {
 			n += int(unsafe.Sizeof(*w)+unsafe.Sizeof(*w.args)) + w.args.bytes()
 			if w.key != nil {
 				n += int(unsafe.Sizeof(*w.key)+unsafe.Sizeof(*w.args)) + w.key.args.bytes()
@@ -209,29 +261,30 @@ func (c *code) bytes() int {
 	return n
 }
 
-// leastBytes is what the smallest object on the heap takes.
-const leastBytes = 8
+// minAllocBytes is the size of the smallest heap allocation.
+const minAllocBytes = 8
 
-// slowAggregate is how many slow instructions a function of the universe counts for.
+// slowAggregate is the number of slow instructions that one uncached aggregate counts as.
 const slowAggregate = 8
 
-// stepsPerSlow is the cost of a window that counts for one slow instruction.
+// stepsPerSlow is the cost of a window that counts as one slow instruction.
 const stepsPerSlow = 8
 
-// textual reports whether an instruction handles the rows one by one, unless a TextColumn has them.
+// textual reports whether an instruction processes texts row by row, which a cached TextColumn can
+// avoid.
 func (i *instruction) textual() bool {
 	switch i.code {
-	case codeText, codeSet, codeLower, codeLeast, codeDate, codeMissingText, codeMissingSet, codeAtLeastText, codeEqualText,
+	case codeText, codeSet, codeLower, codeFirstText, codeDate, codeMissingText, codeMissingSet, codeAtLeastText, codeEqualText,
 		codeContains, codeStartsWith, codeEndsWith, codeHas, codeSetContains, codeInList, codeInItems:
 		return !i.uniform
 	}
 	return false
 }
 
-// slow returns how many instructions are slow (Program.Slow).
-func (c *code) slow() (n int) {
-	for i := range c.list {
-		switch in := &c.list[i]; in.code {
+// slowCount returns the number of slow instructions. See Program.Slow.
+func (il *instructionList) slowCount() (n int) {
+	for i := range il.instructions {
+		switch in := &il.instructions[i]; in.code {
 		case codeColumn:
 			n += int(bit(in.place.Earlier != 0 || in.place.Other || in.place.Flow != AsFiled))
 		case codeValue:
@@ -247,100 +300,104 @@ func (c *code) slow() (n int) {
 	return n
 }
 
-// look finds out what is read of each condition. Instructions stand behind those that they read.
-func (c *code) look() {
-	for i, kept := range c.kept {
-		of := needBoth
-		if i < len(c.keeps) {
-			of = c.keeps[i]
+// propagateNeeds determines which halves of each condition are read. One backward pass suffices,
+// because an instruction always follows the instructions that it reads.
+func (il *instructionList) propagateNeeds() {
+	for i, kept := range il.outputs {
+		needs := needBoth
+		if i < len(il.outputNeeds) {
+			needs = il.outputNeeds[i]
 		}
-		c.list[kept].needs |= of
+		il.instructions[kept].needs |= needs
 	}
-	for i := len(c.list) - 1; i >= 0; i-- {
-		in := &c.list[i]
-		for at, arg := range in.args {
+	for i := len(il.instructions) - 1; i >= 0; i-- {
+		in := &il.instructions[i]
+		for argIndex, arg := range in.args {
 			if arg < 0 {
 				continue
 			}
-			of := needBoth
+			needs := needBoth
 			switch in.code {
 			case codeAnd, codeOr:
-				of = in.needs
+				needs = in.needs
 			case codeNot:
-				of = in.needs.negated()
+				needs = in.needs.negated()
 			case codeSelect, codeSelectText, codeSelectSet, codeSelectTruth:
-				if at == 0 {
-					of = needTrue
+				if argIndex == 0 {
+					needs = needTrue
 				}
 			}
-			c.list[arg].needs |= of
+			il.instructions[arg].needs |= needs
 		}
 	}
 }
 
-// link records what folding needs to know of a list whose registers are about to be shared.
-func (c *code) link() {
-	c.results = slices.Clone(c.kept)
-	for i := range c.list {
-		in := &c.list[i]
-		c.texts += int(bit(in.textual()))
+// recordInputs saves the data flow between the instructions before register reuse obscures it.
+// Constant folding needs the data flow (fold.go).
+func (il *instructionList) recordInputs() {
+	il.outputPositions = slices.Clone(il.outputs)
+	for i := range il.instructions {
+		in := &il.instructions[i]
+		il.textualCount += int(bit(in.textual()))
 		in.inputs = slices.Clone(in.args)
 		if in.code == codeInList || in.code == codeInItems {
-			in.list = c.lists
-			c.lists++
+			in.itemSet = il.itemSetCount
+			il.itemSetCount++
 		}
 	}
 }
 
-// assign gives the instructions registers that are used again as soon as nobody reads them any
-// more, so that the blocks which a long expression works on stay in the processor's nearest cache.
-// Uniform ones keep theirs.
-func (c *code) assign() {
-	c.look()
-	c.link()
-	last := make([]int, len(c.list))
-	for i := range c.list {
-		for _, arg := range c.list[i].args {
+// assignRegisters allocates the registers. A register is reused after its last read, so that the
+// working set of a long expression stays in the L1 cache. Uniform instructions and outputs keep
+// their registers.
+func (il *instructionList) assignRegisters() {
+	il.propagateNeeds()
+	il.recordInputs()
+	lastUse := make([]int, len(il.instructions))
+	for i := range il.instructions {
+		for _, arg := range il.instructions[i].args {
 			if arg >= 0 {
-				last[arg] = i
+				lastUse[arg] = i
 			}
 		}
 	}
-	for i := range c.list {
-		if c.list[i].uniform {
-			last[i] = len(c.list)
+	for i := range il.instructions {
+		if il.instructions[i].uniform {
+			lastUse[i] = len(il.instructions)
 		}
 	}
-	for _, kept := range c.kept {
-		last[kept] = len(c.list)
+	for _, kept := range il.outputs {
+		lastUse[kept] = len(il.instructions)
 	}
-	register := make([]int32, len(c.list))
-	var free [banks][]int32
-	for i := range c.list {
-		in := &c.list[i]
+	register := make([]int32, len(il.instructions))
+	var free [bankCount][]int32
+	for i := range il.instructions {
+		in := &il.instructions[i]
 		if f := free[in.bank]; len(f) > 0 && !in.uniform {
-			register[i], free[in.bank] = f[len(f)-1], f[:len(f)-1]
+			register[i] = f[len(f)-1]
+			free[in.bank] = f[:len(f)-1]
 		} else {
-			register[i] = c.size[in.bank]
-			c.size[in.bank]++
+			register[i] = il.registerCounts[in.bank]
+			il.registerCounts[in.bank]++
 		}
 		in.dst = register[i]
 		if in.window != nil {
-			in.operand, c.windows = len(c.windows), append(c.windows, in.window)
+			in.operand = len(il.windows)
+			il.windows = append(il.windows, in.window)
 		}
-		for at, arg := range in.args {
+		for argIndex, arg := range in.args {
 			if arg < 0 {
 				continue
 			}
-			in.args[at] = register[arg]
-			if last[arg] == i {
-				last[arg] = -1 // once, where it is read twice
-				free[c.list[arg].bank] = append(free[c.list[arg].bank], register[arg])
+			in.args[argIndex] = register[arg]
+			if lastUse[arg] == i {
+				lastUse[arg] = -1 // Free the register only once, even if this instruction reads it twice.
+				free[il.instructions[arg].bank] = append(free[il.instructions[arg].bank], register[arg])
 			}
 		}
 	}
-	for i, kept := range c.kept {
-		c.kept[i] = register[kept]
+	for i, kept := range il.outputs {
+		il.outputs[i] = register[kept]
 	}
-	c.index, c.scratch = nil, nil
+	il.index, il.scratch = nil, nil
 }

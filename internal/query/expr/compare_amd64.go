@@ -2,11 +2,12 @@ package expr
 
 import "golang.org/x/sys/cpu"
 
-// Comparisons were half of what a screen of 5,000 subjects cost. Go compares one value in three
-// cycles; AVX2 compares or divides four at a time (BenchmarkCompare).
+// Comparisons dominate the cost of a simple screen. Compiled Go compares one value at a time,
+// whereas AVX2 compares or divides four values at a time. See BenchmarkCompare.
 
-// atMostBatches sets the bits of the values for which x <= y. The steps are values between two
-// batches; 0 compares one batch with all of the other side. dst must have no bits before.
+// atMostBatches sets the bits of the rows in which x <= y. xStep and yStep are the distances
+// between consecutive batches. A step of 0 compares the same batch with every batch of the other
+// operand. dst must be zero on entry.
 func atMostBatches(x, y []float64, xStep, yStep, batches int, dst *Bits) {
 	if cpu.X86.HasAVX2 {
 		atMostAVX2(x, y, xStep, yStep, batches, dst)
@@ -15,7 +16,7 @@ func atMostBatches(x, y []float64, xStep, yStep, batches int, dst *Bits) {
 	}
 }
 
-// lessBatches is atMostBatches for x < y.
+// lessBatches is like atMostBatches, but tests x < y.
 func lessBatches(x, y []float64, xStep, yStep, batches int, dst *Bits) {
 	if cpu.X86.HasAVX2 {
 		lessAVX2(x, y, xStep, yStep, batches, dst)
@@ -24,7 +25,7 @@ func lessBatches(x, y []float64, xStep, yStep, batches int, dst *Bits) {
 	}
 }
 
-// divideBatches fills in quotients; those that are infinite are missing.
+// divideBatches stores a[i] / b[i] in dst[i]. A quotient that is not finite becomes missing.
 func divideBatches(dst, a, b []float64, batches int) {
 	if cpu.X86.HasAVX2 {
 		divideAVX2(dst, a, b, batches)

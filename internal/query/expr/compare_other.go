@@ -2,6 +2,8 @@
 
 package expr
 
+// Processors other than amd64 always use the portable kernels of compare.go.
+
 func atMostBatches(x, y []float64, xStep, yStep, batches int, dst *Bits) {
 	atMostPortable(x, y, xStep, yStep, batches, dst)
 }

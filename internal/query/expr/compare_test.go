@@ -43,11 +43,11 @@ func TestColumnsAreComparedValueByValue(t *testing.T) {
 			t.Fatalf("%d values: %v, want %v", n, got, want)
 		}
 		got.less, got.atMost = Bits{}, Bits{}
-		whole := n / batch
-		lessPortable(x, y, batch, batch, whole, &got.less)
-		atMostPortable(x, y, batch, batch, whole, &got.atMost)
-		keepFirst(&want.less, whole*batch)
-		keepFirst(&want.atMost, whole*batch)
+		whole := n / batchSize
+		lessPortable(x, y, batchSize, batchSize, whole, &got.less)
+		atMostPortable(x, y, batchSize, batchSize, whole, &got.atMost)
+		keepFirst(&want.less, whole*batchSize)
+		keepFirst(&want.atMost, whole*batchSize)
 		if got != want {
 			t.Fatalf("%d values, portable: %v, want %v", n, got, want)
 		}
@@ -67,11 +67,11 @@ func TestColumnsAreDividedValueByValue(t *testing.T) {
 		got, portable := make([]float64, n+1), make([]float64, n)
 		got[n] = 7
 		divide(got[:n], a, b)
-		dividePortable(portable, a, b, n/batch)
+		dividePortable(portable, a, b, n/batchSize)
 		for i := range a {
 			want := finite(a[i] / b[i])
 			same := func(x float64) bool { return math.Float64bits(x) == math.Float64bits(want) || x != x && want != want }
-			if !same(got[i]) || i < n/batch*batch && !same(portable[i]) {
+			if !same(got[i]) || i < n/batchSize*batchSize && !same(portable[i]) {
 				t.Fatalf("%v / %v is %v, portable %v, want %v", a[i], b[i], got[i], portable[i], want)
 			}
 		}
@@ -94,9 +94,9 @@ func BenchmarkCompare(b *testing.B) {
 		do   func()
 	}{
 		{"less", func() { less(x, y, &set) }},
-		{"less, portable", func() { lessPortable(x, y, batch, batch, BlockSize/batch, &set) }},
+		{"less, portable", func() { lessPortable(x, y, batchSize, batchSize, BlockSize/batchSize, &set) }},
 		{"divide", func() { divide(dst, x, y) }},
-		{"divide, portable", func() { dividePortable(dst, x, y, BlockSize/batch) }},
+		{"divide, portable", func() { dividePortable(dst, x, y, BlockSize/batchSize) }},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			for b.Loop() {

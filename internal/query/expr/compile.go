@@ -6,169 +6,206 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// maxWork limits the nodes that are compiled, and so the memory of a program. Those of a named
-// column count for each use, and those in yoy, qoq and cagr twice.
-const maxWork = 1 << 14
+// maxNodes limits the number of nodes that are compiled, and therefore the memory of a program. The
+// nodes of a named column count once for each use, and the nodes inside yoy, qoq and cagr count
+// twice.
+const maxNodes = 1 << 14
 
-// Item is one expression of a question.
+// Item is one expression of a query.
 type Item struct {
 	Tree *Tree
-	// As is a name under which later items, and all items without a name, can use this one; "" =
-	// none.
-	// It must not be that of an indicator or an attribute.
+	// As is an optional name for the item. Later items, and all items without a name, can refer to
+	// it. It must differ from the names of the indicators and attributes.
 	As string
-	// Named says that the expression is there only for other items to use: it has no result. Such
-	// items stand behind all others.
+	// Named is true if the item exists only for other items to refer to, and has no result. Such
+	// items must come last.
 	Named bool
-	// Where says that the expression must be a condition. Of which subjects it
-	// is false is not computed, unless Unknowns is set.
+	// Where is true if the expression must be a condition. The rows where it is false are computed
+	// only if Unknowns is set.
 	Where bool
-	// Unknowns says that a condition must tell false from unknown.
+	// Unknowns is true if a condition must distinguish false from unknown.
 	Unknowns bool
-	// Grouped says that the expression is one of groups: every name in it must stand in a function
-	// of the universe.
+	// Grouped is true if the expression is evaluated for groups of subjects. Every name in it must
+	// then be inside a function of the universe.
 	Grouped bool
-	// Future allows ahead. Only output columns have it.
+	// Future allows calls to ahead. It is set only for output columns.
 	Future bool
-	// Key says that the expression is a sort key. A set then stands for its first text.
+	// Key is true if the expression is a sort key. A set then stands for its first text.
 	Key bool
 
-	defines string // the name of the table, if the expression is that of a formula
+	// defines is the name of the formula's table if the expression defines a formula.
+	defines string
 }
 
-// Program is what several expressions compile to. It is immutable, and serves all items of the same
-// shapes, whatever their constants.
+// Program is the compiled form of several items. It is immutable, and serves all items of the same
+// Shape, whatever their constants are.
 type Program struct {
-	passes      []*code // each over all blocks; the last has the results
-	aggregates  []aggregate
-	derived     []derived
-	sections    []*Section
-	types       []Type
-	constants   int
-	work        float64
-	slidingGain float64 // the part of work that consecutive days share
+	// Each pass runs over all blocks. The last pass produces the results, and earlier passes feed
+	// aggregates.
+	passes     []*instructionList
+	aggregates []aggregate
+	derived    []derivedColumn
+	sections   []*Section
+	// types holds the type of each result.
+	types []Type
+	// constants is the number of constants that a run must supply.
+	constants int
+	// unitCost is the cost for one subject and one date.
+	unitCost float64
+	// slidingGain is the part of unitCost that consecutive days share.
+	slidingGain float64
+	// The methods Slow, Texts, Bytes and Nodes describe these four fields.
 	slow, texts int
 	bytes       int
 	nodes       int
 
-	// A run needs fixedBytes of working memory, and rowBytes for each subject.
+	// A run needs fixedBytes of working memory, plus rowBytes for each subject.
 	fixedBytes, rowBytes int
 
-	// A linked program has units in place of passes. The first ones are its conditions: where, if
-	// it has that, and then the filters.
+	// A linked program has units instead of passes (link.go). The first units are its conditions:
+	// the where condition if hasWhere is set, and then the filters.
 	units      []Unit
 	conditions int
 	hasWhere   bool
 
-	unitInputs *phaseInputs // A unit keeps them for the programs that link it.
+	// unitInputs is set in a unit, for the programs that link the unit.
+	unitInputs *phaseInputs
 }
 
 // Type returns the type of an item.
 func (p *Program) Type(item int) Type { return p.types[item] }
 
-// Cost estimates a run, for the limit screen_cost: nodes times their steps, subjects and dates.
+// Cost estimates the cost of a run, which the setting screen_cost limits. It is the number of
+// nodes, weighted by their steps, times the numbers of subjects and dates.
 func (p *Program) Cost(subjects, dates int) float64 {
-	return p.work * float64(subjects) * float64(dates)
+	return p.unitCost * float64(subjects) * float64(dates)
 }
 
-// Slow returns how many instructions look up each subject by itself, or call a function for it:
-// those take tens of times as long as the others.
+// Slow returns the number of slow instructions. A slow instruction does a lookup or calls a
+// function for each subject, which takes tens of times as long as a plain instruction.
 func (p *Program) Slow() int { return p.slow }
 
-// Texts returns how many further instructions are slow if they run and no TextSource has their
-// columns.
+// Texts returns the number of additional instructions that are slow unless a TextSource has cached
+// their columns.
 func (p *Program) Texts() int { return p.texts }
 
-// Bytes returns about how much memory the program takes.
+// Bytes estimates the memory of the program.
 func (p *Program) Bytes() int { return p.bytes }
 
-// AcrossUniverse reports whether a value depends on other subjects than its own.
+// AcrossUniverse reports whether the result for one subject depends on the rest of the universe.
 func (p *Program) AcrossUniverse() bool {
 	return len(p.aggregates)+len(p.sections)+p.UnitsAcrossUniverse() > 0
 }
 
-// compiler resolves names, checks types and emits instructions, in one walk.
+// compiler resolves names, checks types and emits instructions in one traversal of the trees.
 type compiler struct {
-	catalog  Catalog
-	own      Table
+	catalog Catalog
+	// ownTable is the table of the query.
+	ownTable Table
 	items    []Item
-	offsets  []int // of the items' first constants
-	program  *Program
-	item     int        // that is compiled
-	deriving bool       // into the list of a derived column
-	ticking  bool       // into resumption.current, which runs after every tick
-	solitary bool       // for a diagnosis of one subject; see standIn
-	typical  bool       // the diagnosed subject stands for the whole universe; see standIn
-	outside  []Column   // see Diagnosis.Outside
-	walks    []WalkKind // around the node that is compiled
+	// constantOffsets holds the index of the first constant of each item.
+	constantOffsets []int
+	program         *Program
+	// item is the index of the item that is being compiled.
+	item int
+	// deriving is true while the compiler emits into a derived column, or must not create any.
+	deriving bool
+	// ticking is true while the compiler emits into resumption.current, which runs after every
+	// tick.
+	ticking bool
+	// diagnosing is true if the program diagnoses a single subject. See standIn.
+	diagnosing bool
+	// subjectIsTypical is true if the diagnosed subject represents the whole universe. See standIn.
+	subjectIsTypical bool
+	// outside is Diagnosis.Outside.
+	outside []Column
+	// enclosingWalks holds the kinds of the walks around the node that is being compiled.
+	enclosingWalks []WalkKind
 
-	countsColumns bool // A ColumnRef counts the nodes of its column, as in CompileUnit.
+	// countsColumns is true if a ColumnRef counts the nodes of its column, as it does in
+	// CompileUnit.
+	countsColumns bool
 
-	measures map[int]measured // of named items
-	typesOf  map[*node]Type   // see typeOf
+	// measures, typesOf and usesOf memoize measureItem, typeOf and uses.
+	measures map[int]measurement
+	typesOf  map[*node]Type
 	usesOf   map[*node]tableUses
-	costs    map[*node]float64 // of the outermost functions over time, for one subject
-	gains    map[*node]float64 // the part of those costs, over all uses, that goes if the function slides
+	// costs holds the cost of each outermost function over time, for one subject.
+	costs map[*node]float64
+	// gains holds the part of each such cost that sliding saves, summed over all uses of the
+	// function.
+	gains map[*node]float64
 }
 
-// context is from where an expression is looked at.
-type context struct {
+// evalContext says where an expression is evaluated: in which pass, and on which rows.
+type evalContext struct {
 	pass  int
-	steps stepping
+	steps stepContext
 }
 
-// value is a compiled expression.
-type value struct {
-	typ    Type
-	id     int32
-	varies bool // between the subjects of a group
+// compiledValue is the result of compiling an expression.
+type compiledValue struct {
+	typ Type
+	// id is the register that holds the value.
+	id int32
+	// varies is true if the value can differ between the subjects of a group.
+	varies bool
 }
 
 // Compile resolves the names of all items in a catalog, checks their types and compiles them. The
-// program keeps nothing of their texts. Errors are of type *Error.
+// program keeps no reference to the texts of the items. Errors are of type *Error.
 func Compile(catalog Catalog, items []Item) (*Program, error) {
 	return newCompiler(catalog, items).compile()
 }
 
 func (c *compiler) compile() (*Program, error) {
-	shown, err := c.prepare()
+	resultItems, err := c.prepare()
 	if err != nil {
 		return nil, err
 	}
-	for i := range shown {
+	for i := range resultItems {
 		c.item = i
-		v, err := c.root(i, context{pass: c.last()})
+		v, err := c.compileItem(i, evalContext{pass: c.lastPass()})
 		if err != nil {
 			return nil, err
 		}
-		of := needBoth
-		if shown[i].Where && !shown[i].Unknowns {
-			of = needTrue
+		needs := needBoth
+		if resultItems[i].Where && !resultItems[i].Unknowns {
+			needs = needTrue
 		}
-		c.show(v, of)
+		c.addResult(v, needs)
 	}
-	return c.end(), nil
+	return c.finish(), nil
 }
 
-// begin returns a compiler for items that are not too much work, and those of them that have a
-// result.
-func begin(catalog Catalog, items []Item) (c *compiler, shown []Item, err error) {
+// prepareCompiler returns a compiler that has been prepared for the items, and the items that have
+// a result.
+func prepareCompiler(catalog Catalog, items []Item) (c *compiler, resultItems []Item, err error) {
 	c = newCompiler(catalog, items)
-	shown, err = c.prepare()
-	return c, shown, err
+	resultItems, err = c.prepare()
+	return c, resultItems, err
 }
 
 func newCompiler(catalog Catalog, items []Item) *compiler {
 	own, _ := catalog.Table("")
-	return &compiler{catalog: catalog, own: own, items: items, program: &Program{}, measures: map[int]measured{},
-		usesOf: map[*node]tableUses{}, costs: map[*node]float64{}, gains: map[*node]float64{}}
+	return &compiler{
+		catalog:  catalog,
+		ownTable: own,
+		items:    items,
+		program:  &Program{},
+		measures: map[int]measurement{},
+		usesOf:   map[*node]tableUses{},
+		costs:    map[*node]float64{},
+		gains:    map[*node]float64{},
+	}
 }
 
-// prepare expands the formulas of the items, checks their limits, and returns those with a result.
-func (c *compiler) prepare() (shown []Item, err error) {
+// prepare expands the formulas in the items, checks the limits, and creates the empty passes. It
+// returns the items that have a result.
+func (c *compiler) prepare() (resultItems []Item, err error) {
 	items := c.items
 	for i := range items {
-		c.offsets = append(c.offsets, c.program.constants)
+		c.constantOffsets = append(c.constantOffsets, c.program.constants)
 		c.program.constants += len(items[i].Tree.constants)
 		if err := c.checkName(i); err != nil {
 			return nil, err
@@ -178,74 +215,80 @@ func (c *compiler) prepare() (shown []Item, err error) {
 		return nil, err
 	}
 	items = c.items
-	shown = items
-	for len(shown) > 0 && shown[len(shown)-1].Named {
-		shown = shown[:len(shown)-1]
+	resultItems = items
+	for len(resultItems) > 0 && resultItems[len(resultItems)-1].Named {
+		resultItems = resultItems[:len(resultItems)-1]
 	}
 	depth, work := 0, 0.0
-	for i := range shown {
+	for i := range resultItems {
 		c.item = i
 		if err := c.checkAhead(); err != nil {
 			return nil, err
 		}
 		w := c.measure(items[i].Tree.root)
-		if work += w.work; work > maxWork {
+		work += w.nodes
+		if work > maxNodes {
 			return nil, c.fail(items[i].Tree.root, ErrLimit, "found %.0f nodes, counting each use of a column and each period of "+
-				"yoy, qoq, cagr, sq and ttm, expected at most %d in total", work, maxWork)
+				"yoy, qoq, cagr, sq and ttm, expected at most %d in total", work, maxNodes)
 		}
-		cost, err := c.cost(items[i].Tree.root, context{}, grid{copies: 1, steps: 1})
+		cost, err := c.cost(items[i].Tree.root, evalContext{}, stepGrid{copies: 1, steps: 1})
 		if err != nil {
 			return nil, err
 		}
-		c.program.work += cost
-		depth = max(depth, w.universe)
+		c.program.unitCost += cost
+		depth = max(depth, w.universeDepth)
 	}
 	c.program.nodes += int(work)
 	for range depth + 1 {
-		c.program.passes = append(c.program.passes, new(code))
+		c.program.passes = append(c.program.passes, new(instructionList))
 	}
-	return shown, nil
+	return resultItems, nil
 }
 
-// last returns the number of the pass that has the results.
-func (c *compiler) last() int { return len(c.program.passes) - 1 }
+// lastPass returns the index of the pass that produces the results.
+func (c *compiler) lastPass() int { return len(c.program.passes) - 1 }
 
-// show makes a value the next result of the program; of says what is read of a condition.
-func (c *compiler) show(v value, of need) {
-	last := c.program.passes[c.last()]
+// addResult makes a value the next result of the program. needs says which halves of a condition
+// are read.
+func (c *compiler) addResult(v compiledValue, needs truthNeed) {
+	last := c.program.passes[c.lastPass()]
 	c.program.types = append(c.program.types, v.typ)
-	last.kept, last.keeps = append(last.kept, v.id), append(last.keeps, of)
+	last.outputs = append(last.outputs, v.id)
+	last.outputNeeds = append(last.outputNeeds, needs)
 }
 
-// instructionsPerSlow is how many plain instructions count as a slow one. Formulas can make a short
-// text a long program.
+// instructionsPerSlow is the number of plain instructions that count as one slow instruction. They
+// must count, because formulas can expand a short text to a long program.
 const instructionsPerSlow = 64
 
-// end returns the program.
-func (c *compiler) end() *Program {
-	if len(c.program.sections) == 0 { // no id covers the universes of other days
-		c.identify()
+// finish assigns the registers, computes the estimates of time and memory, and returns the program.
+func (c *compiler) finish() *Program {
+	// A section reads the universes of other days. No id covers them, so the aggregates then stay
+	// uncached.
+	if len(c.program.sections) == 0 {
+		c.identifyAggregates()
 	}
 	for _, s := range c.program.sections {
 		c.program.bytes += s.bytes
 	}
 	for _, a := range c.program.aggregates {
-		if a.id == "" { // it is computed anew each time
+		// An aggregate without an id is recomputed in every run.
+		if a.id == "" {
 			c.program.slow += slowAggregate
 		}
 	}
 	instructions := 0
 	for _, list := range c.program.outerLists() {
-		c.program.slow += list.slow()
-		instructions += len(list.list)
+		c.program.slow += list.slowCount()
+		instructions += len(list.instructions)
 	}
 	c.program.slow += instructions / instructionsPerSlow
 	for _, pass := range c.program.passes {
-		pass.assign()
+		pass.assignRegisters()
 		c.program.bytes += pass.bytes()
 	}
 	for _, list := range c.program.outerLists() {
-		c.program.texts += list.texts
+		c.program.texts += list.textualCount
 	}
 	for i := range c.program.derived {
 		c.program.bytes += c.program.derived[i].bytes()
@@ -254,16 +297,17 @@ func (c *compiler) end() *Program {
 	return c.program
 }
 
-// root compiles the expression of an item and checks what it must be.
-func (c *compiler) root(i int, at context) (value, error) {
+// compileItem compiles the expression of item i, and checks that its type suits the role of the
+// item.
+func (c *compiler) compileItem(i int, ctx evalContext) (compiledValue, error) {
 	item, root := &c.items[i], c.items[i].Tree.root
 	if item.Where && root.op == opMissing {
-		return c.nothing(Condition, at), nil
+		return c.missingValue(Condition, ctx), nil
 	}
 	if item.Where && root.isConditionFormula() {
-		return c.conditionFormula(root, at)
+		return c.conditionFormula(root, ctx)
 	}
-	v, err := c.node(root, at)
+	v, err := c.compileNode(root, ctx)
 	switch {
 	case err != nil:
 	case item.Where && v.typ != Condition:
@@ -271,7 +315,7 @@ func (c *compiler) root(i int, at context) (value, error) {
 	case item.Grouped && v.varies:
 		err = c.fail(root, ErrType, "found a value that varies within a group, expected an aggregate such as median(pe) or count()")
 	case item.Key && v.typ == Set:
-		v.typ, v.id = Text, c.emit(at, codeLeast, Text, v.id)
+		v.typ, v.id = Text, c.emit(ctx, codeFirstText, Text, v.id)
 	}
 	return v, err
 }
@@ -283,15 +327,16 @@ func (c *compiler) fail(n *node, kind error, format string, args ...any) error {
 	return err
 }
 
-// checkName refuses an As that means something else already.
+// checkName rejects the name of item i (Item.As) if the name is already in use.
 func (c *compiler) checkName(i int) error {
 	as := c.items[i].As
 	if as == "" {
 		return nil
 	}
 	_, isAttribute := attributeOf(as)
-	in, isIndicator := c.catalog.Indicator(c.own.Slot, as)
-	isIndicator = isIndicator && in.Formula == nil // defining a formula must not break a screen
+	indicator, isIndicator := c.catalog.Indicator(c.ownTable.Slot, as)
+	// A column may shadow a formula, so that defining a formula cannot break an existing screen.
+	isIndicator = isIndicator && indicator.Formula == nil
 	twice := slices.ContainsFunc(c.items[:i], func(other Item) bool { return other.As == as })
 	if isAttribute || isIndicator || twice {
 		c.item = i
@@ -301,78 +346,88 @@ func (c *compiler) checkName(i int) error {
 	return nil
 }
 
-// named returns the item that a name stands for, or -1.
-func (c *compiler) named(n *node) int {
+// namedItem returns the index of the item to which a name refers, or -1.
+func (c *compiler) namedItem(n *node) int {
 	if n.column > 0 {
 		return len(c.items) - n.column
 	}
-	if n.quoted || n.table != "" || n.home != nil {
+	if n.quoted || n.table != "" || n.formulaTable != nil {
 		return -1
 	}
-	return slices.IndexFunc(c.visible(), func(item Item) bool { return item.As == n.name })
+	return slices.IndexFunc(c.visibleItems(), func(item Item) bool { return item.As == n.name })
 }
 
-// visible returns the items that the current one can use. A named one sees only those before it,
-// which rules out cycles.
-func (c *compiler) visible() []Item {
+// visibleItems returns the items to which the current item can refer. An item with a name sees only
+// earlier items, which rules out cycles.
+func (c *compiler) visibleItems() []Item {
 	if c.items[c.item].As != "" {
 		return c.items[:c.item]
 	}
 	return c.items
 }
 
-// measureItem measures a named item, once: a chain of items that each use the previous one twice
-// would otherwise take exponential time before it is rejected.
-func (c *compiler) measureItem(i int) measured {
+// measureItem measures a named item and memoizes the result. Otherwise a chain of items that each
+// use the previous item twice would take exponential time before it is rejected.
+func (c *compiler) measureItem(i int) measurement {
 	m, ok := c.measures[i]
 	if !ok {
 		before := c.item
 		c.item = i
 		m = c.measure(c.items[i].Tree.root)
-		c.item, c.measures[i] = before, m
+		c.item = before
+		c.measures[i] = m
 	}
 	return m
 }
 
-// measured is what is known of an expression before it is compiled.
-type measured struct {
-	work     float64 // see maxWork
-	universe int     // how deep functions of the universe stand in each other, outside functions over time
-	across   bool    // it has one anywhere, or a formula that does
+// measurement describes the size of an expression before it is compiled.
+type measurement struct {
+	// nodes is the number of nodes that count towards maxNodes.
+	nodes float64
+	// universeDepth is the nesting depth of functions of the universe, outside functions over time.
+	universeDepth int
+	// acrossUniverse is true if a function of the universe occurs anywhere, even inside a formula.
+	acrossUniverse bool
 }
 
-// measure returns the work of a node and what is below it.
-func (c *compiler) measure(n *node) measured {
-	m := measured{work: 1, across: n.op == opFormula && len(n.args) == 0}
+// measure returns the measurement of a node and its descendants.
+func (c *compiler) measure(n *node) measurement {
+	m := measurement{nodes: 1, acrossUniverse: n.op == opFormula && len(n.args) == 0}
 	if n.op == opName {
-		if i := c.named(n); i >= 0 {
+		if i := c.namedItem(n); i >= 0 {
 			m = c.measureItem(i)
 		}
 		if n.column > 0 && !c.countsColumns {
-			m.work = 1 // see ColumnRef
+			m.nodes = 1 // The column has been checked separately. See ColumnRef.
 		}
 		return m
 	}
 	for _, arg := range n.args {
-		of := c.measure(arg)
-		m.work += of.work
-		m.universe, m.across = max(m.universe, of.universe), m.across || of.across
+		argMeasure := c.measure(arg)
+		m.nodes += argMeasure.nodes
+		m.universeDepth = max(m.universeDepth, argMeasure.universeDepth)
+		m.acrossUniverse = m.acrossUniverse || argMeasure.acrossUniverse
 	}
 	if n.op == opCall {
 		switch n.fn.Family {
 		case syntax.OfPeriods:
-			m.work, m.universe = m.work*float64(max(n.fn.steps, 1)), 0
+			m.nodes *= float64(max(n.fn.steps, 1))
+			m.universeDepth = 0
 		case syntax.OfUniverse:
-			m.universe, m.across = m.universe+1, true
+			m.universeDepth++
+			m.acrossUniverse = true
 		}
 	}
 	return m
 }
 
-// emit adds an instruction whose result is of a type.
-func (c *compiler) emit(at context, op opcode, typ Type, args ...int32) int32 {
-	return c.program.passes[at.pass].emit(instruction{code: op, bank: bankOf(typ), args: args})
+// emit adds an instruction with a result of type typ to the current pass, and returns its register.
+func (c *compiler) emit(ctx evalContext, op opcode, typ Type, args ...int32) int32 {
+	return c.program.passes[ctx.pass].emit(instruction{code: op, bank: bankOf(typ), args: args})
 }
 
-// add adds an instruction with operands of its own.
-func (c *compiler) add(at context, in instruction) int32 { return c.program.passes[at.pass].emit(in) }
+// emitInstruction is like emit, for an instruction that needs more fields than an opcode and
+// arguments.
+func (c *compiler) emitInstruction(ctx evalContext, in instruction) int32 {
+	return c.program.passes[ctx.pass].emit(in)
+}

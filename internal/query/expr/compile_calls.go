@@ -7,98 +7,111 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-func (c *compiler) like(name string, names iter.Seq[string]) string { return suggest.Hint(name, names) }
+// spellingHint returns the part of an error message that suggests a similar name, if there is any.
+func (c *compiler) spellingHint(name string, names iter.Seq[string]) string {
+	return suggest.Hint(name, names)
+}
 
-// call compiles a function.
-func (c *compiler) call(n *node, at context) (value, error) {
+// compileCall compiles a function call.
+func (c *compiler) compileCall(n *node, ctx evalContext) (compiledValue, error) {
 	switch n.fn.Family {
 	case syntax.OfPeriods:
-		v, err := c.derive(n, at)
-		if err == nil && n.last && n.count == 0 && (n.fn.id == fnSum || n.fn.id == fnCount) { // nothing was paid
-			v.id = c.choose(at, Number, c.missing(v, at), c.immediate(0, at), v.id)
+		v, err := c.derive(n, ctx)
+		// A sum or a count over a window with "last" is 0 if there are no values, as when no
+		// dividend was paid.
+		zeroIfEmpty := n.last && n.count == 0 && (n.fn.id == fnSum || n.fn.id == fnCount)
+		if err == nil && zeroIfEmpty {
+			v.id = c.emitSelect(ctx, Number, c.emitIsMissing(v, ctx), c.immediate(0, ctx), v.id)
 		}
 		if err == nil && n.fn.id == fnCross {
-			v.typ, v.id = Condition, c.emit(at, codeEqual, Condition, v.id, c.immediate(1, at))
+			v.typ, v.id = Condition, c.emit(ctx, codeEqual, Condition, v.id, c.immediate(1, ctx))
 		}
 		return v, err
 	case syntax.OfUniverse:
-		if c.solitary {
-			return c.standIn(n, at)
+		if c.diagnosing {
+			return c.standIn(n, ctx)
 		}
-		if at.steps.active {
-			return c.section(n, at)
+		if ctx.steps.active {
+			return c.compileSection(n, ctx)
 		}
-		return c.acrossUniverse(n, at)
+		return c.compileAggregate(n, ctx)
 	}
 	if n.fn.scalar != nil {
-		return c.ofNumber(n, at, instruction{code: codeScalar, text: n.fn.Name, fn: n.fn})
+		return c.compileUnary(n, ctx, instruction{code: codeScalar, text: n.fn.Name, fn: n.fn})
 	}
-	return n.fn.compile(c, n, at)
+	return n.fn.compile(c, n, ctx)
 }
 
-// unary returns the compiler of a function of one number that has an instruction of its own.
-func unary(code opcode) func(*compiler, *node, context) (value, error) {
-	return func(c *compiler, n *node, at context) (value, error) {
-		return c.ofNumber(n, at, instruction{code: code, operand: n.count})
+// unary returns the compile function for a function of one number that has its own opcode.
+func unary(code opcode) func(*compiler, *node, evalContext) (compiledValue, error) {
+	return func(c *compiler, n *node, ctx evalContext) (compiledValue, error) {
+		return c.compileUnary(n, ctx, instruction{code: code, operand: n.count})
 	}
 }
 
-func (c *compiler) ofNumber(n *node, at context, in instruction) (value, error) {
-	v, err := c.operand(n.args[0], at, Number)
+// compileUnary compiles the numeric argument of a call, and applies the instruction in to it.
+func (c *compiler) compileUnary(n *node, ctx evalContext, in instruction) (compiledValue, error) {
+	v, err := c.compileOperand(n.args[0], ctx, Number)
 	if err == nil {
 		in.args = []int32{v.id}
-		v.id = c.add(at, in)
+		v.id = c.emitInstruction(ctx, in)
 	}
 	return v, err
 }
 
-func (c *compiler) conditional(n *node, at context) (value, error) {
-	condition, err := c.operand(n.args[0], at, Condition)
+// compileIf compiles if(condition, a, b). An unknown condition selects b.
+func (c *compiler) compileIf(n *node, ctx evalContext) (compiledValue, error) {
+	condition, err := c.compileOperand(n.args[0], ctx, Condition)
 	if err != nil {
 		return condition, err
 	}
-	yes, err := c.alike(n.args[1:], at)
+	yes, err := c.compileFirstOperand(n.args[1:], ctx)
 	if err != nil {
 		return yes, err
 	}
-	no, err := c.operand(n.args[2], at, yes.typ)
+	no, err := c.compileOperand(n.args[2], ctx, yes.typ)
 	if err != nil {
 		return no, err
 	}
-	return value{typ: yes.typ, varies: condition.varies || yes.varies || no.varies,
-		id: c.choose(at, yes.typ, condition.id, yes.id, no.id)}, nil
+	id := c.emitSelect(ctx, yes.typ, condition.id, yes.id, no.id)
+	return compiledValue{typ: yes.typ, id: id, varies: condition.varies || yes.varies || no.varies}, nil
 }
 
-func (c *compiler) coalesce(n *node, at context) (value, error) {
-	v, err := c.alike(n.args, at)
+// compileCoalesce compiles coalesce, which takes its first argument that is not missing.
+func (c *compiler) compileCoalesce(n *node, ctx evalContext) (compiledValue, error) {
+	v, err := c.compileFirstOperand(n.args, ctx)
 	if err != nil {
 		return v, err
 	}
 	for _, arg := range n.args[1:] {
-		next, err := c.operand(arg, at, v.typ)
+		next, err := c.compileOperand(arg, ctx, v.typ)
 		if err != nil {
 			return v, err
 		}
-		v.id = c.choose(at, v.typ, c.missing(v, at), next.id, v.id)
+		v.id = c.emitSelect(ctx, v.typ, c.emitIsMissing(v, ctx), next.id, v.id)
 		v.varies = v.varies || next.varies
 	}
 	return v, nil
 }
 
-func (c *compiler) extreme(n *node, at context) (value, error) {
+func (c *compiler) compileMinMax(n *node, ctx evalContext) (compiledValue, error) {
 	if n.fn.id == fnMin {
-		return c.fold(n, at, codeMin)
+		return c.foldArguments(n, ctx, codeMin)
 	}
-	return c.fold(n, at, codeMax)
+	return c.foldArguments(n, ctx, codeMax)
 }
 
-func (c *compiler) clip(n *node, at context) (value, error) { return c.fold(n, at, codeMax, codeMin) }
+// compileClip compiles clip(x, low, high) as min(max(x, low), high).
+func (c *compiler) compileClip(n *node, ctx evalContext) (compiledValue, error) {
+	return c.foldArguments(n, ctx, codeMax, codeMin)
+}
 
-// fold combines the arguments of a call from the left, with the operations in turn.
-func (c *compiler) fold(n *node, at context, codes ...opcode) (value, error) {
-	v := value{typ: Number, id: -1}
+// foldArguments combines the arguments of a call from left to right. It cycles through the given
+// opcodes.
+func (c *compiler) foldArguments(n *node, ctx evalContext, codes ...opcode) (compiledValue, error) {
+	v := compiledValue{typ: Number, id: -1}
 	for i, arg := range n.args {
-		next, err := c.operand(arg, at, Number)
+		next, err := c.compileOperand(arg, ctx, Number)
 		if err != nil {
 			return v, err
 		}
@@ -106,7 +119,7 @@ func (c *compiler) fold(n *node, at context, codes ...opcode) (value, error) {
 		if v.id < 0 {
 			v.id = next.id
 		} else {
-			v.id = c.emit(at, codes[(i-1)%len(codes)], Number, v.id, next.id)
+			v.id = c.emit(ctx, codes[(i-1)%len(codes)], Number, v.id, next.id)
 		}
 	}
 	return v, nil

@@ -6,41 +6,43 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 )
 
-// name compiles an attribute, an indicator or a column of the request.
-func (c *compiler) name(n *node, at context) (value, error) {
+// compileName compiles the name of an attribute, a column of the query, or an indicator, in this
+// order of precedence.
+func (c *compiler) compileName(n *node, ctx evalContext) (compiledValue, error) {
 	if a, ok := attributeOf(n.name); ok && !n.quoted && n.table == "" {
-		return c.attribute(a, c.ownOf(n), at), nil
+		return c.compileAttribute(a, c.ownTableAt(n), ctx), nil
 	}
-	if i := c.named(n); i >= 0 {
+	if i := c.namedItem(n); i >= 0 {
 		item := c.item
 		c.item = i
-		v, err := c.root(i, at)
+		v, err := c.compileItem(i, ctx)
 		c.item = item
 		if err == nil && n.filter && v.typ == Condition {
-			v.typ, v.id = Number, c.oneOrZero(v.id, at)
+			v.typ, v.id = Number, c.oneOrZero(v.id, ctx)
 		}
 		return v, err
 	}
-	if c.isAt(n) {
-		return c.queryDate(at), nil
+	if c.isQueryDate(n) {
+		return c.queryDate(ctx), nil
 	}
-	place, in, err := c.indicator(n)
+	place, indicator, err := c.resolveIndicator(n)
 	if err != nil {
-		return value{}, err
+		return compiledValue{}, err
 	}
-	place.SameSpan = in.Kind == Flow && at.steps.flows
-	if in.Kind == Flow && at.steps.yearEnds {
+	place.SameSpan = indicator.Kind == Flow && ctx.steps.sameSpan
+	if indicator.Kind == Flow && ctx.steps.yearEnds {
 		place.Flow = YearEnd
 	}
-	return value{typ: Number, varies: true, id: c.column(place, in, at)}, nil
+	return compiledValue{typ: Number, varies: true, id: c.emitColumn(place, indicator, ctx)}, nil
 }
 
-func (c *compiler) column(place Place, in Indicator, at context) int32 {
-	return c.read(instruction{code: codeColumn, place: place, operand: in.Column}, Number, at)
+// emitColumn emits a read of an indicator at a place.
+func (c *compiler) emitColumn(place Place, indicator Indicator, ctx evalContext) int32 {
+	return c.emitRead(instruction{code: codeColumn, place: place, operand: indicator.Column}, Number, ctx)
 }
 
-// attribute compiles what a report or a subject says of itself.
-func (c *compiler) attribute(a Attribute, of Table, at context) value {
+// compileAttribute compiles an attribute of the subject, or of the subject's report in a table.
+func (c *compiler) compileAttribute(a Attribute, table Table, ctx evalContext) compiledValue {
 	typ := attributes[a].typ
 	in := instruction{code: codeValue, bank: bankOf(typ), operand: int(a)}
 	switch typ {
@@ -50,28 +52,30 @@ func (c *compiler) attribute(a Attribute, of Table, at context) value {
 		in.code = codeSet
 	}
 	if a.OfReport() {
-		in.place.Table = of.Slot
-		return value{typ: typ, id: c.read(in, typ, at), varies: true}
+		in.place.Table = table.Slot
+		return compiledValue{typ: typ, id: c.emitRead(in, typ, ctx), varies: true}
 	}
-	return value{typ: typ, id: c.add(at, in), varies: true}
+	return compiledValue{typ: typ, id: c.emitInstruction(ctx, in), varies: true}
 }
 
-// indicator resolves a name that must be an indicator.
-func (c *compiler) indicator(n *node) (Place, Indicator, error) {
+// resolveIndicator resolves a name that must be an indicator.
+func (c *compiler) resolveIndicator(n *node) (Place, Indicator, error) {
 	table, ok := c.catalog.Table(n.table)
 	if !ok {
-		return Place{}, Indicator{}, c.fail(n, ErrName, "found %q, expected a table%s", n.table, suggest.Hint(n.table, c.catalog.Tables()))
+		hint := suggest.Hint(n.table, c.catalog.Tables())
+		return Place{}, Indicator{}, c.fail(n, ErrName, "found %q, expected a table%s", n.table, hint)
 	}
-	in, ok := c.catalog.Indicator(table.Slot, n.name)
+	indicator, ok := c.catalog.Indicator(table.Slot, n.name)
 	if !ok {
-		return Place{}, Indicator{}, c.unknown(n, table)
+		return Place{}, Indicator{}, c.unknownNameError(n, table)
 	}
-	place := Place{Table: table.Slot, Within: n.span, Other: table.Slot != c.own.Slot || n.span.N > 0}
-	return place, in, nil
+	place := Place{Table: table.Slot, Within: n.span, Other: table.Slot != c.ownTable.Slot || n.span.N > 0}
+	return place, indicator, nil
 }
 
-// unknown returns the error of a name that means nothing, with one that it is like.
-func (c *compiler) unknown(n *node, table Table) error {
+// unknownNameError returns the error for a name that cannot be resolved. The error suggests a
+// similar name.
+func (c *compiler) unknownNameError(n *node, table Table) error {
 	names := slices.Collect(c.catalog.Indicators(table.Slot))
 	expected := "an indicator"
 	if n.table == "" && !n.quoted {
@@ -79,11 +83,12 @@ func (c *compiler) unknown(n *node, table Table) error {
 		for _, a := range attributes {
 			names = append(names, a.name)
 		}
-		for _, item := range c.visible() {
+		for _, item := range c.visibleItems() {
 			names = append(names, item.As)
 		}
 		if slices.ContainsFunc(c.items, func(item Item) bool { return item.As == n.name }) {
-			return c.fail(n, ErrName, "found %q, expected %s before this one: a column cannot use itself or a later one", n.name, expected)
+			return c.fail(n, ErrName,
+				"found %q, expected %s before this one: a column cannot use itself or a later one", n.name, expected)
 		}
 	}
 	return c.fail(n, ErrName, "found %q, expected %s%s", n.name, expected, suggest.Hint(n.name, slices.Values(names)))

@@ -2,88 +2,94 @@ package expr
 
 import "strings"
 
-// node compiles a node as it is seen from a report.
-func (c *compiler) node(n *node, at context) (value, error) {
+// compileNode compiles a node and its descendants for the rows that ctx describes.
+func (c *compiler) compileNode(n *node, ctx evalContext) (compiledValue, error) {
 	switch n.op {
 	case opNumber, opDate, opText:
-		return c.literal(n, at), nil
+		return c.compileLiteral(n, ctx), nil
 	case opTruth:
-		return value{typ: Condition, id: c.emit(at, codeEqual, Condition, c.literal(n, at).id, c.immediate(1, at))}, nil
+		id := c.emit(ctx, codeEqual, Condition, c.compileLiteral(n, ctx).id, c.immediate(1, ctx))
+		return compiledValue{typ: Condition, id: id}, nil
 	case opList:
-		return value{}, c.fail(n, ErrType, "found a list, expected a single value; a list is allowed in x in $%s", n.bound.name)
+		return compiledValue{}, c.fail(n, ErrType,
+			"found a list, expected a single value; a list is allowed in x in $%s", n.bound.name)
 	case opMissing:
-		return c.nothing(Number, at), nil
+		return c.missingValue(Number, ctx), nil
 	case opName:
-		return c.name(n, at)
+		return c.compileName(n, ctx)
 	case opFormula:
-		return c.formula(n, at)
+		return c.compileFormula(n, ctx)
 	case opTag:
 		if err := c.checkTagKind(n); err != nil {
-			return value{}, err
+			return compiledValue{}, err
 		}
-		return value{typ: Set, varies: true, id: c.add(at, instruction{code: codeSet, bank: bankSets, text: strings.Clone(n.name)})}, nil
+		id := c.emitInstruction(ctx, instruction{code: codeSet, bank: bankSets, text: strings.Clone(n.name)})
+		return compiledValue{typ: Set, varies: true, id: id}, nil
 	case opCall:
-		return c.call(n, at)
+		return c.compileCall(n, ctx)
 	case opNegate, opAdd, opSubtract, opMultiply, opDivide, opPower:
-		return c.arithmetic(n, at)
+		return c.compileArithmetic(n, ctx)
 	case opNot, opAnd, opOr:
-		return c.logic(n, at)
+		return c.compileLogic(n, ctx)
 	case opHas, opContains, opStartsWith, opEndsWith:
-		return c.search(n, at)
+		return c.compileSearch(n, ctx)
 	case opIn:
 		if len(n.args) == 2 && n.args[1].op == opList {
-			return c.inList(n, at)
+			return c.compileInList(n, ctx)
 		}
 	case opIsMissing:
 		if n.args[0].op == opList {
-			return value{typ: Condition, id: c.missing(c.literal(n.args[0], at), at)}, nil
+			return compiledValue{typ: Condition, id: c.emitIsMissing(c.compileLiteral(n.args[0], ctx), ctx)}, nil
 		}
-		v, err := c.node(n.args[0], at)
+		v, err := c.compileNode(n.args[0], ctx)
 		if err != nil {
 			return v, err
 		}
-		return value{typ: Condition, varies: v.varies, id: c.missing(v, at)}, nil
+		return compiledValue{typ: Condition, varies: v.varies, id: c.emitIsMissing(v, ctx)}, nil
 	}
-	return c.comparison(n, at)
+	return c.compileComparison(n, ctx)
 }
 
-func (c *compiler) literal(n *node, at context) value {
-	if n.home != nil {
-		return c.fixedLiteral(n, at)
+// compileLiteral compiles a literal as a load of a constant, so that the program does not depend on
+// its value.
+func (c *compiler) compileLiteral(n *node, ctx evalContext) compiledValue {
+	if n.formulaTable != nil {
+		return c.formulaLiteral(n, ctx)
 	}
-	in := instruction{code: codeConstant, operand: c.offsets[c.item] + n.constant}
+	in := instruction{code: codeConstant, operand: c.constantOffsets[c.item] + n.constant}
 	typ := Number
 	switch n.op {
 	case opText, opList:
-		in.code, in.bank, typ = codeConstantText, bankTexts, Text
+		in.code, in.bank = codeConstantText, bankTexts
+		typ = Text
 	case opDate:
 		typ = Date
 	}
-	return value{typ: typ, id: c.add(at, in)}
+	return compiledValue{typ: typ, id: c.emitInstruction(ctx, in)}
 }
 
-// immediate returns a number that belongs to the program.
-func (c *compiler) immediate(number float64, at context) int32 {
-	return c.add(at, instruction{code: codeImmediate, number: number})
+// immediate emits a number that is part of the program, and returns its register.
+func (c *compiler) immediate(number float64, ctx evalContext) int32 {
+	return c.emitInstruction(ctx, instruction{code: codeImmediate, number: number})
 }
 
-// operand compiles a node that must be of a type.
-func (c *compiler) operand(n *node, at context, want Type) (value, error) {
+// compileOperand compiles a node that must have the type want.
+func (c *compiler) compileOperand(n *node, ctx evalContext, want Type) (compiledValue, error) {
 	if n.op == opMissing {
-		return c.nothing(want, at), nil
+		return c.missingValue(want, ctx), nil
 	}
 	if want == Condition && n.isConditionFormula() {
-		return c.conditionFormula(n, at)
+		return c.conditionFormula(n, ctx)
 	}
-	v, err := c.node(n, at)
+	v, err := c.compileNode(n, ctx)
 	if err == nil && v.typ != want {
 		err = c.fail(n, ErrType, "found %s, expected %s%s", v.typ, want, dateHint(want, v.typ, n))
 	}
 	return v, err
 }
 
-// missing emits the condition that a value is missing.
-func (c *compiler) missing(v value, at context) int32 {
+// emitIsMissing emits the condition that a value is missing.
+func (c *compiler) emitIsMissing(v compiledValue, ctx evalContext) int32 {
 	op := codeMissing
 	switch v.typ {
 	case Text:
@@ -93,12 +99,12 @@ func (c *compiler) missing(v value, at context) int32 {
 	case Condition:
 		op = codeMissingTruth
 	}
-	return c.emit(at, op, Condition, v.id)
+	return c.emit(ctx, op, Condition, v.id)
 }
 
-// choose emits what selects, where a condition is true, one value and else another; a negative
-// register is missing.
-func (c *compiler) choose(at context, typ Type, condition, yes, no int32) int32 {
+// emitSelect emits an instruction that takes the register yes where the condition is true, and the
+// register no elsewhere. A negative register stands for a missing value.
+func (c *compiler) emitSelect(ctx evalContext, typ Type, condition, yes, no int32) int32 {
 	op := codeSelect
 	switch typ {
 	case Text:
@@ -108,69 +114,81 @@ func (c *compiler) choose(at context, typ Type, condition, yes, no int32) int32 
 	case Condition:
 		op = codeSelectTruth
 	}
-	return c.emit(at, op, typ, condition, yes, no)
+	return c.emit(ctx, op, typ, condition, yes, no)
 }
 
-var arithmeticCodes = map[op]opcode{opNegate: codeNegate, opAdd: codeAdd, opSubtract: codeSubtract, opMultiply: codeMultiply,
-	opDivide: codeDivide, opPower: codePower}
+var arithmeticCodes = map[op]opcode{
+	opNegate:   codeNegate,
+	opAdd:      codeAdd,
+	opSubtract: codeSubtract,
+	opMultiply: codeMultiply,
+	opDivide:   codeDivide,
+	opPower:    codePower,
+}
 
-func (c *compiler) arithmetic(n *node, at context) (value, error) {
-	v := value{typ: Number}
+func (c *compiler) compileArithmetic(n *node, ctx evalContext) (compiledValue, error) {
+	v := compiledValue{typ: Number}
 	var ids []int32
 	for _, arg := range n.args {
-		of, err := c.operand(arg, at, Number)
+		operand, err := c.compileOperand(arg, ctx, Number)
 		if err != nil {
 			return v, err
 		}
-		v.varies = v.varies || of.varies
-		ids = append(ids, of.id)
+		v.varies = v.varies || operand.varies
+		ids = append(ids, operand.id)
 	}
-	v.id = c.emit(at, arithmeticCodes[n.op], Number, ids...)
+	v.id = c.emit(ctx, arithmeticCodes[n.op], Number, ids...)
 	return v, nil
 }
 
-func (c *compiler) logic(n *node, at context) (value, error) {
-	left, err := c.operand(n.args[0], at, Condition)
+// compileLogic compiles "not", "and" and "or".
+func (c *compiler) compileLogic(n *node, ctx evalContext) (compiledValue, error) {
+	left, err := c.compileOperand(n.args[0], ctx, Condition)
 	if err != nil || n.op == opNot {
-		return value{typ: Condition, id: c.emitNot(left.id, at, err), varies: left.varies}, err
+		return compiledValue{typ: Condition, id: c.emitNot(left.id, ctx, err), varies: left.varies}, err
 	}
-	right, err := c.operand(n.args[1], at, Condition)
+	right, err := c.compileOperand(n.args[1], ctx, Condition)
 	if err != nil {
-		return value{}, err
+		return compiledValue{}, err
 	}
-	v := value{typ: Condition, varies: left.varies || right.varies}
-	left.id, right.id = c.undecided(n, 0, left.id, at), c.undecided(n, 1, right.id, at)
+	v := compiledValue{typ: Condition, varies: left.varies || right.varies}
+	left.id = c.neutralizeOperand(n, 0, left.id, ctx)
+	right.id = c.neutralizeOperand(n, 1, right.id, ctx)
 	switch {
-	case n.filter: // see Filtered
-		v.id = c.choose(at, Condition, left.id, right.id, left.id)
+	case n.filter:
+		// The filters apply only where the condition is true. See Filtered.
+		v.id = c.emitSelect(ctx, Condition, left.id, right.id, left.id)
 	case n.op == opAnd:
-		v.id = c.emit(at, codeAnd, Condition, left.id, right.id)
+		v.id = c.emit(ctx, codeAnd, Condition, left.id, right.id)
 	default:
-		v.id = c.or(left.id, right.id, at)
+		v.id = c.emitOr(left.id, right.id, ctx)
 	}
 	return v, nil
 }
 
-// emitNot emits the negation of a condition that was compiled without an error.
-func (c *compiler) emitNot(id int32, at context, err error) int32 {
+// emitNot emits the negation of a condition. It emits nothing and returns -1 if compiling the
+// condition failed with err.
+func (c *compiler) emitNot(id int32, ctx evalContext, err error) int32 {
 	if err != nil {
 		return -1
 	}
-	return c.emit(at, codeNot, Condition, id)
+	return c.emit(ctx, codeNot, Condition, id)
 }
 
-func (c *compiler) or(a, b int32, at context) int32 { return c.emit(at, codeOr, Condition, a, b) }
+func (c *compiler) emitOr(a, b int32, ctx evalContext) int32 {
+	return c.emit(ctx, codeOr, Condition, a, b)
+}
 
-// search compiles the operators that look for a text.
-func (c *compiler) search(n *node, at context) (value, error) {
-	left, err := c.node(n.args[0], at)
+// compileSearch compiles the operators that search for a text in another text or in a set.
+func (c *compiler) compileSearch(n *node, ctx evalContext) (compiledValue, error) {
+	left, err := c.compileNode(n.args[0], ctx)
 	if err != nil {
 		return left, err
 	}
 	if n.args[0].op == opMissing && n.op == opHas {
-		left = c.nothing(Set, at)
+		left = c.missingValue(Set, ctx)
 	} else if n.args[0].op == opMissing {
-		left = c.nothing(Text, at)
+		left = c.missingValue(Text, ctx)
 	}
 	name := n.op.Infix().Text
 	codes := map[op]opcode{opContains: codeContains, opStartsWith: codeStartsWith, opEndsWith: codeEndsWith}
@@ -186,62 +204,67 @@ func (c *compiler) search(n *node, at context) (value, error) {
 	case !ok:
 		return left, c.fail(n, ErrType, `found "has" after a text, expected "=" or "contains"`)
 	}
-	right, err := c.operand(n.args[1], at, Text)
+	right, err := c.compileOperand(n.args[1], ctx, Text)
 	if err != nil {
 		return left, err
 	}
-	return value{typ: Condition, varies: left.varies || right.varies,
-		id: c.emit(at, code, Condition, left.id, right.id)}, nil
+	return compiledValue{typ: Condition, varies: left.varies || right.varies,
+		id: c.emit(ctx, code, Condition, left.id, right.id)}, nil
 }
 
-// comparison compiles the operators that compare values of one type, in and between among them.
-func (c *compiler) comparison(n *node, at context) (value, error) {
-	left, err := c.alike(n.args, at)
+// compileComparison compiles the operators that compare values of one type, including "in" and
+// "between".
+func (c *compiler) compileComparison(n *node, ctx evalContext) (compiledValue, error) {
+	left, err := c.compileFirstOperand(n.args, ctx)
 	if err != nil {
 		return left, err
 	}
-	// Only a set that is named, so that the parser knows the level of every such comparison.
-	members := (n.op == opEqual || n.op == opUnequal || n.op == opIn) && (n.args[0].op == opTag || n.args[0].op == opName)
-	if left.typ == Set && !members || left.typ == Condition {
+	// A set can be compared only if it is written as a name or a tag. The parser can then determine
+	// the language level of every such comparison without knowing types.
+	testsEquality := n.op == opEqual || n.op == opUnequal || n.op == opIn
+	testsMembership := testsEquality && (n.args[0].op == opTag || n.args[0].op == opName)
+	if left.typ == Set && !testsMembership || left.typ == Condition {
 		hint := `"has" or "contains" after it`
 		if left.typ == Condition {
 			hint = "a number, a text or a date: conditions are joined by and, or and not"
 		}
 		return left, c.fail(n.args[0], ErrType, "found %s, expected %s", left.typ, hint)
 	}
-	v := value{typ: Condition, id: -1, varies: left.varies}
+	v := compiledValue{typ: Condition, id: -1, varies: left.varies}
 	if n.op == opIn && isLongList(n.args[1:]) {
-		return c.inItems(left, n.args[1:], at)
+		return c.compileInItems(left, n.args[1:], ctx)
 	}
 	for i, arg := range n.args[1:] {
-		right, err := c.operand(arg, at, left.typ.item())
+		right, err := c.compileOperand(arg, ctx, left.typ.elementType())
 		if err != nil {
 			return v, err
 		}
 		v.varies = v.varies || right.varies
-		id := c.compare(n.op, i, left, right, at)
+		id := c.emitComparison(n.op, i, left, right, ctx)
 		switch {
 		case v.id < 0:
 			v.id = id
 		case n.op == opBetween:
-			v.id = c.emit(at, codeAnd, Condition, v.id, id)
+			v.id = c.emit(ctx, codeAnd, Condition, v.id, id)
 		default:
-			v.id = c.or(v.id, id, at)
+			v.id = c.emitOr(v.id, id, ctx)
 		}
 	}
 	return v, nil
 }
 
-// dateHint says how a date is written where a text was found in its place.
+// dateHint returns advice on how to write a date if a text literal was found where a date is
+// expected.
 func dateHint(want, found Type, n *node) string {
 	if want == Date && found == Text && n.op == opText {
-		return ": date(" + spelled(n) + ")"
+		return ": date(" + canonicalText(n) + ")"
 	}
 	return ""
 }
 
-// compare emits one comparison of two values; of between, i is which bound the right one is.
-func (c *compiler) compare(op op, i int, left, right value, at context) int32 {
+// emitComparison emits one comparison of two values. For "between", i is 0 if right is the lower
+// bound, and 1 if right is the upper bound.
+func (c *compiler) emitComparison(op op, i int, left, right compiledValue, ctx evalContext) int32 {
 	equal, atLeast := codeEqual, codeAtLeast
 	switch left.typ {
 	case Text:
@@ -256,16 +279,18 @@ func (c *compiler) compare(op op, i int, left, right value, at context) int32 {
 		}
 	}
 	a, b := left.id, right.id
-	if op == opAtMost || op == opGreater { // a <= b is b >= a; a > b is not b >= a
+	// Only ">=" and "=" have opcodes. "a <= b" becomes "b >= a", and "a > b" becomes "not (b >=
+	// a)".
+	if op == opAtMost || op == opGreater {
 		a, b = b, a
 	}
 	code := atLeast
 	if op == opEqual || op == opUnequal || op == opIn {
 		code = equal
 	}
-	id := c.emit(at, code, Condition, a, b)
+	id := c.emit(ctx, code, Condition, a, b)
 	if op == opUnequal || op == opLess || op == opGreater {
-		id = c.emit(at, codeNot, Condition, id)
+		id = c.emit(ctx, codeNot, Condition, id)
 	}
 	return id
 }

@@ -8,209 +8,239 @@ import (
 
 const quarterMonths = 3
 
-// body compiles an expression in the context that it is given.
-type body func(at context) (value, error)
+// compileFunc compiles an expression in the given context.
+type compileFunc func(ctx evalContext) (compiledValue, error)
 
-// overPeriods compiles a function over time, or of.
-func (c *compiler) overPeriods(n *node, at context) (value, error) {
+// compileOverTime compiles a function over time or a call to of().
+func (c *compiler) compileOverTime(n *node, ctx evalContext) (compiledValue, error) {
 	if n.fn.id == fnSQ || n.fn.id == fnTTM {
-		return c.ofFlow(n, at)
+		return c.compileFlow(n, ctx)
 	}
-	w, inner, err := c.plan(n, at)
+	w, inner, err := c.planCall(n, ctx)
 	if err != nil {
-		return value{}, c.firstError(n, inner, err)
+		return compiledValue{}, c.firstError(n, inner, err)
 	}
-	if n.fn.id == fnOf && n.key() == nil {
-		if n.home == nil && !c.catalog.HasSubject(n.name) {
-			return value{}, c.fail(n, ErrName, "found %q, expected a subject%s", n.name, suggest.Hint(n.name, c.catalog.SubjectsNear(n.name)))
+	if n.fn.id == fnOf && n.computedKey() == nil {
+		if n.formulaTable == nil && !c.catalog.HasSubject(n.name) {
+			hint := suggest.Hint(n.name, c.catalog.SubjectsNear(n.name))
+			return compiledValue{}, c.fail(n, ErrName, "found %q, expected a subject%s", n.name, hint)
 		}
 		w.walk.Subject = strings.Clone(n.name)
 	}
-	if !at.steps.active {
+	if !ctx.steps.active {
 		w.walk.Cost = c.costs[n]
 	}
 	switch {
 	case n.fn.id == fnCross:
-		return c.cross(n, w, at, inner)
+		return c.compileCross(n, w, ctx, inner)
 	case n.fn.steps == 2:
-		return c.change(n, w, at, inner)
+		return c.compileChange(n, w, ctx, inner)
 	case w.fn == fnAgo, w.fn == fnLast:
-		return c.pick(w, at, inner, func(at context) (value, error) { return c.node(n.withoutKey().args[0], at) })
+		return c.compilePick(w, ctx, inner, func(ctx evalContext) (compiledValue, error) {
+			return c.compileNode(n.withoutKey().args[0], ctx)
+		})
 	}
-	args := make([]body, len(n.args))
+	args := make([]compileFunc, len(n.args))
 	for i, arg := range n.args {
-		args[i] = func(at context) (value, error) {
+		args[i] = func(ctx evalContext) (compiledValue, error) {
 			if w.fn != fnCount && w.fn != fnStreak && w.fn != fnSince {
-				return c.operand(arg, at, Number)
+				return c.compileOperand(arg, ctx, Number)
 			}
-			return c.operand(arg, at, Condition)
+			return c.compileOperand(arg, ctx, Condition)
 		}
 	}
-	v, err := c.reduce(w, at, inner, args...)
+	v, err := c.compileWindow(w, ctx, inner, args...)
 	v.typ = Number
 	return v, err
 }
 
-// firstError returns the error in the arguments of a call, or else that of its span. An unknown
-// name in an argument can be the reason why the span does not fit.
-func (c *compiler) firstError(n *node, inner context, ofSpan error) error {
+// firstError returns the first error in the arguments of a call, or else the error in its span.
+// Arguments take precedence because an unknown name in an argument can be the reason why the span
+// does not fit.
+func (c *compiler) firstError(n *node, inner evalContext, spanErr error) error {
 	for _, arg := range n.args {
-		if _, err := c.node(arg, inner); err != nil {
+		if _, err := c.compileNode(arg, inner); err != nil {
 			return err
 		}
 	}
-	return ofSpan
+	return spanErr
 }
 
-// into runs compile with another list of instructions in the place of a pass.
-func (c *compiler) into(list *code, pass int, compile func()) {
+// emitInto calls compile, and redirects the instructions that it emits for a pass into list.
+func (c *compiler) emitInto(list *instructionList, pass int, compile func()) {
 	before := c.program.passes[pass]
 	c.program.passes[pass] = list
 	compile()
 	c.program.passes[pass] = before
 }
 
-// reduce compiles the arguments of a window into a list of their own, and emits the window. The
-// result is a number, but has the type of the last argument.
-func (c *compiler) reduce(w *window, at, inner context, args ...body) (v value, err error) {
-	if v.varies, err = c.compileKey(w, at); err != nil {
+// compileWindow compiles the arguments of a window into a separate list, and emits the window. The
+// register of the result holds a number (see asNumber), but the returned type is the type of the
+// last argument.
+func (c *compiler) compileWindow(w *window, ctx, inner evalContext, args ...compileFunc) (v compiledValue, err error) {
+	if v.varies, err = c.compileKey(w, ctx); err != nil {
 		return v, err
 	}
-	w.args, c.walks = new(code), append(c.walks, w.walk.Kind)
-	defer func() { c.walks = c.walks[:len(c.walks)-1] }()
-	c.into(w.args, at.pass, func() {
+	w.args = new(instructionList)
+	c.enclosingWalks = append(c.enclosingWalks, w.walk.Kind)
+	defer func() { c.enclosingWalks = c.enclosingWalks[:len(c.enclosingWalks)-1] }()
+	c.emitInto(w.args, ctx.pass, func() {
 		for _, arg := range args {
-			var of value
-			if of, err = arg(inner); err != nil {
+			var operand compiledValue
+			if operand, err = arg(inner); err != nil {
 				return
 			}
-			v.typ, v.varies = of.typ, v.varies || of.varies
-			w.args.kept = append(w.args.kept, c.asNumber(of, inner))
+			v.typ = operand.typ
+			v.varies = v.varies || operand.varies
+			w.args.outputs = append(w.args.outputs, c.asNumber(operand, inner))
 		}
 	})
 	if err != nil {
 		return v, err
 	}
-	w.args.assign()
-	v.id = c.add(at, instruction{code: codeWindow, window: w, text: w.identity()})
+	w.args.assignRegisters()
+	v.id = c.emitInstruction(ctx, instruction{code: codeWindow, window: w, text: w.identity()})
 	return v, nil
 }
 
-// pick compiles the value, of any type, that an expression has at one step of a window.
-func (c *compiler) pick(w *window, at, inner context, arg body) (value, error) {
-	v, err := c.reduce(w, at, inner, arg)
+// compilePick compiles the value that an expression has at one step of a window. The value can have
+// any type.
+func (c *compiler) compilePick(w *window, ctx, inner evalContext, arg compileFunc) (compiledValue, error) {
+	v, err := c.compileWindow(w, ctx, inner, arg)
 	if err != nil {
 		return v, err
 	}
 	switch v.typ {
 	case Condition:
-		v.id = c.emit(at, codeEqual, Condition, v.id, c.immediate(1, at))
+		v.id = c.emit(ctx, codeEqual, Condition, v.id, c.immediate(1, ctx))
 	case Text, Set:
-		v.id = c.emit(at, codeUnpack, v.typ, v.id)
+		v.id = c.emit(ctx, codeUnpack, v.typ, v.id)
 	}
 	return v, nil
 }
 
-// asNumber emits a value as the number that pick converts back.
-func (c *compiler) asNumber(v value, at context) int32 {
+// asNumber encodes a value of any type as a number, because windows hold only numbers. compilePick
+// decodes it.
+func (c *compiler) asNumber(v compiledValue, ctx evalContext) int32 {
 	switch v.typ {
 	case Condition:
-		no := c.choose(at, Number, c.emit(at, codeNot, Condition, v.id), c.immediate(0, at), -1)
-		return c.choose(at, Number, v.id, c.immediate(1, at), no)
+		no := c.emitSelect(ctx, Number, c.emit(ctx, codeNot, Condition, v.id), c.immediate(0, ctx), -1)
+		return c.emitSelect(ctx, Number, v.id, c.immediate(1, ctx), no)
 	case Text, Set:
-		return c.add(at, instruction{code: codePack, args: []int32{v.id}, operand: int(v.typ)})
+		return c.emitInstruction(ctx, instruction{code: codePack, args: []int32{v.id}, operand: int(v.typ)})
 	}
 	return v.id
 }
 
-// read emits an instruction that reads a report. Steps have the reports of one table only, so
-// another table is read through a walk to its current report. So are the attributes of its reports.
-func (c *compiler) read(in instruction, typ Type, at context) int32 {
-	if !at.steps.active && (in.code == codeColumn || in.code == codePosition || in.place.Table == c.own.Slot) {
-		return c.add(at, in)
+// emitRead emits an instruction that reads a report. Steps hold the reports of only one table, so
+// any other table is read through a walk to its current report. Outside a walk, the Source reads
+// columns and positions of any table directly, but the attributes of another table's reports still
+// need such a walk.
+func (c *compiler) emitRead(in instruction, typ Type, ctx evalContext) int32 {
+	direct := in.code == codeColumn || in.code == codePosition || in.place.Table == c.ownTable.Slot
+	if !ctx.steps.active && direct {
+		return c.emitInstruction(ctx, in)
 	}
-	if in.place.Other = false; at.steps.active && at.steps.table == in.place.Table {
-		return c.add(at, in)
+	in.place.Other = false
+	if ctx.steps.active && ctx.steps.table == in.place.Table {
+		return c.emitInstruction(ctx, in)
 	}
-	w := &window{fn: fnAgo, walk: Walk{Kind: Current, Table: in.place.Table, Count: 1, SameSpan: in.place.SameSpan, Aged: in.place.Within.N > 0}}
+	w := &window{
+		fn:   fnAgo,
+		walk: Walk{Kind: Current, Table: in.place.Table, Count: 1, SameSpan: in.place.SameSpan, Aged: in.place.Within.N > 0},
+	}
 	in.place.SameSpan = false
-	v, _ := c.pick(w, at, at, func(at context) (value, error) { return value{typ: typ, id: c.add(at, in)}, nil }) // it cannot fail
+	read := func(ctx evalContext) (compiledValue, error) {
+		return compiledValue{typ: typ, id: c.emitInstruction(ctx, in)}, nil
+	}
+	v, _ := c.compilePick(w, ctx, ctx, read) // This cannot fail, because read cannot.
 	return v.id
 }
 
-// atStepZero reports whether the argument of yoy, qoq or cagr has the same value where the call
-// stands as at its step 0, which then needs no walk.
-func (c *compiler) atStepZero(n *node, w *window, at context) bool {
-	if c.measure(n).across { // a step has a universe of its own
+// atStepZero reports whether the argument of a call such as yoy has the same value in the context
+// of the call as at step 0. If so, the value at step 0 needs no walk.
+func (c *compiler) atStepZero(n *node, w *window, ctx evalContext) bool {
+	// Each step has its own universe.
+	if c.measure(n).acrossUniverse {
 		return false
 	}
-	if n.fn.id == fnCross { // unlike a change, it can have a value without the earlier step
+	// Unlike a change, cross can have a value without the earlier step.
+	if n.fn.id == fnCross {
 		return false
 	}
-	if c.uses(n).last && !at.steps.flows { // the window may end on a later day here
+	// A window with "last" may end on a later day here than at step 0.
+	if c.uses(n).hasLast && !ctx.steps.sameSpan {
 		return false
 	}
-	if at.steps.foreign && !c.readsOnly(n, w.walk.Table) { // unlike a step, of hides no later reports of other tables
+	// A step hides later reports of other tables, but of() does not.
+	if ctx.steps.otherSubject && !c.readsOnly(n, w.walk.Table) {
 		return false
 	}
-	if at.steps.active {
-		return at.steps.table == w.walk.Table && at.steps.clock == w.walk.Table
+	if ctx.steps.active {
+		return ctx.steps.table == w.walk.Table && ctx.steps.clock == w.walk.Table
 	}
 	return c.readsOnly(n, w.walk.Table)
 }
 
-// cross compiles cross as a number, so that it can be a derived column.
-func (c *compiler) cross(n *node, w *window, at, inner context) (value, error) {
-	atMost := func(at context) (value, error) {
-		a, err := c.operand(n.args[0], at, Number)
+// compileCross compiles cross(a, b), which holds if a > b at step 0 and a <= b one step earlier.
+// The result is a number instead of a condition, so that it can be a derived column.
+func (c *compiler) compileCross(n *node, w *window, ctx, inner evalContext) (compiledValue, error) {
+	atMost := func(ctx evalContext) (compiledValue, error) {
+		a, err := c.compileOperand(n.args[0], ctx, Number)
 		if err != nil {
 			return a, err
 		}
-		b, err := c.operand(n.args[1], at, Number)
+		b, err := c.compileOperand(n.args[1], ctx, Number)
 		if err != nil {
 			return b, err
 		}
-		return value{typ: Condition, varies: a.varies || b.varies, id: c.emit(at, codeAtLeast, Condition, b.id, a.id)}, nil
+		return compiledValue{typ: Condition, varies: a.varies || b.varies, id: c.emit(ctx, codeAtLeast, Condition, b.id, a.id)}, nil
 	}
-	now, err := c.pick(w.step(0), at, inner, atMost)
+	now, err := c.compilePick(w.pickStep(0), ctx, inner, atMost)
 	if err != nil {
 		return now, err
 	}
-	v, err := c.pick(w, at, inner, atMost)
+	v, err := c.compilePick(w, ctx, inner, atMost)
 	if err != nil {
 		return v, err
 	}
-	v.id = c.emit(at, codeAnd, Condition, c.emit(at, codeNot, Condition, now.id), v.id)
-	return value{typ: Number, varies: v.varies, id: c.asNumber(v, at)}, nil
+	v.id = c.emit(ctx, codeAnd, Condition, c.emit(ctx, codeNot, Condition, now.id), v.id)
+	return compiledValue{typ: Number, varies: v.varies, id: c.asNumber(v, ctx)}, nil
 }
 
-// change compiles change, yoy, qoq and cagr.
-func (c *compiler) change(n *node, w *window, at, inner context) (now value, err error) {
-	x := func(at context) (value, error) { return c.operand(n.args[0], at, Number) }
-	if c.atStepZero(n, w, at) {
-		at.steps.yearEnds = inner.steps.yearEnds
-		now, err = x(at)
+// compileChange compiles change, yoy, qoq and cagr, which compare the current value with one
+// earlier value.
+func (c *compiler) compileChange(n *node, w *window, ctx, inner evalContext) (now compiledValue, err error) {
+	x := func(ctx evalContext) (compiledValue, error) { return c.compileOperand(n.args[0], ctx, Number) }
+	if c.atStepZero(n, w, ctx) {
+		ctx.steps.yearEnds = inner.steps.yearEnds
+		now, err = x(ctx)
 	} else {
-		now, err = c.pick(w.step(0), at, inner, x)
+		now, err = c.compilePick(w.pickStep(0), ctx, inner, x)
 	}
 	if err != nil {
 		return now, err
 	}
-	before, err := c.derivePart(n, at, func() (value, error) { return c.pick(w, at, inner, x) })
+	before, err := c.derivePart(n, ctx, func() (compiledValue, error) { return c.compilePick(w, ctx, inner, x) })
 	if err != nil {
 		return before, err
 	}
-	v := value{typ: Number, varies: now.varies || before.varies}
+	v := compiledValue{typ: Number, varies: now.varies || before.varies}
 	if n.fn.id != fnCAGR {
-		if v.id = c.emit(at, codeSubtract, Number, now.id, before.id); n.fn.id != fnChange {
-			v.id = c.emit(at, codeDivide, Number, v.id, c.emit(at, codeAbs, Number, before.id))
+		v.id = c.emit(ctx, codeSubtract, Number, now.id, before.id)
+		if n.fn.id != fnChange {
+			v.id = c.emit(ctx, codeDivide, Number, v.id, c.emit(ctx, codeAbs, Number, before.id))
 		}
 		return v, nil
 	}
-	zero := c.immediate(0, at)
-	positive := c.emit(at, codeAnd, Condition, c.emit(at, codeNot, Condition, c.emit(at, codeAtLeast, Condition, zero, now.id)),
-		c.emit(at, codeNot, Condition, c.emit(at, codeAtLeast, Condition, zero, before.id)))
-	growth := c.emit(at, codePower, Number, c.emit(at, codeDivide, Number, now.id, before.id), c.immediate(yearMonths/float64(w.walk.Months), at))
-	v.id = c.choose(at, Number, positive, c.emit(at, codeSubtract, Number, growth, c.immediate(1, at)), -1)
+	// A compound growth rate is defined only if both values are positive.
+	zero := c.immediate(0, ctx)
+	nowPositive := c.emit(ctx, codeNot, Condition, c.emit(ctx, codeAtLeast, Condition, zero, now.id))
+	beforePositive := c.emit(ctx, codeNot, Condition, c.emit(ctx, codeAtLeast, Condition, zero, before.id))
+	positive := c.emit(ctx, codeAnd, Condition, nowPositive, beforePositive)
+	ratio := c.emit(ctx, codeDivide, Number, now.id, before.id)
+	exponent := c.immediate(yearMonths/float64(w.walk.Months), ctx)
+	growth := c.emit(ctx, codePower, Number, ratio, exponent)
+	v.id = c.emitSelect(ctx, Number, positive, c.emit(ctx, codeSubtract, Number, growth, c.immediate(1, ctx)), -1)
 	return v, nil
 }

@@ -2,32 +2,49 @@ package expr
 
 import "slices"
 
-// aggregate is a function of the universe: what it reads in which pass, and how.
+// aggregate is a compiled function of the universe.
 type aggregate struct {
+	// pass is the index of the pass that computes the arguments.
 	pass int
-	// arg and second are its arguments among the kept registers of the pass; negative = none.
-	// Without any, every subject counts.
+	// arg and second are the indexes of the arguments among the outputs of the pass, or negative if
+	// the argument is absent. A function without arguments counts every subject.
 	arg, second int32
 	fn          *function
-	param       float64 // node.param
-	order       bool    // ascending
-	by          GroupKey
-	key         int32 // the kept register of "by = expression", which replaces by; negative = none
-	textKey     bool
-	// id is equal for equal functions of equal expressions, in all programs of one catalog; "" = an
-	// expression of the pass has constants, which differ between runs.
-	id     string
-	inputs *Inputs // nil without an id
+	// param and ascending are copied from the node of the call.
+	param     float64
+	ascending bool
+	by        GroupKey
+	// key is the index of the output that holds the value of "by = expression", or negative if
+	// there is no such expression. The key takes the place of by.
+	key int32
+	// textKey is true if the key is an interned text.
+	textKey bool
+	// id is the cache key. It is equal for equal functions of equal expressions in all programs of
+	// one catalog. It is empty if the pass reads constants, because constants differ between runs.
+	id string
+	// inputs is nil if id is empty.
+	inputs *Inputs
 }
 
-// acrossUniverse compiles a function of all subjects: its arguments for an earlier pass, and the
-// reading of its result.
-func (c *compiler) acrossUniverse(n *node, at context) (value, error) {
-	a := aggregate{pass: c.measure(n).universe - 1, arg: -1, second: -1, key: -1, fn: n.fn, param: n.param, order: n.order, by: GroupKey{All: true}}
-	v := value{typ: Number, varies: n.fn.perSubject || n.grouping() != nil}
+// compileAggregate compiles a function of the universe. It emits the arguments into an earlier
+// pass, and an instruction that reads the result into the current pass.
+func (c *compiler) compileAggregate(n *node, ctx evalContext) (compiledValue, error) {
+	a := aggregate{
+		pass:      c.measure(n).universeDepth - 1,
+		arg:       -1,
+		second:    -1,
+		key:       -1,
+		fn:        n.fn,
+		param:     n.param,
+		ascending: n.ascending,
+		by:        GroupKey{All: true},
+	}
+	v := compiledValue{typ: Number, varies: n.fn.perSubject || n.grouping() != nil}
 	var err error
+	outputs := [...]*int32{&a.arg, &a.second}
 	for i, arg := range n.operands() {
-		if *[]*int32{&a.arg, &a.second}[i], err = c.sampled(arg, &a); err != nil {
+		*outputs[i], err = c.compileAggregateArg(arg, &a)
+		if err != nil {
 			return v, err
 		}
 	}
@@ -37,24 +54,26 @@ func (c *compiler) acrossUniverse(n *node, at context) (value, error) {
 	if n.by != nil {
 		a.by, err = c.groupKey(n.by)
 	} else if n.keyed {
-		err = c.keyOf(n.grouping(), &a)
+		err = c.compileGroupKey(n.grouping(), &a)
 	}
 	if err != nil {
 		return v, err
 	}
-	i := slices.Index(c.program.aggregates, a) // an equal one is not computed twice
+	// Equal aggregates are computed only once.
+	i := slices.Index(c.program.aggregates, a)
 	if i < 0 {
-		i, c.program.aggregates = len(c.program.aggregates), append(c.program.aggregates, a)
+		i = len(c.program.aggregates)
+		c.program.aggregates = append(c.program.aggregates, a)
 	}
-	v.id = c.add(at, instruction{code: codeUniverse, operand: i})
+	v.id = c.emitInstruction(ctx, instruction{code: codeUniverse, operand: i})
 	return v, nil
 }
 
-// sampled compiles an argument of a function of the universe, and returns its index among the kept
-// registers of the function's pass.
-func (c *compiler) sampled(n *node, a *aggregate) (int32, error) {
-	inner := context{pass: a.pass}
-	arg, err := c.node(n, inner)
+// compileAggregateArg compiles an argument of an aggregate, and returns its index among the outputs
+// of the aggregate's pass.
+func (c *compiler) compileAggregateArg(n *node, a *aggregate) (int32, error) {
+	inner := evalContext{pass: a.pass}
+	arg, err := c.compileNode(n, inner)
 	switch {
 	case err != nil:
 		return 0, err
@@ -62,29 +81,32 @@ func (c *compiler) sampled(n *node, a *aggregate) (int32, error) {
 		return 0, c.fail(n, ErrType, "found a condition, expected a value to count; to count matches, use "+
 			"sum(if(condition, 1, 0))")
 	case a.fn.id == fnCount:
-		arg.id = c.choose(inner, Number, c.missing(arg, inner), -1, c.immediate(1, inner))
+		arg.id = c.emitSelect(inner, Number, c.emitIsMissing(arg, inner), -1, c.immediate(1, inner))
 	case arg.typ != Number:
 		return 0, c.fail(n, ErrType, "found %s, expected a number", arg.typ)
 	}
-	return c.program.passes[a.pass].keep(arg.id), nil
+	return c.program.passes[a.pass].addOutput(arg.id), nil
 }
 
-// keyOf compiles the expression that groups an aggregate. A set stands for its first text.
-func (c *compiler) keyOf(n *node, a *aggregate) error {
-	inner := context{pass: a.pass}
-	key, err := c.node(n, inner)
+// compileGroupKey compiles the expression that groups an aggregate. A set stands for its first
+// text.
+func (c *compiler) compileGroupKey(n *node, a *aggregate) error {
+	inner := evalContext{pass: a.pass}
+	key, err := c.compileNode(n, inner)
 	if err != nil {
 		return err
 	}
 	if key.typ == Set {
-		key.typ, key.id = Text, c.emit(inner, codeLeast, Text, key.id)
+		key.typ, key.id = Text, c.emit(inner, codeFirstText, Text, key.id)
 	}
-	a.key, a.textKey = c.program.passes[a.pass].keep(c.asNumber(key, inner)), key.typ == Text
+	a.key = c.program.passes[a.pass].addOutput(c.asNumber(key, inner))
+	a.textKey = key.typ == Text
 	return nil
 }
 
-// keep returns the index of a register among the kept ones, to which it adds it.
-func (c *code) keep(register int32) int32 {
-	c.kept = appendNew(c.kept, register)
-	return int32(slices.Index(c.kept, register))
+// addOutput makes a register an output of the list, unless it already is an output. It returns the
+// index of the output.
+func (il *instructionList) addOutput(register int32) int32 {
+	il.outputs = appendNew(il.outputs, register)
+	return int32(slices.Index(il.outputs, register))
 }

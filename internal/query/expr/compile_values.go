@@ -2,50 +2,53 @@ package expr
 
 import "slices"
 
-// atName is the date of the query, unless an indicator or a column has that name.
+// atName is the name for the date of the query. An indicator or a column with the same name takes
+// precedence.
 const atName = "at"
 
-// isAt reports whether a name is the date of the query.
-func (c *compiler) isAt(n *node) bool {
-	if n.op != opName || n.name != atName || n.quoted || n.table != "" || c.named(n) >= 0 {
+// isQueryDate reports whether a node refers to the date of the query.
+func (c *compiler) isQueryDate(n *node) bool {
+	if n.op != opName || n.name != atName || n.quoted || n.table != "" || c.namedItem(n) >= 0 {
 		return false
 	}
-	_, isIndicator := c.catalog.Indicator(c.ownOf(n).Slot, atName)
+	_, isIndicator := c.catalog.Indicator(c.ownTableAt(n).Slot, atName)
 	return !isIndicator
 }
 
-// queryDate compiles at. The Source supplies it, so that one program serves all dates.
-func (c *compiler) queryDate(at context) value {
-	return value{typ: Date, id: c.add(at, instruction{code: codeValue, operand: int(At)})}
+// queryDate compiles the name "at". The Source supplies the date, so that one program serves all
+// dates.
+func (c *compiler) queryDate(ctx evalContext) compiledValue {
+	return compiledValue{typ: Date, id: c.emitInstruction(ctx, instruction{code: codeValue, operand: int(At)})}
 }
 
-// nothing compiles the literal missing as a value of a type.
-func (c *compiler) nothing(typ Type, at context) value {
-	id := c.immediate(missing, at)
+// missingValue compiles the literal "missing" as a value of the given type.
+func (c *compiler) missingValue(typ Type, ctx evalContext) compiledValue {
+	id := c.immediate(missing, ctx)
 	if bankOf(typ) != bankNumbers {
-		id = c.choose(at, typ, c.emit(at, codeMissing, Condition, id), -1, -1)
+		id = c.emitSelect(ctx, typ, c.emit(ctx, codeMissing, Condition, id), -1, -1)
 	}
-	return value{typ: typ, id: id}
+	return compiledValue{typ: typ, id: id}
 }
 
-// alike compiles the first of some nodes that must have one type. If that is the literal missing,
-// it takes the type of the first one that is not.
-func (c *compiler) alike(nodes []*node, at context) (value, error) {
+// compileFirstOperand compiles the first of several nodes that must have the same type. If the
+// first node is the literal "missing", it takes its type from the first node that is not.
+func (c *compiler) compileFirstOperand(nodes []*node, ctx evalContext) (compiledValue, error) {
 	typed := slices.IndexFunc(nodes, func(n *node) bool { return n.op != opMissing })
 	if typed <= 0 {
-		return c.node(nodes[0], at)
+		return c.compileNode(nodes[0], ctx)
 	}
-	typ, err := c.typeOf(nodes[typed], at)
-	return c.nothing(typ, at), err
+	typ, err := c.typeOf(nodes[typed], ctx)
+	return c.missingValue(typ, ctx), err
 }
 
-// typeOf returns the type of a node that the caller is going to compile. It compiles the node only
-// the first time, or nested calls would take exponential time.
-func (c *compiler) typeOf(n *node, at context) (Type, error) {
+// typeOf returns the type of a node that the caller will compile later. It finds the type by
+// compiling the node, and memoizes the result, because nested calls would otherwise take
+// exponential time.
+func (c *compiler) typeOf(n *node, ctx evalContext) (Type, error) {
 	if typ, ok := c.typesOf[n]; ok {
 		return typ, nil
 	}
-	v, err := c.node(n, at)
+	v, err := c.compileNode(n, ctx)
 	if c.typesOf == nil {
 		c.typesOf = map[*node]Type{}
 	}
@@ -53,18 +56,19 @@ func (c *compiler) typeOf(n *node, at context) (Type, error) {
 	return v.typ, err
 }
 
-// score compiles the number of true conditions, which is missing if one is unknown.
-func (c *compiler) score(n *node, at context) (value, error) {
-	v := value{typ: Number, id: -1}
+// compileScore compiles score, which counts its true conditions. The result is missing if any
+// condition is unknown.
+func (c *compiler) compileScore(n *node, ctx evalContext) (compiledValue, error) {
+	v := compiledValue{typ: Number, id: -1}
 	for _, arg := range n.args {
-		of, err := c.operand(arg, at, Condition)
+		operand, err := c.compileOperand(arg, ctx, Condition)
 		if err != nil {
 			return v, err
 		}
-		v.varies = v.varies || of.varies
-		point := c.oneOrZero(of.id, at)
+		v.varies = v.varies || operand.varies
+		point := c.oneOrZero(operand.id, ctx)
 		if v.id >= 0 {
-			point = c.emit(at, codeAdd, Number, v.id, point)
+			point = c.emit(ctx, codeAdd, Number, v.id, point)
 		}
 		v.id = point
 	}
@@ -72,36 +76,37 @@ func (c *compiler) score(n *node, at context) (value, error) {
 }
 
 // oneOrZero emits a condition as a number, which is missing where the condition is unknown.
-func (c *compiler) oneOrZero(condition int32, at context) int32 {
-	one, zero := c.immediate(1, at), c.immediate(0, at)
-	return c.choose(at, Number, condition, one, c.choose(at, Number, c.emit(at, codeNot, Condition, condition), zero, -1))
+func (c *compiler) oneOrZero(condition int32, ctx evalContext) int32 {
+	one, zero := c.immediate(1, ctx), c.immediate(0, ctx)
+	zeroIfFalse := c.emitSelect(ctx, Number, c.emit(ctx, codeNot, Condition, condition), zero, -1)
+	return c.emitSelect(ctx, Number, condition, one, zeroIfFalse)
 }
 
-// days compiles the number of days from one date to another.
-func (c *compiler) days(n *node, at context) (value, error) {
-	from, err := c.operand(n.args[0], at, Date)
+// compileDays compiles days(from, to), the number of days between two dates.
+func (c *compiler) compileDays(n *node, ctx evalContext) (compiledValue, error) {
+	from, err := c.compileOperand(n.args[0], ctx, Date)
 	if err != nil {
 		return from, err
 	}
-	to, err := c.operand(n.args[1], at, Date)
+	to, err := c.compileOperand(n.args[1], ctx, Date)
 	if err != nil {
 		return to, err
 	}
-	return value{typ: Number, varies: from.varies || to.varies,
-		id: c.emit(at, codeSubtract, Number, to.id, from.id)}, nil
+	return compiledValue{typ: Number, varies: from.varies || to.varies,
+		id: c.emit(ctx, codeSubtract, Number, to.id, from.id)}, nil
 }
 
-// lower compiles a text in lower case. In a filter it may also be a set.
-func (c *compiler) lower(n *node, at context) (value, error) {
+// compileLower compiles lower(text). In a filter, the argument may also be a set.
+func (c *compiler) compileLower(n *node, ctx evalContext) (compiledValue, error) {
 	want := Text
 	if n.args[0].filter {
-		if typ, err := c.typeOf(n.args[0], at); err == nil && typ == Set {
+		if typ, err := c.typeOf(n.args[0], ctx); err == nil && typ == Set {
 			want = Set
 		}
 	}
-	v, err := c.operand(n.args[0], at, want)
+	v, err := c.compileOperand(n.args[0], ctx, want)
 	if err == nil {
-		v.id = c.emit(at, codeLower, want, v.id)
+		v.id = c.emit(ctx, codeLower, want, v.id)
 	}
 	return v, err
 }

@@ -9,166 +9,208 @@ import (
 	"sync/atomic"
 )
 
-// derived is a derived column: the value for each subject of a function over time that depends on
-// reports alone, or of a formula. It has a list of instructions of its own, which need not run
-// while a DerivedSource has the column. The list of a formula may read other derived columns.
-type derived struct {
-	*code
-	inputs     Inputs
-	id         string      // equal for equal lists, in all programs of one catalog
-	constants  []int       // that it reads; their values complete the id
-	result     int32       // a register of numbers
-	uncached   bool        // it depends on the universe, or on attributes of other subjects
-	resumption *resumption // nil = a tick makes the whole list run
-	lastIDs    *atomic.Pointer[derivedIDs]
+// derivedColumn is a value for each subject that can be cached across queries. It is either a
+// formula, or a function over time that depends only on reports. Its instruction list does not run
+// while a DerivedSource has the column in its cache. The list of a formula may read other derived
+// columns.
+type derivedColumn struct {
+	*instructionList
+	inputs Inputs
+	// id is equal for equal instruction lists in all programs of one catalog.
+	id string
+	// constants holds the indexes of the constants that the list reads. Their values are appended
+	// to id in each run.
+	constants []int
+	// result is the number register that holds the column.
+	result int32
+	// uncached is true if the column depends on the universe, or on attributes of other subjects.
+	uncached bool
+	// resumption updates the column after a tick. If it is nil, the whole list runs again.
+	resumption *resumption
+	// lastIDs memoizes idsOf.
+	lastIDs *atomic.Pointer[derivedIDs]
 }
 
-// Inputs is what a derived column is computed from.
+// Inputs describes the data from which a derived column is computed, so that a cache can tell when
+// it is outdated.
 type Inputs struct {
-	// Tables are all tables that it reads. The value of a subject without reports in the first one
-	// is missing, or is not needed.
-	Tables   []int
-	Columns  []Column
-	Subjects []string    // other subjects, whose reports in these tables it may read
-	Keys     []KeySource // of further such subjects; they imply Attributes
-	Dated    bool        // it depends on the day of the query
-	Ahead    bool        // it reads reports after that day
-	// Ends are the tables on whose last day it depends, which a report of any subject may move.
+	// Tables lists all tables that the column reads. If a subject has no reports in the first
+	// table, its value is missing or is not needed.
+	Tables []int
+	// Columns lists the indicators that the column reads.
+	Columns []Column
+	// Subjects lists other subjects whose reports in Tables the column may read.
+	Subjects []string
+	// Keys lists the sources of computed keys, which name further subjects. Attributes is set if
+	// there are any.
+	Keys []KeySource
+	// Dated is true if the column depends on the day of the query.
+	Dated bool
+	// Ahead is true if the column reads reports after the day of the query.
+	Ahead bool
+	// Ends lists the tables on whose last day the column depends. A report of any subject may move
+	// that day.
 	Ends []int
-	// Newest are the tables in which it may read values of the subject's newest report. A tick in
-	// any other table does not change it.
+	// Newest lists the tables in which the column may read the subject's newest report. A tick in
+	// any other table does not change the column.
 	Newest []int
-	// Formula says that its functions over time are derived columns of their own, so that the rest
-	// is worth caching only if it is read often. A call to of() with a computed key is
-	// cached in the same way, so that a tick of a price does not look up its rate again.
+	// Formula is true if the functions over time inside the column are separate derived columns.
+	// The remaining work is worth caching only if the column is read often. A call to of() with a
+	// computed key is treated in the same way, so that a tick of a price does not cause another
+	// lookup of its exchange rate.
 	Formula bool
-	// Attributes says that it reads attributes of the subject, which requires Formula.
+	// Attributes is true if the column reads attributes of the subject. This requires Formula.
 	Attributes bool
-	Sections   bool // it reads a Section, whose inputs the other fields leave out
-	Slides     bool // see Sweeper
-	// Summary says that it reads the first table only on the days before the subject's newest
-	// report, also for other subjects. See Block.Ticking.
+	// Sections is true if the column reads a Section. The other fields omit the inputs of the
+	// Section.
+	Sections bool
+	// Slides is true if a Sweeper can compute the column for several dates at once.
+	Slides bool
+	// Summary is true if the column reads the first table only on days before the subject's newest
+	// report, even for other subjects. See Block.Ticking.
 	Summary bool
 }
 
-// Column is an indicator, by the numbers of the Catalog.
+// Column identifies an indicator by the slot of its table and its column in the Catalog.
 type Column struct{ Table, Column int }
 
-// DerivedSource is a Source that caches derived columns. A Source need not be one.
+// DerivedSource is an optional interface of a Source that caches derived columns.
 type DerivedSource interface {
-	// Derived returns a derived column; dst is for its use. Where values is nil the column is to be
-	// computed from a block: this one if from is nil, else another one, and then StoreDerived is
-	// called with it. That block has the same rows, and other members.
+	// Derived returns the cached values of a column, and may use dst to hold them. If values is
+	// nil, the caller must compute the column. If from is also nil, the caller computes it from the
+	// current block. Otherwise the caller computes it from the block from, which has the same rows
+	// but other members, and then calls StoreDerived.
 	Derived(id string, inputs *Inputs, dst []float64) (values []float64, from *Block)
-	// StoreDerived takes a derived column that was computed from the block that Derived returned
-	// last, and returns that of this block.
+	// StoreDerived caches values that were computed from the block that Derived last returned. It
+	// returns the column for the current block.
 	StoreDerived(values []float64) []float64
 }
 
-// derive compiles a function over time, as a derived column if it can be one. Screens that differ
-// only in constants outside the function then share its values.
-func (c *compiler) derive(n *node, at context) (value, error) {
-	if c.ticking && n.fn.id == fnChange { // it derives only its earlier value, which outlives ticks
-		return c.overPeriods(n, at)
+// derive compiles a function over time, and makes it a derived column if possible. Screens that
+// differ only in constants outside the function then share its values.
+func (c *compiler) derive(n *node, ctx evalContext) (compiledValue, error) {
+	// After a tick, change caches only its earlier value, which the tick does not affect.
+	if c.ticking && n.fn.id == fnChange {
+		return c.compileOverTime(n, ctx)
 	}
-	return c.derivePart(n, at, func() (value, error) { return c.overPeriods(n, at) })
+	return c.derivePart(n, ctx, func() (compiledValue, error) { return c.compileOverTime(n, ctx) })
 }
 
-// derivePart is derive for the part of a function that compile emits.
-func (c *compiler) derivePart(n *node, at context, compile func() (value, error)) (v value, err error) {
-	if c.deriving || at.steps.active {
+// derivePart is like derive, but covers only the part of the function n that compile emits.
+func (c *compiler) derivePart(n *node, ctx evalContext, compile func() (compiledValue, error)) (v compiledValue, err error) {
+	if c.deriving || ctx.steps.active {
 		return compile()
 	}
-	d := derived{code: new(code), inputs: Inputs{Tables: []int{c.clockOf(n).Slot}}}
+	d := derivedColumn{instructionList: new(instructionList), inputs: Inputs{Tables: []int{c.clockOf(n).Slot}}}
 	if n.fn.id == fnOf {
-		d.inputs.Tables[0] = c.own.Slot
+		d.inputs.Tables[0] = c.ownTable.Slot
 	}
 	c.deriving = true
 	defer func() { c.deriving = false }()
-	if c.into(d.code, at.pass, func() { v, err = compile() }); err != nil {
+	c.emitInto(d.instructionList, ctx.pass, func() { v, err = compile() })
+	if err != nil {
 		return v, err
 	}
-	d.addInputs(d.code)
-	d.inputs.Formula = n.key() != nil && !slices.ContainsFunc(d.inputs.Keys, func(k KeySource) bool { return k.Origin == FromConstant })
-	if v.typ != Number && v.typ != Date || d.inputs.Attributes && !d.inputs.Formula {
+	d.addInputs(d.instructionList)
+	keyFromConstant := slices.ContainsFunc(d.inputs.Keys, func(k KeySource) bool { return k.Origin == FromConstant })
+	d.inputs.Formula = n.computedKey() != nil && !keyFromConstant
+	numeric := v.typ == Number || v.typ == Date
+	if !numeric || d.inputs.Attributes && !d.inputs.Formula {
+		// The value cannot be cached, so compile it again into the pass itself.
 		return compile()
 	}
-	if d.inputs.Slides = d.slides(); d.inputs.Slides && !d.rereads() {
-		c.program.slidingGain, c.gains[n] = c.program.slidingGain+c.gains[n], 0
+	d.inputs.Slides = d.slides()
+	if d.inputs.Slides && !d.rereads() {
+		c.program.slidingGain += c.gains[n]
+		c.gains[n] = 0
 	}
 	if err := c.planTicks(&d, n); err != nil {
 		return v, err
 	}
-	v.id = c.addDerived(d, v.id, at)
+	v.id = c.addDerived(d, v.id, ctx)
 	return v, nil
 }
 
-// deriveFormula compiles the tree of a formula as a number. Outside functions over time that is a
-// derived column, which is the same in the formula's own program and in all queries of its table.
-func (c *compiler) deriveFormula(tree *node, at context) (v value, err error) {
+// deriveFormula compiles the tree of a formula as a number. Outside functions over time, the result
+// is a derived column. The formula's own program and all queries of its table share that column.
+func (c *compiler) deriveFormula(tree *node, ctx evalContext) (v compiledValue, err error) {
 	compile := func() {
-		if v, err = c.node(tree, at); err == nil {
-			v.id = c.asNumber(v, at)
+		if v, err = c.compileNode(tree, ctx); err == nil {
+			v.id = c.asNumber(v, ctx)
 		}
 	}
-	if c.deriving || at.steps.active || c.measure(tree).universe > 0 {
+	if c.deriving || ctx.steps.active || c.measure(tree).universeDepth > 0 {
 		compile()
 		return v, err
 	}
-	d := derived{code: new(code), inputs: Inputs{Tables: []int{c.own.Slot}, Formula: true}}
-	if c.into(d.code, at.pass, compile); err != nil {
+	d := derivedColumn{instructionList: new(instructionList), inputs: Inputs{Tables: []int{c.ownTable.Slot}, Formula: true}}
+	c.emitInto(d.instructionList, ctx.pass, compile)
+	if err != nil {
 		return v, err
 	}
-	d.addInputs(d.code)
+	d.addInputs(d.instructionList)
 	d.uncached = d.uncached || d.inputs.Attributes && len(d.inputs.Subjects) > 0 && len(d.inputs.Keys) == 0
-	for i := range d.list {
-		if in := &d.list[i]; in.code == codeDerived {
+	for i := range d.instructions {
+		if in := &d.instructions[i]; in.code == codeDerived {
 			d.include(&c.program.derived[in.operand])
 		}
 	}
-	v.id = c.addDerived(d, v.id, at)
+	v.id = c.addDerived(d, v.id, ctx)
 	return v, nil
 }
 
-// include adds the inputs of a column that d reads.
-func (d *derived) include(part *derived) {
+// include adds the inputs of another derived column, which d reads, to the inputs of d.
+func (d *derivedColumn) include(part *derivedColumn) {
 	to, from := &d.inputs, &part.inputs
-	to.Tables, to.Newest = appendNew(to.Tables, from.Tables...), appendNew(to.Newest, from.Newest...)
-	to.Columns, to.Subjects = appendNew(to.Columns, from.Columns...), appendNew(to.Subjects, from.Subjects...)
-	to.Keys, to.Ends = appendNew(to.Keys, from.Keys...), appendNew(to.Ends, from.Ends...)
+	to.Tables = appendNew(to.Tables, from.Tables...)
+	to.Newest = appendNew(to.Newest, from.Newest...)
+	to.Columns = appendNew(to.Columns, from.Columns...)
+	to.Subjects = appendNew(to.Subjects, from.Subjects...)
+	to.Keys = appendNew(to.Keys, from.Keys...)
+	to.Ends = appendNew(to.Ends, from.Ends...)
 	to.Ahead = to.Ahead || from.Ahead
-	to.Dated, to.Attributes, d.uncached = to.Dated || from.Dated, to.Attributes || from.Attributes, d.uncached || part.uncached
+	to.Dated = to.Dated || from.Dated
+	to.Attributes = to.Attributes || from.Attributes
+	d.uncached = d.uncached || part.uncached
 }
 
-// addDerived completes a derived column, and emits the instruction that reads it.
-func (c *compiler) addDerived(d derived, result int32, at context) int32 {
-	d.kept = []int32{result}
-	d.assign()
-	sum := sha256.Sum256(d.describe([]byte{byte(bit(d.inputs.Formula))}, d.code))
-	d.id, d.result = string(sum[:]), d.kept[0]
+// addDerived adds a derived column to the program, unless the program has an equal column. It emits
+// the instruction that reads the column.
+func (c *compiler) addDerived(d derivedColumn, result int32, ctx evalContext) int32 {
+	d.outputs = []int32{result}
+	d.assignRegisters()
+	sum := sha256.Sum256(d.describe([]byte{byte(bit(d.inputs.Formula))}, d.instructionList))
+	d.id = string(sum[:])
+	d.result = d.outputs[0]
 	d.lastIDs = new(atomic.Pointer[derivedIDs])
-	i := slices.IndexFunc(c.program.derived, func(have derived) bool { return have.id == d.id && slices.Equal(have.constants, d.constants) })
+	i := slices.IndexFunc(c.program.derived, func(have derivedColumn) bool {
+		return have.id == d.id && slices.Equal(have.constants, d.constants)
+	})
 	if i < 0 {
-		i, c.program.derived = len(c.program.derived), append(c.program.derived, d)
+		i = len(c.program.derived)
+		c.program.derived = append(c.program.derived, d)
 	}
-	return c.add(at, instruction{code: codeDerived, operand: i, text: d.id})
+	return c.emitInstruction(ctx, instruction{code: codeDerived, operand: i, text: d.id})
 }
 
-// addInputs records what a list reads.
-func (d *derived) addInputs(c *code) {
-	c.each(func(in *instruction) {
+// addInputs adds everything that an instruction list reads to the inputs and constants of d.
+func (d *derivedColumn) addInputs(il *instructionList) {
+	il.eachInstruction(func(in *instruction) {
 		switch in.code {
 		case codeConstant, codeConstantText:
 			d.constants = appendNew(d.constants, in.operand)
 		case codeSection:
-			d.constants, d.inputs.Sections, d.uncached = appendNew(d.constants, in.section.constants...), true, true
+			d.constants = appendNew(d.constants, in.section.constants...)
+			d.inputs.Sections = true
+			d.uncached = true
 		case codeSet:
 			d.inputs.Attributes = true
 		case codeValue, codeText:
 			if a := Attribute(in.operand); a.OfReport() {
 				d.inputs.Tables = appendNew(d.inputs.Tables, in.place.Table)
-			} else if d.inputs.Dated = true; a != At {
-				d.inputs.Attributes = true
+			} else {
+				d.inputs.Dated = true
+				d.inputs.Attributes = d.inputs.Attributes || a != At
 			}
 		case codeColumn:
 			d.uncached = d.uncached || in.place.Formula
@@ -180,23 +222,30 @@ func (d *derived) addInputs(c *code) {
 			d.inputs.Tables = appendNew(d.inputs.Tables, in.place.Table)
 			d.inputs.Dated = d.inputs.Dated || in.place.Within.N > 0
 		case codeWindow:
-			d.inputs.Dated = d.inputs.Dated || in.window.walk.Last.N > 0
-			d.inputs.Ahead = d.inputs.Ahead || in.window.walk.Kind == Ahead
-			if walk := &in.window.walk; walk.Table != NoTable {
-				d.inputs.Tables = appendNew(d.inputs.Tables, walk.Table)
-			}
-			if w := in.window; w.walk.Kind == Ahead && w.daily && w.walk.Reports == 0 {
-				d.inputs.Ends = appendNew(d.inputs.Ends, w.walk.Table)
-			}
-			if key := in.window.key; key != nil {
-				d.inputs.Keys, d.inputs.Attributes = appendNew(d.inputs.Keys, key.sources...), true
-			} else if walk := &in.window.walk; walk.Kind == OtherSubject {
-				d.inputs.Subjects = appendNew(d.inputs.Subjects, walk.Subject)
-			}
+			d.addWindowInputs(in.window)
 		}
 	})
 }
 
+// addWindowInputs adds what the walk of a window reads to the inputs of d.
+func (d *derivedColumn) addWindowInputs(w *window) {
+	d.inputs.Dated = d.inputs.Dated || w.walk.Last.N > 0
+	d.inputs.Ahead = d.inputs.Ahead || w.walk.Kind == Ahead
+	if w.walk.Table != NoTable {
+		d.inputs.Tables = appendNew(d.inputs.Tables, w.walk.Table)
+	}
+	if w.walk.Kind == Ahead && w.daily && w.walk.Reports == 0 {
+		d.inputs.Ends = appendNew(d.inputs.Ends, w.walk.Table)
+	}
+	if w.key != nil {
+		d.inputs.Keys = appendNew(d.inputs.Keys, w.key.sources...)
+		d.inputs.Attributes = true
+	} else if w.walk.Kind == OtherSubject {
+		d.inputs.Subjects = appendNew(d.inputs.Subjects, w.walk.Subject)
+	}
+}
+
+// appendNew appends the elements of more that list does not contain yet.
 func appendNew[T comparable](list []T, more ...T) []T {
 	for _, x := range more {
 		if !slices.Contains(list, x) {
@@ -206,9 +255,11 @@ func appendNew[T comparable](list []T, more ...T) []T {
 	return list
 }
 
-// describe appends a text of a list that does not depend on the rest of the program.
-func (d *derived) describe(text []byte, c *code) []byte {
-	for _, in := range c.list {
+// describe appends a description of an instruction list, from which an id is hashed. It replaces
+// the indexes that depend on the rest of the program, so that equal lists in different programs
+// have equal descriptions.
+func (d *derivedColumn) describe(text []byte, il *instructionList) []byte {
+	for _, in := range il.instructions {
 		switch in.code {
 		case codeConstant, codeConstantText:
 			in.operand = slices.Index(d.constants, in.operand)
@@ -218,36 +269,39 @@ func (d *derived) describe(text []byte, c *code) []byte {
 				text = binary.AppendVarint(text, int64(slices.Index(d.constants, i)))
 			}
 		case codeDerived:
-			in.operand = 0 // its text identifies it, since formulas have no constants
+			in.operand = 0 // The id in in.text suffices, because formulas have no constants.
 		case codeWindow:
-			text, in.text = d.describe(in.window.describe(text), in.window.args), ""
+			text = d.describe(in.window.describe(text), in.window.args)
+			in.text = ""
 			if key := in.window.key; key != nil {
 				text = d.describe(text, key.args)
 			}
 		}
-		text = binary.AppendVarint(in.key(text), int64(in.dst))
+		text = binary.AppendVarint(in.appendKey(text), int64(in.dst))
 	}
-	return fmt.Append(text, c.kept)
+	return fmt.Append(text, il.outputs)
 }
 
 // derivedState is the working memory of a derived column.
 type derivedState struct {
-	frame   *frame
-	ids     *derivedIDs
-	current *Machine // It runs resumption.current, and is nil until it is needed.
-	run     uint64   // for which current has begun
+	frame *frame
+	ids   *derivedIDs
+	// current runs resumption.current. It is nil until it is needed.
+	current *Machine
+	// run is the number of the run for which current.Begin was last called.
+	run uint64
 }
 
-// derivedIDs identifies a derived column and the fields of its summary, with the constants of a
-// run.
+// derivedIDs holds the cache keys of a derived column and of the fields of its tickSummary. The
+// keys include the constants of a run.
 type derivedIDs struct {
 	column string
-	fields [len(olderSteps{})]string
+	fields [len(tickSummary{})]string
 }
 
-// idsOf returns the ids that begin with a completed id. Machines share the last ones, so loading a
-// program allocates none.
-func (d *derived) idsOf(id []byte) *derivedIDs {
+// idsOf returns the cache keys for an id that includes the constants of a run. All machines share
+// the most recent result, so that loading a program does not allocate keys.
+func (d *derivedColumn) idsOf(id []byte) *derivedIDs {
 	if last := d.lastIDs.Load(); last != nil && last.column == string(id) {
 		return last
 	}
@@ -259,7 +313,7 @@ func (d *derived) idsOf(id []byte) *derivedIDs {
 	return ids
 }
 
-// completeID puts an id and the values of some constants into m.scratch.
+// completeID writes an id, followed by the values of the given constants, to m.scratch.
 func (m *Machine) completeID(id string, constants []int) {
 	m.scratch = append(m.scratch[:0], id...)
 	for _, i := range constants {
@@ -268,7 +322,8 @@ func (m *Machine) completeID(id string, constants []int) {
 	}
 }
 
-// identifyDerived completes the ids of derived columns and sections with the constants of a run.
+// identifyDerived computes the cache keys of the derived columns and sections, by appending the
+// constants of the run to their ids.
 func (m *Machine) identifyDerived() {
 	for k := range m.sections {
 		s := &m.sections[k]
@@ -278,26 +333,29 @@ func (m *Machine) identifyDerived() {
 	for k := range m.program.derived {
 		d := &m.program.derived[k]
 		m.completeID(d.id, d.constants)
-		if state := &m.ofDerived[k]; state.ids == nil || state.ids.column != string(m.scratch) {
+		if state := &m.derivedStates[k]; state.ids == nil || state.ids.column != string(m.scratch) {
 			state.ids = d.idsOf(m.scratch)
 		}
 	}
 }
 
-// derived returns a derived column of a block: from its Source, or computed.
-func (m *Machine) derived(k, number int, b *Block, dst []float64) []float64 {
-	d, state := &m.program.derived[k], &m.ofDerived[k]
-	if b.Sweep != nil && !d.inputs.Formula && (d.uncached || b.Uncached && d.inputs.Slides) {
+// readDerived returns the values of derived column k for a block. It takes them from the block's
+// Sweeper or cache if it can, and otherwise computes them.
+func (m *Machine) readDerived(k, blockIndex int, b *Block, dst []float64) []float64 {
+	d, state := &m.program.derived[k], &m.derivedStates[k]
+	bypassesCache := d.uncached || b.Uncached && d.inputs.Slides
+	if b.Sweep != nil && !d.inputs.Formula && bypassesCache {
 		return b.Sweep.Sweep(SweptColumn{machine: m, index: k}, dst)
 	}
 	compute := func(from *Block) []float64 {
 		switch {
 		case from.Sweep != nil && !d.inputs.Formula:
-			return from.Sweep.Sweep(SweptColumn{machine: m, index: k}, m.ready(&state.frame, d.code).own.numbers[d.result][:from.Len])
+			result := m.readyFrame(&state.frame, d.instructionList).storage.numbers[d.result][:from.Len]
+			return from.Sweep.Sweep(SweptColumn{machine: m, index: k}, result)
 		case d.resumption != nil && from != b && from.Ticking:
 			return m.resume(d, state, from)
 		}
-		return m.evaluate(d, state, number, from)
+		return m.evaluate(d, state, blockIndex, from)
 	}
 	if d.uncached {
 		copy(dst, compute(b))
@@ -307,14 +365,15 @@ func (m *Machine) derived(k, number int, b *Block, dst []float64) []float64 {
 }
 
 // evaluate runs the list of a derived column on a block.
-func (m *Machine) evaluate(d *derived, state *derivedState, number int, b *Block) []float64 {
-	f := m.ready(&state.frame, d.code)
-	m.vary(f, d.code, number, b)
+func (m *Machine) evaluate(d *derivedColumn, state *derivedState, blockIndex int, b *Block) []float64 {
+	f := m.readyFrame(&state.frame, d.instructionList)
+	m.runBlock(f, d.instructionList, blockIndex, b)
 	return f.numbers[d.result][:b.Len]
 }
 
-// throughCache returns a derived column of a block, and computes the rows that its Source lacks.
-// The result is never the memory of compute, which another formula may run again.
+// throughCache returns a derived column for a block, and calls compute for the rows that the cache
+// lacks. The result never aliases the slice that compute returns, because another formula may run
+// the same list again and overwrite it.
 func throughCache(b *Block, id string, inputs *Inputs, dst []float64, compute func(from *Block) []float64) []float64 {
 	if source, caches := b.Source.(DerivedSource); caches {
 		values, from := source.Derived(id, inputs, dst)
@@ -329,20 +388,23 @@ func throughCache(b *Block, id string, inputs *Inputs, dst []float64, compute fu
 	return dst
 }
 
-// outerLists returns the lists that run on subjects if only functions over time are cached.
-func (p *Program) outerLists() []*code {
+// outerLists returns the instruction lists that still run on subjects when only functions over time
+// are cached: the passes and the formulas.
+func (p *Program) outerLists() []*instructionList {
 	lists := slices.Clone(p.passes)
 	for i := range p.derived {
 		if p.derived[i].inputs.Formula {
-			lists = append(lists, p.derived[i].code)
+			lists = append(lists, p.derived[i].instructionList)
 		}
 	}
 	return lists
 }
 
-// appendTextKey appends what tells a constant from others. A long list is hashed.
+// appendTextKey appends bytes that identify a text constant. A text above MaxBytes, which is a long
+// list, is hashed.
 func appendTextKey(dst []byte, text string) []byte {
-	if dst = binary.AppendUvarint(dst, uint64(len(text))); len(text) <= MaxBytes {
+	dst = binary.AppendUvarint(dst, uint64(len(text)))
+	if len(text) <= MaxBytes {
 		return append(dst, text...)
 	}
 	sum := sha256.Sum256([]byte(text))

@@ -8,55 +8,75 @@ import (
 )
 
 // A diagnosis finds out why an expression is missing for one subject. It descends from the root to
-// the innermost missing part, along the routes of an explanation. An explanation lists a few steps
-// of each window in one program; a diagnosis runs a small program for each decision, so it can
-// search a whole window and then enter only the step that matters.
+// the innermost missing part, along the same routes as an explanation (explain_steps.go). An
+// explanation lists a few steps of each window in one program. A diagnosis instead runs a small
+// program, called a probe, for each decision. It can therefore search a whole window, and then
+// enter only the step that matters.
 
-// Lack is a way in which the data of a subject leaves an expression without a value.
+// Lack classifies the absence of data that makes an expression missing for a subject.
 type Lack uint8
 
-// The kinds of Lack.
+// These are the kinds of Lack.
 const (
-	NoLack       Lack = iota // the expression or the nature of the subject explains the missing value
-	NewestLacks              // the newest report lacks a value that earlier reports have
-	Gap                      // an earlier report or its value is absent
-	ShortHistory             // the history begins too late
+	// NoLack means that the expression or the nature of the subject explains the missing value.
+	NoLack Lack = iota
+	// NewestLacks means that the newest report lacks a value that earlier reports have.
+	NewestLacks
+	// Gap means that an earlier report or its value is absent.
+	Gap
+	// ShortHistory means that the history begins too late.
+	ShortHistory
 )
 
 // Cause is the result of a diagnosis. It shares no memory with the texts of the query.
 type Cause struct {
-	Lack    Lack
-	Part    string // the innermost part that is missing
-	Call    string // the function over time around Part; may be empty
-	Other   string // the call to of() around Part; may be empty
-	Day     int64  // of the report without Part, or the start of a short history; see Dated
-	Dated   bool   // Day is set
-	Remedy  Replacement
-	Formula string // if set, the cause is in a table that only this formula names; only Lack is told
+	Lack Lack
+	// Part is the text of the innermost missing part.
+	Part string
+	// Call is the text of the function over time around Part, if there is any.
+	Call string
+	// Other is the text of the call to of() around Part, if there is any.
+	Other string
+	// Day is the day of the report that lacks Part, or the first day of a short history. It is
+	// valid only if Dated is true.
+	Day    int64
+	Dated  bool
+	Remedy Replacement
+	// Formula is set if the cause lies in a table that the query reads only through this formula.
+	// The user may have no access to that table, so all other fields except Lack are then empty.
+	Formula string
 }
 
-// Replacement is a change of an expression that gives a part a value for the diagnosed subject. The
-// zero value means that only more data helps.
+// Replacement is an edit of an expression that gives the missing part a value for the diagnosed
+// subject. The zero value means that only more data can help.
 type Replacement struct {
 	Old, New string
-	Formula  string // whose definition has Old; "" = the query has it
+	// Formula is the formula whose definition contains Old. It is empty if the query itself
+	// contains Old.
+	Formula string
 }
 
-// Diagnosis is the question why an item of a query is missing.
+// Diagnosis asks why an item of a query is missing.
 type Diagnosis struct {
-	Catalog   Catalog
-	Items     []Item // they must compile
+	Catalog Catalog
+	// Items must compile without errors.
+	Items []Item
+	// Item is the index of the item to diagnose.
 	Item      int
 	Constants []Constant
-	Events    []Column // indicators that most reports lack by design
-	Outside   []Column // formulas whose universe does not have the subject
+	// Events lists the indicators that most reports lack by design.
+	Events []Column
+	// Outside lists the formulas whose universe does not include the subject.
+	Outside []Column
 }
 
 // Suspects are the parts of an item in which a diagnosis can find a cause.
 type Suspects struct {
-	Indicators []Column // the stored ones, also those of formulas, but no Events
-	// OverTime says that the item has a function over time. Without one, the only possible cause is
-	// an indicator that the subject has had and that its current report lacks.
+	// Indicators lists the stored indicators that the item reads, including through formulas. It
+	// omits Diagnosis.Events.
+	Indicators []Column
+	// OverTime is true if the item has a function over time. Otherwise the only possible cause is
+	// an indicator that earlier reports of the subject have and its current report lacks.
 	OverTime bool
 }
 
@@ -64,7 +84,7 @@ type Suspects struct {
 func (d *Diagnosis) Suspects() (s Suspects, err error) {
 	c, err := d.compiler()
 	if err != nil {
-		return s, universeError(err)
+		return s, dropProbeError(err)
 	}
 	visited := map[int]bool{}
 	var visit func(n *node, item int)
@@ -73,10 +93,11 @@ func (d *Diagnosis) Suspects() (s Suspects, err error) {
 		for _, arg := range n.args {
 			visit(arg, item)
 		}
-		if c.item = item; n.op != opName {
+		c.item = item
+		if n.op != opName {
 			return
 		}
-		if i := c.named(n); i < 0 {
+		if i := c.namedItem(n); i < 0 {
 			s.Indicators = c.appendNames(s.Indicators, n)
 		} else if !visited[i] {
 			visited[i] = true
@@ -88,41 +109,47 @@ func (d *Diagnosis) Suspects() (s Suspects, err error) {
 	return s, nil
 }
 
+// compiler returns a compiler that is set up to compile probes of the item.
 func (d *Diagnosis) compiler() (*compiler, error) {
 	c := newCompiler(d.Catalog, d.Items)
-	c.solitary, c.outside = true, d.Outside
-	c.deriving = true // parts that run once must not fill the cache of derived columns
+	c.diagnosing, c.outside = true, d.Outside
+	// Probes run only once, so they must not fill the cache of derived columns.
+	c.deriving = true
 	_, err := c.prepare()
 	c.item = d.Item
 	return c, err
 }
 
-// universeError drops the errors of compiling: the query has compiled, so a probe caused them.
-func universeError(err error) error {
+// dropProbeError returns nil for a compile error or ErrLimit, and otherwise err. The query itself
+// has compiled, so only a probe can have caused such an error.
+func dropProbeError(err error) error {
 	if _, ok := errors.AsType[*Error](err); ok || errors.Is(err, ErrLimit) {
 		return nil
 	}
 	return err
 }
 
-// Run diagnoses the only subject of a universe, for which the item is missing. It finds no cause in
-// an expression that is too costly to examine. Errors are those of the universe.
+// Run diagnoses the only subject of a universe. The item must be missing for that subject. Run
+// finds no cause if the expression is too costly to examine. It returns only errors that come from
+// the universe.
 func (d *Diagnosis) Run(u Universe) (Cause, error) {
 	c, err := d.compiler()
 	if err != nil {
-		return Cause{}, universeError(err)
+		return Cause{}, dropProbeError(err)
 	}
-	p := prober{explainer: explainer{compiler: c}, universe: u, constants: d.Constants, left: min(maxProbes, int(maxProbeCost/c.program.work))}
-	f := causeFinder{prober: &p, events: d.Events, readable: []int{c.own.Slot}}
+	probes := min(maxProbes, int(maxProbeCost/c.program.unitCost))
+	p := prober{explainer: explainer{compiler: c}, universe: u, constants: d.Constants, probesLeft: probes}
+	f := causeFinder{prober: &p, events: d.Events, readable: []int{c.ownTable.Slot}}
 	for _, item := range d.Items {
 		f.addReadable(item.Tree.root)
 	}
-	// If the subject's own values suffice for the item, an aggregate of the universe is missing.
+	// If the subject's own values suffice for the item, then the missing part must be an aggregate
+	// of the universe.
 	root := c.items[d.Item].Tree.root
-	c.typical = c.measure(root).across && !f.lacks(root, route{})
-	cause := f.cause(root, site{})
+	c.subjectIsTypical = c.measure(root).acrossUniverse && !f.isMissing(root, route{})
+	cause := f.diagnose(root, partSite{})
 	if p.err != nil {
-		return Cause{}, universeError(p.err)
+		return Cause{}, dropProbeError(p.err)
 	}
 	return cause, nil
 }
@@ -131,11 +158,12 @@ func (d *Diagnosis) Run(u Universe) (Cause, error) {
 type causeFinder struct {
 	*prober
 	events []Column
-	// readable are the tables that the query names. Its user may read these, but perhaps not the
-	// other tables that their formulas read.
+	// readable holds the slots of the tables that the query names. The user may read these tables,
+	// but may have no access to other tables that formulas read.
 	readable []int
 }
 
+// addReadable records the tables that a node and its descendants name.
 func (c *causeFinder) addReadable(n *node) {
 	if table, ok := c.catalog.Table(n.table); ok {
 		c.readable = appendNew(c.readable, table.Slot)
@@ -145,81 +173,91 @@ func (c *causeFinder) addReadable(n *node) {
 	}
 }
 
-// site is where a part stands in an expression, and at which report it is evaluated.
-type site struct {
+// partSite describes where a part is in an expression, and at which report it is evaluated.
+type partSite struct {
 	route
-	now     route  // to the same subject at the query's date
-	past    bool   // the route leaves the newest report
-	formula string // the innermost formula around the part whose table is readable
-	private bool   // the part is in the definition of a formula whose table is not readable
+	// now is the route to the same subject at the date of the query.
+	now route
+	// past is true if the route leads to a report before the newest report.
+	past bool
+	// formula is the innermost enclosing formula whose table is readable.
+	formula string
+	// private is true if the part is in the definition of a formula whose table is not readable.
+	private bool
 }
 
 // step returns the site of the step that a window picks.
-func (s site) step(w *window, inner context, past bool) site {
-	s.route, s.past = s.then(w, inner), s.past || past
-	return s
+func (p partSite) step(w *window, inner evalContext, past bool) partSite {
+	p.route = p.then(w, inner)
+	p.past = p.past || past
+	return p
 }
 
-// cause returns why a node is missing.
-func (c *causeFinder) cause(n *node, s site) Cause {
+// diagnose returns the reason why a node is missing.
+func (c *causeFinder) diagnose(n *node, s partSite) Cause {
 	switch {
 	case c.err != nil, n.op == opFormula && c.isOutside(n):
 		return Cause{}
 	case n.op == opName:
-		return c.ofName(n, s)
+		return c.diagnoseName(n, s)
 	case n.op == opFormula:
-		if s.private = s.private || !slices.Contains(c.readable, n.formula.table.Slot); !s.private {
-			s.formula = spelled(&node{op: opName, table: n.table, name: n.name})
+		s.private = s.private || !slices.Contains(c.readable, n.formula.table.Slot)
+		if !s.private {
+			s.formula = canonicalText(&node{op: opName, table: n.table, name: n.name})
 		}
 	case n.op == opAnd, n.op == opOr, n.op == opCall && n.fn.Name == "coalesce":
-		return c.ofAny(n.args, s)
+		return c.diagnoseAny(n.args, s)
 	case n.op != opCall:
 	case n.fn.Name == "if":
-		return c.ofBranches(n, s)
+		return c.diagnoseIf(n, s)
 	case n.fn.Family == syntax.OfPeriods:
-		return c.concealed(c.overTime(n, s), n, s)
+		return c.conceal(c.diagnoseOverTime(n, s), n, s)
 	}
-	cause := c.ofAll(n.args, s)
+	cause := c.diagnoseAll(n.args, s)
 	if cause.Remedy.New != "" && comparesPeriods(n) {
 		return c.withLastValue(cause, n, s)
 	}
 	return cause
 }
 
-func (c *causeFinder) ofName(n *node, s site) Cause {
-	if i := c.named(n); i >= 0 {
+// diagnoseName diagnoses the name of a column or an indicator. A missing attribute has no cause.
+func (c *causeFinder) diagnoseName(n *node, s partSite) Cause {
+	if i := c.namedItem(n); i >= 0 {
 		defer func(item int) { c.item = item }(c.item)
 		c.item = i
-		return c.cause(c.items[i].Tree.root, s)
+		return c.diagnose(c.items[i].Tree.root, s)
 	}
-	if isAttribute(n) || c.isAt(n) {
+	if isAttribute(n) || c.isQueryDate(n) {
 		return Cause{}
 	}
-	return c.concealed(c.ofIndicator(n, s), n, s)
+	return c.conceal(c.diagnoseIndicator(n, s), n, s)
 }
 
-// concealed removes the details of a cause in a node if the user may lack access to them. Details
-// that the node itself has found come from its clock; its arguments have concealed their own.
-func (c *causeFinder) concealed(cause Cause, n *node, s site) Cause {
+// conceal removes the details from the cause of node n if the user may have no access to them. It
+// checks only the clock of n, because details that come from the arguments of n have already been
+// checked.
+func (c *causeFinder) conceal(cause Cause, n *node, s partSite) Cause {
 	switch {
 	case cause.Lack == NoLack:
 		return Cause{}
 	case cause.Formula != "":
 		return Cause{Lack: cause.Lack, Formula: cause.Formula}
 	case s.private || !slices.Contains(c.readable, c.clockOf(n).Slot):
-		if s.formula == "" { // the query has a function over time of such a formula
-			s.formula = spelled(n)
+		// If no formula encloses n, then n is a function over time that reads such a formula.
+		if s.formula == "" {
+			s.formula = canonicalText(n)
 		}
 		return Cause{Lack: cause.Lack, Formula: s.formula}
 	}
 	return cause
 }
 
-// ofAny returns the first cause among alternatives.
-func (c *causeFinder) ofAny(args []*node, s site) Cause {
+// diagnoseAny returns the first cause among operands of which any single operand could supply a
+// value.
+func (c *causeFinder) diagnoseAny(args []*node, s partSite) Cause {
 	for _, arg := range args {
-		if c.lacks(arg, s.route) {
-			if cause := c.cause(arg, s); cause.Lack != NoLack {
+		if c.isMissing(arg, s.route) {
+			if cause := c.diagnose(arg, s); cause.Lack != NoLack {
 				return cause
 			}
 		}
@@ -227,14 +265,14 @@ func (c *causeFinder) ofAny(args []*node, s site) Cause {
 	return Cause{}
 }
 
-// ofAll returns the first cause among operands that are all needed. If an operand is missing
-// without a cause, no remedy for another operand would help.
-func (c *causeFinder) ofAll(args []*node, s site) (first Cause) {
+// diagnoseAll returns the first cause among operands that are all needed. It returns no cause if
+// any operand is missing without a cause, because no remedy for another operand would then help.
+func (c *causeFinder) diagnoseAll(args []*node, s partSite) (first Cause) {
 	for _, arg := range args {
-		if !c.lacks(arg, s.route) {
+		if !c.isMissing(arg, s.route) {
 			continue
 		}
-		cause := c.cause(arg, s)
+		cause := c.diagnose(arg, s)
 		if cause.Lack == NoLack {
 			return cause
 		}
@@ -245,38 +283,45 @@ func (c *causeFinder) ofAll(args []*node, s site) (first Cause) {
 	return first
 }
 
-// ofBranches diagnoses if. An unknown condition takes the second branch, but has not chosen it.
-func (c *causeFinder) ofBranches(n *node, s site) Cause {
+// diagnoseIf diagnoses a call to if. An unknown condition falls through to the second branch, so
+// either the condition or that branch can be the cause.
+func (c *causeFinder) diagnoseIf(n *node, s partSite) Cause {
 	switch condition := n.args[0]; {
-	case c.lacks(condition, s.route):
-		return c.ofAny([]*node{condition, n.args[2]}, s)
-	case c.measure(condition).across: // one subject does not show which branch is taken
+	case c.isMissing(condition, s.route):
+		return c.diagnoseAny([]*node{condition, n.args[2]}, s)
+	case c.measure(condition).acrossUniverse:
+		// A single subject does not show which branch is taken.
 		return Cause{}
-	case c.probe(s.route, c.bodyOf(condition)) == 1:
-		return c.ofAny(n.args[1:2], s)
+	case c.probe(s.route, c.compileFuncOf(condition)) == 1:
+		return c.diagnoseAny(n.args[1:2], s)
 	}
-	return c.ofAny(n.args[2:], s)
+	return c.diagnoseAny(n.args[2:], s)
 }
 
-// Thresholds returns the constants of a condition whose values cannot change the diagnosis of a
-// subject for which it is unknown. Applications vary these from request to request.
+// Thresholds returns the indexes of the constants that cannot affect the diagnosis of a subject for
+// which the condition is unknown. Applications vary these constants between requests, so a cached
+// diagnosis can ignore them.
 func (t *Tree) Thresholds() []int { return appendThresholds(nil, t.root, opMissing) }
 
-// appendThresholds searches one chain of "and" or of "or"; chain is opMissing until it has begun.
-// If such a chain is unknown, all its unknown comparisons count, whatever the others yield.
+// appendThresholds appends the thresholds in one chain of "and" or one chain of "or". chain is the
+// operator of the chain, or opMissing before the chain has begun. If such a chain is unknown, all
+// of its unknown comparisons count, whatever the results of the other comparisons are.
 func appendThresholds(dst []int, n *node, chain op) []int {
 	switch n.op {
 	case opAnd, opOr:
-		if !slices.ContainsFunc(n.args, isFixed) {
+		if !slices.ContainsFunc(n.args, isConstantExpr) {
 			if chain != opMissing && chain != n.op {
 				return dst
 			}
 			chain = n.op
 		}
 		return appendThresholds(appendThresholds(dst, n.args[0], chain), n.args[1], chain)
-	case opEqual, opUnequal, opLess, opAtMost, opGreater, opAtLeast, opBetween, opIsMissing, opIn, opHas, opContains, opStartsWith, opEndsWith:
-		fixed := slices.DeleteFunc(slices.Clone(n.args), func(arg *node) bool { return !isFixed(arg) || arg.op == opMissing })
-		if n.op != opIsMissing && (isFixed(n) || len(fixed) != len(n.args)-1 || (n.op == opBetween || n.op == opIn) && isFixed(n.args[0])) {
+	case opEqual, opUnequal, opLess, opAtMost, opGreater, opAtLeast, opBetween, opIsMissing, opIn,
+		opHas, opContains, opStartsWith, opEndsWith:
+		fixed := slices.DeleteFunc(slices.Clone(n.args), func(arg *node) bool { return !isConstantExpr(arg) || arg.op == opMissing })
+		oneVariable := !isConstantExpr(n) && len(fixed) == len(n.args)-1
+		variableBound := (n.op == opBetween || n.op == opIn) && isConstantExpr(n.args[0])
+		if n.op != opIsMissing && (!oneVariable || variableBound) {
 			return dst
 		}
 		for _, arg := range fixed {
@@ -291,7 +336,10 @@ func appendThresholds(dst []int, n *node, chain op) []int {
 	return dst
 }
 
-// isFixed reports whether a node consists of literals, parameters and operators.
-func isFixed(n *node) bool {
-	return n.op != opName && n.op != opTag && n.op != opCall && !slices.ContainsFunc(n.args, func(arg *node) bool { return !isFixed(arg) })
+// isConstantExpr reports whether a node consists only of literals, parameters and operators.
+func isConstantExpr(n *node) bool {
+	if n.op == opName || n.op == opTag || n.op == opCall {
+		return false
+	}
+	return !slices.ContainsFunc(n.args, func(arg *node) bool { return !isConstantExpr(arg) })
 }

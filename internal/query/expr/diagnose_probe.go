@@ -6,36 +6,41 @@ import (
 	"sync"
 )
 
-// Limits of the diagnosis of one subject.
+// These constants limit the diagnosis of one subject.
 const (
-	maxProbes    = 256
-	maxProbeCost = 1 << 23 // in the unit of Program.Cost, if each probe ran the whole query
+	maxProbes = 256
+	// maxProbeCost is in the unit of Program.Cost. Each probe is charged the cost of the whole
+	// query.
+	maxProbeCost = 1 << 23
 )
 
-// prober evaluates parts of an expression for one subject. After an error all values are missing.
+// prober evaluates parts of an expression for one subject. After an error, every probe returns a
+// missing value.
 type prober struct {
 	explainer
-	universe  Universe
-	constants []Constant
-	left      int // probes
-	err       error
+	universe   Universe
+	constants  []Constant
+	probesLeft int
+	err        error
 }
 
-// probe returns a value at the end of a route, as a number.
-func (p *prober) probe(r route, compile body) float64 {
-	if p.left--; p.left < 0 && p.err == nil {
+// probe compiles and runs an expression at the end of a route, and returns its value as a number.
+func (p *prober) probe(r route, compile compileFunc) float64 {
+	p.probesLeft--
+	if p.probesLeft < 0 && p.err == nil {
 		p.err = ErrLimit
 	}
 	if p.err != nil {
 		return missing
 	}
-	p.program = &Program{passes: []*code{new(code)}}
-	var v value
-	if v, p.err = p.along(r, compile); p.err != nil {
+	p.program = &Program{passes: []*instructionList{new(instructionList)}}
+	var v compiledValue
+	if v, p.err = p.compileAlong(r, compile); p.err != nil {
 		return missing
 	}
-	p.show(value{typ: Number, id: p.asNumber(v, context{})}, needBoth)
-	m, result := NewMachine(p.end()), missing
+	p.addResult(compiledValue{typ: Number, id: p.asNumber(v, evalContext{})}, needBoth)
+	m := NewMachine(p.finish())
+	result := missing
 	m.Begin(p.constants)
 	p.err = m.Finish(p.universe, func(_ int, results *Results) error {
 		for i := range results.Members.Rows {
@@ -46,37 +51,41 @@ func (p *prober) probe(r route, compile body) float64 {
 	return result
 }
 
-func (p *prober) has(r route, compile body) bool { return !math.IsNaN(p.probe(r, compile)) }
+// hasValue reports whether an expression has a value at the end of a route.
+func (p *prober) hasValue(r route, compile compileFunc) bool { return !math.IsNaN(p.probe(r, compile)) }
 
-// lacks reports whether a node is missing at the end of a route.
-func (p *prober) lacks(n *node, r route) bool {
+// isMissing reports whether a node is missing at the end of a route.
+func (p *prober) isMissing(n *node, r route) bool {
+	// A literal needs no probe.
 	if n.op <= opList {
 		return n.op == opMissing
 	}
-	return !p.has(r, p.bodyOf(n))
+	return !p.hasValue(r, p.compileFuncOf(n))
 }
 
-func (p *prober) bodyOf(n *node) body {
-	return func(at context) (value, error) { return p.node(n, at) }
+func (p *prober) compileFuncOf(n *node) compileFunc {
+	return func(ctx evalContext) (compiledValue, error) { return p.compileNode(n, ctx) }
 }
 
-// one has a value at every step that has a report.
-func (p *prober) one(at context) (value, error) {
-	return value{typ: Number, id: p.immediate(1, at)}, nil
+// constantOne compiles the number 1, which has a value at every step that has a report.
+func (p *prober) constantOne(ctx evalContext) (compiledValue, error) {
+	return compiledValue{typ: Number, id: p.immediate(1, ctx)}, nil
 }
 
-func (p *prober) dayIn(t Table) body {
-	return func(at context) (value, error) { return p.attribute(ReportDate, t, at), nil }
+// reportDateIn returns an expression for the date of the report in a table.
+func (p *prober) reportDateIn(t Table) compileFunc {
+	return func(ctx evalContext) (compiledValue, error) { return p.compileAttribute(ReportDate, t, ctx), nil }
 }
 
-// where returns a number that is missing unless all of needed have values.
-func (p *prober) where(number body, needed ...body) body {
-	return func(at context) (value, error) {
-		v, err := number(at)
+// requiring returns an expression that equals number where all of needed have values, and is
+// missing elsewhere.
+func (p *prober) requiring(number compileFunc, needed ...compileFunc) compileFunc {
+	return func(ctx evalContext) (compiledValue, error) {
+		v, err := number(ctx)
 		for i := 0; err == nil && i < len(needed); i++ {
-			var need value
-			if need, err = needed[i](at); err == nil {
-				v.id = p.choose(at, Number, p.missing(need, at), -1, v.id)
+			var need compiledValue
+			if need, err = needed[i](ctx); err == nil {
+				v.id = p.emitSelect(ctx, Number, p.emitIsMissing(need, ctx), -1, v.id)
 			}
 		}
 		return v, err
@@ -84,41 +93,46 @@ func (p *prober) where(number body, needed ...body) body {
 }
 
 // absence returns the condition that a value is missing.
-func (p *prober) absence(of body) body {
-	return func(at context) (value, error) {
-		v, err := of(at)
+func (p *prober) absence(compile compileFunc) compileFunc {
+	return func(ctx evalContext) (compiledValue, error) {
+		v, err := compile(ctx)
 		if err == nil {
-			v.typ, v.id = Condition, p.missing(v, at)
+			v.typ, v.id = Condition, p.emitIsMissing(v, ctx)
 		}
 		return v, err
 	}
 }
 
-// scan applies another function to the steps of a call, however few of them have a value.
-func (p *prober) scan(call *node, r route, id functionID, arg body) float64 {
-	return p.probe(r, func(at context) (value, error) {
-		w, inner, err := p.plan(call, at)
+// scan applies the function id to arg over the steps of call. The function yields a result even if
+// only one step has a value.
+func (p *prober) scan(call *node, r route, id functionID, arg compileFunc) float64 {
+	return p.probe(r, func(ctx evalContext) (compiledValue, error) {
+		w, inner, err := p.planCall(call, ctx)
 		if err != nil {
-			return value{}, err
+			return compiledValue{}, err
 		}
-		w.fn, w.row, w.need, w.param, w.walk.Whole = id, probeFunctions()[id], 1, 0, false
-		v, err := p.reduce(w, at, inner, arg)
-		return value{typ: Number, id: v.id}, err
+		w.fn, w.function = id, probeFunctions()[id]
+		w.minValues = 1
+		w.param = 0
+		w.walk.Whole = false
+		v, err := p.compileWindow(w, ctx, inner, arg)
+		return compiledValue{typ: Number, id: v.id}, err
 	})
 }
 
-// firstDay returns the day of the oldest report with a value, up to the end of a route, in the
-// table through which a function of n would step.
-func (p *prober) firstDay(n *node, r route, needed body) float64 {
-	history := callAround(fnCumsum, n)
-	return p.scan(history, r, fnMin, p.where(p.dayIn(p.clockOf(history)), needed))
+// firstDay returns the day of the oldest report in which needed has a value. It searches the
+// history up to the end of the route, in the table that would be the clock of a function over n.
+func (p *prober) firstDay(n *node, r route, needed compileFunc) float64 {
+	history := wrapInCall(fnCumsum, n)
+	return p.scan(history, r, fnMin, p.requiring(p.reportDateIn(p.clockOf(history)), needed))
 }
 
-func callAround(id functionID, n *node) *node {
-	return &node{op: opCall, fn: probeFunctions()[id], args: []*node{n}, pos: n.pos, home: n.home}
+// wrapInCall returns a call of the function id with n as its argument.
+func wrapInCall(id functionID, n *node) *node {
+	return &node{op: opCall, fn: probeFunctions()[id], args: []*node{n}, pos: n.pos, formulaTable: n.formulaTable}
 }
 
-// probeFunctions has the functions over time that a diagnosis applies.
+// probeFunctions returns the functions over time that a diagnosis applies.
 var probeFunctions = sync.OnceValue(func() map[functionID]*function {
 	byID := map[functionID]*function{}
 	for _, call := range []string{"sum(x, 2d)", "min(x, 2d)", "since(x, 2d)", "last(x, 2d)", "cumsum(x)"} {
@@ -131,20 +145,23 @@ var probeFunctions = sync.OnceValue(func() map[functionID]*function {
 	return byID
 })
 
-// standIn compiles a function of the universe for a subject that is alone. The result is missing
-// where the subject's own arguments make the function missing. Its value means nothing. If
-// c.typical is set, missing arguments also make an aggregate such as median missing.
-func (c *compiler) standIn(n *node, at context) (value, error) {
-	v, needed := value{typ: Number, id: c.immediate(1, at)}, n.args
-	if !n.fn.perSubject && (!c.typical || n.fn.id == fnCount) {
+// standIn compiles a placeholder for a function of the universe, because a diagnosis has only one
+// subject. The placeholder is missing where the subject's own arguments would make the function
+// missing. Its value is otherwise meaningless. If subjectIsTypical is set, missing arguments also
+// make a group result such as median missing.
+func (c *compiler) standIn(n *node, ctx evalContext) (compiledValue, error) {
+	v := compiledValue{typ: Number, id: c.immediate(1, ctx)}
+	needed := n.args
+	if !n.fn.perSubject && (!c.subjectIsTypical || n.fn.id == fnCount) {
+		// Only the expression after "by =" is needed.
 		needed = n.args[len(n.operands()):]
 	}
 	for _, arg := range needed {
-		of, err := c.node(arg, at)
+		operand, err := c.compileNode(arg, ctx)
 		if err != nil {
 			return v, err
 		}
-		v.id = c.choose(at, Number, c.missing(of, at), -1, v.id)
+		v.id = c.emitSelect(ctx, Number, c.emitIsMissing(operand, ctx), -1, v.id)
 	}
 	return v, nil
 }
@@ -154,15 +171,16 @@ func (c *compiler) isOutside(n *node) bool {
 	return slices.Contains(c.outside, Column{n.formula.table.Slot, n.formula.Column})
 }
 
-// undecided keeps a stand-in from deciding "and" or "or": wherever an operand that depends on the
-// universe is known, it gets the value that leaves the result to the other operand.
-func (c *compiler) undecided(n *node, operand int, id int32, at context) int32 {
-	if !c.solitary || !c.measure(n.args[operand]).across {
+// neutralizeOperand keeps a placeholder (see standIn) from deciding an "and" or an "or". If the
+// operand depends on the universe, then wherever it is known, it gets the neutral value: true for
+// "and", and false for "or".
+func (c *compiler) neutralizeOperand(n *node, operand int, id int32, ctx evalContext) int32 {
+	if !c.diagnosing || !c.measure(n.args[operand]).acrossUniverse {
 		return id
 	}
-	neutral := c.or(id, c.emit(at, codeNot, Condition, id), at)
+	neutral := c.emitOr(id, c.emit(ctx, codeNot, Condition, id), ctx)
 	if n.op == opOr {
-		return c.emit(at, codeNot, Condition, neutral)
+		return c.emit(ctx, codeNot, Condition, neutral)
 	}
 	return neutral
 }

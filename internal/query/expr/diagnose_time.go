@@ -8,23 +8,30 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// The rules of a diagnosis for what reads reports: indicators, of, and functions over time.
+// This file has the rules of a diagnosis for the nodes that read reports: indicators, calls to
+// of(), and functions over time.
 
-func (c *causeFinder) ofIndicator(n *node, s site) Cause {
-	place, in, err := c.indicator(n)
-	if err != nil || slices.Contains(c.events, Column{place.Table, in.Column}) {
+// diagnoseIndicator diagnoses a stored indicator.
+func (c *causeFinder) diagnoseIndicator(n *node, s partSite) Cause {
+	place, indicator, err := c.resolveIndicator(n)
+	if err != nil || slices.Contains(c.events, Column{place.Table, indicator.Column}) {
 		return Cause{}
 	}
 	place.Within = Span{}
-	stored := func(at context) (value, error) { return value{typ: Number, id: c.column(place, in, at)}, nil }
-	if c.has(s.route, stored) { // the expression rejects the report for its age or its span
+	stored := func(ctx evalContext) (compiledValue, error) {
+		return compiledValue{typ: Number, id: c.emitColumn(place, indicator, ctx)}, nil
+	}
+	// If the value is stored, then the expression itself rejects the report for its age or its
+	// span.
+	if c.hasValue(s.route, stored) {
 		return Cause{}
 	}
-	return c.ofAbsence(n, s, stored)
+	return c.diagnoseAbsence(n, s, stored)
 }
 
-// ofAbsence diagnoses a node by the history of the stored value that it lacks.
-func (c *causeFinder) ofAbsence(n *node, s site, stored body) Cause {
+// diagnoseAbsence diagnoses a node that lacks a stored value, by looking at the history of that
+// value.
+func (c *causeFinder) diagnoseAbsence(n *node, s partSite, stored compileFunc) Cause {
 	if math.IsNaN(c.firstDay(n, s.route, stored)) {
 		if !s.past {
 			return Cause{}
@@ -35,135 +42,152 @@ func (c *causeFinder) ofAbsence(n *node, s site, stored body) Cause {
 	if s.past {
 		lack = Gap
 	}
-	cause := datedCause(lack, n, c.probe(s.route, c.dayIn(c.clockOf(callAround(fnLast, n)))))
-	cause.Remedy = c.lastValue(n, s)
+	clock := c.clockOf(wrapInCall(fnLast, n))
+	cause := datedCause(lack, n, c.probe(s.route, c.reportDateIn(clock)))
+	cause.Remedy = c.proposeLastValue(n, s)
 	return cause
 }
 
-// datedCause returns no cause if the day is missing: the subject never had such a report.
+// datedCause returns a cause with a day. It returns no cause if the day is missing, because the
+// subject then never had such a report.
 func datedCause(lack Lack, n *node, day float64) Cause {
 	if math.IsNaN(day) {
 		return Cause{}
 	}
-	return Cause{Lack: lack, Part: spelled(n), Day: int64(day), Dated: true}
+	return Cause{Lack: lack, Part: canonicalText(n), Day: int64(day), Dated: true}
 }
 
-func (c *causeFinder) overTime(n *node, s site) Cause {
+// diagnoseOverTime selects the rule for a function over time.
+func (c *causeFinder) diagnoseOverTime(n *node, s partSite) Cause {
 	if n.fn.id == fnSQ || n.fn.id == fnTTM {
-		return c.withLastValue(c.ofQuarters(n, s), n, s)
+		return c.withLastValue(c.diagnoseQuarters(n, s), n, s)
 	}
-	w, inner, err := c.plan(n, s.at)
-	if c.err = cmp.Or(c.err, err); err != nil {
+	w, inner, err := c.planCall(n, s.ctx)
+	c.err = cmp.Or(c.err, err)
+	if err != nil {
 		return Cause{}
 	}
 	switch {
 	case n.fn.id == fnOf:
-		return c.ofOther(n, s, w, inner)
-	case n.last, n.fn.id == fnLast: // these ask for what there is within a limit
+		return c.diagnoseOtherSubject(n, s, w, inner)
+	case n.last, n.fn.id == fnLast:
+		// These calls take whatever exists within a limit, so finding nothing is not a lack.
 		return Cause{}
 	case n.fn.Window:
-		return c.ofWindow(n, s, w, inner)
+		return c.diagnoseWindow(n, s, w, inner)
 	case w.fn == fnAgo:
-		return c.withLastValue(c.ofPick(n, s, w, inner), n, s)
+		return c.withLastValue(c.diagnosePick(n, s, w, inner), n, s)
 	}
-	return c.withLastValue(c.ofAll(n.args, s), n, s)
+	return c.withLastValue(c.diagnoseAll(n.args, s), n, s)
 }
 
-func (c *causeFinder) ofOther(n *node, s site, w *window, inner context) Cause {
-	if key := n.key(); key != nil && c.lacks(key, s.route) {
-		return c.cause(key, s)
+// diagnoseOtherSubject diagnoses a call to of(). It checks the key, then the other subject's
+// report, and then the argument.
+func (c *causeFinder) diagnoseOtherSubject(n *node, s partSite, w *window, inner evalContext) Cause {
+	if key := n.computedKey(); key != nil && c.isMissing(key, s.route) {
+		return c.diagnose(key, s)
 	}
-	reported := func(at context) (value, error) {
-		w, inner, _ := c.plan(n, at) // of has no span that could be wrong
-		return c.pick(w, at, inner, c.one)
+	reported := func(ctx evalContext) (compiledValue, error) {
+		w, inner, _ := c.planCall(n, ctx) // This cannot fail, because of() has no span.
+		return c.compilePick(w, ctx, inner, c.constantOne)
 	}
-	if !c.has(s.route, reported) {
-		return c.ofAbsence(n, s, reported)
+	if !c.hasValue(s.route, reported) {
+		return c.diagnoseAbsence(n, s, reported)
 	}
 	s = s.step(w, inner, false)
-	w, inner, _ = c.plan(n, s.now.at)
+	w, inner, _ = c.planCall(n, s.now.ctx)
 	s.now = s.now.then(w, inner)
-	cause := c.ofAll(n.withoutKey().args, s)
-	cause.Other = cmp.Or(cause.Other, spelled(n))
+	cause := c.diagnoseAll(n.withoutKey().args, s)
+	cause.Other = cmp.Or(cause.Other, canonicalText(n))
 	return cause
 }
 
-// ofQuarters diagnoses sq and ttm.
-func (c *causeFinder) ofQuarters(n *node, s site) Cause {
+// diagnoseQuarters diagnoses sq and ttm.
+func (c *causeFinder) diagnoseQuarters(n *node, s partSite) Cause {
 	x := n.args[0]
-	place, in, _ := c.indicator(x) // it has compiled
-	stored := func(at context) (value, error) { return value{typ: Number, id: c.column(place, in, at)}, nil }
-	if !c.has(s.route, stored) {
-		return c.ofIndicator(x, s)
+	place, indicator, _ := c.resolveIndicator(x) // This cannot fail, because the query has compiled.
+	stored := func(ctx evalContext) (compiledValue, error) {
+		return compiledValue{typ: Number, id: c.emitColumn(place, indicator, ctx)}, nil
 	}
+	if !c.hasValue(s.route, stored) {
+		return c.diagnoseIndicator(x, s)
+	}
+	// months is how far back the function needs reports.
 	months := yearMonths - quarterMonths
-	if in.Kind == YTD && n.fn.id == fnSQ {
+	if indicator.Kind == YTD && n.fn.id == fnSQ {
 		months = quarterMonths
-	} else if in.Kind == YTD {
+	} else if indicator.Kind == YTD {
 		months = yearMonths
 	}
 	place.Within = Span{}
-	return c.ofReports(n, s, &Walk{Months: months}, 1, c.firstDay(x, s.route, stored))
+	return c.diagnoseAbsentReports(n, s, &Walk{Months: months}, 1, c.firstDay(x, s.route, stored))
 }
 
-// ofPick diagnoses a function that reads one earlier report, and perhaps the current one.
-func (c *causeFinder) ofPick(n *node, s site, w *window, inner context) Cause {
+// diagnosePick diagnoses a function that reads one earlier report, and possibly also the current
+// report.
+func (c *causeFinder) diagnosePick(n *node, s partSite, w *window, inner evalContext) Cause {
 	earlier := s.step(w, inner, true)
-	reported := c.has(earlier.route, c.one)
+	reported := c.hasValue(earlier.route, c.constantOne)
+	missingNow := func(arg *node) bool { return c.isMissing(arg, s.route) }
 	switch {
-	case (n.fn.steps == 2 || !reported) && slices.ContainsFunc(n.args, func(arg *node) bool { return c.lacks(arg, s.route) }):
-		return c.ofAll(n.args, s)
+	case (n.fn.steps == 2 || !reported) && slices.ContainsFunc(n.args, missingNow):
+		return c.diagnoseAll(n.args, s)
 	case reported:
-		cause := c.ofAll(n.args, earlier)
-		cause.Call = cmp.Or(cause.Call, spelled(n))
+		cause := c.diagnoseAll(n.args, earlier)
+		cause.Call = cmp.Or(cause.Call, canonicalText(n))
 		return cause
 	case w.walk.Kind == FiscalYear:
 		w = &window{walk: Walk{Months: yearMonths}}
 	}
-	return c.ofReports(n, s, &w.walk, 1, c.firstDay(n, s.route, c.one))
+	return c.diagnoseAbsentReports(n, s, &w.walk, 1, c.firstDay(n, s.route, c.constantOne))
 }
 
-// ofReports diagnoses a call for which whole reports are absent, within so many steps of a walk.
-// first is the day on which the history begins.
-func (c *causeFinder) ofReports(n *node, s site, w *Walk, steps int, first float64) Cause {
+// diagnoseAbsentReports diagnoses a call that lacks whole reports within the given number of steps
+// of a walk. first is the day on which the history begins.
+func (c *causeFinder) diagnoseAbsentReports(n *node, s partSite, w *Walk, steps int, first float64) Cause {
 	clock := c.clockOf(n)
-	day := c.probe(s.route, c.dayIn(clock))
+	day := c.probe(s.route, c.reportDateIn(clock))
 	if math.IsNaN(day + first) {
 		return Cause{}
 	}
-	slack := [...]int64{28, 10, 0}[clock.fineness()] // days between a report and the end of its period
+	// slack is the number of days by which a report may differ from the end of its period.
+	slack := [...]int64{28, 10, 0}[clock.fineness()]
 	if w.Reports > 0 || int64(first) > w.Back(int64(day), steps)+slack {
 		return datedCause(ShortHistory, n, first)
 	}
-	return Cause{Lack: Gap, Part: spelled(n)}
+	return Cause{Lack: Gap, Part: canonicalText(n)}
 }
 
-func (c *causeFinder) ofWindow(n *node, s site, w *window, inner context) Cause {
-	var args []body
+// diagnoseWindow diagnoses a function over a window. It counts the steps at which all arguments
+// have values. If they are too few, it descends into the newest step that lacks a value.
+func (c *causeFinder) diagnoseWindow(n *node, s partSite, w *window, inner evalContext) Cause {
+	var args []compileFunc
 	for _, arg := range n.args {
-		args = append(args, c.bodyOf(arg))
+		args = append(args, c.compileFuncOf(arg))
 	}
-	complete := c.where(c.one, args...)
+	complete := c.requiring(c.constantOne, args...)
 	values := 0
 	if sum := c.scan(n, s.route, fnSum, complete); sum > 0 {
 		values = int(sum)
 	}
-	remedy := c.leastCount(n, s, w, values)
-	if values >= w.need && remedy.New == "" { // it needs the current value, or its result is undefined
-		if w.row.reducer != byPlace {
+	remedy := c.proposeMinCount(n, s, w, values)
+	if values >= w.minValues && remedy.New == "" {
+		// There are enough values. Either the function needs the current value, or its result is
+		// undefined.
+		if w.function.reducer != byPercentile {
 			return Cause{}
 		}
-		return c.withLastValue(c.ofAll(n.args, s), n, s)
+		return c.withLastValue(c.diagnoseAll(n.args, s), n, s)
 	}
 	var cause Cause
 	switch step := c.scan(n, s.route, fnSince, c.absence(complete)); {
-	case values < w.need && !math.IsNaN(step):
-		cause = c.ofAll(n.args, s.step(w.step(int(step)), inner, step > 0))
-		cause.Call = cmp.Or(cause.Call, spelled(n))
+	case values < w.minValues && !math.IsNaN(step):
+		cause = c.diagnoseAll(n.args, s.step(w.pickStep(int(step)), inner, step > 0))
+		cause.Call = cmp.Or(cause.Call, canonicalText(n))
 	case w.walk.Kind == Dated:
-		cause = c.ofReports(n, s, &w.walk, 1, c.firstDay(n, s.route, c.one))
+		cause = c.diagnoseAbsentReports(n, s, &w.walk, 1, c.firstDay(n, s.route, c.constantOne))
 	default:
-		cause = c.ofReports(n, s, &w.walk, w.need-1, c.firstDay(n, s.route, c.one))
+		cause = c.diagnoseAbsentReports(n, s, &w.walk, w.minValues-1, c.firstDay(n, s.route, c.constantOne))
 	}
 	if remedy.New == "" || isTotal(n) {
 		return c.withLastValue(cause, n, s)
@@ -172,27 +196,27 @@ func (c *causeFinder) ofWindow(n *node, s site, w *window, inner context) Cause 
 	return cause
 }
 
-// isTotal reports whether the result of a window grows with the number of its values, so that a
-// least count would pass a part off as the whole.
+// isTotal reports whether the result of a window grows with its number of values. Accepting fewer
+// values would then present a partial total as the whole.
 func isTotal(n *node) bool {
 	return n.fn.id == fnSum || n.fn.id == fnCount || n.fn.reducer == byProduct
 }
 
-// comparesPeriods reports whether a node combines operands of which one is from a certain earlier
-// period, as x / ago(x, 1d) does.
+// comparesPeriods reports whether a node combines a value from a specific earlier period with
+// another operand that is not constant, as x / ago(x, 1d) does.
 func comparesPeriods(n *node) bool {
 	for _, arg := range n.operands() {
-		if callOf(arg, "ago") != nil || callOf(arg, "eom") != nil {
-			return slices.ContainsFunc(n.operands(), func(other *node) bool { return other != arg && !isFixed(other) })
+		if findCall(arg, "ago") != nil || findCall(arg, "eom") != nil {
+			return slices.ContainsFunc(n.operands(), func(other *node) bool { return other != arg && !isConstantExpr(other) })
 		}
 	}
 	return false
 }
 
-// leastCount proposes that a window accepts fewer values. It leaves room for subjects that have
-// fewer values than this subject.
-func (c *causeFinder) leastCount(n *node, s site, w *window, values int) Replacement {
-	if values == 0 || values >= w.need && !w.walk.Whole {
+// proposeMinCount proposes a lower minimum number of values for a window. It leaves a margin of one
+// fifth for subjects that have fewer values than the diagnosed subject.
+func (c *causeFinder) proposeMinCount(n *node, s partSite, w *window, values int) Replacement {
+	if values == 0 || values >= w.minValues && !w.walk.Whole {
 		return Replacement{}
 	}
 	tolerant := *n
@@ -200,42 +224,50 @@ func (c *causeFinder) leastCount(n *node, s site, w *window, values int) Replace
 	return c.replacement(n, &tolerant, s)
 }
 
-// withLastValue replaces the remedy of a cause inside a node that compares or adds periods. An
-// earlier value or a shorter window in one period would falsify the node, so only an earlier result
-// of the whole node is proposed.
-func (c *causeFinder) withLastValue(cause Cause, n *node, s site) Cause {
+// withLastValue replaces the remedy of a cause inside a node that compares or adds periods. Using
+// an earlier value or a shorter window for only one of the periods would falsify the result. The
+// only safe proposal is therefore an earlier result of the whole node.
+func (c *causeFinder) withLastValue(cause Cause, n *node, s partSite) Cause {
 	cause.Remedy = Replacement{}
-	number := n.op >= opAdd && n.op <= opPower && !c.measure(n).across ||
-		n.op == opCall && n.fn.Family == syntax.OfPeriods && n.fn.id != fnCross
-	if number && (cause.Lack == NewestLacks || cause.Lack == Gap) {
-		cause.Remedy = c.lastValue(n, s)
+	isArithmetic := n.op >= opAdd && n.op <= opPower && !c.measure(n).acrossUniverse
+	isNumberOverTime := n.op == opCall && n.fn.Family == syntax.OfPeriods && n.fn.id != fnCross
+	if (isArithmetic || isNumberOverTime) && (cause.Lack == NewestLacks || cause.Lack == Gap) {
+		cause.Remedy = c.proposeLastValue(n, s)
 	}
 	return cause
 }
 
-// lastSpans are the windows that lastValue tries, by Table.fineness.
-var lastSpans = [...][]Span{{{4, 'q'}, {12, 'q'}}, {{3, 'm'}, {12, 'm'}}, {{5, 'd'}, {30, 'd'}, {250, 'd'}}}
+// lastSpans holds the spans that proposeLastValue tries, indexed by Table.fineness.
+var lastSpans = [...][]Span{
+	{{4, 'q'}, {12, 'q'}},
+	{{3, 'm'}, {12, 'm'}},
+	{{5, 'd'}, {30, 'd'}, {250, 'd'}},
+}
 
-// lastValue proposes to use the newest value that a node has had.
-func (c *causeFinder) lastValue(n *node, s site) Replacement {
+// proposeLastValue proposes to wrap a node in last(), which takes the newest value that the node
+// has had.
+func (c *causeFinder) proposeLastValue(n *node, s partSite) Replacement {
 	try := func(spans []Span, last bool) (r Replacement) {
 		for i := 0; i < len(spans) && r.New == ""; i++ {
-			call := callAround(fnLast, n)
+			call := wrapInCall(fnLast, n)
 			call.span, call.last = spans[i], last
 			r = c.replacement(n, call, s)
 		}
 		return r
 	}
-	if r := try(lastSpans[c.clockOf(callAround(fnLast, n)).fineness()], false); r.New != "" || n.op != opName {
+	clock := c.clockOf(wrapInCall(fnLast, n))
+	if r := try(lastSpans[clock.fineness()], false); r.New != "" || n.op != opName {
 		return r
 	}
-	return try([]Span{{1, 'y'}, {10, 'y'}}, true) // these also reach reports that belong to no period
+	// Windows with "last" also reach reports that belong to no period.
+	return try([]Span{{1, 'y'}, {10, 'y'}}, true)
 }
 
-// replacement returns a change of a node if it compiles and gives the node a value.
-func (c *causeFinder) replacement(old, proposed *node, s site) Replacement {
-	if _, err := c.cost(proposed, s.at, grid{copies: 1, steps: 1}); err != nil || c.lacks(proposed, s.route) {
+// replacement returns the edit from old to proposed if proposed compiles and has a value. Otherwise
+// it returns the zero value.
+func (c *causeFinder) replacement(old, proposed *node, s partSite) Replacement {
+	if _, err := c.cost(proposed, s.ctx, stepGrid{copies: 1, steps: 1}); err != nil || c.isMissing(proposed, s.route) {
 		return Replacement{}
 	}
-	return Replacement{Old: spelled(old), New: spelled(proposed), Formula: s.formula}
+	return Replacement{Old: canonicalText(old), New: canonicalText(proposed), Formula: s.formula}
 }

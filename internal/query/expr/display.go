@@ -1,14 +1,14 @@
 package expr
 
-// Display is the unit and the display format of a value, as the catalog has them.
+// Display is the unit and the display format of a value, in the notation of the catalog.
 type Display struct{ Unit, Format string }
 
 // percentage is the display of a fraction such as a growth rate.
 var percentage = Display{Format: "0.0%"}
 
-// Display returns how the expression's values are shown, as far as the expression tells: growth is
-// a percentage, and a sum of revenues is money. named returns the display of a name; its table is
-// "" unless the expression qualifies it.
+// Display infers how to show the values of the expression. For example, growth is a percentage, and
+// a sum of revenues has the unit of revenue. The callback named returns the Display of a name. Its
+// table argument is empty unless the expression qualifies the name.
 func (t *Tree) Display(named func(table, name string) Display) Display {
 	return t.root.display(named)
 }
@@ -19,7 +19,7 @@ func (n *node) display(named func(table, name string) Display) Display {
 		return named(n.table, n.name)
 	case opSubtract:
 		if n.args[0].op == opDivide && n.args[1].op == opNumber && n.args[1].value == 1 {
-			return percentage // a relative change
+			return percentage // The form a / b - 1 is a relative change.
 		}
 		return sharedDisplay(n.args, named)
 	case opAdd, opNegate:
@@ -30,14 +30,18 @@ func (n *node) display(named func(table, name string) Display) Display {
 	return Display{}
 }
 
-// displayRule says how the results of a function are shown; "" = as plain numbers.
+// displayRule says how the results of a function are shown. The empty rule shows them as plain
+// numbers.
 type displayRule string
 
 const (
 	asPercent displayRule = "percent"
-	likeFirst displayRule = "first" // as its first argument is
-	likeAll   displayRule = "all"   // as all its arguments are, if they agree
-	likeRest  displayRule = "rest"  // the same, without the first
+	// likeFirst uses the Display of the first argument.
+	likeFirst displayRule = "first"
+	// likeAll uses the Display of the arguments if they all agree.
+	likeAll displayRule = "all"
+	// likeRest is like likeAll, but ignores the first argument.
+	likeRest displayRule = "rest"
 )
 
 func (n *node) callDisplay(named func(table, name string) Display) Display {
@@ -54,8 +58,8 @@ func (n *node) callDisplay(named func(table, name string) Display) Display {
 	return Display{}
 }
 
-// sharedDisplay returns the display of the operands if they all have the same. Literals take that
-// of the others.
+// sharedDisplay returns the Display that all operands have, or the zero value if they differ. It
+// ignores literals.
 func sharedDisplay(operands []*node, named func(table, name string) Display) (shared Display) {
 	found := false
 	for _, n := range operands {

@@ -5,7 +5,7 @@ import "github.com/kamaitachi/kamaitachi/internal/base/syntax"
 // Error says what is wrong with an expression, and where. The parser and the compiler share it.
 type Error = syntax.Error
 
-// The reasons that an Error wraps.
+// An Error wraps one of these errors, which gives its category.
 var (
 	ErrSyntax = syntax.ErrSyntax
 	ErrName   = syntax.ErrName

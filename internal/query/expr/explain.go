@@ -7,45 +7,56 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// Part is a part of an expression as an explanation shows it: an operator or function with what it
-// is applied to, or a name, looked at from one report. Parts inside it follow it.
+// Part is one line of an explanation: a name, or an operator or function with its operands,
+// evaluated at one report. Parts are listed in preorder, so the descendants of a part directly
+// follow it.
 type Part struct {
-	Item   int    // its expression
-	Text   string // in canonical spelling
-	Depth  int    // 0 = the whole expression
-	Column int    // of the expression's text, in characters from 1
-	// Table and Subject identify the series of the report at Position; "" is the query's subject.
-	// SubjectOf also knows computed keys.
+	// Item is the index of the item that contains the part.
+	Item int
+	// Text is the part in canonical spelling.
+	Text string
+	// Depth is the nesting depth. The whole expression has depth 0.
+	Depth int
+	// Column is the position in the text of the item, in characters from 1.
+	Column int
+	// Table and Subject identify the series of the report that Position returns. Subject is empty
+	// for the query's own subject. Use SubjectOf to handle computed keys too.
 	Table   int
 	Subject string
 
-	op  op
-	end int // the part behind the last one inside it
-	// The results that Listed, Position and SubjectOf read, after those of the parts; 0 = none.
+	op op
+	// end is the index of the first part after the descendants of this part.
+	end int
+	// These are the indexes of the hidden results that Listed, Position and SubjectOf read, or 0 if
+	// there is no such result. Hidden results follow the results of all parts.
 	exists, position, key int
 }
 
-// Explain is Compile of a program whose results are all parts of the items, literals left out. It
-// lists at most so many, and leaves out what is inside further ones. Whether some steps are listed
-// depends on the data; listed has that for the first of them, from ListedSteps of an earlier run.
-func Explain(catalog Catalog, items []Item, most int, listed []bool) (*Program, []Part, error) {
-	c, shown, err := begin(catalog, items)
+// Explain compiles a program that has one result for each part of the items, except for literals.
+// It lists at most maxParts parts.
+//
+// Some steps are listed only if the data has a report for them. listed holds this decision for the
+// first such steps, as ListedSteps returned it from an earlier run.
+func Explain(catalog Catalog, items []Item, maxParts int, listed []bool) (*Program, []Part, error) {
+	c, resultItems, err := prepareCompiler(catalog, items)
 	if err != nil {
 		return nil, nil, err
 	}
-	e := explainer{compiler: c, most: most, listed: listed}
-	for i := range shown {
+	e := explainer{compiler: c, maxParts: maxParts, listed: listed}
+	for i := range resultItems {
 		c.item = i
-		if _, err := c.root(i, context{pass: c.last()}); err != nil { // checks what the item must be
+		// Compiling the whole item checks that its type suits its role.
+		if _, err := c.compileItem(i, evalContext{pass: c.lastPass()}); err != nil {
 			return nil, nil, err
 		}
-		if err := e.add(c.items[i].Tree.root, route{at: context{pass: c.last()}}, 0); err != nil {
+		if err := e.addPart(c.items[i].Tree.root, route{ctx: evalContext{pass: c.lastPass()}}, 0); err != nil {
 			return nil, nil, err
 		}
 	}
 	for _, v := range e.hidden {
-		c.show(v, needBoth)
+		c.addResult(v, needBoth)
 	}
+	// Convert the numbers of the hidden results, which count from 1, to indexes among all results.
 	for i := range e.parts {
 		for _, result := range []*int{&e.parts[i].exists, &e.parts[i].position, &e.parts[i].key} {
 			if *result > 0 {
@@ -53,80 +64,91 @@ func Explain(catalog Catalog, items []Item, most int, listed []bool) (*Program, 
 			}
 		}
 	}
-	return c.end(), e.parts, nil
+	return c.finish(), e.parts, nil
 }
 
 // explainer lists the parts of expressions.
 type explainer struct {
 	*compiler
-	parts  []Part
-	hidden []value
-	most   int
-	listed []bool // of the next optional steps
+	parts []Part
+	// hidden holds the results that describe parts but are not parts themselves.
+	hidden   []compiledValue
+	maxParts int
+	// listed says, for each upcoming optional step, whether to list it.
+	listed []bool
 }
 
-// add adds a node as it is seen from a report, and what is inside it.
-func (e *explainer) add(n *node, r route, depth int) error {
-	if n.op <= opList || len(e.parts) == e.most {
+// addPart adds a node, evaluated at the end of a route, and then its descendants.
+func (e *explainer) addPart(n *node, r route, depth int) error {
+	if n.op <= opList || len(e.parts) == e.maxParts {
 		return nil
 	}
-	v, err := e.along(r, func(at context) (value, error) { return e.node(n, at) })
+	v, err := e.compileAlong(r, func(ctx evalContext) (compiledValue, error) { return e.compileNode(n, ctx) })
 	if err != nil {
 		return err
 	}
-	i := e.open(n, v, depth)
+	i := e.openPart(n, v, depth)
 	if place, ok := e.reportOf(n); ok {
 		e.locate(i, place, r)
 	}
-	err = e.inside(n, r, depth+1)
+	err = e.addChildren(n, r, depth+1)
 	e.parts[i].end = len(e.parts)
 	return err
 }
 
-// open adds a part whose value is compiled, and returns its place.
-func (e *explainer) open(n *node, v value, depth int) int {
+// openPart appends a part whose value has been compiled, and returns the index of the part.
+func (e *explainer) openPart(n *node, v compiledValue, depth int) int {
 	text := e.items[e.item].Tree.text
-	w := writer{}
+	w := treeWriter{}
 	w.node(n, syntax.PrecOr)
-	e.show(v, needBoth)
-	e.parts = append(e.parts, Part{Item: e.item, Text: string(w.dst), Depth: depth,
-		Column: 1 + utf8.RuneCountInString(text[:min(int(n.pos), len(text))]), op: n.op, end: len(e.parts) + 1})
+	e.addResult(v, needBoth)
+	e.parts = append(e.parts, Part{
+		Item:   e.item,
+		Text:   string(w.dst),
+		Depth:  depth,
+		Column: 1 + utf8.RuneCountInString(text[:min(int(n.pos), len(text))]),
+		op:     n.op,
+		end:    len(e.parts) + 1,
+	})
 	return len(e.parts) - 1
 }
 
-// reportOf returns the place of the report that gives a name its value; ok is false where none
-// does.
+// reportOf returns the place of the report from which a name takes its value. ok is false if the
+// node does not read a report directly.
 func (e *explainer) reportOf(n *node) (_ Place, ok bool) {
-	if n.op != opName || e.named(n) >= 0 {
+	if n.op != opName || e.namedItem(n) >= 0 {
 		return Place{}, false
 	}
 	if a, isAttribute := attributeOf(n.name); isAttribute && !n.quoted && n.table == "" {
-		return Place{Table: e.ownOf(n).Slot}, a.OfReport()
+		return Place{Table: e.ownTableAt(n).Slot}, a.OfReport()
 	}
-	place, _, err := e.indicator(n)
+	place, _, err := e.resolveIndicator(n)
 	return place, err == nil
 }
 
-// inside adds what is inside a node.
-func (e *explainer) inside(n *node, r route, depth int) error {
+// addChildren adds the parts inside a node.
+func (e *explainer) addChildren(n *node, r route, depth int) error {
+	isOtherTable := func(slot int) bool { return slot != e.ownTable.Slot }
 	switch {
-	case n.op == opFormula && slices.ContainsFunc(n.formula.Formula.Inputs().Tables, func(t int) bool { return t != e.own.Slot }):
-		return nil // a user who may read the formula may have no access to its inputs
-	case n.op == opCall && n.fn.Family == syntax.OfUniverse && r.at.steps.active:
-		return nil // its arguments are those of another day's screen, and not of this step
+	case n.op == opFormula && slices.ContainsFunc(n.formula.Formula.Inputs().Tables, isOtherTable):
+		// A user who may read the formula may have no access to its inputs.
+		return nil
+	case n.op == opCall && n.fn.Family == syntax.OfUniverse && r.ctx.steps.active:
+		// The arguments are evaluated in the screen of another day, not at this step.
+		return nil
 	case n.op != opCall || n.fn.Family != syntax.OfPeriods:
-		return e.arguments(n, r, depth, 0)
+		return e.addArguments(n, r, depth, 0)
 	case n.fn.id == fnSQ || n.fn.id == fnTTM:
-		return e.quarters(n, r, depth)
+		return e.addQuarters(n, r, depth)
 	}
-	return e.steps(n, r, depth)
+	return e.addSteps(n, r, depth)
 }
 
-// arguments adds the operands of a node. exists is their Part.exists.
-func (e *explainer) arguments(n *node, r route, depth, exists int) error {
+// addArguments adds the operands of a node, and sets their Part.exists to exists.
+func (e *explainer) addArguments(n *node, r route, depth, exists int) error {
 	for _, arg := range n.args {
 		i := len(e.parts)
-		if err := e.add(arg, r, depth); err != nil {
+		if err := e.addPart(arg, r, depth); err != nil {
 			return err
 		}
 		if i < len(e.parts) {
@@ -136,23 +158,24 @@ func (e *explainer) arguments(n *node, r route, depth, exists int) error {
 	return nil
 }
 
-// Blame calls mark for each part because of which the condition that is parts[i] is not true. truth
-// says of which subjects a part is true or false.
+// Blame calls mark for each part that keeps the condition parts[i] from being true. truth reports
+// whether a part is true (yes), false (no) or unknown (neither) for the explained subject.
 func Blame(parts []Part, i int, truth func(part int) (yes, no bool), mark func(part int)) {
 	blame(parts, i, true, truth, mark)
 }
 
-// blame is Blame of a condition that should be want.
+// blame marks the parts that keep the condition parts[i] from having the value want.
 func blame(parts []Part, i int, want bool, truth func(int) (yes, no bool), mark func(int)) {
 	if yes, no := truth(i); want && yes || !want && no {
 		return
 	}
 	p := &parts[i]
-	if p.op != opAnd && p.op != opOr && p.op != opNot || p.end == i+1 {
+	isLogic := p.op == opAnd || p.op == opOr || p.op == opNot
+	if !isLogic || p.end == i+1 {
 		mark(i)
 		return
 	}
-	for at := i + 1; at < p.end; at = parts[at].end {
-		blame(parts, at, want != (p.op == opNot), truth, mark)
+	for child := i + 1; child < p.end; child = parts[child].end {
+		blame(parts, child, want != (p.op == opNot), truth, mark)
 	}
 }

@@ -2,76 +2,91 @@ package expr
 
 import "slices"
 
-// Limits on the steps that an explanation lists of functions that can have thousands.
+// A function can have thousands of steps. These constants limit how many steps an explanation
+// lists.
 const (
 	listedSteps  = 5
 	listedStreak = 12
 )
 
-// leg is one step on the way from the query's subject to where a part is evaluated.
-type leg struct {
-	window *window // picks the step
-	inner  context
+// routeLeg is one move of a route, from a row to one step of a window.
+type routeLeg struct {
+	// window picks the step, and inner is the context at that step.
+	window *window
+	inner  evalContext
 }
 
-// route is where a part is evaluated.
+// route is the sequence of moves from the query's subject to the report at which a part is
+// evaluated.
 type route struct {
-	legs    []leg
-	at      context // at the end of the legs
-	subject string  // "" = the query's
-	keyed   bool    // a computed key leads to the subject instead
+	legs []routeLeg
+	// ctx is the context at the end of the route.
+	ctx evalContext
+	// subject is the key of the subject at the end of the route. It is empty for the query's
+	// subject.
+	subject string
+	// keyed is true if a computed key selects the subject instead.
+	keyed bool
 }
 
 // then returns the route continued by the step that a window picks.
-func (r route) then(w *window, inner context) route {
+func (r route) then(w *window, inner evalContext) route {
 	if w.walk.Kind == OtherSubject {
 		r.subject, r.keyed = w.walk.Subject, w.keyTree != nil
 	}
-	r.legs, r.at = append(r.legs[:len(r.legs):len(r.legs)], leg{w, inner}), inner
+	r.legs = append(r.legs[:len(r.legs):len(r.legs)], routeLeg{w, inner})
+	r.ctx = inner
 	return r
 }
 
-// asFiled returns a route inside fy at whose end flows are not read as YearEnd.
+// asFiled returns a copy of a route inside fy. At the end of the copy, flows are read as AsFiled
+// instead of YearEnd.
 func (r route) asFiled() route {
-	r.legs, r.at.steps.yearEnds = slices.Clone(r.legs), false
-	r.legs[len(r.legs)-1].inner = r.at
+	r.legs = slices.Clone(r.legs)
+	r.ctx.steps.yearEnds = false
+	r.legs[len(r.legs)-1].inner = r.ctx
 	return r
 }
 
-// along compiles an expression at the end of a route.
-func (e *explainer) along(r route, compile body) (value, error) {
+// compileAlong compiles an expression at the end of a route.
+func (e *explainer) compileAlong(r route, compile compileFunc) (compiledValue, error) {
 	compile = e.inItem(e.item, compile)
 	for i := len(r.legs) - 1; i >= 0; i-- {
-		w, inner, rest := *r.legs[i].window, r.legs[i].inner, compile
-		compile = e.inItem(w.keyItem, func(at context) (value, error) { return e.pick(&w, at, inner, rest) })
+		w, inner := *r.legs[i].window, r.legs[i].inner
+		rest := compile
+		compile = e.inItem(w.keyItem, func(ctx evalContext) (compiledValue, error) { return e.compilePick(&w, ctx, inner, rest) })
 	}
-	return compile(context{pass: e.last()})
+	return compile(evalContext{pass: e.lastPass()})
 }
 
-// inItem compiles with the names and constants of an item. A route may lead through named columns.
-func (e *explainer) inItem(item int, compile body) body {
-	return func(at context) (value, error) {
+// inItem wraps compile so that it uses the names and constants of the given item. The legs of a
+// route can belong to different items, because a route may lead through named columns.
+func (e *explainer) inItem(item int, compile compileFunc) compileFunc {
+	return func(ctx evalContext) (compiledValue, error) {
 		defer func(before int) { e.item = before }(e.item)
 		e.item = item
-		return compile(at)
+		return compile(ctx)
 	}
 }
 
-// hide adds a result that is not a part, and returns its number among those.
-func (e *explainer) hide(r route, compile func(at context) int32) int {
-	v, _ := e.along(r, func(at context) (value, error) { return value{typ: Number, id: compile(at)}, nil }) // it cannot fail
+// addHidden adds a result that is not a part. It returns the number of the hidden result, counted
+// from 1.
+func (e *explainer) addHidden(r route, compile func(ctx evalContext) int32) int {
+	number := func(ctx evalContext) (compiledValue, error) { return compiledValue{typ: Number, id: compile(ctx)}, nil }
+	v, _ := e.compileAlong(r, number) // This cannot fail, because number cannot.
 	e.hidden = append(e.hidden, v)
 	return len(e.hidden)
 }
 
-// steps adds the arguments of a function over time at each step that is listed.
-func (e *explainer) steps(n *node, r route, depth int) error {
-	w, inner, err := e.plan(n, r.at)
+// addSteps adds the arguments of a function over time at each listed step. For a long window, it
+// lists the newest steps and the oldest step.
+func (e *explainer) addSteps(n *node, r route, depth int) error {
+	w, inner, err := e.planCall(n, r.ctx)
 	if err != nil {
 		return err
 	}
-	if key := n.key(); key != nil {
-		if err := e.add(key, r, depth); err != nil {
+	if key := n.computedKey(); key != nil {
+		if err := e.addPart(key, r, depth); err != nil {
 			return err
 		}
 		n = n.withoutKey()
@@ -79,125 +94,148 @@ func (e *explainer) steps(n *node, r route, depth int) error {
 	if w.fn == fnAgo {
 		if n.fn.steps == 2 {
 			now := r
-			if !e.atStepZero(n, w, r.at) {
-				now = r.then(w.step(0), inner)
-			} else if r.at.steps.yearEnds && !inner.steps.yearEnds {
+			if !e.atStepZero(n, w, r.ctx) {
+				now = r.then(w.pickStep(0), inner)
+			} else if r.ctx.steps.yearEnds && !inner.steps.yearEnds {
 				now = r.asFiled()
 			}
-			if err := e.arguments(n, now, depth, 0); err != nil {
+			if err := e.addArguments(n, now, depth, 0); err != nil {
 				return err
 			}
 		}
-		return e.step(n, r.then(w, inner), depth, w.daily && (w.walk.Kind == Counted || w.walk.Kind == Ahead))
+		optional := w.daily && (w.walk.Kind == Counted || w.walk.Kind == Ahead)
+		return e.addStep(n, r.then(w, inner), depth, optional)
 	}
-	endless := w.fn == fnEMA || w.fn == fnRMA || w.fn == fnCumsum // the oldest step is of no interest
-	count, bounded := w.walk.Count, w.daily || w.walk.Kind == Dated || endless
+	// These functions look back so far that their oldest step is of no interest.
+	endless := w.fn == fnEMA || w.fn == fnRMA || w.fn == fnCumsum
+	bounded := w.daily || w.walk.Kind == Dated || endless
+	count := w.walk.Count
 	switch {
 	case w.fn == fnStreak:
-		return e.streak(n, w, r, inner, depth)
+		return e.addStreak(n, w, r, inner, depth)
 	case w.walk.Kind == Dated, bounded && count > listedSteps:
 		count = listedSteps
 	}
-	for k := 0; k < count && len(e.parts) < e.most && err == nil; k++ {
-		err = e.step(n, r.then(w.step(k), inner), depth, bounded)
+	for k := 0; k < count && len(e.parts) < e.maxParts && err == nil; k++ {
+		err = e.addStep(n, r.then(w.pickStep(k), inner), depth, bounded)
 	}
 	switch {
 	case err != nil, endless:
 	case w.walk.Kind == Dated:
-		err = e.step(n, r.then(w.step(-listedSteps), inner), depth, true)
+		err = e.addStep(n, r.then(w.pickStep(-listedSteps), inner), depth, true)
 	case count < w.walk.Count:
-		err = e.step(n, r.then(w.step(w.walk.Count-1), inner), depth, true)
+		err = e.addStep(n, r.then(w.pickStep(w.walk.Count-1), inner), depth, true)
 	}
 	return err
 }
 
-// step adds the arguments of a call at one step. An optional step is listed only if it has a
+// addStep adds the arguments of a call at one step. An optional step is listed only if it has a
 // report.
-func (e *explainer) step(n *node, r route, depth int, optional bool) error {
+func (e *explainer) addStep(n *node, r route, depth int, optional bool) error {
 	if !optional {
-		return e.arguments(n, r, depth, 0)
+		return e.addArguments(n, r, depth, 0)
 	}
-	return e.optionalStep(n, r, depth, func() int {
-		return e.hide(r, func(at context) int32 { return e.immediate(1, at) })
+	return e.addOptionalStep(n, r, depth, func() int {
+		return e.addHidden(r, func(ctx evalContext) int32 { return e.immediate(1, ctx) })
 	})
 }
 
-// optionalStep adds the arguments of a call at a step that is listed only if the result that exists
-// compiles has a value. A step that is known not to be listed takes no room among the parts.
-func (e *explainer) optionalStep(n *node, r route, depth int, exists func() int) error {
+// addOptionalStep adds the arguments of a call at a step that is listed only if a hidden result has
+// a value. The callback exists adds that result and returns its number. A step that is already
+// known not to be listed is skipped, so that it does not count towards maxParts.
+func (e *explainer) addOptionalStep(n *node, r route, depth int, exists func() int) error {
 	hasParts := slices.ContainsFunc(n.args, func(arg *node) bool { return arg.op > opDate })
 	switch {
-	case !hasParts || len(e.parts) == e.most:
+	case !hasParts || len(e.parts) == e.maxParts:
 		return nil
 	case len(e.listed) == 0:
-		return e.arguments(n, r, depth, exists())
+		return e.addArguments(n, r, depth, exists())
 	}
 	listed := e.listed[0]
-	if e.listed = e.listed[1:]; !listed {
+	e.listed = e.listed[1:]
+	if !listed {
 		return nil
 	}
-	return e.arguments(n, r, depth, 0)
+	return e.addArguments(n, r, depth, 0)
 }
 
-// ListedSteps appends to listed whether each optional step among the parts is listed for row i,
-// in the order in which Explain reaches them. It skips steps inside one that is not listed.
+// ListedSteps appends, for each optional step among the parts, whether the step is listed for row
+// i. It uses the order in which Explain reaches the steps, and skips the steps inside a step that
+// is not listed.
 func ListedSteps(listed []bool, parts []Part, r *Results, i int) []bool {
-	seen := map[int]bool{0: true} // the arguments of a step share Part.exists
+	// All arguments of one step have the same Part.exists.
+	seen := map[int]bool{0: true}
 	for k := 0; k < len(parts); k++ {
 		p := &parts[k]
-		is := p.Listed(r, i)
+		isListed := p.Listed(r, i)
 		if !seen[p.exists] {
-			seen[p.exists], listed = true, append(listed, is)
+			seen[p.exists] = true
+			listed = append(listed, isListed)
 		}
-		if !is {
+		if !isListed {
 			k = p.end - 1
 		}
 	}
 	return listed
 }
 
-// streak adds the steps of a streak, up to the one that ends it.
-func (e *explainer) streak(n *node, w *window, r route, inner context, depth int) error {
-	for k := 0; k < listedStreak && len(e.parts) < e.most; k++ {
-		reached := func(at context) int32 {
-			length, _ := e.node(n, at) // it was compiled before
-			one, _ := e.pick(w.step(k), at, inner, func(at context) (value, error) { return value{id: e.immediate(1, at)}, nil })
-			return e.choose(at, Number, e.emit(at, codeAtLeast, Condition, length.id, e.immediate(float64(k), at)), one.id, -1)
+// addStreak adds the steps of a streak, up to and including the step that ends it.
+func (e *explainer) addStreak(n *node, w *window, r route, inner evalContext, depth int) error {
+	for k := 0; k < listedStreak && len(e.parts) < e.maxParts; k++ {
+		// reached has a value if step k has a report and the streak is at least k steps long.
+		reached := func(ctx evalContext) int32 {
+			length, _ := e.compileNode(n, ctx) // This cannot fail, because n has compiled before.
+			one, _ := e.compilePick(w.pickStep(k), ctx, inner, func(ctx evalContext) (compiledValue, error) {
+				return compiledValue{id: e.immediate(1, ctx)}, nil
+			})
+			longEnough := e.emit(ctx, codeAtLeast, Condition, length.id, e.immediate(float64(k), ctx))
+			return e.emitSelect(ctx, Number, longEnough, one.id, -1)
 		}
-		if err := e.optionalStep(n, r.then(w.step(k), inner), depth, func() int { return e.hide(r, reached) }); err != nil {
+		exists := func() int { return e.addHidden(r, reached) }
+		if err := e.addOptionalStep(n, r.then(w.pickStep(k), inner), depth, exists); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// quarters adds the values from which sq and ttm are computed.
-func (e *explainer) quarters(n *node, r route, depth int) error {
+// addQuarters adds the values from which sq and ttm are computed.
+func (e *explainer) addQuarters(n *node, r route, depth int) error {
 	x := n.args[0]
-	place, in, err := e.indicator(x)
-	for back := 0; err == nil && back <= readingOf(n).reach(in.Kind) && len(e.parts) < e.most; back++ {
-		var v value
-		v, err = e.along(r, func(at context) (value, error) { return value{typ: Number, id: e.column(place, in, at)}, nil })
-		e.locate(e.open(x, v, depth), place, r)
-		place.Within, place.Earlier = Span{}, place.Earlier+quarterMonths
+	place, indicator, err := e.resolveIndicator(x)
+	for back := 0; err == nil && back <= readingOf(n).reach(indicator.Kind) && len(e.parts) < e.maxParts; back++ {
+		var v compiledValue
+		v, err = e.compileAlong(r, func(ctx evalContext) (compiledValue, error) {
+			return compiledValue{typ: Number, id: e.emitColumn(place, indicator, ctx)}, nil
+		})
+		e.locate(e.openPart(x, v, depth), place, r)
+		place.Within = Span{}
+		place.Earlier += quarterMonths
 	}
 	return err
 }
 
-// locate makes a part one whose value comes from the report at a place.
+// locate records that a part takes its value from the report at a place. It adds the hidden results
+// that identify the report.
 func (e *explainer) locate(part int, place Place, r route) {
 	place.Within = Span{}
 	p := &e.parts[part]
 	p.Table, p.Subject = place.Table, r.subject
-	p.position = e.hide(r, func(at context) int32 { return e.read(instruction{code: codePosition, place: place}, Number, at) })
+	p.position = e.addHidden(r, func(ctx evalContext) int32 {
+		return e.emitRead(instruction{code: codePosition, place: place}, Number, ctx)
+	})
 	if r.keyed {
-		key, _ := e.along(r, func(at context) (value, error) { return e.attribute(SubjectKey, e.own, at), nil }) // it cannot fail
+		subjectKey := func(ctx evalContext) (compiledValue, error) {
+			return e.compileAttribute(SubjectKey, e.ownTable, ctx), nil
+		}
+		key, _ := e.compileAlong(r, subjectKey) // This cannot fail, because subjectKey cannot.
 		e.hidden = append(e.hidden, key)
 		p.key = len(e.hidden)
 	}
 }
 
-// SubjectOf returns the subject whose report gives a part of row i its value; "" = the row's own.
+// SubjectOf returns the key of the subject from whose report the part takes its value in row i. The
+// key is empty for the row's own subject.
 func (p *Part) SubjectOf(r *Results, i int) string {
 	if p.key == 0 {
 		return p.Subject
@@ -205,7 +243,8 @@ func (p *Part) SubjectOf(r *Results, i int) string {
 	return r.Texts(p.key)[i]
 }
 
-// Listed reports whether a part of row i is to be listed. If not, neither are the parts inside it.
+// Listed reports whether the part is listed for row i. If it is not, its descendants are not listed
+// either.
 func (p *Part) Listed(r *Results, i int) bool {
 	if p.exists == 0 {
 		return true
@@ -214,8 +253,8 @@ func (p *Part) Listed(r *Results, i int) bool {
 	return x == x
 }
 
-// Position returns the position, as Source.Positions has it, of the report that gives a part of row
-// i its value. ok is false if there is none.
+// Position returns the position of the report from which the part takes its value in row i. See
+// Source.Positions. ok is false if there is no such report.
 func (p *Part) Position(r *Results, i int) (position int, ok bool) {
 	if p.position == 0 {
 		return 0, false

@@ -5,14 +5,17 @@ import (
 	"strings"
 )
 
-// Filters and selected columns become trees without passing through the parser. So their texts are
-// never syntax, a column may have any name, and the limits of one expression do not apply.
+// Filters and selected columns become trees without passing through the parser. Their texts are
+// therefore never interpreted as syntax, a column may have any name, and the limits of one
+// expression do not apply.
 
 // ColumnRef refers to an item by its position. The item does not count towards the limit on nodes
 // again, so the caller must first check that the columns compile by themselves.
 type ColumnRef struct {
-	Name string // for messages
-	// FromEnd is 1 for the last item. All lists of a query's items end with its columns.
+	// Name is used only in messages.
+	Name string
+	// FromEnd is the position counted from the end, and is 1 for the last item. It is stable
+	// because every list of a query's items ends with the columns.
 	FromEnd int
 }
 
@@ -20,7 +23,7 @@ func (c ColumnRef) node() *node {
 	return &node{op: opName, quoted: true, name: strings.Clone(c.Name), column: c.FromEnd}
 }
 
-// Tree returns the expression that has the values of the column.
+// Tree returns an expression that evaluates to the column.
 func (c ColumnRef) Tree() *Tree {
 	root := c.node()
 	return &Tree{text: root.name, root: root, nodes: 1}
@@ -28,43 +31,56 @@ func (c ColumnRef) Tree() *Tree {
 
 // Filter is a test of one value against constants.
 type Filter struct {
-	typ      Type
-	test     op
-	literal  op // of the operands
+	typ  Type
+	test op
+	// literal is the kind of literal that the operands become.
+	literal  op
 	operands [2]Constant
 }
 
-// RangeFilter passes the numbers or dates from low to high. One bound may be NaN, which is no
-// bound. A condition counts as the number 1 or 0.
+// RangeFilter accepts the numbers or dates from low to high, inclusive. One of the bounds may be
+// NaN, which leaves that side open. A condition counts as the number 1 or 0.
 func RangeFilter(typ Type, low, high float64) Filter {
-	f := Filter{typ: typ, test: opBetween, literal: opNumber, operands: [2]Constant{{Number: low, Bound: true}, {Number: high, Bound: true}}}
+	f := Filter{
+		typ:      typ,
+		test:     opBetween,
+		literal:  opNumber,
+		operands: [2]Constant{{Number: low, Bound: true}, {Number: high, Bound: true}},
+	}
 	if typ == Date {
 		f.literal = opDate
 	}
 	if low != low {
-		f.test, f.operands[0] = opAtMost, f.operands[1]
+		f.test = opAtMost
+		f.operands[0] = f.operands[1]
 	} else if high != high {
 		f.test = opAtLeast
 	}
 	return f
 }
 
-// SetFilter passes some texts, and the sets that have any of them. No text may be empty.
+// SetFilter accepts the given texts, and every set that contains any of them. No text may be empty.
 func SetFilter(texts []string) Filter {
-	return Filter{typ: Text, test: opIn, literal: opList, operands: [2]Constant{{Text: string(packList(slices.Clone(texts))), Bound: true}}}
+	list := Constant{Text: string(packList(slices.Clone(texts))), Bound: true}
+	return Filter{typ: Text, test: opIn, literal: opList, operands: [2]Constant{list}}
 }
 
-// SubstringFilter passes the texts and sets that contain a text, in upper or lower case.
+// SubstringFilter accepts the texts and sets that contain a substring, ignoring case.
 func SubstringFilter(text string) Filter {
-	return Filter{typ: Text, test: opContains, literal: opText, operands: [2]Constant{{Text: strings.ToLower(text), Bound: true}}}
+	substring := Constant{Text: strings.ToLower(text), Bound: true}
+	return Filter{typ: Text, test: opContains, literal: opText, operands: [2]Constant{substring}}
 }
 
 // Accepts reports whether the filter can test values of a type.
-func (f *Filter) Accepts(t Type) bool { return t.item() == f.typ || t == Condition && f.typ == Number }
+func (f *Filter) Accepts(t Type) bool {
+	return t.elementType() == f.typ || t == Condition && f.typ == Number
+}
 
+// constants returns the operands that are in use: two for "between", and otherwise one.
 func (f *Filter) constants() []Constant { return f.operands[:1+bit(f.test == opBetween)] }
 
-// AddFilter adds a filter on a column. The filters must directly follow the condition.
+// AddFilter adds a filter on a column to the shape. Filters must be added directly after the
+// condition.
 func (s *Shape) AddFilter(column string, f *Filter) {
 	s.AddName(column)
 	s.Key = append(s.Key, byte(f.test), byte(f.literal))
@@ -77,9 +93,10 @@ type ColumnFilter struct {
 	Column ColumnRef
 }
 
-// Filtered returns the condition that where, which may be nil, and one or more filters all hold.
-// For a subject that does not satisfy where, it has the value of where. Otherwise the count of
-// unknown subjects would reveal values that a screen does not return.
+// Filtered returns the conjunction of the condition where, which may be nil, and one or more
+// filters. For a subject that does not satisfy where, the result is the value of where, whatever
+// the filters yield. Otherwise the count of unknown subjects would reveal values that the screen
+// does not return.
 func Filtered(where *Tree, filters []ColumnFilter) *Tree {
 	t := new(Tree)
 	if where != nil {
@@ -107,12 +124,13 @@ func (t *Tree) addFilter(f *ColumnFilter) *node {
 	}
 	n := &node{op: f.test, args: []*node{tested}}
 	for _, c := range f.constants() {
-		c.Text = strings.Clone(c.Text) // the tree may outlive the request
+		c.Text = strings.Clone(c.Text) // The tree may outlive the request.
 		literal := &node{op: f.literal, name: c.Text, value: c.Number, constant: len(t.constants)}
 		if f.literal == opList {
 			literal.bound = filterTexts
 		}
-		n.args, t.constants = append(n.args, literal), append(t.constants, c)
+		n.args = append(n.args, literal)
+		t.constants = append(t.constants, c)
 	}
 	return n
 }

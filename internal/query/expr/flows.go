@@ -5,17 +5,20 @@ import "math"
 // Reading selects how the value of an indicator is derived from a subject's reports.
 type Reading uint8
 
-// The readings. All but AsFiled need an indicator of kind YTD or Flow.
+// These are the readings. All except AsFiled need an indicator of kind YTD or Flow.
 const (
-	AsFiled       Reading = iota
-	SingleQuarter         // sq
-	TrailingYear          // ttm
-	// YearEnd is a Flow inside fy. The Source reads it as TrailingYear in the second half of a
-	// fiscal year, and otherwise as AsFiled.
+	// AsFiled is the value in the report itself.
+	AsFiled Reading = iota
+	// SingleQuarter is the reading of the function sq.
+	SingleQuarter
+	// TrailingYear is the reading of the function ttm.
+	TrailingYear
+	// YearEnd is the reading of a Flow inside fy. The Source treats it as TrailingYear in the
+	// second half of a fiscal year, and otherwise as AsFiled.
 	YearEnd
 )
 
-// Filing is a report with its value of one indicator; NaN = missing.
+// Filing is a report together with its value of one indicator. A missing value is NaN.
 type Filing struct {
 	Report
 	Value float64
@@ -25,17 +28,18 @@ const (
 	yearQuarters = 4
 	halfMonths   = 2 * quarterMonths
 	yearMonths   = yearQuarters * quarterMonths
-	// maxQuartersBack is the earliest report that a reading uses: the first quarter of last year,
-	// in the third of this one.
+	// maxQuartersBack is the distance to the earliest report that a reading uses. In the third
+	// quarter of a year, a reading may need the first quarter of the previous year.
 	maxQuartersBack = 6
-	// negligible is the share of the largest term below which a result is rounding noise, and so 0.
+	// A result below this fraction of its largest term is rounding noise, and becomes 0.
 	negligible = 1e-12
 )
 
-// Of computes a reading of an indicator (docs/reference/expressions.md). filing returns the report
-// so many quarters before the current one, and is called at most once for each.
+// Of computes a reading of an indicator, as docs/reference/expressions.md specifies it. The
+// callback filing returns the report that lies the given number of quarters before the current
+// report. It is called at most once for each report.
 func (r Reading) Of(kind Kind, filing func(quarters int) Filing) float64 {
-	f := filings{kind: kind, load: filing}
+	f := filingHistory{kind: kind, load: filing}
 	a := f.value(0)
 	switch {
 	case a.value != a.value:
@@ -65,7 +69,7 @@ func (r Reading) reach(kind Kind) int {
 	return maxQuartersBack
 }
 
-// amount is a sum of reported values, with the largest magnitude among them.
+// amount is a sum of reported values, together with the largest magnitude among its terms.
 type amount struct{ value, largest float64 }
 
 var noAmount = amount{value: missing}
@@ -73,20 +77,23 @@ var noAmount = amount{value: missing}
 func (a amount) plus(b amount) amount  { return amount{a.value + b.value, max(a.largest, b.largest)} }
 func (a amount) minus(b amount) amount { return amount{a.value - b.value, max(a.largest, b.largest)} }
 
-// filings are the reports of a subject, by the number of quarters before the current one.
+// filingHistory loads the reports of a subject on demand. Its methods address a report by back, the
+// number of quarters before the current report.
 //
-// A formula that relies on the fiscal year checks the quarter of each report that it uses, because
-// the subject may have changed its fiscal year between them.
-type filings struct {
+// A calculation that relies on the fiscal year checks the quarter of each report that it uses,
+// because the subject may have changed its fiscal year between the reports.
+type filingHistory struct {
 	kind   Kind
 	load   func(quarters int) Filing
 	loaded [maxQuartersBack + 1]bool
 	all    [maxQuartersBack + 1]Filing
 }
 
-func (f *filings) at(back int) Filing {
+// at returns a report, and loads it on first use. An absent report has a missing value.
+func (f *filingHistory) at(back int) Filing {
 	if !f.loaded[back] {
-		f.loaded[back], f.all[back] = true, Filing{Value: missing}
+		f.loaded[back] = true
+		f.all[back] = Filing{Value: missing}
 		if filing := f.load(back); filing.Exists {
 			f.all[back] = filing
 		}
@@ -94,13 +101,13 @@ func (f *filings) at(back int) Filing {
 	return f.all[back]
 }
 
-func (f *filings) value(back int) amount {
+func (f *filingHistory) value(back int) amount {
 	x := f.at(back).Value
 	return amount{x, math.Abs(x)}
 }
 
 // quarter returns the flow of a single quarter.
-func (f *filings) quarter(back int) amount {
+func (f *filingHistory) quarter(back int) amount {
 	r, x := f.at(back), f.value(back)
 	switch {
 	case f.kind == YTD && r.Quarter == 1, f.kind == Flow && r.Months == quarterMonths:
@@ -110,6 +117,7 @@ func (f *filings) quarter(back int) amount {
 	case f.kind == YTD || r.Months != yearMonths:
 		return noAmount
 	}
+	// The report spans a whole year, so subtract the three quarters before it.
 	for i := back + 1; i < back+yearQuarters; i++ {
 		if f.at(i).Months != quarterMonths {
 			return noAmount
@@ -120,7 +128,7 @@ func (f *filings) quarter(back int) amount {
 }
 
 // toDate returns the flow since the fiscal year began.
-func (f *filings) toDate(back int) amount {
+func (f *filingHistory) toDate(back int) amount {
 	r, x := f.at(back), f.value(back)
 	switch {
 	case f.kind == YTD || r.Months == r.Quarter*quarterMonths:
@@ -132,7 +140,7 @@ func (f *filings) toDate(back int) amount {
 }
 
 // fourQuarters returns the sum of the last four single quarters.
-func (f *filings) fourQuarters() amount {
+func (f *filingHistory) fourQuarters() amount {
 	total := f.quarter(0)
 	for back := 1; back < yearQuarters && total.value == total.value; back++ {
 		total = total.plus(f.quarter(back))
@@ -140,34 +148,38 @@ func (f *filings) fourQuarters() amount {
 	return total
 }
 
-// rolled returns this year to date + last year - last year to date.
-func (f *filings) rolled() amount {
+// rolledYear returns the trailing year as this year to date, plus the previous year, minus the
+// previous year to date.
+func (f *filingHistory) rolledYear() amount {
 	quarter := int(f.at(0).Quarter)
 	if quarter == yearQuarters {
 		return f.toDate(0)
 	}
 	last := f.at(quarter)
-	if last.Quarter != yearQuarters || f.kind == Flow && last.Months != yearMonths || int(f.at(yearQuarters).Quarter) != quarter {
+	endsYear := last.Quarter == yearQuarters && (f.kind != Flow || last.Months == yearMonths)
+	if !endsYear || int(f.at(yearQuarters).Quarter) != quarter {
 		return noAmount
 	}
 	return f.toDate(0).plus(f.value(quarter)).minus(f.toDate(yearQuarters))
 }
 
-func (f *filings) yearOfYTD() amount {
-	if a := f.rolled(); a.value == a.value {
+// yearOfYTD returns the trailing year of a YTD indicator, by the first method that gives a value.
+func (f *filingHistory) yearOfYTD() amount {
+	if a := f.rolledYear(); a.value == a.value {
 		return a
 	}
 	return f.fourQuarters()
 }
 
-func (f *filings) yearOfFlow() amount {
+// yearOfFlow returns the trailing year of a Flow indicator, by the first method that gives a value.
+func (f *filingHistory) yearOfFlow() amount {
 	if f.at(0).Months == yearMonths {
 		return f.value(0)
 	}
 	if a := f.fourQuarters(); a.value == a.value {
 		return a
 	}
-	if a := f.rolled(); a.value == a.value {
+	if a := f.rolledYear(); a.value == a.value {
 		return a
 	}
 	return f.withHalves()
@@ -176,7 +188,7 @@ func (f *filings) yearOfFlow() amount {
 // withHalves returns the trailing year of a subject that reports half years. It adds consecutive
 // reports back from the current report, and subtracts consecutive reports back from a year earlier,
 // until both sums begin in the same quarter.
-func (f *filings) withHalves() amount {
+func (f *filingHistory) withHalves() amount {
 	total, halves := amount{}, false
 	for added, subtracted := 0, yearQuarters; added != subtracted; {
 		back := min(added, subtracted)
@@ -188,9 +200,11 @@ func (f *filings) withHalves() amount {
 			return noAmount
 		}
 		if back == added {
-			total, added = total.plus(f.value(back)), back+months/quarterMonths
+			total = total.plus(f.value(back))
+			added = back + months/quarterMonths
 		} else {
-			total, subtracted = total.minus(f.value(back)), back+months/quarterMonths
+			total = total.minus(f.value(back))
+			subtracted = back + months/quarterMonths
 		}
 		halves = halves || months == halfMonths
 	}
@@ -200,11 +214,12 @@ func (f *filings) withHalves() amount {
 	return total
 }
 
-// readsYearEnds reports whether the flows in the arguments of a call are read as YearEnd: inside
-// fy, and from there on through steps of whole years.
-func readsYearEnds(n *node, at context) bool {
+// readsYearEnds reports whether the flows in the arguments of a call are read as YearEnd. This
+// reading starts inside fy, and carries on through calls to of() and through steps of whole years.
+func readsYearEnds(n *node, ctx evalContext) bool {
 	months := n.step().Months()
-	return n.fn.id == fnFY || at.steps.yearEnds && (n.fn.id == fnOf || months > 0 && months%yearMonths == 0)
+	wholeYears := months > 0 && months%yearMonths == 0
+	return n.fn.id == fnFY || ctx.steps.yearEnds && (n.fn.id == fnOf || wholeYears)
 }
 
 // readingOf returns the reading of sq or ttm.
@@ -215,25 +230,29 @@ func readingOf(n *node) Reading {
 	return TrailingYear
 }
 
-// ofFlow compiles sq and ttm. The Source computes them, so they read like a column.
-func (c *compiler) ofFlow(n *node, at context) (value, error) {
+// compileFlow compiles sq and ttm. The Source computes them, so they compile to a read of a column.
+func (c *compiler) compileFlow(n *node, ctx evalContext) (compiledValue, error) {
 	x := n.args[0]
-	_, isAttribute := attributeOf(x.name)
-	if x.op != opName || isAttribute && !x.quoted && x.table == "" || c.named(x) >= 0 || c.isAt(x) {
-		return value{}, c.fail(x, ErrType, "found an expression, expected the name of an indicator: %s accepts nothing else", n.fn.Name)
+	if x.op != opName || isAttribute(x) || c.namedItem(x) >= 0 || c.isQueryDate(x) {
+		return compiledValue{}, c.fail(x, ErrType,
+			"found an expression, expected the name of an indicator: %s accepts nothing else", n.fn.Name)
 	}
-	place, in, err := c.indicator(x)
+	place, indicator, err := c.resolveIndicator(x)
 	if err != nil {
-		return value{}, err
+		return compiledValue{}, err
 	}
 	if table, _ := c.catalog.Table(x.table); table.Monthly {
-		return value{}, c.fail(x, ErrType, "found an indicator of a table without fiscal quarters, which %s needs", n.fn.Name)
+		return compiledValue{}, c.fail(x, ErrType, "found an indicator of a table without fiscal quarters, which %s needs", n.fn.Name)
 	}
-	if in.Kind != YTD && in.Kind != Flow {
-		found := map[Kind]string{NoKind: "an indicator without a kind", Stock: "a stock (a balance at the " +
-			"report date)", Ratio: "a ratio"}[in.Kind]
-		return value{}, c.fail(x, ErrType, "found %q, %s, expected one of kind ytd or flow; POST /api/v1/tables or \"kamaitachi catalog set\" sets the kind", x.name, found)
+	if indicator.Kind != YTD && indicator.Kind != Flow {
+		found := map[Kind]string{
+			NoKind: "an indicator without a kind",
+			Stock:  "a stock (a balance at the report date)",
+			Ratio:  "a ratio",
+		}[indicator.Kind]
+		return compiledValue{}, c.fail(x, ErrType, "found %q, %s, expected one of kind ytd or flow; "+
+			"POST /api/v1/tables or \"kamaitachi catalog set\" sets the kind", x.name, found)
 	}
 	place.Flow = readingOf(n)
-	return value{typ: Number, varies: true, id: c.column(place, in, at)}, nil
+	return compiledValue{typ: Number, varies: true, id: c.emitColumn(place, indicator, ctx)}, nil
 }

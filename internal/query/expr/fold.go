@@ -1,30 +1,36 @@
 package expr
 
-// One program serves all values of its constants, so conditions are folded at the start of each run
-// and not by the compiler. The run computes its uniform instructions for one row, finds the
-// conditions that these decide for all rows, and schedules only what the results still depend on.
+// One program serves all values of its constants, so constant folding happens at the start of each
+// run instead of in the compiler. The run computes its uniform instructions for one row, and finds
+// the conditions that they decide for all rows. It then schedules only the instructions on which
+// the results still depend.
 
-// extent is the rows for which a condition is true, or those for which it is false. The order of
-// the values makes "and" a minimum and "or" a maximum.
-type extent uint8
+// rowExtent says in how many rows a condition is true, or in how many rows it is false. The values
+// are ordered so that "and" is a minimum and "or" is a maximum.
+type rowExtent uint8
 
 const (
-	noRows extent = iota
+	noRows rowExtent = iota
 	someRows
 	allRows
 )
 
-// folded is what a run knows of an instruction before it reads any block.
-type folded struct {
-	yes, no extent // of a condition; noRows for a half that no instruction reads
-	absent  bool   // of another value: it is missing in all rows
-	live    bool   // all of its rows are read
+// foldResult is what a run knows about an instruction before it reads any block.
+type foldResult struct {
+	// yes and no say where a condition is true and where it is false. A half that nothing reads is
+	// noRows.
+	yes, no rowExtent
+	// absent is true if a value that is not a condition is missing in all rows.
+	absent bool
+	// live is true if the register is read in full, and so must be filled for all rows.
+	live bool
 }
 
-func (f folded) decided() bool { return f.yes != someRows && f.no != someRows }
+// decided reports whether a condition is the same in all rows.
+func (f foldResult) decided() bool { return f.yes != someRows && f.no != someRows }
 
-// truth returns a condition that is decided.
-func (f folded) truth() (t Truth) {
+// truth returns the bitmaps of a decided condition.
+func (f foldResult) truth() (t Truth) {
 	if f.yes == allRows {
 		t.True = FirstBits(BlockSize)
 	}
@@ -34,25 +40,27 @@ func (f folded) truth() (t Truth) {
 	return t
 }
 
-// uniform computes what is the same for all blocks, and schedules the other instructions.
-func (m *Machine) uniform(f *frame, c *code) {
-	for i := range c.list {
-		in := &c.list[i]
+// runUniform starts a run of an instruction list. It computes the uniform instructions, and fills
+// f.schedule with the instructions that runBlock must execute.
+func (m *Machine) runUniform(f *frame, il *instructionList) {
+	for i := range il.instructions {
+		in := &il.instructions[i]
 		if in.code == codeInList || in.code == codeInItems {
-			f.lists[in.list] = m.itemsOf(f, in)
+			f.itemSets[in.itemSet] = m.itemsOf(f, in)
 		}
 		if in.uniform {
-			m.step(f, in, 0, nil, 1)
+			m.execute(f, in, 0, nil, 1)
 			f.folded[i] = f.foldUniform(in)
 		} else {
 			f.folded[i] = f.fold(in)
 		}
 	}
-	for _, i := range c.results {
+	// Propagate liveness backwards from the outputs.
+	for _, i := range il.outputPositions {
 		f.folded[i].live = true
 	}
-	for i := len(c.list) - 1; i >= 0; i-- {
-		switch in := &c.list[i]; {
+	for i := len(il.instructions) - 1; i >= 0; i-- {
+		switch in := &il.instructions[i]; {
 		case !f.folded[i].live:
 		case in.uniform:
 			f.broadcast(in, f.folded[i])
@@ -61,61 +69,68 @@ func (m *Machine) uniform(f *frame, c *code) {
 		}
 	}
 	f.schedule = f.schedule[:0]
-	for i := range c.list {
-		if f.folded[i].live && !c.list[i].uniform {
+	for i := range il.instructions {
+		if f.folded[i].live && !il.instructions[i].uniform {
 			f.schedule = append(f.schedule, int32(i))
 		}
 	}
 }
 
-// vary computes what differs between blocks.
-func (m *Machine) vary(f *frame, c *code, number int, b *Block) {
+// runBlock executes the scheduled instructions on one block.
+func (m *Machine) runBlock(f *frame, il *instructionList, blockIndex int, b *Block) {
 	var source TextSource
-	if c.texts > 0 {
+	if il.textualCount > 0 {
 		source, _ = b.Source.(TextSource)
 		clear(f.columns)
-		f.handled = 0
+		f.textsHandled = 0
 	}
 	for _, i := range f.schedule {
-		switch in := &c.list[i]; {
+		in := &il.instructions[i]
+		switch {
 		case f.folded[i].decided():
-			f.truths[in.dst] = f.folded[i].truth() // other instructions share the register
+			// The register is refilled for each block, because other instructions reuse it.
+			f.truths[in.dst] = f.folded[i].truth()
 		case source == nil || !in.textual():
-			m.step(f, in, number, b, b.Len)
-		case !f.stepCached(c, int(i), source):
-			m.step(f, in, number, b, b.Len)
-			f.handled += b.Len
+			m.execute(f, in, blockIndex, b, b.Len)
+		default:
+			cached := f.executeCached(il, int(i), source)
+			if !cached {
+				m.execute(f, in, blockIndex, b, b.Len)
+				f.textsHandled += b.Len
+			}
 		}
 	}
 	if source != nil {
-		source.SpendTexts(f.handled)
+		source.SpendTexts(f.textsHandled)
 	}
 }
 
-// foldUniform describes an instruction whose first row has been computed.
-func (f *frame) foldUniform(in *instruction) folded {
+// foldUniform returns the foldResult of a uniform instruction whose first row has been computed.
+func (f *frame) foldUniform(in *instruction) foldResult {
 	switch in.bank {
 	case bankTruths:
 		t := &f.truths[in.dst]
-		return folded{yes: allRows * extent(t.True[0]&1), no: allRows * extent(t.False[0]&1)}
+		return foldResult{yes: allRows * rowExtent(t.True[0]&1), no: allRows * rowExtent(t.False[0]&1)}
 	case bankNumbers:
 		x := f.numbers[in.dst][0]
-		return folded{absent: x != x}
+		return foldResult{absent: x != x}
 	case bankTexts:
-		return folded{absent: f.texts[in.dst][0] == ""}
+		return foldResult{absent: f.texts[in.dst][0] == ""}
 	}
-	return folded{absent: true} // missing is the only literal of a set
+	// A uniform set is always missing, because sets have no other literal.
+	return foldResult{absent: true}
 }
 
-// fold describes an instruction that is not uniform. Only a condition can be decided.
-func (f *frame) fold(in *instruction) folded {
-	out := folded{yes: someRows, no: someRows}
+// fold returns the foldResult of an instruction that is not uniform. Only a condition can be
+// decided.
+func (f *frame) fold(in *instruction) foldResult {
+	out := foldResult{yes: someRows, no: someRows}
 	if in.bank != bankTruths {
 		return out
 	}
-	arg := func(i int) folded {
+	arg := func(i int) foldResult {
 		if in.inputs[i] < 0 {
-			return folded{}
+			return foldResult{}
 		}
 		return f.folded[in.inputs[i]]
 	}
@@ -130,7 +145,7 @@ func (f *frame) fold(in *instruction) folded {
 		out.no = max(arg(0).yes, arg(0).no)
 		out.yes = allRows - out.no
 	case codeSelectTruth:
-		if branch := f.branch(in); branch > 0 {
+		if branch := f.decidedBranch(in); branch > 0 {
 			out = arg(branch)
 		}
 	case codeInList:
@@ -151,8 +166,9 @@ func (f *frame) fold(in *instruction) folded {
 	return out
 }
 
-// branch returns the argument that a selection takes in all rows, or 0 if the rows differ.
-func (f *frame) branch(in *instruction) int {
+// decidedBranch returns the index of the argument that a select instruction takes in all rows, or 0
+// if the rows differ.
+func (f *frame) decidedBranch(in *instruction) int {
 	switch f.folded[in.inputs[0]].yes {
 	case allRows:
 		return 1
@@ -162,31 +178,32 @@ func (f *frame) branch(in *instruction) int {
 	return 0
 }
 
-// markInputs makes live what a scheduled instruction reads.
+// markInputs marks the instructions that a scheduled instruction reads as live.
 func (f *frame) markInputs(in *instruction) {
 	inputs, branch := in.inputs, 0
 	switch in.code {
 	case codeInList, codeInItems:
-		inputs = inputs[:1] // frame.lists has the items
+		inputs = inputs[:1] // The items are read from frame.itemSets instead.
 	case codeSelect, codeSelectText, codeSelectSet, codeSelectTruth:
-		branch = f.branch(in)
+		branch = f.decidedBranch(in)
 	}
-	for at, i := range inputs {
-		if i >= 0 && (branch == 0 || at == 0 || at == branch) {
+	for argIndex, i := range inputs {
+		if i >= 0 && (branch == 0 || argIndex == 0 || argIndex == branch) {
 			f.folded[i].live = true
 		}
 	}
 }
 
-// broadcast copies the first row of a uniform register to all rows. A set is already empty in all.
-func (f *frame) broadcast(in *instruction, known folded) {
+// broadcast copies the first row of a uniform register to all rows. A uniform set needs no copy,
+// because it is empty.
+func (f *frame) broadcast(in *instruction, known foldResult) {
 	switch in.bank {
 	case bankTruths:
 		f.truths[in.dst] = known.truth()
 	case bankNumbers:
 		f.fill(in.dst, f.numbers[in.dst][0])
 	case bankTexts:
-		dst := f.own.texts[in.dst][:]
+		dst := f.storage.texts[in.dst][:]
 		for filled := 1; filled < len(dst); {
 			filled += copy(dst[filled:], dst[:filled])
 		}

@@ -10,12 +10,15 @@ import (
 
 // Formula is the compiled expression of a named column of a table.
 //
-// An expression that names a formula gets a copy of its tree in the place of the name, so functions
-// over time can step through it; elsewhere the copy is a derived column. A formula with functions
-// of the universe has a universe of its own, so the Source supplies its values (Place.Formula).
+// When an expression names a formula, the compiler substitutes a copy of the formula's tree for the
+// name, so that functions over time can step through it. Outside functions over time, the copy
+// becomes a derived column. A formula with functions of the universe is not copied. It has its own
+// universe, so the Source supplies its values (Place.Formula).
 type Formula struct {
-	tree      *Tree
-	table     string // the name of its table
+	tree *Tree
+	// table is the name of the formula's table.
+	table string
+	// condition is true if the formula can be used as a condition.
 	condition bool
 	needs     syntax.Needs
 	names     []Column
@@ -23,11 +26,12 @@ type Formula struct {
 	machines  sync.Pool
 }
 
-// maxFormulaNodes limits a definition together with the formulas that it names.
+// maxFormulaNodes limits the nodes of a definition, including the nodes of the formulas that it
+// names.
 const maxFormulaNodes = 1_024
 
 // Define compiles the expression of a formula. table is the name of the catalog's own table. The
-// subjects and kinds of tags that it names need not exist. Errors are of type *Error.
+// subjects and tag kinds that the expression names need not exist. Errors are of type *Error.
 func Define(catalog Catalog, table, text string) (*Formula, error) {
 	parsed, err := syntax.Parse(text, Params(nil).binder(text))
 	if err != nil {
@@ -37,38 +41,39 @@ func Define(catalog Catalog, table, text string) (*Formula, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n := callOf(tree.root, "ahead"); n != nil {
+	if n := findCall(tree.root, "ahead"); n != nil {
 		return nil, syntax.ErrorAt(text, int(n.pos), ErrType, "found ahead, which is not allowed in a formula: "+
 			"it would look ahead in every condition and ranking that uses the formula")
 	}
-	c, _, err := begin(catalog, []Item{{Tree: tree, defines: table}})
+	c, _, err := prepareCompiler(catalog, []Item{{Tree: tree, defines: table}})
 	if err != nil {
 		return nil, err
 	}
-	at := context{pass: c.last()}
-	v, err := c.deriveFormula(c.items[0].Tree.root, at)
+	ctx := evalContext{pass: c.lastPass()}
+	v, err := c.deriveFormula(c.items[0].Tree.root, ctx)
 	if err != nil {
 		return nil, err
 	}
 	if v.typ != Number && v.typ != Condition {
 		return nil, c.fail(tree.root, ErrType, "found %s, expected a number or a condition", v.typ)
 	}
-	c.show(value{typ: Number, id: v.id}, needBoth)
+	c.addResult(compiledValue{typ: Number, id: v.id}, needBoth)
 	named := c.items[0].Tree.root.formula
-	f := &Formula{tree: tree, table: table, condition: v.typ == Condition || named != nil && named.Formula.condition, program: c.end()}
+	isCondition := v.typ == Condition || named != nil && named.Formula.condition
+	f := &Formula{tree: tree, table: table, condition: isCondition, program: c.finish()}
 	f.names = c.appendNames(nil, tree.root)
 	f.needs = parsed.Needs((&Levels{Catalog: catalog}).resolve)
 	f.machines.New = func() any { return NewMachine(f.program) }
 	return f, nil
 }
 
-// callOf returns the first call of a function in a tree, or nil.
-func callOf(n *node, function string) *node {
+// findCall returns the first call of a function in a tree, or nil.
+func findCall(n *node, function string) *node {
 	if n.op == opCall && n.fn.Name == function {
 		return n
 	}
 	for _, arg := range n.args {
-		if found := callOf(arg, function); found != nil {
+		if found := findCall(arg, function); found != nil {
 			return found
 		}
 	}
@@ -78,8 +83,9 @@ func callOf(n *node, function string) *node {
 // appendNames appends the indicators and formulas that a tree names.
 func (c *compiler) appendNames(names []Column, n *node) []Column {
 	if n.op == opName && !isAttribute(n) {
-		if place, in, err := c.indicator(n); err == nil { // else it is at
-			names = appendNew(names, Column{place.Table, in.Column})
+		// The lookup fails only for "at", the date of the query.
+		if place, indicator, err := c.resolveIndicator(n); err == nil {
+			names = appendNew(names, Column{place.Table, indicator.Column})
 		}
 	}
 	for _, arg := range n.args {
@@ -97,49 +103,57 @@ func (f *Formula) Names() []Column { return f.names }
 // AcrossUniverse reports whether the formula's own text has a function of the universe.
 func (f *Formula) AcrossUniverse() bool { return f.program.AcrossUniverse() }
 
-// Cost returns the cost for one subject, without that of formulas which the Source supplies.
+// Cost returns the cost for one subject. It excludes the formulas that the Source supplies.
 func (f *Formula) Cost() float64 { return f.program.Cost(1, 1) }
 
 // Inputs returns what the formula reads. Columns includes the formulas that the Source supplies.
 func (f *Formula) Inputs() Inputs { return f.program.Inputs() }
 
-// WithMachine lends a machine of the formula, which has no constants.
+// WithMachine calls use with a pooled machine that has loaded the formula's program. The program
+// takes no constants.
 func (f *Formula) WithMachine(use func(m *Machine) error) error {
 	m := f.machines.Get().(*Machine)
 	defer f.machines.Put(m)
 	return use(m)
 }
 
-// formulaUse is what an opFormula node names.
+// formulaUse identifies the formula to which an opFormula node refers.
 type formulaUse struct {
 	Indicator
 	table Table
 }
 
-// origin describes the formula whose tree is being copied.
-type origin struct {
-	home  *Table
-	table string
-	pos   int32 // of the name in the item's text; negative = the formula is the item
+// formulaOrigin describes the formula whose tree is being copied.
+type formulaOrigin struct {
+	table     *Table
+	tableName string
+	// pos is the position of the formula's name in the text of the item. It is negative if the item
+	// is the definition of the formula.
+	pos int32
 }
 
-// expandFormulas replaces the items by copies in which the names of formulas are opFormula nodes.
+// expandFormulas replaces each item that names formulas by a copy in which those names are
+// opFormula nodes.
 func (c *compiler) expandFormulas() error {
 	copied := 0
 	c.items = slices.Clone(c.items)
 	for c.item = range c.items {
-		item, limit := &c.items[c.item], maxWork
-		var from *origin
+		item, limit := &c.items[c.item], maxNodes
+		var from *formulaOrigin
 		if item.defines != "" {
-			from, limit = &origin{home: &c.own, table: item.defines, pos: -1}, maxFormulaNodes
+			from = &formulaOrigin{table: &c.ownTable, tableName: item.defines, pos: -1}
+			limit = maxFormulaNodes
 		} else if !c.namesFormula(item.Tree.root) {
 			continue
 		}
-		e, tree := expansion{c, limit - copied}, *item.Tree
-		if tree.root = e.copyOf(tree.root, from); e.room < 0 {
+		e := formulaExpander{c, limit - copied}
+		tree := *item.Tree
+		tree.root = e.copyOf(tree.root, from)
+		if e.nodesLeft < 0 {
 			return c.fail(tree.root, ErrLimit, "found more than %d nodes, counting each use of a formula", limit)
 		}
-		item.Tree, copied = &tree, limit-e.room
+		item.Tree = &tree
+		copied = limit - e.nodesLeft
 	}
 	if c.program != nil {
 		c.program.nodes += copied
@@ -147,109 +161,125 @@ func (c *compiler) expandFormulas() error {
 	return nil
 }
 
+// namesFormula reports whether a node or any of its descendants names a formula.
 func (c *compiler) namesFormula(n *node) bool {
 	return c.formulaOf(n) != nil || slices.ContainsFunc(n.args, c.namesFormula)
 }
 
-// formulaOf returns the formula that a node names, or nil. Attributes and columns go first.
+// formulaOf returns the formula that a node names, or nil. Attributes and columns take precedence
+// over formulas.
 func (c *compiler) formulaOf(n *node) *formulaUse {
-	if n.op != opName || isAttribute(n) || c.named(n) >= 0 {
+	if n.op != opName || isAttribute(n) || c.namedItem(n) >= 0 {
 		return nil
 	}
 	if table, ok := c.catalog.Table(n.table); ok {
-		if in, _ := c.catalog.Indicator(table.Slot, n.name); in.Formula != nil {
-			return &formulaUse{in, table}
+		if indicator, _ := c.catalog.Indicator(table.Slot, n.name); indicator.Formula != nil {
+			return &formulaUse{indicator, table}
 		}
 	}
 	return nil
 }
 
+// isAttribute reports whether the name of a node refers to an attribute. A quoted or qualified name
+// never does.
 func isAttribute(n *node) bool {
 	_, ok := attributeOf(n.name)
 	return ok && !n.quoted && n.table == ""
 }
 
-// expansion copies trees, up to a number of nodes.
-type expansion struct {
+// formulaExpander copies trees and expands the formulas in them.
+type formulaExpander struct {
 	*compiler
-	room int
+	// nodesLeft is the number of nodes that may still be copied. It becomes negative if the limit
+	// is exceeded.
+	nodesLeft int
 }
 
-// copyOf copies a tree of the query, or with from that of a formula.
-func (e *expansion) copyOf(n *node, from *origin) *node {
-	if e.room--; e.room < 0 {
+// copyOf copies a tree and expands the formulas that it names. from is nil if the tree belongs to
+// the query, and otherwise describes the formula to which the tree belongs.
+func (fe *formulaExpander) copyOf(n *node, from *formulaOrigin) *node {
+	fe.nodesLeft--
+	if fe.nodesLeft < 0 {
 		return n
 	}
 	out := *n
 	if from != nil {
-		e.adopt(&out, from)
+		fe.adopt(&out, from)
 	}
 	out.args = make([]*node, len(n.args))
 	for i, arg := range n.args {
-		out.args[i] = e.copyOf(arg, from)
+		out.args[i] = fe.copyOf(arg, from)
 	}
 	if n.by != nil {
-		out.by = e.copyOf(n.by, from)
+		out.by = fe.copyOf(n.by, from)
 	}
-	if use := e.formulaOf(&out); use != nil {
+	if use := fe.formulaOf(&out); use != nil {
 		out.op, out.formula = opFormula, use
-		if f := use.Formula; !f.AcrossUniverse() || e.solitary {
-			out.args = []*node{e.copyOf(f.tree.root, &origin{&use.table, f.table, out.pos})}
+		if f := use.Formula; !f.AcrossUniverse() || fe.diagnosing {
+			out.args = []*node{fe.copyOf(f.tree.root, &formulaOrigin{&use.table, f.table, out.pos})}
 		}
 	}
 	return &out
 }
 
-// adopt makes a node of a formula mean the same in a query of any table.
-func (e *expansion) adopt(n *node, from *origin) {
-	if n.home = from.home; from.pos >= 0 {
+// adopt adjusts a node that was copied from a formula, so that it keeps its meaning in a query of
+// any table.
+func (fe *formulaExpander) adopt(n *node, from *formulaOrigin) {
+	n.formulaTable = from.table
+	if from.pos >= 0 {
 		n.pos = from.pos
 	}
-	if n.op == opName && n.table == "" && from.home.Slot != e.own.Slot && !isAttribute(n) && !e.isAt(n) {
-		n.table, n.quoted = from.table, false
+	unqualified := n.op == opName && n.table == ""
+	if unqualified && from.table.Slot != fe.ownTable.Slot && !isAttribute(n) && !fe.isQueryDate(n) {
+		n.table, n.quoted = from.tableName, false
 	}
 }
 
-// ownOf returns the table that counts as the query's at a node: in a formula, the formula's.
-func (c *compiler) ownOf(n *node) Table {
-	if n.home != nil {
-		return *n.home
+// ownTableAt returns the default table at a node. This is the formula's table inside a formula, and
+// otherwise the query's table.
+func (c *compiler) ownTableAt(n *node) Table {
+	if n.formulaTable != nil {
+		return *n.formulaTable
 	}
-	return c.own
+	return c.ownTable
 }
 
-// formula compiles a formula as a number. Like an indicator, it is missing for a subject without a
-// report in its table.
-func (c *compiler) formula(n *node, at context) (value, error) {
-	slot, v := n.formula.table.Slot, value{typ: Number, varies: true}
+// compileFormula compiles a formula as a number. Like an indicator, it is missing for a subject
+// without a report in its table.
+func (c *compiler) compileFormula(n *node, ctx evalContext) (compiledValue, error) {
+	slot := n.formula.table.Slot
+	v := compiledValue{typ: Number, varies: true}
 	switch {
 	case c.isOutside(n):
-		v.id = c.immediate(missing, at)
+		v.id = c.immediate(missing, ctx)
 	case len(n.args) > 0:
-		body, err := c.deriveFormula(n.args[0], at)
+		body, err := c.deriveFormula(n.args[0], ctx)
 		if err != nil {
 			return v, err
 		}
 		v.id = body.id
-	case at.steps.active:
+	case ctx.steps.active:
 		bare := *n
 		bare.span = Span{}
-		read, err := c.section(&bare, at)
+		read, err := c.compileSection(&bare, ctx)
 		if err != nil {
 			return v, err
 		}
 		v.id = read.id
 	default:
-		v.id = c.add(at, instruction{code: codeColumn, place: Place{Table: slot, Formula: true}, operand: n.formula.Column})
+		place := Place{Table: slot, Formula: true}
+		v.id = c.emitInstruction(ctx, instruction{code: codeColumn, place: place, operand: n.formula.Column})
 	}
-	rows := c.own.Slot // every row has a report in this table
-	if at.steps.active {
-		rows = at.steps.table
+	// rows is the table in which every row is known to have a report. Any other table needs a
+	// check.
+	rows := c.ownTable.Slot
+	if ctx.steps.active {
+		rows = ctx.steps.table
 	}
 	if slot != rows || n.span.N > 0 {
-		place := Place{Table: slot, Within: n.span, Other: true, Exists: !at.steps.active}
-		position := c.read(instruction{code: codePosition, place: place}, Number, at)
-		v.id = c.choose(at, Number, c.emit(at, codeMissing, Condition, position), -1, v.id)
+		place := Place{Table: slot, Within: n.span, Other: true, Exists: !ctx.steps.active}
+		position := c.emitRead(instruction{code: codePosition, place: place}, Number, ctx)
+		v.id = c.emitSelect(ctx, Number, c.emit(ctx, codeMissing, Condition, position), -1, v.id)
 	}
 	return v, nil
 }
@@ -258,22 +288,23 @@ func (c *compiler) formula(n *node, at context) (value, error) {
 func (n *node) isConditionFormula() bool { return n.op == opFormula && n.formula.Formula.condition }
 
 // conditionFormula compiles a formula as a condition.
-func (c *compiler) conditionFormula(n *node, at context) (value, error) {
-	v, err := c.formula(n, at)
+func (c *compiler) conditionFormula(n *node, ctx evalContext) (compiledValue, error) {
+	v, err := c.compileFormula(n, ctx)
 	if err == nil {
-		v.typ, v.id = Condition, c.emit(at, codeEqual, Condition, v.id, c.immediate(1, at))
+		v.typ, v.id = Condition, c.emit(ctx, codeEqual, Condition, v.id, c.immediate(1, ctx))
 	}
 	return v, err
 }
 
-// fixedLiteral compiles a literal of a formula. It is part of the program, not one of its
-// constants.
-func (c *compiler) fixedLiteral(n *node, at context) value {
+// formulaLiteral compiles a literal of a formula. The literal is the same in every run, so it
+// becomes an immediate instead of a constant.
+func (c *compiler) formulaLiteral(n *node, ctx evalContext) compiledValue {
 	switch n.op {
 	case opText:
-		return value{typ: Text, id: c.add(at, instruction{code: codeImmediateText, bank: bankTexts, text: n.name})}
+		id := c.emitInstruction(ctx, instruction{code: codeImmediateText, bank: bankTexts, text: n.name})
+		return compiledValue{typ: Text, id: id}
 	case opDate:
-		return value{typ: Date, id: c.immediate(n.value, at)}
+		return compiledValue{typ: Date, id: c.immediate(n.value, ctx)}
 	}
-	return value{typ: Number, id: c.immediate(n.value, at)}
+	return compiledValue{typ: Number, id: c.immediate(n.value, ctx)}
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// functionID names a function for the compiler, or for a reducer that serves several. Most
-// functions need none.
+// functionID identifies a function that needs special treatment in the compiler, or in a reducer
+// that serves several functions. Other functions have the id 0.
 type functionID uint8
 
 const (
@@ -59,32 +59,46 @@ const (
 
 // function is the implementation of a function: a row of functions_table.go.
 type function struct {
-	*syntax.Function // the signature that has the same example
+	// Function is the signature in package syntax that has the same example.
+	*syntax.Function
 
 	example string
 	id      functionID
 
-	// How it is computed: one of these, unless it only moves in time (clock.go).
-	scalar     func(float64) float64                                 // of one number
-	compile    func(c *compiler, n *node, at context) (value, error) // of other values
-	reducer    *windowReducer                                        // of a window
-	sample     sampleReducer                                         // of the universe
-	perSubject bool                                                  // the sample reducer has a result for each subject, and not for each group
+	// At most one of scalar, compile, reducer and sample computes the function. A function that
+	// only moves in time has none of them (clock.go).
 
-	// The cost. That of a window follows from its span.
-	slow  bool // the scalar takes about as long as looking up a report
-	steps int  // of a function over time without a window: how many periods it reads
+	// scalar computes a function of one number.
+	scalar func(float64) float64
+	// compile emits the instructions of any other function of plain values.
+	compile func(c *compiler, n *node, ctx evalContext) (compiledValue, error)
+	// reducer computes a function over a window.
+	reducer *windowReducer
+	// sample computes a function of the universe.
+	sample sampleReducer
+	// perSubject is true if sample has a result for each subject instead of for each group.
+	perSubject bool
 
-	display  displayRule
-	spanless bool // the result does not scale with the arguments, so their spans raise no notice
+	// slow is true if scalar takes about as long as looking up a report.
+	slow bool
+	// steps is the number of periods that a function over time reads if it has no window. The cost
+	// of a window follows from its span instead.
+	steps int
+
+	display displayRule
+	// spanless is true if the result does not scale with the arguments, so that their spans cause
+	// no notice.
+	spanless bool
 }
 
 var (
-	functions       = map[string][]*function{} // by name
+	// functions holds the overloads of each function name.
+	functions       = map[string][]*function{}
 	implementations = map[*syntax.Function]*function{}
 )
 
-// The rows refer to the compiler, which refers to them, so no variable's initializer can hold them.
+// init matches the rows of functions_table.go with their signatures. The rows and the compiler
+// refer to each other, so a variable initializer would form an initialization cycle.
 func init() {
 	rows := slices.Concat(valueFunctions(), universeFunctions(), periodFunctions())
 	for _, signature := range syntax.Functions() {

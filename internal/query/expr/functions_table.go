@@ -2,9 +2,11 @@ package expr
 
 import "math"
 
-// The implementations of the functions of package syntax. The compiler, costs, notices, display
-// formats, the shell's completion and the console's lists all read this table.
+// This file lists the implementations of the functions that package syntax declares. Each row is
+// matched with its signature by the example. The compiler, costs, notices, display formats, the
+// shell's completion and the console's lists all read this table.
 
+// valueFunctions returns the functions that compute a result from values of the same row.
 func valueFunctions() []*function {
 	return []*function{
 		{example: "abs(x)", compile: unary(codeAbs), display: likeFirst},
@@ -17,18 +19,19 @@ func valueFunctions() []*function {
 		{example: "log(x)", scalar: math.Log, slow: true},
 		{example: "log10(x)", scalar: math.Log10, slow: true},
 		{example: "exp(x)", scalar: math.Exp, slow: true},
-		{example: "min(a, b, ...)", id: fnMin, compile: (*compiler).extreme, display: likeAll},
-		{example: "max(a, b, ...)", id: fnMax, compile: (*compiler).extreme, display: likeAll},
-		{example: "clip(x, low, high)", compile: (*compiler).clip, display: likeFirst},
-		{example: "coalesce(a, b, ...)", compile: (*compiler).coalesce, display: likeAll},
-		{example: "if(condition, a, b)", compile: (*compiler).conditional, display: likeRest},
-		{example: "score(condition, condition, ...)", compile: (*compiler).score},
-		{example: "days(from, to)", compile: (*compiler).days},
-		{example: "lower(text)", compile: (*compiler).lower},
-		{example: "date(tag)", compile: (*compiler).tagDate},
+		{example: "min(a, b, ...)", id: fnMin, compile: (*compiler).compileMinMax, display: likeAll},
+		{example: "max(a, b, ...)", id: fnMax, compile: (*compiler).compileMinMax, display: likeAll},
+		{example: "clip(x, low, high)", compile: (*compiler).compileClip, display: likeFirst},
+		{example: "coalesce(a, b, ...)", compile: (*compiler).compileCoalesce, display: likeAll},
+		{example: "if(condition, a, b)", compile: (*compiler).compileIf, display: likeRest},
+		{example: "score(condition, condition, ...)", compile: (*compiler).compileScore},
+		{example: "days(from, to)", compile: (*compiler).compileDays},
+		{example: "lower(text)", compile: (*compiler).compileLower},
+		{example: "date(tag)", compile: (*compiler).compileTagDate},
 	}
 }
 
+// periodFunctions returns the functions over time.
 func periodFunctions() []*function {
 	return []*function{
 		{example: "yoy(x)", id: fnYoY, steps: 2, display: asPercent, spanless: true},
@@ -59,8 +62,8 @@ func periodFunctions() []*function {
 		{example: "last(x, 250d)", id: fnLast, reducer: bySearch, display: likeFirst},
 		{example: "median(x, 8q)", reducer: byOrder, display: likeFirst},
 		{example: "quantile(x, 80%, 1y)", id: fnQuantile, reducer: byOrder, display: likeFirst},
-		{example: "pct(x, 5y)", id: fnPct, reducer: byPlace, display: asPercent, spanless: true},
-		{example: "midpct(x, 20d)", id: fnMidPct, reducer: byPlace, display: asPercent, spanless: true},
+		{example: "pct(x, 5y)", id: fnPct, reducer: byPercentile, display: asPercent, spanless: true},
+		{example: "midpct(x, 20d)", id: fnMidPct, reducer: byPercentile, display: asPercent, spanless: true},
 		{example: "wma(x, 10d)", id: fnWMA, reducer: byLine, display: likeFirst},
 		{example: "smooth(x, alpha, 250d)", id: fnSmooth, reducer: byWeights, display: likeFirst},
 		{example: "ema(x, 12d)", id: fnEMA, reducer: bySmoothing, display: likeFirst},
@@ -74,12 +77,16 @@ func periodFunctions() []*function {
 		{example: "slope(x, 20d)", reducer: byLine},
 		{example: "trend(x, 20d)", id: fnTrend, reducer: byLine, display: likeFirst},
 		{example: "rsquare(x, 20d)", id: fnRSquare, reducer: byLine, spanless: true},
-		{example: "drawdown(x, 1y)", reducer: byPath, display: asPercent, spanless: true},
+		{example: "drawdown(x, 1y)", reducer: byDrawdown, display: asPercent, spanless: true},
 	}
 }
 
+// universeFunctions returns the functions of the universe.
 func universeFunctions() []*function {
-	ranks, quantiles, sums, pairs := (*sample).rank, (*sample).quantiles, (*sample).moments, (*sample).ofPairs
+	ranks := (*sampleState).rank
+	quantiles := (*sampleState).quantiles
+	sums := (*sampleState).moments
+	pairs := (*sampleState).pairStatistics
 	return []*function{
 		{example: "rank(x)", id: fnRank, sample: ranks, perSubject: true},
 		{example: "pct(x)", id: fnPct, sample: ranks, perSubject: true, display: asPercent},
@@ -96,10 +103,10 @@ func universeFunctions() []*function {
 		{example: "mean(x, weight = w)", id: fnMean, sample: pairs, display: likeFirst},
 		{example: "stdev(x)", id: fnStdev, sample: sums, display: likeFirst},
 		{example: "stdevp(x)", id: fnStdevP, sample: sums, display: likeFirst},
-		{example: "min(x)", id: fnMin, sample: (*sample).extremes, display: likeAll},
-		{example: "max(x)", id: fnMax, sample: (*sample).extremes, display: likeAll},
-		{example: "median(x)", sample: (*sample).medians, display: likeFirst},
-		{example: "mad(x)", sample: (*sample).medianDistances, display: likeFirst},
+		{example: "min(x)", id: fnMin, sample: (*sampleState).extremes, display: likeAll},
+		{example: "max(x)", id: fnMax, sample: (*sampleState).extremes, display: likeAll},
+		{example: "median(x)", sample: (*sampleState).medians, display: likeFirst},
+		{example: "mad(x)", sample: (*sampleState).medianDistances, display: likeFirst},
 		{example: "quantile(x, 30%)", id: fnQuantile, sample: quantiles, display: likeFirst},
 		{example: "corr(x, y)", id: fnCorr, sample: pairs},
 	}

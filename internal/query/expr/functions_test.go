@@ -19,7 +19,7 @@ var update = flag.Bool("update", false, "write the console's list of functions")
 func windowOf(name string, need int, param float64) *window {
 	for _, f := range functions[name] {
 		if f.reducer != nil {
-			return &window{fn: f.id, row: f, daily: true, need: need, param: param}
+			return &window{fn: f.id, function: f, daily: true, minValues: need, param: param}
 		}
 	}
 	return nil
@@ -54,7 +54,7 @@ func TestTheParserAndTheCompilerHaveTheSameWords(t *testing.T) {
 			t.Errorf("the reducer of %s does not fit its signature", f.example)
 		}
 	}
-	if !slices.EqualFunc(attributes[:], syntax.Attributes, func(a attribute, name string) bool { return a.name == name }) {
+	if !slices.EqualFunc(attributes[:], syntax.Attributes, func(a attributeInfo, name string) bool { return a.name == name }) {
 		t.Errorf("the compiler has the attributes %v, and the parser %v", attributes, syntax.Attributes)
 	}
 }

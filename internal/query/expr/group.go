@@ -8,8 +8,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// ParseGroup reads what groups a universe, if that is a kind of tag, category or status.
-// Its errors are of type *Error.
+// ParseGroup parses the key that groups a universe. The key must be a tag kind, "category" or
+// "status". Errors are of type *Error.
 func ParseGroup(catalog Catalog, text string, params Params) (GroupKey, error) {
 	parsed, err := syntax.ParseGroup(text, params.binder(text))
 	if err != nil {
@@ -19,7 +19,7 @@ func ParseGroup(catalog Catalog, text string, params Params) (GroupKey, error) {
 	return c.groupKey(&node{op: parsed.Root.Op, pos: parsed.Root.Pos, name: parsed.Root.Name})
 }
 
-// groupKey resolves a kind of tag, category or status.
+// groupKey converts the node of a tag kind, "category" or "status" to a GroupKey.
 func (c *compiler) groupKey(n *node) (GroupKey, error) {
 	if n.op != opTag {
 		by, _ := attributeOf(n.name)
@@ -28,35 +28,39 @@ func (c *compiler) groupKey(n *node) (GroupKey, error) {
 	return GroupKey{By: Topics, Kind: strings.Clone(n.name)}, c.checkTagKind(n)
 }
 
-// checkTagKind refuses a kind of tag that no subject can have.
+// checkTagKind rejects a tag kind that no subject can have. It accepts any kind inside a formula.
 func (c *compiler) checkTagKind(n *node) error {
-	if n.home != nil || c.catalog.HasTagKind(n.name) {
+	if n.formulaTable != nil || c.catalog.HasTagKind(n.name) {
 		return nil
 	}
-	return c.fail(n, ErrName, "found %q, expected a tag kind%s", n.name, c.like(n.name, c.catalog.TagKinds()))
+	return c.fail(n, ErrName, "found %q, expected a tag kind%s", n.name, c.spellingHint(n.name, c.catalog.TagKinds()))
 }
 
-// valueGroups numbers the groups of "by = expression", in the order in which they are met.
+// valueGroups numbers the groups of "by = expression" in order of first appearance.
 type valueGroups struct {
-	numbers map[uint64]int32 // by the bits of the key
-	names   []string         // see Sample.Names
+	// numbers maps the bits of a key to the number of its group.
+	numbers map[uint64]int32
+	// names holds the name of each group. See Sample.Names.
+	names []string
 }
 
-// of returns the group of a key, or -1 if that is missing. texts is nil unless it has packed the
-// key.
-func (v *valueGroups) of(key float64, texts *packed) int32 {
+// groupOf returns the group of a key, or -1 if the key is missing. If the key is an interned text,
+// texts is its interner. Otherwise texts is nil.
+func (v *valueGroups) groupOf(key float64, texts *textInterner) int32 {
 	if key != key {
 		return -1
 	}
-	word := math.Float64bits(key + 0) // a negative zero equals zero
+	word := math.Float64bits(key + 0) // Adding 0 turns a negative zero into zero.
 	n, ok := v.numbers[word]
 	if ok {
 		return n
 	}
-	if n = int32(len(v.names)); n == 0 {
+	n = int32(len(v.names))
+	if n == 0 {
 		v.numbers = map[uint64]int32{}
 	}
-	if v.numbers[word] = n; texts != nil {
+	v.numbers[word] = n
+	if texts != nil {
 		v.names = append(v.names, texts.sets[int(key)][0])
 	} else {
 		v.names = append(v.names, string(binary.LittleEndian.AppendUint64(nil, word)))

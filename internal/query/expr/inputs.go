@@ -1,9 +1,10 @@
 package expr
 
-// phaseInputs is what a program reads in its stages, in its last pass, and in its derived columns
-// and sections.
-type phaseInputs [3]derived
+// phaseInputs holds what a program reads in each of three phases: its stages, its last pass, and
+// its derived columns and sections. Each derivedColumn serves only to accumulate inputs.
+type phaseInputs [3]derivedColumn
 
+// inputsByPhase collects the inputs of a program, including the inputs of its units.
 func (p *Program) inputsByPhase() (phases phaseInputs) {
 	stages, last, rest := &phases[0], &phases[1], &phases[2]
 	for i, pass := range p.passes {
@@ -14,10 +15,10 @@ func (p *Program) inputsByPhase() (phases phaseInputs) {
 		}
 	}
 	for i := range p.derived {
-		rest.addInputs(p.derived[i].code)
+		rest.addInputs(p.derived[i].instructionList)
 	}
 	for _, s := range p.sections {
-		rest.include(&derived{inputs: s.Inputs()})
+		rest.include(&derivedColumn{inputs: s.Inputs()})
 	}
 	for _, u := range p.units {
 		for i := range phases {
@@ -29,10 +30,10 @@ func (p *Program) inputsByPhase() (phases phaseInputs) {
 
 // Inputs returns what a program reads. Columns includes the formulas that the Source supplies.
 //
-// The order of the lists is part of the messages between shards. A linked program has the order
-// that Compile would give, if at most one of its units has functions of the universe.
+// Messages between shards depend on the order of the lists. A linked program has the same order
+// that Compile would give, provided that at most one of its units has functions of the universe.
 func (p *Program) Inputs() Inputs {
-	var all derived
+	var all derivedColumn
 	for _, phase := range p.inputsByPhase() {
 		all.include(&phase)
 		all.inputs.Sections = all.inputs.Sections || phase.inputs.Sections

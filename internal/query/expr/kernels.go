@@ -2,15 +2,17 @@ package expr
 
 import "math"
 
-// finite returns x, or NaN for an infinity: an overflow is missing. A negative zero becomes zero.
+// finite returns x, or NaN if x is infinite, because a result that overflows is missing. It also
+// turns a negative zero into zero. The expression x - x is 0 for a finite x and otherwise NaN, so
+// no branch is needed.
 func finite(x float64) float64 { return x + (x - x) }
 
-// arithmetic computes numbers from numbers. NaN stands for missing, and runs through all of it by
-// itself but for powers.
+// arithmetic executes an instruction that computes numbers from numbers. NaN stands for a missing
+// value, and propagates by itself through every operation except a power.
 func (f *frame) arithmetic(in *instruction, dst []float64) {
 	a := f.numbers[in.args[0]][:len(dst)]
 	if len(in.args) == 1 {
-		one(in, dst, a)
+		applyUnary(in, dst, a)
 		return
 	}
 	b := f.numbers[in.args[1]][:len(dst)]
@@ -47,7 +49,8 @@ func (f *frame) arithmetic(in *instruction, dst []float64) {
 	}
 }
 
-// power is math.Pow, which has results for some arguments that are missing.
+// power is math.Pow, except that a missing argument always gives a missing result. math.Pow(NaN, 0)
+// would be 1.
 func power(a, b float64) float64 {
 	if a != a || b != b {
 		return missing
@@ -55,8 +58,8 @@ func power(a, b float64) float64 {
 	return finite(math.Pow(a, b))
 }
 
-// one computes functions of one number.
-func one(in *instruction, dst, a []float64) {
+// applyUnary executes an instruction that computes a function of one number.
+func applyUnary(in *instruction, dst, a []float64) {
 	switch in.code {
 	case codeNegate:
 		for i := range dst {
@@ -71,9 +74,9 @@ func one(in *instruction, dst, a []float64) {
 			dst[i] = round(a[i], in.operand)
 		}
 	default:
-		of := in.fn.scalar
+		scalar := in.fn.scalar
 		for i := range dst {
-			dst[i] = finite(of(a[i]))
+			dst[i] = finite(scalar(a[i]))
 		}
 	}
 }
@@ -88,7 +91,7 @@ func sign(x float64) float64 {
 	return x
 }
 
-// bit returns 1 for true. It compiles to an instruction without a branch.
+// bit returns 1 for true and 0 for false. It compiles to code without a branch.
 func bit(b bool) uint64 {
 	var x uint64
 	if b {
@@ -97,7 +100,8 @@ func bit(b bool) uint64 {
 	return x
 }
 
-// condition computes the conditions of n subjects; dst is unknown for all of them before.
+// condition executes an instruction that computes a condition for n rows. dst must be zero on
+// entry, which means unknown in all rows.
 func (f *frame) condition(in *instruction, dst *Truth, n int) {
 	switch in.code {
 	case codeAnd, codeOr, codeNot, codeMissingTruth:
@@ -136,7 +140,8 @@ func without(a, b Bits) Bits {
 	return a
 }
 
-// logic joins conditions as SQL does: what is unknown stays so unless the other side decides.
+// logic executes a logical operator in three-valued logic, as SQL does. An unknown operand gives an
+// unknown result, unless the other operand decides the result.
 func (f *frame) logic(in *instruction, dst *Truth, n int) {
 	a := &f.truths[in.args[0]]
 	b := &f.truths[in.args[len(in.args)-1]]
@@ -149,12 +154,15 @@ func (f *frame) logic(in *instruction, dst *Truth, n int) {
 		case codeNot:
 			dst.True[i], dst.False[i] = a.False[i], a.True[i]
 		case codeMissingTruth:
-			dst.True[i], dst.False[i] = FirstBits(n)[i]&^(a.True[i]|a.False[i]), a.True[i]|a.False[i]
+			known := a.True[i] | a.False[i]
+			dst.True[i], dst.False[i] = FirstBits(n)[i]&^known, known
 		}
 	}
 }
 
-func equalNumbers(a, b []float64, dst *Truth, needs need) {
+// equalNumbers computes the needed halves of the condition a == b. A row in which either value is
+// missing gets neither bit.
+func equalNumbers(a, b []float64, dst *Truth, needs truthNeed) {
 	for word := 0; word*64 < len(a); word++ {
 		x := a[word*64 : min(word*64+64, len(a))]
 		y := b[word*64:][:len(x)]

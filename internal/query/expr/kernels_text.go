@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// search compares texts and looks for them in others and in sets. Where one of both is missing the
-// condition is unknown.
+// search executes an instruction that compares two texts, or searches for a text in another text or
+// in a set. The condition is unknown where either operand is missing.
 func (f *frame) search(in *instruction, dst *Truth, n int) {
 	b := f.texts[in.args[1]][:n]
 	if in.code == codeHas || in.code == codeSetContains {
@@ -36,6 +36,7 @@ func textsMatch(code opcode, x, y string) bool {
 	return x == y
 }
 
+// searchSets executes "has" or "contains" on sets. b holds the text to find in each row.
 func (f *frame) searchSets(in *instruction, b []string, dst *Truth) {
 	sets := f.sets[in.args[0]]
 	for i, y := range b {
@@ -51,9 +52,10 @@ func (f *frame) searchSets(in *instruction, b []string, dst *Truth) {
 	}
 }
 
-// lower converts texts to lower case. A run of equal texts, such as a literal, is converted once.
+// lower converts texts to lower case. Consecutive equal texts, such as the rows of a literal, are
+// converted only once.
 func (f *frame) lower(in *instruction, n int) {
-	from, dst := f.texts[in.args[0]], f.own.texts[in.dst][:n]
+	from, dst := f.texts[in.args[0]], f.storage.texts[in.dst][:n]
 	for i := range dst {
 		if i > 0 && from[i] == from[i-1] {
 			dst[i] = dst[i-1]
@@ -87,40 +89,43 @@ func (s *Sets) firsts(dst []string) []string {
 	return dst
 }
 
-// set makes the condition of a subject known.
+// set records that the condition is true or false in row i.
 func (t *Truth) set(i int, yes bool) {
 	t.True[i/64] |= bit(yes) << (i % 64)
 	t.False[i/64] |= bit(!yes) << (i % 64)
 }
 
-// choose takes each subject's value from one of two registers; a negative one is missing.
-func (f *frame) choose(in *instruction, n int) {
+// selectValues executes a select instruction, which takes the value of each row from one of two
+// registers. A negative register stands for a missing value.
+func (f *frame) selectValues(in *instruction, n int) {
 	condition, yes, no := f.truths[in.args[0]].True, in.args[1], in.args[2]
 	switch in.code {
 	case codeSelect:
-		if condition == (Bits{}) { // a branch that no row takes may not have been computed
+		// A branch that no row takes may not have been computed, so it must not be read.
+		if condition == (Bits{}) {
 			yes = -1
 		} else if without(FirstBits(n), condition) == (Bits{}) {
 			no = -1
 		}
-		f.numbers[in.dst] = f.own.numbers[in.dst][:n]
+		f.numbers[in.dst] = f.storage.numbers[in.dst][:n]
 		chooseNumbers(f.numbers[in.dst], &condition, f.numbersOf(yes), f.numbersOf(no))
 	case codeSelectTruth:
-		f.chooseTruth(in.dst, condition, yes, no)
+		f.selectTruth(in.dst, condition, yes, no)
 	case codeSelectText:
-		dst := f.own.texts[in.dst][:n]
+		dst := f.storage.texts[in.dst][:n]
 		for i := range dst {
 			from := no
 			if condition.Has(i) {
 				from = yes
 			}
-			if dst[i] = ""; from >= 0 {
+			dst[i] = ""
+			if from >= 0 {
 				dst[i] = f.texts[from][i]
 			}
 		}
 		f.texts[in.dst] = dst
 	case codeSelectSet:
-		dst := &f.own.sets[in.dst]
+		dst := &f.storage.sets[in.dst]
 		dst.Reset()
 		for i := range n {
 			from := no
@@ -136,25 +141,29 @@ func (f *frame) choose(in *instruction, n int) {
 	}
 }
 
-// nowhere is a register of missing numbers.
-var nowhere = func() (all [BlockSize]float64) {
+// allMissing is a block of missing numbers. It must not be modified.
+var allMissing = func() (all [BlockSize]float64) {
 	for i := range all {
 		all[i] = missing
 	}
 	return all
 }()
 
+// numbersOf returns the contents of a number register. A negative register is missing in all rows.
 func (f *frame) numbersOf(register int32) []float64 {
 	if register < 0 {
-		return nowhere[:]
+		return allMissing[:]
 	}
 	return f.numbers[register]
 }
 
+// chooseNumbers stores yes[i] in dst[i] where the condition is set, and no[i] elsewhere.
 func chooseNumbers(dst []float64, condition *Bits, yes, no []float64) {
 	yes, no = yes[:len(dst)], no[:len(dst)]
 	for i := range dst {
-		v, other := math.Float64bits(no[i]), math.Float64bits(yes[i]) // integers need no branch
+		// A choice between integers compiles to a conditional move, but a choice between floats
+		// needs a branch.
+		v, other := math.Float64bits(no[i]), math.Float64bits(yes[i])
 		if condition.Has(i) {
 			v = other
 		}
@@ -162,7 +171,8 @@ func chooseNumbers(dst []float64, condition *Bits, yes, no []float64) {
 	}
 }
 
-func (f *frame) chooseTruth(dst int32, condition Bits, yes, no int32) {
+// selectTruth is selectValues for conditions.
+func (f *frame) selectTruth(dst int32, condition Bits, yes, no int32) {
 	var a, b, to Truth
 	if yes >= 0 {
 		a = f.truths[yes]

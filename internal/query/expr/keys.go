@@ -5,31 +5,40 @@ import (
 	"strings"
 )
 
-// The key in of() may be computed for each row. No function builds a new text, so all
-// keys that can occur are known before a run: they are attributes of subjects, or literals. Caches,
-// watches and shards find the other subjects from these sources, without evaluating anything.
+// The key in of() may be computed for each row. No function builds a new text, so every possible
+// key is known before a run: it is an attribute or a tag of a subject, or a literal. Caches,
+// watches and shards use these sources to find the other subjects without evaluating the
+// expression.
 
-// KeyOrigin is a kind of KeySource.
+// KeyOrigin says what kind of data a KeySource reads.
 type KeyOrigin uint8
 
-// The origins of computed keys.
+// These are the origins of computed keys.
 const (
+	// FromAttribute is the attribute KeySource.Attribute.
 	FromAttribute KeyOrigin = iota
-	FromTag                 // of the kind Text
-	FromLiteral             // Text itself, which is empty for the literal missing
-	FromConstant            // any text among the constants of the run
+	// FromTag is a tag of the kind KeySource.Text.
+	FromTag
+	// FromLiteral is KeySource.Text itself, which is empty for the literal "missing".
+	FromLiteral
+	// FromConstant is any text among the constants of the run.
+	FromConstant
 )
 
-// KeySource is something from which a computed key can take its text. A set gives its first text.
+// KeySource is one place from which a computed key can take its text. A set supplies its first
+// text.
 type KeySource struct {
 	Origin    KeyOrigin
 	Attribute Attribute
 	Text      string
-	Lower     bool // the key is the text in lower case
-	Foreign   bool // it is read inside of(), so perhaps from a subject outside the universe
+	// Lower is true if the key is the text in lower case.
+	Lower bool
+	// Foreign is true if the source is read inside of(), and so possibly from a subject outside the
+	// universe.
+	Foreign bool
 }
 
-// Key returns the key that a text of the source gives.
+// Key converts a text of the source to the key of a subject.
 func (k KeySource) Key(text string) string {
 	if k.Lower {
 		return strings.ToLower(text)
@@ -37,23 +46,24 @@ func (k KeySource) Key(text string) string {
 	return text
 }
 
-// String returns an attribute or a kind of tag as expressions spell it.
+// String returns the attribute or the tag kind as an expression spells it.
 func (k KeySource) String() string {
 	if k.Origin == FromTag {
-		return spelled(&node{op: opTag, name: k.Text})
+		return canonicalText(&node{op: opTag, name: k.Text})
 	}
 	return attributes[k.Attribute].name
 }
 
-// computedKey is the compiled key of a call to of(). Its window has no walk: the only
-// argument runs on the rows of the call itself.
+// computedKey is the compiled key of a call to of(). The embedded window has no walk. Its only
+// argument computes the key, and runs on the rows of the call itself.
 type computedKey struct {
 	window
-	sources []KeySource // at least one
+	// sources has at least one element.
+	sources []KeySource
 }
 
-// key returns the computed key of a call to of(). It is nil for any other node.
-func (n *node) key() *node {
+// computedKey returns the computed key of a call to of(). It is nil for any other node.
+func (n *node) computedKey() *node {
 	if n.op == opCall && n.fn.id == fnOf && len(n.args) == 2 {
 		return n.args[0]
 	}
@@ -62,7 +72,7 @@ func (n *node) key() *node {
 
 // withoutKey returns a call with only the arguments that are evaluated at its steps.
 func (n *node) withoutKey() *node {
-	if n.key() == nil {
+	if n.computedKey() == nil {
 		return n
 	}
 	bare := *n
@@ -70,49 +80,51 @@ func (n *node) withoutKey() *node {
 	return &bare
 }
 
-// compileKey replaces the tree of a window's key, if it has one, by its instructions. It reports
-// whether the key varies between subjects.
-func (c *compiler) compileKey(w *window, at context) (varies bool, err error) {
+// compileKey compiles the computed key of a window, if it has any, and moves it from w.keyTree to
+// w.key. It reports whether the key varies between subjects.
+func (c *compiler) compileKey(w *window, ctx evalContext) (varies bool, err error) {
 	n := w.keyTree
 	if n == nil {
 		return false, nil
 	}
-	w.keyTree, w.key = nil, &computedKey{window: window{args: new(code)}}
+	w.keyTree = nil
+	w.key = &computedKey{window: window{args: new(instructionList)}}
 	list := w.key.args
-	c.into(list, at.pass, func() {
-		var v value
-		if v, err = c.keyText(n, at); err == nil {
-			varies, list.kept = v.varies, []int32{c.asNumber(v, at)}
+	c.emitInto(list, ctx.pass, func() {
+		var v compiledValue
+		if v, err = c.keyText(n, ctx); err == nil {
+			varies = v.varies
+			list.outputs = []int32{c.asNumber(v, ctx)}
 		}
 	})
 	if err != nil {
 		return false, err
 	}
-	list.assign()
-	return varies, c.addSources(w.key, n, KeySource{Foreign: slices.Contains(c.walks, OtherSubject)})
+	list.assignRegisters()
+	return varies, c.addSources(w.key, n, KeySource{Foreign: slices.Contains(c.enclosingWalks, OtherSubject)})
 }
 
 // keyText compiles a computed key as a text.
-func (c *compiler) keyText(n *node, at context) (value, error) {
-	if c.measure(n).across {
-		return value{}, c.fail(n, ErrType, "found a function of the universe inside of, expected an expression of one subject")
+func (c *compiler) keyText(n *node, ctx evalContext) (compiledValue, error) {
+	if c.measure(n).acrossUniverse {
+		return compiledValue{}, c.fail(n, ErrType, "found a function of the universe inside of, expected an expression of one subject")
 	}
 	if n.op == opMissing {
-		return c.nothing(Text, at), nil
+		return c.missingValue(Text, ctx), nil
 	}
-	v, err := c.node(n, at)
+	v, err := c.compileNode(n, ctx)
 	switch {
 	case err != nil:
 	case v.typ == Set:
-		v.typ, v.id = Text, c.emit(at, codeLeast, Text, v.id)
+		v.typ, v.id = Text, c.emit(ctx, codeFirstText, Text, v.id)
 	case v.typ != Text:
 		err = c.fail(n, ErrType, `found %s, expected the key of a subject: of("us:QQQ", x) or of(tag("currency"), x)`, v.typ)
 	}
 	return v, err
 }
 
-// addSources adds the sources of a node that has compiled to a text or a set. source has the flags
-// that follow from the calls around the node.
+// addSources adds the sources of a node to a key. The node must have compiled to a text or a set.
+// source carries the flags that the enclosing calls imply.
 func (c *compiler) addSources(key *computedKey, n *node, source KeySource) error {
 	switch {
 	case n.op == opCall:
@@ -131,15 +143,16 @@ func (c *compiler) addSources(key *computedKey, n *node, source KeySource) error
 	case n.op == opName && isAttribute(n):
 		source.Attribute, _ = attributeOf(n.name)
 		if source.Attribute.OfReport() {
-			return c.fail(n, ErrType, "found %s, which describes a report, expected a key from a tag, a text or an attribute of the subject", n.name)
+			return c.fail(n, ErrType, "found %s, which describes a report, "+
+				"expected a key from a tag, a text or an attribute of the subject", n.name)
 		}
 	case n.op == opName:
 		defer func(item int) { c.item = item }(c.item)
-		c.item = c.named(n)
+		c.item = c.namedItem(n)
 		return c.addSources(key, c.items[c.item].Tree.root, source)
 	case n.op == opTag:
 		source.Origin, source.Text = FromTag, strings.Clone(n.name)
-	case n.op == opText && n.home == nil:
+	case n.op == opText && n.formulaTable == nil:
 		source.Origin = FromConstant
 	default:
 		source.Origin, source.Text = FromLiteral, strings.Clone(n.name)
@@ -148,13 +161,14 @@ func (c *compiler) addSources(key *computedKey, n *node, source KeySource) error
 	return nil
 }
 
-// RowKeys has the computed key of each row of a walk.
+// RowKeys holds the computed key of each row of a walk.
 type RowKeys struct {
+	// numbers holds the keys as numbers that texts has interned.
 	numbers []float64
-	texts   *packed
+	texts   *textInterner
 }
 
-// At returns the key of a row; "" = it is missing.
+// At returns the key of a row, or "" if the key is missing.
 func (r *RowKeys) At(row int) string {
 	if n := r.numbers[row]; n == n {
 		return r.texts.sets[int(n)][0]
@@ -168,42 +182,45 @@ type keyState struct {
 	rows RowKeys
 }
 
+// keyStateOf returns the keyState of a window, and allocates it on first use.
 func (m *Machine) keyStateOf(state *windowState) *keyState {
 	if state.key == nil {
-		state.key = &keyState{rows: RowKeys{texts: &m.packed}}
+		state.key = &keyState{rows: RowKeys{texts: &m.interner}}
 	}
 	return state.key
 }
 
-// windowOfBlock computes a window for the rows of a block, after their keys if it has any.
-func (m *Machine) windowOfBlock(w *window, state *windowState, number int, b *Block, dst []float64) []float64 {
+// windowOfBlock computes a window for the rows of a block. If the window has a computed key, it
+// computes the keys first.
+func (m *Machine) windowOfBlock(w *window, state *windowState, blockIndex int, b *Block, dst []float64) []float64 {
 	if w.key != nil {
 		key, list := m.keyStateOf(state), w.key.args
-		f := m.ready(&key.frame, list)
-		m.vary(f, list, number, b)
-		key.rows.numbers = f.numbers[list.kept[0]]
+		f := m.readyFrame(&key.frame, list)
+		m.runBlock(f, list, blockIndex, b)
+		key.rows.numbers = f.numbers[list.outputs[0]]
 	}
-	return m.window(w, state, b.Source, dst)
+	return m.computeWindow(w, state, b.Source, dst)
 }
 
-// windowOfSteps is windowOfBlock for all steps of an outer window.
+// windowOfSteps is like windowOfBlock, but its rows are all steps of an outer window.
 func (m *Machine) windowOfSteps(w *window, state *windowState, steps Steps, dst []float64) []float64 {
 	if w.key == nil {
-		return m.window(w, state, steps, dst)
+		return m.computeWindow(w, state, steps, dst)
 	}
 	key := m.keyStateOf(state)
-	m.arguments(&w.key.window, &key.windowState, steps)
+	m.evaluateArguments(&w.key.window, &key.windowState, steps)
 	key.rows.numbers = m.borrow(len(dst))
 	copy(key.rows.numbers, m.values[0])
-	m.window(w, state, steps, dst)
-	m.spare, key.rows.numbers = append(m.spare, key.rows.numbers), nil
+	m.computeWindow(w, state, steps, dst)
+	m.spare = append(m.spare, key.rows.numbers)
+	key.rows.numbers = nil
 	return dst
 }
 
-// keyVectors returns how many numbers the keys of a list's windows need for each step. The keys
-// are computed one after the other.
-func (c *code) keyVectors() (most int) {
-	for _, w := range c.windows {
+// keyVectors returns how many numbers for each step are needed to compute the keys of the list's
+// windows. The keys are computed one at a time, so the result is a maximum and not a sum.
+func (il *instructionList) keyVectors() (most int) {
+	for _, w := range il.windows {
 		if w.key != nil {
 			most = max(most, 1+len(w.key.args.windows)+w.key.args.keyVectors())
 		}

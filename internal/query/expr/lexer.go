@@ -8,14 +8,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// token is a part of the text. A parameter has the kind of a literal if its value is a number or a
-// text, so it is never read as syntax.
+// token is a lexical token. A parameter whose value is a number or a text takes the kind of that
+// literal, so its value is never interpreted as syntax.
 type token struct {
 	lex.Token
+	// param is nil unless the token is a parameter.
 	param *parameter
 }
 
-// lexer reads tokens, and gives parameters their values.
+// lexer reads tokens and substitutes the values of parameters.
 type lexer struct {
 	tokens lex.Lexer
 	text   string
@@ -24,6 +25,7 @@ type lexer struct {
 
 func newLexer(text string, params Params) lexer { return lexer{lex.New(text), text, params} }
 
+// next returns the next token.
 func (l *lexer) next() (t token, err error) {
 	if err := l.tokens.Next(&t.Token); err != nil {
 		return t, syntax.TokenError(l.text, err)
@@ -34,14 +36,17 @@ func (l *lexer) next() (t token, err error) {
 	return l.params.token(l.text, t.Token)
 }
 
-// token gives the token of a parameter in a text its value.
+// token substitutes the value of a parameter into its token. text is the whole expression, for
+// error messages.
 func (p Params) token(text string, param lex.Token) (token, error) {
 	t := token{Token: param}
-	if t.param = p.find(t.Text); t.param == nil {
-		return t, syntax.ErrorAt(text, t.Pos, ErrName, "found $%s, expected a parameter that has a value in the params of a screen%s", t.Text,
-			suggest.Hint(t.Text, p.names))
+	t.param = p.find(t.Text)
+	if t.param == nil {
+		return t, syntax.ErrorAt(text, t.Pos, ErrName,
+			"found $%s, expected a parameter that has a value in the params of a screen%s", t.Text, suggest.Hint(t.Text, p.names))
 	}
-	switch t.Number, t.Text = t.param.Number, t.param.Text; t.param.op {
+	t.Number, t.Text = t.param.Number, t.param.Text
+	switch t.param.op {
 	case opNumber:
 		t.Kind = lex.Number
 	case opText:
@@ -50,7 +55,8 @@ func (p Params) token(text string, param lex.Token) (token, error) {
 	return t, nil
 }
 
-// binder returns what gives the parser the parameters of a text, or nil if that has none.
+// binder returns the callback through which the parser resolves parameters, or nil if the text has
+// no parameters.
 func (p Params) binder(text string) syntax.Binder {
 	if !strings.Contains(text, "$") {
 		return nil

@@ -5,23 +5,25 @@ import (
 	"unsafe"
 )
 
-// The users of a screen combine its columns in countless ways, as filters, sort keys and results.
-// So each such use is compiled alone, as a unit, and a program for one combination only lists its
-// units. A machine runs them side by side on each block.
+// Users combine the columns of a screen in very many ways, as filters, sort keys and results. To
+// avoid compiling each combination, each such use is compiled separately, as a unit. The linked
+// program for a combination only lists its units, and a machine runs them side by side on each
+// block.
 
-// MaxLinkedNodes is the sum of Program.Nodes up to which the items of some units are certain to be
-// within the limits of Compile.
-const MaxLinkedNodes = maxWork / 2
+// MaxLinkedNodes bounds the sum of Program.Nodes over the units of a linked program. Up to this
+// sum, the same items are certain to be within the limits of Compile.
+const MaxLinkedNodes = maxNodes / 2
 
 // Unit is a program from CompileUnit, as a part of a linked program.
 type Unit struct {
 	Program *Program
-	// Constants has the position of each of its constants among those of the linked program.
+	// Constants maps each constant of the unit to its index among the constants of the linked
+	// program.
 	Constants []int
 }
 
-// CompileUnit is Compile for one item with a result, and the named items that it uses. These need
-// not have been checked, even if a ColumnRef refers to them.
+// CompileUnit is like Compile, for one item with a result and the named items that it uses. It also
+// checks the named items to which a ColumnRef refers, so the caller need not have checked them.
 func CompileUnit(catalog Catalog, items []Item) (*Program, error) {
 	c := newCompiler(catalog, items)
 	c.countsColumns = true
@@ -35,21 +37,25 @@ func CompileUnit(catalog Catalog, items []Item) (*Program, error) {
 // Nodes returns how many nodes count towards the limits of Compile.
 func (p *Program) Nodes() int { return p.nodes }
 
-// Link returns a program with the results of some units, none of which may have sections. If where
-// or filters are given, the first result is their condition, as Filtered defines it. where has at
-// most one unit.
+// Link returns a program that runs the given units. No unit may have sections, and where holds at
+// most one unit. If there are units in where or filters, the first result is their combined
+// condition, as Filtered defines it. The results of the units in results follow.
 func Link(where, filters, results []Unit) *Program {
-	p := &Program{units: slices.Concat(where, filters, results), conditions: len(where) + len(filters), hasWhere: len(where) > 0}
+	p := &Program{
+		units:      slices.Concat(where, filters, results),
+		conditions: len(where) + len(filters),
+		hasWhere:   len(where) > 0,
+	}
 	if p.conditions > 0 {
 		p.types = append(p.types, Condition)
-		p.work = float64(p.conditions - 1) // Each "and" between two conditions costs one node.
+		p.unitCost = float64(p.conditions - 1) // Each "and" between two conditions costs one node.
 	}
 	for _, u := range results {
 		p.types = append(p.types, u.Program.types[0])
 	}
 	const unitBytes, positionBytes = 40, 8
 	for _, u := range p.units {
-		p.work += u.Program.work
+		p.unitCost += u.Program.unitCost
 		p.slidingGain += u.Program.slidingGain
 		p.slow += u.Program.slow
 		p.texts += u.Program.texts
@@ -68,29 +74,32 @@ func (p *Program) UnitsAcrossUniverse() (n int) {
 	return n
 }
 
-// loadUnits gives each unit of the program a machine. One that has the unit loaded already keeps
-// it.
+// loadUnits arranges that m.units[i] has loaded unit i of the program. It prefers a machine that
+// has already loaded the unit. Otherwise it takes a new machine or, at the limit, the last machine
+// of the list.
 func (m *Machine) loadUnits() {
 	limit := max(len(m.program.units), keptUnits)
 	for i, u := range m.program.units {
-		at := slices.IndexFunc(m.units[i:], func(have *Machine) bool { return have.program == u.Program })
-		if at < 0 && len(m.units) < limit {
+		offset := slices.IndexFunc(m.units[i:], func(have *Machine) bool { return have.program == u.Program })
+		if offset < 0 && len(m.units) < limit {
 			m.units = append(m.units, new(Machine))
 		}
-		if at < 0 {
-			at = len(m.units) - 1 - i
+		if offset < 0 {
+			offset = len(m.units) - 1 - i
 		}
-		m.units[i], m.units[i+at] = m.units[i+at], m.units[i]
+		m.units[i], m.units[i+offset] = m.units[i+offset], m.units[i]
 		m.units[i].Load(u.Program)
 	}
 	m.units = slices.Delete(m.units, min(len(m.units), limit), len(m.units))
 }
 
-// keptUnits is how many machines of units stay loaded. It does not depend on the current program,
-// or a small program would drop the machines that the next larger program allocates again.
+// keptUnits is the number of unit machines that stay loaded. It does not depend on the current
+// program, because a small program would otherwise drop machines that the next large program must
+// allocate again.
 const keptUnits = 24
 
-// Units returns into how many runs Unit divides a run.
+// Units returns the number of units that Unit accepts. A program that is not linked counts as one
+// unit.
 func (m *Machine) Units() int {
 	if m.program.linked() {
 		return len(m.program.units)
@@ -98,20 +107,22 @@ func (m *Machine) Units() int {
 	return 1
 }
 
+// linked reports whether the program comes from Link.
 func (p *Program) linked() bool { return len(p.passes) == 0 }
 
-// Unit returns the machine and the constants with which one unit takes its stages. Finish is then
-// called on m alone. A program that is not linked is its own unit.
+// Unit returns the machine and the constants with which the caller runs the stages of unit i. After
+// the stages of all units, the caller calls Finish only on m. A program that is not linked is its
+// own unit.
 func (m *Machine) Unit(i int, constants []Constant) (*Machine, []Constant) {
 	if !m.program.linked() {
 		return m, constants
 	}
 	unit := m.units[i]
-	unit.gathered = unit.gathered[:0]
-	for _, at := range m.program.units[i].Constants {
-		unit.gathered = append(unit.gathered, constants[at])
+	unit.unitConstants = unit.unitConstants[:0]
+	for _, position := range m.program.units[i].Constants {
+		unit.unitConstants = append(unit.unitConstants, constants[position])
 	}
-	return unit, unit.gathered
+	return unit, unit.unitConstants
 }
 
 // unit returns the machine of a unit.
@@ -122,17 +133,18 @@ func (m *Machine) unit(i int) *Machine {
 	return m
 }
 
-// joinConditions returns the first result of a linked program that has conditions.
+// joinConditions combines the where condition and the filters of a linked program for the current
+// block. See Filtered.
 func (m *Machine) joinConditions() Truth {
 	joined := Truth{True: FirstBits(BlockSize)}
 	conditions := m.units[:m.program.conditions]
 	for _, filter := range conditions[bit(m.program.hasWhere):] {
-		t := filter.shown.Condition(0)
+		t := filter.blockResults.Condition(0)
 		joined = Truth{joined.True.And(t.True), joined.False.Or(t.False)}
 	}
 	if !m.program.hasWhere {
 		return joined
 	}
-	where := conditions[0].shown.Condition(0)
+	where := conditions[0].blockResults.Condition(0)
 	return Truth{where.True.And(joined.True), where.False.Or(where.True.And(joined.False))}
 }

@@ -6,15 +6,18 @@ import (
 	"slices"
 )
 
-// packedList is the value of a list parameter as one text, so that lists of any length share a
-// program, and caches tell them apart as they do other constants. Each item follows its length. An
-// empty list is "", which is missing.
+// packedList encodes a list parameter as one text constant. Lists of any length can therefore share
+// a program, and caches distinguish them as they do other constants. Each item is preceded by its
+// length. An empty list is "", which is the missing text.
 type packedList string
 
+// lengthBytes is the size of the length that precedes each item of a packedList.
 const lengthBytes = 4
 
+// packList encodes a list. It sorts items in place, so that equal sets have the same encoding and
+// share cached columns.
 func packList(items []string) packedList {
-	slices.Sort(items) // equal sets share cached columns
+	slices.Sort(items)
 	var list []byte
 	for _, item := range items {
 		list = appendItem(list, item)
@@ -26,41 +29,45 @@ func appendItem(list []byte, item string) []byte {
 	return append(binary.LittleEndian.AppendUint32(list, uint32(len(item))), item...)
 }
 
-// numberKey returns a number or a date as an item.
+// numberKey encodes a number or a date as an item of a list.
 func numberKey(x float64) (key [8]byte) {
-	if x != 0 { // -0 equals 0
+	// A negative zero must have the same key as zero.
+	if x != 0 {
 		binary.LittleEndian.PutUint64(key[:], math.Float64bits(x))
 	}
 	return key
 }
 
-// itemSet is a list as a hash set. A missing item is "".
+// itemSet holds the items of a list in a hash set. A missing item is "".
 type itemSet struct {
 	list  packedList
 	items map[string]bool
-	run   uint64 // that used it last
+	// run is the number of the last run that used the set.
+	run uint64
 }
 
 func (i *itemSet) has(item string) bool { return i.items[item] }
 
-// itemsOf returns the list of an instruction. Equal lists of one run, and of consecutive runs,
-// share a set.
+// itemsOf returns the itemSet for the list of an instruction. Equal lists share a set within a run
+// and across consecutive runs.
 func (m *Machine) itemsOf(f *frame, in *instruction) *itemSet {
 	m.scratch = f.appendList(m.scratch[:0], in)
-	at := slices.IndexFunc(m.lists, func(s *itemSet) bool { return string(s.list) == string(m.scratch) })
-	if at < 0 {
-		m.lists = slices.DeleteFunc(m.lists, func(s *itemSet) bool { return s.run+1 < m.runs })
-		at, m.lists = len(m.lists), append(m.lists, newItemSet(packedList(m.scratch)))
+	index := slices.IndexFunc(m.itemSets, func(s *itemSet) bool { return string(s.list) == string(m.scratch) })
+	if index < 0 {
+		m.itemSets = slices.DeleteFunc(m.itemSets, func(s *itemSet) bool { return s.run+1 < m.runCount })
+		index = len(m.itemSets)
+		m.itemSets = append(m.itemSets, newItemSet(packedList(m.scratch)))
 	}
-	m.lists[at].run = m.runs
-	return m.lists[at]
+	m.itemSets[index].run = m.runCount
+	return m.itemSets[index]
 }
 
 func newItemSet(list packedList) *itemSet {
 	s := &itemSet{list: list, items: map[string]bool{}}
 	for rest := string(list); rest != ""; {
 		end := lengthBytes + int(binary.LittleEndian.Uint32([]byte(rest[:lengthBytes])))
-		s.items[rest[lengthBytes:end]], rest = true, rest[end:]
+		s.items[rest[lengthBytes:end]] = true
+		rest = rest[end:]
 	}
 	return s
 }
@@ -71,7 +78,7 @@ func (f *frame) appendList(list []byte, in *instruction) []byte {
 		return append(list, f.texts[in.args[1]][0]...)
 	}
 	for _, arg := range in.args[1:] {
-		if Type(in.operand).item() == Text {
+		if Type(in.operand).elementType() == Text {
 			list = appendItem(list, f.texts[arg][0])
 		} else if x := f.numbers[arg][0]; x == x {
 			key := numberKey(x)
@@ -83,10 +90,12 @@ func (f *frame) appendList(list []byte, in *instruction) []byte {
 	return list
 }
 
-// minLookup is the number of items from which a lookup is faster than a comparison with each.
+// minLookup is the number of items from which a hash lookup is faster than a comparison with each
+// item.
 const minLookup = 12
 
-// isLongList reports whether the items after "in" are many, and are all literals or parameters.
+// isLongList reports whether there are at least minLookup items after "in", and all are literals or
+// parameters.
 func isLongList(items []*node) bool {
 	return len(items) >= minLookup && !slices.ContainsFunc(items, func(n *node) bool {
 		if n.op == opNegate {
@@ -96,47 +105,55 @@ func isLongList(items []*node) bool {
 	})
 }
 
-// inItems compiles "x in (a, b, ...)" for a long list.
-func (c *compiler) inItems(left value, items []*node, at context) (value, error) {
+// compileInItems compiles "x in (a, b, ...)" for a long list.
+func (c *compiler) compileInItems(left compiledValue, items []*node, ctx evalContext) (compiledValue, error) {
 	in := instruction{code: codeInItems, bank: bankOf(Condition), operand: int(left.typ), args: []int32{left.id}}
 	for _, item := range items {
-		v, err := c.operand(item, at, left.typ.item())
+		v, err := c.compileOperand(item, ctx, left.typ.elementType())
 		if err != nil {
 			return v, err
 		}
 		in.args = append(in.args, v.id)
 	}
-	return value{typ: Condition, varies: left.varies, id: c.add(at, in)}, nil
+	return compiledValue{typ: Condition, varies: left.varies, id: c.emitInstruction(ctx, in)}, nil
 }
 
-// inList compiles "x in $list".
-func (c *compiler) inList(n *node, at context) (value, error) {
+// compileInList compiles "x in $list".
+func (c *compiler) compileInList(n *node, ctx evalContext) (compiledValue, error) {
 	list := n.args[1]
-	left, err := c.node(n.args[0], at)
+	left, err := c.compileNode(n.args[0], ctx)
 	if n.args[0].op == opMissing {
-		left = c.nothing(list.bound.typ, at)
+		left = c.missingValue(list.bound.typ, ctx)
 	}
 	if err != nil {
 		return left, err
 	}
-	if left.typ == Condition || list.name != "" && list.bound.typ != left.typ.item() {
-		return left, c.fail(list, ErrType, "found %s in the list $%s, expected %s", list.bound.typ, list.bound.name, left.typ.item())
+	if left.typ == Condition || list.name != "" && list.bound.typ != left.typ.elementType() {
+		return left, c.fail(list, ErrType,
+			"found %s in the list $%s, expected %s", list.bound.typ, list.bound.name, left.typ.elementType())
 	}
-	in := instruction{code: codeInList, bank: bankOf(Condition), operand: int(left.typ), args: []int32{left.id, c.literal(list, at).id}}
-	return value{typ: Condition, varies: left.varies, id: c.add(at, in)}, nil
+	in := instruction{
+		code:    codeInList,
+		bank:    bankOf(Condition),
+		operand: int(left.typ),
+		args:    []int32{left.id, c.compileLiteral(list, ctx).id},
+	}
+	return compiledValue{typ: Condition, varies: left.varies, id: c.emitInstruction(ctx, in)}, nil
 }
 
-// item returns the type with which a value is compared.
-func (t Type) item() Type {
+// elementType returns the type with which a value is compared: Text for a Set, and otherwise the
+// type itself.
+func (t Type) elementType() Type {
 	if t == Set {
 		return Text
 	}
 	return t
 }
 
-// inList looks values up in a list. Nothing is in an empty one, not even a missing value.
+// inList executes codeInList and codeInItems. For an empty list the condition is false, even if the
+// value is missing.
 func (f *frame) inList(in *instruction, dst *Truth, n int) {
-	list := f.lists[in.list]
+	list := f.itemSets[in.itemSet]
 	for i := range n {
 		switch {
 		case list.list == "":
@@ -156,7 +173,8 @@ func (f *frame) inList(in *instruction, dst *Truth, n int) {
 			}
 		}
 	}
-	if list.has("") { // the missing item might equal any value
+	// A missing item might equal any value, so the condition is then never false.
+	if list.has("") {
 		dst.False = Bits{}
 	}
 }

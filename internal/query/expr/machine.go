@@ -2,164 +2,200 @@ package expr
 
 import "math"
 
-// Machine runs the program that it has loaded, with working memory that it uses again for the next
-// run and for the next program. The zero value has no program. It is for one goroutine at a time.
+// Machine runs the program that it has loaded. It reuses its working memory across runs and across
+// programs. The zero value has no program. A Machine is not safe for concurrent use.
 type Machine struct {
 	program   *Program
 	constants []Constant
-	frames    []*frame // by pass
-	ofDerived []derivedState
-	sections  []SectionRun
-	sweeps    *sweeps          // nil until a block has a Sweeper
-	shared    *SharedArguments // of the SweptColumn that is being computed; may be nil
-	runs      uint64           // begun so far
-	reducer   reducer
-	resuming  *resumeState // nil until it is needed
-	values    [2][]float64 // of the arguments of the window that is reduced, by step
-	spare     [][]float64  // see borrow
-	packed    packed
-	lists     []*itemSet
-	scratch   []byte
-	results   [][]float64
-	sample    sample
-	samples   []Sample // of the current stage
-	staged    int      // stages begun in this run
-	block     Block    // that is evaluated
-	shown     Results
-	groups    [][]int32
-	seconds   [][]float64   // by aggregate: the values of its second argument
-	keys      []valueGroups // by aggregate, during Collect
+	// frames holds the registers of each pass.
+	frames        []*frame
+	derivedStates []derivedState
+	sections      []SectionRun
+	// sweeps is nil until a block has a Sweeper.
+	sweeps *sweepPlan
+	// shared belongs to the SweptColumn that is being computed. It may be nil.
+	shared *SharedArguments
+	// runCount is the number of runs begun so far. It also identifies the current run.
+	runCount uint64
+	reducer  reducerState
+	// resuming is nil until a tick needs it.
+	resuming *resumeState
+	// values holds the arguments of the window that is being reduced, indexed by step.
+	values [2][]float64
+	// spare holds the buffers that borrow hands out.
+	spare    [][]float64
+	interner textInterner
+	itemSets []*itemSet
+	scratch  []byte
+	// results holds, for each aggregate, the first argument of every subject. Compute replaces the
+	// arguments by results.
+	results [][]float64
+	sample  sampleState
+	// samples belongs to the current stage.
+	samples []Sample
+	// stagesBegun is the number of stages begun in this run.
+	stagesBegun int
+	// block is the block that Finish is evaluating, and blockResults gives access to its results.
+	block        Block
+	blockResults Results
+	// groups holds, for each aggregate, the group of every subject.
+	groups [][]int32
+	// secondArgs holds, for each aggregate, the second argument of every subject.
+	secondArgs [][]float64
+	// keys holds, for each aggregate, the groups of "by = expression". It is valid only during
+	// Collect.
+	keys []valueGroups
 
-	units        []*Machine // The first ones run the units of a linked program, in their order.
-	gathered     []Constant // A machine that runs a unit has its constants here.
+	// units starts with the machines that run the units of a linked program, in order.
+	units []*Machine
+	// unitConstants holds the constants of a machine that runs a unit.
+	unitConstants []Constant
+	// idleFrames and idleMachines are left over from earlier programs, and are ready for reuse.
 	idleFrames   []*frame
 	idleMachines []*Machine
 }
 
-// frame is the registers of a pass. A register of numbers, texts or sets is what its
-// Source returned, or memory of its own.
+// frame holds the registers of one instruction list. A register of numbers, texts or sets refers
+// either to memory that the Source returned, or to the frame's storage.
 type frame struct {
-	numbers []([]float64)
+	numbers [][]float64
 	truths  []Truth
 	texts   [][]string
 	sets    []*Sets
-	own     struct {
+	storage struct {
 		numbers [][BlockSize]float64
 		texts   [][BlockSize]string
 		sets    []Sets
 	}
 	windows  []windowState
-	lists    []*itemSet
-	folded   []folded      // by instruction
-	schedule []int32       // the instructions that the current run executes for each block
-	columns  []*TextColumn // by instruction: the column that its register has in this block, or nil
-	handled  int           // see TextSource.SpendTexts
-	// The rest is of lists that run on demand.
-	run      uint64 // whose constants the uniform registers have
-	stepping bool   // the rows are steps, whose windows are computed beforehand
-	block    Block  // of steps
+	itemSets []*itemSet
+	// folded holds the foldResult of each instruction.
+	folded []foldResult
+	// schedule holds the positions of the instructions that the current run executes for each
+	// block.
+	schedule []int32
+	// columns holds, for each instruction, the cached TextColumn that its register refers to in
+	// this block, or nil.
+	columns []*TextColumn
+	// textsHandled counts the texts that were processed one by one. See TextSource.SpendTexts.
+	textsHandled int
+
+	// The remaining fields are used only by lists that run on demand. See readyFrame.
+
+	// run is the number of the run for which the uniform registers were computed.
+	run uint64
+	// onSteps is true if the rows are steps. Their nested windows are then computed before the list
+	// runs.
+	onSteps bool
+	// block is the current block of steps.
+	block Block
 }
 
-// step carries out an instruction over n subjects.
-func (m *Machine) step(f *frame, in *instruction, number int, b *Block, n int) {
+// execute runs one instruction on the first n rows of a block.
+func (m *Machine) execute(f *frame, in *instruction, blockIndex int, b *Block, n int) {
 	switch {
 	case in.code <= codeDerived:
-		m.load(f, in, number, b, n)
+		m.load(f, in, blockIndex, b, n)
 	case in.code <= codeMax:
-		f.numbers[in.dst] = f.own.numbers[in.dst][:n]
+		f.numbers[in.dst] = f.storage.numbers[in.dst][:n]
 		f.arithmetic(in, f.numbers[in.dst])
 	case in.code < codeSelect:
 		f.truths[in.dst] = Truth{}
 		f.condition(in, &f.truths[in.dst], n)
 	case in.code == codeDate:
-		f.numbers[in.dst] = f.sets[in.args[0]].earliestDays(f.own.numbers[in.dst][:n])
+		f.numbers[in.dst] = f.sets[in.args[0]].earliestDays(f.storage.numbers[in.dst][:n])
 	case in.code == codeLower && in.bank == bankSets:
-		f.sets[in.dst] = f.sets[in.args[0]].lower(&f.own.sets[in.dst], n)
+		f.sets[in.dst] = f.sets[in.args[0]].lower(&f.storage.sets[in.dst], n)
 	case in.code == codeLower:
 		f.lower(in, n)
-	case in.code == codeLeast:
-		f.texts[in.dst] = f.sets[in.args[0]].firsts(f.own.texts[in.dst][:n])
+	case in.code == codeFirstText:
+		f.texts[in.dst] = f.sets[in.args[0]].firsts(f.storage.texts[in.dst][:n])
 	case in.code == codePack:
-		m.packed.pack(f, in, n)
+		m.interner.pack(f, in, n)
 	case in.code == codeUnpack:
-		m.packed.unpack(f, in, n)
+		m.interner.unpack(f, in, n)
 	default:
-		f.choose(in, n)
+		f.selectValues(in, n)
 	}
 }
 
 // load fills a register from the constants, the block or the results of an earlier pass.
-func (m *Machine) load(f *frame, in *instruction, number int, b *Block, n int) {
+func (m *Machine) load(f *frame, in *instruction, blockIndex int, b *Block, n int) {
 	switch in.code {
 	case codeConstant:
-		f.numbers[in.dst] = append(f.own.numbers[in.dst][:0], m.constants[in.operand].Number)
+		f.numbers[in.dst] = append(f.storage.numbers[in.dst][:0], m.constants[in.operand].Number)
 	case codeImmediate:
-		f.numbers[in.dst] = append(f.own.numbers[in.dst][:0], in.number)
+		f.numbers[in.dst] = append(f.storage.numbers[in.dst][:0], in.number)
 	case codeConstantText:
-		f.texts[in.dst] = append(f.own.texts[in.dst][:0], m.constants[in.operand].Text)
+		f.texts[in.dst] = append(f.storage.texts[in.dst][:0], m.constants[in.operand].Text)
 	case codeImmediateText:
-		f.texts[in.dst] = append(f.own.texts[in.dst][:0], in.text)
+		f.texts[in.dst] = append(f.storage.texts[in.dst][:0], in.text)
 	case codeColumn:
-		f.numbers[in.dst] = b.Numbers(in.place, in.operand, f.own.numbers[in.dst][:n])
+		f.numbers[in.dst] = b.Numbers(in.place, in.operand, f.storage.numbers[in.dst][:n])
 	case codeValue:
-		f.numbers[in.dst] = b.Values(Attribute(in.operand), f.own.numbers[in.dst][:n])
+		f.numbers[in.dst] = b.Values(Attribute(in.operand), f.storage.numbers[in.dst][:n])
 	case codeText:
-		f.texts[in.dst] = b.Texts(Attribute(in.operand), f.own.texts[in.dst][:n])
+		f.texts[in.dst] = b.Texts(Attribute(in.operand), f.storage.texts[in.dst][:n])
 	case codeSet:
-		f.own.sets[in.dst].Reset()
-		f.sets[in.dst] = b.Sets(in.text, &f.own.sets[in.dst])
+		f.storage.sets[in.dst].Reset()
+		f.sets[in.dst] = b.Sets(in.text, &f.storage.sets[in.dst])
 	case codePosition:
-		f.numbers[in.dst] = b.Positions(in.place, f.own.numbers[in.dst][:n])
+		f.numbers[in.dst] = b.Positions(in.place, f.storage.numbers[in.dst][:n])
 	case codeWindow:
-		if state := &f.windows[in.operand]; f.stepping {
-			f.numbers[in.dst] = state.results[number*BlockSize:][:n]
+		state := &f.windows[in.operand]
+		if f.onSteps {
+			f.numbers[in.dst] = state.results[blockIndex*BlockSize:][:n]
 		} else {
-			f.numbers[in.dst] = m.windowOfBlock(in.window, state, number, b, f.own.numbers[in.dst][:n])
+			f.numbers[in.dst] = m.windowOfBlock(in.window, state, blockIndex, b, f.storage.numbers[in.dst][:n])
 		}
 	case codeUniverse:
-		f.numbers[in.dst] = m.results[in.operand][number*BlockSize:][:n]
+		f.numbers[in.dst] = m.results[in.operand][blockIndex*BlockSize:][:n]
 	case codeSection:
-		f.numbers[in.dst] = b.Source.(SectionSource).Section(&m.sections[in.operand], f.own.numbers[in.dst][:n])
+		f.numbers[in.dst] = b.Source.(SectionSource).Section(&m.sections[in.operand], f.storage.numbers[in.dst][:n])
 	case codeDerived:
-		f.numbers[in.dst] = m.derived(in.operand, number, b, f.own.numbers[in.dst][:n])
+		f.numbers[in.dst] = m.readDerived(in.operand, blockIndex, b, f.storage.numbers[in.dst][:n])
 	}
 }
 
-// fill makes a register the same number for all subjects.
+// fill sets all rows of a register to the same number.
 func (f *frame) fill(dst int32, number float64) {
-	to := f.own.numbers[dst][:]
+	to := f.storage.numbers[dst][:]
 	same := batchOf(number)
-	for i := 0; i < BlockSize; i += batch {
-		*(*[batch]float64)(to[i:]) = same
+	for i := 0; i < BlockSize; i += batchSize {
+		*(*[batchSize]float64)(to[i:]) = same
 	}
 	f.numbers[dst] = to
 }
 
-// Results are what a block came to. They are borrowed until each returns.
+// Results gives access to the results for one block. It is valid only until the callback of Finish
+// returns.
 type Results struct {
 	*Block
 	machine *Machine
-	joined  Truth // It is the first result of a linked program that has conditions.
+	// joined is the first result of a linked program that has conditions.
+	joined Truth
 }
 
-// register returns where the values of an item are.
+// register returns the frame and the register that hold the values of an item.
 func (r *Results) register(item int) (*frame, int32) {
 	m := r.machine
 	if m.program.linked() {
-		m, item = m.units[item+max(m.program.conditions-1, 0)], 0
+		// All conditions together make up item 0, and each unit has a single result.
+		m = m.units[item+max(m.program.conditions-1, 0)]
+		item = 0
 	}
 	last := len(m.frames) - 1
-	return m.frames[last], m.program.passes[last].kept[item]
+	return m.frames[last], m.program.passes[last].outputs[item]
 }
 
-// Numbers returns the values of an item of type Number or Date, a date in days since 1970-01-01;
-// NaN = missing.
+// Numbers returns the values of an item of type Number or Date. A date is in days since 1970-01-01.
+// A missing value is NaN.
 func (r *Results) Numbers(item int) []float64 {
 	f, register := r.register(item)
 	return f.numbers[register][:r.Len]
 }
 
-// Texts returns the values of an item of type Text; "" = missing.
+// Texts returns the values of an item of type Text. A missing value is "".
 func (r *Results) Texts(item int) []string {
 	f, register := r.register(item)
 	return f.texts[register][:r.Len]
@@ -171,7 +207,8 @@ func (r *Results) Sets(item int) *Sets {
 	return f.sets[register]
 }
 
-// Condition returns for which subjects an item of type Condition is true and for which it is false.
+// Condition returns the rows in which an item of type Condition is true, and the rows in which it
+// is false.
 func (r *Results) Condition(item int) *Truth {
 	if item == 0 && r.machine.program.conditions > 0 {
 		return &r.joined
@@ -189,5 +226,5 @@ func (r *Results) Passed(item int) Bits {
 	return passed
 }
 
-// missing is how a missing number is stored.
+// missing is the representation of a missing number or date.
 var missing = math.NaN()

@@ -1,9 +1,10 @@
 package expr
 
-// A machine belongs to a worker, which loads one program after the other into it. Registers pass
-// from each program to the next, so the number of programs costs neither memory nor allocations.
+// A machine belongs to a worker, which loads one program after another into it. Each program reuses
+// the registers of the previous program, so a large number of programs costs neither memory nor
+// allocations.
 
-// maxKeptBytes is the working memory that Trim leaves to a machine.
+// maxKeptBytes is the maximum working memory that a machine keeps after Trim.
 const maxKeptBytes = 8 << 20
 
 // NewMachine returns a machine that has loaded a program.
@@ -16,10 +17,10 @@ func (m *Machine) Load(p *Program) *Machine {
 	}
 	m.unload()
 	m.program = p
-	m.ofDerived = zeroed(m.ofDerived, len(p.derived))
-	m.results = sized(m.results, len(p.aggregates))
-	m.groups = sized(m.groups, len(p.aggregates))
-	m.seconds = zeroed(m.seconds, len(p.aggregates))
+	m.derivedStates = zeroed(m.derivedStates, len(p.derived))
+	m.results = resized(m.results, len(p.aggregates))
+	m.groups = resized(m.groups, len(p.aggregates))
+	m.secondArgs = zeroed(m.secondArgs, len(p.aggregates))
 	for _, pass := range p.passes {
 		m.frames = append(m.frames, m.takeFrame(pass))
 	}
@@ -30,10 +31,10 @@ func (m *Machine) Load(p *Program) *Machine {
 	return m
 }
 
-// unload makes the frames and the inner machines of the program idle.
+// unload moves the frames and the inner machines of the current program to the idle lists.
 func (m *Machine) unload() {
-	for i := range m.ofDerived {
-		state := &m.ofDerived[i]
+	for i := range m.derivedStates {
+		state := &m.derivedStates[i]
 		m.releaseFrame(state.frame)
 		if state.current != nil {
 			m.idleMachines = append(m.idleMachines, state.current)
@@ -45,17 +46,21 @@ func (m *Machine) unload() {
 	for _, s := range m.sections {
 		m.idleMachines = append(m.idleMachines, s.Machine)
 	}
-	m.frames, m.sections, m.sweeps = m.frames[:0], m.sections[:0], nil
+	m.frames = m.frames[:0]
+	m.sections = m.sections[:0]
+	m.sweeps = nil
 }
 
-// Trim drops the working memory if the last run, over so many rows, needed unusually much.
+// Trim releases the working memory if the last run, which had the given number of rows, needed more
+// than maxKeptBytes.
 func (m *Machine) Trim(rows int) {
 	if m.program != nil && m.Bytes(rows) > maxKeptBytes {
 		*m = Machine{}
 	}
 }
 
-// Bytes returns the working memory of a run over so many rows, without the steps of its windows.
+// Bytes returns the working memory of a run over the given number of rows. It excludes the steps of
+// windows.
 func (m *Machine) Bytes(rows int) int { return m.program.fixedBytes + rows*m.program.rowBytes }
 
 // measureMemory sets the sizes of the working memory of a compiled program.
@@ -79,9 +84,10 @@ func (p *Program) measureMemory() {
 }
 
 // registerBytes returns the memory of the frames of a list and of its windows.
-func (c *code) registerBytes() int {
-	bytes := BlockSize * int(8*c.size[bankNumbers]+16*c.size[bankTexts]+32*c.size[bankSets])
-	for _, w := range c.windows {
+func (il *instructionList) registerBytes() int {
+	// A row takes 8 bytes as a number, 16 bytes as a text, and an estimated 32 bytes as a set.
+	bytes := BlockSize * int(8*il.registerCounts[bankNumbers]+16*il.registerCounts[bankTexts]+32*il.registerCounts[bankSets])
+	for _, w := range il.windows {
 		bytes += w.args.registerBytes()
 		if w.key != nil {
 			bytes += w.key.args.registerBytes()
@@ -90,28 +96,28 @@ func (c *code) registerBytes() int {
 	return bytes
 }
 
-// takeMachine returns a machine for a program that is a part of m's program.
+// takeMachine returns an idle or new machine that has loaded p, which is a part of m's program.
 func (m *Machine) takeMachine(p *Program) *Machine { return takeLast(&m.idleMachines).Load(p) }
 
-// takeFrame returns registers for a list of instructions.
-func (m *Machine) takeFrame(c *code) *frame {
+// takeFrame returns an idle or new frame that is sized for an instruction list.
+func (m *Machine) takeFrame(il *instructionList) *frame {
 	f := takeLast(&m.idleFrames)
-	f.own.numbers = sized(f.own.numbers, int(c.size[bankNumbers]))
-	f.own.texts = sized(f.own.texts, int(c.size[bankTexts]))
-	f.own.sets = sized(f.own.sets, int(c.size[bankSets]))
-	f.numbers = zeroed(f.numbers, len(f.own.numbers))
-	f.texts = zeroed(f.texts, len(f.own.texts))
-	f.sets = zeroed(f.sets, len(f.own.sets))
-	f.truths = zeroed(f.truths, int(c.size[bankTruths]))
-	f.windows = zeroed(f.windows, len(c.windows))
-	f.lists = zeroed(f.lists, int(c.lists))
-	f.folded = zeroed(f.folded, len(c.list))
-	f.columns = zeroed(f.columns, len(c.list))
-	f.run, f.stepping = 0, false
+	f.storage.numbers = resized(f.storage.numbers, int(il.registerCounts[bankNumbers]))
+	f.storage.texts = resized(f.storage.texts, int(il.registerCounts[bankTexts]))
+	f.storage.sets = resized(f.storage.sets, int(il.registerCounts[bankSets]))
+	f.numbers = zeroed(f.numbers, len(f.storage.numbers))
+	f.texts = zeroed(f.texts, len(f.storage.texts))
+	f.sets = zeroed(f.sets, len(f.storage.sets))
+	f.truths = zeroed(f.truths, int(il.registerCounts[bankTruths]))
+	f.windows = zeroed(f.windows, len(il.windows))
+	f.itemSets = zeroed(f.itemSets, int(il.itemSetCount))
+	f.folded = zeroed(f.folded, len(il.instructions))
+	f.columns = zeroed(f.columns, len(il.instructions))
+	f.run, f.onSteps = 0, false
 	return f
 }
 
-// releaseFrame makes a frame idle, and the frames of its windows. f may be nil.
+// releaseFrame moves a frame, and the frames of its windows, to the idle list. f may be nil.
 func (m *Machine) releaseFrame(f *frame) {
 	if f == nil {
 		return
@@ -136,10 +142,11 @@ func takeLast[T any](list *[]*T) *T {
 	return taken
 }
 
-// zeroed returns a list of n zero values in the memory of another list.
+// zeroed returns a slice of n zero values that reuses the memory of list. It also clears the old
+// elements, so that they keep nothing alive.
 func zeroed[T any](list []T, n int) []T {
 	clear(list)
-	list = sized(list, n)
+	list = resized(list, n)
 	clear(list)
 	return list
 }

@@ -12,19 +12,21 @@ import (
 // Params are the values of the parameters of a query. They are immutable.
 type Params []parameter
 
-// parameter is a literal with a name. Its op and type are part of a Shape, and its value is a
-// constant.
+// parameter is a named literal. Its op and type are part of a Shape, but its value is a constant.
 type parameter struct {
 	Constant
 	name string
-	op   op   // opNumber, opText, opDate, opTruth, opMissing or opList
-	typ  Type // of the value, or of the items of a list that has some
+	// op is opNumber, opText, opDate, opTruth, opMissing or opList.
+	op op
+	// typ is the type of the value or, for a list that is not empty, the type of its items.
+	typ Type
 }
 
-// Limits of the parameters of a query.
+// These constants limit the number of parameters in a query, and the size of their JSON object.
 const maxParams, maxParamsBytes = 256, 256 << 10
 
-// ParseParams reads the JSON object of a query, to which the result refers.
+// ParseParams parses the JSON object that holds the parameters of a query. The result may share
+// memory with object.
 func ParseParams(object string) (params Params, err error) {
 	if object == "" {
 		return nil, nil
@@ -34,10 +36,12 @@ func ParseParams(object string) (params Params, err error) {
 	}
 	var s jsonscan.Scanner
 	s.Reset([]byte(object))
-	s.Name, s.Field, s.Strict = "params", "params", true
+	s.Name, s.Field = "params", "params"
+	s.Strict = true
 	for first := s.Open('{', "an object"); s.Next('}', &first); {
 		name := s.Key()
-		switch s.Field = "params." + name; {
+		s.Field = "params." + name
+		switch {
 		case name == "" || lex.NameLength(name) < len(name):
 			s.Fail("expected a name of letters, digits and underscores, without the $")
 		case params.find(name) != nil:
@@ -46,12 +50,14 @@ func ParseParams(object string) (params Params, err error) {
 			s.Fail("more than %d parameters", maxParams)
 		}
 		p := readParam(&s)
-		p.name, p.Bound = name, true
+		p.name = name
+		p.Bound = true
 		params = append(params, p)
 	}
 	return params, s.End()
 }
 
+// readParam reads the value of one parameter, which is a scalar or a list of scalars.
 func readParam(s *jsonscan.Scanner) parameter {
 	if s.Peek() != '[' {
 		return readScalar(s)
@@ -63,7 +69,8 @@ func readParam(s *jsonscan.Scanner) parameter {
 		if item.op == opMissing || item.op == opTruth || len(items) > 0 && item.typ != list.typ {
 			s.Fail("item %d: expected a list of only numbers, only dates, or only texts that are not empty", len(items)+1)
 		}
-		if list.typ = item.typ; item.op != opText {
+		list.typ = item.typ
+		if item.op != opText {
 			key := numberKey(item.Number)
 			item.Text = string(key[:])
 		}
@@ -73,6 +80,7 @@ func readParam(s *jsonscan.Scanner) parameter {
 	return list
 }
 
+// readScalar reads a value that is not a list. Both null and the empty text are missing.
 func readScalar(s *jsonscan.Scanner) (p parameter) {
 	switch c := s.Peek(); {
 	case s.Null():
@@ -80,24 +88,32 @@ func readScalar(s *jsonscan.Scanner) (p parameter) {
 	case s.AtNumber():
 		p.Number = s.Float()
 	case c == 't' || c == 'f':
-		p.op, p.typ, p.Number = opTruth, Condition, float64(bit(s.OptionalBool()))
+		p.op, p.typ = opTruth, Condition
+		p.Number = float64(bit(s.OptionalBool()))
 	case c == '"':
-		if p.op, p.typ, p.Text = opText, Text, s.Text(); p.Text == "" {
+		p.op, p.typ = opText, Text
+		p.Text = s.Text()
+		if p.Text == "" {
 			p.op = opMissing
 		} else if len(p.Text) > MaxBytes {
 			s.Fail("found a text of %d bytes, expected at most %d", len(p.Text), MaxBytes)
 		}
 	case c == '{':
-		p.op, p.typ, p.Number = opDate, Date, readDate(s)
+		p.op, p.typ = opDate, Date
+		p.Number = readDate(s)
 	default:
 		s.Expected("a number, a text, true, false, null or a date")
 	}
 	return p
 }
 
+// readDate reads an object such as {"date": "2023-12-31"}, and returns the date as days since
+// 1970-01-01.
 func readDate(s *jsonscan.Scanner) float64 {
-	if first := s.Open('{', "an object"); s.Next('}', &first) && s.Key() == "date" {
-		if day, err := dayOf("", 0, s.Text()); err == nil && !s.Next('}', &first) {
+	first := s.Open('{', "an object")
+	if s.Next('}', &first) && s.Key() == "date" {
+		day, err := dayOf("", 0, s.Text())
+		if err == nil && !s.Next('}', &first) {
 			return day
 		}
 	}
@@ -105,7 +121,8 @@ func readDate(s *jsonscan.Scanner) float64 {
 	return 0
 }
 
-// Placeholders returns parameters with which an expression parses, for callers that do not run it.
+// Placeholders returns a dummy value for each parameter of an expression, for callers that parse
+// the expression but do not run it.
 func Placeholders(text string) (params Params) {
 	for _, name := range lex.UsesOf(text).Params {
 		params = append(params, parameter{name: name, Constant: Constant{Number: 1}})
@@ -113,6 +130,7 @@ func Placeholders(text string) (params Params) {
 	return params
 }
 
+// find returns the parameter with the given name, or nil.
 func (p Params) find(name string) *parameter {
 	for i := range p {
 		if p[i].name == name {
@@ -122,14 +140,18 @@ func (p Params) find(name string) *parameter {
 	return nil
 }
 
+// names iterates over the names of the parameters.
 func (p Params) names(yield func(string) bool) {
-	for i := 0; i < len(p) && yield(p[i].name); {
-		i++
+	for i := range p {
+		if !yield(p[i].name) {
+			return
+		}
 	}
 }
 
-// CheckUsed rejects a parameter that no expression has. A syntax error or a missing parameter is
-// left to the parser, which knows its column.
+// CheckUsed rejects a parameter that no expression uses. If an expression has a syntax error or an
+// undefined parameter, CheckUsed returns nil, because the parser reports those errors with their
+// position.
 func (p Params) CheckUsed(expressions []string) error {
 	uses := lex.UsesOf(expressions...)
 	if uses.Invalid || slices.ContainsFunc(uses.Params, func(name string) bool { return p.find(name) == nil }) {
@@ -137,7 +159,8 @@ func (p Params) CheckUsed(expressions []string) error {
 	}
 	for name := range p.names {
 		if !slices.Contains(uses.Params, name) {
-			return fmt.Errorf("params.%.80s: no expression uses this parameter%s", name, suggest.Hint(name, slices.Values(uses.Params)))
+			hint := suggest.Hint(name, slices.Values(uses.Params))
+			return fmt.Errorf("params.%.80s: no expression uses this parameter%s", name, hint)
 		}
 	}
 	return nil

@@ -137,7 +137,7 @@ func equal(a, b *node) bool {
 		return a == b
 	}
 	same := a.op == b.op && a.quoted == b.quoted && a.name == b.name && a.table == b.table && a.value == b.value && a.fn == b.fn &&
-		a.span == b.span && a.count == b.count && a.order == b.order && a.param == b.param && equal(a.by, b.by) &&
+		a.span == b.span && a.count == b.count && a.ascending == b.ascending && a.param == b.param && equal(a.by, b.by) &&
 		a.keyed == b.keyed && len(a.args) == len(b.args)
 	for i := 0; same && i < len(a.args); i++ {
 		same = equal(a.args[i], b.args[i])

@@ -1,30 +1,33 @@
 package expr
 
-// How many days a report may lie from the end of the period that it belongs to. The third of three
-// quarters of 12 weeks ends up to four weeks early.
+// These are the maximum distances, in days, between a report and the end of its period. Quarters
+// need four weeks, because the third of three 12-week quarters ends up to four weeks early.
 const (
 	quarterSlack = 28
 	monthSlack   = 10
 )
 
-// Calendar says to which periods the reports of a subject belong: to the fiscal quarter or calendar
-// month whose end is nearest, unless that is too far off.
+// Calendar assigns the reports of a subject to periods. A report belongs to the fiscal quarter or
+// calendar month whose end is nearest, or to no period if that end is too far away.
 type Calendar struct {
-	Monthly bool // calendar months
-	YearEnd int  // the month in which the fiscal year ends, 1 to 12
+	// Monthly is true if the periods are calendar months instead of fiscal quarters.
+	Monthly bool
+	// YearEnd is the month in which the fiscal year ends, from 1 to 12.
+	YearEnd int
 }
 
-// Period returns the period that a day belongs to, by the number of the month in which it ends: 12
-// months a year, from January of the year 0. ok is false where the day belongs to none.
+// Period returns the period to which a day belongs. A period is identified by the number of its
+// last month, where January of the year 0 is month 0. ok is false if the day belongs to no period.
 func (c Calendar) Period(day int64) (month int64, ok bool) {
-	year, inYear, dayOfMonth := civil(day)
+	year, inYear, dayOfMonth := civilDate(day)
 	month = year*12 + inYear - 1
 	switch {
-	case dayOfMonth <= c.slack() && c.ends(month-1):
+	case dayOfMonth <= c.slack() && c.endsPeriod(month-1):
 		return month - 1, true
-	case lastDay(month)-day <= c.slack() && c.ends(month):
+	case lastDay(month)-day <= c.slack() && c.endsPeriod(month):
 		return month, true
-	case c.ends(month+1) && lastDay(month+1)-day <= c.slack(): // 31 January, before a February of 28 days
+	case c.endsPeriod(month+1) && lastDay(month+1)-day <= c.slack():
+		// This happens only on 31 January, before a February of 28 days.
 		return month + 1, true
 	}
 	return 0, false
@@ -36,7 +39,8 @@ func (c Calendar) Days(period int64) (first, last int64) {
 	return end - c.slack(), end + c.slack()
 }
 
-// Quarter returns which quarter of the fiscal year a period is, 1 to 4; 0 where it is a month.
+// Quarter returns the position of a period in the fiscal year, from 1 to 4. It returns 0 if the
+// periods are months.
 func (c Calendar) Quarter(period int64) uint8 {
 	if c.Monthly {
 		return 0
@@ -51,20 +55,21 @@ func (c Calendar) slack() int64 {
 	return quarterSlack
 }
 
-// ends reports whether a period ends with a month.
-func (c Calendar) ends(month int64) bool {
+// endsPeriod reports whether a month is the last month of a period.
+func (c Calendar) endsPeriod(month int64) bool {
 	return c.Monthly || (month+1-int64(c.YearEnd))%quarterMonths == 0
 }
 
-// lastDay returns the last day of a month by its number.
-func lastDay(month int64) int64 { return daysOf((month+1)/12, (month+1)%12+1) - 1 }
+// lastDay returns the last day of a month. The month is numbered as in Calendar.Period.
+func lastDay(month int64) int64 { return firstDayOf((month+1)/12, (month+1)%12+1) - 1 }
 
-// NearestEnd returns the month, 1 to 12, whose end is nearest to a day; of two the earlier.
+// NearestEnd returns the month, from 1 to 12, whose end is nearest to a day. On a tie, it returns
+// the earlier month.
 func NearestEnd(day int64) int { return int(nearestMonth(day)%12) + 1 }
 
-// nearestMonth is NearestEnd with the month's number, as in Calendar.Period.
+// nearestMonth is like NearestEnd, but numbers the month as Calendar.Period does.
 func nearestMonth(day int64) int64 {
-	year, inYear, dayOfMonth := civil(day)
+	year, inYear, dayOfMonth := civilDate(day)
 	month := year*12 + inYear - 1
 	if dayOfMonth <= lastDay(month)-day {
 		month--
@@ -72,14 +77,17 @@ func nearestMonth(day int64) int64 {
 	return month
 }
 
-// CalendarPeriod returns the end of the calendar month or quarter that is nearest to a day. It also
-// returns the first and last day that belong to so many periods, of which that is the latest.
+// CalendarPeriod returns the end of the calendar month or quarter that is nearest to a day. first
+// and last are the first and the last day that belong to the given number of periods, counted back
+// from that month or quarter.
 func CalendarPeriod(day int64, monthly bool, periods int64) (first, end, last int64) {
 	middle := func(month int64) int64 { return monthStart(month) + (monthStart(month+1)-monthStart(month))/2 }
 	month, length := nearestMonth(day), int64(1)
-	if !monthly { // February, March and April lead to March
+	// February, March and April all map to March, and likewise for the other quarters.
+	if !monthly {
 		month, length = (month-1)/quarterMonths*quarterMonths+2, quarterMonths
 	}
+	// Adjacent periods meet in the middle of the month next.
 	next := month + length/2 + 1
 	return middle(next - periods*length), monthStart(month+1) - 1, middle(next) - 1
 }

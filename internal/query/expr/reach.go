@@ -6,97 +6,112 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// Reach tells which reports a function over time can meet.
+// Reach describes which reports a function over time can visit.
 type Reach struct {
-	Written string // the call
-	Scope   Scope  // the subjects for which its value matters
-	Foreign bool   // it stands inside of(), and so reads Subject in place of the subjects of Scope
-	Subject string // "" = the key is computed, and may name any subject
-	Ranks   bool   // a function of the universe is evaluated at its steps
-	Walks   []Walk // of the functions around it, from the outermost, and then its own
+	// Written is the call in canonical spelling.
+	Written string
+	// Scope is the set of subjects for which the value of the call matters.
+	Scope Scope
+	// Foreign is true if the call is inside of(), and so reads Subject instead of the subjects of
+	// Scope.
+	Foreign bool
+	// Subject is empty if the key of of() is computed, and so may name any subject.
+	Subject string
+	// Ranks is true if a function of the universe is evaluated at the steps of the call.
+	Ranks bool
+	// Walks holds the walks of the enclosing functions, outermost first, and then the walk of the
+	// call itself.
+	Walks []Walk
 }
 
 // Table returns the clock of the function.
 func (r *Reach) Table() int { return r.Walks[len(r.Walks)-1].Table }
 
-// Reaches returns the functions over time of items that compile, including those in formulas. Items
-// from firstColumn on are output columns.
+// Reaches describes the functions over time in the items, including those in formulas. The items
+// must compile without errors. The items from index firstColumn on are output columns.
 func Reaches(catalog Catalog, items []Item, firstColumn int) []Reach {
 	own, _ := catalog.Table("")
-	c := &compiler{catalog: catalog, own: own, items: items, usesOf: map[*node]tableUses{}}
-	_ = c.expandFormulas() // the items have compiled
-	f := reachFinder{expansion: expansion{c, maxWork}}
+	c := &compiler{catalog: catalog, ownTable: own, items: items, usesOf: map[*node]tableUses{}}
+	_ = c.expandFormulas() // This cannot fail, because the items have compiled.
+	f := reachFinder{formulaExpander: formulaExpander{c, maxNodes}}
 	for i, item := range c.items {
-		at := Reach{Scope: Returned}
-		f.item, f.universe = i, WholeUniverse
+		enclosing := Reach{Scope: Returned}
+		f.item = i
+		f.universe = WholeUniverse
 		switch {
 		case item.Named:
 			continue
 		case item.Where:
-			at.Scope = WholeUniverse
+			enclosing.Scope = WholeUniverse
 		case item.Grouped:
-			at.Scope, f.universe = Matches, Matches
+			enclosing.Scope, f.universe = Matches, Matches
 		case i < firstColumn:
-			at.Scope = Matches
+			enclosing.Scope = Matches
 		}
-		f.visit(item.Tree.root, at)
+		f.visit(item.Tree.root, enclosing)
 	}
 	return f.found
 }
 
 // reachFinder collects the reaches of a query.
 type reachFinder struct {
-	expansion
-	universe Scope // of the current item's functions of the universe
+	formulaExpander
+	// universe is the scope of the functions of the universe in the current item.
+	universe Scope
 	found    []Reach
 }
 
-// visit adds the reaches of a node. at describes the innermost function around it.
-func (r *reachFinder) visit(n *node, at Reach) {
+// visit adds the reaches of a node and its descendants. enclosing describes the innermost function
+// around the node.
+func (r *reachFinder) visit(n *node, enclosing Reach) {
 	switch {
-	case r.room < 0:
+	case r.nodesLeft < 0:
 		return
-	case n.op == opName && !isAttribute(n) && r.named(n) >= 0:
+	case n.op == opName && !isAttribute(n) && r.namedItem(n) >= 0:
 		defer func(item int) { r.item = item }(r.item)
-		r.item = r.named(n)
-		r.visit(r.items[r.item].Tree.root, at)
-	case n.op == opFormula && len(n.args) == 0: // it has a universe of its own
-		r.addRanks(at)
+		r.item = r.namedItem(n)
+		r.visit(r.items[r.item].Tree.root, enclosing)
+	case n.op == opFormula && len(n.args) == 0:
+		// The formula has its own universe, so its tree was not expanded.
+		r.addRanks(enclosing)
 		f := n.formula.Formula
-		r.visit(r.copyOf(f.tree.root, &origin{&n.formula.table, f.table, n.pos}), at)
+		r.visit(r.copyOf(f.tree.root, &formulaOrigin{&n.formula.table, f.table, n.pos}), enclosing)
 	case n.op != opCall, n.fn.id == fnSQ, n.fn.id == fnTTM:
 	case n.fn.id == fnOf:
-		if key := n.key(); key != nil { // it reads the subject's own reports
-			r.visit(key, at)
+		// The key reads the subject's own reports, not those of the other subject.
+		if key := n.computedKey(); key != nil {
+			r.visit(key, enclosing)
 			n = n.withoutKey()
 		}
-		at.Foreign, at.Subject = true, n.name
-		if len(at.Walks) > 0 && at.Table() == r.clockOf(n).Slot {
-			r.found = append(r.found, at)
+		enclosing.Foreign, enclosing.Subject = true, n.name
+		if len(enclosing.Walks) > 0 && enclosing.Table() == r.clockOf(n).Slot {
+			r.found = append(r.found, enclosing)
 		}
 	case n.fn.Family == syntax.OfUniverse:
-		r.addRanks(at)
-		at.Scope = max(at.Scope, r.universe)
+		r.addRanks(enclosing)
+		enclosing.Scope = max(enclosing.Scope, r.universe)
 	case n.fn.Family == syntax.OfPeriods:
-		w, _, _ := r.plan(n, context{}) // it has compiled
-		if w.fn == fnStreak {           // its length depends on the values
+		w, _, _ := r.planCall(n, evalContext{}) // This cannot fail, because the items have compiled.
+		// The length of a streak depends on the values, so it may reach any report.
+		if w.fn == fnStreak {
 			w.walk.Reports, w.walk.Count = 1, wholeHistory
 		}
-		at.Written, at.Walks = spelled(n), append(slices.Clip(at.Walks), w.walk)
-		r.found = append(r.found, at)
+		enclosing.Written = canonicalText(n)
+		enclosing.Walks = append(slices.Clip(enclosing.Walks), w.walk)
+		r.found = append(r.found, enclosing)
 	}
 	for _, arg := range n.args {
-		r.visit(arg, at)
+		r.visit(arg, enclosing)
 	}
 	if n.by != nil {
-		r.visit(n.by, at)
+		r.visit(n.by, enclosing)
 	}
 }
 
-// addRanks notes a function of the universe, if a function over time is around it.
-func (r *reachFinder) addRanks(at Reach) {
-	if len(at.Walks) > 0 {
-		at.Ranks = true
-		r.found = append(r.found, at)
+// addRanks records a function of the universe if it is inside a function over time.
+func (r *reachFinder) addRanks(enclosing Reach) {
+	if len(enclosing.Walks) > 0 {
+		enclosing.Ranks = true
+		r.found = append(r.found, enclosing)
 	}
 }

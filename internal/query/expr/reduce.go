@@ -5,24 +5,35 @@ import (
 	"slices"
 )
 
-// reducer turns the values of windows into results. Values are ordered newest first.
-type reducer struct {
-	sums    [3]sum
-	values  []float64  // scratch, such as the values of a window that are not missing
-	times   []float64  // by step: its negated number
-	rows    []Window   // the result of onePerRow
-	summary olderSteps // of the window that is resumed
-	stacks
+// reducerState is the working memory for reducing windows to results.
+//
+// The reducers share some conventions. x and y hold the values of the first and second argument,
+// indexed by step, newest first. A chain is a sequence of windows in which each window overlaps the
+// next and lies further in the past.
+type reducerState struct {
+	sums [3]exactSum
+	// values is scratch space, for example for the values of a window that are not missing.
+	values []float64
+	// times[i] is -i. It is the second argument of the functions that fit a line over time.
+	times []float64
+	// rows holds the result of onePerRow.
+	rows []Window
+	// summary belongs to the window that is being resumed after a tick.
+	summary tickSummary
+	slideBuffers
 }
 
-// shortWindow is the length up to which a window has the same bits alone and in a chain. Short
-// windows often have equal results, which a rank must not tell apart.
+// shortWindow is the length up to which a window has the same result, bit for bit, alone and in a
+// chain. Short windows often have equal results, and a rank must not separate them by rounding
+// errors.
 const shortWindow = 12
 
+// isShort reports whether the first window of a chain has at most shortWindow steps.
 func isShort(chain []Window) bool { return chain[0].To-chain[0].From <= shortWindow }
 
-// reduce stores the result of each window in the row's element of dst. A streak changes x.
-func (r *reducer) reduce(w *window, x, y []float64, windows []Window, dst []float64) {
+// reduce stores the result of each window in dst, at the index of the window's row. For a streak,
+// it overwrites x.
+func (r *reducerState) reduce(w *window, x, y []float64, windows []Window, dst []float64) {
 	if w.fn == fnAgo {
 		pickSteps(w.nth, x, windows, dst)
 		return
@@ -31,33 +42,37 @@ func (r *reducer) reduce(w *window, x, y []float64, windows []Window, dst []floa
 		streaks(x, r.onePerRow(windows), dst)
 		return
 	}
-	y = r.second(w, x, y)
+	y = r.secondArgument(w, x, y)
 	windows = r.onePerRow(r.reduceRuns(w, x, y, windows, dst))
-	for by := w.row.reducer; len(windows) > 0; {
+	reducer := w.function.reducer
+	for len(windows) > 0 {
 		if w.isDeviation() {
-			if done := r.deviations(w, x, windows, dst); done > 0 {
+			done := r.deviations(w, x, windows, dst)
+			if done > 0 {
 				windows = windows[done:]
 				continue
 			}
 		}
 		chain := windows[:chainLength(windows)]
-		if windows = windows[len(chain):]; len(chain) == 1 || by.rounds && isShort(chain) {
-			r.each(w, x, y, chain, dst)
+		windows = windows[len(chain):]
+		if len(chain) == 1 || reducer.rounds && isShort(chain) {
+			r.reduceEach(w, x, y, chain, dst)
 		} else {
-			by.slide(r, w, x, y, chain, dst)
+			reducer.slide(r, w, x, y, chain, dst)
 			if w.firstDirect {
-				r.each(w, x, y, chain[:1], dst)
+				r.reduceEach(w, x, y, chain[:1], dst)
 			}
 		}
 	}
 }
 
-// second returns the second argument of a reducer: y, unless the function implies one.
-func (r *reducer) second(w *window, x, y []float64) []float64 {
+// secondArgument returns the second argument for a reducer. This is y, unless the function has an
+// implicit second argument: x again for a standard deviation, or the time for a line.
+func (r *reducerState) secondArgument(w *window, x, y []float64) []float64 {
 	if w.isDeviation() {
 		return x
 	}
-	if !w.row.reducer.timed {
+	if !w.function.reducer.timed {
 		return y
 	}
 	for len(r.times) < len(x) {
@@ -66,15 +81,16 @@ func (r *reducer) second(w *window, x, y []float64) []float64 {
 	return r.times
 }
 
-// each computes every window from its own values.
-func (r *reducer) each(w *window, x, y []float64, windows []Window, dst []float64) {
-	for _, of := range windows {
-		dst[of.Row] = r.direct(w, x, y, of)
+// reduceEach computes each window directly from its own values, without sliding.
+func (r *reducerState) reduceEach(w *window, x, y []float64, windows []Window, dst []float64) {
+	for _, bounds := range windows {
+		dst[bounds.Row] = r.direct(w, x, y, bounds)
 	}
 }
 
-// onePerRow expands the windows that stand for several rows; see Window.More.
-func (r *reducer) onePerRow(windows []Window) []Window {
+// onePerRow expands each window that stands for several rows into one window for each row. See
+// Window.More.
+func (r *reducerState) onePerRow(windows []Window) []Window {
 	if !slices.ContainsFunc(windows, func(w Window) bool { return w.More > 0 }) {
 		return windows
 	}
@@ -88,7 +104,7 @@ func (r *reducer) onePerRow(windows []Window) []Window {
 	return rows
 }
 
-// chainLength returns how many of the first windows each overlap the next one and move to the past.
+// chainLength returns the length of the chain with which windows begins.
 func chainLength(windows []Window) int {
 	for i := 1; i < len(windows); i++ {
 		if a, b := windows[i-1], windows[i]; b.From >= a.To || b.From < a.From || b.To < a.To {
@@ -98,7 +114,7 @@ func chainLength(windows []Window) int {
 	return len(windows)
 }
 
-// pickSteps takes one step of each window; see window.nth.
+// pickSteps takes the value at one step of each window. See window.nth.
 func pickSteps(nth int, x []float64, windows []Window, dst []float64) {
 	for _, w := range windows {
 		step := int(w.From) + nth
@@ -107,6 +123,7 @@ func pickSteps(nth int, x []float64, windows []Window, dst []float64) {
 		}
 		switch {
 		case max(nth, -nth) >= int(w.To-w.From):
+			// The window is too short, so the result stays missing.
 		case w.More > 0:
 			copy(dst[w.Row:], x[step:][:w.More+1])
 		default:
@@ -115,11 +132,12 @@ func pickSteps(nth int, x []float64, windows []Window, dst []float64) {
 	}
 }
 
-// streaks counts the true conditions with which each window begins.
+// streaks counts the consecutive true conditions at the start of each window. It overwrites x.
 func streaks(x []float64, windows []Window, dst []float64) {
 	length := 0.0
 	for i := len(x) - 1; i >= 0; i-- {
-		if length++; x[i] != 1 {
+		length++
+		if x[i] != 1 {
 			length = 0
 		}
 		x[i] = length
@@ -130,19 +148,22 @@ func streaks(x []float64, windows []Window, dst []float64) {
 }
 
 // direct computes one window from its values alone.
-func (r *reducer) direct(w *window, x, y []float64, of Window) float64 {
-	if int(of.To-of.From) < w.need {
+func (r *reducerState) direct(w *window, x, y []float64, bounds Window) float64 {
+	if int(bounds.To-bounds.From) < w.minValues {
 		return missing
 	}
 	if len(y) > 0 {
-		y = y[of.From:of.To]
+		y = y[bounds.From:bounds.To]
 	}
-	return w.row.reducer.direct(r, w, x[of.From:of.To], y)
+	return w.function.reducer.direct(r, w, x[bounds.From:bounds.To], y)
 }
 
-func (r *reducer) sum(x []float64) *sum {
+// sum returns the exact sum of the values that are not missing. The result is valid until r.sums is
+// next used.
+func (r *reducerState) sum(x []float64) *exactSum {
 	s := &r.sums[0]
-	if s.reset(); narrowSum(s, x) || quickSum(s, x) {
+	s.reset()
+	if narrowSum(s, x) || quickSum(s, x) {
 		return s
 	}
 	for _, v := range x {
@@ -153,9 +174,10 @@ func (r *reducer) sum(x []float64) *sum {
 	return s
 }
 
-func (w *window) ofSum(s *sum) float64 {
+// sumResult converts the sum of a window to the result of its function, which is a total or a mean.
+func (w *window) sumResult(s *exactSum) float64 {
 	switch {
-	case s.n < w.need:
+	case s.n < w.minValues:
 		return missing
 	case w.fn == fnMean || w.fn == fnAvedev:
 		return s.mean()
@@ -163,7 +185,8 @@ func (w *window) ofSum(s *sum) float64 {
 	return s.total()
 }
 
-// sign returns the factor that makes the extreme of a window a maximum.
+// sign returns the factor that turns the window's search for a minimum or maximum into a search for
+// a maximum.
 func (w *window) sign() float64 {
 	if w.fn == fnMin || w.fn == fnArgmin {
 		return -1
@@ -171,11 +194,12 @@ func (w *window) sign() float64 {
 	return 1
 }
 
-// extremeOf returns the maximum of the values times w.sign.
-func (w *window) extremeOf(x []float64) extreme {
-	e, sign := extreme{value: math.Inf(-1)}, w.sign()
+// extremeOf finds the maximum of the values after multiplying them by w.sign.
+func (w *window) extremeOf(x []float64) extremeSummary {
+	e, sign := extremeSummary{value: math.Inf(-1)}, w.sign()
 	for i, v := range x {
-		if v *= sign; v >= e.value && (v > e.value || w.oldest()) {
+		v *= sign
+		if v >= e.value && (v > e.value || w.oldestWinsTies()) {
 			e.value, e.step = v, i
 		}
 		e.n += int(bit(v == v))
@@ -183,12 +207,14 @@ func (w *window) extremeOf(x []float64) extreme {
 	return e
 }
 
-// oldest reports whether argmin or argmax has ties = first.
-func (w *window) oldest() bool { return w.param != 0 }
+// oldestWinsTies reports whether a call to argmin or argmax has the option "ties = first".
+func (w *window) oldestWinsTies() bool { return w.param != 0 }
 
-func (w *window) ofExtreme(e extreme) float64 {
+// extremeResult converts the extreme of a window to the result of its function, which is a value or
+// a step.
+func (w *window) extremeResult(e extremeSummary) float64 {
 	switch {
-	case e.n < w.need:
+	case e.n < w.minValues:
 		return missing
 	case w.fn == fnArgmin || w.fn == fnArgmax:
 		return float64(e.step)
@@ -196,29 +222,33 @@ func (w *window) ofExtreme(e extreme) float64 {
 	return finite(e.value * w.sign())
 }
 
-func pathOf(x []float64) (p path) {
+// drawdownOf summarizes the values that are not missing.
+func drawdownOf(x []float64) (p drawdownSummary) {
 	for _, v := range x {
 		if v == v {
-			p = p.then(path{n: 1, high: v, low: v})
+			p = p.then(drawdownSummary{n: 1, high: v, low: v})
 		}
 	}
 	return p
 }
 
-func (w *window) ofPath(p path) float64 {
-	if p.n < w.need || p.low <= 0 {
+// drawdownResult returns the drawdown of a window. It is missing unless all values are positive.
+func (w *window) drawdownResult(p drawdownSummary) float64 {
+	if p.n < w.minValues || p.low <= 0 {
 		return missing
 	}
 	return p.fall
 }
 
-// smooth continues the exponential mean of n earlier values. It starts at the oldest value.
+// smooth extends the exponential mean of n earlier values by the values of x, from oldest to
+// newest. It returns the new count and mean.
 func smooth(n int, mean float64, x []float64, alpha float64) (int, float64) {
 	for _, v := range slices.Backward(x) {
 		if v != v {
 			continue
 		}
-		if n++; n == 1 || alpha == 1 {
+		n++
+		if n == 1 || alpha == 1 {
 			mean = v
 		}
 		mean += float64(alpha * (v - mean))
@@ -226,15 +256,16 @@ func smooth(n int, mean float64, x []float64, alpha float64) (int, float64) {
 	return n, mean
 }
 
-// ifEnough returns a result of n values, unless the window needs more.
+// ifEnough returns a result that was computed from n values, or a missing value if the window needs
+// more values.
 func (w *window) ifEnough(n int, result float64) float64 {
-	if n < w.need {
+	if n < w.minValues {
 		return missing
 	}
 	return finite(result)
 }
 
-// smoothBy computes smooth, whose weights are a.
+// smoothBy computes the function smooth, an exponential mean in which step i has the weight a[i].
 func (w *window) smoothBy(x, a []float64) float64 {
 	n, mean := 0, 0.0
 	for i, v := range slices.Backward(x) {
@@ -245,7 +276,8 @@ func (w *window) smoothBy(x, a []float64) float64 {
 		if alpha != alpha {
 			return missing
 		}
-		if n++; n == 1 || alpha == 1 {
+		n++
+		if n == 1 || alpha == 1 {
 			mean = v
 		}
 		mean += float64(alpha * (v - mean))
@@ -253,8 +285,8 @@ func (w *window) smoothBy(x, a []float64) float64 {
 	return w.ifEnough(n, mean)
 }
 
-// smoothingWeight returns the weight of a step in smooth: 0 if a is missing, and NaN if it is
-// invalid.
+// smoothingWeight validates the weight of a step in the function smooth. It returns 0 if the weight
+// is missing, and NaN if the weight is outside [0, 1].
 func smoothingWeight(a float64) float64 {
 	switch {
 	case a >= 0 && a <= 1:
@@ -265,19 +297,22 @@ func smoothingWeight(a float64) float64 {
 	return missing
 }
 
-// meanDistance returns the mean distance of the values from a center, which may be missing.
+// meanDistance returns the mean absolute distance of the values from center. It is missing if
+// center is missing.
 func meanDistance(x []float64, center float64) float64 {
 	n, total := 0, 0.0
 	for _, v := range x {
 		if v == v {
-			n, total = n+1, total+math.Abs(v-center)
+			n++
+			total += math.Abs(v - center)
 		}
 	}
 	return finite(total / float64(n))
 }
 
-// productOf multiplies from the oldest value on, so that a tick changes only the last factor.
-func productOf(x []float64) (p product) {
+// productOf multiplies the values from oldest to newest, so that a tick changes only the last
+// factor.
+func productOf(x []float64) (p productSummary) {
 	for _, v := range slices.Backward(x) {
 		if v == v {
 			p = factor(v).then(p)
@@ -286,9 +321,10 @@ func productOf(x []float64) (p product) {
 	return p
 }
 
-func (w *window) ofProduct(p product) float64 {
+// productResult converts the product of a window to a number.
+func (w *window) productResult(p productSummary) float64 {
 	switch {
-	case p.n < w.need:
+	case p.n < w.minValues:
 		return missing
 	case p.exponent != 0:
 		return finite(math.Ldexp(p.value, p.exponent))
@@ -296,15 +332,17 @@ func (w *window) ofProduct(p product) float64 {
 	return finite(p.value)
 }
 
-// finds reports whether since or last stops at a value.
-func (w *window) finds(v float64) bool { return v == 1 || w.fn == fnLast && v == v }
+// stopsSearch reports whether a value ends the search. The function since stops at a true
+// condition, and the function last stops at any value that is not missing.
+func (w *window) stopsSearch(v float64) bool { return v == 1 || w.fn == fnLast && v == v }
 
-// search returns how many values a window has, and the result of since or last if they are enough.
+// search returns the number of values in a window, and the result of since or last. The caller must
+// check that there are enough values.
 func (w *window) search(x []float64) (n int, result float64) {
 	for _, v := range x {
 		n += int(bit(v == v))
 	}
-	switch step := slices.IndexFunc(x, w.finds); {
+	switch step := slices.IndexFunc(x, w.stopsSearch); {
 	case step < 0:
 		return n, missing
 	case w.fn == fnLast:

@@ -2,29 +2,32 @@ package expr
 
 import "math"
 
-// Statistics of moments are computed in one pass, from the distances of a window's values from one
-// of them. Equal values then have no distance, and a high common level costs no digits. If the
-// totals cancel too far, the window is computed again with exact sums about its means.
+// Statistics based on moments are computed in one pass. The pass sums the distances of the values
+// from an origin, which is one of the values of the window. Equal values then have a distance of
+// exactly 0, and a large common offset costs no precision. If the totals suffer too much
+// cancellation, the window is recomputed with exact sums about its means.
 //
-// Functions of a line over time have the negated number of the step as their second argument.
+// The functions that fit a line over time use the negated step number as their second argument.
 
-// totals is the sums of the distances of n pairs from an origin, which is one of them, and of the
-// squares and products of these distances.
-type totals struct{ n, x, y, xx, yy, xy float64 }
+// momentTotals holds sums over n pairs of values. x and y sum the distances of the pairs from the
+// origin. xx, yy and xy sum the squares and products of those distances.
+type momentTotals struct{ n, x, y, xx, yy, xy float64 }
 
 const (
-	// maxCancellation is how many times a sum of squares about the origin may exceed that about the
-	// mean. The rounding error of the latter grows by this factor.
+	// maxCancellation is the maximum ratio of the sum of squares about the origin to the sum of
+	// squares about the mean. The relative rounding error of the sum about the mean grows by this
+	// ratio.
 	maxCancellation = 1024
-	// minSquaredShare is the square of the smallest ratio of a result to its terms that leaves
-	// enough correct digits.
+	// minSquaredShare is the square of the smallest ratio of a result to its terms that still
+	// leaves enough correct digits.
 	minSquaredShare = 1e-10
 )
 
-// isDeviation reports whether the function needs only the moments of its first argument.
+// isDeviation reports whether the function is a standard deviation, which needs only the moments of
+// one argument.
 func (w *window) isDeviation() bool { return w.fn == fnStdev || w.fn == fnStdevP }
 
-// divisor returns what divides the squares of n values in a variance.
+// divisor returns the denominator of the variance of n values.
 func (w *window) divisor(n float64) float64 {
 	if w.fn == fnStdevP {
 		return n
@@ -32,29 +35,33 @@ func (w *window) divisor(n float64) float64 {
 	return n - 1
 }
 
-// deviation is ofTotals for stdev and stdevp.
+// deviation computes stdev or stdevp from the totals of n values. ok is false if the result would
+// be inaccurate.
 func (w *window) deviation(n, total, squares float64) (result float64, ok bool) {
 	squares = float64(n * squares)
 	centered := squares - float64(total*total)
 	return math.Sqrt(centered / (n * w.divisor(n))), centered*maxCancellation-squares >= 0
 }
 
-// ofTotals returns the result of the window x, whose origin is at a step. ok is false if it is not
-// accurate.
-func (w *window) ofTotals(t *totals, x []float64, origin int) (result float64, ok bool) {
+// totalsResult computes the result of the window x from its totals. origin is the step of the
+// origin within x. ok is false if the result would be inaccurate.
+func (w *window) totalsResult(t *momentTotals, x []float64, origin int) (result float64, ok bool) {
 	n := t.n
-	if int(n) < w.need {
+	if int(n) < w.minValues {
 		return missing, true
 	}
 	if w.isDeviation() {
 		return w.deviation(n, t.x, t.xx)
 	}
-	// xx, yy and xy are n times the centered moments.
+	// xx, yy and xy are n times the centered moments. The checks below are written so that NaN
+	// fails them.
 	squaresX, squaresY := float64(n*t.xx), float64(n*t.yy)
-	xx, yy, xy := squaresX-float64(t.x*t.x), squaresY-float64(t.y*t.y), float64(n*t.xy)-float64(t.x*t.y)
+	xx := squaresX - float64(t.x*t.x)
+	yy := squaresY - float64(t.y*t.y)
+	xy := float64(n*t.xy) - float64(t.x*t.y)
 	switch {
 	case w.fn == fnWMA:
-		weight := float64(w.steps(x) - origin)
+		weight := float64(w.fullLength(x) - origin)
 		result = x[origin] + (float64(weight*t.x)+t.xy)/(float64(weight*n)+t.y)
 		return finite(result), float64(result*result*n)-float64(minSquaredShare*t.xx) >= 0
 	case !(xx*maxCancellation-squaresX >= 0 && yy*maxCancellation-squaresY >= 0):
@@ -74,11 +81,13 @@ func (w *window) ofTotals(t *totals, x []float64, origin int) (result float64, o
 		}
 		return result, !(square > doubtfulSquare && square < 1)
 	}
+	// The remaining functions are beta and slope.
 	return finite(xy / yy), true
 }
 
-// steps returns the length of the window x, with the steps before the start of the history.
-func (w *window) steps(x []float64) int { return max(len(x), w.walk.Count) }
+// fullLength returns the length of the window x, including the steps that lie before the start of
+// the history.
+func (w *window) fullLength(x []float64) int { return max(len(x), w.walk.Count) }
 
 // firstPair returns the first step at which both arguments have a value, or else len(x).
 func firstPair(x, y []float64) (step int) {
@@ -88,30 +97,34 @@ func firstPair(x, y []float64) (step int) {
 	return step
 }
 
-// add adds the distances of some pairs from an origin.
-func (t *totals) add(x, y []float64, originX, originY float64) {
-	n, totalX, totalY, xx, yy, xy := t.n, t.x, t.y, t.xx, t.yy, t.xy
+// add accumulates the distances of the pairs (x[i], y[i]) from an origin. It skips pairs with a
+// missing value.
+func (m *momentTotals) add(x, y []float64, originX, originY float64) {
+	n, totalX, totalY, xx, yy, xy := m.n, m.x, m.y, m.xx, m.yy, m.xy
 	for i, b := range y[:len(x)] {
 		if a, b := x[i]-originX, b-originY; a == a && b == b {
 			n, totalX, totalY = n+1, totalX+a, totalY+b
 			xx, yy, xy = xx+float64(a*a), yy+float64(b*b), xy+float64(a*b)
 		}
 	}
-	*t = totals{n, totalX, totalY, xx, yy, xy}
+	*m = momentTotals{n, totalX, totalY, xx, yy, xy}
 }
 
-// moments computes one window. Short windows of periods are always exact. A window that
-// resumableMoments can summarize adds its newest step last, so that both give the same bits.
-func (r *reducer) moments(w *window, x, y []float64) float64 {
+// moments computes one window. A short window over periods always uses the exact method. A window
+// that resumableMoments can summarize adds its newest step last, so that both methods give the same
+// bits.
+func (r *reducerState) moments(w *window, x, y []float64) float64 {
 	if firstPair(x, y) == len(x) {
 		return missing
 	}
-	older := int(bit(len(x) > shortWindow && w.row.reducer.resumable != nil))
-	if origin := older + firstPair(x[older:], y[older:]); origin < len(x) && (w.daily || len(x) >= longWindow) {
-		var t totals
+	// older is 1 if the newest step must be added last, and otherwise 0.
+	older := int(bit(len(x) > shortWindow && w.function.reducer.resumable != nil))
+	origin := older + firstPair(x[older:], y[older:])
+	if origin < len(x) && (w.daily || len(x) >= longWindow) {
+		var t momentTotals
 		t.add(x[older:], y[older:], x[origin], y[origin])
 		t.add(x[:older], y, x[origin], y[origin])
-		if result, ok := w.ofTotals(&t, x, origin); ok {
+		if result, ok := w.totalsResult(&t, x, origin); ok {
 			return result
 		}
 	}
@@ -121,17 +134,20 @@ func (r *reducer) moments(w *window, x, y []float64) float64 {
 	return r.exactMoments(w, x, y)
 }
 
-func (r *reducer) exactDeviation(w *window, x []float64) float64 {
+// exactDeviation computes the standard deviation of one window in two passes.
+func (r *reducerState) exactDeviation(w *window, x []float64) float64 {
 	s := r.sum(x)
-	if s.n < w.need {
+	if s.n < w.minValues {
 		return missing
 	}
-	// The distances sum to the rounding error of the mean, which matters at a high common level.
-	mean, n, rest := s.mean(), float64(s.n), 0.0
+	// rest sums the distances from the rounded mean. It corrects for the rounding error of the
+	// mean, which matters if the values have a large common offset.
+	mean, n := s.mean(), float64(s.n)
+	rest := 0.0
 	s.reset()
 	for _, v := range x {
 		if v == v {
-			s.square(v, mean)
+			s.addSquaredDistance(v, mean)
 			rest += v - mean
 		}
 	}
@@ -139,9 +155,11 @@ func (r *reducer) exactDeviation(w *window, x []float64) float64 {
 }
 
 // exactMoments computes a window of pairs in two passes. x is the dependent argument.
-func (r *reducer) exactMoments(w *window, x, y []float64) float64 {
-	if w.row.reducer.timed {
-		y = r.times // so that the mean rounds alike wherever the window begins
+func (r *reducerState) exactMoments(w *window, x, y []float64) float64 {
+	if w.function.reducer.timed {
+		// Count the time from the start of the window, so that the mean rounds alike wherever the
+		// window begins.
+		y = r.times
 	}
 	xs, ys, products := &r.sums[0], &r.sums[1], &r.sums[2]
 	xs.reset()
@@ -152,7 +170,7 @@ func (r *reducer) exactMoments(w *window, x, y []float64) float64 {
 			ys.add(b)
 		}
 	}
-	if xs.n < w.need {
+	if xs.n < w.minValues {
 		return missing
 	}
 	n, meanX, meanY := float64(xs.n), xs.mean(), ys.mean()
@@ -167,7 +185,8 @@ func (r *reducer) exactMoments(w *window, x, y []float64) float64 {
 		}
 	}
 	xx, yy = finite(xx-restX/n*restX), finite(yy-restY/n*restY)
-	switch xy := products.total() - restX/n*restY; w.fn {
+	xy := products.total() - restX/n*restY
+	switch w.fn {
 	case fnCov:
 		return finite(xy / (n - 1))
 	case fnCorr:
@@ -176,7 +195,7 @@ func (r *reducer) exactMoments(w *window, x, y []float64) float64 {
 		c := correlation(xy, xx, yy)
 		return c * c
 	case fnWMA:
-		return finite(meanX + xy/(n*(float64(w.steps(x))+meanY)))
+		return finite(meanX + xy/(n*(float64(w.fullLength(x))+meanY)))
 	case fnTrend:
 		return finite(meanX - float64(xy/yy*meanY))
 	default:
@@ -184,27 +203,29 @@ func (r *reducer) exactMoments(w *window, x, y []float64) float64 {
 	}
 }
 
-// deviations computes stdev or stdevp for the first windows together, one in each lane, if they are
-// long, equally long and overlap no other. It returns their number.
-func (r *reducer) deviations(w *window, x []float64, windows []Window, dst []float64) (n int) {
+// deviations computes stdev or stdevp for the first few windows together, with one window in each
+// vector lane. It takes only windows that are long, have equal lengths, and overlap no other
+// window. It returns the number of windows that it has computed.
+func (r *reducerState) deviations(w *window, x []float64, windows []Window, dst []float64) (n int) {
 	first := x[windows[0].From:windows[0].To]
-	if len(first) < max(longWindow, w.need) {
+	if len(first) < max(longWindow, w.minValues) {
 		return 0
 	}
-	of := [lanes][]float64{first[1:], first[1:], first[1:], first[1:]} // in the order of moments
+	// Each lane omits the newest step, which is added last, as it is in moments.
+	laneValues := [lanes][]float64{first[1:], first[1:], first[1:], first[1:]}
 	for ; n < min(lanes, len(windows)); n++ {
 		values := x[windows[n].From:windows[n].To]
 		if len(values) != len(first) || n+1 < len(windows) && windows[n+1].From < windows[n].To {
 			break
 		}
-		of[n] = values[1:]
+		laneValues[n] = values[1:]
 	}
 	if n == 0 {
 		return 0
 	}
 	var sums, sumsOfSquares [lanes]float64
-	done := squareVectors(&of, &sums, &sumsOfSquares)
-	for i, older := range of[:n] {
+	done := squareVectors(&laneValues, &sums, &sumsOfSquares)
+	for i, older := range laneValues[:n] {
 		values, total, squares := x[windows[i].From:windows[i].To], sums[i], sumsOfSquares[i]
 		for _, rest := range [...][]float64{older[done:], values[:1]} {
 			for _, v := range rest {
@@ -221,28 +242,31 @@ func (r *reducer) deviations(w *window, x []float64, windows []Window, dst []flo
 	return n
 }
 
-// shortMoments computes each window of a chain from its own values, several at a time where they
-// are consecutive.
-func (r *reducer) shortMoments(w *window, x, y []float64, chain []Window, dst []float64) {
+// shortMoments computes each window of a chain from its own values. It computes the windows of
+// consecutive rows together if it can.
+func (r *reducerState) shortMoments(w *window, x, y []float64, chain []Window, dst []float64) {
 	for len(chain) > 0 {
 		run, rows := chain[0], int32(1)
-		for w.daily && int(rows) < len(chain) && chain[rows] == (Window{Row: run.Row + rows, From: run.From + rows, To: run.To + rows}) {
+		for w.daily && int(rows) < len(chain) &&
+			chain[rows] == (Window{Row: run.Row + rows, From: run.From + rows, To: run.To + rows}) {
 			rows++
 		}
 		run.More = rows - 1
 		if !r.shortRunMoments(w, x, y, run, dst) {
-			r.each(w, x, y, chain[:rows], dst)
+			r.reduceEach(w, x, y, chain[:rows], dst)
 		}
 		chain = chain[rows:]
 	}
 }
 
-// slideMoments takes the oldest pair of a window as the origin of all windows that contain it.
-func (r *reducer) slideMoments(w *window, x, y []float64, chain []Window, dst []float64) {
+// slideMoments computes a chain of windows. It takes the oldest pair of the first window as the
+// origin for all windows that contain that pair, and then repeats with the remaining windows.
+func (r *reducerState) slideMoments(w *window, x, y []float64, chain []Window, dst []float64) {
 	if isShort(chain) {
 		r.shortMoments(w, x, y, chain, dst)
 		return
 	}
+	// All pairs before the step searched are known to be missing or to have left the window.
 	for searched := int32(0); len(chain) > 0; {
 		origin, newest := chain[0].To-1, max(chain[0].From, searched)
 		for origin >= newest && !(x[origin] == x[origin] && y[origin] == y[origin]) {
@@ -253,29 +277,31 @@ func (r *reducer) slideMoments(w *window, x, y []float64, chain []Window, dst []
 		if origin < newest {
 			dst[chain[0].Row] = missing
 		} else {
-			n = sharing(chain, origin)
+			n = countContaining(chain, origin)
 			r.aroundOrigin(w, x, y, int(origin), chain[:n], dst)
 		}
 		chain = chain[n:]
 	}
 }
 
-// aroundOrigin computes windows that contain the oldest pair of the first one.
-func (r *reducer) aroundOrigin(w *window, x, y []float64, origin int, windows []Window, dst []float64) {
-	r.totals = sized(r.totals, len(windows))
+// aroundOrigin computes windows that all contain the step origin, which is the oldest pair of the
+// first window.
+func (r *reducerState) aroundOrigin(w *window, x, y []float64, origin int, windows []Window, dst []float64) {
+	r.totals = resized(r.totals, len(windows))
 	parts := r.totals
 	addTotals(x, y, origin, windows, parts)
-	for k, of := range windows {
-		result, ok := w.ofTotals(&parts[k], x[of.From:of.To], origin-int(of.From))
+	for k, bounds := range windows {
+		result, ok := w.totalsResult(&parts[k], x[bounds.From:bounds.To], origin-int(bounds.From))
 		if !ok {
-			result = r.direct(w, x, y, of)
+			result = r.direct(w, x, y, bounds)
 		}
-		dst[of.Row] = result
+		dst[bounds.Row] = result
 	}
 }
 
-// addTotals sums each window outwards from the origin: first the newer steps, then the older ones.
-func addTotals(x, y []float64, origin int, windows []Window, dst []totals) {
+// addTotals stores the totals of each window in dst. It sums outwards from the origin, first over
+// the newer steps and then over the older steps.
+func addTotals(x, y []float64, origin int, windows []Window, dst []momentTotals) {
 	y, dst = y[:len(x)], dst[:len(windows)]
 	originX, originY := x[origin], y[origin]
 	var n, totalX, totalY, xx, yy, xy float64

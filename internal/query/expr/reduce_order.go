@@ -6,28 +6,35 @@ import (
 	"slices"
 )
 
-// orderKey returns an integer that sorts as a value does. A negative zero equals zero.
+// orderKey maps a number to an integer that has the same sort order. A negative zero has the same
+// key as zero.
 func orderKey(v float64) int64 {
 	key := int64(math.Float64bits(v + 0))
 	return key ^ int64(uint64(key>>63)>>1)
 }
 
-// placing is how many of n values are smaller than the current one, and how many equal it.
+// placing counts the values of a window: n in total, of which some are smaller than the current
+// value, and some are equal to it.
 type placing struct{ n, smaller, equal int }
 
-// place computes pct or midpct of one window.
-func (w *window) place(x []float64) float64 {
+// percentile computes pct or midpct of one window.
+func (w *window) percentile(x []float64) float64 {
 	var p placing
 	current := x[0]
-	for _, v := range x[placeVectors(x, &p):] {
-		p.n, p.smaller, p.equal = p.n+int(bit(v == v)), p.smaller+int(bit(v < current)), p.equal+int(bit(v == current))
+	done := placeVectors(x, &p)
+	for _, v := range x[done:] {
+		p.n += int(bit(v == v))
+		p.smaller += int(bit(v < current))
+		p.equal += int(bit(v == current))
 	}
-	return w.ofPlacing(p)
+	return w.placingResult(p)
 }
 
-func (w *window) ofPlacing(p placing) float64 {
+// placingResult converts the counts of a window to pct or midpct. The result is missing if the
+// current value is missing.
+func (w *window) placingResult(p placing) float64 {
 	switch {
-	case p.n < w.need || p.equal == 0:
+	case p.n < w.minValues || p.equal == 0:
 		return missing
 	case w.fn == fnMidPct:
 		return float64(2*p.smaller+p.equal+1) / float64(2*p.n)
@@ -35,27 +42,29 @@ func (w *window) ofPlacing(p placing) float64 {
 	return float64(p.smaller) / float64(max(p.n-1, 1))
 }
 
-// slidePlace counts in each window, unless keeping the values sorted is faster.
-func (r *reducer) slidePlace(w *window, x, _ []float64, chain []Window, dst []float64) {
+// slidePlace computes pct or midpct for a chain. It counts in each window separately, unless the
+// windows are so long that keeping the values sorted is faster.
+func (r *reducerState) slidePlace(w *window, x, _ []float64, chain []Window, dst []float64) {
 	if chain[0].To-chain[0].From > maxCounted() {
 		r.slideOrder(w, x, nil, chain, dst)
 		return
 	}
-	for _, of := range chain {
-		dst[of.Row] = w.place(x[of.From:of.To])
+	for _, bounds := range chain {
+		dst[bounds.Row] = w.percentile(x[bounds.From:bounds.To])
 	}
 }
 
-// order computes a median or a quantile, in linear time.
-func (r *reducer) order(w *window, x, _ []float64) float64 {
+// orderStatistic computes the median or a quantile of one window, in linear time.
+func (r *reducerState) orderStatistic(w *window, x, _ []float64) float64 {
 	r.values = slices.DeleteFunc(append(r.values[:0], x...), math.IsNaN)
-	return w.ofOrder(len(r.values), func(k int) float64 { return selectNth(r.values, k) })
+	return w.orderResult(len(r.values), func(k int) float64 { return selectNth(r.values, k) })
 }
 
-// ofOrder returns the median or a quantile of n values, which at returns in ascending order.
-func (w *window) ofOrder(n int, at func(int) float64) float64 {
+// orderResult returns the median or a quantile of n values. at(k) returns the value at index k in
+// ascending order.
+func (w *window) orderResult(n int, at func(int) float64) float64 {
 	switch {
-	case n < w.need:
+	case n < w.minValues:
 		return missing
 	case w.fn == fnQuantile:
 		return quantileOf(n, w.param, at)
@@ -65,27 +74,30 @@ func (w *window) ofOrder(n int, at func(int) float64) float64 {
 	return finite((at(n/2-1) + at(n/2)) / 2)
 }
 
-// slideOrder keeps the values of the window sorted.
-func (r *reducer) slideOrder(w *window, x, _ []float64, chain []Window, dst []float64) {
+// slideOrder computes order statistics for a chain. It keeps the values of the current window
+// sorted, and replaces them one at a time as the window moves.
+func (r *reducerState) slideOrder(w *window, x, _ []float64, chain []Window, dst []float64) {
 	from, to := chain[0].From, chain[0].To
 	sorted := slices.DeleteFunc(append(r.values[:0], x[from:to]...), math.IsNaN)
 	slices.Sort(sorted)
-	for _, of := range chain {
-		for from < of.From || to < of.To {
+	for _, bounds := range chain {
+		for from < bounds.From || to < bounds.To {
 			leaving, entering := missing, missing
-			if from < of.From {
-				leaving, from = x[from], from+1
+			if from < bounds.From {
+				leaving = x[from]
+				from++
 			}
-			if to < of.To {
-				entering, to = x[to], to+1
+			if to < bounds.To {
+				entering = x[to]
+				to++
 			}
 			sorted = replaceSorted(sorted, leaving, entering)
 		}
 		if w.fn == fnPct || w.fn == fnMidPct {
 			smaller, atMost := countBelow(sorted, x[from], math.Nextafter(x[from], math.Inf(1)))
-			dst[of.Row] = w.ofPlacing(placing{len(sorted), smaller, atMost - smaller})
+			dst[bounds.Row] = w.placingResult(placing{len(sorted), smaller, atMost - smaller})
 		} else {
-			dst[of.Row] = w.ofOrder(len(sorted), func(k int) float64 { return sorted[k] })
+			dst[bounds.Row] = w.orderResult(len(sorted), func(k int) float64 { return sorted[k] })
 		}
 	}
 	r.values = sorted
@@ -93,13 +105,17 @@ func (r *reducer) slideOrder(w *window, x, _ []float64, chain []Window, dst []fl
 
 // replaceSorted removes one value from a sorted list and inserts another. Either may be missing.
 func replaceSorted(sorted []float64, leaving, entering float64) []float64 {
-	switch i, j := countBelow(sorted, leaving, entering); {
+	i, j := countBelow(sorted, leaving, entering)
+	switch {
 	case leaving != leaving && entering != entering:
 	case leaving != leaving:
 		return slices.Insert(sorted, j, entering)
 	case entering != entering:
 		return slices.Delete(sorted, i, i+1)
-	default: // the values between move by one; a branch on the direction would be unpredictable
+	default:
+		// Shift the values between i and j by one position. A branch on the direction would be
+		// unpredictable, so the direction is computed: down is 1 if they move down, and first is
+		// min(i, j).
 		down := int(bit(j > i))
 		j -= down
 		first := j + (i-j)&-down
@@ -109,8 +125,8 @@ func replaceSorted(sorted []float64, leaving, entering float64) []float64 {
 	return sorted
 }
 
-// countBelow returns how many sorted values are less than a, and than b. The two binary searches
-// have no branches, so they overlap.
+// countBelow returns how many sorted values are less than a, and how many are less than b. The two
+// binary searches have no branches, so the processor can overlap them.
 func countBelow(sorted []float64, a, b float64) (i, j int) {
 	for n := len(sorted); n > 0; n >>= 1 {
 		half := (n + 1) >> 1
@@ -125,7 +141,8 @@ func countBelow(sorted []float64, a, b float64) (i, j int) {
 func selectNth(values []float64, k int) float64 {
 	for rounds := 2 * bits.Len(uint(len(values))); len(values) > shortWindow && rounds > 0; rounds-- {
 		a, b, c := values[0], values[len(values)/2], values[len(values)-1]
-		pivot, i, j := max(min(a, b), min(max(a, b), c)), 0, len(values)-1
+		pivot := max(min(a, b), min(max(a, b), c)) // This is the median of the three values.
+		i, j := 0, len(values)-1
 		for i <= j {
 			for values[i] < pivot {
 				i++

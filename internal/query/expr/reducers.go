@@ -1,85 +1,103 @@
 package expr
 
-// windowReducer computes functions of a window. Its values are ordered newest first, and may be
-// missing. The result is missing if fewer than w.need are present.
+// windowReducer holds the algorithms for one family of functions over a window. The values of a
+// window are ordered newest first, and may be missing. The result is missing if fewer than
+// window.minValues are present.
 type windowReducer struct {
 	// direct computes one window. y is the second argument, if there is one.
-	direct func(r *reducer, w *window, x, y []float64) float64
+	direct func(r *reducerState, w *window, x, y []float64) float64
 	// slide computes a chain of overlapping windows faster (slide.go).
-	slide func(r *reducer, w *window, x, y []float64, chain []Window, dst []float64)
+	slide func(r *reducerState, w *window, x, y []float64, chain []Window, dst []float64)
 	// resumable completes a window after a tick (ticks.go). It is optional.
-	resumable *resumable
-	rounds    bool // slide rounds differently from direct, and so is not used for short windows
-	timed     bool // the second argument is the time
+	resumable *resumableReducer
+	// rounds is true if slide rounds differently from direct. Short windows then do not use slide.
+	rounds bool
+	// timed is true if the second argument is the time.
+	timed bool
 }
 
+// bySum computes sum, cumsum, mean and count.
 var bySum = &windowReducer{
 	resumable: resumableSum,
-	direct:    func(r *reducer, w *window, x, _ []float64) float64 { return w.ofSum(r.sum(x)) },
-	slide:     (*reducer).slideSum,
+	direct:    func(r *reducerState, w *window, x, _ []float64) float64 { return w.sumResult(r.sum(x)) },
+	slide:     (*reducerState).slideSum,
 }
 
-var byOrder = &windowReducer{direct: (*reducer).order, slide: (*reducer).slideOrder}
+// byOrder computes median and quantile.
+var byOrder = &windowReducer{direct: (*reducerState).orderStatistic, slide: (*reducerState).slideOrder}
 
-var byPlace = &windowReducer{
-	direct: func(_ *reducer, w *window, x, _ []float64) float64 { return w.place(x) },
-	slide:  (*reducer).slidePlace,
+// byPercentile computes pct and midpct.
+var byPercentile = &windowReducer{
+	direct: func(_ *reducerState, w *window, x, _ []float64) float64 { return w.percentile(x) },
+	slide:  (*reducerState).slidePlace,
 }
 
-var byMoments = &windowReducer{direct: (*reducer).moments, slide: (*reducer).slideMoments, resumable: resumableMoments}
+// byMoments computes stdev, stdevp, corr, cov and beta.
+var byMoments = &windowReducer{direct: (*reducerState).moments, slide: (*reducerState).slideMoments, resumable: resumableMoments}
 
-var byLine = &windowReducer{direct: (*reducer).moments, slide: (*reducer).slideMoments, timed: true}
+// byLine computes slope, trend, rsquare and wma, which relate the values to time.
+var byLine = &windowReducer{direct: (*reducerState).moments, slide: (*reducerState).slideMoments, timed: true}
 
+// byDistance computes avedev. The means can slide, but the distances must be summed for each
+// window.
 var byDistance = &windowReducer{
-	direct: func(r *reducer, w *window, x, _ []float64) float64 { return meanDistance(x, w.ofSum(r.sum(x))) },
-	slide: func(r *reducer, w *window, x, _ []float64, chain []Window, dst []float64) {
+	direct: func(r *reducerState, w *window, x, _ []float64) float64 {
+		return meanDistance(x, w.sumResult(r.sum(x)))
+	},
+	slide: func(r *reducerState, w *window, x, _ []float64, chain []Window, dst []float64) {
 		r.slideSum(w, x, nil, chain, dst)
-		for _, of := range chain {
-			dst[of.Row] = meanDistance(x[of.From:of.To], dst[of.Row])
+		for _, bounds := range chain {
+			dst[bounds.Row] = meanDistance(x[bounds.From:bounds.To], dst[bounds.Row])
 		}
 	},
 }
 
+// byExtreme computes min, max, argmin and argmax.
 var byExtreme = &windowReducer{
 	resumable: resumableExtreme,
-	direct:    func(_ *reducer, w *window, x, _ []float64) float64 { return w.ofExtreme(w.extremeOf(x)) },
-	slide:     (*reducer).slideExtreme,
+	direct:    func(_ *reducerState, w *window, x, _ []float64) float64 { return w.extremeResult(w.extremeOf(x)) },
+	slide:     (*reducerState).slideExtreme,
 }
 
+// bySearch computes since and last.
 var bySearch = &windowReducer{
 	resumable: resumableSearch,
-	direct:    func(_ *reducer, w *window, x, _ []float64) float64 { return w.ifEnough(w.search(x)) },
-	slide:     (*reducer).slideSearch,
+	direct:    func(_ *reducerState, w *window, x, _ []float64) float64 { return w.ifEnough(w.search(x)) },
+	slide:     (*reducerState).slideSearch,
 }
 
+// byProduct computes product.
 var byProduct = &windowReducer{
 	resumable: resumableProduct,
 	rounds:    true,
-	direct:    func(_ *reducer, w *window, x, _ []float64) float64 { return w.ofProduct(productOf(x)) },
-	slide: func(r *reducer, w *window, x, _ []float64, chain []Window, dst []float64) {
-		slideSummaries(&r.products, x, chain, func(i int) product { return factor(x[i]) },
-			func(of Window, p product) { dst[of.Row] = w.ofProduct(p) })
+	direct:    func(_ *reducerState, w *window, x, _ []float64) float64 { return w.productResult(productOf(x)) },
+	slide: func(r *reducerState, w *window, x, _ []float64, chain []Window, dst []float64) {
+		slideSummaries(&r.products, x, chain, func(i int) productSummary { return factor(x[i]) },
+			func(bounds Window, p productSummary) { dst[bounds.Row] = w.productResult(p) })
 	},
 }
 
-var byPath = &windowReducer{
-	resumable: resumablePath,
-	direct:    func(_ *reducer, w *window, x, _ []float64) float64 { return w.ofPath(pathOf(x)) },
-	slide: func(r *reducer, w *window, x, _ []float64, chain []Window, dst []float64) {
-		slideSummaries(&r.paths, x, chain, func(i int) path { return path{n: 1, high: x[i], low: x[i]} },
-			func(of Window, p path) { dst[of.Row] = w.ofPath(p) })
+// byDrawdown computes drawdown.
+var byDrawdown = &windowReducer{
+	resumable: resumableDrawdown,
+	direct:    func(_ *reducerState, w *window, x, _ []float64) float64 { return w.drawdownResult(drawdownOf(x)) },
+	slide: func(r *reducerState, w *window, x, _ []float64, chain []Window, dst []float64) {
+		slideSummaries(&r.paths, x, chain, func(i int) drawdownSummary { return drawdownSummary{n: 1, high: x[i], low: x[i]} },
+			func(bounds Window, p drawdownSummary) { dst[bounds.Row] = w.drawdownResult(p) })
 	},
 }
 
+// bySmoothing computes ema and rma, which are exponential means with a fixed weight.
 var bySmoothing = &windowReducer{
 	resumable: resumableSmoothing,
-	direct:    func(_ *reducer, w *window, x, _ []float64) float64 { return w.ifEnough(smooth(0, 0, x, w.param)) },
-	slide:     (*reducer).slideSmoothing,
+	direct:    func(_ *reducerState, w *window, x, _ []float64) float64 { return w.ifEnough(smooth(0, 0, x, w.param)) },
+	slide:     (*reducerState).slideSmoothing,
 	rounds:    true,
 }
 
+// byWeights computes smooth, which is an exponential mean with a weight for each step.
 var byWeights = &windowReducer{
-	direct: func(_ *reducer, w *window, x, a []float64) float64 { return w.smoothBy(x, a) },
-	slide:  (*reducer).slideSmoothing,
+	direct: func(_ *reducerState, w *window, x, a []float64) float64 { return w.smoothBy(x, a) },
+	slide:  (*reducerState).slideSmoothing,
 	rounds: true,
 }

@@ -7,12 +7,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// powersOfTen are exact.
-var powersOfTen = [syntax.MaxDecimals + 1]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15}
+// powersOfTen holds powers of ten that float64 represents exactly.
+var powersOfTen = [syntax.MaxDecimals + 1]float64{
+	1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15,
+}
 
-// round returns x with so many decimals, half away from zero. What counts is x as it prints: 2.675
-// becomes 2.68, though the nearest float64 is a little smaller. Negative decimals round to tens,
-// hundreds and so on.
+// round rounds x to the given number of decimals, with halves away from zero. It rounds the decimal
+// form in which x prints: 2.675 becomes 2.68, although the nearest float64 is slightly smaller.
+// Negative decimals round to tens, hundreds and so on.
 func round(x float64, decimals int) float64 {
 	if decimals == 0 {
 		return finite(math.Round(x))
@@ -28,13 +30,15 @@ func round(x float64, decimals int) float64 {
 	}
 	if size := math.Abs(scaled); size < 1<<40 {
 		whole := math.Floor(size)
-		if part := size - whole; math.Abs(part-0.5) > 1e-3 { // scaling moved it by less
+		// Scaling has an error below 1e-3 here, so it can change the result only near a half.
+		if part := size - whole; math.Abs(part-0.5) > 1e-3 {
 			return finite(unscale(math.Copysign(math.Round(size), x), decimals))
 		}
 	}
 	return roundDecimal(x, decimals)
 }
 
+// unscale divides a whole number by 10^decimals.
 func unscale(whole float64, decimals int) float64 {
 	if decimals > 0 {
 		return whole / powersOfTen[decimals]
@@ -42,21 +46,23 @@ func unscale(whole float64, decimals int) float64 {
 	return whole * powersOfTen[-decimals]
 }
 
-// roundDecimal rounds the digits that x prints with.
+// roundDecimal is the slow path of round. It rounds the shortest decimal representation of x.
 func roundDecimal(x float64, decimals int) float64 {
 	var text [32]byte
-	digits := strconv.AppendFloat(text[:0], math.Abs(x), 'e', -1, 64) // d.ddde±dd
-	at := 0
-	for digits[at] != 'e' {
-		at++
+	// Format x as d.ddde±dd, and then remove the exponent and the decimal point.
+	digits := strconv.AppendFloat(text[:0], math.Abs(x), 'e', -1, 64)
+	end := 0
+	for digits[end] != 'e' {
+		end++
 	}
-	exponent, _ := strconv.Atoi(string(digits[at+1:])) // AppendFloat wrote it
-	if at > 1 {
-		copy(digits[1:], digits[2:at])
-		at--
+	exponent, _ := strconv.Atoi(string(digits[end+1:])) // AppendFloat writes a valid exponent.
+	if end > 1 {
+		copy(digits[1:], digits[2:end])
+		end--
 	}
-	digits = digits[:at]
-	keep := exponent + 1 + decimals // digits in front of the place that decides
+	digits = digits[:end]
+	// keep is the number of digits before the digit that decides the rounding.
+	keep := exponent + 1 + decimals
 	if keep >= len(digits) {
 		return finite(x)
 	}
@@ -64,13 +70,13 @@ func roundDecimal(x float64, decimals int) float64 {
 		return 0
 	}
 	up := digits[keep] >= '5'
-	whole, _ := strconv.ParseUint("0"+string(digits[:keep]), 10, 64) // at most 17 digits
+	whole, _ := strconv.ParseUint("0"+string(digits[:keep]), 10, 64) // At most 17 digits cannot overflow.
 	if up {
 		whole++
 	}
 	rounded, err := strconv.ParseFloat(strconv.FormatUint(whole, 10)+"e"+strconv.Itoa(-decimals), 64)
 	if err != nil {
-		return missing // it was the largest number of all
+		return missing // Rounding up has overflowed.
 	}
 	return finite(math.Copysign(rounded, x))
 }

@@ -2,11 +2,12 @@ package expr
 
 import "math"
 
-// pairSums accumulates the pairs of one group.
+// pairSums accumulates the pairs of values (a, b) in one group.
 type pairSums struct {
-	a, b, ab     sum
+	a, b, ab     exactSum
 	meanA, meanB float64
-	// The rounding errors of the means, which matter to a correlation at a high common level.
+	// errorA and errorB are the rounding errors of the means. They matter to a correlation if the
+	// values have a large common offset.
 	errorA, errorB float64
 }
 
@@ -16,11 +17,12 @@ func (p *pairSums) reset() {
 	p.ab.reset()
 }
 
-// ofPairs computes a function of two arguments, over the subjects that have both. residual
-// replaces the values of a; the others fill s.results.
-func (s *sample) ofPairs(of *aggregate, a, b []float64, groups []int32, count int) {
-	fn := of.fn.id
-	s.results, s.pairs = sized(s.results, count), sized(s.pairs, count)
+// pairStatistics computes a weighted mean, corr or residual, over the subjects that have both
+// arguments. residual replaces the values in a. The other functions store their results in
+// s.results.
+func (s *sampleState) pairStatistics(agg *aggregate, a, b []float64, groups []int32, count int) {
+	fn := agg.fn.id
+	s.results, s.pairs = resized(s.results, count), resized(s.pairs, count)
 	for g := range s.pairs {
 		s.pairs[g].reset()
 	}
@@ -46,7 +48,8 @@ func (s *sample) ofPairs(of *aggregate, a, b []float64, groups []int32, count in
 	for g := range s.pairs {
 		if p := &s.pairs[g]; fn == fnCorr {
 			s.results[g] = p.correlation()
-		} else { // the weighted mean, or the slope of a on b
+		} else {
+			// This is the weighted mean or, for residual, the slope of the regression of a on b.
 			s.results[g] = finite(p.ab.total() / p.b.total())
 		}
 	}
@@ -60,38 +63,48 @@ func (s *sample) ofPairs(of *aggregate, a, b []float64, groups []int32, count in
 	}
 }
 
+// addWeighted accumulates the numerator of a weighted mean in ab, and the denominator in b.
 func (p *pairSums) addWeighted(x, weight float64) {
 	p.ab.add(float64(x * weight))
 	p.b.add(weight)
 }
 
+// addValues is the first pass, which accumulates the sums for the means.
 func (p *pairSums) addValues(x, y float64) {
 	p.a.add(x)
 	p.b.add(y)
 }
 
+// addDeviations is the second pass, which accumulates the squares and products of the deviations
+// from the means.
 func (p *pairSums) addDeviations(x, y float64) {
-	p.a.square(x, p.meanA)
-	p.b.square(y, p.meanB)
+	p.a.addSquaredDistance(x, p.meanA)
+	p.b.addSquaredDistance(y, p.meanB)
 	p.ab.add(float64((x - p.meanA) * (y - p.meanB)))
 }
 
-// correlation follows addDeviations.
+// correlation returns the correlation of the group. addDeviations must have been called for all
+// pairs.
 func (p *pairSums) correlation() float64 {
 	n := float64(p.ab.n)
-	return correlation(p.ab.total()-float64(n*p.errorA*p.errorB), p.a.total()-float64(n*p.errorA*p.errorA), p.b.total()-float64(n*p.errorB*p.errorB))
+	ab := p.ab.total() - float64(n*p.errorA*p.errorB)
+	aa := p.a.total() - float64(n*p.errorA*p.errorA)
+	bb := p.b.total() - float64(n*p.errorB*p.errorB)
+	return correlation(ab, aa, bb)
 }
 
-// Limits of the square of a correlation.
+// These are thresholds for the square of a correlation.
 const (
-	// Above perfectSquare, the correlation is within 1e-12 of 1 or -1, and becomes exactly that.
+	// Above perfectSquare, the correlation is within 1e-12 of 1 or -1, and is rounded to that
+	// value.
 	perfectSquare = 1 - 2e-12
 	// Above doubtfulSquare, the rounding of sums in one pass may hide a perfect correlation.
 	doubtfulSquare = 1 - 2e-9
 )
 
-// correlation returns Pearson's r from the sums of products of deviations; missing if a variance is
-// 0. One root of the product gives exactly 1 for equal arguments, but needs more range than two.
+// correlation returns Pearson's r from the sums of the products of deviations. It is missing if
+// either variance is 0. Taking one root of xx * yy gives exactly 1 for equal arguments. Two
+// separate roots are the fallback if that product would overflow or underflow.
 func correlation(xy, xx, yy float64) float64 {
 	scale := math.Sqrt(xx * yy)
 	if !(scale > minScale && scale < maxScale) {

@@ -5,31 +5,37 @@ import (
 	"slices"
 )
 
-// quantileOf returns the quantile p of n > 0 sorted values, by linear interpolation.
+// quantileOf returns the quantile p of n > 0 values, by linear interpolation. at(k) returns the
+// value at index k in ascending order.
 func quantileOf(n int, p float64, at func(int) float64) float64 {
 	position := float64(p * float64(n-1))
-	// 29% of 100 steps is 28.999999999999996, and must give the value at 29 itself.
+	// Snap to a whole position. For example, 29% of 100 is 28.999999999999996, but must give
+	// exactly the value at index 29.
 	if nearest := math.Round(position); math.Abs(position-nearest) <= 1e-15*nearest {
 		return finite(at(int(nearest)))
 	}
 	below, share := math.Modf(position)
 	low, high := at(int(below)), at(int(below)+1)
-	if x := low + float64((high-low)*share); x-x == 0 {
+	x := low + float64((high-low)*share)
+	if x-x == 0 {
 		return finite(x)
 	}
-	return finite(float64(low*(1-share)) + float64(high*share)) // high - low has overflowed
+	// x is not finite, because high - low has overflowed.
+	return finite(float64(low*(1-share)) + float64(high*share))
 }
 
-// quantiles computes quantile or winsorize.
-func (s *sample) quantiles(a *aggregate, values, _ []float64, groups []int32, count int) {
-	s.order(values, groups, count)
-	s.byGroup(values)
-	s.results, s.others = sized(s.results, len(s.tallies)), sized(s.others, len(s.tallies))
+// quantiles computes quantile or winsorize. It stores the quantile a.param of each group in
+// s.results, and the quantile 1 - a.param in s.others.
+func (s *sampleState) quantiles(a *aggregate, values, _ []float64, groups []int32, count int) {
+	s.sortEntries(values, groups, count)
+	s.arrangeByGroup(values)
+	s.results, s.others = resized(s.results, len(s.tallies)), resized(s.others, len(s.tallies))
 	for g, t := range s.tallies {
 		s.results[g], s.others[g] = missing, missing
 		if t.size > 0 {
 			at := func(i int) float64 { return s.sorted[int(t.first)+i] }
-			s.results[g], s.others[g] = quantileOf(int(t.size), a.param, at), quantileOf(int(t.size), 1-a.param, at)
+			s.results[g] = quantileOf(int(t.size), a.param, at)
+			s.others[g] = quantileOf(int(t.size), 1-a.param, at)
 		}
 	}
 	if a.fn.id != fnWinsorize {
@@ -42,27 +48,29 @@ func (s *sample) quantiles(a *aggregate, values, _ []float64, groups []int32, co
 	}
 }
 
-// byGroup fills s.sorted with the values of the sorted entries, group after group. A tally's first
-// is then where its group begins.
-func (s *sample) byGroup(values []float64) {
+// arrangeByGroup fills s.sorted with the values of the sorted entries, one group after another. It
+// sets groupTally.first to the index at which each group begins.
+func (s *sampleState) arrangeByGroup(values []float64) {
 	first := int32(0)
 	for g := range s.tallies {
 		s.tallies[g].first = first
 		first += s.tallies[g].size
 	}
-	s.sorted = sized(s.sorted, len(s.entries))
+	s.sorted = resized(s.sorted, len(s.entries))
 	for _, e := range s.entries {
 		t := &s.tallies[e.group]
-		s.sorted[t.first+t.seen] = values[e.place]
+		s.sorted[t.first+t.seen] = values[e.index]
 		t.seen++
 	}
 }
 
-// bucket returns the ntile of a value with so many smaller ones among size. It uses integers,
-// because n * pct can fall just short of a whole number.
+// bucket returns the ntile, from 1 to n, of a value that has the given number of smaller values in
+// a group of the given size. It uses integers, because n times the percentile can fall just short
+// of a whole number.
 func bucket(n int64, smaller, size int32) float64 {
 	return float64(min(n, 1+n*int64(smaller)/int64(max(size-1, 1))))
 }
 
-// sized returns a list of n elements in the memory of another one.
-func sized[T any](list []T, n int) []T { return slices.Grow(list[:0], n)[:n] }
+// resized returns a slice of length n that reuses the memory of list if it can. It does not clear
+// the elements.
+func resized[T any](list []T, n int) []T { return slices.Grow(list[:0], n)[:n] }

@@ -5,47 +5,55 @@ import (
 	"math/bits"
 )
 
-// entry is a present value of a subject that has a group.
-type entry struct {
-	key   uint64 // sorts as the value does
-	place int32
+// sortEntry is one value to be sorted.
+type sortEntry struct {
+	// key has the same sort order as the value.
+	key uint64
+	// index is the position of the value in the input.
+	index int32
 	group int32
 }
 
+// entryKey maps a number to an unsigned integer that has the same sort order.
 func entryKey(v float64) uint64 { return uint64(orderKey(v)) ^ 1<<63 }
 
-// Sorter sorts numbers, and keeps its memory for the next call. The zero value is ready.
+// Sorter sorts numbers, and keeps its memory for the next call. The zero value is ready to use.
 type Sorter struct {
-	entries, spare []entry
-	items          []uint64 // the digits of an entry in the upper half, and its index in the lower half
-	counts         [digitValues]struct{ low, high uint32 }
+	entries, spare []sortEntry
+	// Each of the items holds two digits of an entry in its upper half, and the index of the entry
+	// in its lower half.
+	items []uint64
+	// counts is the histogram of the low digit and of the high digit.
+	counts [digitValues]struct{ low, high uint32 }
 }
 
 const (
 	digitBits   = 11
 	digitValues = 1 << digitBits
-	fewEntries  = 64 // are sorted faster by insertion
+	// Up to maxInsertionSort entries, insertion sort is faster than radix sort.
+	maxInsertionSort = 64
 )
 
-// AppendOrder appends the indexes of values, none of which is missing, by ascending value and then
-// by index.
+// AppendOrder appends the indexes of the values in ascending order of value. Equal values keep
+// their order. No value may be missing.
 func (s *Sorter) AppendOrder(dst []uint32, values []float64) []uint32 {
-	s.entries = sized(s.entries, len(values))
+	s.entries = resized(s.entries, len(values))
 	for i, v := range values {
-		s.entries[i] = entry{key: entryKey(v), place: int32(i)}
+		s.entries[i] = sortEntry{key: entryKey(v), index: int32(i)}
 	}
 	s.sort(s.entries)
 	for _, e := range s.entries {
-		dst = append(dst, uint32(e.place))
+		dst = append(dst, uint32(e.index))
 	}
 	return dst
 }
 
-// sort is a stable radix sort by the two leading digits in which the keys differ. These digits
-// nearly always decide. Entries that they leave out of order are sorted by the following digits.
-func (s *Sorter) sort(entries []entry) {
-	if len(entries) <= fewEntries {
-		insertEntries(entries)
+// sort is a stable radix sort on the two leading digits in which the keys differ. These digits
+// nearly always determine the order. Any range of entries that is still out of order is sorted
+// recursively by its following digits.
+func (s *Sorter) sort(entries []sortEntry) {
+	if len(entries) <= maxInsertionSort {
+		insertionSort(entries)
 		return
 	}
 	least, most := uint64(math.MaxUint64), uint64(0)
@@ -69,10 +77,13 @@ func (s *Sorter) sort(entries []entry) {
 	}
 }
 
-// sortDigits sorts by two digits of a key's distance from least. They begin at the bit shift.
-func (s *Sorter) sortDigits(entries []entry, least uint64, shift uint) {
-	s.items, s.spare = sized(s.items, 2*len(entries)), append(s.spare[:0], entries...)
-	items, dealt, spare, counts := s.items[:len(entries)], s.items[len(entries):], s.spare, &s.counts
+// sortDigits sorts the entries by two digits of key - least. The low digit begins at bit number
+// shift.
+func (s *Sorter) sortDigits(entries []sortEntry, least uint64, shift uint) {
+	s.items = resized(s.items, 2*len(entries))
+	s.spare = append(s.spare[:0], entries...)
+	items, byLowDigit := s.items[:len(entries)], s.items[len(entries):]
+	spare, counts := s.spare, &s.counts
 	clear(counts[:])
 	for i := range entries {
 		digits := (entries[i].key - least) >> (shift % 64)
@@ -80,24 +91,27 @@ func (s *Sorter) sortDigits(entries []entry, least uint64, shift uint) {
 		counts[digits%digitValues].low++
 		counts[digits>>digitBits%digitValues].high++
 	}
-	var starts uint64 // of both digits
+	// Convert the counts to start offsets. starts holds the running totals of both digits, in its
+	// two halves.
+	var starts uint64
 	for i := range counts {
 		c := &counts[i]
 		both := uint64(c.low) | uint64(c.high)<<32
 		c.low, c.high = uint32(starts), uint32(starts>>32)
 		starts += both
 	}
+	// Distribute the items by their low digit, and then the entries by their high digit.
 	for _, item := range items {
 		next := &counts[item>>32%digitValues].low
-		dealt[*next], *next = item, *next+1
+		byLowDigit[*next], *next = item, *next+1
 	}
-	for _, item := range dealt {
+	for _, item := range byLowDigit {
 		next := &counts[item>>(32+digitBits)%digitValues].high
 		entries[*next], *next = spare[uint32(item)], *next+1
 	}
 }
 
-func insertEntries(entries []entry) {
+func insertionSort(entries []sortEntry) {
 	for i, e := range entries {
 		for ; i > 0 && entries[i-1].key > e.key; i-- {
 			entries[i] = entries[i-1]

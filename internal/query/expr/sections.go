@@ -6,86 +6,106 @@ import (
 	"slices"
 )
 
-// Section is a cross-section: a function of the universe, or a formula with one, inside a function
-// over time. It is a program of its own. Before a run, the caller finds the days of its steps with
-// Machine.Demand, and runs it over the universe of each. The steps then read the results.
+// Section is a cross-section: a function of the universe, or a formula that contains such a
+// function, inside a function over time. It is a separate program. Before a run, the caller uses
+// Machine.Demand to find the days of the steps, and runs the section over the universe of each day.
+// The steps then read those results.
 type Section struct {
 	*Program
-	Table     int  // the clock
-	Hindsight bool // it stands inside ahead
-	Formula   bool // it has a universe of its own
+	// Table is the slot of the clock.
+	Table int
+	// Hindsight is true if the section is inside ahead.
+	Hindsight bool
+	// Formula is true if the section is a formula, which has its own universe.
+	Formula bool
 
-	id        string // equal for equal trees, in all programs of one catalog
-	constants []int  // that it reads; their values complete the id
+	// id is equal for equal trees in all programs of one catalog.
+	id string
+	// constants holds the indexes of the constants that the section reads. Their values are
+	// appended to id in each run.
+	constants []int
 }
 
 // SectionRun is a Section with the constants of a run.
 type SectionRun struct {
 	*Section
+	// ID is the id of the section, followed by the values of its constants.
 	ID      string
 	Machine *Machine
 }
 
-// SectionSource is what the Source of a block of steps must be, if a program has sections.
+// SectionSource must be implemented by the Source of a block of steps if the program has sections.
 type SectionSource interface {
-	// Section returns the result of each row's subject on the row's day. With a nil dst it only
-	// notes that they will be read.
+	// Section returns the result for each row's subject on the row's day. If dst is nil, it only
+	// records that these results will be read.
 	Section(s *SectionRun, dst []float64) []float64
 }
 
-// section compiles a node as a Section, and emits the instruction that reads it.
-func (c *compiler) section(n *node, at context) (value, error) {
-	if slices.Contains(c.walks, OtherSubject) {
-		return value{}, c.fail(n, ErrType, "found a function of the universe inside of, expected an expression of one subject")
+// compileSection compiles a node as a Section, and emits the instruction that reads it.
+func (c *compiler) compileSection(n *node, ctx evalContext) (compiledValue, error) {
+	if slices.Contains(c.enclosingWalks, OtherSubject) {
+		return compiledValue{}, c.fail(n, ErrType, "found a function of the universe inside of, expected an expression of one subject")
 	}
-	s := &Section{Table: at.steps.table, Hindsight: slices.Contains(c.walks, Ahead), Formula: n.op == opFormula}
+	s := &Section{Table: ctx.steps.table, Hindsight: slices.Contains(c.enclosingWalks, Ahead), Formula: n.op == opFormula}
 	sum := sha256.Sum256(c.describeTree(fmt.Append(nil, s.Table, s.Hindsight), n, s))
 	s.id = string(sum[:])
-	i := slices.IndexFunc(c.program.sections, func(have *Section) bool { return have.id == s.id && slices.Equal(have.constants, s.constants) })
+	i := slices.IndexFunc(c.program.sections, func(have *Section) bool {
+		return have.id == s.id && slices.Equal(have.constants, s.constants)
+	})
 	if i < 0 {
 		var err error
-		if s.Program, err = c.alone(n); err != nil {
-			return value{}, err
+		if s.Program, err = c.compileAlone(n); err != nil {
+			return compiledValue{}, err
 		}
-		i, c.program.sections = len(c.program.sections), append(c.program.sections, s)
+		i = len(c.program.sections)
+		c.program.sections = append(c.program.sections, s)
 	}
-	return value{typ: Number, varies: true, id: c.add(at, instruction{code: codeSection, operand: i, text: s.id, section: c.program.sections[i]})}, nil
+	id := c.emitInstruction(ctx, instruction{code: codeSection, operand: i, text: s.id, section: c.program.sections[i]})
+	return compiledValue{typ: Number, varies: true, id: id}, nil
 }
 
-// alone compiles a node as the only result of a program that takes the same constants.
-func (c *compiler) alone(n *node) (_ *Program, err error) {
-	own := *c
-	own.program, own.deriving, own.walks, own.gains = &Program{constants: c.program.constants}, false, nil, map[*node]float64{}
-	for range own.measure(n).universe + 1 {
-		own.program.passes = append(own.program.passes, new(code))
+// compileAlone compiles a node as the only result of a new program, which takes the same constants
+// as the current program.
+func (c *compiler) compileAlone(n *node) (_ *Program, err error) {
+	inner := *c
+	inner.program = &Program{constants: c.program.constants}
+	inner.deriving = false
+	inner.enclosingWalks = nil
+	inner.gains = map[*node]float64{}
+	for range inner.measure(n).universeDepth + 1 {
+		inner.program.passes = append(inner.program.passes, new(instructionList))
 	}
-	if own.program.work, err = own.cost(n, context{}, grid{copies: 1, steps: 1}); err != nil {
+	if inner.program.unitCost, err = inner.cost(n, evalContext{}, stepGrid{copies: 1, steps: 1}); err != nil {
 		return nil, err
 	}
-	v, err := own.node(n, context{pass: own.last()})
+	v, err := inner.compileNode(n, evalContext{pass: inner.lastPass()})
 	if err != nil {
 		return nil, err
 	}
-	own.show(v, needBoth)
-	return own.end(), nil
+	inner.addResult(v, needBoth)
+	return inner.finish(), nil
 }
 
-// describeTree appends a text of a node with its named columns, and lists its constants in s.
+// describeTree appends a description of a node, from which the id of s is hashed. It expands named
+// columns, and adds the constants that it meets to s.constants.
 func (c *compiler) describeTree(text []byte, n *node, s *Section) []byte {
 	if n.op == opName {
-		if i := c.named(n); i >= 0 {
+		if i := c.namedItem(n); i >= 0 {
 			defer func(item int) { c.item = item }(c.item)
 			c.item = i
 			return c.describeTree(text, c.items[i].Tree.root, s)
 		}
 	}
-	if n.op <= opList && n.op != opMissing && n.home == nil {
-		s.constants = append(s.constants, c.offsets[c.item]+n.constant)
+	if n.op <= opList && n.op != opMissing && n.formulaTable == nil {
+		s.constants = append(s.constants, c.constantOffsets[c.item]+n.constant)
 		return fmt.Appendf(text, "$%d;", n.op)
 	}
+	// Clear the fields that depend on the rest of the query, or that are described separately.
 	bare := *n
-	bare.pos, bare.constant, bare.args, bare.by, bare.bound, bare.formula, bare.home = 0, 0, nil, nil, nil, nil, nil
-	text = fmt.Appendf(text, "%#v %d(", bare, c.ownOf(n).Slot)
+	bare.pos, bare.constant = 0, 0
+	bare.args, bare.by = nil, nil
+	bare.bound, bare.formula, bare.formulaTable = nil, nil, nil
+	text = fmt.Appendf(text, "%#v %d(", bare, c.ownTableAt(n).Slot)
 	for _, arg := range n.args {
 		text = c.describeTree(text, arg, s)
 	}
@@ -98,10 +118,11 @@ func (c *compiler) describeTree(text []byte, n *node, s *Section) []byte {
 // HasSections reports whether a function over time contains a function of the universe.
 func (p *Program) HasSections() bool { return len(p.sections) > 0 }
 
-// Sections returns those of the program. Demand sets their IDs.
+// Sections returns the sections of the loaded program. Their IDs are valid after Demand.
 func (m *Machine) Sections() []SectionRun { return m.sections }
 
-// Demand takes the walks that a run would take, and tells their steps which sections they read.
+// Demand performs the walks of a run without evaluating anything. It tells the SectionSource of
+// each block of steps which sections the run will read there.
 func (m *Machine) Demand(u Universe, constants []Constant) error {
 	m.Begin(constants)
 	for i := range u.Blocks() {
@@ -117,31 +138,34 @@ func (m *Machine) Demand(u Universe, constants []Constant) error {
 			if d.inputs.Sections && b.Sweep != nil && d.inputs.Slides {
 				b.Sweep.Sweep(SweptColumn{WalkOnly: true, machine: m, index: k}, nil)
 			} else if d.inputs.Sections {
-				m.demand(d.code, b.Source, b.Len)
+				m.demand(d.instructionList, b.Source, b.Len)
 			}
 		}
 	}
 	return nil
 }
 
-// demand is Demand for the windows of a list that runs on n rows.
-func (m *Machine) demand(list *code, rows Walker, n int) {
+// demand does the work of Demand for the windows of one instruction list, which runs on n rows.
+func (m *Machine) demand(list *instructionList, rows Walker, n int) {
 	for _, w := range list.windows {
-		reads, walk := false, w.walk
-		w.args.each(func(in *instruction) { reads = reads || in.code == codeSection })
-		if w.fn == fnStreak { // its length depends on the results
+		reads := false
+		w.args.eachInstruction(func(in *instruction) { reads = reads || in.code == codeSection })
+		walk := w.walk
+		if w.fn == fnStreak {
+			// The length of a streak depends on results that are not known yet.
 			walk.Count = maxSteps
 		}
 		for first := 0; reads && first < n; {
 			var steps Steps
-			if steps, first = rows.Walk(&walk, first, nil); len(steps.Windows()) == 0 {
+			steps, first = rows.Walk(&walk, first, nil)
+			if len(steps.Windows()) == 0 {
 				continue
 			}
 			m.demand(w.args, steps, steps.Len())
-			for i := range w.args.list {
-				in := &w.args.list[i]
-				for number := 0; in.code == codeSection && number*BlockSize < steps.Len(); number++ {
-					steps.Block(number).Source.(SectionSource).Section(&m.sections[in.operand], nil)
+			for i := range w.args.instructions {
+				in := &w.args.instructions[i]
+				for blockIndex := 0; in.code == codeSection && blockIndex*BlockSize < steps.Len(); blockIndex++ {
+					steps.Block(blockIndex).Source.(SectionSource).Section(&m.sections[in.operand], nil)
 				}
 			}
 		}

@@ -5,40 +5,49 @@ import (
 	"math/bits"
 )
 
-// Sliding computes a chain of overlapping windows in time proportional to its steps. No method here
-// subtracts a rounded value, so a value that has left a window leaves no error behind: sums are
-// exact, order statistics keep the values, and the others merge summaries of adjacent ranges.
+// Sliding computes a chain of overlapping windows in time proportional to its number of steps. No
+// method in this file subtracts a rounded value, so a value that has left the window leaves no
+// error behind. Sums are exact, order statistics keep the values themselves, and the other
+// functions merge summaries of adjacent ranges.
 
-// stacks is the working memory of sliding.
-type stacks struct {
-	products []product
-	paths    []path
-	smoothed []smoothed
-	totals   []totals
-	running  []splitSum // the first is always zero
-	counts   []int32    // likewise
-	keys     []int64
-	steps    []int32
-	dealt    [][lanes]float64
+// slideBuffers is the working memory of sliding.
+type slideBuffers struct {
+	products []productSummary
+	paths    []drawdownSummary
+	smoothed []smoothingSummary
+	totals   []momentTotals
+	// running and counts hold prefix sums. Their first elements are always zero.
+	running []splitSum
+	counts  []int32
+	keys    []int64
+	steps   []int32
+	// laneSteps holds the values that runOrder has distributed over the vector lanes.
+	laneSteps [][lanes]float64
 }
 
-// summary describes a range of steps. Its zero value describes one without values.
-type summary[T any] interface {
-	// then returns the summary of the range followed by the adjacent older one.
+// rangeSummary is the constraint for types that summarize a range of steps. The zero value
+// summarizes a range without values.
+type rangeSummary[T any] interface {
+	// then merges the summary with the summary of the adjacent older range.
 	then(older T) T
 }
 
-// slideSummaries calls done with the summary of each window of a chain. A window is split at a
-// middle step: the summaries of all suffixes of the newer part are stored, and that of the older
-// part grows. When the window has passed the middle, its end becomes the new one.
-func slideSummaries[T summary[T]](suffixes *[]T, x []float64, chain []Window, one func(step int) T, done func(Window, T)) {
+// slideSummaries calls done with the summary of each window of a chain. one returns the summary of
+// a single step.
+//
+// This is the two-stack algorithm. Each window is split at a middle step. The summaries of all
+// suffixes of the newer part are stored, and the summary of the older part grows as the window
+// moves. When the start of the window passes the middle, the end of the window becomes the new
+// middle.
+func slideSummaries[T rangeSummary[T]](suffixes *[]T, x []float64, chain []Window, one func(step int) T, done func(Window, T)) {
 	var older T
 	var first, middle, end int
 	for _, w := range chain {
 		if int(w.From) >= middle {
 			var none T
-			first, middle, end, older = int(w.From), int(w.To), int(w.To), none
-			*suffixes = sized(*suffixes, middle-first)
+			first, middle, end = int(w.From), int(w.To), int(w.To)
+			older = none
+			*suffixes = resized(*suffixes, middle-first)
 			for i, suffix := middle-1, none; i >= first; i-- {
 				if x[i] == x[i] {
 					suffix = one(i).then(suffix)
@@ -55,38 +64,42 @@ func slideSummaries[T summary[T]](suffixes *[]T, x []float64, chain []Window, on
 	}
 }
 
-// slideWideSum is slideSum for values of any size.
-func (r *reducer) slideWideSum(w *window, x []float64, chain []Window, dst []float64) {
-	s, from, to := r.sum(nil), chain[0].From, chain[0].From
-	for _, of := range chain {
-		for ; from < of.From; from++ {
+// slideWideSum is the fallback of slideSum for values of very different magnitudes.
+func (r *reducerState) slideWideSum(w *window, x []float64, chain []Window, dst []float64) {
+	s := r.sum(nil)
+	from, to := chain[0].From, chain[0].From
+	for _, bounds := range chain {
+		for ; from < bounds.From; from++ {
 			if v := x[from]; v == v {
 				s.add(-v)
-				s.n -= 2
+				s.n -= 2 // add has counted one more value, but the window has one fewer.
 			}
 		}
-		for ; to < of.To; to++ {
+		for ; to < bounds.To; to++ {
 			if v := x[to]; v == v {
 				s.add(v)
 			}
 		}
-		dst[of.Row] = w.ofSum(s)
+		dst[bounds.Row] = w.sumResult(s)
 	}
 }
 
-// splitSum is the exact sum of n values, as those of their upper and lower parts.
+// splitSum is the exact sum of n values. Each value is split into an upper and a lower part, which
+// are summed in high and low.
 type splitSum struct {
 	high, low float64
 	n         int
 }
 
-// exponents is the range of the binary exponents of some values, without those of zeros.
+// exponents is the range of the biased binary exponents of some values, ignoring zeros.
 type exponents struct{ top, bottom int }
 
+// maxExponent is the largest biased exponent of a finite float64.
 const maxExponent = 2046
 
-// splitter returns a number that splits each of n values at a fixed bit, so that neither the upper
-// nor the lower parts round when they are added. ok is false if the values differ too much in size.
+// splitter returns a number that splits each of n values at a fixed bit: (splitter + v) - splitter
+// is the upper part of v. Both the upper and the lower parts can then be summed without rounding.
+// ok is false if the values differ too much in magnitude.
 func (e exponents) splitter(n int) (splitter float64, ok bool) {
 	top, carry := e.top+1, bits.Len(uint(n))
 	ok = top-e.bottom+2*carry <= mantissaBits && top+carry < maxExponent
@@ -94,18 +107,20 @@ func (e exponents) splitter(n int) (splitter float64, ok bool) {
 }
 
 // runningSums returns the sums of all prefixes of x, or nil if the values differ too much in size.
-func (r *reducer) runningSums(x []float64) []splitSum {
+func (r *reducerState) runningSums(x []float64) []splitSum {
 	largest, smallest := uint64(0), uint64(math.MaxUint64)
 	for _, v := range x {
 		if size := math.Float64bits(v) << 1; v == v {
-			largest, smallest = max(largest, size), min(smallest, size-1) // zero wraps around
+			largest = max(largest, size)
+			smallest = min(smallest, size-1) // Zero wraps around to the maximum, and so is ignored.
 		}
 	}
-	splitter, ok := exponents{int(largest >> (mantissaBits + 1)), int(smallest >> (mantissaBits + 1))}.splitter(len(x))
+	sizes := exponents{top: int(largest >> (mantissaBits + 1)), bottom: int(smallest >> (mantissaBits + 1))}
+	splitter, ok := sizes.splitter(len(x))
 	if !ok {
 		return nil
 	}
-	r.running = sized(r.running, len(x)+1)
+	r.running = resized(r.running, len(x)+1)
 	s, sums := splitSum{}, r.running[1:][:len(x)]
 	for i, v := range x {
 		if v == v {
@@ -117,32 +132,35 @@ func (r *reducer) runningSums(x []float64) []splitSum {
 	return r.running
 }
 
-// slideSum takes the differences of running sums.
-func (r *reducer) slideSum(w *window, x, _ []float64, chain []Window, dst []float64) {
+// slideSum computes the sums or means of a chain as differences of exact prefix sums.
+func (r *reducerState) slideSum(w *window, x, _ []float64, chain []Window, dst []float64) {
 	first := chain[0].From
 	sums := r.runningSums(x[first:chain[len(chain)-1].To])
 	if sums == nil {
 		r.slideWideSum(w, x, chain, dst)
 		return
 	}
-	need, mean := w.need, w.fn == fnMean || w.fn == fnAvedev
-	for _, of := range chain {
-		a, b := &sums[of.From-first], &sums[of.To-first]
+	need := w.minValues
+	mean := w.fn == fnMean || w.fn == fnAvedev
+	for _, bounds := range chain {
+		a, b := &sums[bounds.From-first], &sums[bounds.To-first]
 		switch high, low, n := b.high-a.high, b.low-a.low, b.n-a.n; {
 		case n < need:
-			dst[of.Row] = missing
+			dst[bounds.Row] = missing
 		case mean:
 			total, rest := twoSum(high, low)
-			dst[of.Row] = quotient(total, rest, float64(n))
+			dst[bounds.Row] = quotient(total, rest, float64(n))
 		default:
-			dst[of.Row] = high + low
+			dst[bounds.Row] = high + low
 		}
 	}
 }
 
-// sharing returns how many of the first windows of a chain contain a step of the first one.
-func sharing(chain []Window, step int32) int {
-	n := min(int(step-chain[0].From)+1, len(chain)) // if they are consecutive
+// countContaining returns how many leading windows of a chain contain a step. The first window must
+// contain the step.
+func countContaining(chain []Window, step int32) int {
+	// Start with a guess that is right if the windows begin at consecutive steps.
+	n := min(int(step-chain[0].From)+1, len(chain))
 	if chain[n-1].From > step {
 		n = 1
 	}
@@ -152,33 +170,36 @@ func sharing(chain []Window, step int32) int {
 	return n
 }
 
-// dropSparse makes the results missing whose windows have too few values.
-func (r *reducer) dropSparse(w *window, x []float64, chain []Window, dst []float64) {
+// dropSparse sets the result to missing for each window that has too few values.
+func (r *reducerState) dropSparse(w *window, x []float64, chain []Window, dst []float64) {
 	first, n := chain[0].From, int32(0)
 	x = x[first:chain[len(chain)-1].To]
-	r.counts = sized(r.counts, len(x)+1)
-	counts, need := r.counts, int32(w.need)
+	r.counts = resized(r.counts, len(x)+1)
+	counts, need := r.counts, int32(w.minValues)
 	for i, v := range x {
 		n += int32(bit(v == v))
 		counts[i+1] = n
 	}
-	for _, of := range chain {
-		if counts[of.To-first]-counts[of.From-first] < need {
-			dst[of.Row] = missing
+	for _, bounds := range chain {
+		if counts[bounds.To-first]-counts[bounds.From-first] < need {
+			dst[bounds.Row] = missing
 		}
 	}
 }
 
-// extreme is the maximum of n values, and its step.
-type extreme struct {
+// extremeSummary holds the maximum of n values, and the step of that maximum.
+type extremeSummary struct {
 	n, step int
 	value   float64
 }
 
-// slideExtreme is slideSummaries for extremes. It compares integers, which needs no branches.
-func (r *reducer) slideExtreme(w *window, x, _ []float64, chain []Window, dst []float64) {
-	r.keys, r.steps = sized(r.keys, len(x)), sized(r.steps, len(chain))
-	keys, steps, sign, gaps := r.keys[:len(x)], r.steps[:len(chain)], w.sign(), false
+// slideExtreme computes min, max, argmin or argmax for a chain, with the algorithm of
+// slideSummaries. It compares integer keys, which needs no branches.
+func (r *reducerState) slideExtreme(w *window, x, _ []float64, chain []Window, dst []float64) {
+	r.keys, r.steps = resized(r.keys, len(x)), resized(r.steps, len(chain))
+	keys, steps := r.keys[:len(x)], r.steps[:len(chain)]
+	sign := w.sign()
+	gaps := false
 	for i, end := int(chain[0].From), int(chain[len(chain)-1].To); i < end; i++ {
 		if v := x[i]; v == v {
 			keys[i] = orderKey(v * sign)
@@ -187,19 +208,20 @@ func (r *reducer) slideExtreme(w *window, x, _ []float64, chain []Window, dst []
 		}
 	}
 	for done := 0; done < len(chain); {
-		n := sharing(chain[done:], chain[done].To-1)
-		findMaxima(keys, int64(bit(w.oldest())), chain[done:done+n], steps[done:])
+		n := countContaining(chain[done:], chain[done].To-1)
+		findMaxima(keys, int64(bit(w.oldestWinsTies())), chain[done:done+n], steps[done:])
 		done += n
 	}
-	need, position := int32(w.need), w.fn == fnArgmin || w.fn == fnArgmax
-	for k, of := range chain {
+	need := int32(w.minValues)
+	position := w.fn == fnArgmin || w.fn == fnArgmax
+	for k, bounds := range chain {
 		switch {
-		case of.To-of.From < need:
-			dst[of.Row] = missing
+		case bounds.To-bounds.From < need:
+			dst[bounds.Row] = missing
 		case position:
-			dst[of.Row] = float64(steps[k] - of.From)
+			dst[bounds.Row] = float64(steps[k] - bounds.From)
 		default:
-			dst[of.Row] = x[steps[k]] + 0
+			dst[bounds.Row] = x[steps[k]] + 0
 		}
 	}
 	if gaps {
@@ -207,10 +229,12 @@ func (r *reducer) slideExtreme(w *window, x, _ []float64, chain []Window, dst []
 	}
 }
 
-// findMaxima stores the step of the largest key of each window. All contain the oldest step of the
-// first. A bonus of 1 makes the older of two equal keys win.
+// findMaxima stores the step of the largest key of each window in dst. All windows must contain the
+// oldest step of the first window. If bonus is 1, the older of two equal keys wins. If bonus is 0,
+// the newer key wins.
 func findMaxima(keys []int64, bonus int64, windows []Window, dst []int32) {
 	dst = dst[:len(windows)]
+	// Scan the newer part of each window, from the shared step towards the present.
 	best, step := int64(math.MinInt64), int(windows[0].To-1)
 	for k, i := len(windows)-1, step; k >= 0; k-- {
 		for from := int(windows[k].From); i >= from; i-- {
@@ -222,6 +246,7 @@ func findMaxima(keys []int64, bonus int64, windows []Window, dst []int32) {
 		}
 		dst[k] = int32(step)
 	}
+	// Scan the older part of each window, and keep the larger of the two maxima without a branch.
 	best = math.MinInt64
 	for k, i := 0, int(windows[0].To); k < len(windows); k++ {
 		for to := int(windows[k].To); i < to; i++ {
@@ -236,46 +261,51 @@ func findMaxima(keys []int64, bonus int64, windows []Window, dst []int32) {
 	}
 }
 
-// slideSearch computes since and last.
-func (r *reducer) slideSearch(w *window, x, _ []float64, chain []Window, dst []float64) {
+// slideSearch computes since or last for a chain. The search position only moves towards the past.
+func (r *reducerState) slideSearch(w *window, x, _ []float64, chain []Window, dst []float64) {
 	step := int32(0)
-	for _, of := range chain {
-		for step = max(step, of.From); step < of.To && !w.finds(x[step]); {
+	for _, bounds := range chain {
+		step = max(step, bounds.From)
+		for step < bounds.To && !w.stopsSearch(x[step]) {
 			step++
 		}
 		switch {
-		case step == of.To:
-			dst[of.Row] = missing
+		case step == bounds.To:
+			dst[bounds.Row] = missing
 		case w.fn == fnLast:
-			dst[of.Row] = x[step] + 0
+			dst[bounds.Row] = x[step] + 0
 		default:
-			dst[of.Row] = float64(step - of.From)
+			dst[bounds.Row] = float64(step - bounds.From)
 		}
 	}
-	if w.need > 1 {
+	if w.minValues > 1 {
 		r.dropSparse(w, x, chain, dst)
 	}
 }
 
-// smoothed is what a range of n values makes of the exponential mean m before it: sum + decay * m.
-type smoothed struct {
+// smoothingSummary describes the effect of n values on an exponential mean. If the mean is m before
+// these values, it is sum + decay * m after them.
+type smoothingSummary struct {
 	n          int
 	sum, decay float64
 }
 
-// slideSmoothing is slideSummaries for exponential means. a has the weights of smooth.
-func (r *reducer) slideSmoothing(w *window, x, a []float64, chain []Window, dst []float64) {
+// slideSmoothing computes exponential means for a chain, with the algorithm of slideSummaries. For
+// the function smooth, a holds the weight of each step.
+func (r *reducerState) slideSmoothing(w *window, x, a []float64, chain []Window, dst []float64) {
 	if w.fn != fnSmooth {
 		a = nil
 	}
-	// oldest is the last value before the step seen. All values from the step equal on match it.
+	// oldest is the oldest value among the steps before the step seen. From the step equal on, all
+	// values are equal to oldest. present is the step after the step of oldest.
 	oldest, seen, equal := missing, chain[0].From, int32(0)
 	for present := int32(0); len(chain) > 0; {
-		windows := chain[:sharing(chain, chain[0].To-1)]
-		chain, r.smoothed = chain[len(windows):], sized(r.smoothed, len(windows))
+		windows := chain[:countContaining(chain, chain[0].To-1)]
+		chain = chain[len(windows):]
+		r.smoothed = resized(r.smoothed, len(windows))
 		addSmoothed(x, a, w.param, windows, r.smoothed)
-		for k, of := range windows {
-			for ; seen < of.To; seen++ {
+		for k, bounds := range windows {
+			for ; seen < bounds.To; seen++ {
 				if v := x[seen]; v == v {
 					if math.Float64bits(v) != math.Float64bits(oldest) {
 						equal = present
@@ -285,82 +315,91 @@ func (r *reducer) slideSmoothing(w *window, x, a []float64, chain []Window, dst 
 			}
 			s := &r.smoothed[k]
 			mean := s.sum + float64(s.decay*oldest)
-			if equal <= of.From && mean == mean {
+			// The mean of equal values must be exactly that value.
+			if equal <= bounds.From && mean == mean {
 				mean = oldest
 			}
-			dst[of.Row] = w.ifEnough(s.n, mean)
+			dst[bounds.Row] = w.ifEnough(s.n, mean)
 		}
 	}
 }
 
-// addSmoothed summarizes windows that all contain the newest step of the last. The weight of a step
-// is in a, or else alpha.
-func addSmoothed(x, a []float64, alpha float64, windows []Window, dst []smoothed) {
+// addSmoothed stores the summary of each window in dst. All windows must contain the newest step of
+// the last window. The weight of step i is a[i], or alpha if a is nil.
+func addSmoothed(x, a []float64, alpha float64, windows []Window, dst []smoothingSummary) {
 	dst = dst[:len(windows)]
-	s, middle := smoothed{decay: 1}, int(windows[len(windows)-1].From)
+	s, middle := smoothingSummary{decay: 1}, int(windows[len(windows)-1].From)
 	for k, i := len(windows)-1, middle-1; k >= 0; k-- {
 		for ; i >= int(windows[k].From); i-- {
 			if a != nil {
 				alpha = smoothingWeight(a[i])
 			}
 			if v := x[i]; v == v {
-				s = smoothed{s.n + 1, float64(alpha*v) + float64((1-alpha)*s.sum), s.decay * (1 - alpha)}
+				s = smoothingSummary{s.n + 1, float64(alpha*v) + float64((1-alpha)*s.sum), s.decay * (1 - alpha)}
 			}
 		}
 		dst[k] = s
 	}
-	s = smoothed{decay: 1}
+	s = smoothingSummary{decay: 1}
 	for k, i := 0, middle; k < len(windows); k++ {
 		for ; i < int(windows[k].To); i++ {
 			if a != nil {
 				alpha = smoothingWeight(a[i])
 			}
 			if v := x[i]; v == v {
-				s = smoothed{s.n + 1, s.sum + float64(alpha*v*s.decay), s.decay * (1 - alpha)}
+				s = smoothingSummary{s.n + 1, s.sum + float64(alpha*v*s.decay), s.decay * (1 - alpha)}
 			}
 		}
 		newer := dst[k]
-		dst[k] = smoothed{newer.n + s.n, newer.sum + float64(newer.decay*s.sum), newer.decay * s.decay}
+		dst[k] = smoothingSummary{newer.n + s.n, newer.sum + float64(newer.decay*s.sum), newer.decay * s.decay}
 	}
 }
 
-// path is the range of n values, and their largest relative fall from an earlier value.
-type path struct {
+// drawdownSummary holds the highest and the lowest of n values, and their largest relative fall
+// from an earlier value.
+type drawdownSummary struct {
 	n               int
 	high, low, fall float64
 }
 
-func (p path) then(older path) path {
+func (d drawdownSummary) then(older drawdownSummary) drawdownSummary {
 	switch {
-	case p.n == 0:
+	case d.n == 0:
 		return older
 	case older.n == 0:
-		return p
+		return d
 	}
-	return path{p.n + older.n, max(p.high, older.high), min(p.low, older.low), max(p.fall, older.fall, 1-p.low/older.high)}
+	return drawdownSummary{
+		n:    d.n + older.n,
+		high: max(d.high, older.high),
+		low:  min(d.low, older.low),
+		fall: max(d.fall, older.fall, 1-d.low/older.high),
+	}
 }
 
-// product is that of n values: value times 2 to the exponent. No partial product overflows, so the
-// order of the factors changes only the rounding.
-type product struct {
+// productSummary holds the product of n values as value * 2^exponent. No partial product can
+// overflow, so the order of the factors affects only the rounding.
+type productSummary struct {
 	n, exponent int
 	value       float64
 }
 
-func factor(v float64) product { return product{n: 1, value: v} }
+// factor returns the summary of a single value.
+func factor(v float64) productSummary { return productSummary{n: 1, value: v} }
 
-func (p product) then(older product) product {
+func (p productSummary) then(older productSummary) productSummary {
 	switch {
 	case p.n == 0:
 		return older
 	case older.n == 0:
 		return p
 	}
-	all := product{p.n + older.n, p.exponent + older.exponent, p.value * older.value}
+	all := productSummary{p.n + older.n, p.exponent + older.exponent, p.value * older.value}
 	if size := math.Abs(all.value); size < 1e-300 || size > 1e300 {
 		a, i := math.Frexp(p.value)
 		b, j := math.Frexp(older.value)
-		all.exponent, all.value = all.exponent+i+j, a*b
+		all.exponent += i + j
+		all.value = a * b
 	}
 	return all
 }

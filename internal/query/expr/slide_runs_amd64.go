@@ -2,31 +2,39 @@ package expr
 
 import "math"
 
-// A run is the windows of consecutive rows that have one length and begin at consecutive steps
-// (Window.More). If a run has no missing value, vector instructions compute several rows at a time.
-// The results have the same bits as those of a chain (slide.go), which takes all other windows.
+// In this file, a run is a sequence of windows that belong to consecutive rows, have the same
+// length, and begin at consecutive steps (Window.More). If a run has no missing value, vector
+// instructions compute several rows at a time. The results have the same bits as the results of
+// sliding (slide.go), which handles all other windows.
 
-// windowRun is a run. The window of dst[i] is the steps [i, i+length).
+// windowRun holds the arguments and the results of a run. The window of dst[i] covers the steps [i,
+// i+length).
 type windowRun struct {
-	x, y, dst []float64 // y may be empty
+	// y is empty if the function has no second argument.
+	x, y, dst []float64
 	length    int
-	sizes     exponents // of x
+	// sizes is the range of the exponents of x.
+	sizes exponents
 }
 
 // complete reports whether no value is missing.
 func (e exponents) complete() bool { return e.top <= maxExponent }
 
-// reduceRuns computes the first windows while they are runs that overlap no other window. It
-// returns the remaining windows.
-func (r *reducer) reduceRuns(w *window, x, y []float64, windows []Window, dst []float64) []Window {
+// reduceRuns computes leading windows for as long as each is a run that overlaps no other window.
+// It returns the remaining windows.
+func (r *reducerState) reduceRuns(w *window, x, y []float64, windows []Window, dst []float64) []Window {
 	for hasRunVectors && w.daily && len(windows) > 0 {
-		of := windows[0]
-		if of.More+1 < lanes || len(windows) > 1 && windows[1].From < of.To+of.More {
+		bounds := windows[0]
+		if bounds.More+1 < lanes || len(windows) > 1 && windows[1].From < bounds.To+bounds.More {
 			break
 		}
-		run := windowRun{x: x[of.From : of.To+of.More], dst: dst[of.Row:][:of.More+1], length: int(of.To - of.From)}
+		run := windowRun{
+			x:      x[bounds.From : bounds.To+bounds.More],
+			dst:    dst[bounds.Row:][:bounds.More+1],
+			length: int(bounds.To - bounds.From),
+		}
 		if len(y) > 0 {
-			run.y = y[of.From : of.To+of.More]
+			run.y = y[bounds.From : bounds.To+bounds.More]
 		}
 		if !r.reduceRun(w, &run) {
 			break
@@ -37,16 +45,16 @@ func (r *reducer) reduceRuns(w *window, x, y []float64, windows []Window, dst []
 }
 
 // reduceRun computes a run, and reports whether it could.
-func (r *reducer) reduceRun(w *window, run *windowRun) bool {
-	switch w.row.reducer {
+func (r *reducerState) reduceRun(w *window, run *windowRun) bool {
+	switch w.function.reducer {
 	case bySum:
-		return run.prepare(w.need) && r.runSums(w, run)
+		return run.prepare(w.minValues) && r.runSums(w, run)
 	case byExtreme:
-		return run.prepare(w.need) && r.runExtremes(w, run)
+		return run.prepare(w.minValues) && r.runExtremes(w, run)
 	case byOrder:
-		return run.prepare(w.need) && r.runOrder(w, run)
+		return run.prepare(w.minValues) && r.runOrder(w, run)
 	case byMoments, byLine:
-		if run.prepare(w.need) {
+		if run.prepare(w.minValues) {
 			r.runMoments(w, run)
 			return true
 		}
@@ -55,17 +63,24 @@ func (r *reducer) reduceRun(w *window, run *windowRun) bool {
 }
 
 // shortRunMoments computes the moments of a run of short windows, and reports whether it could.
-func (r *reducer) shortRunMoments(w *window, x, y []float64, of Window, dst []float64) bool {
-	length := int(of.To - of.From)
-	if !hasRunVectors || of.More+1 < lanes || length < w.need || length > shortWindow {
+func (r *reducerState) shortRunMoments(w *window, x, y []float64, bounds Window, dst []float64) bool {
+	length := int(bounds.To - bounds.From)
+	if !hasRunVectors || bounds.More+1 < lanes || length < w.minValues || length > shortWindow {
 		return false
 	}
-	r.runMoments(w, &windowRun{x: x[of.From : of.To+of.More], y: y[of.From : of.To+of.More], dst: dst[of.Row:][:of.More+1], length: length})
+	run := windowRun{
+		x:      x[bounds.From : bounds.To+bounds.More],
+		y:      y[bounds.From : bounds.To+bounds.More],
+		dst:    dst[bounds.Row:][:bounds.More+1],
+		length: length,
+	}
+	r.runMoments(w, &run)
 	return true
 }
 
-// prepare reports whether vector instructions can compute the run. It first removes the rows that
-// are missing because their oldest value is, as a return is at the start of a history.
+// prepare reports whether vector instructions can compute the run. If a window needs all of its
+// values, prepare first completes and removes the trailing rows whose oldest value is missing. Such
+// rows are common, because a return has no value at the start of a history.
 func (w *windowRun) prepare(need int) bool {
 	for need == w.length && len(w.dst) > 0 && math.IsNaN(w.x[len(w.x)-1]) {
 		w.dst[len(w.dst)-1] = missing
@@ -78,14 +93,15 @@ func (w *windowRun) prepare(need int) bool {
 	return w.sizes.complete() && (len(w.y) == 0 || &w.y[0] == &w.x[0] || exponentsOf(w.y[:len(w.x)]).complete())
 }
 
-// runSums is slideSum for a run.
-func (r *reducer) runSums(w *window, run *windowRun) bool {
+// runSums computes the sums or means of a run, as slideSum does for a chain. It reports false if
+// the values differ too much in magnitude.
+func (r *reducerState) runSums(w *window, run *windowRun) bool {
 	n := len(run.x)
 	splitter, ok := run.sizes.splitter(n)
 	if !ok {
 		return false
 	}
-	r.values = sized(r.values, 2*(n+1))
+	r.values = resized(r.values, 2*(n+1))
 	high, low := r.values[:n+1], r.values[n+1:]
 	high[0], low[0] = 0, 0
 	prefixSums(high[1:], low[1:], run.x[:n&^(lanes-1)], splitter)
@@ -101,8 +117,9 @@ func (r *reducer) runSums(w *window, run *windowRun) bool {
 	return true
 }
 
-// runExtremes computes min and max. Each pass doubles the number of steps that a value covers.
-func (r *reducer) runExtremes(w *window, run *windowRun) bool {
+// runExtremes computes min or max for a run. Each pass doubles the number of steps that an element
+// covers.
+func (r *reducerState) runExtremes(w *window, run *windowRun) bool {
 	if w.fn == fnArgmin || w.fn == fnArgmax {
 		return false
 	}
@@ -111,7 +128,7 @@ func (r *reducer) runExtremes(w *window, run *windowRun) bool {
 		combine = pairMinima
 	}
 	x, covered := run.x, 1
-	r.values = sized(r.values, 2*len(x))
+	r.values = resized(r.values, 2*len(x))
 	next, spare := r.values[:len(x)], r.values[len(x):]
 	for ; 2*covered < run.length; covered *= 2 {
 		next = next[:len(x)-covered]
@@ -122,17 +139,19 @@ func (r *reducer) runExtremes(w *window, run *windowRun) bool {
 	return true
 }
 
-// maxLaneSorted is the length up to which runOrder is faster than slideOrder.
+// maxLaneSorted is the window length up to which runOrder is faster than slideOrder.
 const maxLaneSorted = 64
 
-// runOrder computes medians and quantiles. Each lane takes a part of the rows, and keeps the values
-// of its window sorted. Infinities fill the window before its first values enter.
-func (r *reducer) runOrder(w *window, run *windowRun) bool {
+// runOrder computes medians or quantiles for a run. Each vector lane takes a part of the rows, and
+// keeps the values of its current window sorted. The windows are filled with infinities until their
+// first values enter.
+func (r *reducerState) runOrder(w *window, run *windowRun) bool {
 	if run.length > min(maxLaneSorted, len(run.dst)) {
 		return false
 	}
 	var sorted [maxLaneSorted + 1][lanes]float64
-	var first [lanes]int // the parts may overlap
+	// first holds the first row of each lane. The parts may overlap.
+	var first [lanes]int
 	rows, inf := (len(run.dst)+lanes-1)/lanes, math.Inf(1)
 	for k := range first {
 		first[k] = min(k*rows, len(run.dst)-rows)
@@ -140,8 +159,8 @@ func (r *reducer) runOrder(w *window, run *windowRun) bool {
 	for i := range run.length + 1 {
 		sorted[i] = [lanes]float64{inf, inf, inf, inf} //nolint:gosec // run.length is at most maxLaneSorted
 	}
-	r.dealt = sized(r.dealt, rows+run.length-1)
-	steps := r.dealt
+	r.laneSteps = resized(r.laneSteps, rows+run.length-1)
+	steps := r.laneSteps
 	for k, from := range first {
 		for i, v := range run.x[from:][:len(steps)] {
 			steps[i][k] = v
@@ -156,20 +175,21 @@ func (r *reducer) runOrder(w *window, run *windowRun) bool {
 		}
 		leaving = &steps[row]
 		for k, from := range first {
-			run.dst[from+row] = w.ofOrder(run.length, func(i int) float64 { return sorted[i][k] })
+			run.dst[from+row] = w.orderResult(run.length, func(i int) float64 { return sorted[i][k] })
 		}
 	}
 	return true
 }
 
-// runTotals is the totals of a run's windows, by row.
+// runTotals holds the momentTotals of the windows of a run, with one slice for each field, indexed
+// by row.
 type runTotals struct{ x, y, xx, yy, xy []float64 }
 
-// runMoments is slideMoments for a run. The run may have missing values if its windows are short:
-// they make the totals NaN, which ofTotals rejects.
-func (r *reducer) runMoments(w *window, run *windowRun) {
+// runMoments is slideMoments for a run. The run may have missing values if its windows are short.
+// They make the totals NaN, which totalsResult rejects.
+func (r *reducerState) runMoments(w *window, run *windowRun) {
 	rows, n := len(run.dst), float64(run.length)
-	r.values = sized(r.values, 5*rows)
+	r.values = resized(r.values, 5*rows)
 	all := r.values
 	t := runTotals{all[:rows], all[rows:][:rows], all[2*rows:][:rows], all[3*rows:][:rows], all[4*rows:]}
 	t.fill(run, w.isDeviation())
@@ -186,6 +206,7 @@ func (r *reducer) runMoments(w *window, run *windowRun) {
 	if exponentsOf(run.dst).complete() {
 		return
 	}
+	// Use scalar code for the rows that the vector code has left as NaN.
 	for i, origin := 0, -1; i < rows; i++ {
 		if run.length <= shortWindow {
 			origin = i
@@ -196,7 +217,7 @@ func (r *reducer) runMoments(w *window, run *windowRun) {
 			continue
 		}
 		x := run.x[i:][:run.length]
-		result, ok := w.ofTotals(&totals{n, t.x[i], t.y[i], t.xx[i], t.yy[i], t.xy[i]}, x, origin-i)
+		result, ok := w.totalsResult(&momentTotals{n, t.x[i], t.y[i], t.xx[i], t.yy[i], t.xy[i]}, x, origin-i)
 		if !ok {
 			result = r.moments(w, x, run.y[i:][:run.length])
 		}
@@ -204,12 +225,13 @@ func (r *reducer) runMoments(w *window, run *windowRun) {
 	}
 }
 
-// accuracyLimits gives vector instructions the constants of ofTotals and of correlation.
+// accuracyLimits passes the constants of totalsResult and correlation to the assembly code.
 type accuracyLimits struct{ cancellation, squaredShare, minScale, maxScale, perfectSquare, one float64 }
 
 var momentLimits = accuracyLimits{maxCancellation, minSquaredShare, minScale, maxScale, perfectSquare, 1}
 
-// fill computes the totals about the origins that a chain would use.
+// fill computes the totals of a run. It uses the same origins as slideMoments, so that the results
+// have the same bits.
 func (r *runTotals) fill(run *windowRun, onlyX bool) {
 	if run.length <= shortWindow {
 		shortTotals(r, run.x, run.y, run.length)
@@ -224,7 +246,8 @@ func (r *runTotals) fill(run *windowRun, onlyX bool) {
 	}
 }
 
-// addSquares is addTotals for the first argument of a run's windows that contain the origin.
+// addSquares is like addTotals, for the first argument only. It covers the windows of a run that
+// contain the origin.
 func addSquares(x []float64, origin int, sums, squares []float64) {
 	var total, xx float64
 	squares = squares[:len(sums)]
@@ -245,7 +268,8 @@ func addSquares(x []float64, origin int, sums, squares []float64) {
 	}
 }
 
-// addProducts is addSquares for the second argument, with the products of both arguments.
+// addProducts is like addSquares for the second argument. It also sums the products of both
+// arguments.
 func addProducts(x, y []float64, origin int, sums, squares, products []float64) {
 	var total, yy, xy float64
 	squares, products = squares[:len(sums)], products[:len(sums)]

@@ -77,7 +77,7 @@ func TestSlidingMatchesRecomputationWhenSumsOverflow(t *testing.T) {
 			chain := chainOf(60, length, func() int32 { return 1 })
 			t.Run(fmt.Sprint(fn, "/", length), func(t *testing.T) {
 				checkSliding(t, "huge values", w, huge, small, chain)
-				if w.row.reducer == byMoments {
+				if w.function.reducer == byMoments {
 					checkSliding(t, "small values with huge ones", w, small, huge, chain)
 				}
 			})
@@ -88,13 +88,13 @@ func TestSlidingMatchesRecomputationWhenSumsOverflow(t *testing.T) {
 // checkSliding compares a chain with each window alone, and moments also with their exact sums.
 func checkSliding(t *testing.T, series string, w *window, x, y []float64, chain []Window) {
 	t.Helper()
-	var r reducer
-	slid, alone, by := slices.Repeat([]float64{missing}, len(chain)), []float64{0}, w.row.reducer
+	var r reducerState
+	slid, alone, by := slices.Repeat([]float64{missing}, len(chain)), []float64{0}, w.function.reducer
 	r.reduce(w, x, y, chain, slid)
 	for i, one := range chain {
 		check := func(want, tolerance float64) {
 			if got := slid[i]; (got != got) != (want != want) || math.Abs(got-want) > tolerance*math.Abs(want) {
-				t.Fatalf("function %s of %s, steps %d to %d: %v, recomputed %v", w.row.Name, series, one.From, one.To, got, want)
+				t.Fatalf("function %s of %s, steps %d to %d: %v, recomputed %v", w.function.Name, series, one.From, one.To, got, want)
 			}
 		}
 		r.reduce(w, x, y, []Window{{From: one.From, To: one.To}}, alone)
@@ -117,7 +117,7 @@ func TestConstantWindowsAreExact(t *testing.T) {
 	for fn, want := range map[string]float64{"mean": 0.1, "ema": 0.1, "wma": 0.1, "smooth": 0.1, "trend": 0.1, "stdevp": 0, "avedev": 0,
 		"rsquare": missing, "stdev": 0, "cov": 0, "slope": 0, "drawdown": 0, "corr": missing, "beta": missing} {
 		got := make([]float64, len(windows))
-		new(reducer).reduce(windowOf(fn, 30, 0.3), x, x, windows, got)
+		new(reducerState).reduce(windowOf(fn, 30, 0.3), x, x, windows, got)
 		for i, v := range got[2:] {
 			if v != want && (v == v || want == want) {
 				t.Errorf("function %s, window %d: %v, want %v", fn, i+2, v, want)
@@ -130,7 +130,7 @@ func TestNarrowSumsAreExact(t *testing.T) {
 	rnd, taken := rand.New(rand.NewPCG(5, 6)), 0
 	for range 300 {
 		x, spread := make([]float64, longWindow+rnd.IntN(1<<narrowBits)), 1+rnd.IntN(2*narrowBits+4)
-		var narrow, exact sum
+		var narrow, exact exactSum
 		for i := range x {
 			x[i] = math.Ldexp(1+rnd.Float64(), min(i, 1)*(rnd.IntN(2)*spread-spread/2))
 			exact.add(x[i])
@@ -170,7 +170,7 @@ func BenchmarkSliding(b *testing.B) {
 	for _, fn := range []string{"mean", "max", "stdev", "corr", "wma", "ema", "median", "pct"} {
 		for _, length := range []int32{10, 250} {
 			b.Run(fmt.Sprint(fn, "/", length), func(b *testing.B) {
-				var r reducer
+				var r reducerState
 				w, steps := windowOf(fn, int(length), 0.1), BlockSize+length
 				chain := chainOf(steps, length, func() int32 { return 1 })[:BlockSize]
 				for b.Loop() {
@@ -188,7 +188,7 @@ func TestRunsHaveTheBitsOfChains(t *testing.T) {
 	series := hardSeries(rnd)
 	series["zeros"] = slices.Repeat([]float64{0, math.Copysign(0, -1), -1, 0, 5e-324}, 60)
 	series["late start"] = append(slices.Clone(series["returns"][:297]), missing, missing, missing)
-	var r reducer
+	var r reducerState
 	for _, fn := range slices.Sorted(maps.Keys(functions)) {
 		if windowOf(fn, 0, 0) == nil {
 			continue
@@ -203,7 +203,7 @@ func TestRunsHaveTheBitsOfChains(t *testing.T) {
 				r.reduce(w, x, y, run, got)
 				r.reduce(w, x, y, slices.Clone(r.onePerRow(run)), want)
 				if !slices.EqualFunc(got, want, sameResult) {
-					t.Fatalf("%s of %s, %d steps of which %d are needed:\n got %v\nwant %v", fn, name, length, w.need, got, want)
+					t.Fatalf("%s of %s, %d steps of which %d are needed:\n got %v\nwant %v", fn, name, length, w.minValues, got, want)
 				}
 			}
 		}
@@ -214,7 +214,7 @@ func TestTheSorterIsStable(t *testing.T) {
 	var s Sorter
 	for name, x := range hardSeries(rand.New(rand.NewPCG(3, 4))) {
 		x = slices.DeleteFunc(slices.Concat(x, x, []float64{0, -1e300, math.Copysign(0, -1)}), math.IsNaN)
-		for _, n := range []int{0, 1, fewEntries, fewEntries + 1, len(x) - 3, len(x)} {
+		for _, n := range []int{0, 1, maxInsertionSort, maxInsertionSort + 1, len(x) - 3, len(x)} {
 			want := make([]uint32, n)
 			for i := range want {
 				want[i] = uint32(i)

@@ -1,99 +1,115 @@
 package expr
 
-// BlockSize is how many subjects a block has at most.
+// BlockSize is the maximum number of rows in a block.
 const BlockSize = 256
 
-// Place says of which report of each subject a value is asked.
+// Place selects the report from which each row reads a value.
 type Place struct {
-	Table int // the slot in the Catalog
-	// Other says that the row is a subject of the query, and the value comes from its latest
-	// visible report in a table that is not the query's, or is named with Within.
+	// Table is the slot of the table in the Catalog.
+	Table int
+	// Other is true if the rows are subjects of the query, and the table is either not the query's
+	// table or is limited by Within. The value then comes from the subject's latest visible report
+	// in the table.
 	Other bool
-	// SameSpan says that the row is a step, whose value is missing unless its report spans the same
-	// months as that of step 0.
+	// SameSpan is true if the rows are steps, and a value is missing unless its report spans as
+	// many months as the report at step 0.
 	SameSpan bool
-	// Within is how old the report may be, or in steps the report at which the table was entered;
-	// zero = any age.
+	// Within is the maximum age of the report. If the rows are steps, it applies to the report at
+	// which the walk entered the table. The zero value allows any age.
 	Within Span
-	// Earlier is how many months before that report the period lies that is asked for. Explanations
-	// use it for the inputs of sq and ttm.
+	// Earlier moves the read back from that report by this many months. Explanations use it for the
+	// inputs of sq and ttm.
 	Earlier int
 	// Flow is the reading of the indicator at that report.
 	Flow Reading
-	// Formula says that the column is a formula with functions of the universe. The rows are
+	// Formula is true if the column is a formula with functions of the universe. The rows are then
 	// subjects.
 	Formula bool
-	// Exists says that only the presence of a position is read, so any number may stand for it. The
-	// rows are subjects.
+	// Exists is true if only the presence of a position matters, so that any number may stand for
+	// the position. The rows are then subjects.
 	Exists bool
 }
 
-// Report is what functions over periods have to know of a report. The zero value is none.
+// Report holds the properties of a report that functions over periods need. The zero value means
+// that there is no report.
 type Report struct {
-	// and the subject's current report has a fiscal period, from which others are counted
-	Exists  bool
-	Quarter uint8 // of the fiscal year, 1 to 4; 0 in a table of months
-	Months  uint8 // that its flows span: 3, 12, ...
+	// Exists is true if the report exists, and the subject's current report has a fiscal period
+	// from which to count.
+	Exists bool
+	// Quarter is the quarter of the fiscal year, from 1 to 4. It is 0 in a monthly table.
+	Quarter uint8
+	// Months is the number of months that the flows of the report span, such as 3 or 12.
+	Months uint8
 }
 
-// GroupKey says what groups a universe.
+// GroupKey says how a universe is divided into groups.
 type GroupKey struct {
-	By   Attribute // Category, Status, or Topics for the tags of a kind
-	Kind string    // of tag; "" = none
-	All  bool      // the whole universe is one group, or those of a grouped question
+	// By is Category, Status, or Topics. Topics stands for the tags of the kind Kind.
+	By Attribute
+	// Kind is empty unless the subjects are grouped by a tag.
+	Kind string
+	// All is true if the whole universe is one group. In a grouped query, it selects the groups of
+	// the query instead.
+	All bool
 }
 
-// Source gives the values of the subjects of one block. Every method fills and returns dst, which
-// has the length of the block, or returns memory of its own, which nobody changes before the block
-// ends. Subjects that the universe does not have may be given any value.
+// Source supplies the data for the rows of one block. dst has the length of the block. Each method
+// either fills and returns dst, or returns its own memory, which must not change while the block is
+// in use. Rows that are not members of the universe may have any value.
 type Source interface {
 	Walker
-	// Numbers returns the values of an indicator; NaN = missing. Infinities are not allowed.
-	Numbers(at Place, column int, dst []float64) []float64
-	// Values returns a date as days since 1970-01-01 in UTC, or the year; NaN = missing.
+	// Numbers returns the values of an indicator. A missing value is NaN. Infinities are not
+	// allowed.
+	Numbers(place Place, column int, dst []float64) []float64
+	// Values returns a numeric attribute: the year, or a date as days since 1970-01-01 in UTC. A
+	// missing value is NaN.
 	Values(a Attribute, dst []float64) []float64
-	// Texts returns a text; "" = missing.
+	// Texts returns a text attribute. A missing value is "".
 	Texts(a Attribute, dst []string) []string
-	// Sets returns the topics (kind "") or the texts of the tags of a kind.
+	// Sets returns the texts of the tags of a kind, or the topics if kind is empty.
 	Sets(kind string, dst *Sets) *Sets
-	// Positions returns a number that identifies a report in the subject's series; NaN = there is
-	// none.
-	Positions(at Place, dst []float64) []float64
-	// Groups returns a number for the group of each subject, negative = none. Numbers begin with 0
-	// and mean the same in all blocks.
+	// Positions returns a number that identifies each row's report within its series, or NaN if
+	// there is no report.
+	Positions(place Place, dst []float64) []float64
+	// Groups returns the group of each subject, or a negative number if it has no group. Groups are
+	// numbered from 0, and a number has the same meaning in all blocks.
 	Groups(key GroupKey, dst []int32) []int32
 }
 
-// Universe is all subjects that an expression is asked of.
+// Universe is the set of subjects for which a program is evaluated, divided into blocks.
 type Universe interface {
-	// Blocks returns how many blocks there are.
+	// Blocks returns the number of blocks.
 	Blocks() int
-	// Block returns a block by its number. An error ends the evaluation; a deadline is looked at
-	// here.
+	// Block returns the block with index i. An error ends the evaluation, so this is where to check
+	// a deadline.
 	Block(i int) (Block, error)
 	// Check is called during work that reads no block. An error ends the evaluation.
 	Check() error
 }
 
-// Block is up to BlockSize subjects.
+// Block is a sequence of up to BlockSize rows, together with the Source of their data.
 type Block struct {
 	Source
-	Len     int
-	Members Bits // those that belong to the universe
-	// Ticking says that a derived column is computed from the block, and that ticks are likely to
-	// outdate it (ticks.go). No row has a report of a later day than any of its Inputs.Subjects
-	// has, so the ticks of these do not change a summary either.
+	Len int
+	// Members marks the rows that belong to the universe.
+	Members Bits
+	// Ticking is true if a derived column is being computed from the block, and ticks are likely to
+	// outdate the column (ticks.go). It guarantees that no row has a report of a later day than any
+	// subject in Inputs.Subjects, so ticks of those subjects do not change a summary either.
 	Ticking bool
-	Sweep   Sweeper // nil = functions over time are computed for this date alone
-	// Uncached says that the sliding columns of Sweep bypass the cache of a DerivedSource.
+	// Sweep is nil if functions over time are computed only for the current date.
+	Sweep Sweeper
+	// Uncached is true if the sliding columns of Sweep bypass the cache of a DerivedSource.
 	Uncached bool
 }
 
-// Truth is a condition of each subject of a block: true, false, or neither where it is unknown.
+// Truth holds a condition for each row of a block. A row with neither bit is unknown.
 type Truth struct{ True, False Bits }
 
-// Sets is a set of texts for each subject of a block, one behind the other.
+// Sets holds a set of texts for each row of a block. The sets are built in row order, with Add and
+// End.
 type Sets struct {
+	// texts holds all sets back to back, and ends[i] is the index at which set i ends.
 	texts []string
 	ends  [BlockSize]int32
 	len   int
@@ -102,10 +118,11 @@ type Sets struct {
 // Reset empties s for another block.
 func (s *Sets) Reset() { s.texts, s.len = s.texts[:0], 0 }
 
-// Add adds a text to the set of the next subject.
+// Add adds a text to the set that is being built.
 func (s *Sets) Add(text string) { s.texts = append(s.texts, text) }
 
-// End ends the set of the next subject. At most BlockSize sets are kept.
+// End completes the set that is being built, and starts the set of the next row. At most BlockSize
+// sets are kept.
 func (s *Sets) End() {
 	if s.len < BlockSize {
 		s.ends[s.len] = int32(len(s.texts))
@@ -113,7 +130,7 @@ func (s *Sets) End() {
 	}
 }
 
-// Of returns the set of a subject, which is borrowed.
+// Of returns the set of row i. The result shares memory with s.
 func (s *Sets) Of(i int) []string {
 	if i >= s.len {
 		return nil

@@ -2,24 +2,30 @@ package expr
 
 import "errors"
 
-// The functions of the universe of a program are computed in stages, each of which needs the
-// results of those before it. Stages computes them all. If the universe is only a part of all
-// subjects, its caller takes the steps, and joins the samples of all parts:
+// The functions of the universe in a program are computed in stages. Each stage needs the results
+// of the earlier stages. Machine.Stages runs all stages. If the local universe holds only some of
+// the subjects, as on a shard, the caller runs the stages itself and merges the samples of all
+// shards:
 //
-//	Begin; for each stage { Restore; if that is not enough { Collect; Compute; Store } }; Finish
+//	Begin
+//	for each stage:
+//		Restore
+//		if the stage is not cached: Collect, Compute, Store
+//	Finish
 //
-// A linked program takes all steps before Finish for each of its units (Machine.Unit).
+// For a linked program, the caller runs everything before Finish once for each unit (Machine.Unit).
 
 // Begin starts a run, and returns the number of its stages. The constants are kept until Finish.
 func (m *Machine) Begin(constants []Constant) (stages int) {
-	m.constants, m.staged = constants, 0
-	m.runs++
-	m.packed.reset()
+	m.constants = constants
+	m.stagesBegun = 0
+	m.runCount++
+	m.interner.reset()
 	m.identifyDerived()
 	return len(m.program.passes) - 1
 }
 
-// Stages is Begin and all stages, for a universe that has all subjects.
+// Stages calls Begin and runs all stages. The universe must hold all subjects.
 func (m *Machine) Stages(u Universe, constants []Constant) error {
 	for stage := range m.Begin(constants) {
 		if _, cached := m.Restore(u, stage); cached {
@@ -40,11 +46,12 @@ func (m *Machine) Stages(u Universe, constants []Constant) error {
 	return nil
 }
 
-// Restore begins a stage, and completes it if the universe has cached its results. cacheable
-// depends only on the program.
+// Restore begins a stage, and completes it from the universe's cache if it can. cacheable reports
+// whether the results of the stage can be cached at all, which does not depend on the data. cached
+// reports whether they were found.
 func (m *Machine) Restore(u Universe, stage int) (cacheable, cached bool) {
-	m.staged = stage + 1
-	m.uniform(m.frames[stage], m.program.passes[stage])
+	m.stagesBegun = stage + 1
+	m.runUniform(m.frames[stage], m.program.passes[stage])
 	cache, cacheable := u.(CachingUniverse)
 	size := u.Blocks() * BlockSize
 	for k := range m.program.aggregates {
@@ -52,53 +59,68 @@ func (m *Machine) Restore(u Universe, stage int) (cacheable, cached bool) {
 		if a.pass != stage {
 			continue
 		}
-		m.results[k], m.groups[k] = sized(m.results[k], size), sized(m.groups[k], size)
+		m.results[k], m.groups[k] = resized(m.results[k], size), resized(m.groups[k], size)
 		if a.second >= 0 {
-			m.seconds[k] = sized(m.seconds[k], size)
+			m.secondArgs[k] = resized(m.secondArgs[k], size)
 		}
 		cacheable = cacheable && a.id != ""
 	}
-	return cacheable, cacheable && m.cached(cache, stage)
+	return cacheable, cacheable && m.restoreAggregates(cache, stage)
 }
 
-// Sample is the arguments of a function of the universe, by subject. No result depends on the order
-// of the subjects, so the samples of several parts may be joined in any order.
+// Sample holds the arguments of one function of the universe, indexed by subject. No result depends
+// on the order of the subjects, so the samples of several shards may be concatenated in any order.
 type Sample struct {
-	By      GroupKey
-	Values  []float64 // the results replace them
-	Seconds []float64 // nil = the function has no second argument
-	Groups  []int32   // negative = the subject does not count, and its result is missing
-	Names   []string  // of the groups of "by = expression", by which those of several parts are matched
+	By GroupKey
+	// Values holds the first argument. Compute replaces it by the results.
+	Values []float64
+	// Seconds holds the second argument. It is nil if the function has no second argument.
+	Seconds []float64
+	// Groups holds the group of each subject. A subject with a negative group does not count, and
+	// its result is missing.
+	Groups []int32
+	// Names holds the names of the groups of "by = expression". They match the groups of different
+	// shards.
+	Names []string
 
 	function *aggregate
 }
 
-// Collect evaluates the arguments of a stage's functions. The samples are the machine's memory.
+// Collect evaluates the arguments of the functions in a stage. The samples share memory with the
+// machine.
 func (m *Machine) Collect(u Universe, stage int) ([]Sample, error) {
-	m.keys = sized(m.keys, len(m.program.aggregates))
+	m.keys = resized(m.keys, len(m.program.aggregates))
 	defer clear(m.keys)
 	for i := range u.Blocks() {
 		b, err := u.Block(i)
 		if err != nil {
 			return nil, err
 		}
-		m.vary(m.frames[stage], m.program.passes[stage], i, &b)
+		m.runBlock(m.frames[stage], m.program.passes[stage], i, &b)
 		for k := range m.program.aggregates {
 			if m.program.aggregates[k].pass == stage {
-				m.keep(k, i, &b)
+				m.collectBlock(k, i, &b)
 			}
 		}
 	}
 	m.samples = m.samples[:0]
 	for k := range m.program.aggregates {
 		if a := &m.program.aggregates[k]; a.pass == stage {
-			m.samples = append(m.samples, Sample{a.by, m.results[k], m.seconds[k], m.groups[k], m.keys[k].names, a})
+			m.samples = append(m.samples, Sample{
+				By:       a.by,
+				Values:   m.results[k],
+				Seconds:  m.secondArgs[k],
+				Groups:   m.groups[k],
+				Names:    m.keys[k].names,
+				function: a,
+			})
 		}
 	}
 	return m.samples, nil
 }
 
-// Compute replaces the values of a sample, or of a copy with other subjects, by their results.
+// Compute replaces the values of a sample by their results. s may be a copy of a collected sample
+// that has other subjects.
 func (m *Machine) Compute(s *Sample) { m.sample.compute(s.function, s.Values, s.Seconds, s.Groups) }
 
 // Store offers the results of a stage to the universe's cache.
@@ -113,20 +135,20 @@ func (m *Machine) Store(u Universe, stage int) {
 
 var errUnstaged = errors.New("expr: the stages of the program have not run")
 
-// Finish evaluates the rest of the program after its stages, and calls each with the results of
-// every block, in order. It ends with the first error of the universe or of each.
+// Finish runs the last pass, after all stages. It calls each with the results of every block, in
+// order. It stops at the first error from the universe or from each.
 func (m *Machine) Finish(u Universe, each func(block int, r *Results) error) (err error) {
 	defer m.endRun()
 	for k := range m.Units() {
 		unit := m.unit(k)
 		last := len(unit.frames) - 1
-		if unit.staged != last {
+		if unit.stagesBegun != last {
 			return errUnstaged
 		}
-		unit.uniform(unit.frames[last], unit.program.passes[last])
-		unit.shown = Results{Block: &m.block, machine: unit}
+		unit.runUniform(unit.frames[last], unit.program.passes[last])
+		unit.blockResults = Results{Block: &m.block, machine: unit}
 	}
-	m.shown = Results{Block: &m.block, machine: m}
+	m.blockResults = Results{Block: &m.block, machine: m}
 	for i := range u.Blocks() {
 		if m.block, err = u.Block(i); err != nil {
 			return err
@@ -134,25 +156,25 @@ func (m *Machine) Finish(u Universe, each func(block int, r *Results) error) (er
 		for k := range m.Units() {
 			unit := m.unit(k)
 			last := len(unit.frames) - 1
-			unit.vary(unit.frames[last], unit.program.passes[last], i, &m.block)
+			unit.runBlock(unit.frames[last], unit.program.passes[last], i, &m.block)
 		}
 		if m.program.conditions > 0 {
-			m.shown.joined = m.joinConditions()
+			m.blockResults.joined = m.joinConditions()
 		}
-		if err := each(i, &m.shown); err != nil {
+		if err := each(i, &m.blockResults); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// endRun lets go of what a run has borrowed.
+// endRun drops the references to the caller's memory that the run has held.
 func (m *Machine) endRun() {
 	for k := range m.Units() {
 		unit := m.unit(k)
-		clear(unit.gathered)
-		unit.constants, unit.staged = nil, -1
-		unit.packed.reset()
+		clear(unit.unitConstants)
+		unit.constants, unit.stagesBegun = nil, -1
+		unit.interner.reset()
 	}
 	m.block = Block{}
 }

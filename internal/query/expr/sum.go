@@ -5,15 +5,18 @@ import (
 	"math/bits"
 )
 
-// sum adds exactly and is rounded once, so the order of the values, in which nodes differ, does not
-// show, and equal values have exactly their own mean.
+// exactSum adds numbers without rounding, and rounds only the result. The result therefore does not
+// depend on the order of the values, which differs between nodes, and the mean of equal values is
+// exactly that value.
 //
-// The exact sum is high + low + wide. Two float64 hold all of it unless the values differ in
-// magnitude by more than about 2^53, or overflow; only then is wide used.
-type sum struct {
+// The exact sum is high + low + wide. high and low suffice unless the values differ in magnitude by
+// more than about 2^53, or the sum overflows. Only then is wide used.
+type exactSum struct {
 	high, low float64
-	n         int
-	wide      *wideSum // nil until it is needed
+	// n is the number of values that were added.
+	n int
+	// wide is nil until it is needed.
+	wide *wideSum
 }
 
 // twoSum returns the rounded sum of a and b, and its rounding error.
@@ -24,119 +27,126 @@ func twoSum(a, b float64) (rounded, lost float64) {
 }
 
 // reset makes the sum empty, and keeps its memory.
-func (s *sum) reset() {
-	if s.wide != nil && s.wide.used {
-		*s.wide = wideSum{}
+func (e *exactSum) reset() {
+	if e.wide != nil && e.wide.used {
+		*e.wide = wideSum{}
 	}
-	s.high, s.low, s.n = 0, 0, 0
+	e.high, e.low, e.n = 0, 0, 0
 }
 
-func (s *sum) add(x float64) {
-	high, lost := twoSum(s.high, x)
-	low, lost := twoSum(s.low, lost)
-	s.n++
+func (e *exactSum) add(x float64) {
+	high, lost := twoSum(e.high, x)
+	low, lost := twoSum(e.low, lost)
+	e.n++
 	if lost == 0 {
-		s.high, s.low = high, low
+		e.high, e.low = high, low
 		return
 	}
 	// Bits were lost, or a partial sum has overflowed.
-	if s.wide == nil {
-		s.wide = new(wideSum)
+	if e.wide == nil {
+		e.wide = new(wideSum)
 	}
-	s.wide.add(x)
+	e.wide.add(x)
 }
 
 // parts returns the rounded sum, and the rounded remainder. Both depend on the exact sum alone.
-func (s *sum) parts() (total, rest float64) {
-	if s.wide == nil || !s.wide.used {
-		return twoSum(s.high, s.low)
+func (e *exactSum) parts() (total, rest float64) {
+	if e.wide == nil || !e.wide.used {
+		return twoSum(e.high, e.low)
 	}
-	all := s.exact()
+	all := e.exact()
 	total = all.rounded()
 	all.add(-total)
 	return total, all.rounded()
 }
 
 // exact returns the whole sum as one number.
-func (s *sum) exact() (all wideSum) {
-	if s.wide != nil {
-		all = *s.wide
+func (e *exactSum) exact() (all wideSum) {
+	if e.wide != nil {
+		all = *e.wide
 	}
-	all.add(s.high)
-	all.add(s.low)
+	all.add(e.high)
+	all.add(e.low)
 	return all
 }
 
-// total returns the sum; missing if nothing was added, or if it is not finite.
-func (s *sum) total() float64 {
-	if s.n == 0 {
+// total returns the rounded sum. It is missing if nothing was added, or if the sum is not finite.
+func (e *exactSum) total() float64 {
+	if e.n == 0 {
 		return missing
 	}
-	total, _ := s.parts()
+	total, _ := e.parts()
 	return finite(total)
 }
 
-// mean returns the sum divided by the number of values, even if the sum itself overflows.
-func (s *sum) mean() float64 {
-	total, rest := s.parts()
+// mean returns the sum divided by the number of values. It works even if the sum itself overflows.
+func (e *exactSum) mean() float64 {
+	total, rest := e.parts()
 	if math.IsInf(total, 0) {
-		return s.wideMean()
+		return e.wideMean()
 	}
-	return quotient(total, rest, float64(s.n))
+	return quotient(total, rest, float64(e.n))
 }
 
 // wideMean computes the mean of a sum that overflows, by long division.
-func (s *sum) wideMean() float64 {
-	all := s.exact()
+func (e *exactSum) wideMean() float64 {
+	all := e.exact()
 	digits, sign := all.magnitude()
-	n, remainder := uint64(s.n), uint64(0)
+	n, remainder := uint64(e.n), uint64(0)
 	for i := wideDigits - 1; i >= 0; i-- {
 		dividend := remainder<<wideBits | digits[i]
 		all.digits[i], remainder = int64(dividend/n), dividend%n
 	}
-	all.digits[0] |= int64(bit(remainder != 0)) // so that an inexact quotient is not rounded as a tie
+	// Set the lowest bit if the quotient is inexact, so that it is not rounded as a tie.
+	all.digits[0] |= int64(bit(remainder != 0))
 	return sign * all.rounded()
 }
 
 // meanError returns the exact mean minus a rounded mean.
-func (s *sum) meanError(mean float64) float64 {
-	total, rest := s.parts()
-	return (rest + math.FMA(-mean, float64(s.n), total)) / float64(s.n)
+func (e *exactSum) meanError(mean float64) float64 {
+	total, rest := e.parts()
+	return (rest + math.FMA(-mean, float64(e.n), total)) / float64(e.n)
 }
 
-// quotient divides a rounded sum and its remainder by n.
+// quotient returns (total + rest) / n, where total is a rounded sum and rest is its rounding error.
 func quotient(total, rest, n float64) float64 {
 	mean := total / n
-	rest += math.FMA(-mean, n, total) // the remainder of the division
+	// The fused multiply-add gives the exact remainder of the division.
+	rest += math.FMA(-mean, n, total)
 	return finite(mean + rest/n)
 }
 
-// square adds the square of the distance of x from the mean.
-func (s *sum) square(x, mean float64) {
+// addSquaredDistance adds the square of the distance of x from the mean.
+func (e *exactSum) addSquaredDistance(x, mean float64) {
 	distance := x - mean
-	s.add(float64(distance * distance))
+	e.add(float64(distance * distance))
 }
 
-// deviation returns the root of the mean square; less is 1 for that of a sample and 0 for that of a
-// population.
-func (s *sum) deviation(less int) float64 {
-	return finite(math.Sqrt(s.total() / float64(s.n-less)))
+// deviation returns the standard deviation from a sum of squared distances. correction is 1 for a
+// sample, and 0 for a population.
+func (e *exactSum) deviation(correction int) float64 {
+	return finite(math.Sqrt(e.total() / float64(e.n-correction)))
 }
 
-// The layout of a wideSum.
+// These constants define the layout of a wideSum.
 const (
-	wideBits     = 32
-	wideDigits   = 68    // 2,098 bits for any float64, and room for carries
-	wideExponent = -1074 // of its lowest bit, which is the smallest float64
+	// wideBits is the number of bits in a digit.
+	wideBits = 32
+	// wideDigits covers the 2,098 bits that any float64 needs, plus room for carries.
+	wideDigits = 68
+	// wideExponent is the exponent of the lowest bit, which is the smallest positive float64.
+	wideExponent = -1074
 	mantissaBits = 52
 )
 
-// wideSum is a fixed-point number that holds any sum of up to 2^31 float64 exactly. Each digit has
-// 32 bits and room for carries, which are propagated only for rounding.
+// wideSum is a fixed-point number that holds any sum of up to 2^31 float64 values exactly. Each
+// digit holds 32 bits in an int64. The spare bits collect carries, which are propagated only when
+// the sum is rounded.
 type wideSum struct {
-	digits  [wideDigits]int64
-	used    bool
-	invalid bool // an infinity or NaN was added
+	digits [wideDigits]int64
+	used   bool
+	// invalid is true if an infinity or NaN was added.
+	invalid bool
 }
 
 func (w *wideSum) add(x float64) {
@@ -146,11 +156,16 @@ func (w *wideSum) add(x float64) {
 		return
 	}
 	word := math.Float64bits(x)
-	mantissa, position := word&(1<<mantissaBits-1), word<<1>>(mantissaBits+1)
-	if position > 0 { // not subnormal
-		mantissa, position = mantissa|1<<mantissaBits, position-1
+	mantissa := word & (1<<mantissaBits - 1)
+	position := word << 1 >> (mantissaBits + 1)
+	if position > 0 {
+		// A normal number has an implicit leading bit.
+		mantissa |= 1 << mantissaBits
+		position--
 	}
-	sign, at, shift := 1-2*int64(word>>63), position/wideBits, position%wideBits
+	// The shifted mantissa spreads over three digits.
+	sign := 1 - 2*int64(word>>63)
+	at, shift := position/wideBits, position%wideBits
 	upper := mantissa >> (wideBits - shift)
 	w.digits[at] += sign * int64(uint32(mantissa<<shift))
 	w.digits[at+1] += sign * int64(uint32(upper))
@@ -159,11 +174,14 @@ func (w *wideSum) add(x float64) {
 
 // magnitude returns the digits of the absolute value, each below 2^32, and the sign.
 func (w *wideSum) magnitude() (digits [wideDigits]uint64, sign float64) {
+	// A carry out of the top digit means that the sum is negative. The second iteration then
+	// negates it.
 	for factor := int64(1); ; factor = -1 {
 		carry := int64(0)
 		for i, digit := range &w.digits {
 			carry += factor * digit
-			digits[i], carry = uint64(uint32(carry)), carry>>wideBits
+			digits[i] = uint64(uint32(carry))
+			carry >>= wideBits
 		}
 		if carry == 0 {
 			return digits, float64(factor)
@@ -177,8 +195,8 @@ func (w *wideSum) rounded() float64 {
 		return missing
 	}
 	digits, sign := w.magnitude()
-	// Take the leading 64 bits. The lowest of them records whether any bit below is set, which is
-	// all that rounding to 53 bits needs to know of those.
+	// Take the leading 64 bits. The lowest of them is a sticky bit, which is set if any lower bit
+	// is set. Rounding to 53 bits needs nothing else from the lower bits.
 	leading, exponent := uint64(0), wideDigits*wideBits
 	for i := wideDigits - 1; i >= 0; i-- {
 		take := min(bits.LeadingZeros64(leading), wideBits)

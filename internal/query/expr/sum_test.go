@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-func sumOf(values ...float64) *sum {
-	s := new(sum)
+func sumOf(values ...float64) *exactSum {
+	s := new(exactSum)
 	for _, x := range values {
 		s.add(x)
 	}
@@ -42,7 +42,7 @@ func TestSumsOfHardCases(t *testing.T) {
 }
 
 func TestSumsAreExactlyRoundedInAnyOrder(t *testing.T) {
-	reused := new(sum)
+	reused := new(exactSum)
 	rapid.Check(t, func(t *rapid.T) {
 		values := rapid.SliceOfN(rapid.OneOf(rapid.Float64(), rapid.Float64Range(-1e3, 1e3)), 1, 30).Draw(t, "values")
 		for _, x := range values[:rapid.IntRange(0, len(values)).Draw(t, "cancelled")] {
@@ -69,7 +69,7 @@ func TestSumsAreExactlyRoundedInAnyOrder(t *testing.T) {
 
 func TestEqualValuesAreTheirOwnMean(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		x, s := rapid.Float64Range(-1e300, 1e300).Draw(t, "x"), new(sum)
+		x, s := rapid.Float64Range(-1e300, 1e300).Draw(t, "x"), new(exactSum)
 		for range rapid.IntRange(1, 200).Draw(t, "n") {
 			s.add(x)
 		}

@@ -5,50 +5,55 @@ import (
 	"slices"
 )
 
-// Sweeper is a block of a query at many dates. It computes a function over time for several dates
-// at once, and keeps the values until their turn.
+// Sweeper serves a block of a query that runs at many dates. It computes a function over time for
+// several dates at once, and keeps the values until the query reaches each date.
 type Sweeper interface {
-	// Sweep returns a column of the block, as Source.Numbers does. dst is nil if it is WalkOnly.
+	// Sweep returns the values of a column for the block, as Source.Numbers does. dst is nil if
+	// c.WalkOnly is set.
 	Sweep(c SweptColumn, dst []float64) []float64
 }
 
 // SweptColumn is a derived column that a Sweeper computes. It is valid until the run ends.
 type SweptColumn struct {
-	WalkOnly bool // it has no values; see Machine.Demand
+	// WalkOnly is true if Compute only performs the walks, and returns no values. See
+	// Machine.Demand.
+	WalkOnly bool
 
 	machine *Machine
-	index   int // in Program.derived
+	// index is the index of the column in Program.derived.
+	index int
 }
 
 // ID returns a text that is equal for equal columns, in all programs of one catalog.
-func (s SweptColumn) ID() string { return s.machine.ofDerived[s.index].ids.column }
+func (s SweptColumn) ID() string { return s.machine.derivedStates[s.index].ids.column }
 
 // Inputs returns what the column is computed from.
 func (s SweptColumn) Inputs() *Inputs { return &s.machine.program.derived[s.index].inputs }
 
-// Compute evaluates the column on a block of subjects or, if it Slides, on one subject's steps 0 at
-// several dates. The result is valid until the next call. shared is nil unless AppendPeers has
-// returned the column.
+// Compute evaluates the column on a block. The rows of the block are subjects or, if Inputs.Slides
+// is set, the current reports of one subject at several dates. The result is valid until the next
+// call. shared must be nil unless the column comes from AppendPeers.
 func (s SweptColumn) Compute(from *Block, shared *SharedArguments) []float64 {
 	m, d := s.machine, &s.machine.program.derived[s.index]
 	if s.WalkOnly {
-		m.demand(d.code, from.Source, from.Len)
+		m.demand(d.instructionList, from.Source, from.Len)
 		return nil
 	}
 	m.shared = shared
 	defer func() { m.shared = nil }()
-	return m.evaluate(d, &m.ofDerived[s.index], 0, from)
+	return m.evaluate(d, &m.derivedStates[s.index], 0, from)
 }
 
-// AppendPeers appends all sliding columns that the run asks of the same subjects, including s.
+// AppendPeers appends all sliding columns that the run computes for the same subjects, including s.
 // Longer windows come first, so that their arguments cover the steps of the shorter windows.
 func (s SweptColumn) AppendPeers(dst []SweptColumn) []SweptColumn {
 	m := s.machine
 	if m.sweeps == nil {
-		m.sweeps = newSweeps(m.program)
+		m.sweeps = newSweepPlan(m.program)
 	}
-	m.classify()
-	for _, s.index = range m.sweeps.sliding {
+	m.classifyArguments()
+	for _, index := range m.sweeps.sliding {
+		s.index = index
 		if !s.WalkOnly || s.Inputs().Sections {
 			dst = append(dst, s)
 		}
@@ -56,17 +61,22 @@ func (s SweptColumn) AppendPeers(dst []SweptColumn) []SweptColumn {
 	return dst
 }
 
-// sweeps is what a machine knows of its sliding columns.
-type sweeps struct {
-	sliding    []int // indexes in Program.derived
-	arguments  []argumentList
-	classes    map[*window]int // of the windows whose arguments another window has too
-	classified []string        // the ids of the derived columns when the classes were found
+// sweepPlan describes the sliding columns of the program that a machine has loaded.
+type sweepPlan struct {
+	// sliding holds the indexes of the columns in Program.derived, longest window first.
+	sliding   []int
+	arguments []argumentList
+	// classes gives the same number to windows that have equal arguments. It omits windows without
+	// such a partner.
+	classes map[*window]int
+	// classified holds the ids that the derived columns had when classes was computed.
+	classified []string
 }
 
-func newSweeps(p *Program) *sweeps {
+func newSweepPlan(p *Program) *sweepPlan {
 	const monthSteps = 21
-	s, reach := new(sweeps), make([]int, len(p.derived))
+	s := new(sweepPlan)
+	reach := make([]int, len(p.derived))
 	for k := range p.derived {
 		d := &p.derived[k]
 		if !d.inputs.Slides {
@@ -82,13 +92,13 @@ func newSweeps(p *Program) *sweeps {
 	return s
 }
 
-// SweptColumns returns about how many columns a Sweeper keeps for the program: its functions over
-// time, and the indicators that it reads outside them.
+// SweptColumns estimates how many columns a Sweeper keeps for the program. It counts the derived
+// columns, and the indicators that are read outside functions over time.
 func (p *Program) SweptColumns() int {
 	stored := map[Column]bool{}
-	for _, c := range p.outerLists() {
-		for i := range c.list {
-			if in := &c.list[i]; in.code == codeColumn {
+	for _, il := range p.outerLists() {
+		for i := range il.instructions {
+			if in := &il.instructions[i]; in.code == codeColumn {
 				stored[Column{in.place.Table, in.operand}] = true
 			}
 		}
@@ -100,34 +110,42 @@ func (p *Program) SweptColumns() int {
 	return columns
 }
 
-// slides reports whether a function over time has a daily clock, and depends on the date of the
-// query only through step 0 and through what is visible from there.
-func (d *derived) slides() bool {
-	clock, ok, walks := d.inputs.Tables[0], true, false
-	for i := range d.list {
-		in := &d.list[i]
+// slides reports whether a function over time can be computed for several dates at once. It must
+// have a daily clock, and may depend on the date of the query only through step 0 and the reports
+// that are visible from step 0.
+func (d *derivedColumn) slides() bool {
+	clock := d.inputs.Tables[0]
+	ok, walks := true, false
+	for i := range d.instructions {
+		in := &d.instructions[i]
 		if w := in.window; w != nil {
 			fromStep := w.walk.Kind == Counted || w.walk.Kind == Dated || w.walk.Kind == Ahead || w.walk.Kind == FiscalYear
-			ok, walks = ok && fromStep && w.daily && w.walk.Table == clock && !w.walk.Aged && w.walk.Last.N == 0, true
+			countsFromQuery := w.walk.Aged || w.walk.Last.N != 0
+			ok = ok && fromStep && w.daily && w.walk.Table == clock && !countsFromQuery
+			walks = true
 		}
 		ok = ok && in.place.Within.N == 0
 	}
-	d.each(func(in *instruction) {
-		ok = ok && (in.code != codeValue || Attribute(in.operand) != At) && (in.code != codeSection || in.section.Table == clock)
+	d.eachInstruction(func(in *instruction) {
+		readsQueryDate := in.code == codeValue && Attribute(in.operand) == At
+		hasOtherClock := in.code == codeSection && in.section.Table != clock
+		ok = ok && !readsQueryDate && !hasOtherClock
 	})
 	return ok && walks
 }
 
-// rereads reports whether some reducer reads all of each window, however much they overlap.
-func (d *derived) rereads() (some bool) {
-	d.each(func(in *instruction) {
+// rereads reports whether any reducer of the column reads each window in full, however much the
+// windows overlap.
+func (d *derivedColumn) rereads() (some bool) {
+	d.eachInstruction(func(in *instruction) {
 		some = some || in.window != nil && in.window.fn == fnAvedev
 	})
 	return some
 }
 
-// slidingDates is about how many consecutive dates share the steps of a window.
+// slidingDates is the assumed number of consecutive dates that share the steps of a window.
 const slidingDates = 64
 
-// SlidingCost is Cost for one subject and date, among consecutive days.
-func (p *Program) SlidingCost() float64 { return p.work - p.slidingGain }
+// SlidingCost returns the cost for one subject and one date, in a query that runs at consecutive
+// days.
+func (p *Program) SlidingCost() float64 { return p.unitCost - p.slidingGain }

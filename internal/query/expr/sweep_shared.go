@@ -5,37 +5,44 @@ import (
 	"slices"
 )
 
-// Stretch is adjacent reports of a series, from a position on.
+// Stretch identifies a sequence of adjacent reports in a series by its first position.
 type Stretch struct {
 	Series   SeriesView
 	Position int
 }
 
-// SeriesView is the series of a subject in a table, up to a report date and a declare date.
+// SeriesView identifies the series of a subject in a table, as it is visible up to the report date
+// To and the declare date Known.
 type SeriesView struct {
 	Table     int
 	Subject   uint32
 	To, Known int64
 }
 
-// StretchSteps is Steps whose arguments several windows can share. Steps need not implement it.
+// StretchSteps is an optional interface of Steps. It lets several windows share their evaluated
+// arguments.
 type StretchSteps interface {
-	// Stretch reports whether the steps are one stretch, and their values depend on nothing else.
+	// Stretch returns the stretch that the steps cover. It reports false unless the steps form a
+	// single stretch, and their values depend on nothing else.
 	Stretch() (Stretch, bool)
 }
 
-// SharedArguments keeps the arguments that windows have evaluated, for other windows with the same
-// arguments. Between two calls of Reset it serves one SweptColumn and its peers, in one run and at
-// one point in time. The zero value is empty.
+// SharedArguments caches the evaluated arguments of windows, for other windows that have the same
+// arguments. Between two calls to Reset, it may serve only one SweptColumn and its peers, in one
+// run and at one point in time. The zero value is an empty cache.
 type SharedArguments struct {
-	kept   []keptArguments
+	kept []keptArguments
+	// used is the number of elements of values that are occupied.
 	used   int
 	values [maxSharedValues]float64
 }
 
-// maxSharedValues limits SharedArguments. Further arguments are evaluated for each window.
+// maxSharedValues is the capacity of SharedArguments. Arguments that do not fit are evaluated again
+// for each window.
 const maxSharedValues = 1 << 13
 
+// keptArguments is one cache entry: the values of a class of arguments (see sweepPlan.classes) over
+// a stretch.
 type keptArguments struct {
 	class int
 	Stretch
@@ -45,11 +52,14 @@ type keptArguments struct {
 // Reset forgets all values.
 func (s *SharedArguments) Reset() { s.kept, s.used = s.kept[:0], 0 }
 
-// find returns the arguments of a class at n steps. x is nil if they are not kept.
-func (s *SharedArguments) find(class int, at Stretch, n int) (x, y []float64) {
+// find returns the cached arguments of a class for the first n steps of a stretch. x is nil if they
+// are not cached.
+func (s *SharedArguments) find(class int, stretch Stretch, n int) (x, y []float64) {
 	for i := range s.kept {
 		k := &s.kept[i]
-		if from := at.Position - k.Position; k.class == class && k.Series == at.Series && from >= 0 && from+n <= len(k.x) {
+		from := stretch.Position - k.Position
+		covers := from >= 0 && from+n <= len(k.x)
+		if k.class == class && k.Series == stretch.Series && covers {
 			if len(k.y) > 0 {
 				y = k.y[from:][:n]
 			}
@@ -59,72 +69,81 @@ func (s *SharedArguments) find(class int, at Stretch, n int) (x, y []float64) {
 	return nil, nil
 }
 
-// keep copies arguments, if there is room.
-func (s *SharedArguments) keep(class int, at Stretch, x, y []float64) {
+// keep copies arguments into the cache if there is room.
+func (s *SharedArguments) keep(class int, stretch Stretch, x, y []float64) {
 	if free := s.values[s.used:]; len(x)+len(y) <= len(free) {
 		s.used += copy(free, x) + copy(free[len(x):], y)
-		s.kept = append(s.kept, keptArguments{class, at, free[:len(x)], free[len(x):][:len(y)]})
+		s.kept = append(s.kept, keptArguments{class, stretch, free[:len(x)], free[len(x):][:len(y)]})
 	}
 }
 
-// argumentsOf returns the arguments of a window at all steps.
+// argumentsOf returns the arguments of a window at all steps. It uses the SharedArguments of a
+// sweep if it can.
 func (m *Machine) argumentsOf(w *window, state *windowState, steps Steps) (x, y []float64) {
-	var at Stretch
+	var stretch Stretch
 	class, shares := 0, false
 	if source, ok := steps.(StretchSteps); ok && m.shared != nil {
-		if class, shares = m.sweeps.classes[w]; shares {
-			at, shares = source.Stretch()
+		class, shares = m.sweeps.classes[w]
+		if shares {
+			stretch, shares = source.Stretch()
 		}
 	}
 	if shares {
-		if x, y = m.shared.find(class, at, steps.Len()); x != nil {
+		x, y = m.shared.find(class, stretch, steps.Len())
+		if x != nil {
 			return x, y
 		}
 	}
-	m.arguments(w, state, steps)
+	m.evaluateArguments(w, state, steps)
 	if shares {
-		m.shared.keep(class, at, m.values[0], m.values[1])
+		m.shared.keep(class, stretch, m.values[0], m.values[1])
 	}
 	return m.values[0], m.values[1]
 }
 
 // argumentList identifies the arguments of a window.
 type argumentList struct {
-	window    *window
-	id        string // equal for equal lists
-	constants []int  // that it reads; their values complete the id
+	window *window
+	// id is equal for equal instruction lists.
+	id string
+	// constants holds the indexes of the constants that the list reads. Their values are appended
+	// to id in each run.
+	constants []int
 }
 
 // appendShareable appends the arguments of a window, unless their values could differ between
-// windows: a streak changes them, and the rounding of a nested window may depend on its first step.
+// windows. That happens in two cases: a streak overwrites its arguments, and the rounding of a
+// nested window may depend on its first step.
 func appendShareable(dst []argumentList, w *window) []argumentList {
 	exact := w.fn != fnStreak
-	w.args.each(func(in *instruction) {
-		if in.window != nil && in.window.row != nil {
-			by := in.window.row.reducer
-			exact = exact && by != nil && !by.rounds && by != byMoments && by != byLine
+	w.args.eachInstruction(func(in *instruction) {
+		if in.window != nil && in.window.function != nil {
+			reducer := in.window.function.reducer
+			exact = exact && reducer != nil && !reducer.rounds && reducer != byMoments && reducer != byLine
 		}
 	})
 	if !exact {
 		return dst
 	}
-	var d derived
+	var d derivedColumn
 	d.addInputs(w.args)
 	sum := sha256.Sum256(d.describe(nil, w.args))
 	return append(dst, argumentList{w, string(sum[:]), d.constants})
 }
 
-// classify gives one class to the windows that have the same arguments, with the run's constants.
-func (m *Machine) classify() {
+// classifyArguments assigns one class to all windows whose arguments are equal under the constants
+// of the current run.
+func (m *Machine) classifyArguments() {
 	s := m.sweeps
-	ids := make([]string, len(m.ofDerived))
+	ids := make([]string, len(m.derivedStates))
 	for k := range ids {
-		ids[k] = m.ofDerived[k].ids.column
+		ids[k] = m.derivedStates[k].ids.column
 	}
 	if slices.Equal(ids, s.classified) {
 		return
 	}
-	s.classified, s.classes = ids, map[*window]int{}
+	s.classified = ids
+	s.classes = map[*window]int{}
 	firstOf := map[string]int{}
 	for i, list := range s.arguments {
 		m.completeID(list.id, list.constants)

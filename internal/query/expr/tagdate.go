@@ -6,16 +6,17 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 )
 
-// tagDate compiles date(tag("kind")).
-func (c *compiler) tagDate(n *node, at context) (value, error) {
-	v, err := c.operand(n.args[0], at, Set)
+// compileTagDate compiles date(tag("kind")).
+func (c *compiler) compileTagDate(n *node, ctx evalContext) (compiledValue, error) {
+	v, err := c.compileOperand(n.args[0], ctx, Set)
 	if err == nil {
-		v.typ, v.id = Date, c.emit(at, codeDate, Date, v.id)
+		v.typ, v.id = Date, c.emit(ctx, codeDate, Date, v.id)
 	}
 	return v, err
 }
 
-// earliestDays fills dst with the earliest day that each set has, or with missing.
+// earliestDays fills dst with the earliest day in each set. The result is missing if no text of the
+// set is a day.
 func (s *Sets) earliestDays(dst []float64) []float64 {
 	for i := range dst {
 		dst[i] = missing
@@ -28,7 +29,8 @@ func (s *Sets) earliestDays(dst []float64) []float64 {
 	return dst
 }
 
-// dayOfTag is ParseDay, but ignores the time in a text such as 2024-01-31T16:30:00-05:00.
+// dayOfTag is like ParseDay, but ignores the time of day in a text such as
+// 2024-01-31T16:30:00-05:00.
 func dayOfTag(text string) float64 {
 	if n := len(time.DateOnly); len(text) > n && (text[n] == 'T' || text[n] == ' ') {
 		text = text[:n]

@@ -7,35 +7,47 @@ import (
 	"unsafe"
 )
 
-// TextKey identifies texts that depend only on the attributes of each subject.
+// TextKey identifies a column of texts that depends only on the attributes and tags of each
+// subject.
 type TextKey struct {
-	Attribute Attribute // Topics stands for a set
-	Kind      string    // of tags; "" = the set is the topics
-	First     bool      // of a set: only its first text in byte order
-	Lower     bool      // in lower case
-	Days      bool      // of a set: only its earliest day
+	// Attribute is the attribute that is read. Topics stands for any set, and Kind then selects the
+	// set.
+	Attribute Attribute
+	// Kind is the kind of the tags, or empty for the topics.
+	Kind string
+	// First reduces a set to its first text in byte order.
+	First bool
+	// Lower converts the texts to lower case.
+	Lower bool
+	// Days reduces a set to its earliest day.
+	Days bool
 }
 
-// TextSource is a Source that caches texts. A Source need not be one.
+// TextSource is an optional interface of a Source that caches columns of texts.
 type TextSource interface {
 	// TextColumn returns the texts of all rows of the block, or nil if they are not cached.
 	TextColumn(key TextKey) *TextColumn
-	// SpendTexts is told how many texts a list of instructions has handled one by one.
+	// SpendTexts reports to the source how many texts an instruction list has processed one by one.
 	SpendTexts(n int)
 }
 
-// TextColumn is the texts or sets of a full block, with an inverted index, so that a condition
-// tests each distinct text once. It is immutable.
+// TextColumn holds the texts or sets of a full block. It has an inverted index, so that a condition
+// tests each distinct text only once. It is immutable.
 type TextColumn struct {
-	key   TextKey
-	texts []string  // by row, unless the key is that of a set
-	sets  *Sets     // otherwise
-	days  []float64 // by row, if the key has Days; such a column has nothing else
+	key TextKey
+	// Exactly one of texts, sets and days holds the values of the rows, depending on the key. A
+	// column of days has no index.
+	texts []string
+	sets  *Sets
+	days  []float64
 
-	distinct []string // ascending
-	rows     []Bits   // that have each of them
-	present  Bits     // that have any
-	bytes    int
+	// distinct holds the distinct texts in ascending order, and rows[i] marks the rows that have
+	// distinct[i].
+	distinct []string
+	rows     []Bits
+	// present marks the rows that have any text.
+	present Bits
+	bytes   int
 }
 
 // NewTextColumn reads a column from a full block.
@@ -76,6 +88,7 @@ func NewTextColumn(key TextKey, from interface {
 
 const stringBytes = int(unsafe.Sizeof(""))
 
+// index builds the inverted index.
 func (t *TextColumn) index() {
 	byText := map[string]Bits{}
 	add := func(row int, text string) {
@@ -93,7 +106,8 @@ func (t *TextColumn) index() {
 			add(row, t.texts[row])
 		}
 	}
-	t.distinct, t.rows = slices.Sorted(maps.Keys(byText)), make([]Bits, len(byText))
+	t.distinct = slices.Sorted(maps.Keys(byText))
+	t.rows = make([]Bits, len(byText))
 	for i, text := range t.distinct {
 		t.rows[i] = byText[text]
 	}
@@ -102,7 +116,7 @@ func (t *TextColumn) index() {
 // Bytes returns the memory of the column, without the texts that it shares with the subjects.
 func (t *TextColumn) Bytes() int { return t.bytes }
 
-// rowsOf returns the rows that have a text.
+// rowsOf returns the rows that have the given text.
 func (t *TextColumn) rowsOf(text string) Bits {
 	if i, found := slices.BinarySearch(t.distinct, text); found {
 		return t.rows[i]
@@ -110,7 +124,7 @@ func (t *TextColumn) rowsOf(text string) Bits {
 	return Bits{}
 }
 
-// matching returns the rows that have a text which passes a test.
+// matching returns the rows in which any text passes the test.
 func (t *TextColumn) matching(test func(text string) bool) (rows Bits) {
 	for i, text := range t.distinct {
 		if test(text) {
@@ -120,37 +134,44 @@ func (t *TextColumn) matching(test func(text string) bool) (rows Bits) {
 	return rows
 }
 
-// truth returns the condition that is true for some rows, and false for the others that have a
-// text.
+// truth returns a condition that is true in the given rows, false in all other rows that have a
+// text, and otherwise unknown.
 func (t *TextColumn) truth(rows Bits) Truth { return Truth{rows, without(t.present, rows)} }
 
-// stepCached executes an instruction with the columns of a source, and reports whether it could.
-func (f *frame) stepCached(c *code, position int, source TextSource) bool {
-	in, key := &c.list[position], TextKey{}
+// executeCached executes a textual instruction with the cached columns of a source. It reports
+// false if a column is not cached, and the caller must then execute the instruction row by row.
+func (f *frame) executeCached(il *instructionList, position int, source TextSource) bool {
+	in := &il.instructions[position]
+	var key TextKey
 	switch in.code {
 	case codeText:
-		if key.Attribute = Attribute(in.operand); key.Attribute.OfReport() {
+		key.Attribute = Attribute(in.operand)
+		if key.Attribute.OfReport() {
 			return false
 		}
 	case codeSet:
 		key = TextKey{Attribute: Topics, Kind: in.text}
-	case codeLower, codeLeast, codeDate:
+	case codeLower, codeFirstText, codeDate:
 		from := f.columns[in.inputs[0]]
 		if from == nil {
 			return false
 		}
 		key = from.key
-		key.Lower, key.Days, key.First = in.code == codeLower, in.code == codeDate, key.First || in.code == codeLeast
+		key.Lower = in.code == codeLower
+		key.Days = in.code == codeDate
+		key.First = key.First || in.code == codeFirstText
 	default:
-		return f.testCached(c, in)
+		return f.testCached(il, in)
 	}
 	column := source.TextColumn(key)
-	if f.columns[position] = column; column == nil {
+	f.columns[position] = column
+	if column == nil {
 		return false
 	}
 	switch in.bank {
 	case bankNumbers:
-		f.numbers[in.dst], f.columns[position] = column.days, nil // days have no index
+		f.numbers[in.dst] = column.days
+		f.columns[position] = nil // Days have no index.
 	case bankSets:
 		f.sets[in.dst] = column.sets
 	default:
@@ -159,42 +180,50 @@ func (f *frame) stepCached(c *code, position int, source TextSource) bool {
 	return true
 }
 
-// testCached is stepCached for a condition on a column and uniform texts.
-func (f *frame) testCached(c *code, in *instruction) bool {
+// testCached is executeCached for a condition that compares a cached column with uniform texts.
+func (f *frame) testCached(il *instructionList, in *instruction) bool {
+	// other is the index of the argument that is not the column. Only equality is symmetric.
 	column, other := f.columns[in.inputs[0]], 1
 	if column == nil && in.code == codeEqualText {
 		column, other = f.columns[in.inputs[1]], 0
 	}
-	switch dst := &f.truths[in.dst]; {
+	dst := &f.truths[in.dst]
+	switch {
 	case column == nil:
 		return false
 	case in.code == codeMissingText || in.code == codeMissingSet:
-		*dst = Truth{without(FirstBits(BlockSize), column.present), column.present}
-	case in.code == codeInList || in.code == codeInItems: // folding has decided an empty list
-		list := f.lists[in.list]
-		if *dst = column.truth(f.listed(column, list)); list.has("") {
+		*dst = Truth{True: without(FirstBits(BlockSize), column.present), False: column.present}
+	case in.code == codeInList || in.code == codeInItems:
+		// The list is not empty, because folding would then have decided the condition.
+		list := f.itemSets[in.itemSet]
+		*dst = column.truth(f.rowsInList(column, list))
+		if list.has("") {
 			dst.False = Bits{}
 		}
-	case !c.list[in.inputs[other]].uniform: // otherwise folding has decided a missing text
+	case !il.instructions[in.inputs[other]].uniform:
 		return false
 	case in.code == codeEqualText || in.code == codeHas:
+		// Here and below, the uniform text is not missing, because folding would then have decided
+		// the condition.
 		*dst = column.truth(column.rowsOf(f.texts[in.args[other]][0]))
 	default:
 		y := f.texts[in.args[other]][0]
 		*dst = column.truth(column.matching(func(x string) bool { return textsMatch(in.code, x, y) }))
-		f.handled += len(column.distinct)
+		f.textsHandled += len(column.distinct)
 	}
 	return true
 }
 
-// listed returns the rows that have an item of a list. It looks up whichever side is cheaper.
-func (f *frame) listed(column *TextColumn, list *itemSet) (rows Bits) {
-	const searchCost = 4 // of a binary search, in lookups of a hash set
+// rowsInList returns the rows that have any item of a list. It iterates over the distinct texts or
+// over the items, whichever is cheaper.
+func (f *frame) rowsInList(column *TextColumn, list *itemSet) (rows Bits) {
+	// searchCost is the cost of one binary search, measured in hash lookups.
+	const searchCost = 4
 	if len(list.items)*searchCost > len(column.distinct) {
-		f.handled += len(column.distinct)
+		f.textsHandled += len(column.distinct)
 		return column.matching(list.has)
 	}
-	f.handled += len(list.items) * searchCost
+	f.textsHandled += len(list.items) * searchCost
 	for item := range list.items {
 		rows = rows.Or(column.rowsOf(item))
 	}

@@ -5,105 +5,119 @@ import (
 	"slices"
 )
 
-// A tick replaces values of the newest report of a series. Two kinds of functions over a daily
-// table then need not read earlier reports again:
+// A tick replaces values in the newest report of a series. After a tick, two kinds of functions
+// over a daily table need not read the earlier reports again:
 //
-//   - One that skips step 0, as ago does, keeps its value.
-//   - A window whose reducer is resumable caches a summary of all steps but step 0, one derived
-//     column for each field, and completes it with the value at step 0.
+//   - A function that skips step 0, such as ago, keeps its value.
+//   - A window with a resumableReducer caches a summary of all steps except step 0, with one
+//     derived column for each field of the summary. Resuming the window combines the summary with
+//     the new value at step 0.
 
-// olderSteps is the summary of the steps after step 0. The first field is the number of
-// values; missing if the row has no window, or unsummarized.
-type olderSteps [8]float64
+// tickSummary summarizes the steps of a window that are older than step 0. The first field is the
+// number of values. It is missing if the row has no window, and is unsummarized if the values do
+// not fit. Each reducer defines the other fields.
+type tickSummary [8]float64
 
-// unsummarized marks values that do not fit into a summary. Their window is computed directly.
+// unsummarized marks a window whose values do not fit into a tickSummary. Such a window is computed
+// directly.
 const unsummarized = -1
 
-// unresumed is the result of a window that must be computed directly because of its newest value.
+// unresumed is the result of resume for a window that must be computed directly because of its
+// newest value.
 var unresumed = math.Inf(1)
 
-// resumable computes a window in two parts. The result must have the same bits as the direct one.
-type resumable struct {
-	fields    int
-	summarize func(r *reducer, w *window, older, second []float64) olderSteps      // second is the last argument
-	resume    func(r *reducer, w *window, s *olderSteps, newest []float64) float64 // newest has a value of each argument
+// resumableReducer computes a window in two parts: the older steps, and then step 0. The result
+// must have the same bits as the result of windowReducer.direct.
+type resumableReducer struct {
+	// fields is the number of fields of tickSummary that the reducer uses.
+	fields int
+	// summarize summarizes the older steps. older holds the first argument, and second holds the
+	// last argument.
+	summarize func(r *reducerState, w *window, older, second []float64) tickSummary
+	// resume computes the result from a summary. newest holds the value of each argument at step 0.
+	resume func(r *reducerState, w *window, s *tickSummary, newest []float64) float64
 }
 
-var resumableSum = &resumable{
+var resumableSum = &resumableReducer{
 	fields: 3,
-	summarize: func(r *reducer, _ *window, older, _ []float64) olderSteps {
+	summarize: func(r *reducerState, _ *window, older, _ []float64) tickSummary {
 		s := r.sum(older)
 		if s.wide != nil && s.wide.used {
-			return olderSteps{unsummarized}
+			return tickSummary{unsummarized}
 		}
-		return olderSteps{float64(s.n), s.high, s.low}
+		return tickSummary{float64(s.n), s.high, s.low}
 	},
-	resume: func(r *reducer, w *window, s *olderSteps, newest []float64) float64 {
+	resume: func(r *reducerState, w *window, s *tickSummary, newest []float64) float64 {
 		all := &r.sums[0]
 		all.reset()
 		all.n, all.high, all.low = int(s[0]), s[1], s[2]
 		if v := newest[0]; v == v {
 			all.add(v)
 		}
-		return w.ofSum(all)
+		return w.sumResult(all)
 	},
 }
 
-var resumableExtreme = &resumable{
+var resumableExtreme = &resumableReducer{
 	fields: 3,
-	summarize: func(_ *reducer, w *window, older, _ []float64) olderSteps {
+	summarize: func(_ *reducerState, w *window, older, _ []float64) tickSummary {
 		e := w.extremeOf(older)
-		return olderSteps{float64(e.n), e.value, float64(e.step + 1)}
+		return tickSummary{float64(e.n), e.value, float64(e.step + 1)}
 	},
-	resume: func(_ *reducer, w *window, s *olderSteps, newest []float64) float64 {
+	resume: func(_ *reducerState, w *window, s *tickSummary, newest []float64) float64 {
 		e := w.extremeOf(newest)
-		if e.n += int(s[0]); s[1] > e.value || s[1] == e.value && w.oldest() {
-			e.value, e.step = s[1], int(s[2])
+		e.n += int(s[0])
+		olderValue, olderStep := s[1], int(s[2])
+		if olderValue > e.value || olderValue == e.value && w.oldestWinsTies() {
+			e.value, e.step = olderValue, olderStep
 		}
-		return w.ofExtreme(e)
+		return w.extremeResult(e)
 	},
 }
 
-var resumablePath = &resumable{
+var resumableDrawdown = &resumableReducer{
 	fields: 4,
-	summarize: func(_ *reducer, _ *window, older, _ []float64) olderSteps {
-		p := pathOf(older)
-		return olderSteps{float64(p.n), p.high, p.low, p.fall}
+	summarize: func(_ *reducerState, _ *window, older, _ []float64) tickSummary {
+		p := drawdownOf(older)
+		return tickSummary{float64(p.n), p.high, p.low, p.fall}
 	},
-	resume: func(_ *reducer, w *window, s *olderSteps, newest []float64) float64 {
-		return w.ofPath(pathOf(newest).then(path{int(s[0]), s[1], s[2], s[3]}))
+	resume: func(_ *reducerState, w *window, s *tickSummary, newest []float64) float64 {
+		older := drawdownSummary{n: int(s[0]), high: s[1], low: s[2], fall: s[3]}
+		return w.drawdownResult(drawdownOf(newest).then(older))
 	},
 }
 
-var resumableSmoothing = &resumable{
+var resumableSmoothing = &resumableReducer{
 	fields: 2,
-	summarize: func(_ *reducer, w *window, older, _ []float64) olderSteps {
+	summarize: func(_ *reducerState, w *window, older, _ []float64) tickSummary {
 		n, mean := smooth(0, 0, older, w.param)
-		return olderSteps{float64(n), mean}
+		return tickSummary{float64(n), mean}
 	},
-	resume: func(_ *reducer, w *window, s *olderSteps, newest []float64) float64 {
+	resume: func(_ *reducerState, w *window, s *tickSummary, newest []float64) float64 {
 		return w.ifEnough(smooth(int(s[0]), s[1], newest, w.param))
 	},
 }
 
-var resumableProduct = &resumable{
+var resumableProduct = &resumableReducer{
 	fields: 3,
-	summarize: func(_ *reducer, _ *window, older, _ []float64) olderSteps {
+	summarize: func(_ *reducerState, _ *window, older, _ []float64) tickSummary {
 		p := productOf(older)
-		return olderSteps{float64(p.n), float64(p.exponent), p.value}
+		return tickSummary{float64(p.n), float64(p.exponent), p.value}
 	},
-	resume: func(_ *reducer, w *window, s *olderSteps, newest []float64) float64 {
-		return w.ofProduct(productOf(newest).then(product{int(s[0]), int(s[1]), s[2]}))
+	resume: func(_ *reducerState, w *window, s *tickSummary, newest []float64) float64 {
+		older := productSummary{n: int(s[0]), exponent: int(s[1]), value: s[2]}
+		return w.productResult(productOf(newest).then(older))
 	},
 }
 
-var resumableSearch = &resumable{
+var resumableSearch = &resumableReducer{
 	fields: 2,
-	summarize: func(_ *reducer, w *window, older, _ []float64) olderSteps {
+	summarize: func(_ *reducerState, w *window, older, _ []float64) tickSummary {
 		n, result := w.search(older)
-		return olderSteps{float64(n), result + float64(bit(w.fn == fnSince))}
+		// The function since counts from step 0, but older begins at step 1.
+		return tickSummary{float64(n), result + float64(bit(w.fn == fnSince))}
 	},
-	resume: func(_ *reducer, w *window, s *olderSteps, newest []float64) float64 {
+	resume: func(_ *reducerState, w *window, s *tickSummary, newest []float64) float64 {
 		n, result := w.search(newest)
 		if result != result {
 			result = s[1]
@@ -112,27 +126,29 @@ var resumableSearch = &resumable{
 	},
 }
 
-// deviationFields is how many fields of resumableMoments a function of one argument needs.
+// deviationFields is the number of fields of resumableMoments that a function of one argument
+// needs.
 const deviationFields = 4
 
-var resumableMoments = &resumable{
+var resumableMoments = &resumableReducer{
 	fields: 8,
-	summarize: func(_ *reducer, _ *window, x, y []float64) olderSteps {
+	summarize: func(_ *reducerState, _ *window, x, y []float64) tickSummary {
 		origin := firstPair(x, y)
 		if len(x) < shortWindow || origin == len(x) {
-			return olderSteps{unsummarized}
+			return tickSummary{unsummarized}
 		}
-		var t totals
+		var t momentTotals
 		t.add(x, y, x[origin], y[origin])
-		return olderSteps{t.n, x[origin], t.x, t.xx, y[origin], t.y, t.yy, t.xy}
+		return tickSummary{t.n, x[origin], t.x, t.xx, y[origin], t.y, t.yy, t.xy}
 	},
-	resume: func(_ *reducer, w *window, s *olderSteps, newest []float64) float64 {
+	resume: func(_ *reducerState, w *window, s *tickSummary, newest []float64) float64 {
 		if w.isDeviation() {
+			// The second argument equals the first, so its fields were not cached.
 			s[4], s[5], s[6], s[7] = s[1], s[2], s[3], s[3]
 		}
-		t := totals{n: s[0], x: s[2], xx: s[3], y: s[5], yy: s[6], xy: s[7]}
+		t := momentTotals{n: s[0], x: s[2], xx: s[3], y: s[5], yy: s[6], xy: s[7]}
 		t.add(newest[:1], newest[len(newest)-1:], s[1], s[4])
-		if result, ok := w.ofTotals(&t, nil, 0); ok {
+		if result, ok := w.totalsResult(&t, nil, 0); ok {
 			return result
 		}
 		return unresumed
@@ -141,22 +157,31 @@ var resumableMoments = &resumable{
 
 // resumeState is the working memory of Machine.resume, whose calls do not nest.
 type resumeState struct {
-	computed, cached [len(olderSteps{})][BlockSize]float64
-	newest           [2][BlockSize]float64 // by argument
-	row              [2]float64
-	direct           [BlockSize]bool
+	// For each field of the summary, computed receives the output of summarize, and cached is the
+	// buffer for the cache.
+	computed, cached [len(tickSummary{})][BlockSize]float64
+	// newest holds each argument at step 0 for all rows, and row holds the same for the current
+	// row.
+	newest [2][BlockSize]float64
+	row    [2]float64
+	// direct marks the rows whose windows must be computed directly.
+	direct [BlockSize]bool
 }
 
-// resume computes the window of a derived column from its summary.
-func (m *Machine) resume(d *derived, state *derivedState, b *Block) []float64 {
+// resume computes the window of a derived column from its cached summary and the values at step 0.
+func (m *Machine) resume(d *derivedColumn, state *derivedState, b *Block) []float64 {
 	if m.resuming == nil {
 		m.resuming = new(resumeState)
 	}
-	f, w, memory := m.ready(&state.frame, d.code), d.windows[0], m.resuming
-	var fields [len(olderSteps{})][]float64
-	var summarized Bits // the fields mostly lack the same rows, and then share one walk
+	f := m.readyFrame(&state.frame, d.instructionList)
+	w := d.windows[0]
+	memory := m.resuming
+	var fields [len(tickSummary{})][]float64
+	// The cache usually lacks the same rows for all fields, and one walk then serves all of them.
+	var summarized Bits
 	for k := range d.resumption.fields {
-		fields[k] = throughCache(b, state.ids.fields[k], &d.resumption.inputs, memory.cached[k][:b.Len], func(from *Block) []float64 {
+		id, buffer := state.ids.fields[k], memory.cached[k][:b.Len]
+		fields[k] = throughCache(b, id, &d.resumption.inputs, buffer, func(from *Block) []float64 {
 			if from.Members != summarized {
 				summarized = from.Members
 				m.summarize(w, &f.windows[0], from)
@@ -165,16 +190,21 @@ func (m *Machine) resume(d *derived, state *derivedState, b *Block) []float64 {
 		})
 	}
 	m.newestArguments(d, state, b)
-	dst, direct, s := f.own.numbers[d.result][:b.Len], memory.direct[:b.Len], &m.reducer.summary
+	dst := f.storage.numbers[d.result][:b.Len]
+	direct := memory.direct[:b.Len]
+	s := &m.reducer.summary
 	for i := range dst {
-		dst[i], direct[i] = missing, b.Members.Has(i) && fields[0][i] == unsummarized
+		dst[i] = missing
+		direct[i] = b.Members.Has(i) && fields[0][i] == unsummarized
 		if b.Members.Has(i) && fields[0][i] >= 0 {
 			for k := range d.resumption.fields {
 				s[k] = fields[k][i]
 			}
 			memory.row = [...]float64{memory.newest[0][i], memory.newest[1][i]}
-			if dst[i] = d.resumption.resume(&m.reducer, w, s, memory.row[:len(w.args.kept)]); dst[i] == unresumed {
-				dst[i], direct[i] = missing, true
+			dst[i] = d.resumption.resume(&m.reducer, w, s, memory.row[:len(w.args.outputs)])
+			if dst[i] == unresumed {
+				dst[i] = missing
+				direct[i] = true
 			}
 		}
 	}
@@ -185,10 +215,12 @@ func (m *Machine) resume(d *derived, state *derivedState, b *Block) []float64 {
 	return dst
 }
 
-// newestArguments fills resumeState.newest with the arguments of a window at step 0.
-func (m *Machine) newestArguments(d *derived, state *derivedState, b *Block) {
+// newestArguments fills resumeState.newest with the arguments of a window at step 0. It uses the
+// cheapest of three methods: it reads a plain indicator, runs resumption.current, or walks to step
+// 0.
+func (m *Machine) newestArguments(d *derivedColumn, state *derivedState, b *Block) {
 	w, dst := d.resumption.newest, &m.resuming.newest
-	if in := w.column(); in != nil && in.place == (Place{Table: w.walk.Table}) {
+	if in := w.soleColumn(); in != nil && in.place == (Place{Table: w.walk.Table}) {
 		copy(dst[0][:], b.Numbers(in.place, in.operand, dst[0][:b.Len]))
 		return
 	}
@@ -197,25 +229,26 @@ func (m *Machine) newestArguments(d *derived, state *derivedState, b *Block) {
 			state.current = m.takeMachine(p)
 		}
 		inner, list := state.current, p.passes[0]
-		if state.run != m.runs {
-			state.run = m.runs
+		if state.run != m.runCount {
+			state.run = m.runCount
 			inner.Begin(m.constants)
 		}
-		f := inner.ready(&inner.frames[0], list)
-		inner.vary(f, list, 0, b)
-		for i, register := range list.kept {
+		f := inner.readyFrame(&inner.frames[0], list)
+		inner.runBlock(f, list, 0, b)
+		for i, register := range list.outputs {
 			copy(dst[i][:], f.numbers[register])
 		}
 		return
 	}
 	walking := &state.frame.windows[0]
-	dst[0], dst[1] = nowhere, nowhere
+	dst[0], dst[1] = allMissing, allMissing
 	m.beginWalk(w, walking)
 	for first := 0; first < b.Len; {
 		var steps Steps
-		if steps, first = b.Walk(&walking.walk, first, nil); len(steps.Windows()) > 0 {
-			m.arguments(w, walking, steps)
-			for i := range w.args.kept {
+		steps, first = b.Walk(&walking.walk, first, nil)
+		if len(steps.Windows()) > 0 {
+			m.evaluateArguments(w, walking, steps)
+			for i := range w.args.outputs {
 				pickSteps(0, m.values[i], steps.Windows(), dst[i][:b.Len])
 			}
 		}
@@ -225,18 +258,20 @@ func (m *Machine) newestArguments(d *derived, state *derivedState, b *Block) {
 // summarize fills resumeState.computed for the members of a block.
 func (m *Machine) summarize(w *window, state *windowState, b *Block) {
 	dst := &m.resuming.computed
-	copy(dst[0][:], nowhere[:])
+	copy(dst[0][:], allMissing[:])
 	m.beginWalk(w, state)
 	for first := 0; first < b.Len; {
 		var steps Steps
-		if steps, first = b.Walk(&state.walk, first, nil); len(steps.Windows()) == 0 {
+		steps, first = b.Walk(&state.walk, first, nil)
+		if len(steps.Windows()) == 0 {
 			continue
 		}
-		m.arguments(w, state, steps)
-		for _, of := range m.reducer.onePerRow(steps.Windows()) {
-			older, second := m.values[0][of.From+1:of.To], m.values[len(w.args.kept)-1][of.From+1:of.To]
-			for k, field := range w.row.reducer.resumable.summarize(&m.reducer, w, older, second) {
-				dst[k][of.Row] = field
+		m.evaluateArguments(w, state, steps)
+		for _, bounds := range m.reducer.onePerRow(steps.Windows()) {
+			older := m.values[0][bounds.From+1 : bounds.To]
+			second := m.values[len(w.args.outputs)-1][bounds.From+1 : bounds.To]
+			for k, field := range w.function.reducer.resumable.summarize(&m.reducer, w, older, second) {
+				dst[k][bounds.Row] = field
 			}
 		}
 	}

@@ -2,36 +2,45 @@ package expr
 
 import "slices"
 
-// resumption is how a derived column that is one window is completed after a tick.
+// resumption describes how to update a derived column that consists of a single window after a tick
+// (ticks.go).
 type resumption struct {
-	resumable
-	inputs Inputs  // of the summary
-	newest *window // picks the arguments at step 0
-	// current computes the same arguments for the subjects themselves. Their functions over time
-	// are then derived columns, which outlive ticks in turn. It may be nil.
+	resumableReducer
+	// inputs describes what the summary is computed from.
+	inputs Inputs
+	// newest picks the arguments at step 0.
+	newest *window
+	// current computes the same arguments directly for the subjects, without a walk. Functions over
+	// time in the arguments are then derived columns, which survive ticks in turn. It may be nil.
 	current *Program
 }
 
-// nesting describes the functions over time in the arguments of a window.
-type nesting struct {
-	any   bool
-	ahead bool // one leads back to step 0
-	// rounds says that one may round differently when it is computed for step 0 alone. Those of
-	// smoothed do not count, since window.firstDirect prevents that.
-	rounds   bool
+// nestedWindows describes the functions over time in the arguments of a window.
+type nestedWindows struct {
+	// present is true if there is any such function.
+	present bool
+	// ahead is true if any of them is ahead, which can lead back to step 0.
+	ahead bool
+	// rounds is true if any of them may round differently when it is computed only for step 0. The
+	// windows in smoothed do not count, because window.firstDirect prevents the difference.
+	rounds bool
+	// smoothed holds the directly nested exponential means that have the same clock.
 	smoothed []*window
-	leaves   bool // one has another clock, or counts from the day of the query
+	// leavesClock is true if any of them has another clock, or counts from the day of the query.
+	leavesClock bool
 }
 
-func nestingOf(w *window) (n nesting) {
-	w.args.each(func(in *instruction) {
+func nestingOf(w *window) (n nestedWindows) {
+	w.args.eachInstruction(func(in *instruction) {
 		nested := in.window
 		if nested == nil {
 			return
 		}
-		n.any, n.ahead = true, n.ahead || nested.walk.Kind == Ahead
-		n.leaves = n.leaves || nested.walk.Table != w.walk.Table || nested.walk.Last.N > 0
-		if nested.row != nil && nested.row.reducer == bySmoothing && nested.walk.Table == w.walk.Table && slices.Contains(w.args.windows, nested) {
+		n.present = true
+		n.ahead = n.ahead || nested.walk.Kind == Ahead
+		n.leavesClock = n.leavesClock || nested.walk.Table != w.walk.Table || nested.walk.Last.N > 0
+		isSmoothing := nested.function != nil && nested.function.reducer == bySmoothing
+		if isSmoothing && nested.walk.Table == w.walk.Table && slices.Contains(w.args.windows, nested) {
 			n.smoothed = append(n.smoothed, nested)
 		} else if nested.fn != fnAgo {
 			n.rounds = true
@@ -40,51 +49,70 @@ func nestingOf(w *window) (n nesting) {
 	return n
 }
 
-// planTicks finds out what a tick leaves valid of the function over time of a node.
-func (c *compiler) planTicks(d *derived, n *node) (err error) {
-	w := d.list[0].window
-	if len(d.list) > 1 || w == nil || !w.daily || w.walk.Kind != Counted && w.walk.Kind != Dated || w.walk.Last.N > 0 {
+// planTicks determines how much of the derived column d, which was compiled from the call n, stays
+// valid after a tick. It narrows d.inputs if the whole value stays valid, and sets d.resumption if
+// a summary does.
+func (c *compiler) planTicks(d *derivedColumn, n *node) (err error) {
+	w := d.instructions[0].window
+	if len(d.instructions) > 1 || w == nil || !w.daily {
 		return nil
 	}
-	nested, older := nestingOf(w), d.inputs
+	if w.walk.Kind != Counted && w.walk.Kind != Dated || w.walk.Last.N > 0 {
+		return nil
+	}
+	nested := nestingOf(w)
+	// older describes the inputs of the steps that are older than step 0.
+	older := d.inputs
 	older.Newest = slices.DeleteFunc(slices.Clone(older.Newest), func(table int) bool { return table == w.walk.Table })
 	switch {
 	case nested.ahead:
+	// An older step may read the newest report.
 	case w.walk.Skip > 0:
 		d.inputs = older
-	case nested.rounds, w.row == nil, w.row.reducer.resumable == nil:
-	case w.row.reducer == byMoments && w.walk.Kind == Counted && w.walk.Count <= shortWindow:
-	case len(older.Subjects) > 0 && nested.leaves: // earlier steps may read the newest report of the other subject
+	case nested.rounds, w.function == nil, w.function.reducer.resumable == nil:
+	// The window cannot be resumed with the same bits.
+	case w.function.reducer == byMoments && w.walk.Kind == Counted && w.walk.Count <= shortWindow:
+	// resumableMoments does not summarize short windows.
+	case len(older.Subjects) > 0 && nested.leavesClock:
+		// An older step may read the newest report of the other subject.
 	default:
 		older.Summary = true
 		walk := Walk{Table: w.walk.Table, Reports: 1, Count: 1, Aged: w.walk.Aged, Joins: w.walk.Joins}
-		r := &resumption{resumable: *w.row.reducer.resumable, inputs: older, newest: &window{walk: walk, daily: true, args: w.args, fn: fnAgo}}
-		if d.resumption = r; w.isDeviation() {
+		r := &resumption{
+			resumableReducer: *w.function.reducer.resumable,
+			inputs:           older,
+			newest:           &window{walk: walk, daily: true, args: w.args, fn: fnAgo},
+		}
+		d.resumption = r
+		if w.isDeviation() {
 			r.fields = deviationFields
 		}
 		for _, mean := range nested.smoothed {
 			mean.firstDirect = true
 		}
-		if nested.any && !nested.leaves && !older.Dated && !d.uncached && w.walk.Table == c.own.Slot && c.readsOnly(n, c.own.Slot) {
+		cacheableNested := nested.present && !nested.leavesClock && !older.Dated && !d.uncached
+		if cacheableNested && w.walk.Table == c.ownTable.Slot && c.readsOnly(n, c.ownTable.Slot) {
 			r.current, err = c.currentArguments(n)
 		}
 	}
 	return err
 }
 
-// currentArguments compiles the arguments of a window as a program of their own, which has the
-// constants of the whole program.
+// currentArguments compiles the arguments of a window as a separate program, which takes the same
+// constants as the whole program.
 func (c *compiler) currentArguments(n *node) (*Program, error) {
-	own := *c
-	own.program, own.gains = &Program{passes: []*code{new(code)}}, map[*node]float64{}
-	own.deriving, own.ticking = false, true
+	inner := *c
+	inner.program = &Program{passes: []*instructionList{new(instructionList)}}
+	inner.gains = map[*node]float64{}
+	inner.deriving = false
+	inner.ticking = true
 	for _, arg := range n.args {
-		v, err := own.node(arg, context{})
+		v, err := inner.compileNode(arg, evalContext{})
 		if err != nil {
 			return nil, err
 		}
-		own.show(value{typ: Number, id: own.asNumber(v, context{})}, needBoth)
+		inner.addResult(compiledValue{typ: Number, id: inner.asNumber(v, evalContext{})}, needBoth)
 	}
-	c.program.bytes += own.end().bytes
-	return own.program, nil
+	c.program.bytes += inner.finish().bytes
+	return inner.program, nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 )
 
-// op is what a node does.
+// op is the kind of a node.
 type op = syntax.Op
 
 const (
@@ -49,39 +49,63 @@ const (
 
 // node is a syntax.Node that is bound to its function, parameter or formula.
 type node struct {
-	op     op
-	quoted bool // an indicator for certain, unless column is set
-	filter bool // a name that a filter tests, or the "and" between a condition and its filters
-	pos    int32
-	args   []*node
+	op op
+	// quoted is true if the name can only be an indicator, unless column is set.
+	quoted bool
+	// filter marks a name that a filter tests, or the "and" between a condition and its filters.
+	filter bool
+	// pos is the byte offset of the node in the text.
+	pos  int32
+	args []*node
 
-	name  string // of a name, a kind of tag, a text; the subject of of
-	table string // of an indicator of another table
+	// name holds a name, a tag kind, a text literal, or the literal subject in of().
+	name string
+	// table is the table that qualifies the name of an indicator, if there is any.
+	table string
+	// value holds a number or date literal.
 	value float64
 
-	column int // of a name: ColumnRef.FromEnd; 0 = the name is looked up
+	// column is ColumnRef.FromEnd for a name that refers to an item by position. It is 0 if the
+	// name must be looked up.
+	column int
 
-	bound    *parameter // of a literal that is one
-	constant int        // the number of a literal among those of the tree
+	// bound is set if a literal comes from a parameter.
+	bound *parameter
+	// constant is the index of a literal in Tree.constants.
+	constant int
 
-	fn    *function
-	span  Span    // of a period function, or the age of another table's report
-	last  bool    // of a window or eom: it counts from the day of the query, not from step 0
-	every Span    // of a window: its step
-	count int     // of round: decimals; of a period function: how many values must exist, 0 = all
-	order bool    // of rank: ascending
-	param float64 // see syntax.HasParam; 1 for ties = first
-	by    *node   // of a function of the universe: the GroupKey that groups it
-	keyed bool    // or else: the last of args is the expression that groups it
+	fn *function
+	// span is the span of a function over time or, for a name, the maximum age after "within".
+	span Span
+	// last is true if a window or eom counts from the day of the query instead of from step 0.
+	last bool
+	// every is the step of a window, if the text gives it.
+	every Span
+	// count is the number of decimals for round. For a window, it is the minimum number of values,
+	// and 0 requires all values.
+	count int
+	// ascending is the direction of rank.
+	ascending bool
+	// param is the numeric parameter of a function (see syntax.HasParam). It is 1 for "ties =
+	// first".
+	param float64
+	// by is set if a function of the universe is grouped by a GroupKey.
+	by *node
+	// keyed is true if the function is instead grouped by an expression, which is the last of args.
+	keyed bool
 
-	formula *formulaUse // of opFormula
-	home    *Table      // of the formula from which the node was copied; nil = it is the query's
+	// formula is set for opFormula. args then holds the expanded tree, or is empty if the formula
+	// has its own universe.
+	formula *formulaUse
+	// formulaTable is the table of the formula from which the node was copied. It is nil if the
+	// node belongs to the query.
+	formulaTable *Table
 }
 
-// operands returns the arguments of a call without the one after "by =".
+// operands returns the arguments of a call, without the expression after "by =".
 func (n *node) operands() []*node { return n.args[:len(n.args)-int(bit(n.keyed))] }
 
-// grouping returns what stands after "by =", or nil.
+// grouping returns the node after "by =", or nil.
 func (n *node) grouping() *node {
 	if n.keyed {
 		return n.args[len(n.args)-1]
@@ -91,34 +115,37 @@ func (n *node) grouping() *node {
 
 // Constant is the value of a literal.
 type Constant struct {
-	Number float64 // of a date: days since 1970-01-01
+	// Number holds a number, or a date as days since 1970-01-01.
+	Number float64
 	Text   string
-	Bound  bool // it is the value of a parameter
+	// Bound is true if the value comes from a parameter.
+	Bound bool
 }
 
 // Tree is a parsed expression. It is immutable.
 type Tree struct {
-	text      string
-	root      *node
-	nodes     int
-	constants []Constant // in the order of the text
+	text  string
+	root  *node
+	nodes int
+	// constants holds the literals in order of appearance.
+	constants []Constant
 }
 
-// IndicatorTree returns the expression that is an indicator, whatever characters its id or code
-// has.
+// IndicatorTree returns an expression that consists of one indicator. The id or code may contain
+// any characters.
 func IndicatorTree(name string) *Tree {
 	return &Tree{text: name, root: &node{op: opName, name: name, quoted: true}, nodes: 1}
 }
 
-// Text returns what was parsed.
+// Text returns the source text of the expression.
 func (t *Tree) Text() string { return t.text }
 
 // IsName reports whether the expression is the name of an indicator, an attribute, a column or a
 // kind of tag, and nothing else.
 func (t *Tree) IsName() bool { return t.root.op == opName || t.root.op == opTag }
 
-// Indicator returns the name of which the expression consists, unless that is an attribute.
-// Otherwise name is empty.
+// Indicator returns the table and the name if the expression is a single name that is not an
+// attribute. Otherwise name is empty.
 func (t *Tree) Indicator() (table, name string) {
 	if t.root.op != opName || isAttribute(t.root) {
 		return "", ""
@@ -126,12 +153,13 @@ func (t *Tree) Indicator() (table, name string) {
 	return t.root.table, t.root.name
 }
 
-// IsWithin reports whether the expression is a name with within, which leaves out older values.
+// IsWithin reports whether the expression is a single name with "within", which excludes older
+// values.
 func (t *Tree) IsWithin() bool { return t.root.op == opName && t.root.span.N > 0 }
 
 // String returns the tree in its canonical spelling, which parses to the same tree.
 func (t *Tree) String() string {
-	var w writer
+	var w treeWriter
 	w.node(t.root, syntax.PrecOr)
 	return string(w.dst)
 }
@@ -155,167 +183,169 @@ func precedenceOf(n *node) int {
 	return syntax.PrecValue
 }
 
-// writer spells a tree.
-type writer struct{ dst []byte }
+// treeWriter writes a tree in canonical spelling.
+type treeWriter struct{ dst []byte }
 
-func (w *writer) add(s string) { w.dst = append(w.dst, s...) }
+func (t *treeWriter) add(s string) { t.dst = append(t.dst, s...) }
 
 // quote adds a text or a name in quotation marks.
-func (w *writer) quote(s, mark string) {
-	w.add(mark)
-	w.add(strings.ReplaceAll(s, mark, mark+mark))
-	w.add(mark)
+func (t *treeWriter) quote(s, mark string) {
+	t.add(mark)
+	t.add(strings.ReplaceAll(s, mark, mark+mark))
+	t.add(mark)
 }
 
 // name adds a name, in backquotes where it needs them.
-func (w *writer) name(s string, quoted bool) {
+func (t *treeWriter) name(s string, quoted bool) {
 	if quoted || lex.NameLength(s) < len(s) || lex.IsReserved(s) {
-		w.quote(s, "`")
+		t.quote(s, "`")
 		return
 	}
-	w.add(s)
+	t.add(s)
 }
 
-// node adds a node, in brackets where what stands around it binds tighter than prec.
-func (w *writer) node(n *node, prec int) {
+// node writes a node. It adds brackets if the node binds less tightly than prec, the precedence of
+// its surroundings.
+func (t *treeWriter) node(n *node, prec int) {
 	if precedenceOf(n) < prec {
-		w.add("(")
-		defer w.add(")")
+		t.add("(")
+		defer t.add(")")
 	}
 	if n.bound != nil {
-		w.add("$" + n.bound.name)
+		t.add("$" + n.bound.name)
 		return
 	}
 	switch n.op {
 	case opNumber, opText, opDate:
-		w.literal(n)
+		t.literal(n)
 	case opMissing:
-		w.add("missing")
+		t.add("missing")
 	case opName, opFormula:
 		if n.table != "" {
-			w.name(n.table, false)
-			w.add(".")
+			t.name(n.table, false)
+			t.add(".")
 		}
-		w.name(n.name, n.quoted && n.column == 0)
+		t.name(n.name, n.quoted && n.column == 0)
 		if n.span.N > 0 {
-			w.add(" within " + n.span.String())
+			t.add(" within " + n.span.String())
 		}
 	case opTag:
-		w.add("tag(")
-		w.quote(n.name, `"`)
-		w.add(")")
+		t.add("tag(")
+		t.quote(n.name, `"`)
+		t.add(")")
 	case opCall:
-		w.call(n)
+		t.call(n)
 	case opNegate:
-		w.add("-")
-		w.node(n.args[0], syntax.PrecNegate)
+		t.add("-")
+		t.node(n.args[0], syntax.PrecNegate)
 	case opNot:
 		if inner := n.args[0]; inner.op == opIn || inner.op == opBetween || inner.op == opIsMissing {
-			w.condition(inner, true)
+			t.condition(inner, true)
 			return
 		}
-		w.add("not ")
-		w.node(n.args[0], syntax.PrecNot)
+		t.add("not ")
+		t.node(n.args[0], syntax.PrecNot)
 	case opIn, opBetween, opIsMissing:
-		w.condition(n, false)
+		t.condition(n, false)
 	default:
 		b := n.op.Infix()
-		w.node(n.args[0], b.Left)
-		w.add(" " + b.Text + " ")
-		w.node(n.args[1], b.Right)
+		t.node(n.args[0], b.Left)
+		t.add(" " + b.Text + " ")
+		t.node(n.args[1], b.Right)
 	}
 }
 
-func (w *writer) literal(n *node) {
+func (t *treeWriter) literal(n *node) {
 	switch n.op {
 	case opNumber:
-		w.dst = strconv.AppendFloat(w.dst, n.value, 'g', -1, 64)
+		t.dst = strconv.AppendFloat(t.dst, n.value, 'g', -1, 64)
 	case opText:
-		w.quote(n.name, `"`)
+		t.quote(n.name, `"`)
 	default:
-		w.add(`date("`)
-		w.dst = times.Append(w.dst, int64(n.value)*secondsPerDay)
-		w.add(`")`)
+		t.add(`date("`)
+		t.dst = times.Append(t.dst, int64(n.value)*secondsPerDay)
+		t.add(`")`)
 	}
 }
 
-// condition adds a comparison that has a form of its own, or its negation.
-func (w *writer) condition(n *node, not bool) {
-	w.node(n.args[0], syntax.PrecAdd)
+// condition writes an "in", "between" or "is missing" comparison. If not is true, it writes the
+// negated form.
+func (t *treeWriter) condition(n *node, not bool) {
+	t.node(n.args[0], syntax.PrecAdd)
 	if n.op == opIsMissing {
-		w.add(" is ")
+		t.add(" is ")
 	} else {
-		w.add(" ")
+		t.add(" ")
 	}
 	if not {
-		w.add("not ")
+		t.add("not ")
 	}
 	switch n.op {
 	case opIsMissing:
-		w.add("missing")
+		t.add("missing")
 	case opBetween:
-		w.add("between ")
-		w.node(n.args[1], syntax.PrecAdd)
-		w.add(" and ")
-		w.node(n.args[2], syntax.PrecAdd)
+		t.add("between ")
+		t.node(n.args[1], syntax.PrecAdd)
+		t.add(" and ")
+		t.node(n.args[2], syntax.PrecAdd)
 	default:
 		if n.args[1].op == opList {
-			w.add("in $" + n.args[1].bound.name)
+			t.add("in $" + n.args[1].bound.name)
 			return
 		}
-		w.add("in (")
+		t.add("in (")
 		for i, arg := range n.args[1:] {
 			if i > 0 {
-				w.add(", ")
+				t.add(", ")
 			}
-			w.node(arg, syntax.PrecAdd)
+			t.node(arg, syntax.PrecAdd)
 		}
-		w.add(")")
+		t.add(")")
 	}
 }
 
 // call adds a function with its arguments.
-func (w *writer) call(n *node) {
-	w.add(n.fn.Name + "(")
-	if n.fn.id == fnOf && n.key() == nil {
-		w.quote(n.name, `"`)
-		w.add(", ")
+func (t *treeWriter) call(n *node) {
+	t.add(n.fn.Name + "(")
+	if n.fn.id == fnOf && n.computedKey() == nil {
+		t.quote(n.name, `"`)
+		t.add(", ")
 	}
 	for i, arg := range n.operands() {
 		if i > 0 {
-			w.add(", ")
+			t.add(", ")
 		}
 		if i == 1 && n.fn.Weighted {
-			w.add("weight = ")
+			t.add("weight = ")
 		}
-		w.node(arg, syntax.PrecOr)
+		t.node(arg, syntax.PrecOr)
 	}
 	if syntax.HasParam(n.fn.Name) {
-		w.dst = strconv.AppendFloat(append(w.dst, ", "...), n.param, 'g', -1, 64)
+		t.dst = strconv.AppendFloat(append(t.dst, ", "...), n.param, 'g', -1, 64)
 	}
 	if n.last && n.fn.Window {
-		w.add(", last " + n.span.String())
+		t.add(", last " + n.span.String())
 	} else if n.span.N > 0 {
-		w.add(", " + n.span.String())
+		t.add(", " + n.span.String())
 	}
 	if n.count != 0 {
-		w.add(", " + strconv.Itoa(n.count))
+		t.add(", " + strconv.Itoa(n.count))
 	}
 	if n.every.N > 0 {
-		w.add(", every = " + n.every.String())
+		t.add(", every = " + n.every.String())
 	}
-	if n.order {
-		w.add(", asc")
+	if n.ascending {
+		t.add(", asc")
 	}
 	if n.fn.Ties && n.param != 0 {
-		w.add(", ties = first")
+		t.add(", ties = first")
 	}
 	if by := n.grouping(); by != nil {
 		if len(n.operands()) > 0 {
-			w.add(", ")
+			t.add(", ")
 		}
-		w.add("by = ")
-		w.node(by, syntax.PrecOr)
+		t.add("by = ")
+		t.node(by, syntax.PrecOr)
 	}
-	w.add(")")
+	t.add(")")
 }

@@ -6,64 +6,67 @@ import (
 	"math/bits"
 )
 
-// CachingUniverse is a Universe that caches what functions of the universe come to. A Universe need
-// not be one.
+// CachingUniverse is an optional interface of a Universe that caches the results of functions of
+// the universe.
 type CachingUniverse interface {
-	// Aggregate fills in what a function came to for each subject, BlockSize for each block. It
-	// reports whether that is cached.
+	// Aggregate copies the cached result for each subject into values, which has BlockSize elements
+	// for each block. It reports whether the results were cached.
 	Aggregate(id string, inputs *Inputs, values []float64) bool
-	// StoreAggregate takes what a function has come to.
+	// StoreAggregate offers the results of a function to the cache.
 	StoreAggregate(id string, inputs *Inputs, values []float64)
 }
 
-// identify gives the functions of the universe their ids.
-func (c *compiler) identify() {
+// identifyAggregates sets the id and the inputs of each aggregate that can be cached.
+func (c *compiler) identifyAggregates() {
 	for k := range c.program.aggregates {
 		a := &c.program.aggregates[k]
-		text, ok := c.textOf(c.program.passes[a.pass])
+		text, ok := c.describePass(c.program.passes[a.pass])
 		if !ok {
 			continue
 		}
 		for _, arg := range []int32{a.arg, a.second, a.key} {
 			if arg >= 0 {
-				arg = c.program.passes[a.pass].kept[arg]
+				arg = c.program.passes[a.pass].outputs[arg]
 			}
 			text = fmt.Appendf(text, "%d ", arg)
 		}
-		text = fmt.Appendf(text, "%s %v %t %d %q", a.fn.Name, a.param, a.order, a.by.By, a.by.Kind)
+		text = fmt.Appendf(text, "%s %v %t %d %q", a.fn.Name, a.param, a.ascending, a.by.By, a.by.Kind)
 		sum := sha256.Sum256(fmt.Appendf(text, " %t", a.by.All))
-		a.id, a.inputs = string(sum[:]), c.inputsOf(c.program.passes[a.pass])
+		a.id = string(sum[:])
+		a.inputs = c.inputsOf(c.program.passes[a.pass])
 	}
 }
 
-// inputsOf returns what a pass reads, also through derived columns and through the functions of
-// earlier passes, which have their inputs.
-func (c *compiler) inputsOf(pass *code) *Inputs {
-	var all derived
+// inputsOf returns what a pass reads, including through derived columns and through the aggregates
+// of earlier passes. The inputs of those aggregates must already be set.
+func (c *compiler) inputsOf(pass *instructionList) *Inputs {
+	var all derivedColumn
 	all.addInputs(pass)
-	pass.each(func(in *instruction) {
+	pass.eachInstruction(func(in *instruction) {
 		switch in.code {
 		case codeDerived:
 			all.include(&c.program.derived[in.operand])
 		case codeUniverse:
-			all.include(&derived{inputs: *c.program.aggregates[in.operand].inputs})
+			all.include(&derivedColumn{inputs: *c.program.aggregates[in.operand].inputs})
 		}
 	})
 	return new(all.inputs)
 }
 
-// textOf returns what tells the instructions of a pass from others; ok is false if some have
-// constants.
-func (c *compiler) textOf(pass *code) (text []byte, ok bool) {
-	for i := range pass.list {
-		in := &pass.list[i]
-		text = in.key(text)
+// describePass returns a description of the instructions of a pass, from which an id is hashed. ok
+// is false if the pass depends on constants.
+func (c *compiler) describePass(pass *instructionList) (text []byte, ok bool) {
+	for i := range pass.instructions {
+		in := &pass.instructions[i]
+		text = in.appendKey(text)
 		switch in.code {
 		case codeConstant, codeConstantText:
 			return nil, false
 		case codeWindow:
 			constants := false
-			in.window.each(func(in *instruction) { constants = constants || in.code == codeConstant || in.code == codeConstantText })
+			in.window.eachInstruction(func(in *instruction) {
+				constants = constants || in.code == codeConstant || in.code == codeConstantText
+			})
 			if constants {
 				return nil, false
 			}
@@ -71,22 +74,21 @@ func (c *compiler) textOf(pass *code) (text []byte, ok bool) {
 			if len(c.program.derived[in.operand].constants) > 0 {
 				return nil, false
 			}
-		case codeUniverse: // of an earlier pass, and so before this one
-			of := c.program.aggregates[in.operand].id
-			if of == "" {
+		case codeUniverse:
+			// The aggregate belongs to an earlier pass, so it has already been identified.
+			id := c.program.aggregates[in.operand].id
+			if id == "" {
 				return nil, false
 			}
-			text = append(text, of...)
+			text = append(text, id...)
 		}
 	}
 	return text, true
 }
 
-// cached fills in the results of a pass from a cache, if it has all of them.
-//
-// While nothing is written pct by industry costs a screen of 5,000 subjects hardly more than a
-// column with that. Before, it took twice as long as all the rest (row P14 of bench compare).
-func (m *Machine) cached(u CachingUniverse, pass int) bool {
+// restoreAggregates copies the results of a stage from the cache. It reports whether the cache had
+// all of them.
+func (m *Machine) restoreAggregates(u CachingUniverse, pass int) bool {
 	for k := range m.program.aggregates {
 		if a := &m.program.aggregates[k]; a.pass == pass && !u.Aggregate(a.id, a.inputs, m.results[k]) {
 			return false
@@ -95,21 +97,23 @@ func (m *Machine) cached(u CachingUniverse, pass int) bool {
 	return true
 }
 
-// keep stores what an aggregate reads of a block: the values of its arguments and the groups, of
-// members only.
-func (m *Machine) keep(k, number int, b *Block) {
+// collectBlock copies the arguments and the groups of aggregate k from one block into its sample.
+// Rows that are not members of the universe get the group -1.
+func (m *Machine) collectBlock(k, blockIndex int, b *Block) {
 	a := &m.program.aggregates[k]
-	from, end := number*BlockSize, number*BlockSize+b.Len
+	registers := m.frames[a.pass].numbers
+	outputs := m.program.passes[a.pass].outputs
+	from, end := blockIndex*BlockSize, blockIndex*BlockSize+b.Len
 	values, groups := m.results[k][from:end], m.groups[k][from:end]
 	if a.arg >= 0 {
-		copy(values, m.frames[a.pass].numbers[m.program.passes[a.pass].kept[a.arg]])
+		copy(values, registers[outputs[a.arg]])
 	} else {
 		for i := range values {
 			values[i] = 1
 		}
 	}
 	if a.second >= 0 {
-		copy(m.seconds[k][from:end], m.frames[a.pass].numbers[m.program.passes[a.pass].kept[a.second]])
+		copy(m.secondArgs[k][from:end], registers[outputs[a.second]])
 	}
 	copy(groups, b.Groups(a.by, groups))
 	for word, left := range without(FirstBits(b.Len), b.Members) {
@@ -118,17 +122,17 @@ func (m *Machine) keep(k, number int, b *Block) {
 		}
 	}
 	if a.key >= 0 {
-		var texts *packed
+		var texts *textInterner
 		if a.textKey {
-			texts = &m.packed
+			texts = &m.interner
 		}
-		for i, key := range m.frames[a.pass].numbers[m.program.passes[a.pass].kept[a.key]][:b.Len] {
+		for i, key := range registers[outputs[a.key]][:b.Len] {
 			if groups[i] >= 0 {
-				groups[i] = m.keys[k].of(key, texts)
+				groups[i] = m.keys[k].groupOf(key, texts)
 			}
 		}
 	}
-	for i := end; i < (number+1)*BlockSize; i++ {
+	for i := end; i < (blockIndex+1)*BlockSize; i++ {
 		m.groups[k][i] = -1
 	}
 }

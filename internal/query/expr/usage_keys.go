@@ -10,31 +10,38 @@ import (
 
 // KeyUsage describes a call to of(), for notices about the subjects that it reads.
 type KeyUsage struct {
-	Scope   Scope     // the subjects for which the call affects the result
-	Literal bool      // the key is not computed
-	Reads   []KeyRead // in the order of the text
+	// Scope is the set of subjects for which the call affects the result.
+	Scope Scope
+	// Literal is true if the key is not computed.
+	Literal bool
+	// Reads lists the indicators in order of appearance.
+	Reads []KeyRead
 
-	program   *Program // It computes the key.
+	// program computes the key.
+	program   *Program
 	constants []Constant
-	err       error // of compiling the key
+	// err is the error from compiling the key, if there was any.
+	err error
 }
 
 // KeyRead is an indicator that is read from the current report of another subject.
 type KeyRead struct {
-	Table   int
-	Bounded bool // it has "within"
+	Table int
+	// Bounded is true if the indicator has "within".
+	Bounded bool
 	Name    string
 }
 
 // Qualified returns the expression that names an indicator with its table.
 func Qualified(table, name string) string {
-	return spelled(&node{op: opName, table: table, name: name})
+	return canonicalText(&node{op: opName, table: table, name: name})
 }
 
 var keyMachines = sync.Pool{New: func() any { return new(Machine) }}
 
-// Keys calls each with the keys of every block of a universe, and the members that have them. A
-// key may come several times. A key inside a function over time is that of the current report.
+// Keys evaluates the key for every block of a universe. It calls each with every key and the
+// members of the block that have that key. The same key may be reported several times. A key inside
+// a function over time is evaluated at the current report.
 func (k *KeyUsage) Keys(u Universe, each func(key string, rows Bits)) error {
 	if k.err != nil {
 		return k.err
@@ -45,16 +52,17 @@ func (k *KeyUsage) Keys(u Universe, each func(key string, rows Bits)) error {
 	list := m.program.passes[0]
 	return m.Finish(u, func(_ int, r *Results) error {
 		report := func(key string, rows Bits) {
-			if rows = rows.And(r.Members); key != "" && rows != (Bits{}) {
+			rows = rows.And(r.Members)
+			if key != "" && rows != (Bits{}) {
 				each(key, rows)
 			}
 		}
-		switch column := m.frames[0].columns[list.results[0]]; {
+		switch column := m.frames[0].columns[list.outputPositions[0]]; {
 		case column != nil:
 			for i, key := range column.distinct {
 				report(key, column.rows[i])
 			}
-		case list.list[list.results[0]].uniform:
+		case list.instructions[list.outputPositions[0]].uniform:
 			report(r.Texts(0)[0], r.Members)
 		default:
 			for i, key := range r.Texts(0) {
@@ -73,160 +81,181 @@ type keyFinder struct {
 	constants []Constant
 	found     []*KeyUsage
 	byID      map[string]*KeyUsage
-	entered   map[*Formula]bool // those with functions of the universe
+	// entered marks the formulas with their own universe that have been visited.
+	entered map[*Formula]bool
 }
 
-// keyContext is what surrounds a node.
+// keyContext describes the calls that enclose a node.
 type keyContext struct {
 	scope Scope
 	path  []keyStep
-	reads *[]KeyRead // of the innermost call to of(); nil = none are recorded
+	// reads collects the reads of the innermost call to of(). If it is nil, reads are not recorded.
+	reads *[]KeyRead
 }
 
-// keyStep is a call that decides whose key is needed: of, or if with the branch that is taken.
+// keyStep is an enclosing call that determines for which subjects a key is needed. It is either a
+// call to of(), or a call to if together with the index of the branch that is taken.
 type keyStep struct {
 	call         *node
 	item, branch int
 }
 
-// keyUsages returns the calls in items whose formulas are expanded. The arguments are those of
-// Usages.
+// keyUsages describes the calls to of() in the compiler's items, whose formulas must be expanded.
+// See Usages for the other arguments.
 func keyUsages(c *compiler, firstColumn int, constants []Constant) []*KeyUsage {
-	c.measures, c.gains = map[int]measured{}, map[*node]float64{}
+	c.measures, c.gains = map[int]measurement{}, map[*node]float64{}
 	k := keyFinder{compiler: c, constants: constants, byID: map[string]*KeyUsage{}, entered: map[*Formula]bool{}}
 	for i, item := range c.items {
-		at := keyContext{scope: Returned}
+		ctx := keyContext{scope: Returned}
 		switch {
 		case item.Named:
 			continue
 		case item.Where:
-			at.scope = WholeUniverse
+			ctx.scope = WholeUniverse
 		case i < firstColumn:
-			at.scope = Matches
+			ctx.scope = Matches
 		}
 		c.item = i
-		k.walk(item.Tree.root, at)
+		k.walk(item.Tree.root, ctx)
 	}
 	return k.found
 }
 
-func (k *keyFinder) walk(n *node, at keyContext) {
+// walk records the calls to of() in a node and its descendants.
+func (k *keyFinder) walk(n *node, ctx keyContext) {
 	switch {
 	case n.op == opName:
-		k.walkName(n, at)
+		k.walkName(n, ctx)
 	case n.op == opFormula && len(n.args) == 0:
 		if f := n.formula.Formula; !k.entered[f] {
 			k.entered[f] = true
-			e := expansion{k.compiler, maxFormulaNodes}
-			k.walk(e.copyOf(f.tree.root, &origin{&n.formula.table, f.table, n.pos}), keyContext{scope: WholeUniverse})
+			e := formulaExpander{k.compiler, maxFormulaNodes}
+			k.walk(e.copyOf(f.tree.root, &formulaOrigin{&n.formula.table, f.table, n.pos}), keyContext{scope: WholeUniverse})
 		}
-	case n.op == opFormula && n.span.N > 0, n.last: // these limit the age of reports
-		at.reads = nil
+	case n.op == opFormula && n.span.N > 0, n.last:
+		// These nodes limit the age of the reports that they read.
+		ctx.reads = nil
 	case n.op != opCall:
 	case n.fn.id == fnOf:
-		k.walkOf(n, at)
+		k.walkOf(n, ctx)
 		return
 	case n.fn.Family == syntax.OfUniverse && k.items[k.item].Grouped:
-		at = keyContext{scope: Matches}
+		ctx = keyContext{scope: Matches}
 	case n.fn.Family == syntax.OfUniverse:
-		at = keyContext{scope: WholeUniverse}
+		ctx = keyContext{scope: WholeUniverse}
 	}
 	for i, arg := range n.args {
 		if i > 0 && k.choosesByAttributes(n) {
-			k.walk(arg, k.inside(at, n, i))
+			k.walk(arg, k.enterCall(ctx, n, i))
 		} else {
-			k.walk(arg, at)
+			k.walk(arg, ctx)
 		}
 	}
 }
 
-// choosesByAttributes reports whether a node is an if that takes one branch at all steps of a
-// subject.
+// choosesByAttributes reports whether a node is a call to if whose condition reads neither reports
+// nor the universe. Such a call takes the same branch at all steps of a subject.
 func (k *keyFinder) choosesByAttributes(n *node) bool {
-	return n.op == opCall && n.fn.Name == "if" && len(k.uses(n.args[0]).tables) == 0 && !k.measure(n.args[0]).across
+	return n.op == opCall && n.fn.Name == "if" && len(k.uses(n.args[0]).tables) == 0 && !k.measure(n.args[0]).acrossUniverse
 }
 
-func (k *keyFinder) inside(at keyContext, call *node, branch int) keyContext {
-	at.path = append(slices.Clip(at.path), keyStep{call, k.item, branch})
-	return at
+// enterCall returns the context with one more call on its path.
+func (k *keyFinder) enterCall(ctx keyContext, call *node, branch int) keyContext {
+	ctx.path = append(slices.Clip(ctx.path), keyStep{call, k.item, branch})
+	return ctx
 }
 
-func (k *keyFinder) walkName(n *node, at keyContext) {
-	if i := k.named(n); i >= 0 {
+// walkName follows the name of a column, or records the read of an indicator.
+func (k *keyFinder) walkName(n *node, ctx keyContext) {
+	if i := k.namedItem(n); i >= 0 {
 		defer func(item int) { k.item = item }(k.item)
 		k.item = i
-		k.walk(k.items[i].Tree.root, at)
+		k.walk(k.items[i].Tree.root, ctx)
 		return
 	}
-	if at.reads != nil && !isAttribute(n) && !k.isAt(n) {
+	if ctx.reads != nil && !isAttribute(n) && !k.isQueryDate(n) {
 		table, _ := k.catalog.Table(n.table)
-		*at.reads = appendNew(*at.reads, KeyRead{table.Slot, n.span.N > 0, n.name})
+		*ctx.reads = appendNew(*ctx.reads, KeyRead{table.Slot, n.span.N > 0, n.name})
 	}
 }
 
-func (k *keyFinder) walkOf(n *node, at keyContext) {
-	use := &KeyUsage{Scope: at.scope, Literal: n.key() == nil, constants: k.constants}
+// walkOf records a call to of() and compiles its key, unless the call cannot read an outdated
+// report.
+func (k *keyFinder) walkOf(n *node, ctx keyContext) {
+	use := &KeyUsage{Scope: ctx.scope, Literal: n.computedKey() == nil, constants: k.constants}
 	if !use.Literal {
-		k.walk(n.key(), at)
+		k.walk(n.computedKey(), ctx)
 	}
-	inner := k.inside(at, n, 0)
+	inner := k.enterCall(ctx, n, 0)
 	inner.reads = &use.Reads
 	k.walk(n.args[len(n.args)-1], inner)
-	if use.Literal && k.catalog.HasSubject(n.name) && !slices.ContainsFunc(use.Reads, func(r KeyRead) bool { return r.Table != k.own.Slot }) {
-		return // it needs a report of the same day, which cannot be older than the subject's own
+	readsOtherTable := slices.ContainsFunc(use.Reads, func(r KeyRead) bool { return r.Table != k.ownTable.Slot })
+	if use.Literal && k.catalog.HasSubject(n.name) && !readsOtherTable {
+		// The call needs a report of the same day, which cannot be older than the subject's own
+		// report.
+		return
 	}
 	id := k.identifyPath(inner.path)
 	if same := k.byID[id]; same != nil {
 		same.Scope = max(same.Scope, use.Scope)
 		return
 	}
-	k.byID[id], k.found = use, append(k.found, use)
-	k.program = &Program{passes: []*code{new(code)}}
-	var key value
-	if key, use.err = k.keyAlong(inner.path, context{}); use.err == nil {
-		k.show(key, needBoth)
-		use.program = k.end()
+	k.byID[id] = use
+	k.found = append(k.found, use)
+	k.program = &Program{passes: []*instructionList{new(instructionList)}}
+	var key compiledValue
+	if key, use.err = k.keyAlong(inner.path, evalContext{}); use.err == nil {
+		k.addResult(key, needBoth)
+		use.program = k.finish()
 	}
 }
 
-// identifyPath returns a text that is equal for the uses of one column or formula.
+// identifyPath returns an id for a path. The id is equal for all uses of the same column or
+// formula.
 func (k *keyFinder) identifyPath(path []keyStep) string {
 	var text []byte
 	for _, step := range path {
-		if step.call.home == nil {
+		if step.call.formulaTable == nil {
 			text = fmt.Appendf(text, "%d %d %d;", step.item, step.call.pos, step.branch)
 		} else {
-			text = fmt.Appendf(text, "%d %q %d;", step.call.home.Slot, spelled(step.call), step.branch)
+			text = fmt.Appendf(text, "%d %q %d;", step.call.formulaTable.Slot, canonicalText(step.call), step.branch)
 		}
 	}
 	return string(text)
 }
 
-// keyAlong compiles the key of the last call of a path. It is missing where the path is not taken.
-func (k *keyFinder) keyAlong(path []keyStep, at context) (value, error) {
+// keyAlong compiles the key of the last call on a path. The key is missing for subjects that do not
+// take the path.
+func (k *keyFinder) keyAlong(path []keyStep, ctx evalContext) (compiledValue, error) {
 	defer func(item int) { k.item = item }(k.item)
 	n := path[0].call
 	k.item = path[0].item
-	rest := func(at context) (value, error) { return k.keyAlong(path[1:], at) }
+	rest := func(ctx evalContext) (compiledValue, error) { return k.keyAlong(path[1:], ctx) }
 	switch {
-	case len(path) == 1 && n.key() == nil:
-		return k.fixedLiteral(&node{op: opText, name: n.name}, at), nil
+	case len(path) == 1 && n.computedKey() == nil:
+		return k.formulaLiteral(&node{op: opText, name: n.name}, ctx), nil
 	case len(path) == 1:
-		return k.keyText(n.key(), at)
+		return k.keyText(n.computedKey(), ctx)
 	case n.fn.id == fnOf:
-		w := &window{fn: fnAgo, keyTree: n.key(), walk: Walk{Kind: OtherSubject, Table: NoTable, Count: 1, Subject: n.name, Joins: true}}
-		return k.pick(w, at, context{steps: stepping{active: true, table: NoTable, clock: k.own.Slot, foreign: true}}, rest)
+		w := &window{
+			fn:      fnAgo,
+			keyTree: n.computedKey(),
+			walk:    Walk{Kind: OtherSubject, Table: NoTable, Count: 1, Subject: n.name, Joins: true},
+		}
+		inner := evalContext{steps: stepContext{active: true, table: NoTable, clock: k.ownTable.Slot, otherSubject: true}}
+		return k.compilePick(w, ctx, inner, rest)
 	}
-	condition, err := k.operand(n.args[0], at, Condition)
+	// The call is an if. The key is missing in the branch that is not on the path.
+	condition, err := k.compileOperand(n.args[0], ctx, Condition)
 	if err != nil {
 		return condition, err
 	}
-	key, err := rest(at)
+	key, err := rest(ctx)
 	if err != nil {
 		return key, err
 	}
 	branches := [2]int32{-1, -1}
 	branches[path[0].branch-1] = key.id
-	key.id = k.choose(at, Text, condition.id, branches[0], branches[1])
+	key.id = k.emitSelect(ctx, Text, condition.id, branches[0], branches[1])
 	return key, nil
 }

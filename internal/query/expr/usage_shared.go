@@ -2,18 +2,20 @@ package expr
 
 import "slices"
 
-// SharedUsages is the Usages of all queries of one Shape whose constants are zero in the same
-// places. It is immutable.
+// SharedUsages caches the result of Usages for the queries of one Shape. Usages depends on
+// constants only through which of them are zero, so the result serves all queries that have zeros
+// in the same places. It is immutable.
 type SharedUsages struct {
 	usages []Usage
-	zeros  []bool // by constant
+	// zeros says for each constant whether it is zero.
+	zeros []bool
 }
 
-// maxSharedBytes bounds the programs of the keys that one SharedUsages keeps.
+// maxSharedBytes limits the total memory of the key programs that one SharedUsages keeps.
 const maxSharedBytes = 16 << 10
 
-// ShareUsages returns the usages of one query for other queries, or nil if they cannot be shared.
-// It keeps parts of the texts that were parsed, and none of the constants.
+// ShareUsages prepares the usages of one query for reuse by other queries. It returns nil if they
+// cannot be shared. The result keeps references to the parsed texts, but not to the constants.
 func ShareUsages(usages []Usage, constants []Constant) *SharedUsages {
 	bytes := 0
 	for _, key := range usages[0].Keys {
@@ -31,30 +33,33 @@ func ShareUsages(usages []Usage, constants []Constant) *SharedUsages {
 	return s
 }
 
-// With returns the usages of a query, or nil if they may differ. s may be nil. The caller must not
-// change the result.
+// With returns the usages for a query with the given constants, or nil if the cached usages may not
+// apply. s may be nil. The caller must not modify the result.
 func (s *SharedUsages) With(constants []Constant) []Usage {
-	if s == nil || !slices.EqualFunc(s.zeros, constants, func(zero bool, c Constant) bool { return zero == (c.Number == 0) }) {
+	sameZero := func(zero bool, c Constant) bool { return zero == (c.Number == 0) }
+	if s == nil || !slices.EqualFunc(s.zeros, constants, sameZero) {
 		return nil
 	}
 	return withConstants(s.usages, constants)
 }
 
-// withConstants returns usages whose keys are computed with other constants.
+// withConstants returns usages whose keys are computed with the given constants. It does not modify
+// its argument.
 func withConstants(usages []Usage, constants []Constant) []Usage {
 	if len(usages[0].Keys) == 0 {
 		return usages
 	}
-	own := slices.Clone(usages)
-	own[0].Keys = make([]*KeyUsage, len(usages[0].Keys))
+	copied := slices.Clone(usages)
+	copied[0].Keys = make([]*KeyUsage, len(usages[0].Keys))
 	for i, key := range usages[0].Keys {
-		own[0].Keys[i] = new(*key)
-		own[0].Keys[i].constants = constants
+		copied[0].Keys[i] = new(*key)
+		copied[0].Keys[i].constants = constants
 	}
-	return own
+	return copied
 }
 
 // hasLiteral reports whether the spelling of a node may differ between queries of one Shape.
 func hasLiteral(n *node) bool {
-	return n.home == nil && (n.bound != nil || n.op == opNumber || n.op == opText || n.op == opDate) || slices.ContainsFunc(n.args, hasLiteral)
+	isLiteral := n.bound != nil || n.op == opNumber || n.op == opText || n.op == opDate
+	return n.formulaTable == nil && isLiteral || slices.ContainsFunc(n.args, hasLiteral)
 }

@@ -6,16 +6,21 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// UniverseUsage says that the functions of one universe count subjects however old their reports in
-// a table are.
+// UniverseUsage reports that the functions of one universe count subjects regardless of the age of
+// their reports in a table. The engine uses it to warn about outdated subjects.
 type UniverseUsage struct {
-	OfFormula bool // the universe is that of Formula; otherwise it is Scope of the query
+	// OfFormula is true if the universe belongs to Formula. Otherwise the universe is the Scope of
+	// the query.
+	OfFormula bool
 	Formula   Column
 	Scope     Scope
 	Table     int
-	Function  string // the name of the first such function
-	Name      string // the first indicator that they read in the table; may be empty
-	// Required has, for each call, indicators of the table without which it ignores a subject.
+	// Function is the name of the first such function.
+	Function string
+	// Name is the first indicator that the functions read in the table. It may be empty.
+	Name string
+	// Required lists, for each call, the indicators of the table that a subject must have in order
+	// to count.
 	Required [][]int
 }
 
@@ -26,8 +31,8 @@ type universeFinder struct {
 	found   []UniverseUsage
 }
 
-// universeUsages returns the usages of items whose formulas are expanded. The functions of groups
-// have none, since they count only the matches.
+// universeUsages describes the functions of the universe in the compiler's items, whose formulas
+// must be expanded. It omits the functions in grouped items, because they count only the matches.
 func universeUsages(c *compiler) []UniverseUsage {
 	u := universeFinder{compiler: c, entered: map[*Formula]bool{}}
 	for i, item := range c.items {
@@ -39,95 +44,119 @@ func universeUsages(c *compiler) []UniverseUsage {
 	return u.found
 }
 
-// throughColumn calls visit with the expression of the column that a node names, if it names one.
+// throughColumn reports whether a node names a column. If so, it calls visit with the expression of
+// that column.
 func (c *compiler) throughColumn(n *node, visit func(root *node)) bool {
-	if n.op != opName || c.named(n) < 0 {
+	if n.op != opName || c.namedItem(n) < 0 {
 		return false
 	}
 	defer func(item int) { c.item = item }(c.item)
-	c.item = c.named(n)
+	c.item = c.namedItem(n)
 	visit(c.items[c.item].Tree.root)
 	return true
 }
 
-// walk visits a node of a universe. exempt says that only its formulas matter.
-func (u *universeFinder) walk(n *node, of UniverseUsage, exempt bool) {
+// walk records the functions of the universe in a node and its descendants. usage identifies their
+// universe. If exempt is true, only functions inside formulas with their own universe are recorded.
+func (u *universeFinder) walk(n *node, usage UniverseUsage, exempt bool) {
+	namesColumn := u.throughColumn(n, func(root *node) { u.walk(root, usage, exempt) })
 	switch {
-	case u.throughColumn(n, func(root *node) { u.walk(root, of, exempt) }):
+	case namesColumn:
 	case n.op == opFormula && len(n.args) == 0 && !u.entered[n.formula.Formula]:
-		f, e := n.formula.Formula, expansion{u.compiler, maxFormulaNodes}
+		f, e := n.formula.Formula, formulaExpander{u.compiler, maxFormulaNodes}
 		u.entered[f] = true
 		own := UniverseUsage{OfFormula: true, Formula: Column{n.formula.table.Slot, n.formula.Column}}
-		u.walk(e.copyOf(f.tree.root, &origin{&n.formula.table, f.table, n.pos}), own, false)
+		u.walk(e.copyOf(f.tree.root, &formulaOrigin{&n.formula.table, f.table, n.pos}), own, false)
 	case n.op != opCall:
-	case n.fn.Family == syntax.OfPeriods: // a cross-section has only the reports of its day or period
+	case n.fn.Family == syntax.OfPeriods:
+		// A cross-section includes only the reports of its own day or period.
 		exempt = true
 	case n.fn.Family == syntax.OfUniverse && !exempt:
-		u.addCall(n, of)
+		u.addCall(n, usage)
 	}
 	for _, arg := range n.args {
-		u.walk(arg, of, exempt)
+		u.walk(arg, usage, exempt)
 	}
 }
 
-func (u *universeFinder) addCall(n *node, of UniverseUsage) {
-	args := agedReads{compiler: u.compiler, tables: []agedRead{{Table: u.ownOf(n)}}}
+// addCall records each table that a function of the universe reads without a limit on the age of
+// reports.
+func (u *universeFinder) addCall(n *node, usage UniverseUsage) {
+	args := agedReads{compiler: u.compiler, tables: []agedRead{{Table: u.ownTableAt(n)}}}
 	for _, arg := range n.args {
 		args.walk(arg, true)
 	}
 	for i, read := range args.tables {
-		// A subject with a recent report in a table of at least this cadence is still listed.
-		listed := slices.ContainsFunc(args.limited, func(t Table) bool { return t.Slot == read.Slot || i == 0 && t.fineness() >= read.fineness() })
-		if listed || read.name == "" && read.indirect {
+		// A table is safe if the arguments limit the age of its reports. The table of the universe
+		// is also safe if they limit the age in a table of the same or a finer cadence, which
+		// proves that the subject is still active.
+		limited := slices.ContainsFunc(args.limited, func(t Table) bool {
+			return t.Slot == read.Slot || i == 0 && t.fineness() >= read.fineness()
+		})
+		if limited || read.name == "" && read.indirect {
 			continue
 		}
-		at := slices.IndexFunc(u.found, func(have UniverseUsage) bool {
-			return have.OfFormula == of.OfFormula && have.Formula == of.Formula && have.Table == read.Slot
+		index := slices.IndexFunc(u.found, func(have UniverseUsage) bool {
+			return have.OfFormula == usage.OfFormula && have.Formula == usage.Formula && have.Table == read.Slot
 		})
-		if at < 0 {
-			of.Table, of.Function, of.Name = read.Slot, n.fn.Name, read.name
-			at, u.found = len(u.found), append(u.found, of)
+		if index < 0 {
+			usage.Table, usage.Function, usage.Name = read.Slot, n.fn.Name, read.name
+			index = len(u.found)
+			u.found = append(u.found, usage)
 		}
-		u.found[at].Required = append(u.found[at].Required, read.required)
+		u.found[index].Required = append(u.found[index].Required, read.required)
 	}
 }
 
 // agedReads finds how the arguments of a function of the universe depend on the age of reports.
 type agedReads struct {
 	*compiler
-	tables  []agedRead // that of the universe is the first
-	limited []Table    // in which they test the age, by within or report_date
+	// tables describes the reads of each table. The table of the universe comes first.
+	tables []agedRead
+	// limited lists the tables in which the arguments test the age of a report, with "within" or
+	// report_date.
+	limited []Table
 }
 
+// agedRead describes how the arguments read one table.
 type agedRead struct {
 	Table
-	name     string // the first indicator that is read at any age
-	required []int  // see UniverseUsage
-	indirect bool   // it is read by a window with last, or by a formula with a universe of its own
+	// name is the first indicator that is read without a limit on its age.
+	name string
+	// required becomes an element of UniverseUsage.Required.
+	required []int
+	// indirect is true if a window with "last", or a formula with its own universe, reads the
+	// table.
+	indirect bool
 }
 
-func (a *agedReads) of(t Table) *agedRead {
+// readOf returns the agedRead of a table, and adds it if necessary.
+func (a *agedReads) readOf(t Table) *agedRead {
 	i := slices.IndexFunc(a.tables, func(read agedRead) bool { return read.Slot == t.Slot })
 	if i < 0 {
-		i, a.tables = len(a.tables), append(a.tables, agedRead{Table: t})
+		i = len(a.tables)
+		a.tables = append(a.tables, agedRead{Table: t})
 	}
 	return &a.tables[i]
 }
 
-// walk visits a node. required says that the argument is missing if the node is.
+// walk records the reads of a node and its descendants. required is true if the whole argument is
+// missing whenever the node is missing.
 func (a *agedReads) walk(n *node, required bool) {
+	namesColumn := a.throughColumn(n, func(root *node) { a.walk(root, required) })
 	switch {
-	case a.throughColumn(n, func(root *node) { a.walk(root, required) }):
+	case namesColumn:
 	case n.op == opName:
 		a.walkName(n, required)
 	case n.op == opFormula && n.span.N > 0:
 		a.limited = append(a.limited, n.formula.table)
 	case n.op == opFormula && len(n.args) == 0:
-		a.of(n.formula.table).indirect = true
+		a.readOf(n.formula.table).indirect = true
 	case n.last:
-		a.of(a.clockOf(n)).indirect = true
+		a.readOf(a.clockOf(n)).indirect = true
 		return
-	case n.op == opCall && n.fn.id == fnOf: // see KeyUsage
+	case n.op == opCall && n.fn.id == fnOf:
+		// KeyUsage covers the reads of other subjects.
 		return
 	}
 	required = required && slices.Contains([]op{opFormula, opNegate, opAdd, opSubtract, opMultiply, opDivide}, n.op)
@@ -138,21 +167,23 @@ func (a *agedReads) walk(n *node, required bool) {
 
 func (a *agedReads) walkName(n *node, required bool) {
 	table, _ := a.catalog.Table(n.table)
-	switch in, ok := a.catalog.Indicator(table.Slot, n.name); {
+	indicator, ok := a.catalog.Indicator(table.Slot, n.name)
+	switch {
 	case isAttribute(n):
 		if which, _ := attributeOf(n.name); which == ReportDate {
-			a.limited = append(a.limited, a.ownOf(n))
+			a.limited = append(a.limited, a.ownTableAt(n))
 		}
-	case !ok: // the query's date
+	case !ok:
+		// The name is "at", the date of the query.
 	case n.span.N > 0:
 		a.limited = append(a.limited, table)
 	default:
-		read := a.of(table)
+		read := a.readOf(table)
 		if read.name == "" {
 			read.name = n.name
 		}
 		if required {
-			read.required = appendNew(read.required, in.Column)
+			read.required = appendNew(read.required, indicator.Column)
 		}
 	}
 }

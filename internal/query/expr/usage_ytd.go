@@ -4,47 +4,57 @@ import (
 	"slices"
 )
 
-// Mixture is an expression that combines year-to-date values of different periods of the year.
-// These overlap, and differ in their spans.
+// Mixture describes an expression that combines year-to-date values from different periods of the
+// year. This is probably a mistake, because such values overlap and have different spans.
 type Mixture struct {
-	Written   string // "" = there is none
-	Indicator string // as it is written
-	Monthly   bool   // its table has no quarters, and so no sq
-	Rewritten string // the same over single quarters; "" if that takes more than sq around arguments
+	// Written is the spelling of the expression. It is empty if there is no mixture.
+	Written string
+	// Indicator is the spelling of the year-to-date indicator.
+	Indicator string
+	// Monthly is true if the table has no quarters, so that sq is not available.
+	Monthly bool
+	// Rewritten is the same expression over single quarters. It is empty if wrapping the arguments
+	// in sq does not suffice.
+	Rewritten string
 }
 
-// mixesPeriods reports whether a function over time combines the numbers of steps that are not
-// whole years apart. Windows with last, and those of one step, have other notices.
+// mixesPeriods reports whether a function over time combines values from steps that are not whole
+// years apart. It excludes windows with "last" and windows of a single step, which have their own
+// notices.
 func mixesPeriods(n *node) bool {
 	switch n.fn.id {
 	case fnCumsum:
 		return true
 	case fnQoQ, fnChange, fnCAGR:
-		return withinYears(n)
+		return hasPartialYearStep(n)
 	}
-	return n.fn.Window && n.fn.id != fnLast && withinYears(n) && n.span.Months() > n.step().Months()
+	return n.fn.Window && n.fn.id != fnLast && hasPartialYearStep(n) && n.span.Months() > n.step().Months()
 }
 
-func withinYears(n *node) bool { return n.step().Months()%yearMonths != 0 }
+// hasPartialYearStep reports whether the step of a function is not a whole number of years.
+func hasPartialYearStep(n *node) bool { return n.step().Months()%yearMonths != 0 }
 
-// walkMixture walks the arguments of a call that mixesPeriods, and returns its dimension.
-func (w *walkForUsage) walkMixture(n *node, at usageContext) dimension {
-	settled := at.settled
-	if settled && n.fn.id != fnCount && n.fn.id != fnSince { // fy fixes the span of step 0 only
-		at.settled, at.events = false, false
+// walkMixture walks the arguments of a call for which mixesPeriods is true, and returns the
+// dimension of the call.
+func (uc *usageCollector) walkMixture(n *node, ctx usageContext) dimension {
+	settled := ctx.settled
+	// An enclosing fy fixes the span only at step 0.
+	if settled && n.fn.id != fnCount && n.fn.id != fnSince {
+		ctx.settled, ctx.events = false, false
 	}
-	d := w.walkArgs(n, at)
-	w.noteMixture(n, w.clockOf(n), d)
+	d := uc.walkArgs(n, ctx)
+	uc.noteMixture(n, uc.clockOf(n), d)
 	if settled || n.fn.spanless {
 		return nil
 	}
 	return d
 }
 
-// noteShiftedOperand finds a sum or a rate that is written out, such as x + ago(x, 1q). A
-// difference is not reported: it gives the single quarter, except in the first of a fiscal year.
-func (w *walkForUsage) noteShiftedOperand(n *node, left, right dimension) {
-	shifts := func(arg *node) bool { return arg.op == opCall && arg.fn.id == fnAgo && withinYears(arg) }
+// noteShiftedOperand detects a mixture that is written as a sum or a quotient, such as x + ago(x,
+// 1q). A difference is not reported, because it gives the single quarter in all but the first
+// quarter of a fiscal year.
+func (uc *usageCollector) noteShiftedOperand(n *node, left, right dimension) {
+	shifts := func(arg *node) bool { return arg.op == opCall && arg.fn.id == fnAgo && hasPartialYearStep(arg) }
 	i := slices.IndexFunc(n.args, shifts)
 	if i < 0 {
 		return
@@ -56,23 +66,25 @@ func (w *walkForUsage) noteShiftedOperand(n *node, left, right dimension) {
 	if other.op == opCall && other.fn.id == fnAgo {
 		other = other.args[0]
 	}
-	if len(left) > 0 && len(right) > 0 && spelled(other) == spelled(shifted.args[0]) {
-		w.noteMixture(n, w.clockOf(shifted), left)
+	if len(left) > 0 && len(right) > 0 && canonicalText(other) == canonicalText(shifted.args[0]) {
+		uc.noteMixture(n, uc.clockOf(shifted), left)
 	}
 }
 
-// noteMixture records a node that combines the steps of a clock, if their values are year to date.
-func (w *walkForUsage) noteMixture(n *node, clock Table, d dimension) {
-	i, found := d.find(spanPower{table: clock.Slot, kind: YTD}), &w.tables[0].YearToDate
+// noteMixture records a node that combines the steps of a clock, if their values are year-to-date
+// values. Only the first mixture of a query is recorded.
+func (uc *usageCollector) noteMixture(n *node, clock Table, d dimension) {
+	i := d.find(spanPower{table: clock.Slot, kind: YTD})
+	found := &uc.tables[0].YearToDate
 	if i < 0 || clock.Daily || found.Written != "" {
 		return
 	}
-	*found = Mixture{Written: spelled(n), Indicator: d[i].name, Monthly: clock.Monthly}
+	*found = Mixture{Written: canonicalText(n), Indicator: d[i].name, Monthly: clock.Monthly}
 	switch {
-	case n.op != opCall || slices.ContainsFunc(n.args, func(arg *node) bool { return !w.isFlow(arg) }):
+	case n.op != opCall || slices.ContainsFunc(n.args, func(arg *node) bool { return !uc.isFlow(arg) }):
 	case n.fn.id == fnSum && n.span.Months() == yearMonths && n.step().Months() == quarterMonths:
-		found.Rewritten = "ttm(" + spelled(n.args[0]) + ")"
+		found.Rewritten = "ttm(" + canonicalText(n.args[0]) + ")"
 	default:
-		found.Rewritten = spelled(w.inQuarters(*n))
+		found.Rewritten = canonicalText(uc.inQuarters(*n))
 	}
 }

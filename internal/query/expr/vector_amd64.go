@@ -2,10 +2,12 @@ package expr
 
 import "golang.org/x/sys/cpu"
 
-// The functions here do the first part of a loop with AVX2, and return how many values that was.
-// The caller's loop does the rest, and would give the same bits.
+// Each function in this file runs the first part of a loop with AVX2, and returns the number of
+// values that it has processed. The caller's scalar loop processes the remaining values. Both loops
+// give the same bits.
 
-// arithmeticVectors adds, subtracts or multiplies.
+// arithmeticVectors is the vector loop of frame.arithmetic, for addition, subtraction and
+// multiplication.
 func arithmeticVectors(in *instruction, dst, a, b []float64) int {
 	n := len(dst) &^ 3
 	switch {
@@ -23,7 +25,7 @@ func arithmeticVectors(in *instruction, dst, a, b []float64) int {
 	return n
 }
 
-// splitVectors is the loop of narrowSum.
+// splitVectors is the vector loop of narrowSum.
 func splitVectors(x []float64, least uint64, splitter float64, dst *splitSums) int {
 	n := len(x) &^ 7
 	if !cpu.X86.HasAVX2 || n == 0 {
@@ -33,7 +35,8 @@ func splitVectors(x []float64, least uint64, splitter float64, dst *splitSums) i
 	return n
 }
 
-// squareVectors is the loop of deviations, for windows of one length.
+// squareVectors is the vector loop of reducerState.deviations. All windows must have the same
+// length.
 func squareVectors(x *[lanes][]float64, total, squares *[lanes]float64) int {
 	n := len(x[0]) &^ 1
 	if !cpu.X86.HasAVX2 || n == 0 {
@@ -43,7 +46,7 @@ func squareVectors(x *[lanes][]float64, total, squares *[lanes]float64) int {
 	return n
 }
 
-// placeVectors is the loop of place.
+// placeVectors is the vector loop of window.percentile.
 func placeVectors(x []float64, dst *placing) int {
 	n := len(x) &^ 3
 	if !cpu.X86.HasAVX2 || n == 0 {
@@ -53,7 +56,8 @@ func placeVectors(x []float64, dst *placing) int {
 	return n
 }
 
-// maxCounted returns the length up to which place is faster than keeping a window sorted.
+// maxCounted returns the window length up to which counting in each window is faster than keeping
+// the window sorted.
 func maxCounted() int32 {
 	if cpu.X86.HasAVX2 {
 		return 32 * shortWindow

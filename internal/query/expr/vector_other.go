@@ -2,7 +2,8 @@
 
 package expr
 
-// Other processors leave all values to the portable loops.
+// Processors other than amd64 have no vector code. These stubs process no values, and leave all
+// work to the portable loops of their callers.
 
 func arithmeticVectors(*instruction, []float64, []float64, []float64) int { return 0 }
 
@@ -10,11 +11,13 @@ func splitVectors([]float64, uint64, float64, *splitSums) int { return 0 }
 
 func squareVectors(_ *[lanes][]float64, _, _ *[lanes]float64) int { return 0 }
 
-func (*reducer) reduceRuns(_ *window, _, _ []float64, windows []Window, _ []float64) []Window {
+func (*reducerState) reduceRuns(_ *window, _, _ []float64, windows []Window, _ []float64) []Window {
 	return windows
 }
 
-func (*reducer) shortRunMoments(_ *window, _, _ []float64, _ Window, _ []float64) bool { return false }
+func (*reducerState) shortRunMoments(_ *window, _, _ []float64, _ Window, _ []float64) bool {
+	return false
+}
 
 func placeVectors([]float64, *placing) int { return 0 }
 

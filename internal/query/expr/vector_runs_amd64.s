@@ -270,7 +270,7 @@ step:
 	VSUBPD  squares, Y6, Y6; \
 	REJECT(Y6, NOT_AT_LEAST, Y14)
 
-// CENTER_PAIRS leaves xy, xx and yy of ofTotals in Y0, Y1 and Y2.
+// CENTER_PAIRS leaves xy, xx and yy of totalsResult in Y0, Y1 and Y2.
 #define CENTER_PAIRS \
 	CENTER(R8, R10, Y3, Y1); \
 	CENTER(R9, R11, Y4, Y2); \

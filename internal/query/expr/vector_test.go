@@ -40,7 +40,7 @@ func TestVectorArithmeticHasTheBitsOfTheScalarOne(t *testing.T) {
 
 func TestVectorWindowsHaveTheBitsOfSingleOnes(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(3, 4))
-	var r reducer
+	var r reducerState
 	for range 500 {
 		length, w := int32(longWindow+rnd.IntN(40)), windowOf("stdev", 2, 0)
 		x, dst := vectorValues(rnd, int(length)*(lanes+1)), make([]float64, lanes+1)
@@ -54,7 +54,7 @@ func TestVectorWindowsHaveTheBitsOfSingleOnes(t *testing.T) {
 				t.Fatalf("the deviation of %v is %v, want %v", x[one.From:one.To], dst[one.Row], want)
 			}
 		}
-		var want sum
+		var want exactSum
 		for _, v := range x {
 			if !math.IsNaN(v) {
 				want.add(v)

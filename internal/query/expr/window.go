@@ -7,45 +7,57 @@ import (
 	"slices"
 )
 
-// window is a compiled function over time: a walk, the instructions that run on its steps, and how
-// the values of a row's steps are reduced to one.
+// window is a compiled function over time. It consists of a walk, the instructions that run on the
+// steps of the walk, and the function that reduces the values of a row's steps to one result.
 type window struct {
-	walk  Walk
-	daily bool  // the clock is a daily table
-	args  *code // keeps the arguments, as numbers
-	fn    functionID
-	row   *function // of a function with a reducer
-	need  int       // the minimum number of values
-	param float64   // the fraction of quantile; the weight of the newest value in ema and rma
-	// nth is the step whose value fnAgo takes. -n is the last step of a window with more than n.
+	walk Walk
+	// daily is true if the clock is a daily table.
+	daily bool
+	// args computes the arguments of the function. Its outputs are numbers.
+	args *instructionList
+	fn   functionID
+	// function is set if the function has a reducer.
+	function *function
+	// minValues is the minimum number of values for a result.
+	minValues int
+	// param is the fraction for quantile, the weight of the newest value for ema and rma, or 1 for
+	// "ties = first".
+	param float64
+	// nth is the step whose value fnAgo takes. A negative value -n selects the oldest step,
+	// provided that the window has more than n steps.
 	nth int
-	// firstDirect gives the newest window of a chain the bits that it has alone, as after a tick.
+	// firstDirect is true if the newest window of a chain is computed directly. It then has the
+	// same bits as after a tick, when it is computed alone.
 	firstDirect bool
 
-	key     *computedKey // in a call to of(); nil = the key is Walk.Subject
-	keyTree *node        // until key is compiled
-	keyItem int          // the item that has keyTree
+	// key is the computed key in a call to of(). If it is nil, the key is Walk.Subject.
+	key *computedKey
+	// keyTree holds the expression of the key until compileKey compiles it.
+	keyTree *node
+	// keyItem is the index of the item that contains keyTree.
+	keyItem int
 }
 
-// step returns a window without arguments that picks step k of w.
-func (w *window) step(k int) *window {
+// pickStep returns a window without arguments that picks step k of w.
+func (w *window) pickStep(k int) *window {
 	one := &window{walk: w.walk, daily: w.daily, fn: fnAgo}
 	if w.walk.Kind == Counted {
 		one.walk.Skip, one.walk.Count = k, 1
 	} else {
-		one.walk.Whole, one.nth = false, k
+		one.walk.Whole = false
+		one.nth = k
 	}
 	return one
 }
 
-// describe appends everything that decides the result, except the arguments.
+// describe appends everything that determines the result of the window, except its arguments.
 func (w *window) describe(dst []byte) []byte {
 	walk := w.walk
 	walk.Cost, walk.Subject = 0, ""
-	if w.row != nil {
-		dst = append(dst, w.row.Name...)
+	if w.function != nil {
+		dst = append(dst, w.function.Name...)
 	}
-	return fmt.Appendf(dst, "%v %q %d %d %v %d;", walk, w.walk.Subject, w.fn, w.need, w.param, w.nth)
+	return fmt.Appendf(dst, "%v %q %d %d %v %d;", walk, w.walk.Subject, w.fn, w.minValues, w.param, w.nth)
 }
 
 // identity returns a text that is equal for equal windows of one program.
@@ -54,35 +66,41 @@ func (w *window) identity() string {
 	if w.key != nil {
 		text = append(text, w.key.identity()...)
 	}
-	for i := range w.args.list {
-		text = binary.AppendVarint(w.args.list[i].key(text), int64(w.args.list[i].dst))
+	for i := range w.args.instructions {
+		text = binary.AppendVarint(w.args.instructions[i].appendKey(text), int64(w.args.instructions[i].dst))
 	}
-	sum := sha256.Sum256(fmt.Append(text, w.args.kept))
+	sum := sha256.Sum256(fmt.Append(text, w.args.outputs))
 	return string(sum[:])
 }
 
 // windowState is the working memory of a window.
 type windowState struct {
-	frame   *frame
-	walk    Walk      // under way
-	results []float64 // by row, if the rows are the steps of another window
-	open    []bool    // by row: its streak has not ended yet
-	key     *keyState // nil unless the key is computed
+	frame *frame
+	// walk is the walk that is in progress.
+	walk Walk
+	// results holds the result for each row if the rows are the steps of an outer window.
+	results []float64
+	// open marks the rows whose streak has not ended yet.
+	open []bool
+	// key is nil unless the key is computed.
+	key *keyState
 }
 
-// A streak is first looked for in so many steps, and in a multiple of them while it does not end.
-const firstStreak, streakGrowth = 8, 8
+// A streak is first searched for in initialStreakSteps steps. While it has not ended, the number of
+// steps grows by the factor streakGrowth.
+const initialStreakSteps, streakGrowth = 8, 8
 
-// window computes a function over time for all rows of a walker.
-func (m *Machine) window(w *window, state *windowState, rows Walker, dst []float64) []float64 {
+// computeWindow computes a function over time for all rows of a walker.
+func (m *Machine) computeWindow(w *window, state *windowState, rows Walker, dst []float64) []float64 {
 	fillMissing(dst)
 	m.beginWalk(w, state)
 	m.walk(w, state, rows, nil, dst)
 	if w.fn != fnStreak {
 		return dst
 	}
-	state.open = sized(state.open, len(dst))
-	for longer := &state.walk; ; {
+	state.open = resized(state.open, len(dst))
+	longer := &state.walk
+	for {
 		for i, length := range dst {
 			state.open[i] = length == float64(longer.Count)
 		}
@@ -96,14 +114,16 @@ func (m *Machine) window(w *window, state *windowState, rows Walker, dst []float
 
 func fillMissing(dst []float64) {
 	for filled := 0; filled < len(dst); {
-		filled += copy(dst[filled:], nowhere[:])
+		filled += copy(dst[filled:], allMissing[:])
 	}
 }
 
+// beginWalk initializes state.walk for a window.
 func (m *Machine) beginWalk(w *window, state *windowState) {
 	state.walk = w.walk
-	state.walk.Least = w.need
-	state.walk.Vectors = len(w.args.windows) + w.args.keyVectors() + len(m.values) + 1 // the reducer has one too
+	state.walk.Least = w.minValues
+	// The final 1 is the vector that the reducer uses.
+	state.walk.Vectors = len(w.args.windows) + w.args.keyVectors() + len(m.values) + 1
 	if w.key != nil {
 		state.walk.Keys = &state.key.rows
 	}
@@ -113,66 +133,77 @@ func (m *Machine) beginWalk(w *window, state *windowState) {
 func (m *Machine) walk(w *window, state *windowState, rows Walker, wanted []bool, dst []float64) {
 	for first := 0; first < len(dst); {
 		var steps Steps
-		if steps, first = rows.Walk(&state.walk, first, wanted); len(steps.Windows()) > 0 && !m.reduceStored(w, steps, dst) {
+		steps, first = rows.Walk(&state.walk, first, wanted)
+		if len(steps.Windows()) == 0 {
+			continue
+		}
+		reduced := m.reduceStored(w, steps, dst)
+		if !reduced {
 			x, y := m.argumentsOf(w, state, steps)
 			m.reducer.reduce(w, x, y, steps.Windows(), dst)
 		}
 	}
 }
 
-// column returns the only instruction of a window whose argument is an indicator, or else nil.
-func (w *window) column() *instruction {
-	if list := w.args.list; len(list) == 1 && list[0].code == codeColumn && len(w.args.kept) == 1 {
+// soleColumn returns the instruction that reads the window's argument if the argument is a plain
+// indicator. Otherwise it returns nil.
+func (w *window) soleColumn() *instruction {
+	if list := w.args.instructions; len(list) == 1 && list[0].code == codeColumn && len(w.args.outputs) == 1 {
 		return &list[0]
 	}
 	return nil
 }
 
-// reduceStored reduces the windows of an indicator where the source has them, and reports whether
-// it could. Deviations gain more from being computed together, and a window of one step may stand
-// for several rows.
+// reduceStored reduces the windows of a plain indicator directly from storage, without copying the
+// values. It reports whether it could. It leaves out standard deviations, which gain more from
+// being computed together, and reducers over a single step, whose window may stand for several
+// rows.
 func (m *Machine) reduceStored(w *window, steps Steps, dst []float64) bool {
-	in := w.column()
+	in := w.soleColumn()
 	source, ok := steps.(StoredSteps)
-	suits := w.fn == fnAgo && w.nth == 0 || w.row != nil && !w.isDeviation() && (w.walk.Count > 1 || w.walk.Kind == Dated)
+	picksNewest := w.fn == fnAgo && w.nth == 0
+	reducesSeveralSteps := w.function != nil && !w.isDeviation() && (w.walk.Count > 1 || w.walk.Kind == Dated)
+	suits := picksNewest || reducesSeveralSteps
 	if !ok || in == nil || !suits || !source.Stored(in.place, in.operand) {
 		return false
 	}
-	m.values[0] = sized(m.values[0], steps.Len())
-	for i, of := range steps.Windows() {
-		if x := source.Borrow(i, in.operand, m.values[0]); w.fn == fnAgo {
-			copy(dst[of.Row:], x[:1+of.More])
-		} else if len(x) >= w.need {
-			dst[of.Row] = w.row.reducer.direct(&m.reducer, w, x, m.reducer.second(w, x, nil))
+	m.values[0] = resized(m.values[0], steps.Len())
+	for i, bounds := range steps.Windows() {
+		x := source.Borrow(i, in.operand, m.values[0])
+		if w.fn == fnAgo {
+			copy(dst[bounds.Row:], x[:1+bounds.More])
+		} else if len(x) >= w.minValues {
+			dst[bounds.Row] = w.function.reducer.direct(&m.reducer, w, x, m.reducer.secondArgument(w, x, nil))
 		}
 	}
 	return true
 }
 
-// arguments evaluates the arguments of a window for all steps. Nested windows come first, and are
-// computed for all steps at once, so that they slide across blocks.
-func (m *Machine) arguments(w *window, state *windowState, steps Steps) {
-	f, n := m.ready(&state.frame, w.args), steps.Len()
-	f.stepping = true
+// evaluateArguments stores the arguments of a window at all steps in m.values. It first computes
+// the nested windows for all steps at once, so that they can slide across block boundaries.
+func (m *Machine) evaluateArguments(w *window, state *windowState, steps Steps) {
+	f, n := m.readyFrame(&state.frame, w.args), steps.Len()
+	f.onSteps = true
 	for i, nested := range w.args.windows {
-		of := &f.windows[i]
-		of.results = m.windowOfSteps(nested, of, steps, m.borrow(n))
+		nestedState := &f.windows[i]
+		nestedState.results = m.windowOfSteps(nested, nestedState, steps, m.borrow(n))
 	}
 	defer m.giveBack(f.windows)
 	m.values[1] = m.values[1][:0]
-	for i := range w.args.kept {
-		m.values[i] = sized(m.values[i], n)
+	for i := range w.args.outputs {
+		m.values[i] = resized(m.values[i], n)
 	}
-	if in := w.column(); in != nil {
-		steps.Column(in.place, in.operand, m.values[0]) // it needs no registers
+	if in := w.soleColumn(); in != nil {
+		// A plain indicator needs no registers.
+		steps.Column(in.place, in.operand, m.values[0])
 		return
 	}
-	for number := 0; number*BlockSize < n; number++ {
-		f.block = steps.Block(number)
-		m.vary(f, w.args, number, &f.block)
+	for blockIndex := 0; blockIndex*BlockSize < n; blockIndex++ {
+		f.block = steps.Block(blockIndex)
+		m.runBlock(f, w.args, blockIndex, &f.block)
 		gaps := f.block.Members != FirstBits(f.block.Len)
-		for i, register := range w.args.kept {
-			values := m.values[i][number*BlockSize:][:f.block.Len]
+		for i, register := range w.args.outputs {
+			values := m.values[i][blockIndex*BlockSize:][:f.block.Len]
 			copy(values, f.numbers[register])
 			for k := 0; gaps && k < len(values); k++ {
 				if !f.block.Members.Has(k) {
@@ -184,99 +215,108 @@ func (m *Machine) arguments(w *window, state *windowState, steps Steps) {
 	f.block = Block{}
 }
 
-// borrow returns memory for the results of a nested window. All windows of a machine share it, so
-// that it does not grow with their number.
+// borrow returns a buffer for the results of a nested window. All windows of a machine share these
+// buffers, so that the memory does not grow with the number of windows.
 func (m *Machine) borrow(n int) (results []float64) {
 	if last := len(m.spare) - 1; last >= 0 {
-		results, m.spare = m.spare[last], m.spare[:last]
+		results = m.spare[last]
+		m.spare = m.spare[:last]
 	}
-	return sized(results, n)
+	return resized(results, n)
 }
 
+// giveBack returns the buffers of nested windows to m.spare.
 func (m *Machine) giveBack(nested []windowState) {
 	for i := len(nested) - 1; i >= 0; i-- {
-		m.spare, nested[i].results = append(m.spare, nested[i].results), nil
+		m.spare = append(m.spare, nested[i].results)
+		nested[i].results = nil
 	}
 }
 
-// ready returns the frame of a list that runs on demand, with the uniform values of the current
-// run.
-func (m *Machine) ready(at **frame, c *code) *frame {
-	if *at == nil {
-		*at = m.takeFrame(c)
+// readyFrame returns the frame of a list that runs on demand. It allocates the frame in *slot on
+// first use, and computes the uniform instructions once for each run.
+func (m *Machine) readyFrame(slot **frame, il *instructionList) *frame {
+	if *slot == nil {
+		*slot = m.takeFrame(il)
 	}
-	f := *at
-	if f.run != m.runs {
-		f.run = m.runs
-		m.uniform(f, c)
+	f := *slot
+	if f.run != m.runCount {
+		f.run = m.runCount
+		m.runUniform(f, il)
 	}
 	return f
 }
 
-// packed numbers the texts and sets of a run, so that windows can treat them as numbers. A text is
-// a set of one.
-type packed struct {
+// textInterner assigns numbers to the texts and sets of a run, so that windows and groups can treat
+// them as numbers. A text is stored as a set with one element.
+type textInterner struct {
+	// numbers maps the encoding of a set to its index in sets.
 	numbers map[string]float64
 	sets    [][]string
-	key     []byte
+	// key is scratch space for that encoding.
+	key []byte
 }
 
-func (p *packed) reset() {
-	clear(p.numbers)
-	clear(p.sets)
-	p.sets = p.sets[:0]
+func (t *textInterner) reset() {
+	clear(t.numbers)
+	clear(t.sets)
+	t.sets = t.sets[:0]
 }
 
-func (p *packed) number(set []string) float64 {
+// number interns a set and returns its number. The number is missing if the set or the text is
+// missing.
+func (t *textInterner) number(set []string) float64 {
 	if len(set) == 0 || set[0] == "" {
 		return missing
 	}
-	p.key = p.key[:0]
+	t.key = t.key[:0]
 	for _, text := range set {
-		p.key = append(binary.AppendUvarint(p.key, uint64(len(text))), text...)
+		t.key = append(binary.AppendUvarint(t.key, uint64(len(text))), text...)
 	}
-	n, ok := p.numbers[string(p.key)]
+	n, ok := t.numbers[string(t.key)]
 	if !ok {
-		if p.numbers == nil {
-			p.numbers = map[string]float64{}
+		if t.numbers == nil {
+			t.numbers = map[string]float64{}
 		}
-		n = float64(len(p.sets))
-		p.numbers[string(p.key)], p.sets = n, append(p.sets, slices.Clone(set))
+		n = float64(len(t.sets))
+		t.numbers[string(t.key)] = n
+		t.sets = append(t.sets, slices.Clone(set))
 	}
 	return n
 }
 
 // pack executes codePack.
-func (p *packed) pack(f *frame, in *instruction, n int) {
-	dst := f.own.numbers[in.dst][:n]
+func (t *textInterner) pack(f *frame, in *instruction, n int) {
+	dst := f.storage.numbers[in.dst][:n]
 	for i := range dst {
 		if Type(in.operand) == Set {
-			dst[i] = p.number(f.sets[in.args[0]].Of(i))
+			dst[i] = t.number(f.sets[in.args[0]].Of(i))
 		} else {
-			dst[i] = p.number(f.texts[in.args[0]][i : i+1])
+			dst[i] = t.number(f.texts[in.args[0]][i : i+1])
 		}
 	}
 	f.numbers[in.dst] = dst
 }
 
 // unpack executes codeUnpack.
-func (p *packed) unpack(f *frame, in *instruction, n int) {
+func (t *textInterner) unpack(f *frame, in *instruction, n int) {
 	numbers := f.numbers[in.args[0]][:n]
 	if in.bank == bankTexts {
-		dst := f.own.texts[in.dst][:n]
+		dst := f.storage.texts[in.dst][:n]
 		for i, number := range numbers {
-			if dst[i] = ""; number == number {
-				dst[i] = p.sets[int(number)][0]
+			dst[i] = ""
+			if number == number {
+				dst[i] = t.sets[int(number)][0]
 			}
 		}
 		f.texts[in.dst] = dst
 		return
 	}
-	dst := &f.own.sets[in.dst]
+	dst := &f.storage.sets[in.dst]
 	dst.Reset()
 	for _, number := range numbers {
 		if number == number {
-			dst.texts = append(dst.texts, p.sets[int(number)]...)
+			dst.texts = append(dst.texts, t.sets[int(number)]...)
 		}
 		dst.End()
 	}

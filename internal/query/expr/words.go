@@ -7,8 +7,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 )
 
-// Words returns what an expression may have besides names of the catalog: functions, attributes
-// and reserved words, each in the order of their letters.
+// Words returns the built-in names of the language: the functions, the attributes and the reserved
+// words. Each list is sorted.
 func Words() (functionNames, attributeNames, reservedWords []string) {
 	for _, a := range attributes {
 		attributeNames = append(attributeNames, a.name)
