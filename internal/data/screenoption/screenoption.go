@@ -1,15 +1,14 @@
-// Package screenoption declares the options that all kinds of screen share. The flags of the
-// commands, the shell's completion, the JSON of requests, catalogs and exports, and OpenAPI all
-// read its table.
+// Package screenoption declares the options that all kinds of screen share, and the fields of a
+// saved screen. The flags of the commands, the shell's completion, the JSON of requests, catalogs
+// and exports, and OpenAPI all read its tables.
 package screenoption
 
 import (
-	"fmt"
 	"iter"
-	"reflect"
 	"strings"
 	"unicode"
 
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -42,17 +41,10 @@ func (o *Option) Flag() string { return strings.ReplaceAll(o.Name, "_", "-") }
 
 // Text returns the option's value as its flag takes it; "" = it is not set.
 func (o *Option) Text(q *protocol.Screen) string {
-	switch field := o.Field(q).(type) {
-	case *[]string:
-		return strings.Join(*field, ",")
-	case *string:
-		return *field
-	default:
-		if v := reflect.ValueOf(field).Elem(); !v.IsZero() {
-			return fmt.Sprint(v)
-		}
-		return ""
+	if params, ok := o.Field(q).(*protocol.Params); ok {
+		return string(*params)
 	}
+	return schema.Field{Value: o.Field(q)}.Text()
 }
 
 // Expression returns the option of a name or flag if it is an expression, and otherwise nil.

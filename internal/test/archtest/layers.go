@@ -23,6 +23,7 @@ var layers = []layer{
 	{"telemetry", []string{"internal/telemetry"}},
 	{"security", []string{"internal/security"}},
 	{"operating system", []string{"internal/sys"}},
+	{"schema", []string{"internal/schema"}},
 	{"protocol", []string{"protocol"}},
 	{"base", []string{"internal/base"}},
 }

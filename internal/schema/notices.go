@@ -1,0 +1,31 @@
+package schema
+
+import "github.com/kamaitachi/kamaitachi/protocol"
+
+// Notices has the headline of each notice, by its code.
+var Notices = map[string]string{
+	protocol.NoticeArbitraryCut:      "Holdings chosen by their keys",
+	protocol.NoticeAssumedFiscalYear: "Assumed fiscal year",
+	protocol.NoticeDataLate:          "Data is late",
+	protocol.NoticeFeedStopped:       "A feed is delayed",
+	protocol.NoticeIntraday:          "Several reports in one day",
+	protocol.NoticeLateRanks:         "Ranks of late reports",
+	protocol.NoticeLookAhead:         "Not yet known on that date",
+	protocol.NoticeMissingData:       "Most subjects lack data",
+	protocol.NoticeMixedSpans:        "Periods of different lengths",
+	protocol.NoticeMixedTypes:        "Reports of different types",
+	protocol.NoticeMovedMidnight:     "A midnight read as a whole day",
+	protocol.NoticeNodeBehind:        "The node is behind",
+	protocol.NoticeOldWindow:         "A window that ended long ago",
+	protocol.NoticeOneStep:           "A window of one step",
+	protocol.NoticeSameDay:           "Perhaps published later that day",
+	protocol.NoticeStale:             "Old reports",
+	protocol.NoticeStaleUniverse:     "Old reports",
+	protocol.NoticeTruncated:         "Rows left out",
+	protocol.NoticeUnadjustedPrice:   "Prices that look unadjusted",
+	protocol.NoticeUnknownKey:        "A key without a subject",
+	protocol.NoticeUnknownSubjects:   "A key without a subject",
+	protocol.NoticeWarmUp:            "First periods without history",
+	protocol.NoticeYearToDate:        "Year-to-date values combined",
+	protocol.NoticeZeroPrice:         "A last price of 0",
+}
