@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -119,17 +119,6 @@ func (c *catalogParser) readTable(s parsedSection, name string) error {
 				return c.refuse(s.name, v, "a report type", err)
 			}
 			t.DefaultReportType = v.text
-		case "series":
-			series, err := protocol.ParseSeries(v.text)
-			if err != nil {
-				return c.refuse(s.name, v, "the series", err)
-			}
-			t.Series = series.String()
-		case "cadence":
-			var err error
-			if t.Cadence, err = protocol.ParseCadence(v.text); err != nil {
-				return c.refuse(s.name, v, "the cadence", err)
-			}
 		default:
 			if err := c.readSetting(s.name, v, &t); err != nil {
 				return err
@@ -151,30 +140,13 @@ func (c *catalogParser) readTable(s parsedSection, name string) error {
 }
 
 // readSetting reads one of the other keys of [table.NAME].
-func (c *catalogParser) readSetting(section string, v parsedValue, t *protocol.Table) (err error) {
-	switch v.key {
-	case "keep":
-		t.Keep = v.text
-		_, err = protocol.ParseRetention(v.text)
-	case "report_types":
-		t.ReportTypes, err = protocol.ParseReportTypes(v.text)
-	case "amendments":
-		t.Amendments, err = protocol.ParseAmendments(v.text)
-	case "splits":
-		t.Splits = v.text
-	case "placement":
-		t.Placement, err = protocol.ParsePlacement(v.text)
-	case "market_zone":
-		if v.text != protocol.NoSetting {
-			t.MarketZone = v.text
-			_, err = marketzone.Load(v.text)
-		}
-	default:
-		return c.fault(section, v.key, fmt.Errorf("%w; expected number, default_report_type, series, cadence, keep, report_types, amendments, "+
-			"splits, placement or market_zone", ErrUnknownKey))
+func (c *catalogParser) readSetting(section string, v parsedValue, t *protocol.Table) error {
+	keys := schema.INIKeys()
+	if !slices.Contains(keys, v.key) {
+		return c.fault(section, v.key, fmt.Errorf("%w; expected number, default_report_type, %s", ErrUnknownKey, schema.Or(keys)))
 	}
-	if err != nil {
-		return c.refuse(section, v, "the setting", err)
+	if err := schema.ParseINI(t, v.key, v.text); err != nil {
+		return c.refuse(section, v, "the "+v.key, err)
 	}
 	return nil
 }

@@ -1,6 +1,9 @@
 package replica
 
-import "github.com/kamaitachi/kamaitachi/protocol"
+import (
+	"github.com/kamaitachi/kamaitachi/internal/schema"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
 
 // Memory of the parts of a write besides the bytes of their texts and values: their structs,
 // rounded.
@@ -83,8 +86,12 @@ func subjectSize(s *protocol.Subject) int {
 }
 
 func tableSize(t *protocol.Table) int {
-	n := sizeTable + len(t.Name) + len(t.DefaultReportType) + len(t.Series) + len(t.Keep) + len(t.Splits) + len(t.MarketZone) + texts(t.ReportTypes)
-	n += len(t.RowsTable)
+	n := sizeTable + len(t.Name) + len(t.DefaultReportType) + texts(t.ReportTypes)
+	for _, s := range schema.Settings {
+		if text, ok := s.Of(t).Value.(*string); ok {
+			n += len(*text)
+		}
+	}
 	for i := range t.Indicators {
 		ind := &t.Indicators[i]
 		n += 4*sizeString + len(ind.ID) + len(ind.Code) + len(ind.Title) + len(ind.Unit) + len(ind.Format)

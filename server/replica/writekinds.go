@@ -7,6 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -44,9 +45,7 @@ var writeKinds = withLanguageKinds([]writeKind{
 
 // addedBy060 reports whether a write uses anything that release 0.5.0 lacks.
 func addedBy060(w *protocol.Write) bool {
-	return w.Tables != nil && slices.ContainsFunc(w.Tables.Tables, func(t protocol.Table) bool {
-		return t.LocalMidnights || t.NoLocalMidnights || t.RowsTable != ""
-	})
+	return w.Tables != nil && slices.ContainsFunc(w.Tables.Tables, func(t protocol.Table) bool { return schema.UsesRelease(&t, "0.6.0") })
 }
 
 // addedBy050 reports whether a write uses anything that release 0.4.0 lacks.

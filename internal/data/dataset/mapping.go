@@ -9,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/conf/maps"
 	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"gopkg.in/ini.v1"
 )
@@ -187,7 +188,7 @@ var fixedKeys = map[string]string{
 	"ignore":       "columns",
 	"optional":     "columns",
 	"vendor":       "title columns unless note", // package vendors reads it
-	"table":        "series cadence keep report_types amendments splits placement market_zone",
+	"table":        strings.Join(schema.INIKeys(), " "),
 }
 
 // freeSections are those with keys of the user's choice.
