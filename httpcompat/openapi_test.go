@@ -99,7 +99,7 @@ func TestOpenAPIQueryParameters(t *testing.T) {
 
 func TestOpenAPIFieldsOfWrites(t *testing.T) {
 	schemas := readDescription(t).Components.Schemas
-	for _, name := range []string{"RemoveRequest", "RenameRequest", "SaveRequest", "SubjectUpdate", "TableUpdate", "IndicatorUpdate",
+	for _, name := range []string{"RemoveRequest", "RenameRequest", "SaveRequest", "SubjectUpdate", "TableUpdate", "IndicatorUpdate", "Formula", "Calendar", "SavedScreen",
 		"Selection", "ScreenQuery", "Universe", "ScreenColumn", "ExplainQuery", "GroupsQuery", "ReturnsQuery", "SortKey", "TopPer", "UndoRequest"} {
 		if diff := cmp.Diff(decode.Fields(name), slices.Sorted(maps.Keys(schemas[name].Properties))); diff != "" {
 			t.Errorf("%s: read -, described +:\n%s", name, diff)

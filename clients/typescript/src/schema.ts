@@ -534,6 +534,31 @@ export interface components {
             /** @description The portfolio, the benchmark and each quantile */
             summary: components["schemas"]["ReturnsRow"][];
         };
+        /** @description When the subjects of a table trade, and when their data is expected (docs/reference/catalog.md#calendars) */
+        Calendar: {
+            /** @description Days such as 2027-01-01, and ranges such as 2027-02-05..2027-02-12 */
+            closed?: string[];
+            /** @description The time by which some subject has the report of an open day, such as 18:30 */
+            due?: string;
+            /** @description The longest time without a changed value during the hours, such as 5m */
+            every?: string;
+            /** @description The hours of an open day, such as 09:30-11:30, 13:00-15:00; absent = the whole day */
+            hours?: string;
+            /** @description Unique in its table */
+            name: string;
+            /** @description The hours of short days, by day */
+            short?: {
+                [key: string]: string;
+            };
+            /** @description One kind of tag with one value, which selects the subjects; absent = the whole table */
+            tag?: {
+                [key: string]: string;
+            };
+            /** @description The open days of a week, such as mon-thu, sun; absent = mon-fri */
+            weekdays?: string;
+            /** @description The IANA time zone of its days and times */
+            zone: string;
+        };
         ChangeEvent: {
             applied_index: number;
             changes: components["schemas"]["RowChange"][];
@@ -941,7 +966,7 @@ export interface components {
              * @enum {string}
              */
             kind?: "stock" | "ytd" | "flow" | "ratio";
-            /** @description Present if its values are per share, and so adjusted for splits */
+            /** @description True if its values are per share, and so adjusted for splits. False appears only beside a unit that ends in /share */
             per_share?: boolean;
             /** @description Present if the indicator was deleted */
             retired?: boolean;
@@ -1022,7 +1047,7 @@ export interface components {
         };
         /** @description The result is valid, but probably not what was meant; see docs/reference/notices.md */
         Notice: {
-            /** @description mixed_spans, mixed_types, look_ahead, stale, stale_universe, assumed_fiscal_year, one_step, old_window, intraday, unknown_key, unknown_subjects, missing_data, unadjusted_price, zero_price, feed_stopped, data_late, node_behind or truncated; later versions may add codes */
+            /** @description arbitrary_cut, assumed_fiscal_year, data_late, feed_stopped, intraday, late_ranks, look_ahead, missing_data, mixed_spans, mixed_types, moved_midnight, node_behind, old_window, one_step, same_day, stale, stale_universe, truncated, unadjusted_price, unknown_key, unknown_subjects, warm_up, year_to_date or zero_price; later versions may add codes */
             code: string;
             /**
              * Format: int64
@@ -1837,63 +1862,70 @@ export interface components {
         };
         Table: {
             /**
-             * @description Present if a later declaration inherits the values that it lacks
+             * @description Rule for a later declaration: merge inherits the values that it lacks, replace does not; absent = replace
              * @enum {string}
              */
             amendments?: "merge";
             /**
-             * @description Reporting frequency; absent = quarter
+             * @description Reporting frequency: quarter, month or day; absent = quarter
              * @enum {string}
              */
             cadence?: "month" | "day";
+            /** @description Absent = none */
+            calendars?: components["schemas"]["Calendar"][];
             default_report_type: string;
             /** @description Absent = none */
             formulas?: components["schemas"]["Formula"][];
             indicators: components["schemas"]["Indicator"][];
-            /** @description The retention, such as 10y; absent = all reports are kept */
+            /** @description Drop reports that are older than this span before the newest one, now and later: 90d, 18m, 8q, 10y; absent = keep all */
             keep?: string;
-            /** @description Present if each report date stands for the start of its day in the market zone, as on the legacy server */
+            /** @description True if each report date stands for the start of its day in the market zone, as on the legacy server; absent = false */
             local_midnights?: boolean;
-            /** @description The IANA time zone whose calendar days are the days of the table */
+            /** @description IANA time zone whose calendar days are the table's days, such as America/New_York; absent = the days of UTC */
             market_zone?: string;
             name: string;
             /** Format: int64 */
             number: number;
             /**
-             * @description Present if each shard has only the reports of its own subjects
+             * @description Where the reports are: everywhere, or split over the shards, which with several shards is final; absent = everywhere
              * @enum {string}
              */
             placement?: "split";
-            /** @description The report types of queries that name none, the preferred one first; absent = all */
+            /** @description Report types for queries that name none, the preferred one first; absent = all */
             report_types?: string[];
-            /** @description In table 1: the table that /data/v1 uses for the number 1 */
+            /** @description For table 1: another table that the routes of /data/v1 use for the number 1; absent = table 1 itself */
             rows_table?: string;
             /** @description Absent = none */
             screens?: components["schemas"]["SavedScreen"][];
-            /** @description The report types that form one series, with the months that their flows span: quarter:3m, annual:12m; absent = none */
+            /** @description Report types that form one series, and the months that their flows span: "quarter:3m, annual:12m"; absent = each type is its own series */
             series?: string;
-            /** @description The indicator with split ratios, as TABLE.ID */
+            /** @description Indicator with the split ratios that adjust per-share values and share counts, such as px.split; absent = no adjustment */
             splits?: string;
         };
         /** @description A table, created if none has this name; omitted fields are unchanged */
         TableUpdate: {
             /**
-             * @description merge: a later declaration inherits the values that it lacks
+             * @description Rule for a later declaration: merge inherits the values that it lacks, replace does not
              * @enum {string}
              */
             amendments?: "replace" | "merge";
-            /** @enum {string} */
+            /**
+             * @description Reporting frequency: quarter, month or day
+             * @enum {string}
+             */
             cadence?: "quarter" | "month" | "day";
+            /** @description They replace all calendars of the table; an empty list removes them */
+            calendars?: components["schemas"]["Calendar"][];
             /** @description For a new table */
             default_report_type?: string;
             /** @description Each is created, replaced whole or deleted; the others are kept */
             formulas?: components["schemas"]["Formula"][];
             indicators?: components["schemas"]["IndicatorUpdate"][];
-            /** @description Drops reports that are older than this before the newest one, now and later: 90d, 18m, 8q, 10y; none keeps all. POST /api/v2/delete with what = expired counts them first */
+            /** @description Drop reports that are older than this span before the newest one, now and later: 90d, 18m, 8q, 10y; none = keep all */
             keep?: string;
-            /** @description Store report dates as days of the market zone, and compare the Unix times of the older routes with the start of those days. It requires a market zone, and is rejected while a report date has a time of day */
+            /** @description True if each report date stands for the start of its day in the market zone, as on the legacy server */
             local_midnights?: boolean;
-            /** @description An IANA time zone such as America/New_York, or none. It is rejected while the table has dates that it would move */
+            /** @description IANA time zone whose calendar days are the table's days, such as America/New_York; none = the days of UTC */
             market_zone?: string;
             name: string;
             /**
@@ -1902,19 +1934,19 @@ export interface components {
              */
             number?: number;
             /**
-             * @description split: each shard has only the reports of its own subjects. With several shards it cannot be changed back
+             * @description Where the reports are: everywhere, or split over the shards, which with several shards is final
              * @enum {string}
              */
             placement?: "everywhere" | "split";
-            /** @description The report types of queries that name none, the preferred one first; an empty list or none removes them */
+            /** @description Report types for queries that name none, the preferred one first; none = all */
             report_types?: string | string[];
-            /** @description In table 1: another table that /data/v1 uses for the number 1, or none */
+            /** @description For table 1: another table that the routes of /data/v1 use for the number 1; none = table 1 itself */
             rows_table?: string;
             /** @description Each is created, replaced whole or deleted; the others are kept */
             screens?: components["schemas"]["SavedScreen"][];
-            /** @description For example quarter:3m, annual:12m; none removes it */
+            /** @description Report types that form one series, and the months that their flows span: "quarter:3m, annual:12m"; none = each type is its own series */
             series?: string;
-            /** @description The indicator with split ratios, such as px.split; none removes it */
+            /** @description Indicator with the split ratios that adjust per-share values and share counts, such as px.split; none = no adjustment */
             splits?: string;
         };
         TablesResponse: {

@@ -8,29 +8,22 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/calendar"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// noCalendars makes a write remove the calendars of a table.
-var noCalendars = []protocol.Calendar{{Name: protocol.NoSetting}}
 
 // calendars is the key calendars of a table.
 type calendars struct{ of *protocol.Table }
 
-func calendarFields(c *protocol.Calendar) []field {
-	return []field{{"tag", &c.Tag}, {"zone", &c.Zone}, {"weekdays", &c.Weekdays}, {"hours", &c.Hours},
-		{"due", &c.Due}, {"every", &c.Every}, {"closed", &c.Closed}, {"short", &c.Short}}
-}
-
 func (r *reader) calendars(n *yaml.Node, t *protocol.Table) error {
 	if isText(n) && n.Value == protocol.NoSetting || n.Kind == yaml.MappingNode && len(n.Content) == 0 {
-		t.Calendars = noCalendars
+		t.Calendars = schema.NoCalendars()
 		return nil
 	}
 	return r.entries(n, func(name, body *yaml.Node) error {
 		c := protocol.Calendar{Name: name.Value}
 		r.file.lines[fmt.Sprintf("table %q: calendar %q", t.Name, c.Name)] = name.Line
-		if err := r.fields(body, calendarFields(&c)); err != nil {
+		if err := r.fields(body, schema.CalendarFields(&c)); err != nil {
 			return err
 		}
 		if _, err := calendar.Load([]protocol.Calendar{c}); err != nil {
@@ -61,7 +54,7 @@ func (r *reader) shortDays(n *yaml.Node, days *[]protocol.ShortDay) error {
 func calendarsNode(t *protocol.Table) *yaml.Node {
 	n := mapping(nil, 0)
 	for i := range t.Calendars {
-		add(n, t.Calendars[i].Name, mapping(calendarFields(&t.Calendars[i]), 0))
+		add(n, t.Calendars[i].Name, mapping(schema.CalendarFields(&t.Calendars[i]), 0))
 	}
 	return unlessEmpty(n)
 }
@@ -77,7 +70,7 @@ func shortDaysNode(days []protocol.ShortDay) *yaml.Node {
 // fitCalendars is fit for the calendars of a table.
 func fitCalendars(t, stored *protocol.Table, exact bool) {
 	if exact && len(t.Calendars) == 0 {
-		t.Calendars = noCalendars
+		t.Calendars = schema.NoCalendars()
 	}
 	if t.ClearsCalendars() && len(stored.Calendars) == 0 {
 		t.Calendars = nil

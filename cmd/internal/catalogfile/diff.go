@@ -9,6 +9,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -32,24 +34,24 @@ func itemsOf(catalog []*protocol.Table) (items []item) {
 		collect := func(kind, name string, fields []field) {
 			lines := make([]string, len(fields))
 			for i, f := range fields {
-				if n := nodeOf(f.value); n != nil {
-					lines[i] = f.key + ": " + oneLine(n, false)
+				if n := nodeOf(f.Value); n != nil {
+					lines[i] = f.Key + ": " + oneLine(n, false)
 				}
 			}
 			items = append(items, item{itemID{kind, t.Name, name}, lines})
 		}
 		collect("table", "", tableFields(t))
 		for i := range t.Calendars {
-			collect("calendar", t.Calendars[i].Name, calendarFields(&t.Calendars[i]))
+			collect("calendar", t.Calendars[i].Name, schema.CalendarFields(&t.Calendars[i]))
 		}
 		for in := range destination.Indicators(t) {
 			collect("indicator", in.ID, indicatorFields(in))
 		}
 		for _, f := range t.Formulas {
-			collect("formula", f.ID, formulaFields(&f))
+			collect("formula", f.ID, schema.FormulaFields(&f))
 		}
 		for i := range t.Screens {
-			collect("screen", t.Screens[i].Name, screenFields(&t.Screens[i]))
+			collect("screen", t.Screens[i].Name, screenoption.SavedFields(&t.Screens[i]))
 		}
 	}
 	return items

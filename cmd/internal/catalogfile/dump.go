@@ -11,7 +11,9 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/query/byname"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -81,11 +83,11 @@ func tableNode(t *protocol.Table) *yaml.Node {
 		if f == (protocol.Formula{ID: f.ID, Expression: f.Expression}) {
 			add(formulas, f.ID, text(f.Expression))
 		} else {
-			add(formulas, f.ID, mapping(formulaFields(&f), 0))
+			add(formulas, f.ID, mapping(schema.FormulaFields(&f), 0))
 		}
 	}
 	for i := range t.Screens {
-		add(screens, t.Screens[i].Name, mapping(screenFields(&t.Screens[i]), 0))
+		add(screens, t.Screens[i].Name, mapping(screenoption.SavedFields(&t.Screens[i]), 0))
 	}
 	n := mapping(tableFields(t), 0)
 	add(n, "calendars", calendarsNode(t))

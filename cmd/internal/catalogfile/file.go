@@ -11,6 +11,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -31,7 +33,7 @@ func Read(name string, from io.Reader) (*File, error) {
 	root, err := parseYAML(from)
 	if err == nil {
 		r := &reader{file: f}
-		err = r.fields(root, []field{{"exact", &f.exact}, {"tables", entryReader(r.table)}})
+		err = r.fields(root, []field{{Key: "exact", Value: &f.exact}, {Key: "tables", Value: entryReader(r.table)}})
 	}
 	if err == nil && len(f.tables) == 0 {
 		err = errNoTables
@@ -50,8 +52,8 @@ func (r *reader) table(name, body *yaml.Node) error {
 	of := func(read func(t *protocol.Table, name, body *yaml.Node) error) entryReader {
 		return func(name, body *yaml.Node) error { return read(&t, name, body) }
 	}
-	err := r.fields(body, append(tableFields(&t), field{"calendars", calendars{&t}},
-		field{"indicators", of(r.indicator)}, field{"formulas", of(r.formula)}, field{"screens", of(r.screen)}))
+	err := r.fields(body, append(tableFields(&t), field{Key: "calendars", Value: calendars{&t}}, field{Key: "indicators", Value: of(r.indicator)},
+		field{Key: "formulas", Value: of(r.formula)}, field{Key: "screens", Value: of(r.screen)}))
 	if t.ReportTypes != nil && len(t.ReportTypes) == 0 {
 		t.ReportTypes = []string{protocol.NoSetting}
 	}
@@ -77,7 +79,7 @@ func (r *reader) formula(t *protocol.Table, name, body *yaml.Node) error {
 	r.file.lines[fmt.Sprintf("formula %s.%s:", t.Name, f.ID)] = name.Line
 	if isText(body) {
 		f.Expression = body.Value
-	} else if err := r.fields(body, formulaFields(&f)); err != nil {
+	} else if err := r.fields(body, schema.FormulaFields(&f)); err != nil {
 		return err
 	}
 	if f.Fresh == protocol.NoSetting {
@@ -97,7 +99,7 @@ func (r *reader) screen(t *protocol.Table, name, body *yaml.Node) error {
 	if isEmpty(body) {
 		return errors.New("the screen is empty; indent its keys below its name")
 	}
-	if err := r.fields(body, screenFields(&s)); err != nil {
+	if err := r.fields(body, screenoption.SavedFields(&s)); err != nil {
 		return err
 	}
 	if s.Screen.Subjects != nil && len(s.Screen.Subjects) == 0 {

@@ -7,36 +7,26 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // nodeOf returns the value of a field as YAML, or nil if it is the default.
 func nodeOf(value any) *yaml.Node {
 	switch v := value.(type) {
-	case *string:
-		return optionalText(*v)
 	case setting:
-		return nodeOf(v.text)
-	case description:
-		return nodeOf(v.text)
-	case flag:
-		return nodeOf(v.set)
+		return nodeOf(v.Value)
+	case schema.Flag:
+		return nodeOf(v.Set)
 	case *bool:
 		return onlyIf(*v, literal(true))
 	case *int:
 		return onlyIf(*v != 0, literal(*v))
-	case universeAt:
-		return onlyIf(*v.now, text("now"))
-	case *protocol.Match:
-		return onlyIf(*v == protocol.MatchExact, text("exact"))
-	case *protocol.Order:
-		return text(dataframe.OrderText(*v))
 	case *protocol.Params:
 		return paramsNode(*v)
 	case *protocol.Tag:
-		return nodeOf([]field{{v.Kind, &v.Text}})
+		return nodeOf([]field{{Key: v.Kind, Value: &v.Text}})
 	case *[]protocol.ShortDay:
 		return shortDaysNode(*v)
 	case []field:
@@ -47,18 +37,12 @@ func nodeOf(value any) *yaml.Node {
 		return unlessEmpty(list(*v, 0, columnNode))
 	case *[]protocol.ScreenKey:
 		return unlessEmpty(list(*v, 0, sortNode))
-	case dates:
-		texts := dataframe.AtTexts(v.SavedScreen)
-		if v.Screen.At.Given {
-			return text(texts[0])
+	case screenoption.At:
+		if len(v.Dates) > 0 {
+			return list(v.Texts(), yaml.FlowStyle, text)
 		}
-		return nodeOf(&texts)
-	case knownAt:
-		return optionalText(dataframe.KnownAtText(v.SavedScreen))
-	case fmt.Stringer:
-		return optionalText(v.String())
 	}
-	panic(fmt.Sprintf("BUG: cannot write a field of type %T", value))
+	return optionalText(field{Value: value}.Text())
 }
 
 // columnNode uses the form of the flag -columns, unless that would be read as another column.
@@ -66,15 +50,15 @@ func columnNode(c protocol.ScreenColumn) *yaml.Node {
 	if short := strings.TrimPrefix(c.As+" = "+c.Of, " = "); screenoption.Column(short) == c {
 		return text(short)
 	}
-	return nodeOf(columnFields(&c))
+	return nodeOf(screenoption.ColumnFields(&c))
 }
 
 // sortNode uses the form of the flag -sort, unless that would be read as another key.
 func sortNode(k protocol.ScreenKey) *yaml.Node {
-	if short := k.Of + " " + dataframe.OrderText(k.Order); screenoption.SortKey(short) == k {
+	if short := k.Of + " " + screenoption.Order(k.Order).String(); screenoption.SortKey(short) == k {
 		return text(short)
 	}
-	return nodeOf(sortFields(&k))
+	return nodeOf(screenoption.SortFields(&k))
 }
 
 // text returns a string. Line breaks and invisible characters are escaped, so they read back
@@ -113,7 +97,7 @@ func list[T any](items []T, style yaml.Style, node func(T) *yaml.Node) *yaml.Nod
 func mapping(fields []field, style yaml.Style) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.MappingNode, Style: style}
 	for _, f := range fields {
-		add(n, f.key, nodeOf(f.value))
+		add(n, f.Key, nodeOf(f.Value))
 	}
 	return n
 }

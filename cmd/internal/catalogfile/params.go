@@ -52,7 +52,7 @@ func (r *reader) param(n *yaml.Node) (any, error) {
 		return map[string]string{"date": n.Value}, nil
 	case "!!map":
 		var day string
-		err := r.fields(n, []field{{"date", &day}})
+		err := r.fields(n, []field{{Key: "date", Value: &day}})
 		return map[string]string{"date": day}, err
 	}
 	return nil, errors.New("a list cannot contain another list")

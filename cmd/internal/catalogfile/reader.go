@@ -86,10 +86,10 @@ func (r *reader) fields(n *yaml.Node, fields []field) error {
 	return r.entries(n, func(key, value *yaml.Node) error {
 		var keys []string
 		for _, f := range fields {
-			if f.key == key.Value {
-				return r.value(value, f.value)
+			if f.Key == key.Value {
+				return r.value(value, f.Value)
 			}
-			keys = append(keys, f.key)
+			keys = append(keys, f.Key)
 		}
 		hint := suggest.Hint(key.Value, slices.Values(keys))
 		if n.Style&yaml.FlowStyle != 0 && isEmpty(value) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/byname"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -24,8 +25,9 @@ func (f *File) write(catalog []*protocol.Table, prune bool) (*protocol.PutTables
 	return &protocol.PutTables{Tables: byname.Adopt(append(f.deletions(catalog, prune), tables...), catalog)}, nil
 }
 
-// fit completes one setting of a write. none is the value that resets the setting. A needless reset
-// is dropped, because a cluster rejects it while a node is too old to know the setting.
+// fit completes one setting of an indicator in a write. none is the value that resets the setting.
+// A needless reset is dropped, because a cluster rejects it while a node is too old to know the
+// setting.
 func fit[T comparable](written *T, stored, none T, exact bool) {
 	var unchanged T
 	if exact && *written == unchanged {
@@ -40,19 +42,15 @@ func (f *File) fitSettings(t, stored *protocol.Table) error {
 	if t.DefaultReportType != "" && t.DefaultReportType != stored.DefaultReportType {
 		return fmt.Errorf("default_report_type is %q and cannot be changed; remove the key from the file", stored.DefaultReportType)
 	}
-	fit(&t.Cadence, stored.Cadence, protocol.CadenceQuarter, f.exact)
-	fit(&t.Series, stored.Series, protocol.NoSeries, f.exact)
-	fit(&t.MarketZone, stored.MarketZone, protocol.NoSetting, f.exact)
-	fit(&t.NoLocalMidnights, stored.LocalMidnights, true, f.exact && !t.LocalMidnights)
-	fit(&t.RowsTable, stored.RowsTable, protocol.NoSetting, f.exact)
-	fit(&t.Keep, stored.Keep, protocol.NoSetting, f.exact)
-	fit(&t.Amendments, stored.Amendments, protocol.AmendmentsReplace, f.exact)
-	fit(&t.Splits, stored.Splits, protocol.NoSetting, f.exact)
-	fit(&t.Placement, stored.Placement, protocol.PlacementEverywhere, false) // shards cannot undo a split
-	fitCalendars(t, stored, f.exact)
-	if f.exact && len(t.ReportTypes) == 0 && len(stored.ReportTypes) > 0 {
-		t.ReportTypes = []string{protocol.NoSetting}
+	for _, s := range schema.Settings {
+		if f.exact && !s.Final && !s.IsSet(t) {
+			s.Reset(t)
+		}
+		if s.Of(t).Text() == s.Default() && !s.IsSet(stored) { // The reset is needless; see fit.
+			s.Omit(t)
+		}
 	}
+	fitCalendars(t, stored, f.exact)
 	if t.Keep == stored.Keep { // repeating it could shorten a retention that was just extended
 		t.Keep = ""
 	}

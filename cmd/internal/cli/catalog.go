@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -16,11 +15,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/catalogfile"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
-	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -46,13 +45,12 @@ func catalogCommand(l link) *cobra.Command {
 
 // catalogChange has the flags of `kamaitachi catalog set`.
 type catalogChange struct {
-	link                                  link
-	ask                                   confirmation
-	display                               displayFlags
-	fresh                                 freshFlag
-	table, series, cadence, placement     string
-	keep, reportTypes, amendments, splits string
-	marketZone, localMidnights, rowsTable string
+	link     link
+	ask      confirmation
+	display  displayFlags
+	fresh    freshFlag
+	table    string
+	settings map[string]*string // by the keys of schema.Settings
 
 	before, after []*protocol.Table // the catalog, as preview found and predicted it
 }
@@ -60,23 +58,15 @@ type catalogChange struct {
 func (c *catalogChange) flags(f *pflag.FlagSet) {
 	c.link.flags(f)
 	f.StringVar(&c.table, "table", "1", "`table` by name or number")
-	f.StringVar(&c.series, "series", "", "report types that form one series, and the `months` that their flows span: \"quarter:3m, "+
-		"annual:12m\"; none = each type is its own series")
-	f.StringVar(&c.cadence, "cadence", "", "reporting `frequency`: quarter, month or day")
-	choices(f, "cadence", "quarter", "month", "day")
-	f.StringVar(&c.keep, "keep", "", "drop reports that are older than this `span` before the newest one, now and later: 90d, 18m, 8q, "+
-		"10y; none = keep all")
-	f.StringVar(&c.reportTypes, "report-types", "", "report `types` for queries that name none, the preferred one first; none = all")
-	f.StringVar(&c.amendments, "amendments", "", "`rule` for a later declaration: merge inherits the values that it lacks, replace does not")
-	choices(f, "amendments", "merge", "replace")
-	f.StringVar(&c.splits, "splits", "", "`indicator` with the split ratios that adjust per-share values and share counts, such as px.split; or none")
-	f.StringVar(&c.placement, "placement", "", "`where` the reports are: everywhere, or split over the shards, which with several shards is final")
-	choices(f, "placement", "everywhere", "split")
-	f.StringVar(&c.marketZone, "market-zone", "", "IANA time `zone` whose calendar days are the table's days, such as America/New_York; or none")
-	f.StringVar(&c.localMidnights, "local-midnights", "", "`true` if each report date stands for the start of its day in the market zone, as on "+
-		"the legacy server; or false")
-	choices(f, "local-midnights", "true", "false")
-	f.StringVar(&c.rowsTable, "rows-table", "", "for table 1: another `table` that the routes of /data/v1 use for the number 1; or none")
+	c.settings = map[string]*string{}
+	for _, s := range schema.Settings {
+		if len(s.Choices) == 0 {
+			c.settings[s.Key] = f.String(s.Flag(), "", s.Help+"; none = "+s.None)
+		} else {
+			c.settings[s.Key] = f.String(s.Flag(), "", s.Help)
+			choices(f, s.Flag(), s.Choices...)
+		}
+	}
 	c.display.define(f, "named indicators and formulas")
 	c.fresh.define(f)
 	f.BoolVar(&c.ask.dry, "dry-run", false, "show the result and count what -keep would drop; change nothing")
@@ -154,7 +144,7 @@ func (c *catalogChange) preview(ctx context.Context, r *destination.Remote, w *p
 
 // confirmKeep prints what the retention of -keep would drop, and asks if that is anything.
 func (c *catalogChange) confirmKeep(ctx context.Context, r *destination.Remote, t *protocol.Table) (would protocol.Removed, err error) {
-	if c.keep == "" || t.Keep == "" {
+	if *c.settings["keep"] == "" || t.Keep == "" {
 		return would, nil
 	}
 	if would, err = r.Expired(ctx, &protocol.Remove{Kind: protocol.RemoveExpired, Table: t.Name, Dry: true, Keep: t.Keep}); err != nil {
@@ -178,7 +168,7 @@ func (c *catalogChange) confirmKeep(ctx context.Context, r *destination.Remote, 
 
 // warnOfUnusedTypes warns of default report types that no report has: a misspelt one hides reports.
 func (c *catalogChange) warnOfUnusedTypes(ctx context.Context, to *client.Client, t *protocol.Table) error {
-	if c.reportTypes == "" {
+	if *c.settings["report_types"] == "" {
 		return nil
 	}
 	for _, typ := range t.ReportTypes {
@@ -205,33 +195,17 @@ func (c *catalogChange) change(args []string) (t protocol.Table, err error) {
 	if len(args) == 0 && c.fresh.given {
 		return t, usageError("name the formulas that get -fresh")
 	}
-	settings := cmp.Or(c.series, c.cadence, c.keep, c.reportTypes, c.amendments, c.splits, c.placement, c.marketZone, c.localMidnights, c.rowsTable)
-	if len(args) == 0 && settings == "" {
-		return t, usageError("specify what to set: INDICATOR=KIND, -title, -unit, -format, -series, -cadence, -keep, -report-types, " +
-			"-amendments, -splits, -placement, -market-zone, -local-midnights or -rows-table")
-	}
-	t.Series, t.Keep, t.Splits, t.MarketZone, t.RowsTable = c.series, c.keep, c.splits, c.marketZone, c.rowsTable
-	if _, err := marketzone.Load(c.marketZone); err != nil && c.marketZone != protocol.NoSetting {
-		return t, usageError("-market-zone: %v", err)
-	}
-	for _, flag := range []struct {
-		name, value string
-		parse       func(string) error
-	}{
-		{"series", c.series, func(v string) (err error) { _, err = protocol.ParseSeries(v); return err }},
-		{"cadence", c.cadence, func(v string) error { return t.Cadence.UnmarshalText([]byte(v)) }},
-		{"keep", c.keep, func(v string) (err error) { _, err = protocol.ParseRetention(v); return err }},
-		{"report-types", c.reportTypes, func(v string) (err error) { t.ReportTypes, err = protocol.ParseReportTypes(v); return err }},
-		{"amendments", c.amendments, func(v string) error { return t.Amendments.UnmarshalText([]byte(v)) }},
-		{"placement", c.placement, func(v string) error { return t.Placement.UnmarshalText([]byte(v)) }},
-		{"local-midnights", c.localMidnights, func(v string) error { return setLocalMidnights(&t, v) }},
-	} {
-		if flag.value == "" {
+	for _, s := range schema.Settings {
+		text := *c.settings[s.Key]
+		if text == "" {
 			continue
 		}
-		if err := flag.parse(flag.value); err != nil {
-			return t, usageError("-%s %q: %v", flag.name, flag.value, err)
+		if err := s.Of(&t).Parse(text); err != nil {
+			return t, usageError("-%s %q: %v", s.Flag(), text, err)
 		}
+	}
+	if len(args) == 0 && !slices.ContainsFunc(schema.Settings, func(s schema.Setting) bool { return s.IsSet(&t) }) {
+		return t, usageError("specify what to set: INDICATOR=KIND, -title, -unit, -format, %s", schema.Or(settingFlags("-")))
 	}
 	for _, arg := range args {
 		at := strings.LastIndexByte(arg, '=')
@@ -251,13 +225,12 @@ func (c *catalogChange) change(args []string) (t protocol.Table, err error) {
 	return t, nil
 }
 
-// setLocalMidnights gives a write the value of -local-midnights.
-func setLocalMidnights(t *protocol.Table, value string) error {
-	t.LocalMidnights, t.NoLocalMidnights = value == "true", value == "false"
-	if !t.LocalMidnights && !t.NoLocalMidnights {
-		return errors.New("expected true or false")
+// settingFlags returns the flags of all settings of a table, each after a prefix.
+func settingFlags(prefix string) (flags []string) {
+	for _, s := range schema.Settings {
+		flags = append(flags, prefix+s.Flag())
 	}
-	return nil
+	return flags
 }
 
 // identify replaces the name of an indicator, its id or code, by its id.
@@ -310,15 +283,10 @@ func printDescription(w io.Writer, t, change *protocol.Table) {
 // settingsText returns the cadence of a table, and the settings that it has.
 func settingsText(t *protocol.Table) string {
 	text := "cadence " + cmp.Or(t.Cadence, protocol.CadenceQuarter).String()
-	for _, setting := range [][2]string{{"keep", t.Keep}, {"report types", strings.Join(t.ReportTypes, ",")},
-		{"amendments", t.Amendments.String()}, {"splits", t.Splits}, {"placement", t.Placement.String()}, {"market zone", t.MarketZone},
-		{"rows table", t.RowsTable}} {
-		if setting[1] != "" {
-			text += ", " + setting[0] + " " + setting[1]
+	for _, s := range schema.Settings {
+		if s.Key != "series" && s.Key != "cadence" && s.IsSet(t) {
+			text += ", " + strings.TrimSuffix(strings.ReplaceAll(s.Key, "_", " ")+" "+s.Of(t).Text(), " true")
 		}
-	}
-	if t.LocalMidnights {
-		text += ", local midnights"
 	}
 	return text
 }
@@ -329,37 +297,40 @@ func askSettings(*pflag.FlagSet, *asked) asker {
 		var catalog protocol.Catalog
 		err := c.Catalog(ctx, &catalog)
 		g := &grid{columns: []string{"table", "name", "series", "cadence", "keep", "report_types", "amendments", "splits", "per_share", "placement", "shares"}}
-		zoned := slices.ContainsFunc(catalog.Tables, func(t *protocol.Table) bool { return t.MarketZone != "" })
-		if zoned {
-			g.columns = append(g.columns, "market_zone")
-		}
-		migrated := slices.ContainsFunc(catalog.Tables, func(t *protocol.Table) bool { return t.LocalMidnights || t.RowsTable != "" })
-		if migrated {
-			g.columns = append(g.columns, "local_midnights", "rows_table")
+		for _, s := range schema.Settings { // The columns of a later release appear only if a table uses it.
+			isUsed := func(t *protocol.Table) bool { return schema.UsesRelease(t, s.Since) }
+			if !slices.Contains(g.columns, s.Key) && slices.ContainsFunc(catalog.Tables, isUsed) {
+				g.columns = append(g.columns, s.Key)
+			}
 		}
 		for _, t := range catalog.Tables {
-			var perShare, shares []string
-			for in := range destination.Indicators(t) {
-				if in.PerShare {
-					perShare = append(perShare, in.ID)
-				} else if in.Shares {
-					shares = append(shares, in.ID)
-				}
-			}
+			texts := listedSettings(t)
 			row := []cell{intCell(int64(t.Number))}
-			for _, text := range []string{t.Name, t.Series, cmp.Or(t.Cadence, protocol.CadenceQuarter).String(), t.Keep, strings.Join(t.ReportTypes, ","),
-				cmp.Or(t.Amendments, protocol.AmendmentsReplace).String(), t.Splits, strings.Join(perShare, ","),
-				cmp.Or(t.Placement, protocol.PlacementEverywhere).String(), strings.Join(shares, ",")} {
-				row = append(row, textCell(text))
-			}
-			if zoned {
-				row = append(row, textCell(t.MarketZone))
-			}
-			if migrated {
-				row = append(row, textCell(strconv.FormatBool(t.LocalMidnights)), textCell(t.RowsTable))
+			for _, column := range g.columns[1:] {
+				row = append(row, textCell(texts[column]))
 			}
 			g.rows = append(g.rows, row)
 		}
 		return g, err
 	}
+}
+
+// listedSettings returns the cells of a table in catalog list, by their columns.
+func listedSettings(t *protocol.Table) map[string]string {
+	var perShare, shares []string
+	for in := range destination.Indicators(t) {
+		if in.PerShare {
+			perShare = append(perShare, in.ID)
+		} else if in.Shares {
+			shares = append(shares, in.ID)
+		}
+	}
+	texts := map[string]string{"name": t.Name, "per_share": strings.Join(perShare, ","), "shares": strings.Join(shares, ",")}
+	for _, s := range schema.Settings {
+		texts[s.Key] = s.Of(t).Text()
+		if len(s.Choices) > 0 {
+			texts[s.Key] = cmp.Or(texts[s.Key], s.Default())
+		}
+	}
+	return texts
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/rescue"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/data/export"
+	"github.com/kamaitachi/kamaitachi/internal/data/tablejson"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
@@ -118,7 +118,7 @@ func (e *exporter) export(ctx context.Context, catalog destination.Catalog, r ex
 		return err
 	}
 	if e.catalog != "" {
-		err = os.WriteFile(e.catalog, append(dataframe.Described(x.Columns().Table), '\n'), 0o600)
+		err = os.WriteFile(e.catalog, append(tablejson.Describe(x.Columns().Table), '\n'), 0o600)
 	}
 	if err == nil {
 		err = e.out.write(ctx, x.Columns(), x.Next)

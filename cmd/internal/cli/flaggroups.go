@@ -1,5 +1,7 @@
 package cli
 
+import "strings"
+
 // The groups in which help prints long lists of flags: see command.Text.FlagGroups.
 const (
 	connectionGroup = `
@@ -40,10 +42,6 @@ const (
 		reports: all subject type from to declared-from declared-to undeclared empty same-day
 		indicators, subjects, tables and imports: indicator whole-subject whole-table import list-imports` + connectionGroup
 
-	catalogSetGroups = `
-		settings of the table: cadence series report-types amendments splits market-zone local-midnights keep placement rows-table
-		settings of indicators and formulas: title unit format fresh` + connectionGroup
-
 	backupGroups = `
 		stopped nodes and shards: db checkpoints cluster-id allow-inconsistent allow-missing-shards
 		S3: config set` + connectionGroup
@@ -60,3 +58,7 @@ const (
 		output: o json html merge quiet
 		deprecated: large passing restart-values values`
 )
+
+var catalogSetGroups = `
+		settings of the table: ` + strings.Join(settingFlags(""), " ") + `
+		settings of indicators and formulas: title unit format fresh` + connectionGroup

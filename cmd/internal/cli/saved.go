@@ -12,7 +12,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -169,8 +168,8 @@ func savedGrid(t *protocol.Table, s *protocol.SavedScreen) *grid {
 	}
 	for _, field := range slices.Concat(fields, [][2]string{{"universe-now", strings.TrimPrefix(strconv.FormatBool(q.Today), "false")},
 		{"columns", strings.Join(columns, ", ")}, {"sort", sortText(q)}, {"top-per", number(q.TopPer.Limit)}, {"by", q.TopPer.By},
-		{"at", strings.Join(dataframe.AtTexts(s), ",")}, {"known-at", dataframe.KnownAtText(s)}, {"offset", number(q.Offset)},
-		{"limit", number(q.Limit)}}) {
+		{"at", screenoption.At{SavedScreen: s}.String()}, {"known-at", screenoption.KnownAt{SavedScreen: s}.String()},
+		{"offset", number(q.Offset)}, {"limit", number(q.Limit)}}) {
 		if field[1] != "" {
 			g.rows = append(g.rows, textCells(field[:]...))
 		}
@@ -182,7 +181,7 @@ func savedGrid(t *protocol.Table, s *protocol.SavedScreen) *grid {
 func sortText(q *protocol.Screen) string {
 	var keys []string
 	for _, key := range q.Sort {
-		keys = append(keys, key.Of+" "+dataframe.OrderText(key.Order))
+		keys = append(keys, key.Of+" "+screenoption.Order(key.Order).String())
 	}
 	return strings.Join(keys, ", ")
 }

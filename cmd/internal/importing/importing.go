@@ -13,10 +13,10 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/internal/data/claims"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
+	"github.com/kamaitachi/kamaitachi/internal/data/tablejson"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/internal/term/progress"
@@ -198,7 +198,7 @@ func (o *Options) About() (*protocol.Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, err := dataframe.ReadDescribed(text)
+	t, err := tablejson.ReadDescription(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", o.Catalog, err)
 	}

@@ -5,12 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/query/byname"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -46,16 +46,13 @@ func settingsOf(t *protocol.Table) (all []setting) {
 		all = append(all, setting{name, cmp.Or(value, absent), value == "", write})
 	}
 	add("default report type", t.DefaultReportType, protocol.DefaultReportType, protocol.Table{})
-	add("-series", t.Series, "none", protocol.Table{Series: t.Series})
-	add("-cadence", t.Cadence.String(), "quarter", protocol.Table{Cadence: t.Cadence})
-	add("-keep", t.Keep, "none", protocol.Table{Keep: t.Keep})
-	add("-report-types", strings.Join(t.ReportTypes, ","), "none", protocol.Table{ReportTypes: t.ReportTypes})
-	add("-amendments", t.Amendments.String(), "replace", protocol.Table{Amendments: t.Amendments})
-	add("-splits", t.Splits, "none", protocol.Table{Splits: t.Splits})
-	add("-placement", t.Placement.String(), "everywhere", protocol.Table{Placement: t.Placement})
-	add("-market-zone", t.MarketZone, "none", protocol.Table{MarketZone: t.MarketZone})
-	all = append(all, setting{name: "-local-midnights", value: strconv.FormatBool(t.LocalMidnights), unset: !t.LocalMidnights,
-		write: protocol.Table{LocalMidnights: t.LocalMidnights}})
+	for _, s := range schema.Settings {
+		if !s.NamesTable {
+			var write protocol.Table
+			s.Copy(&write, t)
+			add("-"+s.Flag(), s.Of(t).Text(), s.Default(), write)
+		}
+	}
 	for in := range destination.Indicators(t) {
 		kind := in.Kind.String()
 		if in.PerShare {
@@ -104,5 +101,28 @@ func (f *fileDefinitions) settle(ctx context.Context, report Messages, d Definer
 		report.Warnf(path, "%s is %q in the file, but %q in table %s%s; see kamaitachi catalog set", want.name, want.value,
 			have[i].value, name, reason)
 	}
-	return tables, nil
+	return tables, f.settleCalendars(ctx, report, d, path, tables[at])
+}
+
+// settleCalendars is settle for the calendars of a table.
+func (f *fileDefinitions) settleCalendars(ctx context.Context, report Messages, d Definer, path string, t *protocol.Table) error {
+	want := f.described.Calendars
+	isMissing := func(c protocol.Calendar) bool { return !slices.ContainsFunc(t.Calendars, c.Equal) }
+	if !slices.ContainsFunc(want, isMissing) {
+		return nil
+	}
+	reason := ""
+	if f.wasEmpty && len(t.Calendars) == 0 {
+		err := d.PutTables(ctx, &protocol.PutTables{Tables: []protocol.Table{{Name: t.Name, Calendars: want}}})
+		if err == nil {
+			report.Infof(path, "table %s: set its calendars", t.Name)
+			return nil
+		}
+		if !isRejection(err) {
+			return fmt.Errorf("the rows are imported, but not the table's calendars: %w", err)
+		}
+		reason = fmt.Sprintf(" (%v)", err)
+	}
+	report.Warnf(path, "the calendars in the file differ from those of table %s%s; copy them with kamaitachi catalog dump and apply", t.Name, reason)
+	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/tablejson"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -16,10 +17,12 @@ func Fields(schema string) []string {
 			return slices.Sorted(maps.Keys(k.fields))
 		}
 	}
+	table, indicator, formula, calendar := tablejson.UpdateKeys()
 	names := map[string]iter.Seq[string]{
 		"RemoveRequest": maps.Keys(removeFields), "RenameRequest": maps.Keys(renameFields), "UndoRequest": maps.Keys(undoFields),
 		"SaveRequest": slices.Values(saveFields), "SubjectUpdate": slices.Values(updateFields),
-		"TableUpdate": maps.Keys(tableFields), "IndicatorUpdate": maps.Keys(indicatorFields),
+		"TableUpdate": slices.Values(table), "IndicatorUpdate": slices.Values(indicator), "Formula": slices.Values(formula),
+		"Calendar": slices.Values(calendar), "SavedScreen": maps.Keys(savedFields),
 		"Selection": slices.Values(criterionFields), "ScreenQuery": maps.Keys(backtestFields),
 		"Universe": maps.Keys(universeFields), "ScreenColumn": maps.Keys(columnFields), "ScreenFilter": maps.Keys(screenFilterFields),
 		"ExplainQuery": maps.Keys(explainFields), "GroupsQuery": maps.Keys(groupsFields), "ReturnsQuery": maps.Keys(returnsFields),

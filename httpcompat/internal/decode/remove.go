@@ -82,3 +82,11 @@ func readImportID(r *reader) protocol.ImportID {
 	}
 	return id
 }
+
+func readKeep(r *reader) string {
+	keep := r.OptionalText()
+	if _, err := protocol.ParseRetention(keep); err != nil {
+		r.Fail("%.40q: %v", keep, err)
+	}
+	return keep
+}

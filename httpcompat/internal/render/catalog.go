@@ -4,84 +4,13 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
+	"github.com/kamaitachi/kamaitachi/internal/data/tablejson"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // AppendTables appends the tables of a catalog, by number.
 func AppendTables(dst []byte, tables []*protocol.Table) []byte {
-	dst = append(dst, '[')
-	for i, t := range tables {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = AppendInteger(dst, `{"number":`, int64(t.Number))
-		dst = AppendField(dst, `,"name":`, t.Name)
-		dst = AppendField(dst, `,"default_report_type":`, t.DefaultReportType)
-		if t.Series != "" {
-			dst = AppendField(dst, `,"series":`, t.Series)
-		}
-		if t.Cadence != 0 {
-			dst = AppendField(dst, `,"cadence":`, t.Cadence.String())
-		}
-		dst = append(appendSettings(dst, t), `,"indicators":[`...)
-		for j, ind := range t.Indicators {
-			if j > 0 {
-				dst = append(dst, ',')
-			}
-			dst = AppendField(dst, `{"id":`, ind.ID)
-			dst = AppendField(dst, `,"code":`, ind.Code)
-			dst = AppendField(dst, `,"title":`, ind.Title)
-			dst = AppendField(dst, `,"unit":`, ind.Unit)
-			if ind.Format != "" {
-				dst = AppendField(dst, `,"format":`, ind.Format)
-			}
-			if ind.Kind != 0 {
-				dst = AppendField(dst, `,"kind":`, ind.Kind.String())
-			}
-			if ind.Shares {
-				dst = append(dst, `,"shares":true`...)
-			}
-			if ind.PerShare {
-				dst = append(dst, `,"per_share":true`...)
-			}
-			if ind.Retired {
-				dst = append(dst, `,"retired":true`...)
-			}
-			dst = append(dst, '}')
-		}
-		dst = append(dataframe.AppendDefinitions(append(dst, ']'), t), '}')
-	}
-	return append(dst, ']')
-}
-
-// appendSettings appends the settings that a table has, each after a comma.
-func appendSettings(dst []byte, t *protocol.Table) []byte {
-	if t.Keep != "" {
-		dst = AppendField(dst, `,"keep":`, t.Keep)
-	}
-	if len(t.ReportTypes) > 0 {
-		dst = AppendTexts(append(dst, `,"report_types":`...), t.ReportTypes)
-	}
-	if t.Amendments != 0 {
-		dst = AppendField(dst, `,"amendments":`, t.Amendments.String())
-	}
-	if t.Splits != "" {
-		dst = AppendField(dst, `,"splits":`, t.Splits)
-	}
-	if t.Placement != 0 {
-		dst = AppendField(dst, `,"placement":`, t.Placement.String())
-	}
-	if t.MarketZone != "" {
-		dst = AppendField(dst, `,"market_zone":`, t.MarketZone)
-	}
-	if t.LocalMidnights {
-		dst = append(dst, `,"local_midnights":true`...)
-	}
-	if t.RowsTable != "" {
-		dst = AppendField(dst, `,"rows_table":`, t.RowsTable)
-	}
-	return dst
+	return AppendArray(dst, tables, func(dst []byte, t **protocol.Table) []byte { return tablejson.Append(dst, *t) })
 }
 
 // AppendSubjects appends subjects with all their attributes, and with their versions where those

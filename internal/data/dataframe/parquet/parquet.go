@@ -13,6 +13,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/base/version"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
+	"github.com/kamaitachi/kamaitachi/internal/data/tablejson"
 )
 
 // groupRows is the number of rows from which on a row group is written. Until then its pages are in
@@ -37,7 +38,7 @@ func New(w io.Writer, f *dataframe.Frame) *Writer {
 	}
 	options := []parquet.WriterOption{parquet.NewSchema("reports", root), parquet.Compression(&parquet.Snappy), parquet.CreatedBy("kamaitachi", version.Number(), version.Commit())}
 	if f.Table != nil {
-		options = append(options, parquet.KeyValueMetadata(dataframe.TableKey, string(dataframe.Described(f.Table))))
+		options = append(options, parquet.KeyValueMetadata(dataframe.TableKey, string(tablejson.Describe(f.Table))))
 	}
 	return &Writer{w: parquet.NewGenericWriter[any](w, options...)}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -50,11 +51,14 @@ func (i *importer) createIndicators() error {
 	}
 	t, ids := protocol.Table{DefaultReportType: i.table.DefaultReportType}, created[i.put:]
 	if i.table.Number == 0 && !i.exists { // it is new, and described by the mapping
-		t.Series, t.Cadence = i.table.Series, cmp.Or(i.table.Cadence, i.sum.Cadence)
-		t.Placement = i.table.Placement // before any row, which may not fit on every node
-		t.MarketZone, i.configured.MarketZone = i.table.MarketZone, i.table.MarketZone
-		t.LocalMidnights = i.table.LocalMidnights
-		i.exists, i.configured.Cadence, i.configured.Placement = true, t.Cadence, t.Placement
+		for _, s := range schema.Settings {
+			if s.AtCreation {
+				s.Copy(&t, &i.table)
+				s.Copy(&i.configured, &i.table)
+			}
+		}
+		t.Cadence = cmp.Or(t.Cadence, i.sum.Cadence)
+		i.exists, i.configured.Cadence = true, t.Cadence
 		if s := i.o.Survey; s.Found() && !slices.Contains(ids, s.Wanted) {
 			i.borrowed = []string{s.Wanted}
 			ids = slices.Concat(ids, i.borrowed)

@@ -71,7 +71,8 @@ type Options struct {
 	Latest *Latest
 	// Survey has what all files say of a new table. nil = the source alone decides its settings.
 	Survey *Survey
-	// Undo is told the sizes of the undo records, which the comparison with Stored finds. May be nil.
+	// Undo is told the sizes of the undo records, which the comparison with Stored finds. May be
+	// nil.
 	Undo *UndoBudget
 	// Forecast is like Stored, for a dry run without Stored. It is used only if the source is so
 	// large that it might exceed Undo. May be nil.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -17,13 +18,12 @@ func Planned(t protocol.Table, about *protocol.Table) protocol.Table {
 		return t
 	}
 	t.DefaultReportType = cmp.Or(t.DefaultReportType, about.DefaultReportType)
-	t.Series, t.Cadence = cmp.Or(t.Series, about.Series), cmp.Or(t.Cadence, about.Cadence)
-	t.Keep, t.Amendments, t.Splits = cmp.Or(t.Keep, about.Keep), cmp.Or(t.Amendments, about.Amendments), cmp.Or(t.Splits, about.Splits)
-	t.Placement, t.MarketZone = cmp.Or(t.Placement, about.Placement), cmp.Or(t.MarketZone, about.MarketZone)
-	t.LocalMidnights = t.LocalMidnights || about.LocalMidnights
-	if len(t.ReportTypes) == 0 {
-		t.ReportTypes = about.ReportTypes
+	for _, s := range schema.Settings {
+		if !s.IsSet(&t) {
+			s.Copy(&t, about)
+		}
 	}
+	t.Calendars = about.Calendars
 	return t
 }
 
@@ -40,32 +40,38 @@ func (i *importer) configure() error {
 		}
 		have.Cadence = cadence
 	}
-	var changes []protocol.Table
-	if have.Name == "" {
-		have.Name = want.Name
-		changes = append(changes, protocol.Table{Keep: want.Keep, Amendments: want.Amendments}, protocol.Table{Splits: want.Splits})
-	}
-	if !i.typed && (i.sum.Listed > 0 || i.o.Survey != nil && i.o.Survey.listed) { // Otherwise they would hide every report.
-		i.typed = true
-		changes = append(changes, protocol.Table{ReportTypes: want.ReportTypes})
-	}
-	for _, change := range changes {
+	isFirstCall := have.Name == ""
+	have.Name = want.Name
+	for _, s := range schema.Settings {
+		due := isFirstCall && !s.AtCreation
+		if s.Key == "report_types" { // They would hide every report unless a row has one of them.
+			due = !i.typed && (i.sum.Listed > 0 || i.o.Survey != nil && i.o.Survey.listed)
+			i.typed = i.typed || due
+		}
+		if !due {
+			continue
+		}
+		var change protocol.Table
+		s.Copy(&change, want)
 		set, err := i.trySettings(change)
 		if err != nil {
 			return err
 		}
 		if set {
-			have.Keep, have.Amendments = cmp.Or(change.Keep, have.Keep), cmp.Or(change.Amendments, have.Amendments)
-			have.Splits, have.ReportTypes = cmp.Or(change.Splits, have.Splits), append(have.ReportTypes, change.ReportTypes...)
+			s.Copy(have, want)
 		}
 	}
-	return nil
+	if !isFirstCall {
+		return nil
+	}
+	_, err := i.trySettings(protocol.Table{Calendars: want.Calendars})
+	return err
 }
 
 // trySettings writes settings of the table, if there are any. The rows are worth importing without
 // them, so a cluster that is too old for them, or lacks what they refer to, is only noted.
 func (i *importer) trySettings(t protocol.Table) (set bool, err error) {
-	if !t.SetsSettings() && !t.SetsShares() && !t.Defines() || i.o.DryRun {
+	if settingNames(&t) == "" || i.o.DryRun {
 		return true, nil
 	}
 	err = i.putTable(t)
@@ -82,9 +88,13 @@ func (i *importer) trySettings(t protocol.Table) (set bool, err error) {
 // settingNames names the settings of a write.
 func settingNames(t *protocol.Table) string {
 	var names []string
-	for name, set := range map[string]bool{"keep": t.Keep != "", "amendments": t.Amendments != 0, "splits": t.Splits != "",
-		"report_types": len(t.ReportTypes) > 0, "per_share": len(t.Indicators) > 0 && !t.Defines() && !t.SetsShares(),
-		"shares": t.SetsShares(), "format": t.Defines()} {
+	for _, s := range schema.Settings {
+		if s.IsSet(t) {
+			names = append(names, s.Key)
+		}
+	}
+	for name, set := range map[string]bool{"calendars": len(t.Calendars) > 0, "shares": t.SetsShares(), "format": t.Defines(),
+		"per_share": len(t.Indicators) > 0 && !t.Defines() && !t.SetsShares()} {
 		if set {
 			names = append(names, name)
 		}

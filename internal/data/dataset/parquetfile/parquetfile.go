@@ -26,6 +26,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/internal/data/tablejson"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -147,7 +148,7 @@ func (t *Table) About() (*protocol.Table, error) {
 	if !ok {
 		return nil, nil
 	}
-	about, err := dataframe.ReadDescribed([]byte(text))
+	about, err := tablejson.ReadDescription([]byte(text))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}

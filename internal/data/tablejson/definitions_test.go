@@ -1,4 +1,4 @@
-package dataframe
+package tablejson
 
 import (
 	"reflect"
@@ -21,12 +21,12 @@ func TestDefinitionsSurviveADescription(t *testing.T) {
 				At:        protocol.At(1704067199), KnownAt: protocol.At(1704067260), TopPer: protocol.TopPer{By: "status", Limit: 2},
 				Offset: 1, Limit: -1, Today: true, Among: "a > 0", Fresh: "1y", ReportTypes: []string{"q"}}},
 		}}
-	if got, err := ReadDescribed(Described(want)); err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%s\nread as %+v, %v", Described(want), got, err)
+	if got, err := ReadDescription(Describe(want)); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("%s\nread as %+v, %v", Describe(want), got, err)
 	}
-	for screen, want := range map[string]string{`"at":"soon"`: "at:", `"known_at":"then"`: "known_at:", `"wher":""`: "wher",
+	for screen, want := range map[string]string{`"at":"soon"`: `"at"`, `"known_at":"then"`: `"known_at"`, `"wher":""`: "wher",
 		`"sort":[{"of":"a","order":"up"}]`: "asc or desc"} {
-		if _, err := ReadDescribed([]byte(`{"screens":[{` + screen + `}]}`)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ReadDescription([]byte(`{"screens":[{` + screen + `}]}`)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", screen, err, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package dataframe_test
+package tablejson_test
 
 import (
 	"bytes"
@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
+	"github.com/kamaitachi/kamaitachi/internal/data/tablejson"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -14,7 +14,7 @@ func TestDescriptionOfATableIsReadBack(t *testing.T) {
 	table := &protocol.Table{Name: "finance", DefaultReportType: "0408", Series: "quarter:3m, annual:12m", Cadence: protocol.CadenceDay,
 		Indicators: []protocol.Indicator{{ID: "eps", Code: "7", Title: "每股 \"收益\"", Unit: "CNY/share", Kind: protocol.MeasureRatio, PerShare: true},
 			{ID: "x", PerShare: true}}, Keep: "10y", ReportTypes: []string{"annual", "quarter"}, Amendments: protocol.AmendmentsMerge, Splits: "px.split"}
-	got, err := dataframe.ReadDescribed(dataframe.Described(table))
+	got, err := tablejson.ReadDescription(tablejson.Describe(table))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,18 +23,18 @@ func TestDescriptionOfATableIsReadBack(t *testing.T) {
 	}
 }
 
-// FuzzReadDescribed holds that what is read is written so that it reads back.
-func FuzzReadDescribed(f *testing.F) {
+// FuzzReadDescription holds that what is read is written so that it reads back.
+func FuzzReadDescription(f *testing.F) {
 	for _, text := range []string{`{"name":"a","indicators":[{"id":"x","kind":"flow"}],"cadence":"day"}`, `{"cadence":"week"}`, `{"indicators":[{"kind":"none"}]}`, `[]`, `{"x":1}`} {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		table, err := dataframe.ReadDescribed(text)
+		table, err := tablejson.ReadDescription(text)
 		if err != nil {
 			return
 		}
-		again := dataframe.Described(table)
-		if back, err := dataframe.ReadDescribed(again); err != nil || !bytes.Equal(dataframe.Described(back), again) {
+		again := tablejson.Describe(table)
+		if back, err := tablejson.ReadDescription(again); err != nil || !bytes.Equal(tablejson.Describe(back), again) {
 			t.Errorf("%q is written %s (%v)", text, again, err)
 		}
 	})
