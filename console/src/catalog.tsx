@@ -9,6 +9,7 @@ import { Tabs, Trouble } from "./parts.jsx"
 import { queryOf, savedTitle } from "./presets.tsx"
 import { pricesFirst } from "./prices.ts"
 import { toHash } from "./query.js"
+import { settingsOf } from "./schema.ts"
 import { Confirm, Sheet } from "./sheet.tsx"
 import type { Formula, Indicator, PageProps, Table } from "./types.ts"
 import { fill, t } from "./words.js"
@@ -22,8 +23,7 @@ export function Catalog({ user }: PageProps) {
   const [name, setName] = useState("")
   if (!tables) return <Trouble error={error} />
   const table = tables.find(c => c.name === name) ?? pricesFirst(tables)[0] ?? offered(tables)[0], shown = showsAll ? tables : offered(tables, table)
-  const settings = [[t("Number"), table.number], [t("Cadence"), table.cadence], [t("Series"), table.series], [t("Default report types"), table.report_types?.join(", ")],
-    [t("Retention"), table.keep], [t("Splits"), table.splits], [t("Market zone"), table.market_zone]].filter(([, v]) => v)
+  const settings = [[t("Number"), table.number], ...settingsOf(table)].filter(([, v]) => v)
   return <div class="document catalog">
     <div class="bar">
       <h1>{t("Catalog")}</h1><Tabs label={t("Table")} value={table.name} change={setName} options={shown.map(c => [c.name, c.name])} />

@@ -2,23 +2,12 @@
 import { h } from "preact"
 import { useNarrow } from "./hooks.ts"
 import { remediesOf } from "./remedies.ts"
+import { headlines } from "./schema.ts"
 import type { Change, Notice, Query } from "./types.ts"
 import { t } from "./words.js"
 
 function headline(code: string): string {
-  return new Map([
-    ["mixed_spans", t("Periods of different lengths")], ["mixed_types", t("Reports of different types")], ["look_ahead", t("Not yet known on that date")],
-    ["stale", t("Old reports")], ["stale_universe", t("Old reports")],
-    ["assumed_fiscal_year", t("Assumed fiscal year")], ["truncated", t("Rows left out")],
-    ["one_step", t("A window of one step")], ["old_window", t("A window that ended long ago")],
-    ["intraday", t("Several reports in one day")], ["unknown_key", t("A key without a subject")],
-    ["unadjusted_price", t("Prices that look unadjusted")], ["zero_price", t("A last price of 0")],
-    ["arbitrary_cut", t("Holdings chosen by their keys")], ["warm_up", t("First periods without history")],
-    ["year_to_date", t("Year-to-date values combined")], ["late_ranks", t("Ranks of late reports")],
-    ["missing_data", t("Most subjects lack data")], ["unknown_subjects", t("A key without a subject")],
-    ["feed_stopped", t("A feed is delayed")], ["data_late", t("Data is late")],
-    ["node_behind", t("The node is behind")], ["watch_delayed", t("The node is busy")], ["disconnected", t("No connection")],
-  ]).get(code) ?? code
+  return new Map([...headlines(), ["watch_delayed", t("The node is busy")], ["disconnected", t("No connection")]]).get(code) ?? code
 }
 
 // Notices lists them, with a button for each remedy that applies to q. A message may quote names

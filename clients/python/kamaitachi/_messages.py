@@ -10,6 +10,7 @@ from operator import index
 from typing import Any, Callable, Dict, List, Mapping, Tuple
 
 from ._msgpack import Packed
+from ._schema import TABLE_FIELDS
 from .errors import ProtocolError
 
 #: Rows of one answer.
@@ -276,12 +277,7 @@ SAVED_SCREEN = Message(
 )
 SHORT_DAY = Message("ShortDay", "day str, hours str")
 CALENDAR = Message("Calendar", "name str, tag Tag, zone str, weekdays str, hours str, closed [str], short [ShortDay], due str, every str")
-TABLE = Message(
-    "Table",
-    "number u32, name str, default_report_type str, indicators [Indicator], series str, cadence u8, keep str, report_types [str],"
-    " amendments u8, splits str, formulas [Formula], screens [SavedScreen], placement u8, market_zone str,"
-    " calendars [Calendar], local_midnights u8, rows_table str",
-)
+TABLE = Message("Table", TABLE_FIELDS)
 FENCE = Message("Fence", "feed str, cursor str")
 PUT_TABLES = Message("PutTables", "tables [Table], client bin, sequence u64, fence Fence")
 REMOVE = Message(

@@ -15,9 +15,7 @@ from .times import day_of
 class Notice:
     """A notice of a result."""
 
-    #: Stable: mixed_spans, mixed_types, look_ahead, stale, assumed_fiscal_year, one_step, old_window, unadjusted_price, zero_price,
-    #: intraday, unknown_key, feed_stopped, node_behind, unknown_subjects, truncated, arbitrary_cut, warm_up, year_to_date, same_day,
-    #: moved_midnight, late_ranks, missing_data, data_late or stale_universe. Later versions may add codes.
+    #: One of the stable codes of docs/reference/notices.md, such as stale. Later versions may add codes.
     code: str
     #: The number of affected subjects.
     count: int

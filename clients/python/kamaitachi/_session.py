@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any, Dict, List, Optional, Tuple
 
 from . import _messages as messages
+from ._features import FEATURES
 from ._msgpack import Packed, pack, unpack, unpack_id
 from ._version import __version__
 from .errors import (
@@ -86,11 +87,7 @@ class Session:
     def hello(self) -> bytes:
         """Returns the first frame."""
         who = self.identity
-        features = ["repeats", "numbers", "join", "settings", "options", "notices", "formulas", "watch", "undo", "search"]
-        features += ["shards", "share_counts", "zero_is_loss", "log_last", "table_imports", "params", "cursors", "panel", "weights"]
-        features += ["staleness", "market_zone", "computed_keys", "fresh_formulas", "screen_details", "adjusted", "filters", "tag_dates"]
-        features += ["local_midnights", "rows_table"]
-        features += ["credentials"] if who.token else []
+        features = [*FEATURES, "credentials"] if who.token else list(FEATURES)
         hello = {
             "min_version": VERSION,
             "max_version": VERSION,

@@ -3,25 +3,20 @@
 from __future__ import annotations
 
 import datetime as dt
-from typing import Any, Dict, Mapping, NamedTuple, Optional, Union
+from typing import Any, Dict, Iterator, Mapping, NamedTuple, Optional, Sequence, Union
 
-from ._answers import CADENCES
 from ._asked import names
 from ._calls import Request
 from ._columns import Column, texts
+from ._schema import SETTINGS, Setting
 from .table import Table
 from .times import day_of
 
 FEATURE = "settings"
-AMENDMENTS = ("", "replace", "merge")
-SHARDS = "shards"  # the feature of the placement
 SHARE_COUNTS = "share_counts"  # the feature of the flag shares
-MARKET_ZONE = "market_zone"  # the feature of that setting
-LOCAL_MIDNIGHTS = "local_midnights"  # the feature of that setting
-ROWS_TABLE = "rows_table"  # the feature of that setting
-PLACEMENTS = ("", "everywhere", "split")
 
 _EXPIRED = 6  # the kind of a Remove
+_LISTED = ("name", "series", "cadence", "keep", "report_types", "amendments", "splits", "per_share", "placement", "shares")
 
 
 class Expired(NamedTuple):
@@ -55,33 +50,52 @@ def settings() -> Request[Table]:
 
 def _listing(answer: Dict[str, Any], applied: int) -> Table:
     tables = answer["tables"]
-    columns = {
-        "table": Column("whole", [t["number"] for t in tables]),
-        "name": texts([t["name"] for t in tables]),
-        "series": texts([t["series"] for t in tables]),
-        "cadence": texts([CADENCES[t["cadence"] or 1] for t in tables]),
-        "keep": texts([t["keep"] for t in tables]),
-        "report_types": texts([",".join(t["report_types"]) for t in tables]),
-        "amendments": texts([AMENDMENTS[t["amendments"] or 1] for t in tables]),
-        "splits": texts([t["splits"] for t in tables]),
-        "per_share": texts([",".join(i["id"] for i in t["indicators"] if i["per_share"] and not i["retired"]) for t in tables]),
-        "placement": texts([PLACEMENTS[t["placement"] or 1] for t in tables]),
-        "shares": texts([",".join(i["id"] for i in t["indicators"] if i["shares"] and not i["retired"]) for t in tables]),
-    }
-    if any(t["market_zone"] for t in tables):
-        columns["market_zone"] = texts([t["market_zone"] for t in tables])
-    if any(t["local_midnights"] or t["rows_table"] for t in tables):
-        columns["local_midnights"] = texts(["true" if t["local_midnights"] else "false" for t in tables])
-        columns["rows_table"] = texts([t["rows_table"] for t in tables])
+    used_releases = {setting.since for setting in SETTINGS if any(t[setting.key] for t in tables)}
+    later = [setting.key for setting in SETTINGS if setting.key not in _LISTED and setting.since in used_releases]
+    rows = [_cells(t) for t in tables]
+    columns = {"table": Column("whole", [t["number"] for t in tables])}
+    columns.update({name: texts([row[name] for row in rows]) for name in (*_LISTED, *later)})
     listing = Table(columns, len(tables))
     listing.applied = applied
     return listing
 
 
-def report_types(table: Mapping[str, Any]) -> Any:
-    """Returns the field report_types of a table that is written. An empty list clears the setting."""
-    given = table.get("report_types")
-    return None if given is None else names(given) or ["none"]
+def _cells(table: Mapping[str, Any]) -> Dict[str, str]:
+    """Returns the row of a table in the listing, by column."""
+    cells = {"name": table["name"], **{setting.key: _text(setting, table[setting.key]) for setting in SETTINGS}}
+    for name in ("per_share", "shares"):
+        cells[name] = ",".join(i["id"] for i in table["indicators"] if i[name] and not i["retired"])
+    return cells
+
+
+def _text(setting: Setting, value: Any) -> str:
+    if setting.kind == "word":
+        return setting.words[value or 1]
+    if setting.kind == "flag":
+        return "true" if value else "false"
+    return ",".join(value) if setting.kind == "list" else str(value)
+
+
+def encoded(table: Mapping[str, Any]) -> Dict[str, Any]:
+    """Returns the settings of a table that is written, as the wire has them. An empty list clears its setting."""
+    fields: Dict[str, Any] = {}
+    for setting in SETTINGS:
+        given = table.get(setting.key)
+        if setting.kind == "word":
+            given = word(setting.key, given, setting.words)
+        elif setting.kind == "flag":
+            given = flag(table, setting.key)
+        elif setting.kind == "list" and given is not None:
+            given = names(given) or ["none"]
+        fields[setting.key] = given
+    return fields
+
+
+def word(what: str, given: Optional[str], words: Sequence[str]) -> int:
+    """Returns the number of a word on the wire."""
+    if (given or "") not in words:
+        raise ValueError(f"{what} {given!r}: want {', '.join(words[1:])}")
+    return words.index(given or "")
 
 
 def flag(indicator: Mapping[str, Any], name: str) -> int:
@@ -92,8 +106,8 @@ def flag(indicator: Mapping[str, Any], name: str) -> int:
     return 0 if given is None else 1 if given else 2
 
 
-def are_set(table: Mapping[str, Any]) -> bool:
-    """Reports whether the fields of a table need the feature."""
-    return any(table.get(name) for name in ("keep", "report_types", "amendments", "splits")) or any(
-        indicator["per_share"] for indicator in table["indicators"]
-    )
+def features_of(table: Mapping[str, Any]) -> Iterator[str]:
+    """Yields the features that the encoded settings of a table and of its indicators need."""
+    yield from (setting.feature for setting in SETTINGS if table[setting.key])
+    yield from (FEATURE for indicator in table["indicators"] if indicator["per_share"])
+    yield from (SHARE_COUNTS for indicator in table["indicators"] if indicator["shares"])

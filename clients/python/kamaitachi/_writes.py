@@ -19,6 +19,7 @@ from ._asked import Names, names
 from ._calls import Request
 from ._create import prepare_table
 from ._distinct import distinct, numbered
+from ._features import newest
 from ._frames import columns_of, given_columns
 from ._market import in_market
 from ._messages import SUBJECT_UPDATE, TABLE, Message
@@ -84,7 +85,7 @@ def put(
     for required in REPORT_COLUMNS[:2]:
         if required not in columns:
             raise ValueError(f"rows have no column {required!r}, only {', '.join(columns) or 'none'}")
-    _word("cadence", cadence, answers.CADENCES)
+    settings.word("cadence", cadence, answers.CADENCES)
     given = {name: list(distinct(name, column)) for name, column in columns.items() if attributes.describes_subject(name)}
     described = attributes.subject_columns(given)
     ids = [name for name in columns if name not in REPORT_COLUMNS and name not in described]
@@ -169,37 +170,22 @@ def put_tables(tables: Iterable[Mapping[str, Any]]) -> Writing:
     An indicator may have a display ``format``. One that exists keeps its title and unit unless it has ``"update": True``.
     ``formulas`` are mappings with ``id``, ``expression`` and the texts of ``define``; those of one write may refer to each other.
     """
-    written, needs = [], ""
+    written = []
     for table in tables:
         indicators: List[Dict[str, Any]] = [{"id": i} if isinstance(i, str) else dict(i) for i in table.get("indicators", ())]
         for indicator in indicators:
-            indicator["kind"] = _word("kind", indicator.get("kind"), answers.KINDS)
+            indicator["kind"] = settings.word("kind", indicator.get("kind"), answers.KINDS)
             indicator["per_share"] = settings.flag(indicator, "per_share")
             indicator["shares"] = settings.flag(indicator, "shares")
             indicator["set"] = formulas.changed_texts(indicator)
-        cadence = _word("cadence", table.get("cadence"), answers.CADENCES)
-        fields = {**table, "indicators": indicators, "cadence": cadence, "report_types": settings.report_types(table)}
-        fields["amendments"] = _word("amendments", table.get("amendments"), settings.AMENDMENTS)
-        fields["placement"] = _word("placement", table.get("placement"), settings.PLACEMENTS)
-        fields["local_midnights"] = settings.flag(table, "local_midnights")
-        needs = settings.FEATURE if settings.are_set(fields) else needs
-        written.append(fields)
-    needs = formulas.FEATURE if any(map(formulas.are_defined, written)) else needs
-    needs = settings.SHARDS if any(fields["placement"] for fields in written) else needs
-    needs = settings.SHARE_COUNTS if any(i["shares"] for fields in written for i in fields["indicators"]) else needs
-    needs = settings.MARKET_ZONE if any(fields.get("market_zone") for fields in written) else needs
-    needs = formulas.FRESH if any(map(formulas.have_fresh, written)) else needs
-    needs = settings.LOCAL_MIDNIGHTS if any(fields["local_midnights"] for fields in written) else needs
-    needs = settings.ROWS_TABLE if any(fields.get("rows_table") for fields in written) else needs
+        written.append({**table, "indicators": indicators, **settings.encoded(table)})
+    used = [feature for fields in written for feature in settings.features_of(fields)]
+    used += [formulas.FEATURE for fields in written if formulas.are_defined(fields)]
+    used += [formulas.FRESH for fields in written if formulas.have_fresh(fields)]
+    needs = newest(used)
     applied: int = yield Request("PUT_TABLES", {"tables": [_packed(TABLE, fields) for fields in written]}, answers.index, needs=needs)
     yield from formulas.warn_of_kept_texts(written, applied)
     return applied
-
-
-def _word(what: str, word: Optional[str], words: Sequence[str]) -> int:
-    if (word or "") not in words:
-        raise ValueError(f"{what} {word!r}: want {', '.join(words[1:])}")
-    return words.index(word or "")
 
 
 _REMOVABLE = {"reports": 1, "subjects": 2, "indicator": 3, "table": 4}
