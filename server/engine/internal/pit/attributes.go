@@ -8,46 +8,51 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// UseAttributesOf makes subjects have their attributes of the day of a selection. The default is
-// today.
-func (r *Reader) UseAttributesOf(s *model.Selection) { r.past, r.attributesAt = s.Past, s.Day }
+// UseAttributesOf makes the reader return the attributes that subjects had on the day of a
+// selection. By default it returns today's attributes.
+func (r *Reader) UseAttributesOf(s *model.Selection) {
+	r.pastAttributes, r.attributesAt = s.Past, s.Day
+}
 
-// PastAttributes reports whether the attributes of subjects are those of another day than today.
-func (r *Reader) PastAttributes() bool { return r.past }
+// PastAttributes reports whether the reader returns the attributes of a day other than today.
+func (r *Reader) PastAttributes() bool { return r.pastAttributes }
 
 // Subject returns a subject with its attributes on the day of the query.
 func (r *Reader) Subject(number uint32) *protocol.Subject {
-	if r.past {
+	if r.pastAttributes {
 		return r.Root.SubjectAt(number, r.attributesAt)
 	}
 	return r.Root.Subject(number)
 }
 
-// TopicMembers returns the visible subjects that a topic has on the day of the query; "" = all.
+// TopicMembers returns the visible subjects of a topic on the day of the query. The empty topic has
+// all visible subjects.
 func (r *Reader) TopicMembers(topic string) []uint32 {
 	switch {
 	case topic == "":
 		return r.Root.VisibleSubjects()
-	case r.past:
+	case r.pastAttributes:
 		return r.Root.TopicAt(topic, r.attributesAt)
 	}
 	return r.Root.TopicMembers(topic)
 }
 
-// Heads fills dst with an attribute of the current reports in the table of a slot: a date as a day,
-// and a text as its number for Labels. It is missing where there is no report.
+// Heads fills dst with an attribute of the current reports in a table, encoded as by attributeOf.
+// Labels converts report types and periods back to text. The value is missing for a row without a
+// report.
 func (b *Block) Heads(slot int, a expr.Attribute, dst []float64) []float64 {
-	p := b.Current(slot)
+	reports := b.Current(slot)
 	for i := range dst {
 		dst[i] = protocol.Missing
-		if r, ok := p.Report(b, i); ok && b.Members.Has(i) {
+		if r, ok := reports.Report(b, i); ok && b.Members.Has(i) {
 			dst[i] = attributeOf(r, a)
 		}
 	}
 	return dst
 }
 
-// attributeOf returns an attribute of a report: a date as a day, a text by its number.
+// attributeOf returns an attribute of a report as a number. A date becomes its day since
+// 1970-01-01, and a report type or a period label becomes its index in the root's list of names.
 func attributeOf(r series.Report, a expr.Attribute) float64 {
 	switch a {
 	case expr.Year:
@@ -59,14 +64,16 @@ func attributeOf(r series.Report, a expr.Attribute) float64 {
 	case expr.Period:
 		return float64(r.Period())
 	}
+	// The remaining attribute is the declare date.
 	if r.Declare == series.NoDate {
 		return protocol.Missing
 	}
 	return float64(DayOf(r.Declare))
 }
 
-// listed returns the day of a listing date. It is missing unless the text has exactly one meaning.
-func listed(text string) float64 {
+// listingDay parses a listing date into its day. The result is missing if the text is invalid or
+// ambiguous.
+func listingDay(text string) float64 {
 	if seconds, ok := daytext.Parse(text); ok {
 		return float64(DayOf(seconds))
 	}
@@ -85,7 +92,7 @@ func (b *Block) Values(a expr.Attribute, dst []float64) []float64 {
 		for i := range dst {
 			dst[i] = protocol.Missing
 			if b.Members.Has(i) {
-				dst[i] = listed(b.reader.Subject(b.Number(i)).ListingDate)
+				dst[i] = listingDay(b.reader.Subject(b.Number(i)).ListingDate)
 			}
 		}
 		return dst
@@ -104,33 +111,35 @@ func (b *Block) Texts(a expr.Attribute, dst []string) []string {
 		if !b.Members.Has(i) {
 			continue
 		}
-		switch of := b.reader.Subject(b.Number(i)); a {
+		subject := b.reader.Subject(b.Number(i))
+		switch a {
 		case expr.SubjectKey:
-			dst[i] = of.Key
+			dst[i] = subject.Key
 		case expr.Name:
-			dst[i] = of.Name
+			dst[i] = subject.Name
 		case expr.Status:
-			dst[i] = of.Status
+			dst[i] = subject.Status
 		case expr.Category:
-			dst[i] = of.Category
+			dst[i] = subject.Category
 		}
 	}
 	return dst
 }
 
-// Sets implements expr.Source.
+// Sets implements expr.Source. It returns each member's tags of a kind, or its topics if kind is
+// empty.
 func (b *Block) Sets(kind string, dst *expr.Sets) *expr.Sets {
 	for i := range b.Len {
 		if b.Members.Has(i) {
-			of := b.reader.Subject(b.Number(i))
+			subject := b.reader.Subject(b.Number(i))
 			if kind == "" {
-				for _, topic := range of.Topics {
+				for _, topic := range subject.Topics {
 					dst.Add(topic)
 				}
 			}
-			for j := range of.Tags {
-				if kind != "" && of.Tags[j].Kind == kind {
-					dst.Add(of.Tags[j].Text)
+			for j := range subject.Tags {
+				if kind != "" && subject.Tags[j].Kind == kind {
+					dst.Add(subject.Tags[j].Text)
 				}
 			}
 		}
@@ -139,14 +148,16 @@ func (b *Block) Sets(kind string, dst *expr.Sets) *expr.Sets {
 	return dst
 }
 
-// Labels fills dst with the report types or periods that have the given numbers.
-func Labels(rt *model.Root, a expr.Attribute, numbers []float64, dst []string) []string {
-	names := rt.Types()
+// Labels fills dst with the names of the report types or periods that have the given numbers. A
+// missing number gives the empty string.
+func Labels(root *model.Root, a expr.Attribute, numbers []float64, dst []string) []string {
+	names := root.Types()
 	if a == expr.Period {
-		names = rt.Periods()
+		names = root.Periods()
 	}
 	for i, n := range numbers {
-		if dst[i] = ""; n == n {
+		dst[i] = ""
+		if present := n == n; present {
 			dst[i] = names[int(n)]
 		}
 	}

@@ -10,28 +10,41 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// Block reads the current reports of up to expr.BlockSize subjects. It has the methods of
-// expr.Source except Groups. It searches for the reports once for all columns, so members may only
-// be removed after the first read.
+// Block reads the current reports of up to expr.BlockSize subjects, one subject in each row. It has
+// all methods of expr.Source except Groups.
+//
+// A block searches for the reports of its members once, and uses the result for all columns. After
+// the first read, the caller may therefore remove members, but must not add any.
 type Block struct {
-	Chunk   int      // whose subjects are the rows; -1 = those of List
-	List    []uint32 // subject numbers
-	Len     int
-	Members expr.Bits // the rows that are read; other rows may have any value
-	// Sparse says that the members are too few to pay for the time index. Begin clears it.
+	// Chunk is the chunk whose subjects are the rows, or -1 if List names the subjects.
+	Chunk int
+	// List holds the subject number of each row if Chunk is -1.
+	List []uint32
+	Len  int
+	// Members is the set of rows to read. A read may leave any value in the other rows.
+	Members expr.Bits
+	// Sparse is set by the caller if there are too few members for the time index to pay off. Begin
+	// clears it.
 	Sparse bool
 
-	reader   *Reader
-	reports  []*Reports // the first used of them belong to these subjects
-	used     int
-	subjects *steps // the rows from which walks begin; nil until the first walk
-	near     int    // where the last report lay in its series
+	reader *Reader
+	// reports[:used] holds the reports at each place that was read since Begin. The rest is kept
+	// for reuse.
+	reports []*Reports
+	used    int
+	// subjects presents the rows as steps, from which walks begin. It is nil until the first walk.
+	subjects *steps
+	// near is the position that the last search found. It is the hint for the next subject's
+	// search.
+	near int
 }
 
 // Begin makes b a block of a chunk, or of a list of subjects if chunk is -1. The caller sets
 // Members.
 func (b *Block) Begin(r *Reader, chunk int, list []uint32) {
-	b.reader, b.used, b.Sparse = r, 0, false
+	b.reader = r
+	b.used = 0
+	b.Sparse = false
 	b.Chunk, b.List, b.Len = chunk, list, len(list)
 	if chunk >= 0 {
 		b.Len = model.ChunkRows
@@ -44,12 +57,12 @@ func (b *Block) End() {
 	if b.subjects != nil {
 		b.subjects.end()
 	}
-	for _, p := range b.reports {
-		p.reset()
+	for _, reports := range b.reports {
+		reports.reset()
 	}
 }
 
-// Number returns the number of a subject.
+// Number returns the number of the subject in row i.
 func (b *Block) Number(i int) uint32 {
 	if b.Chunk >= 0 {
 		return uint32(b.Chunk<<model.ChunkBits | i)
@@ -57,19 +70,19 @@ func (b *Block) Number(i int) uint32 {
 	return b.List[i]
 }
 
-// Keep takes all others out of the members.
+// Keep removes the members that are not in the given set.
 func (b *Block) Keep(only *expr.Bits) {
 	for i := range b.Members {
 		b.Members[i] &= only[i]
 	}
 }
 
-// AppendNumbers appends the numbers of some subjects of the block.
-func (b *Block) AppendNumbers(dst []uint32, some expr.Bits) []uint32 {
+// AppendNumbers appends the subject numbers of the given rows of the block.
+func (b *Block) AppendNumbers(dst []uint32, rows expr.Bits) []uint32 {
 	if b.Chunk >= 0 {
-		return AppendRows(dst, b.Chunk, some)
+		return AppendRows(dst, b.Chunk, rows)
 	}
-	for word, left := range some {
+	for word, left := range rows {
 		for ; left != 0; left &= left - 1 {
 			dst = append(dst, b.Number(word*64+bits.TrailingZeros64(left)))
 		}
@@ -77,10 +90,11 @@ func (b *Block) AppendNumbers(dst []uint32, some expr.Bits) []uint32 {
 	return dst
 }
 
-// AppendRows appends the numbers of some subjects of a chunk.
+// AppendRows appends the subject numbers of the given rows of a chunk.
 func AppendRows(dst []uint32, chunk int, rows expr.Bits) []uint32 {
 	for word, left := range rows {
-		n, first := bits.OnesCount64(left), uint32(chunk<<model.ChunkBits|word*64)
+		n := bits.OnesCount64(left)
+		first := uint32(chunk<<model.ChunkBits | word*64)
 		dst = slices.Grow(dst, n)[:len(dst)+n]
 		added := dst[len(dst)-n:]
 		for i := range added {
@@ -91,7 +105,7 @@ func AppendRows(dst []uint32, chunk int, rows expr.Bits) []uint32 {
 	return dst
 }
 
-// KeepReported removes the members that have no current report in the table of a slot.
+// KeepReported removes the members that have no current report in a table.
 func (b *Block) KeepReported(slot int) {
 	current := b.Current(slot)
 	if current.shown == nil {
@@ -107,20 +121,22 @@ func (b *Block) KeepReported(slot int) {
 	}
 }
 
-// Numbers fills dst with an indicator at a place, adjusted for splits. It does not read formulas.
+// Numbers fills dst with the values of an indicator at a place, adjusted for splits. It does not
+// read formulas.
 func (b *Block) Numbers(at expr.Place, column int, dst []float64) []float64 {
-	p := b.place(at)
-	switch from, adjusted := b.reader.SplitsOf(at.Table, column); {
-	case adjusted && at.Flow == expr.AsFiled && at.Earlier == 0 && p.shown == nil && p.table.Rules().Daily:
-		b.adjustedDaily(p, &from, column, dst)
+	reports := b.reportsAt(at)
+	adjustment, adjusted := b.reader.SplitsOf(at.Table, column)
+	switch {
+	case adjusted && at.Flow == expr.AsFiled && at.Earlier == 0 && reports.shown == nil && reports.table.Rules().Daily:
+		b.readAdjustedDaily(reports, &adjustment, column, dst)
 	case adjusted || at.Flow != expr.AsFiled:
-		b.compute(p, column, at.Flow, dst)
-	case p.shown == nil:
-		b.stored(p, column, dst)
+		b.computeColumn(reports, column, at.Flow, dst)
+	case reports.shown == nil:
+		b.readStored(reports, column, dst)
 	default:
 		for i := range b.Len {
 			dst[i] = protocol.Missing
-			if c, row := p.shown.ChunkOf(b.Number(i)); c != nil {
+			if c, row := reports.shown.ChunkOf(b.Number(i)); c != nil {
 				dst[i] = c.Value(row, column)
 			}
 		}
@@ -131,63 +147,65 @@ func (b *Block) Numbers(at expr.Place, column int, dst []float64) []float64 {
 	return dst
 }
 
-// compute fills dst with a column whose values are not the stored ones.
-func (b *Block) compute(p *Reports, column int, flow expr.Reading, dst []float64) {
+// computeColumn fills dst with values that must be adjusted for splits or derived from several
+// reports. It opens the series of each member.
+func (b *Block) computeColumn(reports *Reports, column int, flow expr.Reading, dst []float64) {
 	AllMissing(dst)
 	for i := range dst {
-		if !b.Members.Has(i) || !p.has(b, i) {
+		if !b.Members.Has(i) || !reports.has(b, i) {
 			continue
 		}
-		of := p.table.open(b.Number(i))
-		if !of.Exists() {
+		cursor := reports.table.open(b.Number(i))
+		if !cursor.Exists() {
 			continue
 		}
-		row := p.position(i)
-		if p.shown != nil {
-			row = b.lookIn(of, p, nil, i)
+		position := reports.position(i)
+		if reports.shown != nil {
+			position = b.searchSeries(cursor, reports, nil, i)
 		}
-		if row >= 0 {
-			dst[i] = b.reader.valueAt(p.table, of, b.Number(i), row, column, flow)
+		if position >= 0 {
+			dst[i] = b.reader.valueAt(reports.table, cursor, b.Number(i), position, column, flow)
 		}
-		of.Release()
+		cursor.Release()
 	}
 }
 
-// stored fills dst with a stored column of reports that are not shown.
-func (b *Block) stored(p *Reports, column int, dst []float64) {
-	if !p.section.Valid() || !p.section.Column(column, dst) {
-		b.readEach(p, p.indexed.And(b.Members), column, AllMissing(dst))
+// readStored fills dst with the stored values of a column. It requires that reports.shown is nil.
+func (b *Block) readStored(reports *Reports, column int, dst []float64) {
+	if !reports.section.Valid() || !reports.section.Column(column, dst) {
+		b.readEach(reports, reports.indexed.And(b.Members), column, AllMissing(dst))
 	}
-	b.readSearched(p, column, dst)
+	b.readSearched(reports, column, dst)
 }
 
-// readSearched stores the values of the reports that were found in their series.
-func (b *Block) readSearched(p *Reports, column int, dst []float64) {
-	if p.searched != (expr.Bits{}) {
-		p.batch.Column(dst, column)
-		b.readEach(p, p.unbatched, column, dst)
+// readSearched writes to dst the stored values of the rows whose reports were found by a search.
+func (b *Block) readSearched(reports *Reports, column int, dst []float64) {
+	if reports.searched != (expr.Bits{}) {
+		reports.batch.Column(dst, column)
+		b.readEach(reports, reports.unbatched, column, dst)
 	}
 }
 
-// readEach stores the values of some rows. It opens the series of each row, which may load it.
-func (b *Block) readEach(p *Reports, rows expr.Bits, column int, dst []float64) {
+// readEach writes to dst the stored values of the given rows. It opens the series of each row,
+// which loads the series if it was evicted.
+func (b *Block) readEach(reports *Reports, rows expr.Bits, column int, dst []float64) {
 	for i := range rows.Rows {
-		if of := p.table.open(b.Number(i)); of.Exists() {
-			dst[i] = of.Value(p.position(i), column)
-			of.Release()
+		if cursor := reports.table.open(b.Number(i)); cursor.Exists() {
+			dst[i] = cursor.Value(reports.position(i), column)
+			cursor.Release()
 		}
 	}
 }
 
-// DropAbsent makes the values of another table missing where a subject has no report there, or one
-// that is too old.
+// DropAbsent makes a member's value in dst missing if the member has no report at the place, or if
+// its report is older than at.Within allows.
 func (b *Block) DropAbsent(at expr.Place, dst []float64) {
-	p := b.place(at)
+	reports := b.reportsAt(at)
 	for i := range dst {
-		if dst[i] != dst[i] || !b.Members.Has(i) {
+		if isMissing := dst[i] != dst[i]; isMissing || !b.Members.Has(i) {
 			continue
 		}
-		r, ok := p.Report(b, i)
+		r, ok := reports.Report(b, i)
 		if ok && at.Within.N > 0 {
 			ok = DayOf(r.Date) >= at.Within.Start(b.reader.Day)
 		}
@@ -197,41 +215,49 @@ func (b *Block) DropAbsent(at expr.Place, dst []float64) {
 	}
 }
 
-// AdjustedCurrent computes an adjusted column of the current reports. If chunks have those, it
-// opens a series only for a subject that has a later report in the table of the ratios.
-func (b *Block) AdjustedCurrent(d *Table, column int, dst []float64) []float64 {
-	if d.Shown == nil {
-		return b.Numbers(expr.Place{Table: d.Slot}, column, dst)
+// AdjustedCurrent fills dst with a column of the current reports, adjusted for splits. If
+// table.Shown has the reports, it avoids opening the series of a subject whose newest report in the
+// table of the ratios is not later than the filing, because no split can apply to that subject.
+func (b *Block) AdjustedCurrent(table *Table, column int, dst []float64) []float64 {
+	if table.Shown == nil {
+		return b.Numbers(expr.Place{Table: table.Slot}, column, dst)
 	}
-	from, _ := b.reader.SplitsOf(d.Slot, column)
-	ratios := b.reader.Root.Table(from.Slot)
+	adjustment, _ := b.reader.SplitsOf(table.Slot, column)
+	ratios := b.reader.Root.Table(adjustment.Slot)
 	for i := range AllMissing(dst) {
 		if !b.Members.Has(i) {
 			continue
 		}
 		n := b.Number(i)
-		c, row := d.Shown.ChunkOf(n)
+		c, row := table.Shown.ChunkOf(n)
 		if c == nil || c.Date(row) == series.NoDate {
 			continue
 		}
 		dst[i] = c.Value(row, column)
-		filed := b.reader.splits.filed(&from, n, c.Summary(row).Newest)
-		if last := ratios.Summary(n); last.Reports == 0 || last.Newest.Date > filed || b.reader.Shares.Given {
-			dst[i] = b.reader.splits.adjusted(&from, n, filed, dst[i])
+		filed := b.reader.splits.filedAt(&adjustment, n, c.Summary(row).Newest)
+		ratioSummary := ratios.Summary(n)
+		if ratioSummary.Reports == 0 || ratioSummary.Newest.Date > filed || b.reader.Shares.Given {
+			dst[i] = b.reader.splits.adjust(&adjustment, n, filed, dst[i])
 		}
 	}
 	return dst
 }
 
-// Walk implements expr.Walker.
+// Walk implements expr.Walker. For the first batch, it presents each subject as a step without a
+// table, in a group of its own, so that a walk from subjects works like a walk from steps.
 func (b *Block) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 	if b.subjects == nil {
 		b.subjects = new(steps)
 	}
-	if rows := b.subjects; first == 0 {
+	if first == 0 {
+		rows := b.subjects
 		rows.reset(b.reader, nil)
-		rows.views = append(rows.views, stepView{to: series.Latest, known: series.Latest, fixed: true,
-			moment: moment{to: series.Latest, known: series.Latest, day: b.reader.Day}})
+		rows.views = append(rows.views, stepView{
+			to:     series.Latest,
+			known:  series.Latest,
+			fixed:  true,
+			moment: moment{to: series.Latest, known: series.Latest, day: b.reader.Day},
+		})
 		for i := range b.Len {
 			r := stepRun{subject: b.Number(i), group: int32(i), length: 1}
 			if !b.Members.Has(i) {
@@ -241,13 +267,13 @@ func (b *Block) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 		}
 		rows.rows = b.Len
 		if w.Kind != expr.OtherSubject && b.reader.Table(w.Table).Shown == nil {
-			rows.current = b.place(expr.Place{Table: w.Table})
+			rows.current = b.reportsAt(expr.Place{Table: w.Table})
 		}
 	}
 	return b.subjects.Walk(w, first, wanted)
 }
 
-// AllMissing makes all values missing.
+// AllMissing sets every value of dst to protocol.Missing, and returns dst.
 func AllMissing(dst []float64) []float64 {
 	for i := range dst {
 		dst[i] = protocol.Missing

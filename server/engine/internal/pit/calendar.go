@@ -10,7 +10,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// quarterOfLabel returns the fiscal quarter that a period label names, or 0.
+// quarterOfLabel returns the fiscal quarter that a period label names, or 0 if it names none. It
+// also accepts the numeric period codes 596001 to 596004.
 func quarterOfLabel(label string) int {
 	if len(label) == len("Q1") {
 		label = strings.ToUpper(label)
@@ -28,15 +29,20 @@ func quarterOfLabel(label string) int {
 	return 0
 }
 
-// calendars finds the fiscal periods of reports, and remembers its last results. Consecutive
-// lookups are mostly of one subject, or of subjects that report on the same dates.
-type calendars struct {
-	root     *model.Root
-	of       visibleReports // from which inferred was found; zero = none
-	inferred yearEnd
-	days     daysOfPeriod
-	near     int // the position of the last report that was found
-	latest   int // and of the last subject's latest labeled report
+// calendarCache finds the fiscal periods of reports. It caches its last results, because
+// consecutive lookups mostly concern one subject, or subjects that report on the same dates.
+type calendarCache struct {
+	root *model.Root
+	// inferred is the last result of inferYearEnd, and inferredFor identifies the reports from
+	// which it was inferred.
+	inferredFor visibleReports
+	inferred    yearEnd
+	period      datePeriod
+	// near is the position that findInPeriod found last. It is the hint for the next search.
+	near int
+	// labeledNear is the position of the last subject's newest labeled report. It is the hint for
+	// the next subject.
+	labeledNear int
 }
 
 // visibleReports identifies the reports of a subject that one query sees, at one of its steps.
@@ -49,35 +55,39 @@ type visibleReports struct {
 
 // yearEnd is the month in which a fiscal year ends.
 type yearEnd struct {
-	month   int
-	assumed bool // nothing indicates it
+	month int
+	// assumed is true if nothing indicates the month, so that it defaults to December.
+	assumed bool
 }
 
-// calendarOf returns the calendar of a subject's report of a date. of is the subject's series in d.
-func (c *calendars) calendarOf(d *Table, of series.Cursor, number uint32, date int64) expr.Calendar {
-	if d.Rules().Monthly {
+// calendarOf returns the calendar that applies to a subject's report with the given date. cursor is
+// the subject's series in the table.
+func (c *calendarCache) calendarOf(table *Table, cursor series.Cursor, number uint32, date int64) expr.Calendar {
+	if table.Rules().Monthly {
 		return expr.Calendar{Monthly: true}
 	}
-	return expr.Calendar{YearEnd: c.yearEndOf(d, of, number, date).month}
+	return expr.Calendar{YearEnd: c.yearEndOf(table, cursor, number, date).month}
 }
 
-// yearEndOf returns the fiscal_year_end in effect on a date, or else what the reports indicate.
-func (c *calendars) yearEndOf(d *Table, of series.Cursor, number uint32, date int64) yearEnd {
+// yearEndOf returns the subject's fiscal_year_end as of a date. If that attribute is not set, it
+// infers the month from the subject's reports.
+func (c *calendarCache) yearEndOf(table *Table, cursor series.Cursor, number uint32, date int64) yearEnd {
 	if month := c.root.SubjectAt(number, date).FiscalYearEnd; month != 0 {
 		return yearEnd{month: int(month)}
 	}
-	if key := (visibleReports{true, number, d.Slot, d.From, d.To, d.Filter.Known}); key != c.of {
-		c.of, c.inferred = key, c.inferYearEnd(d, of)
+	if key := (visibleReports{true, number, table.Slot, table.From, table.To, table.Filter.Known}); key != c.inferredFor {
+		c.inferredFor, c.inferred = key, c.inferYearEnd(table, cursor)
 	}
 	return c.inferred
 }
 
-// inferYearEnd finds the end of a subject's fiscal year from its visible reports: by the latest
-// 12-month report, else by period labels, else by the dates of reports that are all annual.
-func (c *calendars) inferYearEnd(d *Table, of series.Cursor) yearEnd {
-	month, rules := 0, d.Rules()
+// inferYearEnd infers the end of a subject's fiscal year from its visible reports. It tries the
+// date of the latest 12-month report, then the period labels, and then the dates of reports that
+// are all annual.
+func (c *calendarCache) inferYearEnd(table *Table, cursor series.Cursor) yearEnd {
+	month, rules := 0, table.Rules()
 	if rules.annual {
-		d.Visible(of, func(r series.Report) bool {
+		table.Visible(cursor, func(r series.Report) bool {
 			if months, _ := rules.Months(r.Type()); months == YearMonths {
 				month = expr.NearestEnd(DayOf(r.Date))
 			}
@@ -85,10 +95,10 @@ func (c *calendars) inferYearEnd(d *Table, of series.Cursor) yearEnd {
 		})
 	}
 	if month == 0 && rules.labeled {
-		month = c.labeledYearEnd(d, of)
+		month = c.yearEndFromLabels(table, cursor)
 	}
 	if month == 0 {
-		month = c.yearlyEnd(d, of)
+		month = c.yearEndFromDates(table, cursor)
 	}
 	if month == 0 {
 		return yearEnd{month: December, assumed: true}
@@ -96,19 +106,23 @@ func (c *calendars) inferYearEnd(d *Table, of series.Cursor) yearEnd {
 	return yearEnd{month: month}
 }
 
-// labeledYearEnd returns the month that period labels indicate, or 0. The label of a full year is
-// preferred, because a quarter of 12 weeks can end nearer to another month than its own.
-func (c *calendars) labeledYearEnd(d *Table, of series.Cursor) int {
-	labels, quarter, date := c.root.Periods(), 0, int64(0)
-	for row := of.SearchNear(d.To, c.latest); row < of.Len() && quarter != lastQuarter; row = of.After(row, &d.Filter) {
-		r := of.Report(row)
-		if r.Date < d.From {
+// yearEndFromLabels returns the last month of the fiscal year according to the period labels, or 0
+// if no label names a quarter. It prefers the label of a full year to the newest label, because a
+// quarter of 12 weeks can end nearer to the end of another month.
+func (c *calendarCache) yearEndFromLabels(table *Table, cursor series.Cursor) int {
+	labels := c.root.Periods()
+	quarter, date := 0, int64(0)
+	position := cursor.SearchNear(table.To, c.labeledNear)
+	for ; position < cursor.Len() && quarter != lastQuarter; position = cursor.After(position, &table.Filter) {
+		r := cursor.Report(position)
+		if r.Date < table.From {
 			break
 		}
 		q := quarterOfLabel(labels[r.Period()])
-		if (q == lastQuarter || q != 0 && quarter == 0) && of.NextVisible(row, row+1, &d.Filter) == row {
+		better := q == lastQuarter || q != 0 && quarter == 0
+		if better && cursor.NextVisible(position, position+1, &table.Filter) == position {
 			if quarter == 0 {
-				c.latest = row
+				c.labeledNear = position
 			}
 			quarter, date = q, r.Date
 		}
@@ -116,22 +130,30 @@ func (c *calendars) labeledYearEnd(d *Table, of series.Cursor) int {
 	if quarter == 0 {
 		return 0
 	}
-	return (expr.NearestEnd(DayOf(date))+(lastQuarter-quarter)*QuarterMonths-1)%YearMonths + 1
+	month := expr.NearestEnd(DayOf(date))
+	monthsLeft := (lastQuarter - quarter) * QuarterMonths
+	return (month+monthsLeft-1)%YearMonths + 1
 }
 
-// yearlyEnd returns the month to whose end the reports of two or more dates are all nearest, if the
-// latest one belongs to no calendar quarter; otherwise 0.
-func (c *calendars) yearlyEnd(d *Table, of series.Cursor) int {
-	month, latest, several := 0, int64(series.NoDate), false
-	d.Visible(of, func(r series.Report) bool {
+// yearEndFromDates recognizes a subject that reports once a year, outside the calendar quarters. It
+// returns a month if the visible reports have at least two dates, all dates are nearest to the end
+// of that month, and the latest date belongs to no calendar quarter. Otherwise it returns 0.
+func (c *calendarCache) yearEndFromDates(table *Table, cursor series.Cursor) int {
+	month := 0
+	latest := int64(series.NoDate)
+	several := false
+	table.Visible(cursor, func(r series.Report) bool {
 		day := DayOf(r.Date)
 		if latest == series.NoDate {
 			latest = r.Date
-			if !c.days.of(expr.Calendar{YearEnd: December}, r.Date).ok {
+			if !c.period.set(expr.Calendar{YearEnd: December}, r.Date).ok {
 				month = expr.NearestEnd(day)
 			}
-		} else if several = several || r.Date != latest; expr.NearestEnd(day) != month {
-			month = 0
+		} else {
+			several = several || r.Date != latest
+			if expr.NearestEnd(day) != month {
+				month = 0
+			}
 		}
 		return month != 0
 	})
@@ -141,79 +163,99 @@ func (c *calendars) yearlyEnd(d *Table, of series.Cursor) int {
 	return month
 }
 
-// reportOf returns what a report of a subject says about its period.
-func (c *calendars) reportOf(d *Table, of series.Cursor, number uint32, r series.Report) (out expr.Report) {
-	calendar := c.calendarOf(d, of, number, r.Date)
-	out.Months, _ = d.Rules().Months(r.Type())
+// describePeriod returns the fiscal quarter of a report and the number of months that its flows
+// span.
+func (c *calendarCache) describePeriod(
+	table *Table, cursor series.Cursor, number uint32, r series.Report,
+) (out expr.Report) {
+	calendar := c.calendarOf(table, cursor, number, r.Date)
+	out.Months, _ = table.Rules().Months(r.Type())
 	if period, ok := calendar.Period(DayOf(r.Date)); ok {
 		out.Exists, out.Quarter = true, calendar.Quarter(period)
 	}
 	return out
 }
 
-// daysOfPeriod is the period of a report date, and the times that belong to an earlier period.
-type daysOfPeriod struct {
+// datePeriod caches the period of one report date, and the range of times of one earlier period.
+type datePeriod struct {
 	calendar expr.Calendar
 	date     int64
 	period   int64
-	ok       bool  // the date belongs to a period
-	months   int   // back; math.MinInt = from and to are not set
-	from, to int64 // seconds
+	// ok is false if the date belongs to no period.
+	ok bool
+	// months is the argument of the last call of earlierRange, or math.MinInt before the first
+	// call.
+	months int
+	// from and to are the results of that call, in seconds.
+	from, to int64
 }
 
-// of makes d the period of a date, and returns it.
-func (d *daysOfPeriod) of(calendar expr.Calendar, date int64) *daysOfPeriod {
+// set makes d describe the period of a date, unless it already does. It returns d.
+func (d *datePeriod) set(calendar expr.Calendar, date int64) *datePeriod {
 	if calendar != d.calendar || date != d.date {
-		*d = daysOfPeriod{calendar: calendar, date: date, months: math.MinInt}
+		*d = datePeriod{calendar: calendar, date: date, months: math.MinInt}
 		d.period, d.ok = calendar.Period(DayOf(date))
 	}
 	return d
 }
 
-// back returns the first and last second of the period so many months earlier.
-func (d *daysOfPeriod) back(months int) (from, to int64) {
+// earlierRange returns the first and the last second of the period that lies the given number of
+// months before d.
+func (d *datePeriod) earlierRange(months int) (from, to int64) {
 	if months != d.months {
 		first, last := d.calendar.Days(d.period - int64(months))
-		d.months, d.from, d.to = months, first*protocol.SecondsPerDay, (last+1)*protocol.SecondsPerDay-1
+		d.months = months
+		d.from = first * protocol.SecondsPerDay
+		d.to = (last+1)*protocol.SecondsPerDay - 1
 	}
 	return d.from, d.to
 }
 
-// earlier returns the position of the visible report whose period is so many months before that of
-// r, in the series of r, or -1. Of two it is the later one.
-func (c *calendars) earlier(d *Table, of series.Cursor, number uint32, r series.Report, months int) int {
-	return c.inPeriod(d, of, number, r, c.calendarOf(d, of, number, r.Date), months)
+// findEarlier returns the position of the visible report whose period lies the given number of
+// months before the period of r, or noReport. The report's type must belong to one sequence with
+// the type of r. If the period has several such reports, it returns the newest.
+func (c *calendarCache) findEarlier(table *Table, cursor series.Cursor, number uint32, r series.Report, months int) int {
+	return c.findInPeriod(table, cursor, number, r, c.calendarOf(table, cursor, number, r.Date), months)
 }
 
-// inPeriod is earlier for a given calendar of r. Negative months lead to a later period.
-func (c *calendars) inPeriod(d *Table, of series.Cursor, number uint32, r series.Report, calendar expr.Calendar, months int) int {
-	rules := d.Rules()
-	if !c.days.of(calendar, r.Date).ok {
-		return -1
+// findInPeriod implements findEarlier, given the calendar of r. A negative number of months finds a
+// later period.
+func (c *calendarCache) findInPeriod(
+	table *Table, cursor series.Cursor, number uint32, r series.Report, calendar expr.Calendar, months int,
+) int {
+	rules := table.Rules()
+	if !c.period.set(calendar, r.Date).ok {
+		return noReport
 	}
-	from, to := c.days.back(months)
-	c.near = of.SearchNear(min(to, d.To), c.near)
-	for row := of.NextVisible(c.near, of.Len(), &d.Filter); row < of.Len(); row = of.NextVisible(row+1, of.Len(), &d.Filter) {
-		found := of.Report(row)
-		if found.Date < max(from, d.From) {
+	from, to := c.period.earlierRange(months)
+	c.near = cursor.SearchNear(min(to, table.To), c.near)
+	position := cursor.NextVisible(c.near, cursor.Len(), &table.Filter)
+	for ; position < cursor.Len(); position = cursor.NextVisible(position+1, cursor.Len(), &table.Filter) {
+		found := cursor.Report(position)
+		if found.Date < max(from, table.From) {
 			break
 		}
-		// Before a change of the fiscal year, quarters may have ended in other months.
-		if rules.OneSeries(found.Type(), r.Type()) && (c.calendarOf(d, of, number, found.Date).YearEnd-calendar.YearEnd)%QuarterMonths == 0 {
-			return row
+		if !rules.OneSeries(found.Type(), r.Type()) {
+			continue
+		}
+		// Before a change of the fiscal year, quarters may have ended in other months. Such a
+		// report does not match.
+		shift := c.calendarOf(table, cursor, number, found.Date).YearEnd - calendar.YearEnd
+		if shift%QuarterMonths == 0 {
+			return position
 		}
 	}
-	return -1
+	return noReport
 }
 
-// FiscalQuarter returns the quarter of a current report, or 0 if its date belongs to no quarter. of
-// is the series of its subject.
-func (t *Table) FiscalQuarter(of series.Cursor, c Current) uint8 {
-	return t.reader.calendars.reportOf(t, of, c.Number, c.Report).Quarter
+// FiscalQuarter returns the fiscal quarter of a current report, or 0 if its date belongs to no
+// quarter. cursor is the series of the report's subject.
+func (t *Table) FiscalQuarter(cursor series.Cursor, c Current) uint8 {
+	return t.reader.calendars.describePeriod(t, cursor, c.Number, c.Report).Quarter
 }
 
-// AssumesYearEnd reports whether nothing indicates the end of the fiscal year of a current report,
-// so that December is assumed. of is the series of its subject.
-func (t *Table) AssumesYearEnd(of series.Cursor, c Current) bool {
-	return t.reader.calendars.yearEndOf(t, of, c.Number, c.Date).assumed
+// AssumesYearEnd reports whether December is assumed as the end of a current report's fiscal year,
+// because nothing indicates the month. cursor is the series of the report's subject.
+func (t *Table) AssumesYearEnd(cursor series.Cursor, c Current) bool {
+	return t.reader.calendars.yearEndOf(t, cursor, c.Number, c.Date).assumed
 }

@@ -1,26 +1,48 @@
-// Package pit reads a root at a point in time. Given the limits at and known_at and the report
+// Package pit reads stored data at a point in time. Given the limits at and known_at and the report
 // types of a query, it finds each subject's current report, steps back from that report, and
 // adjusts the values for splits. docs/reference/semantics.md and docs/reference/expressions.md
 // define the results.
 //
-// A Reader holds the point in time, and returns each Table as it is seen there. There are three
-// ways to read a table:
+// A Reader holds the point in time, and returns each Table as it is seen at that point. There are
+// three ways to read a table:
 //
-//   - A Block reads up to 256 subjects at that point, column by column. Its Walk finds the steps of
-//     a function over time (walk.go).
+//   - A Block reads up to 256 subjects at the point, column by column. Block.Walk finds the steps
+//     of a function over time, such as a moving average.
 //   - A Tile finds one subject's current reports at many dates, and a Slider reads those reports as
 //     one block of steps.
 //   - Table.AppendCurrent and Table.WithSeries return single reports.
 //
-// A Block of a chunk finds the past reports of a quarterly or monthly table in the time index
-// (indexed.go). Otherwise it searches each series once, and reads the columns in batches.
+// # Terms
 //
-// Invariants:
+//   - A root (model.Root) is an immutable snapshot of all data. In a root, a table is identified by
+//     its slot, and a subject by its number. A chunk is 256 subjects with consecutive numbers.
+//   - A series holds the reports of one subject in one table. A position is an index into a series.
+//     Position 0 is the newest report, so a greater position is further in the past.
+//   - A report is visible if it passes the limits of the query. A subject's current report is its
+//     newest visible report.
+//   - A regular series is plain daily data: it has one report type and at most one report per day,
+//     and each report is known from its own day. Most fast paths require a regular series.
+//   - A step is a report that a function over time reads. Step 0 is the report from which the
+//     function counts, and a window is the steps of one row. A walk is the search for the steps.
+//   - A time is in seconds since 1970-01-01 UTC, and a day is in days since that date.
 //
-//   - The package knows nothing of universes, cached columns or notices. It calls its user only
-//     through Views, Sections and a budget, at most once for a table or for a block's column.
-//   - Reads return no errors. The first error stays in the Reader, and no later value is valid.
-//     Callers check Reader.Failure before they keep or return values.
-//   - A Reader and a Block keep their memory for the next query, so a warm read does not allocate.
-//     They are not safe for concurrent use.
+// # Invariants
+//
+//   - The package knows nothing of universes, cached columns or notices. It calls back only through
+//     Views, Sections, Ends and the budget of the time index.
+//   - Reads return no errors. The Reader keeps the first error, and no value that is read after an
+//     error is valid. Callers check Reader.Failure before they keep or return values.
+//   - A Reader and a Block keep their memory for the next query, so a repeated read does not
+//     allocate. They are not safe for concurrent use.
+//
+// # Reading order
+//
+//   - The point and its tables: reader.go, table.go, rules.go.
+//   - Current reports: block.go, reports.go, indexed.go (the time index), attributes.go.
+//   - Derived values: splits.go and adjusted.go (splits), calendar.go and flows.go (fiscal
+//     periods).
+//   - Functions over time: steps.go, then walk.go and the other walk_*.go files, which find the
+//     steps. stepblock.go and warm.go read the values of the steps.
+//   - Many dates: track.go, tile.go, slider.go, periods.go.
+//   - Notices: reach.go.
 package pit

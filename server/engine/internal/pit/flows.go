@@ -7,45 +7,58 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// valueAt returns an indicator at a position of a subject's series, as an expression reads it: as
-// filed, for the single quarter, or for the trailing year, and adjusted for splits.
-func (r *Reader) valueAt(d *Table, of series.Cursor, number uint32, row, column int, flow expr.Reading) float64 {
+// valueAt returns the value of an indicator at a position of a subject's series, adjusted for
+// splits. flow selects the value as filed, for the single quarter (sq), or for the trailing year
+// (ttm).
+func (r *Reader) valueAt(
+	table *Table, cursor series.Cursor, number uint32, position, column int, flow expr.Reading,
+) float64 {
 	if flow == expr.YearEnd {
-		flow = r.calendars.yearEndReading(d, of, number, of.Report(row))
+		flow = r.calendars.yearEndReading(table, cursor, number, cursor.Report(position))
 	}
 	if flow == expr.AsFiled {
-		if from, ok := r.SplitsOf(d.Slot, column); ok {
-			filed := r.splits.filed(&from, number, of.Report(row))
-			x := r.splits.adjusted(&from, number, filed, of.Value(row, column))
-			if d.hindsight {
-				return r.splits.beforeLaterSplits(&from, number, filed, protocol.Instant{}, x)
+		if adjustment, ok := r.SplitsOf(table.Slot, column); ok {
+			filed := r.splits.filedAt(&adjustment, number, cursor.Report(position))
+			x := r.splits.adjust(&adjustment, number, filed, cursor.Value(position, column))
+			if table.hindsight {
+				return r.splits.undoLaterSplits(&adjustment, number, filed, protocol.Instant{}, x)
 			}
 			return x
 		}
-		return of.Value(row, column)
+		return cursor.Value(position, column)
 	}
 	r.work.Flows++
-	current := of.Report(row)
-	return flow.Of(kindOf(r.Root, d.Slot, column), func(quarters int) expr.Filing {
-		at := row
+	current := cursor.Report(position)
+	// sq and ttm combine the filings of several quarters, which flow.Of requests by their distance
+	// from this report.
+	return flow.Of(kindOf(r.Root, table.Slot, column), func(quarters int) expr.Filing {
+		at := position
 		if quarters > 0 {
-			if at = r.calendars.earlier(d, of, number, current, quarters*QuarterMonths); at < 0 {
+			at = r.calendars.findEarlier(table, cursor, number, current, quarters*QuarterMonths)
+			if at < 0 {
 				return expr.Filing{}
 			}
 		}
-		return expr.Filing{Report: r.calendars.reportOf(d, of, number, of.Report(at)), Value: r.valueAt(d, of, number, at, column, expr.AsFiled)}
+		return expr.Filing{
+			Report: r.calendars.describePeriod(table, cursor, number, cursor.Report(at)),
+			Value:  r.valueAt(table, cursor, number, at, column, expr.AsFiled),
+		}
 	})
 }
 
-// yearEndReading returns what expr.YearEnd means for a report.
-func (c *calendars) yearEndReading(d *Table, of series.Cursor, number uint32, r series.Report) expr.Reading {
-	if months, _ := d.Rules().Months(r.Type()); months == HalfMonths && c.reportOf(d, of, number, r).Quarter == lastQuarter {
+// yearEndReading resolves expr.YearEnd for a report. A report of the second half of a fiscal year
+// covers only six months, so the whole year is its trailing year. Any other report is read as
+// filed.
+func (c *calendarCache) yearEndReading(table *Table, cursor series.Cursor, number uint32, r series.Report) expr.Reading {
+	months, _ := table.Rules().Months(r.Type())
+	if months == HalfMonths && c.describePeriod(table, cursor, number, r).Quarter == lastQuarter {
 		return expr.TrailingYear
 	}
 	return expr.AsFiled
 }
 
-// kindOf returns what the values of an indicator measure. Both packages number the kinds alike.
+// kindOf returns what the values of an indicator measure. The conversion is valid because the
+// packages protocol and expr give each kind the same number.
 func kindOf(r *model.Root, slot, column int) expr.Kind {
 	return expr.Kind(r.Catalog().Table(slot).Indicators[column].Kind)
 }

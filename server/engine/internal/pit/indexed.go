@@ -8,29 +8,40 @@ import (
 )
 
 // UseIndex lets the reader use and fill a cache of time indexes until End. It must follow Start.
+//
+// The time index orders the reports of a chunk by date, so that a query at a past date finds the
+// current reports of all its subjects without a search in each series. See package timeindex.
 func (r *Reader) UseIndex(c *timeindex.Cache, budget timeindex.Budget) {
 	r.index.Start(c, r.Root, r.history, budget)
 }
 
-// Indexable reports whether chunks of the table are read through the time index, if that has room.
-// An index of a daily table would be several times as large as its encoded history.
+// Indexable reports whether the table's current reports must be searched for, and the time index
+// can find them. The index is used only if its cache has room.
 func (t *Table) Indexable() bool { return t.Past() && t.Covered() }
 
-// Covered is Indexable, except that the current reports may be the newest.
+// Covered reports whether the time index supports the table and its limits, even if the query reads
+// only the newest reports. Daily tables are excluded, because their index would be several times as
+// large as their encoded history.
 func (t *Table) Covered() bool {
-	return t.From == series.Earliest && !t.Empty && !t.Filter.Superseded && t.reader.index.Covers(t.Base) && !t.Rules().Daily
+	supportsLimits := t.From == series.Earliest && !t.Empty && !t.Filter.Superseded
+	return supportsLimits && t.reader.index.Covers(t.Base) && !t.Rules().Daily
 }
 
-// seek finds the current reports of a chunk in the time index, and reports whether that has them.
-func (t *Table) seek(s *timeindex.Section, chunk int, build bool) bool {
-	return t.Covered() && t.reader.err == nil &&
-		t.reader.index.Seek(s, timeindex.Query{Slot: t.Slot, Chunk: chunk, To: t.To, Filter: &t.Filter, Build: build})
+// seekIndex sets s to the current reports of a chunk from the time index, and reports whether it
+// succeeded. If build is true, it builds the chunk's index if necessary.
+func (t *Table) seekIndex(s *timeindex.Section, chunk int, build bool) bool {
+	if !t.Covered() || t.reader.err != nil {
+		return false
+	}
+	return t.reader.index.Seek(s, timeindex.Query{Slot: t.Slot, Chunk: chunk, To: t.To, Filter: &t.Filter, Build: build})
 }
 
-// minIndexedRun is how many subjects of one chunk cost as much to search as the chunk's index.
+// minIndexedRun is the number of subjects of one chunk from which the time index is cheaper than
+// separate searches.
 const minIndexedRun = 8
 
-// appendIndexed is AppendCurrent with the indexes that exist, for runs of subjects of one chunk.
+// appendIndexed implements AppendCurrent with the time index. It uses the index for each long run
+// of subjects of one chunk, but does not build an index that is missing.
 func (t *Table) appendIndexed(dst []Current, numbers []uint32) []Current {
 	var section timeindex.Section
 	for len(numbers) > 0 {
@@ -40,8 +51,8 @@ func (t *Table) appendIndexed(dst []Current, numbers []uint32) []Current {
 		}
 		run := numbers[:length]
 		numbers = numbers[length:]
-		if length < minIndexedRun || !t.seek(&section, int(chunk), false) {
-			dst = t.appendEach(dst, run)
+		if length < minIndexedRun || !t.seekIndex(&section, int(chunk), false) {
+			dst = t.appendWithoutIndex(dst, run)
 			continue
 		}
 		for i, n := range run {
@@ -49,49 +60,72 @@ func (t *Table) appendIndexed(dst []Current, numbers []uint32) []Current {
 			case section.Reported.Has(row):
 				dst = append(dst, Current{n, section.Report(row)})
 			case section.Changed.Has(row):
-				dst = t.appendEach(dst, run[i:i+1])
+				dst = t.appendWithoutIndex(dst, run[i:i+1])
 			}
 		}
 	}
 	return dst
 }
 
-// Indexed reports whether the time index has the block's current reports in the table of a slot.
-func (b *Block) Indexed(slot int) bool { return b.section(slot).Valid() }
+// Indexed reports whether the time index has the block's current reports in a table.
+func (b *Block) Indexed(slot int) bool { return b.indexSection(slot).Valid() }
 
-func (b *Block) section(slot int) *timeindex.Section { return &b.seek(expr.Place{Table: slot}).section }
+// indexSection returns the block's current reports in the time index. The section is invalid if the
+// index lacks them.
+func (b *Block) indexSection(slot int) *timeindex.Section {
+	return &b.reportsWithoutSearch(expr.Place{Table: slot}).section
+}
 
-// IndexedNumbers fills dst with a stored column of the current reports, if the time index has it.
+// IndexedNumbers fills dst with a stored column of the current reports. It returns false if the
+// time index lacks the column.
 func (b *Block) IndexedNumbers(slot, column int, dst []float64) bool {
-	if s := b.section(slot); !s.Valid() || !s.Column(column, dst) {
+	if s := b.indexSection(slot); !s.Valid() || !s.Column(column, dst) {
 		return false
 	}
 	b.readSearched(b.Current(slot), column, dst)
 	return true
 }
 
-// PerReport reports whether a derived column is a timeindex.Function of its first table.
+// PerReport reports whether a derived column with the given inputs depends only on the subject's
+// own reports in one table. The time index can cache such a column for each report, as a
+// timeindex.Function.
 func PerReport(in *expr.Inputs) bool {
-	return len(in.Tables) == 1 && len(in.Subjects) == 0 && !in.Dated && !in.Sections && !in.Attributes && !in.Formula
+	return len(in.Tables) == 1 && len(in.Subjects) == 0 &&
+		!in.Dated && !in.Sections && !in.Attributes && !in.Formula
 }
 
-// Recall is timeindex.Section.Recall for a column that is PerReport. It sets the splits of f.
-// It also uses the index for the newest reports, which the block otherwise reads without it.
-func (b *Block) Recall(call *timeindex.Recall, f timeindex.Function, in *expr.Inputs, wanted expr.Bits, dst []float64) bool {
-	s, r := b.section(in.Tables[0]), b.reader
-	if t := r.Table(in.Tables[0]); !s.Valid() && (t.Shown != t.Base || b.Sparse || !t.seek(s, b.Chunk, true)) {
-		return false
+// Recall looks up the cached results of a PerReport column in the time index; see
+// timeindex.Section.Recall. It adds to f the splits on which the column depends. Unlike other
+// reads, it also uses the index if the current reports are the newest reports.
+func (b *Block) Recall(
+	call *timeindex.Recall, f timeindex.Function, in *expr.Inputs, wanted expr.Bits, dst []float64,
+) bool {
+	s := b.indexSection(in.Tables[0])
+	r := b.reader
+	t := r.Table(in.Tables[0])
+	if !s.Valid() {
+		readsNewest := t.Shown == t.Base
+		if !readsNewest || b.Sparse || !t.seekIndex(s, b.Chunk, true) {
+			return false
+		}
 	}
 	for _, c := range in.Columns {
-		from, adjusted := r.SplitsOf(c.Table, c.Column)
+		adjustment, adjusted := r.SplitsOf(c.Table, c.Column)
 		if !adjusted {
 			continue
 		}
-		if r.Shares.Given { // the results in the index undo no splits
+		// Point.Shares may require undoing later splits, which the cached results do not do.
+		if r.Shares.Given {
 			return false
 		}
-		f.Adjusted, f.Splits = true, timeindex.Splits{Slot: from.Slot, Column: from.Column, To: EndOfDay(r.Day), Known: series.Latest}
-		if known := r.KnownIn(from.Slot); known.Given {
+		f.Adjusted = true
+		f.Splits = timeindex.Splits{
+			Slot:   adjustment.Slot,
+			Column: adjustment.Column,
+			To:     EndOfDay(r.Day),
+			Known:  series.Latest,
+		}
+		if known := r.KnownIn(adjustment.Slot); known.Given {
 			f.Splits.Known = known.Seconds
 		}
 	}

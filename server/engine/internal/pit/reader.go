@@ -16,34 +16,49 @@ import (
 
 // Point is the point in time at which a query reads.
 type Point struct {
-	At    protocol.Instant // the latest report date
-	Known protocol.Instant // the latest declare date
-	Day   int64            // since 1970-01-01; splits apply up to this day, and ages are measured from it
+	// At is the latest report date that the query sees.
+	At protocol.Instant
+	// Known is the latest declare date that the query sees.
+	Known protocol.Instant
+	// Day is the day of the query, in days since 1970-01-01. Splits apply up to this day, and the
+	// ages of reports are measured from it.
+	Day int64
 
-	Own      int              // the slot of the query's own table; negative = it has none
-	OwnKnown protocol.Instant // Known for that table; it is later only in the history of a formula
-	Types    []string         // the report types of that table; empty = its default types
+	// Own is the slot of the query's own table, which is the table that the request names. It is
+	// negative if the query has no such table.
+	Own int
+	// OwnKnown replaces Known for the own table. It is later than Known only in the history of a
+	// formula.
+	OwnKnown protocol.Instant
+	// Types lists the report types to read from the own table. If it is empty, the table's default
+	// types apply.
+	Types []string
 
-	Period model.Period // of a cross-section; it may replace At in some tables
+	// Period is set when the query computes a cross-section of a monthly or quarterly table. It
+	// replaces At in the tables of that cadence.
+	Period model.Period
 
-	// Shares replaces Day and Known for splits, if it is given. It also undoes the splits between
-	// its day and a later filing.
+	// Shares, if given, replaces Day and Known in the adjustment for splits. A value that was filed
+	// after Shares.Day is converted back to the shares of that day.
 	Shares model.ShareBasis
 }
 
 // Views supplies tables that hold the current reports, which saves a search in each series.
 type Views interface {
-	// AsOf returns a table whose newest reports are the current reports of t, or nil.
+	// AsOf returns a table whose newest reports are the current reports of t, or nil if it has no
+	// such table.
 	AsOf(t *Table) (*model.Table, error)
 }
 
-// Sections supplies the functions of the universe that stand inside functions over time.
+// Sections supplies the values of cross-sections. A cross-section is a function of the universe,
+// such as a rank, that is nested in a function over time.
 type Sections interface {
-	// Section is expr.SectionSource.Section for the pieces of a block of steps in a table.
+	// Section implements expr.SectionSource.Section for a block of steps, which consists of the
+	// given pieces of t.
 	Section(r *Reader, run *expr.SectionRun, t *Table, pieces []Piece, dst []float64) []float64
 }
 
-// Ends supplies the ends of tables, beyond which the function ahead is missing.
+// Ends tells where the data of each table ends. The function ahead is missing beyond that day.
 type Ends interface {
 	// LastDay returns the day of a table's newest report, of any subject, type and shard.
 	LastDay(r *Reader, slot int) int64
@@ -51,18 +66,24 @@ type Ends interface {
 
 // Work counts what a Reader has computed.
 type Work struct {
-	Steps int // of functions over time
-	Flows int // values of sq and ttm
+	// Steps counts the steps of functions over time.
+	Steps int
+	// Flows counts the computed values of sq and ttm.
+	Flows int
 }
 
 // Reader reads one root for one query. Call Start, then MoveTo for each date, and then End. A
 // Reader must not be copied after Start.
 type Reader struct {
-	Point    // set by MoveTo
-	Root     *model.Root
-	Query    *running.Query // holds the memory of the query; may be nil
-	Sections Sections       // required only by expressions that have cross-sections
-	Ends     Ends           // required only by expressions that have expr.Inputs.Ends
+	// Point is set by MoveTo.
+	Point
+	Root *model.Root
+	// Query accounts for the memory of the query. It may be nil.
+	Query *running.Query
+	// Sections is required only by expressions that have cross-sections.
+	Sections Sections
+	// Ends is required only by expressions for which expr.Inputs.Ends is set.
+	Ends Ends
 
 	ctx     context.Context
 	history *series.Reader
@@ -70,26 +91,32 @@ type Reader struct {
 	err     error
 	work    Work
 
-	past         bool // subjects have the attributes of the time attributesAt, not those of today
-	attributesAt int64
+	// If pastAttributes is true, subjects have their attributes as of the time attributesAt instead
+	// of today's.
+	pastAttributes bool
+	attributesAt   int64
 
 	tables    []*Table
 	index     timeindex.Reader
-	calendars calendars
+	calendars calendarCache
 	splits    splitCache
-	decoded   *series.Decoded // nil until it is needed
+	// decoded is taken from decodedPool at its first use.
+	decoded *series.Decoded
 }
 
 // Start begins a query on a root. history loads evicted series. views may be nil.
-func (r *Reader) Start(ctx context.Context, rt *model.Root, history *series.Reader, views Views) {
-	r.ctx, r.Query = ctx, running.From(ctx)
-	r.Root, r.history, r.views = rt, history, views
-	r.calendars.root, r.splits.reader = rt, r
+func (r *Reader) Start(ctx context.Context, root *model.Root, history *series.Reader, views Views) {
+	r.ctx = ctx
+	r.Query = running.From(ctx)
+	r.Root, r.history, r.views = root, history, views
+	r.calendars.root = root
+	r.splits.reader = r
 }
 
 // MoveTo sets the point in time, and clears the error. Tables of the previous point become invalid.
 func (r *Reader) MoveTo(p Point) {
-	r.Point, r.err = p, nil
+	r.Point = p
+	r.err = nil
 	r.closeTables()
 	r.index.Forget()
 }
@@ -107,8 +134,10 @@ func (r *Reader) End() Work {
 	r.MoveTo(Point{})
 	r.ctx, r.Query, r.Sections, r.Ends = nil, nil, nil, nil
 	r.Root, r.history, r.views = nil, nil, nil
-	r.past, r.work = false, Work{}
-	r.calendars.root, r.calendars.of = nil, visibleReports{}
+	r.pastAttributes = false
+	r.work = Work{}
+	r.calendars.root = nil
+	r.calendars.inferredFor = visibleReports{}
 	r.splits.end()
 	r.index.End()
 	r.releaseDecoded()
@@ -125,7 +154,7 @@ func (r *Reader) Fail(err error) {
 // Err returns the error that Fail has recorded. Loops use it to end early.
 func (r *Reader) Err() error { return r.err }
 
-// Failure returns Err, or else the error of loading evicted history.
+// Failure returns the error that Fail has recorded, or else any error from loading evicted history.
 func (r *Reader) Failure() error {
 	if r.err != nil {
 		return r.err
@@ -149,9 +178,9 @@ func (p *Point) KnownIn(slot int) protocol.Instant {
 	return p.Known
 }
 
-// sharesIn returns the day whose shares values count, and the time by which the splits in a table
-// must have been declared.
-func (p *Point) sharesIn(slot int) (day int64, known protocol.Instant) {
+// splitLimits returns the last day on which splits apply, and the time by which the splits in the
+// given table must have been declared.
+func (p *Point) splitLimits(slot int) (day int64, known protocol.Instant) {
 	if p.Shares.Given {
 		return p.Shares.Day, p.Shares.Known
 	}
@@ -170,7 +199,8 @@ func (r *Reader) Table(slot int) *Table {
 		chooseTypes(r.Root, r.Types, &t.Filter)
 	}
 	r.Root.DefaultTypes(slot, &t.Filter)
-	err := t.Base.ResolveDates(&t.DateRange, &t.Filter, r.Period.Limit(r.Root.Catalog(), slot, r.At), &protocol.Range{})
+	at := r.Period.Limit(r.Root.Catalog(), slot, r.At)
+	err := t.Base.ResolveDates(&t.DateRange, &t.Filter, at, &protocol.Range{})
 	switch {
 	case err != nil:
 	case t.Empty:
@@ -187,8 +217,9 @@ func (r *Reader) Table(slot int) *Table {
 // OwnTable returns the query's own table.
 func (r *Reader) OwnTable() *Table { return r.Table(r.Own) }
 
-// SelectOwn gives the query's own table the reports that a ranking or a formula has resolved, in
-// place of those that follow from the point. It must directly follow MoveTo.
+// SelectOwn sets the filter and the dates of the query's own table, instead of deriving them from
+// the point. Rankings and formulas use it, because they have resolved both already. It must
+// directly follow MoveTo.
 func (r *Reader) SelectOwn(filter series.Filter, dates model.DateRange) {
 	t := r.addTable(r.Own, filter)
 	t.DateRange = dates
@@ -197,7 +228,8 @@ func (r *Reader) SelectOwn(filter series.Filter, dates model.DateRange) {
 	}
 }
 
-// addTable adds a table without dates, in the memory of an earlier table if there is one.
+// addTable adds a table whose range of dates is not set yet. It reuses a Table of an earlier point
+// if it can.
 func (r *Reader) addTable(slot int, filter series.Filter) *Table {
 	n := len(r.tables)
 	r.tables = slices.Grow(r.tables, 1)[:n+1]
@@ -208,26 +240,31 @@ func (r *Reader) addTable(slot int, filter series.Filter) *Table {
 	return r.tables[n]
 }
 
-// chooseTypes restricts a filter to the named report types, if there are any names.
-func chooseTypes(rt *model.Root, names []string, f *series.Filter) {
+// chooseTypes restricts a filter to the named report types. An empty list of names leaves the
+// filter open.
+func chooseTypes(root *model.Root, names []string, f *series.Filter) {
 	for _, name := range names {
-		if n, ok := rt.FindType(name); ok {
+		if n, ok := root.FindType(name); ok {
 			f.Types = append(f.Types, n)
 		}
 	}
-	slices.Sort(f.Types) // equal sets share cached columns
-	f.Types, f.NoTypes = slices.Compact(f.Types), len(names) > 0 && len(f.Types) == 0
+	// Equal sets of types must give equal slices, so that they share cached columns.
+	slices.Sort(f.Types)
+	f.Types = slices.Compact(f.Types)
+	f.NoTypes = len(names) > 0 && len(f.Types) == 0
 }
 
-// seriesIn is Table.open for the table in a slot. The series may be borrowed from another shard.
-func (r *Reader) seriesIn(slot int, number uint32) series.Cursor {
-	of, err := r.Root.OpenSeries(r.history, slot, number)
+// openSeries returns a cursor on a subject's series in a table, which the caller must release. If
+// this shard has no such series, it uses the copy that the query has borrowed from another shard,
+// if any.
+func (r *Reader) openSeries(slot int, number uint32) series.Cursor {
+	cursor, err := r.Root.OpenSeries(r.history, slot, number)
 	if err != nil {
 		r.Fail(err)
-	} else if !of.Exists() {
+	} else if !cursor.Exists() {
 		if b := r.Root.Borrowed(slot, number); b != nil {
 			return r.history.Open(b.Series)
 		}
 	}
-	return of
+	return cursor
 }

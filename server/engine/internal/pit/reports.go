@@ -7,87 +7,102 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
-// Reports is the reports of a block's subjects at a place.
+// Reports holds one report for each subject of a block: the current report in a table, or the
+// report of an earlier period. An expr.Place says which.
+//
+// If shown is not nil, all reports are read from its chunks, and the fields below it are unused.
+// Otherwise each report comes from the time index or from a search in the subject's series.
 type Reports struct {
 	place expr.Place
 	table *Table
-	shown *model.Table // has the reports; nil = the other fields have them
+	shown *model.Table
 
-	looked    bool      // the series have been searched
-	indexed   expr.Bits // the rows whose reports are in the section
-	searched  expr.Bits // the rows whose reports were found in their series
-	unbatched expr.Bits // those of searched that the batch lacks
+	// searchDone is true once searchMembers has run.
+	searchDone bool
+	// indexed is the set of rows whose reports are in section.
+	indexed expr.Bits
+	// searched is the set of rows whose reports were found in their series.
+	searched expr.Bits
+	// unbatched is the subset of searched that batch could not take. These rows are read one at a
+	// time.
+	unbatched expr.Bits
 
 	section timeindex.Section
-	rows    [expr.BlockSize]int32         // of searched: the positions in the series
-	heads   [expr.BlockSize]series.Report // of searched
-	batch   series.Batch
+	// positions and found hold the position and the report of each row in searched.
+	positions [expr.BlockSize]int32
+	found     [expr.BlockSize]series.Report
+	batch     series.Batch
 }
 
 // reset releases the data of the previous place.
 func (r *Reports) reset() {
-	r.table, r.shown, r.looked = nil, nil, false
+	r.table, r.shown = nil, nil
+	r.searchDone = false
 	r.indexed, r.searched, r.unbatched = expr.Bits{}, expr.Bits{}, expr.Bits{}
 	r.section.Reset()
 	r.batch.Reset()
 }
 
-// Current returns the current reports in the table of a slot. They are valid until Begin.
-func (b *Block) Current(slot int) *Reports { return b.place(expr.Place{Table: slot}) }
+// Current returns the current reports in a table. They are valid until the next call of Begin.
+func (b *Block) Current(slot int) *Reports { return b.reportsAt(expr.Place{Table: slot}) }
 
-// Sought iterates over the tables in which the block has looked for current reports.
+// Sought iterates over the tables whose current reports the block has had to look up, because
+// Table.Shown is nil.
 func (b *Block) Sought(yield func(*Table) bool) {
-	for _, p := range b.reports[:b.used] {
-		if p.place.Earlier == 0 && p.shown == nil && !yield(p.table) {
+	for _, reports := range b.reports[:b.used] {
+		if reports.place.Earlier == 0 && reports.shown == nil && !yield(reports.table) {
 			return
 		}
 	}
 }
 
-// AppendCurrent appends the current reports of the members in a table that is not shown.
+// AppendCurrent appends the current reports of the members. It requires a table whose Shown is nil.
 func (b *Block) AppendCurrent(dst []Current, slot int) []Current {
-	p := b.Current(slot)
-	rows := b.Members.And(p.indexed.Or(p.searched))
+	reports := b.Current(slot)
+	rows := b.Members.And(reports.indexed.Or(reports.searched))
 	for i := range rows.Rows {
-		dst = append(dst, Current{b.Number(i), p.head(i)})
+		dst = append(dst, Current{b.Number(i), reports.foundReport(i)})
 	}
 	return dst
 }
 
-// place returns the reports at a place, whatever age they have.
-func (b *Block) place(at expr.Place) *Reports {
-	p := b.seek(at)
-	if p.shown == nil && !p.looked {
-		b.look(p)
+// reportsAt returns the reports at a place, and searches for them at the first call. It ignores
+// at.Within.
+func (b *Block) reportsAt(at expr.Place) *Reports {
+	reports := b.reportsWithoutSearch(at)
+	if reports.shown == nil && !reports.searchDone {
+		b.searchMembers(reports)
 	}
-	return p
+	return reports
 }
 
-// seek is place without any search in a series.
-func (b *Block) seek(at expr.Place) *Reports {
+// reportsWithoutSearch returns the reports at a place as far as Table.Shown or the time index has
+// them. It does not search any series.
+func (b *Block) reportsWithoutSearch(at expr.Place) *Reports {
 	at = expr.Place{Table: at.Table, Earlier: at.Earlier}
-	for _, p := range b.reports[:b.used] {
-		if p.place == at {
-			return p
+	for _, reports := range b.reports[:b.used] {
+		if reports.place == at {
+			return reports
 		}
 	}
 	if b.used == len(b.reports) {
 		b.reports = append(b.reports, new(Reports))
 	}
-	p := b.reports[b.used]
+	reports := b.reports[b.used]
 	b.used++
-	p.reset()
-	p.place, p.table = at, b.reader.Table(at.Table)
+	reports.reset()
+	reports.place, reports.table = at, b.reader.Table(at.Table)
 	if at.Earlier == 0 {
-		p.shown = p.table.Shown
+		reports.shown = reports.table.Shown
 	}
-	if at.Earlier == 0 && b.Chunk >= 0 && !b.Sparse && p.table.Past() && p.table.seek(&p.section, b.Chunk, true) {
-		p.indexed = p.section.Reported
+	mayUseIndex := at.Earlier == 0 && b.Chunk >= 0 && !b.Sparse && reports.table.Past()
+	if mayUseIndex && reports.table.seekIndex(&reports.section, b.Chunk, true) {
+		reports.indexed = reports.section.Reported
 	}
-	return p
+	return reports
 }
 
-// has reports whether a subject has a report.
+// has reports whether row i of the block has a report.
 func (r *Reports) has(b *Block, i int) bool {
 	if r.shown == nil {
 		return r.indexed.Has(i) || r.searched.Has(i)
@@ -99,7 +114,7 @@ func (r *Reports) has(b *Block, i int) bool {
 // Report returns the report of row i of the block, if it has one.
 func (r *Reports) Report(b *Block, i int) (_ series.Report, ok bool) {
 	if r.shown == nil {
-		return r.head(i), r.has(b, i)
+		return r.foundReport(i), r.has(b, i)
 	}
 	c, row := r.shown.ChunkOf(b.Number(i))
 	if c == nil || c.Date(row) == series.NoDate {
@@ -108,57 +123,64 @@ func (r *Reports) Report(b *Block, i int) (_ series.Report, ok bool) {
 	return c.Summary(row).Newest, true
 }
 
-// head returns the report of a row that has one, unless the reports are shown.
-func (r *Reports) head(i int) series.Report {
+// foundReport returns the report of row i. It requires that the row has a report and that r.shown
+// is nil.
+func (r *Reports) foundReport(i int) series.Report {
 	if r.indexed.Has(i) {
 		return r.section.Report(i)
 	}
-	return r.heads[i]
+	return r.found[i]
 }
 
-// position returns the position of a row's report in its series, or noReport if it has none or the
-// reports are shown.
+// position returns the position of row i's report in its series. It returns noReport if the row has
+// no report, or if the reports come from r.shown.
 func (r *Reports) position(i int) int {
 	switch {
 	case r.indexed.Has(i):
 		return r.section.Position(i)
 	case r.searched.Has(i):
-		return int(r.rows[i])
+		return int(r.positions[i])
 	}
 	return noReport
 }
 
-// look searches the series of those members whose reports the time index lacks.
-func (b *Block) look(p *Reports) {
-	var from *Reports // where the place counts from
-	if at := p.place; at.Earlier != 0 {
+// searchMembers searches the series of the members whose reports the time index lacks.
+func (b *Block) searchMembers(reports *Reports) {
+	// For a place in an earlier period, current holds the reports from which the months are
+	// counted.
+	var current *Reports
+	if at := reports.place; at.Earlier != 0 {
 		at.Earlier = 0
-		from = b.place(at)
+		current = b.reportsAt(at)
 	}
-	p.looked = true
-	batched, rows := from != nil, b.Members
-	if p.section.Valid() {
-		rows = rows.And(p.section.Changed)
+	reports.searchDone = true
+	// The batched search runs at most once, and finds only current reports.
+	batched := current != nil
+	rows := b.Members
+	if reports.section.Valid() {
+		rows = rows.And(reports.section.Changed)
 	}
 	for i := range rows.Rows {
-		if p.searched.Has(i) {
+		if reports.searched.Has(i) {
 			continue
 		}
-		of := p.table.open(b.Number(i))
-		if !of.Exists() {
+		cursor := reports.table.open(b.Number(i))
+		if !cursor.Exists() {
 			continue
 		}
-		position := b.lookIn(of, p, from, i)
+		position := b.searchSeries(cursor, reports, current, i)
 		if position != noReport {
-			p.set(i, position, of.Report(position))
-			if !p.batch.Add(i, of, position) {
-				p.unbatched.Set(i)
+			reports.set(i, position, cursor.Report(position))
+			if !reports.batch.Add(i, cursor, position) {
+				reports.unbatched.Set(i)
 			}
 		}
-		of.Release()
-		// A result tells where the others are likely to be, unless its subject was delisted before.
-		if !batched && (position > 0 || p.table.To == series.Latest) {
-			b.lookAfter(p, &rows, i)
+		cursor.Release()
+		// The batched search needs a hint of where the reports lie, and this result provides it.
+		// Position 0 is a poor hint for a past date, because the subject may have been delisted
+		// before that date.
+		if !batched && (position > 0 || reports.table.To == series.Latest) {
+			b.searchBatch(reports, &rows, i)
 			batched = true
 		}
 	}
@@ -166,49 +188,59 @@ func (b *Block) look(p *Reports) {
 
 // set stores the report that was found for a row.
 func (r *Reports) set(i, position int, head series.Report) {
-	r.rows[i], r.heads[i] = int32(position), head
+	r.positions[i], r.found[i] = int32(position), head
 	r.searched.Set(i)
 }
 
-// lookAfter finds those current reports of the rows after one row that a batch can find.
-func (b *Block) lookAfter(p *Reports, rows *expr.Bits, after int) {
+// searchBatch searches the rows beyond the row after for their current reports, all in one batch.
+// It handles only the usual case of a series in memory, and leaves the other rows to searchMembers.
+func (b *Block) searchBatch(reports *Reports, rows *expr.Bits, after int) {
 	var resident [expr.BlockSize]*series.Series
-	var theirRows [expr.BlockSize]uint8
-	d, n := p.table, 0
+	var residentRows [expr.BlockSize]uint8
+	table := reports.table
+	n := 0
 	for i := range rows.Rows {
-		if of, _ := d.Base.Resident(b.Number(i)); of != nil && i > after {
-			resident[n], theirRows[n] = of, uint8(i)
+		if of, _ := table.Base.Resident(b.Number(i)); of != nil && i > after {
+			resident[n], residentRows[n] = of, uint8(i)
 			n++
 		}
 	}
-	p.batch.Find(&series.Search{Series: resident[:n], Rows: theirRows[:n], From: d.From, To: d.To, Filter: &d.Filter, Near: b.near}, p.set)
+	reports.batch.Find(&series.Search{
+		Series: resident[:n],
+		Rows:   residentRows[:n],
+		From:   table.From,
+		To:     table.To,
+		Filter: &table.Filter,
+		Near:   b.near,
+	}, reports.set)
 }
 
-// lookIn returns the row of a series that a place stands for, or -1.
-func (b *Block) lookIn(of series.Cursor, p, from *Reports, i int) int {
-	d, at := p.table, &p.place
-	if from == nil {
-		b.near = of.SearchNear(d.To, b.near)
-		return of.NewestFrom(b.near, &d.Filter, d.From)
+// searchSeries returns the position of row i's report at reports.place, or noReport. For a place in
+// an earlier period, current holds the current reports. Otherwise current is nil.
+func (b *Block) searchSeries(cursor series.Cursor, reports, current *Reports, i int) int {
+	table, at := reports.table, &reports.place
+	if current == nil {
+		b.near = cursor.SearchNear(table.To, b.near)
+		return cursor.NewestFrom(b.near, &table.Filter, table.From)
 	}
-	r, ok := from.Report(b, i)
+	r, ok := current.Report(b, i)
 	if !ok {
-		return -1
+		return noReport
 	}
-	return b.reader.calendars.earlier(d, of, b.Number(i), r, at.Earlier)
+	return b.reader.calendars.findEarlier(table, cursor, b.Number(i), r, at.Earlier)
 }
 
 // Positions implements expr.Source.
 func (b *Block) Positions(at expr.Place, dst []float64) []float64 {
-	p := b.place(at)
+	reports := b.reportsAt(at)
 	for i := range dst {
 		position := noReport
-		if p.shown == nil {
-			position = p.position(i)
-		} else if b.Members.Has(i) && p.has(b, i) {
-			if of := p.table.open(b.Number(i)); of.Exists() {
-				position = b.lookIn(of, p, nil, i)
-				of.Release()
+		if reports.shown == nil {
+			position = reports.position(i)
+		} else if b.Members.Has(i) && reports.has(b, i) {
+			if cursor := reports.table.open(b.Number(i)); cursor.Exists() {
+				position = b.searchSeries(cursor, reports, nil, i)
+				cursor.Release()
 			}
 		}
 		dst[i] = positionValue(position)

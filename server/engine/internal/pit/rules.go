@@ -7,7 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Months of the calendar.
+// These constants are the number of the month December, and the lengths of periods in months.
 const (
 	December      = 12
 	YearMonths    = 12
@@ -17,51 +17,63 @@ const (
 
 const lastQuarter = 4
 
-// Rules is how the reports of a table lie in periods.
+// Rules describes how the reports of a table map to periods.
 type Rules struct {
-	Monthly bool // periods are months; it is set for daily tables too
+	// Monthly is true if the periods are months rather than quarters. It is true for daily tables
+	// too.
+	Monthly bool
 	Daily   bool
-	Halves  bool       // periods are quarters, and some types of the series span 6 months
-	Series  []TypeSpan // the report types that are one series
+	// Halves is true if the periods are quarters and a type in Series spans 6 months.
+	Halves bool
+	// Series lists the report types that the table's setting "series" joins into one sequence, such
+	// as quarterly and annual reports. A function over time steps from one of these types to
+	// another.
+	Series []TypeSpan
 
-	known   bool // the other fields are set
-	annual  bool // some types of the series span 12 months
-	labeled bool // some report of any table has a period label that names a quarter
+	// loaded is true once loadRules has set the other fields.
+	loaded bool
+	// annual is true if a type in Series spans 12 months.
+	annual bool
+	// labeled is true if the periods are quarters and a period label in any table names a quarter.
+	labeled bool
 }
 
-// TypeSpan is how many months the flows of a report type span.
+// TypeSpan is a report type with the number of months that its flows, such as sales, cover.
 type TypeSpan struct {
 	Type   uint32
 	Months uint8
 }
 
-// Rules returns how the reports of the table lie in periods.
+// Rules returns the table's rules, which it loads at the first call.
 func (t *Table) Rules() *Rules {
-	if !t.periods.known {
+	if !t.rules.loaded {
 		t.loadRules()
 	}
-	return &t.periods
+	return &t.rules
 }
 
 func (t *Table) loadRules() {
-	p, rt := &t.periods, t.reader.Root
-	info := rt.Catalog().Table(t.Slot)
-	*p = Rules{known: true, Monthly: info.Cadence.Monthly(), Daily: info.Cadence == protocol.CadenceDay}
-	p.labeled = !p.Monthly && slices.ContainsFunc(rt.Periods(), func(label string) bool { return quarterOfLabel(label) != 0 })
+	rules, root := &t.rules, t.reader.Root
+	info := root.Catalog().Table(t.Slot)
+	*rules = Rules{loaded: true, Monthly: info.Cadence.Monthly(), Daily: info.Cadence == protocol.CadenceDay}
+	rules.labeled = !rules.Monthly && slices.ContainsFunc(root.Periods(), func(label string) bool {
+		return quarterOfLabel(label) != 0
+	})
 	spans, err := protocol.ParseSeries(info.Series)
 	if err != nil {
 		t.reader.Fail(err)
 	}
 	for _, span := range spans {
-		if typ, ok := rt.FindType(span.Type); ok {
-			p.Series = append(p.Series, TypeSpan{typ, uint8(span.Months)})
-			p.annual = p.annual || span.Months == YearMonths
-			p.Halves = p.Halves || span.Months == HalfMonths && !p.Monthly
+		if typ, ok := root.FindType(span.Type); ok {
+			rules.Series = append(rules.Series, TypeSpan{typ, uint8(span.Months)})
+			rules.annual = rules.annual || span.Months == YearMonths
+			rules.Halves = rules.Halves || span.Months == HalfMonths && !rules.Monthly
 		}
 	}
 }
 
-// Months returns the span of a report type, and whether it is one of the table's series.
+// Months returns the span of a report type, and whether the type is in r.Series. Other types have
+// the default span.
 func (r *Rules) Months(typ uint32) (months uint8, ok bool) {
 	for _, span := range r.Series {
 		if span.Type == typ {
@@ -71,14 +83,16 @@ func (r *Rules) Months(typ uint32) (months uint8, ok bool) {
 	return protocol.DefaultSpan, false
 }
 
-// OneSeries reports whether reports of two types belong together.
+// OneSeries reports whether two report types belong to one sequence: they are equal, or both are in
+// r.Series.
 func (r *Rules) OneSeries(a, b uint32) bool {
 	_, first := r.Months(a)
 	_, second := r.Months(b)
 	return a == b || first && second
 }
 
-// Longest returns the first type of the series with the longest span, if there is a series.
+// Longest returns the type in r.Series with the longest span, and the first in case of a tie. It
+// returns the zero value if r.Series is empty.
 func (r *Rules) Longest() TypeSpan {
 	if len(r.Series) == 0 {
 		return TypeSpan{}
@@ -86,7 +100,7 @@ func (r *Rules) Longest() TypeSpan {
 	return slices.MaxFunc(r.Series, func(a, b TypeSpan) int { return cmp.Compare(a.Months, b.Months) })
 }
 
-// SeriesOf returns the report types that belong together with one.
+// SeriesOf returns all report types that belong to one sequence with typ, including typ.
 func (r *Rules) SeriesOf(typ uint32) (types []uint32) {
 	if _, ok := r.Months(typ); !ok {
 		return []uint32{typ}

@@ -9,13 +9,15 @@ import (
 // Slider reads the reports of a Track as the rows of one block of steps, so that the windows of
 // consecutive dates share their steps.
 type Slider struct {
-	reader Reader // its tables have no limits; those of a segment are in the view of its steps
+	// The tables of reader have no limits on dates. Segment puts the limits into the view of its
+	// steps instead.
+	reader Reader
 	rows   steps
 	block  expr.Block
 }
 
-// Start begins to read the root of a reader. own is the table that Date.OwnKnown limits; negative =
-// none.
+// Start begins to read the same root as the reader from. own is the slot of the table that
+// Date.OwnKnown limits, or negative if there is no such table.
 func (s *Slider) Start(from *Reader, own int) {
 	s.reader.Start(from.ctx, from.Root, from.history, nil)
 	s.reader.MoveTo(Point{Own: own, Shares: from.Shares})
@@ -28,27 +30,33 @@ func (s *Slider) End() Work {
 	return s.reader.End()
 }
 
-// Err returns the first error of reading a segment.
+// Err returns the first error that occurred while reading a segment.
 func (s *Slider) Err() error { return s.reader.err }
 
-// AddTable opens a table with the report types of a reader, unless it is open. All tables that a
-// segment reads must be open, including those of split ratios.
+// AddTable opens a table with the report types that the reader from uses, unless the table is open
+// already. The caller must add all tables that a segment reads, including the tables of split
+// ratios.
 func (s *Slider) AddTable(from *Reader, slot int) {
 	for _, t := range s.reader.tables {
 		if t.Slot == slot {
 			return
 		}
 	}
-	whole := from.Table(slot).inHindsight()
-	s.reader.addTable(slot, whole.Filter).DateRange = whole.DateRange
+	unlimited := from.Table(slot).inHindsight()
+	added := s.reader.addTable(slot, unlimited.Filter)
+	added.DateRange = unlimited.DateRange
 }
 
-// Segment returns the reports of a located track that are current at the dates [first, end) of its
-// tile, newest first, or nil if there are none. All rows read under the limits of the last of these
-// dates. The block is valid until the next call.
+// Segment returns a block whose rows are the reports that are current at the dates [first, end) of
+// a tile, newest first. It returns nil if there are no such reports. Tile.Locate must have filled
+// the track. All rows read under the limits of the last of these dates. The block is valid until
+// the next call.
 func (s *Slider) Segment(tile *Tile, track *Track, first, end int) *expr.Block {
-	r, last := &s.reader, &tile.dates[end-1]
-	r.At, r.Day = protocol.At(last.At), DayOf(last.At) // for splits and sections
+	r := &s.reader
+	last := &tile.dates[end-1]
+	// Splits and cross-sections take their limits from the reader's point.
+	r.At = protocol.At(last.At)
+	r.Day = DayOf(last.At)
 	r.Known = protocol.Instant{Seconds: last.Known, Given: last.Known != series.Latest}
 	r.OwnKnown = protocol.Instant{Seconds: last.OwnKnown, Given: last.OwnKnown != series.Latest}
 	s.rows.reset(r, r.Table(track.slot))
@@ -61,12 +69,14 @@ func (s *Slider) Segment(tile *Tile, track *Track, first, end int) *expr.Block {
 	return &s.block
 }
 
-// addRows makes the reports [from, end) of a track the steps.
+// addRows adds the reports with the indexes [from, end) of a track as steps. The indexes count
+// through all runs of reports, as those in Track.Current do.
 func (s *Slider) addRows(number uint32, reports []positionRun, from, end int32) {
 	for _, r := range reports {
 		if skip := max(from, 0); skip < min(end, r.length) {
 			s.rows.add(stepRun{subject: number, position: r.first + skip, length: min(end, r.length) - skip})
 		}
+		// Make the indexes relative to the next run.
 		from, end = from-r.length, end-r.length
 	}
 }

@@ -2,31 +2,44 @@ package pit
 
 import "github.com/kamaitachi/kamaitachi/internal/query/expr"
 
-// steps is a sequence of rows, each a report of a subject in one table, stored as runs of adjacent
-// positions. It implements expr.Steps. The subjects of a block are steps without a table, so every
-// walk leads from steps to steps.
+// steps is a sequence of rows, each of which is a report of a subject in one table. The rows are
+// stored as runs of adjacent positions. It implements expr.Steps.
+//
+// The subjects of a Block are represented as steps without a table, so every walk leads from steps
+// to steps.
 type steps struct {
-	reader  *Reader
-	table   *Table // nil = the rows have no report
-	runs    []stepRun
-	views   []stepView
-	rows    int
-	held    int // bytes of these steps and of those that lead to them
+	reader *Reader
+	// table is nil if the rows are subjects without reports.
+	table *Table
+	runs  []stepRun
+	views []stepView
+	// rows is the total length of the runs.
+	rows int
+	// held is the number of bytes that these steps and the steps of all outer walks have reserved.
+	held int
+	// windows assigns these steps to the rows from which the walk began.
 	windows []expr.Window
-	folded  int // windows of several steps that Window.More stands for; a reducer may expand them
-	// hindsight says that the steps are those of ahead, or are reached from them.
+	// folded counts the windows of several steps that are implied by Window.More instead of being
+	// stored. A reducer may expand them, so they count toward held.
+	folded int
+	// hindsight is true for the steps of the function ahead, and for all steps that are reached
+	// from them.
 	hindsight bool
 
-	// current has the latest reports, in the table of the walk, of rows that are a block's
-	// subjects. All walks of the block share them. nil = they are searched for.
+	// current is set only if the rows are the subjects of a Block. It holds their current reports
+	// in the table of the walk, which all walks of the block share. If it is nil, the walk searches
+	// for the reports.
 	current *Reports
 
-	walker *walker // finds the steps of these; nil until the first walk
-	walked int     // the runs that the current walk has finished
+	// walker runs the walks that begin at these steps. It is nil until the first walk.
+	walker *walker
+	// walked is the number of runs that the current walk has finished.
+	walked int
 	block  stepBlock
 }
 
-// The machine looks for these interfaces at run time.
+// Package expr looks for these interfaces at run time, so the compiler would not otherwise check
+// them.
 var (
 	_ expr.StoredSteps   = (*steps)(nil)
 	_ expr.StretchSteps  = (*steps)(nil)
@@ -36,62 +49,82 @@ var (
 // noReport is the position of a step without a report.
 const noReport = -1
 
-// stepRun is rows at adjacent positions of one series, newest first.
+// stepRun is a run of rows whose reports lie at adjacent positions of one series, newest first.
 type stepRun struct {
 	subject uint32
-	// group is equal for the runs that serve one subject of the query. Only they share the steps of
-	// a walk, so that a subject's value does not depend on which others are computed with it.
+	// group is equal for the runs that serve the same subject of the query. Only the rows of one
+	// group share the steps of a walk, so that a subject's value does not depend on which other
+	// subjects are computed with it.
 	group            int32
 	position, length int32
-	view             int32 // in steps.views
-	months           uint8 // that the flows of step 0 span; 0 = not needed
+	// view is an index into steps.views.
+	view int32
+	// months is the number of months that the flows of step 0 span, or 0 if the expression does not
+	// need it.
+	months uint8
 }
 
-// moment is the time at which a table is read, in addition to the limits of the query.
+// moment is the time as of which a row reads another table. Its limits apply in addition to those
+// of the query.
 type moment struct {
-	to, known int64 // the latest report date and declare date, or series.Latest
-	day       int64 // from which the age of a report is measured
+	// to and known are the latest report date and the latest declare date. series.Latest means no
+	// limit.
+	to, known int64
+	// day is the day from which the age of a report is measured.
+	day int64
 }
 
-// stepView is what a row's value depends on besides its report. Fields that the expression does not
-// need are zero, so that more rows have equal views and can share steps.
+// stepView holds everything that a row's value depends on besides its report. Fields that the
+// expression does not need are zero, so that more rows have equal views and can share steps.
 type stepView struct {
-	to, known int64 // limit the reports of the steps' own table
-	// Other tables are read as of the row's report, unless the view has a fixed moment.
+	// to and known limit the report dates and the declare dates in the steps' own table.
+	to, known int64
+	// If fixed is true, other tables are read as of moment. Otherwise they are read as of the row's
+	// report.
 	fixed  bool
 	moment moment
-	// For within: the day of the report at which the table was entered, and the day of that moment.
-	entered, asked int64
-	end            int64 // the day on which a window with last ends
-	origin         int64 // the date of step 0; see expr.Walk.SameSpan
+	// enteredDay is the day of the report at which the walk entered the table, and askedDay is the
+	// day of the moment at which it did so. The option within limits the distance between the two
+	// days.
+	enteredDay, askedDay int64
+	// end is the day on which the window ends, for a walk with expr.Walk.Last.
+	end int64
+	// origin is the date of step 0. See expr.Walk.SameSpan.
+	origin int64
 }
 
 // maxKeptRuns limits the memory that steps keep for the next query.
 const maxKeptRuns = 1 << 14
 
 func (s *steps) reset(r *Reader, table *Table) {
-	s.reader, s.table, s.rows, s.current = r, table, 0, nil
+	s.reader, s.table = r, table
 	s.runs, s.views, s.windows = s.runs[:0], s.views[:0], s.windows[:0]
-	s.hindsight, s.held, s.folded = false, 0, 0
+	s.rows, s.held, s.folded = 0, 0, 0
+	s.current = nil
+	s.hindsight = false
 }
 
-// end lets go of the query's data.
+// end releases the query's data in these steps and in the steps of all nested walks. It drops any
+// walker whose buffers have grown too large to keep.
 func (s *steps) end() {
 	for s.reader != nil {
 		s.reset(nil, nil)
 		s.block.list.End()
-		k := s.walker
-		if k == nil {
+		nested := s.walker
+		if nested == nil {
 			return
 		}
-		if k.end(); max(cap(k.out.runs), cap(k.out.windows), cap(k.starts), cap(k.index.positions)) > maxKeptRuns {
+		nested.end()
+		largest := max(cap(nested.out.runs), cap(nested.out.windows), cap(nested.starts), cap(nested.index.positions))
+		if largest > maxKeptRuns {
 			s.walker = nil
 		}
-		s = &k.out
+		s = &nested.out
 	}
 }
 
-// viewOf returns the index of a view. Rows arrive in order, so it is the last one or a new one.
+// viewOf returns the index of v in s.views, and appends v unless it equals the last view. Rows
+// arrive in order, so earlier views are not compared.
 func (s *steps) viewOf(v *stepView) int32 {
 	if n := len(s.views); n == 0 || s.views[n-1] != *v {
 		s.views = append(s.views, *v)
@@ -99,12 +132,13 @@ func (s *steps) viewOf(v *stepView) int32 {
 	return int32(len(s.views) - 1)
 }
 
-// add appends rows.
+// add appends a run, or merges it into the last run if it continues that run.
 func (s *steps) add(r stepRun) {
 	s.rows += int(r.length)
 	if n := len(s.runs); n > 0 {
 		last := &s.runs[n-1]
-		adjacent := last.position == noReport && r.position == noReport || last.position != noReport && last.position+last.length == r.position
+		adjacent := last.position == noReport && r.position == noReport ||
+			last.position != noReport && last.position+last.length == r.position
 		if adjacent && last.group == r.group && last.view == r.view && last.months == r.months {
 			last.length += r.length
 			return
@@ -113,9 +147,12 @@ func (s *steps) add(r stepRun) {
 	s.runs = append(s.runs, r)
 }
 
-// momentOf returns when a row with a view and a report date reads other tables. Under a quarterly
-// clock only the query limits declare dates, because reports of one quarter are declared long after
-// its end, and belong together all the same.
+// momentOf returns the moment as of which a row reads other tables, given the row's view and report
+// date.
+//
+// A row of a daily or monthly table sees only what was declared by the end of its day. A row of a
+// quarterly table has no such limit, because the reports of one quarter belong together although
+// they are declared long after its end.
 func (s *steps) momentOf(v *stepView, date int64) moment {
 	if v.fixed {
 		return v.moment
@@ -127,14 +164,14 @@ func (s *steps) momentOf(v *stepView, date int64) moment {
 	return m
 }
 
-// checkBlocks is how many blocks of steps are evaluated before other queries may run.
+// checkBlocks is the number of blocks of steps that are evaluated before other queries get a turn.
 const checkBlocks = 32
 
 // batchSteps is the number of steps after which a batch ends, so that its values stay in the
 // processor's cache.
 const batchSteps = 2048
 
-// Walk implements expr.Walker. A batch ends between two groups.
+// Walk implements expr.Walker. It walks whole groups until the batch has at least batchSteps steps.
 func (s *steps) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 	r := s.reader
 	if s.walker == nil {
@@ -144,9 +181,10 @@ func (s *steps) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 		s.walked = 0
 	}
 	r.Proceed()
-	k := s.walker
-	k.begin(s, w, wanted)
-	for s.walked < len(s.runs) && k.out.rows < batchSteps && r.err == nil {
+	nested := s.walker
+	nested.begin(s, w, wanted)
+	for s.walked < len(s.runs) && nested.out.rows < batchSteps && r.err == nil {
+		// Collect the runs of the next group, and count their rows.
 		runs, rows := s.runs[s.walked:], 0
 		for i := range runs {
 			if runs[i].group != runs[0].group {
@@ -155,29 +193,37 @@ func (s *steps) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 			}
 			rows += int(runs[i].length)
 		}
-		k.walk(runs, int32(first))
-		s.walked, first = s.walked+len(runs), first+rows
+		nested.walkGroup(runs, int32(first))
+		s.walked += len(runs)
+		first += rows
 	}
-	k.hold()
-	r.work.Steps += k.out.rows
+	nested.reserveMemory()
+	r.work.Steps += nested.out.rows
 	if r.Failure() != nil {
-		k.out.reset(r, nil)
-		return &k.out, s.rows
+		nested.out.reset(r, nil)
+		return &nested.out, s.rows
 	}
 	if w.Kind == expr.Ahead {
-		k.out.seeAll()
+		nested.out.useHindsight()
 	}
-	return &k.out, first
+	return &nested.out, first
 }
 
-// Len implements expr.Steps, as Windows, Column and Block do.
+// Len implements expr.Steps.
 func (s *steps) Len() int { return s.rows }
 
+// Windows implements expr.Steps.
 func (s *steps) Windows() []expr.Window { return s.windows }
 
+// Column implements expr.Steps. It reads all runs as one block, which may be longer than
+// expr.BlockSize.
 func (s *steps) Column(at expr.Place, column int, dst []float64) {
-	b, row := &s.block, int32(0)
-	b.steps, b.pieces, b.first, b.gaps = s, b.pieces[:0], true, false
+	b := &s.block
+	b.steps = s
+	b.pieces = b.pieces[:0]
+	b.first = true
+	b.gaps = false
+	row := int32(0)
 	for i := range s.runs {
 		r := &s.runs[i]
 		if r.position == noReport {
@@ -190,13 +236,17 @@ func (s *steps) Column(at expr.Place, column int, dst []float64) {
 	b.Numbers(at, column, dst)
 }
 
+// Block implements expr.Steps. It cuts the runs into the pieces of block i, continuing where the
+// previous block ended. Rows without a report are not members of the block.
 func (s *steps) Block(i int) expr.Block {
 	b := &s.block
 	if i == 0 {
-		b.steps, b.run, b.offset = s, 0, 0
+		b.steps = s
+		b.run, b.offset = 0, 0
 	}
 	if i%checkBlocks == checkBlocks-1 {
-		s.reader.Proceed() // an error ends the next walk
+		// If the query must stop, the reader keeps the error, which ends the next walk.
+		s.reader.Proceed()
 	}
 	n := min(expr.BlockSize, s.rows-i*expr.BlockSize)
 	members := expr.FirstBits(n)
@@ -204,28 +254,40 @@ func (s *steps) Block(i int) expr.Block {
 	for row := int32(0); int(row) < n; {
 		p := Piece{stepRun: s.runs[b.run], row: row}
 		rest := p.length - b.offset
-		if p.length = min(rest, int32(n)-row); p.position != noReport {
+		p.length = min(rest, int32(n)-row)
+		if p.position != noReport {
 			p.position += b.offset
 			b.pieces = append(b.pieces, p)
+		} else {
+			for k := row; k < row+p.length; k++ {
+				members[k/64] &^= 1 << (k % 64)
+			}
 		}
-		for k := row; p.position == noReport && k < row+p.length; k++ {
-			members[k/64] &^= 1 << (k % 64)
-		}
-		if row, b.offset = row+p.length, b.offset+p.length; p.length == rest {
-			b.run, b.offset = b.run+1, 0
+		row += p.length
+		b.offset += p.length
+		if p.length == rest {
+			b.run++
+			b.offset = 0
 		}
 	}
-	b.len, b.members, b.first, b.gaps = n, members, i == 0, members != expr.FirstBits(n)
+	b.len = n
+	b.members = members
+	b.first = i == 0
+	b.gaps = members != expr.FirstBits(n)
 	return expr.Block{Source: b, Len: n, Members: members}
 }
 
-// Stretch implements expr.StretchSteps.
+// Stretch implements expr.StretchSteps. The steps are a stretch if they are one run of reports, and
+// their view has nothing but limits.
 func (s *steps) Stretch() (expr.Stretch, bool) {
 	if len(s.runs) != 1 || s.table == nil || s.hindsight {
 		return expr.Stretch{}, false
 	}
 	r := &s.runs[0]
 	v := &s.views[r.view]
-	at := expr.Stretch{Series: expr.SeriesView{Table: s.table.Slot, Subject: r.subject, To: v.to, Known: v.known}, Position: int(r.position)}
+	at := expr.Stretch{
+		Series:   expr.SeriesView{Table: s.table.Slot, Subject: r.subject, To: v.to, Known: v.known},
+		Position: int(r.position),
+	}
 	return at, r.position != noReport && r.months == 0 && *v == stepView{to: v.to, known: v.known}
 }

@@ -8,57 +8,65 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// Table is a table as a Reader sees it. A report is visible if it passes the filter and lies in the
+// Table is a table as a Reader sees it. A report is visible if it passes Filter and lies in the
 // range of dates. A subject's newest visible report is its current report.
 type Table struct {
-	Slot   int
-	Base   *model.Table // has the series
-	Shown  *model.Table // has the current reports as its newest; nil = they are searched for in the series
+	Slot int
+	// Base is the stored table, which holds the series.
+	Base *model.Table
+	// Shown is a table whose newest reports are the current reports, so that they can be read from
+	// its chunks. If Shown is nil, the current reports must be searched for in the series.
+	Shown  *model.Table
 	Filter series.Filter
 	model.DateRange
 
-	reader    *Reader
-	periods   Rules
-	hindsight bool   // at and known_at do not limit it (walk_ahead.go)
-	whole     *Table // the same table in hindsight; nil until it is needed
+	reader *Reader
+	rules  Rules
+	// hindsight is true if the table ignores the query's at and known_at. See walk_ahead.go.
+	hindsight bool
+	// unlimited caches the result of inHindsight.
+	unlimited *Table
 }
 
-// Current is the report of a subject that a query uses.
+// Current is a subject's number together with its current report.
 type Current struct {
 	Number uint32
 	series.Report
 }
 
-// Past reports whether the current reports must be searched for, because a time hides some reports.
+// Past reports whether at or known_at limits the table, and the current reports must therefore be
+// searched for.
 func (t *Table) Past() bool { return t.Shown == nil && (t.To != series.Latest || t.Filter.HasKnown) }
 
-// open returns the series of a subject, if it has one and the query has not failed. The caller
-// releases it.
+// open returns a cursor on a subject's series, which the caller must release. The cursor is empty
+// if the subject has no series or the query has failed.
 func (t *Table) open(number uint32) series.Cursor {
 	if t.reader.err != nil {
 		return series.Cursor{}
 	}
-	return t.reader.seriesIn(t.Slot, number)
+	return t.reader.openSeries(t.Slot, number)
 }
 
-// WithSeries calls read with the series of a subject, if it has one and the query has not failed.
-func (t *Table) WithSeries(number uint32, read func(of series.Cursor)) {
-	if of := t.open(number); of.Exists() {
-		read(of)
-		of.Release()
+// WithSeries calls read with a subject's series. It does nothing if the subject has no series or
+// the query has failed.
+func (t *Table) WithSeries(number uint32, read func(cursor series.Cursor)) {
+	if cursor := t.open(number); cursor.Exists() {
+		read(cursor)
+		cursor.Release()
 	}
 }
 
-// AppendCurrent appends the current reports of those subjects that have one in a table.
+// AppendCurrent appends the current reports of the given subjects. It skips subjects without a
+// visible report.
 func (t *Table) AppendCurrent(dst []Current, numbers []uint32) []Current {
 	if len(numbers) >= minIndexedRun && t.Indexable() {
 		return t.appendIndexed(dst, numbers)
 	}
-	return t.appendEach(dst, numbers)
+	return t.appendWithoutIndex(dst, numbers)
 }
 
-// appendEach is AppendCurrent without the time index.
-func (t *Table) appendEach(dst []Current, numbers []uint32) []Current {
+// appendWithoutIndex implements AppendCurrent by looking up each subject separately.
+func (t *Table) appendWithoutIndex(dst []Current, numbers []uint32) []Current {
 	near := series.NoHint
 	for _, n := range numbers {
 		if t.Shown != nil {
@@ -67,54 +75,69 @@ func (t *Table) appendEach(dst []Current, numbers []uint32) []Current {
 			}
 			continue
 		}
-		t.WithSeries(n, func(of series.Cursor) {
-			near = of.SearchNear(t.To, near)
-			if row := of.NewestFrom(near, &t.Filter, t.From); row >= 0 {
-				dst = append(dst, Current{n, of.Report(row)})
+		t.WithSeries(n, func(cursor series.Cursor) {
+			near = cursor.SearchNear(t.To, near)
+			if position := cursor.NewestFrom(near, &t.Filter, t.From); position >= 0 {
+				dst = append(dst, Current{n, cursor.Report(position)})
 			}
 		})
 	}
 	return dst
 }
 
-// Visible calls yield with the visible reports of a series, newest first, until it returns false.
-func (t *Table) Visible(of series.Cursor, yield func(series.Report) bool) {
-	for row := of.NextVisible(of.Search(t.To), of.Len(), &t.Filter); row < of.Len(); row = of.NextVisible(row+1, of.Len(), &t.Filter) {
-		if r := of.Report(row); r.Date < t.From || !yield(r) {
+// Visible calls yield with the visible reports of a series, newest first, until yield returns
+// false.
+func (t *Table) Visible(cursor series.Cursor, yield func(series.Report) bool) {
+	position := cursor.NextVisible(cursor.Search(t.To), cursor.Len(), &t.Filter)
+	for ; position < cursor.Len(); position = cursor.NextVisible(position+1, cursor.Len(), &t.Filter) {
+		if r := cursor.Report(position); r.Date < t.From || !yield(r) {
 			return
 		}
 	}
 }
 
-// limited returns the table as a view or a moment sees it: t itself, or a copy in spare.
-func (t *Table) limited(to, known int64, spare *Table) *Table {
+// withLimits returns the table with additional limits on the report date (to) and the declare date
+// (known). If both are series.Latest, it returns t. Otherwise it returns a copy, which it stores in
+// spare to avoid an allocation.
+func (t *Table) withLimits(to, known int64, spare *Table) *Table {
 	if to == series.Latest && known == series.Latest {
 		return t
 	}
-	t.Rules() // so that the copy has them
+	// Load the rules first, so that each copy does not load them again.
+	t.Rules()
 	*spare = *t
-	spare.To, spare.Newest, spare.Shown = min(t.To, to), false, nil
+	spare.To = min(t.To, to)
+	spare.Newest = false
+	spare.Shown = nil
 	if known != series.Latest && (!t.Filter.HasKnown || known < t.Filter.Known) {
 		spare.Filter.HasKnown, spare.Filter.Known = true, known
 	}
 	return spare
 }
 
-// inHindsight returns a table without the limits at and known_at.
+// inHindsight returns the table without the query's limits at and known_at. The filter on report
+// types remains.
 func (t *Table) inHindsight() *Table {
 	if t.hindsight {
 		return t
 	}
-	if t.whole == nil {
-		t.whole = &Table{reader: t.reader, Slot: t.Slot, Base: t.Base, Filter: t.Filter, hindsight: true,
-			DateRange: model.DateRange{From: series.Earliest, To: series.Latest, Empty: t.Filter.NoTypes}}
-		t.whole.Filter.HasKnown, t.whole.Filter.Known = false, 0
+	if t.unlimited == nil {
+		t.unlimited = &Table{
+			reader:    t.reader,
+			Slot:      t.Slot,
+			Base:      t.Base,
+			Filter:    t.Filter,
+			hindsight: true,
+			DateRange: model.DateRange{From: series.Earliest, To: series.Latest, Empty: t.Filter.NoTypes},
+		}
+		t.unlimited.Filter.HasKnown, t.unlimited.Filter.Known = false, 0
 	}
-	return t.whole
+	return t.unlimited
 }
 
-// ReportDays returns the days of a range on which a subject that is not hidden has any report, in
-// no order. It stops soon after it has found more days than the limit.
+// ReportDays returns the days between from and to on which any subject has a report, in no
+// particular order. It ignores hidden subjects. It stops once it has found more than limit days, so
+// the result may exceed the limit.
 func (t *Table) ReportDays(from, to protocol.Instant, limit int) (days []int64) {
 	first, last := int64(protocol.MinTime), int64(protocol.MaxTime)
 	if from.Given {
@@ -123,20 +146,23 @@ func (t *Table) ReportDays(from, to protocol.Instant, limit int) (days []int64) 
 	if to.Given {
 		last = EndOfDay(DayOf(to.Seconds))
 	}
+	// seen is a bitmap with one bit for each day of the range.
 	seen := make([]uint64, (last-first)/protocol.SecondsPerDay/64+1)
 	var dates []int64
 	for i, n := range t.reader.Root.VisibleSubjects() {
 		if i%expr.BlockSize == 0 && !t.reader.Proceed() || len(days) > limit {
 			break
 		}
-		t.WithSeries(n, func(of series.Cursor) {
-			newest := of.Search(last)
-			dates = buffers.Sized(dates, max(of.Search(first-1)-newest, 0))
-			if of.Dates(dates, newest); t.reader.Failure() != nil {
+		t.WithSeries(n, func(cursor series.Cursor) {
+			newest := cursor.Search(last)
+			dates = buffers.Sized(dates, max(cursor.Search(first-1)-newest, 0))
+			cursor.Dates(dates, newest)
+			if t.reader.Failure() != nil {
 				return
 			}
 			for _, date := range dates {
-				if day := uint64(date-first) / protocol.SecondsPerDay; seen[day/64]>>(day%64)&1 == 0 {
+				day := uint64(date-first) / protocol.SecondsPerDay
+				if seen[day/64]>>(day%64)&1 == 0 {
 					seen[day/64] |= 1 << (day % 64)
 					days = append(days, DayOf(date))
 				}

@@ -2,41 +2,58 @@ package pit
 
 import "github.com/kamaitachi/kamaitachi/internal/query/expr"
 
-// Track is what the dates of a Tile see of one series. All columns share it, and the Tile finds
-// each part when it is first needed. A set of dates has a bit for each date; that of date 0 means
-// nothing.
+// Track records what the dates of a Tile see of one series. All columns of the series share the
+// track, and the Tile computes each part at its first use.
+//
+// Dates are identified by their index in the tile. A set of dates has bit k set if something
+// changes between date k-1 and date k, so bit 0 has no meaning.
 type Track struct {
-	// Tile.Locate sets these fields.
-	Count    int           // of the reports that are current at some date
-	Current  []uint8       // by date: which of them it is, from the newest, or Count if there is none
-	Restated expr.Bits     // daily: a report appears on or before the day of the previous current one
-	MidDay   bool          // daily: some date does not see to the end of the day of its current report
-	reports  []positionRun // newest first
+	// Tile.Locate sets the fields of this first group.
 
-	slot   int
-	number uint32
-	own    bool
+	// Count is the number of distinct reports that are current at some date.
+	Count int
+	// Current holds, for each date, the index of the current report among those reports, newest
+	// first. The index is Count if the date has no current report.
+	Current []uint8
+	// Restated is the set of dates that first see a report dated on or before the day of the
+	// previous date's current report. It is computed only for daily tables.
+	Restated expr.Bits
+	// MidDay is true if the limits of some date end before the day of its current report does. It
+	// is computed only for daily tables.
+	MidDay bool
+	// reports holds the positions of the Count reports, newest first.
+	reports []positionRun
 
+	// Follow sets these fields, which identify the series.
+	slot     int
+	number   uint32
+	ownTable bool
+
+	// These sets cache the results of Tile.Filings, Tile.LateReports and Tile.SplitDates.
 	filings, late, splits expr.Bits
 	hasFilings, hasLate   bool
-	splitColumn           int // of splits, plus 1
+	// splitColumn is 1 plus the column for which splits was computed, or 0 if it was not computed.
+	splitColumn int
 
-	days     []int32 // of the reports from firstDay on
-	firstDay int32   // a position
+	// days caches the results of Tile.Days: the days of the reports from the position daysFrom on.
+	days     []int32
+	daysFrom int32
 }
 
-// Follow names the series of the track, which must stay the same until Reset. own says that the
-// table is limited by Date.OwnKnown.
-func (t *Track) Follow(slot int, number uint32, own bool) {
-	t.slot, t.number, t.own = slot, number, own
+// Follow sets the series of the track, which must stay the same until Reset. ownTable is true if
+// Date.OwnKnown limits the table instead of Date.Known.
+func (t *Track) Follow(slot int, number uint32, ownTable bool) {
+	t.slot, t.number, t.ownTable = slot, number, ownTable
 }
 
 // Reset empties the track for the next tile, and keeps its memory.
-func (t *Track) Reset() { *t = Track{reports: t.reports[:0], Current: t.Current[:0], days: t.days[:0]} }
+func (t *Track) Reset() {
+	*t = Track{reports: t.reports[:0], Current: t.Current[:0], days: t.days[:0]}
+}
 
-// knownAt returns the latest declare date of the series at a date.
+// knownAt returns the latest declare date that a date sees in the track's table.
 func (t *Track) knownAt(date *Date) int64 {
-	if t.own {
+	if t.ownTable {
 		return date.OwnKnown
 	}
 	return date.Known
@@ -45,7 +62,7 @@ func (t *Track) knownAt(date *Date) int64 {
 // limitAt returns the latest report date that a date sees of a regular series.
 func (t *Track) limitAt(date *Date) int64 { return min(date.At, t.knownAt(date)) }
 
-// copyCurrent takes the current reports of another track, and adds shift to their positions.
+// copyCurrent copies the current reports of another track, and adds shift to their positions.
 func (t *Track) copyCurrent(from *Track, shift int) {
 	t.Count, t.MidDay = from.Count, from.MidDay
 	copy(t.Current, from.Current)
@@ -54,10 +71,10 @@ func (t *Track) copyCurrent(from *Track, shift int) {
 	}
 }
 
-// positionRun is adjacent positions of a series.
+// positionRun is a range of adjacent positions in a series.
 type positionRun struct{ first, length int32 }
 
-// add appends an older report.
+// add appends the position of a report, which must be older than the reports added so far.
 func (t *Track) add(position int) {
 	t.Count++
 	if n := len(t.reports); n > 0 && int(t.reports[n-1].first+t.reports[n-1].length) == position {
@@ -67,7 +84,7 @@ func (t *Track) add(position int) {
 	t.reports = append(t.reports, positionRun{int32(position), 1})
 }
 
-// endAt says that a date and all earlier ones have no current report.
+// endAt records that the given date and all earlier dates have no current report.
 func (t *Track) endAt(date int) {
 	for k := range date + 1 {
 		t.Current[k] = uint8(t.Count)

@@ -7,127 +7,161 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// maxDaysEarlier is how much older than a day a report may be to stand for it.
+// maxDaysEarlier is the maximum age in days of a report that stands in for a day without a report,
+// such as a holiday.
 const maxDaysEarlier = 10
 
-// worthChecking is the number of searches after which a series is checked for regularity.
-const worthChecking = 16
+// searchesBeforeCheck is the number of searches in a series after which it pays to check whether
+// the series is regular.
+const searchesBeforeCheck = 16
 
-// onOrBefore returns the position of the last report up to a day in the series of r, noReport if it
-// is too old, or pastHistory.
-func (w *walker) onOrBefore(d *Table, r series.Report, day int64) int {
-	if w.near = w.of.SearchNear(min(d.To, EndOfDay(day)), w.near); w.near == w.of.Len() {
+// onOrBefore returns the position of the newest visible report up to a day whose type belongs to
+// one sequence with the type of r. It returns noReport if that report is older than maxDaysEarlier,
+// and pastHistory if the series begins after the day.
+func (w *walker) onOrBefore(table *Table, r series.Report, day int64) int {
+	w.near = w.cursor.SearchNear(min(table.To, EndOfDay(day)), w.near)
+	if w.near == w.cursor.Len() {
 		return pastHistory
 	}
-	if w.searches++; w.searches == worthChecking {
-		w.regular = w.of.Regular(0, w.of.Len())
+	w.searches++
+	if w.searches == searchesBeforeCheck {
+		w.regular = w.cursor.Regular(0, w.cursor.Len())
 	}
 	from := (day - maxDaysEarlier) * protocol.SecondsPerDay
 	switch {
 	case !w.regular:
-		return w.nextInSeries(d, r, w.near, from, series.Latest)
-	case w.of.Date(w.near) < max(from, d.From):
+		return w.nextInSeries(table, r, w.near, from, series.Latest)
+	case w.cursor.Date(w.near) < max(from, table.From):
 		return noReport
 	}
-	return w.near // it was known before r, which is visible, or it is read in hindsight
+	// The filter need not be checked. Either the report was known before r, which is visible, or
+	// the walk reads in hindsight.
+	return w.near
 }
 
-// dayIndex has the result of onOrBefore for each day of a regular series, from the newest step 0
-// back.
+// dayIndex holds the result of onOrBefore for each calendar day of a regular series. It begins at
+// the day of the newest step 0, and grows toward the past on demand.
 type dayIndex struct {
-	newest    int64 // the day of positions[0]
+	// newest is the day of positions[0]. positions[i] belongs to the day i days earlier.
+	newest    int64
 	positions []int32
-	next      int // the first report that is not in it
+	// next is the position of the newest report that is not indexed yet.
+	next int
 }
 
-// minIndexedStarts is the number of rows from which their steps of months hit most days.
+// minIndexedStarts is the number of rows from which a walk by months visits most days, so that a
+// dayIndex pays off.
 const minIndexedStarts = 20
 
-// indexes reports whether the steps of the current starts are found through the dayIndex.
-func (w *walker) indexes(d *Table) bool {
-	return w.regular && len(w.starts) >= minIndexedStarts && w.spec.Months > 0 && w.spec.Months <= QuarterMonths && d.From == series.Earliest
+// usesDayIndex reports whether the steps of the current starts are looked up in the dayIndex.
+func (w *walker) usesDayIndex(table *Table) bool {
+	shortMonthlySteps := w.spec.Months > 0 && w.spec.Months <= QuarterMonths
+	return w.regular && len(w.starts) >= minIndexedStarts && shortMonthlySteps && table.From == series.Earliest
 }
 
-// indexed is onOrBefore for a day before a step 0 in a regular series.
-func (w *walker) indexed(day int64) int {
-	x := &w.index
-	if len(x.positions) == 0 {
-		x.next = w.of.Len()
+// lookUpDay returns the same result as onOrBefore from the dayIndex, which it extends as needed.
+// The series must be regular, and the day must precede a step 0.
+func (w *walker) lookUpDay(day int64) int {
+	index := &w.index
+	if len(index.positions) == 0 {
+		index.next = w.cursor.Len()
 		for _, s := range w.spans {
-			x.next = min(x.next, int(s.position))
+			index.next = min(index.next, int(s.position))
 		}
-		x.newest = DayOf(w.of.Date(x.next))
+		index.newest = DayOf(w.cursor.Date(index.next))
 	}
-	for x.newest-day >= int64(len(x.positions)) {
-		if x.next == w.of.Len() {
+	for index.newest-day >= int64(len(index.positions)) {
+		if index.next == w.cursor.Len() {
 			return pastHistory
 		}
-		w.dates[0] = buffers.Sized(w.dates[0], min(regularStretch, w.of.Len()-x.next))
-		w.of.Dates(w.dates[0], x.next)
-		positions, next := x.positions, x.next
+		w.dates[0] = buffers.Sized(w.dates[0], min(regularStretch, w.cursor.Len()-index.next))
+		w.cursor.Dates(w.dates[0], index.next)
+		positions, next := index.positions, index.next
 		for _, date := range w.dates[0] {
-			for age := x.newest - int64(len(positions)) - DayOf(date); age >= 0; age-- {
-				if positions = append(positions, int32(next)); age > maxDaysEarlier {
+			// The report stands for its own day, and for the later days that have no entry yet.
+			for age := index.newest - int64(len(positions)) - DayOf(date); age >= 0; age-- {
+				positions = append(positions, int32(next))
+				if age > maxDaysEarlier {
 					positions[len(positions)-1] = noReport
 				}
 			}
 			next++
 		}
-		x.positions, x.next = positions, next
+		index.positions, index.next = positions, next
 	}
-	return int(x.positions[max(x.newest-day, 0)]) // it is negative only after a failed load
+	// The offset is negative only if the series has failed to load.
+	return int(index.positions[max(index.newest-day, 0)])
 }
 
-// nextInSeries returns the first position from one on whose report is visible, in the series of r
-// and dated in [from, to], or noReport.
-func (w *walker) nextInSeries(d *Table, r series.Report, position int, from, to int64) int {
-	for position = w.of.NextVisible(position, w.of.Len(), &d.Filter); position < w.of.Len(); position = w.of.NextVisible(position+1, w.of.Len(), &d.Filter) {
-		found := w.of.Report(position)
-		if found.Date < max(from, d.From) {
+// nextInSeries returns the first position, at or after the given position, whose report is visible,
+// is dated in [from, to], and has a type of one sequence with the type of r. It returns noReport if
+// there is none.
+func (w *walker) nextInSeries(table *Table, r series.Report, position int, from, to int64) int {
+	position = w.cursor.NextVisible(position, w.cursor.Len(), &table.Filter)
+	for ; position < w.cursor.Len(); position = w.cursor.NextVisible(position+1, w.cursor.Len(), &table.Filter) {
+		found := w.cursor.Report(position)
+		if found.Date < max(from, table.From) {
 			break
 		}
-		if found.Date <= to && d.Rules().OneSeries(found.Type(), r.Type()) {
+		if found.Date <= to && table.Rules().OneSeries(found.Type(), r.Type()) {
 			return position
 		}
 	}
 	return noReport
 }
 
-// beforeWindow returns the last second before the Dated window of a report.
+// beforeWindow returns the last second before the window of a Dated walk whose step 0 has the given
+// date.
 func (w *walker) beforeWindow(date int64) int64 {
 	return EndOfDay(w.spec.Back(DayOf(date), 1))
 }
 
-// walkRegular adds the steps of all rows as one run, if the reports that they need are regular:
-// then each position is a step, and windows follow from arithmetic. It reports whether it has.
+// walkRegular is the fast path for regular reports. Each position is then a step, so it adds the
+// steps of all rows as one run, and computes the windows by arithmetic. If the fast path does not
+// apply, it adds nothing and returns false.
 func (w *walker) walkRegular() bool {
 	spec, out, view := w.spec, &w.out, w.spans[0].view
 	dated := spec.Kind == expr.Dated
-	if !dated && (spec.Reports == 0 || spec.Reports > 1 && spec.Count > 1) || out.table.From != series.Earliest {
+	needsAdjacentReports := dated || spec.Reports != 0 && (spec.Reports <= 1 || spec.Count <= 1)
+	if !needsAdjacentReports || out.table.From != series.Earliest {
 		return false
 	}
-	newest, oldest, rows := w.of.Len(), 0, 0
+	// Find the range of positions [newest, oldest] that holds step 0 of all rows.
+	newest, oldest, rows := w.cursor.Len(), 0, 0
 	for _, s := range w.spans {
 		if s.view != view {
 			return false
 		}
-		newest, oldest, rows = min(newest, int(s.position)), max(oldest, int(s.position+s.length-1)), rows+int(s.length)
+		newest = min(newest, int(s.position))
+		oldest = max(oldest, int(s.position+s.length-1))
+		rows += int(s.length)
 	}
+	// The steps are the positions [newest+skip, end).
 	skip := spec.Skip * spec.Reports
-	end := min(oldest+skip+spec.Count, w.of.Len())
+	end := min(oldest+skip+spec.Count, w.cursor.Len())
 	if dated {
-		end = w.of.Search(w.beforeWindow(w.of.Date(oldest)))
+		end = w.cursor.Search(w.beforeWindow(w.cursor.Date(oldest)))
 	}
-	// The report after the last step may be of the same day, and take its place.
-	if oldest-newest > rows*max(end-oldest-skip+1, 2) || !w.of.Regular(newest, min(end+1, w.of.Len())) {
+	// If the rows lie far apart, most steps of a single run would be in no window.
+	tooSparse := oldest-newest > rows*max(end-oldest-skip+1, 2)
+	// The check includes the next older report, which might be on the same day as the last step.
+	if tooSparse || !w.cursor.Regular(newest, min(end+1, w.cursor.Len())) {
 		return false
 	}
 	least := max(spec.Least, 1)
 	if newest+skip+least > end {
+		// The history is too short for any window.
 		return true
 	}
-	offset := int32(out.rows - newest - skip) // of a row from its position
-	out.add(stepRun{subject: w.subject, group: w.group, position: int32(newest + skip), length: int32(end - newest - skip), view: view})
+	// Adding offset to a position gives the row of its step in out.
+	offset := int32(out.rows - newest - skip)
+	out.add(stepRun{
+		subject:  w.subject,
+		group:    w.group,
+		position: int32(newest + skip),
+		length:   int32(end - newest - skip),
+		view:     view,
+	})
 	for _, s := range w.spans {
 		if dated {
 			w.addDated(s, offset, end)
@@ -140,41 +174,53 @@ func (w *walker) walkRegular() bool {
 	return true
 }
 
-// addCounted adds the windows of consecutive rows, which begin at consecutive steps from the given
-// one on, and end with the last step at the latest.
+// addCounted adds windows of count steps for the rows [row, row+rows). The first window begins at
+// the step from, and each following window begins one step later. The windows of full length are
+// stored as one expr.Window. The remaining windows are cut off at the last step.
 func (s *steps) addCounted(row, from, rows, count int32) {
 	end := int32(s.rows)
-	whole := max(min(rows, end-from-count+1), 0)
-	if whole > 0 {
-		s.windows = append(s.windows, expr.Window{Row: row, From: from, To: from + count, More: whole - 1})
+	full := max(min(rows, end-from-count+1), 0)
+	if full > 0 {
+		s.windows = append(s.windows, expr.Window{Row: row, From: from, To: from + count, More: full - 1})
 	}
-	if whole > 0 && count > 1 {
-		s.folded += int(whole - 1)
+	if full > 0 && count > 1 {
+		s.folded += int(full - 1)
 	}
-	for i := whole; i < rows; i++ {
+	for i := full; i < rows; i++ {
 		s.windows = append(s.windows, expr.Window{Row: row + i, From: from + i, To: end})
 	}
 }
 
-// addDated adds the Dated windows of regular reports. near is a hint of where the first one ends.
+// addDated adds the windows of a Dated walk through regular reports. Adding offset to a position
+// gives the row of its step. near is a hint of the position at which the first window ends.
 func (w *walker) addDated(s startSpan, offset int32, near int) {
 	for i := range s.length {
-		near = w.of.SearchNear(w.beforeWindow(w.of.Date(int(s.position+i))), near)
-		if near < w.of.Len() || !w.spec.Whole {
-			w.out.windows = append(w.out.windows, expr.Window{Row: s.row + i, From: s.position + i + offset, To: int32(near) + offset})
+		near = w.cursor.SearchNear(w.beforeWindow(w.cursor.Date(int(s.position+i))), near)
+		if near < w.cursor.Len() || !w.spec.Whole {
+			w.out.windows = append(w.out.windows, expr.Window{
+				Row:  s.row + i,
+				From: s.position + i + offset,
+				To:   int32(near) + offset,
+			})
 		}
 	}
 }
 
-// walkAxis adds the steps of walks that go from report to report, for the starts of one series,
-// newest first. It lists the positions of the steps in w.axis, whose indexes give the slots.
-func (w *walker) walkAxis(starts []start) {
-	d, spec := w.seen(starts[0].view), w.spec
-	a := axisBuilder{walker: w, table: d, first: starts[0].report}
+// walkAxis adds the steps of a walk that goes from report to report. The starts must have the same
+// view and sequence of report types, and be ordered newest first.
+//
+// It lists the positions of the visible reports in w.axis, one for each day. The index of a start
+// in that list determines its lane and slot, and walkLane then adds the steps.
+func (w *walker) walkAxis(starts []windowStart) {
+	table, spec := w.tableInView(starts[0].view), w.spec
+	a := axisBuilder{walker: w, table: table, first: starts[0].report}
 	w.axis = append(w.axis[:0], starts[0].position)
-	stride, index, end, kept := max(spec.Reports, 1), 0, 0, starts[:0]
+	stride := max(spec.Reports, 1)
+	// The current start is at w.axis[index], and its Dated window ends before w.axis[end].
+	index, end := 0, 0
+	kept := starts[:0]
 	for _, s := range starts {
-		for w.axis[index] < s.position && a.has(index+1) {
+		for w.axis[index] < s.position && a.extendTo(index+1) {
 			index++
 		}
 		if spec.Kind == expr.Dated {
@@ -182,39 +228,45 @@ func (w *walker) walkAxis(starts []start) {
 			if spec.Last.N > 0 {
 				before = EndOfDay(spec.Last.Start(w.out.views[s.view].end))
 			}
-			for end = max(end, index); a.has(end) && w.of.Date(int(w.axis[end])) > before; {
+			end = max(end, index)
+			for a.extendTo(end) && w.cursor.Date(int(w.axis[end])) > before {
 				end++
 			}
-			if s.count = int32(end - index); s.count == 0 || spec.Whole && !a.has(end) {
+			s.count = int32(end - index)
+			if s.count == 0 || spec.Whole && !a.extendTo(end) {
 				continue
 			}
 		} else {
-			a.has(index + (spec.Skip+spec.Count-1)*stride)
+			a.extendTo(index + (spec.Skip+spec.Count-1)*stride)
 		}
-		s.slot, s.track.phase = int64(index/stride), int64(index%stride)
+		s.slot, s.lane.phase = int64(index/stride), int64(index%stride)
 		kept = append(kept, s)
 	}
-	w.eachTrack(kept, spec.Count > 1, w.walkTrack)
+	w.eachLane(kept, spec.Count > 1, w.walkLane)
 }
 
 // axisBuilder extends walker.axis on demand.
 type axisBuilder struct {
 	*walker
 	table *Table
+	// first is the report at axis[0]. Its type determines which reports belong to the axis.
 	first series.Report
+	// ended is true once the axis has reached the end of the history.
 	ended bool
-	wait  int // steps to take one by one before the next attempt at a regular stretch
+	// wait is the number of reports to add one by one before the next check for a regular stretch.
+	wait int
 }
 
 // regularStretch is how many reports are checked for regularity at a time.
 const regularStretch = 32
 
-// has extends the axis up to an index, and reports whether it reaches that far.
-func (a *axisBuilder) has(index int) bool {
+// extendTo extends the axis to include an index, and reports whether the history reaches that far.
+func (a *axisBuilder) extendTo(index int) bool {
 	for index >= len(a.axis) && !a.ended {
 		last := int(a.axis[len(a.axis)-1])
-		if a.wait--; a.wait < 0 && a.table.From == series.Earliest && last+regularStretch < a.of.Len() {
-			if a.of.Regular(last, last+regularStretch+1) {
+		a.wait--
+		if a.wait < 0 && a.table.From == series.Earliest && last+regularStretch < a.cursor.Len() {
+			if a.cursor.Regular(last, last+regularStretch+1) {
 				for position := last + 1; position < last+regularStretch; position++ {
 					a.axis = append(a.axis, int32(position))
 				}
@@ -222,8 +274,9 @@ func (a *axisBuilder) has(index int) bool {
 			}
 			a.wait = regularStretch
 		}
-		next := a.nextInSeries(a.table, a.first, last+1, series.Earliest, protocol.DayStart(a.of.Date(last))-1)
-		if a.ended = next == noReport; !a.ended {
+		next := a.nextInSeries(a.table, a.first, last+1, series.Earliest, protocol.DayStart(a.cursor.Date(last))-1)
+		a.ended = next == noReport
+		if !a.ended {
 			a.axis = append(a.axis, int32(next))
 		}
 	}

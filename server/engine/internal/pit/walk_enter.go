@@ -9,44 +9,58 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// entry is the latest report of the walk's table at a moment, for a row of another table. It also
-// holds for earlier moments, back to since.
-type entry struct {
+// tableEntry caches the report at which rows of another table enter the table of the walk: the
+// subject's newest report that is visible at a moment. Rows arrive newest first, so the next rows
+// can often reuse it.
+type tableEntry struct {
+	// since is the earliest time for which the entry also holds. series.Latest means that it cannot
+	// be reused.
 	moment   moment
 	since    int64
 	position int
 	report   series.Report
-	// to and known are the earliest limits that show the same reports as the moment, so that all
-	// rows between two filings have one view.
+	// to and known are limits that show the same reports as the moment does. They are normalized so
+	// that all rows between two filings have the same view, and can share steps.
 	to, known int64
 
-	checked, regular bool // whether the whole series is; see series.Cursor.Regular
+	// If checked is true, regular says whether the whole series is regular. See
+	// series.Cursor.Regular.
+	checked, regular bool
 }
 
 // findStarts fills w.spans with step 0 of the rows of a group.
 func (w *walker) findStarts(runs []stepRun, row int32) {
-	if p := w.from.current; p != nil && w.plain && !w.spec.Aged && !w.spec.SameSpan { // a subject of the query
-		if position := int32(p.position(int(w.group))); position != noReport {
+	// If the rows are the subjects of a Block, the block may have found their current reports
+	// already.
+	reports := w.from.current
+	if reports != nil && w.plain && !w.spec.Aged && !w.spec.SameSpan {
+		if position := int32(reports.position(int(w.group))); position != noReport {
 			w.spans = append(w.spans, startSpan{row, position, 1, w.plainView(runs[0].view)})
 		}
 		return
 	}
+	// A row of another table begins at the newest report that it can see in the table of the walk.
 	if w.from.table != w.out.table {
-		w.entry = entry{since: series.Latest}
-		w.eachMoment(runs, row, w.enter)
+		w.entry = tableEntry{since: series.Latest}
+		w.eachMoment(runs, row, w.enterTable)
 		return
 	}
+	// A row of the same table is its own step 0.
 	for k := range runs {
 		r := &runs[k]
-		for i := int32(0); r.position != noReport && !w.plain && i < r.length; i++ {
-			outer := &w.from.views[r.view]
-			v := outer.inherited()
-			v.origin = w.of.Date(int(r.position + i))
-			v.end = w.from.momentOf(outer, v.origin).day
-			w.spans = append(w.spans, startSpan{row + i, r.position + i, 1, w.out.viewOf(&v)})
-		}
-		if r.position != noReport && w.plain {
+		switch {
+		case r.position == noReport:
+		// These rows have no step 0.
+		case w.plain:
 			w.spans = append(w.spans, startSpan{row, r.position, r.length, w.plainView(r.view)})
+		default:
+			for i := range r.length {
+				outer := &w.from.views[r.view]
+				v := outer.inherited()
+				v.origin = w.cursor.Date(int(r.position + i))
+				v.end = w.from.momentOf(outer, v.origin).day
+				w.spans = append(w.spans, startSpan{row + i, r.position + i, 1, w.out.viewOf(&v)})
+			}
 		}
 		row += r.length
 	}
@@ -54,57 +68,71 @@ func (w *walker) findStarts(runs []stepRun, row int32) {
 
 // inherited returns the part of a row's view that its steps keep.
 func (s *stepView) inherited() stepView {
-	return stepView{to: s.to, known: s.known, entered: s.entered, asked: s.asked}
+	return stepView{to: s.to, known: s.known, enteredDay: s.enteredDay, askedDay: s.askedDay}
 }
 
-// plainView returns the view of the steps of a plain walk from that of their row.
-func (w *walker) plainView(ofRow int32) int32 {
-	if w.views.row != ofRow {
-		v := w.from.views[ofRow].inherited()
-		w.views.row, w.views.step = ofRow, w.out.viewOf(&v)
+// plainView returns the index of the steps' view, given the index of their row's view. It requires
+// that w.plain is true.
+func (w *walker) plainView(rowView int32) int32 {
+	if w.lastViews.row != rowView {
+		v := w.from.views[rowView].inherited()
+		w.lastViews.row, w.lastViews.step = rowView, w.out.viewOf(&v)
 	}
-	return w.views.step
+	return w.lastViews.step
 }
 
-// eachMoment calls visit for each row of a group with the moment at which it reads other tables.
+// eachMoment calls visit for each row of a group that has a report. It passes the row's view, and
+// the moment as of which the row reads other tables.
 func (w *walker) eachMoment(runs []stepRun, row int32, visit func(row int32, v *stepView, m moment)) {
-	var of series.Cursor
+	var cursor series.Cursor
 	for _, r := range runs {
-		v, first := &w.from.views[r.view], row
-		if row += r.length; r.position == noReport {
+		v := &w.from.views[r.view]
+		first := row
+		row += r.length
+		if r.position == noReport {
 			continue
 		}
 		w.dates[0] = buffers.Sized(w.dates[0], int(r.length))
+		// A fixed moment does not depend on the report date, so the dates need not be read.
 		if !v.fixed {
-			if !of.Exists() {
-				if of = w.from.table.open(r.subject); !of.Exists() {
+			if !cursor.Exists() {
+				cursor = w.from.table.open(r.subject)
+				if !cursor.Exists() {
 					return
 				}
 			}
-			of.Dates(w.dates[0], int(r.position))
+			cursor.Dates(w.dates[0], int(r.position))
 		}
 		for i, date := range w.dates[0] {
 			visit(first+int32(i), v, w.from.momentOf(v, date))
 		}
 	}
-	of.Release()
+	cursor.Release()
 }
 
-// enter adds step 0 of a row of another table.
-func (w *walker) enter(row int32, outer *stepView, m moment) {
+// enterTable adds step 0 for a row of another table to w.spans. outer is the row's view, and m is
+// its moment.
+func (w *walker) enterTable(row int32, outer *stepView, m moment) {
 	e := &w.entry
-	if w.spec.Last.N > 0 { // a query without at sees announced reports too
+	// A query without at also sees reports with future dates, but a window with Last ends on the
+	// row's day.
+	if w.spec.Last.N > 0 {
 		m.to = min(m.to, EndOfDay(m.day))
 	}
-	if e.since == series.Latest || min(m.to, m.known) < e.since || m.to > e.moment.to || m.known > e.moment.known {
+	reusable := e.since != series.Latest && min(m.to, m.known) >= e.since &&
+		m.to <= e.moment.to && m.known <= e.moment.known
+	if !reusable {
 		w.findEntry(m)
 	}
-	if e.position == noReport || w.spec.SameSpan && !w.sameSpan(e.report, w.from.momentOf(outer, outer.origin)) {
+	if e.position == noReport {
+		return
+	}
+	if w.spec.SameSpan && !w.sameSpan(e.report, w.from.momentOf(outer, outer.origin)) {
 		return
 	}
 	v := stepView{to: e.to, known: e.known}
 	if w.spec.Aged {
-		v.entered, v.asked = DayOf(e.report.Date), m.day
+		v.enteredDay, v.askedDay = DayOf(e.report.Date), m.day
 	}
 	if w.spec.Last.N > 0 {
 		v.end = m.day
@@ -114,7 +142,8 @@ func (w *walker) enter(row int32, outer *stepView, m moment) {
 	}
 	next := startSpan{row, int32(e.position), 1, w.out.viewOf(&v)}
 	if n := len(w.spans); n > 0 {
-		if last := &w.spans[n-1]; last.view == next.view && last.row+last.length == row && last.position+last.length == next.position {
+		last := &w.spans[n-1]
+		if last.view == next.view && last.row+last.length == row && last.position+last.length == next.position {
 			last.length++
 			return
 		}
@@ -122,42 +151,59 @@ func (w *walker) enter(row int32, outer *stepView, m moment) {
 	w.spans = append(w.spans, next)
 }
 
-// latest returns the position of the newest report that a table shows from a date on.
-func (w *walker) latest(d *Table, from int64) int {
-	if d.To == series.Latest {
-		return w.of.NewestFrom(0, &d.Filter, from)
+// newestVisible returns the position of the newest visible report that is not dated before from, or
+// noReport.
+func (w *walker) newestVisible(table *Table, from int64) int {
+	if table.To == series.Latest {
+		return w.cursor.NewestFrom(0, &table.Filter, from)
 	}
-	w.near = w.of.SearchNear(d.To, w.near)
-	return w.of.NewestFrom(w.near, &d.Filter, from)
+	w.near = w.cursor.SearchNear(table.To, w.near)
+	return w.cursor.NewestFrom(w.near, &table.Filter, from)
 }
 
-// findEntry sets w.entry for a moment.
+// findEntry sets w.entry to the newest report that is visible at a moment.
 func (w *walker) findEntry(m moment) {
-	e, d := &w.entry, w.out.table.limited(m.to, m.known, &w.spare)
-	e.moment, e.to, e.known, e.since = m, m.to, m.known, series.Latest
-	if p := w.from.current; p != nil && w.spec.Last.N == 0 {
-		e.position, e.report = p.position(int(w.group)), p.head(int(w.group))
-	} else if e.position = w.latest(d, d.From); e.position != noReport {
-		e.report = w.of.Report(e.position)
+	e := &w.entry
+	table := w.out.table.withLimits(m.to, m.known, &w.spare)
+	e.moment = m
+	e.to, e.known = m.to, m.known
+	e.since = series.Latest
+	if reports := w.from.current; reports != nil && w.spec.Last.N == 0 {
+		e.position, e.report = reports.position(int(w.group)), reports.foundReport(int(w.group))
+	} else {
+		e.position = w.newestVisible(table, table.From)
+		if e.position != noReport {
+			e.report = w.cursor.Report(e.position)
+		}
 	}
 	if e.position == noReport {
+		// No earlier moment sees a report either.
 		e.since = series.Earliest
 		return
 	}
+	// Normalize the limits where that does not change what the steps see.
 	switch {
-	case m.to == series.Latest, w.spec.Joins: // the limits reach other series too
-	case d.Rules().Daily:
+	case m.to == series.Latest, w.spec.Joins:
+	// There is no limit to normalize, or the argument reads other series, to which the exact limits
+	// matter.
+	case table.Rules().Daily:
+		// Limits are unnecessary if the walk reads only step 0, or if every older report was known
+		// before step 0.
 		if !e.checked && w.spec.Kind != expr.Current {
-			e.checked, e.regular = true, w.of.Regular(0, w.of.Len())
+			e.checked, e.regular = true, w.cursor.Regular(0, w.cursor.Len())
 		}
 		if e.regular || w.spec.Kind == expr.Current {
 			e.to, e.known = series.Latest, series.Latest
 		}
 	case m.known == series.Latest:
+		// Only the report date is limited, and any limit from the report's date on shows the same
+		// reports.
 		e.to, e.since = e.report.Date, e.report.Date
 	default:
+		// Both dates are limited. The latest declaration among the visible reports is the tightest
+		// limit that shows them all.
 		e.known = series.Earliest
-		d.Visible(w.of, func(r series.Report) bool {
+		table.Visible(w.cursor, func(r series.Report) bool {
 			e.known = max(e.known, r.KnownFrom())
 			return true
 		})
@@ -165,87 +211,111 @@ func (w *walker) findEntry(m moment) {
 	}
 }
 
-// sameSpan reports whether the flows of a report span as many months as those of the latest one at
+// sameSpan reports whether the flows of r span as many months as the flows of the newest report at
 // a moment.
 func (w *walker) sameSpan(r series.Report, m moment) bool {
-	d := w.out.table.limited(m.to, m.known, &w.spare)
-	position := w.latest(d, d.From)
+	table := w.out.table.withLimits(m.to, m.known, &w.spare)
+	position := w.newestVisible(table, table.From)
 	if position == noReport {
 		return false
 	}
-	a, _ := d.Rules().Months(r.Type())
-	b, _ := d.Rules().Months(w.of.Report(position).Type())
+	a, _ := table.Rules().Months(r.Type())
+	b, _ := table.Rules().Months(w.cursor.Report(position).Type())
 	return a == b
 }
 
-// toSubject adds the steps of the function of.
-func (w *walker) toSubject(key string, runs []stepRun, row int32) {
+// walkToSubject adds the steps of the function of(), which reads the subject with the given key.
+func (w *walker) walkToSubject(key string, runs []stepRun, row int32) {
 	other, exists := w.reader.Root.Find(key)
-	switch d := w.out.table; {
+	switch table := w.out.table; {
 	case !exists:
-	case d == nil:
+	// An unknown key gives no steps, so the values are missing.
+	case table == nil:
+		// The walk has no table. Each step is the other subject at the row's moment, without a
+		// report.
 		w.subject = other
 		w.eachMoment(runs, row, func(row int32, _ *stepView, m moment) {
 			w.shareWithPrevious(0, m)
-			w.pick(row, 0, w.out.viewOf(&stepView{to: series.Latest, known: series.Latest, fixed: true, moment: m}))
+			w.addSingleStep(row, 0, w.out.viewOf(&stepView{
+				to:     series.Latest,
+				known:  series.Latest,
+				fixed:  true,
+				moment: m,
+			}))
 		})
-	case d != w.from.table:
-		w.eachMoment(runs, row, func(row int32, _ *stepView, m moment) { w.enterSubject(row, m, runs[0].subject, other) })
+	case table != w.from.table:
+		w.eachMoment(runs, row, func(row int32, _ *stepView, m moment) {
+			w.enterSubject(row, m, runs[0].subject, other)
+		})
 	default:
 		w.subject = other
 		for _, r := range runs {
 			if r.position != noReport {
-				w.sameDays(r, row)
+				w.walkSameDays(r, row)
 			}
 			row += r.length
 		}
 	}
 }
 
-// shareWithPrevious lets a subject of the query use the step of the previous one, if both need the
-// same report of another subject. It is the only step of both groups.
+// shareWithPrevious lets a subject of the query share the step of the previous subject, if both
+// need the same report of another subject. It does so by joining the previous group, which is safe
+// because that step is the only step of both groups.
 func (w *walker) shareWithPrevious(position int, m moment) {
-	if n := len(w.out.runs); n > 0 && m.to == series.Latest && w.out.runs[n-1].position == int32(position) &&
-		w.out.views[w.out.runs[n-1].view].moment == m && w.from.table == nil && w.spec.Keys == nil {
-		w.group = w.out.runs[n-1].group
+	n := len(w.out.runs)
+	rowsAreSubjects := w.from.table == nil
+	if n == 0 || m.to != series.Latest || !rowsAreSubjects || w.spec.Keys != nil {
+		return
+	}
+	last := &w.out.runs[n-1]
+	if last.position == int32(position) && w.out.views[last.view].moment == m {
+		w.group = last.group
 	}
 }
 
-// enterSubject adds the report that another subject has on the day of a row's latest one.
+// enterSubject adds the step of of() for a row of another table. It finds the newest report of the
+// row's own subject at the moment m, and then adds the other subject's report of the same day.
 func (w *walker) enterSubject(row int32, m moment, own, other uint32) {
-	d := w.out.table.limited(m.to, m.known, &w.spare)
-	if w.of = d.open(own); !w.of.Exists() {
+	table := w.out.table.withLimits(m.to, m.known, &w.spare)
+	w.cursor = table.open(own)
+	if !w.cursor.Exists() {
 		return
 	}
-	position, date := w.latest(d, d.From), int64(0)
+	position := w.newestVisible(table, table.From)
+	var date int64
 	if position != noReport {
-		date = w.of.Date(position)
+		date = w.cursor.Date(position)
 	}
-	if w.of.Release(); position == noReport {
+	w.cursor.Release()
+	if position == noReport {
 		return
 	}
-	if w.subject, w.of = other, d.open(other); !w.of.Exists() {
+	w.subject = other
+	w.cursor = table.open(other)
+	if !w.cursor.Exists() {
 		return
 	}
 	v := stepView{to: m.to, known: m.known, fixed: true, moment: m}
 	if w.spec.Aged {
-		v.entered, v.asked = DayOf(date), m.day
+		v.enteredDay, v.askedDay = DayOf(date), m.day
 	}
-	if position = w.onDay(d, date); position != noReport {
+	position = w.onDay(table, date)
+	if position != noReport {
 		w.shareWithPrevious(position, m)
-		w.pick(row, position, w.out.viewOf(&v))
+		w.addSingleStep(row, position, w.out.viewOf(&v))
 	}
-	w.of.Release()
+	w.cursor.Release()
 }
 
-// onDay returns the position of the latest report on the day of a date.
-func (w *walker) onDay(d *Table, date int64) int {
-	w.near = w.of.SearchNear(min(d.To, EndOfDay(DayOf(date))), w.near)
-	return w.of.NewestFrom(w.near, &d.Filter, max(d.From, protocol.DayStart(date)))
+// onDay returns the position of the newest visible report on the day of a date, or noReport.
+func (w *walker) onDay(table *Table, date int64) int {
+	w.near = w.cursor.SearchNear(min(table.To, EndOfDay(DayOf(date))), w.near)
+	return w.cursor.NewestFrom(w.near, &table.Filter, max(table.From, protocol.DayStart(date)))
 }
 
-// sameDays adds the reports that w.subject has on the days of a run.
-func (w *walker) sameDays(r stepRun, row int32) {
+// walkSameDays adds the steps of of() for a run of rows in the table of the walk. The step of each
+// row is the report of w.subject on the row's day.
+func (w *walker) walkSameDays(r stepRun, row int32) {
 	out := &w.out
 	own := out.table.open(r.subject)
 	if !own.Exists() {
@@ -254,39 +324,53 @@ func (w *walker) sameDays(r stepRun, row int32) {
 	dates := buffers.Sized(w.dates[0], int(r.length))
 	own.Dates(dates, int(r.position))
 	own.Release()
-	if w.dates[0], w.of = dates, out.table.open(w.subject); !w.of.Exists() {
+	w.dates[0] = dates
+	w.cursor = out.table.open(w.subject)
+	if !w.cursor.Exists() {
 		return
 	}
 	view := out.viewOf(&w.from.views[r.view])
-	d := w.seen(view)
-	for i, matches := 0, true; i < len(dates); i++ {
-		position := w.onDay(d, dates[i])
+	table := w.tableInView(view)
+	// While both subjects have the same dates, whole ranges of rows are added without a search. The
+	// first attempt that gains no row turns this shortcut off.
+	matches := true
+	for i := 0; i < len(dates); i++ {
+		position := w.onDay(table, dates[i])
 		if position == noReport {
 			continue
 		}
-		w.pick(row+int32(i), position, view)
+		w.addSingleStep(row+int32(i), position, view)
 		if !matches {
 			continue
 		}
 		n := w.matchingDates(position, dates[i:]) - 1
 		out.windows[len(out.windows)-1].More = int32(n)
-		if matches = n > 0; matches {
-			out.add(stepRun{subject: w.subject, group: w.group, position: int32(position + 1), length: int32(n), view: view})
-			i, w.near = i+n, position+n
+		matches = n > 0
+		if matches {
+			out.add(stepRun{
+				subject:  w.subject,
+				group:    w.group,
+				position: int32(position + 1),
+				length:   int32(n),
+				view:     view,
+			})
+			i += n
+			w.near = position + n
 		}
 	}
-	w.of.Release()
+	w.cursor.Release()
 }
 
-// matchingDates returns how many reports from a visible one on are regular and have the given
-// dates, at least 1. Subjects of one market mostly trade on the same days.
+// matchingDates returns how many consecutive reports, beginning with the visible report at
+// position, are regular and have the given dates. The result is at least 1. It is usually large,
+// because the subjects of one market trade on the same days.
 func (w *walker) matchingDates(position int, dates []int64) int {
-	n := min(len(dates), w.of.Len()-position)
-	if n < 2 || !w.of.Regular(position, min(position+n+1, w.of.Len())) {
+	n := min(len(dates), w.cursor.Len()-position)
+	if n < 2 || !w.cursor.Regular(position, min(position+n+1, w.cursor.Len())) {
 		return 1
 	}
 	w.dates[1] = buffers.Sized(w.dates[1], n)
-	w.of.Dates(w.dates[1], position)
+	w.cursor.Dates(w.dates[1], position)
 	if slices.Equal(w.dates[1], dates[:n]) {
 		return n
 	}

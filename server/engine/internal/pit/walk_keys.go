@@ -1,31 +1,41 @@
 package pit
 
-// keyedWalk is the working memory of a walk to subjects whose keys are computed.
+// keyedWalk is the working memory of a walk for the function of() with a computed key, in which
+// each row may lead to a different subject.
 type keyedWalk struct {
-	runs []stepRun           // consecutive rows of one group that have the same key
-	rows map[keyedStep]int32 // the steps of this batch that are the only one of their group
+	// runs collects consecutive rows of one group that have the same key.
+	runs []stepRun
+	// rows maps each step that later groups may share to its row in the current batch. A step can
+	// be shared if it is the only step of its group.
+	rows map[keyedStep]int32
 }
 
-// keyedStep is a step without its group.
+// keyedStep identifies a step regardless of its group.
 type keyedStep struct {
 	subject        uint32
 	position, view int32
 }
 
-// toKeys adds the steps that of() takes for a group of rows, each of which has its own key.
-func (w *walker) toKeys(runs []stepRun, row int32) {
+// walkToKeys adds the steps of of() for a group of rows, each of which has its own key. It divides
+// the rows into ranges with equal keys, and calls walkToKey for each range. Rows without a report
+// do not end a range.
+func (w *walker) walkToKeys(runs []stepRun, row int32) {
 	k, keys := &w.keyed, w.spec.Keys
 	if w.out.rows == 0 {
 		clear(k.rows)
 	}
-	first, key := row, keys.At(int(row))
+	// The current range begins at the row first.
+	first := row
+	key := keys.At(int(row))
 	k.runs = k.runs[:0]
 	for _, rest := range runs {
 		for rest.length > 0 {
 			if next := keys.At(int(row)); next != key && rest.position != noReport {
-				w.toKey(key, first)
-				first, key, k.runs = row, next, k.runs[:0]
+				w.walkToKey(key, first)
+				first, key = row, next
+				k.runs = k.runs[:0]
 			}
+			// Move the leading rows of the run that have this key to k.runs.
 			same := rest
 			same.length = 1
 			for same.length < rest.length && (rest.position == noReport || keys.At(int(row+same.length)) == key) {
@@ -37,27 +47,30 @@ func (w *walker) toKeys(runs []stepRun, row int32) {
 			rest.length -= same.length
 		}
 	}
-	w.toKey(key, first)
+	w.walkToKey(key, first)
 }
 
-// toKey adds the steps of keyedWalk.runs. They are a new group, because a group has one subject.
-func (w *walker) toKey(key string, row int32) {
+// walkToKey adds the steps for the rows in w.keyed.runs, which begin at the given row and all lead
+// to the subject with the given key. The steps form a new group, because all steps of a group must
+// have the same subject.
+func (w *walker) walkToKey(key string, row int32) {
 	if key == "" {
 		return
 	}
 	out := &w.out
-	rows, windows := out.rows, len(out.windows)
-	w.group = int32(rows)
-	w.toSubject(key, w.keyed.runs, row)
-	if out.rows == rows+1 && len(out.windows) == windows+1 {
+	rowsBefore, windowsBefore := out.rows, len(out.windows)
+	w.group = int32(rowsBefore)
+	w.walkToSubject(key, w.keyed.runs, row)
+	if out.rows == rowsBefore+1 && len(out.windows) == windowsBefore+1 {
 		w.keyed.shareLast(out)
 	}
 }
 
-// shareLast replaces the last step by an equal earlier step, if there is one. The argument is then
-// evaluated once for each key, instead of once for each subject.
+// shareLast replaces the last step with an equal earlier step, if there is one. The argument of
+// of() is then evaluated once for each key, instead of once for each subject.
 func (k *keyedWalk) shareLast(out *steps) {
-	last, window := out.runs[len(out.runs)-1], &out.windows[len(out.windows)-1]
+	last := out.runs[len(out.runs)-1]
+	window := &out.windows[len(out.windows)-1]
 	step := keyedStep{last.subject, last.position, last.view}
 	if row, ok := k.rows[step]; ok {
 		window.From, window.To = row, row+1

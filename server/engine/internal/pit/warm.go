@@ -8,10 +8,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// decodedPool shares the large buffers of decoded ranges among sessions.
+// This file reads stored columns for steps. The older reports of a series lie in compressed blocks,
+// so these functions decode each range once for a query, and prefetch the ranges that they will
+// need.
+
+// decodedPool shares the large buffers of decoded ranges among readers.
 var decodedPool = sync.Pool{New: func() any { return new(series.Decoded) }}
 
-// decodedRanges returns the ranges of columns that the query has decoded.
+// decodedRanges returns the query's cache of decoded ranges of columns.
 func (r *Reader) decodedRanges() *series.Decoded {
 	if r.decoded == nil {
 		r.decoded = decodedPool.Get().(*series.Decoded)
@@ -28,23 +32,29 @@ func (r *Reader) releaseDecoded() {
 }
 
 // readColumn fills dst with the stored values of a piece.
-func (s *stepBlock) readColumn(p *Piece, of series.Cursor, column int, dst []float64) {
-	if of.Flat() {
-		of.Column(dst, column, int(p.position))
+func (s *stepBlock) readColumn(p *Piece, cursor series.Cursor, column int, dst []float64) {
+	if cursor.Flat() {
+		cursor.Column(dst, column, int(p.position))
 		return
 	}
-	s.reader.decodedRanges().Column(of, s.table.Slot, p.subject, dst, column, int(p.position))
+	s.reader.decodedRanges().Column(cursor, s.table.Slot, p.subject, dst, column, int(p.position))
 }
 
-// Stored implements expr.StoredSteps.
+// Stored implements expr.StoredSteps. Borrow can read a column if each window covers exactly one
+// run of reports, and the values are used as they are stored. The runs must also be long enough on
+// average for that to pay off.
 func (s *steps) Stored(at expr.Place, column int) bool {
-	if len(s.windows) != len(s.runs) || s.folded > 0 || s.rows < minPrefetched*len(s.runs) || at != (expr.Place{Table: at.Table}) {
+	oneWindowPerRun := len(s.windows) == len(s.runs) && s.folded <= 0
+	longRuns := s.rows >= minPrefetched*len(s.runs)
+	if !oneWindowPerRun || !longRuns || at != (expr.Place{Table: at.Table}) {
 		return false
 	}
 	row := int32(0)
 	for i, w := range s.windows {
 		r := &s.runs[i]
-		if row += r.length; r.position == noReport || w.From != row-r.length || w.To+w.More != row {
+		first := row
+		row += r.length
+		if r.position == noReport || w.From != first || w.To+w.More != row {
 			return false
 		}
 	}
@@ -55,29 +65,30 @@ func (s *steps) Stored(at expr.Place, column int) bool {
 	return true
 }
 
-// Borrow implements expr.StoredSteps.
+// Borrow implements expr.StoredSteps. It returns the values from the cache of decoded ranges if it
+// can, and otherwise copies them into spare.
 func (s *steps) Borrow(window, column int, spare []float64) (values []float64) {
 	r := &s.runs[window]
-	of := s.table.open(r.subject)
-	if !of.Exists() {
+	cursor := s.table.open(r.subject)
+	if !cursor.Exists() {
 		return AllMissing(spare[:r.length])
 	}
-	if !of.Flat() {
-		values = s.reader.decodedRanges().Range(of, s.table.Slot, r.subject, column, int(r.position), int(r.length))
+	if !cursor.Flat() {
+		values = s.reader.decodedRanges().Range(cursor, s.table.Slot, r.subject, column, int(r.position), int(r.length))
 	}
 	if values == nil {
 		values = spare[:r.length]
-		of.Column(values, column, int(r.position))
+		cursor.Column(values, column, int(r.position))
 	}
-	of.Release()
+	cursor.Release()
 	return values
 }
 
-// minPrefetched is the length from which the values of a run are prefetched.
+// minPrefetched is the minimum length of a run whose values are prefetched.
 const minPrefetched = 16
 
-// prefetchColumn prefetches a column for all long runs of the steps, unless the first of them is
-// decoded already, as the others then are.
+// prefetchColumn prefetches a column for up to 64 long runs of the steps. If the first long run is
+// decoded already, it assumes that the other runs are too, and does nothing.
 func (s *steps) prefetchColumn(column int) {
 	var buffer [64]series.Extent
 	extents := buffer[:0]
@@ -98,35 +109,40 @@ func (s *steps) prefetchColumn(column int) {
 	series.PrefetchColumn(extents, column)
 }
 
-// readScattered fills dst with a stored column if the block has many short pieces, as steps of
-// months have. It decodes the range that spans those of each subject, instead of each by itself.
+// readScattered is the fast path for a block in which a subject has many short pieces, as in a walk
+// by months through daily data. It fills dst with a stored column by decoding one range that spans
+// all pieces of a subject, instead of decoding each piece separately. It returns false, and does
+// nothing, if the block begins with too few pieces of one subject.
 func (s *stepBlock) readScattered(column int, dst []float64) bool {
+	// The spanning range is decoded only if it has at most maxSpread reports for each piece.
 	const minPieces, maxSpread = 16, 32
 	if len(s.pieces) < minPieces || s.pieces[0].subject != s.pieces[minPieces-1].subject {
 		return false
 	}
 	AllMissing(dst)
 	for rest := s.pieces; len(rest) > 0; {
+		// The first n pieces have the same subject, and lie within the positions [from, end).
 		n, from, end := 0, rest[0].position, int32(0)
 		for ; n < len(rest) && rest[n].subject == rest[0].subject; n++ {
 			from, end = min(from, rest[n].position), max(end, rest[n].position+rest[n].length)
 		}
-		of, near := s.table.open(rest[0].subject), int(end-from) <= n*maxSpread
-		if near = near && of.Exists(); near {
+		cursor := s.table.open(rest[0].subject)
+		dense := int(end-from) <= n*maxSpread && cursor.Exists()
+		if dense {
 			s.spanned = buffers.Sized(s.spanned, int(end-from))
-			of.Column(s.spanned, column, int(from))
+			cursor.Column(s.spanned, column, int(from))
 		}
-		for i := 0; i < n && of.Exists(); i++ {
+		for i := 0; i < n && cursor.Exists(); i++ {
 			switch p := &rest[i]; {
-			case !near:
-				s.readColumn(p, of, column, dst[p.row:][:p.length])
+			case !dense:
+				s.readColumn(p, cursor, column, dst[p.row:][:p.length])
 			case p.length == 1:
 				dst[p.row] = s.spanned[p.position-from]
 			default:
 				copy(dst[p.row:][:p.length], s.spanned[p.position-from:])
 			}
 		}
-		of.Release()
+		cursor.Release()
 		rest = rest[n:]
 	}
 	return true
