@@ -1,16 +1,22 @@
 package protocol
 
-// checkBounds walks the first msgpack value of b without allocating, before msgpack/v5 reads it.
-// The library trusts declared lengths, so five bytes could make it allocate 4 GiB.
+// checkBounds validates the lengths in the first msgpack value of b, without allocating. It must
+// run before msgpack/v5 reads the value, because the library trusts declared lengths: five bytes
+// could make it allocate 4 GiB.
 //
-// It returns the prefix of b that the library may read: in it, the remaining input backs every
-// declared length, and arrays nest no deeper than MaxDepth allows. For valid input that is the
-// whole value. Otherwise it ends before the first invalid value, and the decoder reports err
-// when it gets there and knows the field. A value outside the protocol's subset (a map, boolean or
-// extension) ends the prefix after its marker, which the decoder rejects without reading on.
+// It returns the prefix of b that the library may read. In that prefix, every declared length fits
+// the remaining input, and arrays nest no deeper than MaxDepth allows. There are three cases:
+//
+//   - For valid input, the prefix is the whole value.
+//   - For an invalid length or depth, the prefix ends before the invalid value. The decoder reports
+//     err when it gets there, because only the decoder knows the name of the field.
+//   - For a type that the protocol does not use (a map, a boolean or an extension), the prefix ends
+//     after the value's marker. The decoder rejects that marker and reads no further.
 func checkBounds(b []byte) (checked []byte, err *Error) {
 	c := cursor{buf: b}
-	var pending [MaxDepth]int // values left to read at each depth; the frame's array is depth 0
+	// pending counts the values that are left to read at each depth. The frame's array is at depth
+	// 0.
+	var pending [MaxDepth]int
 	pending[0] = 1
 	for depth := 0; depth >= 0; {
 		if pending[depth] == 0 {
@@ -20,7 +26,8 @@ func checkBounds(b []byte) (checked []byte, err *Error) {
 		pending[depth]--
 		start := c.pos
 		if start == len(b) {
-			return b, nil // truncated: the decoder reports what it expected
+			// The input is truncated. The decoder will report what it expected.
+			return b, nil
 		}
 		switch mark := b[start]; {
 		case isBytes(mark):

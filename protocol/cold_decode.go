@@ -10,17 +10,22 @@ import (
 	"github.com/vmihailenco/msgpack/v5"
 )
 
-// decoder decodes a message by its layout with msgpack/v5, from input that checkBounds has passed.
+// decoder decodes a message according to its layout. It uses msgpack/v5, on input that checkBounds
+// has validated.
 //
-// The library is more lenient than SPEC.md: it reads nil as 0 or "", and wraps integers around
-// across signs and widths. The decoder therefore checks each marker before the library reads the
-// value, and each integer's range afterwards.
+// The library is more lenient than SPEC.md: it reads nil as 0 or "", and lets integers overflow
+// between signs and widths. The decoder therefore checks each marker before the library reads the
+// value, and checks the range of each integer afterwards.
 type decoder struct {
-	lib     *msgpack.Decoder // reads from in, without a buffer of its own
-	in      bytes.Reader     // of checked
+	// lib reads from in without buffering, so the position of in is always that of the next value.
+	lib *msgpack.Decoder
+	// in reads checked, which is the prefix of the input that checkBounds has returned.
+	in      bytes.Reader
 	checked []byte
-	beyond  *Error // why the input after checked is invalid, if known
-	fault   string // the innermost field that failed
+	// boundsErr is the error that checkBounds found directly after checked, or nil.
+	boundsErr *Error
+	// failedField is the name of the innermost field that could not be decoded.
+	failedField string
 }
 
 var decoders = sync.Pool{New: func() any {
@@ -29,9 +34,9 @@ var decoders = sync.Pool{New: func() any {
 	return d
 }}
 
-// decodeMessage replaces a message, which is a pointer to the layout's type, by the payload.
+// decodeMessage decodes a whole payload into message, which must be a pointer to the layout's type.
 func (l *layout) decodeMessage(payload []byte, message any) error {
-	if l.owns {
+	if l.copiesPayload {
 		payload = bytes.Clone(payload)
 	}
 	c := cursor{buf: payload, message: l.name}
@@ -39,14 +44,14 @@ func (l *layout) decodeMessage(payload []byte, message any) error {
 	return c.end()
 }
 
-// decode replaces a message by the next value of c. Slices keep their memory; strings and bytes
-// borrow from c.
+// decode overwrites message with the next value of c. It reuses the memory of the message's slices.
+// Strings and byte slices point into the buffer of c.
 func (l *layout) decode(c *cursor, message any) {
 	d := decoders.Get().(*decoder)
-	d.checked, d.beyond = checkBounds(c.buf[c.pos:])
+	d.checked, d.boundsErr = checkBounds(c.buf[c.pos:])
 	d.in.Reset(d.checked)
 	if err := d.group(l, reflect.ValueOf(message).Elem()); err != nil {
-		c.field = d.fault
+		c.field = d.failedField
 		c.fail(err.Code, "%s", err.Message)
 	} else {
 		c.pos += len(d.checked)
@@ -55,8 +60,12 @@ func (l *layout) decode(c *cursor, message any) {
 	decoders.Put(d)
 }
 
+// group decodes an array of fields into the struct v. Fields that are nil or absent get their
+// defaults.
 func (d *decoder) group(l *layout, v reflect.Value) *Error {
-	n, err := d.arrayLen(len(l.fields) + maxFixArray) // a few more are those of a later version
+	// The limit allows a few extra fields, so that a message of a later version gets the clearer
+	// error below.
+	n, err := d.arrayLen(len(l.fields) + maxFixArray)
 	if err != nil {
 		return err
 	}
@@ -66,10 +75,10 @@ func (d *decoder) group(l *layout, v reflect.Value) *Error {
 	for i := range n {
 		f := &l.fields[i]
 		if d.skipNil() {
-			f.reset(f.in(v))
-		} else if err := d.value(f, f.in(v)); err != nil {
-			if d.fault == "" {
-				d.fault = f.name
+			f.reset(f.valueIn(v))
+		} else if err := d.value(f, f.valueIn(v)); err != nil {
+			if d.failedField == "" {
+				d.failedField = f.name
 			}
 			return err
 		}
@@ -78,6 +87,7 @@ func (d *decoder) group(l *layout, v reflect.Value) *Error {
 	return nil
 }
 
+// value decodes the next value into v, as the field f describes.
 func (d *decoder) value(f *field, v reflect.Value) *Error {
 	switch f.kind {
 	case kindString:
@@ -129,17 +139,19 @@ func (d *decoder) value(f *field, v reflect.Value) *Error {
 	return d.group(f.group, v)
 }
 
-// put decodes a Put by its own codec.
+// put decodes a nested Put with its hand-written codec.
 func (d *decoder) put(p *Put) *Error {
 	c := cursor{buf: d.rest(), message: "Put"}
-	if p.decode(&c); c.err != nil {
+	p.decode(&c)
+	if c.err != nil {
 		return c.err
 	}
 	_, err := d.in.Seek(int64(c.pos), io.SeekCurrent)
 	return libraryError(err)
 }
 
-// list decodes into the elements that v has up to its capacity, so that they keep their memory.
+// list decodes a list into the slice v. It reuses all elements up to the capacity of v, so that
+// their own slices keep their memory too.
 func (d *decoder) list(f *field, v reflect.Value) *Error {
 	if f.raw {
 		return d.raw(f, v)
@@ -159,27 +171,29 @@ func (d *decoder) list(f *field, v reflect.Value) *Error {
 // rest returns the checked input that has not been read.
 func (d *decoder) rest() []byte { return d.checked[len(d.checked)-d.in.Len():] }
 
-// skipNil consumes a nil and reports whether there was one.
+// skipNil consumes the next value if it is nil, and reports whether it did.
 func (d *decoder) skipNil() bool {
 	rest := d.rest()
 	return len(rest) > 0 && rest[0] == markNil && d.lib.DecodeNil() == nil
 }
 
-// expect returns the marker of the next value, or an error unless accepts takes it.
+// expect returns the marker of the next value without consuming it. It returns an error if there is
+// no next value or accepts rejects the marker. want describes the expected value in that error.
 func (d *decoder) expect(want string, accepts func(mark byte) bool) (byte, *Error) {
 	switch rest := d.rest(); {
-	case len(rest) == 0 && d.beyond != nil:
-		return 0, d.beyond
+	case len(rest) == 0 && d.boundsErr != nil:
+		return 0, d.boundsErr
 	case len(rest) == 0:
 		return 0, Errorf(CodeProtocol, "unexpected end of data, expected %s", want)
 	case !accepts(rest[0]):
-		return 0, Errorf(CodeProtocol, "found %s, expected %s", kindOf(rest[0]), want)
+		return 0, Errorf(CodeProtocol, "found %s, expected %s", describeMarker(rest[0]), want)
 	default:
 		return rest[0], nil
 	}
 }
 
-// libraryError converts an error of the library, which checked input does not cause.
+// libraryError converts an error of msgpack/v5. Such an error is not expected, because the input
+// was checked.
 func libraryError(err error) *Error {
 	if err == nil {
 		return nil
@@ -219,13 +233,16 @@ func (d *decoder) bytes(want string, limit int) ([]byte, *Error) {
 	return b, libraryError(err)
 }
 
-// integer reads an integer of any width: its two's complement bits, and whether it is negative.
+// integer reads an integer of any width. It returns the integer's bits in two's complement, and
+// whether it is negative.
 func (d *decoder) integer() (bits uint64, negative bool, _ *Error) {
 	mark, failure := d.expect("an integer", isInteger)
 	if failure != nil {
 		return 0, false, failure
 	}
-	n, err := d.lib.DecodeInt64() // wraps a uint64 above MaxInt64 around
+	// DecodeInt64 returns a negative number for a uint64 above MaxInt64, so the marker decides the
+	// sign.
+	n, err := d.lib.DecodeInt64()
 	return uint64(n), n < 0 && mark != markUint64, libraryError(err)
 }
 
@@ -244,8 +261,10 @@ func (d *decoder) uint(width int) (uint64, *Error) {
 // int reads a signed integer that fits width bits.
 func (d *decoder) int(width int) (int64, *Error) {
 	bits, negative, err := d.integer()
-	n, limit := int64(bits), int64(math.MaxInt64)>>(64-width)
-	if n < 0 != negative || n > limit || n < -limit-1 {
+	n := int64(bits)
+	limit := int64(math.MaxInt64) >> (64 - width)
+	overflowed := (n < 0) != negative
+	if overflowed || n > limit || n < -limit-1 {
 		return 0, Errorf(CodeProtocol, "an integer outside %d to %d", -limit-1, limit)
 	}
 	return n, err
@@ -260,7 +279,8 @@ func (d *decoder) float() (float64, *Error) {
 	if failure != nil {
 		return 0, failure
 	}
-	if mark == markUint64 { // DecodeFloat64 would read it as signed
+	// DecodeFloat64 would read a uint64 as signed.
+	if mark == markUint64 {
 		n, err := d.lib.DecodeUint64()
 		return float64(n), libraryError(err)
 	}
@@ -268,16 +288,17 @@ func (d *decoder) float() (float64, *Error) {
 	return n, libraryError(err)
 }
 
-// resetFrom gives the fields of v from position n on, and its local fields, their defaults.
+// resetFrom sets the fields of v to their defaults, from the field with index n on. It also resets
+// all fields that are not encoded.
 func (l *layout) resetFrom(n int, v reflect.Value) {
 	for _, fields := range [...][]field{l.fields[n:], l.local} {
 		for i := range fields {
-			fields[i].reset(fields[i].in(v))
+			fields[i].reset(fields[i].valueIn(v))
 		}
 	}
 }
 
-// reset gives v the field's default. Slices keep their memory, unless they borrow it.
+// reset sets v to the field's default. A slice keeps its memory, unless it points into a payload.
 func (f *field) reset(v reflect.Value) {
 	switch {
 	case f.kind == kindList || f.copied:
@@ -291,7 +312,7 @@ func (f *field) reset(v reflect.Value) {
 	}
 }
 
-// setFlags is the inverse of flags.
+// setFlags sets the bools of a kindFlags field from the bits of an integer.
 func (f *field) setFlags(message reflect.Value, bits uint64) {
 	for i, index := range f.bits {
 		message.FieldByIndex(index).SetBool(bits>>i&1 != 0)

@@ -51,7 +51,7 @@ func (e *encoder) group(l *layout, v reflect.Value) error {
 	err := e.lib.EncodeArrayLen(n)
 	for i := 0; i < n && err == nil; i++ {
 		f := &l.fields[i]
-		err = e.value(f, f.in(v))
+		err = e.value(f, f.valueIn(v))
 	}
 	return err
 }
@@ -110,7 +110,7 @@ func (e *encoder) value(f *field, v reflect.Value) error {
 // length returns the number of fields of v without the trailing defaults.
 func (l *layout) length(v reflect.Value) int {
 	for n := len(l.fields); n > 0; n-- {
-		if f := &l.fields[n-1]; f.always || f.isSet(f.in(v)) {
+		if f := &l.fields[n-1]; f.always || f.isSet(f.valueIn(v)) {
 			return n
 		}
 	}

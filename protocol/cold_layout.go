@@ -9,97 +9,137 @@ import (
 	"strings"
 )
 
-// layout is the table of a message's fields, built from its struct tags at startup:
+// layout describes how the fields of a message are encoded. It is built at startup from the wire
+// tags of the message's struct. A tag gives the name of the field, followed by options:
 //
-//	Topic string   `wire:"topic"`            a field of that name, in the order of the struct
-//	Tags  []Tag    `wire:"tags,max=MaxTags"` a list needs a limit, named in limits
-//	View           `wire:"view,always"`      encoded even if it is all defaults
-//	Origin         `wire:",inline"`          its fields are fields of the message itself
-//	Ready bool     `wire:"state"`            the lowest bit of an integer
-//	Formed bool    `wire:"+"`                the next bit of that integer
-//	Set   uint8    `wire:"set,at=1"`         at another position than in the struct
-//	Data  []byte   `wire:"data,copy"`        copied into the message's own, reused memory
-//	Times []int64  `wire:"times,raw,max=N"`  numbers as one bin (cold_raw.go)
-//	Kind  Measure  `wire:"kind,feature=x"`   sent only to peers with that feature (features.go)
+//	Topic  string  `wire:"topic"`            Fields are encoded in the order of the struct.
+//	Tags   []Tag   `wire:"tags,max=MaxTags"` A list needs a maximum length, which is a key of the map limits.
+//	View           `wire:"view,always"`      The field is encoded even if it has its default.
+//	Origin         `wire:",inline"`          The struct's fields are encoded as fields of the message.
+//	Ready  bool    `wire:"state"`            A bool is the lowest bit of an integer.
+//	Formed bool    `wire:"+"`                This bool is the next bit of the same integer.
+//	Set    uint8   `wire:"set,at=1"`         The field is encoded at index 1, regardless of its order.
+//	Data   []byte  `wire:"data,copy"`        Decoding copies the bytes into memory that the message reuses.
+//	Times  []int64 `wire:"times,raw,max=N"`  The numbers are encoded as one bin (cold_raw.go).
+//	Kind   Measure `wire:"kind,feature=x"`   The field is sent only to peers with feature x (features.go).
 //
-// A field without a tag is not encoded. The Go type of a field determines its encoding (setType).
-// msgpack/v5's own struct encoding is not used because it cannot omit trailing defaults, and
-// rejects an array with another number of fields.
+// A field without a tag is not encoded. The Go type of a field determines its encoding; see
+// setType. The struct encoding of msgpack/v5 is not used, because it cannot omit trailing defaults,
+// and rejects an array with a different number of fields.
 type layout struct {
-	name   string
-	owns   bool // decoded strings and bytes do not refer to the payload
-	fields []field
-	local  []field // not encoded; decoding resets them
+	name string
+	// copiesPayload is true if decoding first copies the payload, so that the message does not
+	// point into it.
+	copiesPayload bool
+	fields        []field
+	// local lists the fields that are not encoded. Decoding resets them.
+	local []field
 }
 
-// field is a field of a message, or the value inside a list, pointer or optional field.
+// field describes a field of a message, or the value inside a list, a pointer or an optional field.
 type field struct {
-	kind   kind
-	name   string
-	typ    reflect.Type
-	index  []int // in the message, for reflect.Value.FieldByIndex; nil = the message is the field
+	kind fieldKind
+	name string
+	typ  reflect.Type
+	// index locates the field in the message, for reflect.Value.FieldByIndex. It is nil if the
+	// message itself is the field.
+	index []int
+	// always, copied and raw are the tag options always, copy and raw.
 	always bool
 	copied bool
 	raw    bool
-	limit  int     // maximum number of elements or bytes
-	bits   [][]int // kindFlags: the index of each bool, lowest bit first
-	group  *layout // kindGroup
-	elem   *field  // kindList, kindPointer and kindOptional
+	// limit is the maximum number of elements or bytes.
+	limit int
+	// bits holds the index of each bool of a kindFlags field, lowest bit first.
+	bits [][]int
+	// group is the layout of a kindGroup field.
+	group *layout
+	// elem describes the inner value of a kindList, kindPointer or kindOptional field.
+	elem *field
 }
 
-// kind is how a field is encoded.
-type kind uint8
+// fieldKind selects the encoding of a field.
+type fieldKind uint8
 
 const (
-	kindString kind = iota + 1
+	kindString fieldKind = iota + 1
 	kindInt
 	kindUint
 	kindFloat
-	kindFlags // bools, as the bits of one integer
+	// kindFlags is one or more bools, encoded as the bits of one integer.
+	kindFlags
 	kindBytes
-	kindID       // [idLen]byte; nil if zero
-	kindOptional // Instant or Optional[T]; nil if not given
-	kindGroup    // a struct, as an array of its fields
+	// kindID is an array of idLen bytes. The zero ID is encoded as nil.
+	kindID
+	// kindOptional is an Instant or an Optional[T]. It is encoded as nil if it is not given.
+	kindOptional
+	// kindGroup is a struct, encoded as an array of its fields.
+	kindGroup
 	kindList
-	kindPointer // never nil; decoding allocates a new value, which may be kept
+	// kindPointer is a pointer that is never nil. Decoding allocates a new value, so callers may
+	// keep it.
+	kindPointer
 )
 
 // idLen is the length of an id in bytes.
 const idLen = 16
 
-// The indexes of the two fields of Instant and Optional.
+// These are the indexes of the two struct fields of Instant and Optional.
 const (
 	optionalValue = 0
 	optionalGiven = 1
 )
 
-// limits are the names that the tag option max accepts.
+// limits maps the names that the tag option max accepts to their values.
 var limits = map[string]int{
-	"maxList": maxList, "MaxFeatures": MaxFeatures, "MaxIndicators": MaxIndicators, "MaxWriteRows": MaxWriteRows,
-	"MaxTables": MaxTables, "MaxTopics": MaxTopics, "MaxTags": MaxTags, "MaxLimit": MaxLimit, "MaxStats": MaxStats,
-	"MaxNodes": MaxNodes, "MaxScreenKeys": MaxScreenKeys, "MaxParts": MaxParts, "MaxBacktestDates": MaxBacktestDates,
-	"MaxConstants": MaxConstants, "MaxResultRows": MaxResultRows, "MaxKeptImports": MaxKeptImports, "MaxRequests": MaxRequests,
-	"MaxBackupPart": MaxBackupPart, "MaxNotices": MaxNotices, "MaxFormulas": MaxFormulas, "MaxSavedScreens": MaxSavedScreens,
-	"maxRowChanges": maxRowChanges,
-	"MaxFeeds":      MaxFeeds, "MaxCalendars": MaxCalendars, "MaxCalendarDays": MaxCalendarDays,
-	"MaxPanelRows": MaxPanelRows, "MaxPanelDays": MaxPanelDays, "MaxBatchRows": MaxBatchRows, "MaxFilters": MaxFilters,
+	"MaxBacktestDates": MaxBacktestDates,
+	"MaxBackupPart":    MaxBackupPart,
+	"MaxBatchRows":     MaxBatchRows,
+	"MaxCalendarDays":  MaxCalendarDays,
+	"MaxCalendars":     MaxCalendars,
+	"MaxConstants":     MaxConstants,
+	"MaxFeatures":      MaxFeatures,
+	"MaxFeeds":         MaxFeeds,
+	"MaxFilters":       MaxFilters,
+	"MaxFormulas":      MaxFormulas,
+	"MaxIndicators":    MaxIndicators,
+	"MaxKeptImports":   MaxKeptImports,
+	"MaxLimit":         MaxLimit,
+	"MaxNodes":         MaxNodes,
+	"MaxNotices":       MaxNotices,
+	"MaxPanelDays":     MaxPanelDays,
+	"MaxPanelRows":     MaxPanelRows,
+	"MaxParts":         MaxParts,
+	"MaxRequests":      MaxRequests,
+	"MaxResultRows":    MaxResultRows,
+	"MaxSavedScreens":  MaxSavedScreens,
+	"MaxScreenKeys":    MaxScreenKeys,
+	"MaxStats":         MaxStats,
+	"MaxTables":        MaxTables,
+	"MaxTags":          MaxTags,
+	"MaxTopics":        MaxTopics,
+	"MaxWriteRows":     MaxWriteRows,
+	"maxList":          maxList,
+	"maxRowChanges":    maxRowChanges,
 }
 
-// layoutOf returns the layout of a request, which borrows from its payload.
+// layoutOf returns the layout of a request. A decoded request points into its payload.
 func layoutOf[T any]() *layout { return newLayout(reflect.TypeFor[T](), "") }
 
-// layoutOfReply returns the layout of a response, which owns what it holds.
+// layoutOfReply returns the layout of a response. A decoded response does not point into its
+// payload.
 func layoutOfReply[T any]() *layout {
 	l := layoutOf[T]()
-	l.owns = true
+	l.copiesPayload = true
 	return l
 }
 
-// newLayout returns the layout of a type. In errors, prefix precedes the names of its fields. It
-// panics on an invalid tag or type.
+// newLayout builds the layout of a type. Error messages put prefix before the names of its fields.
+// It panics on an invalid tag or type.
 func newLayout(t reflect.Type, prefix string) *layout {
 	l := &layout{name: t.Name()}
-	if t.Kind() == reflect.Slice { // StatList: a message that is one list
+	// StatList is the only message that is a list instead of a struct.
+	if t.Kind() == reflect.Slice {
 		l.add(reflect.StructField{Name: t.Name(), Type: t, Tag: `wire:"stats,max=MaxStats"`}, nil, prefix)
 	} else {
 		l.addFields(t, nil, prefix)
@@ -107,14 +147,15 @@ func newLayout(t reflect.Type, prefix string) *layout {
 	return l
 }
 
-// addFields adds the fields of the struct at index parent.
+// addFields adds all fields of the struct type t. parent locates that struct in the message.
 func (l *layout) addFields(t reflect.Type, parent []int, prefix string) {
 	for i := range t.NumField() {
 		l.add(t.Field(i), parent, prefix)
 	}
 }
 
-// add adds one field of the struct at index parent.
+// add parses the tag of one struct field, and adds the field. parent locates the field's struct in
+// the message.
 func (l *layout) add(s reflect.StructField, parent []int, prefix string) {
 	invalid := func(cause string) { panic(fmt.Sprintf("protocol: %s.%s: %s", l.name, s.Name, cause)) }
 	if !s.IsExported() {
@@ -126,7 +167,8 @@ func (l *layout) add(s reflect.StructField, parent []int, prefix string) {
 	at := len(l.fields)
 	for option := range strings.FieldsFuncSeq(options, func(r rune) bool { return r == ',' }) {
 		valid := true
-		switch key, value, _ := strings.Cut(option, "="); key {
+		key, value, _ := strings.Cut(option, "=")
+		switch key {
 		case "inline":
 			l.addFields(s.Type, f.index, prefix)
 			return
@@ -140,8 +182,10 @@ func (l *layout) add(s reflect.StructField, parent []int, prefix string) {
 			f.limit, valid = limits[value]
 		case "at":
 			n, err := strconv.Atoi(value)
-			at, valid = n, err == nil
-		case "feature", "requested": // do not change the encoding (features.go)
+			at = n
+			valid = err == nil
+		case "feature", "requested":
+			// These options do not change the encoding. See features.go.
 		default:
 			valid = false
 		}
@@ -186,7 +230,8 @@ func (f *field) setType(t reflect.Type) {
 		f.kind, f.group = kindGroup, newLayout(t, "")
 	case k == reflect.Slice && t.Elem().Kind() == reflect.Uint8:
 		f.kind = kindBytes
-		if f.limit == 0 { // the frame bounds it
+		// Without the option max, only the size of the frame limits the length.
+		if f.limit == 0 {
 			f.limit = math.MaxInt
 		}
 	case k == reflect.Slice && f.limit > 0:
@@ -198,11 +243,13 @@ func (f *field) setType(t reflect.Type) {
 	}
 }
 
+// isOptional reports whether t is Instant or an instance of Optional.
 func isOptional(t reflect.Type) bool {
 	return t == reflect.TypeFor[Instant]() || strings.HasPrefix(t.Name(), "Optional[")
 }
 
-// elementOf describes the values inside the list or optional field called name.
+// elementOf describes the inner values, of type t, of the list or optional field with the given
+// name.
 func elementOf(t reflect.Type, name string) *field {
 	f := &field{name: name, typ: t}
 	switch {
@@ -216,11 +263,13 @@ func elementOf(t reflect.Type, name string) *field {
 	return f
 }
 
-// putType is that of the one hot message that a cold one contains. It keeps its own codec there.
+// putType is the type of Put, the only hot message that is nested in a cold message. It keeps its
+// hand-written codec there.
 var putType = reflect.TypeFor[Put]()
 
-// in returns the field of a message. For flags it returns the message, which holds the bools.
-func (f *field) in(message reflect.Value) reflect.Value {
+// valueIn returns the field's value in a message. For a kindFlags field it returns the message
+// itself, because the bools are separate struct fields.
+func (f *field) valueIn(message reflect.Value) reflect.Value {
 	if f.index == nil || f.kind == kindFlags {
 		return message
 	}

@@ -30,7 +30,7 @@ func specType(f *field) string {
 	case kindUint:
 		return fmt.Sprint("u", f.typ.Bits())
 	}
-	return map[kind]string{kindString: "str", kindFloat: "num", kindFlags: "u8", kindBytes: "bin", kindID: "bin"}[f.kind]
+	return map[fieldKind]string{kindString: "str", kindFloat: "num", kindFlags: "u8", kindBytes: "bin", kindID: "bin"}[f.kind]
 }
 
 // specNames returns what SPEC.md calls a group.

@@ -1,7 +1,7 @@
 package protocol
 
-// Layouts of cold messages, and the methods that use them. The other cold messages declare theirs
-// beside their types.
+// This file connects cold messages to the tag-driven codec: each message has a layout, and methods
+// that use it. The remaining cold messages declare their layouts and methods next to their types.
 var (
 	selectSnapshotLayout = layoutOf[SelectSnapshot]()
 	selectPeriodLayout   = layoutOf[SelectPeriod]()

@@ -6,15 +6,18 @@ import (
 	"unsafe"
 )
 
-// A list of numbers with the tag option raw is one bin of its elements, each little-endian.
+// This file implements the tag option raw, which encodes a list of numbers as one msgpack bin. The
+// bin holds the numbers back to back in little-endian order, so that encoding and decoding are
+// copies of memory.
 
-// memoryOf returns the bytes of a slice of numbers, and the size of one.
+// memoryOf returns the memory of a slice of numbers as bytes, and the size of one number.
 func memoryOf(v reflect.Value) (memory []byte, size int) {
 	size = int(v.Type().Elem().Size())
 	return unsafe.Slice((*byte)(v.UnsafePointer()), size*v.Len()), size
 }
 
-// swapIfBigEndian converts numbers of a size between the machine's byte order and little-endian.
+// swapIfBigEndian converts numbers of size bytes each, in place, between the machine's byte order
+// and little-endian.
 func swapIfBigEndian(numbers []byte, size int) {
 	if !littleEndian() {
 		for number := range slices.Chunk(numbers, size) {
@@ -23,6 +26,7 @@ func swapIfBigEndian(numbers []byte, size int) {
 	}
 }
 
+// raw encodes a slice of numbers. An empty slice is encoded as nil.
 func (e *encoder) raw(v reflect.Value) {
 	if v.Len() == 0 {
 		e.out = appendNil(e.out)
@@ -33,6 +37,7 @@ func (e *encoder) raw(v reflect.Value) {
 	swapIfBigEndian(e.out[len(e.out)-len(memory):], size)
 }
 
+// raw decodes a bin into the slice of numbers v, and reuses the memory of v.
 func (d *decoder) raw(f *field, v reflect.Value) *Error {
 	size := int(f.elem.typ.Size())
 	b, err := d.bytes("bytes", f.limit*size)

@@ -40,15 +40,29 @@
 // headers, WatchEvent, Snapshot, Period, Recent, Execute, Result, ScreenResult, Put and Entry. A
 // new field of one of them must be added to its codec too; tests compare the codecs with the tags.
 //
+// # Invariants
+//
+//   - A released message only gains fields, at its end. Each new field belongs to a feature that
+//     both peers must announce in HELLO, because a decoder rejects fields that it does not know.
+//   - Decoders do not trust their input. They check every declared length against the input and
+//     against a limit before they allocate.
+//   - A hand-written codec produces the same bytes as the wire tags of its message.
+//
 // # Files
 //
-//	msg_*    message types
-//	value_*  the values inside them
-//	frame_*  framing and headers
-//	cold_*   the tag-driven codec
-//	hot_*    the hand-written codecs and their primitives
+// Read the files in this order:
 //
-// operations.go has the table of operations, and features.go negotiates new fields.
+//  1. value_*.go has the values inside messages, and msg_*.go has the message types. Begin with
+//     value.go, msg.go, msg_query.go and msg_result.go.
+//  2. operations.go has the table of operations, and errors.go has the error codes.
+//  3. frame*.go has the framing and the headers.
+//  4. cold_*.go is the tag-driven codec. Begin with cold_layout.go.
+//  5. features.go negotiates new fields.
+//  6. hot_*.go has the hand-written codecs. Begin with their primitives in hot_cursor.go,
+//     hot_append.go and hot_fieldarray.go.
+//
+// In a response, the field Applied is the index of the last log entry that the result reflects. It
+// travels in the header of the frame, and therefore has no wire tag.
 //
 // # Ownership
 //

@@ -8,28 +8,33 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/language"
 )
 
-// A decoder rejects fields that it does not know, so a field that is added to a released message
-// belongs to a feature of HELLO (SPEC.md, section 6). Its tag names the feature:
+// A decoder rejects fields that it does not know. A field that is added to a released message
+// therefore belongs to a feature, which peers announce in HELLO (SPEC.md, section 6). The field's
+// tag names the feature:
 //
 //	Cadence Cadence `wire:"cadence,feature=numbers"`
 //
-// Nodes and gateways clear such a field in responses to clients without the feature, and the SDK
-// and gateways do not send a request that sets it to a node without the feature. To add a feature,
-// append its name to features and tag its fields; nothing else has to know it.
+// Nodes and gateways clear such a field in responses to clients that lack the feature. The SDK and
+// gateways do not send a request that sets the field to a node that lacks the feature. To add a
+// feature, append its name to the list features, and tag its fields. No other code needs to change.
 //
-// A response field that is set only when the request uses its feature also has the option
-// "requested". It never needs clearing, so gateways pass such responses on without decoding them.
+// A response field that is set only if the request uses its feature also has the tag option
+// "requested". Such a field never needs to be cleared, so gateways can forward the response without
+// decoding it.
 
-// features are all features of this version. A feature's position is its bit in a FeatureSet.
-var features = withLanguageFeatures(FeatureRepeats, FeatureCredentials, FeatureNumbers, FeatureJSON, FeatureBundles, FeatureJoin, FeatureCounts,
+// features lists all features of this version. A feature's position in the list is its bit in a
+// FeatureSet.
+var features = withLanguageFeatures(
+	FeatureRepeats, FeatureCredentials, FeatureNumbers, FeatureJSON, FeatureBundles, FeatureJoin, FeatureCounts,
 	FeatureOptions, FeatureNotices, FeatureSettings, FeatureFormulas, FeatureUndo, FeatureWatch, FeatureSearch,
-	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel, FeatureTableImports, FeatureParams, FeatureCursors,
-	FeaturePanel, FeatureWeights, FeatureBackupTime, FeatureFence, FeatureStaleness, FeatureMarketZone, FeatureExpectedSubjects,
-	FeatureOmitInherited, FeatureFreshFormulas, FeatureEndUsers, FeatureScreenDetails, FeatureCalendars, FeatureAdjusted, FeatureFilters,
-	FeatureLocalMidnights, FeatureRowsTable)
+	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel, FeatureTableImports,
+	FeatureParams, FeatureCursors, FeaturePanel, FeatureWeights, FeatureBackupTime, FeatureFence, FeatureStaleness,
+	FeatureMarketZone, FeatureExpectedSubjects, FeatureOmitInherited, FeatureFreshFormulas, FeatureEndUsers,
+	FeatureScreenDetails, FeatureCalendars, FeatureAdjusted, FeatureFilters, FeatureLocalMidnights, FeatureRowsTable,
+)
 
-// FeatureSet is a set of the features that this version knows. Its value is not part of the
-// protocol.
+// FeatureSet is a bit set of the features that this version knows. The bits are not part of the
+// protocol, which sends the names of features.
 type FeatureSet uint64
 
 // AllFeatures returns all features of this version.
@@ -65,14 +70,18 @@ func (o Op) RequestFeatures(m Message) FeatureSet {
 	if !o.HasRequestFeatures() {
 		return 0
 	}
-	var values FeatureSet // of released fields with values that an older node rejects
+	// values collects the features that are needed because of a value, which an older node would
+	// reject although it knows the field.
+	var values FeatureSet
 	switch m := m.(type) {
 	case *Snapshot:
-		if !m.Notices { // its only field with a feature; the most frequent request avoids reflection
+		// The most frequent requests have few fields with features. Testing them directly avoids
+		// reflection.
+		if !m.Notices {
 			return 0
 		}
 	case *Period:
-		if !m.OmitInherited && !m.Adjusted { // likewise
+		if !m.OmitInherited && !m.Adjusted {
 			return 0
 		}
 	case *Recent:
@@ -86,44 +95,56 @@ func (o Op) RequestFeatures(m Message) FeatureSet {
 	case *Panel:
 		values = FeatureSetOf(FeaturePanel)
 	case *Watch:
-		if query, err := m.Open(); err == nil { // otherwise every node rejects it
+		// A query that cannot be opened needs no feature, because every node rejects it.
+		if query, err := m.Open(); err == nil {
 			values = m.Op.RequestFeatures(query)
 		}
 	}
 	return values | requestGates[o].used(m)
 }
 
-// NeedsDowngrade reports whether a response of the operation can have fields that a client with
-// these features does not know.
+// NeedsDowngrade reports whether a response of the operation can contain anything that a client
+// with the features have does not understand.
 func (o Op) NeedsDowngrade(have FeatureSet) bool {
-	return o <= MaxOp && responseGates[o].all&^have != 0 || o == OpTables && have.languageLevel() < language.Latest ||
+	return o <= MaxOp && responseGates[o].all&^have != 0 ||
+		o == OpTables && have.languageLevel() < language.Latest ||
 		o == OpImports && have&FeatureSetOf(FeatureTableImports) == 0
 }
 
-// Downgrade returns the response m of the operation without the fields that a client with these
-// features does not know: m itself if it sets none, else a copy. It does not change m, which may
-// share memory with stored data.
+// Downgrade returns the response m without the parts that a client with the features have does not
+// understand. It returns m itself if there are no such parts, and otherwise a copy. It never
+// changes m, which may share memory with stored data.
 func (o Op) Downgrade(m Message, have FeatureSet) (Message, error) {
-	if !o.NeedsDowngrade(have) || responseGates[o].used(m)&^have == 0 && !hasNewerFormula(m, have) && !hasManyImports(m) {
+	if !o.NeedsDowngrade(have) {
 		return m, nil
 	}
-	return o.decodeFor(m.AppendTo(nil), have)
+	unknownFeatures := responseGates[o].used(m) &^ have
+	if unknownFeatures == 0 && !hasNewerFormula(m, have) && !hasManyImports(m) {
+		return m, nil
+	}
+	return o.decodeDowngraded(m.AppendTo(nil), have)
 }
 
-// DowngradePayload is Downgrade for an encoded response that is not an error.
+// DowngradePayload is like Downgrade, but takes and returns an encoded response. The response must
+// not be an error.
 func (o Op) DowngradePayload(payload []byte, have FeatureSet) ([]byte, error) {
-	if !o.NeedsDowngrade(have) || responseGates[o].of == reflect.TypeFor[*ScreenResult]() && endsBeforeUnknown(payload) {
+	if !o.NeedsDowngrade(have) {
 		return payload, nil
 	}
-	m, err := o.decodeFor(payload, have)
+	isScreenResult := responseGates[o].messageType == reflect.TypeFor[*ScreenResult]()
+	if isScreenResult && hasNoScreenDetails(payload) {
+		return payload, nil
+	}
+	m, err := o.decodeDowngraded(payload, have)
 	if err != nil {
 		return nil, err
 	}
 	return m.AppendTo(make([]byte, 0, len(payload))), nil
 }
 
-// decodeFor decodes a response and clears the fields of other features than have.
-func (o Op) decodeFor(payload []byte, have FeatureSet) (Message, error) {
+// decodeDowngraded decodes a response, and removes everything that needs a feature which is not in
+// have.
+func (o Op) decodeDowngraded(payload []byte, have FeatureSet) (Message, error) {
 	m := o.Operation().Reply()
 	if err := m.Decode(payload); err != nil {
 		return nil, err
@@ -136,7 +157,8 @@ func (o Op) decodeFor(payload []byte, have FeatureSet) (Message, error) {
 	}
 	if p, ok := m.(*PageResult); ok && p.Op == OpScreen {
 		var err error
-		if p.Result, err = p.Op.DowngradePayload(p.Result, have); err != nil {
+		p.Result, err = p.Op.DowngradePayload(p.Result, have)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -151,37 +173,43 @@ func (o Op) decodeFor(payload []byte, have FeatureSet) (Message, error) {
 	return m, nil
 }
 
-// gates locates the fields of a message or group that belong to features.
+// gates lists the fields of a struct that are gated, which means that they are sent only to peers
+// with a feature.
 type gates struct {
-	of     reflect.Type // of the message; nil in a group
-	all    FeatureSet   // of the fields, at any depth
+	// messageType is the type of the message, or nil for a struct that is nested in a message.
+	messageType reflect.Type
+	// all is the union of the features of the fields, at any depth.
+	all    FeatureSet
 	fields []gate
 }
 
 // gate is a struct field that belongs to a feature, or contains fields that do.
 type gate struct {
-	index   int
-	feature FeatureSet // 0 = none
+	index int
+	// feature is 0 if only nested fields, which inner describes, belong to features.
+	feature FeatureSet
 	inner   gates
 }
 
-// The gates of each operation's messages.
+// requestGates and responseGates hold the gated fields of each operation's request and response.
 var requestGates, responseGates = func() (requests, responses [MaxOp + 1]gates) {
 	of := func(empty func() Message) (g gates) {
 		if empty != nil {
 			t := reflect.TypeOf(empty())
 			g = gatesOf(t)
-			g.of = t
+			g.messageType = t
 		}
 		return g
 	}
 	for op := range operations {
-		requests[op], responses[op] = of(operations[op].Request), of(operations[op].Reply)
+		requests[op] = of(operations[op].Request)
+		responses[op] = of(operations[op].Reply)
 	}
 	return requests, responses
 }()
 
-// gatesOf returns the gates of a struct, or of the structs behind pointers and in slices.
+// gatesOf finds the gated fields of a struct type. For a pointer or a slice, it uses the type of
+// the elements.
 func gatesOf(t reflect.Type) (g gates) {
 	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice {
 		t = t.Elem()
@@ -196,12 +224,14 @@ func gatesOf(t reflect.Type) (g gates) {
 		}
 		f := gate{index: i, inner: gatesOf(t.Field(i).Type)}
 		if name := featureOfTag(tag); name != "" {
-			if f.feature = FeatureSetOf(name); f.feature == 0 {
+			f.feature = FeatureSetOf(name)
+			if f.feature == 0 {
 				panic("protocol: " + t.Name() + "." + t.Field(i).Name + ": unknown feature " + name)
 			}
 		}
 		if f.feature|f.inner.all != 0 {
-			g.fields, g.all = append(g.fields, f), g.all|f.feature|f.inner.all
+			g.fields = append(g.fields, f)
+			g.all |= f.feature | f.inner.all
 		}
 	}
 	return g
@@ -216,7 +246,7 @@ func featureOfTag(tag string) string {
 
 // used returns the features of the fields that m sets.
 func (g *gates) used(m Message) (s FeatureSet) {
-	if reflect.TypeOf(m) == g.of {
+	if reflect.TypeOf(m) == g.messageType {
 		g.visit(reflect.ValueOf(m), func(_ reflect.Value, feature FeatureSet) { s |= feature })
 	}
 	return s
@@ -245,7 +275,8 @@ func (g *gates) visit(v reflect.Value, f func(field reflect.Value, feature Featu
 	}
 }
 
-// isDefault is IsZero, except that an empty slice counts as zero: decoding reuses slices.
+// isDefault is like reflect.Value.IsZero, except that an empty slice counts as zero, because
+// decoding reuses slices.
 func isDefault(v reflect.Value) bool {
 	switch v.Kind() {
 	case reflect.Slice:

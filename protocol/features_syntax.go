@@ -8,12 +8,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// FeatureLogLast is the feature of HELLO for formulas with the syntax of release 0.3.0, such as
-// log, last and AND. Commands compile the catalog's formulas before they change it, so a client
-// without it does not get those.
+// FeatureLogLast is the HELLO feature for formulas that use the syntax of release 0.3.0, such as
+// log, last and AND. A client without this feature does not receive such formulas, because its
+// commands compile all formulas of the catalog before they change it.
 const FeatureLogLast = "log_last"
 
-// withLanguageFeatures appends the features of the expression language that a list lacks.
+// withLanguageFeatures returns names, followed by each feature of the expression language that is
+// not among them.
 func withLanguageFeatures(names ...string) []string {
 	for level := range language.Extensions {
 		if name := level.Release().Feature; !slices.Contains(names, name) {
@@ -23,7 +24,8 @@ func withLanguageFeatures(names ...string) []string {
 	return names
 }
 
-// languageLevel returns the level up to which a client with these features compiles formulas.
+// languageLevel returns the highest level of the expression language that a client with these
+// features can compile.
 func (f FeatureSet) languageLevel() language.Level {
 	for level := range language.Extensions {
 		if f&FeatureSetOf(level.Release().Feature) == 0 {
@@ -33,14 +35,15 @@ func (f FeatureSet) languageLevel() language.Level {
 	return language.Latest
 }
 
-// hasNewerFormula reports whether a message is a catalog with a formula that a client cannot
-// compile.
+// hasNewerFormula reports whether m is a Catalog with a formula that a client with the features
+// have cannot compile.
 func hasNewerFormula(m Message, have FeatureSet) bool {
 	c, ok := m.(*Catalog)
 	return ok && len(c.formulasAbove(have.languageLevel())) > 0
 }
 
-// formulasAbove returns the formulas that need a later level, also through those that they use.
+// formulasAbove returns the formulas that need a higher level of the language, either directly or
+// through the formulas that they use.
 func (c *Catalog) formulasAbove(level language.Level) map[*Formula]*syntax.Formula {
 	if level == language.Latest {
 		return nil
@@ -56,7 +59,8 @@ func (c *Catalog) formulasAbove(level language.Level) map[*Formula]*syntax.Formu
 	return found
 }
 
-// dropFormulasAbove removes the formulas that need a later level.
+// dropFormulasAbove removes the formulas that need a higher level of the language. It changes the
+// tables in place.
 func (c *Catalog) dropFormulasAbove(level language.Level) {
 	newer := c.formulasAbove(level)
 	for _, t := range c.Tables {

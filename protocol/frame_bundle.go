@@ -6,29 +6,32 @@ import (
 	"math"
 )
 
-// FeatureBundles is the feature of HELLO of nodes that take requests with FlagBundle.
+// FeatureBundles is the HELLO feature of nodes that accept requests with FlagBundle.
 const FeatureBundles = "bundles"
 
-// MaxBundled is how many frames a Bundle may have.
+// MaxBundled is the maximum number of frames in a Bundle.
 const MaxBundled = 64
 
-// Bundle is the payload of a request with FlagBundle, and that of its reply: whole frames, one
-// after the other. The request has queries as a client has sent them. The reply has the replies to
-// those that succeed at once, in any order; the sender asks the others alone.
+// Bundle is the payload of a request with FlagBundle, and of its response. It is a sequence of
+// complete frames.
+//
+// The request holds queries as a client has sent them. The response holds the responses to the
+// queries that succeeded immediately, in any order. The sender must send each remaining query again
+// as a separate request.
 type Bundle []byte
 
-// AppendTo appends the encoding.
+// AppendTo appends the encoded bundle to dst.
 func (b Bundle) AppendTo(dst []byte) []byte { return appendBin(dst, b) }
 
-// Decode reads a payload, from which it borrows. It checks the lengths of the frames, and nothing
-// in them.
+// Decode sets b to the bundle in payload, without copying it. It checks the lengths of the frames,
+// but not their contents.
 func (b *Bundle) Decode(payload []byte) error {
 	c := cursor{buf: payload, message: "bundle"}
 	*b = c.bin()
 	for rest, n := *b, 0; len(rest) > 0 && c.err == nil; n++ {
 		if n == MaxBundled {
 			c.fail(CodeTooLarge, "more than %d frames", MaxBundled)
-		} else if body := rest.first(); len(body) == 0 {
+		} else if body := rest.firstBody(); len(body) == 0 {
 			c.fail(CodeProtocol, "frame %d is empty or truncated", n)
 		} else {
 			rest = rest[FramePrefix+len(body):]
@@ -37,8 +40,8 @@ func (b *Bundle) Decode(payload []byte) error {
 	return c.end()
 }
 
-// first returns the first frame without its prefix, or nothing if it is not whole.
-func (b Bundle) first() []byte {
+// firstBody returns the first frame without its length prefix, or nil if the frame is incomplete.
+func (b Bundle) firstBody() []byte {
 	if len(b) < FramePrefix {
 		return nil
 	}
@@ -49,10 +52,10 @@ func (b Bundle) first() []byte {
 	return b[FramePrefix:][:size:size]
 }
 
-// Bodies yields the frames without their prefixes.
+// Bodies iterates over the frames, without their length prefixes.
 func (b Bundle) Bodies() iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		for body := b.first(); len(body) > 0 && yield(body); body = b.first() {
+		for body := b.firstBody(); len(body) > 0 && yield(body); body = b.firstBody() {
 			b = b[FramePrefix+len(body):]
 		}
 	}
@@ -66,26 +69,30 @@ func (b Bundle) Len() (n int) {
 	return n
 }
 
-// AppendBundled appends the frame of a body to the encoding of a Bundle, which is all of dst. An
-// empty dst begins one.
+// AppendBundled adds a frame with the given body to an encoded Bundle. dst must hold exactly that
+// bundle, or be empty to begin a new bundle.
 func AppendBundled(dst, body []byte) []byte {
 	if len(dst) == 0 {
 		dst = beginBin(dst)
 	}
-	return finishBin(append(binary.BigEndian.AppendUint32(dst, uint32(len(body))), body...), 0)
+	dst = binary.BigEndian.AppendUint32(dst, uint32(len(body)))
+	return finishBin(append(dst, body...), 0)
 }
 
 // BundleOf returns the Bundle that AppendBundled has encoded.
 func BundleOf(encoded []byte) Bundle { return encoded[longBinHead:] }
 
-// BeginBundleReply is BeginReply for a Bundle, whose frames are to be appended next.
-// FinishBundleReply must follow.
+// BeginBundleReply is like BeginReply, for a response whose payload is a Bundle. The caller appends
+// the frames of the bundle, and then calls FinishBundleReply.
 func BeginBundleReply(dst []byte, id uint64) []byte {
-	return beginBin(BeginReply(dst, &ReplyHeader{ID: id, Applied: math.MaxUint64})) // room for any
+	// The largest index has the longest encoding, which reserves 8 bytes for FinishBundleReply to
+	// overwrite.
+	return beginBin(BeginReply(dst, &ReplyHeader{ID: id, Applied: math.MaxUint64}))
 }
 
-// FinishBundleReply fills in the applied index and the lengths of a reply that ends with dst. start
-// and frames are len(dst) before and after BeginBundleReply.
+// FinishBundleReply completes the response at the end of dst by filling in its applied index and
+// its lengths. start is len(dst) before the call of BeginBundleReply, and frames is len(dst) after
+// that call.
 func FinishBundleReply(dst []byte, start, frames int, applied uint64) []byte {
 	payload := frames - longBinHead
 	binary.BigEndian.PutUint64(dst[payload-8:], applied)

@@ -2,39 +2,40 @@ package protocol
 
 import "encoding/binary"
 
-// FeatureJSON is the feature of HELLO of nodes that take requests with FlagJSON.
+// FeatureJSON is the HELLO feature of nodes that accept requests with FlagJSON.
 const FeatureJSON = "json"
 
-// JSON is the payload of a request with FlagJSON: the body of the operation's JSON endpoint. The
-// answer has what the endpoint shows as data. If it is empty, the node leaves the request to the
-// sender, who asks it as a message.
+// JSON is the payload of a request with FlagJSON, and of its response. The request holds the body
+// of an HTTP request to the operation's JSON endpoint, and the response holds the value of "data"
+// in that endpoint's response. An empty response means that the node has declined, and the sender
+// must send the request as an ordinary message.
 type JSON []byte
 
-// AppendTo appends the encoding.
+// AppendTo appends the encoded payload to dst.
 func (j JSON) AppendTo(dst []byte) []byte { return appendBin(dst, j) }
 
-// Decode reads a payload, from which it borrows.
+// Decode sets j to the text in payload, without copying it.
 func (j *JSON) Decode(payload []byte) error {
 	c := cursor{buf: payload, message: "json"}
 	*j = c.bin()
 	return c.end()
 }
 
-// BeginJSON appends the place of the length of a JSON whose text is to be appended next. FinishJSON
-// must follow.
+// BeginJSON appends the header of a JSON payload whose length is not known yet. The caller appends
+// the text, and then calls FinishJSON.
 func BeginJSON(dst []byte) []byte { return beginBin(dst) }
 
-// FinishJSON fills in the length of the JSON that began at start, which was len(dst) before
-// BeginJSON, and ends with dst.
+// FinishJSON fills in the length of the JSON payload at the end of dst. start is len(dst) before
+// the call of BeginJSON.
 func FinishJSON(dst []byte, start int) []byte { return finishBin(dst, start) }
 
-// longBinHead is how many bytes beginBin appends.
+// longBinHead is the size of the header that beginBin appends: a marker and a length of 4 bytes.
 const longBinHead = 5
 
 // beginBin appends the header of a bin whose length is not known yet.
 func beginBin(dst []byte) []byte { return append(dst, markBin32, 0, 0, 0, 0) }
 
-// finishBin fills in the length of the bin that began at start and ends with dst.
+// finishBin fills in the length of the bin that occupies dst[start:].
 func finishBin(dst []byte, start int) []byte {
 	binary.BigEndian.PutUint32(dst[start+1:], uint32(len(dst)-start-longBinHead))
 	return dst

@@ -21,7 +21,7 @@ func readAny(c *cursor, depth int) any {
 	if c.isNil() || c.remaining() == 0 {
 		return nil
 	}
-	switch mark := c.buf[c.pos]; kindOf(mark) {
+	switch mark := c.buf[c.pos]; describeMarker(mark) {
 	case "an integer":
 		v, negative := c.integer()
 		if negative {

@@ -36,7 +36,7 @@ func (c *cursor) failType(want string) {
 		c.fail(CodeProtocol, "unexpected end of data, expected %s", want)
 		return
 	}
-	c.fail(CodeProtocol, "found %s, expected %s", kindOf(c.buf[c.pos]), want)
+	c.fail(CodeProtocol, "found %s, expected %s", describeMarker(c.buf[c.pos]), want)
 }
 
 // end returns what went wrong, or an error if bytes are left over.

@@ -5,37 +5,51 @@ import (
 	"slices"
 )
 
-// ListRanking is a Snapshot in the form of most requests: a list of subjects or a topic, ranked by
-// the newest reports, of now or of a date, whose answer has keys and values. What the requests of
-// an application have in common, table and ids, is not decoded: see View.
+// This file is a fast path for the most frequent rankings. It parses the request in place, and lets
+// the engine write values directly into the response. That costs a node less CPU time than decoding
+// a Snapshot and encoding a Result.
+//
+// The parsing functions take a buffer b and an offset at, and return the offset after the value. If
+// the value does not have the expected form, they return badOffset. Every function rejects that
+// offset in turn, so the caller checks only once, at the end.
+//
+// Tests such as b[at]-markFixArray > 4 rely on the wraparound of bytes: one comparison rejects both
+// another marker and an array of more than 4 elements.
+
+// ListRanking is a Snapshot of the most frequent form. It ranks a list of subjects or a topic by
+// the newest reports, now or at a date, and its response has only keys and values.
 type ListRanking struct {
 	Listed
 	Ranking
-	Topic     string // in place of subjects
+	// Topic replaces the list of subjects if it is not empty.
+	Topic     string
 	Timestamp Instant
 }
 
-// Listed is what the most frequent forms of queries about listed subjects have in common.
+// Listed holds the fields that ListRanking and ListSeries have in common.
 type Listed struct {
-	View     []byte // of table and ids: equal bytes name the same
-	With     With   // 0 or WithMore
+	// View is the table name and the indicator IDs, still encoded. An application sends the same
+	// bytes in many requests, so they can serve as a cache key. ViewNames decodes them.
+	View []byte
+	// With is 0 or WithMore.
+	With     With
 	Subjects []string
-	Numbers  Numbers // in place of Subjects
+	// Numbers replaces Subjects if the request lists its subjects by number.
+	Numbers Numbers
 }
 
 func (l *Listed) reset() { *l = Listed{Subjects: l.Subjects[:0]} }
 
-// Limits of a ListRanking, and of the pages that AppendPage writes.
+// These are the limits of a ListRanking, and of the responses that AppendPage writes.
 const (
-	MaxListed      = 256 // subjects
+	// MaxListed is the maximum number of subjects in a request.
+	MaxListed      = 256
 	MaxPageRows    = 64
 	MaxPageColumns = maxFixArray
 )
 
-// Read reads the payload of a Snapshot, from which l then borrows. It returns false for one of
-// another form, and for one that is wrong: Snapshot.Decode reads these. Together with engine.Lists
-// this takes 0.73 of the CPU time of a node for rankings of 50 subjects by key, and 0.85 by number,
-// against decoding a Snapshot and encoding a Result (medians of 5 rounds, builds in turn).
+// Read parses the payload of a Snapshot into l, which then points into payload. It returns false if
+// the request has another form or is invalid. The caller must then use Snapshot.Decode.
 func (l *ListRanking) Read(payload []byte) bool {
 	fields := l.begin(payload)
 	if fields == 0 {
@@ -43,17 +57,20 @@ func (l *ListRanking) Read(payload []byte) bool {
 	}
 	at := l.readView(payload)
 	if fields > 1 {
-		if at = l.readRanking(payload, at); fields > 2 {
-			if at = l.readSubjects(payload, at); fields > 3 {
-				at = l.readRest(payload, at, fields)
-			}
-		}
+		at = l.readRanking(payload, at)
 	}
-	return at == len(payload) && l.oneScope(len(l.Subjects))
+	if fields > 2 {
+		at = l.readSubjects(payload, at)
+	}
+	if fields > 3 {
+		at = l.readTopicAndTimestamp(payload, at, fields)
+	}
+	return at == len(payload) && l.hasOneUniverse(len(l.Subjects))
 }
 
-// begin returns how many fields a payload has: view, ranking, subjects, topic and timestamp. It
-// returns 0 if there are others.
+// begin resets l, and returns the number of fields in a payload. The fast path supports the first
+// five fields of a Snapshot: view, ranking, subjects, topic and timestamp. It returns 0 if the
+// payload has more.
 func (l *ListRanking) begin(payload []byte) (fields int) {
 	l.reset()
 	l.Ranking, l.Topic, l.Timestamp = Ranking{}, "", Instant{}
@@ -63,19 +80,22 @@ func (l *ListRanking) begin(payload []byte) (fields int) {
 	return int(payload[0] - markFixArray)
 }
 
-// oneScope reports whether a ranking that lists so many subjects by key says in one way which
-// subjects it ranks, and has a page of no more rows than a list.
-func (l *ListRanking) oneScope(subjects int) bool {
+// hasOneUniverse reports whether the request selects its subjects in exactly one way: by key, by
+// number or by topic. subjects is the number of keys. With a topic, the limit must also be at most
+// MaxListed.
+func (l *ListRanking) hasOneUniverse(subjects int) bool {
 	if l.Topic != "" {
 		return subjects == 0 && len(l.Numbers) == 0 && l.Limit <= MaxListed
 	}
 	return (subjects > 0) != (len(l.Numbers) > 0)
 }
 
-// beyond is where a value ends that is not of the expected form.
-const beyond = 1 << 30
+// badOffset is the offset that the parsing functions return for a value of an unexpected form. It
+// lies beyond the end of any payload.
+const badOffset = 1 << 30
 
-// Check reports what Read does, without reading the subjects, for whoever passes the request on.
+// Check returns the same result as Read, but skips the subjects instead of storing them. It is for
+// a gateway that only forwards the request.
 func (l *ListRanking) Check(payload []byte) bool {
 	fields := l.begin(payload)
 	if fields == 0 {
@@ -83,23 +103,27 @@ func (l *ListRanking) Check(payload []byte) bool {
 	}
 	at, subjects := l.readView(payload), 0
 	if fields > 1 {
-		if at = l.readRanking(payload, at); fields > 2 {
-			subjects, at = listed(payload, at)
-			if at = stringsEnd(payload, at, subjects); fields > 3 {
-				at = l.readRest(payload, at, fields)
-			}
-		}
+		at = l.readRanking(payload, at)
 	}
-	return at == len(payload) && l.oneScope(subjects)
+	if fields > 2 {
+		subjects, at = readListHeader(payload, at)
+		at = stringsEnd(payload, at, subjects)
+	}
+	if fields > 3 {
+		at = l.readTopicAndTimestamp(payload, at, fields)
+	}
+	return at == len(payload) && l.hasOneUniverse(subjects)
 }
 
-// stringsEnd returns where n strings of 1 to 31 bytes end that begin at a place. Most are as long
-// as the one before: the processor then guesses where each begins, and need not wait for the length
-// of the last. A gateway takes half the time for 50 subjects (BenchmarkInspect).
+// stringsEnd skips n strings of 1 to 31 bytes each.
+//
+// Most keys are as long as the previous key, so the inner loop advances by a constant step while
+// the marker repeats. The processor can then predict where each string begins, instead of waiting
+// for the length of the previous string.
 func stringsEnd(b []byte, at, n int) int {
 	for n > 0 {
 		if at >= len(b) || b[at]-markFixStr-1 >= maxFixStr {
-			return beyond
+			return badOffset
 		}
 		mark := b[at]
 		for step := 1 + int(mark-markFixStr); n > 0 && at < len(b) && b[at] == mark; n-- {
@@ -109,32 +133,41 @@ func stringsEnd(b []byte, at, n int) int {
 	return at
 }
 
-// readView reads the view and returns where it ends.
+// readView parses the View that is the first field of a payload.
 func (l *Listed) readView(b []byte) int {
 	fields := b[1] - markFixArray
-	if fields != 2 && fields != 5 && fields != 6 { // table and ids; with; numbers
-		return beyond
+	// A supported view ends after table and ids (2 fields), after with (5 fields), or after numbers
+	// (6 fields).
+	if fields != 2 && fields != 5 && fields != 6 {
+		return badOffset
 	}
-	at := shortEnd(b, 2)
+	at := shortStringEnd(b, 2)
+	// ids must be an array of 1 to 15 strings.
 	if at >= len(b) || b[at]-markFixArray-1 > maxFixArray-1 {
-		return beyond
+		return badOffset
 	}
 	ids := b[at] - markFixArray
-	for at++; ids > 0; ids-- {
-		at = shortEnd(b, at)
+	at++
+	for ; ids > 0; ids-- {
+		at = shortStringEnd(b, at)
 	}
 	if at > len(b) {
-		return beyond
+		return badOffset
 	}
-	if l.View = b[2:at]; fields == 2 {
+	l.View = b[2:at]
+	if fields == 2 {
 		return at
 	}
+	// report_types must be empty, known_at must be nil, and with may have only the flag WithMore.
 	if at+3 > len(b) || b[at] != markFixArray || b[at+1] != markNil || b[at+2]&^byte(WithMore) != 0 {
-		return beyond
+		return badOffset
 	}
-	if l.With, at = With(b[at+2]), at+3; fields == 5 {
+	l.With = With(b[at+2])
+	at += 3
+	if fields == 5 {
 		return at
 	}
+	// numbers is a bin of size bytes.
 	size := 0
 	switch {
 	case at+2 <= len(b) && b[at] == markBin8:
@@ -143,30 +176,33 @@ func (l *Listed) readView(b []byte) int {
 		size, at = int(binary.BigEndian.Uint16(b[at+1:])), at+3
 	}
 	if size == 0 || size > epochBytes+numberBytes*MaxListed || at+size > len(b) {
-		return beyond
+		return badOffset
 	}
 	l.Numbers = b[at : at+size]
 	return at + size
 }
 
-// readRanking reads the ranking that begins at a place.
+// readRanking parses a Ranking, whose fields are field, order, offset and limit.
 func (l *ListRanking) readRanking(b []byte, at int) int {
 	if at >= len(b) || b[at]-markFixArray > 4 {
-		return beyond
+		return badOffset
 	}
 	fields := b[at] - markFixArray
-	if at++; fields > 0 {
-		end := shortEnd(b, at)
+	at++
+	if fields > 0 {
+		end := shortStringEnd(b, at)
 		if end > len(b) {
-			return beyond
+			return badOffset
 		}
-		l.Field, at = borrow(b[at+1:end]), end
+		l.Field = borrow(b[at+1 : end])
+		at = end
 	}
 	if fields > 1 {
 		if at >= len(b) || b[at] > byte(Ascending) {
-			return beyond
+			return badOffset
 		}
-		l.Order, at = Order(b[at]), at+1
+		l.Order = Order(b[at])
+		at++
 	}
 	if fields > 2 {
 		l.Offset, at = smallInteger(b, at)
@@ -177,53 +213,56 @@ func (l *ListRanking) readRanking(b []byte, at int) int {
 	return at
 }
 
-// readRest reads the topic that begins at a place, and the timestamp where there are five fields.
-func (l *ListRanking) readRest(b []byte, at, fields int) int {
-	end := shortEnd(b, at)
+// readTopicAndTimestamp parses the topic, and also the timestamp if the payload has five fields.
+func (l *ListRanking) readTopicAndTimestamp(b []byte, at, fields int) int {
+	end := shortStringEnd(b, at)
 	if end > len(b) {
-		return beyond
+		return badOffset
 	}
-	if l.Topic, at = borrow(b[at+1:end]), end; fields > 4 {
+	l.Topic = borrow(b[at+1 : end])
+	at = end
+	if fields > 4 {
 		l.Timestamp, at = recentInstant(b, at)
 	}
 	return at
 }
 
-// listed returns how many subjects the list has that begins at a place, and where they begin.
-func listed(b []byte, at int) (n, begin int) {
+// readListHeader parses the header of a list of subjects. It returns their number, and the offset
+// of the first subject.
+func readListHeader(b []byte, at int) (n, begin int) {
 	switch {
 	case at < len(b) && b[at]-markFixArray <= maxFixArray:
 		n, at = int(b[at]-markFixArray), at+1
 	case at+3 <= len(b) && b[at] == markArray16:
 		n, at = int(binary.BigEndian.Uint16(b[at+1:])), at+3
 	default:
-		return 0, beyond
+		return 0, badOffset
 	}
 	if n > MaxListed {
-		return 0, beyond
+		return 0, badOffset
 	}
 	return n, at
 }
 
-// readSubjects reads the list of subjects that begins at a place.
+// readSubjects parses a list of subject keys into l.Subjects.
 func (l *Listed) readSubjects(b []byte, at int) int {
-	n, at := listed(b, at)
+	n, at := readListHeader(b, at)
 	l.Subjects = resize(l.Subjects, n)
 	if done, end := shortStrings(l.Subjects, b, at); done == n {
 		return end
 	}
-	return beyond
+	return badOffset
 }
 
-// shortEnd returns where a string of at most 31 bytes ends that begins at a place.
-func shortEnd(b []byte, at int) int {
+// shortStringEnd skips a string of at most 31 bytes.
+func shortStringEnd(b []byte, at int) int {
 	if at >= len(b) || b[at]-markFixStr > maxFixStr {
-		return beyond
+		return badOffset
 	}
 	return at + 1 + int(b[at]-markFixStr)
 }
 
-// smallInteger returns an integer from 0 to 2,147,483,647, and where it ends.
+// smallInteger parses an integer from 0 to math.MaxInt32.
 func smallInteger(b []byte, at int) (v, end int) {
 	switch {
 	case at < len(b) && b[at] <= maxFixInt:
@@ -235,20 +274,23 @@ func smallInteger(b []byte, at int) (v, end int) {
 	case at+5 <= len(b) && b[at] == markUint32 && b[at+1] <= maxFixInt:
 		return int(binary.BigEndian.Uint32(b[at+1:])), at + 5
 	}
-	return 0, beyond
+	return 0, badOffset
 }
 
-// ViewNames returns the names in the View of a Listed that was read, or in a copy of it, from which
-// they borrow. The ids are in the memory of dst.
+// ViewNames decodes the table name and the indicator IDs of a Listed.View, or of a copy of it. The
+// strings point into view, and ids reuses the memory of dst.
 func ViewNames(view []byte, dst []string) (table string, ids []string) {
 	c := cursor{buf: view}
 	table = c.str()
 	return table, c.strings(dst, maxFixArray)
 }
 
-// AppendPage appends the beginning of an answer of some rows and columns: that of Result.AppendTo,
-// for callers that write each value and key to where it stays. The caller fills in values, column
-// by column in 8 bytes each, the lowest first, and goes on with AppendMissing.
+// AppendPage begins an encoded Result with the given numbers of rows and columns. It lets the
+// caller write values and keys directly into the response, with the same bytes as Result.AppendTo.
+//
+// It returns the extended dst, and the part of it that is reserved for the values. The caller fills
+// in the values column by column, as 8 bytes each in little-endian order, and then calls
+// AppendMissing.
 func AppendPage(dst []byte, with With, rows, columns int) (_, values []byte) {
 	size := 8 * rows * columns
 	dst = append(dst, markFixArray|5)
@@ -260,20 +302,25 @@ func AppendPage(dst []byte, with With, rows, columns int) (_, values []byte) {
 	return dst, dst[at:]
 }
 
-// pageRest is how many bytes follow the values of a page with short keys, and may be overwritten.
+// pageRest returns the capacity that a page needs after its values: for the bitmap of missing
+// values, for short keys, and for the bytes that ShortKey.AppendTo overwrites beyond the last key.
 func pageRest(rows int) int {
 	return 3 + 8*(MaxPageRows*MaxPageColumns/64+1) + 3 + len(ShortKey{})*(rows+1)
 }
 
-// AppendMissing appends which values of a page are missing, and the beginning of its keys, which
-// the caller appends. missing has a bit for each row of each column.
+// AppendMissing appends the bitmap of a page's missing values, and the header of its list of keys.
+// The caller then appends the keys. missing has one word for each column, with one bit for each
+// row.
 func AppendMissing(dst []byte, rows int, missing []uint64) []byte {
+	// Concatenate the bits of all columns. at is the number of bits so far.
 	var words [MaxPageRows*MaxPageColumns/64 + 1]uint64
 	all, at := uint64(0), 0
 	for _, bits := range missing {
 		all |= bits
 		words[at>>6] |= bits << (at & 63)
-		words[at>>6+1] |= bits >> (64 - at&63) // nothing if the column begins a word
+		// These are the bits that overflow into the next word. The shift gives 0 if the column
+		// begins a word.
+		words[at>>6+1] |= bits >> (64 - at&63)
 		at += rows
 	}
 	if all == 0 {
@@ -288,14 +335,18 @@ func AppendMissing(dst []byte, rows int, missing []uint64) []byte {
 	return appendArray(dst[:end], rows)
 }
 
-// AppendTo appends a key that is not long. dst must have room for 16 bytes.
+// AppendTo appends the key as a msgpack string. The key must not be long, and dst must have
+// capacity for 16 more bytes.
 func (s *ShortKey) AppendTo(dst []byte) []byte {
 	at := len(dst)
-	*(*ShortKey)(dst[at : at+len(s)]) = *s // all at once; the next key begins where this one ends
+	// Copying all 16 bytes is faster than copying the exact length. The next key overwrites the
+	// excess.
+	*(*ShortKey)(dst[at : at+len(s)]) = *s
 	return dst[:at+1+int(s[0]&maxFixStr)]
 }
 
-// AppendLongKey appends a key, and makes room for more short ones.
+// AppendLongKey appends a key that does not fit a ShortKey. It also reserves capacity for the given
+// number of further short keys.
 func AppendLongKey(dst []byte, key string, more int) []byte {
 	return slices.Grow(appendString(dst, key), len(ShortKey{})*(more+1))
 }

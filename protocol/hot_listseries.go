@@ -5,23 +5,29 @@ import (
 	"slices"
 )
 
-// ListSeries is a Period or a Recent in its most frequent form: reports of subjects that are
-// listed, and an answer that has their keys, heads and values.
+// ListSeries is a Period or a Recent of the most frequent form. It reads the reports of listed
+// subjects, and its response has their keys, heads and values. It is parsed in place, by the
+// conventions of hot_listranking.go.
 type ListSeries struct {
 	Listed
-	Range Range // of a Period
-	Limit int   // of a Recent
+	// Range is set for a Period.
+	Range Range
+	// Limit is set for a Recent.
+	Limit int
 }
 
-// Read reads the payload of a Period or a Recent, from which l then borrows. It returns false for
-// one of another form, and for one that is wrong: their Decode reads these.
+// Read parses the payload of a Period or a Recent into l, which then points into payload. It
+// returns false if the request has another form or is invalid. The caller must then use the Decode
+// method of the message.
 func (l *ListSeries) Read(op Op, payload []byte) bool {
 	l.reset()
 	l.Range, l.Limit = Range{}, 0
+	// The payload must be an array of 1 to 4 fields.
 	if len(payload) < 4 || payload[0]-markFixArray-1 > 3 {
 		return false
 	}
-	at, fields := l.readView(payload), payload[0]-markFixArray
+	at := l.readView(payload)
+	fields := payload[0] - markFixArray
 	if fields > 1 {
 		at = l.readSubjects(payload, at)
 	}
@@ -29,21 +35,24 @@ func (l *ListSeries) Read(op Op, payload []byte) bool {
 	case fields < 3:
 	case op == OpPeriod && fields == 3:
 		at = l.Range.read(payload, at)
-	case op == OpRecent && fields == 4 && at < len(payload) && payload[at] == markFixArray: // no periods
+	case op == OpRecent && fields == 4 && at < len(payload) && payload[at] == markFixArray:
+		// The list of periods is empty, and the limit follows it.
 		l.Limit, at = smallInteger(payload, at+1)
 	default:
 		return false
 	}
-	return at == len(payload) && (len(l.Subjects) > 0) != (len(l.Numbers) > 0)
+	hasOneUniverse := (len(l.Subjects) > 0) != (len(l.Numbers) > 0)
+	return at == len(payload) && hasOneUniverse
 }
 
-// read reads the range that begins at a place, and returns where it ends.
+// read parses the Range at the offset at, and returns the offset after it.
 func (r *Range) read(b []byte, at int) int {
 	if at >= len(b) || b[at]-markFixArray > 2 {
-		return beyond
+		return badOffset
 	}
 	fields := b[at] - markFixArray
-	if at++; fields > 0 {
+	at++
+	if fields > 0 {
 		r.From, at = recentInstant(b, at)
 	}
 	if fields > 1 {
@@ -52,7 +61,8 @@ func (r *Range) read(b []byte, at int) int {
 	return at
 }
 
-// recentInstant returns an instant from 1970 to 2106, or none, and where it ends.
+// recentInstant parses an Instant that is nil or a 32-bit unsigned integer, which covers the years
+// 1970 to 2106. It also returns the offset after the value.
 func recentInstant(b []byte, at int) (i Instant, end int) {
 	switch {
 	case at < len(b) && b[at] == markNil:
@@ -60,24 +70,33 @@ func recentInstant(b []byte, at int) (i Instant, end int) {
 	case at+5 <= len(b) && b[at] == markUint32:
 		return At(int64(binary.BigEndian.Uint32(b[at+1:]))), at + 5
 	}
-	return Instant{}, beyond
+	return Instant{}, badOffset
 }
 
-// SeriesPage is an answer to a ListSeries. Rows, Columns and Reports say nothing else than
-// Result.Values and Result.Heads.
+// SeriesPage is the response to a ListSeries. It holds the same information as the values and heads
+// of a Result, but refers to the packed reports instead of copying them.
 type SeriesPage struct {
-	Rows, Columns  int             // at least one
-	Reports        []PackedReports // of one subject after the other
-	Keys           []ShortKey      // of each subject
-	Long           []string        // of each subject, where its short key is long
-	Groups         []int32         // how many rows each subject has
-	Types, Periods []string        // by number
+	// Rows and Columns must be at least 1.
+	Rows, Columns int
+	// Reports holds the reports of all subjects, in the order of the subjects.
+	Reports []PackedReports
+	// Keys holds the key of each subject.
+	Keys []ShortKey
+	// Long holds the full key of each subject whose ShortKey is long.
+	Long []string
+	// Groups holds the number of rows of each subject.
+	Groups []int32
+	// Types and Periods are the names of the report types and periods, indexed by their numbers in
+	// a packed head.
+	Types, Periods []string
 
-	heads   []uint64 // by column
-	missing []byte   // bit set of the values
+	// heads is a buffer for the packed heads, arranged by column.
+	heads []uint64
+	// missing is a buffer for the bitmap of missing values.
+	missing []byte
 }
 
-// AppendTo appends what Result.AppendTo does. Values are written to where they stay.
+// AppendTo appends the same bytes as Result.AppendTo would. It writes the values directly into dst.
 func (s *SeriesPage) AppendTo(dst []byte) []byte {
 	size := 8 * s.Rows * s.Columns
 	dst = append(dst, markFixArray|8)
@@ -89,7 +108,8 @@ func (s *SeriesPage) AppendTo(dst []byte) []byte {
 	heads := s.transpose(dst[at:])
 	dst = s.appendMissing(dst, at)
 	dst = s.appendKeys(dst)
-	dst = appendNil(dst) // attributes
+	// The response has no attributes of subjects.
+	dst = appendNil(dst)
 	dst = appendArray(dst, len(s.Groups))
 	for _, rows := range s.Groups {
 		dst = appendUint(dst, uint64(rows))
@@ -97,7 +117,8 @@ func (s *SeriesPage) AppendTo(dst []byte) []byte {
 	return heads.appendTo(dst, s.Types, s.Periods)
 }
 
-// transpose reads each report once. It writes the values by column, and returns the heads.
+// transpose writes the values of all reports to values, column by column, and returns their heads.
+// It reads each report only once.
 func (s *SeriesPage) transpose(values []byte) headColumns {
 	s.heads = resize(s.heads, HeadWords*s.Rows+spareWords)
 	row := 0
@@ -106,12 +127,15 @@ func (s *SeriesPage) transpose(values []byte) headColumns {
 			row += r.transpose(values[8*row:], s.heads[row:], s.Rows)
 		}
 	}
-	return headColumns{s.heads, s.heads[s.Rows:], s.heads[2*s.Rows:], s.Rows, 1}
+	return headColumns{dates: s.heads, declared: s.heads[s.Rows:], metas: s.heads[2*s.Rows:], rows: s.Rows, stride: 1}
 }
 
-// appendMissing appends the bit set of the missing values among those at dst[at:].
+// appendMissing appends the bitmap of the missing values among the values in dst[at:], or nil if no
+// value is missing.
 func (s *SeriesPage) appendMissing(dst []byte, at int) []byte {
-	*(*[spareBytes]byte)(dst[len(dst):cap(dst)]) = [spareBytes]byte{} // completes the last 8 values
+	// markMissing reads groups of 8 values, so the spare capacity after the last value must be
+	// zero.
+	*(*[spareBytes]byte)(dst[len(dst):cap(dst)]) = [spareBytes]byte{}
 	s.missing = resize(s.missing, (s.Rows*s.Columns+7)/8)
 	if !markMissing(s.missing, dst[at:at+64*len(s.missing)]) {
 		return appendNil(dst)
@@ -119,6 +143,7 @@ func (s *SeriesPage) appendMissing(dst []byte, at int) []byte {
 	return appendBin(dst, s.missing)
 }
 
+// appendKeys appends the list of the subjects' keys.
 func (s *SeriesPage) appendKeys(dst []byte) []byte {
 	dst = slices.Grow(appendArray(dst, len(s.Keys)), len(ShortKey{})*len(s.Keys))
 	for i := range s.Keys {

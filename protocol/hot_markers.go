@@ -1,6 +1,8 @@
 package protocol
 
-// The msgpack markers that this protocol meets. Those in ranges are the first of their range.
+// These are the msgpack markers that the protocol uses. A marker is the first byte of a value, and
+// gives its type. markFixArray, markFixStr and markNegative each begin a range of markers whose low
+// bits hold a length or a value.
 const (
 	markFixArray = 0x90
 	markFixStr   = 0xa0
@@ -25,6 +27,7 @@ const (
 	markArray32  = 0xdd
 	markNegative = 0xe0
 
+	// These are the largest integer and the largest lengths that fit into a marker.
 	maxFixInt   = 0x7f
 	maxFixStr   = 31
 	maxFixArray = 15
@@ -35,8 +38,8 @@ func isInteger(mark byte) bool {
 	return mark <= maxFixInt || mark >= markNegative || mark >= markUint8 && mark <= markInt64
 }
 
-// kindOf names the kind of value that a marker begins.
-func kindOf(mark byte) string {
+// describeMarker names the type of the value that a marker begins, for error messages.
+func describeMarker(mark byte) string {
 	switch {
 	case isInteger(mark):
 		return "an integer"

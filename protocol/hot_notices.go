@@ -1,8 +1,9 @@
 package protocol
 
-// The codec of the notices of Result and ScreenResult.
+// This file is the hand-written codec for the notices of Result and ScreenResult.
 
-// appendNotices appends the field notices, unless it is empty.
+// appendNotices appends the field notices, and records it in w. It appends nothing if the list is
+// empty.
 func appendNotices(dst []byte, w *fieldWriter, notices []Notice) []byte {
 	if len(notices) == 0 {
 		return dst

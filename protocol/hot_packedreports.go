@@ -5,35 +5,43 @@ import (
 	"slices"
 )
 
-// NoDate is a declare date of a packed head that is not given.
+// NoDate is the declare date in a packed head whose report has no declare date.
 const NoDate = math.MinInt64
 
-// A packed head is a Head in three words without pointers: the report date, the declare date or
-// NoDate, and a word of year, period and type, the last two as numbers of texts.
+// A packed head is a Head in three words without pointers. The first word is the report date, and
+// the second is the declare date or NoDate. The third, the meta word, holds the year, the period
+// and the report type, from the lowest bits up. The period and the type are indexes into lists of
+// names.
 const (
-	HeadWords    = 3
-	HeadYearBits = 14 // the lowest; never 0
-	HeadNameBits = 25 // of the period, and of the type above it
+	HeadWords = 3
+	// HeadYearBits is the width of the year, which is never 0.
+	HeadYearBits = 14
+	// HeadNameBits is the width of the period, and of the report type.
+	HeadNameBits = 25
 )
 
-// PackedReports are reports of one subject, one after the other. Each begins with its packed head.
+// PackedReports holds consecutive reports of one subject. Each report is a packed head followed by
+// its values.
 type PackedReports struct {
-	Words  []uint64
-	Width  int     // words of a report
-	Places []int32 // of each column of the answer among them; 0 = the reports do not have it
+	Words []uint64
+	// Width is the number of words in each report.
+	Width int
+	// Places holds, for each column of the response, the index of its word within a report. It is 0
+	// if the reports do not have that column.
+	Places []int32
 }
 
-// PackHeads makes room for the packed heads of so many rows, for a result that is only written out
-// (Result.EncodeOnly), and returns it to be filled in. types and periods are the texts by number,
-// of which no two are the same.
+// PackHeads allocates packed heads for the given number of rows, and returns them for the caller to
+// fill in. It is for a result that will only be encoded (Result.EncodeOnly). types and periods are
+// the names that the heads refer to. Neither list may have duplicates.
 func (r *Result) PackHeads(rows int, types, periods []string) []uint64 {
 	r.types, r.periods = types, periods
 	r.packed = slices.Grow(r.packed[:0], HeadWords*rows)[:HeadWords*rows]
 	return r.packed
 }
 
-// AppendGroup appends a group of so many rows of one subject. An EncodeOnly result notes the
-// subject once, and how many rows were left out.
+// AppendGroup appends a group of rows that all belong to one subject. An EncodeOnly result stores
+// the subject only once, and counts the other rows.
 func (r *Result) AppendGroup(s *Subject, k ShortKey, rows int) {
 	r.Groups = append(r.Groups, int32(r.Rows()+rows))
 	if r.EncodeOnly && rows > 1 {
@@ -45,19 +53,21 @@ func (r *Result) AppendGroup(s *Subject, k ShortKey, rows int) {
 	}
 }
 
-// headColumns are packed heads by column. Row i has index i*stride in each.
+// headColumns gives access to packed heads by column. In each of the three slices, row i is at
+// index i*stride.
 type headColumns struct {
 	dates, declared, metas []uint64
 	rows, stride           int
 }
 
-// headsByRow returns the columns of one or more consecutive packed heads.
+// headsByRow returns the columns of packed heads that are stored row after row. There must be at
+// least one head.
 func headsByRow(packed []uint64) headColumns {
 	return headColumns{packed, packed[1:], packed[2:], len(packed) / HeadWords, HeadWords}
 }
 
-// appendTo appends what appendHeads does. Each column is encoded in place, and texts are compared
-// by their numbers.
+// appendTo appends the same bytes as appendHeads. It encodes each column directly into dst, and
+// compares names by their indexes.
 func (h *headColumns) appendTo(dst []byte, types, periods []string) []byte {
 	dst = appendArray(dst, 5)
 	dst = h.appendIntegers(dst, h.dates, &recentDates, false)
@@ -67,17 +77,20 @@ func (h *headColumns) appendTo(dst []byte, types, periods []string) []byte {
 	return h.appendIntegers(dst, h.metas, &usualYears, false)
 }
 
-// maxInteger is the maximum size of an encoded integer.
+// maxInteger is the maximum size of an encoded integer, in bytes.
 const maxInteger = 9
 
-// appendIntegers appends a column of which most values have one form. If it is optional, NoDate is
-// encoded as nil.
+// appendIntegers appends a column of integers, most of which have the form f. If optional is true,
+// NoDate is encoded as nil.
 func (h *headColumns) appendIntegers(dst []byte, words []uint64, f *integerForm, optional bool) []byte {
 	dst = slices.Grow(appendArray(dst, h.rows), maxInteger*h.rows+spareBytes)
 	for i := 0; i < h.rows; {
+		// Encode a run of values of the usual form in bulk, and then the following other values one
+		// at a time.
 		n := f.put(dst[len(dst):cap(dst)], words[i*h.stride:], h.stride, h.rows-i)
 		dst = dst[:len(dst)+n*f.size]
-		for i += n; i < h.rows; i++ {
+		i += n
+		for ; i < h.rows; i++ {
 			v := int64(words[i*h.stride] & f.mask)
 			if f.fits(v) {
 				break
@@ -92,37 +105,46 @@ func (h *headColumns) appendIntegers(dst []byte, words []uint64, f *integerForm,
 	return dst
 }
 
-// appendTexts appends the column of types or of periods, whose numbers begin at a bit.
+// appendTexts appends the column of report types or of periods. bit is the offset of the name's
+// index in the meta word.
 func (h *headColumns) appendTexts(dst []byte, bit uint, texts []string) []byte {
-	var seen numbered
+	var seen nameDictionary
 	dst = appendArray(dst, h.rows)
 	for i := 0; i < h.rows; {
-		dst = seen.search(dst, nameNumber(h.metas[i*h.stride], bit), texts)
-		if i++; i < h.rows {
+		// Encode one name in the general way, and then as many known names as possible in bulk.
+		dst = seen.appendName(dst, nameNumber(h.metas[i*h.stride], bit), texts)
+		i++
+		if i < h.rows {
 			dst = slices.Grow(dst, h.rows-i)
 			n := seen.putKnown(dst[len(dst):len(dst)+h.rows-i], h.metas[i*h.stride:], h.stride, bit)
-			dst, i = dst[:len(dst)+n], i+n
+			dst = dst[:len(dst)+n]
+			i += n
 		}
 	}
 	return dst
 }
 
-// nameNumber returns the number of a type or period.
+// nameNumber extracts the index of a report type or a period from a meta word.
 func nameNumber(meta uint64, bit uint) uint32 { return uint32(meta>>(bit&63)) & (1<<HeadNameBits - 1) }
 
-// numbered is a dictionary of texts that have numbers, of which it compares only those. Most
-// numbers are small, and found without a search.
-type numbered struct {
-	places  [64]byte // 1 + the index of each small number; 0 = it is not in the dictionary
+// nameDictionary remembers which names a column has sent, so that a repeated name is encoded as its
+// index in the dictionary. It identifies a name by its number, and finds small numbers without a
+// search.
+type nameDictionary struct {
+	// places holds, for each small number, 1 plus its index in the dictionary, or 0 if it is not in
+	// the dictionary.
+	places [64]byte
+	// numbers[:n] holds the numbers of the names in the dictionary, in the order of their first
+	// use.
 	numbers [maxDictionary]uint32
 	n       int
 }
 
-// putKnown fills dst with dictionary indexes until a number needs a search, and returns how many
-// it wrote.
+// putKnown writes the dictionary index of each row's name to dst. It stops at the first name that
+// is not in places, and returns the number of rows that it wrote.
 //
 //go:noinline
-func (n *numbered) putKnown(dst []byte, metas []uint64, stride int, bit uint) int {
+func (n *nameDictionary) putKnown(dst []byte, metas []uint64, stride int, bit uint) int {
 	at := 0
 	for i := range dst {
 		number := nameNumber(metas[at], bit)
@@ -135,14 +157,16 @@ func (n *numbered) putKnown(dst []byte, metas []uint64, stride int, bit uint) in
 	return len(dst)
 }
 
-// search appends any text.
-func (n *numbered) search(dst []byte, number uint32, texts []string) []byte {
+// appendName appends the dictionary index of a name. If the name is not in the dictionary, it
+// appends the name itself, and adds it to the dictionary if there is room.
+func (n *nameDictionary) appendName(dst []byte, number uint32, texts []string) []byte {
 	if place := slices.Index(n.numbers[:n.n], number); place >= 0 {
 		return append(dst, byte(place))
 	}
 	if n.n < maxDictionary {
 		n.numbers[n.n] = number
-		if n.n++; number < uint32(len(n.places)) {
+		n.n++
+		if number < uint32(len(n.places)) {
 			n.places[number] = byte(n.n)
 		}
 	}

@@ -2,9 +2,15 @@ package protocol
 
 import "math"
 
-// Hand-written codecs of the queries of the four scenarios. Their struct tags are the definition:
-// TestWrittenOutCodecsAreThoseOfTheLayouts and the fuzz tests compare the two.
+// This file has the hand-written codecs of the most frequent queries: Snapshot, Period and Recent.
+// The wire tags of the structs define the encoding. TestWrittenOutCodecsAreThoseOfTheLayouts and
+// the fuzz tests check that these codecs agree with the tags.
+//
+// An encoder appends each field, and then tells a fieldWriter whether the field differs from its
+// default. finish removes the trailing defaults. A decoder calls next before each field, which
+// reports whether the field is present.
 
+// reset empties the view, and keeps the memory of its slices.
 func (v *View) reset() { *v = View{IDs: v.IDs[:0], ReportTypes: v.ReportTypes[:0]} }
 
 func (v *View) appendTo(dst []byte) []byte {
@@ -127,7 +133,10 @@ func (s *Snapshot) Decode(payload []byte) error {
 	s.View.reset()
 	s.Ranking = Ranking{}
 	s.Subjects, s.Topic = s.Subjects[:0], ""
-	s.Timestamp, s.Range, s.Where, s.Notices = Instant{}, Range{}, "", false
+	s.Timestamp = Instant{}
+	s.Range = Range{}
+	s.Where = ""
+	s.Notices = false
 	c := cursor{buf: payload, message: "Snapshot"}
 	f := c.fields(8)
 	if f.next(&c, "view") {

@@ -2,8 +2,9 @@ package protocol
 
 import "math"
 
-// The hand-written codec of ScreenResult, which has a value for every row and column. As with the
-// queries (hot_queries.go), tests compare it with the struct tags.
+// This file is the hand-written codec of ScreenResult, which is costly to encode because it has a
+// value for every row and column. It follows the conventions of hot_queries.go, and tests check
+// that it agrees with the wire tags.
 
 // AppendTo appends the message.
 func (s *ScreenResult) AppendTo(dst []byte) []byte {
@@ -24,6 +25,7 @@ func (s *ScreenResult) AppendTo(dst []byte) []byte {
 	w.wrote(dst, len(s.Columns) > 0)
 	dst = appendNotices(dst, &w, s.Notices)
 	if s.Unknown != 0 || len(s.Formats) > 0 {
+		// appendNotices omits an empty list, but the later fields need it as a placeholder.
 		if len(s.Notices) == 0 {
 			dst = appendArray(dst, 0)
 			w.wrote(dst, false)
@@ -36,9 +38,10 @@ func (s *ScreenResult) AppendTo(dst []byte) []byte {
 	return w.finish(dst)
 }
 
-// endsBeforeUnknown reports whether an encoded ScreenResult has only the fields that all clients
-// know, so that a gateway need not decode it.
-func endsBeforeUnknown(payload []byte) bool {
+// hasNoScreenDetails reports whether an encoded ScreenResult ends before its seventh field,
+// Unknown. Such a result needs no downgrade for any client, so a gateway does not have to decode
+// it.
+func hasNoScreenDetails(payload []byte) bool {
 	return len(payload) > 0 && payload[0] >= markFixArray && payload[0] <= markFixArray|6
 }
 
@@ -84,16 +87,19 @@ func (s *ScreenResult) decode(c *cursor) {
 	}
 }
 
-// screenRowFields names the fields of a ScreenRow in errors.
-var screenRowFields = [...]string{"rows.subject", "rows.name", "rows.status", "rows.listing_date", "rows.category", "rows.group"}
+// screenRowFields names the fields of a ScreenRow in error messages.
+var screenRowFields = [...]string{
+	"rows.subject", "rows.name", "rows.status", "rows.listing_date", "rows.category", "rows.group",
+}
 
-// texts returns the fields in their encoded order.
+// texts returns pointers to the row's fields, in the order in which they are encoded.
 func (s *ScreenRow) texts() [len(screenRowFields)]*string {
 	return [...]*string{&s.Subject, &s.Name, &s.Status, &s.ListingDate, &s.Category, &s.Group}
 }
 
 func (s *ScreenRow) appendTo(dst []byte) []byte {
 	texts := s.texts()
+	// Trailing empty fields are omitted.
 	n := len(texts)
 	for n > 0 && *texts[n-1] == "" {
 		n--

@@ -5,36 +5,42 @@ import (
 	"math"
 )
 
-// This file has the inner loops that encode reports, in portable form. hot_vectors_amd64.s has the
-// same loops in vector instructions.
+// This file has the portable versions of the inner loops that encode reports. hot_vectors_amd64.s
+// implements the same loops with vector instructions.
 
-// The vector loops work on whole groups, so they need room beyond their data.
+// The vector loops process whole groups of values, so they may access memory beyond the end of
+// their data.
 const (
-	spareBytes = 64 // of output
-	spareWords = 3  // of input
+	// spareBytes is the extra capacity that an output buffer needs.
+	spareBytes = 64
+	// spareWords is the number of extra words that an input needs.
+	spareWords = 3
 )
 
-// transposeRows copies the reports to columns that are apart rows from each other: their heads to
-// heads, and their values to values. It returns the number of reports.
-func (p *PackedReports) transposeRows(values []byte, heads []uint64, apart int) (rows int) {
+// transposeRows copies the reports from rows into columns: their heads to heads, and their encoded
+// values to values. In both outputs, each column begins columnLen rows after the previous column.
+// It returns the number of reports.
+func (p *PackedReports) transposeRows(values []byte, heads []uint64, columnLen int) (rows int) {
 	for from := 0; from < len(p.Words); from += p.Width {
-		words, at := p.Words[from:], rows
-		heads[rows], heads[rows+apart], heads[rows+2*apart] = words[0], words[1], words[2]
+		words := p.Words[from:]
+		at := rows
+		heads[rows], heads[rows+columnLen], heads[rows+2*columnLen] = words[0], words[1], words[2]
 		for _, offset := range p.Places {
 			word := uint64(MissingBits)
 			if offset > 0 {
 				word = words[offset]
 			}
 			binary.LittleEndian.PutUint64(values[8*at:], word)
-			at += apart
+			at += columnLen
 		}
 		rows++
 	}
 	return rows
 }
 
-// markEachMissing sets a bit for each encoded value that is missing, clears the others, and reports
-// whether it set any. There are 8 values for each byte of set.
+// markEachMissing fills the bitmap set with one bit for each encoded value, which is 1 if the value
+// is missing. It reports whether any value is missing. values must hold 8 values for each byte of
+// set.
 func markEachMissing(set, values []byte) (some bool) {
 	clear(set)
 	for i := range 8 * len(set) {
@@ -46,30 +52,52 @@ func markEachMissing(set, values []byte) (some bool) {
 	return some
 }
 
-// integerForm describes the integers that have one MessagePack marker.
+// integerForm describes a range of integers that msgpack encodes with the same marker, and
+// therefore with the same size. A run of such integers can be encoded without branches.
 type integerForm struct {
-	mask         uint64   // selects the integer in a word
-	above, below int64    // exclusive bounds
-	size         int      // in bytes, with the marker
-	shuffle      [16]byte // for two words, the source of each output byte; 0x80 = a marker
-	markers      [16]byte // the output for two zeros
+	// mask selects the bits of the integer in a word.
+	mask uint64
+	// above and below are the exclusive bounds of the range.
+	above, below int64
+	// size is the length of an encoded integer in bytes, including the marker.
+	size int
+	// shuffle tells the vector loop how to encode two words: it holds the index of the input byte
+	// for each output byte, or 0x80 where a marker belongs.
+	shuffle [16]byte
+	// markers holds the markers of two encoded integers, and zeros elsewhere.
+	markers [16]byte
 }
 
 var (
-	// recentDates are the times from 1970 to 2106.
-	recentDates = integerForm{math.MaxUint64, math.MaxUint16, math.MaxUint32 + 1, 5,
-		[16]byte{0x80, 3, 2, 1, 0, 0x80, 11, 10, 9, 8}, [16]byte{0: markUint32, 5: markUint32}}
-	// usualYears are the years from 256 on.
-	usualYears = integerForm{1<<HeadYearBits - 1, math.MaxUint8, math.MaxUint16 + 1, 3,
-		[16]byte{0x80, 1, 0, 0x80, 9, 8}, [16]byte{0: markUint16, 3: markUint16}}
+	// recentDates is the form of 32-bit integers, which covers the times from 1970 to 2106.
+	recentDates = integerForm{
+		mask:    math.MaxUint64,
+		above:   math.MaxUint16,
+		below:   math.MaxUint32 + 1,
+		size:    5,
+		shuffle: [16]byte{0x80, 3, 2, 1, 0, 0x80, 11, 10, 9, 8},
+		markers: [16]byte{0: markUint32, 5: markUint32},
+	}
+	// usualYears is the form of 16-bit integers, which covers the years from 256 on.
+	usualYears = integerForm{
+		mask:    1<<HeadYearBits - 1,
+		above:   math.MaxUint8,
+		below:   math.MaxUint16 + 1,
+		size:    3,
+		shuffle: [16]byte{0x80, 1, 0, 0x80, 9, 8},
+		markers: [16]byte{0: markUint16, 3: markUint16},
+	}
 )
 
 func (i *integerForm) fits(v int64) bool { return i.above < v && v < i.below }
 
-// putEach encodes up to n integers that are stride words apart, until one has another form, and
-// returns how many it encoded. It may overwrite spareBytes after them.
+// putEach encodes up to n integers, which lie stride words apart, into dst. It stops at the first
+// integer that does not fit the form, and returns the number that it encoded. It may overwrite up
+// to spareBytes bytes after them.
 func (i *integerForm) putEach(dst []byte, words []uint64, stride, n int) int {
 	form, at := *i, 0
+	// Each integer is written as one 8-byte word, with the marker in the top byte and the value
+	// directly below it.
 	marker, shift := uint64(form.markers[0])<<56, uint(64-8*form.size)&63
 	for row := range n {
 		v := words[row*stride] & form.mask

@@ -2,8 +2,11 @@
 
 package protocol
 
-func (p *PackedReports) transpose(values []byte, heads []uint64, apart int) (rows int) {
-	return p.transposeRows(values, heads, apart)
+// Only amd64 has vector versions of the loops in hot_vectors.go. Other architectures call the
+// portable versions.
+
+func (p *PackedReports) transpose(values []byte, heads []uint64, columnLen int) (rows int) {
+	return p.transposeRows(values, heads, columnLen)
 }
 
 func markMissing(set, values []byte) (some bool) { return markEachMissing(set, values) }

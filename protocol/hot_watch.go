@@ -2,14 +2,16 @@ package protocol
 
 import "math"
 
-// The hand-written codec of WatchEvent, of which a node sends one for each watch and tick. Tests
-// compare it with the struct tags.
+// This file is the hand-written codec of WatchEvent, which is frequent because a node sends an
+// event for each watch whenever its result changes. It follows the conventions of hot_queries.go,
+// and tests check that it agrees with the wire tags.
 
 // AppendTo appends the message.
 func (w *WatchEvent) AppendTo(dst []byte) []byte {
 	dst, f := beginFields(dst)
 	dst = appendUint(dst, uint64(w.Kind))
 	f.wrote(dst, w.Kind != 0)
+	// Data has its default if it is encoded as an empty array, which takes one byte.
 	empty := len(dst) + 1
 	dst = w.Data.AppendTo(dst)
 	f.wrote(dst, len(dst) > empty)
@@ -78,7 +80,8 @@ func (c *cursor) staleness() (s Staleness) {
 	return s
 }
 
-func bit(set bool) uint64 {
+// boolBit returns 1 for true and 0 for false.
+func boolBit(set bool) uint64 {
 	if set {
 		return 1
 	}
@@ -86,7 +89,8 @@ func bit(set bool) uint64 {
 }
 
 func (r *RowChange) appendTo(dst []byte) []byte {
-	is := bit(r.Entered) | bit(r.Left)<<1 | bit(r.Moved)<<2 | bit(r.Changed)<<3
+	// The four flags are encoded as the bits of one integer.
+	is := boolBit(r.Entered) | boolBit(r.Left)<<1 | boolBit(r.Moved)<<2 | boolBit(r.Changed)<<3
 	dst, f := beginFields(dst)
 	dst = append(dst, byte(is))
 	f.wrote(dst, is != 0)
@@ -105,7 +109,10 @@ func (r *RowChange) decode(c *cursor) {
 	f := c.fields(4)
 	if f.next(c, "changes.is") {
 		is := c.uint(1<<4 - 1)
-		r.Entered, r.Left, r.Moved, r.Changed = is&1 != 0, is&2 != 0, is&4 != 0, is&8 != 0
+		r.Entered = is&1 != 0
+		r.Left = is&2 != 0
+		r.Moved = is&4 != 0
+		r.Changed = is&8 != 0
 	}
 	if f.next(c, "changes.subject") {
 		r.Subject = c.str()

@@ -6,39 +6,50 @@ import (
 	"time"
 )
 
-// Limits of back-tests.
+// These are the limits of backtests.
 const (
-	MaxBacktestDates = 5_000   // of a back-test
-	MaxDates         = 1_000   // of a back-test, on a node without FeatureOptions
-	MaxLag           = 100_000 // days between a date and what is known of it, in either direction
+	// MaxBacktestDates is the maximum number of dates of a backtest.
+	MaxBacktestDates = 5_000
+	// MaxDates replaces MaxBacktestDates on a node without FeatureOptions.
+	MaxDates = 1_000
+	// MaxLag is the maximum of Backtest.Lag in either direction, in days.
+	MaxLag = 100_000
 )
 
 var backtestLayout = layoutOf[Backtest]()
 
-// Backtest asks a Screen at many dates. It is answered by a ScreenResult for each, in a reply of
-// its own, in the order of the dates. Each is that of the single screen.
+// Backtest runs a Screen at many dates. The node sends one response for each date, in the order of
+// the dates. Each response is the ScreenResult that the screen alone would return at that date.
 type Backtest struct {
-	Screen `wire:"screen"` // without At
-	Dates  []int64         `wire:"dates,max=MaxBacktestDates"` // At of each screen
-	Known  Knowledge       `wire:"known"`                      // required: looking ahead must be asked for
-	Lag    int             `wire:"lag"`                        // days, with KnownAtDate; negative = before the date
+	// Screen must leave At unset.
+	Screen `wire:"screen"`
+	// Dates holds the value of At for each run of the screen.
+	Dates []int64 `wire:"dates,max=MaxBacktestDates"`
+	// Known is required, so that a backtest looks ahead only on explicit request.
+	Known Knowledge `wire:"known"`
+	// Lag is the number of days that KnownAtDate adds to each date. It may be negative.
+	Lag int `wire:"lag"`
 }
 
-// Knowledge says what a back-test knows at each of its dates.
+// Knowledge selects which declarations a backtest sees at each of its dates.
 type Knowledge uint8
 
-// The kinds.
+// These are the values of Knowledge.
 const (
-	KnownUnsaid Knowledge = iota // a bad request
-	KnownByDay                   // what had been declared by KnownAt
-	KnownAtDate                  // what had been declared by the date, or Lag days later
-	KnownLatest                  // whatever is known now: it looks ahead
+	// KnownUnsaid means that no choice was made. A backtest rejects it.
+	KnownUnsaid Knowledge = iota
+	// KnownByDay sees what had been declared by Screen.KnownAt, at all dates.
+	KnownByDay
+	// KnownAtDate sees what had been declared by each date plus Lag days.
+	KnownAtDate
+	// KnownLatest sees everything that is known now, and therefore looks ahead.
+	KnownLatest
 )
 
-// Replies returns how many replies answer the back-test, unless one of them is an error.
+// Replies returns the number of responses to the backtest. An error ends the responses early.
 func (b *Backtest) Replies() int { return max(len(b.Dates), 1) }
 
-// Single returns the screen of a date.
+// Single returns the screen that the backtest runs at Dates[date].
 func (b *Backtest) Single(date int) Screen {
 	q := b.Screen
 	q.At = At(b.Dates[date])
@@ -51,7 +62,7 @@ func (b *Backtest) Single(date int) Screen {
 	return q
 }
 
-// SetKnowledge sets KnownAt of a single screen to what a back-test would know at its date.
+// SetKnowledge sets the screen's KnownAt to the limit that a backtest would use at the date s.At.
 func (s *Screen) SetKnowledge(known Knowledge, lag int) error {
 	switch {
 	case known == KnownAtDate && !s.At.Given:
@@ -59,12 +70,13 @@ func (s *Screen) SetKnowledge(known Knowledge, lag int) error {
 	case known == KnownAtDate:
 		s.KnownAt = At(s.At.Seconds + int64(lag)*SecondsPerDay)
 	case known == KnownLatest && s.At.Given:
-		s.KnownAt = At(MaxTime) // unlike an absent known_at, this gets no NoticeLookAhead
+		// An explicit limit, unlike an absent known_at, does not cause NoticeLookAhead.
+		s.KnownAt = At(MaxTime)
 	}
 	return nil
 }
 
-// ParseKnowledge reads "at", "at+30d", "at-1d" or "latest".
+// ParseKnowledge parses "latest", "at", or "at" with a lag in days, such as "at+30d" or "at-1d".
 func ParseKnowledge(text string) (known Knowledge, lag int, ok bool) {
 	if text == "latest" {
 		return KnownLatest, 0, true
@@ -73,12 +85,15 @@ func ParseKnowledge(text string) (known Knowledge, lag int, ok bool) {
 	if days == "" || !ok {
 		return KnownAtDate, 0, ok
 	}
-	signed, counted := strings.CutSuffix(days, "d")
+	signed, hasUnit := strings.CutSuffix(days, "d")
+	hasSign := days[0] == '+' || days[0] == '-'
 	lag, err := strconv.Atoi(signed)
-	return KnownAtDate, lag, (days[0] == '+' || days[0] == '-') && counted && err == nil && lag >= -MaxLag && lag <= MaxLag
+	inRange := lag >= -MaxLag && lag <= MaxLag
+	return KnownAtDate, lag, hasSign && hasUnit && err == nil && inRange
 }
 
-// backtestFeatures returns the features that a node needs for the dates and the lag of a back-test.
+// backtestFeatures returns the features that a node needs to accept the dates and the lag of a
+// backtest.
 func backtestFeatures(dates []int64, lag int) FeatureSet {
 	if len(dates) > MaxDates || lag < 0 {
 		return FeatureSetOf(FeatureOptions)
@@ -86,10 +101,10 @@ func backtestFeatures(dates []int64, lag int) FeatureSet {
 	return 0
 }
 
-// Every is the step between the dates of a back-test over a range.
+// Every is the interval between the dates of a backtest over a range of time.
 type Every uint8
 
-// The steps. Weeks end on Sunday.
+// These are the intervals. Weeks end on Sunday.
 const (
 	EveryDay Every = iota + 1
 	EveryWeek
@@ -98,19 +113,20 @@ const (
 
 var everyNames = []string{"", "day", "week", "month"}
 
-// String returns the name of a step.
+// String returns "day", "week" or "month".
 func (e Every) String() string { return nameOf(everyNames, e) }
 
-// ParseEvery returns the step of a name.
+// ParseEvery parses "day", "week" or "month".
 func ParseEvery(name string) (Every, error) {
-	return named[Every](everyNames, name, "day, week or month")
+	return parseName[Every](everyNames, name, "day, week or month")
 }
 
-// Ends returns the last second of each UTC day, week or month that ends between two times, both
-// inclusive. It fails if there is none, or more than MaxBacktestDates.
+// Ends returns the last second of each UTC day, week or month that ends in the range [from, to]. It
+// fails if there is no such second, or if there are more than MaxBacktestDates.
 func (e Every) Ends(from, to int64) ([]int64, error) {
 	if e < EveryDay || e > EveryMonth || from < MinTime || to > MaxTime {
-		return nil, Errorf(CodeBadRequest, "dates: expected a step of a day, a week or a month, within the years 1 to 9999")
+		return nil, Errorf(CodeBadRequest,
+			"dates: expected a step of a day, a week or a month, within the years 1 to 9999")
 	}
 	var ends []int64
 	for day := DayStart(from); day+SecondsPerDay-1 <= to; day += SecondsPerDay {

@@ -10,12 +10,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// FeatureEndUsers is the feature of HELLO for Only and EndUserRows of a Screen, and for EndUser and
-// MaxCursors of a Page.
+// FeatureEndUsers is the HELLO feature for Screen.Only, Screen.EndUserRows, Page.EndUser and
+// Page.MaxCursors. An end user is a customer of an application, who may run saved screens but must
+// not learn their definitions (docs/reference/end-users.md).
 const FeatureEndUsers = "end_users"
 
-// ForEndUser is the Detail of an error whose message reveals no definition, so that an end user may
-// read it.
+// ForEndUser is the Detail of an error that may be shown to an end user, because its message
+// reveals no definition.
 const ForEndUser = "end user"
 
 func endUserError(code Code, format string, args ...any) error {
@@ -24,13 +25,14 @@ func endUserError(code Code, format string, args ...any) error {
 	return err
 }
 
-// confine checks the request of an end user against the saved screen that it names, and returns the
-// request to run. It is part of resolving the screen, so a watch is checked again whenever its
-// definition changes.
-func confine(request Screen, t *Table, saved *Screen) (Screen, error) {
+// restrictToEndUser checks an end user's request against the saved screen that it names, and
+// returns the request to run. It is part of resolving the screen, so a watch is checked again
+// whenever the definition changes.
+func restrictToEndUser(request Screen, t *Table, saved *Screen) (Screen, error) {
 	if err := checkEndUserParams(request.Params, saved); err != nil {
 		return Screen{}, err
 	}
+	// An end user may sort only by the screen's columns.
 	request.Sort = slices.Clone(request.Sort)
 	for i, key := range request.Sort {
 		at := slices.IndexFunc(saved.Columns, func(c ScreenColumn) bool { return cmp.Or(c.As, c.Of) == key.Of })
@@ -38,14 +40,19 @@ func confine(request Screen, t *Table, saved *Screen) (Screen, error) {
 			return Screen{}, endUserError(CodeForbidden, "sort: %.80q is not a column of the screen", key.Of)
 		}
 		request.Sort[i].Of = sortKeyOf(t, saved.Columns[at])
-		if namesColumn(request.Sort[i].Of, saved.Columns[at+1:]) { // it would hide the formula that the column reads
+		// In a sort key, the name of a later column would hide the formula of that name, which this
+		// column reads.
+		if namesColumn(request.Sort[i].Of, saved.Columns[at+1:]) {
 			return Screen{}, endUserError(CodeBadRequest, "sort: column %.80q needs a plain name to be sorted by", key.Of)
 		}
 	}
 	if PageLimit(cmp.Or(request.Limit, saved.Limit), DefaultLimit, MaxLimit) > request.EndUserRows {
 		request.Limit = request.EndUserRows
 	}
-	if sorted := *saved; len(request.Sort) > 0 { // the user cannot know that only the saved sort uses a parameter
+	// Drop the parameters that only the saved sort uses. They would be rejected as unused, and the
+	// end user cannot know which they are.
+	if len(request.Sort) > 0 {
+		sorted := *saved
 		sorted.Sort = request.Sort
 		request.Params = Params(lex.MergeParams(string(request.Params), "", Expressions(&sorted)))
 	}
@@ -53,12 +60,14 @@ func confine(request Screen, t *Table, saved *Screen) (Screen, error) {
 	return request, nil
 }
 
-// sortKeyOf returns an expression with the values of a column. A name such as "P/E" must not be
-// parsed, since it would read other indicators.
+// sortKeyOf returns an expression that sorts by the values of a column. It uses the column's name
+// only if that is a plain identifier, because a name such as "P/E" would be parsed as an expression
+// that reads other indicators.
 func sortKeyOf(t *Table, c ScreenColumn) string {
 	var first lex.Token
 	name := cmp.Or(c.As, c.Of)
-	if tokens := lex.New(name); tokens.Next(&first) == nil && first.Kind == lex.Name && first.Text == name {
+	tokens := lex.New(name)
+	if tokens.Next(&first) == nil && first.Kind == lex.Name && first.Text == name {
 		return name
 	}
 	isID := slices.ContainsFunc(t.Indicators, func(in Indicator) bool { return in.ID == name && !in.Retired }) ||
@@ -69,7 +78,7 @@ func sortKeyOf(t *Table, c ScreenColumn) string {
 	return c.Of
 }
 
-// namesColumn reports whether an expression has the name of one of some columns.
+// namesColumn reports whether an expression uses the name of any of the given columns.
 func namesColumn(expression string, columns []ScreenColumn) bool {
 	var t lex.Token
 	for tokens := lex.New(expression); tokens.Next(&t) == nil && t.Kind != lex.End; {
@@ -80,8 +89,9 @@ func namesColumn(expression string, columns []ScreenColumn) bool {
 	return false
 }
 
-// checkEndUserParams rejects parameters that a screen lacks, or that would choose which subjects or
-// tags it reads. Both get the same message, which thus says nothing about the definition.
+// checkEndUserParams rejects parameters that the saved screen does not have, and parameters that
+// choose which subjects or tags it reads. Both cases get the same message, so that the error
+// reveals nothing about the definition.
 func checkEndUserParams(given Params, saved *Screen) error {
 	if given == "" {
 		return nil
@@ -99,7 +109,8 @@ func checkEndUserParams(given Params, saved *Screen) error {
 	fixed := lex.ParamsReaching([]string{syntax.OfName, "tag"}, expressions, columns)
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if !slices.Contains(used, name) || fixed[name] {
-			return endUserError(CodeForbidden, "params: %.80q is not a parameter that an end user may set in this screen", name)
+			return endUserError(CodeForbidden,
+				"params: %.80q is not a parameter that an end user may set in this screen", name)
 		}
 	}
 	return nil

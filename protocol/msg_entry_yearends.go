@@ -2,17 +2,21 @@ package protocol
 
 import "slices"
 
+// loggedDatedYearEnd is an extra bit of SubjectUpdate.Set that appears only in the log. It marks an
+// update whose fiscal year end applies from its effective day on.
+//
 // Release 0.1.0 applied a fiscal year end to all times, even in an update with an effective day.
-// Its log entries must keep that effect, or nodes of different versions would diverge. So in the
-// log, and only there, an update whose year end is dated has one more bit in its Set.
+// The log entries of that release, which lack this bit, must keep their effect, or nodes of
+// different versions would diverge.
 const loggedDatedYearEnd SubjectField = 1 << 7
 
+// datesYearEnd reports whether the update has an effective day and sets the fiscal year end.
 func (s *SubjectUpdate) datesYearEnd() bool {
 	return s.Effective.Given && s.Set&FieldFiscalYearEnd != 0
 }
 
-// DatedFields returns the attributes to which the effective day of an update applies: DatedFields,
-// or VersionedFields in a log entry of release 0.1.0.
+// DatedFields returns the attributes to which the effective day of an update applies. The result is
+// the constant DatedFields, except for a log entry of release 0.1.0, where it is VersionedFields.
 func (p *PutSubjects) DatedFields() SubjectField {
 	if p.UndatedYearEnds {
 		return VersionedFields
@@ -30,7 +34,8 @@ func (p *PutSubjects) DatesYearEnd() bool {
 	return false
 }
 
-// toLog returns the write as a log entry has it. It does not change p.
+// toLog returns the write in the form in which the log stores it, with loggedDatedYearEnd set. It
+// does not change p.
 func (p *PutSubjects) toLog() *PutSubjects {
 	if !p.DatesYearEnd() {
 		return p
@@ -45,7 +50,7 @@ func (p *PutSubjects) toLog() *PutSubjects {
 	return &logged
 }
 
-// fromLog reverses toLog.
+// fromLog reverses toLog. It sets UndatedYearEnds if the entry was written by release 0.1.0.
 func (p *PutSubjects) fromLog() {
 	for i := range p.Subjects {
 		if u := &p.Subjects[i]; u.datesYearEnd() {

@@ -1,6 +1,6 @@
 package protocol
 
-// MaxParts is the greatest number of parts of expressions that an Explanation has.
+// MaxParts is the maximum length of Explanation.Parts.
 const MaxParts = 1_000
 
 var (
@@ -8,11 +8,13 @@ var (
 	explanationLayout = layoutOfReply[Explanation]()
 )
 
-// Explain asks why a screen has a subject, or has not: what each part of its expressions is for
-// that subject. Offset, Limit and the limit of TopPer do not matter.
+// Explain asks why a screen includes or excludes a subject. The response gives the value of each
+// part of the screen's expressions for that subject. Offset, Limit and the limit of TopPer are
+// ignored.
 type Explain struct {
-	Screen  `wire:"screen"`
-	Subject string `wire:"subject"` // a key; an unknown one is ErrNotFound
+	Screen `wire:"screen"`
+	// Subject is the key of the subject. An unknown key fails with ErrNotFound.
+	Subject string `wire:"subject"`
 }
 
 // AppendTo appends the message.
@@ -21,38 +23,49 @@ func (e *Explain) AppendTo(dst []byte) []byte { return explainLayout.appendTo(ds
 // Decode reads the message.
 func (e *Explain) Decode(payload []byte) error { return explainLayout.decodeMessage(payload, e) }
 
-// Explanation answers an Explain.
+// Explanation is the response to Explain.
 type Explanation struct {
 	Applied uint64
 	Subject ScreenRow `wire:"subject"`
-	// Member: the subject belongs to the universe. Reported: it has a report which counts. Passes:
-	// it satisfies the condition. Without the first two there are no Parts, except with ExcludedBy.
-	Member   bool            `wire:"is"`
-	Reported bool            `wire:"+"`
-	Passes   bool            `wire:"+"`
-	Parts    []ExplainedPart `wire:"parts,max=MaxParts"`
-	// ExcludedBy is the option that removed the subject from the universe: ExcludedByFresh,
-	// ExcludedByAmong or "". Member is then false, and Parts are those of the option's condition.
+	// Member is true if the subject belongs to the universe.
+	Member bool `wire:"is"`
+	// Reported is true if the subject has a report that the screen sees.
+	Reported bool `wire:"+"`
+	// Passes is true if the subject satisfies the condition.
+	Passes bool `wire:"+"`
+	// Parts is empty unless Member and Reported are both true, or ExcludedBy is set.
+	Parts []ExplainedPart `wire:"parts,max=MaxParts"`
+	// ExcludedBy names the option that removed the subject from the universe, if any:
+	// ExcludedByFresh or ExcludedByAmong. Member is then false, and Parts explains the condition of
+	// that option.
 	ExcludedBy string `wire:"excluded_by,feature=options,requested"`
 }
 
-// The values of Explanation.ExcludedBy.
+// These are the values of Explanation.ExcludedBy.
 const (
 	ExcludedByFresh = "fresh"
 	ExcludedByAmong = "among"
 )
 
-// ExplainedPart is a part of an expression: an operator or function with what it is applied to, or
-// a name. The parts inside it follow it, with a greater Depth.
+// ExplainedPart is a node in the tree of an expression: a name, or an operator or function with its
+// arguments. In Explanation.Parts, each part is followed by the parts inside it, which have a
+// greater Depth.
 type ExplainedPart struct {
-	In     string       `wire:"in"`     // where its expression stands: "where", "sort key 1", `column "margin"`
-	Depth  int          `wire:"depth"`  // 0 = the whole expression
-	Column int          `wire:"column"` // of the expression's text, in characters from 1
-	Value  ScreenValues `wire:"value"`  // one, under the text of the part
-	Failed bool         `wire:"failed"` // a reason why the condition is not satisfied
+	// In identifies the expression within the screen, such as "where", "sort key 1" or `column
+	// "margin"`.
+	In string `wire:"in"`
+	// Depth is 0 for the whole expression.
+	Depth int `wire:"depth"`
+	// Column is the position of the part in the expression's text, in characters counted from 1.
+	Column int `wire:"column"`
+	// Value holds the part's single value. Its Name is the text of the part.
+	Value ScreenValues `wire:"value"`
+	// Failed is true if the part is a reason why the condition is not satisfied.
+	Failed bool `wire:"failed"`
 
-	// Of a name that a report gives a value: which report, and which declaration of it.
-	ReportDate  Instant `wire:"report_date"` // not given = there is none
+	// If the part is a name whose value comes from a report, these fields identify that report and
+	// its declaration. Otherwise ReportDate is not given.
+	ReportDate  Instant `wire:"report_date"`
 	DeclareDate Instant `wire:"declare_date"`
 	ReportType  string  `wire:"report_type"`
 }

@@ -8,31 +8,41 @@ import (
 	"unicode"
 )
 
-// Limits of feeds.
+// These are the limits of feeds.
 const (
-	MaxFeeds     = 256   // of a cluster
-	MaxCursorLen = 1_024 // bytes
+	// MaxFeeds is the maximum number of feeds in a cluster.
+	MaxFeeds = 256
+	// MaxCursorLen is the maximum length of a feed's cursor, in bytes.
+	MaxCursorLen = 1_024
 )
 
-// FeedWrite applies changes of a source and moves the cursor of its feed, all or none. Comparing
-// cursors makes delivery exactly-once and fences a second feeder. A write whose Cursor is Expected
-// and that has no changes only updates the status.
+// FeedWrite atomically applies changes from an external source and advances the cursor of their
+// feed. The cursor is the feed's position in the source.
+//
+// The write succeeds only if the stored cursor equals Expected. This applies each change exactly
+// once, and locks out a second feeder. A write without changes whose Cursor equals Expected only
+// updates the feed's status.
 type FeedWrite struct {
-	// Name is the feed. With "" only the changes are applied, and the other fields of the feed must
-	// be zero.
+	// Name is the name of the feed. If it is empty, the write only applies the changes, and the
+	// other fields that describe the feed must be zero.
 	Name string `wire:"name"`
-	// Expected must be the stored cursor, or "" for a new feed; otherwise the write fails with
-	// ErrCursorMismatch.
+	// Expected must equal the stored cursor, or be empty for a new feed. Otherwise the write fails
+	// with ErrCursorMismatch.
 	Expected string `wire:"expected"`
-	Cursor   string `wire:"cursor"` // the new one: text of 1 to MaxCursorLen bytes
-	// Put has the reports. Its Table is also that of the removals and of the feed, which every
-	// write must name; "" = the feed has only attributes. Its Origin is not used.
-	Put      Put             `wire:"put"`
-	Removals []Removal       `wire:"removals,max=MaxWriteRows"`
-	Subjects []SubjectUpdate `wire:"subjects,max=MaxWriteRows"` // applied first, in order
-	Source   string          `wire:"source"`                    // for people, without secrets; "" = unchanged
-	Status   FeedStatus      `wire:"status"`
-	// Drop deletes the record of the feed and keeps its data. Expected may then be "" for any
+	// Cursor is the new cursor, a text of 1 to MaxCursorLen bytes.
+	Cursor string `wire:"cursor"`
+	// Put holds the reports. Put.Table is also the table of the removals and of the feed, so every
+	// write must set it, unless the feed writes only attributes of subjects. Put.Origin is not
+	// used.
+	Put      Put       `wire:"put"`
+	Removals []Removal `wire:"removals,max=MaxWriteRows"`
+	// Subjects are applied in order, before the reports and the removals.
+	Subjects []SubjectUpdate `wire:"subjects,max=MaxWriteRows"`
+	// Source describes the source to people, and must not contain secrets. If it is empty, the
+	// stored description stays.
+	Source string     `wire:"source"`
+	Status FeedStatus `wire:"status"`
+	// Drop deletes the feed's record and keeps its data. With Drop, an empty Expected matches any
 	// cursor.
 	Drop   bool   `wire:"drop"`
 	Origin Origin `wire:",inline"`
@@ -44,23 +54,33 @@ func (f *FeedWrite) Op() Op { return OpFeed }
 // WriteOrigin returns f.Origin.
 func (f *FeedWrite) WriteOrigin() *Origin { return &f.Origin }
 
-// Remove adds the removal of a report after the reports that f.Put has so far.
+// Remove adds the removal of a report. The removal takes effect after the reports that are in f.Put
+// so far.
 func (f *FeedWrite) Remove(subject string, date int64, typ string, declared Instant) {
-	f.Removals = append(f.Removals, Removal{Subject: subject, ReportDate: date, Type: typ, DeclareDate: declared, After: len(f.Put.Reports)})
+	f.Removals = append(f.Removals, Removal{
+		Subject:     subject,
+		ReportDate:  date,
+		Type:        typ,
+		DeclareDate: declared,
+		After:       len(f.Put.Reports),
+	})
 }
 
-// Removal removes the report of an identity, if there is one.
+// Removal removes the report with the given subject, report date, type and declare date, if it
+// exists.
 type Removal struct {
-	Subject     string  `wire:"subject"`
-	ReportDate  int64   `wire:"report_date"`
-	Type        string  `wire:"type"` // "" = the table's default
+	Subject    string `wire:"subject"`
+	ReportDate int64  `wire:"report_date"`
+	// Type is empty for the table's default report type.
+	Type        string  `wire:"type"`
 	DeclareDate Instant `wire:"declare_date"`
-	After       int     `wire:"after"` // how many reports of the write precede it
+	// After is the number of the write's reports that are applied before this removal.
+	After int `wire:"after"`
 }
 
-// Cleared returns the update that removes the row which u has written, and keeps the subject and
-// its reports. It removes the dated version of u, or resets the attributes and kinds of tags that u
-// sets to the defaults of NewSubject.
+// Cleared returns the update that reverts s, for a source row that was deleted. The subject and its
+// reports remain. If s has an effective day, the result removes that dated version. Otherwise it
+// resets the attributes and the kinds of tags that s sets to the defaults of NewSubject.
 func (s *SubjectUpdate) Cleared() SubjectUpdate {
 	if s.Effective.Given {
 		return SubjectUpdate{Subject: Subject{Key: s.Key}, Effective: s.Effective}
@@ -76,44 +96,61 @@ func (s *SubjectUpdate) Cleared() SubjectUpdate {
 
 // FeedStatus is what a feeder reports with each write.
 type FeedStatus struct {
-	Error     string `wire:"error"`      // why the feed makes no progress; "" = the write is a success
-	LagMillis int64  `wire:"lag_millis"` // how far the feed is behind its source
-	SlotBytes int64  `wire:"slot_bytes"` // of log that the source retains for the feed
-	Interval  int64  `wire:"interval"`   // maximum seconds between two writes; 0 = DefaultFeedInterval
+	// Error says why the feed makes no progress. It is empty if the feed works.
+	Error string `wire:"error"`
+	// LagMillis is how far the feed is behind its source, in milliseconds.
+	LagMillis int64 `wire:"lag_millis"`
+	// SlotBytes is the size of the log that the source retains for the feed.
+	SlotBytes int64 `wire:"slot_bytes"`
+	// Interval is the maximum number of seconds between two writes. 0 means DefaultFeedInterval.
+	Interval int64 `wire:"interval"`
 }
 
-// Bounds of FeedStatus.Interval, in seconds.
+// These are the default and the maximum of FeedStatus.Interval, in seconds.
 const (
 	DefaultFeedInterval = 60
 	MaxFeedInterval     = 366 * SecondsPerDay
 )
 
-// Feed is the stored record of a feed. Its times are UTC seconds by the master's clock; 0 = never.
+// Feed is the stored record of a feed. Its times are Unix seconds by the master's clock, and 0
+// means never.
 type Feed struct {
-	Name        string `wire:"name"`
-	Table       string `wire:"table"` // "" = it has only attributes
-	Source      string `wire:"source"`
-	Cursor      string `wire:"cursor"`
-	Heartbeat   int64  `wire:"heartbeat"`    // of its last write
-	LastSuccess int64  `wire:"last_success"` // of its last write without an error
-	LastError   string `wire:"last_error"`   // stays after a success
+	Name string `wire:"name"`
+	// Table is empty if the feed writes only attributes of subjects.
+	Table  string `wire:"table"`
+	Source string `wire:"source"`
+	Cursor string `wire:"cursor"`
+	// Heartbeat is the time of the last write.
+	Heartbeat int64 `wire:"heartbeat"`
+	// LastSuccess is the time of the last write without an error.
+	LastSuccess int64 `wire:"last_success"`
+	// LastError is the last reported error. A later success does not clear it.
+	LastError   string `wire:"last_error"`
 	LastErrorAt int64  `wire:"last_error_at"`
-	Failing     bool   `wire:"failing"`    // its last write had an error
-	LagMillis   int64  `wire:"lag_millis"` // these three as in the FeedStatus of its last write
-	SlotBytes   int64  `wire:"slot_bytes"`
-	Interval    int64  `wire:"interval"`
+	// Failing is true if the last write reported an error.
+	Failing bool `wire:"failing"`
+	// LagMillis, SlotBytes and Interval are copied from the FeedStatus of the last write.
+	LagMillis int64 `wire:"lag_millis"`
+	SlotBytes int64 `wire:"slot_bytes"`
+	Interval  int64 `wire:"interval"`
 }
 
-// The states of a feed.
+// These are the states that Feed.State returns.
 const (
-	FeedOK       = "ok"
-	FeedFailing  = "failing"  // its feeder has reported an error
-	FeedSilent   = "silent"   // its feeder has missed three intervals
-	FeedLagging  = "lagging"  // its table is not known to have the recent changes of its source
-	FeedDegraded = "degraded" // it runs, but skips bad rows: its cursor is JSON with the key skipped_rows
+	FeedOK = "ok"
+	// FeedFailing means that the feeder has reported an error.
+	FeedFailing = "failing"
+	// FeedSilent means that the feeder has not written for three intervals.
+	FeedSilent = "silent"
+	// FeedLagging means that the table may lack recent changes of the source.
+	FeedLagging = "lagging"
+	// FeedDegraded means that the feed runs but skips invalid rows. Its cursor is then a JSON
+	// object with the key skipped_rows.
+	FeedDegraded = "degraded"
 )
 
-// Silent reports whether the feeder has missed three intervals and 30 s, at a time in UTC seconds.
+// Silent reports whether the last write is more than three intervals plus 30 seconds before now,
+// which is in Unix seconds.
 func (f *Feed) Silent(now int64) bool {
 	interval := f.Interval
 	if interval == 0 {
@@ -122,16 +159,17 @@ func (f *Feed) Silent(now int64) bool {
 	return now-f.Heartbeat > 3*interval+30
 }
 
-// CurrentAt returns the last time, in UTC seconds, at which the table is known to have had all
+// CurrentAt returns the last time, in Unix seconds, at which the table is known to have had all
 // changes of its source.
 func (f *Feed) CurrentAt() int64 { return f.Heartbeat - f.LagMillis/1000 }
 
-// Lagging reports whether CurrentAt is more than three intervals and 5 s before a time.
+// Lagging reports whether CurrentAt is more than three intervals plus 5 seconds before now.
 func (f *Feed) Lagging(now int64) bool {
 	return now-f.CurrentAt() > 3*cmp.Or(f.Interval, DefaultFeedInterval)+5
 }
 
-// State returns one of the states above. A feeder that stopped with an error is failing.
+// State returns FeedOK or another of the feed states. A feeder that stopped with an error counts as
+// failing, not as silent.
 func (f *Feed) State(now int64) string {
 	switch {
 	case f.Failing:
@@ -146,16 +184,19 @@ func (f *Feed) State(now int64) string {
 	return FeedOK
 }
 
-// FeedList is the response to FEEDS: all feeds, by name.
+// FeedList is the response to FEEDS. It lists all feeds, sorted by name.
 type FeedList struct {
 	Applied uint64
 	Feeds   []Feed `wire:"feeds,max=MaxFeeds"`
-	Now     int64  `wire:"now"` // UTC seconds by the node's clock, for Feed.State
-	// Delays has the verdict on every table. It is empty if the node lacks the feature.
+	// Now is the node's time in Unix seconds, to be passed to Feed.State.
+	Now int64 `wire:"now"`
+	// Delays tells for every table whether its data is delayed. It is empty if the node lacks
+	// FeatureCalendars.
 	Delays []TableDelay `wire:"delays,max=MaxTables,feature=calendars"`
 }
 
-// StoredCursor returns the cursor that an ErrCursorMismatch reports; "" = there is no such feed.
+// StoredCursor returns the stored cursor that an ErrCursorMismatch reports. The cursor is empty if
+// the feed does not exist. ok is false for any other error.
 func StoredCursor(err error) (cursor string, ok bool) {
 	if e, ok := errors.AsType[*Error](err); ok && e.Code == CodeCursorMismatch {
 		return e.Detail, true
@@ -163,7 +204,8 @@ func StoredCursor(err error) (cursor string, ok bool) {
 	return "", false
 }
 
-// FeedText makes any text valid as the error or source of a feed: one line of UTF-8, shortened.
+// FeedText converts any text into a valid error or source of a feed: one line of UTF-8 of at most
+// MaxTextLen bytes.
 func FeedText(text string) string {
 	text = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {

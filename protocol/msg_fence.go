@@ -1,19 +1,20 @@
 package protocol
 
-// FeatureFence is the feature of HELLO of nodes that accept a Fence.
+// FeatureFence is the HELLO feature of nodes that accept a Fence.
 const FeatureFence = "fence"
 
-// Fence makes a write depend on the cursor of a feed, as FeedWrite.Expected does. If the feed has
-// another cursor, the write fails with ErrCursorMismatch. The zero value is no condition.
+// Fence makes a write conditional on the cursor of a feed, as FeedWrite.Expected does. If the feed
+// has a different cursor, the write fails with ErrCursorMismatch. The zero value imposes no
+// condition.
 type Fence struct {
 	Feed   string `wire:"feed"`
 	Cursor string `wire:"cursor"`
 }
 
-// Given reports whether the fence is a condition.
+// Given reports whether the fence imposes a condition.
 func (f Fence) Given() bool { return f != Fence{} }
 
-// Fence returns the fence of a rename or of a change of the catalog.
+// Fence returns the fence of a Rename or a PutTables. Other writes have the zero Fence.
 func (w *Write) Fence() Fence {
 	switch {
 	case w.Rename != nil:

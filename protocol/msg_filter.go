@@ -1,6 +1,6 @@
 package protocol
 
-// FeatureFilters is the feature of HELLO for Filters and Select of a Screen.
+// FeatureFilters is the HELLO feature for Screen.Filters and Screen.Select.
 const FeatureFilters = "filters"
 
 // MaxFilters is the maximum number of filters of a request.
@@ -13,11 +13,11 @@ type ScreenFilter struct {
 	// Min and Max are the bounds of a number.
 	Min Optional[float64] `wire:"min"`
 	Max Optional[float64] `wire:"max"`
-	// From and To are the bounds of a date, as YYYY-MM-DD; "" = none.
+	// From and To are the bounds of a date, as YYYY-MM-DD. An empty bound is open.
 	From string `wire:"from"`
 	To   string `wire:"to"`
-	// In lists the texts that pass. A tag passes if one of its texts does.
+	// In lists the texts that pass. A column of tags passes if any of its texts is listed.
 	In []string `wire:"in,max=maxList"`
-	// Contains is a substring that a text must have, in upper or lower case.
+	// Contains is a substring that a text must contain, ignoring case.
 	Contains string `wire:"contains"`
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 )
 
-// FeatureFormulas is the feature of HELLO for Table.Formulas and Screens, Indicator.Format and Set,
-// and Screen.Saved.
+// FeatureFormulas is the HELLO feature for Table.Formulas, Table.Screens, Indicator.Format,
+// Indicator.Set and Screen.Saved.
 const FeatureFormulas = "formulas"
 
 // FeatureFreshFormulas is the feature of HELLO for Formula.Fresh.
@@ -20,22 +20,28 @@ const FeatureFreshFormulas = "fresh_formulas"
 const MaxFormulas = 1_024
 
 // Formula is a named expression that queries use like an indicator of its table
-// (docs/guides/formulas.md). A PutTables creates it, or replaces the one of its ID whole.
+// (docs/guides/formulas.md). A PutTables creates the formula, or replaces all fields of the formula
+// with the same ID.
 type Formula struct {
-	ID         string `wire:"id"` // shares a namespace with the ids and codes of the table's indicators
+	// ID shares one namespace with the IDs and codes of the table's indicators.
+	ID         string `wire:"id"`
 	Expression string `wire:"expression"`
 	Title      string `wire:"title"`
 	Unit       string `wire:"unit"`
-	Format     string `wire:"format"` // in the form of ParseFormat; "" = none
-	Topic      string `wire:"topic"`  // the universe of its functions across the universe; "" = all subjects
-	// Delete makes a PutTables delete the formula of the ID. Responses never have it.
+	// Format is an optional display format; see ParseFormat.
+	Format string `wire:"format"`
+	// Topic is the universe for the formula's functions of the universe, such as ranks. If it is
+	// empty, they cover all subjects.
+	Topic string `wire:"topic"`
+	// Delete makes a PutTables delete the formula with this ID. It is never set in a response.
 	Delete bool `wire:"delete"`
-	// Fresh narrows the universe as Screen.Fresh does, by a span such as "10d"; "" = any age.
+	// Fresh is a maximum age of reports, such as "10d", which narrows the universe as Screen.Fresh
+	// does. If it is empty, any age is accepted.
 	Fresh string `wire:"fresh,feature=fresh_formulas"`
 }
 
-// Check returns why the name or a text of the formula cannot be stored, or nil. It does not parse
-// the expression.
+// Check returns an error if the formula's ID or one of its texts cannot be stored. It does not
+// parse the expression.
 func (f *Formula) Check() error {
 	if f.Delete && *f != (Formula{ID: f.ID, Delete: true}) {
 		return Errorf(CodeBadRequest, "only the id may be set when deleting")
@@ -56,18 +62,28 @@ func (f *Formula) Check() error {
 			return Errorf(CodeBadRequest, "fresh: %v", err)
 		}
 	}
-	return cmp.Or(fieldError("expression", f.Expression, CheckText(lineBreaks.Replace(f.Expression))), checkDisplay(f.Title, f.Unit, f.Format))
+	return cmp.Or(
+		fieldError("expression", f.Expression, CheckText(lineBreaks.Replace(f.Expression))),
+		checkDisplay(f.Title, f.Unit, f.Format),
+	)
 }
 
-// lineBreaks replaces the control characters that an expression may contain.
+// lineBreaks replaces the control characters that an expression may contain with spaces, so that
+// CheckText accepts them.
 var lineBreaks = strings.NewReplacer("\n", " ", "\r", " ", "\t", " ")
 
+// checkDisplay validates the texts that describe a formula or an indicator to people.
 func checkDisplay(title, unit, format string) error {
 	_, err := ParseFormat(format)
-	return cmp.Or(fieldError("title", title, CheckText(title)), fieldError("unit", unit, CheckText(unit)), fieldError("format", format, err))
+	return cmp.Or(
+		fieldError("title", title, CheckText(title)),
+		fieldError("unit", unit, CheckText(unit)),
+		fieldError("format", format, err),
+	)
 }
 
-// fieldError returns a bad request that names a field and its value; nil stays nil.
+// fieldError wraps cause in a CodeBadRequest error that names a field and its value. It returns nil
+// if cause is nil.
 func fieldError(field, value string, cause error) error {
 	if cause == nil {
 		return nil
@@ -78,15 +94,16 @@ func fieldError(field, value string, cause error) error {
 // IndicatorField is a bit set of the texts that describe an indicator.
 type IndicatorField uint8
 
-// The texts that Indicator.Set can name.
+// These are the bits of Indicator.Set.
 const (
 	SetTitle IndicatorField = 1 << iota
 	SetUnit
 	SetFormat
 )
 
-// Describe gives the indicator the texts that by.Set names, and by.Format if that is not empty.
-// After an error the indicator is unchanged.
+// Describe copies the title, the unit and the format from by, as far as by.Set selects them. A
+// format that is not empty is copied even without SetFormat. After an error, the indicator is
+// unchanged.
 func (i *Indicator) Describe(by *Indicator) error {
 	if by.Set&^(SetTitle|SetUnit|SetFormat) != 0 {
 		return Errorf(CodeBadRequest, "indicator %q: set: unknown bits in %d", i.ID, by.Set)
@@ -108,7 +125,7 @@ func (i *Indicator) Describe(by *Indicator) error {
 	return nil
 }
 
-// Formula returns the table's formula of an id, or nil.
+// Formula returns the table's formula with the given ID, or nil.
 func (t *Table) Formula(id string) *Formula {
 	for i := range t.Formulas {
 		if t.Formulas[i].ID == id {
@@ -118,7 +135,7 @@ func (t *Table) Formula(id string) *Formula {
 	return nil
 }
 
-// Defines reports whether the table of a PutTables uses a field of FeatureFormulas.
+// Defines reports whether a table in a PutTables uses any field of FeatureFormulas.
 func (t *Table) Defines() bool {
 	return len(t.Formulas)+len(t.Screens) > 0 ||
 		slices.ContainsFunc(t.Indicators, func(in Indicator) bool { return in.Set != 0 || in.Format != "" })

@@ -5,14 +5,16 @@ var (
 	groupListLayout = layoutOfReply[GroupList]()
 )
 
-// Groups asks for figures of groups of subjects: one row for each group of those that satisfy the
-// condition of a screen. Columns and sort keys are functions of the group, such as median(pe) or
-// count(); without sort keys the groups come by name. TopPer is not allowed.
+// Groups requests aggregates over the subjects that satisfy the condition of a screen, with one row
+// for each group. The columns and the sort keys are aggregate functions, such as median(pe) or
+// count(). Without sort keys, the groups are sorted by name. TopPer is not allowed.
 type Groups struct {
 	Screen `wire:"screen"`
-	By     string `wire:"by"` // tag("industry") or an expression; a subject counts in the group of each of its tags
+	// By is the grouping, such as tag("industry") or another expression. A subject with several
+	// tags counts in the group of each tag.
+	By string `wire:"by"`
 
-	// Dates, if any, replace At. They, Known and Lag are as in a Backtest.
+	// Dates, if it is not empty, replaces At. Dates, Known and Lag mean the same as in a Backtest.
 	Dates []int64   `wire:"dates,max=MaxBacktestDates,feature=formulas"`
 	Known Knowledge `wire:"known,feature=formulas"`
 	Lag   int       `wire:"lag,feature=formulas"`
@@ -23,7 +25,7 @@ func (g *Groups) Backtest() Backtest {
 	return Backtest{Screen: g.Screen, Dates: g.Dates, Known: g.Known, Lag: g.Lag}
 }
 
-// NamesTables reports whether the screen or the grouping may name another table than Table.
+// NamesTables reports whether the screen or the grouping may refer to a table other than Table.
 func (g *Groups) NamesTables() bool { return g.Screen.NamesTables() || namesTable(g.By) }
 
 // AppendTo appends the message.
@@ -32,20 +34,29 @@ func (g *Groups) AppendTo(dst []byte) []byte { return groupsLayout.appendTo(dst,
 // Decode reads the message.
 func (g *Groups) Decode(payload []byte) error { return groupsLayout.decodeMessage(payload, g) }
 
-// GroupList answers Groups, row by row in the order that was asked for.
+// GroupList is the response to Groups. Its rows are in the requested order.
 type GroupList struct {
-	Applied   uint64
-	Total     int            `wire:"total"`     // subjects that satisfy the condition
-	Ungrouped int            `wire:"ungrouped"` // those of them that belong to no group
-	Universe  int            `wire:"universe"`  // subjects that have a report which counts
-	Groups    int            `wire:"groups"`    // before Offset and Limit
-	Names     []string       `wire:"names,max=MaxLimit"`
-	Columns   []ScreenValues `wire:"columns,max=MaxIndicators"`
-	Notices   []Notice       `wire:"notices,max=MaxNotices,feature=notices,requested"` // if requested
+	Applied uint64
+	// Total is the number of subjects that satisfy the condition.
+	Total int `wire:"total"`
+	// Ungrouped is the number of these subjects that belong to no group.
+	Ungrouped int `wire:"ungrouped"`
+	// Universe is the number of subjects that have a report which the screen sees.
+	Universe int `wire:"universe"`
+	// Groups is the number of groups before Offset and Limit are applied.
+	Groups int `wire:"groups"`
+	// Names holds the name of each row's group.
+	Names   []string       `wire:"names,max=MaxLimit"`
+	Columns []ScreenValues `wire:"columns,max=MaxIndicators"`
+	// Notices is set only if the request asks for notices.
+	Notices []Notice `wire:"notices,max=MaxNotices,feature=notices,requested"`
 
-	// A request with Dates has its results here instead; Date returns one of them.
-	Dates       []GroupDate    `wire:"dates,max=MaxBacktestDates,feature=formulas,requested"`
-	DateColumns []ScreenValues `wire:"date_columns,max=maxList,feature=formulas,requested"` // all columns of the first date, then of the next
+	// If the request has Dates, the results are in Dates and DateColumns instead of the fields
+	// above. The method Date returns the result at one date.
+	Dates []GroupDate `wire:"dates,max=MaxBacktestDates,feature=formulas,requested"`
+	// DateColumns holds all columns of the first date, then all columns of the second date, and so
+	// on.
+	DateColumns []ScreenValues `wire:"date_columns,max=maxList,feature=formulas,requested"`
 }
 
 // GroupDate is the result of Groups at one of its dates, without the columns.
@@ -61,15 +72,31 @@ type GroupDate struct {
 
 // Date returns the result at Dates[i]. It shares memory with g.
 func (g *GroupList) Date(i int) *GroupList {
-	d, n := &g.Dates[i], len(g.DateColumns)/len(g.Dates)
-	return &GroupList{Applied: g.Applied, Total: d.Total, Ungrouped: d.Ungrouped, Universe: d.Universe, Groups: d.Groups,
-		Names: d.Names, Columns: g.DateColumns[i*n : (i+1)*n : (i+1)*n], Notices: d.Notices}
+	d := &g.Dates[i]
+	n := len(g.DateColumns) / len(g.Dates)
+	return &GroupList{
+		Applied:   g.Applied,
+		Total:     d.Total,
+		Ungrouped: d.Ungrouped,
+		Universe:  d.Universe,
+		Groups:    d.Groups,
+		Names:     d.Names,
+		Columns:   g.DateColumns[i*n : (i+1)*n : (i+1)*n],
+		Notices:   d.Notices,
+	}
 }
 
-// AddDate appends the result at a date. g then shares memory with it.
+// AddDate appends l as the result at the date at. g then shares memory with l.
 func (g *GroupList) AddDate(at int64, l *GroupList) {
-	g.Dates = append(g.Dates, GroupDate{At: at, Total: l.Total, Ungrouped: l.Ungrouped, Universe: l.Universe, Groups: l.Groups,
-		Names: l.Names, Notices: l.Notices})
+	g.Dates = append(g.Dates, GroupDate{
+		At:        at,
+		Total:     l.Total,
+		Ungrouped: l.Ungrouped,
+		Universe:  l.Universe,
+		Groups:    l.Groups,
+		Names:     l.Names,
+		Notices:   l.Notices,
+	})
 	g.DateColumns = append(g.DateColumns, l.Columns...)
 }
 

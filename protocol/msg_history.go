@@ -1,32 +1,39 @@
 package protocol
 
-// DatedFields are the attributes of a subject that have versions by day. The others are the same at
-// any time.
+// DatedFields are the attributes of a subject that can change from a given day on. All other
+// attributes have one value for all times.
 const DatedFields = VersionedFields | FieldFiscalYearEnd
 
 // VersionedFields are the DatedFields of release 0.1.0.
 const VersionedFields = FieldName | FieldStatus | FieldCategory | FieldTopics | FieldTags
 
-// MaxVersions bounds the dated versions of one subject.
+// MaxVersions is the maximum number of dated versions of one subject.
 const MaxVersions = 1_024
 
-// SubjectVersion is what was made of a subject's attributes from a day on: of those that Set names,
-// the others continue.
+// SubjectVersion is a change of a subject's attributes that applies from a day on. It changes the
+// attributes that Set names, and the other attributes keep their earlier values.
 type SubjectVersion struct {
-	Subject   string       `wire:"subject"`   // its key, in the answer to ListSubjects
-	Effective Instant      `wire:"effective"` // the first second of that UTC day; not given = from the beginning
+	// Subject is the key of the subject. It is set in the response to ListSubjects.
+	Subject string `wire:"subject"`
+	// Effective is the first second of the UTC day from which the version applies. If it is not
+	// given, the version applies from the beginning.
+	Effective Instant      `wire:"effective"`
 	Set       SubjectField `wire:"set"`
 	Name      string       `wire:"name"`
 	Status    string       `wire:"status"`
 	Category  string       `wire:"category"`
-	Topics    []string     `wire:"topics,max=MaxTopics"` // all that there are
-	Tags      []Tag        `wire:"tags,max=MaxTags"`     // all of the kinds that it mentions; one without Text says that there is none
-	// FiscalYearEnd is the month, 1 to 12, in which the fiscal year ends; 0 = unspecified.
+	// Topics is the complete list of the subject's topics.
+	Topics []string `wire:"topics,max=MaxTopics"`
+	// Tags replaces all tags of the kinds that it mentions. A tag without Text means that the
+	// subject has no tag of that kind.
+	Tags []Tag `wire:"tags,max=MaxTags"`
+	// FiscalYearEnd is the month, 1 to 12, in which the fiscal year ends, or 0 if it is
+	// unspecified.
 	FiscalYearEnd uint8 `wire:"fiscal_year_end,feature=settings"`
 }
 
-// Shadowed answers a PutSubjects with Tell: the subjects of which it has set a value that does not
-// count today, since a dated version covers it.
+// Shadowed is the response to a PutSubjects with Tell. It lists the subjects for which the write
+// has set a value that has no effect today, because a dated version overrides it.
 type Shadowed struct {
 	Subjects []string `wire:"subjects,max=MaxWriteRows"`
 }

@@ -1,8 +1,8 @@
 package protocol
 
-// FeatureNotices is the feature of HELLO of nodes that accept the field Notices of requests.
-// Notices are advisory, so the SDK and gateways omit the field for a node without the feature, and
-// the result has none.
+// FeatureNotices is the HELLO feature of nodes that accept the field Notices in requests. Notices
+// are only advice, so the SDK and gateways omit the field for a node without the feature, and the
+// result then has no notices.
 const FeatureNotices = "notices"
 
 // MaxNotices is the maximum number of notices of a result.
@@ -11,58 +11,91 @@ const MaxNotices = 64
 // Notice reports that a result is valid but probably not what was meant
 // (docs/reference/notices.md).
 type Notice struct {
-	Code    string `wire:"code"`    // stable; later versions may add codes
-	Count   int    `wire:"count"`   // of the affected subjects, or of the omitted rows
-	Message string `wire:"message"` // one sentence with the remedy; it may quote names from the data
+	// Code identifies the kind of notice. Codes never change, but later versions may add codes.
+	Code string `wire:"code"`
+	// Count is the number of affected subjects, or of omitted rows.
+	Count int `wire:"count"`
+	// Message is one sentence that includes the remedy. It may quote names from the data.
+	Message string `wire:"message"`
 }
 
-// The codes of notices. A result has at most one notice of each.
+// These are the codes of notices. A result has at most one notice with each code.
 const (
-	NoticeMixedSpans        = "mixed_spans"         // flows over different numbers of months are compared
-	NoticeMixedTypes        = "mixed_types"         // reports of unrelated types are compared
-	NoticeLookAhead         = "look_ahead"          // reports were, or may have been, declared after the query's date
-	NoticeStale             = "stale"               // reports are old
-	NoticeAssumedFiscalYear = "assumed_fiscal_year" // fiscal years are assumed to end in December
-	NoticeTruncated         = "truncated"           // the limit All does not return all rows
-	NoticeOneStep           = "one_step"            // a window has only one step
-	NoticeOldWindow         = "old_window"          // a window ends long before the query's date
-	NoticeUnadjustedPrice   = "unadjusted_price"    // a price of a backtest moves as at a split
-	NoticeZeroPrice         = "zero_price"          // the prices of a subject in a backtest end with 0
-	NoticeFeedStopped       = "feed_stopped"        // a feed is failing or lagging, or its feeder is not running
-	NoticeNodeBehind        = "node_behind"         // the node may lack recent writes
-	NoticeUnknownSubjects   = "unknown_subjects"    // a query lists subjects that do not exist
-	NoticeIntraday          = "intraday"            // a window meets several report dates in one day
-	NoticeUnknownKey        = "unknown_key"         // a key of the function "of" names no subject
-	NoticeStaleUniverse     = "stale_universe"      // a function of the universe counts old reports
-	NoticeArbitraryCut      = "arbitrary_cut"       // the keys of subjects decide which of them a backtest holds
-	NoticeWarmUp            = "warm_up"             // the first periods of a backtest are empty for lack of history
-	NoticeYearToDate        = "year_to_date"        // year-to-date values of different periods are combined
-	NoticeSameDay           = "same_day"            // a time of day sees a report that may have been published later
-	NoticeMovedMidnight     = "moved_midnight"      // a midnight among times of day was read as a whole day
-	NoticeLateRanks         = "late_ranks"          // ranks inside a window lack reports that were declared late
-	NoticeMissingData       = "missing_data"        // most subjects lack the data for a condition or a sort key
-	NoticeDataLate          = "data_late"           // data that a calendar expects has not arrived
+	// NoticeMixedSpans means that flows over different numbers of months are compared.
+	NoticeMixedSpans = "mixed_spans"
+	// NoticeMixedTypes means that reports of unrelated types are compared.
+	NoticeMixedTypes = "mixed_types"
+	// NoticeLookAhead means that reports were, or may have been, declared after the query's date.
+	NoticeLookAhead = "look_ahead"
+	// NoticeStale means that the current reports of some subjects are old.
+	NoticeStale = "stale"
+	// NoticeAssumedFiscalYear means that fiscal years are assumed to end in December.
+	NoticeAssumedFiscalYear = "assumed_fiscal_year"
+	// NoticeTruncated means that the limit All did not return all rows.
+	NoticeTruncated = "truncated"
+	// NoticeOneStep means that a window has only one step.
+	NoticeOneStep = "one_step"
+	// NoticeOldWindow means that a window ends long before the query's date.
+	NoticeOldWindow = "old_window"
+	// NoticeUnadjustedPrice means that a price in a backtest jumps as it would at a split.
+	NoticeUnadjustedPrice = "unadjusted_price"
+	// NoticeZeroPrice means that the prices of a subject in a backtest end with 0.
+	NoticeZeroPrice = "zero_price"
+	// NoticeFeedStopped means that a feed is failing or lagging, or that its feeder is not running.
+	NoticeFeedStopped = "feed_stopped"
+	// NoticeNodeBehind means that the node may lack recent writes.
+	NoticeNodeBehind = "node_behind"
+	// NoticeUnknownSubjects means that a query lists subjects that do not exist.
+	NoticeUnknownSubjects = "unknown_subjects"
+	// NoticeIntraday means that a window contains several report dates within one day.
+	NoticeIntraday = "intraday"
+	// NoticeUnknownKey means that a key in the function of() names no subject.
+	NoticeUnknownKey = "unknown_key"
+	// NoticeStaleUniverse means that a function of the universe includes old reports.
+	NoticeStaleUniverse = "stale_universe"
+	// NoticeArbitraryCut means that subjects tie at the limit of a backtest, so their keys decide
+	// which are held.
+	NoticeArbitraryCut = "arbitrary_cut"
+	// NoticeWarmUp means that the first periods of a backtest are empty because the history is too
+	// short.
+	NoticeWarmUp = "warm_up"
+	// NoticeYearToDate means that year-to-date values of different periods are combined.
+	NoticeYearToDate = "year_to_date"
+	// NoticeSameDay means that a query at a time of day sees a report that may have been published
+	// later that day.
+	NoticeSameDay = "same_day"
+	// NoticeMovedMidnight means that a midnight among times of day was read as a whole day.
+	NoticeMovedMidnight = "moved_midnight"
+	// NoticeLateRanks means that ranks inside a window lack reports that were declared late.
+	NoticeLateRanks = "late_ranks"
+	// NoticeMissingData means that most subjects lack the data for a condition or a sort key.
+	NoticeMissingData = "missing_data"
+	// NoticeDataLate means that data which a calendar expects has not arrived.
+	NoticeDataLate = "data_late"
 )
 
-// WantsNotices reports whether a query requests notices. Only rankings can.
+// WantsNotices reports whether a query requests notices. Among the types of Query, only rankings
+// can do so.
 func WantsNotices(q Query) bool {
 	field := noticesField(q)
 	return field != nil && *field
 }
 
-// OmitNotices makes a request ask for no notices.
+// OmitNotices clears the field Notices of a request, if it has that field.
 func OmitNotices(m Message) {
 	if field := noticesField(m); field != nil {
 		*field = false
 	}
 }
 
-// noticesField returns the field of a request that asks for notices, or nil.
+// noticesField returns a pointer to the field Notices of a request, or nil if it has no such field.
 func noticesField(m Message) *bool {
 	switch m := m.(type) {
 	case *Snapshot:
 		return &m.Notices
-	case *Period, *Recent: // frequent; the last case is slower
+	case *Period, *Recent:
+		// These frequent requests have no such field. This case spares them the slower test for
+		// Screening.
 	case *SelectSnapshot:
 		return &m.Notices
 	case *SelectPeriod:

@@ -10,27 +10,33 @@ var (
 	pageResultLayout = layoutOfReply[PageResult]()
 )
 
-// Page requests a page of a result whose pages all show one applied index
-// (docs/guides/applications.md). The query's limit is the length of each page.
+// Page requests one page of a query's result. All pages show the data at the same applied index,
+// even if writes arrive in between (docs/guides/applications.md). The query's limit is the length
+// of each page.
 type Page struct {
-	Op     Op     `wire:"operation,feature=cursors"` // SCREEN, GROUPS, a ranking, SUBJECTS or VALUES
-	Query  []byte `wire:"query"`                     // the request of that operation, the same for all pages
-	Cursor string `wire:"cursor"`                    // Next of the previous page; "" = the first one
+	// Op is the operation of the query: SCREEN, GROUPS, SUBJECTS, VALUES or a ranking.
+	Op Op `wire:"operation,feature=cursors"`
+	// Query is the encoded request of that operation. It must be the same for all pages.
+	Query []byte `wire:"query"`
+	// Cursor is PageResult.Next of the previous page, or empty for the first page.
+	Cursor string `wire:"cursor"`
 
-	// EndUser owns the cursor, among the end users of the request's user; "" = that user does.
+	// EndUser names the end user who owns the cursor. The name is scoped to the user who sends the
+	// request. If it is empty, that user owns the cursor.
 	EndUser string `wire:"end_user,feature=end_users"`
-	// MaxCursors is how many cursors the node keeps for EndUser; 0 = 1.
+	// MaxCursors is the number of cursors that the node keeps for EndUser. 0 means 1.
 	MaxCursors int `wire:"max_cursors,feature=end_users"`
 }
 
-// Open decodes the query from a copy, and returns an error if it has no pages.
+// Open decodes a copy of the query. It returns an error if the operation does not support pages.
 func (p *Page) Open() (Message, error) {
 	switch p.Op {
 	case OpScreen, OpGroups, OpSnapshot, OpSelectSnapshot, OpSelectPeriod, OpSubjects, OpValues:
 		m := p.Op.Operation().Request()
 		return m, m.Decode(bytes.Clone(p.Query))
 	}
-	return nil, Errorf(CodeBadRequest, "cursor: %s has no pages; screens, groups, rankings, subjects and values have", p.Op)
+	return nil, Errorf(CodeBadRequest,
+		"cursor: %s has no pages; screens, groups, rankings, subjects and values have", p.Op)
 }
 
 // AppendTo appends the message.
@@ -42,10 +48,12 @@ func (p *Page) Decode(payload []byte) error { return pageLayout.decodeMessage(pa
 // PageResult is the response to Page.
 type PageResult struct {
 	Applied uint64
-	Result  []byte `wire:"result"` // the response of the query's operation
-	Next    string `wire:"next"`   // "" = this page is the last
-	// Op is OpScreen if Result is a ScreenResult, whose fields depend on the client's features.
-	// Otherwise it is 0.
+	// Result is the encoded response of the query's operation.
+	Result []byte `wire:"result"`
+	// Next is the cursor of the next page, or empty if this page is the last.
+	Next string `wire:"next"`
+	// Op is OpScreen if Result is a ScreenResult, and otherwise 0. It tells a gateway that Result
+	// may need a downgrade for the client.
 	Op Op `wire:"operation,feature=screen_details"`
 }
 
@@ -55,8 +63,9 @@ func (p *PageResult) AppendTo(dst []byte) []byte { return pageResultLayout.appen
 // Decode reads the message, which owns what it holds.
 func (p *PageResult) Decode(payload []byte) error { return pageResultLayout.decodeMessage(payload, p) }
 
-// unpaged returns the query of a Page, and any other message as it is.
-func unpaged(m Message) Message {
+// unwrapPage returns the query inside a Page. It returns any other message, or a Page with an
+// invalid query, unchanged.
+func unwrapPage(m Message) Message {
 	if p, ok := m.(*Page); ok {
 		if query, err := p.Open(); err == nil {
 			return query

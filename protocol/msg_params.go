@@ -13,13 +13,15 @@ import (
 // FeatureParams is the feature of HELLO for Screen.Params and Screen.Permitted.
 const FeatureParams = "params"
 
-// Params are the values of the parameters ($name) of a screen's expressions, as a JSON object; "" =
-// none. A value is a number, a text, a boolean, null, a day as {"date": "2023-12-31"}, or a list.
-// It is never parsed as an expression. Build the object with NewParams, not by joining strings.
+// Params holds the values of the parameters ($name) in a screen's expressions, as a JSON object.
+// The empty string means no parameters.
+//
+// A value is a number, a text, a boolean, null, a day such as {"date": "2023-12-31"}, or a list.
+// Values are never parsed as expressions. Build the object with NewParams, not by joining strings.
 type Params string
 
-// NewParams returns parameters from numbers, strings, booleans, nil, times and slices of one of
-// them. A time.Time stands for its UTC day.
+// NewParams encodes parameters. Each value is a number, a string, a boolean, nil, a time.Time, or a
+// slice of one of these types. A time.Time stands for its day in UTC.
 func NewParams(values map[string]any) (Params, error) {
 	if len(values) == 0 {
 		return "", nil
@@ -35,6 +37,7 @@ func NewParams(values map[string]any) (Params, error) {
 	return Params(text), nil
 }
 
+// paramValue converts a Go value into the form that json.Marshal encodes as a parameter.
 func paramValue(v any) any {
 	switch v := v.(type) {
 	case time.Time:
@@ -46,40 +49,45 @@ func paramValue(v any) any {
 	if list.Kind() != reflect.Slice {
 		return v
 	}
-	items := make([]any, list.Len()) // a nil slice is an empty list
+	// A nil slice becomes an empty list instead of null.
+	items := make([]any, list.Len())
 	for i := range items {
 		items[i] = paramValue(list.Index(i).Interface())
 	}
 	return items
 }
 
-// MarshalJSON returns the object.
+// MarshalJSON returns the JSON object, or null if there are no parameters.
 func (p Params) MarshalJSON() ([]byte, error) { return []byte(cmp.Or(p, "null")), nil }
 
-// UnmarshalJSON keeps the object without its white space. A node checks the values.
+// UnmarshalJSON stores the object without its white space. It leaves the validation of the values
+// to the node.
 func (p *Params) UnmarshalJSON(text []byte) error {
 	var compact bytes.Buffer
 	err := json.Compact(&compact, text)
-	if *p = Params(compact.String()); *p == "null" || *p == "{}" {
+	*p = Params(compact.String())
+	if *p == "null" || *p == "{}" {
 		*p = ""
 	}
 	return err
 }
 
-// withDefaults sets the parameters of a screen: those that are given, and else its own.
-func (s *Screen) withDefaults(given Params) {
+// overrideParams merges the given parameters into s.Params. The screen's own values serve as
+// defaults.
+func (s *Screen) overrideParams(given Params) {
 	s.Params = Params(lex.MergeParams(string(s.Params), string(given), Expressions(s)))
 }
 
-// Expressions returns all expressions of a screen, of a request that embeds one, or of a ranking.
-// Some may be empty.
+// Expressions returns all expressions of a screen, of a request that embeds a screen, or of a
+// ranking. Some of the returned strings may be empty.
 func Expressions(request Message) (all []string) {
 	if q, ok := request.(Query); ok && Condition(q) != "" {
 		return []string{Condition(q)}
 	}
 	if m, ok := request.(Screening); ok {
 		q := m.Question()
-		all = append(make([]string, 0, 4+len(q.Sort)+len(q.Columns)), q.Where, q.Among, q.TopPer.By)
+		all = make([]string, 0, 4+len(q.Sort)+len(q.Columns))
+		all = append(all, q.Where, q.Among, q.TopPer.By)
 		for _, key := range q.Sort {
 			all = append(all, key.Of)
 		}
@@ -96,11 +104,12 @@ func Expressions(request Message) (all []string) {
 	return all
 }
 
-// Only returns a list for the Subjects of a read that selects exactly these keys, and so none if
-// there are none. A plain empty list means all subjects in a screen.
+// Only returns a value for the field Subjects that selects exactly the given keys. Use it for a
+// list that may be empty, because a screen reads an empty list as all subjects.
 func Only(keys []string) []string {
 	if len(keys) == 0 {
-		return []string{""} // no subject has this key
+		// No subject has the empty key, so this list selects nothing.
+		return []string{""}
 	}
 	return keys
 }

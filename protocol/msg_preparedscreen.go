@@ -1,52 +1,61 @@
 package protocol
 
-// MaxConstants is the greatest number of constants that an execution of a screen replaces.
+// MaxConstants is the maximum length of ScreenChange.Numbers, and of ScreenChange.Texts.
 const MaxConstants = 1 << 14
 
 var executeScreenLayout = layoutOf[ExecuteScreen]()
 
-// ExecuteScreen asks a prepared screen again. With dates it is a back-test, and is answered as a
-// Backtest is.
+// ExecuteScreen runs a prepared screen. With Dates it is a backtest, and gets the same responses as
+// a Backtest.
 type ExecuteScreen struct {
 	Handle       uint64 `wire:"handle"`
 	ScreenChange `wire:",inline"`
 }
 
-// ScreenChange is how an execution differs from the screen that was prepared. What is not given is
-// as prepared, so the zero value changes nothing.
+// ScreenChange describes how an execution differs from the prepared screen. Whatever is not given
+// stays as it was prepared, so the zero value changes nothing.
 //
-// Numbers and Texts replace the literals of the expressions, in the order in which these stand: in
-// the condition, then in the sort keys, then in the columns, then in Among. Those behind their
-// ends, Missing and "" stay as prepared. What is part of a function (8q, the decimals of round, the
-// kind of a tag) is no literal.
+// Numbers and Texts replace the literals of the expressions in their order of appearance: first in
+// the condition, then in the sort keys, the columns, and Among. A literal keeps its prepared value
+// if its element is Missing or "", or if the list is too short. Arguments that are part of a
+// function, such as the span 8q, the decimals of round or the kind of a tag, do not count as
+// literals.
 type ScreenChange struct {
-	Numbers []float64     `wire:"numbers,max=MaxConstants"` // 10% is 0.1; a date is its days since 1970-01-01
-	Texts   []string      `wire:"texts,max=MaxConstants"`
-	At      Instant       `wire:"at"`
-	KnownAt Instant       `wire:"known_at"`
-	Whose   Universe      `wire:"universe_at"`
-	Offset  Optional[int] `wire:"offset"`
-	Limit   Optional[int] `wire:"limit"`
-	Dates   []int64       `wire:"dates,max=MaxBacktestDates"` // of a back-test, in place of At
-	Known   Knowledge     `wire:"known"`                      // with Dates, as in Backtest
-	Lag     int           `wire:"lag"`
-	Params  Params        `wire:"params,feature=params"` // the others stay as prepared
+	// In Numbers, 10% is 0.1, and a date is its number of days since 1970-01-01.
+	Numbers []float64 `wire:"numbers,max=MaxConstants"`
+	Texts   []string  `wire:"texts,max=MaxConstants"`
+	At      Instant   `wire:"at"`
+	KnownAt Instant   `wire:"known_at"`
+	// Whose selects the day whose attributes of subjects apply.
+	Whose  Universe      `wire:"universe_at"`
+	Offset Optional[int] `wire:"offset"`
+	Limit  Optional[int] `wire:"limit"`
+	// Dates replaces At, and makes the execution a backtest.
+	Dates []int64 `wire:"dates,max=MaxBacktestDates"`
+	// Known and Lag apply with Dates, as in a Backtest.
+	Known Knowledge `wire:"known"`
+	Lag   int       `wire:"lag"`
+	// Params replaces the parameters that it names. The other parameters stay as prepared.
+	Params Params `wire:"params,feature=params"`
 }
 
-// Universe says whose attributes of subjects, topics and tags count in an execution.
+// Universe selects the day whose attributes, topics and tags of subjects an execution uses.
 type Universe uint8
 
-// The kinds.
+// These are the values of Universe.
 const (
+	// UniverseAsPrepared keeps the choice of the prepared screen.
 	UniverseAsPrepared Universe = iota
-	UniverseOfDay               // those of the day of At
+	// UniverseOfDay uses the day of At.
+	UniverseOfDay
+	// UniverseOfToday uses today.
 	UniverseOfToday
 )
 
-// Replies returns how many replies answer the execution, unless one of them is an error.
+// Replies returns the number of responses to the execution. An error ends the responses early.
 func (s *ScreenChange) Replies() int { return max(len(s.Dates), 1) }
 
-// Screen returns a screen with the change, but for its constants.
+// Screen returns q with the change applied, except for Numbers and Texts.
 func (s *ScreenChange) Screen(q Screen) Screen {
 	if s.At.Given {
 		q.At = s.At
@@ -58,13 +67,15 @@ func (s *ScreenChange) Screen(q Screen) Screen {
 		q.Today = s.Whose == UniverseOfToday
 	}
 	if s.Params != "" {
-		q.withDefaults(s.Params)
+		q.overrideParams(s.Params)
 	}
-	q.Offset, q.Limit = s.Offset.Or(q.Offset), s.Limit.Or(q.Limit)
+	q.Offset = s.Offset.Or(q.Offset)
+	q.Limit = s.Limit.Or(q.Limit)
 	return q
 }
 
-// Backtest returns a screen at the dates of the change, but for its constants.
+// Backtest returns the backtest of q at the dates of the change. Like Screen, it does not apply
+// Numbers and Texts.
 func (s *ScreenChange) Backtest(q Screen) Backtest {
 	b := Backtest{Screen: s.Screen(q), Dates: s.Dates, Known: s.Known, Lag: s.Lag}
 	b.At = s.At

@@ -1,6 +1,6 @@
 package protocol
 
-// FeatureCancel is the feature of ABORT, QUERIES and CANCEL.
+// FeatureCancel is the HELLO feature for the operations ABORT, QUERIES and CANCEL.
 const FeatureCancel = "cancel"
 
 var (
@@ -9,10 +9,11 @@ var (
 	longQueriesLayout = layoutOfReply[LongQueries]()
 )
 
-// Abort says that the client no longer waits for a read of the same connection. The read still gets
-// a response. Its ID must not be used again on that connection; an unknown one is not an error.
+// Abort tells the node that the client no longer waits for a read on the same connection. The read
+// still gets a response. The client must not use the read's ID again on that connection.
 type Abort struct {
-	ID uint64 `wire:"id,feature=cancel"` // of the request
+	// ID is the request ID of the read. An unknown ID is not an error.
+	ID uint64 `wire:"id,feature=cancel"`
 }
 
 // AppendTo appends the message.
@@ -21,9 +22,11 @@ func (a *Abort) AppendTo(dst []byte) []byte { return abortLayout.appendTo(dst, a
 // Decode reads the message.
 func (a *Abort) Decode(payload []byte) error { return abortLayout.decodeMessage(payload, a) }
 
-// Cancel ends a long query of any user. The response lists it, or is empty if it is not running.
+// Cancel stops a long query of any user. The response lists that query, or is empty if the query is
+// not running.
 type Cancel struct {
-	ID string `wire:"id,feature=cancel"` // of a LongQuery
+	// ID is the ID of a LongQuery.
+	ID string `wire:"id,feature=cancel"`
 }
 
 // AppendTo appends the message.
@@ -32,24 +35,34 @@ func (c *Cancel) AppendTo(dst []byte) []byte { return cancelLayout.appendTo(dst,
 // Decode reads the message, which borrows from the payload.
 func (c *Cancel) Decode(payload []byte) error { return cancelLayout.decodeMessage(payload, c) }
 
-// LongQueries is the response of QUERIES and CANCEL, oldest first.
+// LongQueries is the response to QUERIES and CANCEL. It lists the oldest query first.
 type LongQueries struct {
-	Applied uint64      // from the header of the response
+	// Applied comes from the header of the response.
+	Applied uint64
 	Queries []LongQuery `wire:"queries,max=MaxRequests"`
 }
 
-// LongQuery is a query in progress that takes turns with other long ones.
+// LongQuery describes a query in progress that has run long enough to take turns with other long
+// queries.
 type LongQuery struct {
-	ID        string `wire:"id"`
-	Node      string `wire:"node"`      // host:port
-	Operation string `wire:"operation"` // SHARD for a part of another node's query
+	ID string `wire:"id"`
+	// Node is the address of the node that runs the query, as host:port.
+	Node string `wire:"node"`
+	// Operation is the name of the operation. It is SHARD for a part of another node's query.
+	Operation string `wire:"operation"`
 	Table     string `wire:"table"`
-	Query     string `wire:"query"`   // a summary for people
-	User      string `wire:"user"`    // "" = not known
-	Client    string `wire:"client"`  // host:port; "" = not known
-	Age       uint64 `wire:"age"`     // microseconds
-	Bytes     uint64 `wire:"bytes"`   // of working memory; 0 without a memory limit
-	Waiting   bool   `wire:"waiting"` // for its turn or for another node
+	// Query is a summary of the request for people.
+	Query string `wire:"query"`
+	// User is empty if the user is not known.
+	User string `wire:"user"`
+	// Client is the client's address as host:port, or empty if it is not known.
+	Client string `wire:"client"`
+	// Age is the time since the query began, in microseconds.
+	Age uint64 `wire:"age"`
+	// Bytes is the size of the query's working memory. It is 0 if the node has no memory limit.
+	Bytes uint64 `wire:"bytes"`
+	// Waiting is true while the query waits for its turn or for another node.
+	Waiting bool `wire:"waiting"`
 }
 
 // AppendTo appends the message.

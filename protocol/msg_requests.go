@@ -1,26 +1,39 @@
 package protocol
 
-// MaxRequests is how many requests REQUESTS may answer.
+// MaxRequests is the maximum length of a RequestList.
 const MaxRequests = 1_024
 
-// RequestList answers REQUESTS: requests that took long or had a large reply, the newest first.
+// RequestList is the response to REQUESTS. It lists the requests that were slow or had a large
+// response, newest first.
 type RequestList struct {
 	Requests []NotedRequest `wire:"requests,max=MaxRequests"`
 }
 
-// NotedRequest is a request that took long or had a large reply. Requests of one user that ask the
-// same are one: Took and Reply are the greatest of them, the rest is that of the newest.
+// NotedRequest describes a request that was slow or had a large response. Identical requests of one
+// user are merged into one entry. Took and Reply are then the maximums, and the other fields
+// describe the newest request.
 type NotedRequest struct {
-	Node      string `wire:"node"`     // host:port of the node that noted it, or "gateway"
-	Protocol  string `wire:"protocol"` // "native" or "http"
+	// Node is the address of the node that recorded the request, as host:port, or "gateway".
+	Node string `wire:"node"`
+	// Protocol is "native" or "http".
+	Protocol  string `wire:"protocol"`
 	Operation string `wire:"operation"`
-	Table     string `wire:"table"`  // that it names
-	Query     string `wire:"query"`  // what it asked, in words
-	User      string `wire:"user"`   // who asked; "" = the node has no users
-	Client    string `wire:"client"` // host:port
-	Code      string `wire:"code"`   // how it ended
-	Last      int64  `wire:"last"`   // UTC milliseconds of its end
-	Times     uint64 `wire:"times"`
-	Took      uint64 `wire:"took"`  // microseconds
-	Reply     uint64 `wire:"reply"` // bytes
+	// Table is the table that the request names.
+	Table string `wire:"table"`
+	// Query is a summary of the request for people.
+	Query string `wire:"query"`
+	// User is the user who sent the request. It is empty if the node has no users.
+	User string `wire:"user"`
+	// Client is the client's address, as host:port.
+	Client string `wire:"client"`
+	// Code is the outcome of the request.
+	Code string `wire:"code"`
+	// Last is the time at which the request ended, in Unix milliseconds.
+	Last int64 `wire:"last"`
+	// Times is the number of requests that this entry stands for.
+	Times uint64 `wire:"times"`
+	// Took is the duration of the request, in microseconds.
+	Took uint64 `wire:"took"`
+	// Reply is the size of the response, in bytes.
+	Reply uint64 `wire:"reply"`
 }

@@ -9,7 +9,7 @@ const FeatureZeroIsLoss = "zero_is_loss"
 // Performance.Days.
 const FeatureWeights = "weights"
 
-// Limits and defaults of Returns.
+// These are the defaults and the maximums of Returns.Quantiles and Returns.Delay.
 const (
 	DefaultQuantiles = 5
 	MaxQuantiles     = 100
@@ -22,29 +22,40 @@ var (
 	performanceLayout = layoutOfReply[Performance]()
 )
 
-// Returns asks what a screen would have earned: the result of each date is held until the next
-// date. docs/reference/queries.md#backtests has the rules.
+// Returns requests the returns of a portfolio that follows a screen: the subjects that the screen
+// selects at each date are held until the next date. docs/reference/queries.md#backtests has the
+// rules.
 type Returns struct {
-	Backtest  `wire:"backtest"` // with at least two dates, on ascending days
-	Price     string            `wire:"price"`     // TABLE.INDICATOR, or an indicator of the screen's table
-	Benchmark string            `wire:"benchmark"` // a subject with prices; "" = none
-	Quantiles int               `wire:"quantiles"` // of the first sort key; 0 = DefaultQuantiles, if that key is a number
-	Cost      float64           `wire:"cost"`      // of each purchase and sale, as a fraction of its value
-	// Delay is the number of the trading day after each date on which trades happen; 0 is the last
-	// one up to the date. Not given = DefaultDelay.
+	// Backtest must have at least two dates, on ascending days.
+	Backtest `wire:"backtest"`
+	// Price names the indicator that holds the prices: TABLE.INDICATOR, or an indicator of the
+	// screen's table.
+	Price string `wire:"price"`
+	// Benchmark is the key of an optional subject whose prices the portfolio is compared with.
+	Benchmark string `wire:"benchmark"`
+	// Quantiles is the number of quantiles into which the first sort key divides the subjects. 0
+	// means DefaultQuantiles if that key is a number.
+	Quantiles int `wire:"quantiles"`
+	// Cost is the cost of each purchase and sale, as a fraction of its value.
+	Cost float64 `wire:"cost"`
+	// Delay is the number of trading days between each date and its trades. 0 trades on the last
+	// trading day up to the date. The default is DefaultDelay.
 	Delay Optional[int] `wire:"delay"`
-	// AllHoldings requests every holding, and not only those that lacked a price.
+	// AllHoldings requests every holding. By default, the response lists only the holdings that
+	// lacked a price.
 	AllHoldings bool `wire:"all_holdings"`
-	// ZeroIsLoss makes a holding whose prices end with 0 a total loss. Otherwise 0 is no price,
-	// because some sources write it for a suspension.
+	// ZeroIsLoss treats a holding whose prices end with 0 as a total loss. By default, 0 counts as
+	// a missing price, because some sources write it during a suspension.
 	ZeroIsLoss bool `wire:"zero_is_loss,feature=zero_is_loss"`
-	// Weight is an expression to which the weights of the holdings are proportional; "" = equal.
+	// Weight is an expression to which the weights of the holdings are proportional. If it is
+	// empty, the weights are equal.
 	Weight string `wire:"weight,feature=weights"`
-	// TradingDays rebalances on each trading day of a range. Dates has its first and its last day.
+	// TradingDays rebalances on each trading day of a range. Dates then holds the first and the
+	// last day of the range.
 	TradingDays bool `wire:"trading_days,feature=weights"`
 }
 
-// NamesTables reports whether an expression or the price may name another table than Table.
+// NamesTables reports whether an expression or the price may refer to a table other than Table.
 func (r *Returns) NamesTables() bool {
 	return r.Screen.NamesTables() || namesTable(r.Weight) || strings.Contains(r.Price, ".")
 }
@@ -58,12 +69,18 @@ func (r *Returns) Decode(payload []byte) error { return returnsLayout.decodeMess
 // Performance is the response to Returns. docs/reference/queries.md#backtests lists the columns of
 // its tables; later versions may add columns.
 type Performance struct {
-	Applied  uint64
-	Summary  Figures  `wire:"summary,max=MaxIndicators"`  // a row for the portfolio, the benchmark and each quantile
-	Periods  Figures  `wire:"periods,max=MaxIndicators"`  // a row for each date but the last
-	Holdings Figures  `wire:"holdings,max=MaxIndicators"` // a row for each subject of each period
-	Notices  []Notice `wire:"notices,max=MaxNotices"`     // if requested: of each code, the one with the largest count
-	// Days is the daily equity. It has no columns if the node lacks FeatureWeights.
+	Applied uint64
+	// Summary has one row each for the portfolio, the benchmark and every quantile.
+	Summary Figures `wire:"summary,max=MaxIndicators"`
+	// Periods has one row for each date except the last.
+	Periods Figures `wire:"periods,max=MaxIndicators"`
+	// Holdings has one row for each subject in each period.
+	Holdings Figures `wire:"holdings,max=MaxIndicators"`
+	// Notices is set only if the request asks for notices. For each code, it has the notice with
+	// the largest count among all dates.
+	Notices []Notice `wire:"notices,max=MaxNotices"`
+	// Days holds the value of the portfolio on each day. It has no columns if the node lacks
+	// FeatureWeights.
 	Days Figures `wire:"days,max=MaxIndicators,feature=weights"`
 }
 
@@ -78,12 +95,15 @@ func (p *Performance) Decode(payload []byte) error {
 // Figures is a table, as columns of equal length.
 type Figures []FigureColumn
 
-// FigureColumn is a column of Figures. One of its lists has a value for each row, by Type.
+// FigureColumn is a column of Figures. Type determines which of its lists holds the value of each
+// row.
 type FigureColumn struct {
-	Name    string    `wire:"name"`
-	Type    ValueType `wire:"type"`
-	Numbers []float64 `wire:"numbers,max=MaxResultRows"` // of ValueNumber and ValueDate; Missing where there is none
-	Texts   []string  `wire:"texts,max=MaxResultRows"`   // of ValueText
+	Name string    `wire:"name"`
+	Type ValueType `wire:"type"`
+	// Numbers is used for ValueNumber and ValueDate. A row without a value has Missing.
+	Numbers []float64 `wire:"numbers,max=MaxResultRows"`
+	// Texts is used for ValueText.
+	Texts []string `wire:"texts,max=MaxResultRows"`
 }
 
 // Rows returns the number of rows.
@@ -94,7 +114,7 @@ func (f Figures) Rows() int {
 	return max(len(f[0].Numbers), len(f[0].Texts))
 }
 
-// Column returns the column of a name. It has no values if there is no such column.
+// Column returns the column with the given name, or an empty column if there is none.
 func (f Figures) Column(name string) FigureColumn {
 	for _, c := range f {
 		if c.Name == name {
@@ -104,7 +124,8 @@ func (f Figures) Column(name string) FigureColumn {
 	return FigureColumn{}
 }
 
-// Values returns the columns in the form of a screen's. They share their values with f.
+// Values converts the columns to the type of a screen's columns. The result shares its values with
+// f.
 func (f Figures) Values() []ScreenValues {
 	values := make([]ScreenValues, len(f))
 	for i, c := range f {

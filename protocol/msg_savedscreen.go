@@ -11,28 +11,32 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 )
 
-// Limits of saved screens.
+// These are the limits of saved screens.
 const (
-	MaxSavedScreens     = 256      // of all tables together
-	MaxSavedScreenBytes = 64 << 10 // of one, encoded
+	// MaxSavedScreens is the maximum number of saved screens in all tables together.
+	MaxSavedScreens = 256
+	// MaxSavedScreenBytes is the maximum encoded size of one saved screen.
+	MaxSavedScreenBytes = 64 << 10
 )
 
 var savedScreenLayout = layoutOfReply[SavedScreen]()
 
-// SavedScreen is a screen in the catalog, which requests name in Screen.Saved
-// (docs/guides/formulas.md). A PutTables creates it, or replaces the one of its Name whole.
+// SavedScreen is a screen that is stored in the catalog, and that requests name in Screen.Saved
+// (docs/guides/formulas.md). A PutTables creates it, or replaces all fields of the saved screen
+// with the same Name.
 type SavedScreen struct {
-	Name  string `wire:"name"` // unique among the saved screens of all tables
+	// Name is unique among the saved screens of all tables.
+	Name  string `wire:"name"`
 	Title string `wire:"title"`
-	// Delete makes a PutTables delete the screen of the Name. Responses never have it.
+	// Delete makes a PutTables delete the screen with this Name. It is never set in a response.
 	Delete bool `wire:"delete"`
-	// Dates make it a back-test. Known and Lag also apply to a single date, whether it is saved or
-	// given by a request.
+	// Dates, if it is not empty, makes the screen a backtest. Known and Lag also apply to a single
+	// date, whether that date is saved or comes from a request.
 	Dates []int64   `wire:"dates,max=MaxBacktestDates"`
 	Known Knowledge `wire:"known"`
 	Lag   int       `wire:"lag"`
-	// Screen leaves Table, Saved and Notices unset: it is about the table that holds it. Its fields
-	// are inline, because a catalog would otherwise exceed MaxDepth.
+	// Screen must leave Table, Saved and Notices unset. It always reads the table that holds it.
+	// Its fields are encoded inline, because a catalog would otherwise exceed MaxDepth.
 	Screen Screen `wire:",inline"`
 }
 
@@ -49,36 +53,57 @@ func (s *SavedScreen) Equal(other *SavedScreen) bool {
 	return bytes.Equal(s.AppendTo(nil), other.AppendTo(nil))
 }
 
-// Check returns why the screen cannot be stored, or nil. It does not parse the expressions.
+// Check returns an error if the screen cannot be stored. It does not parse the expressions.
 func (s *SavedScreen) Check() error {
 	q := &s.Screen
-	switch size := len(s.AppendTo(nil)); {
+	size := len(s.AppendTo(nil))
+	switch {
 	case s.Delete && !s.Equal(&SavedScreen{Name: s.Name, Delete: true}):
 		return Errorf(CodeBadRequest, "only the name may be set when deleting")
 	case size > MaxSavedScreenBytes:
-		return Errorf(CodeBadRequest, "it has %d bytes, at most %d are allowed; use a topic instead of a long list of subjects", size, MaxSavedScreenBytes)
+		return Errorf(CodeBadRequest,
+			"it has %d bytes, at most %d are allowed; use a topic instead of a long list of subjects",
+			size, MaxSavedScreenBytes)
 	case q.Table != "" || q.Saved != "" || q.Notices || len(q.Permitted) > 0:
 		return Errorf(CodeBadRequest, "table, saved and notices cannot be part of a saved screen")
 	case len(q.Only) > 0 || q.EndUserRows != 0:
 		return Errorf(CodeBadRequest, "only and end_user_rows cannot be part of a saved screen")
 	case len(q.Filters)+len(q.Select) > 0:
-		return Errorf(CodeBadRequest, "filters and select cannot be part of a saved screen; send them with each request, or save where and columns")
+		return Errorf(CodeBadRequest,
+			"filters and select cannot be part of a saved screen; send them with each request, or save where and columns")
 	case q.Params != "" && !json.Valid([]byte(q.Params)):
 		return Errorf(CodeBadRequest, "params: expected a JSON object")
-	case s.Known > KnownLatest || s.Lag < -MaxLag || s.Lag > MaxLag || s.Lag != 0 && s.Known != KnownAtDate,
-		s.Known == KnownByDay && !q.KnownAt.Given, s.Known > KnownByDay && q.KnownAt.Given:
+	case !s.hasValidKnowledge():
 		return Errorf(CodeBadRequest, `known_at: expected one of a date, "at", "at+30d", "at-1d" or "latest"`)
 	case len(s.Dates) > 0 && q.At.Given:
 		return Errorf(CodeBadRequest, "at: not allowed together with dates")
 	case len(s.Dates) > 0 && s.Known == KnownUnsaid && !q.KnownAt.Given:
-		return Errorf(CodeBadRequest, `known_at: required with several dates: "at", "at+30d", a day, or "latest", which looks ahead`)
+		return Errorf(CodeBadRequest,
+			`known_at: required with several dates: "at", "at+30d", a day, or "latest", which looks ahead`)
 	case slices.ContainsFunc(s.Dates, func(date int64) bool { return date < MinTime || date > MaxTime }):
 		return Errorf(CodeBadRequest, "dates: expected times within the years 1 to 9999")
 	}
 	return cmp.Or(fieldError("name", s.Name, CheckName(s.Name)), fieldError("title", s.Title, CheckText(s.Title)))
 }
 
-// FindSaved returns the saved screen of a name, and its table. An unknown name is ErrNotFound.
+// hasValidKnowledge reports whether Known, Lag and Screen.KnownAt are in range and consistent with
+// each other.
+func (s *SavedScreen) hasValidKnowledge() bool {
+	switch s.Known {
+	case KnownUnsaid:
+		return s.Lag == 0
+	case KnownByDay:
+		return s.Lag == 0 && s.Screen.KnownAt.Given
+	case KnownAtDate:
+		return s.Lag >= -MaxLag && s.Lag <= MaxLag && !s.Screen.KnownAt.Given
+	case KnownLatest:
+		return s.Lag == 0 && !s.Screen.KnownAt.Given
+	}
+	return false
+}
+
+// FindSaved returns the saved screen with the given name, and its table. An unknown name fails with
+// ErrNotFound.
 func FindSaved(tables []*Table, name string) (*Table, *SavedScreen, error) {
 	var names []string
 	for _, t := range tables {
@@ -92,10 +117,12 @@ func FindSaved(tables []*Table, name string) (*Table, *SavedScreen, error) {
 	return nil, nil, Errorf(CodeNotFound, "unknown saved screen %.80q%s", name, suggest.Hint(name, slices.Values(names)))
 }
 
-// ResolveSaved replaces a request that names a saved screen by that screen, with the dates and the
-// page that the request gives. The result is a single screen if it has no Dates, and shares memory
-// with the tables. It keeps Filters and Select, and with Select only the columns that it needs.
-// A request without Saved stays as it is.
+// ResolveSaved replaces a request that names a saved screen with the definition of that screen.
+// Whatever the request sets, such as dates, offset and limit, overrides the definition. A request
+// without Saved is unchanged.
+//
+// The result is a single screen if it has no Dates, and it shares memory with the tables. It keeps
+// the request's Filters and Select. With Select, it drops the columns that are not needed.
 func (b *Backtest) ResolveSaved(tables []*Table) error {
 	if b.Saved == "" {
 		return nil
@@ -108,7 +135,7 @@ func (b *Backtest) ResolveSaved(tables []*Table) error {
 		return Errorf(CodeBadRequest, "saved screen %q is about table %q, not %.80q", b.Saved, t.Name, b.Table)
 	}
 	if b.EndUserRows > 0 {
-		confined, err := confine(b.Screen, t, &saved.Screen)
+		confined, err := restrictToEndUser(b.Screen, t, &saved.Screen)
 		if err != nil {
 			return err
 		}
@@ -118,7 +145,10 @@ func (b *Backtest) ResolveSaved(tables []*Table) error {
 	if err := q.override(&b.Screen); err != nil {
 		return err
 	}
-	q.Table, q.Offset, q.Limit, q.Notices = cmp.Or(b.Table, t.Name), cmp.Or(b.Offset, q.Offset), cmp.Or(b.Limit, q.Limit), b.Notices
+	q.Table = cmp.Or(b.Table, t.Name)
+	q.Offset = cmp.Or(b.Offset, q.Offset)
+	q.Limit = cmp.Or(b.Limit, q.Limit)
+	q.Notices = b.Notices
 	if b.At.Given || len(b.Dates) > 0 {
 		q.At = b.At
 	} else {
@@ -133,22 +163,26 @@ func (b *Backtest) ResolveSaved(tables []*Table) error {
 	if q.KnownAt.Given && b.Known == KnownUnsaid {
 		b.Known = KnownByDay
 	}
-	if len(b.Dates) > 0 || !q.At.Given { // without a date, everything is known
+	// A backtest applies Known at each of its dates, and a screen without a date knows everything.
+	if len(b.Dates) > 0 || !q.At.Given {
 		return nil
 	}
 	return b.SetKnowledge(b.Known, b.Lag)
 }
 
-// override gives a saved screen the sort, the universe, the parameters, the filters and the
-// selection of a request.
+// override applies a request to the definition s of a saved screen: its sort, universe, parameters,
+// filters and selected columns. It fails if the request sets a field that cannot be overridden.
 func (s *Screen) override(by *Screen) error {
-	rest := *by // without the fields that a request may set
+	// Clear every field that a request may set. The rest must then be encoded like an empty Screen.
+	rest := *by
 	rest.Table, rest.Saved, rest.Params, rest.Permitted, rest.Notices = "", "", "", nil, false
 	rest.At, rest.KnownAt, rest.Offset, rest.Limit = Instant{}, Instant{}, 0, 0
 	rest.Topic, rest.Subjects, rest.Selection = "", nil, Selection{}
 	rest.Sort, rest.Only, rest.Filters, rest.Select = nil, nil, nil, nil
 	if !bytes.Equal(rest.AppendTo(nil), new(Screen).AppendTo(nil)) {
-		return Errorf(CodeBadRequest, "saved screen %q: only at, known_at, offset, limit, sort, universe and params can be overridden", by.Saved)
+		return Errorf(CodeBadRequest,
+			"saved screen %q: only at, known_at, offset, limit, sort, universe and params can be overridden",
+			by.Saved)
 	}
 	if len(by.Sort) > 0 {
 		s.Sort = by.Sort
@@ -162,18 +196,21 @@ func (s *Screen) override(by *Screen) error {
 		s.Columns = s.neededColumns()
 		given = Params(lex.WithoutUnused(string(given), string(s.Params), Expressions(s)))
 	}
-	s.withDefaults(given)
+	s.overrideParams(given)
 	return nil
 }
 
-// ResolveSaved is Backtest.ResolveSaved for a request about one date.
+// ResolveSaved is like Backtest.ResolveSaved, for a request at one date. It fails if the result
+// would have several dates.
 func (s *Screen) ResolveSaved(tables []*Table) error {
 	b := Backtest{Screen: *s}
 	if err := b.ResolveSaved(tables); err != nil {
 		return err
 	}
 	if len(b.Dates) > 0 {
-		return Errorf(CodeBadRequest, "saved screen %q has %d dates: give one in at, or run it as a screen at many dates", s.Saved, len(b.Dates))
+		return Errorf(CodeBadRequest,
+			"saved screen %q has %d dates: give one in at, or run it as a screen at many dates",
+			s.Saved, len(b.Dates))
 	}
 	*s = b.Screen
 	return nil
@@ -207,8 +244,9 @@ func (r *Resolution) AppendTo(dst []byte) []byte { return resolutionLayout.appen
 // Decode reads the message, which owns what it holds.
 func (r *Resolution) Decode(payload []byte) error { return resolutionLayout.decodeMessage(payload, r) }
 
-// withholdScreens keeps from a client the saved screens with options that it does not know. Without
-// these it would run another screen.
+// withholdScreens hides the saved screens that use features which a client lacks. If their fields
+// were only cleared, the client would run a different screen. It removes such screens from a
+// Catalog, and returns an error for a Resolution.
 func withholdScreens(response Message, have FeatureSet) error {
 	lacking := func(q *Screen) FeatureSet { return OpScreen.RequestFeatures(q) &^ have }
 	switch r := response.(type) {
@@ -218,7 +256,8 @@ func withholdScreens(response Message, have FeatureSet) error {
 		}
 	case *Resolution:
 		if needed := lacking(&r.Request.Screen); needed != 0 {
-			return Errorf(CodeBadRequest, "the saved screen needs the features %q, which this client lacks; upgrade it", needed.Names())
+			return Errorf(CodeBadRequest,
+				"the saved screen needs the features %q, which this client lacks; upgrade it", needed.Names())
 		}
 	}
 	return nil

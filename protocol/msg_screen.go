@@ -2,106 +2,130 @@ package protocol
 
 import "slices"
 
-// MaxScreenKeys is the greatest number of sort keys of a screen.
+// MaxScreenKeys is the maximum number of sort keys of a screen.
 const MaxScreenKeys = 16
 
 var screenLayout = layoutOf[Screen]()
 
-// Screen asks which subjects of a universe satisfy a condition at one moment, ranks them, and
-// computes columns of them. Its expressions are those of docs/reference/expressions.md. The
-// universe is a topic, a list of subjects or a selection; at most one of these is given, and none
-// means all subjects.
+// Screen selects the subjects of a universe that satisfy a condition at one moment, ranks them, and
+// computes columns for them. docs/reference/expressions.md describes its expressions.
+//
+// The universe is given by at most one of Topic, Subjects and Selection. By default it is all
+// subjects.
 type Screen struct {
-	Table     string         `wire:"table"`                     // name or number; "" = table 1
-	Where     string         `wire:"where"`                     // a condition; "" = every subject passes
-	Columns   []ScreenColumn `wire:"columns,max=MaxIndicators"` // of the answer
-	Sort      []ScreenKey    `wire:"sort,max=MaxScreenKeys"`    // none = by subject, ascending
-	Topic     string         `wire:"topic"`
-	Subjects  []string       `wire:"subjects,max=maxList"`
-	Selection Selection      `wire:"selection"`
-	At        Instant        `wire:"at"`       // the newest reports with report_date <= At
-	KnownAt   Instant        `wire:"known_at"` // only what had been declared by then (docs/reference/semantics.md, rules 2, 4)
-	TopPer    TopPer         `wire:"top_per"`
-	Offset    int            `wire:"offset"` // >= 0, or All = 0
-	Limit     int            `wire:"limit"`  // 0 = DefaultLimit; at most MaxLimit; All = MaxLimit
-	// Today: attributes of subjects, topics and tags are those of today, and not of the day of At.
+	// Table is the name or the number of a table. The default is table 1.
+	Table string `wire:"table"`
+	// Where is the condition. If it is empty, every subject passes.
+	Where string `wire:"where"`
+	// Columns lists the columns of the response.
+	Columns []ScreenColumn `wire:"columns,max=MaxIndicators"`
+	// Sort lists the sort keys. The default order is by subject, ascending.
+	Sort      []ScreenKey `wire:"sort,max=MaxScreenKeys"`
+	Topic     string      `wire:"topic"`
+	Subjects  []string    `wire:"subjects,max=maxList"`
+	Selection Selection   `wire:"selection"`
+	// At makes the screen read the newest reports with report_date <= At.
+	At Instant `wire:"at"`
+	// KnownAt hides what was declared after this time. See rules 2 and 4 in
+	// docs/reference/semantics.md.
+	KnownAt Instant `wire:"known_at"`
+	TopPer  TopPer  `wire:"top_per"`
+	// Offset is the number of rows to skip. It must not be negative, except that All means 0.
+	Offset int `wire:"offset"`
+	// Limit is the maximum number of rows, at most MaxLimit. 0 means DefaultLimit, and All means
+	// MaxLimit.
+	Limit int `wire:"limit"`
+	// Today makes the screen use today's attributes, topics and tags of subjects, instead of those
+	// on the day of At.
 	Today bool `wire:"universe_at"`
 
-	// Among is a condition that narrows the universe before the other expressions see it; "" =
-	// none.
+	// Among is an optional condition that narrows the universe before the other expressions are
+	// evaluated.
 	Among string `wire:"among,feature=options"`
-	// Fresh is the maximum age of a subject's current report, such as "200d" or "6m"; "" = any.
+	// Fresh is the maximum age of a subject's current report, such as "200d" or "6m". If it is
+	// empty, any age is accepted.
 	Fresh string `wire:"fresh,feature=options"`
 	// ReportTypes chooses the reports of Table as View.ReportTypes does.
 	ReportTypes []string `wire:"report_types,max=maxList,feature=options"`
 	// Notices requests the notices of the result. Explain ignores it.
 	Notices bool `wire:"notices,feature=notices"`
 	// Saved names a SavedScreen to run. The request may then override At, KnownAt, Sort, the
-	// universe, some of Params, Offset and Limit (0 = as saved; the offset All is the first row),
-	// and set Notices, Filters and Select.
+	// universe, individual Params, Offset and Limit. It may also set Notices, Filters and Select.
+	// An Offset or Limit of 0 keeps the saved value, so use the offset All to begin at the first
+	// row.
 	Saved string `wire:"saved,feature=formulas"`
-	// Params has a value for each parameter of the expressions, and no other. In a SavedScreen they
-	// are the defaults.
+	// Params must have a value for each parameter of the expressions, and no other values. In a
+	// SavedScreen, these values are the defaults.
 	Params Params `wire:"params,feature=params"`
-	// Permitted are the tables that the screen of Saved may name; none = all. Nodes and gateways
-	// set it for a restricted user, so that it is checked against the definition that runs.
+	// Permitted lists the tables that the saved screen may refer to. An empty list permits all
+	// tables. Nodes and gateways set it for a restricted user, so that the permission is checked
+	// against the definition that actually runs.
 	Permitted []string `wire:"permitted,max=maxList,feature=params"`
-	// Only keeps the rows of these subjects; none = all. Unlike Subjects, it applies after the
-	// functions of the universe, as Where does. Only a screen at one date may have it.
+	// Only, if it is not empty, keeps only the rows of these subjects. Unlike Subjects, it applies
+	// after the functions of the universe, as Where does. It is allowed only in a screen at one
+	// date.
 	Only []string `wire:"only,max=maxList,feature=end_users"`
-	// EndUserRows, if positive, marks the request of an end user for the screen of Saved, and is
-	// the maximum length of its page. Its Params and Sort are then restricted
+	// EndUserRows, if it is positive, marks the request as an end user's request for a saved
+	// screen, and is the maximum number of rows in its page. Params and Sort are then restricted
 	// (docs/reference/end-users.md).
 	EndUserRows int `wire:"end_user_rows,feature=end_users"`
-	// Filters are further conditions on the screen's columns, all of which must hold. They apply
-	// where Only does. A request may add them to a saved screen (docs/reference/filters.md).
+	// Filters are further conditions on the screen's columns, all of which must hold. Like Only,
+	// they apply after the functions of the universe. A request may add them to a saved screen
+	// (docs/reference/filters.md).
 	Filters []ScreenFilter `wire:"filters,max=MaxFilters,feature=filters"`
-	// Select names the columns to return, in this order; none = all. Resolving a saved screen drops
-	// the other columns, unless an expression or a filter uses them.
+	// Select names the columns to return, in this order. An empty list returns all columns.
+	// Resolving a saved screen drops the other columns, unless an expression or a filter uses them.
 	Select []string `wire:"select,max=MaxIndicators,feature=filters"`
 }
 
-// FeatureOptions is the feature of HELLO of nodes that accept Among, Fresh and ReportTypes of a
-// Screen, and back-tests with a negative lag or more than MaxDates dates.
+// FeatureOptions is the HELLO feature of nodes that accept Screen.Among, Screen.Fresh and
+// Screen.ReportTypes, and backtests with a negative lag or more than MaxDates dates.
 const FeatureOptions = "options"
 
-// Screening is a message with a Screen: Screen itself, Explain and Groups.
+// Screening is a message that is a Screen or embeds a Screen, such as Explain or Groups.
 type Screening interface {
 	Message
 	Question() *Screen
 }
 
-// Question returns s.
+// Question returns s. Through embedding, it returns the screen of any Screening.
 func (s *Screen) Question() *Screen { return s }
 
 // ScreenColumn is a column of a screen.
 type ScreenColumn struct {
-	As string `wire:"as"` // its name; "" = it is named after Of
-	Of string `wire:"of"` // an expression
+	// As is the name of the column. If it is empty, the column is named after Of.
+	As string `wire:"as"`
+	// Of is the expression that computes the column.
+	Of string `wire:"of"`
 }
 
-// ScreenKey is what a screen is sorted by.
+// ScreenKey is a sort key of a screen.
 type ScreenKey struct {
-	Of    string `wire:"of"` // an expression: a number, a text or a date
+	// Of is an expression whose value is a number, a text or a date.
+	Of    string `wire:"of"`
 	Order Order  `wire:"order"`
 }
 
 // TopPer keeps only the first subjects of each group.
 type TopPer struct {
-	By    string `wire:"by"`    // tag("industry"), category or status; "" = there are no groups
-	Limit int    `wire:"limit"` // subjects of each group; at least 1
+	// By is the grouping: a tag such as tag("industry"), category or status. If it is empty, TopPer
+	// has no effect.
+	By string `wire:"by"`
+	// Limit is the number of subjects to keep in each group. It must be at least 1.
+	Limit int `wire:"limit"`
 }
 
-// NamesTables reports whether an expression of the screen may name another table than Table. It may
-// say so of one that is malformed.
+// NamesTables reports whether an expression of the screen may refer to a table other than Table. It
+// may return true for a malformed expression that does not.
 func (s *Screen) NamesTables() bool {
 	return slices.ContainsFunc(Expressions(s), namesTable)
 }
 
-// namesTable reports whether an expression has a dot outside of texts and quoted names which does
-// not belong to a number: it stands between a table and its indicator.
+// namesTable reports whether an expression has a dot that may separate a table from its indicator.
+// It ignores dots in texts and quoted names, and dots that are followed by a digit.
 func namesTable(text string) bool {
-	quote := byte(0) // that ends what is quoted; 0 = nothing is
+	// quote is the character that ends the current text or quoted name, or 0 outside of quotes.
+	quote := byte(0)
 	for i := range len(text) {
 		switch c := text[i]; {
 		case quote != 0:
@@ -117,57 +141,69 @@ func namesTable(text string) bool {
 	return false
 }
 
-// ValueType is what the values of a computed column are.
+// ValueType is the type of the values in a computed column.
 type ValueType uint8
 
-// The types. ValueDate is a day, counted from 1970-01-01; ValueCondition is 1 for true, 0 for false
-// and Missing for unknown.
+// These are the types of values.
 const (
 	ValueNumber ValueType = iota
 	ValueText
+	// ValueDate is a day, counted from 1970-01-01.
 	ValueDate
-	ValueSet // of texts
+	// ValueSet is a set of texts.
+	ValueSet
+	// ValueCondition is 1 for true, 0 for false, and Missing for unknown.
 	ValueCondition
 )
 
-// ScreenResult answers a screen, row by row in the order that was asked for.
+// ScreenResult is the response to a Screen. Its rows are in the requested order.
 type ScreenResult struct {
-	Applied  uint64
-	Total    int            `wire:"total"`    // subjects that satisfy the condition
-	Kept     int            `wire:"kept"`     // those of them that TopPer leaves
-	Universe int            `wire:"universe"` // subjects that have a report which counts
+	Applied uint64
+	// Total is the number of subjects that satisfy the condition.
+	Total int `wire:"total"`
+	// Kept is the number of these subjects that remain after TopPer.
+	Kept int `wire:"kept"`
+	// Universe is the number of subjects that have a report which the screen sees.
+	Universe int            `wire:"universe"`
 	Rows     []ScreenRow    `wire:"rows,max=MaxLimit"`
 	Columns  []ScreenValues `wire:"columns,max=MaxIndicators"`
-	Notices  []Notice       `wire:"notices,max=MaxNotices,feature=notices,requested"` // if requested
-	// Unknown is how many subjects of Universe lack the data to decide the condition. It is counted
-	// only if notices were requested, and only by nodes with FeatureScreenDetails.
+	// Notices is set only if the request asks for notices.
+	Notices []Notice `wire:"notices,max=MaxNotices,feature=notices,requested"`
+	// Unknown is the number of subjects in Universe that lack the data to decide the condition. It
+	// is set only if the request asks for notices and the node has FeatureScreenDetails.
 	Unknown int `wire:"unknown,feature=screen_details"`
-	// Formats has the display format (ParseFormat) of each column that is an indicator or a
-	// formula. It is sent as Unknown is, and is empty if no column has a format.
+	// Formats holds the display format (see ParseFormat) of each column that is an indicator or a
+	// formula. It is set under the same conditions as Unknown, and is empty if no column has a
+	// format.
 	Formats []string `wire:"formats,max=MaxIndicators,feature=screen_details"`
 }
 
-// FeatureScreenDetails is the feature of HELLO for Unknown and Formats of a ScreenResult.
+// FeatureScreenDetails is the HELLO feature for ScreenResult.Unknown and ScreenResult.Formats.
 const FeatureScreenDetails = "screen_details"
 
-// ScreenRow is a subject that a screen answers.
+// ScreenRow describes the subject of one row of a ScreenResult.
 type ScreenRow struct {
 	Subject     string `wire:"subject"`
 	Name        string `wire:"name"`
 	Status      string `wire:"status"`
 	ListingDate string `wire:"listing_date"`
 	Category    string `wire:"category"`
-	Group       string `wire:"group"` // with TopPer
+	// Group is the subject's group. It is set only if the screen has TopPer.
+	Group string `wire:"group"`
 }
 
-// ScreenValues is a column of a screen's answer. One of its lists has a value for each row, by
-// Type.
+// ScreenValues is a column of a ScreenResult. Type determines which of its lists holds the value of
+// each row.
 type ScreenValues struct {
-	Name    string    `wire:"name"`
-	Type    ValueType `wire:"type"`
-	Numbers []float64 `wire:"numbers,max=MaxLimit"` // of ValueNumber, ValueDate and ValueCondition; Missing where there is none
-	Texts   []string  `wire:"texts,max=MaxLimit"`   // of ValueText; "" where there is none
-	Sets    []TextSet `wire:"sets,max=MaxLimit"`    // of ValueSet; empty where there is none
+	Name string    `wire:"name"`
+	Type ValueType `wire:"type"`
+	// Numbers is used for ValueNumber, ValueDate and ValueCondition. A row without a value has
+	// Missing.
+	Numbers []float64 `wire:"numbers,max=MaxLimit"`
+	// Texts is used for ValueText. A row without a value has the empty string.
+	Texts []string `wire:"texts,max=MaxLimit"`
+	// Sets is used for ValueSet. A row without a value has an empty set.
+	Sets []TextSet `wire:"sets,max=MaxLimit"`
 }
 
 // TextSet is a set of texts.
@@ -175,7 +211,7 @@ type TextSet struct {
 	Texts []string `wire:"texts,max=MaxTags"`
 }
 
-// Reset empties the answer and keeps its memory.
+// Reset empties the result and keeps its memory.
 func (s *ScreenResult) Reset() {
 	clear(s.Rows)
 	for i := range s.Columns {

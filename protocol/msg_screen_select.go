@@ -7,9 +7,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 )
 
-// neededColumns returns the columns that a screen selects, filters or uses in another expression,
-// in their order. It does not read the expressions of the others. If a name is unknown it returns
-// all columns, so that the node's error can suggest any of them.
+// neededColumns returns the columns that the screen selects, filters by, or uses in another needed
+// expression, in their original order. It does not parse the expressions of the other columns. If
+// Select or Filters has an unknown name, it returns all columns, so that the node's error message
+// can suggest any of them.
 func (s *Screen) neededColumns() []ScreenColumn {
 	n := columnNeeds{columns: s.Columns, needed: make([]bool, len(s.Columns))}
 	for _, name := range s.Select {
@@ -36,14 +37,16 @@ func (s *Screen) neededColumns() []ScreenColumn {
 	return kept
 }
 
-// columnNeeds is a set of columns that includes all columns which its members use.
+// columnNeeds collects the needed columns of a screen. Adding a column also adds every column that
+// it uses.
 type columnNeeds struct {
 	columns []ScreenColumn
 	needed  []bool
 	count   int
 }
 
-// addNamed adds the column that has a name in results, and reports whether it exists.
+// addNamed adds the column that results show under the given name, and reports whether there is
+// such a column.
 func (c *columnNeeds) addNamed(name string) bool {
 	i := slices.IndexFunc(c.columns, func(column ScreenColumn) bool { return cmp.Or(column.As, column.Of) == name })
 	if i >= 0 {
@@ -52,6 +55,7 @@ func (c *columnNeeds) addNamed(name string) bool {
 	return i >= 0
 }
 
+// add adds column i, and the columns that its expression uses.
 func (c *columnNeeds) add(i int) {
 	if c.needed[i] {
 		return
@@ -60,12 +64,15 @@ func (c *columnNeeds) add(i int) {
 	c.count++
 	visible := c.columns
 	if c.columns[i].As != "" {
-		visible = visible[:i] // the name of a later column means a formula here
+		// A named column sees only earlier columns. In its expression, the name of a later column
+		// refers to a formula.
+		visible = visible[:i]
 	}
 	c.addUsed(c.columns[i].Of, visible)
 }
 
-// addUsed adds the columns that an expression names. visible is a prefix of the columns.
+// addUsed adds the columns that an expression refers to. visible is the prefix of the columns that
+// the expression can see.
 func (c *columnNeeds) addUsed(expression string, visible []ScreenColumn) {
 	lex.EachPlainName(expression, func(name string) {
 		if i := slices.IndexFunc(visible, func(column ScreenColumn) bool { return column.As == name }); i >= 0 {

@@ -1,7 +1,7 @@
 package protocol
 
-// MaxShardData bounds the data of a ShardCall. It leaves room for the rest of the smallest frame
-// that a node must accept.
+// MaxShardData is the maximum length of ShardCall.Data. A call of that length still fits into the
+// smallest frame that a node must accept.
 const MaxShardData = MaxBackupPart
 
 var (
@@ -9,25 +9,36 @@ var (
 	shardReplyLayout = layoutOfReply[ShardReply]()
 )
 
-// ShardCall continues the part that a shard takes in a query of a split table. Only nodes send it.
-// The calls of a session carry one stream of bytes to the shard, and their responses one back.
+// ShardCall is a request from the node that coordinates a query of a split table to a node of
+// another shard. Only nodes send it. The calls of one session carry a stream of bytes to the shard,
+// and their responses carry a stream back.
 type ShardCall struct {
-	Session  uint64 `wire:"session"`  // random, chosen by the caller
-	Sequence uint32 `wire:"sequence"` // counts the calls of the session; 0 opens it
-	End      bool   `wire:"end"`      // abandons the session
-	Data     []byte `wire:"data"`     // borrowed from the payload when it was decoded
-	Proof    []byte `wire:"proof"`    // of the first call: that the caller has the cluster's secret
+	// Session is a random ID that the caller chooses.
+	Session uint64 `wire:"session"`
+	// Sequence numbers the calls of the session. Call 0 opens the session.
+	Sequence uint32 `wire:"sequence"`
+	// End abandons the session.
+	End bool `wire:"end"`
+	// Data is the next part of the stream. After decoding, it points into the payload.
+	Data []byte `wire:"data"`
+	// Proof is set in the first call, and shows that the caller knows the cluster's secret.
+	Proof []byte `wire:"proof"`
 }
 
 // ShardState says how a session continues after a ShardReply.
 type ShardState uint8
 
-// The states.
+// These are the states of a session.
 const (
-	ShardDone     ShardState = iota // the session has ended
-	ShardWaits                      // the next call must have data
-	ShardWorks                      // the next call must have none
-	ShardDeclines                   // it has ended, but another node of the shard may succeed; Data says why
+	// ShardDone means that the session has ended.
+	ShardDone ShardState = iota
+	// ShardWaits means that the shard waits for input, so the next call must have data.
+	ShardWaits
+	// ShardWorks means that the shard is still working, so the next call must have no data.
+	ShardWorks
+	// ShardDeclines means that the session has ended, but another node of the shard may succeed.
+	// ShardReply.Data gives the reason.
+	ShardDeclines
 )
 
 // ShardReply is the response to a ShardCall.

@@ -1,31 +1,35 @@
 package protocol
 
-// FeatureStaleness is the feature of HELLO of clients that accept the field Stale of Welcome, Pong
-// and WatchEvent.
+// FeatureStaleness is the HELLO feature of clients that accept the field Stale in Welcome, Pong and
+// WatchEvent.
 const FeatureStaleness = "staleness"
 
 // Staleness says that data may be out of date (docs/reference/watches.md#delayed-data). The zero
-// value means that it is current.
+// value means that the data is up to date.
 type Staleness struct {
 	// Code is NoticeNodeBehind, NoticeFeedStopped, NoticeDataLate, StaleWatchDelayed or
 	// StaleDisconnected. Later versions may add codes.
-	Code    string `wire:"code"`
-	Since   int64  `wire:"since"`   // UTC seconds from which changes may be missing
-	Message string `wire:"message"` // one sentence; it may quote the names of a feed and a table
+	Code string `wire:"code"`
+	// Since is the time from which changes may be missing, in Unix seconds.
+	Since int64 `wire:"since"`
+	// Message is one sentence. It may quote the names of a feed and a table.
+	Message string `wire:"message"`
 }
 
-// The codes of Staleness that are not codes of notices.
+// These are the codes of Staleness that are not also codes of notices.
 const (
-	StaleWatchDelayed = "watch_delayed" // the node is late in evaluating the watch
-	StaleDisconnected = "disconnected"  // the client or its gateway has lost the node
+	// StaleWatchDelayed means that the node is late in evaluating the watch.
+	StaleWatchDelayed = "watch_delayed"
+	// StaleDisconnected means that the client or its gateway has lost its connection to the node.
+	StaleDisconnected = "disconnected"
 )
 
-// IsStale reports whether s is not the zero value.
+// IsStale reports whether the data may be out of date.
 func (s Staleness) IsStale() bool { return s.Code != "" }
 
-// Pong is the response to PING. That of a current node is encoded as Empty is.
+// Pong is the response to PING. If no field is set, it has the same encoding as Empty.
 type Pong struct {
-	// Stale is set by a node that is behind, and by a gateway that has no current node.
+	// Stale is set by a node that is behind, and by a gateway that has no up-to-date node.
 	Stale Staleness `wire:"stale,feature=staleness"`
 	// Delayed is set by a node while a feed has stopped or a table is late. FEEDS has the details.
 	Delayed bool `wire:"delayed,feature=calendars"`

@@ -2,23 +2,29 @@ package protocol
 
 import "strconv"
 
-// FeatureUndo is the feature of HELLO of nodes that keep what an import replaces, and restore it.
+// FeatureUndo is the HELLO feature of nodes that keep the data which an import replaces, so that
+// the import can be undone.
 const FeatureUndo = "undo"
 
-// MaxUndoBytes bounds what is kept to undo one import.
+// MaxUndoBytes is the maximum size of the data that is kept to undo one import.
 const MaxUndoBytes = 128 << 20
 
-// MaxTotalUndoBytes bounds what a node keeps to undo all imports.
+// MaxTotalUndoBytes is the maximum size of the data that a node keeps to undo all imports.
 const MaxTotalUndoBytes = 4 << 30
 
 // UndoState says whether an import can be undone (Remove.Undo).
 type UndoState uint8
 
-// The states of an import. One that leaves UndoAvailable never returns to it.
+// These are the states of an import. An import that leaves UndoAvailable never returns to that
+// state.
 const (
-	UndoNotRecorded UndoState = 0 // a write of the import was not Undoable
-	UndoAvailable   UndoState = 1
-	UndoTooLarge    UndoState = 2 // it replaced more than MaxUndoBytes, or than was left of MaxTotalUndoBytes
+	// UndoNotRecorded means that a write of the import was not marked Undoable.
+	UndoNotRecorded UndoState = 0
+	// UndoAvailable means that the import can be undone.
+	UndoAvailable UndoState = 1
+	// UndoTooLarge means that the replaced data exceeded MaxUndoBytes, or the unused part of
+	// MaxTotalUndoBytes.
+	UndoTooLarge UndoState = 2
 )
 
 // String returns not_recorded, available or too_large.
@@ -34,15 +40,16 @@ func (u UndoState) String() string {
 	return strconv.Itoa(int(u))
 }
 
-// Reason says why an import in this state cannot be undone; "" = it can.
+// Reason explains why an import in this state cannot be undone. It returns "" for UndoAvailable.
 func (u UndoState) Reason() string {
 	switch u {
 	case UndoAvailable:
 		return ""
 	case UndoTooLarge:
-		return "what it replaced exceeds the " + strconv.Itoa(MaxUndoBytes>>20) + " MiB that are kept for one import, or what is left of the " +
+		return "what it replaced exceeds the " + strconv.Itoa(MaxUndoBytes>>20) +
+			" MiB that are kept for one import, or what is left of the " +
 			strconv.Itoa(MaxTotalUndoBytes>>30) + " GiB for all"
 	}
-	return "what it replaced was not recorded, which requires that the importing program and all nodes are newer than 0.1.0, " +
-		"and that all nodes respond the first time"
+	return "what it replaced was not recorded, which requires that the importing program and all nodes are " +
+		"newer than 0.1.0, and that all nodes respond the first time"
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/reorder"
 )
 
-// DiffPages returns the event that turns one page of a watch into the next: a WatchHeartbeat if
-// they are equal, a WatchPage if old is nil or has other columns, and else a WatchChange. The event
-// shares memory with next.
+// DiffPages returns the event that turns the page old into the page next. The event is a WatchPage
+// if old is nil or has different columns, a WatchHeartbeat if the pages are equal, and otherwise a
+// WatchChange. It shares memory with next.
 func DiffPages(old, next *ScreenResult) *WatchEvent {
 	if old == nil || !sameColumns(old, next) {
 		return &WatchEvent{Applied: next.Applied, Kind: WatchPage, Data: *next}
@@ -23,8 +23,14 @@ func DiffPages(old, next *ScreenResult) *WatchEvent {
 			e.Changes = append(e.Changes, RowChange{Left: true, Subject: old.Rows[c.From].Subject, From: c.From})
 			continue
 		}
-		e.Changes = append(e.Changes, RowChange{Entered: c.From < 0, Moved: c.Moved, Changed: c.Changed, Subject: next.Rows[c.To].Subject,
-			From: max(c.From, 0), To: c.To})
+		e.Changes = append(e.Changes, RowChange{
+			Entered: c.From < 0,
+			Moved:   c.Moved,
+			Changed: c.Changed,
+			Subject: next.Rows[c.To].Subject,
+			From:    max(c.From, 0),
+			To:      c.To,
+		})
 		if c.Sent() {
 			e.Data.appendRow(next, c.To)
 		}
@@ -35,9 +41,11 @@ func DiffPages(old, next *ScreenResult) *WatchEvent {
 	return e
 }
 
-// matchRows returns the old position of each row of next, and whether the row has changed.
+// matchRows returns, for each row of next, its position in old (or -1) and whether its values have
+// changed.
 func matchRows(old, next *ScreenResult) []reorder.Change {
-	positions := make(map[string]int, len(old.Rows)) // plus 1
+	// The map stores each position plus 1, so that an absent subject gives -1 below.
+	positions := make(map[string]int, len(old.Rows))
 	for i := range old.Rows {
 		positions[old.Rows[i].Subject] = i + 1
 	}
@@ -49,15 +57,16 @@ func matchRows(old, next *ScreenResult) []reorder.Change {
 	return rows
 }
 
-// Apply returns the page that follows old, which is nil before the first event. It changes neither
-// old nor the event, and the event may be decoded into again. An event that does not fit old is an
-// *Error of CodeProtocol.
+// Apply returns the page that results from applying the event to old, which is nil before the first
+// event. It changes neither old nor the event, and the caller may reuse the event for decoding
+// afterwards. If the event does not fit old, it returns an *Error with CodeProtocol.
 func (w *WatchEvent) Apply(old *ScreenResult) (page *ScreenResult, err error) {
 	switch {
 	case w.Kind > WatchEnd:
 		return nil, Errorf(CodeProtocol, "watch event: unknown kind %d", w.Kind)
 	case !w.Data.rectangular():
-		return nil, Errorf(CodeProtocol, "watch event: a column does not have one value for each of %d rows", len(w.Data.Rows))
+		return nil, Errorf(CodeProtocol,
+			"watch event: a column does not have one value for each of %d rows", len(w.Data.Rows))
 	case w.Kind == WatchPage:
 		page = emptyPage(&w.Data, len(w.Data.Rows))
 		for i := range w.Data.Rows {
@@ -65,10 +74,18 @@ func (w *WatchEvent) Apply(old *ScreenResult) (page *ScreenResult, err error) {
 		}
 	case old == nil:
 		return nil, Errorf(CodeProtocol, "watch event: a %s before the first page", w.Kind)
-	case w.Kind == WatchChange && len(w.Changes) == 0 && len(w.Data.Rows) == 0: // frequent: the rows are shared
-		page = &ScreenResult{Total: w.Data.Total, Kept: w.Data.Kept, Universe: w.Data.Universe, Rows: old.Rows, Columns: old.Columns}
+	case w.Kind == WatchChange && len(w.Changes) == 0 && len(w.Data.Rows) == 0:
+		// Only the counts have changed, which is frequent. The new page shares the rows of old.
+		page = &ScreenResult{
+			Total:    w.Data.Total,
+			Kept:     w.Data.Kept,
+			Universe: w.Data.Universe,
+			Rows:     old.Rows,
+			Columns:  old.Columns,
+		}
 	case w.Kind == WatchChange:
-		if page, err = w.applyChanges(old); err != nil {
+		page, err = w.applyChanges(old)
+		if err != nil {
 			return nil, err
 		}
 	default:
@@ -79,34 +96,41 @@ func (w *WatchEvent) Apply(old *ScreenResult) (page *ScreenResult, err error) {
 	return page, nil
 }
 
-// rowSource is the row that fills a position of a new page.
+// rowSource identifies the row that is copied to one position of a new page.
 type rowSource struct {
-	page *ScreenResult // nil = the next old row that is not listed
+	// page is nil if no change names this position. The next old row that no change lists then
+	// fills it.
+	page *ScreenResult
 	row  int
 }
 
+// applyChanges builds the new page from old and a WatchChange event.
 func (w *WatchEvent) applyChanges(old *ScreenResult) (*ScreenResult, error) {
 	sources, listed, err := w.placeChanges(old)
 	if err != nil {
 		return nil, err
 	}
-	page, unlisted := emptyPage(old, len(sources)), 0
+	page := emptyPage(old, len(sources))
+	unlisted := 0
 	page.Total, page.Kept, page.Universe = w.Data.Total, w.Data.Kept, w.Data.Universe
 	for _, s := range sources {
 		if s.page == nil {
 			for listed[unlisted] {
 				unlisted++
 			}
-			s, unlisted = rowSource{old, unlisted}, unlisted+1
+			s = rowSource{old, unlisted}
+			unlisted++
 		}
 		page.appendRow(s.page, s.row)
 	}
 	return page, nil
 }
 
-// placeChanges validates the changes. It returns the source of each new row, and which old rows
-// the changes name. There are as many empty sources as unlisted rows.
+// placeChanges validates the changes against old. It returns the source of each row of the new
+// page, and which old rows the changes list. The number of sources without a page equals the number
+// of old rows that are not listed.
 func (w *WatchEvent) placeChanges(old *ScreenResult) (sources []rowSource, listed []bool, err error) {
+	// rows is the length of the new page, and sent counts the rows of w.Data that were placed.
 	rows, sent := len(old.Rows), 0
 	for _, c := range w.Changes {
 		switch {
@@ -116,20 +140,31 @@ func (w *WatchEvent) placeChanges(old *ScreenResult) (sources []rowSource, liste
 			rows--
 		}
 	}
-	sources, listed = make([]rowSource, max(rows, 0)), make([]bool, len(old.Rows))
+	sources = make([]rowSource, max(rows, 0))
+	listed = make([]bool, len(old.Rows))
 	for i, c := range w.Changes {
-		valid := !(c.Entered && (c.Left || c.Moved || c.Changed)) && !(c.Left && (c.Moved || c.Changed))
+		movedOrChanged := c.Moved || c.Changed
+		conflictingFlags := c.Entered && c.Left || (c.Entered || c.Left) && movedOrChanged
+		valid := !conflictingFlags
 		if valid && !c.Entered {
-			if valid = c.From >= 0 && c.From < len(listed) && !listed[c.From] && old.Rows[c.From].Subject == c.Subject; valid {
+			// The change must name an old row, with the right subject, that no other change names.
+			valid = c.From >= 0 && c.From < len(listed) && !listed[c.From] && old.Rows[c.From].Subject == c.Subject
+			if valid {
 				listed[c.From] = true
 			}
 		}
-		if !valid || !c.Left && (c.To < 0 || c.To >= rows || sources[c.To].page != nil) {
-			return nil, nil, Errorf(CodeProtocol, "watch event: change %d, of subject %.80q, does not fit the page", i, c.Subject)
+		if valid && !c.Left {
+			// The new position must exist, and must still be free.
+			valid = c.To >= 0 && c.To < rows && sources[c.To].page == nil
+		}
+		if !valid {
+			return nil, nil, Errorf(CodeProtocol,
+				"watch event: change %d, of subject %.80q, does not fit the page", i, c.Subject)
 		}
 		switch {
 		case c.Entered || c.Changed:
-			sources[c.To], sent = rowSource{&w.Data, sent}, sent+1
+			sources[c.To] = rowSource{&w.Data, sent}
+			sent++
 		case !c.Left:
 			sources[c.To] = rowSource{old, c.From}
 		}
@@ -140,9 +175,15 @@ func (w *WatchEvent) placeChanges(old *ScreenResult) (sources []rowSource, liste
 	return sources, listed, nil
 }
 
-// emptyPage returns a page with the counts and columns of like, and with room for rows.
+// emptyPage returns a page without rows that has the counts and the columns of like, and capacity
+// for the given number of rows.
 func emptyPage(like *ScreenResult, rows int) *ScreenResult {
-	page := &ScreenResult{Total: like.Total, Kept: like.Kept, Universe: like.Universe, Rows: slices.Grow([]ScreenRow(nil), rows)}
+	page := &ScreenResult{
+		Total:    like.Total,
+		Kept:     like.Kept,
+		Universe: like.Universe,
+		Rows:     slices.Grow([]ScreenRow(nil), rows),
+	}
 	for i := range like.Columns {
 		c := ScreenValues{Name: like.Columns[i].Name, Type: like.Columns[i].Type}
 		if c.Type != ValueText && c.Type != ValueSet {
@@ -153,7 +194,7 @@ func emptyPage(like *ScreenResult, rows int) *ScreenResult {
 	return page
 }
 
-// appendRow appends a copy of a row of a page with the same columns.
+// appendRow appends a copy of one row of the page from, which must have the same columns as s.
 func (s *ScreenResult) appendRow(from *ScreenResult, row int) {
 	s.Rows = append(s.Rows, from.Rows[row])
 	for i := range s.Columns {
@@ -181,11 +222,14 @@ func (s *ScreenResult) rectangular() bool {
 	})
 }
 
+// sameColumns reports whether two pages have columns with the same names and types.
 func sameColumns(a, b *ScreenResult) bool {
-	return slices.EqualFunc(a.Columns, b.Columns, func(x, y ScreenValues) bool { return x.Name == y.Name && x.Type == y.Type })
+	return slices.EqualFunc(a.Columns, b.Columns, func(x, y ScreenValues) bool {
+		return x.Name == y.Name && x.Type == y.Type
+	})
 }
 
-// samePage compares two pages that have the same columns.
+// samePage reports whether two pages have equal counts and rows. They must have the same columns.
 func samePage(a, b *ScreenResult) bool {
 	same := a.Total == b.Total && a.Kept == b.Kept && a.Universe == b.Universe && len(a.Rows) == len(b.Rows)
 	for i := 0; same && i < len(a.Rows); i++ {
@@ -194,18 +238,18 @@ func samePage(a, b *ScreenResult) bool {
 	return same
 }
 
-// sameRow compares rows of two pages that have the same columns. Missing values are equal.
+// sameRow reports whether row i of a equals row j of b. The pages must have the same columns.
 func sameRow(a *ScreenResult, i int, b *ScreenResult, j int) bool {
 	same := a.Rows[i] == b.Rows[j]
 	for c := 0; same && c < len(a.Columns); c++ {
-		same = a.Columns[c].same(i, &b.Columns[c], j)
+		same = a.Columns[c].sameValue(i, &b.Columns[c], j)
 	}
 	return same
 }
 
-// same reports whether value i equals value j of a column of the same type. Missing values are
-// equal.
-func (s *ScreenValues) same(i int, other *ScreenValues, j int) bool {
+// sameValue reports whether value i of s equals value j of other, which must have the same type.
+// Two missing values are equal.
+func (s *ScreenValues) sameValue(i int, other *ScreenValues, j int) bool {
 	switch s.Type {
 	case ValueText:
 		return s.Texts[i] == other.Texts[j]

@@ -10,27 +10,30 @@ import (
 )
 
 const (
-	maxWords    = 512 // bytes that Words returns, about
-	maxWord     = 64  // bytes of a text in it
-	maxElements = 3   // of a list, that are shown
+	// maxSummaryBytes is the length after which Words adds no more fields.
+	maxSummaryBytes = 512
+	// maxTextBytes is the length to which Words shortens each text.
+	maxTextBytes = 64
+	// maxElements is the number of elements that Words shows of a list.
+	maxElements = 3
 )
 
-// Words returns what a request asks, for an operator who reads a log: its fields by name, without
-// those that have their defaults, and shortened. It shows neither the values of reports nor
-// credentials.
+// Words summarizes a request for an operator who reads a log. The summary is a shortened list of
+// name=value pairs for the fields that do not have their defaults. It shows neither the values of
+// reports nor credentials.
 func Words(m Message) string {
-	w := &words{}
-	m = unpaged(m)
+	w := &wordsBuilder{}
+	m = unwrapPage(m)
 	if v := reflect.Indirect(reflect.ValueOf(m)); v.Kind() == reflect.Struct {
-		w.fields(v, "")
+		w.addFields(v, "")
 	}
 	return w.String()
 }
 
-// TableNamed returns the table that a request names; "" = it names none, which is table 1 where
-// there is one.
+// TableNamed returns the table that a request names, or "" if it names none. For a request that
+// reads or writes a table, "" means table 1.
 func TableNamed(m Message) string {
-	v := reflect.Indirect(reflect.ValueOf(unpaged(m)))
+	v := reflect.Indirect(reflect.ValueOf(unwrapPage(m)))
 	if v.Kind() != reflect.Struct {
 		return ""
 	}
@@ -40,41 +43,43 @@ func TableNamed(m Message) string {
 	return ""
 }
 
-// words collects "name=value" pairs.
-type words struct {
+// wordsBuilder collects the name=value pairs of Words.
+type wordsBuilder struct {
 	strings.Builder
-	cut bool // a field was left out for want of room
+	// truncated is true once a field was omitted because the summary is too long.
+	truncated bool
 }
 
-// fields adds the fields of a struct. prefix comes before their names.
-func (w *words) fields(v reflect.Value, prefix string) {
+// addFields adds the fields of a struct, with prefix before their names.
+func (w *wordsBuilder) addFields(v reflect.Value, prefix string) {
 	for i := range v.NumField() {
 		s := v.Type().Field(i)
-		tag, travels := s.Tag.Lookup("wire")
+		tag, encoded := s.Tag.Lookup("wire")
 		name, _, _ := strings.Cut(tag, ",")
 		f := v.Field(i)
 		switch {
-		case !travels || name == "token" || f.IsZero() || f.Type() == reflect.TypeFor[Origin]():
+		case !encoded || name == "token" || f.IsZero() || f.Type() == reflect.TypeFor[Origin]():
+			// The field is not encoded, is a secret, has its default, or only identifies the write.
 		case s.Anonymous || name == "":
-			w.fields(f, prefix)
+			w.addFields(f, prefix)
 		default:
 			w.add(prefix+name, f)
 		}
 	}
 }
 
-// add adds a field that does not have its default.
-func (w *words) add(name string, v reflect.Value) {
-	text := wordOf(name, v)
+// add adds one field. A nested struct is added field by field, with dotted names.
+func (w *wordsBuilder) add(name string, v reflect.Value) {
+	text := formatValue(name, v)
 	if text == "" && v.Kind() == reflect.Struct {
-		w.fields(v, name+".")
+		w.addFields(v, name+".")
 		return
 	}
-	if w.Len() > maxWords {
-		if !w.cut {
+	if w.Len() > maxSummaryBytes {
+		if !w.truncated {
 			w.WriteString(" ...")
 		}
-		w.cut = true
+		w.truncated = true
 		return
 	}
 	if w.Len() > 0 {
@@ -83,56 +88,61 @@ func (w *words) add(name string, v reflect.Value) {
 	w.WriteString(name + "=" + text)
 }
 
-// wordOf returns a value as Words shows it; "" = it is a group of fields.
-func wordOf(name string, v reflect.Value) string {
+// formatValue formats the value of a field. It returns "" for a struct, whose fields the caller
+// must format.
+func formatValue(name string, v reflect.Value) string {
 	switch x := v.Interface().(type) {
 	case Instant:
-		return dateWord(x.Seconds)
+		return formatDate(x.Seconds)
 	case Order:
-		return orderWord(x)
+		return formatOrder(x)
 	case Optional[int]:
 		return strconv.Itoa(x.Value)
 	case Optional[float64]:
 		return strconv.FormatFloat(x.Value, 'g', -1, 64)
 	case Optional[Order]:
-		return orderWord(x.Value)
+		return formatOrder(x.Value)
 	case Optional[string]:
-		return textWord(x.Value)
+		return formatText(x.Value)
 	case ImportID:
 		return hex.EncodeToString(x[:])
 	case fmt.Stringer:
 		return x.String()
 	case string:
-		return textWord(x)
+		return formatText(x)
 	case []byte:
 		return strconv.Itoa(len(x)) + " bytes"
 	case []float64:
 		return strconv.Itoa(len(x)) + " values"
 	case int64:
 		if strings.HasSuffix(name, "_date") {
-			return dateWord(x)
+			return formatDate(x)
 		}
 	}
 	switch v.Kind() {
 	case reflect.Slice:
-		return listWord(name, v)
+		return formatList(name, v)
 	case reflect.Struct:
 		return ""
 	}
 	return fmt.Sprint(v.Interface())
 }
 
-// listWord returns the first elements of a list, and how many more there are.
-func listWord(name string, v reflect.Value) string {
+// formatList formats the first elements of a list, followed by the number of omitted elements.
+func formatList(name string, v reflect.Value) string {
 	shown := make([]string, min(v.Len(), maxElements))
 	for i := range shown {
 		e := reflect.Indirect(v.Index(i))
 		if e.Kind() == reflect.Int64 {
-			shown[i] = dateWord(e.Int()) // only lists of period ends are sent
-		} else if shown[i] = wordOf(name, e); shown[i] == "" {
-			one := &words{}
-			one.fields(e, "")
-			shown[i] = "{" + one.String() + "}"
+			// Lists of int64 in requests hold dates.
+			shown[i] = formatDate(e.Int())
+			continue
+		}
+		shown[i] = formatValue(name, e)
+		if shown[i] == "" {
+			nested := &wordsBuilder{}
+			nested.addFields(e, "")
+			shown[i] = "{" + nested.String() + "}"
 		}
 	}
 	text := strings.Join(shown, ",")
@@ -142,19 +152,22 @@ func listWord(name string, v reflect.Value) string {
 	return text
 }
 
-// textWord returns a text, in quotes where it could be taken for something else.
-func textWord(text string) string {
-	if len(text) > maxWord {
-		text = strings.ToValidUTF8(text[:maxWord], "") + "..."
+// formatText shortens a text, and quotes it if it is empty or contains a separator, a quote or a
+// control character.
+func formatText(text string) string {
+	if len(text) > maxTextBytes {
+		text = strings.ToValidUTF8(text[:maxTextBytes], "") + "..."
 	}
-	if text == "" || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r == ',' || r == '"' || r == '=' || r == 0x7f }) {
+	needsQuotes := func(r rune) bool { return r <= ' ' || r == ',' || r == '"' || r == '=' || r == 0x7f }
+	if text == "" || strings.ContainsFunc(text, needsQuotes) {
 		return strconv.Quote(text)
 	}
 	return text
 }
 
-// dateWord returns the date of a time, with the time of day unless it is the first or last second.
-func dateWord(seconds int64) string {
+// formatDate formats a time in UTC. It omits the time of day for the first and the last second of a
+// day.
+func formatDate(seconds int64) string {
 	layout := time.RFC3339
 	if second := seconds - DayStart(seconds); second == 0 || second == SecondsPerDay-1 {
 		layout = time.DateOnly
@@ -162,7 +175,7 @@ func dateWord(seconds int64) string {
 	return time.Unix(seconds, 0).UTC().Format(layout)
 }
 
-func orderWord(o Order) string {
+func formatOrder(o Order) string {
 	if o == Ascending {
 		return "ascending"
 	}

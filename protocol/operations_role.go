@@ -2,28 +2,36 @@ package protocol
 
 import "strings"
 
-// Role is a set of what a user may do (docs/operate/security.md). Operation.Roles says which of
-// them an operation takes.
+// Role is a bit set of a user's permissions (docs/operate/security.md). Operation.Roles lists the
+// roles that allow an operation.
 type Role uint8
 
-// The roles. None implies another.
+// These are the roles. No role implies another role.
 const (
-	RoleRead    Role = 1 << iota // queries, listings, the catalog and figures
-	RoleWrite                    // reports and subjects
-	RoleAdmin                    // tables, members, counters, backups and profiles
-	RoleMonitor                  // figures and the state of nodes, and no data
-	RolePeer                     // a gateway or node: whatever it passes on for its clients
-	RoleBackup                   // taking backups, and nothing else
+	// RoleRead allows queries, listings, and reading the catalog and the metrics.
+	RoleRead Role = 1 << iota
+	// RoleWrite allows writing reports and subjects.
+	RoleWrite
+	// RoleAdmin allows managing tables, members, counters, backups and profiles.
+	RoleAdmin
+	// RoleMonitor allows reading the metrics and the state of nodes, but no data.
+	RoleMonitor
+	// RolePeer is for gateways and nodes. It allows every request that they forward for their
+	// clients.
+	RolePeer
+	// RoleBackup allows only taking backups.
+	RoleBackup
 
-	// AnyRole is all of them except RoleBackup: its value is part of earlier releases.
+	// AnyRole is all roles except RoleBackup, because earlier releases have fixed the value of this
+	// constant.
 	AnyRole = RoleRead | RoleWrite | RoleAdmin | RoleMonitor | RolePeer
-	// AllRoles is all of them.
+	// AllRoles is all roles.
 	AllRoles = AnyRole | RoleBackup
 )
 
 var roleNames = [...]string{"read", "write", "admin", "monitor", "peer", "backup"}
 
-// String returns the names of the roles, with commas between them, as a users file has them.
+// String returns the names of the roles, separated by commas, as in a users file.
 func (r Role) String() string {
 	var names []string
 	for i, name := range roleNames {
@@ -34,7 +42,7 @@ func (r Role) String() string {
 	return strings.Join(names, ",")
 }
 
-// ParseRoles reads what String returns; it names at least one.
+// ParseRoles parses the format of Role.String. The text must name at least one role.
 func ParseRoles(text string) (Role, error) {
 	var all Role
 next:
@@ -50,8 +58,8 @@ next:
 	return all, nil
 }
 
-// Takes reports whether users of any of these roles may ask the operation. A peer may ask whatever
-// a gateway passes on.
+// Takes reports whether a user with the roles r may request the operation. A peer may request every
+// operation that a gateway forwards.
 func (o *Operation) Takes(r Role) bool {
 	return r&o.Roles != 0 || r&RolePeer != 0 && o.Spoken() && o.Gateway != GatewayRefuses
 }

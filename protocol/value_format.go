@@ -7,12 +7,15 @@ import (
 	"strings"
 )
 
-// Format is how a value is displayed to people. It never changes the values of a response.
+// Format describes how a number is displayed to people. It never changes the values in a response.
 type Format struct {
-	given    bool
+	// given is false for the zero Format.
+	given bool
+	// grouped is true if commas separate the thousands.
 	grouped  bool
 	decimals int
-	suffix   string
+	// suffix is "", "%", "K", "M" or "B".
+	suffix string
 }
 
 var (
@@ -21,9 +24,13 @@ var (
 	errFormat     = errors.New("expected a display format such as 0, 0.00, #,##0, 0.0% or #,##0.0M")
 )
 
-// ParseFormat parses a display format: 0, or #,##0 to group thousands; then optionally a point and
-// a 0 for each of up to 12 decimals; then optionally % or, for thousands, millions and billions,
-// K, M or B. "" is the zero Format, which shows all digits.
+// ParseFormat parses a display format such as 0.00 or #,##0.0M. A format has up to three parts:
+//
+//   - It begins with 0, or with #,##0 to group the thousands.
+//   - A point may follow, with a 0 for each of up to 12 decimals.
+//   - It may end with % for a percentage, or with K, M or B for thousands, millions or billions.
+//
+// The empty text gives the zero Format, which shows all digits.
 func ParseFormat(text string) (Format, error) {
 	if text == "" {
 		return Format{}, nil
@@ -35,7 +42,7 @@ func ParseFormat(text string) (Format, error) {
 	return Format{given: true, grouped: parts[1] != "", decimals: len(parts[2]), suffix: parts[3]}, nil
 }
 
-// Text returns a finite value in the format.
+// Text formats v, which must be finite.
 func (f Format) Text(v float64) string {
 	if !f.given {
 		return strconv.FormatFloat(v, 'f', -1, 64)
@@ -52,6 +59,7 @@ func (f Format) Text(v float64) string {
 			text = text[:at] + "," + text[at:]
 		}
 	}
+	// A negative value that rounds to zero gets no sign.
 	if negative && strings.Trim(text, "0.") != "" {
 		text = "-" + text
 	}

@@ -7,14 +7,14 @@ import (
 	"unsafe"
 )
 
-// FeatureNumbers is the feature of HELLO of those that speak of subjects by number.
+// FeatureNumbers is the HELLO feature of peers that can identify subjects by number.
 const FeatureNumbers = "numbers"
 
-// Numbers are subjects by number: an epoch in 8 bytes, and 4 bytes for each number, little-endian.
+// Numbers is a list of subjects, identified by number instead of by key. It consists of an 8-byte
+// epoch, followed by 4 bytes for each number, all in little-endian order.
 //
-// A cluster gives each new subject the next number, which no other subject ever gets. The epoch
-// names that numbering; another one begins with a restore. 0 is the number of no subject, and the
-// epoch of no numbering.
+// A cluster gives each new subject the next number, and never reuses a number. The epoch identifies
+// this numbering, and a restore begins a new epoch. 0 is neither a valid number nor a valid epoch.
 type Numbers []byte
 
 const (
@@ -22,17 +22,17 @@ const (
 	numberBytes = 4
 )
 
-// AppendEpoch appends the beginning of Numbers.
+// AppendEpoch appends the epoch with which a Numbers begins.
 func AppendEpoch(dst Numbers, epoch uint64) Numbers {
 	return binary.LittleEndian.AppendUint64(dst, epoch)
 }
 
-// AppendNumber appends a subject to Numbers.
+// AppendNumber appends the number of a subject.
 func AppendNumber(dst Numbers, number uint32) Numbers {
 	return binary.LittleEndian.AppendUint32(dst, number)
 }
 
-// Epoch returns the epoch.
+// Epoch returns the epoch, or 0 if n is too short to have an epoch.
 func (n Numbers) Epoch() uint64 {
 	if len(n) < epochBytes {
 		return 0
@@ -40,16 +40,16 @@ func (n Numbers) Epoch() uint64 {
 	return binary.LittleEndian.Uint64(n)
 }
 
-// Len returns how many subjects there are.
+// Len returns the number of subjects.
 func (n Numbers) Len() int { return max(len(n)-epochBytes, 0) / numberBytes }
 
-// At returns a number.
+// At returns the number of subject i.
 func (n Numbers) At(i int) uint32 {
 	at := epochBytes + numberBytes*i
 	return binary.LittleEndian.Uint32(n[at : at+numberBytes])
 }
 
-// Check returns an error where a query cannot have these numbers.
+// Check returns an error if n is malformed, empty, or too long for a query.
 func (n Numbers) Check() error {
 	switch {
 	case len(n) < epochBytes+numberBytes || (len(n)-epochBytes)%numberBytes != 0:
@@ -60,8 +60,8 @@ func (n Numbers) Check() error {
 	return nil
 }
 
-// Key returns a text that is the same for the same first subject, by which the ring finds a node.
-// It borrows.
+// Key returns the bytes of the first subject's number, as the key by which the hash ring chooses a
+// node. The string points into n.
 func (n Numbers) Key() string {
 	if n.Len() == 0 {
 		return ""
@@ -69,14 +69,15 @@ func (n Numbers) Key() string {
 	return unsafe.String(&n[epochBytes], numberBytes)
 }
 
-// String returns how many subjects there are, for logs.
+// String returns the number of subjects, for logs.
 func (n Numbers) String() string { return strconv.Itoa(n.Len()) }
 
-// Listed returns how many subjects a query lists, by number or in subjects.
+// Listed returns the number of subjects that a query lists, either in v.Numbers or in the given
+// keys.
 func (v *View) Listed(subjects []string) int { return max(len(subjects), v.Numbers.Len()) }
 
-// EpochText returns an epoch as the detail of CodeUnknownNumber has it: 16 hexadecimal digits; "" =
-// there is none.
+// EpochText formats an epoch as 16 hexadecimal digits, as in the Detail of a CodeUnknownNumber
+// error. It returns "" for 0.
 func EpochText(epoch uint64) string {
 	if epoch == 0 {
 		return ""
@@ -85,7 +86,7 @@ func EpochText(epoch uint64) string {
 	return "0000000000000000"[len(text):] + text
 }
 
-// ParseEpoch is the reverse of EpochText. Whatever is none of its texts is no epoch.
+// ParseEpoch parses the result of EpochText. It returns 0 for an invalid text.
 func ParseEpoch(text string) uint64 {
 	epoch, err := strconv.ParseUint(text, 16, 64)
 	if err != nil {
@@ -94,16 +95,20 @@ func ParseEpoch(text string) uint64 {
 	return epoch
 }
 
-// Renumbering returns the write by which a master numbers all subjects anew, in an epoch that is
-// drawn here. It stands in the log alone: no client sends one. Its form is that of a write that
-// changes nothing to programs that know no numbers, so that they can stay in the cluster.
+// Renumbering returns the write with which a master renumbers all subjects in a new, random epoch.
+// The write appears only in the log; no client sends it.
+//
+// It has the form of a PutSubjects without subjects, whose client ID carries the epoch. A node of a
+// release without numbers applies it as a write that changes nothing, and can therefore stay in the
+// cluster.
 func Renumbering() *PutSubjects {
 	p := &PutSubjects{Tell: true, Origin: Origin{Sequence: 1}}
-	rand.Read(p.Origin.Client[:]) // never fails: it ends the process instead
+	// rand.Read never returns an error. It ends the process instead.
+	rand.Read(p.Origin.Client[:])
 	return p
 }
 
-// Renumbers returns the epoch of a Renumbering; 0 = the write is none.
+// Renumbers returns the new epoch if the write is a Renumbering, and otherwise 0.
 func (p *PutSubjects) Renumbers() uint64 {
 	if !p.Tell || len(p.Subjects) > 0 {
 		return 0

@@ -6,18 +6,20 @@ import (
 	"time"
 )
 
-// Retention is how far before its newest report a table keeps reports (docs/reference/semantics.md,
-// rule 30). The zero value keeps all.
+// Retention is how long a table keeps reports, measured back from its newest report
+// (docs/reference/semantics.md, rule 30). The zero value keeps all reports.
 type Retention struct {
-	N    int
-	Unit byte // 'd' for calendar days, 'm', 'q' or 'y'
+	// N is the number of units.
+	N int
+	// Unit is 'd' for calendar days, 'm' for months, 'q' for quarters or 'y' for years.
+	Unit byte
 }
 
-// ErrRetention is why a text is no retention.
+// ErrRetention is the error of ParseRetention for an invalid text.
 var ErrRetention = errors.New("expected a positive number of days, months, quarters or years, up to 1000 years, " +
 	"such as 90d, 18m, 8q or 10y, or none")
 
-// maxRetentionDays bounds a retention.
+// maxRetentionDays is the longest retention, 1000 years.
 const maxRetentionDays = 1000 * 366
 
 // ParseRetention parses "90d", "18m", "8q" or "10y". "" and NoSetting give the zero value.
@@ -27,13 +29,17 @@ func ParseRetention(text string) (Retention, error) {
 	}
 	n, err := strconv.Atoi(text[:len(text)-1])
 	r := Retention{N: n, Unit: text[len(text)-1]}
-	if err != nil || n < 1 || n > maxRetentionDays || r.String() != text || r.days() == 0 || r.days() > maxRetentionDays {
+	if err != nil || n < 1 || n > maxRetentionDays {
+		return Retention{}, ErrRetention
+	}
+	// The comparison with String rejects forms such as "+3d" and "03d".
+	if r.String() != text || r.maxDays() == 0 || r.maxDays() > maxRetentionDays {
 		return Retention{}, ErrRetention
 	}
 	return r, nil
 }
 
-// String returns the form that ParseRetention reads; "" for the zero value.
+// String returns the form that ParseRetention reads, or "" for the zero value.
 func (r Retention) String() string {
 	if r.N == 0 {
 		return ""
@@ -41,8 +47,8 @@ func (r Retention) String() string {
 	return strconv.Itoa(r.N) + string(rune(r.Unit))
 }
 
-// days returns the greatest length of the retention in days; 0 for an unknown unit.
-func (r Retention) days() int {
+// maxDays returns an upper bound of the retention in days, or 0 if the unit is unknown.
+func (r Retention) maxDays() int {
 	switch r.Unit {
 	case 'd':
 		return r.N
@@ -56,8 +62,9 @@ func (r Retention) days() int {
 	return 0
 }
 
-// Cutoff returns the first second that is kept if the newest report has the given date: the start
-// of the same day that many units earlier, or of the last day of a shorter month.
+// Cutoff returns the earliest report date that is kept, given the date of the newest report. It is
+// the start of the day that lies N units earlier. If the target month is too short to have that
+// day, it is the month's last day.
 func (r Retention) Cutoff(newest int64) int64 {
 	months := r.N
 	switch r.Unit {
@@ -71,25 +78,30 @@ func (r Retention) Cutoff(newest int64) int64 {
 		months *= 12
 	}
 	year, month, day := time.Unix(newest, 0).UTC().Date()
-	last := time.Date(year, month-time.Month(months)+1, 0, 0, 0, 0, 0, time.UTC)
-	return max(last.Unix()-int64(max(last.Day()-day, 0))*SecondsPerDay, MinTime)
+	// Day 0 of a month is the last day of the previous month.
+	monthEnd := time.Date(year, month-time.Month(months)+1, 0, 0, 0, 0, 0, time.UTC)
+	daysBeforeEnd := max(monthEnd.Day()-day, 0)
+	return max(monthEnd.Unix()-int64(daysBeforeEnd)*SecondsPerDay, MinTime)
 }
 
-// minGapDays is the gap between report dates that is never suspect: the longest market holidays.
+// minGapDays is a gap between report dates that is always accepted. It covers the longest market
+// holidays.
 const minGapDays = 10
 
-// MaxGap returns by how many days a report may follow the newest one before its date counts as a
-// mistake: half the retention. A report that is dated in the future must also fit the cadence.
+// MaxGap returns the number of days by which a report may follow the table's newest report before
+// its date counts as a mistake, which would expire valid reports. The gap is half the retention,
+// but at least 10 days. For a report that is dated in the future, it is also limited by the
+// cadence's MaxStep.
 func (r Retention) MaxGap(c Cadence, future bool) int {
-	days := r.days() / 2
+	days := r.maxDays() / 2
 	if future {
 		days = min(days, c.MaxStep())
 	}
 	return max(days, minGapDays)
 }
 
-// MaxStep returns the most days that are plausible between two reports of the cadence. Annual
-// reports count as quarterly.
+// MaxStep returns the largest plausible number of days between two reports of the cadence. The
+// limit for quarterly tables allows for annual reports.
 func (c Cadence) MaxStep() int {
 	switch c {
 	case CadenceDay:
@@ -100,12 +112,13 @@ func (c Cadence) MaxStep() int {
 	return 400
 }
 
-// Leap returns the first of some ascending report dates that follows its predecessor by more than
-// MaxGap days, by its index, or -1. now is the time of the write.
+// Leap returns the index of the first date that follows its predecessor by more than MaxGap days,
+// or -1. dates must be ascending report dates, and now is the time of the write.
 func (r Retention) Leap(dates []int64, c Cadence, now int64) int {
 	for i := 1; i < len(dates); i++ {
 		day := DayStart(dates[i])
-		if (day-DayStart(dates[i-1]))/SecondsPerDay > int64(r.MaxGap(c, day > now)) {
+		gapDays := (day - DayStart(dates[i-1])) / SecondsPerDay
+		if gapDays > int64(r.MaxGap(c, day > now)) {
 			return i
 		}
 	}

@@ -23,8 +23,8 @@ const FeatureLocalMidnights = "local_midnights"
 // FeatureRowsTable is the feature of HELLO for Table.RowsTable.
 const FeatureRowsTable = "rows_table"
 
-// NoSetting clears Table.Keep, Splits, MarketZone or RowsTable in a PutTables, and
-// Table.ReportTypes as its only element.
+// NoSetting is the value that clears Table.Keep, Splits, MarketZone or RowsTable in a PutTables. As
+// the only element of Table.ReportTypes, it clears that list.
 const NoSetting = "none"
 
 // MaxReportTypes is the maximum number of default report types of a table.
@@ -34,11 +34,16 @@ const MaxReportTypes = 8
 // (docs/reference/semantics.md, rule 29).
 type Amendments uint8
 
-// The ways to treat amendments. The tables of a response have AmendmentsUnknown for the default.
+// These are the ways to treat amendments. In a response, a table with the default has
+// AmendmentsUnknown.
 const (
-	AmendmentsUnknown Amendments = iota // the default, replace; in a PutTables: unchanged
-	AmendmentsReplace                   // a later declaration has only its own values
-	AmendmentsMerge                     // a later declaration inherits the values that it lacks
+	// AmendmentsUnknown is the default, which is to replace. In a PutTables, it leaves the setting
+	// unchanged.
+	AmendmentsUnknown Amendments = iota
+	// AmendmentsReplace means that a later declaration has only its own values.
+	AmendmentsReplace
+	// AmendmentsMerge means that a later declaration inherits the values that it lacks.
+	AmendmentsMerge
 )
 
 var amendmentsNames = []string{"", "replace", "merge"}
@@ -48,7 +53,7 @@ func (a Amendments) String() string { return nameOf(amendmentsNames, a) }
 
 // ParseAmendments parses "replace" or "merge".
 func ParseAmendments(name string) (Amendments, error) {
-	return named[Amendments](amendmentsNames, name, "replace or merge")
+	return parseName[Amendments](amendmentsNames, name, "replace or merge")
 }
 
 // MarshalText returns the name.
@@ -60,7 +65,8 @@ func (a *Amendments) UnmarshalText(name []byte) (err error) {
 	return err
 }
 
-// ParseReportTypes parses default report types that are separated by commas. "" gives none.
+// ParseReportTypes parses a comma-separated list of default report types. The empty text gives an
+// empty list.
 func ParseReportTypes(text string) ([]string, error) {
 	if text == "" {
 		return nil, nil
@@ -72,7 +78,7 @@ func ParseReportTypes(text string) ([]string, error) {
 	return types, CheckReportTypes(types)
 }
 
-// CheckReportTypes returns why a list cannot be the ReportTypes of a PutTables, or nil.
+// CheckReportTypes returns an error if a list is not valid as Table.ReportTypes in a PutTables.
 func CheckReportTypes(types []string) error {
 	if len(types) > MaxReportTypes {
 		return fmt.Errorf("%d report types, at most %d are allowed", len(types), MaxReportTypes)
@@ -91,39 +97,48 @@ func CheckReportTypes(types []string) error {
 	return nil
 }
 
-// UnitIsPerShare reports whether the unit ends in "/share". Such an indicator is created with
-// PerShare set, so that a catalog which follows this convention suits release 0.1.0 too.
+// UnitIsPerShare reports whether the unit ends in "/share". Such an indicator gets PerShare when it
+// is created. A catalog can thus mark per-share values by their unit, and still be valid for
+// release 0.1.0, which lacks PerShare.
 func (i *Indicator) UnitIsPerShare() bool { return strings.HasSuffix(i.Unit, "/share") }
 
-// SetKind sets Kind, PerShare, NotPerShare, Shares and NotShares from a text such as "flow",
-// "flow, per_share", "stock, shares" or "not_per_share".
+// SetKind sets Kind, PerShare, NotPerShare, Shares and NotShares from a text such as "flow", "flow,
+// per_share", "stock, shares" or "not_per_share". The text may have at most one kind and one flag.
 func (i *Indicator) SetKind(text string) error {
-	var said Indicator
-	flags := map[string]*bool{"per_share": &said.PerShare, "not_per_share": &said.NotPerShare, "shares": &said.Shares, "not_shares": &said.NotShares}
+	var parsed Indicator
+	flags := map[string]*bool{
+		"per_share":     &parsed.PerShare,
+		"not_per_share": &parsed.NotPerShare,
+		"shares":        &parsed.Shares,
+		"not_shares":    &parsed.NotShares,
+	}
 	flagged := false
 	for word := range strings.SplitSeq(text, ",") {
 		word = strings.TrimSpace(word)
 		kind, err := ParseMeasure(word)
 		switch flag := flags[word]; {
 		case flag != nil && !flagged:
-			*flag, flagged = true, true
-		case err == nil && said.Kind == MeasureUnknown:
-			said.Kind = kind
+			*flag = true
+			flagged = true
+		case err == nil && parsed.Kind == MeasureUnknown:
+			parsed.Kind = kind
 		default:
-			return errors.New("expected stock, ytd, flow, ratio or none, or per_share, not_per_share, shares or not_shares, " +
-				"or one of each: flow,per_share")
+			return errors.New("expected stock, ytd, flow, ratio or none, " +
+				"or per_share, not_per_share, shares or not_shares, or one of each: flow,per_share")
 		}
 	}
-	i.Kind, i.PerShare, i.NotPerShare, i.Shares, i.NotShares = said.Kind, said.PerShare, said.NotPerShare, said.Shares, said.NotShares
+	i.Kind = parsed.Kind
+	i.PerShare, i.NotPerShare = parsed.PerShare, parsed.NotPerShare
+	i.Shares, i.NotShares = parsed.Shares, parsed.NotShares
 	return nil
 }
 
-// SetsShares reports whether the table of a PutTables uses a field of FeatureShareCounts.
+// SetsShares reports whether a table in a PutTables uses any field of FeatureShareCounts.
 func (t *Table) SetsShares() bool {
 	return slices.ContainsFunc(t.Indicators, func(in Indicator) bool { return in.Shares || in.NotShares })
 }
 
-// SetsSettings reports whether the table of a PutTables uses a field of FeatureSettings.
+// SetsSettings reports whether a table in a PutTables uses any field of FeatureSettings.
 func (t *Table) SetsSettings() bool {
 	return t.Keep != "" || len(t.ReportTypes) > 0 || t.Amendments != AmendmentsUnknown || t.Splits != "" ||
 		slices.ContainsFunc(t.Indicators, func(in Indicator) bool { return in.PerShare || in.NotPerShare })

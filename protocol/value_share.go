@@ -13,11 +13,15 @@ const FeatureShards = "shards"
 // Placement says which nodes hold the reports of a table.
 type Placement uint8
 
-// The placements. The tables of a response have PlacementUnknown for the default.
+// These are the placements. In a response, a table with the default has PlacementUnknown.
 const (
-	PlacementUnknown    Placement = iota // the default, everywhere; in a PutTables: unchanged
-	PlacementEverywhere                  // every node has all reports
-	PlacementSplit                       // each shard has the reports of its own subjects
+	// PlacementUnknown is the default, which is everywhere. In a PutTables, it leaves the placement
+	// unchanged.
+	PlacementUnknown Placement = iota
+	// PlacementEverywhere means that every node has all reports.
+	PlacementEverywhere
+	// PlacementSplit means that each shard has only the reports of its own subjects.
+	PlacementSplit
 )
 
 var placementNames = []string{"", "everywhere", "split"}
@@ -27,7 +31,7 @@ func (p Placement) String() string { return nameOf(placementNames, p) }
 
 // ParsePlacement parses "everywhere" or "split".
 func ParsePlacement(name string) (Placement, error) {
-	return named[Placement](placementNames, name, "everywhere or split")
+	return parseName[Placement](placementNames, name, "everywhere or split")
 }
 
 // MarshalText returns the name.
@@ -39,14 +43,18 @@ func (p *Placement) UnmarshalText(name []byte) (err error) {
 	return err
 }
 
-// Each subject has one of Slots slots, and each slot belongs to one shard.
+// Each subject is assigned to one of a fixed number of hash slots, and each slot belongs to one
+// shard.
 const (
 	Slots     = 1_024
 	MaxShards = Slots
 )
 
-// SlotOf returns the slot of a new subject; a rename keeps it. Stored data depends on this
-// function. It is FNV-1a, mixed by the finalizer of SplitMix64 because keys differ in few bits.
+// SlotOf returns the slot of a new subject with the given key. A renamed subject keeps its slot.
+// Stored data depends on this function, so it must never change.
+//
+// The hash is FNV-1a, followed by the finalizer of SplitMix64, because keys often differ in only a
+// few bits.
 func SlotOf(key string) uint16 {
 	h := uint64(14695981039346656037)
 	for i := range len(key) {
@@ -57,13 +65,16 @@ func SlotOf(key string) uint16 {
 	return uint16((h ^ h>>31) % Slots)
 }
 
-// Share says which part of the split tables a node holds. The zero value is a full copy.
+// Share describes which part of the split tables a node holds. The zero value means that the node
+// holds everything.
 type Share struct {
-	Shard, Shards int      // shards are numbered from 0
-	Owners        []uint16 // the shard of each slot; may be empty in a full copy
+	// Shard is the node's shard, numbered from 0, and Shards is the number of shards.
+	Shard, Shards int
+	// Owners holds the shard of each slot. It may be empty if there is only one shard.
+	Owners []uint16
 }
 
-// NewShare returns the share of a shard if slots are dealt out in turn.
+// NewShare returns the share of a shard when the slots are assigned to the shards round-robin.
 func NewShare(shard, shards int) Share {
 	s := Share{Shard: shard, Shards: shards}
 	for slot := 0; shards > 1 && slot < Slots; slot++ {
@@ -72,7 +83,7 @@ func NewShare(shard, shards int) Share {
 	return s
 }
 
-// Split reports whether there are other shards.
+// Split reports whether the cluster has more than one shard.
 func (s *Share) Split() bool { return s.Shards > 1 }
 
 // Owner returns the shard of a slot.
@@ -83,7 +94,7 @@ func (s *Share) Owner(slot uint16) int {
 	return int(s.Owners[slot])
 }
 
-// Validate returns why a share is impossible, or nil.
+// Validate returns an error if the share is out of range or inconsistent.
 func (s *Share) Validate() error {
 	switch {
 	case s.Shards < 0 || s.Shards > MaxShards:
@@ -101,10 +112,11 @@ func (s *Share) Validate() error {
 	return nil
 }
 
+// shareVersion is the version of the stored form of a Share.
 const shareVersion = 1
 
-// AppendTo appends the stored form: a version byte, and then the shard, the number of shards and
-// the owners, as big-endian numbers of two bytes.
+// AppendTo appends the stored form of the share. It is a version byte, followed by the shard, the
+// number of shards and the owners, each as a big-endian 16-bit number.
 func (s *Share) AppendTo(dst []byte) []byte {
 	dst = binary.BigEndian.AppendUint16(append(dst, shareVersion), uint16(s.Shard))
 	dst = binary.BigEndian.AppendUint16(dst, uint16(s.Shards))
