@@ -130,3 +130,12 @@ func TestChangesOnlyKeepsFilingDays(t *testing.T) {
 	s.pipe(rows, 0, load, "does not merge amendments")
 	s.ok("screen -o csv -table t -columns eps,debt", ",40,2\n")
 }
+
+func TestOnlyACompanyThatFilesForm20FIsNamed(t *testing.T) {
+	s := newScript(t)
+	const earlier = "EarningsPerShareDiluted USD/shares 2022-01-01 2022-12-31 1 20-F 2023-03-01\n"
+	const later = "EarningsPerShareDiluted USD/shares 2023-01-01 2023-12-31 1 "
+	s.ok(importFacts(t, earlier+later+"20-F/A 2024-03-01")+"foreign", "warning: the company files form 20-F")
+	s.ok(importFacts(t, earlier+later+"10-K 2024-03-01")+"moved", "!20-F")
+	s.ok(importFacts(t, "Assets USD - 2023-12-31 480 20-F 2024-03-01")+"amounts", "!20-F")
+}

@@ -50,6 +50,15 @@ type Filings interface {
 	// Choose adds the values of indicators that have alternatives, and drops the concepts that keep
 	// rejects. It precedes all other calls.
 	Choose(alternatives []Alternatives, keep func(concept string) bool)
+	// ShareForm returns the form of the latest annual filing that has a share count or a value per
+	// share, or "".
+	ShareForm() string
+}
+
+// warnedForms reads the warnings about companies that file their annual reports on certain forms.
+func (m *mappingParser) warnedForms(s section) error {
+	m.formWarnings = s.values
+	return nil
 }
 
 // prepareFilings adapts filings to the destination, and adds their kinds and flags to the options.
@@ -61,6 +70,9 @@ func prepareFilings(f Filings, o *SourceOptions) {
 	}
 	if len(m.alternatives) > 0 {
 		f.Choose(m.alternatives, m.keepsConcept)
+	}
+	if form := f.ShareForm(); m.formWarnings[form] != "" && o.OnWarning != nil {
+		o.OnWarning("the company files form " + form + ": " + m.formWarnings[form])
 	}
 	kinds, flags := map[string]protocol.Measure{}, map[string]Flag{}
 	implied, stated := f.Flags(), slices.Concat(m.perShare, m.shares, m.unflagged)

@@ -228,6 +228,16 @@ func (f *Facts) Flags() map[string]dataset.Flag {
 	return flags
 }
 
+// ShareForm implements dataset.Filings.
+func (f *Facts) ShareForm() string {
+	for _, v := range slices.Backward(f.placed) {
+		if annual := (&filing{fact: v}); annual.regular() == year && (v.perShare() || v.unit == unitShares) {
+			return annual.form()
+		}
+	}
+	return ""
+}
+
 // typical returns the first fact of each concept in its most frequent unit. Some filings give a
 // wrong unit, such as dollars for earnings per share.
 func (f *Facts) typical() map[string]*fact {
