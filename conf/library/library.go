@@ -13,3 +13,8 @@ var Roles []byte
 //
 //go:embed sets.yaml
 var Sets []byte
+
+// Checks defines the conditions under which the figures of a stock are doubtful.
+//
+//go:embed checks.yaml
+var Checks []byte

@@ -3,6 +3,7 @@
 #   in      where the column is: prices (the table with the close), daily (any daily table) or reports (a quarterly table)
 #   flow    it needs the kind flow or ytd
 #   sparse  most reports have no value
+#   spare   if two columns fit equally well, the role has none, and the command does not fail
 #   names   the preferred name first. Case, spaces and punctuation are ignored. The long form of a name has:
 #     beside    columns that the same table must have
 #     scale     the factor from the vendor's unit to shares, units of currency or a fraction
@@ -15,9 +16,7 @@
     - name: close # Yahoo
       beside: [adj_close, dividends, splits]
       adjusted: true
-      note: >-
-        These are Yahoo's columns, so the prices count as adjusted for splits; -adjusted=false says otherwise.
-        Such prices also reflect later splits, so valuations are wrong at dates before a split.
+      note: These are Yahoo's columns, so the prices count as adjusted for splits; -adjusted=false says otherwise.
     - name: close # Sharadar
       beside: [closeunadj]
       adjusted: true
@@ -34,7 +33,13 @@
 - {role: low, in: prices, names: [low, s_dq_low, 最低, 最低价, low_price, px_low]}
 - {role: volume, in: prices, names: [volume, vol, s_dq_volume, 成交量, px_volume]}
 - {role: adj_close, in: prices, names: [adj_close, adjusted_close, closeadj, s_dq_adjclose]} # for splits and dividends
-- {role: dividend, in: prices, sparse: true, names: [dividends, dividend, div_cash]} # per share, on the ex-date
+# The exchanges of China publish a previous close that allows for the day's dividend or bonus issue. The previous_close of other markets does not.
+- {role: previous_close, in: prices, names: [pre_close, s_dq_preclose, 前收盘, 前收盘价]}
+- {role: amount, in: prices, names: [amount, s_dq_amount, money, 成交额, 成交金额]} # the value traded, in any unit
+- role: vendor_change # the day's return
+  in: prices
+  names: [{name: pct_chg, scale: 0.01}, {name: s_dq_pctchange, scale: 0.01}, {name: 涨跌幅, scale: 0.01}]
+- {role: dividend, in: daily, sparse: true, spare: true, names: [dividends, dividend, div_cash]} # per share, on the ex-date
 - {role: adj_factor, in: daily, names: [adj_factor, s_dq_adjfactor, hfq_factor, adjustment_factor, 复权因子]} # cumulative
 - role: daily_shares
   in: daily
@@ -53,6 +58,10 @@
 - role: daily_dividend_yield
   in: daily
   names: [{name: dv_ttm, scale: 0.01}]
+- role: vendor_pe # of the trailing year
+  in: daily
+  spare: true
+  names: [pe_ttm, s_val_pe_ttm, {name: pe, beside: [ev, evebit, evebitda, marketcap]}]
 
 - role: revenue
   in: reports
@@ -115,3 +124,5 @@
 - {role: current_liabilities, in: reports, names: [current_liabilities, cur_liab, total_cur_liab, tot_cur_liab, total_current_liab, 流动负债合计, liabilitiesc]}
 - {role: long_term_debt, in: reports, names: [long_term_debt, debtnc]}
 - {role: cash, in: reports, names: [cash, cashneq, money_cap, monetary_cap, monetaryfunds, 货币资金]}
+- {role: fx_rate, in: reports, spare: true, names: [fxusd]} # units of the statement's currency per unit of the price's currency
+- {role: share_factor, in: reports, spare: true, names: [sharefactor]} # listed shares, such as ADRs, per share of the statement

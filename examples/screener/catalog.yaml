@@ -99,11 +99,11 @@ tables:
         format: "0.00"
       # The rest is from: kamaitachi catalog library valuation returns range rsi
       market_cap:
-        expression: last(close, 5d) * financial_statement.shares
+        expression: last(if(close > 0, close, missing), 5d) * financial_statement.shares
         title: market cap
         format: '#,##0M'
       pe:
-        expression: if(ttm(financial_statement.eps) is missing, if(financial_statement.earnings_ttm > 0, market_cap / financial_statement.earnings_ttm, missing), if(ttm(financial_statement.eps) > 0, last(close, 5d) / ttm(financial_statement.eps), missing))
+        expression: if(ttm(financial_statement.eps) is missing, if(financial_statement.earnings_ttm > 0, market_cap / financial_statement.earnings_ttm, missing), if(ttm(financial_statement.eps) > 0, last(if(close > 0, close, missing), 5d) / ttm(financial_statement.eps), missing))
         title: P/E
         format: "0.0"
       pb:
@@ -111,30 +111,30 @@ tables:
         title: P/B
         format: "0.00"
       dividend_yield:
-        expression: sum(coalesce(dividend, 0), 1y, 1) / last(close, 5d)
+        expression: sum(coalesce(dividend, 0), 1y, 1) / last(if(close > 0, close, missing), 5d)
         title: dividend yield, trailing year
         format: 0.00%
       return_1d:
-        expression: last(close, 5d) / coalesce(ago(close, 1d), ago(close, 2d)) - 1
+        expression: last(if(close > 0, close, missing), 5d) / coalesce(ago(if(close > 0, close, missing), 1d), ago(if(close > 0, close, missing), 2d)) - 1
         title: return, 1 day
         format: 0.00%
       return_1m:
-        expression: last(close, 5d) / ago(last(close, 5d), 1m) - 1
+        expression: last(if(close > 0, close, missing), 5d) / ago(last(if(close > 0, close, missing), 5d), 1m) - 1
         title: return, 1 month
         format: 0.0%
       return_1y:
-        expression: last(close, 5d) / ago(last(close, 5d), 1y) - 1
+        expression: last(if(close > 0, close, missing), 5d) / ago(last(if(close > 0, close, missing), 5d), 1y) - 1
         title: return, 1 year
         format: 0.0%
       high_52w:
-        expression: max(close, 52w, 1)
+        expression: max(if(close > 0, close, missing), 52w, 1)
         title: 52-week high
         format: '#,##0.00'
       from_high_52w:
-        expression: last(close, 5d) / high_52w - 1
+        expression: last(if(close > 0, close, missing), 5d) / high_52w - 1
         title: distance from the 52-week high
         format: 0.0%
       rsi:
-        expression: 100 * rma(max(close - coalesce(ago(close, 1d), ago(close, 2d)), 0), 14d) / rma(abs(close - coalesce(ago(close, 1d), ago(close, 2d))), 14d)
+        expression: 100 * rma(max(if(close > 0, close, missing) - coalesce(ago(if(close > 0, close, missing), 1d), ago(if(close > 0, close, missing), 2d)), 0), 14d) / rma(abs(if(close > 0, close, missing) - coalesce(ago(if(close > 0, close, missing), 1d), ago(if(close > 0, close, missing), 2d))), 14d)
         title: RSI (14)
         format: "0.0"

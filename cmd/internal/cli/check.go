@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/library"
 	"github.com/kamaitachi/kamaitachi/internal/data/check"
 	"github.com/kamaitachi/kamaitachi/internal/data/export"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
@@ -32,9 +34,11 @@ func checkCommand(l link) *cobra.Command {
 		c := &checker{link: l}
 		c.flags(f)
 		format := c.outputFlag(f)
+		c.o.Others = library.CheckNames()
+		rules := slices.Concat(check.Rules, c.o.Others)
 		f.StringVar(&c.table, "table", "1", "`table` by name or number")
-		listVar(f, &c.o.Rules, "rules", "only these `rules`, comma separated: "+strings.Join(check.Rules, ", "))
-		choices(f, "rules", check.Rules...)
+		listVar(f, &c.o.Rules, "rules", "only these `rules`, comma separated: "+strings.Join(rules, ", "))
+		choices(f, "rules", rules...)
 		listVar(f, &c.o.NonNegative, "nonnegative", "`flows` that cannot be negative, for the rule year (default: those named like revenue)")
 		listVar(f, &c.o.Prices, "prices", "`indicators` for the rule split (default: those named like close or price)")
 		listVar(f, &c.scope.IDs, "ids", "only these `indicators`, by id or code, comma separated")
@@ -75,10 +79,12 @@ func (c *checker) run(ctx context.Context, format string) error {
 		return err
 	}
 	wrong, warnings, err := c.checkClaims(ctx, conn)
-	out.batch = append(out.batch, wrong...)
-	if err := errors.Join(err, out.finish()); err != nil {
+	figures := c.checkFigures(ctx, conn)
+	out.batch = slices.Concat(out.batch, wrong, c.listedStocks(figures))
+	if err := errors.Join(err, ctx.Err(), out.finish()); err != nil {
 		return err
 	}
+	warnings = slices.Concat(sum.Warnings(), warnings, figures.Warnings())
 	for _, text := range warnings {
 		fmt.Fprintf(c.Err, "kamaitachi check: warning: %s\n", text)
 	}
@@ -88,6 +94,7 @@ func (c *checker) run(ctx context.Context, format string) error {
 	if c.o.Applies(check.RuleSplit) {
 		printCoverage(c.Err, check.RuleSplit, sum.Prices, "-prices")
 	}
+	c.printFigureCoverage(figures)
 	fmt.Fprintf(c.Err, "read %d reports of %d subjects from table %s\n", sum.Reports, sum.Subjects, c.scope.Table.Name)
 	switch {
 	case len(wrong) > 0:

@@ -93,8 +93,8 @@ func TestOneOddSubjectDoesNotChangeTheCatalog(t *testing.T) {
 	s, header := newScript(t), "subject,report_date,close,s\n"
 	s.pipe(header+datedRows("A", "day", "50, 25,2")+datedRows("B", "day", "50, 25,2"), 0, "import - -create -table t -cadence day")
 	s.ok("catalog set -table t -splits s close=per_share", "!warning")
-	s.pipe(header+datedRows("C", "day", "50, 51,2"), 0, "import - -table t", "!warning")
-	s.ok("check -table t", "!warning")
+	s.pipe(header+datedRows("C", "day", "50, 51,2"), 0, "import - -table t", "!catalog set", "unseen-split", "(C on ")
+	s.ok("check -table t", "!catalog set", "unseen-split", "(C on ")
 	if status, out, err := run(t, s.env, "check", "-table", "t", "-subjects", "C"); status != 0 || out != "" || !printedRemedy.MatchString(err) {
 		t.Errorf("status %d, %q, %q", status, out, err)
 	}

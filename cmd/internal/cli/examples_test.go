@@ -108,7 +108,7 @@ func TestHelpExamplesRunOnTheSample(t *testing.T) {
 		t.Run(page.CommandPath(), func(t *testing.T) {
 			dir, env := t.TempDir(), append(slices.Clip(env), addrVariable+"="+serveCopy(t, sample))
 			for _, line := range lines {
-				runExample(t, dir, env, strings.TrimSpace(line))
+				runExample(t, dir, env, strings.TrimSpace(line), page.Example)
 			}
 		})
 	}
@@ -142,8 +142,21 @@ kamaitachi() {
 }
 `
 
+var libraryFinding = regexp.MustCompile(`(?m)^.* warning: (check \S+): .*$`)
+
+// withoutExplained removes the findings of the checks that a text names.
+func withoutExplained(messages, text string) string {
+	return libraryFinding.ReplaceAllStringFunc(messages, func(line string) string {
+		if strings.Contains(text, "the "+libraryFinding.FindStringSubmatch(line)[1]+" ") {
+			return ""
+		}
+		return line
+	})
+}
+
 // runExample checks that a line succeeds, and that a query finds something and has no notice.
-func runExample(t *testing.T, dir string, env []string, line string) {
+// A check of the library may warn if the text of the examples explains that.
+func runExample(t *testing.T, dir string, env []string, line, examples string) {
 	t.Helper()
 	script := strings.ReplaceAll(line, "localhost:7080", "$"+addrVariable)
 	if otherServer.MatchString(script) {
@@ -157,7 +170,7 @@ func runExample(t *testing.T, dir string, env []string, line string) {
 	switch {
 	case err != nil:
 		t.Errorf("%s: %v", line, err)
-	case doubtful.Match(errs.Bytes()):
+	case doubtful.MatchString(withoutExplained(errs.String(), examples)):
 		t.Errorf("%s: prints a notice or a warning", line)
 	case printsRows.MatchString(line) && strings.Count(out.String(), "\n") < 2:
 		t.Errorf("%s: finds nothing", line)

@@ -19,9 +19,11 @@ import (
 var catalogLibraryText = command.Text{
 	Name: "library", Args: "[SET... | all] [flags]", Short: "print the usual formulas, such as P/E, returns and RSI, for your tables",
 	Long: "Without a set, lists the sets. Otherwise it finds the columns that the sets need by their names, and prints a file for catalog apply\n" +
-		"(docs/guides/library.md). Comments in the file name the columns, and what was left out. The command changes nothing.",
+		"(docs/guides/library.md). Comments in the file name the columns, and what was left out. It warns of stocks whose data\n" +
+		"contradicts itself. The command changes nothing.",
 	Examples: `
   kamaitachi catalog library
+  # In the sample, the check margin warns of companies whose one-off gains exceed their revenue.
   kamaitachi catalog library margins growth > library.yaml
   kamaitachi catalog apply library.yaml
   # These need daily prices:
@@ -89,6 +91,7 @@ func printLibrary(ctx context.Context, l *link, sets []library.Set, o library.Op
 	for _, warning := range p.Warnings {
 		fmt.Fprintln(l.Err, "kamaitachi catalog: warning:", warning)
 	}
+	warnOfFigures(ctx, l.Err, c, catalog, sets, o)
 	if names := p.LeftOut(); len(names) > 0 {
 		fmt.Fprintf(l.Err, "left out, for the reasons at the top of the file: %s\n", strings.Join(names, ", "))
 	}

@@ -110,9 +110,12 @@ var checkText = command.Text{
 	Long: "Lists years that contradict their quarters, jumps by a power of 1,000, price moves that look like unrecorded splits, and\n" +
 		"reports declared before their period ends. It changes nothing, and exits with status 1 if it finds any.\n" +
 		"It also warns where the data contradicts the catalog's kinds, splits or daily cadence, and prints the command that corrects\n" +
-		"each claim. These warnings count as findings only if -rules names their rules (docs/guides/check.md).",
+		"each claim. These warnings count as findings only if -rules names their rules (docs/guides/check.md).\n" +
+		"The checks of the library warn of stocks whose prices, share counts and statements contradict each other. They never change\n" +
+		"the exit status. With -rules, they list all these stocks.",
 	FlagGroups: queryGroups,
 	Examples: `
+  # In the sample, the check margin warns of companies whose one-off gains exceed their revenue.
   kamaitachi check -table finance
   kamaitachi check -table finance -rules year -nonnegative operating_revenue,cost_of_goods_sold
   # This needs a table of prices:

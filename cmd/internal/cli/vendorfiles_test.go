@@ -17,6 +17,7 @@ func knownOn(day string) string { return "-at " + day + " -known-at at" }
 var vendorFiles = []struct {
 	file, flags, mapping string
 	summary              string
+	finding              string // The invented numbers of two files may contradict each other, and this check then warns.
 	screens              []vendorScreen
 }{
 	{file: "wind-income", mapping: "wind", summary: "10 reports of 2 subjects written", screens: []vendorScreen{
@@ -39,7 +40,7 @@ var vendorFiles = []struct {
 	{file: "wind-prices", mapping: "wind-prices", screens: []vendorScreen{
 		{"s_dq_close,ago(s_dq_close,1d),s_dq_adjclose-ago(s_dq_adjclose,1d),s_dq_adjfactor", knownOn("2024-06-04"), "600901.SH,11,20,4,4"},
 	}},
-	{file: "wind-valuations", mapping: "wind-valuations", screens: []vendorScreen{
+	{file: "wind-valuations", mapping: "wind-valuations", finding: "shares", screens: []vendorScreen{
 		{"s_val_mv,tot_shr_today", knownOn("2024-06-03"), "600901.SH,200000,10000"},
 	}},
 	{file: "sharadar-sf1", mapping: "sharadar-sf1", screens: []vendorScreen{
@@ -55,7 +56,7 @@ var vendorFiles = []struct {
 		{"close,closeunadj", knownOn("2024-06-03"), "ALDR,25,100 NA,3.1,3.1"}, // lastupdated is no publication
 		{"close-ago(close,1d)", "-subjects ALDR", "ALDR,2.5"},
 	}},
-	{file: "sharadar-daily", mapping: "sharadar-daily", screens: []vendorScreen{{"marketcap,pe", knownOn("2024-06-03"), "ALDR,2500,24.5"}}},
+	{file: "sharadar-daily", mapping: "sharadar-daily", finding: "vendor-pe", screens: []vendorScreen{{"marketcap,pe", knownOn("2024-06-03"), "ALDR,2500,24.5"}}},
 	{file: "akshare-em", mapping: "akshare-em", screens: []vendorScreen{
 		{"NETCASH_OPERATE", knownOn("2024-04-24"), "000902.SZ,白桦实业,120"},
 		{"ttm(NETCASH_OPERATE),NETCASH_OPERATE_YOY", knownOn("2024-04-26"), "000902.SZ,白桦实业,135,75"},
@@ -85,7 +86,11 @@ func TestProposalsForVendorFilesGivePointInTimeValues(t *testing.T) {
 		if !strings.Contains(proposal, "built-in mapping "+c.mapping+".") {
 			t.Fatalf("%s is not recognized as %s:\n%s", c.file, c.mapping, proposal)
 		}
-		s.ok("import "+path+" -create -table "+table+" -map "+tempFile(t, "m.ini", proposal), c.summary, "!warning")
+		warning := "!warning"
+		if c.finding != "" {
+			warning = "warning: check " + c.finding
+		}
+		s.ok("import "+path+" -create -table "+table+" -map "+tempFile(t, "m.ini", proposal), c.summary, warning)
 		for _, q := range c.screens {
 			if !strings.Contains(q.flags, "-table") {
 				q.flags += " -table " + table

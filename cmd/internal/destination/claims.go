@@ -11,13 +11,19 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// SourceOf returns the data of a cluster for the checks of package claims.
-func SourceOf(c *client.Client, opts ...client.CallOption) claims.Source {
+// Source is the data that the checks of the packages claims and library read.
+type Source interface {
+	claims.Source
+	Screen(context.Context, *protocol.Screen, *protocol.ScreenResult) error
+}
+
+// SourceOf returns the data of a cluster for checks.
+func SourceOf(c *client.Client, opts ...client.CallOption) Source {
 	return remoteSource{c, opts}
 }
 
-// Source returns the cluster's data for package claims. Its reads see all earlier writes.
-func (r *Remote) Source() claims.Source { return SourceOf(r.Client, client.Linearizable()) }
+// Source returns the cluster's data for checks. Its reads see all earlier writes.
+func (r *Remote) Source() Source { return SourceOf(r.Client, client.Linearizable()) }
 
 type remoteSource struct {
 	client *client.Client
@@ -38,6 +44,10 @@ func (r remoteSource) Period(ctx context.Context, q *protocol.Period, result *pr
 	return Patiently(ctx, func() error { return r.client.Period(ctx, q, result, r.opts...) })
 }
 
+func (r remoteSource) Screen(ctx context.Context, q *protocol.Screen, result *protocol.ScreenResult) error {
+	return Patiently(ctx, func() error { return r.client.Screen(ctx, q, result, r.opts...) })
+}
+
 func (r remoteSource) Feeding(ctx context.Context, table string) (fed, undated bool, err error) {
 	var list protocol.FeedList
 	err = Patiently(ctx, func() error { return r.client.Feeds(ctx, &list, r.opts...) })
@@ -50,7 +60,7 @@ func (r remoteSource) Feeding(ctx context.Context, table string) (fed, undated b
 
 // Source has only the history that is loaded already, because the engine cannot load more for just
 // a few subjects. It must not be used while writes are in flight.
-func (l *Local) Source() claims.Source { return localSource{l} }
+func (l *Local) Source() Source { return localSource{l} }
 
 type localSource struct{ *Local }
 
@@ -67,6 +77,10 @@ func (l localSource) Period(_ context.Context, q *protocol.Period, result *proto
 		}
 	}
 	return l.engine.Query(&loaded, result)
+}
+
+func (l localSource) Screen(ctx context.Context, q *protocol.Screen, result *protocol.ScreenResult) error {
+	return l.engine.Screen(ctx, q, result)
 }
 
 func (l localSource) Feeding(_ context.Context, table string) (fed, undated bool, err error) {

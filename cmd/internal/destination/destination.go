@@ -5,7 +5,6 @@ package destination
 import (
 	"context"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/claims"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -31,7 +30,7 @@ type Target interface {
 	Expired(ctx context.Context, dry *protocol.Remove) (protocol.Removed, error)
 	Limit(ctx context.Context, limits *importer.Limits) error // adds what is known of its limits
 	Shards(ctx context.Context) int                           // among which a split table is divided
-	Source() claims.Source                                    // for the check after an import
+	Source() Source                                           // for the check after an import
 	Sync() error                                              // makes all writes durable
 	Close() error
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/polling"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/sqlsource"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/importing"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/library"
 	"github.com/kamaitachi/kamaitachi/internal/data/claims"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
@@ -61,7 +62,7 @@ func Open(o Options, c *client.Client, log *slog.Logger, report Reporter) (f *pi
 	o.OnBatch = written.Add
 	o.OnCopy = func(ctx context.Context, w *record.Writer, t *protocol.Table, sum *importer.MirrorSummary) error {
 		report.Copied(f, t, sum)
-		for _, text := range claims.AfterWrite(ctx, remote.Source(), t.Name, &written) {
+		for _, text := range library.AfterWrite(ctx, remote.Source(), t.Name, &written) {
 			report.Warnf(o.Name, "%s", text)
 		}
 		return importing.OfferFormulas(ctx, report, definer{remote, w}, o.Name, t.Name, o.Mapping.Formulas())

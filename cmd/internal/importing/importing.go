@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/library"
 	"github.com/kamaitachi/kamaitachi/internal/data/claims"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
@@ -135,7 +136,7 @@ func (j *Job) CheckClaims(ctx context.Context) {
 	if text := j.keys.warning(j.o.Keys); text != "" {
 		j.report.Warnf("kamaitachi import", "%s", text)
 	}
-	for _, text := range claims.AfterWrite(ctx, j.target.Source(), j.table, &j.written) {
+	for _, text := range library.AfterWrite(ctx, j.target.Source(), j.table, &j.written) {
 		j.report.Warnf("kamaitachi import", "%s", text)
 	}
 }

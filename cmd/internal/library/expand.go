@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -71,6 +72,22 @@ type expander struct {
 	indexClose *column // of the benchmark, if that is not among the prices
 	expanded   map[string]*expression
 	formulas   map[string]*written
+	naming     naming
+	probes     *probes // It is nil in an expander for queries, whose expressions have no guards.
+}
+
+// naming says how an expression refers to a formula of the library.
+type naming int
+
+const (
+	proposedNames naming = iota // A formula has the name under which the proposal defines it.
+	noNames                     // Every formula is written out, so the expression needs no change of the catalog.
+	appliedNames                // A formula is written out unless the catalog has it, with the user's flags and edits.
+)
+
+// forQueries returns an expander of the same layout whose expressions can run at once.
+func (e *expander) forQueries(n naming) *expander {
+	return &expander{layout: e.layout, o: e.o, indexClose: e.indexClose, expanded: map[string]*expression{}, naming: n}
 }
 
 // resolve returns what a placeholder stands for. The error is a lack if a column is missing.
@@ -81,6 +98,10 @@ func (e *expander) resolve(name string) (out *expression, err error) {
 	qualifier, roleName := splitQualifier(name)
 	f, isFormula := load().formulas[name]
 	switch r, term := findRole(roleName), load().Terms[name]; {
+	case qualifier == "any", qualifier == "many":
+		out, err = e.probes.test(qualifier, roleName)
+	case qualifier == "applied":
+		out, err = e.applied(load().formulas[roleName])
 	case r != nil:
 		out, err = e.role(r, qualifier)
 	case term != nil:
@@ -93,6 +114,12 @@ func (e *expander) resolve(name string) (out *expression, err error) {
 		out = &expression{pieces: []piece{{e.indexClose.table, e.indexClose.indicator.ID}}}
 	case name == "benchmark", name == "index_close":
 		err = lack{"-benchmark"}
+	case name == "recorded_split":
+		out, err = e.recordedSplit()
+	case name == "as_traded" && e.o.Adjusted != nil && !*e.o.Adjusted:
+		out = literal("1")
+	case name == "as_traded":
+		err = lack{"-adjusted=false"}
 	default:
 		panic("BUG: the library does not define {" + name + "}")
 	}
@@ -115,6 +142,10 @@ func (e *expander) qualify(c *column, qualifier string) (err error) {
 	case "":
 	case "adjusted":
 		ok, needs = e.adjusted(c), "adjusted for splits (docs/guides/markets.md#splits)"
+	case "restated":
+		ok, needs = e.adjusted(c) && !c.adjustedByNode(), "adjusted by the vendor"
+	case "separate":
+		ok, needs = c.table != e.prices, "in another table than the prices"
 	case "same_day":
 		ok, err = e.accompaniesBars(c)
 		needs = "for each bar"
@@ -140,7 +171,7 @@ func (e *expander) role(r *role, qualifier string) (*expression, error) {
 	}
 	out := &expression{pieces: []piece{{c.table, c.indicator.ID}}, roles: []*role{r}}
 	if qualifier == "same_day" {
-		out.pieces = []piece{{text: "last("}, out.pieces[0], {text: ", last 1d)"}} // this window ends on the day of the step
+		out.pieces = ofSameDay(out.pieces[0])
 	}
 	if scale := c.name.Scale; scale != 0 && scale != 1 {
 		out.pieces, out.compound = append(out.pieces, piece{text: " * " + strconv.FormatFloat(scale, 'f', -1, 64)}), true
@@ -149,6 +180,27 @@ func (e *expander) role(r *role, qualifier string) (*expression, error) {
 		out.notes = []string{c.name.Note}
 	}
 	return out, nil
+}
+
+// ofSameDay reads a column of another table in a window that has only the day of the step.
+func ofSameDay(column piece) []piece {
+	return []piece{{text: "last("}, column, {text: ", last 1d)"}}
+}
+
+// recordedSplit returns the split ratio of a bar's day.
+func (e *expander) recordedSplit() (*expression, error) {
+	if e.prices == nil {
+		return nil, e.lacking[findRole("close")]
+	}
+	holder, id := tableref.Ratios(e.catalog, e.prices.Splits)
+	if holder == nil {
+		return nil, lack{"-splits on table " + e.prices.Name}
+	}
+	ratio := piece{holder, id}
+	if holder != e.prices {
+		return &expression{pieces: ofSameDay(ratio)}, nil
+	}
+	return &expression{pieces: []piece{ratio}}, nil
 }
 
 // choose fills the first alternative that applies and has its columns.
@@ -276,6 +328,9 @@ func (e *expander) formula(f formula) (*expression, error) {
 	if err != nil {
 		return nil, err
 	}
+	if e.naming != proposedNames {
+		return e.inQuery(f, body), nil
+	}
 	w := &written{table: e.home(body)}
 	w.Formula = protocol.Formula{ID: e.o.Prefix + f.Name, Expression: body.text(w.table), Title: f.Title, Format: f.Format}
 	for in := range destination.Indicators(w.table) {
@@ -297,6 +352,37 @@ func (e *expander) formula(f formula) (*expression, error) {
 	out.depend(body)
 	out.formulas = append(out.formulas, w)
 	return out, nil
+}
+
+// inQuery returns how a query reads a formula that has this body.
+func (e *expander) inQuery(f formula, body *expression) *expression {
+	table := e.home(body)
+	stored := f.storedIn(table)
+	if stored == nil || e.naming == noNames {
+		return body
+	}
+	out := &expression{pieces: []piece{{table, stored.ID}}}
+	out.depend(body)
+	return out
+}
+
+// applied returns a lack unless the catalog has a formula of the library.
+func (e *expander) applied(f formula) (*expression, error) {
+	if !slices.ContainsFunc(e.tables, func(t *protocol.Table) bool { return f.storedIn(t) != nil }) {
+		return nil, lack{"the formula " + f.Name}
+	}
+	return literal("1"), nil
+}
+
+// storedIn returns the formula of a table that the library has written, with any prefix, or nil.
+// The title tells it from a formula of the user's that only has the same name.
+func (f formula) storedIn(t *protocol.Table) *protocol.Formula {
+	for i := range t.Formulas {
+		if stored := &t.Formulas[i]; stored.Title == f.Title && strings.HasSuffix(stored.ID, f.Name) {
+			return stored
+		}
+	}
+	return nil
 }
 
 // home returns the table that holds a formula: the prices if it reads a daily table, else the table

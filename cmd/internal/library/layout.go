@@ -21,6 +21,11 @@ type lack []string
 
 func (l lack) Error() string { return "needs " + strings.Join(l, ", or ") }
 
+// ambiguity is the error of a role for which two columns fit equally well.
+type ambiguity string
+
+func (a ambiguity) Error() string { return string(a) }
+
 // layout finds the columns of a catalog for the roles. It looks at the data too: a table may have
 // columns that were never filled, and a node may hold several markets.
 type layout struct {
@@ -33,10 +38,13 @@ type layout struct {
 	lacking   map[*role]lack
 	skipping  map[*protocol.Table]bool // the results of skipsDays
 	warnings  []string
+	preferred *protocol.Table   // Its columns come first. It is nil unless one table is being checked.
+	forbidden []*protocol.Table // The user may not read these tables.
 }
 
 func newLayout(catalog []*protocol.Table, count Count, o *Options) (*layout, error) {
 	l := &layout{catalog: catalog, count: count, found: map[*role]*column{}, lacking: map[*role]lack{}, skipping: map[*protocol.Table]bool{}}
+	l.preferred = o.preferred
 	var err error
 	if l.overrides, err = parseOverrides(catalog, o.Roles); err != nil {
 		return nil, err
@@ -52,9 +60,7 @@ func newLayout(catalog []*protocol.Table, count Count, o *Options) (*layout, err
 	}
 	l.prices = c.table
 	if o.Adjusted != nil {
-		if c.name.Adjusted, c.name.Note = *o.Adjusted, ""; *o.Adjusted {
-			c.name.Note = "The prices reflect later splits, so valuations are wrong at dates before a split, unless the reports do too."
-		}
+		c.name.Adjusted, c.name.Note = *o.Adjusted, ""
 	}
 	if c.adjustedByNode() { // the table's settings say that the prices are as traded
 		c.name.Adjusted, c.name.Note = false, ""
@@ -80,7 +86,9 @@ func (l *layout) chooseTables(names []string) error {
 	for _, t := range wanted {
 		if _, err := l.count(t.Name, ""); err == nil {
 			l.tables = append(l.tables, t)
-		} else if !errors.Is(err, protocol.ErrForbidden) {
+		} else if errors.Is(err, protocol.ErrForbidden) {
+			l.forbidden = append(l.forbidden, t)
+		} else {
 			return fmt.Errorf("read table %s: %w", t.Name, err)
 		}
 	}
@@ -132,6 +140,10 @@ func (l *layout) search(r *role) (*column, error) {
 	}
 	order := func(a, b candidate) int {
 		switch {
+		case l.prefers(r, a, b):
+			return -1
+		case l.prefers(r, b, a):
+			return 1
 		case a.skipsDays && !b.skipsDays:
 			return 1
 		case b.skipsDays && !a.skipsDays:
@@ -147,7 +159,7 @@ func (l *layout) search(r *role) (*column, error) {
 			continue
 		}
 		if order(best, other) == 0 {
-			return nil, fmt.Errorf("%s may be %s or %s; choose with -role %s, or with -tables", r.Role, best, other, shellword.Quote(r.Role+"="+best.String()))
+			return nil, r.tie(best.column, other.column)
 		}
 		best.others = append(best.others, other.String())
 		if isClose && other.table != best.table && other.roles > 1 && other.skipsDays == best.skipsDays {
@@ -156,6 +168,28 @@ func (l *layout) search(r *role) (*column, error) {
 		}
 	}
 	return best.column, nil
+}
+
+// prefers reports whether the table of one candidate puts it before another.
+func (l *layout) prefers(r *role, a, b candidate) bool {
+	switch {
+	case a.table == b.table:
+		return false
+	case r.Sparse && (a.table == l.prices || b.table == l.prices):
+		return a.table == l.prices
+	case r.Role == "close": // A table of daily ratios repeats the close, but is not the table of prices.
+		return a.table == l.preferred && (a.roles > 1 || b.roles == 1)
+	}
+	return a.table == l.preferred
+}
+
+// tie returns the error of two columns that fit a role equally well.
+func (r *role) tie(a, b *column) error {
+	choice := fmt.Sprintf("may be %s or %s; choose with -role %s, or with -tables", a, b, shellword.Quote(r.Role+"="+a.String()))
+	if r.Spare {
+		return lack{r.Role + " (it " + choice + ")"}
+	}
+	return ambiguity(r.Role + " " + choice)
 }
 
 // candidates returns the columns that can serve a role, or a lack if there are none.

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -34,6 +35,7 @@ type role struct {
 	Role         string
 	In           place
 	Flow, Sparse bool
+	Spare        bool
 	Names        []columnName
 }
 
@@ -110,6 +112,7 @@ type contents struct {
 	Terms   map[string]definition
 	Helpers []formula
 	Sets    []Set
+	Checks  []*check
 
 	roles    []*role
 	formulas map[string]formula // of the sets, and the helpers
@@ -122,9 +125,12 @@ var load = sync.OnceValue(func() *contents {
 		d.KnownFields(true)
 		return d.Decode(into)
 	}
-	if err := cmp.Or(decode(data.Roles, &c.roles), decode(data.Sets, c)); err != nil {
+	var checks contents
+	if err := cmp.Or(decode(data.Roles, &c.roles), decode(data.Sets, c), decode(data.Checks, &checks)); err != nil {
 		panic("BUG: the embedded library is invalid: " + err.Error())
 	}
+	c.Checks = checks.Checks
+	maps.Copy(c.Terms, checks.Terms)
 	for _, s := range append([]Set{{Formulas: c.Helpers}}, c.Sets...) {
 		for _, f := range s.Formulas {
 			c.formulas[f.Name] = f

@@ -1,7 +1,9 @@
 package library
 
 import (
+	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -38,7 +40,25 @@ func catalogOf(t *testing.T, lines ...string) (catalog []*protocol.Table) {
 	return catalog
 }
 
-func filled(string, string) (int, error) { return 100, nil }
+// filled counts the subjects of tables that have all values, and no data that needs a guard.
+func filled(_, where string) (int, error) {
+	if strings.Contains(where, "ln(") || strings.Contains(where, "not between") || strings.Contains(where, "ttm(") {
+		return 0, nil
+	}
+	return 100, nil
+}
+
+var priceGuard = regexp.MustCompile(`if\((\S+) > 0, (\S+), missing\)`)
+
+// withoutPriceGuards shortens each guard against a price of 0 to its column.
+func withoutPriceGuards(text string) string {
+	return priceGuard.ReplaceAllStringFunc(text, func(guard string) string {
+		if m := priceGuard.FindStringSubmatch(guard); m[1] == m[2] {
+			return m[1]
+		}
+		return guard
+	})
+}
 
 // outcome returns the comment and the definitions of a proposal of all sets, or the error.
 func outcome(catalog []*protocol.Table, count Count, o Options) string {
@@ -49,7 +69,7 @@ func outcome(catalog []*protocol.Table, count Count, o Options) string {
 	lines := p.Comment()
 	for _, table := range p.Tables {
 		for _, f := range table.Formulas {
-			lines = append(lines, table.Name+"."+f.ID+" = "+f.Expression)
+			lines = append(lines, table.Name+"."+f.ID+" = "+withoutPriceGuards(f.Expression))
 		}
 	}
 	return strings.Join(lines, "\n") + "\n"
@@ -87,13 +107,22 @@ func TestLayouts(t *testing.T) {
 			want: []string{"last(close, 5d) * balance.total_share\n", "Nothing adjusts balance.total_share"}},
 		"settings that are missing": {tables: []string{"px: close", "f: revenue"},
 			want: []string{"nothing can be defined", "catalog set -table px -cadence day", "catalog set -table f 'revenue=KIND'"}},
-		"equal tables":     {tables: []string{bars, "b day: high low close volume"}, want: []string{"close may be px.close or b.close; choose with -role 'close=px.close'"}},
-		"a chosen table":   {tables: []string{bars, "b day: high low close volume"}, o: Options{Tables: []string{"b"}}, want: []string{"b.atr =", "!px."}},
-		"a poorer table":   {tables: []string{"b day: close volume", bars}, want: []string{"px.atr =", "For those in b, add -role 'close=b.close'"}},
-		"a stored name":    {tables: []string{bars + " sma_20"}, want: []string{"!px.sma_20 =", "sma_20: table px has an indicator", "bollinger_upper = mean(close, 20d, 16) +"}},
-		"a prefix":         {tables: []string{bars + " sma_20"}, o: Options{Prefix: "ta_"}, want: []string{"px.ta_bollinger_upper = ta_sma_20 +"}},
-		"a wrong prefix":   {tables: []string{bars}, o: Options{Prefix: "1-"}, want: []string{"expected letters"}},
-		"names in quotes":  {tables: []string{"my-px day: Close", "in: year"}, o: Options{Roles: []string{"shares=in.year*1e3"}}, want: []string{"* (`in`.`year` * 1000)"}},
+		"equal tables":    {tables: []string{bars, "b day: high low close volume"}, want: []string{"close may be px.close or b.close; choose with -role 'close=px.close'"}},
+		"a chosen table":  {tables: []string{bars, "b day: high low close volume"}, o: Options{Tables: []string{"b"}}, want: []string{"b.atr =", "!px."}},
+		"a poorer table":  {tables: []string{"b day: close volume", bars}, want: []string{"px.atr =", "For those in b, add -role 'close=b.close'"}},
+		"a stored name":   {tables: []string{bars + " sma_20"}, want: []string{"!px.sma_20 =", "sma_20: table px has an indicator", "bollinger_upper = mean(close, 20d, 16) +"}},
+		"a prefix":        {tables: []string{bars + " sma_20"}, o: Options{Prefix: "ta_"}, want: []string{"px.ta_bollinger_upper = ta_sma_20 +"}},
+		"a wrong prefix":  {tables: []string{bars}, o: Options{Prefix: "1-"}, want: []string{"expected letters"}},
+		"names in quotes": {tables: []string{"my-px day: Close", "in: year"}, o: Options{Roles: []string{"shares=in.year*1e3"}}, want: []string{"* (`in`.`year` * 1000)"}},
+		"a previous close": {tables: []string{bars + " pre_close"},
+			want: []string{"return_1y = product(close / pre_close, 1y) - 1", "Returns and RSI read px.pre_close instead", "!looks like a price move"}},
+		"a previous close beside a factor": {tables: []string{bars + " pre_close adj_factor"}, want: []string{"!pre_close"}},
+		"two tables of dividends":          {tables: []string{bars, "a day: dividend", "b day: dividend"}, want: []string{"px.rsi =", "may be a.dividend or b.dividend"}},
+		"past valuations":                  {tables: []string{bars, "f: shares"}, o: Options{Adjusted: new(true)}, want: []string{"wrong at dates before a split"}},
+		"closes of unknown basis":          {tables: []string{bars + " adj_close", "f: shares"}, want: []string{"If the vendor has adjusted px.close"}},
+		"closes as traded":                 {tables: []string{bars + " adj_close", "f: shares"}, o: Options{Adjusted: new(false)}, want: []string{"!before a split"}},
+		"a daily count beside adjusted closes": {tables: []string{"px day splits: close/per_share", "n day: shares_outstanding"},
+			want: []string{"Splits adjust px.close but not n.shares_outstanding"}},
 		"no column":        {tables: []string{bars}, o: Options{Roles: []string{"high=none"}}, want: []string{"!px.atr =", "high_52w = max(close, 52w, 1)"}},
 		"an unknown role":  {tables: []string{bars}, o: Options{Roles: []string{"clsoe=px.close"}}, want: []string{`did you mean "close"`}},
 		"an unknown name":  {tables: []string{bars}, o: Options{Roles: []string{"close=px.clos"}}, want: []string{`did you mean "px.close"`}},
@@ -106,7 +135,7 @@ func TestLayouts(t *testing.T) {
 
 func TestTheUsersFormulasStay(t *testing.T) {
 	catalog := catalogOf(t, "px day: close")
-	catalog[0].Formulas = []protocol.Formula{{ID: "macd", Expression: "close"}, {ID: "sma_20", Expression: "mean(close, 20d, 16)", Title: "mine"}}
+	catalog[0].Formulas = []protocol.Formula{{ID: "macd", Expression: "close"}, {ID: "sma_20", Expression: "mean(if(close > 0, close, missing), 20d, 16)", Title: "mine"}}
 	catalog[0].Screens = []protocol.SavedScreen{{Name: "movers"}}
 	expect(t, outcome(catalog, filled, Options{}), "!px.macd =", "macd: table px has another formula", "movers: table px has another saved screen",
 		"macd_histogram = (ema(close, 12d) - ema(close, 26d)) - macd_signal")
@@ -139,7 +168,7 @@ func TestDailyBarsArePreferred(t *testing.T) {
 		if strings.HasPrefix(where, usualGap) && strings.Contains(where, ">") == (table == "daily") {
 			return 1, nil
 		}
-		return 100, nil
+		return filled(table, where)
 	}
 	expect(t, outcome(catalog, count, Options{}), "daily.close (preferred to weekly.close)", "close * changes.adj_factor, 20d", "!Warnings")
 	for _, o := range []Options{{Tables: []string{"weekly"}}, {Roles: []string{"close=weekly.close"}}} {
@@ -149,7 +178,7 @@ func TestDailyBarsArePreferred(t *testing.T) {
 
 func TestTheDataIsConsistent(t *testing.T) {
 	c := load()
-	names := slices.Concat([]string{"benchmark", "index_close"}, slices.Collect(maps.Keys(c.Terms)), slices.Collect(maps.Keys(c.formulas)))
+	names := slices.Concat([]string{"benchmark", "index_close", "recorded_split", "as_traded"}, slices.Collect(maps.Keys(c.Terms)), slices.Collect(maps.Keys(c.formulas)))
 	for _, r := range c.roles {
 		names = append(names, r.Role)
 	}
@@ -163,6 +192,9 @@ func TestTheDataIsConsistent(t *testing.T) {
 		}
 		definitions = append(definitions, f.Is)
 	}
+	for _, one := range c.Checks {
+		definitions = append(definitions, templatesOf(t, one))
+	}
 	for _, a := range slices.Concat(definitions...) {
 		for _, name := range append(placeholder.FindAllString(a.Is+a.Note+a.Warning, -1), a.If, a.Unless) {
 			if _, name = splitQualifier(strings.Trim(name, "{}")); name != "" && !slices.Contains(names, name) {
@@ -173,6 +205,53 @@ func TestTheDataIsConsistent(t *testing.T) {
 			t.Errorf("%s: %v", a.Is, err)
 		}
 	}
+}
+
+// templatesOf returns the expressions of a check, and tests its other references.
+func templatesOf(t *testing.T, c *check) definition {
+	t.Helper()
+	if _, err := Select(c.Sets); err != nil || c.Says == "" || c.Causes == "" || c.Remedy == "" || len(c.Show) < 2 {
+		t.Errorf("check %s needs sets, texts and two values: %v", c.Name, err)
+	}
+	earlier := CheckNames()[:slices.Index(CheckNames(), c.Name)]
+	for _, name := range c.ExplainedBy {
+		if !slices.Contains(earlier, name) {
+			t.Errorf("check %s is explained by %s, which does not precede it", c.Name, name)
+		}
+	}
+	templates := definition{{Is: cmp.Or(c.Where, c.OnADay), If: c.SampleIf}, {Is: cmp.Or(c.OnADay, c.Where)}}
+	for _, shown := range c.Show {
+		templates = append(templates, alternative{Is: shown.Is})
+	}
+	for _, g := range c.Guards {
+		templates = append(templates, alternative{Is: cmp.Or(g.Where, "1"), If: g.If, Unless: g.Formula})
+	}
+	return templates
+}
+
+func TestAnEarlierDefinitionDoesNotFailTheCommand(t *testing.T) {
+	catalog := catalogOf(t, "px day: close")
+	earlier := protocol.Formula{ID: "rsi", Expression: "rma(close, 14d)", Title: "RSI (14)"}
+	catalog[0].Formulas = []protocol.Formula{earlier}
+	sets, err := Select([]string{"rsi"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := Propose(catalog, filled, sets, Options{})
+	if err != nil || *p.Tables[0].Formula("rsi") != earlier {
+		t.Fatalf("got %+v, %v", p, err)
+	}
+	expect(t, strings.Join(p.Comment(), "\n"), "-replace replaces it")
+}
+
+func TestAFailedProbeIsAWarning(t *testing.T) {
+	count := func(table, where string) (int, error) {
+		if strings.Contains(where, "ttm(") {
+			return 0, protocol.ErrTooLarge
+		}
+		return filled(table, where)
+	}
+	expect(t, outcome(catalogOf(t, "f: revenue/flow profit/flow"), count, Options{}), "f.net_margin =", "the file may lack a guard")
 }
 
 func TestHintsNameSets(t *testing.T) {

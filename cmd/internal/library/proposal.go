@@ -17,6 +17,8 @@ type Options struct {
 	Adjusted  *bool    // whether the vendor has adjusted the prices for splits; nil = as the columns say
 	Prefix    string   // of the names of all formulas and screens
 	Replace   bool     // formulas and screens of the same names
+
+	preferred *protocol.Table // The checks of one table prefer its columns.
 }
 
 // Proposal is some sets of the library, written for a catalog.
@@ -57,6 +59,9 @@ func Propose(catalog []*protocol.Table, count Count, sets []Set, o Options) (*Pr
 		t.Formulas = append(t.Formulas, w.Formula)
 	}
 	if len(p.Tables) == 0 {
+		p.keepApplied(e, sets)
+	}
+	if len(p.Tables) == 0 {
 		return nil, fmt.Errorf("nothing can be defined:\n  %s", strings.Join(p.omissions(), "\n  "))
 	}
 	for _, r := range load().roles {
@@ -68,12 +73,30 @@ func Propose(catalog []*protocol.Table, count Count, sets []Set, o Options) (*Pr
 	return p, nil
 }
 
+// keepApplied adds the formulas that an earlier run has written differently, as they are stored. A
+// script that prints and applies the library thus keeps working when the library or the data changes.
+func (p *Proposal) keepApplied(e *expander, sets []Set) {
+	for _, set := range sets {
+		for _, f := range set.Formulas {
+			w := e.formulas[f.Name]
+			if w == nil {
+				continue
+			}
+			if stored := w.table.Formula(w.ID); stored != nil && stored.Title == f.Title {
+				t := p.table(w.table)
+				t.Formulas = append(t.Formulas, *stored)
+			}
+		}
+	}
+}
+
 func newExpander(catalog []*protocol.Table, count Count, o *Options) (*expander, error) {
 	l, err := newLayout(catalog, count, o)
 	if err != nil {
 		return nil, err
 	}
 	e := &expander{layout: l, o: o, expanded: map[string]*expression{}, formulas: map[string]*written{}}
+	e.probes = &probes{queries: e.forQueries(noNames), counts: map[string]int{}}
 	if o.Benchmark != "" && l.prices != nil {
 		c, err := l.benchmark(o.Benchmark)
 		if err != nil {

@@ -52,8 +52,11 @@ func (l *layout) accompaniesBars(c *column) (bool, error) {
 }
 
 // hasZeros reports whether a sparse column of the prices is 0 on days without an event. A blank
-// then means that the value is unknown.
+// then means that the value is unknown. In a table of events, it never does.
 func (l *layout) hasZeros(c *column) (bool, error) {
+	if c.table != l.prices {
+		return false, nil
+	}
 	return l.anySubject(c, fmt.Sprintf("min(%s, 5d, 1) = 0", c.in(l.prices)))
 }
 

@@ -30,6 +30,9 @@ type Finding struct {
 	Value         float64 // Missing if there is no indicator
 	Rule, Reason  string
 	Quarters      []protocol.Head // for RuleYear, the reports that the year contradicts
+	// Advisory marks a finding of RuleYear in a table of quarters alone, unless Options.NonNegative
+	// names its flow. Without an annual report, a strong season looks the same as an error.
+	Advisory bool
 }
 
 // Checker applies the rules to reports. It is not safe for concurrent use.

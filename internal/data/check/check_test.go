@@ -152,6 +152,21 @@ func TestOptionsSelectRulesIndicatorsAndDates(t *testing.T) {
 	expect(t, r, scope, o, "")
 }
 
+func TestATableOfQuartersAloneGetsAWarning(t *testing.T) {
+	for fourth, want := range map[string]string{"90": "", "91": "may be the whole year; the largest other is 30", "-1": "a negative fourth quarter"} {
+		for _, series := range []string{"", "q:3m"} {
+			r, scope := load(t, "revenue", quarters+"2020-12-31 q "+fourth+"; 2021-03-31 q 400")
+			scope.Table.Series = series
+			sum, err := check.Table(t.Context(), r, scope, check.Options{}, nil)
+			got := strings.Join(sum.Warnings(), "")
+			if err != nil || sum.Findings != 0 || (got == "") != (want == "") || !strings.Contains(got, want) {
+				t.Errorf("a fourth quarter of %s gives %q, %+v, %v", fourth, got, sum, err)
+			}
+			expect(t, r, scope, check.Options{NonNegative: []string{"revenue"}}, want)
+		}
+	}
+}
+
 func TestErrorsNameTheCause(t *testing.T) {
 	r, scope := load(t, "close", "2020-01-02 d 100; 2020-01-03 d 50")
 	for want, o := range map[string]check.Options{

@@ -30,6 +30,8 @@ var ErrOptions = errors.New("cannot check")
 type Options struct {
 	// Rules are the rules to apply. Default all.
 	Rules []string
+	// Others are further names that Rules may have. The caller applies these rules.
+	Others []string
 	// NonNegative are the flows for RuleYear, by id or code. Default those named like revenue.
 	NonNegative []string
 	// Prices are the indicators for RuleSplit. Default those named like a closing price.
@@ -43,10 +45,11 @@ type Options struct {
 
 // Validate rejects unknown rules.
 func (o *Options) Validate() error {
+	known := slices.Concat(Rules, o.Others)
 	for _, rule := range o.Rules {
-		if !slices.Contains(Rules, rule) {
-			return fmt.Errorf("%w: unknown rule %q; the rules are %s%s", ErrOptions, rule, strings.Join(Rules, ", "),
-				suggest.Hint(rule, slices.Values(Rules)))
+		if !slices.Contains(known, rule) {
+			return fmt.Errorf("%w: unknown rule %q; the rules are %s%s", ErrOptions, rule, strings.Join(known, ", "),
+				suggest.Hint(rule, slices.Values(known)))
 		}
 	}
 	return nil
@@ -86,19 +89,22 @@ func columns(t *protocol.Table, names []string, isDefault func(*protocol.Indicat
 	return found, nil
 }
 
+// spans reports whether a series has reports of so many months.
+func spans(series protocol.Series, months int) bool {
+	return slices.ContainsFunc(series, func(s protocol.Span) bool { return s.Months == months })
+}
+
 // flowColumns returns the columns for RuleYear. It rejects a named one that the rule cannot check.
 func flowColumns(t *protocol.Table, series protocol.Series, names []string) ([]int, error) {
-	spans := func(months int) bool {
-		return slices.ContainsFunc(series, func(s protocol.Span) bool { return s.Months == months })
-	}
+	hasQuarters := len(series) == 0 || spans(series, 3)
 	usable := func(in *protocol.Indicator) bool {
-		return !t.Cadence.Monthly() && (in.Kind == protocol.MeasureYTD || in.Kind == protocol.MeasureFlow && spans(3) && spans(12))
+		return !t.Cadence.Monthly() && (in.Kind == protocol.MeasureYTD || in.Kind == protocol.MeasureFlow && hasQuarters)
 	}
 	found, err := columns(t, names, func(in *protocol.Indicator) bool { return usable(in) && revenueID.MatchString(in.ID) })
 	for _, at := range found {
 		if in := &t.Indicators[at]; !usable(in) {
-			return nil, fmt.Errorf("%w the years of %s: it needs a quarterly table and the kind ytd, or the kind flow and a series "+
-				"such as \"quarter:3m, annual:12m\"; see kamaitachi catalog set", ErrOptions, in.ID)
+			return nil, fmt.Errorf("%w the years of %s: it needs a quarterly table and the kind ytd, or the kind flow and "+
+				"reports of 3 months, as in the series \"quarter:3m, annual:12m\"; see kamaitachi catalog set", ErrOptions, in.ID)
 		}
 	}
 	return found, err

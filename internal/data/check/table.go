@@ -8,8 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/data/export"
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -21,10 +23,43 @@ type Summary struct {
 	Reports, Subjects int      // read
 	Findings, Flagged int      // the findings, and the subjects that have any
 	Flows, Prices     []string // the indicators for RuleYear and RuleSplit
+
+	advised  int       // It counts the subjects with an advisory finding.
+	examples []Finding // It has the first advisory finding of the first such subjects.
+	last     string    // It is the subject of the latest advisory finding.
+}
+
+// maxExamples is the number of subjects that the warning about advisory findings names.
+const maxExamples = 5
+
+// advise counts an advisory finding. The findings of a subject arrive together.
+func (s *Summary) advise(f *Finding) {
+	if f.Subject == s.last {
+		return
+	}
+	s.last = f.Subject
+	s.advised++
+	if len(s.examples) < maxExamples {
+		s.examples = append(s.examples, *f)
+	}
+}
+
+// Warnings returns the warning about the advisory findings, if there are any.
+func (s *Summary) Warnings() []string {
+	if s.advised == 0 {
+		return nil
+	}
+	var examples []string
+	for _, f := range s.examples {
+		examples = append(examples, fmt.Sprintf("%s on %s: %s %s, %s", f.Subject, times.Format(f.ReportDate), f.Indicator, number(f.Value), f.Reason))
+	}
+	return []string{fmt.Sprintf("rule %s: a fourth quarter contradicts the other three, for %d of %d subjects (%s). Unless the business is seasonal, "+
+		"import that quarter's own value. To list all, add -nonnegative %s",
+		RuleYear, s.advised, s.Subjects, strings.Join(examples, " | "), shellword.Quote(strings.Join(s.Flows, ",")))}
 }
 
 // Table checks the reports that scope selects, and calls found for each finding, ordered by subject
-// and date. It sets o.Recorded. Like an export, it reads each page at a different moment.
+// and date. Advisory findings are only in the summary. It sets o.Recorded. Like an export, it reads each page at a different moment.
 func Table(ctx context.Context, r export.Reader, scope export.Options, o Options, found func(*Finding) error) (sum Summary, err error) {
 	from := scope.Range.From
 	if from.Given {
@@ -55,6 +90,10 @@ func Table(ctx context.Context, r export.Reader, scope export.Options, o Options
 		}
 		for _, f := range c.Take() {
 			if from.Given && f.ReportDate < from.Seconds {
+				continue
+			}
+			if f.Advisory {
+				sum.advise(&f)
 				continue
 			}
 			if sum.Findings++; f.Subject != flagged {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -59,6 +58,10 @@ func (c *Checker) checkYear(r *Report) {
 	annual := c.series.Months(r.Type) == 12
 	for _, column := range c.flows {
 		ytd := c.indicators[column].Kind == protocol.MeasureYTD
+		if !ytd && !spans(c.series, 12) {
+			c.checkFourth(r, column, recent)
+			continue
+		}
 		if !annual && (!ytd || !c.endsYear(r)) {
 			continue
 		}
@@ -73,6 +76,25 @@ func (c *Checker) checkYear(r *Report) {
 	if !annual {
 		c.recent[series] = append(recent[max(len(recent)-maxRecent+1, 0):], *r)
 	}
+}
+
+// checkFourth judges the year that a fourth quarter completes, in a table without annual reports.
+// Sources that derive this quarter often leave the whole year in it, or subtract too much.
+func (c *Checker) checkFourth(r *Report, column int, recent []Report) {
+	if c.series.Months(r.Type) != 3 || !c.endsYear(r) {
+		return
+	}
+	q, heads := c.quarters(recent, r.ReportDate, column)
+	fourth := r.Values[column]
+	if c.o.Years.judge(q[0]+q[1]+q[2]+fourth, q) == "" {
+		return
+	}
+	reason := "a fourth quarter that may be the whole year; the largest other is " + number(max(q[0], q[1], q[2]))
+	if fourth < 0 {
+		reason = "a negative fourth quarter; the first three sum to " + number(q[0]+q[1]+q[2])
+	}
+	c.flag(r, column, RuleYear, reason, heads[:]...)
+	c.found[len(c.found)-1].Advisory = len(c.o.NonNegative) == 0
 }
 
 // quarters returns the values and reports of the three quarters before the one that ends at end.
@@ -92,7 +114,7 @@ func (c *Checker) quarters(recent []Report, end int64, column int) (values [3]fl
 
 // endsYear reports whether a report that does not span 12 months is the last of its fiscal year.
 func (c *Checker) endsYear(r *Report) bool {
-	if c.series.Has(r.Type) && slices.ContainsFunc(c.series, func(s protocol.Span) bool { return s.Months == 12 }) {
+	if c.series.Has(r.Type) && spans(c.series, 12) {
 		return false
 	}
 	switch strings.ToUpper(r.Period) {

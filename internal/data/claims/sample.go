@@ -3,6 +3,7 @@ package claims
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -120,6 +121,16 @@ func (w *Written) Add(put *protocol.Put) {
 		}
 		l.columns[id] = keys
 	}
+}
+
+// Scope returns the sampled subjects, and all indicators and dates that were written. It has no
+// subjects if nothing was written.
+func (w *Written) Scope() Scope {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := &w.leads
+	return Scope{Subjects: slices.Clone(l.spread), IDs: slices.Sorted(maps.Keys(l.columns)),
+		Range: protocol.Range{From: protocol.At(l.from), To: protocol.At(l.to)}}
 }
 
 // take returns the leads, and forgets them.
