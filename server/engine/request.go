@@ -172,14 +172,14 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 		sc.outset.note(sc.engine)
 	}
 	p := screen.Plan{Session: sc.beginScreen(rt)}
-	defer p.End()
-	if err := p.CheckParams(asked); err != nil {
+	defer p.Session.End()
+	if err := p.Session.CheckParams(asked); err != nil {
 		return err
 	}
 	if j != nil {
 		p, err = j.beginScreen(p.Session, asked)
 	} else {
-		err = checkLocal(p.Session, asked)
+		err = checkLocal(&rt.Root, p.Session, asked)
 	}
 	if err != nil {
 		return err
@@ -229,7 +229,7 @@ func (p *plan) satisfy(q protocol.Query, c *protocol.Change, sc *scratch, shards
 		}
 	}
 	s := screen.Plan{Session: sc.beginScreen(p.Root), Shards: shards}
-	defer s.End()
+	defer s.Session.End()
 	condition := p.condition(q, c)
 	sc.passed, err = s.Satisfy(sc.passed[:0], &condition)
 	p.Set, p.Numbers, p.Distinct, p.kept = model.SubjectSet{}, sc.passed, true, nil
@@ -240,7 +240,7 @@ func (p *plan) satisfy(q protocol.Query, c *protocol.Change, sc *scratch, shards
 func (p *plan) notices(audited *screen.Ranking, returned []*protocol.Subject, sc *scratch, shards *exchange.Exchange) ([]protocol.Notice, error) {
 	p.completeAudit(audited, returned, sc)
 	s := screen.Plan{Session: sc.beginScreen(p.Root), Shards: shards}
-	defer s.End()
+	defer s.Session.End()
 	found, err := s.RankingNotices(audited)
 	if errors.Is(err, ErrExpensive) { // for a ranking, event loops expect only this error
 		return nil, ErrNotResident

@@ -79,7 +79,7 @@ func (q *queryPart) formulas() error {
 	}
 	q.setMoment(e, q.sc.engine, momentOf(q.query, &q.change), q.query.Asked().KnownAt)
 	p := screen.Plan{Session: q.sc.beginScreen(q.Root), Shards: q.x}
-	defer p.End()
+	defer p.Session.End()
 	if q.grouping == ranked {
 		return p.Formulas(e, &reads)
 	}

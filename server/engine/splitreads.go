@@ -8,14 +8,14 @@ import (
 
 // checkLocal returns errSplit if a screen, or a request of its kind, needs other shards. It leaves
 // errors to the run, which meets them before it reads a report.
-func checkLocal(s *screen.Session, q protocol.Screening) error {
-	if s.Root.Share() == nil {
+func checkLocal(rt *model.Root, s *screen.Session, q protocol.Screening) error {
+	if rt.Share() == nil {
 		return nil
 	}
-	if slot, ok := s.Root.Catalog().Find(q.Question().Table); ok && s.Root.Partial(slot) {
+	if slot, ok := rt.Catalog().Find(q.Question().Table); ok && rt.Partial(slot) {
 		return errSplit
 	}
-	if reads, err := s.Reads(q); err == nil && s.Root.AnyPartial(reads.Tables) {
+	if reads, err := s.Reads(q); err == nil && rt.AnyPartial(reads.Tables) {
 		return errSplit
 	}
 	return nil

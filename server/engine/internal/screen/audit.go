@@ -79,11 +79,11 @@ func appendChunk(dst []notices.ChunkRows, chunk int, rows expr.Bits) []notices.C
 
 // auditScreen completes the audit of a screen or of groups with the subjects of the page.
 func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, returned []uint32) error {
-	a, among := &s.audit, &s.narrowing.among
+	a, among := &s.audit, &s.compiler.narrowing.among
 	if a.usages == nil {
-		names := screenCatalog{s.Root, s.reader.Own}
+		names := screenCatalog{s.universe.Root, s.universe.reader.Own}
 		var ofAmong []expr.Usage
-		own, err := program.usages.of(program, &s.expressions, q, names, usagesOfScreen)
+		own, err := program.usages.of(program, &s.compiler.expressions, q, names, usagesOfScreen)
 		if err == nil && among.program != nil {
 			ofAmong, err = among.program.amongUsages.of(among.program, &among.expressions, &among.question, names, usagesOfAmong)
 		}
@@ -101,24 +101,24 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		a.reads.AddTables(among.program.reads().Tables...)
 	}
 	query := notices.Query{
-		Usages: a.usages, At: q.At, Now: s.Host.Now(), Today: s.Host.Today(s.reader.Own), Offset: q.Offset, Limit: q.Limit,
-		Grouped: s.grouped, Among: among.program != nil, Counted: s.where || s.grouped, Bounded: q.Fresh != "", Hindsight: a.hindsight,
-		Cache: &s.universe, Cached: a.chunked && s.dates.caches(), Tables: a.reads.Tables, Node: s.Host.Staleness(),
-		Late: s.lateTables(s.reader.Own, q), Formulas: formulaMembers{&s.universe}, Simulated: a.memo != nil, Memo: a.memo,
+		Usages: a.usages, At: q.At, Now: s.universe.Host.Now(), Today: s.universe.Host.Today(s.universe.reader.Own), Offset: q.Offset, Limit: q.Limit,
+		Grouped: s.compiler.grouped, Among: among.program != nil, Counted: s.compiler.where || s.compiler.grouped, Bounded: q.Fresh != "", Hindsight: a.hindsight,
+		Cache: &s.universe, Cached: a.chunked && s.universe.dates.caches(), Tables: a.reads.Tables, Node: s.universe.Host.Staleness(),
+		Late: s.lateTables(s.universe.reader.Own, q), Formulas: formulaMembers{&s.universe}, Simulated: a.memo != nil, Memo: a.memo,
 	}
-	if fresh := &s.narrowing.fresh; fresh.program != nil {
-		query.Fresh, query.BeforeFresh, query.AfterFresh = s.narrowing.age, fresh.seenNumbers(), fresh.keptCount
-		query.FirstFresh = s.narrowing.firstFreshDay(&s.reader)
+	if fresh := &s.compiler.narrowing.fresh; fresh.program != nil {
+		query.Fresh, query.BeforeFresh, query.AfterFresh = s.compiler.narrowing.age, fresh.seenNumbers(), fresh.keptCount
+		query.FirstFresh = s.compiler.narrowing.firstFreshDay(&s.universe.reader)
 	}
-	if a.chunked && s.dates.tiled() {
+	if a.chunked && s.universe.dates.tiled() {
 		query.Sweep = sweptDays{&s.universe}
 	}
-	if query.Cached && a.memo == nil && !s.dates.manyDates {
+	if query.Cached && a.memo == nil && !s.universe.dates.manyDates {
 		query.Chunks = chunkFacts{&s.universe}
 	}
-	a.Begin(&s.reader, query)
-	if a.needsReaches(s.Root) {
-		return a.addReachesOfScreen(q, &s.expressions, among, screenCatalog{s.Root, s.reader.Own})
+	a.Begin(&s.universe.reader, query)
+	if a.needsReaches(s.universe.Root) {
+		return a.addReachesOfScreen(q, &s.compiler.expressions, among, screenCatalog{s.universe.Root, s.universe.reader.Own})
 	}
 	return nil
 }
@@ -150,36 +150,36 @@ type Ranking struct {
 // notice can depend on that.
 func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	a := &s.audit
-	items, err := r.items(s.Root)
+	items, err := r.items(s.universe.Root)
 	if err != nil {
 		return 0, err
 	}
-	usages := expr.Usages(screenCatalog{s.Root, r.Slot}, items, len(items), expr.AppendConstants(nil, items))
-	usages[0].Keys = append(usages[0].Keys, r.shownKeys(s.Root)...)
-	usages[0].Universes = append(usages[0].Universes, r.shownUniverses(s.Root)...)
+	usages := expr.Usages(screenCatalog{s.universe.Root, r.Slot}, items, len(items), expr.AppendConstants(nil, items))
+	usages[0].Keys = append(usages[0].Keys, r.shownKeys(s.universe.Root)...)
+	usages[0].Universes = append(usages[0].Universes, r.shownUniverses(s.universe.Root)...)
 	if err := a.inspectKeysByDay(&s.universe, r, usages); err != nil {
 		return 0, err
 	}
-	s.ofCondition(&r.Condition, r.Subjects.Numbers)
+	s.universe.ofCondition(&r.Condition, r.Subjects.Numbers)
 	if r.Shown != nil {
-		s.reader.OwnTable().Shown = r.Shown
+		s.universe.reader.OwnTable().Shown = r.Shown
 	}
 	a.reads.AddTables(r.FormulaTables...)
 	if r.Where != "" {
-		reads, err := s.ConditionReads(r.Slot, r.Where)
+		reads, err := s.compiler.ConditionReads(r.Slot, r.Where)
 		if err != nil {
 			return 0, err
 		}
 		a.reads.AddTables(reads.Tables...)
 	}
 	a.begin()
-	a.Begin(&s.reader, notices.Query{
-		Usages: usages, At: r.Timestamp, Now: s.Host.Now(), Today: s.Host.Today(s.reader.Own), Offset: r.Offset, Limit: r.Limit,
+	a.Begin(&s.universe.reader, notices.Query{
+		Usages: usages, At: r.Timestamp, Now: s.universe.Host.Now(), Today: s.universe.Host.Today(s.universe.reader.Own), Offset: r.Offset, Limit: r.Limit,
 		Ranking: true, Counted: r.Where != "", Bounded: r.Bounded, Days: r.Days, Listed: r.Listed, Cache: &s.universe,
-		Tables: a.reads.Tables, Node: s.Host.Staleness(), Late: s.lateTables(r.Slot, r.Asked), Formulas: formulaMembers{&s.universe},
+		Tables: a.reads.Tables, Node: s.universe.Host.Staleness(), Late: s.lateTables(r.Slot, r.Asked), Formulas: formulaMembers{&s.universe},
 	})
-	if a.needsReaches(s.Root) {
-		a.addReachesOfRanking(r, items, s.Root)
+	if a.needsReaches(s.universe.Root) {
+		a.addReachesOfRanking(r, items, s.universe.Root)
 	}
 	if r.Days != nil {
 		return 0, nil
@@ -189,7 +189,7 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	}
 	if len(usages) > 1 { // other tables matter only for subjects that have a report in this one
 		universe := a.Subjects[expr.WholeUniverse][:0]
-		for _, c := range a.Current(s.reader.Own, expr.WholeUniverse) {
+		for _, c := range a.Current(s.universe.reader.Own, expr.WholeUniverse) {
 			universe = append(universe, c.Number)
 		}
 		if a.Subjects[expr.WholeUniverse] = universe; r.Where == "" {
@@ -197,7 +197,7 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 		}
 	}
 	if r.Limit == protocol.All {
-		rows = len(a.Current(s.reader.Own, expr.Matches))
+		rows = len(a.Current(s.universe.reader.Own, expr.Matches))
 	}
 	return rows, nil
 }
@@ -220,23 +220,23 @@ func (r *Ranking) items(rt *model.Root) ([]expr.Item, error) {
 
 // lateTables returns the late tables, except those for which the request is at a past date.
 func (s *Session) lateTables(slot int, request protocol.Message) []protocol.TableDelay {
-	late := s.Host.LateTables()
+	late := s.universe.Host.LateTables()
 	if len(late) == 0 {
 		return nil
 	}
-	horizon, catalog := delays.Horizon(request), s.Root.Catalog()
+	horizon, catalog := delays.Horizon(request), s.universe.Root.Catalog()
 	if !horizon.Given {
 		return late
 	}
 	return slices.DeleteFunc(slices.Clone(late), func(d protocol.TableDelay) bool {
 		lateSlot, ok := catalog.Find(d.Table)
-		return !ok || delays.IsPast(horizon, s.Host.Today(slot), catalog.Table(lateSlot), s.Host.Now())
+		return !ok || delays.IsPast(horizon, s.universe.Host.Today(slot), catalog.Table(lateSlot), s.universe.Host.Now())
 	})
 }
 
 // WithDelays replaces the notices of delays with those for all the tables that a request reads. The
 // first table is its own.
 func (s *Session) WithDelays(all []protocol.Notice, request protocol.Message, tables []int) []protocol.Notice {
-	q := notices.Query{Now: s.Host.Now(), Node: s.Host.Staleness(), Late: s.lateTables(tables[0], request), Tables: tables}
-	return notices.WithDelays(all, s.Root, tables[0], &q)
+	q := notices.Query{Now: s.universe.Host.Now(), Node: s.universe.Host.Staleness(), Late: s.lateTables(tables[0], request), Tables: tables}
+	return notices.WithDelays(all, s.universe.Root, tables[0], &q)
 }

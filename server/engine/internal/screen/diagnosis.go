@@ -25,12 +25,12 @@ type diagnoser struct {
 }
 
 func (s *Session) diagnoser(q *protocol.Screen, program *screenProgram, clause notices.Clause) *diagnoser {
-	d := &diagnoser{screen: &s.universe, clause: &s.expressions, texts: q, program: program, prepared: s.executed.Prepared != nil}
-	switch among := &s.narrowing.among; clause {
+	d := &diagnoser{screen: &s.universe, clause: &s.compiler.expressions, texts: q, program: program, prepared: s.compiler.executed.Prepared != nil}
+	switch among := &s.compiler.narrowing.among; clause {
 	case notices.Among:
 		d.clause, d.texts, d.program = &among.expressions, &among.question, among.program
 	case notices.SortKey:
-		d.item = s.firstKey()
+		d.item = s.compiler.firstKey()
 	}
 	return d
 }

@@ -19,7 +19,7 @@ func (s *Session) explainRun(e *explaining, program *expr.Program, m *expr.Machi
 	if !s.owns(e.number) {
 		return nil
 	}
-	in, i := s.members.placeOf(e.number)
+	in, i := s.universe.members.placeOf(e.number)
 	return m.Finish(&s.universe, func(block int, results *expr.Results) error {
 		if block == in && results.Members.Has(i) {
 			e.Reported, e.Passes = true, true
@@ -30,7 +30,9 @@ func (s *Session) explainRun(e *explaining, program *expr.Program, m *expr.Machi
 	})
 }
 
-func (s *Session) owns(number uint32) bool { return s.Share == nil || s.Root.Owns(number) }
+func (s *Session) owns(number uint32) bool {
+	return s.universe.Share == nil || s.universe.Root.Owns(number)
+}
 
 // progress returns what the next run depends on.
 func (e *explaining) progress() string {
@@ -61,12 +63,12 @@ func (s *Session) showParts(r *protocol.Explanation, p *expr.Program, parts []ex
 	r.Parts = make([]protocol.ExplainedPart, len(parts))
 	for k := range parts {
 		part, out := &parts[k], &r.Parts[k]
-		*out = protocol.ExplainedPart{In: s.nameOfItem(part.Item), Depth: part.Depth, Column: part.Column, Value: values[k]}
+		*out = protocol.ExplainedPart{In: s.compiler.nameOfItem(part.Item), Depth: part.Depth, Column: part.Column, Value: values[k]}
 		if position, ok := part.Position(results, i); ok {
-			s.showReport(out, part, part.SubjectOf(results, i), s.block.Number(i), position)
+			s.showReport(out, part, part.SubjectOf(results, i), s.universe.block.Number(i), position)
 		}
 	}
-	if s.where {
+	if s.compiler.where {
 		truth := func(part int) (yes, no bool) { return values[part].Numbers[0] == 1, values[part].Numbers[0] == 0 }
 		r.Passes, _ = truth(0)
 		expr.Blame(parts, 0, truth, func(part int) { r.Parts[part].Failed = true })
@@ -77,11 +79,11 @@ func (s *Session) showParts(r *protocol.Explanation, p *expr.Program, parts []ex
 // showReport fills in the report from which a part has its value.
 func (s *Session) showReport(out *protocol.ExplainedPart, part *expr.Part, other string, number uint32, position int) {
 	if other != "" {
-		number, _ = s.Root.Find(other) // it has the report
+		number, _ = s.universe.Root.Find(other) // it has the report
 	}
-	s.reader.Table(part.Table).WithSeries(number, func(of series.Cursor) {
+	s.universe.reader.Table(part.Table).WithSeries(number, func(of series.Cursor) {
 		from := of.Report(position)
-		out.ReportDate, out.DeclareDate, out.ReportType = protocol.At(from.Date), from.DeclareDate(), s.Root.Types()[from.Type()]
+		out.ReportDate, out.DeclareDate, out.ReportType = protocol.At(from.Date), from.DeclareDate(), s.universe.Root.Types()[from.Type()]
 	})
 }
 

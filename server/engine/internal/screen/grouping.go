@@ -59,10 +59,10 @@ func (s *Session) assign(g *grouping, r *protocol.GroupList) (*groupMembers, err
 				r.Ungrouped++
 			}
 			for _, name := range names {
-				of.add(s.block.Number(i), name)
+				of.add(s.universe.block.Number(i), name)
 			}
 		}
-		return s.budget.checkSize(len(of.numbers), 0)
+		return s.universe.budget.checkSize(len(of.numbers), 0)
 	})
 	of.total = len(of.numbers)
 	return of, err

@@ -39,20 +39,20 @@ func (s *Session) keepMatches(m *expr.Machine, r *protocol.GroupList) error {
 	err := m.Finish(&s.universe, func(_ int, results *expr.Results) error {
 		passed := results.Members
 		r.Universe += count(&passed)
-		if s.where {
+		if s.compiler.where {
 			passed = results.Passed(0)
 		}
-		if s.question.Notices {
-			s.audit.add(&s.block, results.Members, passed)
+		if s.universe.question.Notices {
+			s.audit.add(&s.universe.block, results.Members, passed)
 			s.noteMissing(results.Members, passed, results)
 		}
-		matches = s.block.AppendNumbers(matches, passed)
+		matches = s.universe.block.AppendNumbers(matches, passed)
 		return nil
 	})
 	if r.Total = len(matches); err == nil {
-		err = s.reader.Failure()
+		err = s.universe.reader.Failure()
 	}
-	s.members.restrict(matches)
+	s.universe.members.restrict(matches)
 	return err
 }
 
@@ -91,7 +91,7 @@ func (g *groupMembers) order(numeric bool) {
 // columns of all groups.
 func (s *Session) prepareGroups(p *expr.Program, q *protocol.Groups, of *groupMembers) ([]protocol.ScreenValues, error) {
 	values := make([]protocol.ScreenValues, len(q.Sort)+len(q.Columns))
-	if err := s.budget.checkSize(len(of.names), len(values)); err != nil {
+	if err := s.universe.budget.checkSize(len(of.names), len(values)); err != nil {
 		return nil, err
 	}
 	for i := range values {
@@ -101,8 +101,8 @@ func (s *Session) prepareGroups(p *expr.Program, q *protocol.Groups, of *groupMe
 		}
 		prepareColumn(&values[i], name, p.Type(i), len(of.names))
 	}
-	s.members.dealList(of.numbers)
-	s.members.groups = of.groups
+	s.universe.members.dealList(of.numbers)
+	s.universe.members.groups = of.groups
 	return values, nil
 }
 

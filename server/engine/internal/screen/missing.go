@@ -55,11 +55,11 @@ func (m *missingRows) add(b *subjectBlock, rows, present expr.Bits) {
 
 // noteMissing records a block of a screen: the members of its universe, and those that match.
 func (s *Session) noteMissing(members, passed expr.Bits, results *expr.Results) {
-	if s.where {
-		s.missing[notices.Where].addCondition(&s.block, members, results)
+	if s.compiler.where {
+		s.missing[notices.Where].addCondition(&s.universe.block, members, results)
 	}
-	if keys := s.page.sorted; !s.grouped && len(keys) > 0 && keys[0].typ != expr.Text && passed != (expr.Bits{}) {
-		s.missing[notices.SortKey].add(&s.block, passed, expr.Present(results.Numbers(keys[0].item)))
+	if keys := s.page.sorted; !s.compiler.grouped && len(keys) > 0 && keys[0].typ != expr.Text && passed != (expr.Bits{}) {
+		s.missing[notices.SortKey].add(&s.universe.block, passed, expr.Present(results.Numbers(keys[0].item)))
 	}
 }
 

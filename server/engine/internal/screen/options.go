@@ -91,27 +91,27 @@ func (s *Session) apply(o *option, m *expr.Machine) error {
 	o.seen, o.kept, o.seenRows, o.keptRows = o.seen[:0], o.kept[:0], o.seenRows[:0], o.keptRows[:0]
 	err := m.Finish(&s.universe, func(_ int, results *expr.Results) error {
 		if o.question.Notices { // only among has them
-			s.missing[notices.Among].addCondition(&s.block, s.filter.keep(&s.block, results.Members), results)
+			s.missing[notices.Among].addCondition(&s.universe.block, s.filter.keep(&s.universe.block, results.Members), results)
 		}
-		if chunk := s.block.Chunk; chunk >= 0 {
+		if chunk := s.universe.block.Chunk; chunk >= 0 {
 			o.seenRows = appendChunk(o.seenRows, chunk, results.Members)
 			o.keptRows = appendChunk(o.keptRows, chunk, results.Passed(0))
 		} else {
-			o.seen = s.block.AppendNumbers(o.seen, results.Members)
-			o.kept = s.block.AppendNumbers(o.kept, results.Passed(0))
+			o.seen = s.universe.block.AppendNumbers(o.seen, results.Members)
+			o.kept = s.universe.block.AppendNumbers(o.kept, results.Passed(0))
 		}
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	if s.members.chunked {
-		s.members.restrictRows(o.keptRows)
+	if s.universe.members.chunked {
+		s.universe.members.restrictRows(o.keptRows)
 	} else {
-		s.members.restrict(o.kept)
+		s.universe.members.restrict(o.kept)
 	}
-	o.keptCount = s.members.count()
-	return s.reader.Failure()
+	o.keptCount = s.universe.members.count()
+	return s.universe.reader.Failure()
 }
 
 // seenNumbers returns the subjects with a report before the option.

@@ -19,7 +19,7 @@ import (
 // panel is a panel under way (docs/reference/queries.md#panels): a screen at many dates that keeps
 // all its matches.
 type panel struct {
-	*Session
+	session *Session
 	dated   protocol.Backtest
 	single  protocol.Screen // of the current date
 	program *screenProgram
@@ -77,7 +77,7 @@ func checkPanel(q *protocol.Panel) error {
 
 // beginPanel checks and compiles a panel.
 func (s *Session) beginPanel(q *protocol.Panel) (*panel, error) {
-	p := &panel{Session: s, dated: protocol.Backtest{Screen: q.Screen, Known: q.Known, Lag: q.Lag}}
+	p := &panel{session: s, dated: protocol.Backtest{Screen: q.Screen, Known: q.Known, Lag: q.Lag}}
 	if q.Known == protocol.KnownUnsaid {
 		if p.dated.Known = protocol.KnownAtDate; q.KnownAt.Given {
 			p.dated.Known = protocol.KnownByDay
@@ -86,15 +86,15 @@ func (s *Session) beginPanel(q *protocol.Panel) (*panel, error) {
 	if err := cmp.Or(checkPanel(q), checkKnowledge(&p.dated)); err != nil {
 		return nil, err
 	}
-	s.Host.DisableBuilds()
-	names, err := s.open(&q.Screen)
+	s.universe.Host.DisableBuilds()
+	names, err := s.universe.open(&q.Screen)
 	if err != nil {
 		return nil, err
 	}
-	if p.program, err = s.program(&q.Screen, names); err != nil {
+	if p.program, err = s.compiler.program(&q.Screen, names); err != nil {
 		return nil, err
 	}
-	if err := s.compileOptions(&q.Screen, names, &s.budget); err != nil {
+	if err := s.compiler.compileOptions(&q.Screen, names, &s.universe.budget); err != nil {
 		return nil, err
 	}
 	s.machines.load(p.program)
@@ -103,46 +103,49 @@ func (s *Session) beginPanel(q *protocol.Panel) (*panel, error) {
 
 // prepare makes the empty frame and batch.
 func (p *panel) prepare() error {
-	p.ordinals = ordinalsOf(p.Root)
+	s := p.session
+	p.ordinals = ordinalsOf(s.universe.Root)
 	p.frame = make([]protocol.ScreenValues, len(p.dated.Columns))
 	for i := range p.frame {
 		prepareColumn(&p.frame[i], columnName(&p.dated.Columns[i]), p.program.shows.Type(i), 0)
 	}
-	p.out.begin(p.Root, p.frame)
-	return p.reader.Query.Hold(running.Response, 2*batchBytes)
+	p.out.begin(s.universe.Root, p.frame)
+	return s.universe.reader.Query.Hold(running.Response, 2*batchBytes)
 }
 
 func (p *panel) beginDates(dates []int64) *timeline {
 	p.dated.Dates = dates
-	t := p.Session.beginDates(&p.dated)
+	t := p.session.beginDates(&p.dated)
 	t.panel, t.uncached = true, true
 	t.expect(p.program.picks, p.program.shows)
 	return t
 }
 
 func (p *panel) openDate(i int) error {
-	p.dates.timeline.moveTo(i)
+	p.session.universe.dates.timeline.moveTo(i)
 	p.single = p.dated.Single(i)
-	_, err := p.open(&p.single)
+	_, err := p.session.universe.open(&p.single)
 	return err
 }
 
 // checkUniverse checks the cost of the open universe at some dates, if it is the largest so far.
 func (p *panel) checkUniverse(dates []int64) error {
-	if p.members.size() <= p.largest {
+	s := p.session
+	if s.universe.members.size() <= p.largest {
 		return nil
 	}
-	p.largest = p.members.size()
-	return p.checkRows(p.costAlong(p.program, dates), p.budget.reporting()*len(dates))
+	p.largest = s.universe.members.size()
+	return p.checkRows(s.compiler.costAlong(p.program, dates), s.universe.budget.reporting()*len(dates))
 }
 
 func (p *panel) checkRows(each float64, rows int) error {
+	s := p.session
 	cost := max(each, 1) * float64(rows)
-	if cost > float64(p.service.panelCost) {
+	if cost > float64(s.universe.service.panelCost) {
 		return validate.BadRequest("the panel costs %.0f (%.0f for each of %d rows), at most %d is allowed by [limits] panel_cost; "+
-			"use fewer subjects, days or columns", cost, each, rows, p.service.panelCost)
+			"use fewer subjects, days or columns", cost, each, rows, s.universe.service.panelCost)
 	}
-	p.reader.Query.Expect(cost)
+	s.universe.reader.Query.Expect(cost)
 	return nil
 }
 
@@ -174,17 +177,18 @@ func endsOfDays(days map[string]int) (ends []int64, _ error) {
 
 // findMatches lists the subjects that satisfy the condition.
 func (p *panel) findMatches() error {
+	s := p.session
 	p.matches = p.matches[:0]
-	p.audit.begin()
-	return p.machines.picks.Finish(&p.universe, func(block int, results *expr.Results) error {
+	s.audit.begin()
+	return s.machines.picks.Finish(&s.universe, func(block int, results *expr.Results) error {
 		passed := results.Members
-		if p.where {
+		if s.compiler.where {
 			passed = results.Passed(0)
 		}
 		for word, left := range passed {
 			for ; left != 0; left &= left - 1 {
 				i := word*64 + bits.TrailingZeros64(left)
-				if ordinal := p.ordinals[p.block.Number(i)]; p.joined == nil || has(p.joined, ordinal) {
+				if ordinal := p.ordinals[s.universe.block.Number(i)]; p.joined == nil || has(p.joined, ordinal) {
 					p.matches = append(p.matches, matchOf(ordinal, block*expr.BlockSize+i))
 				} else {
 					passed[word] &^= left & -left
@@ -192,7 +196,7 @@ func (p *panel) findMatches() error {
 			}
 		}
 		if p.dated.Notices {
-			p.audit.add(&p.block, results.Members, passed)
+			s.audit.add(&s.universe.block, results.Members, passed)
 		}
 		return nil
 	})
@@ -200,7 +204,7 @@ func (p *panel) findMatches() error {
 
 // resize sets the length of the frame, and keeps its rows.
 func (p *panel) resize(length int) error {
-	if err := p.reader.Query.Hold(running.Candidates, 2*valueBytes*length*(1+len(p.frame))); err != nil {
+	if err := p.session.universe.reader.Query.Hold(running.Candidates, 2*valueBytes*length*(1+len(p.frame))); err != nil {
 		return err
 	}
 	p.length = length
@@ -212,10 +216,11 @@ func (p *panel) resize(length int) error {
 
 // fillFrame computes the columns.
 func (p *panel) fillFrame() error {
-	if err := p.resize(p.Blocks() * expr.BlockSize); err != nil {
+	s := p.session
+	if err := p.resize(s.universe.Blocks() * expr.BlockSize); err != nil {
 		return err
 	}
-	return p.machines.shows.Finish(&p.universe, func(block int, results *expr.Results) error {
+	return s.machines.shows.Finish(&s.universe, func(block int, results *expr.Results) error {
 		for k := range p.frame {
 			fillBlock(&p.frame[k], block, results, k)
 		}
@@ -251,11 +256,11 @@ func (p *panel) encodeMatches() []byte {
 // decodeMatches appends the matches of another shard.
 func (p *panel) decodeMatches(part []byte) error {
 	in, first := partial.NewReader(part), p.length
-	if err := p.resize(first + in.Count(len(p.Root.AllSubjects())+1)); err != nil {
+	if err := p.resize(first + in.Count(len(p.session.universe.Root.AllSubjects())+1)); err != nil {
 		return err
 	}
 	for row := first; row < p.length; row++ {
-		p.matches = append(p.matches, matchOf(uint32(in.Count(len(p.Root.AllSubjects()))), row))
+		p.matches = append(p.matches, matchOf(uint32(in.Count(len(p.session.universe.Root.AllSubjects()))), row))
 		decodeRow(in, p.frame, row)
 	}
 	return in.Close()
@@ -279,14 +284,15 @@ func (p *panel) addMatches(time int64, date int) error {
 // beginNotices gives the first batch the notices of delays, which HTTP needs for its header. found
 // has the notices of the dates that an earlier attempt has delivered.
 func (p *panel) beginNotices(q *protocol.Panel, found *notices.Panel) {
-	found.Root, found.Request = p.Root, q
-	p.audits, p.audit.memo = panelAudit{Cache: &p.universe, found: found}, new(notices.Memo)
-	p.audit.reads.AddTables(p.reader.Own)
-	p.audit.reads.AddTables(p.program.reads().Tables...)
-	if among := p.narrowing.among.program; among != nil {
-		p.audit.reads.AddTables(among.reads().Tables...)
+	s := p.session
+	found.Root, found.Request = s.universe.Root, q
+	p.audits, s.audit.memo = panelAudit{Cache: &s.universe, found: found}, new(notices.Memo)
+	s.audit.reads.AddTables(s.universe.reader.Own)
+	s.audit.reads.AddTables(p.program.reads().Tables...)
+	if among := s.compiler.narrowing.among.program; among != nil {
+		s.audit.reads.AddTables(among.reads().Tables...)
 	}
-	p.out.batch.Notices = p.WithDelays(nil, q, p.audit.reads.Tables)
+	p.out.batch.Notices = s.WithDelays(nil, q, s.audit.reads.Tables)
 }
 
 // allNotices returns the notices of the last batch. A delay may be why the panel has no dates.
@@ -294,5 +300,5 @@ func (p *panel) allNotices() []protocol.Notice {
 	if !p.dated.Notices || p.out.silent {
 		return nil
 	}
-	return p.WithDelays(p.audits.found.Describe(), p.audits.found.Request, p.audit.reads.Tables)
+	return p.session.WithDelays(p.audits.found.Describe(), p.audits.found.Request, p.session.audit.reads.Tables)
 }

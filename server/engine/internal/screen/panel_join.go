@@ -13,7 +13,7 @@ import (
 
 // joining is consecutive rows of an as-of join.
 type joining struct {
-	*panel
+	panel  *panel
 	keys   []string
 	times  []int64
 	asked  []match   // each row with its subject, in the caller's order
@@ -33,14 +33,14 @@ func (p *panel) joinLength() int {
 
 // separable reports whether a subject's row does not depend on the other subjects of the universe.
 func (p *panel) separable() bool {
-	among := p.narrowing.among.program
+	among := p.session.compiler.narrowing.among.program
 	return !p.program.picks.AcrossUniverse() && !p.program.shows.AcrossUniverse() && (among == nil || !among.picks.AcrossUniverse())
 }
 
 // checkJoin checks the cost of a join, which may need the whole universe at each of its times.
 func (p *panel) checkJoin(q *protocol.Panel) error {
 	if p.separable() {
-		return p.checkRows(p.cost(p.program), len(q.RowTimes))
+		return p.checkRows(p.session.compiler.cost(p.program), len(q.RowTimes))
 	}
 	var dates []int64
 	for times := range slices.Chunk(q.RowTimes, p.joinLength()) {
@@ -51,7 +51,8 @@ func (p *panel) checkJoin(q *protocol.Panel) error {
 }
 
 func (p *panel) beginJoin(keys []string, times []int64) (*joining, error) {
-	if err := p.reader.Query.Hold(running.Rows, 2*valueBytes*len(keys)*(4+len(p.frame))); err != nil {
+	s := p.session
+	if err := s.universe.reader.Query.Hold(running.Rows, 2*valueBytes*len(keys)*(4+len(p.frame))); err != nil {
 		if e, ok := errors.AsType[*protocol.Error](err); ok && e.Code == protocol.CodeTooLarge {
 			err = protocol.Errorf(e.Code, "the join is too large, so split it: %s", e.Message)
 		}
@@ -60,12 +61,12 @@ func (p *panel) beginJoin(keys []string, times []int64) (*joining, error) {
 	j, distinct := &joining{panel: p, keys: keys, times: times, asked: make([]match, len(keys))}, map[uint32]bool{}
 	for i, key := range keys {
 		j.asked[i] = matchOf(unknownSubject, i)
-		if n, ok := p.Root.Find(key); ok {
+		if n, ok := s.universe.Root.Find(key); ok {
 			j.asked[i], distinct[n] = matchOf(p.ordinals[n], i), true
 		}
 	}
 	sorted := slices.Clone(j.asked)
-	err := running.Sort(p.reader.Query, sorted, func(a, b match) int { return cmp.Or(cmp.Compare(times[a.row()], times[b.row()]), cmp.Compare(a, b)) })
+	err := running.Sort(s.universe.reader.Query, sorted, func(a, b match) int { return cmp.Or(cmp.Compare(times[a.row()], times[b.row()]), cmp.Compare(a, b)) })
 	if err != nil {
 		return nil, err
 	}
@@ -101,34 +102,35 @@ func has(sorted []match, ordinal uint32) bool {
 
 // narrow reduces the open universe to the subjects of a date's rows, if the others do not matter.
 func (j *joining) narrow(date int) {
-	if j.joined = j.rows[date]; !j.separable() {
+	s := j.panel.session
+	if j.panel.joined = j.rows[date]; !j.panel.separable() {
 		return
 	}
-	all, wanted := j.Root.AllSubjects(), j.wanted[:0]
-	if j.members.size() == len(j.Root.VisibleSubjects()) {
+	all, wanted := s.universe.Root.AllSubjects(), j.wanted[:0]
+	if s.universe.members.size() == len(s.universe.Root.VisibleSubjects()) {
 		for _, m := range j.rows[date] {
-			if m.ordinal() != unknownSubject && j.owns(all[m.ordinal()]) && !j.Root.Hidden(all[m.ordinal()]) {
+			if m.ordinal() != unknownSubject && s.owns(all[m.ordinal()]) && !s.universe.Root.Hidden(all[m.ordinal()]) {
 				wanted = append(wanted, all[m.ordinal()])
 			}
 		}
 	} else {
-		for _, n := range j.members.numbers() {
-			if has(j.joined, j.ordinals[n]) {
+		for _, n := range s.universe.members.numbers() {
+			if has(j.panel.joined, j.panel.ordinals[n]) {
 				wanted = append(wanted, n)
 			}
 		}
 	}
 	j.wanted = slices.Compact(wanted)
-	j.members.deal(j.wanted)
+	s.universe.members.deal(j.wanted)
 }
 
 // keep copies the values of a date's rows from the frame.
 func (j *joining) keep(date int) {
 	for _, asked := range j.rows[date] {
-		m, ok := find(j.matches, asked.ordinal())
+		m, ok := find(j.panel.matches, asked.ordinal())
 		for k := 0; ok && k < len(j.values); k++ {
 			c := &j.values[k]
-			if copyValue(c, asked.row(), &j.frame[k], m.row()); c.Type == protocol.ValueSet {
+			if copyValue(c, asked.row(), &j.panel.frame[k], m.row()); c.Type == protocol.ValueSet {
 				c.Sets[asked.row()].Texts = slices.Clone(c.Sets[asked.row()].Texts) // the frame reuses it
 			}
 		}
@@ -137,7 +139,7 @@ func (j *joining) keep(date int) {
 
 // deliver adds the rows to the response, after so many others.
 func (j *joining) deliver(before int) error {
-	b := &j.out
+	b := &j.panel.out
 	for first := 0; first < len(j.asked) && !b.silent; {
 		if err := b.makeRoom(Progress{Done: before + first}); err != nil {
 			return err

@@ -23,20 +23,20 @@ func (s *Share) put(key *derivedKey, chunks [][]float64) {
 // holdRows copies the chunks that rows need from another Share, or the cache, to that of the
 // session. It reports whether all of them were there.
 func (s *Session) holdRows(rows *Rows, from *Share, reads *model.Reads) bool {
-	u, _ := s.service.openEvaluation(s.ctx, View{Root: s.Root, History: s.History, Share: from}, &rows.Evaluation)
-	defer s.service.release(u)
+	u, _ := s.universe.service.openEvaluation(s.universe.ctx, View{Root: s.universe.Root, History: s.universe.History, Share: from}, &rows.Evaluation)
+	defer s.universe.service.release(u)
 	u.dates.manyDates = isDaily(u.Root, rows.Slot) // as in eachMoment
-	list := s.Root.SplitFormulas(reads)
+	list := s.universe.Root.SplitFormulas(reads)
 	if u.reader.Err() != nil || u.across.holdFormulas(u.Share, list) < len(list) {
 		return false // Plan.Formulas reports the error
 	}
 	for _, f := range list {
 		key := u.across.column(f).key
-		all, kept := from.formulas[key], s.Share.formulas[key]
+		all, kept := from.formulas[key], s.universe.Share.formulas[key]
 		for _, n := range rows.Subjects {
 			if kept == nil {
 				kept = make([][]float64, len(all))
-				s.Share.put(&key, kept)
+				s.universe.Share.put(&key, kept)
 			}
 			if chunk := n >> model.ChunkBits; kept[chunk] == nil {
 				kept[chunk] = slices.Clone(all[chunk])

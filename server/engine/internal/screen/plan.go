@@ -6,20 +6,40 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// Plan runs a query as a sequence of local steps, which are methods of its Session, and of named
-// stages, at which all shards merge what these have computed. It is this package's boundary to
-// other nodes: a Session cannot reach it, and only the files plan*.go may name it.
+// Plan runs a query as a sequence of local steps and named stages. A local step computes from this
+// node's data. At a stage, all shards merge what their steps have computed.
 //
-// All shards must take the same stages. So a method of Plan may branch on the request, the catalog
-// and shared values, but not on local data or caches.
+// A Plan has no state of its own. Its Session owns the state, and a screen takes these steps in
+// this order:
+//
+//  1. universe.open resolves the table, the point in time and the members, and returns the names
+//     that expressions may use.
+//  2. Session.compile compiles the expressions with those names, and checks their cost for those
+//     members. The session's compiler holds the constants and the programs of the options fresh and
+//     among.
+//  3. Plan.narrow runs the programs of the options, and removes the members that fail them from the
+//     universe.
+//  4. Session.pick evaluates the condition and the sort keys for the remaining members, and adds
+//     the matches to the session's page. Plan.functions must have computed the functions of the
+//     universe by then.
+//
+// The plan then ranks the page and computes its columns. A screen at many dates compiles once, and
+// repeats open, narrow and pick at each date.
+//
+// Plan is this package's boundary to other nodes: a Session cannot reach it, and only the files
+// plan*.go may name it. All shards must take the same stages, so a method of Plan may branch on the
+// request, the catalog and shared values, but not on local data or caches.
 type Plan struct {
-	*Session
-	Shards *exchange.Exchange // nil = this node has all subjects, and stages merge nothing
+	// Session owns the compiler, the universe, the page and the audit of the query.
+	Session *Session
+	// Shards connects the plan to the other shards. It is nil if this node has all subjects, and
+	// then the stages merge nothing.
+	Shards *exchange.Exchange
 }
 
 // share merges a value on all shards, unless it was computed after an error.
 func (p Plan) share(stage exchange.Step, v partial.Value) error {
-	if err := p.reader.Failure(); err != nil {
+	if err := p.Session.universe.reader.Failure(); err != nil {
 		return err
 	}
 	return p.Shards.Share(stage, v)
@@ -27,7 +47,7 @@ func (p Plan) share(stage exchange.Step, v partial.Value) error {
 
 // collect is share for a value that only the coordinator needs.
 func (p Plan) collect(stage exchange.Step, v partial.Value) error {
-	if err := p.reader.Failure(); err != nil {
+	if err := p.Session.universe.reader.Failure(); err != nil {
 		return err
 	}
 	return p.Shards.Collect(stage, v)
@@ -36,7 +56,7 @@ func (p Plan) collect(stage exchange.Step, v partial.Value) error {
 // narrow applies fresh and among to a universe that was just opened, and evaluates the formulas of
 // the universe that the screen reads at its date.
 func (p Plan) narrow(program *screenProgram) error {
-	if err := checkKeys(p.Root, p.question, program.reads()); err != nil {
+	if err := checkKeys(p.Session.universe.Root, p.Session.universe.question, program.reads()); err != nil {
 		return err
 	}
 	if err := p.options(); err != nil {
@@ -47,28 +67,29 @@ func (p Plan) narrow(program *screenProgram) error {
 
 // options applies fresh and among.
 func (p Plan) options() error {
-	fresh, among := &p.narrowing.fresh, &p.narrowing.among
-	p.missing.reset()
-	if p.scope.fresh, p.scope.among = nil, nil; p.Share != nil {
-		clear(p.Share.formulas) // those of the previous date
+	s := p.Session
+	fresh, among := &s.compiler.narrowing.fresh, &s.compiler.narrowing.among
+	s.missing.reset()
+	if s.universe.scope.fresh, s.universe.scope.among = nil, nil; s.universe.Share != nil {
+		clear(s.universe.Share.formulas) // those of the previous date
 	}
 	if fresh.program != nil {
-		fresh.shape.Constants[0].Number = float64(p.narrowing.firstFreshDay(&p.reader))
+		fresh.shape.Constants[0].Number = float64(s.compiler.narrowing.firstFreshDay(&s.universe.reader))
 		if err := p.option(fresh); err != nil {
 			return err
 		}
-		p.scope.fresh, p.scope.age = fresh, p.narrowing.age
+		s.universe.scope.fresh, s.universe.scope.age = fresh, s.compiler.narrowing.age
 	}
 	if among.program == nil {
 		return nil
 	}
 	if among.program.picks.HasSections() { // theirs is another universe than that of the screen's
-		p.dates.needSweep()
-		defer p.dates.useSweep(p.dates.sweep)
-		p.dates.useSweep(p.dates.sweep.of(among, p.reader.Own))
+		s.universe.dates.needSweep()
+		defer s.universe.dates.useSweep(s.universe.dates.sweep)
+		s.universe.dates.useSweep(s.universe.dates.sweep.of(among, s.universe.reader.Own))
 	}
 	err := p.option(among)
-	p.scope.among = among
+	s.universe.scope.among = among
 	return err
 }
 
@@ -78,35 +99,36 @@ func (p Plan) option(o *option) error {
 	if err := p.formulasOf(o.program); err != nil {
 		return err
 	}
-	if err := p.functions(&p.universe, m, o.picked()); err != nil {
+	if err := p.functions(&p.Session.universe, m, o.picked()); err != nil {
 		return err
 	}
-	return p.apply(o, m)
+	return p.Session.apply(o, m)
 }
 
 // Satisfy appends the subjects whose newest report that counts satisfies the condition of a
 // ranking, in their order. On a shard they are its own.
 func (p Plan) Satisfy(dst []uint32, c *Condition) ([]uint32, error) {
-	program, err := p.programs.of(&protocol.Screen{Where: c.Where}, screenCatalog{p.Root, c.Slot}, &p.expressions, ofScreen)
+	s := p.Session
+	program, err := s.compiler.programs.of(&protocol.Screen{Where: c.Where}, screenCatalog{s.universe.Root, c.Slot}, &s.compiler.expressions, ofScreen)
 	if err != nil || c.Dates.Empty && p.Shards == nil { // other shards may have reports
 		return dst, err
 	}
-	if err := p.openCondition(c, program); err != nil {
+	if err := s.openCondition(c, program); err != nil {
 		return dst, err
 	}
-	m := p.machines.load(program)
+	m := s.machines.load(program)
 	if err := p.formulasOf(program); err != nil {
 		return dst, err
 	}
-	if err := p.functions(&p.universe, m.picks, p.picked()); err != nil {
+	if err := p.functions(&s.universe, m.picks, s.compiler.picked()); err != nil {
 		return dst, err
 	}
-	return p.appendPassed(dst, m.picks)
+	return s.appendPassed(dst, m.picks)
 }
 
 // RankingNotices returns the notices of a ranking that has just run.
 func (p Plan) RankingNotices(r *Ranking) ([]protocol.Notice, error) {
-	rows, err := p.auditRanking(r)
+	rows, err := p.Session.auditRanking(r)
 	if err != nil {
 		return nil, err
 	}
@@ -116,15 +138,16 @@ func (p Plan) RankingNotices(r *Ranking) ([]protocol.Notice, error) {
 // screenNotices returns the notices of a screen or of groups that have just run. returned are this
 // shard's subjects on the page, and rows is the coordinator's number of rows before paging.
 func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, returned []uint32, rows int) ([]protocol.Notice, error) {
-	if err := p.auditScreen(q, program, returned); err != nil {
+	s := p.Session
+	if err := s.auditScreen(q, program, returned); err != nil {
 		return nil, err
 	}
 	if !p.Shards.Leads() {
 		rows = 0
 	}
-	p.audit.Listed = q.Subjects
+	s.audit.Listed = q.Subjects
 	all, err := p.notices(rows)
-	if err != nil || p.audit.Simulated { // a backtest has the notice warm_up instead
+	if err != nil || s.audit.Simulated { // a backtest has the notice warm_up instead
 		return all, err
 	}
 	n, err := p.missingNotice(q, program)
@@ -136,17 +159,18 @@ func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, returned
 
 // notices gathers the findings of an audit. The rows of all shards are summed.
 func (p Plan) notices(rows int) ([]protocol.Notice, error) {
-	p.audit.Inspect(rows)
+	s := p.Session
+	s.audit.Inspect(rows)
 	err := p.share("findings", func(f *partial.Fold) {
-		p.audit.FirstRound(f)
-		p.missing.counts(f)
+		s.audit.FirstRound(f)
+		s.missing.counts(f)
 	})
 	if err != nil {
 		return nil, err
 	}
-	p.audit.FollowUp()
-	if err := p.collect("follow-up", p.audit.SecondRound); err != nil || !p.Shards.Leads() {
+	s.audit.FollowUp()
+	if err := p.collect("follow-up", s.audit.SecondRound); err != nil || !p.Shards.Leads() {
 		return nil, err
 	}
-	return p.audit.Describe(), p.reader.Failure()
+	return s.audit.Describe(), s.universe.reader.Failure()
 }

@@ -18,39 +18,40 @@ func (p Plan) Explain(q *protocol.Explain, r *protocol.Explanation) error {
 		return err
 	}
 	var encoded string
-	if p.owns(e.number) && !p.Shards.Leads() {
+	if p.Session.owns(e.number) && !p.Shards.Leads() {
 		encoded = string(r.AppendTo(nil))
 	}
 	err := p.collect("explanation", func(f *partial.Fold) { f.Least(&encoded) })
 	if err == nil && encoded != "" && p.Shards.Leads() {
 		err = r.Decode([]byte(encoded))
-		r.Applied = p.Root.Applied()
+		r.Applied = p.Session.universe.Root.Applied()
 	}
 	return err
 }
 
 func (p Plan) explain(q *protocol.Explain, e *explaining) error {
-	*e.Explanation = protocol.Explanation{Applied: p.Root.Applied()}
-	names, err := p.open(&q.Screen)
+	s := p.Session
+	*e.Explanation = protocol.Explanation{Applied: s.universe.Root.Applied()}
+	names, err := s.universe.open(&q.Screen)
 	if err != nil {
 		return err
 	}
-	number, known := p.Root.Find(q.Subject)
+	number, known := s.universe.Root.Find(q.Subject)
 	if !known {
-		return protocol.Errorf(protocol.CodeNotFound, "unknown subject %q%s", q.Subject, suggest.Hint(q.Subject, p.Root.KeysNear(q.Subject)))
+		return protocol.Errorf(protocol.CodeNotFound, "unknown subject %q%s", q.Subject, suggest.Hint(q.Subject, s.universe.Root.KeysNear(q.Subject)))
 	}
-	group, program, err := p.compile(&q.Screen, names, nil)
+	group, program, err := s.compile(&q.Screen, names, nil)
 	if err != nil {
 		return err
 	}
-	if e.number, e.Subject, e.Member = number, p.page.rowOf(number), slices.Contains(p.members.numbers(), number); group != nil {
-		e.Subject.Group = groupName(group, p.reader.Subject(number))
+	if e.number, e.Subject, e.Member = number, s.page.rowOf(number), slices.Contains(s.universe.members.numbers(), number); group != nil {
+		e.Subject.Group = groupName(group, s.universe.reader.Subject(number))
 	}
 	if err := p.narrow(program); err != nil {
 		return err
 	}
 	reached := func(o *option) bool { return o.program != nil && slices.Contains(o.seenNumbers(), number) }
-	kept, among, fresh := slices.Contains(p.members.numbers(), number), reached(&p.narrowing.among), reached(&p.narrowing.fresh)
+	kept, among, fresh := slices.Contains(s.universe.members.numbers(), number), reached(&s.compiler.narrowing.among), reached(&s.compiler.narrowing.fresh)
 	switch err := p.share("standing", func(f *partial.Fold) { f.Any(&e.Member, &kept, &among, &fresh) }); {
 	case err != nil:
 		return err
@@ -59,7 +60,7 @@ func (p Plan) explain(q *protocol.Explain, e *explaining) error {
 	case among && q.Among != "":
 		return p.explainOption(*q, q.Among, protocol.ExcludedByAmong, e)
 	case fresh && q.Fresh != "":
-		return p.explainOption(*q, notices.DatedFrom(p.narrowing.firstFreshDay(&p.reader)), protocol.ExcludedByFresh, e)
+		return p.explainOption(*q, notices.DatedFrom(s.compiler.narrowing.firstFreshDay(&s.universe.reader)), protocol.ExcludedByFresh, e)
 	}
 	return nil // it is no member, or has no report
 }
@@ -87,26 +88,27 @@ const maxExplainRuns = 32
 // listed is known only after a run, so if those that are not listed have used up the room, it runs
 // again without them. Only the owner can tell, so it shares its progress.
 func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explaining) error {
-	if err := p.parse(q, names); err != nil {
+	s := p.Session
+	if err := s.compiler.parse(q, names); err != nil {
 		return err
 	}
-	items, members, listed := slices.Concat(p.picks[:p.firstKey()+len(p.sorts)], p.shows), p.members.numbers(), 0
+	items, members, listed := slices.Concat(s.compiler.picks[:s.compiler.firstKey()+len(s.compiler.sorts)], s.compiler.shows), s.universe.members.numbers(), 0
 	for range maxExplainRuns {
 		room := listed + protocol.MaxParts
 		program, parts, err := expr.Explain(names, items, room, e.listed)
 		if err != nil {
-			return p.located(items, err)
+			return s.compiler.located(items, err)
 		}
 		if program.AcrossUniverse() {
-			p.members.deal(members)
+			s.universe.members.deal(members)
 		} else {
-			p.members.dealList([]uint32{e.number})
+			s.universe.members.dealList([]uint32{e.number})
 		}
 		m := expr.NewMachine(program)
-		if err := p.functions(&p.universe, m, expr.AppendConstants(nil, items)); err != nil {
+		if err := p.functions(&s.universe, m, expr.AppendConstants(nil, items)); err != nil {
 			return err
 		}
-		if err := p.explainRun(e, program, m, parts); err != nil {
+		if err := s.explainRun(e, program, m, parts); err != nil {
 			return err
 		}
 		var progress string // "" = done

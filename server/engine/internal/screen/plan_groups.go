@@ -15,13 +15,14 @@ const maxDateColumns = 1 << 18
 // Groups computes the columns of each group of the subjects that satisfy a condition, at one date
 // or at many.
 func (p Plan) Groups(q *protocol.Groups, r *protocol.GroupList) error {
+	s := p.Session
 	if len(q.Dates) == 0 {
 		if q.Known != protocol.KnownUnsaid || q.Lag != 0 {
 			return validate.BadRequest("known: allowed only with dates")
 		}
 		return p.groupsAt(q, 1, r)
 	}
-	*r = protocol.GroupList{Applied: p.Root.Applied()}
+	*r = protocol.GroupList{Applied: s.universe.Root.Applied()}
 	dated := q.Backtest()
 	if err := checkBacktest(&dated); err != nil {
 		return err
@@ -29,7 +30,7 @@ func (p Plan) Groups(q *protocol.Groups, r *protocol.GroupList) error {
 	if len(q.Dates)*len(q.Columns) > maxDateColumns {
 		return validate.BadRequest("columns: found %d at each of %d dates, expected at most %d in total", len(q.Columns), len(q.Dates), maxDateColumns)
 	}
-	dates, rows := p.beginDates(&dated), 0
+	dates, rows := s.beginDates(&dated), 0
 	for i, date := range q.Dates {
 		dates.moveTo(i)
 		var one protocol.GroupList
@@ -37,7 +38,7 @@ func (p Plan) Groups(q *protocol.Groups, r *protocol.GroupList) error {
 			return err
 		}
 		rows += len(one.Names)
-		if err := p.budget.checkSize(rows, len(q.Columns)); err != nil {
+		if err := s.universe.budget.checkSize(rows, len(q.Columns)); err != nil {
 			return err
 		}
 		r.AddDate(date, &one)
@@ -47,42 +48,43 @@ func (p Plan) Groups(q *protocol.Groups, r *protocol.GroupList) error {
 
 // groupsAt computes the groups at one of so many dates.
 func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (err error) {
-	*r = protocol.GroupList{Applied: p.Root.Applied()}
-	if p.page.cut.Offset, p.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
+	s := p.Session
+	*r = protocol.GroupList{Applied: s.universe.Root.Applied()}
+	if s.page.cut.Offset, s.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
 		return err
 	}
 	if q.TopPer != (protocol.TopPer{}) {
 		return validate.BadRequest("top_per: not allowed with groups; use limit to set the number of groups")
 	}
-	names, err := p.open(&q.Screen)
+	names, err := s.universe.open(&q.Screen)
 	if err != nil {
 		return err
 	}
-	program, err := p.programs.of(&q.Screen, names, &p.expressions, ofGroups)
+	program, err := s.compiler.programs.of(&q.Screen, names, &s.compiler.expressions, ofGroups)
 	if err == nil {
-		err = p.compileOptions(&q.Screen, names, &p.budget)
+		err = s.compiler.compileOptions(&q.Screen, names, &s.universe.budget)
 	}
 	if err != nil {
 		return err
 	}
-	by, err := p.compileGrouping(q, names)
+	by, err := s.compiler.compileGrouping(q, names)
 	if err != nil {
 		return err
 	}
-	if err := p.budget.checkCost(p.cost(program)+by.program.Cost(1, 1), p.members.size(), dates, p.budget.reporting); err != nil {
+	if err := s.universe.budget.checkCost(s.compiler.cost(program)+by.program.Cost(1, 1), s.universe.members.size(), dates, s.universe.budget.reporting); err != nil {
 		return err
 	}
-	m := p.machines.load(program)
+	m := s.machines.load(program)
 	of, err := p.groupMatches(program, m.picks, by, r)
 	if err != nil {
 		return err
 	}
-	if err := p.budget.checkCost(p.cost(program), of.total, dates, func() int { return of.total }); err != nil {
+	if err := s.universe.budget.checkCost(s.compiler.cost(program), of.total, dates, func() int { return of.total }); err != nil {
 		return err
 	}
 	if err = p.groupColumns(m.shows, program.shows, q, of, r); err == nil && q.Notices {
-		p.audit.grouping, p.audit.by = by.usages, by.items
-		p.audit.reads.AddTables(by.reads.Tables...)
+		s.audit.grouping, s.audit.by = by.usages, by.items
+		s.audit.reads.AddTables(by.reads.Tables...)
 		r.Notices, err = p.screenNotices(&q.Screen, program, nil, r.Groups)
 	}
 	return err
@@ -90,22 +92,23 @@ func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (er
 
 // groupMatches puts this node's matches into the groups of all shards, and sets the counts of r.
 func (p Plan) groupMatches(program *screenProgram, m *expr.Machine, by *grouping, r *protocol.GroupList) (*groupMembers, error) {
+	s := p.Session
 	if err := p.narrow(program); err != nil {
 		return nil, err
 	}
-	if err := p.formulas(&p.universe, &by.reads); err != nil {
+	if err := p.formulas(&s.universe, &by.reads); err != nil {
 		return nil, err
 	}
-	if err := p.functions(&p.universe, m, p.picked()); err != nil {
+	if err := p.functions(&s.universe, m, s.compiler.picked()); err != nil {
 		return nil, err
 	}
-	if err := p.keepMatches(m, r); err != nil {
+	if err := s.keepMatches(m, r); err != nil {
 		return nil, err
 	}
-	if err := p.functions(&p.universe, by.machine, by.constants); err != nil {
+	if err := p.functions(&s.universe, by.machine, by.constants); err != nil {
 		return nil, err
 	}
-	of, err := p.assign(by, r)
+	of, err := s.assign(by, r)
 	if err != nil {
 		return nil, err
 	}
@@ -115,20 +118,21 @@ func (p Plan) groupMatches(program *screenProgram, m *expr.Machine, by *grouping
 	})
 	of.order(by.program.Type(0) == expr.Number)
 	r.Groups = len(of.names)
-	return of, cmp.Or(err, p.budget.checkSize(of.total, 0))
+	return of, cmp.Or(err, s.universe.budget.checkSize(of.total, 0))
 }
 
 // groupColumns evaluates the sort keys and columns of all groups, and fills in the page. They are
 // equal for all members of a group, so any shard that has one supplies them.
 func (p Plan) groupColumns(m *expr.Machine, shows *expr.Program, q *protocol.Groups, of *groupMembers, r *protocol.GroupList) error {
-	values, err := p.prepareGroups(shows, q, of)
+	s := p.Session
+	values, err := s.prepareGroups(shows, q, of)
 	if err != nil {
 		return err
 	}
-	if err := p.functions(&p.universe, m, p.shown()); err != nil {
+	if err := p.functions(&s.universe, m, s.compiler.shown()); err != nil {
 		return err
 	}
-	seen, err := of.fill(m, &p.universe, values)
+	seen, err := of.fill(m, &s.universe, values)
 	if err != nil {
 		return err
 	}
@@ -152,6 +156,6 @@ func (p Plan) groupColumns(m *expr.Machine, shows *expr.Program, q *protocol.Gro
 			err = cmp.Or(err, in.Close())
 		}
 	}
-	of.rank(p.sorts, p.page.cut, values, r)
+	of.rank(s.compiler.sorts, s.page.cut, values, r)
 	return err
 }

@@ -13,19 +13,20 @@ import (
 // LivePage, if that decides the result (livepage.go). If reused is not nil, the result lacks the
 // rows that the last run had too: reused has the earlier position of each row of the page, or -1.
 func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal, r *protocol.ScreenResult) (reused []int32, err error) {
+	s := p.Session
 	remembered := live.valid
 	live.valid = false // It stays so if the run fails.
 	q, group, program, err := p.prepareScreen(q, r)
 	if err != nil {
 		return nil, err
 	}
-	m := p.machines.load(program)
+	m := s.machines.load(program)
 	if !p.suitsLivePage(q, program) {
 		*live = LivePage{}
 		return nil, p.run(q, program, m, group, r)
 	}
-	p.live.page = live
-	shared := sharedInputsOf(p.Root, p.reader.Day)
+	s.live.page = live
+	shared := sharedInputsOf(s.universe.Root, s.universe.reader.Day)
 	known := remembered && shared == live.shared && p.findChanged(journal)
 	if err := p.rankLive(q, program, m, known, r); err != nil {
 		return nil, err
@@ -33,16 +34,16 @@ func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal, r 
 	if !known {
 		live.leaders = live.leaders[:0] // No row is known to be unchanged.
 	}
-	p.live.takeLeaders(&p.page)
+	s.live.takeLeaders(&s.page)
 	r.Kept = r.Total
-	if err := p.budget.checkSize(len(live.reused), resultWidth(q)); err != nil {
+	if err := s.universe.budget.checkSize(len(live.reused), resultWidth(q)); err != nil {
 		return nil, err
 	}
-	p.page.fillRows(nil, r)
+	s.page.fillRows(nil, r)
 	if err := p.columns(q, program.shows, m.shows, r); err != nil {
 		return nil, err
 	}
-	live.valid, live.draft, live.shared = p.reader.Failure() == nil, p.Root.Draft(), shared
+	live.valid, live.draft, live.shared = s.universe.reader.Failure() == nil, s.universe.Root.Draft(), shared
 	if len(r.Rows) == len(live.reused) {
 		return nil, nil
 	}
@@ -56,7 +57,7 @@ func (p Plan) rankLive(q *protocol.Screen, program *screenProgram, m *screenMach
 		if decided, err := p.updateLeaders(program, m, r); decided || err != nil {
 			return err
 		}
-		if _, err := p.open(q); err != nil {
+		if _, err := p.Session.universe.open(q); err != nil {
 			return err
 		}
 	}
@@ -66,51 +67,58 @@ func (p Plan) rankLive(q *protocol.Screen, program *screenProgram, m *screenMach
 // suitsLivePage reports whether a screen's row of a subject depends on no other subject than those
 // that the function of() reads, and whether its page is a small part of its universe.
 func (p Plan) suitsLivePage(q *protocol.Screen, program *screenProgram) bool {
-	if p.Shards != nil || p.Share != nil || q.At.Given || q.KnownAt.Given || q.Notices || q.TopPer.By != "" {
+	s := p.Session
+	if p.Shards != nil || s.universe.Share != nil || q.At.Given || q.KnownAt.Given || q.Notices || q.TopPer.By != "" {
 		return false
 	}
-	for _, of := range [...]*screenProgram{program, p.narrowing.among.program} {
+	for _, of := range [...]*screenProgram{program, s.compiler.narrowing.among.program} {
 		if of != nil && (of.picks.AcrossUniverse() || of.shows.AcrossUniverse() || len(of.reads().Formulas)+len(of.reads().Ends) > 0) {
 			return false
 		}
 	}
-	return p.filter == nil && p.page.cut.Offset <= protocol.MaxLimit && p.leaderCount()*p.service.live.listFactor <= p.members.count()
+	return s.filter == nil && s.page.cut.Offset <= protocol.MaxLimit && p.leaderCount()*s.universe.service.live.listFactor <= s.universe.members.count()
 }
 
 // leaderCount returns how many leaders a live page keeps at most.
-func (p Plan) leaderCount() int { return p.page.cut.Offset + p.page.cut.Limit + p.service.live.reserve }
+func (p Plan) leaderCount() int {
+	s := p.Session
+	return s.page.cut.Offset + s.page.cut.Limit + s.universe.service.live.reserve
+}
 
 // findChanged finds the subjects that have changed since the last run. It reports false if they are
 // unknown, or if the function of() may read one of them.
 func (p Plan) findChanged(journal Journal) bool {
-	w, live := &p.live, p.live.page
-	w.changed = w.changed.cleared(p.Root)
-	if !journal.Changed(live.draft, p.Root.Draft(), live.reads.Tables, w.changed.addAll) {
+	s := p.Session
+	w, live := &s.live, s.live.page
+	w.changed = w.changed.cleared(s.universe.Root)
+	if !journal.Changed(live.draft, s.universe.Root.Draft(), live.reads.Tables, w.changed.addAll) {
 		return false
 	}
-	return !live.reads.HasOthers() || !live.reads.MayRead(p.Root, w.changed.has)
+	return !live.reads.HasOthers() || !live.reads.MayRead(s.universe.Root, w.changed.has)
 }
 
 // listRetested lists the subjects that an update has to test, and reports whether they are few.
 func (p Plan) listRetested() bool {
-	w, live := &p.live, p.live.page
+	s := p.Session
+	w, live := &s.live, s.live.page
 	w.retest = append(w.retest[:0], w.changed...)
-	p.members.keepMembers(w.retest)
+	s.universe.members.keepMembers(w.retest)
 	w.retest.addAll(live.leaders)
 	w.list = w.list[:0]
 	for chunk, rows := range w.retest {
 		w.list = pit.AppendRows(w.list, chunk, rows)
 	}
-	return p.service.live.pays(len(w.list), &p.members)
+	return s.universe.service.live.pays(len(w.list), &s.universe.members)
 }
 
 // updateLeaders runs the screen on the subjects of listRetested. It leaves the candidates that are
 // certain to be the first matches in onPage, and reports whether they include the whole page.
 func (p Plan) updateLeaders(program *screenProgram, m *screenMachines, r *protocol.ScreenResult) (decided bool, err error) {
-	w, live := &p.live, p.live.page
+	s := p.Session
+	w, live := &s.live, s.live.page
 	live.universe.remove(w.retest)
 	live.matches.remove(w.retest)
-	p.members.dealList(w.list)
+	s.universe.members.dealList(w.list)
 	if err := p.rankLeaders(program, m, r); err != nil {
 		return false, err
 	}
@@ -121,46 +129,48 @@ func (p Plan) updateLeaders(program *screenProgram, m *screenMachines, r *protoc
 		if !ok {
 			return false, nil
 		}
-		isLast := func(at int32) bool { return p.page.list[at].number == last }
-		if i := slices.IndexFunc(p.page.onPage, isLast); i >= 0 {
-			p.page.onPage = p.page.onPage[:i+1]
+		isLast := func(at int32) bool { return s.page.list[at].number == last }
+		if i := slices.IndexFunc(s.page.onPage, isLast); i >= 0 {
+			s.page.onPage = s.page.onPage[:i+1]
 		}
-		if len(p.page.onPage) < p.page.cut.Offset+p.page.cut.Limit {
+		if len(s.page.onPage) < s.page.cut.Offset+s.page.cut.Limit {
 			return false, nil
 		}
 	}
-	p.service.liveUpdates.Add(1)
+	s.universe.service.liveUpdates.Add(1)
 	return true, nil
 }
 
 // findLeaders runs the screen on its whole universe, and leaves the first matches in onPage.
 func (p Plan) findLeaders(program *screenProgram, m *screenMachines, r *protocol.ScreenResult) error {
-	live := p.live.page
-	live.universe, live.matches = live.universe.cleared(p.Root), live.matches.cleared(p.Root)
+	s := p.Session
+	live := s.live.page
+	live.universe, live.matches = live.universe.cleared(s.universe.Root), live.matches.cleared(s.universe.Root)
 	live.reads = model.Reads{}
-	live.reads.AddTables(p.reader.Own)
+	live.reads.AddTables(s.universe.reader.Own)
 	live.reads.Add(program.reads())
-	if among := &p.narrowing.among; among.program != nil {
+	if among := &s.compiler.narrowing.among; among.program != nil {
 		live.reads.Add(among.program.reads())
 		live.reads.AddConstants(among.shape.Constants...)
 	}
-	live.reads.AddConstants(p.shape.Constants...)
+	live.reads.AddConstants(s.compiler.shape.Constants...)
 	return p.rankLeaders(program, m, r)
 }
 
 // rankLeaders counts the current members, and leaves the first of their matches in onPage.
 func (p Plan) rankLeaders(program *screenProgram, m *screenMachines, r *protocol.ScreenResult) error {
-	r.Applied, r.Universe, r.Total = p.Root.Applied(), 0, 0
+	s := p.Session
+	r.Applied, r.Universe, r.Total = s.universe.Root.Applied(), 0, 0
 	if err := p.narrow(program); err != nil {
 		return err
 	}
-	p.page.begin(program.picks, p.firstKey(), p.sorts, p.leaderCount())
-	if err := p.functions(&p.universe, m.picks, p.picked()); err != nil {
+	s.page.begin(program.picks, s.compiler.firstKey(), s.compiler.sorts, p.leaderCount())
+	if err := p.functions(&s.universe, m.picks, s.compiler.picked()); err != nil {
 		return err
 	}
-	if err := p.pick(m.picks, nil, r); err != nil {
+	if err := s.pick(m.picks, nil, r); err != nil {
 		return err
 	}
-	p.page.rank(rank.Page{Limit: p.leaderCount()}, new(protocol.TopPer), r)
+	s.page.rank(rank.Page{Limit: p.leaderCount()}, new(protocol.TopPer), r)
 	return nil
 }

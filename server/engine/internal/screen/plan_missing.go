@@ -10,20 +10,21 @@ import (
 // missingNotice explains the first clause that is missing for most subjects because data is absent.
 // The counts must have been merged. It takes no stage if each clause has values for half of them.
 func (p Plan) missingNotice(q *protocol.Screen, program *screenProgram) (protocol.Notice, error) {
+	s := p.Session
 	for clause := range notices.Clauses {
-		rows := &p.missing[clause]
+		rows := &s.missing[clause]
 		if 2*rows.missing <= rows.seen {
 			continue
 		}
-		found, otherDay := &p.diagnosed[clause], ""
+		found, otherDay := &s.diagnosed[clause], ""
 		if !found.done {
-			examples, err := p.diagnose(p.diagnoser(q, program, clause), rows)
+			examples, err := p.diagnose(s.diagnoser(q, program, clause), rows)
 			if err != nil {
 				return protocol.Notice{}, err
 			}
-			*found = diagnosedClause{done: true, day: p.reader.Day, examples: examples}
+			*found = diagnosedClause{done: true, day: s.universe.reader.Day, examples: examples}
 		}
-		if found.day != p.reader.Day {
+		if found.day != s.universe.reader.Day {
 			otherDay = pit.DayText(found.day)
 		}
 		if n := notices.MissingData(clause, rows.missing, rows.seen, found.examples, otherDay); n.Count > 0 {
@@ -38,7 +39,7 @@ func (p Plan) diagnose(d *diagnoser, rows *missingRows) ([]notices.Example, erro
 	if err := d.findSuspects(); err != nil || len(d.suspects.Indicators) == 0 {
 		return nil, err
 	}
-	turns := rows.examples(p.Root)
+	turns := rows.examples(p.Session.universe.Root)
 	if err := p.share("examples", func(f *partial.Fold) { f.Counts(&turns) }); err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.Panel
 	if each == nil {
 		return delivered, validate.BadRequest("a panel has several responses, so its call needs Each")
 	}
-	r, err := p.beginPanel(q)
+	r, err := p.Session.beginPanel(q)
 	if err != nil {
 		return delivered, err
 	}
@@ -45,7 +45,7 @@ func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.Panel
 func (p Plan) days(r *panel, q *protocol.Panel) error {
 	dates := q.Dates
 	if len(dates) == 0 {
-		days := reportDays(p.reader.OwnTable(), q.From, q.To)
+		days := reportDays(p.Session.universe.reader.OwnTable(), q.From, q.To)
 		err := p.share("report days", func(f *partial.Fold) { f.Counts(&days) })
 		if err == nil {
 			dates, err = endsOfDays(days)
@@ -76,7 +76,7 @@ func (p Plan) days(r *panel, q *protocol.Panel) error {
 // shareNewestDays merges the only findings on which the second round of an audit depends. So the
 // dates of a panel need no round trip for their notices.
 func (p Plan) shareNewestDays(a *panelAudit) error {
-	slots := slices.SortedFunc(slices.Values(p.audit.reads.Tables), p.Root.Catalog().CompareSlots)
+	slots := slices.SortedFunc(slices.Values(p.Session.audit.reads.Tables), p.Session.universe.Root.Catalog().CompareSlots)
 	a.newest = map[int]int64{}
 	for _, slot := range slots {
 		a.newest[slot] = a.Cache.NewestDay(slot)
@@ -92,18 +92,19 @@ func (p Plan) shareNewestDays(a *panelAudit) error {
 
 // auditDate adds the notices of the open date to those of the panel.
 func (p Plan) auditDate(r *panel) error {
-	a := &p.audit.Audit
-	if err := p.auditScreen(&r.single, r.program, a.Subjects[expr.Matches]); err != nil {
+	s := p.Session
+	a := &s.audit.Audit
+	if err := s.auditScreen(&r.single, r.program, a.Subjects[expr.Matches]); err != nil {
 		return err
 	}
-	r.audits.adapt(a, p.dates.timeline, int(p.Root.SubjectLimit()))
+	r.audits.adapt(a, s.universe.dates.timeline, int(s.universe.Root.SubjectLimit()))
 	a.Inspect(0)
 	a.FollowUp()
 	if err := p.collect("findings", a.BothRounds); err != nil || !p.Shards.Leads() {
 		return err
 	}
 	r.audits.found.Add(a)
-	return p.reader.Failure()
+	return s.universe.reader.Failure()
 }
 
 // join adds the rows of an as-of join. It takes as many at a time as fit into its memory, evaluates
@@ -139,19 +140,20 @@ func (p Plan) join(r *panel, q *protocol.Panel) error {
 // panelDate runs the screen of the open date, and leaves its matches in the frame. The coordinator
 // gets those of all shards.
 func (p Plan) panelDate(r *panel) error {
+	s := p.Session
 	if err := p.narrow(r.program); err != nil {
 		return err
 	}
-	if err := p.functions(&p.universe, r.machines.picks, p.picked()); err != nil {
+	if err := p.functions(&s.universe, r.session.machines.picks, s.compiler.picked()); err != nil {
 		return err
 	}
 	if err := r.findMatches(); err != nil {
 		return err
 	}
-	if err := p.functions(&p.universe, r.machines.shows, p.shown()); err != nil {
+	if err := p.functions(&s.universe, r.session.machines.shows, s.compiler.shown()); err != nil {
 		return err
 	}
-	err := cmp.Or(r.fillFrame(), p.reader.Failure())
+	err := cmp.Or(r.fillFrame(), s.universe.reader.Failure())
 	if err == nil && r.dated.Notices {
 		err = p.auditDate(r)
 	}

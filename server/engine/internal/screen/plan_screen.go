@@ -16,25 +16,26 @@ func (p Plan) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
 	if err != nil {
 		return err
 	}
-	return p.run(q, program, p.machines.load(program), group, r)
+	return p.run(q, program, p.Session.machines.load(program), group, r)
 }
 
 // prepareScreen opens the universe of a screen, and compiles it. It returns the screen to run.
 func (p Plan) prepareScreen(q *protocol.Screen, r *protocol.ScreenResult) (_ *protocol.Screen, _ *expr.GroupKey, _ *screenProgram, err error) {
+	s := p.Session
 	r.Reset()
-	if p.page.cut.Offset, p.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
+	if s.page.cut.Offset, s.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
 		return nil, nil, nil, err
 	}
 	if len(q.Only) > 0 {
-		if q, err = p.withoutOnly(q); err != nil {
+		if q, err = s.withoutOnly(q); err != nil {
 			return nil, nil, nil, err
 		}
 	}
-	names, err := p.open(q)
+	names, err := s.universe.open(q)
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	group, program, err := p.compile(q, names, nil)
+	group, program, err := s.compile(q, names, nil)
 	return q, group, program, err
 }
 
@@ -63,42 +64,44 @@ func checkKnowledge(q *protocol.Backtest) error {
 // The batch has the rows of a panel of the first sort key at that date, and keeps the Keys of the
 // earlier dates. It stays untouched on shards, which exchange only the candidates of a page.
 func (p Plan) ListMatches(batch *protocol.PanelBatch) {
+	s := p.Session
 	if p.Shards == nil {
-		p.matchKeys = &matchKeys{ordinals: ordinalsOf(p.Root), out: batcher{batch: batch}}
-		p.matchKeys.out.begin(p.Root, p.matchKeys.frame[:])
+		s.matchKeys = &matchKeys{ordinals: ordinalsOf(s.universe.Root), out: batcher{batch: batch}}
+		s.matchKeys.out.begin(s.universe.Root, s.matchKeys.frame[:])
 	}
 }
 
 // Backtest answers the dates from done on, which it counts.
 func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult, each func() error) (err error) {
+	s := p.Session
 	if err := checkBacktest(q); err != nil {
 		return err
 	}
-	if p.page.cut.Offset, p.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
+	if s.page.cut.Offset, s.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
 		return err
 	}
 	first := q.Single(*done)
-	names, err := p.open(&first)
+	names, err := s.universe.open(&first)
 	if err != nil {
 		return err
 	}
-	group, program, err := p.compile(&first, names, q.Dates)
+	group, program, err := s.compile(&first, names, q.Dates)
 	if err != nil {
 		return err
 	}
-	m := p.machines.load(program)
-	largest := p.members.size()
-	dates := p.beginDates(q)
+	m := s.machines.load(program)
+	largest := s.universe.members.size()
+	dates := s.beginDates(q)
 	dates.expect(program.picks, program.shows)
 	for ; *done < len(q.Dates); *done++ {
 		dates.moveTo(*done)
 		single := q.Single(*done)
-		if _, err := p.open(&single); err != nil {
+		if _, err := s.universe.open(&single); err != nil {
 			return err
 		}
-		if p.members.size() > largest { // the pool had fewer subjects at the first date
-			largest = p.members.size()
-			if err := p.checkScreen(program, q.Dates); err != nil {
+		if s.universe.members.size() > largest { // the pool had fewer subjects at the first date
+			largest = s.universe.members.size()
+			if err := s.checkScreen(program, q.Dates); err != nil {
 				return err
 			}
 		}
@@ -106,8 +109,8 @@ func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult
 		if err := p.run(&single, program, m, group, r); err != nil {
 			return err
 		}
-		if p.matchKeys != nil {
-			p.matchKeys.finish(q.Dates[*done])
+		if s.matchKeys != nil {
+			s.matchKeys.finish(q.Dates[*done])
 		}
 		if err := each(); err != nil {
 			return err
@@ -118,7 +121,8 @@ func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult
 
 // Execute runs a prepared screen with a change. If the change has dates, it calls backtest.
 func (p Plan) Execute(prepared *Prepared, c *protocol.ScreenChange, done *int, r *protocol.ScreenResult, each func() error) error {
-	p.executed.Prepared, p.executed.change = prepared, c
+	s := p.Session
+	s.compiler.executed.Prepared, s.compiler.executed.change = prepared, c
 	if c.Whose > protocol.UniverseOfToday {
 		return validate.BadRequest("universe_at: found %d, expected 0 to %d", c.Whose, protocol.UniverseOfToday)
 	}
@@ -129,26 +133,27 @@ func (p Plan) Execute(prepared *Prepared, c *protocol.ScreenChange, done *int, r
 	if c.Known != protocol.KnownUnsaid || c.Lag != 0 {
 		return validate.BadRequest("known: allowed only in a screen at many dates")
 	}
-	p.executed.single = c.Screen(prepared.Query)
-	return p.Screen(&p.executed.single, r)
+	s.compiler.executed.single = c.Screen(prepared.Query)
+	return p.Screen(&s.compiler.executed.single, r)
 }
 
 // run runs a screen whose universe is open and whose expressions are compiled.
 func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines, group *expr.GroupKey, r *protocol.ScreenResult) (err error) {
-	r.Applied = p.Root.Applied()
+	s := p.Session
+	r.Applied = s.universe.Root.Applied()
 	if err := p.narrow(program); err != nil {
 		return err
 	}
 	need := 0
-	if group == nil && p.page.cut.Offset <= maxBest && p.page.cut.Offset+p.page.cut.Limit < p.members.size() {
-		need = p.page.cut.Offset + p.page.cut.Limit
+	if group == nil && s.page.cut.Offset <= maxBest && s.page.cut.Offset+s.page.cut.Limit < s.universe.members.size() {
+		need = s.page.cut.Offset + s.page.cut.Limit
 	}
-	p.page.begin(program.picks, p.firstKey(), p.sorts, need)
-	p.audit.begin()
-	if err := p.functions(&p.universe, m.picks, p.picked()); err != nil {
+	s.page.begin(program.picks, s.compiler.firstKey(), s.compiler.sorts, need)
+	s.audit.begin()
+	if err := p.functions(&s.universe, m.picks, s.compiler.picked()); err != nil {
 		return err
 	}
-	if err := p.pick(m.picks, group, r); err != nil {
+	if err := s.pick(m.picks, group, r); err != nil {
 		return err
 	}
 	cut, err := p.cutNotice(q, group)
@@ -158,13 +163,13 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines,
 	if p.Shards != nil {
 		err = p.mergePage(q, program.shows, m.shows, group, r)
 	} else {
-		p.page.rank(p.page.cut, &q.TopPer, r)
-		p.page.fillRows(group, r)
+		s.page.rank(s.page.cut, &q.TopPer, r)
+		s.page.fillRows(group, r)
 		err = p.columns(q, program.shows, m.shows, r)
 	}
 	if err == nil && q.Notices {
-		r.Notices, err = p.screenNotices(q, program, p.page.numbers, r.Kept)
-		r.Unknown, r.Formats = p.missing[notices.Where].missing, slices.Clone(program.formats)
+		r.Notices, err = p.screenNotices(q, program, s.page.numbers, r.Kept)
+		r.Unknown, r.Formats = s.missing[notices.Where].missing, slices.Clone(program.formats)
 	}
 	if cut.Count > 0 {
 		r.Notices = append(r.Notices, cut)
@@ -174,40 +179,42 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines,
 
 // columns computes the columns of this node's rows of the page.
 func (p Plan) columns(q *protocol.Screen, shows *expr.Program, m *expr.Machine, r *protocol.ScreenResult) error {
-	if err := p.budget.checkSize(len(p.page.onPage), resultWidth(q)); err != nil {
+	s := p.Session
+	if err := s.universe.budget.checkSize(len(s.page.onPage), resultWidth(q)); err != nil {
 		return err
 	}
-	p.page.prepareColumns(shows, q, r)
-	if staged := p.Shards != nil && shows.AcrossUniverse(); len(p.page.onPage) == 0 && !staged || resultWidth(q) == 0 {
+	s.page.prepareColumns(shows, q, r)
+	if staged := p.Shards != nil && shows.AcrossUniverse(); len(s.page.onPage) == 0 && !staged || resultWidth(q) == 0 {
 		return nil
 	}
-	p.page.dealRows(shows, &p.members)
-	if err := p.functions(&p.universe, m, p.shown()); err != nil {
+	s.page.dealRows(shows, &s.universe.members)
+	if err := p.functions(&s.universe, m, s.compiler.shown()); err != nil {
 		return err
 	}
-	return p.page.fillValues(m, &p.universe, r)
+	return s.page.fillValues(m, &s.universe, r)
 }
 
 // mergePage ranks the candidates of all shards, and gathers the columns of the page. Only the
 // coordinator gets a result.
 func (p Plan) mergePage(q *protocol.Screen, shows *expr.Program, m *expr.Machine, group *expr.GroupKey, r *protocol.ScreenResult) error {
-	page := p.page.offer(&q.TopPer, group, r)
+	s := p.Session
+	page := s.page.offer(&q.TopPer, group, r)
 	if err := p.Shards.MergePage(&page); err != nil {
 		return err
 	}
-	if err := p.budget.checkSize(len(page.Rows), resultWidth(q)); err != nil {
+	if err := s.universe.budget.checkSize(len(page.Rows), resultWidth(q)); err != nil {
 		return err
 	}
-	short := p.page.cut.Offset <= partial.MaxShortPage-p.page.cut.Limit && p.service.checkSize(partial.MaxShortPage, resultWidth(q)) == nil
+	short := s.page.cut.Offset <= partial.MaxShortPage-s.page.cut.Limit && s.universe.service.checkSize(partial.MaxShortPage, resultWidth(q)) == nil
 	if !short || q.Notices || group != nil {
 		chosen, err := p.Shards.OnPage(&page)
 		if err != nil {
 			return err
 		}
 		for row, i := range chosen {
-			p.page.onPage[row] = p.page.onPage[i]
+			s.page.onPage[row] = s.page.onPage[i]
 		}
-		p.page.onPage = p.page.onPage[:len(chosen)]
+		s.page.onPage = s.page.onPage[:len(chosen)]
 	}
 	var own protocol.ScreenResult
 	if err := p.columns(q, shows, m, &own); err != nil {
@@ -215,11 +222,11 @@ func (p Plan) mergePage(q *protocol.Screen, shows *expr.Program, m *expr.Machine
 	}
 	var encoded []byte
 	if !p.Shards.Leads() {
-		encoded = encodeRows(own.Columns, 0, len(p.page.onPage))
+		encoded = encodeRows(own.Columns, 0, len(s.page.onPage))
 	}
 	parts, err := p.Shards.Gather("columns", encoded)
 	if parts == nil {
 		return err
 	}
-	return p.page.fillMerged(&page, own.Columns, parts, r)
+	return s.page.fillMerged(&page, own.Columns, parts, r)
 }

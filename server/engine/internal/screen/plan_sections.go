@@ -43,14 +43,14 @@ func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, kind sectionKi
 	for i := range runs {
 		programs[i] = runs[i].Program
 	}
-	p.dates.timeline.expect(programs...)
+	p.Session.universe.dates.timeline.expect(programs...)
 	for i, date := range dates {
-		p.dates.timeline.moveTo(i)
-		if err := p.openScope(date, u.reader.OwnTable().Filter); err != nil {
+		p.Session.universe.dates.timeline.moveTo(i)
+		if err := p.Session.universe.openScope(date, u.reader.OwnTable().Filter); err != nil {
 			return err
 		}
 		if i == 0 {
-			p.chargeSections(due)
+			p.Session.chargeSections(due)
 		}
 		if err := p.options(); err != nil {
 			return err
@@ -61,23 +61,24 @@ func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, kind sectionKi
 			}
 		}
 	}
-	u.budget.charged = p.budget.charged
+	u.budget.charged = p.Session.universe.budget.charged
 	return nil
 }
 
 // section computes a section on the open date.
 func (p Plan) section(task sectionTask, constants []expr.Constant) error {
-	if err := p.formulas(&p.universe, task.reads); err != nil {
+	s := p.Session
+	if err := p.formulas(&s.universe, task.reads); err != nil {
 		return err
 	}
-	p.clock = p.reader.Table(task.Table)
-	if task.Table == p.reader.Own && p.narrowing.fresh.program != nil && p.narrowing.firstFreshDay(&p.reader) == p.reader.Day {
-		p.clock = nil // fresh has kept no other members
+	s.universe.clock = s.universe.reader.Table(task.Table)
+	if task.Table == s.universe.reader.Own && s.compiler.narrowing.fresh.program != nil && s.compiler.narrowing.firstFreshDay(&s.universe.reader) == s.universe.reader.Day {
+		s.universe.clock = nil // fresh has kept no other members
 	}
-	if err := p.functions(&p.universe, task.Machine, constants); err != nil {
+	if err := p.functions(&s.universe, task.Machine, constants); err != nil {
 		return err
 	}
-	return p.storeSection(task.Machine, task.day)
+	return s.universe.storeSection(task.Machine, task.day)
 }
 
 // localFunctions is Plan.functions for a formula that reads no split table. It has no exchange, so

@@ -89,7 +89,7 @@ func (p Plan) formulasOf(program *screenProgram) error {
 	if p.Shards == nil {
 		return nil
 	}
-	return p.formulas(&p.universe, program.reads())
+	return p.formulas(&p.Session.universe, program.reads())
 }
 
 // formulas puts into u.Share the formulas of the universe that u will read from split tables. The
@@ -115,7 +115,7 @@ func (p Plan) formulas(u *universe, reads *model.Reads) error {
 // formula evaluates a formula over its own universe, at the moment at which u reads it.
 func (p Plan) formula(u *universe, f *model.Formula) error {
 	own := u.openFormula(f, u.Share)
-	defer p.service.release(own)
+	defer p.Session.universe.service.release(own)
 	if err := own.reader.Failure(); err != nil {
 		return err
 	}
@@ -137,8 +137,9 @@ func (p Plan) formula(u *universe, f *model.Formula) error {
 
 // Formulas prepares Service.Evaluate on all shards, for a moment that they all have.
 func (p Plan) Formulas(e *model.Evaluation, reads *model.Reads) error {
-	u, _ := p.service.openEvaluation(p.ctx, p.View, e)
-	defer p.service.release(u)
+	s := p.Session
+	u, _ := s.universe.service.openEvaluation(s.universe.ctx, s.universe.View, e)
+	defer s.universe.service.release(u)
 	if err := u.reader.Failure(); err != nil {
 		return err
 	}
@@ -148,10 +149,11 @@ func (p Plan) Formulas(e *model.Evaluation, reads *model.Reads) error {
 // FormulasOfRows is Formulas for the moments of a table's reports, which differ between shards. Of
 // each moment it keeps only what this shard's rows need.
 func (p Plan) FormulasOfRows(slot int, shares model.ShareBasis, own []Rows, reads *model.Reads) error {
+	s := p.Session
 	lacking, subjects := map[string]int{}, map[string][]uint32{}
 	for i := range own {
-		key := encodeMoment(p.Root, &own[i].Evaluation)
-		if subjects[key] = append(subjects[key], own[i].Subjects...); !p.holdRows(&own[i], new(Share), reads) {
+		key := encodeMoment(s.universe.Root, &own[i].Evaluation)
+		if subjects[key] = append(subjects[key], own[i].Subjects...); !s.holdRows(&own[i], new(Share), reads) {
 			lacking[key] = 1
 		}
 	}
@@ -160,7 +162,7 @@ func (p Plan) FormulasOfRows(slot int, shares model.ShareBasis, own []Rows, read
 	}
 	var moments []Rows
 	for _, key := range slices.Sorted(maps.Keys(lacking)) {
-		e, err := decodeMoment(p.Root, slot, key)
+		e, err := decodeMoment(s.universe.Root, slot, key)
 		if err != nil {
 			return err
 		}
@@ -168,10 +170,10 @@ func (p Plan) FormulasOfRows(slot int, shares model.ShareBasis, own []Rows, read
 		moments = append(moments, Rows{e, subjects[key]})
 	}
 	slices.SortStableFunc(moments, func(a, b Rows) int { return cmp.Compare(a.At.Seconds, b.At.Seconds) })
-	return p.service.eachMoment(p.ctx, p.View, moments, func(u *universe, rows *Rows) error {
+	return s.universe.service.eachMoment(s.universe.ctx, s.universe.View, moments, func(u *universe, rows *Rows) error {
 		u.Share = new(Share)
 		err := p.formulas(u, reads)
-		p.holdRows(rows, u.Share, reads)
+		s.holdRows(rows, u.Share, reads)
 		return err
 	})
 }

@@ -34,26 +34,26 @@ func (r rowFilter) keep(b *subjectBlock, rows expr.Bits) (kept expr.Bits) {
 // the universe, that is a screen of the listed members alone. Otherwise the whole universe is
 // evaluated, and the session filters its rows.
 func (s *Session) withoutOnly(q *protocol.Screen) (*protocol.Screen, error) {
-	own, filter := *q, newRowFilter(s.Root, q.Only)
+	own, filter := *q, newRowFilter(s.universe.Root, q.Only)
 	own.Only = nil
-	if !s.Independent(q) {
+	if !s.compiler.Independent(q) {
 		s.filter = filter
 		return &own, nil
 	}
-	if _, err := s.open(&own); err != nil {
+	if _, err := s.universe.open(&own); err != nil {
 		return nil, err
 	}
-	members, err := s.resolve(&own)
+	members, err := s.universe.resolve(&own)
 	listed := make([]uint32, 0, len(q.Only))
 	for _, n := range members {
 		if filter.has(n) {
 			listed = append(listed, n)
 		}
 	}
-	s.Root.PrefetchSubjects(listed)
+	s.universe.Root.PrefetchSubjects(listed)
 	keys := make([]string, len(listed))
 	for i, n := range listed {
-		keys[i] = s.Root.Key(n)
+		keys[i] = s.universe.Root.Key(n)
 	}
 	own.Topic, own.Selection, own.Subjects = "", protocol.Selection{}, protocol.Only(keys)
 	return &own, err

@@ -23,43 +23,43 @@ type Condition struct {
 
 // openCondition makes the universe of a ranking's condition.
 func (s *Session) openCondition(c *Condition, program *screenProgram) error {
-	if err := program.reads().CheckKeys(s.Root, func() []uint32 { return c.Subjects.Numbers }); err != nil {
+	if err := program.reads().CheckKeys(s.universe.Root, func() []uint32 { return c.Subjects.Numbers }); err != nil {
 		return err
 	}
-	numbers := s.Root.Matching(&c.Subjects.Set, c.Subjects.Numbers, &s.resolver)
+	numbers := s.universe.Root.Matching(&c.Subjects.Set, c.Subjects.Numbers, &s.universe.resolver)
 	if !c.Subjects.Distinct {
-		numbers = s.Root.Distinct(&s.resolver, numbers)
+		numbers = s.universe.Root.Distinct(&s.universe.resolver, numbers)
 	}
 	all := len(numbers)
-	s.scope = scope{ranked: numbers, ofRanking: true}
+	s.universe.scope = scope{ranked: numbers, ofRanking: true}
 	if c.Dates.Empty {
 		numbers = nil
-	} else if s.Share != nil {
-		numbers = s.Root.AppendOwned(nil, numbers)
+	} else if s.universe.Share != nil {
+		numbers = s.universe.Root.AppendOwned(nil, numbers)
 	}
-	s.ofCondition(c, numbers)
-	s.members.deal(numbers) // in chunks, the condition shares the cached columns of screens
-	return s.budget.checkCost(s.cost(program), all, 1, func() int { return s.budget.reporting() * all / max(len(numbers), 1) })
+	s.universe.ofCondition(c, numbers)
+	s.universe.members.deal(numbers) // in chunks, the condition shares the cached columns of screens
+	return s.universe.budget.checkCost(s.compiler.cost(program), all, 1, func() int { return s.universe.budget.reporting() * all / max(len(numbers), 1) })
 }
 
 // appendPassed appends the members that satisfy the condition, in their order.
 func (s *Session) appendPassed(dst []uint32, m *expr.Machine) ([]uint32, error) {
-	s.passed = buffers.Sized(s.passed, max(s.Blocks(), s.Root.ChunkCount()))
+	s.passed = buffers.Sized(s.passed, max(s.universe.Blocks(), s.universe.Root.ChunkCount()))
 	err := m.Finish(&s.universe, func(block int, results *expr.Results) error {
-		if s.members.chunked {
-			block = s.block.Chunk
+		if s.universe.members.chunked {
+			block = s.universe.block.Chunk
 		}
 		s.passed[block] = results.Passed(0)
 		return nil
 	})
 	if err == nil {
-		err = s.reader.Failure()
+		err = s.universe.reader.Failure()
 	}
 	if err != nil {
 		return dst, err
 	}
-	for i, n := range s.members.numbers() {
-		if s.members.chunked {
+	for i, n := range s.universe.members.numbers() {
+		if s.universe.members.chunked {
 			i = int(n)
 		}
 		if s.passed[i/expr.BlockSize].Has(i % expr.BlockSize) {

@@ -19,15 +19,15 @@ func CheckSaved(rt *model.Root, slot int, q *protocol.Screen) error {
 	if err = cmp.Or(err, validate.Instant("at", q.At), validate.Instant("known_at", q.KnownAt), CheckParams(q)); err != nil {
 		return err
 	}
-	if _, err := s.resolve(q); err != nil {
+	if _, err := s.universe.resolve(q); err != nil {
 		return err
 	}
-	if _, err := s.program(q, names); err != nil {
+	if _, err := s.compiler.program(q, names); err != nil {
 		return err
 	}
-	if err := s.compileOptions(q, names, &s.budget); err != nil {
+	if err := s.compiler.compileOptions(q, names, &s.universe.budget); err != nil {
 		return err
 	}
-	_, err = s.groupOf(&q.TopPer, names)
+	_, err = s.compiler.groupOf(&q.TopPer, names)
 	return err
 }

@@ -127,13 +127,13 @@ func (u *universe) takeLacking(runs []expr.SectionRun, kind sectionKind) (dates 
 
 // chargeSections charges all tasks by the size of the open universe.
 func (s *Session) chargeSections(due map[sectionDate][]sectionTask) {
-	cost := s.narrowing.slidingCost() * float64(len(due))
+	cost := s.compiler.narrowing.slidingCost() * float64(len(due))
 	for _, tasks := range due {
 		for _, task := range tasks {
 			cost += task.SlidingCost()
 		}
 	}
-	s.budget.charge(cost * float64(s.budget.reporting()))
+	s.universe.budget.charge(cost * float64(s.universe.budget.reporting()))
 }
 
 // Section implements pit.Sections. Steps that lie between windows need not have been
@@ -256,19 +256,19 @@ func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session
 		view.Share = new(Share)
 	}
 	s.Start(u.ctx, view)
-	s.reader.MoveTo(pit.Point{Own: u.reader.Own, Shares: u.reader.Shares})
+	s.universe.reader.MoveTo(pit.Point{Own: u.reader.Own, Shares: u.reader.Shares})
 	if !kind.formulas {
-		s.scope, s.narrowing.age = u.scope, u.scope.age
-		s.narrowing.fresh.adopt(u.scope.fresh)
-		s.narrowing.among.adopt(u.scope.among)
+		s.universe.scope, s.compiler.narrowing.age = u.scope, u.scope.age
+		s.compiler.narrowing.fresh.adopt(u.scope.fresh)
+		s.compiler.narrowing.among.adopt(u.scope.among)
 	}
 	limits := make([]pit.Date, len(dates))
 	for i, d := range dates {
 		limits[i] = pit.Date{At: d.at, Known: d.known, OwnKnown: d.known}
 	}
-	t := s.dates.beginTimeline(limits, u.members.count())
+	t := s.universe.dates.beginTimeline(limits, u.members.count())
 	t.sparse = kind.periods // a tile has one limit of report dates for all tables
-	t.memory, t.panel, t.uncached, s.budget.charged = u.dates.sweep.memory, u.dates.sweep.panel, true, u.budget.charged
+	t.memory, t.panel, t.uncached, s.universe.budget.charged = u.dates.sweep.memory, u.dates.sweep.panel, true, u.budget.charged
 	return s
 }
 

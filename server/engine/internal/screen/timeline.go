@@ -55,13 +55,13 @@ func (s *sweepMemory) hold() error { return s.query.Hold(running.Days, s.tiles+s
 // beginDates is beginTimeline for a screen at many dates.
 func (s *Session) beginDates(q *protocol.Backtest) *timeline {
 	s.audit.hindsight = q.Known == protocol.KnownLatest
-	s.Host.DisableBuilds() // a view of each date would take more memory than there is for views
+	s.universe.Host.DisableBuilds() // a view of each date would take more memory than there is for views
 	dates := make([]pit.Date, len(q.Dates))
 	for i := range dates {
 		known := limitOf(q.Single(i).KnownAt)
 		dates[i] = pit.Date{At: q.Dates[i], Known: known, OwnKnown: known}
 	}
-	return s.dates.beginTimeline(dates, s.members.count())
+	return s.universe.dates.beginTimeline(dates, s.universe.members.count())
 }
 
 // expect makes the first tile short enough for the columns of some programs. A column without room
