@@ -57,11 +57,13 @@ func (a *acrossColumns) column(f *model.Formula) *acrossColumn {
 	key := derivedKey{epoch: rt.Epoch(), slot: f.Slot, catalog: rt.Catalog().Version(), slid: a.dates.manyDates,
 		shared:    string(appendTypes(nil, a.reader.Table(f.Slot))),
 		derivedID: derivedID{id: fmt.Sprint("formula ", id, a.reader.KnownIn(f.Slot)), column: f.Column}}
-	split, later := rt.AnyPartial(f.Reads), f.Err != nil || rt.Catalog().ReadsOf(f).Later
+	split := rt.AnyPartial(f.Reads)
+	later := f.Err != nil || rt.Catalog().ReadsOf(f).Later
 	if a.reader.Shares.Given && rt.Catalog().Adjusts(f.Slot, f.Column) {
 		// Later splits count too. A tick changes no split, but a shard cannot tell the ticks of
 		// other shards from their other writes.
-		key.id, later = key.id+fmt.Sprint(a.reader.Shares, historyOf(rt, f.Reads)), later || split
+		key.id = key.id + fmt.Sprint(a.reader.Shares, historyOf(rt, f.Reads))
+		later = later || split
 	}
 	a.list = append(a.list, acrossColumn{formula: f, moment: now, key: key, split: split,
 		version: universeVersion(a.reader, f.Reads, later),
@@ -120,7 +122,8 @@ func (a *acrossColumns) holdFormulas(share *Share, list []*model.Formula) int {
 		}
 		chunks := make([][]float64, a.reader.Root.ChunkCount())
 		for k := range chunks {
-			if chunks[k] = a.cachedChunk(c, k); chunks[k] == nil {
+			chunks[k] = a.cachedChunk(c, k)
+			if chunks[k] == nil {
 				return i
 			}
 		}
@@ -132,7 +135,8 @@ func (a *acrossColumns) holdFormulas(share *Share, list []*model.Formula) int {
 // holdComputed puts the values of a formula into the Share and the cache.
 func (a *acrossColumns) holdComputed(share *Share, f *model.Formula, values []float64) {
 	c := a.column(f)
-	if share.put(&c.key, slices.Collect(slices.Chunk(values, model.ChunkRows))); c.cached != nil {
+	share.put(&c.key, slices.Collect(slices.Chunk(values, model.ChunkRows)))
+	if c.cached != nil {
 		a.cache.storeAll(c.cached, c.version, values)
 	}
 }

@@ -37,14 +37,19 @@ func (a *audit) end() {
 	}
 	a.Reset()
 	a.ForgetKeys()
-	a.usages, a.grouping, a.hindsight = nil, nil, false
-	a.by, a.reaches, a.memo = nil, nil, nil
+	a.usages = nil
+	a.grouping = nil
+	a.hindsight = false
+	a.by = nil
+	a.reaches = nil
+	a.memo = nil
 	a.reads.Tables = a.reads.Tables[:0]
 }
 
 // add records the subjects of a block that belong to the universe, and those that match.
 func (a *audit) add(b *subjectBlock, members, passed expr.Bits) {
-	if a.chunked = b.Chunk >= 0; a.chunked && a.memo == nil {
+	a.chunked = b.Chunk >= 0
+	if a.chunked && a.memo == nil {
 		a.keepReports(b)
 		a.Rows[expr.WholeUniverse] = appendChunk(a.Rows[expr.WholeUniverse], b.Chunk, members)
 		a.Rows[expr.Matches] = appendChunk(a.Rows[expr.Matches], b.Chunk, passed)
@@ -79,7 +84,8 @@ func appendChunk(dst []notices.ChunkRows, chunk int, rows expr.Bits) []notices.C
 
 // auditScreen completes the audit of a screen or of groups with the subjects of the page.
 func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, returned []uint32) error {
-	a, among := &s.audit, &s.compiler.narrowing.among
+	a := &s.audit
+	among := &s.compiler.narrowing.among
 	if a.usages == nil {
 		names := screenCatalog{s.universe.Root, s.universe.reader.Own}
 		var ofAmong []expr.Usage
@@ -93,7 +99,8 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		a.usages = slices.Concat(own, a.grouping, ofAmong)
 	}
 	a.reads.AddTables(program.reads().Tables...)
-	if a.Subjects[expr.Returned] = append(a.Subjects[expr.Returned], returned...); among.program != nil {
+	a.Subjects[expr.Returned] = append(a.Subjects[expr.Returned], returned...)
+	if among.program != nil {
 		if len(among.seenRows) == 0 || a.memo != nil { // Otherwise the rules list the rows if they need to.
 			a.Subjects[notices.BeforeAmong] = append(a.Subjects[notices.BeforeAmong], among.seenNumbers()...)
 		}
@@ -107,7 +114,9 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		Late: s.lateTables(s.universe.reader.Own, q), Formulas: formulaMembers{&s.universe}, Simulated: a.memo != nil, Memo: a.memo,
 	}
 	if fresh := &s.compiler.narrowing.fresh; fresh.program != nil {
-		query.Fresh, query.BeforeFresh, query.AfterFresh = s.compiler.narrowing.age, fresh.seenNumbers(), fresh.keptCount
+		query.Fresh = s.compiler.narrowing.age
+		query.BeforeFresh = fresh.seenNumbers()
+		query.AfterFresh = fresh.keptCount
 		query.FirstFresh = s.compiler.narrowing.firstFreshDay(&s.universe.reader)
 	}
 	if a.chunked && s.universe.dates.tiled() {
@@ -192,7 +201,8 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 		for _, c := range a.Current(s.universe.reader.Own, expr.WholeUniverse) {
 			universe = append(universe, c.Number)
 		}
-		if a.Subjects[expr.WholeUniverse] = universe; r.Where == "" {
+		a.Subjects[expr.WholeUniverse] = universe
+		if r.Where == "" {
 			a.Subjects[expr.Matches] = append(a.Subjects[expr.Matches][:0], universe...)
 		}
 	}
@@ -224,7 +234,8 @@ func (s *Session) lateTables(slot int, request protocol.Message) []protocol.Tabl
 	if len(late) == 0 {
 		return nil
 	}
-	horizon, catalog := delays.Horizon(request), s.universe.Root.Catalog()
+	horizon := delays.Horizon(request)
+	catalog := s.universe.Root.Catalog()
 	if !horizon.Given {
 		return late
 	}

@@ -59,7 +59,8 @@ func (s *subjectBlock) packedReports(d *pit.Table) []float64 {
 	if from == nil {
 		return values
 	}
-	dst, p := &s.derivation.values, from.Current(d.Slot)
+	dst := &s.derivation.values
+	p := from.Current(d.Slot)
 	for i := range dst {
 		dst[i] = protocol.Missing
 		if r, ok := p.Report(&from.Block, i); ok {

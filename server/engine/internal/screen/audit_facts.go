@@ -18,7 +18,8 @@ func (c chunkFacts) HasFact(t *pit.Table, f *notices.Fact) bool {
 // Fact implements notices.Chunks.
 func (c chunkFacts) Fact(t *pit.Table, f *notices.Fact, of notices.ChunkRows) []float64 {
 	u, b := c.universe, &c.universe.block
-	u.members.chunked, u.members.paged = true, false // the page has been dealt as a list since
+	u.members.chunked = true
+	u.members.paged = false // the page has been dealt as a list since
 	b.begin(u, of.Chunk, nil)
 	b.Members = of.Rows
 	inputs := &expr.Inputs{Tables: []int{t.Slot}}
@@ -29,7 +30,8 @@ func (c chunkFacts) Fact(t *pit.Table, f *notices.Fact, of notices.ChunkRows) []
 	if from == nil || !u.reader.Proceed() {
 		return values
 	}
-	dst, current := pit.AllMissing(b.derivation.values[:]), from.Current(t.Slot)
+	dst := pit.AllMissing(b.derivation.values[:])
+	current := from.Current(t.Slot)
 	for row := range from.Members.Rows {
 		if r, ok := current.Report(&from.Block, row); ok {
 			dst[row] = f.Of(t, pit.Current{Number: from.Number(row), Report: r})

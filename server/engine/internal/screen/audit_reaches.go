@@ -55,7 +55,8 @@ func (a *audit) addReachesOfRanking(r *Ranking, items []expr.Item, rt *model.Roo
 	if len(r.Days) == 0 {
 		return
 	}
-	a.Since, a.FirstDates = protocol.At(r.Days[len(r.Days)-1][0].Date), map[uint32]int64{}
+	a.Since = protocol.At(r.Days[len(r.Days)-1][0].Date)
+	a.FirstDates = map[uint32]int64{}
 	for _, day := range r.Days { // newest first
 		for _, row := range day {
 			a.FirstDates[row.Number] = row.Date

@@ -37,12 +37,14 @@ func (k *keptUsages) of(p *screenProgram, e *expressions, q *protocol.Screen, na
 // ownExpressions copies the expressions of a screen, whose texts may be borrowed from a frame.
 func ownExpressions(q *protocol.Screen) *protocol.Screen {
 	own := &protocol.Screen{Where: strings.Clone(q.Where), Sort: slices.Clone(q.Sort), Columns: slices.Clone(q.Columns), Params: q.Params}
-	own.Filters, own.Select = q.Filters, q.Select // their trees have copies
+	own.Filters = q.Filters
+	own.Select = q.Select // their trees have copies
 	for i := range own.Sort {
 		own.Sort[i].Of = strings.Clone(own.Sort[i].Of)
 	}
 	for i, c := range own.Columns {
-		own.Columns[i].As, own.Columns[i].Of = strings.Clone(c.As), strings.Clone(c.Of)
+		own.Columns[i].As = strings.Clone(c.As)
+		own.Columns[i].Of = strings.Clone(c.Of)
 	}
 	return own
 }

@@ -74,5 +74,6 @@ func (cl *columnLookup) forget() {
 	cl.admission.tables = cl.admission.tables[:0]
 	clear(cl.used)
 	clear(cl.inputTables)
-	cl.used, cl.inputTables = cl.used[:0], cl.inputTables[:0]
+	cl.used = cl.used[:0]
+	cl.inputTables = cl.inputTables[:0]
 }

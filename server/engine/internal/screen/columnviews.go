@@ -72,7 +72,8 @@ func (c *columnView) pendingRows() (rows expr.Bits) {
 // copyTo copies the computed values, and returns the rows that are pending. It does not read those,
 // since another query may be storing them.
 func (c *columnView) copyTo(dst *[model.ChunkRows]float64) expr.Bits {
-	pending, from := c.pendingRows(), 0
+	pending := c.pendingRows()
+	from := 0
 	for row := range pending.Rows {
 		copy(dst[from:row], c.values[from:row])
 		from = row + 1
@@ -127,7 +128,8 @@ const viewBytes = int(unsafe.Sizeof(columnView{}))
 
 // init gives a new cache its limit. The index may take three quarters of it.
 func (c *columnCache) init(bytes int64) {
-	c.share, c.limit = chunkShare, max(int(bytes/int64(viewBytes)), 0)
+	c.share = chunkShare
+	c.limit = max(int(bytes/int64(viewBytes)), 0)
 	c.index = timeindex.NewCache(c.limit*3/4*viewBytes, c.shrink)
 }
 
@@ -214,10 +216,12 @@ func (c *columnCache) put(v, before *columnView) bool {
 		c.replace(before.place, v)
 	case len(c.kept)+c.extra < c.room():
 		v.place = len(c.kept)
-		c.kept, c.extra = append(c.kept, v), c.extra+v.extra()
+		c.kept = append(c.kept, v)
+		c.extra = c.extra + v.extra()
 	default:
 		place, turned := c.evict()
-		if c.replace(place, v); turned {
+		c.replace(place, v)
+		if turned {
 			c.index.Age()
 		}
 	}

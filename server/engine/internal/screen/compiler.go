@@ -43,15 +43,19 @@ func (c *compiler) program(q *protocol.Screen, names screenCatalog) (*screenProg
 	}
 	e.shape.Reset()
 	e.shape.Constants = append(e.shape.Constants, kept.constants...)
-	e.sortsAt, e.columnsAt, e.sorts = kept.sortsAt, kept.columnsAt, append(e.sorts[:0], kept.sorts...)
-	e.where, e.grouped = hasCondition(&p.Query), false
+	e.sortsAt = kept.sortsAt
+	e.columnsAt = kept.columnsAt
+	e.sorts = append(e.sorts[:0], kept.sorts...)
+	e.where = hasCondition(&p.Query)
+	e.grouped = false
 	return kept.program, nil
 }
 
 // compileOptions compiles fresh and among, after the other expressions of a screen, and then
 // applies the constants of a prepared screen's execution to all of them.
 func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limits *budget) (err error) {
-	fresh, among := &c.narrowing.fresh, &c.narrowing.among
+	fresh := &c.narrowing.fresh
+	among := &c.narrowing.among
 	fresh.program, among.program = nil, nil
 	if q.Fresh != "" {
 		if c.narrowing.age, err = parseAge(q.Fresh); err != nil {
@@ -63,9 +67,11 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 	}
 	var own, ofColumns []expr.Constant
 	if q.Among != "" {
-		condition, kind := protocol.Screen{Where: q.Among, Params: q.Params, Notices: q.Notices}, ofScreen
+		condition := protocol.Screen{Where: q.Among, Params: q.Params, Notices: q.Notices}
+		kind := ofScreen
 		if !c.grouped {
-			condition.Columns, kind = q.Columns, kindOf(q)
+			condition.Columns = q.Columns
+			kind = kindOf(q)
 		}
 		if err := c.compileOption(among, condition, kind, names, limits); err != nil {
 			return renamed(err, "where", "among")
@@ -73,7 +79,8 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 		if err := checkKeys(c.root, q, among.program.reads()); err != nil {
 			return err
 		}
-		own, ofColumns = among.shape.Constants[:among.columnsAt], among.shape.Constants[among.columnsAt:]
+		own = among.shape.Constants[:among.columnsAt]
+		ofColumns = among.shape.Constants[among.columnsAt:]
 	}
 	if c.executed.Prepared != nil {
 		err = replaceConstants(c.executed.change, c.shape.Constants, own)
@@ -93,7 +100,8 @@ func (c *compiler) compileOption(o *option, condition protocol.Screen, kind prog
 // costAlong is cost at one of many dates. Along ascending ends of days, a window that slides is
 // read once, and then costs the days between the dates.
 func (c *compiler) costAlong(p *screenProgram, dates []int64) float64 {
-	single, n := c.cost(p), len(dates)
+	single := c.cost(p)
+	n := len(dates)
 	if n < minTile || !slices.IsSorted(dates) || slices.ContainsFunc(dates, func(at int64) bool { return at != pit.EndOfDay(pit.DayOf(at)) }) {
 		return single
 	}
@@ -141,11 +149,13 @@ func (c *compiler) Reads(asked protocol.Screening) (reads model.Reads, err error
 			reads.AddConstants(c.shape.Constants...)
 		}
 	}
-	among, kind := &protocol.Screen{Where: q.Among, Params: q.Params}, ofScreen
+	among := &protocol.Screen{Where: q.Among, Params: q.Params}
+	kind := ofScreen
 	if grouped {
 		add(q, ofGroups)
 	} else {
-		among.Columns, kind = q.Columns, kindOf(q)
+		among.Columns = q.Columns
+		kind = kindOf(q)
 		add(q, kind)
 	}
 	if q.Among != "" {

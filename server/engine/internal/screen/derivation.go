@@ -38,7 +38,8 @@ type derivation struct {
 
 // view returns the view of a chunk at the root of the query, or nil if the chunk has no reports.
 func (cl *columnLookup) view(c *derivedUse, chunk int) *columnView {
-	slots, draft := c.slots(chunk), cl.reader.Root.Draft()+1
+	slots := c.slots(chunk)
+	draft := cl.reader.Root.Draft() + 1
 	for i := range slots {
 		if v := slots[i].Load(); v != nil && v.checked.Load() == draft {
 			return v
@@ -56,10 +57,12 @@ func (cl *columnLookup) view(c *derivedUse, chunk int) *columnView {
 // the oldest one, but never the only view of a later root. It takes no lock while it builds a view,
 // and starts again if another query has published one first.
 func (d *derivedUse) advance(cache *columnCache, chunk int) *columnView {
-	now, slots := d.state(chunk), d.slots(chunk)
+	now := d.state(chunk)
+	slots := d.slots(chunk)
 	for {
 		var base *columnView
-		at, replaced := &slots[0], slots[0].Load()
+		at := &slots[0]
+		replaced := slots[0].Load()
 		for i := range slots {
 			v := slots[i].Load()
 			if replaced != nil && (v == nil || v.of < replaced.of) {
@@ -84,7 +87,8 @@ func (d *derivedUse) advance(cache *columnCache, chunk int) *columnView {
 // newView returns a view in which the rows that have changed since base are pending. base may be
 // nil.
 func (d *derivedUse) newView(base *columnView, now inputState, chunk int) *columnView {
-	v, reported := &columnView{of: now.version, present: now.present}, reportedRows(d.tables[0].Chunk(chunk))
+	v := &columnView{of: now.version, present: now.present}
+	reported := reportedRows(d.tables[0].Chunk(chunk))
 	pending := *reported
 	if base != nil {
 		pending = d.addChanged(base.copyTo(&v.values), chunk, base.of)
@@ -125,7 +129,9 @@ func (s *subjectBlock) derived(d *pit.Table, id derivedID, inputs *expr.Inputs, 
 	if s.Chunk < 0 {
 		pending = s.gather(c, dst)
 	} else if v := u.derived.view(c, s.Chunk); v != nil {
-		pending, values, w.views = v.pendingRows(), v.use(), append(w.views[:0], v)
+		pending = v.pendingRows()
+		values = v.use()
+		w.views = append(w.views[:0], v)
 	} else {
 		return nil, nil
 	}
@@ -168,7 +174,9 @@ func (s *subjectBlock) derive(pending expr.Bits, live, sparse bool) *subjectBloc
 	b := &w.block
 	if !w.begun || b.Members != pending { // otherwise the reports that it has found are still of use
 		b.begin(s.universe, s.Chunk, s.List)
-		b.deriving, b.Members, w.begun = true, pending, true
+		b.deriving = true
+		b.Members = pending
+		w.begun = true
 	}
 	b.live, b.Sparse = live, sparse
 	return b
@@ -176,7 +184,8 @@ func (s *subjectBlock) derive(pending expr.Bits, live, sparse bool) *subjectBloc
 
 // recall looks up some rows of a column in the time index, and reports whether that caches it.
 func (s *subjectBlock) recall(d *pit.Table, id derivedID, inputs *expr.Inputs, rows expr.Bits, dst []float64) bool {
-	call, lookup := &s.derivation.recall, &s.universe.derived
+	call := &s.derivation.recall
+	lookup := &s.universe.derived
 	if s.Chunk < 0 || inputs == nil || !pit.PerReport(inputs) || !d.Covered() {
 		return false
 	}
@@ -202,7 +211,8 @@ func (s *subjectBlock) gather(c *derivedUse, dst []float64) (pending expr.Bits) 
 	w := s.derivation
 	w.views = w.views[:0]
 	for i, n := range s.List {
-		if dst[i] = protocol.Missing; !s.Members.Has(i) {
+		dst[i] = protocol.Missing
+		if !s.Members.Has(i) {
 			continue
 		}
 		switch v, row := s.universe.derived.view(c, int(n>>model.ChunkBits)), n&model.ChunkMask; {
@@ -239,7 +249,8 @@ func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([
 // column of that one would cost more than the estimate, which counts the first.
 func (s *subjectBlock) fewOf(other *pit.Table) bool {
 	const farFewer = 16
-	own, theirs := s.universe.Root.Table(s.universe.reader.Own).Chunk(s.Chunk), other.Base.Chunk(s.Chunk)
+	own := s.universe.Root.Table(s.universe.reader.Own).Chunk(s.Chunk)
+	theirs := other.Base.Chunk(s.Chunk)
 	return theirs != nil && (own == nil || count(reportedRows(own))*farFewer < count(reportedRows(theirs)))
 }
 
@@ -277,6 +288,8 @@ func (d *derivation) end() {
 		d.block.end()
 		d.recall.Reset()
 		clear(d.views[:cap(d.views)])
-		d.column, d.dst, d.begun = nil, nil, false
+		d.column = nil
+		d.dst = nil
+		d.begun = false
 	}
 }

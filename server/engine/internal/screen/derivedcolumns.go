@@ -88,7 +88,8 @@ func (d *derivedColumns) byLastUse() (columns []*derivedColumn) {
 	used := map[*derivedColumn]uint64{} // Queries change the originals during the sort.
 	for _, found := range d.byKey.Range {
 		column := found.(*derivedColumn)
-		columns, used[column] = append(columns, column), column.used.Load()
+		columns = append(columns, column)
+		used[column] = column.used.Load()
 	}
 	slices.SortFunc(columns, func(a, b *derivedColumn) int { return cmp.Compare(used[a], used[b]) })
 	return columns

@@ -28,7 +28,9 @@ func (s *Session) diagnoser(q *protocol.Screen, program *screenProgram, clause n
 	d := &diagnoser{screen: &s.universe, clause: &s.compiler.expressions, texts: q, program: program, prepared: s.compiler.executed.Prepared != nil}
 	switch among := &s.compiler.narrowing.among; clause {
 	case notices.Among:
-		d.clause, d.texts, d.program = &among.expressions, &among.question, among.program
+		d.clause = &among.expressions
+		d.texts = &among.question
+		d.program = among.program
 	case notices.SortKey:
 		d.item = s.compiler.firstKey()
 	}
@@ -43,7 +45,8 @@ var errNoSuspect = errors.New("the subject lacks no value that it has had")
 // examples diagnoses those subjects that this node owns, and leaves the others empty. A lack of
 // memory also leaves an example empty: it must not fail a screen that has finished.
 func (d *diagnoser) examples(keys []string) ([]notices.Example, error) {
-	u, examples := d.screen, make([]notices.Example, len(keys))
+	u := d.screen
+	examples := make([]notices.Example, len(keys))
 	query, err := d.queryKey()
 	for i := 0; err == nil && i < len(keys); i++ {
 		if number, ok := u.Root.Find(keys[i]); ok && (u.Share == nil || u.Root.Owns(number)) {
@@ -57,7 +60,9 @@ func (d *diagnoser) examples(keys []string) ([]notices.Example, error) {
 }
 
 func (d *diagnoser) run(number uint32) (notices.Example, error) {
-	screen, q, key := d.screen, d.screen.question, d.screen.Root.Key(number)
+	screen := d.screen
+	q := d.screen.question
+	key := d.screen.Root.Key(number)
 	u := screen.service.idleUniverse()
 	u.start(screen.ctx, screen.View)
 	defer screen.service.release(u)
@@ -77,7 +82,8 @@ func (d *diagnoser) run(number uint32) (notices.Example, error) {
 	}
 	diagnosis.Outside = u.formulasWithout(number, d.program.reads())
 	cause, err := diagnosis.Run(u)
-	if err = cmp.Or(u.reader.Failure(), err); errors.Is(err, protocol.ErrBadRequest) {
+	err = cmp.Or(u.reader.Failure(), err)
+	if errors.Is(err, protocol.ErrBadRequest) {
 		return notices.Example{}, nil // a remedy has exceeded a limit on steps, but the screen has not
 	}
 	return notices.ExampleOf(key, &cause), err
@@ -99,7 +105,8 @@ func (d *diagnoser) diagnosis() (*expr.Diagnosis, error) {
 // findSuspects sets d.suspects, which the program keeps.
 func (d *diagnoser) findSuspects() error {
 	kept := &d.program.suspects[d.item]
-	if d.suspects = kept.Load(); d.suspects != nil {
+	d.suspects = kept.Load()
+	if d.suspects != nil {
 		return nil
 	}
 	diagnosis, err := d.diagnosis()
@@ -107,7 +114,8 @@ func (d *diagnoser) findSuspects() error {
 		return err
 	}
 	suspects, err := diagnosis.Suspects()
-	if d.suspects = &suspects; err == nil {
+	d.suspects = &suspects
+	if err == nil {
 		kept.Store(d.suspects)
 	}
 	return err
@@ -132,7 +140,8 @@ func (u *universe) formulasWithout(number uint32, reads *model.Reads) (without [
 	all := model.Reads{Formulas: slices.Clone(reads.Formulas)}
 	for i := 0; i < len(all.Formulas); i++ {
 		f := all.Formulas[i]
-		if all.Add(u.Root.Catalog().ReadsOf(f)); f.Topic == "" && f.Fresh == (expr.Span{}) {
+		all.Add(u.Root.Catalog().ReadsOf(f))
+		if f.Topic == "" && f.Fresh == (expr.Span{}) {
 			continue
 		}
 		own := u.universeOf(f, u.Share)
@@ -151,10 +160,14 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	u, q, reads := d.screen, d.screen.question, d.program.reads()
+	u := d.screen
+	q := d.screen.question
+	reads := d.program.reads()
 	point := protocol.Screen{Table: q.Table, At: q.At, KnownAt: q.KnownAt, Today: q.Today, ReportTypes: q.ReportTypes}
 	if d.prepared || d.texts.Params != "" { // the shape and the constants do not give the text that is quoted
-		point.Where, point.Sort, point.Columns = d.texts.Where, d.texts.Sort, d.texts.Columns
+		point.Where = d.texts.Where
+		point.Sort = d.texts.Sort
+		point.Columns = d.texts.Columns
 	}
 	key := appendSized(point.AppendTo(make([]byte, 0, 1024)), d.clause.shape.Key)
 	for i, c := range d.clause.picked() {

@@ -83,7 +83,9 @@ func (s *Session) showReport(out *protocol.ExplainedPart, part *expr.Part, other
 	}
 	s.universe.reader.Table(part.Table).WithSeries(number, func(of series.Cursor) {
 		from := of.Report(position)
-		out.ReportDate, out.DeclareDate, out.ReportType = protocol.At(from.Date), from.DeclareDate(), s.universe.Root.Types()[from.Type()]
+		out.ReportDate = protocol.At(from.Date)
+		out.DeclareDate = from.DeclareDate()
+		out.ReportType = s.universe.Root.Types()[from.Type()]
 	})
 }
 

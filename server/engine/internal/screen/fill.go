@@ -58,7 +58,8 @@ func fillValue(c *protocol.ScreenValues, row int, r *expr.Results, k, i int) {
 			c.Numbers[row] = 0
 		}
 	default:
-		if c.Numbers[row] = r.Numbers(k)[i]; c.Numbers[row] != c.Numbers[row] {
+		c.Numbers[row] = r.Numbers(k)[i]
+		if c.Numbers[row] != c.Numbers[row] {
 			c.Numbers[row] = protocol.Missing // and no other NaN
 		}
 	}

@@ -55,7 +55,9 @@ func hasCondition(q *protocol.Screen) bool { return q.Where != "" || len(q.Filte
 
 // testOf checks the values of a filter, and returns its test.
 func testOf(f *protocol.ScreenFilter) (expr.Filter, error) {
-	numbers, dates, bytes := f.Min.Given || f.Max.Given, f.From != "" || f.To != "", len(f.Contains)
+	numbers := f.Min.Given || f.Max.Given
+	dates := f.From != "" || f.To != ""
+	bytes := len(f.Contains)
 	for _, text := range f.In {
 		bytes += len(text)
 	}

@@ -21,14 +21,17 @@ func (s *Service) Evaluate(ctx context.Context, view View, e *model.Evaluation, 
 }
 
 func (u *universe) evaluate(columns []int, subjects []uint32, dst []float64) error {
-	if pit.AllMissing(dst); u.reader.Err() != nil || u.reader.OwnTable().Empty {
+	pit.AllMissing(dst)
+	if u.reader.Err() != nil || u.reader.OwnTable().Empty {
 		return u.reader.Err()
 	}
-	if u.members.dealList(subjects); len(subjects) > model.ChunkRows {
+	u.members.dealList(subjects)
+	if len(subjects) > model.ChunkRows {
 		u.members.deal(subjects)
 	}
 	for i, column := range columns {
-		f, values := u.Root.Catalog().Formula(u.reader.Own, column), dst[i*len(subjects):][:len(subjects)]
+		f := u.Root.Catalog().Formula(u.reader.Own, column)
+		values := dst[i*len(subjects):][:len(subjects)]
 		switch {
 		case f.AcrossUniverse():
 			u.gatherAcross(f, subjects, values)
@@ -101,7 +104,9 @@ func (s *Service) release(u *universe) {
 
 // openAt makes an empty universe of a table at a moment, and reports whether any report counts.
 func (u *universe) openAt(e *model.Evaluation) bool {
-	slot, at, filter := e.Slot, e.At, e.Filter
+	slot := e.Slot
+	at := e.At
+	filter := e.Filter
 	c := Condition{At: at, Slot: slot, Filter: filter, Known: protocol.Instant{Seconds: filter.Known, Given: filter.HasKnown}}
 	if err := u.Root.Table(slot).ResolveDates(&c.Dates, &c.Filter, e.Period.Limit(u.Root.Catalog(), slot, at), &protocol.Range{}); err != nil {
 		u.reader.Fail(err)
@@ -109,7 +114,8 @@ func (u *universe) openAt(e *model.Evaluation) bool {
 	}
 	u.resolveDay(&c.Subjects, slot, at, c.Known)
 	point := pointAt(slot, at, c.Known, u.Host)
-	point.Period, point.Shares = e.Period, e.Shares
+	point.Period = e.Period
+	point.Shares = e.Shares
 	if e.OthersKnown.Given {
 		point.Known = e.OthersKnown
 	}
@@ -179,7 +185,8 @@ func (u *universe) acrossChunk(c *acrossColumn, chunk int) []float64 {
 		if values := u.across.cachedChunk(c, chunk); values != nil {
 			return values
 		}
-		if c.values = u.computeAcross(c.formula); c.cached != nil && u.reader.Failure() == nil {
+		c.values = u.computeAcross(c.formula)
+		if c.cached != nil && u.reader.Failure() == nil {
 			u.service.columns.storeAll(c.cached, c.version, c.values)
 		}
 	}
@@ -193,7 +200,8 @@ func (u *universe) computeAcross(f *model.Formula) []float64 {
 	}
 	own := u.openFormula(f, nil)
 	defer u.service.release(own)
-	if u.reader.Fail(own.reader.Err()); own.reader.Err() != nil {
+	u.reader.Fail(own.reader.Err())
+	if own.reader.Err() != nil {
 		return noValues(u.Root)
 	}
 	values := own.valuesByNumber(f)
@@ -214,11 +222,14 @@ func (u *universe) universeOf(f *model.Formula, share *Share) *universe {
 	known := u.reader.KnownIn(f.Slot)
 	e := model.Evaluation{Slot: f.Slot, At: u.reader.At, Filter: u.reader.Table(f.Slot).Filter, Today: u.reader.Day * protocol.SecondsPerDay,
 		Period: u.reader.Period, Shares: u.reader.Shares}
-	if e.Filter.HasKnown, e.Filter.Known = known.Given, known.Seconds; u.reader.Known != known {
+	e.Filter.HasKnown = known.Given
+	e.Filter.Known = known.Seconds
+	if u.reader.Known != known {
 		e.OthersKnown = u.reader.Known
 	}
 	own, reported := u.service.openEvaluation(u.ctx, View{Root: u.Root, History: u.History, Share: share}, &e)
-	own.dates.manyDates, own.scope = u.dates.manyDates, scope{topic: f.Topic, formulaAge: f.Fresh}
+	own.dates.manyDates = u.dates.manyDates
+	own.scope = scope{topic: f.Topic, formulaAge: f.Fresh}
 	if w := u.dates.sweep; w != nil && (share != nil || !w.tooLateFor(f)) { // shards must keep the same cross-sections
 		own.dates.useSweep(w.of(f, f.Slot))
 	}

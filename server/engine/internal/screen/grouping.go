@@ -40,7 +40,8 @@ func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*gr
 		return nil, atExpression("by", err)
 	}
 	items[0].Grouped = true // its universe functions compare the matches
-	g.machine, g.usages = expr.NewMachine(g.program), expr.Usages(names, items, len(items), g.constants)
+	g.machine = expr.NewMachine(g.program)
+	g.usages = expr.Usages(names, items, len(items), g.constants)
 	g.reads.AddInputs(names.root.Catalog(), g.program.Inputs())
 	g.reads.AddConstants(g.constants...)
 	return g, checkKeys(names.root, &q.Screen, &g.reads)
@@ -48,14 +49,16 @@ func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*gr
 
 // assign puts the matches into their groups. They are the universe of the grouping.
 func (s *Session) assign(g *grouping, r *protocol.GroupList) (*groupMembers, error) {
-	of, typ := &groupMembers{byName: map[string]int32{}}, g.program.Type(0)
+	of := &groupMembers{byName: map[string]int32{}}
+	typ := g.program.Type(0)
 	var names []string
 	err := g.machine.Finish(&s.universe, func(_ int, results *expr.Results) error {
 		for i := range results.Len {
 			if !results.Members.Has(i) {
 				continue
 			}
-			if names = appendGroupNames(names[:0], typ, results, i); len(names) == 0 {
+			names = appendGroupNames(names[:0], typ, results, i)
+			if len(names) == 0 {
 				r.Ungrouped++
 			}
 			for _, name := range names {

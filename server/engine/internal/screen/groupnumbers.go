@@ -26,8 +26,10 @@ func (g *groupNumbers) of(name string) int32 {
 	}
 	n, ok := g.numbers[name]
 	if !ok {
-		n, name = int32(len(g.names)), strings.Clone(name)
-		g.numbers[name], g.names = n, append(g.names, name)
+		n = int32(len(g.names))
+		name = strings.Clone(name)
+		g.numbers[name] = n
+		g.names = append(g.names, name)
 	}
 	return n
 }
@@ -78,7 +80,8 @@ func (gl *groupLookup) by(key expr.GroupKey) *universeGroups {
 	}
 	g := universeGroups{key: key}
 	id := derivedKey{epoch: gl.reader.Root.Epoch(), slot: groupSlot, derivedID: derivedID{id: key.Kind, column: attributeColumn(key.By)}}
-	if g.column = gl.cache.groupColumn(&id, gl.reader.Root); g.column != nil {
+	g.column = gl.cache.groupColumn(&id, gl.reader.Root)
+	if g.column != nil {
 		g.groupNumbers = g.column.groups
 	} else {
 		g.groupNumbers = newGroupNumbers()
@@ -147,7 +150,8 @@ func (s *subjectBlock) Groups(key expr.GroupKey, dst []int32) []int32 {
 // groupsOfChunk returns the numbers of the groups of a chunk's subjects. Each write of attributes
 // that changes a subject of the chunk makes them anew.
 func (s *subjectBlock) groupsOfChunk(g *universeGroups) []float64 {
-	at, edit := &g.column.views[s.Chunk], s.universe.Root.AttributeVersion(s.Chunk)
+	at := &g.column.views[s.Chunk]
+	edit := s.universe.Root.AttributeVersion(s.Chunk)
 	before := at.Load()
 	if before != nil && before.of == edit {
 		return before.use()

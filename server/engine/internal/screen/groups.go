@@ -23,7 +23,8 @@ type groupMembers struct {
 
 // group makes the expressions of a screen those of groups.
 func (e *expressions) group() {
-	first, last := e.firstKey(), e.firstKey()+len(e.sorts)
+	first := e.firstKey()
+	last := e.firstKey() + len(e.sorts)
 	e.shows = slices.Concat(e.picks[first:last], e.shows)
 	for i := range e.shows {
 		e.shows[i].Grouped = true
@@ -49,7 +50,8 @@ func (s *Session) keepMatches(m *expr.Machine, r *protocol.GroupList) error {
 		matches = s.universe.block.AppendNumbers(matches, passed)
 		return nil
 	})
-	if r.Total = len(matches); err == nil {
+	r.Total = len(matches)
+	if err == nil {
 		err = s.universe.reader.Failure()
 	}
 	s.universe.members.restrict(matches)
@@ -60,16 +62,20 @@ func (s *Session) keepMatches(m *expr.Machine, r *protocol.GroupList) error {
 func (g *groupMembers) add(number uint32, name string) {
 	n, known := g.byName[name]
 	if !known {
-		n, name = int32(len(g.names)), strings.Clone(name) // it may be a literal of the request
-		g.byName[name], g.names = n, append(g.names, name)
+		n = int32(len(g.names))
+		name = strings.Clone(name) // it may be a literal of the request
+		g.byName[name] = n
+		g.names = append(g.names, name)
 	}
-	g.numbers, g.groups = append(g.numbers, number), append(g.groups, n)
+	g.numbers = append(g.numbers, number)
+	g.groups = append(g.groups, n)
 }
 
 // order numbers the groups of byName, which may have gained those of other shards, in the order of
 // their names, or of the numbers that these spell.
 func (g *groupMembers) order(numeric bool) {
-	names, values := slices.Collect(maps.Keys(g.byName)), map[string]float64{}
+	names := slices.Collect(maps.Keys(g.byName))
+	values := map[string]float64{}
 	for i := 0; numeric && i < len(names); i++ {
 		values[names[i]], _ = strconv.ParseFloat(names[i], 64) // numberName has formatted it
 	}
@@ -170,7 +176,9 @@ func sortKeys(c *protocol.ScreenValues, direction rank.Direction, rows int) []ui
 // pickRows leaves some rows in a column, in their order.
 func pickRows(c *protocol.ScreenValues, rows []int32) {
 	all := *c
-	c.Numbers, c.Texts, c.Sets = nil, nil, nil
+	c.Numbers = nil
+	c.Texts = nil
+	c.Sets = nil
 	for _, row := range rows {
 		switch c.Type {
 		case protocol.ValueText:

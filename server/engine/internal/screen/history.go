@@ -48,7 +48,8 @@ func (s *Service) alongMoments(ctx context.Context, view View, all []Rows, visit
 	defer s.release(u)
 	dates := make([]pit.Date, len(all))
 	for i := range all {
-		e, known := &all[i], int64(series.Latest)
+		e := &all[i]
+		known := int64(series.Latest)
 		if e.Filter.HasKnown {
 			known = e.Filter.Known
 		}
@@ -60,7 +61,8 @@ func (s *Service) alongMoments(ctx context.Context, view View, all []Rows, visit
 	for i := range all {
 		e := &all[i]
 		t.moveTo(i)
-		if u.openAt(&e.Evaluation); u.reader.Err() != nil {
+		u.openAt(&e.Evaluation)
+		if u.reader.Err() != nil {
 			return u.reader.Err()
 		}
 		u.across.list, u.budget.charged = nil, 0 // the caller has admitted the cost of all moments

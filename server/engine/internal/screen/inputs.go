@@ -27,8 +27,10 @@ type inputTable struct {
 // resolveInputs sets the tables of a derived column and whether it is live. It returns the text of
 // its shared inputs, which is valid until the next call.
 func (cl *columnLookup) resolveInputs(c *derivedUse, d *pit.Table, in *expr.Inputs) (shared string) {
-	text, first := appendTypes(cl.inputs[:0], d), len(cl.inputTables)
-	if c.live = in != nil; in == nil {
+	text := appendTypes(cl.inputs[:0], d)
+	first := len(cl.inputTables)
+	c.live = in != nil
+	if in == nil {
 		cl.inputTables = append(cl.inputTables, inputTable{d.Base, true})
 	} else {
 		var few [8]int
@@ -36,7 +38,8 @@ func (cl *columnLookup) resolveInputs(c *derivedUse, d *pit.Table, in *expr.Inpu
 		for i, slot := range slots {
 			t := cl.reader.Table(slot)
 			cl.inputTables = append(cl.inputTables, inputTable{t.Base, slices.Contains(in.Newest, slot)})
-			if c.live = c.live && t.From == series.Earliest && t.To == series.Latest && !t.Filter.HasKnown; i > 0 {
+			c.live = c.live && t.From == series.Earliest && t.To == series.Latest && !t.Filter.HasKnown
+			if i > 0 {
 				text = appendSelection(text, t)
 			}
 			for _, key := range in.Subjects {
@@ -50,13 +53,15 @@ func (cl *columnLookup) resolveInputs(c *derivedUse, d *pit.Table, in *expr.Inpu
 			text = binary.AppendVarint(text, cl.reader.Ends.LastDay(cl.reader, slot))
 		}
 		if in.Attributes {
-			c.subjects, c.live = cl.reader.Root, c.live && !cl.reader.PastAttributes()
+			c.subjects = cl.reader.Root
+			c.live = c.live && !cl.reader.PastAttributes()
 		}
 		if in.Dated || adjusted { // splits apply up to the day of the query
 			text = appendShares(binary.AppendVarint(text, cl.reader.Day), cl.reader.Shares)
 		}
 	}
-	cl.inputs, c.tables = text, cl.inputTables[first:]
+	cl.inputs = text
+	c.tables = cl.inputTables[first:]
 	return unsafe.String(unsafe.SliceData(text), len(text))
 }
 
@@ -101,7 +106,8 @@ func (cl *columnLookup) appendTables(slots []int, in *expr.Inputs) (_ []int, adj
 	slots = append(slots, in.Tables...)
 	for _, c := range in.Columns {
 		from, ok := cl.reader.SplitsOf(c.Table, c.Column)
-		if adjusted = adjusted || ok; ok && !slices.Contains(slots, from.Slot) {
+		adjusted = adjusted || ok
+		if ok && !slices.Contains(slots, from.Slot) {
 			slots = append(slots, from.Slot)
 		}
 	}
@@ -174,7 +180,8 @@ func (d *derivedUse) state(chunk int) inputState {
 	for _, t := range d.tables[1:] {
 		var rows expr.Bits
 		if c := t.Chunk(chunk); c != nil {
-			s.version, rows = max(s.version, t.version(chunk)), *reportedRows(c)
+			s.version = max(s.version, t.version(chunk))
+			rows = *reportedRows(c)
 		}
 		s.present = maphash.Comparable(presenceSeed, struct {
 			before uint64

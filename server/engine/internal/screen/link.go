@@ -50,7 +50,9 @@ func (s *screenPrograms) link(q *protocol.Screen, names screenCatalog, e *expres
 	for i := range columns {
 		columns[i] = l.column(i)
 	}
-	where, filters, keys := l.where(), l.filters(columns), l.sortKeys()
+	where := l.where()
+	filters := l.filters(columns)
+	keys := l.sortKeys()
 	if l.failed {
 		return nil
 	}
@@ -62,7 +64,8 @@ func (s *screenPrograms) link(q *protocol.Screen, names screenCatalog, e *expres
 		}
 	}
 	p := l.linked
-	p.picks, p.shows = expr.Link(where, filters, keys), expr.Link(nil, nil, shown)
+	p.picks = expr.Link(where, filters, keys)
+	p.shows = expr.Link(nil, nil, shown)
 	if names.root.Share() != nil && max(p.picks.UnitsAcrossUniverse(), p.shows.UnitsAcrossUniverse()) > 1 {
 		return nil
 	}
@@ -98,7 +101,8 @@ func (l *linker) where() []expr.Unit {
 // keys.
 func (l *linker) filters(columns []expr.Unit) []expr.Unit {
 	filters, _ := parseFilters(l.screen) // The screen has been parsed.
-	units, first := make([]expr.Unit, len(filters)), l.parsed.sortsAt
+	units := make([]expr.Unit, len(filters))
+	first := l.parsed.sortsAt
 	for i := len(filters) - 1; i >= 0 && !l.failed; i-- {
 		f := filters[i]
 		column := len(columns) - f.Column.FromEnd
@@ -117,7 +121,8 @@ func (l *linker) filters(columns []expr.Unit) []expr.Unit {
 
 // sortKeys returns the units of the sort keys.
 func (l *linker) sortKeys() []expr.Unit {
-	units, first := make([]expr.Unit, len(l.screen.Sort)), l.parsed.sortsAt
+	units := make([]expr.Unit, len(l.screen.Sort))
+	first := l.parsed.sortsAt
 	for i, key := range l.screen.Sort {
 		l.begin(keyUnit)
 		units[i] = l.expression(key.Of, first, expr.Item{Key: true})
@@ -140,7 +145,8 @@ func (l *linker) expression(text string, first int, item expr.Item) expr.Unit {
 // begin starts the shape of a unit.
 func (l *linker) begin(role int) {
 	l.shape.Reset()
-	l.shape.Params, l.used = l.parsed.shape.Params, l.used[:0]
+	l.shape.Params = l.parsed.shape.Params
+	l.used = l.used[:0]
 	l.shape.AddNumber(int(oneUnit))
 	l.shape.AddNumber(l.names.own)
 	l.shape.AddNumber(role)
@@ -226,7 +232,8 @@ func (l *linker) compile(item expr.Item) *screenProgram {
 	if err != nil {
 		return nil
 	}
-	p.picks, p.bytes = program, program.Bytes()
+	p.picks = program
+	p.bytes = program.Bytes()
 	l.programs.keep(string(l.shape.Key), p)
 	return p
 }

@@ -116,7 +116,8 @@ func (l *liveWork) takeLeaders(page *screenPage) {
 	for _, at := range page.onPage {
 		l.list = append(l.list, page.list[at].number)
 	}
-	rows, from := rank.Cut(page.cut, page.onPage), 0
+	rows := rank.Cut(page.cut, page.onPage)
+	from := 0
 	live.reused = live.reused[:0]
 	page.onPage = rows[:0]
 	for _, at := range rows {

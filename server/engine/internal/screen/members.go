@@ -69,9 +69,12 @@ func (m *memberSet) setList(members []uint32) { m.list, m.unlisted = members, 0 
 // deal chooses the blocks for some subjects.
 func (m *memberSet) deal(members []uint32) {
 	m.setList(members)
-	m.masks, m.chunks, m.groups = m.masks[:0], m.chunks[:0], nil
+	m.masks = m.masks[:0]
+	m.chunks = m.chunks[:0]
+	m.groups = nil
 	m.paged = false
-	if m.chunked = len(members)*m.share >= model.ChunkRows; !m.chunked {
+	m.chunked = len(members)*m.share >= model.ChunkRows
+	if !m.chunked {
 		return
 	}
 	if len(members) == len(m.root.AllSubjects()) && len(members)*m.share >= int(m.root.SubjectLimit()) {
@@ -149,10 +152,12 @@ func (m *memberSet) keepMembers(set subjectBits) {
 
 // mask makes the blocks the chunks that have members.
 func (m *memberSet) mask(members []uint32) {
-	m.masks, m.chunks = buffers.Sized(m.masks, m.root.ChunkCount()), m.chunks[:0]
+	m.masks = buffers.Sized(m.masks, m.root.ChunkCount())
+	m.chunks = m.chunks[:0]
 	clear(m.masks)
 	for i := 0; i < len(members); { // neighbours mostly share a word, which stays in a register
-		first, word := members[i], uint64(0)
+		first := members[i]
+		word := uint64(0)
 		for ; i < len(members) && members[i]/64 == first/64; i++ {
 			word |= 1 << (members[i] % 64)
 		}

@@ -47,7 +47,8 @@ func (m *missingRows) add(b *subjectBlock, rows, present expr.Bits) {
 	if rows == (expr.Bits{}) {
 		return
 	}
-	if m.missing += count(&rows); len(m.rows) == 0 {
+	m.missing += count(&rows)
+	if len(m.rows) == 0 {
 		m.rows = m.rows.cleared(b.universe.Root)
 	}
 	m.rows.addRows(b, rows)
@@ -77,7 +78,8 @@ const maxExamples = 3
 // that all shards share. The order jumps across the keys by the golden ratio, since neighbouring
 // keys are often of one exchange or one kind.
 func (m *missingRows) examples(rt *model.Root) map[string]int {
-	all, turns := rt.VisibleSubjects(), map[string]int{}
+	all := rt.VisibleSubjects()
+	turns := map[string]int{}
 	if len(m.rows) == 0 {
 		return turns
 	}
@@ -89,7 +91,8 @@ func (m *missingRows) examples(rt *model.Root) map[string]int {
 		if m.rows.has(all[i]) {
 			turns[rt.Key(all[i])] = turn
 		}
-		if i += stride; i >= len(all) {
+		i += stride
+		if i >= len(all) {
 			i -= len(all)
 		}
 	}

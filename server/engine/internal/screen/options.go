@@ -36,7 +36,8 @@ type option struct {
 func (n *narrowing) end() {
 	for _, o := range [...]*option{&n.fresh, &n.among} {
 		o.expressions.end()
-		o.question, o.program = protocol.Screen{}, nil
+		o.question = protocol.Screen{}
+		o.program = nil
 		if cap(o.seen) > maxScreened {
 			o.seen, o.kept = nil, nil
 		}
@@ -88,7 +89,10 @@ func (n *narrowing) firstFreshDay(r *pit.Reader) int64 { return r.Period.FirstFr
 
 // apply restricts the universe to the subjects that satisfy an option's condition.
 func (s *Session) apply(o *option, m *expr.Machine) error {
-	o.seen, o.kept, o.seenRows, o.keptRows = o.seen[:0], o.kept[:0], o.seenRows[:0], o.keptRows[:0]
+	o.seen = o.seen[:0]
+	o.kept = o.kept[:0]
+	o.seenRows = o.seenRows[:0]
+	o.keptRows = o.keptRows[:0]
 	err := m.Finish(&s.universe, func(_ int, results *expr.Results) error {
 		if o.question.Notices { // only among has them
 			s.missing[notices.Among].addCondition(&s.universe.block, s.filter.keep(&s.universe.block, results.Members), results)

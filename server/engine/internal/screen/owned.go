@@ -43,11 +43,15 @@ func (m *memberSet) dealOwned(subjects []uint32, topic string) {
 	defer cache.mu.Unlock()
 	if set := cache.byTopic[topic]; set != nil && sameList(set.of, subjects) {
 		m.setList(set.members)
-		m.chunked, m.paged, m.groups = set.chunked, false, nil
-		m.masks, m.chunks = append(m.masks[:0], set.masks...), append(m.chunks[:0], set.chunks...)
+		m.chunked = set.chunked
+		m.paged = false
+		m.groups = nil
+		m.masks = append(m.masks[:0], set.masks...)
+		m.chunks = append(m.chunks[:0], set.chunks...)
 		return
 	}
-	if m.deal(m.root.AppendOwned(nil, subjects)); m.chunked && len(m.masks) == 0 {
+	m.deal(m.root.AppendOwned(nil, subjects))
+	if m.chunked && len(m.masks) == 0 {
 		return // it stands for all chunks, which may come to have foreign subjects
 	}
 	if cache.byTopic == nil || len(cache.byTopic) >= maxOwnedSets {

@@ -45,10 +45,12 @@ type pageRow struct{ row, place int32 }
 
 // prepareColumns lists the rows of the page, and makes room for their columns.
 func (s *screenPage) prepareColumns(p *expr.Program, q *protocol.Screen, r *protocol.ScreenResult) {
-	s.rows, s.numbers = s.rows[:0], s.numbers[:0]
+	s.rows = s.rows[:0]
+	s.numbers = s.numbers[:0]
 	for row, at := range s.onPage {
 		c := &s.candidates.list[at]
-		s.rows, s.numbers = append(s.rows, pageRow{int32(row), c.place}), append(s.numbers, c.number)
+		s.rows = append(s.rows, pageRow{int32(row), c.place})
+		s.numbers = append(s.numbers, c.number)
 	}
 	r.Columns = buffers.Sized(r.Columns, resultWidth(q))
 	for i := range r.Columns {
@@ -86,7 +88,8 @@ func (s *screenPage) fillValues(m *expr.Machine, u expr.Universe, r *protocol.Sc
 
 // fillRows fills in what rows say of their subjects.
 func (s *screenPage) fillRows(group *expr.GroupKey, r *protocol.ScreenResult) {
-	r.Rows, s.numbers = buffers.Sized(r.Rows, len(s.onPage)), s.numbers[:0]
+	r.Rows = buffers.Sized(r.Rows, len(s.onPage))
+	s.numbers = s.numbers[:0]
 	for _, at := range s.onPage {
 		s.numbers = append(s.numbers, s.candidates.list[at].number)
 	}

@@ -51,7 +51,8 @@ func ordinalsOf(rt *model.Root) []uint32 {
 }
 
 func checkPanel(q *protocol.Panel) error {
-	ranged, joins := q.From.Given || q.To.Given, len(q.RowTimes) > 0
+	ranged := q.From.Given || q.To.Given
+	joins := len(q.RowTimes) > 0
 	switch {
 	case q.At.Given:
 		return validate.BadRequest("at: not allowed in a panel; use from and to")
@@ -79,7 +80,8 @@ func checkPanel(q *protocol.Panel) error {
 func (s *Session) beginPanel(q *protocol.Panel) (*panel, error) {
 	p := &panel{session: s, dated: protocol.Backtest{Screen: q.Screen, Known: q.Known, Lag: q.Lag}}
 	if q.Known == protocol.KnownUnsaid {
-		if p.dated.Known = protocol.KnownAtDate; q.KnownAt.Given {
+		p.dated.Known = protocol.KnownAtDate
+		if q.KnownAt.Given {
 			p.dated.Known = protocol.KnownByDay
 		}
 	}
@@ -255,7 +257,8 @@ func (p *panel) encodeMatches() []byte {
 
 // decodeMatches appends the matches of another shard.
 func (p *panel) decodeMatches(part []byte) error {
-	in, first := partial.NewReader(part), p.length
+	in := partial.NewReader(part)
+	first := p.length
 	if err := p.resize(first + in.Count(len(p.session.universe.Root.AllSubjects())+1)); err != nil {
 		return err
 	}
@@ -285,8 +288,10 @@ func (p *panel) addMatches(time int64, date int) error {
 // has the notices of the dates that an earlier attempt has delivered.
 func (p *panel) beginNotices(q *protocol.Panel, found *notices.Panel) {
 	s := p.session
-	found.Root, found.Request = s.universe.Root, q
-	p.audits, s.audit.memo = panelAudit{Cache: &s.universe, found: found}, new(notices.Memo)
+	found.Root = s.universe.Root
+	found.Request = q
+	p.audits = panelAudit{Cache: &s.universe, found: found}
+	s.audit.memo = new(notices.Memo)
 	s.audit.reads.AddTables(s.universe.reader.Own)
 	s.audit.reads.AddTables(p.program.reads().Tables...)
 	if among := s.compiler.narrowing.among.program; among != nil {

@@ -28,12 +28,16 @@ func (p *panelAudit) NewestDay(slot int) int64 {
 
 // adapt makes the audit of a screen that of a date of a panel, which returns all its matches.
 func (p *panelAudit) adapt(a *notices.Audit, t *timeline, subjectLimit int) {
-	a.Panel, a.Counted, a.Limit, a.Cache = true, true, 0, p
+	a.Panel = true
+	a.Counted = true
+	a.Limit = 0
+	a.Cache = p
 	if len(a.Reaches) == 0 {
 		return
 	}
 	if p.scopes == nil {
-		p.scopes, p.reached = make([]uint8, subjectLimit), [len(p.reached)][]uint32{}
+		p.scopes = make([]uint8, subjectLimit)
+		p.reached = [len(p.reached)][]uint32{}
 	}
 	var used [len(p.reached)]bool
 	for i := range a.Reaches {
@@ -46,11 +50,14 @@ func (p *panelAudit) adapt(a *notices.Audit, t *timeline, subjectLimit int) {
 		a.Reaches = nil
 		return
 	}
-	a.Reached, a.Since, p.scopes = &p.reached, protocol.At(t.dates[0].At), nil
+	a.Reached = &p.reached
+	a.Since = protocol.At(t.dates[0].At)
+	p.scopes = nil
 }
 
 func (p *panelAudit) reach(scope expr.Scope, numbers []uint32) {
-	scopes, bit := p.scopes, uint8(1)<<scope
+	scopes := p.scopes
+	bit := uint8(1) << scope
 	for _, n := range numbers {
 		if scopes[n]&bit == 0 {
 			scopes[n] |= bit

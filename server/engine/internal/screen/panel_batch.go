@@ -45,7 +45,9 @@ func (b *batcher) begin(rt *model.Root, columns []protocol.ScreenValues) {
 	for i := range columns {
 		b.batch.Columns[i] = protocol.PanelValues{Name: columns[i].Name, Type: columns[i].Type}
 	}
-	b.root, b.indexes, b.begun = rt, make([]uint32, len(rt.AllSubjects())), time.Now()
+	b.root = rt
+	b.indexes = make([]uint32, len(rt.AllSubjects()))
+	b.begun = time.Now()
 }
 
 // makeRoom sends the batch if it is due. reached is what its rows complete.
@@ -54,7 +56,8 @@ func (b *batcher) makeRoom(reached Progress) error {
 	if !due || reached.Done == b.batch.Total {
 		return nil
 	}
-	b.delivered.Done, b.delivered.Rows = reached.Done, reached.Rows
+	b.delivered.Done = reached.Done
+	b.delivered.Rows = reached.Rows
 	return b.flush(true)
 }
 
@@ -63,7 +66,8 @@ func (b *batcher) flush(more bool) error {
 		return nil
 	}
 	to := b.batch
-	if to.More, to.Done = more, to.Total; more {
+	to.More, to.Done = more, to.Total
+	if more {
 		to.Done = b.delivered.Done
 	}
 	if err := b.each(); err != nil || !more {
@@ -73,16 +77,20 @@ func (b *batcher) flush(more bool) error {
 	b.clearRows()
 	clear(b.indexes)
 	clear(b.unknown)
-	b.bytes, b.begun = 0, time.Now()
+	b.bytes = 0
+	b.begun = time.Now()
 	return nil
 }
 
 func (b *batcher) clearRows() {
 	to := b.batch
-	to.Subjects, to.Times = to.Subjects[:0], to.Times[:0]
+	to.Subjects = to.Subjects[:0]
+	to.Times = to.Times[:0]
 	for i := range to.Columns {
 		c := &to.Columns[i]
-		c.Numbers, c.Texts, c.Sets = c.Numbers[:0], c.Texts[:0], c.Sets[:0]
+		c.Numbers = c.Numbers[:0]
+		c.Texts = c.Texts[:0]
+		c.Sets = c.Sets[:0]
 	}
 }
 
@@ -107,7 +115,8 @@ func (b *batcher) appendValues(frame []protocol.ScreenValues, rows []match) {
 		switch from.Type {
 		case protocol.ValueText:
 			for _, m := range rows {
-				to.Texts, b.bytes = append(to.Texts, from.Texts[m.row()]), b.bytes+len(from.Texts[m.row()])
+				to.Texts = append(to.Texts, from.Texts[m.row()])
+				b.bytes = b.bytes + len(from.Texts[m.row()])
 			}
 		case protocol.ValueSet:
 			for _, m := range rows {
@@ -137,15 +146,18 @@ func appendRows(dst, values []float64, rows []match) []float64 {
 
 // addSubjects completes the next rows.
 func (b *batcher) addSubjects(rows []match, at int64) {
-	subjects, times := b.batch.Subjects, b.batch.Times
+	subjects := b.batch.Subjects
+	times := b.batch.Times
 	for _, m := range rows {
 		index := &b.indexes[m.ordinal()]
 		if *index == 0 {
 			*index = b.addKey(b.root.Key(b.root.AllSubjects()[m.ordinal()]))
 		}
-		subjects, times = append(subjects, *index-1), append(times, at)
+		subjects = append(subjects, *index-1)
+		times = append(times, at)
 	}
-	b.batch.Subjects, b.batch.Times = subjects, times
+	b.batch.Subjects = subjects
+	b.batch.Times = times
 }
 
 // addUnknown is addSubjects for a key that no subject has.
@@ -153,11 +165,13 @@ func (b *batcher) addUnknown(key string, at int64) {
 	if b.unknown[key] == 0 {
 		put(&b.unknown, key, b.addKey(key))
 	}
-	b.batch.Subjects, b.batch.Times = append(b.batch.Subjects, b.unknown[key]-1), append(b.batch.Times, at)
+	b.batch.Subjects = append(b.batch.Subjects, b.unknown[key]-1)
+	b.batch.Times = append(b.batch.Times, at)
 }
 
 // addKey returns the index of a new key, plus 1.
 func (b *batcher) addKey(key string) uint32 {
-	b.batch.Keys, b.bytes = append(b.batch.Keys, key), b.bytes+len(key)
+	b.batch.Keys = append(b.batch.Keys, key)
+	b.bytes = b.bytes + len(key)
 	return uint32(len(b.batch.Keys))
 }

@@ -58,11 +58,13 @@ func (p *panel) beginJoin(keys []string, times []int64) (*joining, error) {
 		}
 		return nil, err
 	}
-	j, distinct := &joining{panel: p, keys: keys, times: times, asked: make([]match, len(keys))}, map[uint32]bool{}
+	j := &joining{panel: p, keys: keys, times: times, asked: make([]match, len(keys))}
+	distinct := map[uint32]bool{}
 	for i, key := range keys {
 		j.asked[i] = matchOf(unknownSubject, i)
 		if n, ok := s.universe.Root.Find(key); ok {
-			j.asked[i], distinct[n] = matchOf(p.ordinals[n], i), true
+			j.asked[i] = matchOf(p.ordinals[n], i)
+			distinct[n] = true
 		}
 	}
 	sorted := slices.Clone(j.asked)
@@ -73,7 +75,9 @@ func (p *panel) beginJoin(keys []string, times []int64) (*joining, error) {
 	var dates []int64
 	for first, i := 0, 1; i <= len(sorted); i++ {
 		if at := times[sorted[first].row()]; i == len(sorted) || times[sorted[i].row()] != at {
-			dates, j.rows, first = append(dates, at), append(j.rows, sorted[first:i]), i
+			dates = append(dates, at)
+			j.rows = append(j.rows, sorted[first:i])
+			first = i
 		}
 	}
 	for _, c := range p.frame {
@@ -103,10 +107,12 @@ func has(sorted []match, ordinal uint32) bool {
 // narrow reduces the open universe to the subjects of a date's rows, if the others do not matter.
 func (j *joining) narrow(date int) {
 	s := j.panel.session
-	if j.panel.joined = j.rows[date]; !j.panel.separable() {
+	j.panel.joined = j.rows[date]
+	if !j.panel.separable() {
 		return
 	}
-	all, wanted := s.universe.Root.AllSubjects(), j.wanted[:0]
+	all := s.universe.Root.AllSubjects()
+	wanted := j.wanted[:0]
 	if s.universe.members.size() == len(s.universe.Root.VisibleSubjects()) {
 		for _, m := range j.rows[date] {
 			if m.ordinal() != unknownSubject && s.owns(all[m.ordinal()]) && !s.universe.Root.Hidden(all[m.ordinal()]) {
@@ -130,7 +136,8 @@ func (j *joining) keep(date int) {
 		m, ok := find(j.panel.matches, asked.ordinal())
 		for k := 0; ok && k < len(j.values); k++ {
 			c := &j.values[k]
-			if copyValue(c, asked.row(), &j.panel.frame[k], m.row()); c.Type == protocol.ValueSet {
+			copyValue(c, asked.row(), &j.panel.frame[k], m.row())
+			if c.Type == protocol.ValueSet {
 				c.Sets[asked.row()].Texts = slices.Clone(c.Sets[asked.row()].Texts) // the frame reuses it
 			}
 		}

@@ -61,7 +61,8 @@ func (e *expressions) shown() []expr.Constant {
 // scan finds the shape of a screen's expressions. Where it returns an error parse or compile mostly
 // has a better one.
 func (e *expressions) scan(q *protocol.Screen, names screenCatalog, kind programKind) (err error) {
-	e.where, e.sorts = hasCondition(q), e.sorts[:0]
+	e.where = hasCondition(q)
+	e.sorts = e.sorts[:0]
 	e.grouped = kind == ofGroups
 	for i := range q.Sort {
 		order := q.Sort[i].Order
@@ -115,7 +116,9 @@ func scanColumn(s *expr.Shape, c *protocol.ScreenColumn, names screenCatalog) er
 
 // parse parses all expressions of a screen that was scanned.
 func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
-	e.picks, e.shows, e.selected = e.picks[:0], e.shows[:0], e.selected[:0]
+	e.picks = e.picks[:0]
+	e.shows = e.shows[:0]
+	e.selected = e.selected[:0]
 	params, err := e.paramsOf(q)
 	if err != nil {
 		return err
@@ -342,7 +345,8 @@ func (e *expressions) compile(q *protocol.Screen, names screenCatalog) (*screenP
 
 // complete checks the programs of the expressions, and adds what follows from them.
 func (e *expressions) complete(p *screenProgram, names screenCatalog) error {
-	p.bytes, p.formats = p.picks.Bytes()+p.shows.Bytes(), e.resultFormats(names)
+	p.bytes = p.picks.Bytes() + p.shows.Bytes()
+	p.formats = e.resultFormats(names)
 	for i := range e.sorts {
 		typ := p.typeOfKey(e, i)
 		if typ == expr.Condition {

@@ -32,7 +32,8 @@ func (s *Session) holdRows(rows *Rows, from *Share, reads *model.Reads) bool {
 	}
 	for _, f := range list {
 		key := u.across.column(f).key
-		all, kept := from.formulas[key], s.universe.Share.formulas[key]
+		all := from.formulas[key]
+		kept := s.universe.Share.formulas[key]
 		for _, n := range rows.Subjects {
 			if kept == nil {
 				kept = make([][]float64, len(all))
@@ -68,7 +69,8 @@ func decodeMoment(rt *model.Root, slot int, moment string) (model.Evaluation, er
 		Filter: series.Filter{HasKnown: in.Bool(), Known: in.Int64(), Ranked: in.Bool(), NoTypes: in.Bool()}}
 	for in.More() {
 		typ, ok := rt.FindType(in.String()) // all shards know all report types
-		if e.Filter.Types = append(e.Filter.Types, typ); !ok {
+		e.Filter.Types = append(e.Filter.Types, typ)
+		if !ok {
 			in.Fail()
 		}
 	}

@@ -38,15 +38,21 @@ func (s *screenPage) offer(top *protocol.TopPer, group *expr.GroupKey, r *protoc
 // fillMerged fills in the coordinator's result from a merged page, its own columns, and the encoded
 // ones of the other parts.
 func (s *screenPage) fillMerged(page *partial.Page, own []protocol.ScreenValues, parts [][]byte, r *protocol.ScreenResult) error {
-	if r.Universe, r.Total, r.Kept = page.Universe, page.Total, page.Total; page.PerGroup.Limit > 0 {
+	r.Universe = page.Universe
+	r.Total = page.Total
+	r.Kept = page.Total
+	if page.PerGroup.Limit > 0 {
 		r.Kept = page.Kept
 	}
-	r.Rows, r.Columns = buffers.Sized(r.Rows, len(page.Rows)), buffers.Sized(r.Columns, len(own))
+	r.Rows = buffers.Sized(r.Rows, len(page.Rows))
+	r.Columns = buffers.Sized(r.Columns, len(own))
 	for i := range own {
-		r.Columns[i].Name, r.Columns[i].Type = own[i].Name, own[i].Type
+		r.Columns[i].Name = own[i].Name
+		r.Columns[i].Type = own[i].Type
 		sizeColumn(&r.Columns[i], len(page.Rows))
 	}
-	readers, read := make([]partial.Reader, len(parts)), make([]int, len(parts))
+	readers := make([]partial.Reader, len(parts))
+	read := make([]int, len(parts))
 	for i, part := range parts {
 		readers[i] = *partial.NewReader(part)
 	}

@@ -9,10 +9,15 @@ import (
 // encodeSample returns a shard's arguments of a function of the universe. Groups by a key are
 // numbered differently on each node, so their names precede the subjects.
 func (gl *groupLookup) encodeSample(s *expr.Sample) []byte {
-	by, values, seconds, groups := s.By, s.Values, s.Seconds, s.Groups
-	members, count := 0, int32(0)
+	by := s.By
+	values := s.Values
+	seconds := s.Seconds
+	groups := s.Groups
+	members := 0
+	count := int32(0)
 	for _, g := range groups {
-		members, count = members+int(flag(g >= 0)), max(count, g+1)
+		members = members + int(flag(g >= 0))
+		count = max(count, g+1)
 	}
 	const perMember = 18
 	w := make(partial.Writer, 0, perMember*members)
@@ -28,7 +33,8 @@ func (gl *groupLookup) encodeSample(s *expr.Sample) []byte {
 			continue
 		}
 		w.Int(int(g))
-		if w.Float(values[i]); seconds != nil {
+		w.Float(values[i])
+		if seconds != nil {
 			w.Float(seconds[i])
 		}
 	}
@@ -40,7 +46,8 @@ func (gl *groupLookup) encodeSample(s *expr.Sample) []byte {
 func computeSample(parts [][]byte, groupLimit int, m *expr.Machine, joined expr.Sample) ([][]byte, error) {
 	var values, seconds []float64
 	var groups []int32
-	numbers, ends := newGroupNumbers(), make([]int, len(parts))
+	numbers := newGroupNumbers()
+	ends := make([]int, len(parts))
 	for i, part := range parts {
 		r := partial.NewReader(part)
 		var renumbered []int32
@@ -54,7 +61,8 @@ func computeSample(parts [][]byte, groupLimit int, m *expr.Machine, joined expr.
 			} else {
 				groups = append(groups, renumbered[r.Count(len(renumbered))])
 			}
-			if values = append(values, r.Float()); pairs {
+			values = append(values, r.Float())
+			if pairs {
 				seconds = append(seconds, r.Float())
 			}
 		}
@@ -66,15 +74,19 @@ func computeSample(parts [][]byte, groupLimit int, m *expr.Machine, joined expr.
 		}
 		ends[i] = len(values)
 	}
-	joined.Values, joined.Seconds, joined.Groups = values, seconds, groups
+	joined.Values = values
+	joined.Seconds = seconds
+	joined.Groups = groups
 	m.Compute(&joined)
-	all, from := make(partial.Writer, 0, valueBytes*len(values)), 0
+	all := make(partial.Writer, 0, valueBytes*len(values))
+	from := 0
 	for _, v := range values {
 		all.Float(v)
 	}
 	results := make([][]byte, len(parts))
 	for i, end := range ends {
-		results[i], from = all[valueBytes*from:valueBytes*end], end
+		results[i] = all[valueBytes*from : valueBytes*end]
+		from = end
 	}
 	return results, nil
 }
@@ -83,7 +95,8 @@ func computeSample(parts [][]byte, groupLimit int, m *expr.Machine, joined expr.
 func acceptResults(s *expr.Sample, results []byte) error {
 	r := partial.NewReader(results)
 	for i, g := range s.Groups {
-		if s.Values[i] = protocol.Missing; g >= 0 {
+		s.Values[i] = protocol.Missing
+		if g >= 0 {
 			s.Values[i] = r.Float()
 		}
 	}

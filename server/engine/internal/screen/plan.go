@@ -68,9 +68,12 @@ func (p Plan) narrow(program *screenProgram) error {
 // options applies fresh and among.
 func (p Plan) options() error {
 	s := p.Session
-	fresh, among := &s.compiler.narrowing.fresh, &s.compiler.narrowing.among
+	fresh := &s.compiler.narrowing.fresh
+	among := &s.compiler.narrowing.among
 	s.missing.reset()
-	if s.universe.scope.fresh, s.universe.scope.among = nil, nil; s.universe.Share != nil {
+	s.universe.scope.fresh = nil
+	s.universe.scope.among = nil
+	if s.universe.Share != nil {
 		clear(s.universe.Share.formulas) // those of the previous date
 	}
 	if fresh.program != nil {
@@ -78,7 +81,8 @@ func (p Plan) options() error {
 		if err := p.option(fresh); err != nil {
 			return err
 		}
-		s.universe.scope.fresh, s.universe.scope.age = fresh, s.compiler.narrowing.age
+		s.universe.scope.fresh = fresh
+		s.universe.scope.age = s.compiler.narrowing.age
 	}
 	if among.program == nil {
 		return nil

@@ -17,7 +17,9 @@ func (p Plan) HoldRows() { p.Session.audit.memo = new(notices.Memo) }
 // cutNotice finds out whether the keys of subjects decide which candidates become holdings. It
 // ranks the candidates with each limit raised by one, and must precede the ranking of the page.
 func (p Plan) cutNotice(q *protocol.Screen, group *expr.GroupKey) (_ protocol.Notice, err error) {
-	s, cut, top := &p.Session.page, p.Session.page.cut, q.TopPer
+	s := &p.Session.page
+	cut := p.Session.page.cut
+	top := q.TopPer
 	if p.Session.audit.memo == nil || !q.Notices || p.Shards == nil && group == nil && cut.Offset == 0 && s.contenders() <= cut.Limit {
 		return protocol.Notice{}, nil
 	}
@@ -26,7 +28,8 @@ func (p Plan) cutNotice(q *protocol.Screen, group *expr.GroupKey) (_ protocol.No
 	s.cut = rank.Page{Limit: min(cut.Offset, len(p.Session.universe.Root.AllSubjects())) + cut.Limit + 1}
 	if group != nil {
 		asked.PerGroup = top.Limit
-		s.cut.Limit, top.Limit = math.MaxInt32, min(top.Limit, len(p.Session.universe.Root.AllSubjects()))+1
+		s.cut.Limit = math.MaxInt32
+		top.Limit = min(top.Limit, len(p.Session.universe.Root.AllSubjects())) + 1
 	}
 	page := s.offer(&top, group, new(protocol.ScreenResult))
 	if p.Shards == nil {

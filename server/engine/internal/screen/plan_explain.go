@@ -44,14 +44,19 @@ func (p Plan) explain(q *protocol.Explain, e *explaining) error {
 	if err != nil {
 		return err
 	}
-	if e.number, e.Subject, e.Member = number, s.page.rowOf(number), slices.Contains(s.universe.members.numbers(), number); group != nil {
+	e.number = number
+	e.Subject = s.page.rowOf(number)
+	e.Member = slices.Contains(s.universe.members.numbers(), number)
+	if group != nil {
 		e.Subject.Group = groupName(group, s.universe.reader.Subject(number))
 	}
 	if err := p.narrow(program); err != nil {
 		return err
 	}
 	reached := func(o *option) bool { return o.program != nil && slices.Contains(o.seenNumbers(), number) }
-	kept, among, fresh := slices.Contains(s.universe.members.numbers(), number), reached(&s.compiler.narrowing.among), reached(&s.compiler.narrowing.fresh)
+	kept := slices.Contains(s.universe.members.numbers(), number)
+	among := reached(&s.compiler.narrowing.among)
+	fresh := reached(&s.compiler.narrowing.fresh)
 	switch err := p.share("standing", func(f *partial.Fold) { f.Any(&e.Member, &kept, &among, &fresh) }); {
 	case err != nil:
 		return err
@@ -67,7 +72,11 @@ func (p Plan) explain(q *protocol.Explain, e *explaining) error {
 
 // explainOption explains the condition of the option that has removed the subject.
 func (p Plan) explainOption(q protocol.Explain, condition, by string, e *explaining) error {
-	if q.Where, q.Filters, q.Sort, q.Among = condition, nil, nil, ""; by == protocol.ExcludedByFresh {
+	q.Where = condition
+	q.Filters = nil
+	q.Sort = nil
+	q.Among = ""
+	if by == protocol.ExcludedByFresh {
 		q.Fresh = ""
 	}
 	if err := p.explain(&q, e); err != nil {
@@ -92,7 +101,9 @@ func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explainin
 	if err := s.compiler.parse(q, names); err != nil {
 		return err
 	}
-	items, members, listed := slices.Concat(s.compiler.picks[:s.compiler.firstKey()+len(s.compiler.sorts)], s.compiler.shows), s.universe.members.numbers(), 0
+	items := slices.Concat(s.compiler.picks[:s.compiler.firstKey()+len(s.compiler.sorts)], s.compiler.shows)
+	members := s.universe.members.numbers()
+	listed := 0
 	for range maxExplainRuns {
 		room := listed + protocol.MaxParts
 		program, parts, err := expr.Explain(names, items, room, e.listed)

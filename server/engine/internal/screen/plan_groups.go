@@ -30,7 +30,8 @@ func (p Plan) Groups(q *protocol.Groups, r *protocol.GroupList) error {
 	if len(q.Dates)*len(q.Columns) > maxDateColumns {
 		return validate.BadRequest("columns: found %d at each of %d dates, expected at most %d in total", len(q.Columns), len(q.Dates), maxDateColumns)
 	}
-	dates, rows := s.beginDates(&dated), 0
+	dates := s.beginDates(&dated)
+	rows := 0
 	for i, date := range q.Dates {
 		dates.moveTo(i)
 		var one protocol.GroupList
@@ -82,8 +83,10 @@ func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (er
 	if err := s.universe.budget.checkCost(s.compiler.cost(program), of.total, dates, func() int { return of.total }); err != nil {
 		return err
 	}
-	if err = p.groupColumns(m.shows, program.shows, q, of, r); err == nil && q.Notices {
-		s.audit.grouping, s.audit.by = by.usages, by.items
+	err = p.groupColumns(m.shows, program.shows, q, of, r)
+	if err == nil && q.Notices {
+		s.audit.grouping = by.usages
+		s.audit.by = by.items
 		s.audit.reads.AddTables(by.reads.Tables...)
 		r.Notices, err = p.screenNotices(&q.Screen, program, nil, r.Groups)
 	}

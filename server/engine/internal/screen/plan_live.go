@@ -43,7 +43,9 @@ func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal, r 
 	if err := p.columns(q, program.shows, m.shows, r); err != nil {
 		return nil, err
 	}
-	live.valid, live.draft, live.shared = s.universe.reader.Failure() == nil, s.universe.Root.Draft(), shared
+	live.valid = s.universe.reader.Failure() == nil
+	live.draft = s.universe.Root.Draft()
+	live.shared = shared
 	if len(r.Rows) == len(live.reused) {
 		return nil, nil
 	}
@@ -123,7 +125,8 @@ func (p Plan) updateLeaders(program *screenProgram, m *screenMachines, r *protoc
 		return false, err
 	}
 	tested := r.Total
-	r.Universe, r.Total = live.universe.count(), live.matches.count()
+	r.Universe = live.universe.count()
+	r.Total = live.matches.count()
 	if tested < r.Total { // Some matches were not tested.
 		last, ok := live.lastUnchanged(w.changed)
 		if !ok {
@@ -145,7 +148,8 @@ func (p Plan) updateLeaders(program *screenProgram, m *screenMachines, r *protoc
 func (p Plan) findLeaders(program *screenProgram, m *screenMachines, r *protocol.ScreenResult) error {
 	s := p.Session
 	live := s.live.page
-	live.universe, live.matches = live.universe.cleared(s.universe.Root), live.matches.cleared(s.universe.Root)
+	live.universe = live.universe.cleared(s.universe.Root)
+	live.matches = live.matches.cleared(s.universe.Root)
 	live.reads = model.Reads{}
 	live.reads.AddTables(s.universe.reader.Own)
 	live.reads.Add(program.reads())
@@ -160,7 +164,9 @@ func (p Plan) findLeaders(program *screenProgram, m *screenMachines, r *protocol
 // rankLeaders counts the current members, and leaves the first of their matches in onPage.
 func (p Plan) rankLeaders(program *screenProgram, m *screenMachines, r *protocol.ScreenResult) error {
 	s := p.Session
-	r.Applied, r.Universe, r.Total = s.universe.Root.Applied(), 0, 0
+	r.Applied = s.universe.Root.Applied()
+	r.Universe = 0
+	r.Total = 0
 	if err := p.narrow(program); err != nil {
 		return err
 	}

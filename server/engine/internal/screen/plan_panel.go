@@ -23,7 +23,8 @@ func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.Panel
 	}
 	delivered.notices = cmp.Or(delivered.notices, new(notices.Panel))
 	r.out = batcher{batch: batch, each: each, delivered: delivered, skip: delivered.Rows, silent: !p.Shards.Leads()}
-	if err = r.prepare(); err == nil && q.Notices {
+	err = r.prepare()
+	if err == nil && q.Notices {
 		r.beginNotices(q, delivered.notices)
 		err = p.shareNewestDays(&r.audits)
 	}
@@ -118,7 +119,8 @@ func (p Plan) join(r *panel, q *protocol.Panel) error {
 		end := min(first+r.joinLength(), len(q.RowTimes))
 		j, err := r.beginJoin(q.RowSubjects[first:end], q.RowTimes[first:end])
 		for i := 0; err == nil && i < len(j.rows); i++ {
-			if err = r.openDate(i); err == nil {
+			err = r.openDate(i)
+			if err == nil {
 				j.narrow(i)
 				err = p.panelDate(r)
 			}

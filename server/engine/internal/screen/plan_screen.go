@@ -122,7 +122,8 @@ func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult
 // Execute runs a prepared screen with a change. If the change has dates, it calls backtest.
 func (p Plan) Execute(prepared *Prepared, c *protocol.ScreenChange, done *int, r *protocol.ScreenResult, each func() error) error {
 	s := p.Session
-	s.compiler.executed.Prepared, s.compiler.executed.change = prepared, c
+	s.compiler.executed.Prepared = prepared
+	s.compiler.executed.change = c
 	if c.Whose > protocol.UniverseOfToday {
 		return validate.BadRequest("universe_at: found %d, expected 0 to %d", c.Whose, protocol.UniverseOfToday)
 	}
@@ -169,7 +170,8 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines,
 	}
 	if err == nil && q.Notices {
 		r.Notices, err = p.screenNotices(q, program, s.page.numbers, r.Kept)
-		r.Unknown, r.Formats = s.missing[notices.Where].missing, slices.Clone(program.formats)
+		r.Unknown = s.missing[notices.Where].missing
+		r.Formats = slices.Clone(program.formats)
 	}
 	if cut.Count > 0 {
 		r.Notices = append(r.Notices, cut)

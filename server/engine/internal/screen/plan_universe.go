@@ -128,7 +128,8 @@ func (p Plan) formula(u *universe, f *model.Formula) error {
 		}
 		values := noValues(own.Root)
 		err := own.finishFormula(m, func(i int, v float64) { values[own.block.Number(i)] = v })
-		if err = cmp.Or(err, own.reader.Failure()); err == nil {
+		err = cmp.Or(err, own.reader.Failure())
+		if err == nil {
 			u.across.holdComputed(u.Share, f, values)
 		}
 		return err
@@ -150,10 +151,12 @@ func (p Plan) Formulas(e *model.Evaluation, reads *model.Reads) error {
 // each moment it keeps only what this shard's rows need.
 func (p Plan) FormulasOfRows(slot int, shares model.ShareBasis, own []Rows, reads *model.Reads) error {
 	s := p.Session
-	lacking, subjects := map[string]int{}, map[string][]uint32{}
+	lacking := map[string]int{}
+	subjects := map[string][]uint32{}
 	for i := range own {
 		key := encodeMoment(s.universe.Root, &own[i].Evaluation)
-		if subjects[key] = append(subjects[key], own[i].Subjects...); !s.holdRows(&own[i], new(Share), reads) {
+		subjects[key] = append(subjects[key], own[i].Subjects...)
+		if !s.holdRows(&own[i], new(Share), reads) {
 			lacking[key] = 1
 		}
 	}

@@ -53,7 +53,8 @@ func replaceConstants(c *protocol.ScreenChange, first, rest []expr.Constant) err
 			texts++
 		default:
 			if numbers < len(c.Numbers) && !protocol.IsMissing(c.Numbers[numbers]) {
-				if one.Number = c.Numbers[numbers]; !protocol.Storable(one.Number) {
+				one.Number = c.Numbers[numbers]
+				if !protocol.Storable(one.Number) {
 					return validate.BadRequest("numbers: number %d is %v, expected a finite value", numbers+1, one.Number)
 				}
 			}

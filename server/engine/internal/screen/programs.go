@@ -126,7 +126,8 @@ func (s *screenPrograms) keep(shape string, p *screenProgram) {
 		for other := range s.byShape {
 			s.drop(other)
 		}
-		s.catalog, s.byShape = p.catalog, map[string]*screenProgram{}
+		s.catalog = p.catalog
+		s.byShape = map[string]*screenProgram{}
 	}
 	s.drop(shape)
 	p.keptBytes = p.bytes + len(shape) + keptProgramBytes

@@ -27,9 +27,11 @@ func (b *budget) checkQuick(p *screenProgram) error {
 	if b.view.Share != nil && (p.reads().HasOthers() || len(p.reads().Ends) > 0) {
 		return ErrExpensive // series or ends of tables must come from other shards
 	}
-	slow, texts := p.picks.Slow(), p.picks.Texts()
+	slow := p.picks.Slow()
+	texts := p.picks.Texts()
 	if p.shows.AcrossUniverse() {
-		slow, texts = slow+p.shows.Slow(), texts+p.shows.Texts()
+		slow = slow + p.shows.Slow()
+		texts = texts + p.shows.Texts()
 	}
 	if !b.members.chunked || texts > maxQuickTexts {
 		slow += texts
@@ -45,7 +47,8 @@ func (b *budget) Spend(values int) bool {
 	if !b.view.Quick {
 		return true
 	}
-	if b.spare -= values; b.spare < 0 {
+	b.spare -= values
+	if b.spare < 0 {
 		b.reader.Fail(ErrExpensive)
 		return false
 	}
@@ -54,7 +57,8 @@ func (b *budget) Spend(values int) bool {
 
 // spendTexts notes that texts of a chunk were handled one by one.
 func (b *budget) spendTexts(n int) {
-	if b.texts += n; b.view.Quick && b.texts > maxQuickSlow {
+	b.texts += n
+	if b.view.Quick && b.texts > maxQuickSlow {
 		b.reader.Fail(ErrExpensive)
 	}
 }

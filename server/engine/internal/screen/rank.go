@@ -50,11 +50,15 @@ const maxBest = 1024
 // begin begins to gather candidates for an order, whose keys are items of the program from first
 // on. Only the first need of them are shown; 0 = all may be.
 func (c *candidates) begin(p *expr.Program, first int, directions []rank.Direction, need int) {
-	c.list, c.keys, c.texts, c.sorted = c.list[:0], c.keys[:0], c.texts[:0], c.sorted[:0]
+	c.list = c.list[:0]
+	c.keys = c.keys[:0]
+	c.texts = c.texts[:0]
+	c.sorted = c.sorted[:0]
 	for i, d := range directions {
 		c.sorted = append(c.sorted, candidateKey{first + i, p.Type(first + i), d})
 	}
-	if c.need, c.best = need, c.best[:0]; need > maxBest || len(c.sorted) == 0 || c.sorted[0].typ == expr.Text {
+	c.need, c.best = need, c.best[:0]
+	if need > maxBest || len(c.sorted) == 0 || c.sorted[0].typ == expr.Text {
 		c.need = 0
 	}
 }
@@ -142,7 +146,8 @@ func (c *candidates) contenders() (n int) {
 // addKeys adds the sort keys of candidates, key after key: those of one key lie len(c.sorted)
 // apart.
 func (c *candidates) addKeys(added []candidate, r *expr.Results) {
-	step, from := len(c.sorted), len(c.keys)
+	step := len(c.sorted)
+	from := len(c.keys)
 	if step == 0 || len(added) == 0 {
 		return
 	}
@@ -156,7 +161,8 @@ func (c *candidates) addKeys(added []candidate, r *expr.Results) {
 			}
 			continue
 		}
-		numbers, keys := r.Numbers(key.item), c.keys[from+k:]
+		numbers := r.Numbers(key.item)
+		keys := c.keys[from+k:]
 		for i := range added {
 			keys[i*step] = key.direction.OfValue(numbers[added[i].place%expr.BlockSize])
 		}
@@ -171,7 +177,8 @@ func (c *candidates) rankTexts() {
 		}
 		items, texts := c.items[:0], c.itemTexts[:0]
 		for i := range c.list {
-			items, texts = append(items, rank.Item{Place: uint32(i)}), append(texts, c.texts[i*len(c.sorted)+k])
+			items = append(items, rank.Item{Place: uint32(i)})
+			texts = append(texts, c.texts[i*len(c.sorted)+k])
 		}
 		key.direction.Texts(items, texts)
 		for i := range items {
@@ -184,7 +191,8 @@ func (c *candidates) rankTexts() {
 
 // first returns the first n candidates in the order of the screen, by their places in the list.
 func (c *candidates) first(n int, rt *model.Root) []int32 {
-	step, last := len(c.sorted), uint64(rank.Last)
+	step := len(c.sorted)
+	last := uint64(rank.Last)
 	if c.need > 0 && len(c.best) == c.need {
 		last = c.best[0] // what is behind it was ahead when it came
 	}
@@ -198,7 +206,8 @@ func (c *candidates) first(n int, rt *model.Root) []int32 {
 		return c.firstByOneKey(n, rt)
 	}
 	return rank.First(c.order, n, func(a, b int32) int {
-		x, y := c.keys[int(a)*step:][:step], c.keys[int(b)*step:][:step]
+		x := c.keys[int(a)*step:][:step]
+		y := c.keys[int(b)*step:][:step]
 		for i := range x {
 			if x[i] != y[i] {
 				return cmp.Compare(x[i], y[i])
@@ -234,7 +243,8 @@ func (c *candidates) firstOfGroups(ordered []int32, limit int) []int32 {
 		if group >= len(c.taken) {
 			c.taken = buffers.Grown(c.taken, group+1-len(c.taken))
 		}
-		if c.taken[group]++; int(c.taken[group]) <= limit {
+		c.taken[group]++
+		if int(c.taken[group]) <= limit {
 			kept = append(kept, at)
 		}
 	}

@@ -34,7 +34,8 @@ func (r rowFilter) keep(b *subjectBlock, rows expr.Bits) (kept expr.Bits) {
 // the universe, that is a screen of the listed members alone. Otherwise the whole universe is
 // evaluated, and the session filters its rows.
 func (s *Session) withoutOnly(q *protocol.Screen) (*protocol.Screen, error) {
-	own, filter := *q, newRowFilter(s.universe.Root, q.Only)
+	own := *q
+	filter := newRowFilter(s.universe.Root, q.Only)
 	own.Only = nil
 	if !s.compiler.Independent(q) {
 		s.filter = filter
@@ -55,6 +56,8 @@ func (s *Session) withoutOnly(q *protocol.Screen) (*protocol.Screen, error) {
 	for i, n := range listed {
 		keys[i] = s.universe.Root.Key(n)
 	}
-	own.Topic, own.Selection, own.Subjects = "", protocol.Selection{}, protocol.Only(keys)
+	own.Topic = ""
+	own.Selection = protocol.Selection{}
+	own.Subjects = protocol.Only(keys)
 	return &own, err
 }

@@ -80,7 +80,10 @@ func (u *universe) openResolved(point pit.Point, c *Condition, numbers []uint32)
 	u.reader.MoveTo(point)
 	u.reader.SelectOwn(c.Filter, c.Dates)
 	u.reader.UseAttributesOf(&c.Subjects)
-	u.budget.spare, u.question, u.members.narrowed, u.members.groups = quickSpare, nil, false, nil
+	u.budget.spare = quickSpare
+	u.question = nil
+	u.members.narrowed = false
+	u.members.groups = nil
 	u.members.dealList(numbers)
 	u.derived.forget()
 }

@@ -23,7 +23,8 @@ func (s *schedule) beginTimeline(dates []pit.Date, subjects int) *timeline {
 	t := &timeline{dates: dates, memory: &sweepMemory{query: s.reader.Query, limit: s.reader.Query.Modest(maxSweepBytes)}}
 	t.root = &sweep{timeline: t, own: s.reader.Own}
 	t.dateBytes = assumedColumns * (subjects/model.ChunkRows + 1) * pageRowBytes
-	s.timeline, s.manyDates = t, len(dates) > 1
+	s.timeline = t
+	s.manyDates = len(dates) > 1
 	s.useSweep(t.root)
 	return t
 }

@@ -143,7 +143,9 @@ func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, t *pit.Table, piece
 	use := sectionUse{at: limitOf(r.At), known: limitOf(r.KnownIn(run.Table)), demands: dst == nil}
 	use.until = limitOf(r.Period.Limit(r.Root.Catalog(), run.Table, r.At))
 	if run.Hindsight {
-		use.at, use.known, use.until = series.Latest, series.Latest, series.Latest
+		use.at = series.Latest
+		use.known = series.Latest
+		use.until = series.Latest
 	}
 	daily := t.Rules().Daily
 	filled := 0
@@ -185,10 +187,13 @@ func (s *section) follow(use sectionUse, days []int32) [][]float64 {
 	p := &s.path
 	first := sort.Search(len(p.days), func(i int) bool { return p.days[i] <= days[0] })
 	if p.sectionUse != use || first > maxPathDays {
-		p.sectionUse, p.days, first = use, p.days[:0], 0
+		p.sectionUse = use
+		p.days = p.days[:0]
+		first = 0
 	}
 	if same := commonDays(p.days[first:], days); same < len(days) {
-		p.days, p.values = append(p.days[:first+same], days[same:]...), p.values[:first+same]
+		p.days = append(p.days[:first+same], days[same:]...)
+		p.values = p.values[:first+same]
 		for _, day := range days[same:] {
 			end := pit.EndOfDay(int64(day))
 			p.values = append(p.values, s.visit(sectionDate{at: min(use.at, end), known: min(use.known, end)}, day, use.demands))
@@ -203,13 +208,16 @@ func (s *section) followPeriods(use sectionUse, t *pit.Table, piece *pit.Piece, 
 	s.steps = t.AppendPeriodSteps(s.steps[:0], piece, days)
 	first := sort.Search(len(p.periods), func(i int) bool { return p.periods[i].Day <= days[0] })
 	if p.sectionUse != use || first > maxPathDays {
-		p.sectionUse, p.periods, first = use, p.periods[:0], 0
+		p.sectionUse = use
+		p.periods = p.periods[:0]
+		first = 0
 	}
 	for i, step := range s.steps {
 		if at := first + i; at == len(p.periods) || p.periods[at] != step {
 			period, end := step.Period(t.Rules().Monthly, use.until)
 			values := s.visit(sectionDate{min(use.at, end, period.Until), use.known, period}, step.Day, use.demands)
-			p.periods, p.values = append(p.periods[:at], step), append(p.values[:at], values)
+			p.periods = append(p.periods[:at], step)
+			p.values = append(p.values[:at], values)
 		}
 	}
 	return p.values[first:]
@@ -258,7 +266,8 @@ func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session
 	s.Start(u.ctx, view)
 	s.universe.reader.MoveTo(pit.Point{Own: u.reader.Own, Shares: u.reader.Shares})
 	if !kind.formulas {
-		s.universe.scope, s.compiler.narrowing.age = u.scope, u.scope.age
+		s.universe.scope = u.scope
+		s.compiler.narrowing.age = u.scope.age
 		s.compiler.narrowing.fresh.adopt(u.scope.fresh)
 		s.compiler.narrowing.among.adopt(u.scope.among)
 	}
@@ -268,7 +277,10 @@ func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session
 	}
 	t := s.universe.dates.beginTimeline(limits, u.members.count())
 	t.sparse = kind.periods // a tile has one limit of report dates for all tables
-	t.memory, t.panel, t.uncached, s.universe.budget.charged = u.dates.sweep.memory, u.dates.sweep.panel, true, u.budget.charged
+	t.memory = u.dates.sweep.memory
+	t.panel = u.dates.sweep.panel
+	t.uncached = true
+	s.universe.budget.charged = u.budget.charged
 	return s
 }
 
@@ -280,20 +292,25 @@ func (s *Service) endSections(session *Session) {
 // adopt makes o run the condition of another option, which may be nil.
 func (o *option) adopt(from *option) {
 	if from != nil {
-		o.program, o.grouped, o.shape.Constants = from.program, false, append(o.shape.Constants[:0], from.shape.Constants...)
+		o.program = from.program
+		o.grouped = false
+		o.shape.Constants = append(o.shape.Constants[:0], from.shape.Constants...)
 	}
 }
 
 // openScope opens the universe of its scope at a date, with the report types of a filter.
 func (u *universe) openScope(date sectionDate, types series.Filter) error {
-	if types.HasKnown, types.Known = date.known != series.Latest, 0; types.HasKnown {
+	types.HasKnown = date.known != series.Latest
+	types.Known = 0
+	if types.HasKnown {
 		types.Known = date.known
 	}
 	u.openAt(&model.Evaluation{Slot: u.reader.Own, At: protocol.At(date.at), Filter: types, Period: date.period, Shares: u.reader.Shares})
 	if u.reader.Err() != nil {
 		return u.reader.Err()
 	}
-	members, topic := u.scope.ranked, u.scope.topic
+	members := u.scope.ranked
+	topic := u.scope.topic
 	if u.scope.question != nil {
 		q := *u.scope.question
 		q.At, topic = u.reader.At, q.Topic
@@ -304,7 +321,8 @@ func (u *universe) openScope(date sectionDate, types series.Filter) error {
 		members = u.reader.TopicMembers(topic)
 	}
 	u.members.dealOwned(members, topic)
-	u.members.foreign, u.clock = len(members)-u.members.count(), nil
+	u.members.foreign = len(members) - u.members.count()
+	u.clock = nil
 	u.keepFresh()
 	return u.reader.Err()
 }
@@ -312,7 +330,8 @@ func (u *universe) openScope(date sectionDate, types series.Filter) error {
 // keepAligned removes the members whose current report in a table is not of the period of a
 // cross-section, or else of its day.
 func (s *subjectBlock) keepAligned(d *pit.Table) {
-	days, day := s.headsOf(d, expr.ReportDate, s.days()), float64(s.universe.reader.Day)
+	days := s.headsOf(d, expr.ReportDate, s.days())
+	day := float64(s.universe.reader.Day)
 	if period := s.universe.reader.Period; period.Given {
 		s.Keep(new(expr.AtLeast(days, float64(period.First))))
 		return

@@ -47,7 +47,8 @@ func (e *expressions) selectColumns(q *protocol.Screen) error {
 		if slices.Contains(e.selected, i) {
 			return publicError("select: %.80q appears twice", name)
 		}
-		e.selected, results = append(e.selected, i), append(results, expr.Item{Tree: column.Tree(), Future: true})
+		e.selected = append(e.selected, i)
+		results = append(results, expr.Item{Tree: column.Tree(), Future: true})
 	}
 	for i := range e.shows {
 		e.shows[i].Named = true

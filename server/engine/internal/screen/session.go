@@ -74,7 +74,9 @@ func (s *Session) End() {
 	s.audit.end()
 	s.missing.reset()
 	clear(s.diagnosed[:])
-	s.matchKeys, s.filter, s.live.page = nil, nil, nil
+	s.matchKeys = nil
+	s.filter = nil
+	s.live.page = nil
 	if cap(s.page.list) > maxScreened {
 		s.reset(s.universe.service)
 	}

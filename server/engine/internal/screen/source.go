@@ -156,7 +156,8 @@ func (s *subjectBlock) adjustedNumbers(at expr.Place, column int, dst []float64)
 		return s.Block.Numbers(at, column, dst)
 	}
 	u := s.universe
-	d, id := u.reader.Table(at.Table), derivedID{id: adjustedID, column: column}
+	d := u.reader.Table(at.Table)
+	id := derivedID{id: adjustedID, column: column}
 	inputs := expr.Inputs{Tables: []int{at.Table}, Newest: []int{at.Table}, Columns: []expr.Column{{Table: at.Table, Column: column}}}
 	values, from := s.derived(d, id, &inputs, dst)
 	if from != nil {

@@ -128,7 +128,10 @@ func (s *sweep) endTile() {
 		inner.endTile()
 	}
 	s.memory.tiles -= s.bytes
-	s.columns, s.rows, s.numbered, s.bytes = nil, nil, false, 0
+	s.columns = nil
+	s.rows = nil
+	s.numbered = false
+	s.bytes = 0
 }
 
 func (s *sweep) release(service *Service) {
@@ -146,7 +149,8 @@ func (s *sweep) release(service *Service) {
 
 // take counts memory of the tile.
 func (s *sweep) take(r *pit.Reader, bytes int) {
-	s.bytes, s.memory.tiles = s.bytes+bytes, s.memory.tiles+bytes
+	s.bytes = s.bytes + bytes
+	s.memory.tiles = s.memory.tiles + bytes
 	r.Fail(s.memory.hold())
 }
 
@@ -161,7 +165,8 @@ func (u *universe) sweeping() bool {
 func (s *subjectBlock) seen() expr.Block {
 	b := expr.Block{Source: s, Len: s.Len, Members: s.Members}
 	if s.universe.sweeping() {
-		b.Sweep, b.Uncached = s, !s.universe.dates.caches()
+		b.Sweep = s
+		b.Uncached = !s.universe.dates.caches()
 	}
 	return b
 }
@@ -208,7 +213,8 @@ func (s *subjectBlock) sweptColumn(key sweptKey, inputs *expr.Inputs) *sweptColu
 	}
 	w.numbered = true
 	if inputs == nil {
-		if inputs = (&expr.Inputs{Tables: []int{key.slot}, Slides: true}); key.column >= 0 {
+		inputs = (&expr.Inputs{Tables: []int{key.slot}, Slides: true})
+		if key.column >= 0 {
 			inputs.Columns = []expr.Column{{Table: key.slot, Column: key.column}}
 		}
 	}
@@ -226,7 +232,8 @@ func (s *subjectBlock) sweptColumn(key sweptKey, inputs *expr.Inputs) *sweptColu
 }
 
 func (s *sweep) rowOf(number uint32) uint32 {
-	if s.numbered = true; s.rows == nil {
+	s.numbered = true
+	if s.rows == nil {
 		return number
 	}
 	row, ok := s.rows[number]
@@ -244,7 +251,8 @@ func (s *sweep) chunkOf(r *pit.Reader, c *sweptColumn, row uint32) *sweptChunk {
 		return c.chunks[k]
 	}
 	c.chunks = buffers.Grown(c.chunks, max(k+1-len(c.chunks), 0))
-	if c.chunks[k] = new(sweptChunk); c.walkOnly {
+	c.chunks[k] = new(sweptChunk)
+	if c.walkOnly {
 		return c.chunks[k]
 	}
 	s.dateBytes += pageRowBytes
@@ -259,7 +267,8 @@ func (s *sweep) chunkOf(r *pit.Reader, c *sweptColumn, row uint32) *sweptChunk {
 
 // fill gives all members their values at the current date, and reports whether there was room.
 func (s *subjectBlock) fill(c *sweptColumn) bool {
-	r, w := &s.universe.reader, s.universe.dates.sweep
+	r := &s.universe.reader
+	w := s.universe.dates.sweep
 	var whole, sliding, rest expr.Bits
 	if s.Chunk >= 0 && w.rows == nil && s.Members != rest {
 		whole = w.chunkOf(r, c, s.Number(0)).whole
@@ -291,7 +300,8 @@ func (s *subjectBlock) fill(c *sweptColumn) bool {
 // hold computes a function for some members at the current date, and repeats each value while it is
 // valid.
 func (s *subjectBlock) hold(c *sweptColumn, members expr.Bits) {
-	r, w := &s.universe.reader, s.universe.dates.sweep
+	r := &s.universe.reader
+	w := s.universe.dates.sweep
 	if w.held == nil {
 		w.held = &subjectBlock{deriving: true}
 	}
@@ -302,7 +312,8 @@ func (s *subjectBlock) hold(c *sweptColumn, members expr.Bits) {
 		if !members.Has(i) {
 			continue
 		}
-		row, end := w.rowOf(s.Number(i)), now+1
+		row := w.rowOf(s.Number(i))
+		end := now + 1
 		if c.holds {
 			changes := w.splitDates(r, c, s.Number(i))
 			for _, slot := range c.inputs.Tables {

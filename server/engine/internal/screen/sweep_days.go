@@ -14,7 +14,8 @@ type sweptDays struct{ universe *universe }
 // AppendOlder implements notices.Sweep.
 func (s sweptDays) AppendOlder(dst []notices.ReportDay, d *pit.Table, numbers []uint32, day int64) []notices.ReportDay {
 	u, b := s.universe, &s.universe.block
-	u.members.chunked, u.members.paged = true, false // the page has been dealt as a list since
+	u.members.chunked = true
+	u.members.paged = false // the page has been dealt as a list since
 	for len(numbers) > 0 && u.reader.Err() == nil {
 		chunk, n := numbers[0]>>model.ChunkBits, 0
 		b.begin(u, int(chunk), nil)

@@ -76,11 +76,14 @@ func (s *subjectBlock) peersOf(c *sweptColumn) (columns []*sweptColumn) {
 // slide computes a column and its peers for some members, from the current date to the end of the
 // tile.
 func (s *subjectBlock) slide(c *sweptColumn, members expr.Bits) {
-	r, w := &s.universe.reader, s.universe.dates.sweep
-	k, columns := w.sliderOf(r, c), s.peersOf(c)
+	r := &s.universe.reader
+	w := s.universe.dates.sweep
+	k := w.sliderOf(r, c)
+	columns := s.peersOf(c)
 	k.numbers = s.AppendNumbers(k.numbers[:0], members)
 	for numbers := k.numbers; len(numbers) > 0 && r.Err() == nil; {
-		n, band := 1, w.rowOf(numbers[0])/bandRows
+		n := 1
+		band := w.rowOf(numbers[0]) / bandRows
 		for n < len(numbers) && w.rowOf(numbers[n])/bandRows == band {
 			n++
 		}
@@ -96,19 +99,23 @@ func (s *subjectBlock) slide(c *sweptColumn, members expr.Bits) {
 
 // slideBand computes a column for those subjects of a band that lack it, if there is room.
 func (s *sweep) slideBand(r *pit.Reader, c *sweptColumn, numbers []uint32, shares bool) {
-	k, chunk, now := s.sliderOf(r, c), s.chunkOf(r, c, s.rowOf(numbers[0])), s.now-s.first
+	k := s.sliderOf(r, c)
+	chunk := s.chunkOf(r, c, s.rowOf(numbers[0]))
+	now := s.now - s.first
 	if chunk.pages == nil && !c.walkOnly {
 		return
 	}
 	rows := make([]uint32, 0, bandRows)
 	for _, number := range numbers {
-		row, t := s.rowOf(number)&model.ChunkMask, s.located(r, c.slot, number)
+		row := s.rowOf(number) & model.ChunkMask
+		t := s.located(r, c.slot, number)
 		if int(chunk.until[row]) > now || !c.slidesOn(t) {
 			continue
 		}
 		breaks := s.breaksOf(r, c, t, number)
 		for first := now; first < s.tile.Len() && r.Err() == nil; {
-			end, to := s.next(&breaks, first), &k.lanes[row%bandRows]
+			end := s.next(&breaks, first)
+			to := &k.lanes[row%bandRows]
 			values := k.compute(c, k.reports.Segment(&s.tile, t, first, end), to.sharedUntil(end, shares))
 			r.Fail(k.reports.Err())
 			if !c.walkOnly {
@@ -193,7 +200,13 @@ func (s *sweptChunk) store(rows []uint32, from *[bandRows]lane, first, end int) 
 	row := rows[0] & model.ChunkMask &^ (bandRows - 1)
 	for i := range from[0].results[:end-first] {
 		to := (*[bandRows]float64)(s.at(end - 1 - i)[row:])
-		to[0], to[1], to[2], to[3] = from[0].results[i], from[1].results[i], from[2].results[i], from[3].results[i]
-		to[4], to[5], to[6], to[7] = from[4].results[i], from[5].results[i], from[6].results[i], from[7].results[i]
+		to[0] = from[0].results[i]
+		to[1] = from[1].results[i]
+		to[2] = from[2].results[i]
+		to[3] = from[3].results[i]
+		to[4] = from[4].results[i]
+		to[5] = from[5].results[i]
+		to[6] = from[6].results[i]
+		to[7] = from[7].results[i]
 	}
 }

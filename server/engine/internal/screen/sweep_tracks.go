@@ -27,7 +27,8 @@ func (t *timeline) next(dates *expr.Bits, after int) int {
 
 // trackOf returns the track of a subject in a table.
 func (s *sweep) trackOf(slot int, number uint32) *pit.Track {
-	rows, row := s.tracks[slot], int(s.rowOf(number))
+	rows := s.tracks[slot]
+	row := int(s.rowOf(number))
 	if row >= len(rows) {
 		rows = buffers.Grown(rows, row+1-len(rows))
 		put(&s.tracks, slot, rows)

@@ -55,7 +55,8 @@ func (t *textLookup) of(chunk int, key expr.TextKey) *expr.TextColumn {
 	if column == nil {
 		return nil
 	}
-	at, version := &column.views[chunk], rt.AttributeVersion(chunk)
+	at := &column.views[chunk]
+	version := rt.AttributeVersion(chunk)
 	before := at.Load()
 	if before != nil && before.of == version {
 		before.use()

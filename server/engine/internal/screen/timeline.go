@@ -76,7 +76,8 @@ func (t *timeline) expect(programs ...*expr.Program) {
 
 // moveTo makes a date the current one. Dates must be visited in order.
 func (t *timeline) moveTo(date int) {
-	if t.now = date; date < t.end {
+	t.now = date
+	if date < t.end {
 		return
 	}
 	t.root.endTile()
@@ -85,7 +86,9 @@ func (t *timeline) moveTo(date int) {
 	left := len(t.dates) - date
 	tiles := (left + length - 1) / length
 	length = (left + tiles - 1) / tiles // so that the last tile is not short
-	t.first, t.end, t.dateBytes = date, date+1, 0
+	t.first = date
+	t.end = date + 1
+	t.dateBytes = 0
 	for !t.sparse && t.end < date+length && t.dates[t.end].Follows(t.dates[t.end-1]) {
 		t.end++
 	}

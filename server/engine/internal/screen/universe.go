@@ -62,7 +62,9 @@ func (u *universe) start(ctx context.Context, view View) {
 	u.reader.Start(ctx, view.Root, view.History, u)
 	u.reader.UseIndex(u.service.columns.index, &u.budget)
 	u.reader.Ends, u.ends = &u.ends, tableEnds{}
-	u.members.root, u.members.share, u.members.owned = view.Root, u.service.columns.share, nil
+	u.members.root = view.Root
+	u.members.share = u.service.columns.share
+	u.members.owned = nil
 	if view.Share != nil {
 		u.members.owned = &u.service.owned
 	}
@@ -103,8 +105,11 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	point := pointAt(slot, q.At, q.KnownAt, u.Host)
 	point.Types = q.ReportTypes
 	u.reader.MoveTo(point)
-	u.question, u.members.cacheKey, u.scope = q, "", scope{question: q}
-	u.budget.spare, u.members.narrowed = quickSpare, false
+	u.question = q
+	u.members.cacheKey = ""
+	u.scope = scope{question: q}
+	u.budget.spare = quickSpare
+	u.members.narrowed = false
 	members, err := u.resolve(q)
 	if err != nil {
 		return names, err
@@ -134,8 +139,14 @@ func (u *universe) end() {
 	u.groups.end()
 	u.texts.end()
 	u.service.countWork(u.formulaValues, u.reader.End())
-	u.across.list, u.budget.charged, u.budget.texts, u.formulaValues = nil, 0, 0, 0
-	u.question, u.scope, u.clock, u.ends = nil, scope{}, nil, tableEnds{}
+	u.across.list = nil
+	u.budget.charged = 0
+	u.budget.texts = 0
+	u.formulaValues = 0
+	u.question = nil
+	u.scope = scope{}
+	u.clock = nil
+	u.ends = tableEnds{}
 	u.ctx, u.View = nil, View{}
 }
 
