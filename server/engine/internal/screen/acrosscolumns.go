@@ -9,12 +9,12 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// acrossColumns finds the values of formulas with functions of the universe at the point of a
+// acrossLookup finds the values of formulas with functions of the universe at the point of a
 // reader, in the cache or in a Share. It computes none.
-type acrossColumns struct {
+type acrossLookup struct {
 	cache  *columnCache
 	reader *pit.Reader
-	dates  *schedule
+	dates  *sweepSchedule
 	list   []acrossColumn // those of the current date
 }
 
@@ -39,7 +39,7 @@ type acrossMoment struct {
 }
 
 // column returns the column of a formula. It is valid until the next call.
-func (a *acrossColumns) column(f *model.Formula) *acrossColumn {
+func (a *acrossLookup) column(f *model.Formula) *acrossColumn {
 	now := acrossMoment{a.reader.At, a.reader.Known, a.reader.Day, a.reader.Period}
 	if len(a.list) > 0 && a.list[0].moment != now {
 		a.list = nil
@@ -54,7 +54,7 @@ func (a *acrossColumns) column(f *model.Formula) *acrossColumn {
 		id.day = 0
 	}
 	rt := a.reader.Root
-	key := derivedKey{epoch: rt.Epoch(), slot: f.Slot, catalog: rt.Catalog().Version(), slid: a.dates.manyDates,
+	key := derivedKey{epoch: rt.Epoch(), slot: f.Slot, catalog: rt.Catalog().Version(), manyDates: a.dates.manyDates,
 		shared:    string(appendTypes(nil, a.reader.Table(f.Slot))),
 		derivedID: derivedID{id: fmt.Sprint("formula ", id, a.reader.KnownIn(f.Slot)), column: f.Column}}
 	split := rt.AnyPartial(f.Reads)
@@ -89,9 +89,9 @@ func historyOf(rt *model.Root, slots []int) (h historyState) {
 }
 
 // cachedChunk returns the values of a chunk if the cache has them.
-func (a *acrossColumns) cachedChunk(c *acrossColumn, chunk int) []float64 {
+func (a *acrossLookup) cachedChunk(c *acrossColumn, chunk int) []float64 {
 	if c.cached != nil {
-		if v := c.cached.views[chunk].Load(); v != nil && v.of == c.version {
+		if v := c.cached.views[chunk].Load(); v != nil && v.version == c.version {
 			return v.use()
 		}
 	}
@@ -101,7 +101,7 @@ func (a *acrossColumns) cachedChunk(c *acrossColumn, chunk int) []float64 {
 var errUnplanned = protocol.Errorf(protocol.CodeInternal, "the plan of the query lacks a stage for a formula of a split table")
 
 // stagedChunk is acrossChunk for a formula that needs other shards.
-func (a *acrossColumns) stagedChunk(share *Share, c *acrossColumn, chunk int) []float64 {
+func (a *acrossLookup) stagedChunk(share *Share, c *acrossColumn, chunk int) []float64 {
 	if c.staged == nil && share != nil {
 		c.staged = share.formulas[c.key]
 	}
@@ -114,7 +114,7 @@ func (a *acrossColumns) stagedChunk(share *Share, c *acrossColumn, chunk int) []
 
 // holdFormulas moves formulas from the cache to the Share, where they cannot be evicted. It returns
 // the position of the first that is in neither, or else their number.
-func (a *acrossColumns) holdFormulas(share *Share, list []*model.Formula) int {
+func (a *acrossLookup) holdFormulas(share *Share, list []*model.Formula) int {
 	for i, f := range list {
 		c := a.column(f)
 		if share.formulas[c.key] != nil {
@@ -133,7 +133,7 @@ func (a *acrossColumns) holdFormulas(share *Share, list []*model.Formula) int {
 }
 
 // holdComputed puts the values of a formula into the Share and the cache.
-func (a *acrossColumns) holdComputed(share *Share, f *model.Formula, values []float64) {
+func (a *acrossLookup) holdComputed(share *Share, f *model.Formula, values []float64) {
 	c := a.column(f)
 	share.put(&c.key, slices.Collect(slices.Chunk(values, model.ChunkRows)))
 	if c.cached != nil {

@@ -32,21 +32,21 @@ func (u *universe) aggregateVersion(in *expr.Inputs) uint64 {
 	return universeVersion(&u.reader, reads.Tables, reads.Later)
 }
 
-// repeats reports whether functions of the universe are cached. They are not for lists of subjects,
-// which hardly ever repeat, for the conditions of rankings, and for a narrowed universe over
-// several shards, which no single one of them can identify.
-func (u *universe) repeats() bool {
-	return u.question != nil && len(u.question.Subjects) == 0 && (u.Share == nil || !u.members.narrowed)
+// cachesAggregates reports whether functions of the universe are cached. They are not for lists of
+// subjects, which hardly ever repeat, for the conditions of rankings, and for a narrowed universe
+// over several shards, which no single one of them can identify.
+func (u *universe) cachesAggregates() bool {
+	return u.request != nil && len(u.request.Subjects) == 0 && (u.Share == nil || !u.members.narrowed)
 }
 
 // aggregateColumn returns the derived column of a function of the universe, or nil where it is not
 // cached.
 func (u *universe) aggregateColumn(id string) *derivedColumn {
-	if !u.members.chunked || !u.repeats() {
+	if !u.members.chunked || !u.cachesAggregates() {
 		return nil
 	}
 	if u.members.cacheKey == "" {
-		q := u.question
+		q := u.request
 		u.members.cacheKey = fmt.Sprintf("%q %q %v %v %t %t %d %t %s",
 			q.Topic, q.Selection, q.At, q.KnownAt, q.Today, u.reader.PastAttributes(), u.reader.Day, u.Share != nil, u.members.narrowedKey())
 	}
@@ -57,21 +57,21 @@ func (u *universe) aggregateColumn(id string) *derivedColumn {
 func (u *universe) Aggregate(id string, in *expr.Inputs, values []float64) bool {
 	c := u.aggregateColumn(id)
 	if c == nil {
-		return u.uncached(values)
+		return u.missAggregate(values)
 	}
 	version := u.aggregateVersion(in)
 	for block := range len(values) / expr.BlockSize {
 		v := c.views[block].Load()
-		if v == nil || v.of != version {
-			return u.uncached(values)
+		if v == nil || v.version != version {
+			return u.missAggregate(values)
 		}
 		copy(values[block*expr.BlockSize:], v.use())
 	}
 	return true
 }
 
-// uncached returns false: the values are to be computed.
-func (u *universe) uncached(values []float64) bool {
+// missAggregate returns false: the values are to be computed.
+func (u *universe) missAggregate(values []float64) bool {
 	u.budget.Spend(len(values))
 	return false
 }

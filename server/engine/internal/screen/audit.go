@@ -11,8 +11,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// audit collects, while a query runs, what the rules of package notices need to know of it.
-type audit struct {
+// auditRecord collects, while a query runs, what the rules of package notices need to know of it.
+type auditRecord struct {
 	notices.Audit
 	usages    []expr.Usage  // of the whole request; nil = not computed yet
 	grouping  []expr.Usage  // of the field by
@@ -25,15 +25,15 @@ type audit struct {
 }
 
 // begin starts the audit of one result.
-func (a *audit) begin() {
+func (a *auditRecord) begin() {
 	a.Reset()
 	a.chunked = false
 }
 
-func (a *audit) end() {
+func (a *auditRecord) end() {
 	if max(cap(a.Subjects[expr.WholeUniverse]), len(a.Rows[expr.WholeUniverse])*model.ChunkRows) > maxScreened ||
 		cap(a.Subjects[notices.BeforeAmong]) > maxScreened {
-		*a = audit{}
+		*a = auditRecord{}
 	}
 	a.Reset()
 	a.ForgetKeys()
@@ -47,7 +47,7 @@ func (a *audit) end() {
 }
 
 // add records the subjects of a block that belong to the universe, and those that match.
-func (a *audit) add(b *subjectBlock, members, passed expr.Bits) {
+func (a *auditRecord) add(b *subjectBlock, members, passed expr.Bits) {
 	a.chunked = b.Chunk >= 0
 	if a.chunked && a.memo == nil {
 		a.keepReports(b)
@@ -61,13 +61,13 @@ func (a *audit) add(b *subjectBlock, members, passed expr.Bits) {
 
 // keepReports saves the rules a second search at a date that has no cached columns. The first chunk
 // with members decides in which tables.
-func (a *audit) keepReports(b *subjectBlock) {
+func (a *auditRecord) keepReports(b *subjectBlock) {
 	if b.Members == (expr.Bits{}) || b.universe.dates.manyDates || !b.universe.dates.caches() {
 		return
 	}
 	if len(a.Rows[expr.WholeUniverse]) == 0 {
 		for t := range b.Sought {
-			if b.universe.derived.admission.direct(t) {
+			if b.universe.derived.admission.bypassesCache(t) {
 				a.ExpectReports(t.Slot)
 			}
 		}
@@ -89,9 +89,9 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 	if a.usages == nil {
 		names := screenCatalog{s.universe.Root, s.universe.reader.Own}
 		var ofAmong []expr.Usage
-		own, err := program.usages.of(program, &s.compiler.expressions, q, names, usagesOfScreen)
+		own, err := program.usages.get(program, &s.compiler.expressions, q, names, usagesOfScreen)
 		if err == nil && among.program != nil {
-			ofAmong, err = among.program.amongUsages.of(among.program, &among.expressions, &among.question, names, usagesOfAmong)
+			ofAmong, err = among.program.amongUsages.get(among.program, &among.expressions, &among.request, names, usagesOfAmong)
 		}
 		if err != nil {
 			return err
@@ -132,8 +132,8 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 	return nil
 }
 
-// audited returns the parsed condition and keys, and from firstColumn on the output columns.
-func (e *expressions) audited() (items []expr.Item, firstColumn int) {
+// auditedItems returns the parsed condition and keys, and from firstColumn on the output columns.
+func (e *expressions) auditedItems() (items []expr.Item, firstColumn int) {
 	firstColumn = e.firstKey() + len(e.sorts)
 	return slices.Concat(e.picks[:min(firstColumn, len(e.picks))], e.shows), firstColumn
 }
@@ -169,7 +169,7 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	if err := a.inspectKeysByDay(&s.universe, r, usages); err != nil {
 		return 0, err
 	}
-	s.universe.ofCondition(&r.Condition, r.Subjects.Numbers)
+	s.universe.openRanking(&r.Condition, r.Subjects.Numbers)
 	if r.Shown != nil {
 		s.universe.reader.OwnTable().Shown = r.Shown
 	}

@@ -19,7 +19,7 @@ const firstDay = protocol.MinTime / protocol.SecondsPerDay
 
 // packReport returns the value of a report in the column. It has 48 bits, so it is exact.
 func packReport(r series.Report) float64 {
-	return float64(((pit.DayOf(r.Date)-firstDay)<<protocol.HeadNameBits|int64(r.Type()))<<1 | flag(r.Declare != series.NoDate))
+	return float64(((pit.DayOf(r.Date)-firstDay)<<protocol.HeadNameBits|int64(r.Type()))<<1 | boolToInt(r.Declare != series.NoDate))
 }
 
 // unpackReport returns a report at the start of its day. Its declare date, if it has one, is that
@@ -36,7 +36,7 @@ func unpackReport(value float64) series.Report {
 
 // AppendCurrent implements notices.Cache with the derived column, for a universe of chunks.
 func (u *universe) AppendCurrent(dst []pit.Current, d *pit.Table, numbers []uint32) []pit.Current {
-	if u.derived.admission.direct(d) && d.Indexable() {
+	if u.derived.admission.bypassesCache(d) && d.Indexable() {
 		return d.AppendCurrent(dst, numbers)
 	}
 	u.members.chunked = true // the page has been dealt as a list since, and only chunks create columns
@@ -55,7 +55,7 @@ func (u *universe) AppendCurrent(dst []pit.Current, d *pit.Table, numbers []uint
 
 // packedReports returns the chunk's part of the column; nil = the chunk has no reports.
 func (s *subjectBlock) packedReports(d *pit.Table) []float64 {
-	values, from := s.derived(d, auditColumn, nil, nil)
+	values, from := s.lookupDerived(d, auditColumn, nil, nil)
 	if from == nil {
 		return values
 	}

@@ -12,7 +12,7 @@ type chunkFacts struct{ universe *universe }
 
 // HasFact implements notices.Chunks. A date gets no derived columns at its first use.
 func (c chunkFacts) HasFact(t *pit.Table, f *notices.Fact) bool {
-	return !t.Empty && (!c.universe.derived.admission.direct(t) || f.Indexed(t) && t.Indexable())
+	return !t.Empty && (!c.universe.derived.admission.bypassesCache(t) || f.Indexed(t) && t.Indexable())
 }
 
 // Fact implements notices.Chunks.
@@ -26,7 +26,7 @@ func (c chunkFacts) Fact(t *pit.Table, f *notices.Fact, of notices.ChunkRows) []
 	if !f.Indexed(t) && (t.To != series.Latest || t.Filter.HasKnown) {
 		inputs = nil // such a column stays out of the time index
 	}
-	values, from := b.derived(t, derivedID{id: f.Name}, inputs, b.days())
+	values, from := b.lookupDerived(t, derivedID{id: f.Name}, inputs, b.days())
 	if from == nil || !u.reader.Proceed() {
 		return values
 	}
@@ -42,5 +42,5 @@ func (c chunkFacts) Fact(t *pit.Table, f *notices.Fact, of notices.ChunkRows) []
 
 // Texts implements notices.Chunks.
 func (c chunkFacts) Texts(chunk int, key expr.TextKey) *expr.TextColumn {
-	return c.universe.texts.of(chunk, key)
+	return c.universe.texts.chunkTexts(chunk, key)
 }

@@ -14,7 +14,7 @@ type formulaMembers struct{ query *universe }
 
 // AppendOlder implements notices.Formulas.
 func (f formulaMembers) AppendOlder(dst []notices.ReportDay, of *model.Formula, slot int, day int64) []notices.ReportDay {
-	u := f.query.universeOf(of, f.query.Share)
+	u := f.query.formulaUniverse(of, f.query.Share)
 	defer u.service.release(u)
 	u.eachReportDay(slot, func(b *subjectBlock, days []float64) {
 		for word, older := range expr.AtMost(days, float64(day-1)) {

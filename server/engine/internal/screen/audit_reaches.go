@@ -14,7 +14,7 @@ import (
 // dates in one day, and few queries rank inside windows, so most audits do without.
 
 // needsReaches reports whether an audit that has begun needs reaches.
-func (a *audit) needsReaches(rt *model.Root) bool {
+func (a *auditRecord) needsReaches(rt *model.Root) bool {
 	for i := range a.Usages {
 		if a.Usages[i].MayRank {
 			return true
@@ -24,15 +24,15 @@ func (a *audit) needsReaches(rt *model.Root) bool {
 }
 
 // addReachesOfScreen completes an audit that has begun.
-func (a *audit) addReachesOfScreen(q *protocol.Screen, e *expressions, among *option, names screenCatalog) error {
+func (a *auditRecord) addReachesOfScreen(q *protocol.Screen, e *expressions, among *optionCondition, names screenCatalog) error {
 	if a.reaches == nil {
 		if err := e.parse(q, names); err != nil {
 			return err
 		}
-		items, firstColumn := e.audited()
+		items, firstColumn := e.auditedItems()
 		a.reaches = slices.Concat(expr.Reaches(names, items, firstColumn), expr.Reaches(names, a.by, len(a.by)))
 		if among.program != nil {
-			if err := among.parse(&among.question, names); err != nil {
+			if err := among.parse(&among.request, names); err != nil {
 				return err
 			}
 			for _, reach := range expr.Reaches(names, among.picks, 1) {
@@ -46,7 +46,7 @@ func (a *audit) addReachesOfScreen(q *protocol.Screen, e *expressions, among *op
 }
 
 // addReachesOfRanking completes an audit that has begun. items are the ranking's.
-func (a *audit) addReachesOfRanking(r *Ranking, items []expr.Item, rt *model.Root) {
+func (a *auditRecord) addReachesOfRanking(r *Ranking, items []expr.Item, rt *model.Root) {
 	firstColumn := len(items)
 	for _, column := range r.Formulas {
 		items = append(items, expr.Item{Tree: expr.IndicatorTree(rt.Catalog().ColumnID(r.Slot, column))})

@@ -10,27 +10,27 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// keptUsages has the usages of the last request of a program, so that the following requests are
+// cachedUsages has the usages of the last request of a program, so that the following requests are
 // not parsed for their notices.
-type keptUsages struct {
+type cachedUsages struct {
 	last atomic.Pointer[expr.SharedUsages]
 }
 
-// of returns the usages of a screen that was scanned. If they are not kept, it parses the screen
+// get returns the usages of a screen that was scanned. If they are not kept, it parses the screen
 // and calls find.
-func (k *keptUsages) of(p *screenProgram, e *expressions, q *protocol.Screen, names screenCatalog,
+func (c *cachedUsages) get(p *screenProgram, e *expressions, q *protocol.Screen, names screenCatalog,
 	find func(*expressions, screenCatalog) []expr.Usage) ([]expr.Usage, error) {
 	if slices.ContainsFunc(p.reads().Subjects, func(key string) bool { return !names.HasSubject(key) }) {
-		k = new(keptUsages) // a formula's key has a usage only while it names no subject
+		c = new(cachedUsages) // a formula's key has a usage only while it names no subject
 	}
-	if usages := k.last.Load().With(e.shape.Constants); usages != nil {
+	if usages := c.last.Load().With(e.shape.Constants); usages != nil {
 		return usages, nil
 	}
 	if err := e.parse(ownExpressions(q), names); err != nil {
 		return nil, err
 	}
 	usages := find(e, names)
-	k.last.Store(expr.ShareUsages(usages, e.shape.Constants))
+	c.last.Store(expr.ShareUsages(usages, e.shape.Constants))
 	return usages, nil
 }
 
@@ -51,7 +51,7 @@ func ownExpressions(q *protocol.Screen) *protocol.Screen {
 
 // usagesOfScreen returns how the parsed expressions of a screen read each table.
 func usagesOfScreen(e *expressions, names screenCatalog) []expr.Usage {
-	items, firstColumn := e.audited()
+	items, firstColumn := e.auditedItems()
 	return expr.Usages(names, items, firstColumn, e.shape.Constants)
 }
 

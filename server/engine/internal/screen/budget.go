@@ -10,14 +10,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// budget applies the limits of cost and memory to a universe. Errors that it does not return go to
-// the reader.
-type budget struct {
+// budgetTracker applies the limits of cost and memory to a universe. Errors that it does not return
+// go to the reader.
+type budgetTracker struct {
 	service *Service
 	view    *View
 	reader  *pit.Reader
 	members *memberSet
-	dates   *schedule
+	dates   *sweepSchedule
 
 	spare   int     // values that a quick screen may still compute (quick.go)
 	texts   int     // see spendTexts
@@ -26,7 +26,7 @@ type budget struct {
 
 // checkCost rejects a query that costs so much for each subject and date. subjects is an upper
 // bound. Only if that is too many does it call count, which takes longer.
-func (b *budget) checkCost(each float64, subjects, dates int, count func() int) error {
+func (b *budgetTracker) checkCost(each float64, subjects, dates int, count func() int) error {
 	each *= float64(dates)
 	if each*float64(subjects) > float64(b.service.screenCost) {
 		subjects = min(subjects, count())
@@ -46,7 +46,7 @@ func (b *budget) checkCost(each float64, subjects, dates int, count func() int) 
 
 // charge adds the cost of a formula of the universe or of a cross-section, which is known only as
 // the query runs, and fails the query if that is too much.
-func (b *budget) charge(cost float64) {
+func (b *budgetTracker) charge(cost float64) {
 	b.charged += cost
 	if b.dates.sweep == nil || !b.dates.sweep.panel {
 		b.reader.Fail(b.service.CheckFormulaCost(b.charged))
@@ -57,9 +57,9 @@ func (b *budget) charge(cost float64) {
 	b.reader.Query.Expect(b.charged)
 }
 
-// reporting returns how many subjects of the universe have reports in its table. A shard scales up
-// the share of its own subjects that do.
-func (b *budget) reporting() (n int) {
+// countReporting returns how many subjects of the universe have reports in its table. A shard
+// scales up the share of its own subjects that do.
+func (b *budgetTracker) countReporting() (n int) {
 	table := b.reader.Root.Table(b.reader.Own)
 	for _, number := range b.members.numbers() {
 		if table.Latest(number).Exists() {
@@ -71,7 +71,7 @@ func (b *budget) reporting() (n int) {
 
 // holdMachine reserves the memory of a run over the universe. It counts twice, because a screen has
 // two programs, and on shards once more, for the samples that the coordinator joins.
-func (b *budget) holdMachine(m *expr.Machine) error {
+func (b *budgetTracker) holdMachine(m *expr.Machine) error {
 	if !b.reader.Query.Limited() {
 		return nil
 	}
@@ -83,7 +83,7 @@ func (b *budget) holdMachine(m *expr.Machine) error {
 }
 
 // checkSize rejects a result over a limit before its memory is allocated.
-func (b *budget) checkSize(rows, columns int) error {
+func (b *budgetTracker) checkSize(rows, columns int) error {
 	if err := b.service.checkSize(rows, columns); err != nil {
 		return err
 	}

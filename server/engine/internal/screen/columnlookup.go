@@ -14,8 +14,8 @@ type columnLookup struct {
 	cache     *columnCache
 	reader    *pit.Reader
 	members   *memberSet
-	dates     *schedule
-	admission admission
+	dates     *sweepSchedule
+	admission admissionPolicy
 
 	used        []derivedUse
 	inputTables []inputTable // of used
@@ -59,11 +59,11 @@ func (cl *columnLookup) column(d *pit.Table, id derivedID, inputs *expr.Inputs) 
 	if c.live || inputs == nil || !inputs.Formula {
 		rt := cl.reader.Root
 		key := derivedKey{epoch: rt.Epoch(), slot: d.Slot, catalog: rt.Catalog().Version(), yearEnds: rt.YearEndVersion(),
-			from: d.From, to: d.To, hasKnown: d.Filter.HasKnown, known: d.Filter.Known, shared: shared, slid: cl.dates.manyDates && id.id != "", derivedID: id}
-		c.derivedColumn = cl.cache.derivedColumn(&key, rt.ChunkCount()<<flag(c.live), (cl.members.chunked || c.live) && cl.dates.caches())
+			from: d.From, to: d.To, hasKnown: d.Filter.HasKnown, known: d.Filter.Known, shared: shared, manyDates: cl.dates.manyDates && id.id != "", derivedID: id}
+		c.derivedColumn = cl.cache.derivedColumn(&key, rt.ChunkCount()<<boolToInt(c.live), (cl.members.chunked || c.live) && cl.dates.caches())
 	}
 	if c.derivedColumn != nil && cl.members.chunked && 2*cl.members.blocks() >= cl.reader.Root.ChunkCount() {
-		c.fetch()
+		c.prefetch()
 	}
 	cl.used = append(cl.used, c)
 	return &cl.used[len(cl.used)-1]

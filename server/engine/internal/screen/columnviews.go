@@ -28,12 +28,12 @@ type columnViews struct {
 //
 // The pointers come first, so that the garbage collector does not scan the values.
 type columnView struct {
-	at      *atomic.Pointer[columnView]     // where queries find it
+	slot    *atomic.Pointer[columnView]     // where queries find it
 	texts   *expr.TextColumn                // of a column of texts, in place of values
 	pending [len(expr.Bits{})]atomic.Uint64 // the rows whose values are not computed yet
 	checked atomic.Uint64                   // 1 + the draft of a root for which of and present were found to hold
 	used    atomic.Bool                     // since the hand of the cache was here
-	of      uint64                          // of a derived column: the change up to which it holds
+	version uint64                          // of a derived column: the change up to which it holds
 	present uint64                          // of a derived column: see inputState
 	place   int                             // in columnCache.kept; its mutex guards it
 	_       [valuesPadding]byte
@@ -44,8 +44,8 @@ type columnView struct {
 // object of this size.
 const valuesPadding = 32
 
-// extra returns the memory of the texts, in views.
-func (c *columnView) extra() int {
+// extraViews returns the memory of the texts, in views.
+func (c *columnView) extraViews() int {
 	if c.texts == nil {
 		return 0
 	}
@@ -105,36 +105,36 @@ func (c *columnView) complete(values []float64) {
 	}
 }
 
-// chunkShare is columnCache.share outside of tests.
-const chunkShare = 4
+// defaultChunkShare is columnCache.share outside of tests.
+const defaultChunkShare = 4
 
 // columnCache bounds the column views of all chunks and of all derived columns, together with the
 // time index. Eviction of views is CLOCK, and each turn of the hand ages the index.
 type columnCache struct {
-	limit int // views
-	share int // a universe is read by chunks where at least one in share of their subjects belongs to it
+	limit      int // views
+	chunkShare int // a universe is read by chunks where at least one in share of their subjects belongs to it
 
 	index *timeindex.Cache
-	seen  sightings
+	seen  recentUses
 
-	mu      sync.Mutex
-	kept    []*columnView
-	extra   int // the sum of columnView.extra over kept
-	hand    int
-	derived derivedColumns
+	mu       sync.Mutex
+	resident []*columnView
+	extra    int // the sum of columnView.extra over kept
+	hand     int
+	derived  derivedColumns
 }
 
 const viewBytes = int(unsafe.Sizeof(columnView{}))
 
 // init gives a new cache its limit. The index may take three quarters of it.
 func (c *columnCache) init(bytes int64) {
-	c.share = chunkShare
+	c.chunkShare = defaultChunkShare
 	c.limit = max(int(bytes/int64(viewBytes)), 0)
 	c.index = timeindex.NewCache(c.limit*3/4*viewBytes, c.shrink)
 }
 
-// room returns how many views fit beside the index. What its limit has grown by is not theirs.
-func (c *columnCache) room() int {
+// capacity returns how many views fit beside the index. What its limit has grown by is not theirs.
+func (c *columnCache) capacity() int {
 	taken := (max(c.index.Bytes()-c.index.Growth(), 0) + viewBytes - 1) / viewBytes
 	return c.limit - min(taken, c.limit*3/4)
 }
@@ -148,7 +148,7 @@ func (c *columnCache) shrink() {
 
 // trim evicts views until the rest fits. The caller holds mu.
 func (c *columnCache) trim() {
-	for len(c.kept)+c.extra > c.room() {
+	for len(c.resident)+c.extra > c.capacity() {
 		place, _ := c.evict()
 		c.remove(place)
 	}
@@ -158,11 +158,11 @@ func (c *columnCache) trim() {
 // says that the hand has completed a turn.
 func (c *columnCache) evict() (place int, turned bool) {
 	for ; ; c.hand++ {
-		if c.hand >= len(c.kept) {
+		if c.hand >= len(c.resident) {
 			c.hand, turned = 0, true
 		}
-		if old := c.kept[c.hand]; !old.used.Swap(false) || old.at.Load() != old {
-			old.at.CompareAndSwap(old, nil)
+		if old := c.resident[c.hand]; !old.used.Swap(false) || old.slot.Load() != old {
+			old.slot.CompareAndSwap(old, nil)
 			c.hand++
 			return old.place, turned
 		}
@@ -171,19 +171,19 @@ func (c *columnCache) evict() (place int, turned bool) {
 
 // remove closes a place of kept.
 func (c *columnCache) remove(place int) {
-	last := len(c.kept) - 1
-	c.extra -= c.kept[place].extra()
-	c.kept[place] = c.kept[last]
-	c.kept[place].place = place
-	c.kept[last] = nil
-	c.kept = c.kept[:last]
+	last := len(c.resident) - 1
+	c.extra -= c.resident[place].extraViews()
+	c.resident[place] = c.resident[last]
+	c.resident[place].place = place
+	c.resident[last] = nil
+	c.resident = c.resident[:last]
 }
 
 // bytes returns the memory of the index and of the views, with what finds them.
 func (c *columnCache) bytes() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.index.Bytes() + (len(c.kept)+c.extra)*viewBytes + c.derived.size*int(unsafe.Sizeof(uintptr(0)))
+	return c.index.Bytes() + (len(c.resident)+c.extra)*viewBytes + c.derived.size*int(unsafe.Sizeof(uintptr(0)))
 }
 
 // column returns a column of the newest reports of a chunk, or nil where there is no room for
@@ -195,29 +195,29 @@ func (c *columnCache) column(of *model.Chunk, place int) (values []float64, cach
 	at := &viewsOf(of).columns[place]
 	v := at.Load()
 	if v == nil {
-		v = &columnView{at: at}
+		v = &columnView{slot: at}
 		of.CopyColumn(place, v.values[:])
-		c.put(v, nil)
+		c.publish(v, nil)
 		return v.use(), false
 	}
 	return v.use(), true
 }
 
-// put puts a view where queries find it, unless another one has come there than the one before, and
-// makes room for it. It reports whether it did.
-func (c *columnCache) put(v, before *columnView) bool {
-	if !v.at.CompareAndSwap(before, v) {
+// publish puts a view where queries find it, unless another one has come there than the one before,
+// and makes room for it. It reports whether it did.
+func (c *columnCache) publish(v, before *columnView) bool {
+	if !v.slot.CompareAndSwap(before, v) {
 		return false
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case before != nil && before.place < len(c.kept) && c.kept[before.place] == before:
+	case before != nil && before.place < len(c.resident) && c.resident[before.place] == before:
 		c.replace(before.place, v)
-	case len(c.kept)+c.extra < c.room():
-		v.place = len(c.kept)
-		c.kept = append(c.kept, v)
-		c.extra = c.extra + v.extra()
+	case len(c.resident)+c.extra < c.capacity():
+		v.place = len(c.resident)
+		c.resident = append(c.resident, v)
+		c.extra = c.extra + v.extraViews()
 	default:
 		place, turned := c.evict()
 		c.replace(place, v)
@@ -231,8 +231,8 @@ func (c *columnCache) put(v, before *columnView) bool {
 
 // replace gives a place of kept to another view.
 func (c *columnCache) replace(place int, v *columnView) {
-	c.extra += v.extra() - c.kept[place].extra()
-	v.place, c.kept[place] = place, v
+	c.extra += v.extraViews() - c.resident[place].extraViews()
+	v.place, c.resident[place] = place, v
 }
 
 // reportedRows returns the rows of a chunk that have a report.

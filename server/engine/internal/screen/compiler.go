@@ -16,25 +16,25 @@ type compiler struct {
 	root     *model.Root
 
 	expressions
-	narrowing narrowing
-	executed  execution
+	narrowing narrowingOptions
+	executed  preparedExecution
 }
 
 func (c *compiler) end() {
 	c.expressions.end()
 	c.narrowing.end()
-	c.root, c.executed = nil, execution{}
+	c.root, c.executed = nil, preparedExecution{}
 }
 
 // program returns the program of a screen, and leaves its constants in c.expressions.
 func (c *compiler) program(q *protocol.Screen, names screenCatalog) (*screenProgram, error) {
 	if c.executed.Prepared == nil || q.Params != "" { // the types of parameters may differ each time
-		return c.programs.of(q, names, &c.expressions, kindOf(q))
+		return c.programs.programFor(q, names, &c.expressions, kindOf(q))
 	}
 	p, e := c.executed.Prepared, &c.expressions
 	kept := p.shape.Load()
-	if kept == nil || !kept.program.holds(names) {
-		program, err := c.programs.of(&p.Query, names, e, kindOf(&p.Query))
+	if kept == nil || !kept.program.validFor(names) {
+		program, err := c.programs.programFor(&p.Query, names, e, kindOf(&p.Query))
 		if err != nil {
 			return nil, err
 		}
@@ -53,7 +53,7 @@ func (c *compiler) program(q *protocol.Screen, names screenCatalog) (*screenProg
 
 // compileOptions compiles fresh and among, after the other expressions of a screen, and then
 // applies the constants of a prepared screen's execution to all of them.
-func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limits *budget) (err error) {
+func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limits *budgetTracker) (err error) {
 	fresh := &c.narrowing.fresh
 	among := &c.narrowing.among
 	fresh.program, among.program = nil, nil
@@ -61,20 +61,20 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 		if c.narrowing.age, err = parseAge(q.Fresh); err != nil {
 			return err
 		}
-		if err := c.compileOption(fresh, protocol.Screen{Where: freshCondition}, ofScreen, names, limits); err != nil {
+		if err := c.compileOption(fresh, protocol.Screen{Where: freshCondition}, screenKind, names, limits); err != nil {
 			return err
 		}
 	}
 	var own, ofColumns []expr.Constant
 	if q.Among != "" {
 		condition := protocol.Screen{Where: q.Among, Params: q.Params, Notices: q.Notices}
-		kind := ofScreen
+		kind := screenKind
 		if !c.grouped {
 			condition.Columns = q.Columns
 			kind = kindOf(q)
 		}
 		if err := c.compileOption(among, condition, kind, names, limits); err != nil {
-			return renamed(err, "where", "among")
+			return renameExpression(err, "where", "among")
 		}
 		if err := checkKeys(c.root, q, among.program.reads()); err != nil {
 			return err
@@ -89,9 +89,9 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 	return err
 }
 
-func (c *compiler) compileOption(o *option, condition protocol.Screen, kind programKind, names screenCatalog, limits *budget) (err error) {
-	o.question = condition
-	if o.program, err = c.programs.of(&o.question, names, &o.expressions, kind); err != nil {
+func (c *compiler) compileOption(o *optionCondition, condition protocol.Screen, kind programKind, names screenCatalog, limits *budgetTracker) (err error) {
+	o.request = condition
+	if o.program, err = c.programs.programFor(&o.request, names, &o.expressions, kind); err != nil {
 		return err
 	}
 	return limits.checkQuick(o.program)
@@ -121,7 +121,7 @@ func (c *compiler) Independent(q *protocol.Screen) bool {
 	slot, found := c.root.Catalog().Find(q.Table)
 	kind := kindOf(q)
 	alike := func(q *protocol.Screen) bool {
-		p, err := c.programs.of(q, screenCatalog{c.root, slot}, &c.expressions, kind)
+		p, err := c.programs.programFor(q, screenCatalog{c.root, slot}, &c.expressions, kind)
 		return err == nil && !p.picks.AcrossUniverse() && !p.shows.AcrossUniverse()
 	}
 	return found && alike(q) &&
@@ -142,7 +142,7 @@ func (c *compiler) Reads(asked protocol.Screening) (reads model.Reads, err error
 	add := func(q *protocol.Screen, kind programKind) {
 		var p *screenProgram
 		if err == nil {
-			p, err = c.programs.of(q, names, &c.expressions, kind)
+			p, err = c.programs.programFor(q, names, &c.expressions, kind)
 		}
 		if err == nil {
 			reads.Add(p.reads())
@@ -150,9 +150,9 @@ func (c *compiler) Reads(asked protocol.Screening) (reads model.Reads, err error
 		}
 	}
 	among := &protocol.Screen{Where: q.Among, Params: q.Params}
-	kind := ofScreen
+	kind := screenKind
 	if grouped {
-		add(q, ofGroups)
+		add(q, groupsKind)
 	} else {
 		among.Columns = q.Columns
 		kind = kindOf(q)
@@ -173,7 +173,7 @@ func (c *compiler) Reads(asked protocol.Screening) (reads model.Reads, err error
 
 // ConditionReads returns what the condition of a ranking reads.
 func (c *compiler) ConditionReads(slot int, where string) (*model.Reads, error) {
-	p, err := c.programs.of(&protocol.Screen{Where: where}, screenCatalog{c.root, slot}, &c.expressions, ofScreen)
+	p, err := c.programs.programFor(&protocol.Screen{Where: where}, screenCatalog{c.root, slot}, &c.expressions, screenKind)
 	if err != nil {
 		return nil, err
 	}

@@ -26,14 +26,14 @@ import (
 
 // derivation is the rows of a derived column that are being computed for a block.
 type derivation struct {
-	block  subjectBlock   // has those rows as its members
-	seen   expr.Block     // the same, as expressions see it
-	begun  bool           // block has the subjects of its parent
-	column *derivedColumn // nil = only the time index takes the rows
-	recall timeindex.Recall
-	views  []*columnView // of each member of a list, or the one of a chunk
-	dst    []float64     // the other values of a list
-	values [model.ChunkRows]float64
+	block     subjectBlock   // has those rows as its members
+	exprBlock expr.Block     // the same, as expressions see it
+	begun     bool           // block has the subjects of its parent
+	column    *derivedColumn // nil = only the time index takes the rows
+	recall    timeindex.Recall
+	views     []*columnView // of each member of a list, or the one of a chunk
+	dst       []float64     // the other values of a list
+	values    [model.ChunkRows]float64
 }
 
 // view returns the view of a chunk at the root of the query, or nil if the chunk has no reports.
@@ -65,20 +65,20 @@ func (d *derivedUse) advance(cache *columnCache, chunk int) *columnView {
 		replaced := slots[0].Load()
 		for i := range slots {
 			v := slots[i].Load()
-			if replaced != nil && (v == nil || v.of < replaced.of) {
+			if replaced != nil && (v == nil || v.version < replaced.version) {
 				at, replaced = &slots[i], v
 			}
-			if v != nil && v.present == now.present && v.of <= now.version && (base == nil || v.of > base.of) {
+			if v != nil && v.present == now.present && v.version <= now.version && (base == nil || v.version > base.version) {
 				base = v
 			}
 		}
-		if base != nil && base.of == now.version {
+		if base != nil && base.version == now.version {
 			return base
 		}
 		v := d.newView(base, now, chunk)
-		v.at = at
+		v.slot = at
 		shared := d.live || replaced == nil || replaced == base || replaced.present != now.present
-		if !shared || cache.put(v, replaced) {
+		if !shared || cache.publish(v, replaced) {
 			return v
 		}
 	}
@@ -87,16 +87,16 @@ func (d *derivedUse) advance(cache *columnCache, chunk int) *columnView {
 // newView returns a view in which the rows that have changed since base are pending. base may be
 // nil.
 func (d *derivedUse) newView(base *columnView, now inputState, chunk int) *columnView {
-	v := &columnView{of: now.version, present: now.present}
+	v := &columnView{version: now.version, present: now.present}
 	reported := reportedRows(d.tables[0].Chunk(chunk))
 	pending := *reported
 	if base != nil {
-		pending = d.addChanged(base.copyTo(&v.values), chunk, base.of)
+		pending = d.addChanged(base.copyTo(&v.values), chunk, base.version)
 	}
 	for i := range pending {
 		v.pending[i].Store(pending[i] & reported[i])
 	}
-	missingBut(reported, v.values[:])
+	keepOnlyRows(reported, v.values[:])
 	return v
 }
 
@@ -108,16 +108,16 @@ const rowsPerSpare = 32
 // repair of a view after a small write then never has to build a time index.
 const repairShare = 16
 
-// derived returns a derived column of the block, or the block from which the rest of it is to be
-// computed for StoreDerived. Both are nil if the column is not cached, or the block is a chunk
+// lookupDerived returns a derived column of the block, or the block from which the rest of it is to
+// be computed for StoreDerived. Both are nil if the column is not cached, or the block is a chunk
 // without reports. A chunk needs dst only for a column with inputs.
-func (s *subjectBlock) derived(d *pit.Table, id derivedID, inputs *expr.Inputs, dst []float64) ([]float64, *subjectBlock) {
+func (s *subjectBlock) lookupDerived(d *pit.Table, id derivedID, inputs *expr.Inputs, dst []float64) ([]float64, *subjectBlock) {
 	if s.derivation == nil {
 		s.derivation = new(derivation)
 	}
 	u, w := s.universe, s.derivation
 	w.recall.Reset()
-	if inputs != nil && u.derived.admission.direct(d) && s.recall(d, id, inputs, s.Members, dst) {
+	if inputs != nil && u.derived.admission.bypassesCache(d) && s.recall(d, id, inputs, s.Members, dst) {
 		w.column = nil
 		return s.deriveUnrecalled()
 	}
@@ -139,8 +139,8 @@ func (s *subjectBlock) derived(d *pit.Table, id derivedID, inputs *expr.Inputs, 
 		return values, nil
 	}
 	w.column, w.dst = c.derivedColumn, values
-	rows := count(&pending)
-	repair := s.Chunk >= 0 && rows*repairShare < count(reportedRows(d.Base.Chunk(s.Chunk)))
+	rows := countBits(&pending)
+	repair := s.Chunk >= 0 && rows*repairShare < countBits(reportedRows(d.Base.Chunk(s.Chunk)))
 	// After the last filing, a column that is not live still depends on the splits up to its date.
 	if !repair && (d.Past() || !c.live && d.Shown == d.Base) && s.recall(d, id, inputs, pending, dst) {
 		return s.deriveUnrecalled()
@@ -200,8 +200,8 @@ func (s *subjectBlock) deriveUnrecalled() ([]float64, *subjectBlock) {
 	switch pending := s.derivation.recall.Pending; {
 	case pending == expr.Bits{}:
 		return s.StoreDerived(nil), nil
-	case s.universe.budget.Spend(count(&pending)):
-		return nil, s.derive(pending, false, count(&pending)*repairShare < model.ChunkRows)
+	case s.universe.budget.Spend(countBits(&pending)):
+		return nil, s.derive(pending, false, countBits(&pending)*repairShare < model.ChunkRows)
 	}
 	return nil, nil
 }
@@ -230,28 +230,28 @@ func (s *subjectBlock) gather(c *derivedUse, dst []float64) (pending expr.Bits) 
 // Derived implements expr.DerivedSource.
 func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([]float64, *expr.Block) {
 	d := s.universe.reader.Table(inputs.Tables[0])
-	if s.Chunk >= 0 && d.Slot != s.universe.reader.Own && s.fewOf(d) {
+	if s.Chunk >= 0 && d.Slot != s.universe.reader.Own && s.hasFarFewerThan(d) {
 		return nil, nil
 	}
-	values, from := s.derived(d, derivedID{id: id}, inputs, dst)
+	values, from := s.lookupDerived(d, derivedID{id: id}, inputs, dst)
 	if from == nil {
 		return values, nil
 	}
-	s.derivation.seen = from.seen()
-	s.derivation.seen.Ticking = from.live && d.Base.Ticking() && keepPace(s.universe.Root, d.Base, inputs.Subjects)
+	s.derivation.exprBlock = from.exprBlock()
+	s.derivation.exprBlock.Ticking = from.live && d.Base.Ticking() && allReportLastDay(s.universe.Root, d.Base, inputs.Subjects)
 	if call := &s.derivation.recall; call.Active() && call.Uncacheable == (expr.Bits{}) {
-		s.derivation.seen.Sweep = nil // the time index keeps the values for the following dates
+		s.derivation.exprBlock.Sweep = nil // the time index keeps the values for the following dates
 	}
-	return nil, &s.derivation.seen
+	return nil, &s.derivation.exprBlock
 }
 
-// fewOf reports whether the query's table has far fewer subjects in the chunk than another one. A
-// column of that one would cost more than the estimate, which counts the first.
-func (s *subjectBlock) fewOf(other *pit.Table) bool {
+// hasFarFewerThan reports whether the query's table has far fewer subjects in the chunk than
+// another one. A column of that one would cost more than the estimate, which counts the first.
+func (s *subjectBlock) hasFarFewerThan(other *pit.Table) bool {
 	const farFewer = 16
 	own := s.universe.Root.Table(s.universe.reader.Own).Chunk(s.Chunk)
 	theirs := other.Base.Chunk(s.Chunk)
-	return theirs != nil && (own == nil || count(reportedRows(own))*farFewer < count(reportedRows(theirs)))
+	return theirs != nil && (own == nil || countBits(reportedRows(own))*farFewer < countBits(reportedRows(theirs)))
 }
 
 // StoreDerived takes the values of the block that derived returned last, and returns the column.

@@ -26,9 +26,9 @@ type derivedColumn struct {
 	used   atomic.Uint64 // It is derivedColumns.added when a query last found the column.
 }
 
-// fetch brings the first cache line of all views into the processor's cache at once. A screen would
-// wait for them one after the other: 7 % of a profile of back-tests, and 3.5 % here.
-func (d *derivedColumn) fetch() {
+// prefetch brings the first cache line of all views into the processor's cache at once. A screen
+// would wait for them one after the other: 7 % of a profile of back-tests, and 3.5 % here.
+func (d *derivedColumn) prefetch() {
 	seen := uint64(0)
 	for i := range d.views {
 		if v := d.views[i].Load(); v != nil {
@@ -41,15 +41,15 @@ func (d *derivedColumn) fetch() {
 // derivedKey says what a derived column is computed from. What it does not name may change without
 // changing the column, but for reports and attributes, whose changes the views note.
 type derivedKey struct {
-	epoch    uint64
-	slot     int    // of the table; or groupSlot, or textSlot
-	catalog  uint64 // its version
-	yearEnds uint64 // root.yearEnds
-	from, to int64  // the report dates that count
-	hasKnown bool
-	known    int64
-	shared   string // see resolveInputs
-	slid     bool   // see schedule.manyDates
+	epoch     uint64
+	slot      int    // of the table; or groupSlot, or textSlot
+	catalog   uint64 // its version
+	yearEnds  uint64 // root.yearEnds
+	from, to  int64  // the report dates that count
+	hasKnown  bool
+	known     int64
+	shared    string // see resolveInputs
+	manyDates bool   // see schedule.manyDates
 	derivedID
 }
 
@@ -168,22 +168,22 @@ func (c *columnCache) drop(d *derivedColumn) {
 	c.derived.size -= derivedFixed + len(d.views)
 	for i := range d.views {
 		v := d.views[i].Swap(nil)
-		if v != nil && v.place < len(c.kept) && c.kept[v.place] == v {
+		if v != nil && v.place < len(c.resident) && c.resident[v.place] == v {
 			c.remove(v.place)
 		}
 	}
 }
 
-// atDate reports whether the values of a table that counted at a date are read from derived
+// usesDateCache reports whether the values of a table that counted at a date are read from derived
 // columns. Each takes 8 bytes a subject. An as-of view, which has all columns of the table, takes 8
 // MB for 5,000 subjects and 200 indicators, and a back-test has a hundred dates.
-func (s *subjectBlock) atDate(d *pit.Table) bool {
+func (s *subjectBlock) usesDateCache(d *pit.Table) bool {
 	return d.Shown == nil && s.Chunk >= 0 && !s.deriving && s.universe.dates.caches()
 }
 
 // cachedAt returns a column of the reports that counted at a date, or nil as derived does.
 func (s *subjectBlock) cachedAt(d *pit.Table, column int, dst []float64) []float64 {
-	values, from := s.derived(d, derivedID{column: column}, nil, dst)
+	values, from := s.lookupDerived(d, derivedID{column: column}, nil, dst)
 	if from != nil {
 		values = s.StoreDerived(from.Numbers(expr.Place{Table: d.Slot}, column, s.derivation.values[:s.Len]))
 	}
@@ -212,15 +212,15 @@ func (s *subjectBlock) dropOld(d *pit.Table, values []float64, within expr.Span,
 // headsAt returns what the reports that counted at a date say of themselves, as pit.Block.Heads has
 // it; nil = there are none.
 func (s *subjectBlock) headsAt(d *pit.Table, a expr.Attribute) []float64 {
-	values, from := s.derived(d, derivedID{column: attributeColumn(a)}, nil, nil)
+	values, from := s.lookupDerived(d, derivedID{column: attributeColumn(a)}, nil, nil)
 	if from == nil {
 		return values
 	}
 	return s.StoreDerived(from.headsOf(d, a, s.derivation.values[:]))
 }
 
-// missingBut makes the values of a chunk missing, except those of some rows.
-func missingBut(rows *expr.Bits, dst []float64) []float64 {
+// keepOnlyRows makes the values of a chunk missing, except those of some rows.
+func keepOnlyRows(rows *expr.Bits, dst []float64) []float64 {
 	for word, kept := range rows {
 		for left := ^kept; left != 0; left &= left - 1 {
 			dst[word*64+bits.TrailingZeros64(left)] = protocol.Missing
@@ -234,11 +234,11 @@ func (c *columnCache) storeAll(d *derivedColumn, version uint64, values []float6
 	for block := range len(values) / expr.BlockSize {
 		at := &d.views[block]
 		before := at.Load()
-		if before != nil && before.of > version {
+		if before != nil && before.version > version {
 			continue
 		}
-		v := &columnView{at: at, of: version}
+		v := &columnView{slot: at, version: version}
 		copy(v.values[:], values[block*expr.BlockSize:])
-		c.put(v, before)
+		c.publish(v, before)
 	}
 }

@@ -17,7 +17,7 @@ import (
 type diagnoser struct {
 	screen   *universe // still at the screen's point in time
 	clause   *expressions
-	texts    *protocol.Screen // from which clause was scanned
+	request  *protocol.Screen // from which clause was scanned
 	program  *screenProgram
 	item     int
 	prepared bool
@@ -25,11 +25,11 @@ type diagnoser struct {
 }
 
 func (s *Session) diagnoser(q *protocol.Screen, program *screenProgram, clause notices.Clause) *diagnoser {
-	d := &diagnoser{screen: &s.universe, clause: &s.compiler.expressions, texts: q, program: program, prepared: s.compiler.executed.Prepared != nil}
+	d := &diagnoser{screen: &s.universe, clause: &s.compiler.expressions, request: q, program: program, prepared: s.compiler.executed.Prepared != nil}
 	switch among := &s.compiler.narrowing.among; clause {
 	case notices.Among:
 		d.clause = &among.expressions
-		d.texts = &among.question
+		d.request = &among.request
 		d.program = among.program
 	case notices.SortKey:
 		d.item = s.compiler.firstKey()
@@ -61,7 +61,7 @@ func (d *diagnoser) examples(keys []string) ([]notices.Example, error) {
 
 func (d *diagnoser) run(number uint32) (notices.Example, error) {
 	screen := d.screen
-	q := d.screen.question
+	q := d.screen.request
 	key := d.screen.Root.Key(number)
 	u := screen.service.idleUniverse()
 	u.start(screen.ctx, screen.View)
@@ -69,7 +69,7 @@ func (d *diagnoser) run(number uint32) (notices.Example, error) {
 	if _, err := u.open(&protocol.Screen{Table: q.Table, Subjects: []string{key}, At: q.At, KnownAt: q.KnownAt, Today: q.Today, ReportTypes: q.ReportTypes}); err != nil {
 		return notices.Example{}, err
 	}
-	u.members.dealList(u.members.numbers())
+	u.members.partitionList(u.members.numbers())
 	if !d.suspects.OverTime && !u.lacksAny(d.suspects.Indicators, number) {
 		return notices.Example{}, cmp.Or(u.reader.Failure(), errNoSuspect)
 	}
@@ -90,10 +90,10 @@ func (d *diagnoser) run(number uint32) (notices.Example, error) {
 }
 
 func (d *diagnoser) diagnosis() (*expr.Diagnosis, error) {
-	if err := d.clause.parse(d.texts, d.names()); err != nil {
+	if err := d.clause.parse(d.request, d.names()); err != nil {
 		return nil, err
 	}
-	diagnosis := &expr.Diagnosis{Catalog: d.names(), Items: d.clause.picks, Item: d.item, Constants: d.clause.picked()}
+	diagnosis := &expr.Diagnosis{Catalog: d.names(), Items: d.clause.picks, Item: d.item, Constants: d.clause.pickConstants()}
 	for slot := range d.screen.Root.Slots() {
 		if table, column, ok := d.screen.Root.Catalog().Splits(slot); ok {
 			diagnosis.Events = append(diagnosis.Events, expr.Column{Table: table, Column: column})
@@ -144,7 +144,7 @@ func (u *universe) formulasWithout(number uint32, reads *model.Reads) (without [
 		if f.Topic == "" && f.Fresh == (expr.Span{}) {
 			continue
 		}
-		own := u.universeOf(f, u.Share)
+		own := u.formulaUniverse(f, u.Share)
 		if !slices.Contains(own.members.numbers(), number) {
 			without = append(without, expr.Column{Table: f.Slot, Column: f.Column})
 		}
@@ -161,16 +161,16 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 		return nil, err
 	}
 	u := d.screen
-	q := d.screen.question
+	q := d.screen.request
 	reads := d.program.reads()
 	point := protocol.Screen{Table: q.Table, At: q.At, KnownAt: q.KnownAt, Today: q.Today, ReportTypes: q.ReportTypes}
-	if d.prepared || d.texts.Params != "" { // the shape and the constants do not give the text that is quoted
-		point.Where = d.texts.Where
-		point.Sort = d.texts.Sort
-		point.Columns = d.texts.Columns
+	if d.prepared || d.request.Params != "" { // the shape and the constants do not give the text that is quoted
+		point.Where = d.request.Where
+		point.Sort = d.request.Sort
+		point.Columns = d.request.Columns
 	}
 	key := appendSized(point.AppendTo(make([]byte, 0, 1024)), d.clause.shape.Key)
-	for i, c := range d.clause.picked() {
+	for i, c := range d.clause.pickConstants() {
 		if slices.Contains(thresholds, i) {
 			c = expr.Constant{Number: float64(min(len(c.Text), 1))} // an empty text is missing
 		}
@@ -209,7 +209,7 @@ func (d *diagnoser) thresholds() ([]int, error) {
 		return nil, nil
 	}
 	if d.program.thresholds.Load() == nil {
-		if err := d.clause.parse(d.texts, d.names()); err != nil {
+		if err := d.clause.parse(d.request, d.names()); err != nil {
 			return nil, err
 		}
 		d.program.thresholds.Store(new(d.clause.picks[0].Tree.Thresholds()))

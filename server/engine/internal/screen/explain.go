@@ -7,15 +7,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// explaining is the state of an explanation between its runs.
-type explaining struct {
+// explainState is the state of an explanation between its runs.
+type explainState struct {
 	*protocol.Explanation
 	number uint32
 	listed []bool // see expr.ListedSteps
 }
 
 // explainRun fills in the parts of a program, if this node owns the subject.
-func (s *Session) explainRun(e *explaining, program *expr.Program, m *expr.Machine, parts []expr.Part) error {
+func (s *Session) explainRun(e *explainState, program *expr.Program, m *expr.Machine, parts []expr.Part) error {
 	if !s.owns(e.number) {
 		return nil
 	}
@@ -35,7 +35,7 @@ func (s *Session) owns(number uint32) bool {
 }
 
 // progress returns what the next run depends on.
-func (e *explaining) progress() string {
+func (e *explainState) progress() string {
 	var w partial.Writer
 	w.Int(len(e.Parts))
 	for _, listed := range e.listed {
@@ -45,7 +45,7 @@ func (e *explaining) progress() string {
 }
 
 // resume continues from the owner's progress, and returns how many parts that has listed.
-func (e *explaining) resume(progress string) (parts int, err error) {
+func (e *explainState) resume(progress string) (parts int, err error) {
 	in := partial.NewReader([]byte(progress))
 	for parts, e.listed = in.Count(protocol.MaxParts), nil; in.More(); {
 		e.listed = append(e.listed, in.Bool())

@@ -53,15 +53,15 @@ func CheckFilters(asked protocol.Screening) error {
 
 func hasCondition(q *protocol.Screen) bool { return q.Where != "" || len(q.Filters) > 0 }
 
-// testOf checks the values of a filter, and returns its test.
-func testOf(f *protocol.ScreenFilter) (expr.Filter, error) {
+// filterTest checks the values of a filter, and returns its test.
+func filterTest(f *protocol.ScreenFilter) (expr.Filter, error) {
 	numbers := f.Min.Given || f.Max.Given
 	dates := f.From != "" || f.To != ""
 	bytes := len(f.Contains)
 	for _, text := range f.In {
 		bytes += len(text)
 	}
-	switch kinds := flag(numbers) + flag(dates) + flag(len(f.In) > 0) + flag(f.Contains != ""); {
+	switch kinds := boolToInt(numbers) + boolToInt(dates) + boolToInt(len(f.In) > 0) + boolToInt(f.Contains != ""); {
 	case kinds == 0:
 		return expr.Filter{}, errors.New("expected a value in min, max, from, to, in or contains; omit a filter that is empty")
 	case kinds > 1:
@@ -100,14 +100,14 @@ func boundingDay(field, text string) (float64, error) {
 
 // scanCondition adds the condition and the filters to the shape.
 func (e *expressions) scanCondition(q *protocol.Screen) error {
-	e.shape.AddNumber(len(q.Filters)<<1 | int(flag(q.Where != "")))
+	e.shape.AddNumber(len(q.Filters)<<1 | int(boolToInt(q.Where != "")))
 	if q.Where != "" {
 		if err := e.shape.Add(q.Where); err != nil {
 			return atExpression("where", err)
 		}
 	}
 	for i := range q.Filters {
-		test, err := testOf(&q.Filters[i])
+		test, err := filterTest(&q.Filters[i])
 		if err != nil {
 			return filterError(&q.Filters[i], err)
 		}
@@ -140,7 +140,7 @@ func parseFilters(q *protocol.Screen) (filters []expr.ColumnFilter, err error) {
 		if filters[i].Column, err = findColumn(q, "filters", f.Column); err != nil {
 			return nil, err
 		}
-		if filters[i].Filter, err = testOf(f); err != nil {
+		if filters[i].Filter, err = filterTest(f); err != nil {
 			return nil, filterError(f, err)
 		}
 	}
@@ -165,7 +165,7 @@ func (e *expressions) checkReferences(q *protocol.Screen, names screenCatalog) e
 	}
 	p, err := expr.Compile(names, columns)
 	if err != nil {
-		return e.located(e.shows[len(e.selected):], err)
+		return e.locateError(e.shows[len(e.selected):], err)
 	}
 	filters, err := parseFilters(q)
 	for i, f := range filters {

@@ -25,9 +25,9 @@ func (u *universe) evaluate(columns []int, subjects []uint32, dst []float64) err
 	if u.reader.Err() != nil || u.reader.OwnTable().Empty {
 		return u.reader.Err()
 	}
-	u.members.dealList(subjects)
+	u.members.partitionList(subjects)
 	if len(subjects) > model.ChunkRows {
-		u.members.deal(subjects)
+		u.members.partition(subjects)
 	}
 	for i, column := range columns {
 		f := u.Root.Catalog().Formula(u.reader.Own, column)
@@ -214,11 +214,11 @@ func (u *universe) computeAcross(f *model.Formula) []float64 {
 // follow.
 func (u *universe) openFormula(f *model.Formula, share *Share) *universe {
 	u.budget.charge(u.Root.FormulaCost(f.Slot, []int{f.Column}, 0, 1))
-	return u.universeOf(f, share)
+	return u.formulaUniverse(f, share)
 }
 
-// universeOf is openFormula without the cost.
-func (u *universe) universeOf(f *model.Formula, share *Share) *universe {
+// formulaUniverse is openFormula without the cost.
+func (u *universe) formulaUniverse(f *model.Formula, share *Share) *universe {
 	known := u.reader.KnownIn(f.Slot)
 	e := model.Evaluation{Slot: f.Slot, At: u.reader.At, Filter: u.reader.Table(f.Slot).Filter, Today: u.reader.Day * protocol.SecondsPerDay,
 		Period: u.reader.Period, Shares: u.reader.Shares}
@@ -229,9 +229,9 @@ func (u *universe) universeOf(f *model.Formula, share *Share) *universe {
 	}
 	own, reported := u.service.openEvaluation(u.ctx, View{Root: u.Root, History: u.History, Share: share}, &e)
 	own.dates.manyDates = u.dates.manyDates
-	own.scope = scope{topic: f.Topic, formulaAge: f.Fresh}
+	own.scope = universeScope{topic: f.Topic, formulaAge: f.Fresh}
 	if w := u.dates.sweep; w != nil && (share != nil || !w.tooLateFor(f)) { // shards must keep the same cross-sections
-		own.dates.useSweep(w.of(f, f.Slot))
+		own.dates.useSweep(w.innerSweep(f, f.Slot))
 	}
 	own.reader.Fail(u.reader.Err())
 	own.reader.Fail(u.reader.Query.Hold(running.Formulas, 8*len(u.across.list)*u.Root.ChunkCount()*model.ChunkRows))
@@ -239,7 +239,7 @@ func (u *universe) universeOf(f *model.Formula, share *Share) *universe {
 	if reported {
 		members = own.reader.TopicMembers(f.Topic)
 	}
-	own.members.dealOwned(members, f.Topic)
+	own.members.partitionOwned(members, f.Topic)
 	own.keepFresh()
 	return own
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// grouping is the compiled field by of a request for groups.
-type grouping struct {
+// groupingProgram is the compiled field by of a request for groups.
+type groupingProgram struct {
 	program   *expr.Program
 	machine   *expr.Machine
 	constants []expr.Constant
@@ -22,7 +22,7 @@ type grouping struct {
 }
 
 // compileGrouping compiles the expression whose values are the groups.
-func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*grouping, error) {
+func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*groupingProgram, error) {
 	if q.By == "" {
 		return nil, validate.BadRequest(`by: an expression is required, such as tag("industry"), category or ntile(pe, 5)`)
 	}
@@ -35,7 +35,7 @@ func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*gr
 		return nil, atExpression("by", err)
 	}
 	items := []expr.Item{{Tree: tree}}
-	g := &grouping{items: items, constants: expr.AppendConstants(nil, items)}
+	g := &groupingProgram{items: items, constants: expr.AppendConstants(nil, items)}
 	if g.program, err = expr.Compile(names, items); err != nil {
 		return nil, atExpression("by", err)
 	}
@@ -47,8 +47,8 @@ func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*gr
 	return g, checkKeys(names.root, &q.Screen, &g.reads)
 }
 
-// assign puts the matches into their groups. They are the universe of the grouping.
-func (s *Session) assign(g *grouping, r *protocol.GroupList) (*groupMembers, error) {
+// assignGroups puts the matches into their groups. They are the universe of the grouping.
+func (s *Session) assignGroups(g *groupingProgram, r *protocol.GroupList) (*groupMembers, error) {
 	of := &groupMembers{byName: map[string]int32{}}
 	typ := g.program.Type(0)
 	var names []string

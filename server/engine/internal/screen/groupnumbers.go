@@ -18,9 +18,9 @@ type groupNumbers struct {
 	names   []string // by number
 }
 
-// of returns the number of a group; negative = it has no name, and so there is none. The caller
+// number returns the number of a group; negative = it has no name, and so there is none. The caller
 // holds mu.
-func (g *groupNumbers) of(name string) int32 {
+func (g *groupNumbers) number(name string) int32 {
 	if name == "" {
 		return -1
 	}
@@ -71,8 +71,8 @@ func (gl *groupLookup) end() {
 	gl.used = gl.used[:0]
 }
 
-// by returns the groups by a key.
-func (gl *groupLookup) by(key expr.GroupKey) *universeGroups {
+// byKey returns the groups by a key.
+func (gl *groupLookup) byKey(key expr.GroupKey) *universeGroups {
 	for i := range gl.used {
 		if gl.used[i].key == key {
 			return &gl.used[i]
@@ -128,7 +128,7 @@ func (s *subjectBlock) Groups(key expr.GroupKey, dst []int32) []int32 {
 		}
 		return dst
 	}
-	g := s.universe.groups.by(key)
+	g := s.universe.groups.byKey(key)
 	// The cached groups are those of today.
 	if r := &s.universe.reader; s.Chunk >= 0 && g.column != nil && (!r.PastAttributes() || !r.Root.HasTimelines(s.Chunk)) {
 		for i, n := range s.groupsOfChunk(g)[:len(dst)] {
@@ -141,7 +141,7 @@ func (s *subjectBlock) Groups(key expr.GroupKey, dst []int32) []int32 {
 	for i := range dst {
 		dst[i] = -1
 		if s.Members.Has(i) {
-			dst[i] = g.of(groupName(&key, s.universe.reader.Subject(s.Number(i))))
+			dst[i] = g.number(groupName(&key, s.universe.reader.Subject(s.Number(i))))
 		}
 	}
 	return dst
@@ -153,20 +153,20 @@ func (s *subjectBlock) groupsOfChunk(g *universeGroups) []float64 {
 	at := &g.column.views[s.Chunk]
 	edit := s.universe.Root.AttributeVersion(s.Chunk)
 	before := at.Load()
-	if before != nil && before.of == edit {
+	if before != nil && before.version == edit {
 		return before.use()
 	}
-	v := &columnView{at: at, of: edit}
+	v := &columnView{slot: at, version: edit}
 	g.mu.Lock()
 	for i := range v.values {
 		v.values[i] = -1
 		if of := s.universe.Root.LookupSubject(uint32(s.Chunk<<model.ChunkBits | i)); of != nil {
-			v.values[i] = float64(g.of(groupName(&g.key, of)))
+			v.values[i] = float64(g.number(groupName(&g.key, of)))
 		}
 	}
 	g.mu.Unlock()
-	if before == nil || before.of < edit {
-		s.universe.service.columns.put(v, before)
+	if before == nil || before.version < edit {
+		s.universe.service.columns.publish(v, before)
 	}
 	return v.use()
 }

@@ -21,8 +21,8 @@ type groupMembers struct {
 	total   int // len(numbers), summed over all shards
 }
 
-// group makes the expressions of a screen those of groups.
-func (e *expressions) group() {
+// convertToGroups makes the expressions of a screen those of groups.
+func (e *expressions) convertToGroups() {
 	first := e.firstKey()
 	last := e.firstKey() + len(e.sorts)
 	e.shows = slices.Concat(e.picks[first:last], e.shows)
@@ -39,11 +39,11 @@ func (s *Session) keepMatches(m *expr.Machine, r *protocol.GroupList) error {
 	s.audit.begin()
 	err := m.Finish(&s.universe, func(_ int, results *expr.Results) error {
 		passed := results.Members
-		r.Universe += count(&passed)
+		r.Universe += countBits(&passed)
 		if s.compiler.where {
 			passed = results.Passed(0)
 		}
-		if s.universe.question.Notices {
+		if s.universe.request.Notices {
 			s.audit.add(&s.universe.block, results.Members, passed)
 			s.noteMissing(results.Members, passed, results)
 		}
@@ -107,7 +107,7 @@ func (s *Session) prepareGroups(p *expr.Program, q *protocol.Groups, of *groupMe
 		}
 		prepareColumn(&values[i], name, p.Type(i), len(of.names))
 	}
-	s.universe.members.dealList(of.numbers)
+	s.universe.members.partitionList(of.numbers)
 	s.universe.members.groups = of.groups
 	return values, nil
 }

@@ -79,9 +79,9 @@ func (cl *columnLookup) appendSubject(text []byte, t *pit.Table, key string, sum
 	return binary.AppendUvarint(binary.AppendUvarint(text, uint64(number)+1), version)
 }
 
-// keepPace reports whether some subjects all have a report of a table's last day on this node. A
-// series of another shard never has, and it lacks a history version.
-func keepPace(rt *model.Root, t *model.Table, keys []string) bool {
+// allReportLastDay reports whether some subjects all have a report of a table's last day on this
+// node. A series of another shard never has, and it lacks a history version.
+func allReportLastDay(rt *model.Root, t *model.Table, keys []string) bool {
 	return !slices.ContainsFunc(keys, func(key string) bool {
 		number, exists := rt.Find(key)
 		if !exists {
@@ -116,7 +116,7 @@ func (cl *columnLookup) appendTables(slots []int, in *expr.Inputs) (_ []int, adj
 
 // appendSelection appends which reports of a table the query sees.
 func appendSelection(text []byte, d *pit.Table) []byte {
-	for _, n := range [...]int64{int64(d.Slot), d.From, d.To, flag(d.Filter.HasKnown), d.Filter.Known, int64(len(d.Filter.Types))} {
+	for _, n := range [...]int64{int64(d.Slot), d.From, d.To, boolToInt(d.Filter.HasKnown), d.Filter.Known, int64(len(d.Filter.Types))} {
 		text = binary.AppendVarint(text, n)
 	}
 	return appendTypes(text, d)
@@ -127,7 +127,7 @@ func appendTypes(text []byte, d *pit.Table) []byte {
 	if d.Filter.Types == nil && !d.Filter.NoTypes {
 		return text
 	}
-	text = binary.AppendVarint(append(text, byte(flag(d.Filter.Ranked))), int64(len(d.Filter.Types)))
+	text = binary.AppendVarint(append(text, byte(boolToInt(d.Filter.Ranked))), int64(len(d.Filter.Types)))
 	for _, typ := range d.Filter.Types {
 		text = binary.AppendUvarint(text, uint64(typ))
 	}
@@ -142,7 +142,7 @@ func appendShares(text []byte, shares model.ShareBasis) []byte {
 	return binary.AppendVarint(binary.AppendVarint(text, shares.Day), limitOf(shares.Known))
 }
 
-func flag(b bool) int64 {
+func boolToInt(b bool) int64 {
 	if b {
 		return 1
 	}

@@ -64,7 +64,7 @@ func (r *Ranking) shownKeys(rt *model.Root) (keys []*expr.KeyUsage) {
 }
 
 // inspectKeysByDay inspects the keys of a ranking by day. It moves the universe to each day.
-func (a *audit) inspectKeysByDay(u *universe, r *Ranking, usages []expr.Usage) error {
+func (a *auditRecord) inspectKeysByDay(u *universe, r *Ranking, usages []expr.Usage) error {
 	if !notices.HasKeys(usages) {
 		return nil
 	}

@@ -147,7 +147,7 @@ func (l *linker) begin(role int) {
 	l.shape.Reset()
 	l.shape.Params = l.parsed.shape.Params
 	l.used = l.used[:0]
-	l.shape.AddNumber(int(oneUnit))
+	l.shape.AddNumber(int(unitKind))
 	l.shape.AddNumber(l.names.own)
 	l.shape.AddNumber(role)
 }
@@ -155,7 +155,7 @@ func (l *linker) begin(role int) {
 // beginCondition is begin for a condition, which computes more for notices.
 func (l *linker) beginCondition(role int) {
 	l.begin(role)
-	l.shape.AddNumber(int(flag(l.screen.Notices)))
+	l.shape.AddNumber(int(boolToInt(l.screen.Notices)))
 }
 
 // use adds a column to the unit, and the columns that it names.
@@ -228,7 +228,7 @@ func (l *linker) compile(item expr.Item) *screenProgram {
 		items = append(items, column)
 	}
 	p := &screenProgram{catalog: l.linked.catalog}
-	program, err := expr.CompileUnit(kindsAsked{l.names, &p.kinds, &p.subjects}, items)
+	program, err := expr.CompileUnit(recordingCatalog{l.names, &p.kinds, &p.subjects}, items)
 	if err != nil {
 		return nil
 	}

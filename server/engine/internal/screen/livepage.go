@@ -85,8 +85,8 @@ type livePolicy struct {
 
 var defaultLivePolicy = livePolicy{reserve: 12, chunkFactor: 16, listFactor: 2}
 
-// pays reports whether evaluating a list of subjects costs less than evaluating a universe.
-func (l livePolicy) pays(listed int, universe *memberSet) bool {
+// prefersList reports whether evaluating a list of subjects costs less than evaluating a universe.
+func (l livePolicy) prefersList(listed int, universe *memberSet) bool {
 	if !universe.chunked {
 		return listed*l.listFactor <= universe.count()
 	}

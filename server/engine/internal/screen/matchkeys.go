@@ -12,9 +12,9 @@ import (
 // backtest needs no second run for them.
 type matchKeys struct {
 	ordinals []uint32 // see ordinalsOf
-	matches  []match
+	matches  []matchEntry
 	frame    [1]protocol.ScreenValues
-	out      batcher
+	out      batchWriter
 }
 
 // matchKeyBytes is about the memory that matchKeys needs for a subject of the universe.

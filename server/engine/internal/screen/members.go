@@ -17,9 +17,9 @@ import (
 // Where the subjects lie close together, the blocks are the chunks that have some of them: their
 // columns are read without looking up subjects. Otherwise the blocks are pieces of the list.
 type memberSet struct {
-	root  *model.Root
-	share int        // see columnCache.share
-	owned *ownedSets // nil = the query runs on this node alone
+	root       *model.Root
+	chunkShare int        // see columnCache.share
+	owned      *ownedSets // nil = the query runs on this node alone
 
 	list     []uint32
 	unlisted int      // After restrictRows, only the masks have so many members, until numbers lists them.
@@ -66,32 +66,32 @@ func (m *memberSet) numbers() []uint32 {
 
 func (m *memberSet) setList(members []uint32) { m.list, m.unlisted = members, 0 }
 
-// deal chooses the blocks for some subjects.
-func (m *memberSet) deal(members []uint32) {
+// partition chooses the blocks for some subjects.
+func (m *memberSet) partition(members []uint32) {
 	m.setList(members)
 	m.masks = m.masks[:0]
 	m.chunks = m.chunks[:0]
 	m.groups = nil
 	m.paged = false
-	m.chunked = len(members)*m.share >= model.ChunkRows
+	m.chunked = len(members)*m.chunkShare >= model.ChunkRows
 	if !m.chunked {
 		return
 	}
-	if len(members) == len(m.root.AllSubjects()) && len(members)*m.share >= int(m.root.SubjectLimit()) {
+	if len(members) == len(m.root.AllSubjects()) && len(members)*m.chunkShare >= int(m.root.SubjectLimit()) {
 		return // all chunks, without masks
 	}
-	m.mask(members)
-	m.chunked = len(members)*m.share >= len(m.chunks)*model.ChunkRows
+	m.buildMasks(members)
+	m.chunked = len(members)*m.chunkShare >= len(m.chunks)*model.ChunkRows
 }
 
-// dealList makes pieces of a list the blocks, in its order.
-func (m *memberSet) dealList(members []uint32) {
+// partitionList makes pieces of a list the blocks, in its order.
+func (m *memberSet) partitionList(members []uint32) {
 	m.setList(members)
 	m.chunked, m.paged = false, false
 }
 
-// dealPage is dealList for subjects that were picked from the blocks before.
-func (m *memberSet) dealPage(members []uint32) {
+// partitionPage is partitionList for subjects that were picked from the blocks before.
+func (m *memberSet) partitionPage(members []uint32) {
 	m.setList(members)
 	m.chunked, m.paged = false, m.chunked
 }
@@ -126,7 +126,7 @@ func (m *memberSet) restrict(members []uint32) {
 	m.setList(members)
 	m.cacheKey, m.narrowed = "", true
 	if m.chunked {
-		m.mask(members)
+		m.buildMasks(members)
 	}
 }
 
@@ -136,22 +136,22 @@ func (m *memberSet) restrictRows(kept []notices.ChunkRows) {
 	for i := range kept {
 		m.masks[kept[i].Chunk] = kept[i].Rows
 		m.chunks = append(m.chunks, int32(kept[i].Chunk))
-		m.unlisted += count(&kept[i].Rows)
+		m.unlisted += countBits(&kept[i].Rows)
 	}
 }
 
 // keepMembers removes from a set the subjects that are not members.
 func (m *memberSet) keepMembers(set subjectBits) {
 	if !m.chunked {
-		m.mask(m.list)
+		m.buildMasks(m.list)
 	}
 	for chunk := range m.masks { // A universe of all subjects has none.
 		set[chunk] = set[chunk].And(m.masks[chunk])
 	}
 }
 
-// mask makes the blocks the chunks that have members.
-func (m *memberSet) mask(members []uint32) {
+// buildMasks makes the blocks the chunks that have members.
+func (m *memberSet) buildMasks(members []uint32) {
 	m.masks = buffers.Sized(m.masks, m.root.ChunkCount())
 	m.chunks = m.chunks[:0]
 	clear(m.masks)

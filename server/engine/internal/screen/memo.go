@@ -8,15 +8,15 @@ import (
 // maxMemoEntries bounds a memo. Its values are parts of messages, mostly of about 200 bytes.
 const maxMemoEntries = 512
 
-// memo caches what notices compute rarely but at some cost. A key must include the versions of all
-// inputs, since nothing is invalidated. It is safe for concurrent use.
-type memo[V any] struct {
+// memoCache caches what notices compute rarely but at some cost. A key must include the versions
+// of all inputs, since nothing is invalidated. It is safe for concurrent use.
+type memoCache[V any] struct {
 	mu     sync.Mutex
 	values map[[sha256.Size]byte]V
 }
 
 // get returns the value of a key, and computes it if necessary. It caches no error.
-func (m *memo[V]) get(key []byte, compute func() (V, error)) (V, error) {
+func (m *memoCache[V]) get(key []byte, compute func() (V, error)) (V, error) {
 	sum := sha256.Sum256(key)
 	m.mu.Lock()
 	v, ok := m.values[sum]

@@ -40,14 +40,14 @@ func (m *missingRows) addCondition(b *subjectBlock, rows expr.Bits, results *exp
 
 // add records some rows of a block, of which the clause has a value for those in present.
 func (m *missingRows) add(b *subjectBlock, rows, present expr.Bits) {
-	m.seen += count(&rows)
+	m.seen += countBits(&rows)
 	for i := range rows {
 		rows[i] &^= present[i]
 	}
 	if rows == (expr.Bits{}) {
 		return
 	}
-	m.missing += count(&rows)
+	m.missing += countBits(&rows)
 	if len(m.rows) == 0 {
 		m.rows = m.rows.cleared(b.universe.Root)
 	}
@@ -59,7 +59,7 @@ func (s *Session) noteMissing(members, passed expr.Bits, results *expr.Results) 
 	if s.compiler.where {
 		s.missing[notices.Where].addCondition(&s.universe.block, members, results)
 	}
-	if keys := s.page.sorted; !s.compiler.grouped && len(keys) > 0 && keys[0].typ != expr.Text && passed != (expr.Bits{}) {
+	if keys := s.page.sortKeys; !s.compiler.grouped && len(keys) > 0 && keys[0].typ != expr.Text && passed != (expr.Bits{}) {
 		s.missing[notices.SortKey].add(&s.universe.block, passed, expr.Present(results.Numbers(keys[0].item)))
 	}
 }

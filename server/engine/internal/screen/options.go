@@ -12,19 +12,19 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// narrowing is the options of a screen that narrow its universe: first fresh, then among. Each is a
-// condition with a program of its own, which runs before those of the screen.
-type narrowing struct {
-	fresh, among option
+// narrowingOptions is the options of a screen that narrow its universe: first fresh, then among.
+// Each is a condition with a program of its own, which runs before those of the screen.
+type narrowingOptions struct {
+	fresh, among optionCondition
 	age          expr.Span // of fresh
 }
 
-// option is a condition that narrows a universe.
-type option struct {
+// optionCondition is a condition that narrows a universe.
+type optionCondition struct {
 	expressions
-	question protocol.Screen // the condition, and the columns that it may name
-	program  *screenProgram  // nil = the option is not given
-	machine  expr.Machine
+	request protocol.Screen // the condition, and the columns that it may name
+	program *screenProgram  // nil = the option is not given
+	machine expr.Machine
 
 	// These are the subjects with a report before and after it: as rows if the blocks are chunks,
 	// and otherwise as lists.
@@ -33,10 +33,10 @@ type option struct {
 	keptCount          int
 }
 
-func (n *narrowing) end() {
-	for _, o := range [...]*option{&n.fresh, &n.among} {
+func (n *narrowingOptions) end() {
+	for _, o := range [...]*optionCondition{&n.fresh, &n.among} {
 		o.expressions.end()
-		o.question = protocol.Screen{}
+		o.request = protocol.Screen{}
 		o.program = nil
 		if cap(o.seen) > maxScreened {
 			o.seen, o.kept = nil, nil
@@ -45,8 +45,8 @@ func (n *narrowing) end() {
 }
 
 // cost returns what the options add to the cost of a screen.
-func (n *narrowing) cost(subjects, dates int) (cost float64) {
-	for _, o := range [...]*option{&n.fresh, &n.among} {
+func (n *narrowingOptions) cost(subjects, dates int) (cost float64) {
+	for _, o := range [...]*optionCondition{&n.fresh, &n.among} {
 		if o.program != nil {
 			cost += o.program.picks.Cost(subjects, dates)
 		}
@@ -55,7 +55,7 @@ func (n *narrowing) cost(subjects, dates int) (cost float64) {
 }
 
 // slidingCost is cost for one subject and date, among consecutive days.
-func (n *narrowing) slidingCost() float64 {
+func (n *narrowingOptions) slidingCost() float64 {
 	if n.among.program == nil {
 		return 0
 	}
@@ -74,8 +74,8 @@ func parseAge(text string) (expr.Span, error) {
 	return expr.Span{N: n, Unit: unit}, nil
 }
 
-// renamed returns the error of an expression under another name of that expression.
-func renamed(err error, from, to string) error {
+// renameExpression returns the error of an expression under another name of that expression.
+func renameExpression(err error, from, to string) error {
 	if e, ok := errors.AsType[*protocol.Error](err); ok {
 		if rest, ok := strings.CutPrefix(e.Message, from+": "); ok {
 			return protocol.Errorf(e.Code, "%s: %s", to, rest)
@@ -85,16 +85,18 @@ func renamed(err error, from, to string) error {
 }
 
 // firstFreshDay returns the earliest report date that fresh keeps at the point of a reader.
-func (n *narrowing) firstFreshDay(r *pit.Reader) int64 { return r.Period.FirstFreshDay(n.age, r.Day) }
+func (n *narrowingOptions) firstFreshDay(r *pit.Reader) int64 {
+	return r.Period.FirstFreshDay(n.age, r.Day)
+}
 
-// apply restricts the universe to the subjects that satisfy an option's condition.
-func (s *Session) apply(o *option, m *expr.Machine) error {
+// restrictToOption restricts the universe to the subjects that satisfy an option's condition.
+func (s *Session) restrictToOption(o *optionCondition, m *expr.Machine) error {
 	o.seen = o.seen[:0]
 	o.kept = o.kept[:0]
 	o.seenRows = o.seenRows[:0]
 	o.keptRows = o.keptRows[:0]
 	err := m.Finish(&s.universe, func(_ int, results *expr.Results) error {
-		if o.question.Notices { // only among has them
+		if o.request.Notices { // only among has them
 			s.missing[notices.Among].addCondition(&s.universe.block, s.filter.keep(&s.universe.block, results.Members), results)
 		}
 		if chunk := s.universe.block.Chunk; chunk >= 0 {
@@ -119,7 +121,7 @@ func (s *Session) apply(o *option, m *expr.Machine) error {
 }
 
 // seenNumbers returns the subjects with a report before the option.
-func (o *option) seenNumbers() []uint32 {
+func (o *optionCondition) seenNumbers() []uint32 {
 	if len(o.seen) == 0 {
 		for _, c := range o.seenRows {
 			o.seen = pit.AppendRows(o.seen, c.Chunk, c.Rows)

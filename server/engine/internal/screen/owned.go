@@ -15,7 +15,7 @@ type ownedSets struct {
 
 // ownedSet is immutable.
 type ownedSet struct {
-	of      []uint32 // an immutable list of a root
+	source  []uint32 // an immutable list of a root
 	members []uint32
 	masks   []expr.Bits
 	chunks  []int32
@@ -24,10 +24,11 @@ type ownedSet struct {
 
 const maxOwnedSets = 64
 
-// dealOwned is deal for those of some subjects that this shard owns; on a single node, for all.
-func (m *memberSet) dealOwned(subjects []uint32, topic string) {
+// partitionOwned is deal for those of some subjects that this shard owns; on a single node, for
+// all.
+func (m *memberSet) partitionOwned(subjects []uint32, topic string) {
 	if m.owned == nil {
-		m.deal(subjects)
+		m.partition(subjects)
 		return
 	}
 	stable := m.root.VisibleSubjects()
@@ -35,13 +36,13 @@ func (m *memberSet) dealOwned(subjects []uint32, topic string) {
 		stable = m.root.TopicMembers(topic)
 	}
 	if !sameList(subjects, stable) {
-		m.deal(m.root.AppendOwned(nil, subjects))
+		m.partition(m.root.AppendOwned(nil, subjects))
 		return
 	}
 	cache := m.owned
 	cache.mu.Lock()
 	defer cache.mu.Unlock()
-	if set := cache.byTopic[topic]; set != nil && sameList(set.of, subjects) {
+	if set := cache.byTopic[topic]; set != nil && sameList(set.source, subjects) {
 		m.setList(set.members)
 		m.chunked = set.chunked
 		m.paged = false
@@ -50,7 +51,7 @@ func (m *memberSet) dealOwned(subjects []uint32, topic string) {
 		m.chunks = append(m.chunks[:0], set.chunks...)
 		return
 	}
-	m.deal(m.root.AppendOwned(nil, subjects))
+	m.partition(m.root.AppendOwned(nil, subjects))
 	if m.chunked && len(m.masks) == 0 {
 		return // it stands for all chunks, which may come to have foreign subjects
 	}

@@ -16,7 +16,7 @@ type screenPage struct {
 	reader *pit.Reader
 	groups *groupLookup
 
-	candidates
+	candidateSet
 	cut     rank.Page // the offset and the limit
 	onPage  []int32   // the candidates within the cut
 	rows    []pageRow // the same, as rows of the result
@@ -26,11 +26,11 @@ type screenPage struct {
 // rank fills s.onPage with the page, and counts what top_per keeps.
 func (s *screenPage) rank(page rank.Page, top *protocol.TopPer, r *protocol.ScreenResult) {
 	s.rankTexts()
-	need := min(page.Offset, len(s.candidates.list)) + page.Limit
+	need := min(page.Offset, len(s.candidateSet.list)) + page.Limit
 	if top.By != "" {
-		need = len(s.candidates.list)
+		need = len(s.candidateSet.list)
 	}
-	ordered := s.first(need, s.reader.Root)
+	ordered := s.firstCandidates(need, s.reader.Root)
 	if top.By != "" {
 		ordered = s.firstOfGroups(ordered, top.Limit)
 		r.Kept = len(ordered)
@@ -48,7 +48,7 @@ func (s *screenPage) prepareColumns(p *expr.Program, q *protocol.Screen, r *prot
 	s.rows = s.rows[:0]
 	s.numbers = s.numbers[:0]
 	for row, at := range s.onPage {
-		c := &s.candidates.list[at]
+		c := &s.candidateSet.list[at]
 		s.rows = append(s.rows, pageRow{int32(row), c.place})
 		s.numbers = append(s.numbers, c.number)
 	}
@@ -58,13 +58,13 @@ func (s *screenPage) prepareColumns(p *expr.Program, q *protocol.Screen, r *prot
 	}
 }
 
-// dealRows narrows the universe to the page, unless a column depends on other subjects.
-func (s *screenPage) dealRows(p *expr.Program, members *memberSet) {
+// placeRows narrows the universe to the page, unless a column depends on other subjects.
+func (s *screenPage) placeRows(p *expr.Program, members *memberSet) {
 	rows := s.rows
 	if p.AcrossUniverse() {
 		slices.SortFunc(rows, func(a, b pageRow) int { return cmp.Compare(a.place, b.place) })
 	} else {
-		members.dealPage(s.numbers)
+		members.partitionPage(s.numbers)
 		for i := range rows {
 			rows[i].place = int32(i)
 		}
@@ -91,14 +91,14 @@ func (s *screenPage) fillRows(group *expr.GroupKey, r *protocol.ScreenResult) {
 	r.Rows = buffers.Sized(r.Rows, len(s.onPage))
 	s.numbers = s.numbers[:0]
 	for _, at := range s.onPage {
-		s.numbers = append(s.numbers, s.candidates.list[at].number)
+		s.numbers = append(s.numbers, s.candidateSet.list[at].number)
 	}
 	s.reader.Root.PrefetchSubjects(s.numbers)
 	for row, at := range s.onPage {
-		c := &s.candidates.list[at]
+		c := &s.candidateSet.list[at]
 		r.Rows[row] = s.rowOf(c.number)
 		if group != nil {
-			r.Rows[row].Group = s.groups.by(*group).name(c.group)
+			r.Rows[row].Group = s.groups.byKey(*group).name(c.group)
 		}
 	}
 }

@@ -16,9 +16,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// panel is a panel under way (docs/reference/queries.md#panels): a screen at many dates that keeps
-// all its matches.
-type panel struct {
+// panelRun is a panel under way (docs/reference/queries.md#panels): a screen at many dates that
+// keeps all its matches.
+type panelRun struct {
 	session *Session
 	dated   protocol.Backtest
 	single  protocol.Screen // of the current date
@@ -28,18 +28,18 @@ type panel struct {
 	ordinals []uint32                // see ordinalsOf
 	frame    []protocol.ScreenValues // the columns of the current date, block after block
 	length   int                     // of the frame
-	matches  []match
-	joined   []match // the rows of a join at the current date; other subjects are no matches
+	matches  []matchEntry
+	joined   []matchEntry // the rows of a join at the current date; other subjects are no matches
 	audits   panelAudit
-	out      batcher
+	out      batchWriter
 }
 
-// match is a subject's ordinal and its row of a frame. Matches sort by subject.
-type match uint64
+// matchEntry is a subject's ordinal and its row of a frame. Matches sort by subject.
+type matchEntry uint64
 
-func matchOf(ordinal uint32, row int) match { return match(ordinal)<<32 | match(row) }
-func (m match) ordinal() uint32             { return uint32(m >> 32) }
-func (m match) row() int                    { return int(uint32(m)) }
+func matchOf(ordinal uint32, row int) matchEntry { return matchEntry(ordinal)<<32 | matchEntry(row) }
+func (m matchEntry) ordinal() uint32             { return uint32(m >> 32) }
+func (m matchEntry) row() int                    { return int(uint32(m)) }
 
 // ordinalsOf returns each subject's place in key order, by number. All shards agree on the places.
 func ordinalsOf(rt *model.Root) []uint32 {
@@ -61,7 +61,7 @@ func checkPanel(q *protocol.Panel) error {
 			"use a condition such as rank(x) <= 50")
 	case len(q.RowSubjects) != len(q.RowTimes):
 		return validate.BadRequest("rows: found %d subjects and %d times, expected as many of each", len(q.RowSubjects), len(q.RowTimes))
-	case flag(ranged)+flag(joins)+flag(len(q.Dates) > 0) > 1:
+	case boolToInt(ranged)+boolToInt(joins)+boolToInt(len(q.Dates) > 0) > 1:
 		return validate.BadRequest("a panel takes only one of a range (from, to), dates and rows")
 	case q.From.Given && q.To.Given && pit.DayOf(q.From.Seconds) > pit.DayOf(q.To.Seconds):
 		return validate.BadRequest("from: found a day after that of to")
@@ -77,8 +77,8 @@ func checkPanel(q *protocol.Panel) error {
 }
 
 // beginPanel checks and compiles a panel.
-func (s *Session) beginPanel(q *protocol.Panel) (*panel, error) {
-	p := &panel{session: s, dated: protocol.Backtest{Screen: q.Screen, Known: q.Known, Lag: q.Lag}}
+func (s *Session) beginPanel(q *protocol.Panel) (*panelRun, error) {
+	p := &panelRun{session: s, dated: protocol.Backtest{Screen: q.Screen, Known: q.Known, Lag: q.Lag}}
 	if q.Known == protocol.KnownUnsaid {
 		p.dated.Known = protocol.KnownAtDate
 		if q.KnownAt.Given {
@@ -104,7 +104,7 @@ func (s *Session) beginPanel(q *protocol.Panel) (*panel, error) {
 }
 
 // prepare makes the empty frame and batch.
-func (p *panel) prepare() error {
+func (p *panelRun) prepare() error {
 	s := p.session
 	p.ordinals = ordinalsOf(s.universe.Root)
 	p.frame = make([]protocol.ScreenValues, len(p.dated.Columns))
@@ -115,7 +115,7 @@ func (p *panel) prepare() error {
 	return s.universe.reader.Query.Hold(running.Response, 2*batchBytes)
 }
 
-func (p *panel) beginDates(dates []int64) *timeline {
+func (p *panelRun) beginDates(dates []int64) *timeline {
 	p.dated.Dates = dates
 	t := p.session.beginDates(&p.dated)
 	t.panel, t.uncached = true, true
@@ -123,7 +123,7 @@ func (p *panel) beginDates(dates []int64) *timeline {
 	return t
 }
 
-func (p *panel) openDate(i int) error {
+func (p *panelRun) openDate(i int) error {
 	p.session.universe.dates.timeline.moveTo(i)
 	p.single = p.dated.Single(i)
 	_, err := p.session.universe.open(&p.single)
@@ -131,16 +131,16 @@ func (p *panel) openDate(i int) error {
 }
 
 // checkUniverse checks the cost of the open universe at some dates, if it is the largest so far.
-func (p *panel) checkUniverse(dates []int64) error {
+func (p *panelRun) checkUniverse(dates []int64) error {
 	s := p.session
 	if s.universe.members.size() <= p.largest {
 		return nil
 	}
 	p.largest = s.universe.members.size()
-	return p.checkRows(s.compiler.costAlong(p.program, dates), s.universe.budget.reporting()*len(dates))
+	return p.checkRows(s.compiler.costAlong(p.program, dates), s.universe.budget.countReporting()*len(dates))
 }
 
-func (p *panel) checkRows(each float64, rows int) error {
+func (p *panelRun) checkRows(each float64, rows int) error {
 	s := p.session
 	cost := max(each, 1) * float64(rows)
 	if cost > float64(s.universe.service.panelCost) {
@@ -178,7 +178,7 @@ func endsOfDays(days map[string]int) (ends []int64, _ error) {
 }
 
 // findMatches lists the subjects that satisfy the condition.
-func (p *panel) findMatches() error {
+func (p *panelRun) findMatches() error {
 	s := p.session
 	p.matches = p.matches[:0]
 	s.audit.begin()
@@ -190,7 +190,7 @@ func (p *panel) findMatches() error {
 		for word, left := range passed {
 			for ; left != 0; left &= left - 1 {
 				i := word*64 + bits.TrailingZeros64(left)
-				if ordinal := p.ordinals[s.universe.block.Number(i)]; p.joined == nil || has(p.joined, ordinal) {
+				if ordinal := p.ordinals[s.universe.block.Number(i)]; p.joined == nil || hasMatch(p.joined, ordinal) {
 					p.matches = append(p.matches, matchOf(ordinal, block*expr.BlockSize+i))
 				} else {
 					passed[word] &^= left & -left
@@ -205,7 +205,7 @@ func (p *panel) findMatches() error {
 }
 
 // resize sets the length of the frame, and keeps its rows.
-func (p *panel) resize(length int) error {
+func (p *panelRun) resize(length int) error {
 	if err := p.session.universe.reader.Query.Hold(running.Candidates, 2*valueBytes*length*(1+len(p.frame))); err != nil {
 		return err
 	}
@@ -217,7 +217,7 @@ func (p *panel) resize(length int) error {
 }
 
 // fillFrame computes the columns.
-func (p *panel) fillFrame() error {
+func (p *panelRun) fillFrame() error {
 	s := p.session
 	if err := p.resize(s.universe.Blocks() * expr.BlockSize); err != nil {
 		return err
@@ -242,7 +242,7 @@ func fillBlock(c *protocol.ScreenValues, block int, results *expr.Results, item 
 }
 
 // encodeMatches returns the matches of a shard that is not the coordinator.
-func (p *panel) encodeMatches() []byte {
+func (p *panelRun) encodeMatches() []byte {
 	if !p.out.silent {
 		return nil
 	}
@@ -256,7 +256,7 @@ func (p *panel) encodeMatches() []byte {
 }
 
 // decodeMatches appends the matches of another shard.
-func (p *panel) decodeMatches(part []byte) error {
+func (p *panelRun) decodeMatches(part []byte) error {
 	in := partial.NewReader(part)
 	first := p.length
 	if err := p.resize(first + in.Count(len(p.session.universe.Root.AllSubjects())+1)); err != nil {
@@ -270,7 +270,7 @@ func (p *panel) decodeMatches(part []byte) error {
 }
 
 // addMatches adds the rows of a date to the response.
-func (p *panel) addMatches(time int64, date int) error {
+func (p *panelRun) addMatches(time int64, date int) error {
 	b := &p.out
 	for first := b.skip; first < len(p.matches) && !b.silent; {
 		if err := b.makeRoom(Progress{Done: date, Rows: first}); err != nil {
@@ -286,7 +286,7 @@ func (p *panel) addMatches(time int64, date int) error {
 
 // beginNotices gives the first batch the notices of delays, which HTTP needs for its header. found
 // has the notices of the dates that an earlier attempt has delivered.
-func (p *panel) beginNotices(q *protocol.Panel, found *notices.Panel) {
+func (p *panelRun) beginNotices(q *protocol.Panel, found *notices.Panel) {
 	s := p.session
 	found.Root = s.universe.Root
 	found.Request = q
@@ -301,7 +301,7 @@ func (p *panel) beginNotices(q *protocol.Panel, found *notices.Panel) {
 }
 
 // allNotices returns the notices of the last batch. A delay may be why the panel has no dates.
-func (p *panel) allNotices() []protocol.Notice {
+func (p *panelRun) allNotices() []protocol.Notice {
 	if !p.dated.Notices || p.out.silent {
 		return nil
 	}

@@ -25,8 +25,8 @@ const (
 	batchAge   = time.Second
 )
 
-// batcher collects the rows of a panel into batches.
-type batcher struct {
+// batchWriter collects the rows of a panel into batches.
+type batchWriter struct {
 	batch     *protocol.PanelBatch
 	each      func() error
 	delivered Progress
@@ -40,7 +40,7 @@ type batcher struct {
 	begun   time.Time
 }
 
-func (b *batcher) begin(rt *model.Root, columns []protocol.ScreenValues) {
+func (b *batchWriter) begin(rt *model.Root, columns []protocol.ScreenValues) {
 	*b.batch = protocol.PanelBatch{Applied: rt.Applied(), Columns: make([]protocol.PanelValues, len(columns))}
 	for i := range columns {
 		b.batch.Columns[i] = protocol.PanelValues{Name: columns[i].Name, Type: columns[i].Type}
@@ -51,7 +51,7 @@ func (b *batcher) begin(rt *model.Root, columns []protocol.ScreenValues) {
 }
 
 // makeRoom sends the batch if it is due. reached is what its rows complete.
-func (b *batcher) makeRoom(reached Progress) error {
+func (b *batchWriter) makeRoom(reached Progress) error {
 	due := b.bytes >= batchBytes || len(b.batch.Times) == protocol.MaxBatchRows || time.Since(b.begun) >= batchAge
 	if !due || reached.Done == b.batch.Total {
 		return nil
@@ -61,7 +61,7 @@ func (b *batcher) makeRoom(reached Progress) error {
 	return b.flush(true)
 }
 
-func (b *batcher) flush(more bool) error {
+func (b *batchWriter) flush(more bool) error {
 	if b.silent {
 		return nil
 	}
@@ -82,7 +82,7 @@ func (b *batcher) flush(more bool) error {
 	return nil
 }
 
-func (b *batcher) clearRows() {
+func (b *batchWriter) clearRows() {
 	to := b.batch
 	to.Subjects = to.Subjects[:0]
 	to.Times = to.Times[:0]
@@ -96,7 +96,7 @@ func (b *batcher) clearRows() {
 
 // addValues adds the values of the first of some rows of a frame, and returns those rows. Their
 // subjects must follow.
-func (b *batcher) addValues(frame []protocol.ScreenValues, rows []match) []match {
+func (b *batchWriter) addValues(frame []protocol.ScreenValues, rows []matchEntry) []matchEntry {
 	const maxTextRows = 64 // at a time, since their size is known only afterwards
 	rowBytes := valueBytes * (2 + len(frame))
 	rows = rows[:min(len(rows), (batchBytes-b.bytes)/rowBytes+1, protocol.MaxBatchRows-len(b.batch.Times))]
@@ -109,7 +109,7 @@ func (b *batcher) addValues(frame []protocol.ScreenValues, rows []match) []match
 }
 
 // appendValues adds the values of rows of a frame, whatever their size.
-func (b *batcher) appendValues(frame []protocol.ScreenValues, rows []match) {
+func (b *batchWriter) appendValues(frame []protocol.ScreenValues, rows []matchEntry) {
 	for k := range frame {
 		from, to := &frame[k], &b.batch.Columns[k]
 		switch from.Type {
@@ -131,7 +131,7 @@ func (b *batcher) appendValues(frame []protocol.ScreenValues, rows []match) {
 	}
 }
 
-func appendRows(dst, values []float64, rows []match) []float64 {
+func appendRows(dst, values []float64, rows []matchEntry) []float64 {
 	first := len(dst)
 	dst = slices.Grow(dst, len(rows))[:first+len(rows)]
 	for i, m := range rows {
@@ -145,7 +145,7 @@ func appendRows(dst, values []float64, rows []match) []float64 {
 }
 
 // addSubjects completes the next rows.
-func (b *batcher) addSubjects(rows []match, at int64) {
+func (b *batchWriter) addSubjects(rows []matchEntry, at int64) {
 	subjects := b.batch.Subjects
 	times := b.batch.Times
 	for _, m := range rows {
@@ -161,16 +161,16 @@ func (b *batcher) addSubjects(rows []match, at int64) {
 }
 
 // addUnknown is addSubjects for a key that no subject has.
-func (b *batcher) addUnknown(key string, at int64) {
+func (b *batchWriter) addUnknown(key string, at int64) {
 	if b.unknown[key] == 0 {
-		put(&b.unknown, key, b.addKey(key))
+		putInMap(&b.unknown, key, b.addKey(key))
 	}
 	b.batch.Subjects = append(b.batch.Subjects, b.unknown[key]-1)
 	b.batch.Times = append(b.batch.Times, at)
 }
 
 // addKey returns the index of a new key, plus 1.
-func (b *batcher) addKey(key string) uint32 {
+func (b *batchWriter) addKey(key string) uint32 {
 	b.batch.Keys = append(b.batch.Keys, key)
 	b.bytes = b.bytes + len(key)
 	return uint32(len(b.batch.Keys))

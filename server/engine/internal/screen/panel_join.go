@@ -11,13 +11,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// joining is consecutive rows of an as-of join.
-type joining struct {
-	panel  *panel
+// joinSegment is consecutive rows of an as-of join.
+type joinSegment struct {
+	panel  *panelRun
 	keys   []string
 	times  []int64
-	asked  []match   // each row with its subject, in the caller's order
-	rows   [][]match // the same by date of the timeline, each sorted by subject
+	asked  []matchEntry   // each row with its subject, in the caller's order
+	rows   [][]matchEntry // the same by date of the timeline, each sorted by subject
 	values []protocol.ScreenValues
 	wanted []uint32 // scratch of narrow
 }
@@ -26,20 +26,21 @@ type joining struct {
 const unknownSubject = math.MaxUint32
 
 // joinLength returns how many rows of a join are held at a time.
-func (p *panel) joinLength() int {
+func (p *panelRun) joinLength() int {
 	const maxValues = 4 << 20
 	return maxValues / (4 + len(p.frame))
 }
 
-// separable reports whether a subject's row does not depend on the other subjects of the universe.
-func (p *panel) separable() bool {
+// rowsAreIndependent reports whether a subject's row does not depend on the other subjects of the
+// universe.
+func (p *panelRun) rowsAreIndependent() bool {
 	among := p.session.compiler.narrowing.among.program
 	return !p.program.picks.AcrossUniverse() && !p.program.shows.AcrossUniverse() && (among == nil || !among.picks.AcrossUniverse())
 }
 
 // checkJoin checks the cost of a join, which may need the whole universe at each of its times.
-func (p *panel) checkJoin(q *protocol.Panel) error {
-	if p.separable() {
+func (p *panelRun) checkJoin(q *protocol.Panel) error {
+	if p.rowsAreIndependent() {
 		return p.checkRows(p.session.compiler.cost(p.program), len(q.RowTimes))
 	}
 	var dates []int64
@@ -50,7 +51,7 @@ func (p *panel) checkJoin(q *protocol.Panel) error {
 	return p.checkUniverse(dates)
 }
 
-func (p *panel) beginJoin(keys []string, times []int64) (*joining, error) {
+func (p *panelRun) beginJoin(keys []string, times []int64) (*joinSegment, error) {
 	s := p.session
 	if err := s.universe.reader.Query.Hold(running.Rows, 2*valueBytes*len(keys)*(4+len(p.frame))); err != nil {
 		if e, ok := errors.AsType[*protocol.Error](err); ok && e.Code == protocol.CodeTooLarge {
@@ -58,7 +59,7 @@ func (p *panel) beginJoin(keys []string, times []int64) (*joining, error) {
 		}
 		return nil, err
 	}
-	j := &joining{panel: p, keys: keys, times: times, asked: make([]match, len(keys))}
+	j := &joinSegment{panel: p, keys: keys, times: times, asked: make([]matchEntry, len(keys))}
 	distinct := map[uint32]bool{}
 	for i, key := range keys {
 		j.asked[i] = matchOf(unknownSubject, i)
@@ -68,7 +69,9 @@ func (p *panel) beginJoin(keys []string, times []int64) (*joining, error) {
 		}
 	}
 	sorted := slices.Clone(j.asked)
-	err := running.Sort(s.universe.reader.Query, sorted, func(a, b match) int { return cmp.Or(cmp.Compare(times[a.row()], times[b.row()]), cmp.Compare(a, b)) })
+	err := running.Sort(s.universe.reader.Query, sorted, func(a, b matchEntry) int {
+		return cmp.Or(cmp.Compare(times[a.row()], times[b.row()]), cmp.Compare(a, b))
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -87,28 +90,28 @@ func (p *panel) beginJoin(keys []string, times []int64) (*joining, error) {
 		j.values = append(j.values, c)
 	}
 	const slidingGain = 16 // about how many rows slide for the cost of a single one
-	p.beginDates(dates).sparse = p.separable() && len(keys)*slidingGain < len(distinct)*len(dates)
+	p.beginDates(dates).sparse = p.rowsAreIndependent() && len(keys)*slidingGain < len(distinct)*len(dates)
 	return j, nil
 }
 
-// find returns the first of some sorted matches that has a subject.
-func find(sorted []match, ordinal uint32) (m match, ok bool) {
+// findMatch returns the first of some sorted matches that has a subject.
+func findMatch(sorted []matchEntry, ordinal uint32) (m matchEntry, ok bool) {
 	if i, _ := slices.BinarySearch(sorted, matchOf(ordinal, 0)); i < len(sorted) {
 		return sorted[i], sorted[i].ordinal() == ordinal
 	}
 	return 0, false
 }
 
-func has(sorted []match, ordinal uint32) bool {
-	_, ok := find(sorted, ordinal)
+func hasMatch(sorted []matchEntry, ordinal uint32) bool {
+	_, ok := findMatch(sorted, ordinal)
 	return ok
 }
 
 // narrow reduces the open universe to the subjects of a date's rows, if the others do not matter.
-func (j *joining) narrow(date int) {
+func (j *joinSegment) narrow(date int) {
 	s := j.panel.session
 	j.panel.joined = j.rows[date]
-	if !j.panel.separable() {
+	if !j.panel.rowsAreIndependent() {
 		return
 	}
 	all := s.universe.Root.AllSubjects()
@@ -121,19 +124,19 @@ func (j *joining) narrow(date int) {
 		}
 	} else {
 		for _, n := range s.universe.members.numbers() {
-			if has(j.panel.joined, j.panel.ordinals[n]) {
+			if hasMatch(j.panel.joined, j.panel.ordinals[n]) {
 				wanted = append(wanted, n)
 			}
 		}
 	}
 	j.wanted = slices.Compact(wanted)
-	s.universe.members.deal(j.wanted)
+	s.universe.members.partition(j.wanted)
 }
 
-// keep copies the values of a date's rows from the frame.
-func (j *joining) keep(date int) {
+// copyValues copies the values of a date's rows from the frame.
+func (j *joinSegment) copyValues(date int) {
 	for _, asked := range j.rows[date] {
-		m, ok := find(j.panel.matches, asked.ordinal())
+		m, ok := findMatch(j.panel.matches, asked.ordinal())
 		for k := 0; ok && k < len(j.values); k++ {
 			c := &j.values[k]
 			copyValue(c, asked.row(), &j.panel.frame[k], m.row())
@@ -145,7 +148,7 @@ func (j *joining) keep(date int) {
 }
 
 // deliver adds the rows to the response, after so many others.
-func (j *joining) deliver(before int) error {
+func (j *joinSegment) deliver(before int) error {
 	b := &j.panel.out
 	for first := 0; first < len(j.asked) && !b.silent; {
 		if err := b.makeRoom(Progress{Done: before + first}); err != nil {
@@ -156,7 +159,7 @@ func (j *joining) deliver(before int) error {
 			if at := j.times[m.row()]; m.ordinal() == unknownSubject {
 				b.addUnknown(j.keys[m.row()], at)
 			} else {
-				b.addSubjects([]match{m}, at)
+				b.addSubjects([]matchEntry{m}, at)
 			}
 		}
 		first += len(some)

@@ -43,15 +43,15 @@ func (e *expressions) end() {
 	clear(e.shows)
 }
 
-// picked returns the constants of the first program, and shown those of the second.
-func (e *expressions) picked() []expr.Constant {
+// pickConstants returns the constants of the first program, and shown those of the second.
+func (e *expressions) pickConstants() []expr.Constant {
 	if e.grouped {
 		return e.shape.Constants[:e.sortsAt]
 	}
 	return e.shape.Constants
 }
 
-func (e *expressions) shown() []expr.Constant {
+func (e *expressions) showConstants() []expr.Constant {
 	if e.grouped {
 		return e.shape.Constants[e.sortsAt:]
 	}
@@ -63,7 +63,7 @@ func (e *expressions) shown() []expr.Constant {
 func (e *expressions) scan(q *protocol.Screen, names screenCatalog, kind programKind) (err error) {
 	e.where = hasCondition(q)
 	e.sorts = e.sorts[:0]
-	e.grouped = kind == ofGroups
+	e.grouped = kind == groupsKind
 	for i := range q.Sort {
 		order := q.Sort[i].Order
 		if order != protocol.Ascending && order != protocol.Descending {
@@ -78,7 +78,7 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, kind program
 	}
 	s.AddNumber(int(kind))
 	s.AddNumber(names.own)
-	s.AddNumber(int(flag(q.Notices))) // see expr.Item.Unknowns
+	s.AddNumber(int(boolToInt(q.Notices))) // see expr.Item.Unknowns
 	s.AddNumber(len(q.Select))
 	for _, name := range q.Select {
 		s.AddName(name)
@@ -152,7 +152,7 @@ func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
 		return err
 	}
 	if e.grouped {
-		e.group()
+		e.convertToGroups()
 	} else if len(q.Select) > 0 {
 		return e.selectColumns(q)
 	}
@@ -228,8 +228,8 @@ func (e *expressions) groupOf(top *protocol.TopPer, names screenCatalog) (*expr.
 	return &key, nil
 }
 
-// located names the expression of picks or shows that an error of compiling is about.
-func (e *expressions) located(items []expr.Item, err error) error {
+// locateError names the expression of picks or shows that an error of compiling is about.
+func (e *expressions) locateError(items []expr.Item, err error) error {
 	var of *expr.Error
 	if !errors.As(err, &of) {
 		return err
@@ -303,20 +303,20 @@ func (s screenCatalog) HasSubject(key string) bool {
 
 func (s screenCatalog) SubjectsNear(key string) iter.Seq[string] { return s.root.KeysNear(key) }
 
-// kindsAsked is a catalog that notes which kinds of tags and which subjects are asked for.
-type kindsAsked struct {
+// recordingCatalog is a catalog that notes which kinds of tags and which subjects are asked for.
+type recordingCatalog struct {
 	screenCatalog
 	kinds, subjects *[]string
 }
 
-func (k kindsAsked) HasSubject(key string) bool {
-	addName(k.subjects, key)
-	return k.screenCatalog.HasSubject(key)
+func (r recordingCatalog) HasSubject(key string) bool {
+	addName(r.subjects, key)
+	return r.screenCatalog.HasSubject(key)
 }
 
-func (k kindsAsked) HasTagKind(kind string) bool {
-	addName(k.kinds, kind)
-	return k.screenCatalog.HasTagKind(kind)
+func (r recordingCatalog) HasTagKind(kind string) bool {
+	addName(r.kinds, kind)
+	return r.screenCatalog.HasTagKind(kind)
 }
 
 // addName adds a copy of a name to a list that lacks it.
@@ -329,16 +329,16 @@ func addName(list *[]string, name string) {
 // compile compiles the expressions together.
 func (e *expressions) compile(q *protocol.Screen, names screenCatalog) (*screenProgram, error) {
 	p := &screenProgram{catalog: names.root.Catalog()}
-	catalog := kindsAsked{names, &p.kinds, &p.subjects}
+	catalog := recordingCatalog{names, &p.kinds, &p.subjects}
 	err := e.checkReferences(q, names)
 	if err != nil {
 		return nil, err
 	}
 	if p.picks, err = expr.Compile(catalog, e.picks); err != nil {
-		return nil, e.located(e.picks, err)
+		return nil, e.locateError(e.picks, err)
 	}
 	if p.shows, err = expr.Compile(catalog, e.shows); err != nil {
-		return nil, e.located(e.shows, err)
+		return nil, e.locateError(e.shows, err)
 	}
 	return p, nil
 }

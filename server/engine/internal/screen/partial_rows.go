@@ -8,9 +8,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
-// offer ranks a shard's candidates, and returns those that could be on the page of all shards.
-// s.onPage has them too.
-func (s *screenPage) offer(top *protocol.TopPer, group *expr.GroupKey, r *protocol.ScreenResult) partial.Page {
+// shardCandidates ranks a shard's candidates, and returns those that could be on the page of all
+// shards. s.onPage has them too.
+func (s *screenPage) shardCandidates(top *protocol.TopPer, group *expr.GroupKey, r *protocol.ScreenResult) partial.Page {
 	need := min(s.cut.Offset, len(s.list)) + s.cut.Limit
 	if group != nil { // each may be the first of its group, and they are counted
 		need = len(s.list)
@@ -19,8 +19,8 @@ func (s *screenPage) offer(top *protocol.TopPer, group *expr.GroupKey, r *protoc
 	page := partial.Page{Cut: s.cut, PerGroup: rank.Page{Limit: top.Limit}, Universe: r.Universe, Total: r.Total}
 	page.Grow(len(s.onPage))
 	for _, at := range s.onPage {
-		for k, key := range s.sorted {
-			if i := int(at)*len(s.sorted) + k; key.typ == expr.Text {
+		for k, key := range s.sortKeys {
+			if i := int(at)*len(s.sortKeys) + k; key.typ == expr.Text {
 				page.TextKey(s.texts[i], key.direction)
 			} else {
 				page.Key(s.keys[i])
@@ -28,7 +28,7 @@ func (s *screenPage) offer(top *protocol.TopPer, group *expr.GroupKey, r *protoc
 		}
 		c, name := &s.list[at], ""
 		if group != nil {
-			name = s.groups.by(*group).name(c.group)
+			name = s.groups.byKey(*group).name(c.group)
 		}
 		page.Add(s.reader.Root.KeyToCompare(c.number), name)
 	}

@@ -16,14 +16,14 @@ func (gl *groupLookup) encodeSample(s *expr.Sample) []byte {
 	members := 0
 	count := int32(0)
 	for _, g := range groups {
-		members = members + int(flag(g >= 0))
+		members = members + int(boolToInt(g >= 0))
 		count = max(count, g+1)
 	}
 	const perMember = 18
 	w := make(partial.Writer, 0, perMember*members)
 	names := s.Names
 	for g := int32(0); !by.All && g < count; g++ {
-		names = append(names, gl.by(by).name(g))
+		names = append(names, gl.byKey(by).name(g))
 	}
 	w.Strings(names)
 	w.Bool(seconds != nil)
@@ -52,7 +52,7 @@ func computeSample(parts [][]byte, groupLimit int, m *expr.Machine, joined expr.
 		r := partial.NewReader(part)
 		var renumbered []int32
 		for _, name := range r.Strings() {
-			renumbered = append(renumbered, numbers.of(name))
+			renumbered = append(renumbered, numbers.number(name))
 		}
 		pairs := r.Bool()
 		for range r.Len() {

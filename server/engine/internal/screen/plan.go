@@ -20,8 +20,8 @@ import (
 //  3. Plan.narrow runs the programs of the options, and removes the members that fail them from the
 //     universe.
 //  4. Session.pick evaluates the condition and the sort keys for the remaining members, and adds
-//     the matches to the session's page. Plan.functions must have computed the functions of the
-//     universe by then.
+//     the matches to the session's page. Plan.computeFunctions must have computed the functions of
+//     the universe by then.
 //
 // The plan then ranks the page and computes its columns. A screen at many dates compiles once, and
 // repeats open, narrow and pick at each date.
@@ -56,17 +56,17 @@ func (p Plan) collect(stage exchange.Step, v partial.Value) error {
 // narrow applies fresh and among to a universe that was just opened, and evaluates the formulas of
 // the universe that the screen reads at its date.
 func (p Plan) narrow(program *screenProgram) error {
-	if err := checkKeys(p.Session.universe.Root, p.Session.universe.question, program.reads()); err != nil {
+	if err := checkKeys(p.Session.universe.Root, p.Session.universe.request, program.reads()); err != nil {
 		return err
 	}
-	if err := p.options(); err != nil {
+	if err := p.applyOptions(); err != nil {
 		return err
 	}
-	return p.formulasOf(program)
+	return p.stageProgramFormulas(program)
 }
 
-// options applies fresh and among.
-func (p Plan) options() error {
+// applyOptions applies fresh and among.
+func (p Plan) applyOptions() error {
 	s := p.Session
 	fresh := &s.compiler.narrowing.fresh
 	among := &s.compiler.narrowing.among
@@ -78,7 +78,7 @@ func (p Plan) options() error {
 	}
 	if fresh.program != nil {
 		fresh.shape.Constants[0].Number = float64(s.compiler.narrowing.firstFreshDay(&s.universe.reader))
-		if err := p.option(fresh); err != nil {
+		if err := p.applyOption(fresh); err != nil {
 			return err
 		}
 		s.universe.scope.fresh = fresh
@@ -90,30 +90,30 @@ func (p Plan) options() error {
 	if among.program.picks.HasSections() { // theirs is another universe than that of the screen's
 		s.universe.dates.needSweep()
 		defer s.universe.dates.useSweep(s.universe.dates.sweep)
-		s.universe.dates.useSweep(s.universe.dates.sweep.of(among, s.universe.reader.Own))
+		s.universe.dates.useSweep(s.universe.dates.sweep.innerSweep(among, s.universe.reader.Own))
 	}
-	err := p.option(among)
+	err := p.applyOption(among)
 	s.universe.scope.among = among
 	return err
 }
 
-// option restricts the universe to the subjects that satisfy an option's condition.
-func (p Plan) option(o *option) error {
+// applyOption restricts the universe to the subjects that satisfy an option's condition.
+func (p Plan) applyOption(o *optionCondition) error {
 	m := o.machine.Load(o.program.picks)
-	if err := p.formulasOf(o.program); err != nil {
+	if err := p.stageProgramFormulas(o.program); err != nil {
 		return err
 	}
-	if err := p.functions(&p.Session.universe, m, o.picked()); err != nil {
+	if err := p.computeFunctions(&p.Session.universe, m, o.pickConstants()); err != nil {
 		return err
 	}
-	return p.Session.apply(o, m)
+	return p.Session.restrictToOption(o, m)
 }
 
 // Satisfy appends the subjects whose newest report that counts satisfies the condition of a
 // ranking, in their order. On a shard they are its own.
 func (p Plan) Satisfy(dst []uint32, c *Condition) ([]uint32, error) {
 	s := p.Session
-	program, err := s.compiler.programs.of(&protocol.Screen{Where: c.Where}, screenCatalog{s.universe.Root, c.Slot}, &s.compiler.expressions, ofScreen)
+	program, err := s.compiler.programs.programFor(&protocol.Screen{Where: c.Where}, screenCatalog{s.universe.Root, c.Slot}, &s.compiler.expressions, screenKind)
 	if err != nil || c.Dates.Empty && p.Shards == nil { // other shards may have reports
 		return dst, err
 	}
@@ -121,10 +121,10 @@ func (p Plan) Satisfy(dst []uint32, c *Condition) ([]uint32, error) {
 		return dst, err
 	}
 	m := s.machines.load(program)
-	if err := p.formulasOf(program); err != nil {
+	if err := p.stageProgramFormulas(program); err != nil {
 		return dst, err
 	}
-	if err := p.functions(&s.universe, m.picks, s.compiler.picked()); err != nil {
+	if err := p.computeFunctions(&s.universe, m.picks, s.compiler.pickConstants()); err != nil {
 		return dst, err
 	}
 	return s.appendPassed(dst, m.picks)
@@ -136,7 +136,7 @@ func (p Plan) RankingNotices(r *Ranking) ([]protocol.Notice, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.notices(rows)
+	return p.gatherNotices(rows)
 }
 
 // screenNotices returns the notices of a screen or of groups that have just run. returned are this
@@ -150,7 +150,7 @@ func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, returned
 		rows = 0
 	}
 	s.audit.Listed = q.Subjects
-	all, err := p.notices(rows)
+	all, err := p.gatherNotices(rows)
 	if err != nil || s.audit.Simulated { // a backtest has the notice warm_up instead
 		return all, err
 	}
@@ -161,8 +161,8 @@ func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, returned
 	return all, err
 }
 
-// notices gathers the findings of an audit. The rows of all shards are summed.
-func (p Plan) notices(rows int) ([]protocol.Notice, error) {
+// gatherNotices gathers the findings of an audit. The rows of all shards are summed.
+func (p Plan) gatherNotices(rows int) ([]protocol.Notice, error) {
 	s := p.Session
 	s.audit.Inspect(rows)
 	err := p.share("findings", func(f *partial.Fold) {

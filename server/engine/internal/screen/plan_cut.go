@@ -24,19 +24,19 @@ func (p Plan) cutNotice(q *protocol.Screen, group *expr.GroupKey) (_ protocol.No
 		return protocol.Notice{}, nil
 	}
 	defer func() { s.cut = cut }()
-	asked := notices.Cut{Offset: cut.Offset, Limit: cut.Limit, Sorted: len(s.sorted) > 0}
+	asked := notices.Cut{Offset: cut.Offset, Limit: cut.Limit, Sorted: len(s.sortKeys) > 0}
 	s.cut = rank.Page{Limit: min(cut.Offset, len(p.Session.universe.Root.AllSubjects())) + cut.Limit + 1}
 	if group != nil {
 		asked.PerGroup = top.Limit
 		s.cut.Limit = math.MaxInt32
 		top.Limit = min(top.Limit, len(p.Session.universe.Root.AllSubjects())) + 1
 	}
-	page := s.offer(&top, group, new(protocol.ScreenResult))
+	page := s.shardCandidates(&top, group, new(protocol.ScreenResult))
 	if p.Shards == nil {
 		err = page.Merge([][]byte{page.Encode()})
 	} else {
 		err = p.Shards.MergePage(&page)
 	}
-	unranked := func(r partial.Row) bool { return asked.Sorted && r.LacksFirstKey(s.sorted[0].typ == expr.Text) }
+	unranked := func(r partial.Row) bool { return asked.Sorted && r.LacksFirstKey(s.sortKeys[0].typ == expr.Text) }
 	return asked.Notice(slices.DeleteFunc(page.Rows, unranked)), err
 }

@@ -13,7 +13,7 @@ import (
 // Explain explains why a screen includes or excludes a subject. The shard that owns it fills in the
 // parts; the others take part in the options and in functions of the universe.
 func (p Plan) Explain(q *protocol.Explain, r *protocol.Explanation) error {
-	e := explaining{Explanation: r}
+	e := explainState{Explanation: r}
 	if err := p.explain(q, &e); err != nil {
 		return err
 	}
@@ -29,7 +29,7 @@ func (p Plan) Explain(q *protocol.Explain, r *protocol.Explanation) error {
 	return err
 }
 
-func (p Plan) explain(q *protocol.Explain, e *explaining) error {
+func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	s := p.Session
 	*e.Explanation = protocol.Explanation{Applied: s.universe.Root.Applied()}
 	names, err := s.universe.open(&q.Screen)
@@ -53,7 +53,7 @@ func (p Plan) explain(q *protocol.Explain, e *explaining) error {
 	if err := p.narrow(program); err != nil {
 		return err
 	}
-	reached := func(o *option) bool { return o.program != nil && slices.Contains(o.seenNumbers(), number) }
+	reached := func(o *optionCondition) bool { return o.program != nil && slices.Contains(o.seenNumbers(), number) }
 	kept := slices.Contains(s.universe.members.numbers(), number)
 	among := reached(&s.compiler.narrowing.among)
 	fresh := reached(&s.compiler.narrowing.fresh)
@@ -71,7 +71,7 @@ func (p Plan) explain(q *protocol.Explain, e *explaining) error {
 }
 
 // explainOption explains the condition of the option that has removed the subject.
-func (p Plan) explainOption(q protocol.Explain, condition, by string, e *explaining) error {
+func (p Plan) explainOption(q protocol.Explain, condition, by string, e *explainState) error {
 	q.Where = condition
 	q.Filters = nil
 	q.Sort = nil
@@ -96,7 +96,7 @@ const maxExplainRuns = 32
 // explainParts lists the first protocol.MaxParts parts of a screen's expressions. Which steps are
 // listed is known only after a run, so if those that are not listed have used up the room, it runs
 // again without them. Only the owner can tell, so it shares its progress.
-func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explaining) error {
+func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explainState) error {
 	s := p.Session
 	if err := s.compiler.parse(q, names); err != nil {
 		return err
@@ -108,15 +108,15 @@ func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explainin
 		room := listed + protocol.MaxParts
 		program, parts, err := expr.Explain(names, items, room, e.listed)
 		if err != nil {
-			return s.compiler.located(items, err)
+			return s.compiler.locateError(items, err)
 		}
 		if program.AcrossUniverse() {
-			s.universe.members.deal(members)
+			s.universe.members.partition(members)
 		} else {
-			s.universe.members.dealList([]uint32{e.number})
+			s.universe.members.partitionList([]uint32{e.number})
 		}
 		m := expr.NewMachine(program)
-		if err := p.functions(&s.universe, m, expr.AppendConstants(nil, items)); err != nil {
+		if err := p.computeFunctions(&s.universe, m, expr.AppendConstants(nil, items)); err != nil {
 			return err
 		}
 		if err := s.explainRun(e, program, m, parts); err != nil {

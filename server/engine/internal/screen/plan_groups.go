@@ -61,7 +61,7 @@ func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (er
 	if err != nil {
 		return err
 	}
-	program, err := s.compiler.programs.of(&q.Screen, names, &s.compiler.expressions, ofGroups)
+	program, err := s.compiler.programs.programFor(&q.Screen, names, &s.compiler.expressions, groupsKind)
 	if err == nil {
 		err = s.compiler.compileOptions(&q.Screen, names, &s.universe.budget)
 	}
@@ -72,7 +72,7 @@ func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (er
 	if err != nil {
 		return err
 	}
-	if err := s.universe.budget.checkCost(s.compiler.cost(program)+by.program.Cost(1, 1), s.universe.members.size(), dates, s.universe.budget.reporting); err != nil {
+	if err := s.universe.budget.checkCost(s.compiler.cost(program)+by.program.Cost(1, 1), s.universe.members.size(), dates, s.universe.budget.countReporting); err != nil {
 		return err
 	}
 	m := s.machines.load(program)
@@ -94,24 +94,24 @@ func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (er
 }
 
 // groupMatches puts this node's matches into the groups of all shards, and sets the counts of r.
-func (p Plan) groupMatches(program *screenProgram, m *expr.Machine, by *grouping, r *protocol.GroupList) (*groupMembers, error) {
+func (p Plan) groupMatches(program *screenProgram, m *expr.Machine, by *groupingProgram, r *protocol.GroupList) (*groupMembers, error) {
 	s := p.Session
 	if err := p.narrow(program); err != nil {
 		return nil, err
 	}
-	if err := p.formulas(&s.universe, &by.reads); err != nil {
+	if err := p.stageFormulas(&s.universe, &by.reads); err != nil {
 		return nil, err
 	}
-	if err := p.functions(&s.universe, m, s.compiler.picked()); err != nil {
+	if err := p.computeFunctions(&s.universe, m, s.compiler.pickConstants()); err != nil {
 		return nil, err
 	}
 	if err := s.keepMatches(m, r); err != nil {
 		return nil, err
 	}
-	if err := p.functions(&s.universe, by.machine, by.constants); err != nil {
+	if err := p.computeFunctions(&s.universe, by.machine, by.constants); err != nil {
 		return nil, err
 	}
-	of, err := s.assign(by, r)
+	of, err := s.assignGroups(by, r)
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +132,7 @@ func (p Plan) groupColumns(m *expr.Machine, shows *expr.Program, q *protocol.Gro
 	if err != nil {
 		return err
 	}
-	if err := p.functions(&s.universe, m, s.compiler.shown()); err != nil {
+	if err := p.computeFunctions(&s.universe, m, s.compiler.showConstants()); err != nil {
 		return err
 	}
 	seen, err := of.fill(m, &s.universe, values)

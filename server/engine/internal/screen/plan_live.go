@@ -40,7 +40,7 @@ func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal, r 
 		return nil, err
 	}
 	s.page.fillRows(nil, r)
-	if err := p.columns(q, program.shows, m.shows, r); err != nil {
+	if err := p.computeColumns(q, program.shows, m.shows, r); err != nil {
 		return nil, err
 	}
 	live.valid = s.universe.reader.Failure() == nil
@@ -110,7 +110,7 @@ func (p Plan) listRetested() bool {
 	for chunk, rows := range w.retest {
 		w.list = pit.AppendRows(w.list, chunk, rows)
 	}
-	return s.universe.service.live.pays(len(w.list), &s.universe.members)
+	return s.universe.service.live.prefersList(len(w.list), &s.universe.members)
 }
 
 // updateLeaders runs the screen on the subjects of listRetested. It leaves the candidates that are
@@ -120,7 +120,7 @@ func (p Plan) updateLeaders(program *screenProgram, m *screenMachines, r *protoc
 	w, live := &s.live, s.live.page
 	live.universe.remove(w.retest)
 	live.matches.remove(w.retest)
-	s.universe.members.dealList(w.list)
+	s.universe.members.partitionList(w.list)
 	if err := p.rankLeaders(program, m, r); err != nil {
 		return false, err
 	}
@@ -171,7 +171,7 @@ func (p Plan) rankLeaders(program *screenProgram, m *screenMachines, r *protocol
 		return err
 	}
 	s.page.begin(program.picks, s.compiler.firstKey(), s.compiler.sorts, p.leaderCount())
-	if err := p.functions(&s.universe, m.picks, s.compiler.picked()); err != nil {
+	if err := p.computeFunctions(&s.universe, m.picks, s.compiler.pickConstants()); err != nil {
 		return err
 	}
 	if err := s.pick(m.picks, nil, r); err != nil {

@@ -22,7 +22,7 @@ func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.Panel
 		return delivered, err
 	}
 	delivered.notices = cmp.Or(delivered.notices, new(notices.Panel))
-	r.out = batcher{batch: batch, each: each, delivered: delivered, skip: delivered.Rows, silent: !p.Shards.Leads()}
+	r.out = batchWriter{batch: batch, each: each, delivered: delivered, skip: delivered.Rows, silent: !p.Shards.Leads()}
 	err = r.prepare()
 	if err == nil && q.Notices {
 		r.beginNotices(q, delivered.notices)
@@ -31,9 +31,9 @@ func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.Panel
 	switch {
 	case err != nil:
 	case len(q.RowTimes) > 0:
-		err = p.join(r, q)
+		err = p.addJoin(r, q)
 	default:
-		err = p.days(r, q)
+		err = p.addDays(r, q)
 	}
 	if err == nil {
 		batch.Notices = r.allNotices()
@@ -42,8 +42,8 @@ func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.Panel
 	return r.out.delivered, err
 }
 
-// days adds the rows of a panel that is not a join.
-func (p Plan) days(r *panel, q *protocol.Panel) error {
+// addDays adds the rows of a panel that is not a join.
+func (p Plan) addDays(r *panelRun, q *protocol.Panel) error {
 	dates := q.Dates
 	if len(dates) == 0 {
 		days := reportDays(p.Session.universe.reader.OwnTable(), q.From, q.To)
@@ -92,7 +92,7 @@ func (p Plan) shareNewestDays(a *panelAudit) error {
 }
 
 // auditDate adds the notices of the open date to those of the panel.
-func (p Plan) auditDate(r *panel) error {
+func (p Plan) auditDate(r *panelRun) error {
 	s := p.Session
 	a := &s.audit.Audit
 	if err := s.auditScreen(&r.single, r.program, a.Subjects[expr.Matches]); err != nil {
@@ -108,9 +108,9 @@ func (p Plan) auditDate(r *panel) error {
 	return s.universe.reader.Failure()
 }
 
-// join adds the rows of an as-of join. It takes as many at a time as fit into its memory, evaluates
-// them in the order of time, and restores theirs.
-func (p Plan) join(r *panel, q *protocol.Panel) error {
+// addJoin adds the rows of an as-of join. It takes as many at a time as fit into its memory,
+// evaluates them in the order of time, and restores theirs.
+func (p Plan) addJoin(r *panelRun, q *protocol.Panel) error {
 	r.out.batch.Total = len(q.RowTimes)
 	if err := r.checkJoin(q); err != nil {
 		return err
@@ -125,7 +125,7 @@ func (p Plan) join(r *panel, q *protocol.Panel) error {
 				err = p.panelDate(r)
 			}
 			if err == nil {
-				j.keep(i)
+				j.copyValues(i)
 				err = r.out.makeRoom(Progress{Done: first})
 			}
 		}
@@ -141,18 +141,18 @@ func (p Plan) join(r *panel, q *protocol.Panel) error {
 
 // panelDate runs the screen of the open date, and leaves its matches in the frame. The coordinator
 // gets those of all shards.
-func (p Plan) panelDate(r *panel) error {
+func (p Plan) panelDate(r *panelRun) error {
 	s := p.Session
 	if err := p.narrow(r.program); err != nil {
 		return err
 	}
-	if err := p.functions(&s.universe, r.session.machines.picks, s.compiler.picked()); err != nil {
+	if err := p.computeFunctions(&s.universe, r.session.machines.picks, s.compiler.pickConstants()); err != nil {
 		return err
 	}
 	if err := r.findMatches(); err != nil {
 		return err
 	}
-	if err := p.functions(&s.universe, r.session.machines.shows, s.compiler.shown()); err != nil {
+	if err := p.computeFunctions(&s.universe, r.session.machines.shows, s.compiler.showConstants()); err != nil {
 		return err
 	}
 	err := cmp.Or(r.fillFrame(), s.universe.reader.Failure())

@@ -66,7 +66,7 @@ func checkKnowledge(q *protocol.Backtest) error {
 func (p Plan) ListMatches(batch *protocol.PanelBatch) {
 	s := p.Session
 	if p.Shards == nil {
-		s.matchKeys = &matchKeys{ordinals: ordinalsOf(s.universe.Root), out: batcher{batch: batch}}
+		s.matchKeys = &matchKeys{ordinals: ordinalsOf(s.universe.Root), out: batchWriter{batch: batch}}
 		s.matchKeys.out.begin(s.universe.Root, s.matchKeys.frame[:])
 	}
 }
@@ -151,7 +151,7 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines,
 	}
 	s.page.begin(program.picks, s.compiler.firstKey(), s.compiler.sorts, need)
 	s.audit.begin()
-	if err := p.functions(&s.universe, m.picks, s.compiler.picked()); err != nil {
+	if err := p.computeFunctions(&s.universe, m.picks, s.compiler.pickConstants()); err != nil {
 		return err
 	}
 	if err := s.pick(m.picks, group, r); err != nil {
@@ -166,7 +166,7 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines,
 	} else {
 		s.page.rank(s.page.cut, &q.TopPer, r)
 		s.page.fillRows(group, r)
-		err = p.columns(q, program.shows, m.shows, r)
+		err = p.computeColumns(q, program.shows, m.shows, r)
 	}
 	if err == nil && q.Notices {
 		r.Notices, err = p.screenNotices(q, program, s.page.numbers, r.Kept)
@@ -179,8 +179,8 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines,
 	return err
 }
 
-// columns computes the columns of this node's rows of the page.
-func (p Plan) columns(q *protocol.Screen, shows *expr.Program, m *expr.Machine, r *protocol.ScreenResult) error {
+// computeColumns computes the columns of this node's rows of the page.
+func (p Plan) computeColumns(q *protocol.Screen, shows *expr.Program, m *expr.Machine, r *protocol.ScreenResult) error {
 	s := p.Session
 	if err := s.universe.budget.checkSize(len(s.page.onPage), resultWidth(q)); err != nil {
 		return err
@@ -189,8 +189,8 @@ func (p Plan) columns(q *protocol.Screen, shows *expr.Program, m *expr.Machine, 
 	if staged := p.Shards != nil && shows.AcrossUniverse(); len(s.page.onPage) == 0 && !staged || resultWidth(q) == 0 {
 		return nil
 	}
-	s.page.dealRows(shows, &s.universe.members)
-	if err := p.functions(&s.universe, m, s.compiler.shown()); err != nil {
+	s.page.placeRows(shows, &s.universe.members)
+	if err := p.computeFunctions(&s.universe, m, s.compiler.showConstants()); err != nil {
 		return err
 	}
 	return s.page.fillValues(m, &s.universe, r)
@@ -200,7 +200,7 @@ func (p Plan) columns(q *protocol.Screen, shows *expr.Program, m *expr.Machine, 
 // coordinator gets a result.
 func (p Plan) mergePage(q *protocol.Screen, shows *expr.Program, m *expr.Machine, group *expr.GroupKey, r *protocol.ScreenResult) error {
 	s := p.Session
-	page := s.page.offer(&q.TopPer, group, r)
+	page := s.page.shardCandidates(&q.TopPer, group, r)
 	if err := p.Shards.MergePage(&page); err != nil {
 		return err
 	}
@@ -219,7 +219,7 @@ func (p Plan) mergePage(q *protocol.Screen, shows *expr.Program, m *expr.Machine
 		s.page.onPage = s.page.onPage[:len(chosen)]
 	}
 	var own protocol.ScreenResult
-	if err := p.columns(q, shows, m, &own); err != nil {
+	if err := p.computeColumns(q, shows, m, &own); err != nil {
 		return err
 	}
 	var encoded []byte

@@ -7,9 +7,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// sections computes the functions of the universe that stand inside a program's functions over
-// time, on all days that the steps of any shard will read and that it lacks.
-func (p Plan) sections(u *universe, m *expr.Machine, constants []expr.Constant) error {
+// computeSections computes the functions of the universe that stand inside a program's functions
+// over time, on all days that the steps of any shard will read and that it lacks.
+func (p Plan) computeSections(u *universe, m *expr.Machine, constants []expr.Constant) error {
 	if !u.budget.Spend(quickSpare + 1) {
 		return u.reader.Err()
 	}
@@ -52,11 +52,11 @@ func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, kind sectionKi
 		if i == 0 {
 			p.Session.chargeSections(due)
 		}
-		if err := p.options(); err != nil {
+		if err := p.applyOptions(); err != nil {
 			return err
 		}
 		for _, task := range due[date] {
-			if err := p.section(task, constants); err != nil {
+			if err := p.computeSection(task, constants); err != nil {
 				return err
 			}
 		}
@@ -65,17 +65,17 @@ func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, kind sectionKi
 	return nil
 }
 
-// section computes a section on the open date.
-func (p Plan) section(task sectionTask, constants []expr.Constant) error {
+// computeSection computes a section on the open date.
+func (p Plan) computeSection(task sectionTask, constants []expr.Constant) error {
 	s := p.Session
-	if err := p.formulas(&s.universe, task.reads); err != nil {
+	if err := p.stageFormulas(&s.universe, task.reads); err != nil {
 		return err
 	}
 	s.universe.clock = s.universe.reader.Table(task.Table)
 	if task.Table == s.universe.reader.Own && s.compiler.narrowing.fresh.program != nil && s.compiler.narrowing.firstFreshDay(&s.universe.reader) == s.universe.reader.Day {
 		s.universe.clock = nil // fresh has kept no other members
 	}
-	if err := p.functions(&s.universe, task.Machine, constants); err != nil {
+	if err := p.computeFunctions(&s.universe, task.Machine, constants); err != nil {
 		return err
 	}
 	return s.universe.storeSection(task.Machine, task.day)
@@ -83,4 +83,4 @@ func (p Plan) section(task sectionTask, constants []expr.Constant) error {
 
 // localFunctions is Plan.functions for a formula that reads no split table. It has no exchange, so
 // a local step may call it.
-func localFunctions(u *universe, m *expr.Machine) error { return Plan{}.functions(u, m, nil) }
+func localFunctions(u *universe, m *expr.Machine) error { return Plan{}.computeFunctions(u, m, nil) }

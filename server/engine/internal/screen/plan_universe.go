@@ -11,24 +11,25 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// functions runs the stages of a program's functions of the universe. The machine's Finish follows.
-func (p Plan) functions(u *universe, m *expr.Machine, constants []expr.Constant) error {
+// computeFunctions runs the stages of a program's functions of the universe. The machine's Finish
+// follows.
+func (p Plan) computeFunctions(u *universe, m *expr.Machine, constants []expr.Constant) error {
 	if err := u.budget.holdMachine(m); err != nil {
 		return err
 	}
 	for i := range m.Units() {
 		unit, own := m.Unit(i, constants)
-		if err := p.stages(u, unit, own); err != nil {
+		if err := p.computeUnit(u, unit, own); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// stages is functions for one unit of a program.
-func (p Plan) stages(u *universe, m *expr.Machine, constants []expr.Constant) error {
+// computeUnit is functions for one unit of a program.
+func (p Plan) computeUnit(u *universe, m *expr.Machine, constants []expr.Constant) error {
 	if len(m.Sections()) > 0 {
-		if err := p.sections(u, m, constants); err != nil {
+		if err := p.computeSections(u, m, constants); err != nil {
 			return err
 		}
 	}
@@ -36,7 +37,7 @@ func (p Plan) stages(u *universe, m *expr.Machine, constants []expr.Constant) er
 		return m.Stages(u, constants)
 	}
 	for stage := range m.Begin(constants) {
-		if cacheable, cached := m.Restore(u, stage); cacheable && u.repeats() {
+		if cacheable, cached := m.Restore(u, stage); cacheable && u.cachesAggregates() {
 			lacking := !cached
 			if err := p.share("cached functions", func(f *partial.Fold) { f.Any(&lacking) }); err != nil {
 				return err
@@ -49,7 +50,7 @@ func (p Plan) stages(u *universe, m *expr.Machine, constants []expr.Constant) er
 		if err = cmp.Or(err, u.reader.Failure()); err != nil {
 			return err
 		}
-		if err := p.compute(u, m, samples); err != nil {
+		if err := p.computeSamples(u, m, samples); err != nil {
 			return err
 		}
 		m.Store(u, stage)
@@ -57,8 +58,9 @@ func (p Plan) stages(u *universe, m *expr.Machine, constants []expr.Constant) er
 	return nil
 }
 
-// compute has the coordinator compute functions over the samples of all shards, in one round trip.
-func (p Plan) compute(u *universe, m *expr.Machine, samples []expr.Sample) error {
+// computeSamples has the coordinator compute functions over the samples of all shards, in one round
+// trip.
+func (p Plan) computeSamples(u *universe, m *expr.Machine, samples []expr.Sample) error {
 	results := make([][][]byte, len(samples))
 	for i := range samples {
 		if !u.reader.Proceed() {
@@ -84,18 +86,18 @@ func (p Plan) compute(u *universe, m *expr.Machine, samples []expr.Sample) error
 	return nil
 }
 
-// formulasOf is formulas for those of a program, at the moment of the session.
-func (p Plan) formulasOf(program *screenProgram) error {
+// stageProgramFormulas is formulas for those of a program, at the moment of the session.
+func (p Plan) stageProgramFormulas(program *screenProgram) error {
 	if p.Shards == nil {
 		return nil
 	}
-	return p.formulas(&p.Session.universe, program.reads())
+	return p.stageFormulas(&p.Session.universe, program.reads())
 }
 
-// formulas puts into u.Share the formulas of the universe that u will read from split tables. The
-// shards agree on the first that any of them lacks, evaluate it, and repeat. Its own formulas come
-// first and stay in the Share, so each is evaluated once, whatever the caches hold.
-func (p Plan) formulas(u *universe, reads *model.Reads) error {
+// stageFormulas puts into u.Share the formulas of the universe that u will read from split tables.
+// The shards agree on the first that any of them lacks, evaluate it, and repeat. Its own formulas
+// come first and stay in the Share, so each is evaluated once, whatever the caches hold.
+func (p Plan) stageFormulas(u *universe, reads *model.Reads) error {
 	for list := u.Root.SplitFormulas(reads); len(list) > 0; {
 		held := int64(u.across.holdFormulas(u.Share, list))
 		if err := p.share("cached formulas", func(f *partial.Fold) { f.Min(&held) }); err != nil || held == int64(len(list)) {
@@ -104,7 +106,7 @@ func (p Plan) formulas(u *universe, reads *model.Reads) error {
 		if held < 0 {
 			return partial.ErrMalformed
 		}
-		if err := p.formula(u, list[held]); err != nil {
+		if err := p.evaluateFormula(u, list[held]); err != nil {
 			return err
 		}
 		list = list[held+1:]
@@ -112,18 +114,18 @@ func (p Plan) formulas(u *universe, reads *model.Reads) error {
 	return nil
 }
 
-// formula evaluates a formula over its own universe, at the moment at which u reads it.
-func (p Plan) formula(u *universe, f *model.Formula) error {
+// evaluateFormula evaluates a formula over its own universe, at the moment at which u reads it.
+func (p Plan) evaluateFormula(u *universe, f *model.Formula) error {
 	own := u.openFormula(f, u.Share)
 	defer p.Session.universe.service.release(own)
 	if err := own.reader.Failure(); err != nil {
 		return err
 	}
-	if err := p.formulas(own, u.Root.Catalog().ReadsOf(f)); err != nil {
+	if err := p.stageFormulas(own, u.Root.Catalog().ReadsOf(f)); err != nil {
 		return err
 	}
 	return f.WithMachine(func(m *expr.Machine) error {
-		if err := p.functions(own, m, nil); err != nil {
+		if err := p.computeFunctions(own, m, nil); err != nil {
 			return err
 		}
 		values := noValues(own.Root)
@@ -144,7 +146,7 @@ func (p Plan) Formulas(e *model.Evaluation, reads *model.Reads) error {
 	if err := u.reader.Failure(); err != nil {
 		return err
 	}
-	return p.formulas(u, reads)
+	return p.stageFormulas(u, reads)
 }
 
 // FormulasOfRows is Formulas for the moments of a table's reports, which differ between shards. Of
@@ -175,7 +177,7 @@ func (p Plan) FormulasOfRows(slot int, shares model.ShareBasis, own []Rows, read
 	slices.SortStableFunc(moments, func(a, b Rows) int { return cmp.Compare(a.At.Seconds, b.At.Seconds) })
 	return s.universe.service.eachMoment(s.universe.ctx, s.universe.View, moments, func(u *universe, rows *Rows) error {
 		u.Share = new(Share)
-		err := p.formulas(u, reads)
+		err := p.stageFormulas(u, reads)
 		s.holdRows(rows, u.Share, reads)
 		return err
 	})

@@ -26,8 +26,8 @@ type preparedShape struct {
 	sorts     []rank.Direction
 }
 
-// execution is a prepared screen under way.
-type execution struct {
+// preparedExecution is a prepared screen under way.
+type preparedExecution struct {
 	*Prepared
 	change *protocol.ScreenChange
 	single protocol.Screen // with the change

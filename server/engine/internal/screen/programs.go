@@ -27,7 +27,7 @@ type screenProgram struct {
 	// The mutex of screenPrograms guards these. The holders are its map and the kept programs.
 	keptBytes, holders int
 
-	usages, amongUsages keptUsages // one shape may be both a screen and an option
+	usages, amongUsages cachedUsages // one shape may be both a screen and an option
 
 	thresholds atomic.Pointer[[]int]            // see diagnoser.thresholds
 	suspects   [2]atomic.Pointer[expr.Suspects] // by diagnoser.item
@@ -37,19 +37,19 @@ type screenProgram struct {
 type programKind uint8
 
 const (
-	ofScreen programKind = iota // All expressions are compiled together.
-	ofGroups                    // The second program has the sort keys and the columns of groups.
-	ofUnits                     // The programs are linked from units.
-	oneUnit                     // It is the kind of the units themselves.
+	screenKind programKind = iota // All expressions are compiled together.
+	groupsKind                    // The second program has the sort keys and the columns of groups.
+	linkedKind                    // The programs are linked from units.
+	unitKind                      // It is the kind of the units themselves.
 )
 
 // kindOf returns the kind of a screen and of its option among. Filters, selections and several sort
 // keys have too many combinations to compile each.
 func kindOf(q *protocol.Screen) programKind {
 	if len(q.Columns) > 0 && (len(q.Filters) > 0 || len(q.Select) > 0 || len(q.Sort) > 1) {
-		return ofUnits
+		return linkedKind
 	}
-	return ofScreen
+	return screenKind
 }
 
 const (
@@ -72,8 +72,9 @@ type screenPrograms struct {
 	bytes   int
 }
 
-// of returns the program of a screen's expressions, which are parsed and compiled if none is kept.
-func (s *screenPrograms) of(q *protocol.Screen, names screenCatalog, e *expressions, kind programKind) (*screenProgram, error) {
+// programFor returns the program of a screen's expressions, which are parsed and compiled if none
+// is kept.
+func (s *screenPrograms) programFor(q *protocol.Screen, names screenCatalog, e *expressions, kind programKind) (*screenProgram, error) {
 	unscanned := e.scan(q, names, kind)
 	if unscanned == nil {
 		if p := s.find(names, e.shape.Key); p != nil {
@@ -84,7 +85,7 @@ func (s *screenPrograms) of(q *protocol.Screen, names screenCatalog, e *expressi
 		return nil, err
 	}
 	var p *screenProgram
-	if kind == ofUnits && unscanned == nil && !s.neverLink {
+	if kind == linkedKind && unscanned == nil && !s.neverLink {
 		p = s.link(q, names, e)
 	}
 	if p == nil {
@@ -105,14 +106,14 @@ func (s *screenPrograms) find(names screenCatalog, shape []byte) *screenProgram 
 	s.mu.Lock()
 	p := s.byShape[string(shape)]
 	s.mu.Unlock()
-	if p == nil || !p.holds(names) {
+	if p == nil || !p.validFor(names) {
 		return nil
 	}
 	return p
 }
 
-// holds reports whether the program is that of a catalog as it is.
-func (s *screenProgram) holds(names screenCatalog) bool {
+// validFor reports whether the program is that of a catalog as it is.
+func (s *screenProgram) validFor(names screenCatalog) bool {
 	return s.catalog == names.root.Catalog() && !slices.ContainsFunc(s.kinds, func(kind string) bool { return !names.HasTagKind(kind) }) &&
 		!slices.ContainsFunc(s.subjects, func(key string) bool { return !names.HasSubject(key) })
 }
@@ -132,7 +133,7 @@ func (s *screenPrograms) keep(shape string, p *screenProgram) {
 	s.drop(shape)
 	p.keptBytes = p.bytes + len(shape) + keptProgramBytes
 	s.byShape[shape] = p
-	s.count(p, 1)
+	s.adjustHolders(p, 1)
 	for range 2 { // The first round may only release the units that the second evicts.
 		for other, kept := range s.byShape {
 			if s.bytes <= maxProgramBytes {
@@ -147,20 +148,20 @@ func (s *screenPrograms) keep(shape string, p *screenProgram) {
 
 func (s *screenPrograms) drop(shape string) {
 	if p := s.byShape[shape]; p != nil {
-		s.count(p, -1)
+		s.adjustHolders(p, -1)
 		delete(s.byShape, shape)
 	}
 }
 
-// count adds 1 or -1 to the holders of a program. Its memory counts while it has any.
-func (s *screenPrograms) count(p *screenProgram, delta int) {
+// adjustHolders adds 1 or -1 to the holders of a program. Its memory counts while it has any.
+func (s *screenPrograms) adjustHolders(p *screenProgram, delta int) {
 	p.holders += delta
 	if p.holders != max(delta, 0) {
 		return
 	}
 	s.bytes += delta * p.keptBytes
 	for _, unit := range p.units {
-		s.count(unit, delta)
+		s.adjustHolders(unit, delta)
 	}
 }
 

@@ -20,7 +20,7 @@ const (
 )
 
 // checkQuick returns ErrExpensive where an event loop must not begin with a screen.
-func (b *budget) checkQuick(p *screenProgram) error {
+func (b *budgetTracker) checkQuick(p *screenProgram) error {
 	if !b.view.Quick {
 		return nil
 	}
@@ -43,7 +43,7 @@ func (b *budget) checkQuick(p *screenProgram) error {
 }
 
 // Spend notes that values are computed which were not cached. It reports whether that may go on.
-func (b *budget) Spend(values int) bool {
+func (b *budgetTracker) Spend(values int) bool {
 	if !b.view.Quick {
 		return true
 	}
@@ -56,7 +56,7 @@ func (b *budget) Spend(values int) bool {
 }
 
 // spendTexts notes that texts of a chunk were handled one by one.
-func (b *budget) spendTexts(n int) {
+func (b *budgetTracker) spendTexts(n int) {
 	b.texts += n
 	if b.view.Quick && b.texts > maxQuickSlow {
 		b.reader.Fail(ErrExpensive)

@@ -10,13 +10,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
-// candidates is the subjects that satisfy the condition of a screen.
-type candidates struct {
-	list   []candidate
-	keys   []uint64 // of each candidate, one for each key of the order
-	texts  []string // the same, of the keys that are texts; they get their sort keys from rankTexts
-	sorted []candidateKey
-	order  []int32 // candidates, by place in list
+// candidateSet is the subjects that satisfy the condition of a screen.
+type candidateSet struct {
+	list     []candidate
+	keys     []uint64 // of each candidate, one for each key of the order
+	texts    []string // the same, of the keys that are texts; they get their sort keys from rankTexts
+	sortKeys []candidateKey
+	order    []int32 // candidates, by place in list
 
 	need  int      // so many of them are shown; 0 = all may be
 	best  []uint64 // the first sort keys of the best so far, the last one on top: a heap
@@ -49,27 +49,27 @@ const maxBest = 1024
 
 // begin begins to gather candidates for an order, whose keys are items of the program from first
 // on. Only the first need of them are shown; 0 = all may be.
-func (c *candidates) begin(p *expr.Program, first int, directions []rank.Direction, need int) {
+func (c *candidateSet) begin(p *expr.Program, first int, directions []rank.Direction, need int) {
 	c.list = c.list[:0]
 	c.keys = c.keys[:0]
 	c.texts = c.texts[:0]
-	c.sorted = c.sorted[:0]
+	c.sortKeys = c.sortKeys[:0]
 	for i, d := range directions {
-		c.sorted = append(c.sorted, candidateKey{first + i, p.Type(first + i), d})
+		c.sortKeys = append(c.sortKeys, candidateKey{first + i, p.Type(first + i), d})
 	}
 	c.need, c.best = need, c.best[:0]
-	if need > maxBest || len(c.sorted) == 0 || c.sorted[0].typ == expr.Text {
+	if need > maxBest || len(c.sortKeys) == 0 || c.sortKeys[0].typ == expr.Text {
 		c.need = 0
 	}
 }
 
-func (c *candidates) end() { clear(c.texts) }
+func (c *candidateSet) end() { clear(c.texts) }
 
 // add adds the subjects of a block that passed.
-func (c *candidates) add(block int, passed *expr.Bits, s *subjectBlock, r *expr.Results, group *expr.GroupKey) {
+func (c *candidateSet) add(block int, passed *expr.Bits, s *subjectBlock, r *expr.Results, group *expr.GroupKey) {
 	first := len(c.list)
 	if c.need > 0 {
-		better := c.better(passed, r.Numbers(c.sorted[0].item))
+		better := c.filterContenders(passed, r.Numbers(c.sortKeys[0].item))
 		passed = &better
 	}
 	for word, left := range passed {
@@ -89,15 +89,15 @@ func (c *candidates) add(block int, passed *expr.Bits, s *subjectBlock, r *expr.
 	c.addKeys(added, r)
 }
 
-// better returns those of passed that may be shown: whose first sort key is not behind that of as
-// many others as are shown.
+// filterContenders returns those of passed that may be shown: whose first sort key is not behind
+// that of as many others as are shown.
 //
 // Once there are so many, the values of a block are compared with the last of theirs before any
 // becomes a key: of 5,000 subjects a hundred do. With that, and without the candidates that were
 // overtaken later, a screen of them takes a fifth less (BenchmarkScreen).
-func (c *candidates) better(passed *expr.Bits, numbers []float64) (left expr.Bits) {
-	direction := c.sorted[0].direction
-	if last, ok := c.last(); ok {
+func (c *candidateSet) filterContenders(passed *expr.Bits, numbers []float64) (left expr.Bits) {
+	direction := c.sortKeys[0].direction
+	if last, ok := c.threshold(); ok {
 		ahead := expr.AtLeast(numbers, last)
 		if direction == rank.Ascending {
 			ahead = expr.AtMost(numbers, last)
@@ -121,22 +121,22 @@ func (c *candidates) better(passed *expr.Bits, numbers []float64) (left expr.Bit
 	return left
 }
 
-// last returns the value of the last candidate that may be shown; ok is false while there is room
-// for others, or it has none.
-func (c *candidates) last() (value float64, ok bool) {
+// threshold returns the value of the last candidate that may be shown; ok is false while there is
+// room for others, or it has none.
+func (c *candidateSet) threshold() (value float64, ok bool) {
 	if len(c.best) < c.need || c.best[0] == rank.Last {
 		return 0, false
 	}
-	return c.sorted[0].direction.Value(c.best[0]), true
+	return c.sortKeys[0].direction.Value(c.best[0]), true
 }
 
 // contenders returns how many candidates the first sort key does not rule out.
-func (c *candidates) contenders() (n int) {
+func (c *candidateSet) contenders() (n int) {
 	if c.need == 0 || len(c.best) < c.need {
 		return len(c.list)
 	}
 	for i := range c.list {
-		if c.keys[i*len(c.sorted)] <= c.best[0] {
+		if c.keys[i*len(c.sortKeys)] <= c.best[0] {
 			n++
 		}
 	}
@@ -145,14 +145,14 @@ func (c *candidates) contenders() (n int) {
 
 // addKeys adds the sort keys of candidates, key after key: those of one key lie len(c.sorted)
 // apart.
-func (c *candidates) addKeys(added []candidate, r *expr.Results) {
-	step := len(c.sorted)
+func (c *candidateSet) addKeys(added []candidate, r *expr.Results) {
+	step := len(c.sortKeys)
 	from := len(c.keys)
 	if step == 0 || len(added) == 0 {
 		return
 	}
 	c.keys = buffers.Grown(c.keys, step*len(added))
-	for k, key := range c.sorted {
+	for k, key := range c.sortKeys {
 		if key.typ == expr.Text {
 			c.texts = buffers.Grown(c.texts, from+step*len(added)-len(c.texts))
 			texts := r.Texts(key.item)
@@ -170,28 +170,29 @@ func (c *candidates) addKeys(added []candidate, r *expr.Results) {
 }
 
 // rankTexts gives the candidates their sort keys by texts, which depend on those of all others.
-func (c *candidates) rankTexts() {
-	for k, key := range c.sorted {
+func (c *candidateSet) rankTexts() {
+	for k, key := range c.sortKeys {
 		if key.typ != expr.Text {
 			continue
 		}
 		items, texts := c.items[:0], c.itemTexts[:0]
 		for i := range c.list {
 			items = append(items, rank.Item{Place: uint32(i)})
-			texts = append(texts, c.texts[i*len(c.sorted)+k])
+			texts = append(texts, c.texts[i*len(c.sortKeys)+k])
 		}
 		key.direction.Texts(items, texts)
 		for i := range items {
-			c.keys[i*len(c.sorted)+k] = items[i].Key
+			c.keys[i*len(c.sortKeys)+k] = items[i].Key
 		}
 		clear(texts)
 		c.items, c.itemTexts = items, texts[:0]
 	}
 }
 
-// first returns the first n candidates in the order of the screen, by their places in the list.
-func (c *candidates) first(n int, rt *model.Root) []int32 {
-	step := len(c.sorted)
+// firstCandidates returns the first n candidates in the order of the screen, by their places in the
+// list.
+func (c *candidateSet) firstCandidates(n int, rt *model.Root) []int32 {
+	step := len(c.sortKeys)
 	last := uint64(rank.Last)
 	if c.need > 0 && len(c.best) == c.need {
 		last = c.best[0] // what is behind it was ahead when it came
@@ -218,7 +219,7 @@ func (c *candidates) first(n int, rt *model.Root) []int32 {
 }
 
 // firstByOneKey sorts c.order with the sorting network of rankings, and returns the first n.
-func (c *candidates) firstByOneKey(n int, rt *model.Root) []int32 {
+func (c *candidateSet) firstByOneKey(n int, rt *model.Root) []int32 {
 	c.byKey = c.byKey[:0]
 	for _, i := range c.order {
 		c.byKey = append(c.byKey, rank.Item{Key: c.keys[i], Number: c.list[i].number, Place: uint32(i)})
@@ -232,7 +233,7 @@ func (c *candidates) firstByOneKey(n int, rt *model.Root) []int32 {
 
 // firstOfGroups keeps the first candidates of each group, in their order; those without a group are
 // dropped.
-func (c *candidates) firstOfGroups(ordered []int32, limit int) []int32 {
+func (c *candidateSet) firstOfGroups(ordered []int32, limit int) []int32 {
 	c.taken = c.taken[:0]
 	kept := ordered[:0]
 	for _, at := range ordered {

@@ -31,15 +31,15 @@ func (s *Session) openCondition(c *Condition, program *screenProgram) error {
 		numbers = s.universe.Root.Distinct(&s.universe.resolver, numbers)
 	}
 	all := len(numbers)
-	s.universe.scope = scope{ranked: numbers, ofRanking: true}
+	s.universe.scope = universeScope{ranked: numbers, ofRanking: true}
 	if c.Dates.Empty {
 		numbers = nil
 	} else if s.universe.Share != nil {
 		numbers = s.universe.Root.AppendOwned(nil, numbers)
 	}
-	s.universe.ofCondition(c, numbers)
-	s.universe.members.deal(numbers) // in chunks, the condition shares the cached columns of screens
-	return s.universe.budget.checkCost(s.compiler.cost(program), all, 1, func() int { return s.universe.budget.reporting() * all / max(len(numbers), 1) })
+	s.universe.openRanking(c, numbers)
+	s.universe.members.partition(numbers) // in chunks, the condition shares the cached columns of screens
+	return s.universe.budget.checkCost(s.compiler.cost(program), all, 1, func() int { return s.universe.budget.countReporting() * all / max(len(numbers), 1) })
 }
 
 // appendPassed appends the members that satisfy the condition, in their order.
@@ -69,21 +69,21 @@ func (s *Session) appendPassed(dst []uint32, m *expr.Machine) ([]uint32, error) 
 	return dst, nil
 }
 
-// ofCondition makes a universe of the subjects of a ranking, whose reports are those that count
+// openRanking makes a universe of the subjects of a ranking, whose reports are those that count
 // there.
-func (u *universe) ofCondition(c *Condition, numbers []uint32) {
+func (u *universe) openRanking(c *Condition, numbers []uint32) {
 	u.openResolved(pointAt(c.Slot, c.At, c.Known, u.Host), c, numbers)
 }
 
-// openResolved is ofCondition at a given point.
+// openResolved is openRanking at a given point.
 func (u *universe) openResolved(point pit.Point, c *Condition, numbers []uint32) {
 	u.reader.MoveTo(point)
 	u.reader.SelectOwn(c.Filter, c.Dates)
 	u.reader.UseAttributesOf(&c.Subjects)
 	u.budget.spare = quickSpare
-	u.question = nil
+	u.request = nil
 	u.members.narrowed = false
 	u.members.groups = nil
-	u.members.dealList(numbers)
+	u.members.partitionList(numbers)
 	u.derived.forget()
 }

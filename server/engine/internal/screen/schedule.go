@@ -5,9 +5,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// schedule is the part that a universe has in a query at many dates. A universe either begins a
-// timeline, or follows the timeline of the universe that reads it.
-type schedule struct {
+// sweepSchedule is the part that a universe has in a query at many dates. A universe either begins
+// a timeline, or follows the timeline of the universe that reads it.
+type sweepSchedule struct {
 	service *Service
 	reader  *pit.Reader
 
@@ -18,7 +18,7 @@ type schedule struct {
 }
 
 // beginTimeline gives a universe of about so many subjects the dates that it will go through.
-func (s *schedule) beginTimeline(dates []pit.Date, subjects int) *timeline {
+func (s *sweepSchedule) beginTimeline(dates []pit.Date, subjects int) *timeline {
 	s.endTimeline()
 	t := &timeline{dates: dates, memory: &sweepMemory{query: s.reader.Query, limit: s.reader.Query.Modest(maxSweepBytes)}}
 	t.root = &sweep{timeline: t, own: s.reader.Own}
@@ -30,13 +30,13 @@ func (s *schedule) beginTimeline(dates []pit.Date, subjects int) *timeline {
 }
 
 // needSweep gives a query at a single date a sweep without tiles, for its cross-sections.
-func (s *schedule) needSweep() {
+func (s *sweepSchedule) needSweep() {
 	if s.sweep == nil {
 		s.beginTimeline(nil, 0)
 	}
 }
 
-func (s *schedule) endTimeline() {
+func (s *sweepSchedule) endTimeline() {
 	if s.timeline != nil {
 		s.timeline.root.release(s.service)
 	}
@@ -46,7 +46,7 @@ func (s *schedule) endTimeline() {
 
 // useSweep makes the blocks read through a sweep, and their steps read its cross-sections. The
 // sweep may be nil.
-func (s *schedule) useSweep(w *sweep) {
+func (s *sweepSchedule) useSweep(w *sweep) {
 	s.sweep, s.reader.Sections = w, nil
 	if w != nil {
 		s.reader.Sections = w
@@ -54,9 +54,9 @@ func (s *schedule) useSweep(w *sweep) {
 }
 
 // caches reports whether the query adds columns to the cache.
-func (s *schedule) caches() bool {
+func (s *sweepSchedule) caches() bool {
 	return s.service.columns.limit > 0 && (s.sweep == nil || !s.sweep.uncached)
 }
 
 // tiled reports whether the current tile has enough dates for a sweep.
-func (s *schedule) tiled() bool { return s.sweep != nil && s.sweep.end-s.sweep.first >= minTile }
+func (s *sweepSchedule) tiled() bool { return s.sweep != nil && s.sweep.end-s.sweep.first >= minTile }

@@ -16,9 +16,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// section has the results of an expr.Section on the days that the steps of a query have demanded.
-// A stage of the plan computes them (plan_sections.go). A day stays while each tile demands it.
-type section struct {
+// sectionResults has the results of an expr.Section on the days that the steps of a query have
+// demanded. A stage of the plan computes them (plan_sections.go). A day stays while each tile
+// demands it.
+type sectionResults struct {
 	days    map[sectionDate]*sectionDay
 	recent  [1024]*sectionDay // by day; it spares steps the map
 	lacking map[string]int    // the encoded dates that have no values yet
@@ -52,10 +53,10 @@ type sectionDay struct {
 	used   bool      // in this tile
 }
 
-// scope says which subjects a universe has on another day. The zero value is all subjects.
-type scope struct {
-	question     *protocol.Screen
-	fresh, among *option // those of its options that have been applied
+// universeScope says which subjects a universe has on another day. The zero value is all subjects.
+type universeScope struct {
+	request      *protocol.Screen
+	fresh, among *optionCondition // those of its options that have been applied
 	age          expr.Span
 	topic        string    // of a formula
 	formulaAge   expr.Span // its setting fresh
@@ -64,26 +65,26 @@ type scope struct {
 }
 
 // sectionOf returns the section of an id.
-func (s *sweep) sectionOf(id string) *section {
+func (s *sweep) sectionOf(id string) *sectionResults {
 	if s.sections[id] == nil {
-		put(&s.sections, id, &section{days: map[sectionDate]*sectionDay{}})
+		putInMap(&s.sections, id, &sectionResults{days: map[sectionDate]*sectionDay{}})
 	}
 	return s.sections[id]
 }
 
 // demand returns a day, and keeps it for this tile and the next.
-func (s *section) demand(date sectionDate) *sectionDay {
+func (s *sectionResults) demand(date sectionDate) *sectionDay {
 	d := s.days[date]
 	if d == nil {
 		d = &sectionDay{sectionDate: date}
 		s.days[date] = d
-		put(&s.lacking, date.encode(), 1)
+		putInMap(&s.lacking, date.encode(), 1)
 	}
 	d.used = true
 	return d
 }
 
-func (s *section) dropUnused(memory *sweepMemory) {
+func (s *sectionResults) dropUnused(memory *sweepMemory) {
 	clear(s.recent[:])
 	s.path = sectionPath{}
 	for date, d := range s.days {
@@ -116,7 +117,7 @@ func (u *universe) takeLacking(runs []expr.SectionRun, kind sectionKind) (dates 
 			in := partial.NewReader([]byte(key))
 			date := decodeSectionDate(in)
 			d := s.demand(date)
-			put(&due, date, append(due[date], sectionTask{&runs[i], reads, d}))
+			putInMap(&due, date, append(due[date], sectionTask{&runs[i], reads, d}))
 			err = cmp.Or(err, in.Close())
 		}
 		clear(s.lacking)
@@ -133,7 +134,7 @@ func (s *Session) chargeSections(due map[sectionDate][]sectionTask) {
 			cost += task.SlidingCost()
 		}
 	}
-	s.universe.budget.charge(cost * float64(s.universe.budget.reporting()))
+	s.universe.budget.charge(cost * float64(s.universe.budget.countReporting()))
 }
 
 // Section implements pit.Sections. Steps that lie between windows need not have been
@@ -153,7 +154,7 @@ func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, t *pit.Table, piece
 		p := &pieces[k]
 		days, bytes := s.tile.Days(t, s.trackOf(t.Slot, p.Subject()), p)
 		if bytes > 0 {
-			s.take(r, bytes)
+			s.reserve(r, bytes)
 		}
 		var values [][]float64
 		if daily {
@@ -183,7 +184,7 @@ func gatherSubject(dst []float64, days [][]float64, number uint32) {
 }
 
 // follow returns the values of one or more descending days. They are valid until the next call.
-func (s *section) follow(use sectionUse, days []int32) [][]float64 {
+func (s *sectionResults) follow(use sectionUse, days []int32) [][]float64 {
 	p := &s.path
 	first := sort.Search(len(p.days), func(i int) bool { return p.days[i] <= days[0] })
 	if p.sectionUse != use || first > maxPathDays {
@@ -203,7 +204,7 @@ func (s *section) follow(use sectionUse, days []int32) [][]float64 {
 }
 
 // followPeriods is follow for a piece of monthly or quarterly steps.
-func (s *section) followPeriods(use sectionUse, t *pit.Table, piece *pit.Piece, days []int32) [][]float64 {
+func (s *sectionResults) followPeriods(use sectionUse, t *pit.Table, piece *pit.Piece, days []int32) [][]float64 {
 	p := &s.path
 	s.steps = t.AppendPeriodSteps(s.steps[:0], piece, days)
 	first := sort.Search(len(p.periods), func(i int) bool { return p.periods[i].Day <= days[0] })
@@ -238,7 +239,7 @@ func commonDays(a, b []int32) (n int) {
 
 // visit reads or demands the date of a step, and returns its values, which may be nil. day is the
 // date's place among the recent dates.
-func (s *section) visit(date sectionDate, day int32, demands bool) []float64 {
+func (s *sectionResults) visit(date sectionDate, day int32, demands bool) []float64 {
 	recent := &s.recent[uint32(day)%uint32(len(s.recent))]
 	if *recent == nil || (*recent).sectionDate != date {
 		*recent = s.days[date]
@@ -290,7 +291,7 @@ func (s *Service) endSections(session *Session) {
 }
 
 // adopt makes o run the condition of another option, which may be nil.
-func (o *option) adopt(from *option) {
+func (o *optionCondition) adopt(from *optionCondition) {
 	if from != nil {
 		o.program = from.program
 		o.grouped = false
@@ -311,8 +312,8 @@ func (u *universe) openScope(date sectionDate, types series.Filter) error {
 	}
 	members := u.scope.ranked
 	topic := u.scope.topic
-	if u.scope.question != nil {
-		q := *u.scope.question
+	if u.scope.request != nil {
+		q := *u.scope.request
 		q.At, topic = u.reader.At, q.Topic
 		var err error
 		members, err = u.resolve(&q)
@@ -320,7 +321,7 @@ func (u *universe) openScope(date sectionDate, types series.Filter) error {
 	} else if !u.scope.ofRanking {
 		members = u.reader.TopicMembers(topic)
 	}
-	u.members.dealOwned(members, topic)
+	u.members.partitionOwned(members, topic)
 	u.members.foreign = len(members) - u.members.count()
 	u.clock = nil
 	u.keepFresh()

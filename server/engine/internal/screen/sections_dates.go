@@ -24,7 +24,7 @@ type sectionDate struct {
 // compare orders dates alike on all shards.
 func (s sectionDate) compare(o sectionDate) int {
 	return cmp.Or(cmp.Compare(s.at, o.at), cmp.Compare(s.known, o.known), cmp.Compare(s.period.Until, o.period.Until),
-		cmp.Compare(s.period.First, o.period.First), cmp.Compare(flag(s.period.Monthly), flag(o.period.Monthly)))
+		cmp.Compare(s.period.First, o.period.First), cmp.Compare(boolToInt(s.period.Monthly), boolToInt(o.period.Monthly)))
 }
 
 func (s sectionDate) encode() string {

@@ -20,8 +20,8 @@ type Service struct {
 	universes  sync.Pool // for formulas
 	sessions   sync.Pool // for cross-sections
 	owned      ownedSets
-	diagnoses  memo[notices.Example]
-	keyHints   memo[string]
+	diagnoses  memoCache[notices.Example]
+	keyHints   memoCache[string]
 	screenCost int64
 	panelCost  int64
 	maxValues  int
@@ -63,7 +63,7 @@ func NewService(columnBytes, screenCost, panelCost int64, maxValues int) *Servic
 func (s *Service) CachedBytes() int { return s.columns.bytes() }
 
 // AlwaysUseChunks makes screens read chunks however few subjects they have. It is for tests.
-func (s *Service) AlwaysUseChunks() { s.columns.share = model.ChunkRows }
+func (s *Service) AlwaysUseChunks() { s.columns.chunkShare = model.ChunkRows }
 
 // AlwaysUpdateLivePages makes live pages test their changed subjects however many these are, and
 // keep so few leaders that they often run out of them. It is for tests.
@@ -94,11 +94,11 @@ func (s *Service) CacheCounts() (views, unowned, derived int) {
 			owned[&d.views[i]] = true
 		}
 	}
-	for _, v := range c.kept {
-		if v.at.Load() == v {
+	for _, v := range c.resident {
+		if v.slot.Load() == v {
 			views++
 		}
-		if !owned[v.at] {
+		if !owned[v.slot] {
 			unowned++
 		}
 	}

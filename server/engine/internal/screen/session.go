@@ -18,7 +18,7 @@ type Session struct {
 	universe universe
 	machines screenMachines
 	page     screenPage
-	audit    audit
+	audit    auditRecord
 	passed   []expr.Bits // by chunk or block: who satisfies the condition of a ranking
 
 	missing   missingValues
@@ -120,24 +120,24 @@ func (s *Session) compile(q *protocol.Screen, names screenCatalog, dates []int64
 
 // checkScreen rejects a screen that costs too much, before it runs. A single one has no dates.
 func (s *Session) checkScreen(p *screenProgram, dates []int64) error {
-	return s.universe.budget.checkCost(s.compiler.costAlong(p, dates), s.universe.members.size(), max(len(dates), 1), s.universe.budget.reporting)
+	return s.universe.budget.checkCost(s.compiler.costAlong(p, dates), s.universe.members.size(), max(len(dates), 1), s.universe.budget.countReporting)
 }
 
 // pick gathers the subjects that satisfy the condition, with their sort keys.
 func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.ScreenResult) error {
 	if s.matchKeys != nil {
 		s.universe.reader.Fail(s.universe.reader.Query.Hold(running.Response, s.universe.Blocks()*expr.BlockSize*matchKeyBytes))
-		s.matchKeys.begin(s.page.sorted[0], s.universe.Blocks())
+		s.matchKeys.begin(s.page.sortKeys[0], s.universe.Blocks())
 	}
 	err := m.Finish(&s.universe, func(block int, results *expr.Results) error {
 		members := s.filter.keep(&s.universe.block, results.Members)
-		r.Universe += count(&members)
+		r.Universe += countBits(&members)
 		passed := members
 		if s.compiler.where {
 			passed = passed.And(results.Passed(0))
 		}
-		r.Total += count(&passed)
-		if s.universe.question.Notices {
+		r.Total += countBits(&passed)
+		if s.universe.request.Notices {
 			s.audit.add(&s.universe.block, results.Members, passed)
 			s.noteMissing(members, passed, results)
 		}
@@ -145,7 +145,7 @@ func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.Screen
 			s.live.page.record(&s.universe.block, members, passed)
 		}
 		if s.matchKeys != nil {
-			s.matchKeys.add(s.page.sorted[0], block, passed, &s.universe.block, results)
+			s.matchKeys.add(s.page.sortKeys[0], block, passed, &s.universe.block, results)
 		}
 		s.page.add(block, &passed, &s.universe.block, results, group)
 		return s.universe.reader.Query.Hold(running.Candidates, buffers.Bytes(s.page.list)+buffers.Bytes(s.page.keys)+buffers.Bytes(s.page.texts))

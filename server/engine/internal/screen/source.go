@@ -40,13 +40,14 @@ func (s *subjectBlock) end() {
 	s.derivation.end()
 }
 
-// direct reports whether the block reads a table without the cache by date and without the sweep.
-func (s *subjectBlock) direct(d *pit.Table) bool {
-	if s.Chunk < 0 || !s.universe.derived.admission.direct(d) {
+// readsDirectly reports whether the block reads a table without the cache by date and without the
+// sweep.
+func (s *subjectBlock) readsDirectly(d *pit.Table) bool {
+	if s.Chunk < 0 || !s.universe.derived.admission.bypassesCache(d) {
 		return false
 	}
 	if d.Rules().Daily {
-		return s.universe.budget.Spend(count(&s.Members))
+		return s.universe.budget.Spend(countBits(&s.Members))
 	}
 	return s.Indexed(d.Slot)
 }
@@ -54,11 +55,11 @@ func (s *subjectBlock) direct(d *pit.Table) bool {
 // dropUnreported takes subjects out of members that have no report which counts.
 func (s *subjectBlock) dropUnreported() {
 	own := s.universe.reader.OwnTable()
-	if s.direct(own) {
+	if s.readsDirectly(own) {
 		s.KeepReported(own.Slot)
 		return
 	}
-	if s.atDate(own) {
+	if s.usesDateCache(own) {
 		reported := expr.Present(s.headsAt(own, expr.ReportDate))
 		s.Keep(&reported)
 		return
@@ -98,7 +99,7 @@ func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float
 	}
 	d := s.universe.reader.Table(at.Table)
 	_, adjusted := s.universe.reader.SplitsOf(at.Table, column)
-	if at.Earlier == 0 && (!adjusted || d.Rules().Daily) && s.direct(d) {
+	if at.Earlier == 0 && (!adjusted || d.Rules().Daily) && s.readsDirectly(d) {
 		if d.Rules().Daily {
 			return s.Block.Numbers(at, column, dst)
 		}
@@ -106,8 +107,8 @@ func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float
 			return s.dropOld(d, dst, at.Within, dst)
 		}
 	}
-	if s.universe.dates.sweep != nil && at.Earlier == 0 && (adjusted || !s.atDate(d)) {
-		if values := s.swept(d, column, dst); values != nil {
+	if s.universe.dates.sweep != nil && at.Earlier == 0 && (adjusted || !s.usesDateCache(d)) {
+		if values := s.sweptValues(d, column, dst); values != nil {
 			return s.dropOld(d, values, at.Within, dst)
 		}
 	}
@@ -116,16 +117,16 @@ func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float
 	}
 	switch {
 	case at.Earlier != 0:
-	case s.atDate(d):
+	case s.usesDateCache(d):
 		return s.dropOld(d, s.cachedAt(d, column, dst), at.Within, dst)
 	case d.Shown != nil && s.Chunk >= 0:
-		values := s.ofChunk(d.Shown.Chunk(s.Chunk), column, dst)
+		values := s.chunkColumn(d.Shown.Chunk(s.Chunk), column, dst)
 		if !at.Other {
 			return values
 		}
 		copy(dst, values) // which may be a view
 		if c := d.Shown.Chunk(s.Chunk); c != nil {
-			missingBut(reportedRows(c), dst)
+			keepOnlyRows(reportedRows(c), dst)
 		}
 		return s.dropOld(d, dst, at.Within, dst)
 	case d.Shown == nil && s.Chunk < 0 && s.universe.members.paged && !s.deriving && !at.Other:
@@ -159,7 +160,7 @@ func (s *subjectBlock) adjustedNumbers(at expr.Place, column int, dst []float64)
 	d := u.reader.Table(at.Table)
 	id := derivedID{id: adjustedID, column: column}
 	inputs := expr.Inputs{Tables: []int{at.Table}, Newest: []int{at.Table}, Columns: []expr.Column{{Table: at.Table, Column: column}}}
-	values, from := s.derived(d, id, &inputs, dst)
+	values, from := s.lookupDerived(d, id, &inputs, dst)
 	if from != nil {
 		values = s.StoreDerived(from.AdjustedCurrent(d, column, s.derivation.values[:s.Len]))
 	}
@@ -173,9 +174,9 @@ func (s *subjectBlock) adjustedNumbers(at expr.Place, column int, dst []float64)
 	return dst
 }
 
-// ofChunk returns a column of a chunk, nil having none: a view, or a copy in dst. Rows without a
-// report may give any value.
-func (s *subjectBlock) ofChunk(c *model.Chunk, column int, dst []float64) []float64 {
+// chunkColumn returns a column of a chunk, nil having none: a view, or a copy in dst. Rows without
+// a report may give any value.
+func (s *subjectBlock) chunkColumn(c *model.Chunk, column int, dst []float64) []float64 {
 	place := -1
 	if c != nil {
 		place = c.Shape().Index(column)
@@ -196,16 +197,16 @@ func (s *subjectBlock) ofChunk(c *model.Chunk, column int, dst []float64) []floa
 
 // headsOf is pit.Block.Heads, from a cache or from the sweep if it can be.
 func (s *subjectBlock) headsOf(d *pit.Table, a expr.Attribute, dst []float64) []float64 {
-	if s.direct(d) {
+	if s.readsDirectly(d) {
 		return s.Heads(d.Slot, a, dst)
 	}
-	if s.atDate(d) {
+	if s.usesDateCache(d) {
 		if values := s.headsAt(d, a); values != nil {
 			return values
 		}
 	} else if values := s.shownHeads(d, a, dst); values != nil {
 		return values
-	} else if values := s.swept(d, attributeColumn(a), dst); values != nil {
+	} else if values := s.sweptValues(d, attributeColumn(a), dst); values != nil {
 		return values
 	}
 	return s.Heads(d.Slot, a, dst)
@@ -220,7 +221,7 @@ func (s *subjectBlock) shownHeads(d *pit.Table, a expr.Attribute, dst []float64)
 	if d.Shown != d.Base || s.Chunk < 0 || s.deriving || !s.universe.dates.caches() {
 		return nil
 	}
-	values, from := s.derived(d, derivedID{headsID, attributeColumn(a)}, &expr.Inputs{Tables: []int{d.Slot}}, dst)
+	values, from := s.lookupDerived(d, derivedID{headsID, attributeColumn(a)}, &expr.Inputs{Tables: []int{d.Slot}}, dst)
 	if from != nil {
 		values = s.StoreDerived(from.Heads(d.Slot, a, s.derivation.values[:]))
 	}
@@ -250,7 +251,7 @@ const costPerSpare = 512
 // Walk implements expr.Walker.
 func (s *subjectBlock) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 	if first == 0 {
-		s.universe.budget.Spend(int(min(w.Cost*float64(count(&s.Members))/costPerSpare, quickSpare+1)))
+		s.universe.budget.Spend(int(min(w.Cost*float64(countBits(&s.Members))/costPerSpare, quickSpare+1)))
 	}
 	return s.Block.Walk(w, first, wanted)
 }

@@ -48,7 +48,7 @@ func (s subjectBits) remove(other subjectBits) {
 
 func (s subjectBits) count() (n int) {
 	for chunk := range s {
-		n += count(&s[chunk])
+		n += countBits(&s[chunk])
 	}
 	return n
 }

@@ -27,7 +27,7 @@ type sweep struct {
 	own      int // the table that has pit.Date.OwnKnown; negative = none
 	columns  map[sweptKey]*sweptColumn
 	tracks   map[int][]*pit.Track // by table and row
-	sections map[string]*section
+	sections map[string]*sectionResults
 	// inner has the sweeps of other universes at the same dates: those of formulas, and of among.
 	inner map[any]*sweep
 	// rows numbers the subjects densely, if the first block of the tile was a list. Otherwise a
@@ -60,31 +60,31 @@ type sweptColumn struct {
 type sweptChunk struct {
 	until [model.ChunkRows]uint16 // the first date of the tile for which a row has no value
 	whole expr.Bits               // the rows for which that is the tile's end
-	pages []*page                 // nil = there was no room
+	pages []*sweepPage            // nil = there was no room
 }
 
-// page is the values of a chunk at consecutive dates. The padding spreads those of one row over the
-// sets of the processor's cache.
-type page [pageDates][model.ChunkRows + 8]float64
+// sweepPage is the values of a chunk at consecutive dates. The padding spreads those of one row
+// over the sets of the processor's cache.
+type sweepPage [pageDates][model.ChunkRows + 8]float64
 
 const (
 	pageDates    = 16
-	pageRowBytes = int(unsafe.Sizeof(page{})) / pageDates
+	pageRowBytes = int(unsafe.Sizeof(sweepPage{})) / pageDates
 )
 
-var pagePool = sync.Pool{New: func() any { return new(page) }}
+var pagePool = sync.Pool{New: func() any { return new(sweepPage) }}
 
 func (s *sweptChunk) at(date int) *[model.ChunkRows + 8]float64 {
 	return &s.pages[uint(date)/pageDates][uint(date)%pageDates]
 }
 
-// of returns the sweep of another universe, whose table is given.
-func (s *sweep) of(key any, slot int) *sweep {
+// innerSweep returns the sweep of another universe, whose table is given.
+func (s *sweep) innerSweep(key any, slot int) *sweep {
 	if s.inner[key] == nil {
 		if slot != s.own {
 			slot = -1
 		}
-		put(&s.inner, key, &sweep{timeline: s.timeline, own: slot})
+		putInMap(&s.inner, key, &sweep{timeline: s.timeline, own: slot})
 	}
 	return s.inner[key]
 }
@@ -98,8 +98,8 @@ func (s *sweep) tooLateFor(f *model.Formula) bool {
 	return s.inner[f] == nil && !s.panel && !s.uncached && left <= lastDates && left < s.now-s.first
 }
 
-// put sets an entry of a map that may be nil.
-func put[K comparable, V any](m *map[K]V, key K, value V) {
+// putInMap sets an entry of a map that may be nil.
+func putInMap[K comparable, V any](m *map[K]V, key K, value V) {
 	if *m == nil {
 		*m = map[K]V{}
 	}
@@ -147,8 +147,8 @@ func (s *sweep) release(service *Service) {
 	}
 }
 
-// take counts memory of the tile.
-func (s *sweep) take(r *pit.Reader, bytes int) {
+// reserve counts memory of the tile.
+func (s *sweep) reserve(r *pit.Reader, bytes int) {
 	s.bytes = s.bytes + bytes
 	s.memory.tiles = s.memory.tiles + bytes
 	r.Fail(s.memory.hold())
@@ -161,8 +161,8 @@ func (u *universe) sweeping() bool {
 	return u.dates.tiled() && (!u.members.paged || u.members.count()*shortPage >= u.Root.Table(u.reader.Own).SeriesCount())
 }
 
-// seen returns the block as expressions see it.
-func (s *subjectBlock) seen() expr.Block {
+// exprBlock returns the block as expressions see it.
+func (s *subjectBlock) exprBlock() expr.Block {
 	b := expr.Block{Source: s, Len: s.Len, Members: s.Members}
 	if s.universe.sweeping() {
 		b.Sweep = s
@@ -174,7 +174,7 @@ func (s *subjectBlock) seen() expr.Block {
 // Sweep implements expr.Sweeper.
 func (s *subjectBlock) Sweep(function expr.SweptColumn, dst []float64) []float64 {
 	c := s.sweptFunction(function)
-	if (c.inputs.Slides || c.holds) && s.fill(c) {
+	if (c.inputs.Slides || c.holds) && s.fillSwept(c) {
 		return s.readSwept(c, dst)
 	}
 	copy(dst, function.Compute(&expr.Block{Source: s, Len: s.Len, Members: s.Members}, nil))
@@ -189,14 +189,14 @@ func (s *subjectBlock) sweptFunction(function expr.SweptColumn) *sweptColumn {
 	return c
 }
 
-// swept returns a column of the current reports, or one of attributeColumn, from the sweep. It
-// returns nil if the block is to read the reports itself.
-func (s *subjectBlock) swept(d *pit.Table, column int, dst []float64) []float64 {
+// sweptValues returns a column of the current reports, or one of attributeColumn, from the sweep.
+// It returns nil if the block is to read the reports itself.
+func (s *subjectBlock) sweptValues(d *pit.Table, column int, dst []float64) []float64 {
 	if d.Shown != nil || !s.universe.sweeping() {
 		return nil
 	}
 	c := s.sweptColumn(sweptKey{slot: d.Slot, derivedID: derivedID{column: column}}, nil)
-	if !s.fill(c) {
+	if !s.fillSwept(c) {
 		return nil
 	}
 	return s.readSwept(c, dst)
@@ -227,7 +227,7 @@ func (s *subjectBlock) sweptColumn(key sweptKey, inputs *expr.Inputs) *sweptColu
 			c.splits = append(c.splits, from.SplitSource)
 		}
 	}
-	put(&w.columns, key, c)
+	putInMap(&w.columns, key, c)
 	return c
 }
 
@@ -257,16 +257,16 @@ func (s *sweep) chunkOf(r *pit.Reader, c *sweptColumn, row uint32) *sweptChunk {
 	}
 	s.dateBytes += pageRowBytes
 	if pages := (s.tile.Len() + pageDates - 1) / pageDates; s.memory.tiles+pages*pageDates*pageRowBytes <= s.memory.limit {
-		s.take(r, pages*pageDates*pageRowBytes)
+		s.reserve(r, pages*pageDates*pageRowBytes)
 		for range pages {
-			c.chunks[k].pages = append(c.chunks[k].pages, pagePool.Get().(*page))
+			c.chunks[k].pages = append(c.chunks[k].pages, pagePool.Get().(*sweepPage))
 		}
 	}
 	return c.chunks[k]
 }
 
-// fill gives all members their values at the current date, and reports whether there was room.
-func (s *subjectBlock) fill(c *sweptColumn) bool {
+// fillSwept gives all members their values at the current date, and reports whether there was room.
+func (s *subjectBlock) fillSwept(c *sweptColumn) bool {
 	r := &s.universe.reader
 	w := s.universe.dates.sweep
 	var whole, sliding, rest expr.Bits
@@ -281,7 +281,7 @@ func (s *subjectBlock) fill(c *sweptColumn) bool {
 			case chunk.pages == nil && !c.walkOnly:
 				return false
 			case int(chunk.until[row&model.ChunkMask]) > w.now-w.first:
-			case c.inputs.Slides && c.slidesOn(w.located(r, c.slot, s.Number(i))):
+			case c.inputs.Slides && c.slidesOn(w.locatedTrack(r, c.slot, s.Number(i))):
 				sliding.Set(i)
 			default:
 				rest.Set(i)
@@ -292,14 +292,14 @@ func (s *subjectBlock) fill(c *sweptColumn) bool {
 		s.slide(c, sliding)
 	}
 	if rest != (expr.Bits{}) {
-		s.hold(c, rest)
+		s.computeAndHold(c, rest)
 	}
 	return r.Err() == nil
 }
 
-// hold computes a function for some members at the current date, and repeats each value while it is
-// valid.
-func (s *subjectBlock) hold(c *sweptColumn, members expr.Bits) {
+// computeAndHold computes a function for some members at the current date, and repeats each value
+// while it is valid.
+func (s *subjectBlock) computeAndHold(c *sweptColumn, members expr.Bits) {
 	r := &s.universe.reader
 	w := s.universe.dates.sweep
 	if w.held == nil {
@@ -319,7 +319,7 @@ func (s *subjectBlock) hold(c *sweptColumn, members expr.Bits) {
 			for _, slot := range c.inputs.Tables {
 				changes = union(changes, w.tile.Filings(r, w.trackOf(slot, s.Number(i))))
 			}
-			end = w.next(&changes, now)
+			end = w.nextDate(&changes, now)
 		}
 		chunk := w.chunkOf(r, c, row)
 		chunk.until[row&model.ChunkMask] = uint16(end)
@@ -342,7 +342,7 @@ func (s *subjectBlock) readSwept(c *sweptColumn, dst []float64) []float64 {
 			return values
 		}
 		copy(dst, values)
-		return missingBut(&s.Members, dst)
+		return keepOnlyRows(&s.Members, dst)
 	}
 	for i := range pit.AllMissing(dst) {
 		if s.Members.Has(i) {

@@ -17,7 +17,7 @@ import (
 type slider struct {
 	reports pit.Slider
 	values  [pit.MaxTile]float64 // of a stored column
-	lanes   [bandRows]lane
+	lanes   [bandRows]laneBuffer
 	numbers []uint32 // scratch
 }
 
@@ -25,8 +25,8 @@ type slider struct {
 // processor's cache. They slide together, so that each line is written once.
 const bandRows = 8
 
-// lane is the working memory of one row of a band.
-type lane struct {
+// laneBuffer is the working memory of one row of a band.
+type laneBuffer struct {
 	results   [pit.MaxTile]float64 // by date, from the last date of the tile back
 	shared    expr.SharedArguments
 	sharedEnd int // the end of the segment that shared serves; 0 = none
@@ -108,13 +108,13 @@ func (s *sweep) slideBand(r *pit.Reader, c *sweptColumn, numbers []uint32, share
 	rows := make([]uint32, 0, bandRows)
 	for _, number := range numbers {
 		row := s.rowOf(number) & model.ChunkMask
-		t := s.located(r, c.slot, number)
+		t := s.locatedTrack(r, c.slot, number)
 		if int(chunk.until[row]) > now || !c.slidesOn(t) {
 			continue
 		}
 		breaks := s.breaksOf(r, c, t, number)
 		for first := now; first < s.tile.Len() && r.Err() == nil; {
-			end := s.next(&breaks, first)
+			end := s.nextDate(&breaks, first)
 			to := &k.lanes[row%bandRows]
 			values := k.compute(c, k.reports.Segment(&s.tile, t, first, end), to.sharedUntil(end, shares))
 			r.Fail(k.reports.Err())
@@ -147,7 +147,7 @@ func (s *sweep) breaksOf(r *pit.Reader, c *sweptColumn, t *pit.Track, number uin
 }
 
 // sharedUntil returns the shared arguments of the segment that ends before a date, or nil.
-func (l *lane) sharedUntil(end int, shares bool) *expr.SharedArguments {
+func (l *laneBuffer) sharedUntil(end int, shares bool) *expr.SharedArguments {
 	if !shares {
 		return nil
 	}
@@ -188,7 +188,7 @@ func spread(dst, values []float64, current []uint8) {
 }
 
 // store takes the results of some rows of a band at the dates [first, end). The tile ends at end.
-func (s *sweptChunk) store(rows []uint32, from *[bandRows]lane, first, end int) {
+func (s *sweptChunk) store(rows []uint32, from *[bandRows]laneBuffer, first, end int) {
 	if len(rows) < bandRows {
 		for _, row := range rows {
 			for i, v := range from[row%bandRows].results[:end-first] {

@@ -15,8 +15,8 @@ func union(a, b expr.Bits) expr.Bits {
 	return a
 }
 
-// next returns the first date of a set after another one, or else the end of the tile.
-func (t *timeline) next(dates *expr.Bits, after int) int {
+// nextDate returns the first date of a set after another one, or else the end of the tile.
+func (t *timeline) nextDate(dates *expr.Bits, after int) int {
 	for from := after + 1; from < t.end-t.first; from = from&^63 + 64 {
 		if word := dates[from/64] >> (from % 64); word != 0 {
 			return from + bits.TrailingZeros64(word)
@@ -31,7 +31,7 @@ func (s *sweep) trackOf(slot int, number uint32) *pit.Track {
 	row := int(s.rowOf(number))
 	if row >= len(rows) {
 		rows = buffers.Grown(rows, row+1-len(rows))
-		put(&s.tracks, slot, rows)
+		putInMap(&s.tracks, slot, rows)
 	}
 	if rows[row] == nil {
 		rows[row] = new(pit.Track)
@@ -40,11 +40,11 @@ func (s *sweep) trackOf(slot int, number uint32) *pit.Track {
 	return rows[row]
 }
 
-// located is trackOf for a track with its current reports.
-func (s *sweep) located(r *pit.Reader, slot int, number uint32) *pit.Track {
+// locatedTrack is trackOf for a track with its current reports.
+func (s *sweep) locatedTrack(r *pit.Reader, slot int, number uint32) *pit.Track {
 	t := s.trackOf(slot, number)
 	if bytes := s.tile.Locate(r, t); bytes > 0 {
-		s.take(r, bytes)
+		s.reserve(r, bytes)
 		s.dateBytes += bytes/s.tile.Len() + 1
 	}
 	return t

@@ -12,7 +12,7 @@ import (
 type textLookup struct {
 	cache  *columnCache
 	reader *pit.Reader
-	budget *budget
+	budget *budgetTracker
 	used   []textUse
 }
 
@@ -38,15 +38,15 @@ func (t *textLookup) column(key expr.TextKey) *derivedColumn {
 	}
 	rt, use := t.reader.Root, textUse{key: key}
 	if rt.ChunkCount()*viewsPerText <= t.cache.limit {
-		id := derivedID{id: key.Kind, column: int(key.Attribute)<<3 | int(flag(key.Days)<<2|flag(key.First)<<1|flag(key.Lower))}
+		id := derivedID{id: key.Kind, column: int(key.Attribute)<<3 | int(boolToInt(key.Days)<<2|boolToInt(key.First)<<1|boolToInt(key.Lower))}
 		use.column = t.cache.derivedColumn(&derivedKey{epoch: rt.Epoch(), slot: textSlot, derivedID: id}, rt.ChunkCount(), true)
 	}
 	t.used = append(t.used, use)
 	return use.column
 }
 
-// of returns the texts of a chunk on the day of the query, or nil if they are not cached.
-func (t *textLookup) of(chunk int, key expr.TextKey) *expr.TextColumn {
+// chunkTexts returns the texts of a chunk on the day of the query, or nil if they are not cached.
+func (t *textLookup) chunkTexts(chunk int, key expr.TextKey) *expr.TextColumn {
 	rt := t.reader.Root
 	if chunk < 0 || t.reader.PastAttributes() && rt.HasTimelines(chunk) {
 		return nil
@@ -58,16 +58,16 @@ func (t *textLookup) of(chunk int, key expr.TextKey) *expr.TextColumn {
 	at := &column.views[chunk]
 	version := rt.AttributeVersion(chunk)
 	before := at.Load()
-	if before != nil && before.of == version {
+	if before != nil && before.version == version {
 		before.use()
 		return before.texts
 	}
-	if before != nil && before.of > version || !t.budget.Spend(quickSpare/2) {
+	if before != nil && before.version > version || !t.budget.Spend(quickSpare/2) {
 		return nil
 	}
-	v := &columnView{at: at, of: version, texts: t.read(chunk, key)}
+	v := &columnView{slot: at, version: version, texts: t.read(chunk, key)}
 	v.use()
-	t.cache.put(v, before)
+	t.cache.publish(v, before)
 	return v.texts
 }
 
@@ -87,7 +87,7 @@ func (s *subjectBlock) TextColumn(key expr.TextKey) *expr.TextColumn {
 	if s.Members == (expr.Bits{}) { // such as the chunks of other tables' subjects
 		return nil
 	}
-	return s.universe.texts.of(s.Chunk, key)
+	return s.universe.texts.chunkTexts(s.Chunk, key)
 }
 
 // SpendTexts implements expr.TextSource. checkQuick has counted the texts of a list.

@@ -20,18 +20,18 @@ type universe struct {
 
 	reader  pit.Reader
 	members memberSet
-	dates   schedule
-	budget  budget
+	dates   sweepSchedule
+	budget  budgetTracker
 	derived columnLookup
-	across  acrossColumns
+	across  acrossLookup
 	groups  groupLookup
 	texts   textLookup
 	block   subjectBlock
 	ends    tableEnds
 
 	resolver       model.Resolver
-	question       *protocol.Screen
-	scope          scope
+	request        *protocol.Screen
+	scope          universeScope
 	clock          *pit.Table  // of a cross-section: members need a report of its day or period there
 	freshMembers   []uint32    // the memory of keepFresh
 	aggregateReads model.Reads // the memory of aggregateVersion
@@ -48,11 +48,11 @@ var (
 // init gives each part of a new universe what it needs.
 func (u *universe) init(s *Service) {
 	u.service = s
-	u.dates = schedule{service: s, reader: &u.reader}
-	u.budget = budget{service: s, view: &u.View, reader: &u.reader, members: &u.members, dates: &u.dates}
+	u.dates = sweepSchedule{service: s, reader: &u.reader}
+	u.budget = budgetTracker{service: s, view: &u.View, reader: &u.reader, members: &u.members, dates: &u.dates}
 	u.derived = columnLookup{cache: &s.columns, reader: &u.reader, members: &u.members, dates: &u.dates,
-		admission: admission{seen: &s.columns.seen, dates: &u.dates}}
-	u.across = acrossColumns{cache: &s.columns, reader: &u.reader, dates: &u.dates}
+		admission: admissionPolicy{seen: &s.columns.seen, dates: &u.dates}}
+	u.across = acrossLookup{cache: &s.columns, reader: &u.reader, dates: &u.dates}
 	u.texts = textLookup{cache: &s.columns, reader: &u.reader, budget: &u.budget}
 	u.groups = groupLookup{cache: &s.columns, reader: &u.reader}
 }
@@ -63,7 +63,7 @@ func (u *universe) start(ctx context.Context, view View) {
 	u.reader.UseIndex(u.service.columns.index, &u.budget)
 	u.reader.Ends, u.ends = &u.ends, tableEnds{}
 	u.members.root = view.Root
-	u.members.share = u.service.columns.share
+	u.members.chunkShare = u.service.columns.chunkShare
 	u.members.owned = nil
 	if view.Share != nil {
 		u.members.owned = &u.service.owned
@@ -105,23 +105,23 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	point := pointAt(slot, q.At, q.KnownAt, u.Host)
 	point.Types = q.ReportTypes
 	u.reader.MoveTo(point)
-	u.question = q
+	u.request = q
 	u.members.cacheKey = ""
-	u.scope = scope{question: q}
+	u.scope = universeScope{request: q}
 	u.budget.spare = quickSpare
 	u.members.narrowed = false
 	members, err := u.resolve(q)
 	if err != nil {
 		return names, err
 	}
-	u.members.dealOwned(members, q.Topic)
+	u.members.partitionOwned(members, q.Topic)
 	u.members.foreign = len(members) - u.members.count()
 	u.derived.forget()
 	u.reader.OwnTable() // whether it gets an as-of view depends on the whole universe
 	return screenCatalog{u.Root, slot}, u.reader.Err()
 }
 
-// AsOf implements pit.Views. Chunks read cached columns instead; see subjectBlock.atDate.
+// AsOf implements pit.Views. Chunks read cached columns instead; see subjectBlock.usesDateCache.
 func (u *universe) AsOf(t *pit.Table) (*model.Table, error) {
 	if u.members.chunked && u.service.columns.limit > 0 {
 		return nil, nil
@@ -143,8 +143,8 @@ func (u *universe) end() {
 	u.budget.charged = 0
 	u.budget.texts = 0
 	u.formulaValues = 0
-	u.question = nil
-	u.scope = scope{}
+	u.request = nil
+	u.scope = universeScope{}
 	u.clock = nil
 	u.ends = tableEnds{}
 	u.ctx, u.View = nil, View{}
@@ -213,11 +213,11 @@ func (u *universe) Block(i int) (expr.Block, error) {
 	if u.clock != nil {
 		s.keepAligned(u.clock)
 	}
-	return s.seen(), u.reader.Failure()
+	return s.exprBlock(), u.reader.Failure()
 }
 
-// count returns how many bits are set.
-func count(b *expr.Bits) (n int) {
+// countBits returns how many bits are set.
+func countBits(b *expr.Bits) (n int) {
 	for _, word := range b {
 		n += bits.OnesCount64(word)
 	}
