@@ -10,8 +10,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// budgetTracker applies the limits of cost and memory to a universe. Errors that it does not return
-// go to the reader.
+// budgetTracker applies the limits on cost and memory to a universe. Methods that return no error
+// record it in the reader.
 type budgetTracker struct {
 	service *Service
 	view    *View
@@ -19,13 +19,17 @@ type budgetTracker struct {
 	members *memberSet
 	dates   *sweepSchedule
 
-	spare   int     // values that a quick screen may still compute (quick.go)
-	texts   int     // see spendTexts
-	charged float64 // see charge; the sum over all dates of the request
+	// spare is the number of uncached values that a quick screen may still compute (quick.go).
+	spare int
+	// texts counts the texts that were processed one at a time; see spendTexts.
+	texts int
+	// charged is the sum of the costs passed to charge, over all dates of the request.
+	charged float64
 }
 
-// checkCost rejects a query that costs so much for each subject and date. subjects is an upper
-// bound. Only if that is too many does it call count, which takes longer.
+// checkCost rejects a query whose total cost exceeds the limit. each is the cost for one subject at
+// one date, and subjects is an upper bound on their number. Only if that bound exceeds the limit
+// does checkCost call count, which is slower but more precise.
 func (b *budgetTracker) checkCost(each float64, subjects, dates int, count func() int) error {
 	each *= float64(dates)
 	if each*float64(subjects) > float64(b.service.screenCost) {
@@ -40,25 +44,28 @@ func (b *budgetTracker) checkCost(each float64, subjects, dates int, count func(
 	if dates > 1 {
 		times += fmt.Sprintf(", times %d dates", dates)
 	}
-	return protocol.Errorf(protocol.CodeBadRequest, "the screen costs %.0f (names, literals, operators and functions, times periods, "+
-		"%s), at most %d is allowed by [limits] screen_cost; use fewer subjects, periods or dates", cost, times, b.service.screenCost)
+	return protocol.Errorf(protocol.CodeBadRequest,
+		"the screen costs %.0f (names, literals, operators and functions, times periods, %s), "+
+			"at most %d is allowed by [limits] screen_cost; use fewer subjects, periods or dates",
+		cost, times, b.service.screenCost)
 }
 
-// charge adds the cost of a formula of the universe or of a cross-section, which is known only as
-// the query runs, and fails the query if that is too much.
+// charge adds a cost that is known only while the query runs: that of a formula of the universe or
+// of a cross-section. It fails the query if the sum exceeds the limit.
 func (b *budgetTracker) charge(cost float64) {
 	b.charged += cost
 	if b.dates.sweep == nil || !b.dates.sweep.panel {
 		b.reader.Fail(b.service.CheckFormulaCost(b.charged))
 	} else if b.charged > float64(b.service.panelCost) {
-		b.reader.Fail(protocol.Errorf(protocol.CodeBadRequest, "the panel's functions of the universe cost more than the %d that [limits] panel_cost "+
-			"allows; use fewer subjects or days", b.service.panelCost))
+		b.reader.Fail(protocol.Errorf(protocol.CodeBadRequest,
+			"the panel's functions of the universe cost more than the %d that [limits] panel_cost "+
+				"allows; use fewer subjects or days", b.service.panelCost))
 	}
 	b.reader.Query.Expect(b.charged)
 }
 
-// countReporting returns how many subjects of the universe have reports in its table. A shard
-// scales up the share of its own subjects that do.
+// countReporting returns how many members have a report in the query's table. A shard estimates the
+// total from the fraction of its own members that have a report.
 func (b *budgetTracker) countReporting() (n int) {
 	table := b.reader.Root.Table(b.reader.Own)
 	for _, number := range b.members.numbers() {
@@ -69,8 +76,9 @@ func (b *budgetTracker) countReporting() (n int) {
 	return n * b.members.size() / max(b.members.count(), 1)
 }
 
-// holdMachine reserves the memory of a run over the universe. It counts twice, because a screen has
-// two programs, and on shards once more, for the samples that the coordinator joins.
+// holdMachine reserves the memory for running a machine over the universe. It reserves twice the
+// machine's size, because a screen has two programs. On shards it adds memory for the samples that
+// the coordinator joins.
 func (b *budgetTracker) holdMachine(m *expr.Machine) error {
 	if !b.reader.Query.Limited() {
 		return nil
@@ -82,11 +90,13 @@ func (b *budgetTracker) holdMachine(m *expr.Machine) error {
 	return b.reader.Query.Hold(running.Expressions, bytes)
 }
 
-// checkSize rejects a result over a limit before its memory is allocated.
+// checkSize rejects a result that exceeds the limit on values or on memory, before the result is
+// allocated.
 func (b *budgetTracker) checkSize(rows, columns int) error {
 	if err := b.service.checkSize(rows, columns); err != nil {
 		return err
 	}
-	const valueBytes = 16 // of a text, or of a number in a column that grows
+	// valueBytes is the size of a string header, or of a number in a slice that grows by doubling.
+	const valueBytes = 16
 	return b.reader.Query.Hold(running.Rows, rows*(int(unsafe.Sizeof(protocol.ScreenRow{}))+columns*valueBytes))
 }

@@ -12,29 +12,43 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// memberSet is this node's subjects of a universe, dealt out in blocks.
+// memberSet holds this node's subjects of a universe, and partitions them into blocks.
 //
-// Where the subjects lie close together, the blocks are the chunks that have some of them: their
-// columns are read without looking up subjects. Otherwise the blocks are pieces of the list.
+// If the subject numbers are dense, the blocks are the chunks that contain members, and their
+// columns are read without looking up single subjects. This is called a universe of chunks.
+// Otherwise the blocks are consecutive pieces of the list of members.
 type memberSet struct {
-	root       *model.Root
-	chunkShare int        // see columnCache.share
-	owned      *ownedSets // nil = the query runs on this node alone
+	root *model.Root
+	// defaultChunkShare is a copy of columnCache.defaultChunkShare.
+	chunkShare int
+	// owned is nil if the query runs on this node alone.
+	owned *ownedSets
 
-	list     []uint32
-	unlisted int      // After restrictRows, only the masks have so many members, until numbers lists them.
-	listed   []uint32 // This is the memory in which numbers lists them.
-	groups   []int32  // of each member, in a query for groups; else nil
-	foreign  int      // subjects of the opened universe that other shards own
-	chunked  bool     // blocks are chunks
-	narrowed bool     // fresh or among has removed members
-	// paged says that the members were picked from chunks: each has a report that counts, and the
-	// columns that were read there are likely to be cached.
-	paged  bool
-	masks  []expr.Bits // by chunk: who belongs to the universe; empty = everybody
-	chunks []int32     // with masks: those that have members
+	list []uint32
+	// unlisted counts the members that are only in masks, as they are after restrictRows. The
+	// method numbers moves them to list.
+	unlisted int
+	// listed is the buffer in which numbers builds that list.
+	listed []uint32
+	// groups holds the group of each member in a request for groups. It is nil otherwise.
+	groups []int32
+	// foreign counts the subjects of the opened universe that other shards own.
+	foreign int
+	// chunked is set if the blocks are chunks.
+	chunked bool
+	// narrowed is set once the universe has been restricted, for example by fresh or among.
+	narrowed bool
+	// paged is set if the members were picked from a universe of chunks. Each member then has a
+	// visible report, and the columns that were read for the chunks are probably cached.
+	paged bool
+	// masks holds the members of each chunk. It is empty if all subjects are members.
+	masks []expr.Bits
+	// chunks lists the chunks that have members. It is used only with masks.
+	chunks []int32
 
-	cacheKey string // identifies the members and their date in cached aggregates; "" = not computed
+	// cacheKey identifies the members and their date in the keys of cached aggregates. It is empty
+	// until it is computed.
+	cacheKey string
 }
 
 func (m *memberSet) end() {
@@ -46,13 +60,14 @@ func (m *memberSet) end() {
 	m.narrowed, m.foreign = false, 0
 }
 
-// size returns how many subjects the universe has at most, on all shards.
+// size returns an upper bound on the number of members on all shards.
 func (m *memberSet) size() int { return m.count() + m.foreign }
 
-// count returns how many subjects this node has.
+// count returns the number of members on this node.
 func (m *memberSet) count() int { return len(m.list) + m.unlisted }
 
-// numbers returns this node's subjects.
+// numbers returns the subject numbers of this node's members. It builds the list from the masks if
+// necessary.
 func (m *memberSet) numbers() []uint32 {
 	if m.unlisted > 0 {
 		m.listed = m.listed[:0]
@@ -66,7 +81,7 @@ func (m *memberSet) numbers() []uint32 {
 
 func (m *memberSet) setList(members []uint32) { m.list, m.unlisted = members, 0 }
 
-// partition chooses the blocks for some subjects.
+// partition sets the members, and chooses chunks as the blocks if the members are dense enough.
 func (m *memberSet) partition(members []uint32) {
 	m.setList(members)
 	m.masks = m.masks[:0]
@@ -78,31 +93,34 @@ func (m *memberSet) partition(members []uint32) {
 		return
 	}
 	if len(members) == len(m.root.AllSubjects()) && len(members)*m.chunkShare >= int(m.root.SubjectLimit()) {
-		return // all chunks, without masks
+		// All subjects are members, so every chunk is a block and no masks are needed.
+		return
 	}
 	m.buildMasks(members)
 	m.chunked = len(members)*m.chunkShare >= len(m.chunks)*model.ChunkRows
 }
 
-// partitionList makes pieces of a list the blocks, in its order.
+// partitionList sets the members, and makes consecutive pieces of the list the blocks.
 func (m *memberSet) partitionList(members []uint32) {
 	m.setList(members)
 	m.chunked, m.paged = false, false
 }
 
-// partitionPage is partitionList for subjects that were picked from the blocks before.
+// partitionPage is like partitionList, for members that were picked from the previous blocks.
 func (m *memberSet) partitionPage(members []uint32) {
 	m.setList(members)
 	m.chunked, m.paged = false, m.chunked
 }
 
-// placeOf returns which block has a member, and its place there.
+// placeOf returns the index of the block that contains a member, and the member's row in that
+// block.
 func (m *memberSet) placeOf(number uint32) (block, i int) {
 	switch chunk := int(number >> model.ChunkBits); {
 	case !m.chunked:
 		at := slices.Index(m.list, number)
 		return at / expr.BlockSize, at % expr.BlockSize
-	case len(m.masks) > 0: // chunks without members are left out
+	// Chunks without members are not blocks.
+	case len(m.masks) > 0:
 		return slices.Index(m.chunks, int32(chunk)), int(number & model.ChunkMask)
 	default:
 		return chunk, int(number & model.ChunkMask)
@@ -120,8 +138,8 @@ func (m *memberSet) blocks() int {
 	return m.root.ChunkCount()
 }
 
-// restrict keeps only some members. A universe of chunks stays one however few remain, so that it
-// still reads cached columns.
+// restrict reduces the universe to the given members. A universe of chunks remains a universe of
+// chunks however few members are left, so that it still reads cached columns.
 func (m *memberSet) restrict(members []uint32) {
 	m.setList(members)
 	m.cacheKey, m.narrowed = "", true
@@ -130,7 +148,8 @@ func (m *memberSet) restrict(members []uint32) {
 	}
 }
 
-// restrictRows is restrict for a universe of chunks. The rows ascend by chunk, and none is empty.
+// restrictRows reduces a universe of chunks to the given rows, without building a list. The entries
+// of kept must ascend by chunk, and must not be empty.
 func (m *memberSet) restrictRows(kept []notices.ChunkRows) {
 	m.restrict(nil)
 	for i := range kept {
@@ -145,17 +164,20 @@ func (m *memberSet) keepMembers(set subjectBits) {
 	if !m.chunked {
 		m.buildMasks(m.list)
 	}
-	for chunk := range m.masks { // A universe of all subjects has none.
+	// A universe of all subjects has no masks, and then nothing is removed.
+	for chunk := range m.masks {
 		set[chunk] = set[chunk].And(m.masks[chunk])
 	}
 }
 
-// buildMasks makes the blocks the chunks that have members.
+// buildMasks sets masks and chunks from a list of members.
 func (m *memberSet) buildMasks(members []uint32) {
 	m.masks = buffers.Sized(m.masks, m.root.ChunkCount())
 	m.chunks = m.chunks[:0]
 	clear(m.masks)
-	for i := 0; i < len(members); { // neighbours mostly share a word, which stays in a register
+	// Consecutive members usually share a word of a mask, so the word is built in a register and
+	// stored once.
+	for i := 0; i < len(members); {
 		first := members[i]
 		word := uint64(0)
 		for ; i < len(members) && members[i]/64 == first/64; i++ {
@@ -170,8 +192,8 @@ func (m *memberSet) buildMasks(members []uint32) {
 	}
 }
 
-// narrowedKey identifies the members of a universe of chunks that options have narrowed, for the
-// keys of cached aggregates; "" = none has.
+// narrowedKey returns a hash of the members of a narrowed universe of chunks, for the keys of
+// cached aggregates. It returns "" if the universe is not narrowed.
 func (m *memberSet) narrowedKey() string {
 	if !m.narrowed {
 		return ""

@@ -12,22 +12,26 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// narrowingOptions is the options of a screen that narrow its universe: first fresh, then among.
-// Each is a condition with a program of its own, which runs before those of the screen.
+// narrowingOptions holds the options that narrow a screen's universe: first fresh, then among. Each
+// option is a condition with its own program, which runs before the screen's programs.
 type narrowingOptions struct {
 	fresh, among optionCondition
-	age          expr.Span // of fresh
+	// age is the maximum age of a report that fresh accepts.
+	age expr.Span
 }
 
 // optionCondition is a condition that narrows a universe.
 type optionCondition struct {
 	expressions
-	request protocol.Screen // the condition, and the columns that it may name
-	program *screenProgram  // nil = the option is not given
+	// request holds the condition, and the columns that the condition may refer to.
+	request protocol.Screen
+	// program is nil if the option is not given.
+	program *screenProgram
 	machine expr.Machine
 
-	// These are the subjects with a report before and after it: as rows if the blocks are chunks,
-	// and otherwise as lists.
+	// The seen subjects are those with a report before the option is applied, and the kept subjects
+	// are those that satisfy it. They are stored as rows if the blocks are chunks, and otherwise as
+	// lists.
 	seenRows, keptRows []notices.ChunkRows
 	seen, kept         []uint32
 	keptCount          int
@@ -54,7 +58,7 @@ func (n *narrowingOptions) cost(subjects, dates int) (cost float64) {
 	return cost
 }
 
-// slidingCost is cost for one subject and date, among consecutive days.
+// slidingCost returns what the options cost for one subject on one of many consecutive days.
 func (n *narrowingOptions) slidingCost() float64 {
 	if n.among.program == nil {
 		return 0
@@ -74,7 +78,8 @@ func parseAge(text string) (expr.Span, error) {
 	return expr.Span{N: n, Unit: unit}, nil
 }
 
-// renameExpression returns the error of an expression under another name of that expression.
+// renameExpression changes the field name at the start of an expression's error message. It returns
+// other errors unchanged.
 func renameExpression(err error, from, to string) error {
 	if e, ok := errors.AsType[*protocol.Error](err); ok {
 		if rest, ok := strings.CutPrefix(e.Message, from+": "); ok {
@@ -84,43 +89,46 @@ func renameExpression(err error, from, to string) error {
 	return err
 }
 
-// firstFreshDay returns the earliest report date that fresh keeps at the point of a reader.
+// firstFreshDay returns the earliest report day that fresh accepts at a reader's point in time.
 func (n *narrowingOptions) firstFreshDay(r *pit.Reader) int64 {
 	return r.Period.FirstFreshDay(n.age, r.Day)
 }
 
-// restrictToOption restricts the universe to the subjects that satisfy an option's condition.
+// restrictToOption runs the last pass of an option's machine, and restricts the universe to the
+// subjects that satisfy the condition.
 func (s *Session) restrictToOption(o *optionCondition, m *expr.Machine) error {
+	u := &s.universe
 	o.seen = o.seen[:0]
 	o.kept = o.kept[:0]
 	o.seenRows = o.seenRows[:0]
 	o.keptRows = o.keptRows[:0]
-	err := m.Finish(&s.universe, func(_ int, results *expr.Results) error {
-		if o.request.Notices { // only among has them
-			s.missing[notices.Among].addCondition(&s.universe.block, s.filter.keep(&s.universe.block, results.Members), results)
+	err := m.Finish(u, func(_ int, results *expr.Results) error {
+		// Only among ever requests notices.
+		if o.request.Notices {
+			s.missing[notices.Among].addCondition(&u.block, s.filter.keep(&u.block, results.Members), results)
 		}
-		if chunk := s.universe.block.Chunk; chunk >= 0 {
+		if chunk := u.block.Chunk; chunk >= 0 {
 			o.seenRows = appendChunk(o.seenRows, chunk, results.Members)
 			o.keptRows = appendChunk(o.keptRows, chunk, results.Passed(0))
 		} else {
-			o.seen = s.universe.block.AppendNumbers(o.seen, results.Members)
-			o.kept = s.universe.block.AppendNumbers(o.kept, results.Passed(0))
+			o.seen = u.block.AppendNumbers(o.seen, results.Members)
+			o.kept = u.block.AppendNumbers(o.kept, results.Passed(0))
 		}
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	if s.universe.members.chunked {
-		s.universe.members.restrictRows(o.keptRows)
+	if u.members.chunked {
+		u.members.restrictRows(o.keptRows)
 	} else {
-		s.universe.members.restrict(o.kept)
+		u.members.restrict(o.kept)
 	}
-	o.keptCount = s.universe.members.count()
-	return s.universe.reader.Failure()
+	o.keptCount = u.members.count()
+	return u.reader.Failure()
 }
 
-// seenNumbers returns the subjects with a report before the option.
+// seenNumbers returns the subjects that had a report before the option was applied.
 func (o *optionCondition) seenNumbers() []uint32 {
 	if len(o.seen) == 0 {
 		for _, c := range o.seenRows {

@@ -7,15 +7,18 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 )
 
-// ownedSets caches the subjects that a shard owns of all subjects and of topics, dealt into blocks.
+// ownedSets caches which subjects of each topic a shard owns, already partitioned into blocks. The
+// empty topic stands for all subjects.
 type ownedSets struct {
 	mu      sync.Mutex
 	byTopic map[string]*ownedSet
 }
 
-// ownedSet is immutable.
+// ownedSet is the cached partition of one topic. It is immutable.
 type ownedSet struct {
-	source  []uint32 // an immutable list of a root
+	// source is the root's immutable list from which the members were taken. The set is valid while
+	// the root has this same slice.
+	source  []uint32
 	members []uint32
 	masks   []expr.Bits
 	chunks  []int32
@@ -24,8 +27,8 @@ type ownedSet struct {
 
 const maxOwnedSets = 64
 
-// partitionOwned is deal for those of some subjects that this shard owns; on a single node, for
-// all.
+// partitionOwned is like partition, but keeps only the subjects that this shard owns. A query on a
+// single node keeps all subjects.
 func (m *memberSet) partitionOwned(subjects []uint32, topic string) {
 	if m.owned == nil {
 		m.partition(subjects)
@@ -53,12 +56,21 @@ func (m *memberSet) partitionOwned(subjects []uint32, topic string) {
 	}
 	m.partition(m.root.AppendOwned(nil, subjects))
 	if m.chunked && len(m.masks) == 0 {
-		return // it stands for all chunks, which may come to have foreign subjects
+		// Do not cache a partition without masks. It stands for all chunks, which may later gain
+		// subjects of other shards.
+		return
 	}
 	if cache.byTopic == nil || len(cache.byTopic) >= maxOwnedSets {
 		cache.byTopic = map[string]*ownedSet{}
 	}
-	cache.byTopic[string([]byte(topic))] = &ownedSet{subjects, m.list, slices.Clone(m.masks), slices.Clone(m.chunks), m.chunked}
+	cache.byTopic[string([]byte(topic))] = &ownedSet{
+		source:  subjects,
+		members: m.list,
+		masks:   slices.Clone(m.masks),
+		chunks:  slices.Clone(m.chunks),
+		chunked: m.chunked,
+	}
 }
 
+// sameList reports whether a and b are the same non-empty slice in memory.
 func sameList(a, b []uint32) bool { return len(a) == len(b) && len(a) > 0 && &a[0] == &b[0] }

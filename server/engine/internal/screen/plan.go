@@ -37,7 +37,8 @@ type Plan struct {
 	Shards *exchange.Exchange
 }
 
-// share merges a value on all shards, unless it was computed after an error.
+// share merges a value across shards, and gives the result to all shards. If the reader has failed,
+// it returns that error instead.
 func (p Plan) share(stage exchange.Step, v partial.Value) error {
 	if err := p.Session.universe.reader.Failure(); err != nil {
 		return err
@@ -45,7 +46,7 @@ func (p Plan) share(stage exchange.Step, v partial.Value) error {
 	return p.Shards.Share(stage, v)
 }
 
-// collect is share for a value that only the coordinator needs.
+// collect is like share, but only the coordinator receives the merged value.
 func (p Plan) collect(stage exchange.Step, v partial.Value) error {
 	if err := p.Session.universe.reader.Failure(); err != nil {
 		return err
@@ -53,8 +54,8 @@ func (p Plan) collect(stage exchange.Step, v partial.Value) error {
 	return p.Shards.Collect(stage, v)
 }
 
-// narrow applies fresh and among to a universe that was just opened, and evaluates the formulas of
-// the universe that the screen reads at its date.
+// narrow applies the options fresh and among to a universe that was just opened. It then evaluates
+// the formulas of the universe that the program reads at the current date.
 func (p Plan) narrow(program *screenProgram) error {
 	if err := checkKeys(p.Session.universe.Root, p.Session.universe.request, program.reads()); err != nil {
 		return err
@@ -65,35 +66,40 @@ func (p Plan) narrow(program *screenProgram) error {
 	return p.stageProgramFormulas(program)
 }
 
-// applyOptions applies fresh and among.
+// applyOptions restricts the universe by fresh and then by among. It records both options in the
+// universe's scope, so that cross-sections can apply them on other days.
 func (p Plan) applyOptions() error {
 	s := p.Session
+	u := &s.universe
 	fresh := &s.compiler.narrowing.fresh
 	among := &s.compiler.narrowing.among
 	s.missing.reset()
-	s.universe.scope.fresh = nil
-	s.universe.scope.among = nil
-	if s.universe.Share != nil {
-		clear(s.universe.Share.formulas) // those of the previous date
+	u.scope.fresh = nil
+	u.scope.among = nil
+	if u.Share != nil {
+		// Drop the formula values of the previous date.
+		clear(u.Share.formulas)
 	}
 	if fresh.program != nil {
-		fresh.shape.Constants[0].Number = float64(s.compiler.narrowing.firstFreshDay(&s.universe.reader))
+		fresh.shape.Constants[0].Number = float64(s.compiler.narrowing.firstFreshDay(&u.reader))
 		if err := p.applyOption(fresh); err != nil {
 			return err
 		}
-		s.universe.scope.fresh = fresh
-		s.universe.scope.age = s.compiler.narrowing.age
+		u.scope.fresh = fresh
+		u.scope.age = s.compiler.narrowing.age
 	}
 	if among.program == nil {
 		return nil
 	}
-	if among.program.picks.HasSections() { // theirs is another universe than that of the screen's
-		s.universe.dates.needSweep()
-		defer s.universe.dates.useSweep(s.universe.dates.sweep)
-		s.universe.dates.useSweep(s.universe.dates.sweep.innerSweep(among, s.universe.reader.Own))
+	// The cross-sections of among have a different universe from the screen's cross-sections, so
+	// they need their own sweep.
+	if among.program.picks.HasSections() {
+		u.dates.needSweep()
+		defer u.dates.useSweep(u.dates.sweep)
+		u.dates.useSweep(u.dates.sweep.innerSweep(among, u.reader.Own))
 	}
 	err := p.applyOption(among)
-	s.universe.scope.among = among
+	u.scope.among = among
 	return err
 }
 
@@ -109,12 +115,15 @@ func (p Plan) applyOption(o *optionCondition) error {
 	return p.Session.restrictToOption(o, m)
 }
 
-// Satisfy appends the subjects whose newest report that counts satisfies the condition of a
-// ranking, in their order. On a shard they are its own.
+// Satisfy appends the subjects of a ranking whose newest visible report satisfies the ranking's
+// condition, in their original order. A shard appends only its own subjects.
 func (p Plan) Satisfy(dst []uint32, c *Condition) ([]uint32, error) {
 	s := p.Session
-	program, err := s.compiler.programs.programFor(&protocol.Screen{Where: c.Where}, screenCatalog{s.universe.Root, c.Slot}, &s.compiler.expressions, screenKind)
-	if err != nil || c.Dates.Empty && p.Shards == nil { // other shards may have reports
+	names := screenCatalog{s.universe.Root, c.Slot}
+	condition := &protocol.Screen{Where: c.Where}
+	program, err := s.compiler.programs.programFor(condition, names, &s.compiler.expressions, screenKind)
+	// A shard continues even without visible reports, because other shards may have some.
+	if err != nil || c.Dates.Empty && p.Shards == nil {
 		return dst, err
 	}
 	if err := s.openCondition(c, program); err != nil {
@@ -139,9 +148,10 @@ func (p Plan) RankingNotices(r *Ranking) ([]protocol.Notice, error) {
 	return p.gatherNotices(rows)
 }
 
-// screenNotices returns the notices of a screen or of groups that have just run. returned are this
-// shard's subjects on the page, and rows is the coordinator's number of rows before paging.
-func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, returned []uint32, rows int) ([]protocol.Notice, error) {
+// screenNotices returns the notices of a screen or of groups that have just run. returned lists
+// this shard's subjects on the page, and rows is the coordinator's number of rows before paging.
+func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, returned []uint32,
+	rows int) ([]protocol.Notice, error) {
 	s := p.Session
 	if err := s.auditScreen(q, program, returned); err != nil {
 		return nil, err
@@ -151,7 +161,8 @@ func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, returned
 	}
 	s.audit.Listed = q.Subjects
 	all, err := p.gatherNotices(rows)
-	if err != nil || s.audit.Simulated { // a backtest has the notice warm_up instead
+	// A simulated query gets the notice warm_up instead of missing_data.
+	if err != nil || s.audit.Simulated {
 		return all, err
 	}
 	n, err := p.missingNotice(q, program)
@@ -161,7 +172,9 @@ func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, returned
 	return all, err
 }
 
-// gatherNotices gathers the findings of an audit. The rows of all shards are summed.
+// gatherNotices runs the rules of the audit, and merges their findings across shards in two rounds.
+// rows is this shard's contribution to the total number of rows. Only the coordinator returns
+// notices.
 func (p Plan) gatherNotices(rows int) ([]protocol.Notice, error) {
 	s := p.Session
 	s.audit.Inspect(rows)

@@ -10,8 +10,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// Explain explains why a screen includes or excludes a subject. The shard that owns it fills in the
-// parts; the others take part in the options and in functions of the universe.
+// Explain explains why a screen includes or excludes a subject. The shard that owns the subject
+// fills in the parts. The other shards take part only in the options and in the functions of the
+// universe.
 func (p Plan) Explain(q *protocol.Explain, r *protocol.Explanation) error {
 	e := explainState{Explanation: r}
 	if err := p.explain(q, &e); err != nil {
@@ -29,16 +30,20 @@ func (p Plan) Explain(q *protocol.Explain, r *protocol.Explanation) error {
 	return err
 }
 
+// explain opens, compiles and narrows the screen. It then explains either the screen's expressions,
+// or the option that has removed the subject.
 func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	s := p.Session
-	*e.Explanation = protocol.Explanation{Applied: s.universe.Root.Applied()}
-	names, err := s.universe.open(&q.Screen)
+	u := &s.universe
+	*e.Explanation = protocol.Explanation{Applied: u.Root.Applied()}
+	names, err := u.open(&q.Screen)
 	if err != nil {
 		return err
 	}
-	number, known := s.universe.Root.Find(q.Subject)
+	number, known := u.Root.Find(q.Subject)
 	if !known {
-		return protocol.Errorf(protocol.CodeNotFound, "unknown subject %q%s", q.Subject, suggest.Hint(q.Subject, s.universe.Root.KeysNear(q.Subject)))
+		hint := suggest.Hint(q.Subject, u.Root.KeysNear(q.Subject))
+		return protocol.Errorf(protocol.CodeNotFound, "unknown subject %q%s", q.Subject, hint)
 	}
 	group, program, err := s.compile(&q.Screen, names, nil)
 	if err != nil {
@@ -46,15 +51,17 @@ func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	}
 	e.number = number
 	e.Subject = s.page.rowOf(number)
-	e.Member = slices.Contains(s.universe.members.numbers(), number)
+	e.Member = slices.Contains(u.members.numbers(), number)
 	if group != nil {
-		e.Subject.Group = groupName(group, s.universe.reader.Subject(number))
+		e.Subject.Group = groupName(group, u.reader.Subject(number))
 	}
 	if err := p.narrow(program); err != nil {
 		return err
 	}
 	reached := func(o *optionCondition) bool { return o.program != nil && slices.Contains(o.seenNumbers(), number) }
-	kept := slices.Contains(s.universe.members.numbers(), number)
+	// kept says whether the subject is still a member. among and fresh say whether it reached that
+	// option. Only the subject's owner knows, so the shards share these flags.
+	kept := slices.Contains(u.members.numbers(), number)
 	among := reached(&s.compiler.narrowing.among)
 	fresh := reached(&s.compiler.narrowing.fresh)
 	switch err := p.share("standing", func(f *partial.Fold) { f.Any(&e.Member, &kept, &among, &fresh) }); {
@@ -65,9 +72,11 @@ func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	case among && q.Among != "":
 		return p.explainOption(*q, q.Among, protocol.ExcludedByAmong, e)
 	case fresh && q.Fresh != "":
-		return p.explainOption(*q, notices.DatedFrom(s.compiler.narrowing.firstFreshDay(&s.universe.reader)), protocol.ExcludedByFresh, e)
+		condition := notices.DatedFrom(s.compiler.narrowing.firstFreshDay(&u.reader))
+		return p.explainOption(*q, condition, protocol.ExcludedByFresh, e)
 	}
-	return nil // it is no member, or has no report
+	// The subject is not a member, or has no report.
+	return nil
 }
 
 // explainOption explains the condition of the option that has removed the subject.
@@ -90,12 +99,13 @@ func (p Plan) explainOption(q protocol.Explain, condition, by string, e *explain
 	return nil
 }
 
-// maxExplainRuns bounds the work of one explanation.
+// maxExplainRuns is the maximum number of times that one explanation runs its program.
 const maxExplainRuns = 32
 
-// explainParts lists the first protocol.MaxParts parts of a screen's expressions. Which steps are
-// listed is known only after a run, so if those that are not listed have used up the room, it runs
-// again without them. Only the owner can tell, so it shares its progress.
+// explainParts lists the first protocol.MaxParts parts of a screen's expressions. Only a run shows
+// which steps of functions over time are listed. If unlisted steps have used up the room for parts,
+// the program is compiled and run again without them. Only the subject's owner can tell, so it
+// shares its progress with the other shards.
 func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explainState) error {
 	s := p.Session
 	if err := s.compiler.parse(q, names); err != nil {
@@ -122,7 +132,8 @@ func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explainSt
 		if err := s.explainRun(e, program, m, parts); err != nil {
 			return err
 		}
-		var progress string // "" = done
+		// An empty progress means that the explanation is complete.
+		var progress string
 		if e.Reported && len(parts) >= room && len(e.Parts) < protocol.MaxParts {
 			progress = e.progress()
 		}
@@ -134,5 +145,6 @@ func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explainSt
 			return err
 		}
 	}
-	return protocol.Errorf(protocol.CodeTooLarge, "the expressions nest too many functions over time to be explained; explain a part of them")
+	return protocol.Errorf(protocol.CodeTooLarge,
+		"the expressions nest too many functions over time to be explained; explain a part of them")
 }

@@ -9,13 +9,19 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
-// LiveScreen is Screen for a watch. It tests only what has changed since the last run with the same
-// LivePage, if that decides the result (livepage.go). If reused is not nil, the result lacks the
-// rows that the last run had too: reused has the earlier position of each row of the page, or -1.
-func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal, r *protocol.ScreenResult) (reused []int32, err error) {
+// LiveScreen runs a screen for a watch. If possible, it tests only the subjects that have changed
+// since the last run with the same LivePage (livepage.go).
+//
+// If reused is nil, r has the whole page. Otherwise r has only the new and changed rows, and reused
+// has one entry for each row of the page: the row's position on the previous page, or -1 if the row
+// is in r.
+func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal,
+	r *protocol.ScreenResult) (reused []int32, err error) {
 	s := p.Session
+	u := &s.universe
 	remembered := live.valid
-	live.valid = false // It stays so if the run fails.
+	// The page stays invalid if this run fails.
+	live.valid = false
 	q, group, program, err := p.prepareScreen(q, r)
 	if err != nil {
 		return nil, err
@@ -26,25 +32,26 @@ func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal, r 
 		return nil, p.run(q, program, m, group, r)
 	}
 	s.live.page = live
-	shared := sharedInputsOf(s.universe.Root, s.universe.reader.Day)
+	shared := sharedInputsOf(u.Root, u.reader.Day)
 	known := remembered && shared == live.shared && p.findChanged(journal)
 	if err := p.rankLive(q, program, m, known, r); err != nil {
 		return nil, err
 	}
 	if !known {
-		live.leaders = live.leaders[:0] // No row is known to be unchanged.
+		// No row is known to be unchanged, so no row may be reused.
+		live.leaders = live.leaders[:0]
 	}
 	s.live.takeLeaders(&s.page)
 	r.Kept = r.Total
-	if err := s.universe.budget.checkSize(len(live.reused), resultWidth(q)); err != nil {
+	if err := u.budget.checkSize(len(live.reused), resultWidth(q)); err != nil {
 		return nil, err
 	}
 	s.page.fillRows(nil, r)
 	if err := p.computeColumns(q, program.shows, m.shows, r); err != nil {
 		return nil, err
 	}
-	live.valid = s.universe.reader.Failure() == nil
-	live.draft = s.universe.Root.Draft()
+	live.valid = u.reader.Failure() == nil
+	live.draft = u.Root.Draft()
 	live.shared = shared
 	if len(r.Rows) == len(live.reused) {
 		return nil, nil
@@ -52,9 +59,11 @@ func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal, r 
 	return live.reused, nil
 }
 
-// rankLive sets the counts, and leaves the first matches in onPage. known is the result of
-// findChanged.
-func (p Plan) rankLive(q *protocol.Screen, program *screenProgram, m *screenMachines, known bool, r *protocol.ScreenResult) error {
+// rankLive sets the counts of r, and leaves the first matches in the page's onPage. It tries an
+// update first if known says that the changed subjects are known, and otherwise runs the whole
+// screen.
+func (p Plan) rankLive(q *protocol.Screen, program *screenProgram, m *screenMachines, known bool,
+	r *protocol.ScreenResult) error {
 	if known && p.listRetested() {
 		if decided, err := p.updateLeaders(program, m, r); decided || err != nil {
 			return err
@@ -66,69 +75,82 @@ func (p Plan) rankLive(q *protocol.Screen, program *screenProgram, m *screenMach
 	return p.findLeaders(program, m, r)
 }
 
-// suitsLivePage reports whether a screen's row of a subject depends on no other subject than those
-// that the function of() reads, and whether its page is a small part of its universe.
+// suitsLivePage reports whether a screen can be updated incrementally. It must read the present on
+// a single node, a row must depend on no other subjects except through the function of(), and the
+// page must be a small part of the universe.
 func (p Plan) suitsLivePage(q *protocol.Screen, program *screenProgram) bool {
 	s := p.Session
-	if p.Shards != nil || s.universe.Share != nil || q.At.Given || q.KnownAt.Given || q.Notices || q.TopPer.By != "" {
+	sharded := p.Shards != nil || s.universe.Share != nil
+	dated := q.At.Given || q.KnownAt.Given
+	if sharded || dated || q.Notices || q.TopPer.By != "" {
 		return false
 	}
-	for _, of := range [...]*screenProgram{program, s.compiler.narrowing.among.program} {
-		if of != nil && (of.picks.AcrossUniverse() || of.shows.AcrossUniverse() || len(of.reads().Formulas)+len(of.reads().Ends) > 0) {
+	for _, each := range [...]*screenProgram{program, s.compiler.narrowing.among.program} {
+		if each == nil {
+			continue
+		}
+		acrossUniverse := each.picks.AcrossUniverse() || each.shows.AcrossUniverse()
+		if acrossUniverse || len(each.reads().Formulas)+len(each.reads().Ends) > 0 {
 			return false
 		}
 	}
-	return s.filter == nil && s.page.cut.Offset <= protocol.MaxLimit && p.leaderCount()*s.universe.service.live.listFactor <= s.universe.members.count()
+	return s.filter == nil && s.page.cut.Offset <= protocol.MaxLimit &&
+		p.leaderCount()*s.universe.service.live.listFactor <= s.universe.members.count()
 }
 
-// leaderCount returns how many leaders a live page keeps at most.
+// leaderCount returns the maximum number of leaders that a live page keeps.
 func (p Plan) leaderCount() int {
 	s := p.Session
 	return s.page.cut.Offset + s.page.cut.Limit + s.universe.service.live.reserve
 }
 
-// findChanged finds the subjects that have changed since the last run. It reports false if they are
-// unknown, or if the function of() may read one of them.
+// findChanged stores the subjects that have changed since the last run in liveWork.changed. It
+// returns false if the journal does not know them, or if the function of() may read a changed
+// subject.
 func (p Plan) findChanged(journal Journal) bool {
 	s := p.Session
-	w, live := &s.live, s.live.page
-	w.changed = w.changed.cleared(s.universe.Root)
-	if !journal.Changed(live.draft, s.universe.Root.Draft(), live.reads.Tables, w.changed.addAll) {
+	work, live := &s.live, s.live.page
+	work.changed = work.changed.cleared(s.universe.Root)
+	if !journal.Changed(live.draft, s.universe.Root.Draft(), live.reads.Tables, work.changed.addAll) {
 		return false
 	}
-	return !live.reads.HasOthers() || !live.reads.MayRead(s.universe.Root, w.changed.has)
+	return !live.reads.HasOthers() || !live.reads.MayRead(s.universe.Root, work.changed.has)
 }
 
-// listRetested lists the subjects that an update has to test, and reports whether they are few.
+// listRetested lists the subjects that an update has to test: the changed members and the leaders.
+// It reports whether they are few enough for an update to be worthwhile.
 func (p Plan) listRetested() bool {
 	s := p.Session
-	w, live := &s.live, s.live.page
-	w.retest = append(w.retest[:0], w.changed...)
-	s.universe.members.keepMembers(w.retest)
-	w.retest.addAll(live.leaders)
-	w.list = w.list[:0]
-	for chunk, rows := range w.retest {
-		w.list = pit.AppendRows(w.list, chunk, rows)
+	work, live := &s.live, s.live.page
+	work.retest = append(work.retest[:0], work.changed...)
+	s.universe.members.keepMembers(work.retest)
+	work.retest.addAll(live.leaders)
+	work.list = work.list[:0]
+	for chunk, rows := range work.retest {
+		work.list = pit.AppendRows(work.list, chunk, rows)
 	}
-	return s.universe.service.live.prefersList(len(w.list), &s.universe.members)
+	return s.universe.service.live.prefersList(len(work.list), &s.universe.members)
 }
 
-// updateLeaders runs the screen on the subjects of listRetested. It leaves the candidates that are
-// certain to be the first matches in onPage, and reports whether they include the whole page.
-func (p Plan) updateLeaders(program *screenProgram, m *screenMachines, r *protocol.ScreenResult) (decided bool, err error) {
+// updateLeaders runs the screen on the subjects that listRetested has listed. It leaves in onPage
+// the candidates that are certain to be the first matches, and reports whether they cover the whole
+// page.
+func (p Plan) updateLeaders(program *screenProgram, m *screenMachines,
+	r *protocol.ScreenResult) (decided bool, err error) {
 	s := p.Session
-	w, live := &s.live, s.live.page
-	live.universe.remove(w.retest)
-	live.matches.remove(w.retest)
-	s.universe.members.partitionList(w.list)
+	work, live := &s.live, s.live.page
+	live.universe.remove(work.retest)
+	live.matches.remove(work.retest)
+	s.universe.members.partitionList(work.list)
 	if err := p.rankLeaders(program, m, r); err != nil {
 		return false, err
 	}
 	tested := r.Total
 	r.Universe = live.universe.count()
 	r.Total = live.matches.count()
-	if tested < r.Total { // Some matches were not tested.
-		last, ok := live.lastUnchanged(w.changed)
+	// Some matches were not tested, so the order is exact only up to the last unchanged leader.
+	if tested < r.Total {
+		last, ok := live.lastUnchanged(work.changed)
 		if !ok {
 			return false, nil
 		}
@@ -161,7 +183,8 @@ func (p Plan) findLeaders(program *screenProgram, m *screenMachines, r *protocol
 	return p.rankLeaders(program, m, r)
 }
 
-// rankLeaders counts the current members, and leaves the first of their matches in onPage.
+// rankLeaders narrows the current universe and picks its matches. It sets the counts of r, and
+// leaves the first matches in onPage.
 func (p Plan) rankLeaders(program *screenProgram, m *screenMachines, r *protocol.ScreenResult) error {
 	s := p.Session
 	r.Applied = s.universe.Root.Applied()

@@ -7,8 +7,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// missingNotice explains the first clause that is missing for most subjects because data is absent.
-// The counts must have been merged. It takes no stage if each clause has values for half of them.
+// missingNotice returns the notice missing_data for the first clause that is missing for most
+// subjects because data is absent. The counts of all shards must have been merged. It takes no
+// stage if every clause has a value for at least half of the subjects.
 func (p Plan) missingNotice(q *protocol.Screen, program *screenProgram) (protocol.Notice, error) {
 	s := p.Session
 	for clause := range notices.Clauses {
@@ -34,7 +35,8 @@ func (p Plan) missingNotice(q *protocol.Screen, program *screenProgram) (protoco
 	return protocol.Notice{}, nil
 }
 
-// diagnose returns the examples of all shards. It takes no stage if the clause reads no indicator.
+// diagnose has the shards agree on a few subjects without a value, and returns the causes that
+// their owners find. It takes no stage if the clause reads no indicator.
 func (p Plan) diagnose(d *diagnoser, rows *missingRows) ([]notices.Example, error) {
 	if err := d.findSuspects(); err != nil || len(d.suspects.Indicators) == 0 {
 		return nil, err

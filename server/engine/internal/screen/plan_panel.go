@@ -11,39 +11,47 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// Panel calls each with the batches of a panel that follow those which are delivered, and returns
-// how far it came. Only the coordinator has any.
-func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.PanelBatch, each func() error) (Progress, error) {
+// Panel runs a panel, and calls each whenever batch is ready to be sent. It resumes after the rows
+// in delivered, and returns the new progress. Only the coordinator produces batches.
+func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.PanelBatch,
+	each func() error) (Progress, error) {
 	if each == nil {
 		return delivered, validate.BadRequest("a panel has several responses, so its call needs Each")
 	}
-	r, err := p.Session.beginPanel(q)
+	run, err := p.Session.beginPanel(q)
 	if err != nil {
 		return delivered, err
 	}
 	delivered.notices = cmp.Or(delivered.notices, new(notices.Panel))
-	r.out = batchWriter{batch: batch, each: each, delivered: delivered, skip: delivered.Rows, silent: !p.Shards.Leads()}
-	err = r.prepare()
+	run.out = batchWriter{
+		batch:     batch,
+		each:      each,
+		delivered: delivered,
+		skip:      delivered.Rows,
+		silent:    !p.Shards.Leads(),
+	}
+	err = run.prepare()
 	if err == nil && q.Notices {
-		r.beginNotices(q, delivered.notices)
-		err = p.shareNewestDays(&r.audits)
+		run.beginNotices(q, delivered.notices)
+		err = p.shareNewestDays(&run.audits)
 	}
 	switch {
 	case err != nil:
 	case len(q.RowTimes) > 0:
-		err = p.addJoin(r, q)
+		err = p.addJoin(run, q)
 	default:
-		err = p.addDays(r, q)
+		err = p.addDays(run, q)
 	}
 	if err == nil {
-		batch.Notices = r.allNotices()
-		err = r.out.flush(false)
+		batch.Notices = run.allNotices()
+		err = run.out.flush(false)
 	}
-	return r.out.delivered, err
+	return run.out.delivered, err
 }
 
-// addDays adds the rows of a panel that is not a join.
-func (p Plan) addDays(r *panelRun, q *protocol.Panel) error {
+// addDays adds the rows of a panel that is not a join. Without explicit dates, it uses the days on
+// which any shard has reports.
+func (p Plan) addDays(run *panelRun, q *protocol.Panel) error {
 	dates := q.Dates
 	if len(dates) == 0 {
 		days := reportDays(p.Session.universe.reader.OwnTable(), q.From, q.To)
@@ -55,27 +63,28 @@ func (p Plan) addDays(r *panelRun, q *protocol.Panel) error {
 			return err
 		}
 	}
-	r.out.batch.Total = len(dates)
-	r.beginDates(dates)
-	for i := r.out.delivered.Done; i < len(dates); i++ {
-		if err := r.openDate(i); err != nil {
+	run.out.batch.Total = len(dates)
+	run.beginDates(dates)
+	for i := run.out.delivered.Done; i < len(dates); i++ {
+		if err := run.openDate(i); err != nil {
 			return err
 		}
-		if err := r.checkUniverse(dates); err != nil {
+		if err := run.checkUniverse(dates); err != nil {
 			return err
 		}
-		if err := p.panelDate(r); err != nil {
+		if err := p.panelDate(run); err != nil {
 			return err
 		}
-		if err := r.addMatches(dates[i], i); err != nil {
+		if err := run.addMatches(dates[i], i); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// shareNewestDays merges the only findings on which the second round of an audit depends. So the
-// dates of a panel need no round trip for their notices.
+// shareNewestDays merges the newest day of each table across shards. These are the only findings on
+// which the second round of an audit depends, so afterwards the dates of a panel need no round trip
+// for their notices.
 func (p Plan) shareNewestDays(a *panelAudit) error {
 	slots := slices.SortedFunc(slices.Values(p.Session.audit.reads.Tables), p.Session.universe.Root.Catalog().CompareSlots)
 	a.newest = map[int]int64{}
@@ -91,46 +100,46 @@ func (p Plan) shareNewestDays(a *panelAudit) error {
 	})
 }
 
-// auditDate adds the notices of the open date to those of the panel.
-func (p Plan) auditDate(r *panelRun) error {
+// auditDate adds the notices of the current date to the panel's notices.
+func (p Plan) auditDate(run *panelRun) error {
 	s := p.Session
 	a := &s.audit.Audit
-	if err := s.auditScreen(&r.single, r.program, a.Subjects[expr.Matches]); err != nil {
+	if err := s.auditScreen(&run.single, run.program, a.Subjects[expr.Matches]); err != nil {
 		return err
 	}
-	r.audits.adapt(a, s.universe.dates.timeline, int(s.universe.Root.SubjectLimit()))
+	run.audits.adapt(a, s.universe.dates.timeline, int(s.universe.Root.SubjectLimit()))
 	a.Inspect(0)
 	a.FollowUp()
 	if err := p.collect("findings", a.BothRounds); err != nil || !p.Shards.Leads() {
 		return err
 	}
-	r.audits.found.Add(a)
+	run.audits.found.Add(a)
 	return s.universe.reader.Failure()
 }
 
-// addJoin adds the rows of an as-of join. It takes as many at a time as fit into its memory,
-// evaluates them in the order of time, and restores theirs.
-func (p Plan) addJoin(r *panelRun, q *protocol.Panel) error {
-	r.out.batch.Total = len(q.RowTimes)
-	if err := r.checkJoin(q); err != nil {
+// addJoin adds the rows of an as-of join, in segments that fit into memory. It evaluates the rows
+// of a segment in the order of their times, and delivers them in the order of the request.
+func (p Plan) addJoin(run *panelRun, q *protocol.Panel) error {
+	run.out.batch.Total = len(q.RowTimes)
+	if err := run.checkJoin(q); err != nil {
 		return err
 	}
-	for first := r.out.delivered.Done; first < len(q.RowTimes); first += r.joinLength() {
-		end := min(first+r.joinLength(), len(q.RowTimes))
-		j, err := r.beginJoin(q.RowSubjects[first:end], q.RowTimes[first:end])
-		for i := 0; err == nil && i < len(j.rows); i++ {
-			err = r.openDate(i)
+	for first := run.out.delivered.Done; first < len(q.RowTimes); first += run.joinLength() {
+		end := min(first+run.joinLength(), len(q.RowTimes))
+		segment, err := run.beginJoin(q.RowSubjects[first:end], q.RowTimes[first:end])
+		for i := 0; err == nil && i < len(segment.rows); i++ {
+			err = run.openDate(i)
 			if err == nil {
-				j.narrow(i)
-				err = p.panelDate(r)
+				segment.narrow(i)
+				err = p.panelDate(run)
 			}
 			if err == nil {
-				j.copyValues(i)
-				err = r.out.makeRoom(Progress{Done: first})
+				segment.copyValues(i)
+				err = run.out.makeRoom(Progress{Done: first})
 			}
 		}
 		if err == nil {
-			err = j.deliver(first)
+			err = segment.deliver(first)
 		}
 		if err != nil {
 			return err
@@ -139,33 +148,33 @@ func (p Plan) addJoin(r *panelRun, q *protocol.Panel) error {
 	return nil
 }
 
-// panelDate runs the screen of the open date, and leaves its matches in the frame. The coordinator
-// gets those of all shards.
-func (p Plan) panelDate(r *panelRun) error {
+// panelDate runs the screen at the current date. It leaves the sorted matches in run.matches, and
+// their values in the frame. The coordinator receives the matches of all shards.
+func (p Plan) panelDate(run *panelRun) error {
 	s := p.Session
-	if err := p.narrow(r.program); err != nil {
+	if err := p.narrow(run.program); err != nil {
 		return err
 	}
-	if err := p.computeFunctions(&s.universe, r.session.machines.picks, s.compiler.pickConstants()); err != nil {
+	if err := p.computeFunctions(&s.universe, run.session.machines.picks, s.compiler.pickConstants()); err != nil {
 		return err
 	}
-	if err := r.findMatches(); err != nil {
+	if err := run.findMatches(); err != nil {
 		return err
 	}
-	if err := p.computeFunctions(&s.universe, r.session.machines.shows, s.compiler.showConstants()); err != nil {
+	if err := p.computeFunctions(&s.universe, run.session.machines.shows, s.compiler.showConstants()); err != nil {
 		return err
 	}
-	err := cmp.Or(r.fillFrame(), s.universe.reader.Failure())
-	if err == nil && r.dated.Notices {
-		err = p.auditDate(r)
+	err := cmp.Or(run.fillFrame(), s.universe.reader.Failure())
+	if err == nil && run.dated.Notices {
+		err = p.auditDate(run)
 	}
 	if err == nil && p.Shards != nil {
 		var parts [][]byte
-		parts, err = p.Shards.Gather("rows", r.encodeMatches())
+		parts, err = p.Shards.Gather("rows", run.encodeMatches())
 		for i := 1; err == nil && i < len(parts); i++ {
-			err = r.decodeMatches(parts[i])
+			err = run.decodeMatches(parts[i])
 		}
 	}
-	slices.Sort(r.matches)
+	slices.Sort(run.matches)
 	return err
 }

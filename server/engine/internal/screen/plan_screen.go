@@ -19,11 +19,16 @@ func (p Plan) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
 	return p.run(q, program, p.Session.machines.load(program), group, r)
 }
 
-// prepareScreen opens the universe of a screen, and compiles it. It returns the screen to run.
-func (p Plan) prepareScreen(q *protocol.Screen, r *protocol.ScreenResult) (_ *protocol.Screen, _ *expr.GroupKey, _ *screenProgram, err error) {
+// prepareScreen opens the universe of a screen, and compiles the screen. It returns the screen to
+// run, which differs from q if q has the field Only, together with the group key of top_per and the
+// program.
+func (p Plan) prepareScreen(q *protocol.Screen, r *protocol.ScreenResult) (
+	_ *protocol.Screen, _ *expr.GroupKey, _ *screenProgram, err error,
+) {
 	s := p.Session
 	r.Reset()
-	if s.page.cut.Offset, s.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
+	s.page.cut.Offset, s.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit)
+	if err != nil {
 		return nil, nil, nil, err
 	}
 	if len(q.Only) > 0 {
@@ -39,7 +44,8 @@ func (p Plan) prepareScreen(q *protocol.Screen, r *protocol.ScreenResult) (_ *pr
 	return q, group, program, err
 }
 
-// checkBacktest refuses a back-test that does not say its dates, or what is known at them.
+// checkBacktest rejects a screen at many dates that has the field at, or that lacks its dates or
+// known_at.
 func checkBacktest(q *protocol.Backtest) error {
 	switch {
 	case q.At.Given:
@@ -50,19 +56,24 @@ func checkBacktest(q *protocol.Backtest) error {
 	return checkKnowledge(q)
 }
 
+// checkKnowledge rejects a screen at many dates whose known_at is absent or out of range.
 func checkKnowledge(q *protocol.Backtest) error {
+	lacksDay := q.Known == protocol.KnownByDay && !q.KnownAt.Given
 	switch {
-	case q.Known == protocol.KnownUnsaid || q.Known > protocol.KnownLatest || q.Known == protocol.KnownByDay && !q.KnownAt.Given:
-		return validate.BadRequest(`known_at: required in a screen at many dates: "at", "at+30d", a day, or "latest", which looks ahead`)
+	case q.Known == protocol.KnownUnsaid || q.Known > protocol.KnownLatest || lacksDay:
+		return validate.BadRequest(
+			`known_at: required in a screen at many dates: "at", "at+30d", a day, or "latest", which looks ahead`)
 	case q.Lag < -protocol.MaxLag || q.Lag > protocol.MaxLag:
-		return validate.BadRequest("known_at: found %d days after the date, expected %d to %d", q.Lag, -protocol.MaxLag, protocol.MaxLag)
+		return validate.BadRequest("known_at: found %d days after the date, expected %d to %d",
+			q.Lag, -protocol.MaxLag, protocol.MaxLag)
 	}
 	return nil
 }
 
-// ListMatches makes the following Backtest, which must have a sort key, fill a batch at each date.
-// The batch has the rows of a panel of the first sort key at that date, and keeps the Keys of the
-// earlier dates. It stays untouched on shards, which exchange only the candidates of a page.
+// ListMatches makes the following Backtest fill batch at each date with all matches and their first
+// sort key, in the form of a panel. The backtest must have a sort key. The batch keeps its Keys
+// from one date to the next. On shards the batch stays untouched, because they exchange only the
+// candidates of a page.
 func (p Plan) ListMatches(batch *protocol.PanelBatch) {
 	s := p.Session
 	if p.Shards == nil {
@@ -71,17 +82,20 @@ func (p Plan) ListMatches(batch *protocol.PanelBatch) {
 	}
 }
 
-// Backtest answers the dates from done on, which it counts.
+// Backtest runs a screen at many dates, starting at index *done. After each date it calls each with
+// the result in r, and then increments *done.
 func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult, each func() error) (err error) {
 	s := p.Session
+	u := &s.universe
 	if err := checkBacktest(q); err != nil {
 		return err
 	}
-	if s.page.cut.Offset, s.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
+	s.page.cut.Offset, s.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit)
+	if err != nil {
 		return err
 	}
 	first := q.Single(*done)
-	names, err := s.universe.open(&first)
+	names, err := u.open(&first)
 	if err != nil {
 		return err
 	}
@@ -90,17 +104,18 @@ func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult
 		return err
 	}
 	m := s.machines.load(program)
-	largest := s.universe.members.size()
+	largest := u.members.size()
 	dates := s.beginDates(q)
 	dates.expect(program.picks, program.shows)
 	for ; *done < len(q.Dates); *done++ {
 		dates.moveTo(*done)
 		single := q.Single(*done)
-		if _, err := s.universe.open(&single); err != nil {
+		if _, err := u.open(&single); err != nil {
 			return err
 		}
-		if s.universe.members.size() > largest { // the pool had fewer subjects at the first date
-			largest = s.universe.members.size()
+		// The universe has grown since its cost was checked.
+		if u.members.size() > largest {
+			largest = u.members.size()
 			if err := s.checkScreen(program, q.Dates); err != nil {
 				return err
 			}
@@ -119,8 +134,10 @@ func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult
 	return nil
 }
 
-// Execute runs a prepared screen with a change. If the change has dates, it calls backtest.
-func (p Plan) Execute(prepared *Prepared, c *protocol.ScreenChange, done *int, r *protocol.ScreenResult, each func() error) error {
+// Execute runs a prepared screen with a change. If the change has dates, it runs a Backtest, and
+// otherwise a Screen.
+func (p Plan) Execute(prepared *Prepared, c *protocol.ScreenChange, done *int, r *protocol.ScreenResult,
+	each func() error) error {
 	s := p.Session
 	s.compiler.executed.Prepared = prepared
 	s.compiler.executed.change = c
@@ -138,13 +155,16 @@ func (p Plan) Execute(prepared *Prepared, c *protocol.ScreenChange, done *int, r
 	return p.Screen(&s.compiler.executed.single, r)
 }
 
-// run runs a screen whose universe is open and whose expressions are compiled.
-func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines, group *expr.GroupKey, r *protocol.ScreenResult) (err error) {
+// run narrows, picks and ranks a screen, and computes its columns and notices. The universe must be
+// open, and the expressions must be compiled.
+func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines, group *expr.GroupKey,
+	r *protocol.ScreenResult) (err error) {
 	s := p.Session
 	r.Applied = s.universe.Root.Applied()
 	if err := p.narrow(program); err != nil {
 		return err
 	}
+	// need is the number of best candidates that the page requires. Zero keeps all candidates.
 	need := 0
 	if group == nil && s.page.cut.Offset <= maxBest && s.page.cut.Offset+s.page.cut.Limit < s.universe.members.size() {
 		need = s.page.cut.Offset + s.page.cut.Limit
@@ -186,7 +206,10 @@ func (p Plan) computeColumns(q *protocol.Screen, shows *expr.Program, m *expr.Ma
 		return err
 	}
 	s.page.prepareColumns(shows, q, r)
-	if staged := p.Shards != nil && shows.AcrossUniverse(); len(s.page.onPage) == 0 && !staged || resultWidth(q) == 0 {
+	// A shard without rows on the page must still take part in the stages of functions of the
+	// universe.
+	staged := p.Shards != nil && shows.AcrossUniverse()
+	if len(s.page.onPage) == 0 && !staged || resultWidth(q) == 0 {
 		return nil
 	}
 	s.page.placeRows(shows, &s.universe.members)
@@ -197,8 +220,9 @@ func (p Plan) computeColumns(q *protocol.Screen, shows *expr.Program, m *expr.Ma
 }
 
 // mergePage ranks the candidates of all shards, and gathers the columns of the page. Only the
-// coordinator gets a result.
-func (p Plan) mergePage(q *protocol.Screen, shows *expr.Program, m *expr.Machine, group *expr.GroupKey, r *protocol.ScreenResult) error {
+// coordinator receives a result.
+func (p Plan) mergePage(q *protocol.Screen, shows *expr.Program, m *expr.Machine, group *expr.GroupKey,
+	r *protocol.ScreenResult) error {
 	s := p.Session
 	page := s.page.shardCandidates(&q.TopPer, group, r)
 	if err := p.Shards.MergePage(&page); err != nil {
@@ -207,7 +231,10 @@ func (p Plan) mergePage(q *protocol.Screen, shows *expr.Program, m *expr.Machine
 	if err := s.universe.budget.checkSize(len(page.Rows), resultWidth(q)); err != nil {
 		return err
 	}
-	short := s.page.cut.Offset <= partial.MaxShortPage-s.page.cut.Limit && s.universe.service.checkSize(partial.MaxShortPage, resultWidth(q)) == nil
+	// For a short page, each shard computes the columns of all its candidates, which saves the
+	// round trip that would tell it which candidates are on the page.
+	short := s.page.cut.Offset <= partial.MaxShortPage-s.page.cut.Limit &&
+		s.universe.service.checkSize(partial.MaxShortPage, resultWidth(q)) == nil
 	if !short || q.Notices || group != nil {
 		chosen, err := p.Shards.OnPage(&page)
 		if err != nil {

@@ -7,8 +7,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// computeSections computes the functions of the universe that stand inside a program's functions
-// over time, on all days that the steps of any shard will read and that it lacks.
+// computeSections computes a program's cross-sections: the functions of the universe that are
+// nested in functions over time. It first finds the days that the program will read and that any
+// shard lacks, and then computes these days on all shards.
 func (p Plan) computeSections(u *universe, m *expr.Machine, constants []expr.Constant) error {
 	if !u.budget.Spend(quickSpare + 1) {
 		return u.reader.Err()
@@ -31,26 +32,29 @@ func (p Plan) computeSections(u *universe, m *expr.Machine, constants []expr.Con
 	return err
 }
 
-// sectionScreens runs some sections as one screen at many dates, in a session of its own.
+// sectionScreens computes the cross-sections of one kind, as a screen at many dates. That screen
+// runs in a separate session, so that u keeps its members and its date.
 func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, kind sectionKind, constants []expr.Constant) error {
 	dates, due, err := u.takeLacking(runs, kind)
 	if len(dates) == 0 || err != nil {
 		return err
 	}
-	p.Session = u.beginSections(dates, kind)
-	defer u.service.endSections(p.Session)
+	s := u.beginSections(dates, kind)
+	defer u.service.endSections(s)
+	// p is a copy, so the caller's plan keeps its session.
+	p.Session = s
 	programs := make([]*expr.Program, len(runs))
 	for i := range runs {
 		programs[i] = runs[i].Program
 	}
-	p.Session.universe.dates.timeline.expect(programs...)
+	s.universe.dates.timeline.expect(programs...)
 	for i, date := range dates {
-		p.Session.universe.dates.timeline.moveTo(i)
-		if err := p.Session.universe.openScope(date, u.reader.OwnTable().Filter); err != nil {
+		s.universe.dates.timeline.moveTo(i)
+		if err := s.universe.openScope(date, u.reader.OwnTable().Filter); err != nil {
 			return err
 		}
 		if i == 0 {
-			p.Session.chargeSections(due)
+			s.chargeSections(due)
 		}
 		if err := p.applyOptions(); err != nil {
 			return err
@@ -61,26 +65,29 @@ func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, kind sectionKi
 			}
 		}
 	}
-	u.budget.charged = p.Session.universe.budget.charged
+	u.budget.charged = s.universe.budget.charged
 	return nil
 }
 
-// computeSection computes a section on the open date.
+// computeSection computes one cross-section at the current date.
 func (p Plan) computeSection(task sectionTask, constants []expr.Constant) error {
 	s := p.Session
-	if err := p.stageFormulas(&s.universe, task.reads); err != nil {
+	u := &s.universe
+	if err := p.stageFormulas(u, task.reads); err != nil {
 		return err
 	}
-	s.universe.clock = s.universe.reader.Table(task.Table)
-	if task.Table == s.universe.reader.Own && s.compiler.narrowing.fresh.program != nil && s.compiler.narrowing.firstFreshDay(&s.universe.reader) == s.universe.reader.Day {
-		s.universe.clock = nil // fresh has kept no other members
+	u.clock = u.reader.Table(task.Table)
+	options, reader := &s.compiler.narrowing, &u.reader
+	if task.Table == reader.Own && options.fresh.program != nil && options.firstFreshDay(reader) == reader.Day {
+		// The option fresh has already removed every member without a report of this day.
+		u.clock = nil
 	}
-	if err := p.computeFunctions(&s.universe, task.Machine, constants); err != nil {
+	if err := p.computeFunctions(u, task.Machine, constants); err != nil {
 		return err
 	}
-	return s.universe.storeSection(task.Machine, task.day)
+	return u.storeSection(task.Machine, task.day)
 }
 
-// localFunctions is Plan.functions for a formula that reads no split table. It has no exchange, so
-// a local step may call it.
+// localFunctions does the work of Plan.computeFunctions for a formula that reads no split table. It
+// talks to no other shard, so a local step may call it.
 func localFunctions(u *universe, m *expr.Machine) error { return Plan{}.computeFunctions(u, m, nil) }

@@ -11,22 +11,23 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// computeFunctions runs the stages of a program's functions of the universe. The machine's Finish
-// follows.
+// computeFunctions computes a program's functions of the universe, such as rank, over u. The caller
+// must then call the machine's Finish, which computes the results.
 func (p Plan) computeFunctions(u *universe, m *expr.Machine, constants []expr.Constant) error {
 	if err := u.budget.holdMachine(m); err != nil {
 		return err
 	}
 	for i := range m.Units() {
-		unit, own := m.Unit(i, constants)
-		if err := p.computeUnit(u, unit, own); err != nil {
+		unit, unitConstants := m.Unit(i, constants)
+		if err := p.computeUnit(u, unit, unitConstants); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// computeUnit is functions for one unit of a program.
+// computeUnit computes the functions of the universe in one unit of a program. On shards, it skips
+// a stage only if every shard has its results cached.
 func (p Plan) computeUnit(u *universe, m *expr.Machine, constants []expr.Constant) error {
 	if len(m.Sections()) > 0 {
 		if err := p.computeSections(u, m, constants); err != nil {
@@ -58,8 +59,9 @@ func (p Plan) computeUnit(u *universe, m *expr.Machine, constants []expr.Constan
 	return nil
 }
 
-// computeSamples has the coordinator compute functions over the samples of all shards, in one round
-// trip.
+// computeSamples sends this shard's samples to the coordinator, which computes the functions over
+// the samples of all shards. It replaces the values of the samples with the results. All samples
+// share one round trip.
 func (p Plan) computeSamples(u *universe, m *expr.Machine, samples []expr.Sample) error {
 	results := make([][][]byte, len(samples))
 	for i := range samples {
@@ -86,7 +88,8 @@ func (p Plan) computeSamples(u *universe, m *expr.Machine, samples []expr.Sample
 	return nil
 }
 
-// stageProgramFormulas is formulas for those of a program, at the moment of the session.
+// stageProgramFormulas calls stageFormulas for the formulas that a program reads in the session's
+// universe. It does nothing on a single node.
 func (p Plan) stageProgramFormulas(program *screenProgram) error {
 	if p.Shards == nil {
 		return nil
@@ -95,8 +98,9 @@ func (p Plan) stageProgramFormulas(program *screenProgram) error {
 }
 
 // stageFormulas puts into u.Share the formulas of the universe that u will read from split tables.
-// The shards agree on the first that any of them lacks, evaluate it, and repeat. Its own formulas
-// come first and stay in the Share, so each is evaluated once, whatever the caches hold.
+// The shards agree on the first formula that any shard lacks, evaluate it, and repeat. The formulas
+// that a formula reads are evaluated first and stay in the Share, so each formula is evaluated
+// once, whatever the caches hold.
 func (p Plan) stageFormulas(u *universe, reads *model.Reads) error {
 	for list := u.Root.SplitFormulas(reads); len(list) > 0; {
 		held := int64(u.across.holdFormulas(u.Share, list))
@@ -114,23 +118,24 @@ func (p Plan) stageFormulas(u *universe, reads *model.Reads) error {
 	return nil
 }
 
-// evaluateFormula evaluates a formula over its own universe, at the moment at which u reads it.
+// evaluateFormula evaluates a formula over the formula's own universe on all shards, at the moment
+// at which u reads it. It stores the values in u.Share and in the cache.
 func (p Plan) evaluateFormula(u *universe, f *model.Formula) error {
-	own := u.openFormula(f, u.Share)
-	defer p.Session.universe.service.release(own)
-	if err := own.reader.Failure(); err != nil {
+	inner := u.openFormula(f, u.Share)
+	defer p.Session.universe.service.release(inner)
+	if err := inner.reader.Failure(); err != nil {
 		return err
 	}
-	if err := p.stageFormulas(own, u.Root.Catalog().ReadsOf(f)); err != nil {
+	if err := p.stageFormulas(inner, u.Root.Catalog().ReadsOf(f)); err != nil {
 		return err
 	}
 	return f.WithMachine(func(m *expr.Machine) error {
-		if err := p.computeFunctions(own, m, nil); err != nil {
+		if err := p.computeFunctions(inner, m, nil); err != nil {
 			return err
 		}
-		values := noValues(own.Root)
-		err := own.finishFormula(m, func(i int, v float64) { values[own.block.Number(i)] = v })
-		err = cmp.Or(err, own.reader.Failure())
+		values := noValues(inner.Root)
+		err := inner.finishFormula(m, func(i int, v float64) { values[inner.block.Number(i)] = v })
+		err = cmp.Or(err, inner.reader.Failure())
 		if err == nil {
 			u.across.holdComputed(u.Share, f, values)
 		}
@@ -138,7 +143,8 @@ func (p Plan) evaluateFormula(u *universe, f *model.Formula) error {
 	})
 }
 
-// Formulas prepares Service.Evaluate on all shards, for a moment that they all have.
+// Formulas evaluates the formulas that need other shards, so that Service.Evaluate finds their
+// values in the Share. All shards must pass the same moment.
 func (p Plan) Formulas(e *model.Evaluation, reads *model.Reads) error {
 	s := p.Session
 	u, _ := s.universe.service.openEvaluation(s.universe.ctx, s.universe.View, e)
@@ -149,8 +155,9 @@ func (p Plan) Formulas(e *model.Evaluation, reads *model.Reads) error {
 	return p.stageFormulas(u, reads)
 }
 
-// FormulasOfRows is Formulas for the moments of a table's reports, which differ between shards. Of
-// each moment it keeps only what this shard's rows need.
+// FormulasOfRows is like Formulas, for the moments of a table's reports, which differ between
+// shards. All shards evaluate every moment that any shard lacks, but each shard keeps only the
+// values that its own rows need.
 func (p Plan) FormulasOfRows(slot int, shares model.ShareBasis, own []Rows, reads *model.Reads) error {
 	s := p.Session
 	lacking := map[string]int{}

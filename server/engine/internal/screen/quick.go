@@ -2,30 +2,36 @@ package screen
 
 import "errors"
 
-// A screen of 5,000 subjects whose columns are cached takes 20 us, and less than it would take to
-// hand it to a worker and its answer back. So an event loop tries each one, and gives up when it
-// finds that much is to be computed: then a worker does that, and the next screens find it cached.
+// A quick screen is a screen that runs on an event loop. A screen of 5,000 subjects whose columns
+// are cached takes about 20 µs, which is less than handing it to a worker and back. An event loop
+// therefore tries every screen, and gives up with ErrExpensive if too much has to be computed. A
+// worker then runs the screen, and later screens find the results cached.
 const (
-	// maxQuickSlow bounds the subjects, times the instructions that look up each by itself
-	// (expr.Program.Slow), of about 30 ns.
+	// maxQuickSlow is the maximum number of subjects times the instructions that look up each
+	// subject separately (expr.Program.Slow). Such a lookup takes about 30 ns.
 	maxQuickSlow = 2_000
-	// maxQuickTexts bounds the instructions on texts that chunks pay for only as they run them.
+	// maxQuickTexts is the maximum number of instructions on texts that a universe of chunks is
+	// charged for as they run, by spendTexts. A program with more is charged for them in advance.
 	maxQuickTexts = 32
-	// maxQuickList bounds the subjects that are no part of a chunk, whose columns are not cached.
+	// maxQuickList is the maximum size of a universe that is not read by chunks, and so has no
+	// cached columns.
 	maxQuickList = 256
-	// quickSpare is how many values may be computed anew: those that a few writes have changed.
+	// quickSpare is the number of uncached values that a quick screen may compute. It covers the
+	// values that a few writes have changed.
 	quickSpare = 128
-	// copySpare is what a column of a chunk counts that is copied from its rows.
+	// copySpare is the charge, in values, for copying one column out of the rows of a chunk.
 	copySpare = 16
 )
 
-// checkQuick returns ErrExpensive where an event loop must not begin with a screen.
+// checkQuick returns ErrExpensive if the screen is on an event loop and its program is too
+// expensive to start there.
 func (b *budgetTracker) checkQuick(p *screenProgram) error {
 	if !b.view.Quick {
 		return nil
 	}
 	if b.view.Share != nil && (p.reads().HasOthers() || len(p.reads().Ends) > 0) {
-		return ErrExpensive // series or ends of tables must come from other shards
+		// Other shards would have to supply series, or the last days of tables.
+		return ErrExpensive
 	}
 	slow := p.picks.Slow()
 	texts := p.picks.Texts()
@@ -42,7 +48,8 @@ func (b *budgetTracker) checkQuick(p *screenProgram) error {
 	return nil
 }
 
-// Spend notes that values are computed which were not cached. It reports whether that may go on.
+// Spend charges a quick screen for computing uncached values. If the budget is exhausted, it fails
+// the reader with ErrExpensive and returns false.
 func (b *budgetTracker) Spend(values int) bool {
 	if !b.view.Quick {
 		return true
@@ -55,7 +62,7 @@ func (b *budgetTracker) Spend(values int) bool {
 	return true
 }
 
-// spendTexts notes that texts of a chunk were handled one by one.
+// spendTexts charges for n texts of a chunk that were processed one at a time.
 func (b *budgetTracker) spendTexts(n int) {
 	b.texts += n
 	if b.view.Quick && b.texts > maxQuickSlow {
@@ -63,5 +70,5 @@ func (b *budgetTracker) spendTexts(n int) {
 	}
 }
 
-// ErrExpensive means that a quick screen would hold up an event loop.
+// ErrExpensive means that a quick screen would block its event loop for too long.
 var ErrExpensive = errors.New("engine: the screen is too expensive for an event loop")

@@ -15,10 +15,12 @@ import (
 
 // Service holds the caches and limits that all screens of an engine share.
 type Service struct {
-	columns    columnCache
-	programs   screenPrograms
-	universes  sync.Pool // for formulas
-	sessions   sync.Pool // for cross-sections
+	columns  columnCache
+	programs screenPrograms
+	// universes pools the universes in which formulas are evaluated.
+	universes sync.Pool
+	// sessions pools the sessions in which cross-sections are computed.
+	sessions   sync.Pool
 	owned      ownedSets
 	diagnoses  memoCache[notices.Example]
 	keyHints   memoCache[string]
@@ -27,15 +29,19 @@ type Service struct {
 	maxValues  int
 	live       livePolicy
 
-	formulas, steps, flows atomic.Int64 // see Work
+	// formulas, steps and flows are the counters that Work returns.
+	formulas, steps, flows atomic.Int64
 	liveUpdates            atomic.Int64
 }
 
 // Work counts what queries have computed instead of finding it cached.
 type Work struct {
-	Formulas int // values that were computed for the cache
-	Steps    int // of functions over time
-	Flows    int // values of sq and ttm
+	// Formulas counts the formula values that were computed for the cache.
+	Formulas int
+	// Steps counts the steps of functions over time.
+	Steps int
+	// Flows counts the values of the functions sq and ttm.
+	Flows int
 }
 
 // Work returns the work of all queries that have ended.
@@ -51,8 +57,9 @@ func (s *Service) countWork(formulas int, read pit.Work) {
 	}
 }
 
-// NewService returns a service that caches columnBytes of columns, and rejects screens and panels
-// above their costs and results above maxValues.
+// NewService returns a Service whose column cache holds columnBytes. It rejects screens that cost
+// more than screenCost, panels that cost more than panelCost, and results with more than maxValues
+// values.
 func NewService(columnBytes, screenCost, panelCost int64, maxValues int) *Service {
 	s := &Service{screenCost: screenCost, panelCost: panelCost, maxValues: maxValues, live: defaultLivePolicy}
 	s.columns.init(columnBytes)
@@ -65,14 +72,14 @@ func (s *Service) CachedBytes() int { return s.columns.bytes() }
 // AlwaysUseChunks makes screens read chunks however few subjects they have. It is for tests.
 func (s *Service) AlwaysUseChunks() { s.columns.chunkShare = model.ChunkRows }
 
-// AlwaysUpdateLivePages makes live pages test their changed subjects however many these are, and
-// keep so few leaders that they often run out of them. It is for tests.
+// AlwaysUpdateLivePages makes live pages update incrementally however many subjects have changed.
+// It also makes them keep so few leaders that they often run out. It is for tests.
 func (s *Service) AlwaysUpdateLivePages() { s.live = livePolicy{reserve: 2} }
 
 // NeverLink makes screens compile all their expressions together. It is for tests.
 func (s *Service) NeverLink() { s.programs.neverLink = true }
 
-// LiveUpdates returns how many results of live pages were decided by their changed subjects.
+// LiveUpdates returns how many results of live pages were computed incrementally.
 func (s *Service) LiveUpdates() int { return int(s.liveUpdates.Load()) }
 
 // TimeIndex returns the cache of time indexes.
@@ -114,25 +121,30 @@ type View struct {
 	Root    *model.Root
 	History *series.Reader
 	Host    Host
-	Quick   bool // fail with ErrExpensive instead of computing much
+	// Quick is set on an event loop. The screen then fails with ErrExpensive instead of computing
+	// much (quick.go).
+	Quick bool
 
-	// Share is set if the query reads a split table. Its universe then has only the subjects of
-	// this shard, and a Plan merges what it computes with the others.
+	// Share is set if the query reads a split table, whose subjects are spread over shards. The
+	// universe then has only this shard's subjects, and a Plan merges its results with the results
+	// of the other shards.
 	Share *Share
 }
 
-// Host is what a screen needs besides data. No method is called per subject or per value.
+// Host provides what a screen needs from the engine besides data. No method is called for each
+// subject or value.
 type Host interface {
 	// Now returns the time in UTC seconds.
 	Now() int64
-	// Today returns the start of the day that is today for a query of the table in a slot.
+	// Today returns the start of the current day, as a query of the table in a slot sees it.
 	Today(slot int) int64
 	// Staleness says whether the node is behind its cluster.
 	Staleness() protocol.Staleness
 	// LateTables returns the tables that lack data which a calendar expects.
 	LateTables() []protocol.TableDelay
-	// AsOf returns a table whose latest reports are those that a filter and dates select, or nil if
-	// none exists and none is worth building for size subjects.
+	// AsOf returns an as-of view: a table whose newest reports are the reports that f and dates
+	// select. It returns nil if no such view exists and building a view is not worthwhile for size
+	// subjects.
 	AsOf(slot int, f *series.Filter, dates *model.DateRange, size int) (*model.Table, error)
 	// DisableBuilds stops AsOf from building tables for the rest of the query.
 	DisableBuilds()

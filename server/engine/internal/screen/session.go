@@ -11,24 +11,27 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// Session is a screen under way, and the working memory of the next one. Its methods run compiled
-// programs on its universe.
+// Session owns the state of a running screen, and keeps its working memory for the next screen. Its
+// methods are the local steps of a Plan: they run compiled programs on the universe, and never talk
+// to other shards.
 type Session struct {
 	compiler compiler
 	universe universe
 	machines screenMachines
 	page     screenPage
 	audit    auditRecord
-	passed   []expr.Bits // by chunk or block: who satisfies the condition of a ranking
+	// passed holds the subjects that satisfy the condition of a ranking, by chunk or by block.
+	passed []expr.Bits
 
 	missing   missingValues
 	diagnosed [notices.Clauses]diagnosedClause
 	filter    rowFilter
 	live      liveWork
-	matchKeys *matchKeys // nil unless a backtest needs them
+	// matchKeys is nil unless Plan.ListMatches was called.
+	matchKeys *matchKeys
 }
 
-// screenMachines runs the programs of a session, one after the other.
+// screenMachines holds the machines that run the two programs of a screen; see expressions.
 type screenMachines struct{ picks, shows *expr.Machine }
 
 // load prepares the machines for a program, and returns s.
@@ -47,12 +50,15 @@ func (s *Service) NewSession() *Session {
 
 // reset drops all working memory.
 func (s *Session) reset(service *Service) {
-	*s = Session{compiler: compiler{programs: &service.programs}, page: screenPage{reader: &s.universe.reader, groups: &s.universe.groups}}
+	*s = Session{
+		compiler: compiler{programs: &service.programs},
+		page:     screenPage{reader: &s.universe.reader, groups: &s.universe.groups},
+	}
 	s.machines = screenMachines{new(expr.Machine), new(expr.Machine)}
 	s.universe.init(service)
 }
 
-// Start begins a screen on a view. Call one method of a Plan, and then End.
+// Start begins a screen on a view. The caller then runs one query through a Plan, and calls End.
 func (s *Session) Start(ctx context.Context, view View) {
 	s.compiler.root = view.Root
 	s.universe.start(ctx, view)
@@ -61,7 +67,8 @@ func (s *Session) Start(ctx context.Context, view View) {
 // maxScreened is the maximum number of candidates whose memory is kept for the next screen.
 const maxScreened = 1 << 16
 
-// End lets go of what the screen has borrowed.
+// End drops the session's references to the request and the root, and frees buffers that have grown
+// large.
 func (s *Session) End() {
 	if s.universe.Root != nil {
 		for _, m := range [...]*expr.Machine{s.machines.picks, s.machines.shows, &s.compiler.narrowing.among.machine} {
@@ -98,9 +105,10 @@ func (s *Session) ConditionReads(slot int, where string) (*model.Reads, error) {
 	return s.compiler.ConditionReads(slot, where)
 }
 
-// compile returns the program of a screen, unless that costs too much at its dates, and what
-// top_per groups by.
-func (s *Session) compile(q *protocol.Screen, names screenCatalog, dates []int64) (*expr.GroupKey, *screenProgram, error) {
+// compile compiles a screen and its options, and returns the group key of top_per and the program.
+// It rejects a screen that costs too much at the given dates, so the universe must be open.
+func (s *Session) compile(q *protocol.Screen, names screenCatalog,
+	dates []int64) (*expr.GroupKey, *screenProgram, error) {
 	p, err := s.compiler.program(q, names)
 	if err == nil {
 		err = s.compiler.compileOptions(q, names, &s.universe.budget)
@@ -118,40 +126,47 @@ func (s *Session) compile(q *protocol.Screen, names screenCatalog, dates []int64
 	return group, p, s.universe.budget.checkQuick(p)
 }
 
-// checkScreen rejects a screen that costs too much, before it runs. A single one has no dates.
+// checkScreen rejects a screen that costs too much, before it runs. dates is nil for a screen at a
+// single date.
 func (s *Session) checkScreen(p *screenProgram, dates []int64) error {
-	return s.universe.budget.checkCost(s.compiler.costAlong(p, dates), s.universe.members.size(), max(len(dates), 1), s.universe.budget.countReporting)
+	cost := s.compiler.costAlong(p, dates)
+	return s.universe.budget.checkCost(cost, s.universe.members.size(), max(len(dates), 1), s.universe.budget.countReporting)
 }
 
-// pick gathers the subjects that satisfy the condition, with their sort keys.
+// pick adds the members that satisfy the condition to the page's candidates, with their sort keys.
+// It adds the numbers of members and of matches to r.
 func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.ScreenResult) error {
+	u := &s.universe
 	if s.matchKeys != nil {
-		s.universe.reader.Fail(s.universe.reader.Query.Hold(running.Response, s.universe.Blocks()*expr.BlockSize*matchKeyBytes))
-		s.matchKeys.begin(s.page.sortKeys[0], s.universe.Blocks())
+		u.reader.Fail(u.reader.Query.Hold(running.Response, u.Blocks()*expr.BlockSize*matchKeyBytes))
+		s.matchKeys.begin(s.page.sortKeys[0], u.Blocks())
 	}
-	err := m.Finish(&s.universe, func(block int, results *expr.Results) error {
-		members := s.filter.keep(&s.universe.block, results.Members)
+	err := m.Finish(u, func(block int, results *expr.Results) error {
+		members := s.filter.keep(&u.block, results.Members)
 		r.Universe += countBits(&members)
 		passed := members
 		if s.compiler.where {
 			passed = passed.And(results.Passed(0))
 		}
 		r.Total += countBits(&passed)
-		if s.universe.request.Notices {
-			s.audit.add(&s.universe.block, results.Members, passed)
+		if u.request.Notices {
+			s.audit.add(&u.block, results.Members, passed)
 			s.noteMissing(members, passed, results)
 		}
 		if s.live.page != nil {
-			s.live.page.record(&s.universe.block, members, passed)
+			s.live.page.record(&u.block, members, passed)
 		}
 		if s.matchKeys != nil {
-			s.matchKeys.add(s.page.sortKeys[0], block, passed, &s.universe.block, results)
+			s.matchKeys.add(s.page.sortKeys[0], block, passed, &u.block, results)
 		}
-		s.page.add(block, &passed, &s.universe.block, results, group)
-		return s.universe.reader.Query.Hold(running.Candidates, buffers.Bytes(s.page.list)+buffers.Bytes(s.page.keys)+buffers.Bytes(s.page.texts))
+		s.page.add(block, &passed, &u.block, results, group)
+		bytes := buffers.Bytes(s.page.list) + buffers.Bytes(s.page.keys) + buffers.Bytes(s.page.texts)
+		return u.reader.Query.Hold(running.Candidates, bytes)
 	})
 	if err == nil {
-		err = s.universe.reader.Failure() // of the last block
+		// Fetching a block reports the failures of earlier blocks, so only the last block is still
+		// unchecked.
+		err = u.reader.Failure()
 	}
 	return err
 }

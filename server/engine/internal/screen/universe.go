@@ -11,8 +11,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// universe is the subjects of a query at one point in time. It implements expr.Universe by joining
-// its parts. It must not be copied after init.
+// universe is the set of subjects that a query evaluates, at one point in time. It implements
+// expr.Universe by combining its parts. It must not be copied after init, because the parts point
+// to each other.
 type universe struct {
 	ctx context.Context
 	View
@@ -29,23 +30,31 @@ type universe struct {
 	block   subjectBlock
 	ends    tableEnds
 
-	resolver       model.Resolver
-	request        *protocol.Screen
-	scope          universeScope
-	clock          *pit.Table  // of a cross-section: members need a report of its day or period there
-	freshMembers   []uint32    // the memory of keepFresh
-	aggregateReads model.Reads // the memory of aggregateVersion
-	formulaValues  int         // see Work.Formulas
+	resolver model.Resolver
+	// request is the screen that opened the universe. It is nil for rankings, formulas and
+	// cross-sections.
+	request *protocol.Screen
+	scope   universeScope
+	// clock is set while a cross-section is computed. Members must then have a report of its day or
+	// period in this table.
+	clock *pit.Table
+	// freshMembers is the buffer of keepFresh.
+	freshMembers []uint32
+	// aggregateReads is the buffer of aggregateVersion.
+	aggregateReads model.Reads
+	// formulaValues is this query's contribution to Work.Formulas.
+	formulaValues int
 }
 
-// The machine looks for these interfaces at run time, and caches nothing without them.
+// A machine looks for these interfaces at run time, and silently caches nothing if a type lacks
+// them.
 var (
 	_ expr.CachingUniverse = (*universe)(nil)
 	_ expr.DerivedSource   = (*subjectBlock)(nil)
 	_ expr.TextSource      = (*subjectBlock)(nil)
 )
 
-// init gives each part of a new universe what it needs.
+// init connects the parts of a new universe. Each part receives only the parts that it needs.
 func (u *universe) init(s *Service) {
 	u.service = s
 	u.dates = sweepSchedule{service: s, reader: &u.reader}
@@ -57,6 +66,7 @@ func (u *universe) init(s *Service) {
 	u.groups = groupLookup{cache: &s.columns, reader: &u.reader}
 }
 
+// start binds the universe to the context and the view of a query.
 func (u *universe) start(ctx context.Context, view View) {
 	u.ctx, u.View = ctx, view
 	u.reader.Start(ctx, view.Root, view.History, u)
@@ -84,7 +94,8 @@ func pointAt(slot int, at, known protocol.Instant, host Host) pit.Point {
 	return p
 }
 
-// open resolves the universe of a screen, and returns the names that its expressions may use.
+// open resolves the table, the point in time and the members of a screen. It returns the catalog of
+// the names that the screen's expressions may use.
 func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	slot, err := u.Root.Catalog().Slot(q.Table)
 	if err == nil {
@@ -93,7 +104,9 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	if err != nil {
 		return names, err
 	}
-	if len(q.Only) > 0 { // Plan.Screen has taken it out
+	// Plan.Screen removes the field Only before it opens the universe, so this is another kind of
+	// request.
+	if len(q.Only) > 0 {
 		return names, validate.BadRequest("only: allowed only in a screen at one date")
 	}
 	if err := validate.Instant("at", q.At); err != nil {
@@ -117,11 +130,14 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	u.members.partitionOwned(members, q.Topic)
 	u.members.foreign = len(members) - u.members.count()
 	u.derived.forget()
-	u.reader.OwnTable() // whether it gets an as-of view depends on the whole universe
+	// Resolve the query's table now, because the size of the whole universe decides whether it gets
+	// an as-of view.
+	u.reader.OwnTable()
 	return screenCatalog{u.Root, slot}, u.reader.Err()
 }
 
-// AsOf implements pit.Views. Chunks read cached columns instead; see subjectBlock.usesDateCache.
+// AsOf implements pit.Views. A universe of chunks gets no as-of view, because it reads cached
+// columns instead; see subjectBlock.usesDateCache.
 func (u *universe) AsOf(t *pit.Table) (*model.Table, error) {
 	if u.members.chunked && u.service.columns.limit > 0 {
 		return nil, nil
@@ -129,7 +145,8 @@ func (u *universe) AsOf(t *pit.Table) (*model.Table, error) {
 	return u.Host.AsOf(t.Slot, &t.Filter, &t.DateRange, u.members.count())
 }
 
-// end lets go of the root.
+// end reports the query's work to the Service, and drops all references to the root and the
+// request.
 func (u *universe) end() {
 	u.dates.endTimeline()
 	u.members.end()
@@ -150,7 +167,7 @@ func (u *universe) end() {
 	u.ctx, u.View = nil, View{}
 }
 
-// resolveDay resolves on which day the attributes of subjects count in a query of a table.
+// resolveDay stores in p the day whose subject attributes apply to a query of the table in a slot.
 func (u *universe) resolveDay(p *model.Selection, slot int, at, known protocol.Instant) {
 	if u.Root.ZonedAttributes() && !at.Given && !known.Given {
 		at = protocol.At(u.Host.Today(slot))
@@ -158,7 +175,8 @@ func (u *universe) resolveDay(p *model.Selection, slot int, at, known protocol.I
 	u.Root.ResolveDay(p, at, known)
 }
 
-// resolve returns the subjects that the question names, each once.
+// resolve returns the distinct subjects of a screen's topic, list or selection. Without any of
+// these, it returns all visible subjects.
 func (u *universe) resolve(q *protocol.Screen) ([]uint32, error) {
 	selected := q.Selection != protocol.Selection{}
 	var p model.Selection
@@ -188,7 +206,8 @@ func (u *universe) resolve(q *protocol.Screen) ([]uint32, error) {
 // Blocks implements expr.Universe.
 func (u *universe) Blocks() int { return u.members.blocks() }
 
-// Block implements expr.Universe.
+// Block implements expr.Universe. It points u.block at block i, and removes the members without a
+// visible report.
 func (u *universe) Block(i int) (expr.Block, error) {
 	if !u.reader.Proceed() {
 		return expr.Block{}, u.reader.Err()
@@ -206,7 +225,9 @@ func (u *universe) Block(i int) (expr.Block, error) {
 		s.first = from
 		s.Members = expr.FirstBits(s.Len)
 	}
-	reported := u.members.narrowed && u.members.chunked && len(u.members.masks) > 0 && u.sweeping() // an option has checked it
+	// An option that has narrowed a swept universe of chunks has already removed the members
+	// without a report.
+	reported := u.members.narrowed && u.members.chunked && len(u.members.masks) > 0 && u.sweeping()
 	if !u.members.paged && !reported {
 		s.dropUnreported()
 	}
