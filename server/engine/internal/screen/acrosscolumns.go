@@ -9,36 +9,44 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// acrossLookup finds the values of formulas with functions of the universe at the point of a
-// reader, in the cache or in a Share. It computes none.
+// acrossLookup finds the values of formulas that contain functions of the universe, at a reader's
+// point in time. It looks in the cache or in a Share, and never computes a value.
 type acrossLookup struct {
 	cache  *columnCache
 	reader *pit.Reader
 	dates  *sweepSchedule
-	list   []acrossColumn // those of the current date
+	// list holds the columns that were looked up at the current date.
+	list []acrossColumn
 }
 
 // acrossColumn is a formula with functions of the universe, at the moment of a query. Its values
-// depend on all subjects of its topic, so they are cached for one universeVersion.
+// depend on all subjects of its topic, so cached values are valid for only one universeVersion.
 type acrossColumn struct {
 	formula *model.Formula
 	moment  acrossMoment
 	key     derivedKey
 	version uint64
-	split   bool           // it needs other shards, so a stage of the plan has evaluated it
-	staged  [][]float64    // by that stage; nil = not looked up yet
-	cached  *derivedColumn // nil = there is no room
-	values  []float64      // by subject number; nil = the query has not computed them
+	// split is set if the formula needs other shards. A stage of the plan has then evaluated it.
+	split bool
+	// staged holds the results of that stage by chunk. It is nil until they are first read.
+	staged [][]float64
+	// cached is nil if the formula has no column in the cache.
+	cached *derivedColumn
+	// values is indexed by subject number. It is nil unless this query has computed the values
+	// locally.
+	values []float64
 }
 
-// acrossMoment distinguishes the dates of a back-test.
+// acrossMoment is the point in time at which a formula is read. It distinguishes the dates of a
+// backtest.
 type acrossMoment struct {
 	at, known protocol.Instant
 	day       int64
 	period    model.Period
 }
 
-// column returns the column of a formula. It is valid until the next call.
+// column returns the column of a formula at the reader's current moment. The result is valid until
+// the next call.
 func (a *acrossLookup) column(f *model.Formula) *acrossColumn {
 	now := acrossMoment{a.reader.At, a.reader.Known, a.reader.Day, a.reader.Period}
 	if len(a.list) > 0 && a.list[0].moment != now {
@@ -50,7 +58,9 @@ func (a *acrossLookup) column(f *model.Formula) *acrossColumn {
 		}
 	}
 	id := now
-	if !f.Dated && !a.reader.Root.ZonedAttributes() { // a ranking then has no day, and shares the values of its condition
+	// The values do not depend on the day. A ranking has no day in this case, so leaving the day
+	// out of the key lets a ranking share the values with its condition.
+	if !f.Dated && !a.reader.Root.ZonedAttributes() {
 		id.day = 0
 	}
 	rt := a.reader.Root
@@ -60,8 +70,8 @@ func (a *acrossLookup) column(f *model.Formula) *acrossColumn {
 	split := rt.AnyPartial(f.Reads)
 	later := f.Err != nil || rt.Catalog().ReadsOf(f).Later
 	if a.reader.Shares.Given && rt.Catalog().Adjusts(f.Slot, f.Column) {
-		// Later splits count too. A tick changes no split, but a shard cannot tell the ticks of
-		// other shards from their other writes.
+		// The values also depend on later splits. A tick changes no split, but a shard cannot
+		// distinguish the ticks of other shards from their other writes.
 		key.id = key.id + fmt.Sprint(a.reader.Shares, historyOf(rt, f.Reads))
 		later = later || split
 	}
@@ -71,12 +81,15 @@ func (a *acrossLookup) column(f *model.Formula) *acrossColumn {
 	return &a.list[len(a.list)-1]
 }
 
-// historyState changes with each write to some tables, except a tick.
+// historyState identifies the history of a set of tables. Every write to these tables changes it,
+// except a tick, which only replaces values of a newest report.
 type historyState struct {
 	version uint64
-	chunks  int // a removed chunk leaves no version behind
+	// chunks detects the removal of a chunk, which leaves no version behind.
+	chunks int
 }
 
+// historyOf returns the current historyState of the tables in slots.
 func historyOf(rt *model.Root, slots []int) (h historyState) {
 	for _, slot := range slots {
 		for i := range rt.ChunkCount() {
@@ -88,7 +101,7 @@ func historyOf(rt *model.Root, slots []int) (h historyState) {
 	return h
 }
 
-// cachedChunk returns the values of a chunk if the cache has them.
+// cachedChunk returns the cached values of a chunk, or nil if they are absent or outdated.
 func (a *acrossLookup) cachedChunk(c *acrossColumn, chunk int) []float64 {
 	if c.cached != nil {
 		if v := c.cached.views[chunk].Load(); v != nil && v.version == c.version {
@@ -98,9 +111,11 @@ func (a *acrossLookup) cachedChunk(c *acrossColumn, chunk int) []float64 {
 	return nil
 }
 
-var errUnplanned = protocol.Errorf(protocol.CodeInternal, "the plan of the query lacks a stage for a formula of a split table")
+var errUnplanned = protocol.Errorf(protocol.CodeInternal,
+	"the plan of the query lacks a stage for a formula of a split table")
 
-// stagedChunk is acrossChunk for a formula that needs other shards.
+// stagedChunk returns the values of a chunk for a formula that needs other shards. It fails the
+// query if no stage has put the values into the Share.
 func (a *acrossLookup) stagedChunk(share *Share, c *acrossColumn, chunk int) []float64 {
 	if c.staged == nil && share != nil {
 		c.staged = share.formulas[c.key]
@@ -112,8 +127,9 @@ func (a *acrossLookup) stagedChunk(share *Share, c *acrossColumn, chunk int) []f
 	return c.staged[chunk]
 }
 
-// holdFormulas moves formulas from the cache to the Share, where they cannot be evicted. It returns
-// the position of the first that is in neither, or else their number.
+// holdFormulas adds the cached values of formulas to the Share, where they cannot be evicted. It
+// returns the index of the first formula that is in neither place, or len(list) if the Share now
+// has all of them.
 func (a *acrossLookup) holdFormulas(share *Share, list []*model.Formula) int {
 	for i, f := range list {
 		c := a.column(f)

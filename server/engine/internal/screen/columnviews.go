@@ -12,39 +12,51 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
-// columnViews has the columns of a chunk that screens have read: one value behind the other, where
-// the chunk has them row by row. A screen reads a few columns of all rows, and in a table of many
-// indicators each value would be in a cache line of its own.
+// columnViews holds the columns of a chunk that screens have read. A chunk stores its values row by
+// row, whereas a view stores one column contiguously. A screen reads a few columns of all rows, so
+// without views, each value of a wide table would cost its own cache line.
 //
-// The views of a chunk are made when they are first read, and end with it: a write replaces the
-// chunks that it touches, and those have none yet.
+// A view is created when its column is first read, and lives no longer than its chunk. A write
+// replaces the chunks that it touches, and the new chunks start without views.
 type columnViews struct {
-	reported atomic.Pointer[expr.Bits]    // the rows that have a report
-	newest   atomic.Pointer[int64]        // the date of the newest report
-	columns  []atomic.Pointer[columnView] // by place in the chunk's shape
+	// reported caches the set of rows that have a report.
+	reported atomic.Pointer[expr.Bits]
+	// newest caches the date of the newest report.
+	newest atomic.Pointer[int64]
+	// columns is indexed by a column's position in the chunk's shape.
+	columns []atomic.Pointer[columnView]
 }
 
-// columnView is a column of 256 subjects: one of a chunk, or a part of a derived one.
+// columnView holds the values of one column for the 256 subjects of a chunk. The column is either
+// stored or derived.
 //
 // The pointers come first, so that the garbage collector does not scan the values.
 type columnView struct {
-	slot    *atomic.Pointer[columnView]     // where queries find it
-	texts   *expr.TextColumn                // of a column of texts, in place of values
-	pending [len(expr.Bits{})]atomic.Uint64 // the rows whose values are not computed yet
-	checked atomic.Uint64                   // 1 + the draft of a root for which of and present were found to hold
-	used    atomic.Bool                     // since the hand of the cache was here
-	version uint64                          // of a derived column: the change up to which it holds
-	present uint64                          // of a derived column: see inputState
-	place   int                             // in columnCache.kept; its mutex guards it
-	_       [valuesPadding]byte
-	values  [model.ChunkRows]float64
+	// slot is the pointer through which queries find the view.
+	slot *atomic.Pointer[columnView]
+	// texts replaces values in a column of texts.
+	texts *expr.TextColumn
+	// pending has a bit for each row whose value has not been computed yet.
+	pending [len(expr.Bits{})]atomic.Uint64
+	// checked is 1 plus the draft number of a root for which version and present were verified.
+	checked atomic.Uint64
+	// used is the reference bit of CLOCK. A read sets it, and the hand of the cache clears it.
+	used atomic.Bool
+	// version is the last change of the inputs that the view of a derived column includes.
+	version uint64
+	// present is the inputState.present of a derived column.
+	present uint64
+	// place is the view's index in columnCache.resident. The mutex of the cache guards it.
+	place  int
+	_      [valuesPadding]byte
+	values [model.ChunkRows]float64
 }
 
-// valuesPadding lets the values begin with a cache line: Go's allocator puts 8 bytes before an
-// object of this size.
+// valuesPadding aligns the values to a cache line. It allows for the 8 bytes that Go's allocator
+// puts before an object of this size.
 const valuesPadding = 32
 
-// extraViews returns the memory of the texts, in views.
+// extraViews returns the memory of the view's texts, in units of one view.
 func (c *columnView) extraViews() int {
 	if c.texts == nil {
 		return 0
@@ -52,9 +64,11 @@ func (c *columnView) extraViews() int {
 	return (c.texts.Bytes() + viewBytes - 1) / viewBytes
 }
 
-// use returns the values.
+// use marks the view as recently used, and returns its values.
 func (c *columnView) use() []float64 {
-	if !c.used.Load() { // mostly set: no write that other processors would have to see
+	// The bit is usually set already. Checking it first avoids a write to a cache line that other
+	// CPUs share.
+	if !c.used.Load() {
 		c.used.Store(true)
 	}
 	return c.values[:]
@@ -69,8 +83,8 @@ func (c *columnView) pendingRows() (rows expr.Bits) {
 	return rows
 }
 
-// copyTo copies the computed values, and returns the rows that are pending. It does not read those,
-// since another query may be storing them.
+// copyTo copies the computed values to dst, and returns the rows that are pending. It does not read
+// the pending rows, because another query may be storing them.
 func (c *columnView) copyTo(dst *[model.ChunkRows]float64) expr.Bits {
 	pending := c.pendingRows()
 	from := 0
@@ -90,7 +104,7 @@ func (c *columnView) set(row uint32, value float64) {
 	}
 }
 
-// complete is set for all rows.
+// complete stores all pending rows. The caller holds the mutex of the column.
 func (c *columnView) complete(values []float64) {
 	for i, word := range c.pendingRows() {
 		if ^word == 0 {
@@ -105,35 +119,42 @@ func (c *columnView) complete(values []float64) {
 	}
 }
 
-// defaultChunkShare is columnCache.share outside of tests.
+// defaultChunkShare is the value of columnCache.defaultChunkShare, except in tests.
 const defaultChunkShare = 4
 
-// columnCache bounds the column views of all chunks and of all derived columns, together with the
-// time index. Eviction of views is CLOCK, and each turn of the hand ages the index.
+// columnCache limits the total memory of the views of stored and derived columns, and of the time
+// index. It evicts views with the CLOCK algorithm, and each full turn of the hand ages the time
+// index.
 type columnCache struct {
-	limit      int // views
-	chunkShare int // a universe is read by chunks where at least one in share of their subjects belongs to it
+	// limit is the size of the cache, in views.
+	limit int
+	// A universe is read by chunks if at least 1/defaultChunkShare of the subjects in its chunks
+	// are members.
+	chunkShare int
 
 	index *timeindex.Cache
 	seen  recentUses
 
-	mu       sync.Mutex
+	mu sync.Mutex
+	// resident is the ring of views around which the hand moves.
 	resident []*columnView
-	extra    int // the sum of columnView.extra over kept
-	hand     int
-	derived  derivedColumns
+	// extra is the sum of columnView.extraViews over resident.
+	extra   int
+	hand    int
+	derived derivedColumns
 }
 
 const viewBytes = int(unsafe.Sizeof(columnView{}))
 
-// init gives a new cache its limit. The index may take three quarters of it.
+// init sets the memory limit of a new cache. The time index may take three quarters of it.
 func (c *columnCache) init(bytes int64) {
 	c.chunkShare = defaultChunkShare
 	c.limit = max(int(bytes/int64(viewBytes)), 0)
 	c.index = timeindex.NewCache(c.limit*3/4*viewBytes, c.shrink)
 }
 
-// capacity returns how many views fit beside the index. What its limit has grown by is not theirs.
+// capacity returns how many views fit beside the time index. The memory by which the index has
+// grown beyond its original limit is not taken from the views.
 func (c *columnCache) capacity() int {
 	taken := (max(c.index.Bytes()-c.index.Growth(), 0) + viewBytes - 1) / viewBytes
 	return c.limit - min(taken, c.limit*3/4)
@@ -146,7 +167,7 @@ func (c *columnCache) shrink() {
 	c.trim()
 }
 
-// trim evicts views until the rest fits. The caller holds mu.
+// trim evicts views until the remaining views fit. The caller holds mu.
 func (c *columnCache) trim() {
 	for len(c.resident)+c.extra > c.capacity() {
 		place, _ := c.evict()
@@ -154,8 +175,8 @@ func (c *columnCache) trim() {
 	}
 }
 
-// evict makes a view that was not used recently unreachable, and returns its place in kept. turned
-// says that the hand has completed a turn.
+// evict unpublishes a view that was not used recently, and returns its index in resident. turned
+// reports whether the hand has completed a turn. The caller holds mu.
 func (c *columnCache) evict() (place int, turned bool) {
 	for ; ; c.hand++ {
 		if c.hand >= len(c.resident) {
@@ -169,7 +190,7 @@ func (c *columnCache) evict() (place int, turned bool) {
 	}
 }
 
-// remove closes a place of kept.
+// remove deletes an entry of resident by moving the last entry into its place.
 func (c *columnCache) remove(place int) {
 	last := len(c.resident) - 1
 	c.extra -= c.resident[place].extraViews()
@@ -179,32 +200,33 @@ func (c *columnCache) remove(place int) {
 	c.resident = c.resident[:last]
 }
 
-// bytes returns the memory of the index and of the views, with what finds them.
+// bytes returns the memory of the time index, the views, and the derived columns that point to the
+// views.
 func (c *columnCache) bytes() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.index.Bytes() + (len(c.resident)+c.extra)*viewBytes + c.derived.size*int(unsafe.Sizeof(uintptr(0)))
 }
 
-// column returns a column of the newest reports of a chunk, or nil where there is no room for
-// views, and whether it was cached. The values of rows without a report mean nothing.
-func (c *columnCache) column(of *model.Chunk, place int) (values []float64, cached bool) {
+// column returns a stored column of a chunk's newest reports, and whether it was already cached. It
+// returns nil if the cache is disabled. The values of rows without a report are undefined.
+func (c *columnCache) column(chunk *model.Chunk, place int) (values []float64, cached bool) {
 	if c.limit == 0 {
 		return nil, false
 	}
-	at := &viewsOf(of).columns[place]
-	v := at.Load()
+	slot := &viewsOf(chunk).columns[place]
+	v := slot.Load()
 	if v == nil {
-		v = &columnView{slot: at}
-		of.CopyColumn(place, v.values[:])
+		v = &columnView{slot: slot}
+		chunk.CopyColumn(place, v.values[:])
 		c.publish(v, nil)
 		return v.use(), false
 	}
 	return v.use(), true
 }
 
-// publish puts a view where queries find it, unless another one has come there than the one before,
-// and makes room for it. It reports whether it did.
+// publish replaces the view before with v in their slot, and evicts other views to make room. It
+// returns false and does nothing if another query has changed the slot first.
 func (c *columnCache) publish(v, before *columnView) bool {
 	if !v.slot.CompareAndSwap(before, v) {
 		return false
@@ -229,7 +251,7 @@ func (c *columnCache) publish(v, before *columnView) bool {
 	return true
 }
 
-// replace gives a place of kept to another view.
+// replace stores a view at an index of resident, in place of the view that was there.
 func (c *columnCache) replace(place int, v *columnView) {
 	c.extra += v.extraViews() - c.resident[place].extraViews()
 	v.place, c.resident[place] = place, v

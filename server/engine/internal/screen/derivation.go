@@ -14,26 +14,32 @@ import (
 //
 //  1. Find the view of each chunk for the root of the query. After a write, that is a copy of the
 //     previous view in which the changed rows are pending.
-//  2. Compute pending rows: all of a chunk, or those of a list's members. The time index may have
-//     some of them from other dates.
-//  3. Store them in the views, and in the time index.
+//  2. Compute the pending rows: all pending rows of a chunk, or only the rows of a list's members.
+//     The time index may have some of these rows from other dates.
+//  3. Store the computed rows in the views, and in the time index.
 //
 // At the first use of a date, a column that the time index caches gets no views (admission.go).
 //
 // A row is written once, under the mutex of its column, before its pending bit is cleared. Readers
-// check the bit and take no lock. Queries that miss a row at the same time both compute it instead
-// of waiting for each other.
+// check the bit and take no lock. If two queries miss a row at the same time, both compute it
+// instead of waiting for each other.
 
-// derivation is the rows of a derived column that are being computed for a block.
+// derivation is the state of computing the pending rows of a derived column for one block.
 type derivation struct {
-	block     subjectBlock   // has those rows as its members
-	exprBlock expr.Block     // the same, as expressions see it
-	begun     bool           // block has the subjects of its parent
-	column    *derivedColumn // nil = only the time index takes the rows
-	recall    timeindex.Recall
-	views     []*columnView // of each member of a list, or the one of a chunk
-	dst       []float64     // the other values of a list
-	values    [model.ChunkRows]float64
+	// block has the pending rows as its members.
+	block subjectBlock
+	// exprBlock is block in the form that expressions read.
+	exprBlock expr.Block
+	// begun is set while block has the same subjects as its parent block.
+	begun bool
+	// column receives the computed rows. If it is nil, only the time index receives them.
+	column *derivedColumn
+	recall timeindex.Recall
+	// views holds the view of each pending member of a list, or the single view of a chunk.
+	views []*columnView
+	// dst is the column that StoreDerived returns. It already has the values that were cached.
+	dst    []float64
+	values [model.ChunkRows]float64
 }
 
 // view returns the view of a chunk at the root of the query, or nil if the chunk has no reports.
@@ -53,22 +59,25 @@ func (cl *columnLookup) view(c *derivedUse, chunk int) *columnView {
 	return v
 }
 
-// advance finds the view of a chunk by the state of its inputs, or makes it. A new view replaces
-// the oldest one, but never the only view of a later root. It takes no lock while it builds a view,
-// and starts again if another query has published one first.
+// advance finds or creates the view of a chunk that matches the current state of its inputs. A new
+// view replaces the oldest view, but never the only view of a later root. advance takes no lock
+// while it builds a view, and retries if another query has published a view first.
 func (d *derivedUse) advance(cache *columnCache, chunk int) *columnView {
 	now := d.state(chunk)
 	slots := d.slots(chunk)
 	for {
+		// base is the newest view that the new view can be copied from. replaced is the oldest
+		// view, or nil for an empty slot.
 		var base *columnView
-		at := &slots[0]
+		slot := &slots[0]
 		replaced := slots[0].Load()
 		for i := range slots {
 			v := slots[i].Load()
 			if replaced != nil && (v == nil || v.version < replaced.version) {
-				at, replaced = &slots[i], v
+				slot, replaced = &slots[i], v
 			}
-			if v != nil && v.present == now.present && v.version <= now.version && (base == nil || v.version > base.version) {
+			usable := v != nil && v.present == now.present && v.version <= now.version
+			if usable && (base == nil || v.version > base.version) {
 				base = v
 			}
 		}
@@ -76,9 +85,9 @@ func (d *derivedUse) advance(cache *columnCache, chunk int) *columnView {
 			return base
 		}
 		v := d.newView(base, now, chunk)
-		v.slot = at
-		shared := d.live || replaced == nil || replaced == base || replaced.present != now.present
-		if !shared || cache.publish(v, replaced) {
+		v.slot = slot
+		publishable := d.live || replaced == nil || replaced == base || replaced.present != now.present
+		if !publishable || cache.publish(v, replaced) {
 			return v
 		}
 	}
@@ -100,28 +109,32 @@ func (d *derivedUse) newView(base *columnView, now inputState, chunk int) *colum
 	return v
 }
 
-// rowsPerSpare is how many rows of a list count as one uncached value of a quick screen. Their
-// windows are counted by the walk.
+// rowsPerSpare is how many rows of a list count as one uncached value of a quick screen.
+// subjectBlock.Walk charges for their windows separately.
 const rowsPerSpare = 32
 
-// repairShare is the part of a chunk below which pending rows are read from their series. The
-// repair of a view after a small write then never has to build a time index.
+// Pending rows are read from their series if they are less than 1/repairShare of a chunk. Repairing
+// a view after a small write therefore never builds a time index.
 const repairShare = 16
 
-// lookupDerived returns a derived column of the block, or the block from which the rest of it is to
-// be computed for StoreDerived. Both are nil if the column is not cached, or the block is a chunk
-// without reports. A chunk needs dst only for a column with inputs.
-func (s *subjectBlock) lookupDerived(d *pit.Table, id derivedID, inputs *expr.Inputs, dst []float64) ([]float64, *subjectBlock) {
+// lookupDerived looks up a derived column for the block. If all rows are cached, it returns their
+// values. Otherwise it returns a block of the pending rows, for which the caller must compute
+// values and call StoreDerived.
+//
+// Both results are nil if the column is not cached, if the block is a chunk without reports, or if
+// a quick screen has run out of budget. A chunk needs dst only for a column with inputs.
+func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *expr.Inputs,
+	dst []float64) ([]float64, *subjectBlock) {
 	if s.derivation == nil {
 		s.derivation = new(derivation)
 	}
-	u, w := s.universe, s.derivation
-	w.recall.Reset()
-	if inputs != nil && u.derived.admission.bypassesCache(d) && s.recall(d, id, inputs, s.Members, dst) {
-		w.column = nil
+	u, work := s.universe, s.derivation
+	work.recall.Reset()
+	if inputs != nil && u.derived.admission.bypassesCache(table) && s.recall(table, id, inputs, s.Members, dst) {
+		work.column = nil
 		return s.deriveUnrecalled()
 	}
-	c := u.derived.column(d, id, inputs)
+	c := u.derived.column(table, id, inputs)
 	if c.derivedColumn == nil {
 		return nil, nil
 	}
@@ -131,24 +144,25 @@ func (s *subjectBlock) lookupDerived(d *pit.Table, id derivedID, inputs *expr.In
 	} else if v := u.derived.view(c, s.Chunk); v != nil {
 		pending = v.pendingRows()
 		values = v.use()
-		w.views = append(w.views[:0], v)
+		work.views = append(work.views[:0], v)
 	} else {
 		return nil, nil
 	}
 	if pending == (expr.Bits{}) {
 		return values, nil
 	}
-	w.column, w.dst = c.derivedColumn, values
+	work.column, work.dst = c.derivedColumn, values
 	rows := countBits(&pending)
-	repair := s.Chunk >= 0 && rows*repairShare < countBits(reportedRows(d.Base.Chunk(s.Chunk)))
-	// After the last filing, a column that is not live still depends on the splits up to its date.
-	if !repair && (d.Past() || !c.live && d.Shown == d.Base) && s.recall(d, id, inputs, pending, dst) {
+	repair := s.Chunk >= 0 && rows*repairShare < countBits(reportedRows(table.Base.Chunk(s.Chunk)))
+	// Try the time index at a past date. Also try it at a date after the last filing for a column
+	// that is not live, because such a column still depends on the splits up to its date.
+	if !repair && (table.Past() || !c.live && table.Shown == table.Base) && s.recall(table, id, inputs, pending, dst) {
 		return s.deriveUnrecalled()
 	}
 	cost := rows
 	if s.Chunk < 0 {
 		cost /= rowsPerSpare
-	} else if inputs == nil && !repair && s.indexHas(d, id) {
+	} else if inputs == nil && !repair && s.indexHas(table, id) {
 		cost = 0
 	}
 	if !u.budget.Spend(cost) {
@@ -160,19 +174,22 @@ func (s *subjectBlock) lookupDerived(d *pit.Table, id derivedID, inputs *expr.In
 	return nil, s.derive(pending, c.live, repair)
 }
 
-// indexHas reports whether the time index has a stored column, or the metadata of the reports.
-func (s *subjectBlock) indexHas(d *pit.Table, id derivedID) bool {
+// indexHas reports whether the time index can supply a column, which is either stored or made from
+// the metadata of reports.
+func (s *subjectBlock) indexHas(table *pit.Table, id derivedID) bool {
 	if id.id != "" || id.column < 0 {
-		return s.Indexed(d.Slot)
+		return s.Indexed(table.Slot)
 	}
-	return s.IndexedNumbers(d.Slot, id.column, s.derivation.values[:])
+	return s.IndexedNumbers(table.Slot, id.column, s.derivation.values[:])
 }
 
-// derive returns the block from which some rows are computed.
+// derive returns the block from which the pending rows are computed.
 func (s *subjectBlock) derive(pending expr.Bits, live, sparse bool) *subjectBlock {
 	w := s.derivation
 	b := &w.block
-	if !w.begun || b.Members != pending { // otherwise the reports that it has found are still of use
+	// If the block already has these members, keep it, so that it reuses the reports that it has
+	// found.
+	if !w.begun || b.Members != pending {
 		b.begin(s.universe, s.Chunk, s.List)
 		b.deriving = true
 		b.Members = pending
@@ -182,20 +199,26 @@ func (s *subjectBlock) derive(pending expr.Bits, live, sparse bool) *subjectBloc
 	return b
 }
 
-// recall looks up some rows of a column in the time index, and reports whether that caches it.
-func (s *subjectBlock) recall(d *pit.Table, id derivedID, inputs *expr.Inputs, rows expr.Bits, dst []float64) bool {
+// recall looks up rows of a function's results in the time index, and reports whether the index
+// caches that function.
+func (s *subjectBlock) recall(table *pit.Table, id derivedID, inputs *expr.Inputs, rows expr.Bits, dst []float64) bool {
 	call := &s.derivation.recall
 	lookup := &s.universe.derived
-	if s.Chunk < 0 || inputs == nil || !pit.PerReport(inputs) || !d.Covered() {
+	if s.Chunk < 0 || inputs == nil || !pit.PerReport(inputs) || !table.Covered() {
 		return false
 	}
-	lookup.inputs = appendTypes(lookup.inputs[:0], d)
-	f := timeindex.Function{ID: id.id, Column: id.column, Types: unsafe.String(unsafe.SliceData(lookup.inputs), len(lookup.inputs)),
-		Admit: lookup.admission.admitsResults(id)}
+	lookup.inputs = appendTypes(lookup.inputs[:0], table)
+	f := timeindex.Function{
+		ID:     id.id,
+		Column: id.column,
+		Types:  unsafe.String(unsafe.SliceData(lookup.inputs), len(lookup.inputs)),
+		Admit:  lookup.admission.admitsResults(id),
+	}
 	return s.Recall(call, f, inputs, rows, dst)
 }
 
-// deriveUnrecalled is the end of derived for a column that recall has found.
+// deriveUnrecalled returns the results of lookupDerived after recall has succeeded: the values if
+// the time index had all rows, or else a block of the remaining rows.
 func (s *subjectBlock) deriveUnrecalled() ([]float64, *subjectBlock) {
 	switch pending := s.derivation.recall.Pending; {
 	case pending == expr.Bits{}:
@@ -229,24 +252,27 @@ func (s *subjectBlock) gather(c *derivedUse, dst []float64) (pending expr.Bits) 
 
 // Derived implements expr.DerivedSource.
 func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([]float64, *expr.Block) {
-	d := s.universe.reader.Table(inputs.Tables[0])
-	if s.Chunk >= 0 && d.Slot != s.universe.reader.Own && s.hasFarFewerThan(d) {
+	table := s.universe.reader.Table(inputs.Tables[0])
+	if s.Chunk >= 0 && table.Slot != s.universe.reader.Own && s.hasFarFewerThan(table) {
 		return nil, nil
 	}
-	values, from := s.lookupDerived(d, derivedID{id: id}, inputs, dst)
+	values, from := s.lookupDerived(table, derivedID{id: id}, inputs, dst)
 	if from == nil {
 		return values, nil
 	}
 	s.derivation.exprBlock = from.exprBlock()
-	s.derivation.exprBlock.Ticking = from.live && d.Base.Ticking() && allReportLastDay(s.universe.Root, d.Base, inputs.Subjects)
+	s.derivation.exprBlock.Ticking = from.live && table.Base.Ticking() &&
+		allReportLastDay(s.universe.Root, table.Base, inputs.Subjects)
 	if call := &s.derivation.recall; call.Active() && call.Uncacheable == (expr.Bits{}) {
-		s.derivation.exprBlock.Sweep = nil // the time index keeps the values for the following dates
+		// The time index keeps the values for the following dates, so a sweep would be wasted.
+		s.derivation.exprBlock.Sweep = nil
 	}
 	return nil, &s.derivation.exprBlock
 }
 
-// hasFarFewerThan reports whether the query's table has far fewer subjects in the chunk than
-// another one. A column of that one would cost more than the estimate, which counts the first.
+// hasFarFewerThan reports whether, in the block's chunk, the query's table has far fewer subjects
+// than another table. Filling a column of the other table would then exceed the estimated cost,
+// which counts only the query's table.
 func (s *subjectBlock) hasFarFewerThan(other *pit.Table) bool {
 	const farFewer = 16
 	own := s.universe.Root.Table(s.universe.reader.Own).Chunk(s.Chunk)
@@ -254,35 +280,37 @@ func (s *subjectBlock) hasFarFewerThan(other *pit.Table) bool {
 	return theirs != nil && (own == nil || countBits(reportedRows(own))*farFewer < countBits(reportedRows(theirs)))
 }
 
-// StoreDerived takes the values of the block that derived returned last, and returns the column.
+// StoreDerived stores the values computed for the block that lookupDerived returned last, and
+// returns the whole column.
 func (s *subjectBlock) StoreDerived(values []float64) []float64 {
-	w := s.derivation
+	work := s.derivation
 	if s.universe.reader.Failure() != nil {
-		return values // the query fails, whatever they are
-	}
-	if w.recall.Active() {
-		values = w.recall.Store(values)
-	}
-	if w.column == nil {
+		// The query has failed, so its values must not be cached.
 		return values
 	}
-	w.column.mu.Lock()
-	defer w.column.mu.Unlock()
-	if s.Chunk >= 0 {
-		w.views[0].complete(values)
-		return w.dst
+	if work.recall.Active() {
+		values = work.recall.Store(values)
 	}
-	views := w.views
+	if work.column == nil {
+		return values
+	}
+	work.column.mu.Lock()
+	defer work.column.mu.Unlock()
+	if s.Chunk >= 0 {
+		work.views[0].complete(values)
+		return work.dst
+	}
+	views := work.views
 	for i, n := range s.List {
-		if w.block.Members.Has(i) {
+		if work.block.Members.Has(i) {
 			views[0].set(n&model.ChunkMask, values[i])
-			w.dst[i], views = values[i], views[1:]
+			work.dst[i], views = values[i], views[1:]
 		}
 	}
-	return w.dst
+	return work.dst
 }
 
-// end lets go of what the last screen has computed from. d may be nil.
+// end drops the references to the data of the last query. d may be nil.
 func (d *derivation) end() {
 	if d != nil {
 		d.block.end()

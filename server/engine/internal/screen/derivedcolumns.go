@@ -14,20 +14,24 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// derivedColumn caches a value for each subject of a table: a formula, a function over time, the
-// value that counted at a date, or a group. It consists of views of 256 subjects, which are filled
-// as queries need them (derivation.go). Writes do not touch it: each view records the state of the
-// inputs from which it was computed.
+// derivedColumn caches one value for each subject of a table: a formula, a function over time, the
+// value that was current at a date, or a group. It consists of one view for each chunk, and queries
+// fill the views as they need them (derivation.go). Writes do not touch the column, because each
+// view records the state of the inputs from which it was computed.
 type derivedColumn struct {
-	mu     sync.Mutex                   // for filling views
-	views  []atomic.Pointer[columnView] // by chunk; see derivedUse.slots
-	groups *groupNumbers                // of a column of groups
+	// mu serializes the queries that store rows in the views.
+	mu sync.Mutex
+	// views is indexed by chunk; see derivedUse.slots.
+	views []atomic.Pointer[columnView]
+	// groups is set only for a column of group numbers.
+	groups *groupNumbers
 	key    derivedKey
-	used   atomic.Uint64 // It is derivedColumns.added when a query last found the column.
+	// used is the value of derivedColumns.added when a query last found the column.
+	used atomic.Uint64
 }
 
-// prefetch brings the first cache line of all views into the processor's cache at once. A screen
-// would wait for them one after the other: 7 % of a profile of back-tests, and 3.5 % here.
+// prefetch loads the first cache line of all views in one loop, so that the CPU overlaps the cache
+// misses. A screen would otherwise wait for one miss in each block.
 func (d *derivedColumn) prefetch() {
 	seen := uint64(0)
 	for i := range d.views {
@@ -38,54 +42,71 @@ func (d *derivedColumn) prefetch() {
 	runtime.KeepAlive(seen)
 }
 
-// derivedKey says what a derived column is computed from. What it does not name may change without
-// changing the column, but for reports and attributes, whose changes the views note.
+// derivedKey identifies a derived column by everything that it is computed from, except reports and
+// attributes. The views track the changes of those.
 type derivedKey struct {
-	epoch     uint64
-	slot      int    // of the table; or groupSlot, or textSlot
-	catalog   uint64 // its version
-	yearEnds  uint64 // root.yearEnds
-	from, to  int64  // the report dates that count
-	hasKnown  bool
-	known     int64
-	shared    string // see resolveInputs
-	manyDates bool   // see schedule.manyDates
+	epoch uint64
+	// slot is the slot of the column's table, or groupSlot, or textSlot.
+	slot int
+	// catalog is the version of the catalog.
+	catalog uint64
+	// yearEnds is model.Root.YearEndVersion.
+	yearEnds uint64
+	// from and to are the limits of the visible report dates.
+	from, to int64
+	hasKnown bool
+	known    int64
+	// shared encodes the inputs that all subjects share; see resolveInputs.
+	shared string
+	// manyDates separates values that sliding may have rounded differently; see
+	// sweepSchedule.manyDates.
+	manyDates bool
 	derivedID
 }
 
-// The slots of columns that depend only on the attributes of subjects.
+// groupSlot and textSlot are the pseudo-slots of columns that depend only on the attributes of
+// subjects.
 const groupSlot, textSlot = -1, -2
 
-// derivedID says which derived column of a table it is.
+// derivedID distinguishes the derived columns of one table.
 type derivedID struct {
-	id     string // of an expression (expr.DerivedSource), or the kind of the tags that are groups
-	column int    // of the table; below zero an attribute (attributeColumn)
+	// id identifies an expression (see expr.DerivedSource), or a kind of tag. It is empty for a
+	// stored column.
+	id string
+	// column is a column of the table. A negative number is an attribute; see attributeColumn.
+	column int
 }
 
-// attributeColumn stands for an attribute in a derivedID.
+// attributeColumn returns the negative column number that represents an attribute in a derivedID.
 func attributeColumn(a expr.Attribute) int { return -1 - int(a) }
 
-// derivedColumns has the derived columns of a columnCache. The least recently used ones make room.
-// Finding a column takes no lock, and changes hold the mutex of the cache.
+// derivedColumns is the directory of the derived columns in a columnCache. The least recently used
+// columns are evicted first. Finding a column takes no lock, and changes hold the mutex of the
+// cache.
 type derivedColumns struct {
-	byKey sync.Map      // It maps a derivedKey to its *derivedColumn.
-	added atomic.Uint64 // It counts the columns that were ever added, and is the clock of their uses.
-	size  int           // pointers to views, with what a column takes besides them
+	// byKey maps a derivedKey to its *derivedColumn.
+	byKey sync.Map
+	// added counts the columns that were ever added. It serves as the clock for derivedColumn.used.
+	added atomic.Uint64
+	// size is the memory of all columns without their views, in pointers.
+	size int
 }
 
-// find returns a column and notes its use, or returns nil.
+// find returns the column of a key and records its use. It returns nil if there is no such column.
 func (d *derivedColumns) find(key *derivedKey) *derivedColumn {
 	found, _ := d.byKey.Load(*key)
 	column, ok := found.(*derivedColumn)
-	if now := d.added.Load(); ok && column.used.Load() != now { // Mostly other processors need not see a write.
+	// Write only if the clock has advanced, since other CPUs share this cache line.
+	if now := d.added.Load(); ok && column.used.Load() != now {
 		column.used.Store(now)
 	}
 	return column
 }
 
-// byLastUse returns all columns, the least recently used one first.
+// byLastUse returns all columns, starting with the least recently used.
 func (d *derivedColumns) byLastUse() (columns []*derivedColumn) {
-	used := map[*derivedColumn]uint64{} // Queries change the originals during the sort.
+	// Sort by a snapshot of the times of use, because queries change them during the sort.
+	used := map[*derivedColumn]uint64{}
 	for _, found := range d.byKey.Range {
 		column := found.(*derivedColumn)
 		columns = append(columns, column)
@@ -96,15 +117,16 @@ func (d *derivedColumns) byLastUse() (columns []*derivedColumn) {
 }
 
 const (
-	// derivedFixed is what a derived column takes without its views, in pointers.
+	// derivedFixed is the size of a derived column without its slice of views, in pointers.
 	derivedFixed = 64
-	// pointersPerView bounds derivedColumns.size: so many for each view that there may be, an
-	// eighth of the view's size.
+	// pointersPerView limits derivedColumns.size to this many pointers for each view that fits into
+	// the cache. That is an eighth of the size of a view.
 	pointersPerView = 32
 )
 
-// derivedColumn returns a derived column for so many chunks, or nil where there is no room for
-// views. If there is none it returns a new one, or nil without create.
+// derivedColumn returns the column of a key, with slots for at least the given number of chunks. If
+// there is no such column, it creates the column if create is set, and otherwise returns nil. It
+// always returns nil if the cache is disabled.
 func (c *columnCache) derivedColumn(key *derivedKey, chunks int, create bool) *derivedColumn {
 	if c.limit == 0 {
 		return nil
@@ -137,8 +159,8 @@ func (c *columnCache) derivedColumn(key *derivedKey, chunks int, create bool) *d
 	return d
 }
 
-// makeRoom evicts columns if one of a size does not fit. It then frees an eighth of the limit more,
-// so that the columns are rarely sorted. The caller holds mu.
+// makeRoom evicts columns if a new column of the given size, in pointers, does not fit. It frees an
+// extra eighth of the limit, so that the columns rarely have to be sorted. The caller holds mu.
 func (c *columnCache) makeRoom(size int) {
 	limit := c.limit * pointersPerView
 	if c.derived.size+size <= limit {
@@ -152,7 +174,7 @@ func (c *columnCache) makeRoom(size int) {
 	}
 }
 
-// forget drops a column.
+// forget drops the column of a key, if it exists.
 func (c *columnCache) forget(key *derivedKey) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -161,8 +183,9 @@ func (c *columnCache) forget(key *derivedKey) {
 	}
 }
 
-// drop forgets a column with its views: nobody finds them any more, and each would keep the list of
-// all views of the column alive, which is longer than a view where there are many subjects.
+// drop removes a column and its views. The views must go too: no query can find them any more, and
+// each would keep the column's whole slice of views alive. With many subjects, that slice is larger
+// than a view. The caller holds mu.
 func (c *columnCache) drop(d *derivedColumn) {
 	c.derived.byKey.Delete(d.key)
 	c.derived.size -= derivedFixed + len(d.views)
@@ -174,25 +197,27 @@ func (c *columnCache) drop(d *derivedColumn) {
 	}
 }
 
-// usesDateCache reports whether the values of a table that counted at a date are read from derived
-// columns. Each takes 8 bytes a subject. An as-of view, which has all columns of the table, takes 8
-// MB for 5,000 subjects and 200 indicators, and a back-test has a hundred dates.
-func (s *subjectBlock) usesDateCache(d *pit.Table) bool {
-	return d.Shown == nil && s.Chunk >= 0 && !s.deriving && s.universe.dates.caches()
+// usesDateCache reports whether the block reads a table's values at a past date from derived
+// columns. A derived column takes only 8 bytes for each subject. The alternative, an as-of view,
+// has all columns of the table: it takes 8 MB for 5,000 subjects and 200 indicators, and a backtest
+// would need one for each date.
+func (s *subjectBlock) usesDateCache(table *pit.Table) bool {
+	return table.Shown == nil && s.Chunk >= 0 && !s.deriving && s.universe.dates.caches()
 }
 
-// cachedAt returns a column of the reports that counted at a date, or nil as derived does.
-func (s *subjectBlock) cachedAt(d *pit.Table, column int, dst []float64) []float64 {
-	values, from := s.lookupDerived(d, derivedID{column: column}, nil, dst)
+// cachedAt returns a stored column of the reports that are current at the query's date, through a
+// derived column. It returns nil if lookupDerived returns neither values nor a block.
+func (s *subjectBlock) cachedAt(table *pit.Table, column int, dst []float64) []float64 {
+	values, from := s.lookupDerived(table, derivedID{column: column}, nil, dst)
 	if from != nil {
-		values = s.StoreDerived(from.Numbers(expr.Place{Table: d.Slot}, column, s.derivation.values[:s.Len]))
+		values = s.StoreDerived(from.Numbers(expr.Place{Table: table.Slot}, column, s.derivation.values[:s.Len]))
 	}
 	return values
 }
 
-// dropOld returns a column of the current reports without the values that are too old. nil stands
-// for missing ones.
-func (s *subjectBlock) dropOld(d *pit.Table, values []float64, within expr.Span, dst []float64) []float64 {
+// dropOld returns a column of the current reports in which the values older than within are
+// missing. If values is nil, all values are missing.
+func (s *subjectBlock) dropOld(table *pit.Table, values []float64, within expr.Span, dst []float64) []float64 {
 	if values == nil {
 		return pit.AllMissing(dst)
 	}
@@ -201,7 +226,7 @@ func (s *subjectBlock) dropOld(d *pit.Table, values []float64, within expr.Span,
 	}
 	copy(dst, values)
 	first := float64(within.Start(s.universe.reader.Day))
-	for i, day := range s.headsOf(d, expr.ReportDate, s.days()) {
+	for i, day := range s.headsOf(table, expr.ReportDate, s.days()) {
 		if !(day >= first) {
 			dst[i] = protocol.Missing
 		}
@@ -209,17 +234,18 @@ func (s *subjectBlock) dropOld(d *pit.Table, values []float64, within expr.Span,
 	return dst
 }
 
-// headsAt returns what the reports that counted at a date say of themselves, as pit.Block.Heads has
-// it; nil = there are none.
-func (s *subjectBlock) headsAt(d *pit.Table, a expr.Attribute) []float64 {
-	values, from := s.lookupDerived(d, derivedID{column: attributeColumn(a)}, nil, nil)
+// headsAt returns an attribute of the reports that are current at the query's date, such as their
+// report date. It caches the result of pit.Block.Heads in a derived column, and returns nil if the
+// chunk has no reports.
+func (s *subjectBlock) headsAt(table *pit.Table, a expr.Attribute) []float64 {
+	values, from := s.lookupDerived(table, derivedID{column: attributeColumn(a)}, nil, nil)
 	if from == nil {
 		return values
 	}
-	return s.StoreDerived(from.headsOf(d, a, s.derivation.values[:]))
+	return s.StoreDerived(from.headsOf(table, a, s.derivation.values[:]))
 }
 
-// keepOnlyRows makes the values of a chunk missing, except those of some rows.
+// keepOnlyRows sets the values of a chunk to missing, except in the given rows. It returns dst.
 func keepOnlyRows(rows *expr.Bits, dst []float64) []float64 {
 	for word, kept := range rows {
 		for left := ^kept; left != 0; left &= left - 1 {
@@ -232,12 +258,12 @@ func keepOnlyRows(rows *expr.Bits, dst []float64) []float64 {
 // storeAll caches the values of all blocks of a column for one universeVersion.
 func (c *columnCache) storeAll(d *derivedColumn, version uint64, values []float64) {
 	for block := range len(values) / expr.BlockSize {
-		at := &d.views[block]
-		before := at.Load()
+		slot := &d.views[block]
+		before := slot.Load()
 		if before != nil && before.version > version {
 			continue
 		}
-		v := &columnView{slot: at, version: version}
+		v := &columnView{slot: slot, version: version}
 		copy(v.values[:], values[block*expr.BlockSize:])
 		c.publish(v, before)
 	}

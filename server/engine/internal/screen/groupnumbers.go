@@ -10,16 +10,18 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// groupNumbers numbers the groups by a key, from 0 in the order in which screens met them. It is
-// cached with the derived column that has the group of each subject.
+// groupNumbers assigns numbers to the groups of one expr.GroupKey, from 0 in the order in which
+// screens meet the groups. It is cached with the derived column that holds each subject's group
+// number.
 type groupNumbers struct {
 	mu      sync.Mutex
 	numbers map[string]int32
-	names   []string // by number
+	// names is indexed by group number.
+	names []string
 }
 
-// number returns the number of a group; negative = it has no name, and so there is none. The caller
-// holds mu.
+// number returns the number of a group, and assigns a new number if the name is new. It returns -1
+// for an empty name, which means no group. The caller holds mu.
 func (g *groupNumbers) number(name string) int32 {
 	if name == "" {
 		return -1
@@ -41,25 +43,26 @@ func (g *groupNumbers) name(number int32) string {
 	return g.names[number]
 }
 
-// spareGroups is how many numbers of groups may be out of use besides one for each subject.
+// spareGroups is how many group numbers may be unused, in addition to one for each subject.
 const spareGroups = 1024
 
-// full reports whether so many numbers are out of use that new ones are given.
+// full reports whether so many numbers are unused that the groups should be numbered afresh.
 func (g *groupNumbers) full(subjects int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return len(g.names) > 2*subjects+spareGroups
 }
 
-// universeGroups is the groups of a universe by a key.
+// universeGroups is the numbering of groups that one query uses for one key.
 type universeGroups struct {
 	key expr.GroupKey
 	*groupNumbers
-	column *derivedColumn // nil = it is not cached
+	// column holds each subject's group number. It is nil if the numbers are not cached.
+	column *derivedColumn
 }
 
-// groupLookup has the groups by each key that a query uses, so that their numbers stay the same
-// until it ends.
+// groupLookup holds the numbering for each group key that a query uses, so that the numbers stay
+// the same until the query ends.
 type groupLookup struct {
 	cache  *columnCache
 	reader *pit.Reader
@@ -71,7 +74,7 @@ func (gl *groupLookup) end() {
 	gl.used = gl.used[:0]
 }
 
-// byKey returns the groups by a key.
+// byKey returns the query's numbering for a group key. It uses the cached numbering if possible.
 func (gl *groupLookup) byKey(key expr.GroupKey) *universeGroups {
 	for i := range gl.used {
 		if gl.used[i].key == key {
@@ -79,7 +82,11 @@ func (gl *groupLookup) byKey(key expr.GroupKey) *universeGroups {
 		}
 	}
 	g := universeGroups{key: key}
-	id := derivedKey{epoch: gl.reader.Root.Epoch(), slot: groupSlot, derivedID: derivedID{id: key.Kind, column: attributeColumn(key.By)}}
+	id := derivedKey{
+		epoch:     gl.reader.Root.Epoch(),
+		slot:      groupSlot,
+		derivedID: derivedID{id: key.Kind, column: attributeColumn(key.By)},
+	}
 	g.column = gl.cache.groupColumn(&id, gl.reader.Root)
 	if g.column != nil {
 		g.groupNumbers = g.column.groups
@@ -90,7 +97,8 @@ func (gl *groupLookup) byKey(key expr.GroupKey) *universeGroups {
 	return &gl.used[len(gl.used)-1]
 }
 
-// groupColumn returns the derived column of groups, or nil where there is no room for views.
+// groupColumn returns the derived column of group numbers for a key, or nil if the cache is
+// disabled. It replaces a column whose numbering is full.
 func (c *columnCache) groupColumn(key *derivedKey, rt *model.Root) *derivedColumn {
 	column := c.derivedColumn(key, rt.ChunkCount(), true)
 	if column == nil || !column.groups.full(int(rt.SubjectLimit())) {
@@ -102,8 +110,9 @@ func (c *columnCache) groupColumn(key *derivedKey, rt *model.Root) *derivedColum
 
 func newGroupNumbers() *groupNumbers { return &groupNumbers{numbers: map[string]int32{}} }
 
-// groupName returns the group of a subject, "" = none. Of several tags of the kind it is the first
-// byte by byte, which is how they are stored.
+// groupName returns the name of a subject's group, or "" if the subject has none. If the subject
+// has several tags of the key's kind, the first tag in byte order counts; tags are stored in that
+// order.
 func groupName(key *expr.GroupKey, s *protocol.Subject) string {
 	switch key.By {
 	case expr.Category:
@@ -129,8 +138,10 @@ func (s *subjectBlock) Groups(key expr.GroupKey, dst []int32) []int32 {
 		return dst
 	}
 	g := s.universe.groups.byKey(key)
-	// The cached groups are those of today.
-	if r := &s.universe.reader; s.Chunk >= 0 && g.column != nil && (!r.PastAttributes() || !r.Root.HasTimelines(s.Chunk)) {
+	// The cached groups reflect today's attributes, so they are not used if the chunk may have had
+	// other attributes on the query's day.
+	r := &s.universe.reader
+	if s.Chunk >= 0 && g.column != nil && (!r.PastAttributes() || !r.Root.HasTimelines(s.Chunk)) {
 		for i, n := range s.groupsOfChunk(g)[:len(dst)] {
 			dst[i] = int32(n)
 		}
@@ -147,25 +158,25 @@ func (s *subjectBlock) Groups(key expr.GroupKey, dst []int32) []int32 {
 	return dst
 }
 
-// groupsOfChunk returns the numbers of the groups of a chunk's subjects. Each write of attributes
-// that changes a subject of the chunk makes them anew.
+// groupsOfChunk returns the group number of each subject of the block's chunk. It recomputes the
+// numbers after each write that changes attributes in the chunk.
 func (s *subjectBlock) groupsOfChunk(g *universeGroups) []float64 {
 	at := &g.column.views[s.Chunk]
-	edit := s.universe.Root.AttributeVersion(s.Chunk)
+	version := s.universe.Root.AttributeVersion(s.Chunk)
 	before := at.Load()
-	if before != nil && before.version == edit {
+	if before != nil && before.version == version {
 		return before.use()
 	}
-	v := &columnView{slot: at, version: edit}
+	v := &columnView{slot: at, version: version}
 	g.mu.Lock()
 	for i := range v.values {
 		v.values[i] = -1
-		if of := s.universe.Root.LookupSubject(uint32(s.Chunk<<model.ChunkBits | i)); of != nil {
-			v.values[i] = float64(g.number(groupName(&g.key, of)))
+		if subject := s.universe.Root.LookupSubject(uint32(s.Chunk<<model.ChunkBits | i)); subject != nil {
+			v.values[i] = float64(g.number(groupName(&g.key, subject)))
 		}
 	}
 	g.mu.Unlock()
-	if before == nil || before.version < edit {
+	if before == nil || before.version < version {
 		s.universe.service.columns.publish(v, before)
 	}
 	return v.use()

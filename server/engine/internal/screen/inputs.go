@@ -13,25 +13,31 @@ import (
 )
 
 // A derived column belongs to the first table that it reads. Its other inputs are tracked in two
-// ways. Those that all subjects share are part of its key: the reports that the query selects in
-// each table, the versions of other subjects, the ends of tables, and the day. A subject's own
-// series in other tables are tracked by version, like that in the first table, so that a write
-// recomputes only that subject.
+// ways.
+//
+// Inputs that all subjects share are part of the column's key. These are the reports that the query
+// selects in each table, the versions of other subjects, the last days of tables, and the query's
+// day.
+//
+// A subject's own series are tracked by version, in the first table and in all others, so that a
+// write makes only that subject's value pending.
 
 // inputTable is a table that a derived column reads.
 type inputTable struct {
 	*model.Table
-	newest bool // ticks change the column; otherwise only the history version counts
+	// newest is set if the column reads the newest report, so that ticks change it. Otherwise only
+	// the history version counts.
+	newest bool
 }
 
-// resolveInputs sets the tables of a derived column and whether it is live. It returns the text of
-// its shared inputs, which is valid until the next call.
-func (cl *columnLookup) resolveInputs(c *derivedUse, d *pit.Table, in *expr.Inputs) (shared string) {
-	text := appendTypes(cl.inputs[:0], d)
+// resolveInputs sets c.tables, c.subjects and c.live. It returns the encoding of the inputs that
+// all subjects share, which is valid until the next call.
+func (cl *columnLookup) resolveInputs(c *derivedUse, table *pit.Table, in *expr.Inputs) (shared string) {
+	text := appendTypes(cl.inputs[:0], table)
 	first := len(cl.inputTables)
 	c.live = in != nil
 	if in == nil {
-		cl.inputTables = append(cl.inputTables, inputTable{d.Base, true})
+		cl.inputTables = append(cl.inputTables, inputTable{table.Base, true})
 	} else {
 		var few [8]int
 		slots, adjusted := cl.appendTables(few[:0], in)
@@ -46,7 +52,8 @@ func (cl *columnLookup) resolveInputs(c *derivedUse, d *pit.Table, in *expr.Inpu
 				text = cl.appendSubject(text, t, key, in.Summary && i == 0)
 			}
 		}
-		if len(in.Keys) > 0 && c.live { // keys imply Formula, which is cached only if live
+		// Computed keys imply in.Formula, and a formula is cached only if it is live.
+		if len(in.Keys) > 0 && c.live {
 			text, c.live = appendKeyed(text, cl.reader.Root, in.Keys, slots)
 		}
 		for _, slot := range in.Ends {
@@ -56,7 +63,9 @@ func (cl *columnLookup) resolveInputs(c *derivedUse, d *pit.Table, in *expr.Inpu
 			c.subjects = cl.reader.Root
 			c.live = c.live && !cl.reader.PastAttributes()
 		}
-		if in.Dated || adjusted { // splits apply up to the day of the query
+		// The value depends on the query's day, either directly or because splits apply up to that
+		// day.
+		if in.Dated || adjusted {
 			text = appendShares(binary.AppendVarint(text, cl.reader.Day), cl.reader.Shares)
 		}
 	}
@@ -65,8 +74,9 @@ func (cl *columnLookup) resolveInputs(c *derivedUse, d *pit.Table, in *expr.Inpu
 	return unsafe.String(unsafe.SliceData(text), len(text))
 }
 
-// appendSubject appends the version of another subject in a table. That of a formula need not
-// exist. Its ticks do not count for a summary.
+// appendSubject appends the version of another subject's series in a table. The subject need not
+// exist if a formula names it. If summary is set, the column summarizes only the history, so the
+// subject's ticks do not count.
 func (cl *columnLookup) appendSubject(text []byte, t *pit.Table, key string, summary bool) []byte {
 	number, exists := cl.reader.Root.Find(key)
 	if !exists {
@@ -79,8 +89,8 @@ func (cl *columnLookup) appendSubject(text []byte, t *pit.Table, key string, sum
 	return binary.AppendUvarint(binary.AppendUvarint(text, uint64(number)+1), version)
 }
 
-// allReportLastDay reports whether some subjects all have a report of a table's last day on this
-// node. A series of another shard never has, and it lacks a history version.
+// allReportLastDay reports whether each subject in keys has a report on a table's last day, on this
+// node. That is never true of a series from another shard, which has no history version.
 func allReportLastDay(rt *model.Root, t *model.Table, keys []string) bool {
 	return !slices.ContainsFunc(keys, func(key string) bool {
 		number, exists := rt.Find(key)
@@ -92,7 +102,8 @@ func allReportLastDay(rt *model.Root, t *model.Table, keys []string) bool {
 	})
 }
 
-// seriesVersion identifies the series of a subject, which may be borrowed from another shard.
+// seriesVersion returns a number that changes whenever a subject's series changes. For a series
+// that is borrowed from another shard, it returns the checksum.
 func seriesVersion(rt *model.Root, slot int, number uint32) uint64 {
 	if b := rt.Borrowed(slot, number); b != nil {
 		return b.Sum
@@ -100,8 +111,8 @@ func seriesVersion(rt *model.Root, slot int, number uint32) uint64 {
 	return rt.Table(slot).Summary(number).Version
 }
 
-// appendTables appends the tables that a derived column reads, and those of the split ratios that
-// apply to its values. It reports whether any do.
+// appendTables appends the slots of the tables that a derived column reads, including the tables of
+// the split ratios that adjust its inputs. It also reports whether any input is adjusted.
 func (cl *columnLookup) appendTables(slots []int, in *expr.Inputs) (_ []int, adjusted bool) {
 	slots = append(slots, in.Tables...)
 	for _, c := range in.Columns {
@@ -114,27 +125,33 @@ func (cl *columnLookup) appendTables(slots []int, in *expr.Inputs) (_ []int, adj
 	return slots, adjusted
 }
 
-// appendSelection appends which reports of a table the query sees.
-func appendSelection(text []byte, d *pit.Table) []byte {
-	for _, n := range [...]int64{int64(d.Slot), d.From, d.To, boolToInt(d.Filter.HasKnown), d.Filter.Known, int64(len(d.Filter.Types))} {
+// appendSelection appends an encoding of which reports of a table the query sees.
+func appendSelection(text []byte, table *pit.Table) []byte {
+	fields := [...]int64{
+		int64(table.Slot), table.From, table.To,
+		boolToInt(table.Filter.HasKnown), table.Filter.Known, int64(len(table.Filter.Types)),
+	}
+	for _, n := range fields {
 		text = binary.AppendVarint(text, n)
 	}
-	return appendTypes(text, d)
+	return appendTypes(text, table)
 }
 
-// appendTypes appends the report types that the query selects in a table; nothing for all.
-func appendTypes(text []byte, d *pit.Table) []byte {
-	if d.Filter.Types == nil && !d.Filter.NoTypes {
+// appendTypes appends the report types that the query selects in a table. It appends nothing if the
+// query selects all types.
+func appendTypes(text []byte, table *pit.Table) []byte {
+	if table.Filter.Types == nil && !table.Filter.NoTypes {
 		return text
 	}
-	text = binary.AppendVarint(append(text, byte(boolToInt(d.Filter.Ranked))), int64(len(d.Filter.Types)))
-	for _, typ := range d.Filter.Types {
+	text = binary.AppendVarint(append(text, byte(boolToInt(table.Filter.Ranked))), int64(len(table.Filter.Types)))
+	for _, typ := range table.Filter.Types {
 		text = binary.AppendUvarint(text, uint64(typ))
 	}
 	return text
 }
 
-// appendShares appends the shares of an adjusted history; nothing for other queries.
+// appendShares appends the share basis of a split-adjusted history. It appends nothing for other
+// queries.
 func appendShares(text []byte, shares model.ShareBasis) []byte {
 	if !shares.Given {
 		return text
@@ -151,15 +168,18 @@ func boolToInt(b bool) int64 {
 
 // inputState identifies the series from which a chunk of a derived column is computed.
 type inputState struct {
-	version uint64 // of the last change in any table
-	// present is a hash of which subjects have a series in the other tables. A deleted series
-	// leaves no version behind. It includes the version of the attributes, if they are read.
+	// version is the index of the last change in any input table.
+	version uint64
+	// present is a hash of which subjects have a series in the other tables. It is needed because a
+	// deleted series leaves no version behind. It includes the version of the attributes, if the
+	// column reads them.
 	present uint64
 }
 
 var presenceSeed = maphash.MakeSeed()
 
-// version returns the index of the last change of a chunk that counts; 0 if there is no chunk.
+// version returns the index of the last change to a chunk that affects the column, or 0 if the
+// table has no such chunk.
 func (i inputTable) version(chunk int) uint64 {
 	switch c := i.Chunk(chunk); {
 	case c == nil:
@@ -171,7 +191,7 @@ func (i inputTable) version(chunk int) uint64 {
 	}
 }
 
-// state returns the state of a chunk.
+// state returns the current state of the column's inputs in a chunk.
 func (d *derivedUse) state(chunk int) inputState {
 	s := inputState{version: d.tables[0].version(chunk)}
 	if d.subjects != nil {
@@ -191,7 +211,8 @@ func (d *derivedUse) state(chunk int) inputState {
 	return s
 }
 
-// addChanged adds the rows of a chunk with an input that has changed since a version.
+// addChanged returns rows together with the rows of a chunk whose inputs have changed since a
+// version.
 func (d *derivedUse) addChanged(rows expr.Bits, chunk int, since uint64) expr.Bits {
 	for _, t := range d.tables {
 		if t.version(chunk) > since {

@@ -7,26 +7,33 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// subjectBlock is one block of a universe. It implements expr.Source: it takes each column from a
-// cache or from the sweep if it can, and otherwise has the pit.Block read the reports.
+// subjectBlock is one block of a universe: either a chunk, or a list of up to 256 subjects. It
+// implements expr.Source. It takes each column from a cache or from the sweep if possible, and
+// otherwise lets the pit.Block read the reports.
 type subjectBlock struct {
 	pit.Block
 	universe *universe
-	first    int  // the place of its first subject among all members
-	deriving bool // a derived column is computed from the block
-	live     bool // that column is live; see derivedUse
+	// first is the index of a list block's first subject among all members.
+	first int
+	// deriving is set if the block is used to compute a derived column.
+	deriving bool
+	// live is set if that derived column is live; see derivedUse.
+	live bool
 
-	derivation *derivation // nil until the block reads a derived column
-	dates      []float64   // see days
+	// derivation is nil until the block reads a derived column.
+	derivation *derivation
+	// dates is the buffer that days returns.
+	dates []float64
 }
 
-// days returns memory for the report dates of the block.
+// days returns a scratch buffer for the report days of the block.
 func (s *subjectBlock) days() []float64 {
 	s.dates = buffers.Sized(s.dates, s.Len)
 	return s.dates
 }
 
-// begin makes s a block of a universe: of a chunk, or of some subjects where chunk is -1.
+// begin points the block at a chunk of a universe. If chunk is -1, the block is the list of
+// subjects in numbers.
 func (s *subjectBlock) begin(u *universe, chunk int, numbers []uint32) {
 	s.universe = u
 	s.Begin(&u.reader, chunk, numbers)
@@ -40,19 +47,19 @@ func (s *subjectBlock) end() {
 	s.derivation.end()
 }
 
-// readsDirectly reports whether the block reads a table without the cache by date and without the
-// sweep.
-func (s *subjectBlock) readsDirectly(d *pit.Table) bool {
-	if s.Chunk < 0 || !s.universe.derived.admission.bypassesCache(d) {
+// readsDirectly reports whether the block reads a table without the column cache and without the
+// sweep; see admissionPolicy.bypassesCache. For a daily table, it charges the budget for the read.
+func (s *subjectBlock) readsDirectly(table *pit.Table) bool {
+	if s.Chunk < 0 || !s.universe.derived.admission.bypassesCache(table) {
 		return false
 	}
-	if d.Rules().Daily {
+	if table.Rules().Daily {
 		return s.universe.budget.Spend(countBits(&s.Members))
 	}
-	return s.Indexed(d.Slot)
+	return s.Indexed(table.Slot)
 }
 
-// dropUnreported takes subjects out of members that have no report which counts.
+// dropUnreported removes the members that have no visible report in the query's table.
 func (s *subjectBlock) dropUnreported() {
 	own := s.universe.reader.OwnTable()
 	if s.readsDirectly(own) {
@@ -77,7 +84,8 @@ func (s *subjectBlock) dropUnreported() {
 	s.KeepReported(own.Slot)
 }
 
-// keepListed keeps the members of a chunk that have a report in a table. It leaves a list as it is.
+// keepListed removes the members of a chunk that have no report in a table. It leaves a list block
+// unchanged.
 func (s *subjectBlock) keepListed(t *model.Table) {
 	if s.Chunk < 0 {
 		return
@@ -89,7 +97,8 @@ func (s *subjectBlock) keepListed(t *model.Table) {
 	}
 }
 
-// Numbers implements expr.Source, as what follows does.
+// Numbers implements expr.Source. It returns a column from the cheapest source that applies: the
+// time index, the sweep, a derived column, a view of the chunk, or the series.
 func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float64 {
 	if at.Formula {
 		return s.formulaNumbers(at.Table, column, dst)
@@ -97,19 +106,19 @@ func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float
 	if at.Flow != expr.AsFiled {
 		return s.Block.Numbers(at, column, dst)
 	}
-	d := s.universe.reader.Table(at.Table)
+	table := s.universe.reader.Table(at.Table)
 	_, adjusted := s.universe.reader.SplitsOf(at.Table, column)
-	if at.Earlier == 0 && (!adjusted || d.Rules().Daily) && s.readsDirectly(d) {
-		if d.Rules().Daily {
+	if at.Earlier == 0 && (!adjusted || table.Rules().Daily) && s.readsDirectly(table) {
+		if table.Rules().Daily {
 			return s.Block.Numbers(at, column, dst)
 		}
-		if s.IndexedNumbers(d.Slot, column, dst) {
-			return s.dropOld(d, dst, at.Within, dst)
+		if s.IndexedNumbers(table.Slot, column, dst) {
+			return s.dropOld(table, dst, at.Within, dst)
 		}
 	}
-	if s.universe.dates.sweep != nil && at.Earlier == 0 && (adjusted || !s.usesDateCache(d)) {
-		if values := s.sweptValues(d, column, dst); values != nil {
-			return s.dropOld(d, values, at.Within, dst)
+	if s.universe.dates.sweep != nil && at.Earlier == 0 && (adjusted || !s.usesDateCache(table)) {
+		if values := s.sweptValues(table, column, dst); values != nil {
+			return s.dropOld(table, values, at.Within, dst)
 		}
 	}
 	if adjusted {
@@ -117,52 +126,59 @@ func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float
 	}
 	switch {
 	case at.Earlier != 0:
-	case s.usesDateCache(d):
-		return s.dropOld(d, s.cachedAt(d, column, dst), at.Within, dst)
-	case d.Shown != nil && s.Chunk >= 0:
-		values := s.chunkColumn(d.Shown.Chunk(s.Chunk), column, dst)
+	case s.usesDateCache(table):
+		return s.dropOld(table, s.cachedAt(table, column, dst), at.Within, dst)
+	case table.Shown != nil && s.Chunk >= 0:
+		values := s.chunkColumn(table.Shown.Chunk(s.Chunk), column, dst)
 		if !at.Other {
 			return values
 		}
-		copy(dst, values) // which may be a view
-		if c := d.Shown.Chunk(s.Chunk); c != nil {
+		// values may be a shared view, which must not be modified.
+		copy(dst, values)
+		if c := table.Shown.Chunk(s.Chunk); c != nil {
 			keepOnlyRows(reportedRows(c), dst)
 		}
-		return s.dropOld(d, dst, at.Within, dst)
-	case d.Shown == nil && s.Chunk < 0 && s.universe.members.paged && !s.deriving && !at.Other:
-		if values := s.cachedAt(d, column, dst); values != nil {
-			return values // without a search in the series of each row
+		return s.dropOld(table, dst, at.Within, dst)
+	case table.Shown == nil && s.Chunk < 0 && s.universe.members.paged && !s.deriving && !at.Other:
+		if values := s.cachedAt(table, column, dst); values != nil {
+			// Picking the page has probably cached this column, which saves a search in the series
+			// of each row.
+			return values
 		}
 	}
 	return s.Block.Numbers(at, column, dst)
 }
 
-// Positions implements expr.Source. The date of a report also shows that it exists, and is known
-// without a search in its series.
+// Positions implements expr.Source. If the caller only needs to know whether a report exists, it
+// returns the report days instead, which need no search in the series.
 func (s *subjectBlock) Positions(at expr.Place, dst []float64) []float64 {
 	if !at.Exists {
 		return s.Block.Positions(at, dst)
 	}
-	d := s.universe.reader.Table(at.Table)
-	return s.dropOld(d, s.headsOf(d, expr.ReportDate, dst)[:len(dst)], at.Within, dst)
+	table := s.universe.reader.Table(at.Table)
+	return s.dropOld(table, s.headsOf(table, expr.ReportDate, dst)[:len(dst)], at.Within, dst)
 }
 
 // adjustedID is the id of the derived columns that hold the adjusted values of current reports.
 const adjustedID = "per share"
 
-// adjustedNumbers returns a column that is adjusted for splits. That of the current reports is
-// cached, because finding the splits takes a scan for each subject.
+// adjustedNumbers returns a column that is adjusted for stock splits. The adjusted values of the
+// current reports are cached, because finding the splits takes a scan for each subject.
 func (s *subjectBlock) adjustedNumbers(at expr.Place, column int, dst []float64) []float64 {
 	if at.Earlier != 0 || s.deriving && !s.live {
 		return s.Block.Numbers(at, column, dst)
 	}
 	u := s.universe
-	d := u.reader.Table(at.Table)
+	table := u.reader.Table(at.Table)
 	id := derivedID{id: adjustedID, column: column}
-	inputs := expr.Inputs{Tables: []int{at.Table}, Newest: []int{at.Table}, Columns: []expr.Column{{Table: at.Table, Column: column}}}
-	values, from := s.lookupDerived(d, id, &inputs, dst)
+	inputs := expr.Inputs{
+		Tables:  []int{at.Table},
+		Newest:  []int{at.Table},
+		Columns: []expr.Column{{Table: at.Table, Column: column}},
+	}
+	values, from := s.lookupDerived(table, id, &inputs, dst)
 	if from != nil {
-		values = s.StoreDerived(from.AdjustedCurrent(d, column, s.derivation.values[:s.Len]))
+		values = s.StoreDerived(from.AdjustedCurrent(table, column, s.derivation.values[:s.Len]))
 	}
 	if values == nil {
 		return s.Block.Numbers(at, column, dst)
@@ -174,8 +190,8 @@ func (s *subjectBlock) adjustedNumbers(at expr.Place, column int, dst []float64)
 	return dst
 }
 
-// chunkColumn returns a column of a chunk, nil having none: a view, or a copy in dst. Rows without
-// a report may give any value.
+// chunkColumn returns a stored column of a chunk, as a cached view or as a copy in dst. If c is nil
+// or lacks the column, all values are missing. The values of rows without a report are undefined.
 func (s *subjectBlock) chunkColumn(c *model.Chunk, column int, dst []float64) []float64 {
 	place := -1
 	if c != nil {
@@ -195,35 +211,38 @@ func (s *subjectBlock) chunkColumn(c *model.Chunk, column int, dst []float64) []
 	return dst
 }
 
-// headsOf is pit.Block.Heads, from a cache or from the sweep if it can be.
-func (s *subjectBlock) headsOf(d *pit.Table, a expr.Attribute, dst []float64) []float64 {
-	if s.readsDirectly(d) {
-		return s.Heads(d.Slot, a, dst)
+// headsOf returns an attribute of the current reports, such as their report date. It gives the same
+// result as pit.Block.Heads, but uses a cache or the sweep if possible.
+func (s *subjectBlock) headsOf(table *pit.Table, a expr.Attribute, dst []float64) []float64 {
+	if s.readsDirectly(table) {
+		return s.Heads(table.Slot, a, dst)
 	}
-	if s.usesDateCache(d) {
-		if values := s.headsAt(d, a); values != nil {
+	if s.usesDateCache(table) {
+		if values := s.headsAt(table, a); values != nil {
 			return values
 		}
-	} else if values := s.shownHeads(d, a, dst); values != nil {
+	} else if values := s.shownHeads(table, a, dst); values != nil {
 		return values
-	} else if values := s.sweptValues(d, attributeColumn(a), dst); values != nil {
+	} else if values := s.sweptValues(table, attributeColumn(a), dst); values != nil {
 		return values
 	}
-	return s.Heads(d.Slot, a, dst)
+	return s.Heads(table.Slot, a, dst)
 }
 
 // headsID is the id of the derived columns of shownHeads.
 const headsID = "heads"
 
-// shownHeads returns an attribute of the newest reports of a chunk from a derived column, or nil.
-// Unlike a view of the chunk, that column outlives ticks.
-func (s *subjectBlock) shownHeads(d *pit.Table, a expr.Attribute, dst []float64) []float64 {
-	if d.Shown != d.Base || s.Chunk < 0 || s.deriving || !s.universe.dates.caches() {
+// shownHeads returns an attribute of a chunk's newest reports from a derived column, or nil if the
+// block cannot use such a column. Unlike a view of the chunk, a derived column stays valid after a
+// tick.
+func (s *subjectBlock) shownHeads(table *pit.Table, a expr.Attribute, dst []float64) []float64 {
+	if table.Shown != table.Base || s.Chunk < 0 || s.deriving || !s.universe.dates.caches() {
 		return nil
 	}
-	values, from := s.lookupDerived(d, derivedID{headsID, attributeColumn(a)}, &expr.Inputs{Tables: []int{d.Slot}}, dst)
+	id := derivedID{id: headsID, column: attributeColumn(a)}
+	values, from := s.lookupDerived(table, id, &expr.Inputs{Tables: []int{table.Slot}}, dst)
 	if from != nil {
-		values = s.StoreDerived(from.Heads(d.Slot, a, s.derivation.values[:]))
+		values = s.StoreDerived(from.Heads(table.Slot, a, s.derivation.values[:]))
 	}
 	return values
 }
