@@ -10,14 +10,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// Rows is the subjects whose formulas are evaluated at one moment.
+// Rows is a set of subjects whose formulas are evaluated at the same moment.
 type Rows struct {
 	model.Evaluation
 	Subjects []uint32
 }
 
-// EvaluateRows is Evaluate for the history of formulas, at ascending moments. dst receives the
-// values of one moment after the other.
+// EvaluateRows computes the history of formulas: it does what Evaluate does for each element of
+// all. The moments must ascend. dst receives the values of one moment after the other.
 func (s *Service) EvaluateRows(ctx context.Context, view View, all []Rows, columns []int, dst []float64) error {
 	return s.eachMoment(ctx, view, all, func(u *universe, rows *Rows) error {
 		values := dst[:len(columns)*len(rows.Subjects)]
@@ -26,9 +26,9 @@ func (s *Service) EvaluateRows(ctx context.Context, view View, all []Rows, colum
 	})
 }
 
-// eachMoment visits the empty universe of each moment. In a daily table, consecutive moments with
-// the same report types are a timeline. Other tables have a new report at each, and nothing to
-// share.
+// eachMoment calls visit for each moment, with an empty universe at that moment. In a daily table,
+// consecutive moments with the same report types share a timeline. Other tables have a new report
+// at each moment, so their moments have no work to share.
 func (s *Service) eachMoment(ctx context.Context, view View, all []Rows, visit func(*universe, *Rows) error) error {
 	for len(all) > 0 {
 		n, types := 1, &all[0].Filter
@@ -43,6 +43,7 @@ func (s *Service) eachMoment(ctx context.Context, view View, all []Rows, visit f
 	return nil
 }
 
+// alongMoments visits moments with the same report types, on one timeline.
 func (s *Service) alongMoments(ctx context.Context, view View, all []Rows, visit func(*universe, *Rows) error) error {
 	u, _ := s.openEvaluation(ctx, view, &all[0].Evaluation)
 	defer s.release(u)
@@ -65,7 +66,9 @@ func (s *Service) alongMoments(ctx context.Context, view View, all []Rows, visit
 		if u.reader.Err() != nil {
 			return u.reader.Err()
 		}
-		u.across.list, u.budget.charged = nil, 0 // the caller has admitted the cost of all moments
+		u.across.list = nil
+		// The caller has already checked the total cost of all moments.
+		u.budget.charged = 0
 		if err := visit(u, e); err != nil {
 			return err
 		}

@@ -9,18 +9,19 @@ import (
 )
 
 // matchKeys collects the first sort key of all matches while a screen picks its page, so that a
-// backtest needs no second run for them.
+// backtest needs no second run to get these keys.
 type matchKeys struct {
-	ordinals []uint32 // see ordinalsOf
+	// ordinals is the result of ordinalsOf.
+	ordinals []uint32
 	matches  []matchEntry
 	frame    [1]protocol.ScreenValues
 	out      batchWriter
 }
 
-// matchKeyBytes is about the memory that matchKeys needs for a subject of the universe.
+// matchKeyBytes estimates the memory that matchKeys needs for each subject of the universe.
 const matchKeyBytes = 8 * valueBytes
 
-// begin starts a date whose universe has so many blocks.
+// begin starts a new date, whose universe has the given number of blocks.
 func (m *matchKeys) begin(key candidateKey, blocks int) {
 	m.matches = m.matches[:0]
 	prepareColumn(&m.frame[0], "", key.typ, blocks*expr.BlockSize)

@@ -16,32 +16,42 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// panelRun is a panel under way (docs/reference/queries.md#panels): a screen at many dates that
-// keeps all its matches.
+// panelRun is the state of a running panel (docs/reference/queries.md#panels). A panel is a screen
+// at many dates that returns all of its matches.
 type panelRun struct {
 	session *Session
-	dated   protocol.Backtest
-	single  protocol.Screen // of the current date
+	// dated is the panel expressed as a screen at many dates.
+	dated protocol.Backtest
+	// single is the screen of the current date.
+	single  protocol.Screen
 	program *screenProgram
-	largest int // universe whose cost was checked
+	// largest is the size of the largest universe whose cost has been checked.
+	largest int
 
-	ordinals []uint32                // see ordinalsOf
-	frame    []protocol.ScreenValues // the columns of the current date, block after block
-	length   int                     // of the frame
-	matches  []matchEntry
-	joined   []matchEntry // the rows of a join at the current date; other subjects are no matches
-	audits   panelAudit
-	out      batchWriter
+	// ordinals is the result of ordinalsOf.
+	ordinals []uint32
+	// frame holds the output columns of the current date, for all blocks of the universe in order.
+	frame []protocol.ScreenValues
+	// length is the number of rows in frame.
+	length  int
+	matches []matchEntry
+	// joined holds the rows that an as-of join requests at the current date. If it is not nil, no
+	// other subject can match.
+	joined []matchEntry
+	audits panelAudit
+	out    batchWriter
 }
 
-// matchEntry is a subject's ordinal and its row of a frame. Matches sort by subject.
+// matchEntry packs a subject's ordinal and its row in a frame into one integer. Sorting matches
+// orders them by subject key.
 type matchEntry uint64
 
 func matchOf(ordinal uint32, row int) matchEntry { return matchEntry(ordinal)<<32 | matchEntry(row) }
 func (m matchEntry) ordinal() uint32             { return uint32(m >> 32) }
 func (m matchEntry) row() int                    { return int(uint32(m)) }
 
-// ordinalsOf returns each subject's place in key order, by number. All shards agree on the places.
+// ordinalsOf returns the ordinal of each subject, indexed by subject number. An ordinal is a
+// subject's position in key order, and is the same on all shards.
 func ordinalsOf(rt *model.Root) []uint32 {
 	ordinals := make([]uint32, rt.SubjectLimit())
 	for i, n := range rt.AllSubjects() {
@@ -50,6 +60,7 @@ func ordinalsOf(rt *model.Root) []uint32 {
 	return ordinals
 }
 
+// checkPanel rejects fields that a panel does not support, and invalid dates.
 func checkPanel(q *protocol.Panel) error {
 	ranged := q.From.Given || q.To.Given
 	joins := len(q.RowTimes) > 0
@@ -57,10 +68,12 @@ func checkPanel(q *protocol.Panel) error {
 	case q.At.Given:
 		return validate.BadRequest("at: not allowed in a panel; use from and to")
 	case len(q.Sort) > 0 || q.TopPer != protocol.TopPer{} || q.Offset > 0 || q.Limit > 0:
-		return validate.BadRequest("a panel has all matches, by date and subject, and takes no sort, top_per, offset or limit; " +
-			"use a condition such as rank(x) <= 50")
+		return validate.BadRequest(
+			"a panel has all matches, by date and subject, and takes no sort, top_per, offset or limit; " +
+				"use a condition such as rank(x) <= 50")
 	case len(q.RowSubjects) != len(q.RowTimes):
-		return validate.BadRequest("rows: found %d subjects and %d times, expected as many of each", len(q.RowSubjects), len(q.RowTimes))
+		return validate.BadRequest("rows: found %d subjects and %d times, expected as many of each",
+			len(q.RowSubjects), len(q.RowTimes))
 	case boolToInt(ranged)+boolToInt(joins)+boolToInt(len(q.Dates) > 0) > 1:
 		return validate.BadRequest("a panel takes only one of a range (from, to), dates and rows")
 	case q.From.Given && q.To.Given && pit.DayOf(q.From.Seconds) > pit.DayOf(q.To.Seconds):
@@ -103,7 +116,7 @@ func (s *Session) beginPanel(q *protocol.Panel) (*panelRun, error) {
 	return p, nil
 }
 
-// prepare makes the empty frame and batch.
+// prepare creates the empty frame and the first batch, and reserves memory for batches.
 func (p *panelRun) prepare() error {
 	s := p.session
 	p.ordinals = ordinalsOf(s.universe.Root)
@@ -115,6 +128,7 @@ func (p *panelRun) prepare() error {
 	return s.universe.reader.Query.Hold(running.Response, 2*batchBytes)
 }
 
+// beginDates starts the panel's timeline. A panel adds no columns to the cache.
 func (p *panelRun) beginDates(dates []int64) *timeline {
 	p.dated.Dates = dates
 	t := p.session.beginDates(&p.dated)
@@ -123,6 +137,7 @@ func (p *panelRun) beginDates(dates []int64) *timeline {
 	return t
 }
 
+// openDate opens the universe at date i of the timeline.
 func (p *panelRun) openDate(i int) error {
 	p.session.universe.dates.timeline.moveTo(i)
 	p.single = p.dated.Single(i)
@@ -130,7 +145,8 @@ func (p *panelRun) openDate(i int) error {
 	return err
 }
 
-// checkUniverse checks the cost of the open universe at some dates, if it is the largest so far.
+// checkUniverse checks what the open universe would cost at all dates, if it is the largest
+// universe so far.
 func (p *panelRun) checkUniverse(dates []int64) error {
 	s := p.session
 	if s.universe.members.size() <= p.largest {
@@ -140,19 +156,21 @@ func (p *panelRun) checkUniverse(dates []int64) error {
 	return p.checkRows(s.compiler.costAlong(p.program, dates), s.universe.budget.countReporting()*len(dates))
 }
 
+// checkRows rejects a panel whose rows cost more than the limit. each is the cost of one row.
 func (p *panelRun) checkRows(each float64, rows int) error {
 	s := p.session
 	cost := max(each, 1) * float64(rows)
 	if cost > float64(s.universe.service.panelCost) {
-		return validate.BadRequest("the panel costs %.0f (%.0f for each of %d rows), at most %d is allowed by [limits] panel_cost; "+
-			"use fewer subjects, days or columns", cost, each, rows, s.universe.service.panelCost)
+		return validate.BadRequest(
+			"the panel costs %.0f (%.0f for each of %d rows), at most %d is allowed by [limits] panel_cost; "+
+				"use fewer subjects, days or columns", cost, each, rows, s.universe.service.panelCost)
 	}
 	s.universe.reader.Query.Expect(cost)
 	return nil
 }
 
-// reportDays returns the days of a range on which this node has reports in a table, in the form in
-// which shards merge them.
+// reportDays returns the days in a range on which this node has reports in a table. The days are
+// the keys of a map of counts, because shards can merge such maps.
 func reportDays(t *pit.Table, from, to protocol.Instant) map[string]int {
 	days := map[string]int{}
 	for _, day := range t.ReportDays(from, to, protocol.MaxPanelDays) {
@@ -161,7 +179,7 @@ func reportDays(t *pit.Table, from, to protocol.Instant) map[string]int {
 	return days
 }
 
-// endsOfDays returns the last second of each day of reportDays, in order.
+// endsOfDays converts the result of reportDays to the last second of each day, in ascending order.
 func endsOfDays(days map[string]int) (ends []int64, _ error) {
 	if len(days) > protocol.MaxPanelDays {
 		return nil, validate.BadRequest("the range has more than %d days with reports", protocol.MaxPanelDays)
@@ -177,7 +195,7 @@ func endsOfDays(days map[string]int) (ends []int64, _ error) {
 	return ends, nil
 }
 
-// findMatches lists the subjects that satisfy the condition.
+// findMatches stores the subjects that satisfy the condition in p.matches.
 func (p *panelRun) findMatches() error {
 	s := p.session
 	p.matches = p.matches[:0]
@@ -193,6 +211,8 @@ func (p *panelRun) findMatches() error {
 				if ordinal := p.ordinals[s.universe.block.Number(i)]; p.joined == nil || hasMatch(p.joined, ordinal) {
 					p.matches = append(p.matches, matchOf(ordinal, block*expr.BlockSize+i))
 				} else {
+					// The join does not request this subject, so the audit must not count it as a
+					// match.
 					passed[word] &^= left & -left
 				}
 			}
@@ -216,7 +236,7 @@ func (p *panelRun) resize(length int) error {
 	return nil
 }
 
-// fillFrame computes the columns.
+// fillFrame computes the output columns for all blocks of the universe.
 func (p *panelRun) fillFrame() error {
 	s := p.session
 	if err := p.resize(s.universe.Blocks() * expr.BlockSize); err != nil {
@@ -241,7 +261,8 @@ func fillBlock(c *protocol.ScreenValues, block int, results *expr.Results, item 
 	}
 }
 
-// encodeMatches returns the matches of a shard that is not the coordinator.
+// encodeMatches encodes this shard's matches and their values for the coordinator. On the
+// coordinator it returns nil.
 func (p *panelRun) encodeMatches() []byte {
 	if !p.out.silent {
 		return nil
@@ -255,7 +276,7 @@ func (p *panelRun) encodeMatches() []byte {
 	return w
 }
 
-// decodeMatches appends the matches of another shard.
+// decodeMatches appends the matches of another shard to p.matches, and their values to the frame.
 func (p *panelRun) decodeMatches(part []byte) error {
 	in := partial.NewReader(part)
 	first := p.length
@@ -269,23 +290,25 @@ func (p *panelRun) decodeMatches(part []byte) error {
 	return in.Close()
 }
 
-// addMatches adds the rows of a date to the response.
+// addMatches adds the matches of the current date to the response, and sends the batches that fill
+// up. time is the date in UTC seconds, and date is its index.
 func (p *panelRun) addMatches(time int64, date int) error {
 	b := &p.out
 	for first := b.skip; first < len(p.matches) && !b.silent; {
 		if err := b.makeRoom(Progress{Done: date, Rows: first}); err != nil {
 			return err
 		}
-		some := b.addValues(p.frame, p.matches[first:])
-		b.addSubjects(some, time)
-		first += len(some)
+		added := b.addValues(p.frame, p.matches[first:])
+		b.addSubjects(added, time)
+		first += len(added)
 	}
 	b.skip = 0
 	return b.makeRoom(Progress{Done: date + 1})
 }
 
-// beginNotices gives the first batch the notices of delays, which HTTP needs for its header. found
-// has the notices of the dates that an earlier attempt has delivered.
+// beginNotices starts the audit of the panel. It puts the delay notices into the first batch,
+// because HTTP needs them for a header. found holds the notices of the dates that an earlier
+// attempt has delivered.
 func (p *panelRun) beginNotices(q *protocol.Panel, found *notices.Panel) {
 	s := p.session
 	found.Root = s.universe.Root
@@ -300,7 +323,8 @@ func (p *panelRun) beginNotices(q *protocol.Panel, found *notices.Panel) {
 	p.out.batch.Notices = s.WithDelays(nil, q, s.audit.reads.Tables)
 }
 
-// allNotices returns the notices of the last batch. A delay may be why the panel has no dates.
+// allNotices returns the notices for the last batch. They always include the delays, since a delay
+// may be the reason why the panel has no dates.
 func (p *panelRun) allNotices() []protocol.Notice {
 	if !p.dated.Notices || p.out.silent {
 		return nil

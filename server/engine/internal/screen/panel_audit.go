@@ -6,16 +6,21 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// panelAudit is what the audits of the dates of a panel share.
+// panelAudit is the state that the audits of all dates of a panel share.
 type panelAudit struct {
-	notices.Cache               // of this node
-	newest        map[int]int64 // by slot: NewestDay of all shards
-	found         *notices.Panel
+	// Cache provides this node's data.
+	notices.Cache
+	// newest maps the slot of a table to its newest day on any shard.
+	newest map[int]int64
+	found  *notices.Panel
 
-	// The windows of consecutive dates overlap, so the rules that follow their steps run only at
-	// the last date of a timeline, for the subjects of all its dates.
+	// The windows of consecutive dates overlap, so the rules that inspect the steps of windows run
+	// only at the last date of a timeline. reached collects the subjects of all dates for these
+	// rules, by expr.Scope.
 	reached [notices.BeforeAmong + 1][]uint32
-	scopes  []uint8 // by subject number: a bit for each of these lists that has the subject
+	// scopes is indexed by subject number. It has one bit for each list in reached that contains
+	// the subject.
+	scopes []uint8
 }
 
 // NewestDay implements notices.Cache.
@@ -26,7 +31,8 @@ func (p *panelAudit) NewestDay(slot int) int64 {
 	return p.Cache.NewestDay(slot)
 }
 
-// adapt makes the audit of a screen that of a date of a panel, which returns all its matches.
+// adapt adjusts the audit of a single screen for one date of a panel, which returns all of its
+// matches. It postpones the reaches until the last date of the timeline.
 func (p *panelAudit) adapt(a *notices.Audit, t *timeline, subjectLimit int) {
 	a.Panel = true
 	a.Counted = true
@@ -55,6 +61,7 @@ func (p *panelAudit) adapt(a *notices.Audit, t *timeline, subjectLimit int) {
 	p.scopes = nil
 }
 
+// reach adds subjects to the list of a scope, unless the list already contains them.
 func (p *panelAudit) reach(scope expr.Scope, numbers []uint32) {
 	scopes := p.scopes
 	bit := uint8(1) << scope

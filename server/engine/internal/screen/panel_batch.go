@@ -9,13 +9,16 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// Progress is what the client of a request with several responses has received. A request that
-// starts again continues from there.
+// Progress records how much of a request with several responses the client has received. If the
+// request has to restart, it continues from there.
 type Progress struct {
-	Done int // dates, or rows of a join
-	Rows int // of the next date of a panel
+	// Done counts the completed dates, or the completed rows of a join.
+	Done int
+	// Rows counts the delivered rows of a panel's next date.
+	Rows int
 
-	notices *notices.Panel // of those dates; nil = the panel has not begun
+	// notices holds the notices of the completed dates. It is nil until the panel has begun.
+	notices *notices.Panel
 }
 
 // A batch is sent when it has about batchBytes, or after batchAge, so that a panel with few matches
@@ -25,21 +28,28 @@ const (
 	batchAge   = time.Second
 )
 
-// batchWriter collects the rows of a panel into batches.
+// batchWriter collects the rows of a panel into batches, and calls each to send a batch.
 type batchWriter struct {
 	batch     *protocol.PanelBatch
 	each      func() error
 	delivered Progress
-	skip      int  // rows of the first date that an earlier attempt has delivered
-	silent    bool // this shard is not the coordinator
+	// skip counts the rows of the first date that an earlier attempt has delivered.
+	skip int
+	// silent is set on all shards but the coordinator. They send no batches.
+	silent bool
 
-	root    *model.Root
-	indexes []uint32          // by ordinal: the index in batch.Keys, plus 1
-	unknown map[string]uint32 // the same, by a key that no subject has
-	bytes   int
-	begun   time.Time
+	root *model.Root
+	// indexes maps a subject's ordinal to its index in batch.Keys plus 1. Zero means that the batch
+	// lacks the key.
+	indexes []uint32
+	// unknown does the same for the keys of a join that name no subject.
+	unknown map[string]uint32
+	// bytes estimates the size of the current batch, and begun is when the batch was started.
+	bytes int
+	begun time.Time
 }
 
+// begin starts the first batch, with the names and types of the given columns.
 func (b *batchWriter) begin(rt *model.Root, columns []protocol.ScreenValues) {
 	*b.batch = protocol.PanelBatch{Applied: rt.Applied(), Columns: make([]protocol.PanelValues, len(columns))}
 	for i := range columns {
@@ -50,7 +60,8 @@ func (b *batchWriter) begin(rt *model.Root, columns []protocol.ScreenValues) {
 	b.begun = time.Now()
 }
 
-// makeRoom sends the batch if it is due. reached is what its rows complete.
+// makeRoom sends the batch if it is full or old enough, unless it is the last batch. reached is the
+// client's progress once it has received the batch.
 func (b *batchWriter) makeRoom(reached Progress) error {
 	due := b.bytes >= batchBytes || len(b.batch.Times) == protocol.MaxBatchRows || time.Since(b.begun) >= batchAge
 	if !due || reached.Done == b.batch.Total {
@@ -61,19 +72,20 @@ func (b *batchWriter) makeRoom(reached Progress) error {
 	return b.flush(true)
 }
 
+// flush sends the batch. If more batches follow, it then empties the batch.
 func (b *batchWriter) flush(more bool) error {
 	if b.silent {
 		return nil
 	}
-	to := b.batch
-	to.More, to.Done = more, to.Total
+	batch := b.batch
+	batch.More, batch.Done = more, batch.Total
 	if more {
-		to.Done = b.delivered.Done
+		batch.Done = b.delivered.Done
 	}
 	if err := b.each(); err != nil || !more {
 		return err
 	}
-	to.Keys, to.Notices = to.Keys[:0], nil
+	batch.Keys, batch.Notices = batch.Keys[:0], nil
 	b.clearRows()
 	clear(b.indexes)
 	clear(b.unknown)
@@ -83,21 +95,23 @@ func (b *batchWriter) flush(more bool) error {
 }
 
 func (b *batchWriter) clearRows() {
-	to := b.batch
-	to.Subjects = to.Subjects[:0]
-	to.Times = to.Times[:0]
-	for i := range to.Columns {
-		c := &to.Columns[i]
+	batch := b.batch
+	batch.Subjects = batch.Subjects[:0]
+	batch.Times = batch.Times[:0]
+	for i := range batch.Columns {
+		c := &batch.Columns[i]
 		c.Numbers = c.Numbers[:0]
 		c.Texts = c.Texts[:0]
 		c.Sets = c.Sets[:0]
 	}
 }
 
-// addValues adds the values of the first of some rows of a frame, and returns those rows. Their
-// subjects must follow.
+// addValues adds the values of as many leading rows as fit into the batch, and returns these rows.
+// The caller must then add their subjects.
 func (b *batchWriter) addValues(frame []protocol.ScreenValues, rows []matchEntry) []matchEntry {
-	const maxTextRows = 64 // at a time, since their size is known only afterwards
+	// The size of texts is known only after they are copied, so rows with texts are added a few at
+	// a time.
+	const maxTextRows = 64
 	rowBytes := valueBytes * (2 + len(frame))
 	rows = rows[:min(len(rows), (batchBytes-b.bytes)/rowBytes+1, protocol.MaxBatchRows-len(b.batch.Times))]
 	if slices.ContainsFunc(frame, func(c protocol.ScreenValues) bool { return c.Numbers == nil }) {
@@ -108,7 +122,7 @@ func (b *batchWriter) addValues(frame []protocol.ScreenValues, rows []matchEntry
 	return rows
 }
 
-// appendValues adds the values of rows of a frame, whatever their size.
+// appendValues adds the values of the given rows of a frame, regardless of the size of the batch.
 func (b *batchWriter) appendValues(frame []protocol.ScreenValues, rows []matchEntry) {
 	for k := range frame {
 		from, to := &frame[k], &b.batch.Columns[k]
@@ -131,20 +145,22 @@ func (b *batchWriter) appendValues(frame []protocol.ScreenValues, rows []matchEn
 	}
 }
 
+// appendRows appends the numbers in the given rows of a frame's column.
 func appendRows(dst, values []float64, rows []matchEntry) []float64 {
 	first := len(dst)
 	dst = slices.Grow(dst, len(rows))[:first+len(rows)]
 	for i, m := range rows {
 		v := values[m.row()]
 		if v != v {
-			v = protocol.Missing // and no other NaN
+			// Responses use only one bit pattern for NaN.
+			v = protocol.Missing
 		}
 		dst[first+i] = v
 	}
 	return dst
 }
 
-// addSubjects completes the next rows.
+// addSubjects adds the subject and the time of rows whose values have been added.
 func (b *batchWriter) addSubjects(rows []matchEntry, at int64) {
 	subjects := b.batch.Subjects
 	times := b.batch.Times
@@ -160,7 +176,7 @@ func (b *batchWriter) addSubjects(rows []matchEntry, at int64) {
 	b.batch.Times = times
 }
 
-// addUnknown is addSubjects for a key that no subject has.
+// addUnknown adds the key and the time of one row whose key names no subject.
 func (b *batchWriter) addUnknown(key string, at int64) {
 	if b.unknown[key] == 0 {
 		putInMap(&b.unknown, key, b.addKey(key))
@@ -169,7 +185,7 @@ func (b *batchWriter) addUnknown(key string, at int64) {
 	b.batch.Times = append(b.batch.Times, at)
 }
 
-// addKey returns the index of a new key, plus 1.
+// addKey adds a key to the batch, and returns its index plus 1.
 func (b *batchWriter) addKey(key string) uint32 {
 	b.batch.Keys = append(b.batch.Keys, key)
 	b.bytes = b.bytes + len(key)

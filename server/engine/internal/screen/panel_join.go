@@ -11,31 +11,37 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// joinSegment is consecutive rows of an as-of join.
+// joinSegment is a run of consecutive rows of an as-of join that are evaluated together. Each row
+// of the request is a subject key and a time.
 type joinSegment struct {
-	panel  *panelRun
-	keys   []string
-	times  []int64
-	asked  []matchEntry   // each row with its subject, in the caller's order
-	rows   [][]matchEntry // the same by date of the timeline, each sorted by subject
+	panel *panelRun
+	keys  []string
+	times []int64
+	// asked holds each row's index and the ordinal of its subject, in the order of the request.
+	asked []matchEntry
+	// rows holds the same entries for each date of the timeline, sorted by subject.
+	rows [][]matchEntry
+	// values holds the output columns, in the order of the request.
 	values []protocol.ScreenValues
-	wanted []uint32 // scratch of narrow
+	// wanted is a scratch buffer of narrow.
+	wanted []uint32
 }
 
-// unknownSubject is the ordinal of a key that no subject has.
+// unknownSubject is the ordinal of a key that names no subject.
 const unknownSubject = math.MaxUint32
 
-// joinLength returns how many rows of a join are held at a time.
+// joinLength returns the maximum number of rows in a joinSegment.
 func (p *panelRun) joinLength() int {
 	const maxValues = 4 << 20
 	return maxValues / (4 + len(p.frame))
 }
 
-// rowsAreIndependent reports whether a subject's row does not depend on the other subjects of the
+// rowsAreIndependent reports whether a subject's row is independent of the other subjects of the
 // universe.
 func (p *panelRun) rowsAreIndependent() bool {
 	among := p.session.compiler.narrowing.among.program
-	return !p.program.picks.AcrossUniverse() && !p.program.shows.AcrossUniverse() && (among == nil || !among.picks.AcrossUniverse())
+	return !p.program.picks.AcrossUniverse() && !p.program.shows.AcrossUniverse() &&
+		(among == nil || !among.picks.AcrossUniverse())
 }
 
 // checkJoin checks the cost of a join, which may need the whole universe at each of its times.
@@ -51,6 +57,7 @@ func (p *panelRun) checkJoin(q *protocol.Panel) error {
 	return p.checkUniverse(dates)
 }
 
+// beginJoin groups the rows of a segment by time, and starts a timeline of their distinct times.
 func (p *panelRun) beginJoin(keys []string, times []int64) (*joinSegment, error) {
 	s := p.session
 	if err := s.universe.reader.Query.Hold(running.Rows, 2*valueBytes*len(keys)*(4+len(p.frame))); err != nil {
@@ -69,9 +76,10 @@ func (p *panelRun) beginJoin(keys []string, times []int64) (*joinSegment, error)
 		}
 	}
 	sorted := slices.Clone(j.asked)
-	err := running.Sort(s.universe.reader.Query, sorted, func(a, b matchEntry) int {
+	byTimeAndSubject := func(a, b matchEntry) int {
 		return cmp.Or(cmp.Compare(times[a.row()], times[b.row()]), cmp.Compare(a, b))
-	})
+	}
+	err := running.Sort(s.universe.reader.Query, sorted, byTimeAndSubject)
 	if err != nil {
 		return nil, err
 	}
@@ -89,12 +97,15 @@ func (p *panelRun) beginJoin(keys []string, times []int64) (*joinSegment, error)
 		pit.AllMissing(c.Numbers)
 		j.values = append(j.values, c)
 	}
-	const slidingGain = 16 // about how many rows slide for the cost of a single one
-	p.beginDates(dates).sparse = p.rowsAreIndependent() && len(keys)*slidingGain < len(distinct)*len(dates)
+	// Sliding computes about slidingGain rows for the cost of one separate row. It computes every
+	// subject at every date, so it does not pay if the join requests only a few of these rows.
+	const slidingGain = 16
+	t := p.beginDates(dates)
+	t.sparse = p.rowsAreIndependent() && len(keys)*slidingGain < len(distinct)*len(dates)
 	return j, nil
 }
 
-// findMatch returns the first of some sorted matches that has a subject.
+// findMatch returns the first match of a subject in a sorted list.
 func findMatch(sorted []matchEntry, ordinal uint32) (m matchEntry, ok bool) {
 	if i, _ := slices.BinarySearch(sorted, matchOf(ordinal, 0)); i < len(sorted) {
 		return sorted[i], sorted[i].ordinal() == ordinal
@@ -107,33 +118,38 @@ func hasMatch(sorted []matchEntry, ordinal uint32) bool {
 	return ok
 }
 
-// narrow reduces the open universe to the subjects of a date's rows, if the others do not matter.
+// narrow selects the rows of a date. If rows are independent, it also reduces the open universe to
+// the subjects of these rows.
 func (j *joinSegment) narrow(date int) {
 	s := j.panel.session
+	u := &s.universe
 	j.panel.joined = j.rows[date]
 	if !j.panel.rowsAreIndependent() {
 		return
 	}
-	all := s.universe.Root.AllSubjects()
+	all := u.Root.AllSubjects()
 	wanted := j.wanted[:0]
-	if s.universe.members.size() == len(s.universe.Root.VisibleSubjects()) {
+	// If the universe has all visible subjects, the requested subjects can be listed without
+	// scanning the members.
+	if u.members.size() == len(u.Root.VisibleSubjects()) {
 		for _, m := range j.rows[date] {
-			if m.ordinal() != unknownSubject && s.owns(all[m.ordinal()]) && !s.universe.Root.Hidden(all[m.ordinal()]) {
+			if m.ordinal() != unknownSubject && s.owns(all[m.ordinal()]) && !u.Root.Hidden(all[m.ordinal()]) {
 				wanted = append(wanted, all[m.ordinal()])
 			}
 		}
 	} else {
-		for _, n := range s.universe.members.numbers() {
+		for _, n := range u.members.numbers() {
 			if hasMatch(j.panel.joined, j.panel.ordinals[n]) {
 				wanted = append(wanted, n)
 			}
 		}
 	}
 	j.wanted = slices.Compact(wanted)
-	s.universe.members.partition(j.wanted)
+	u.members.partition(j.wanted)
 }
 
-// copyValues copies the values of a date's rows from the frame.
+// copyValues copies the values of a date's rows from the frame to j.values. Rows that did not match
+// stay missing.
 func (j *joinSegment) copyValues(date int) {
 	for _, asked := range j.rows[date] {
 		m, ok := findMatch(j.panel.matches, asked.ordinal())
@@ -141,28 +157,30 @@ func (j *joinSegment) copyValues(date int) {
 			c := &j.values[k]
 			copyValue(c, asked.row(), &j.panel.frame[k], m.row())
 			if c.Type == protocol.ValueSet {
-				c.Sets[asked.row()].Texts = slices.Clone(c.Sets[asked.row()].Texts) // the frame reuses it
+				// The frame reuses this slice at the next date.
+				c.Sets[asked.row()].Texts = slices.Clone(c.Sets[asked.row()].Texts)
 			}
 		}
 	}
 }
 
-// deliver adds the rows to the response, after so many others.
+// deliver adds the segment's rows to the response, in the order of the request. before is the
+// number of rows in earlier segments.
 func (j *joinSegment) deliver(before int) error {
 	b := &j.panel.out
 	for first := 0; first < len(j.asked) && !b.silent; {
 		if err := b.makeRoom(Progress{Done: before + first}); err != nil {
 			return err
 		}
-		some := b.addValues(j.values, j.asked[first:])
-		for _, m := range some {
+		added := b.addValues(j.values, j.asked[first:])
+		for _, m := range added {
 			if at := j.times[m.row()]; m.ordinal() == unknownSubject {
 				b.addUnknown(j.keys[m.row()], at)
 			} else {
 				b.addSubjects([]matchEntry{m}, at)
 			}
 		}
-		first += len(some)
+		first += len(added)
 	}
 	return nil
 }

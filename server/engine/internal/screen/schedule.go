@@ -5,19 +5,23 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// sweepSchedule is the part that a universe has in a query at many dates. A universe either begins
-// a timeline, or follows the timeline of the universe that reads it.
+// sweepSchedule connects a universe to the timeline of a query at many dates. A universe either
+// begins its own timeline, or follows the timeline of the universe that reads it.
 type sweepSchedule struct {
 	service *Service
 	reader  *pit.Reader
 
-	timeline *timeline // nil unless this universe has begun it
-	sweep    *sweep    // nil at a single date without cross-sections
-	// manyDates keeps cached values that may have slid apart from those of single screens.
+	// timeline is nil unless this universe has begun the timeline.
+	timeline *timeline
+	// sweep is nil in a query at a single date without cross-sections.
+	sweep *sweep
+	// manyDates is part of cache keys. Sliding windows may round differently, so their values are
+	// cached separately from the values of single screens.
 	manyDates bool
 }
 
-// beginTimeline gives a universe of about so many subjects the dates that it will go through.
+// beginTimeline starts a timeline of the dates that the universe will visit. subjects estimates the
+// size of the universe, for sizing the first tile.
 func (s *sweepSchedule) beginTimeline(dates []pit.Date, subjects int) *timeline {
 	s.endTimeline()
 	t := &timeline{dates: dates, memory: &sweepMemory{query: s.reader.Query, limit: s.reader.Query.Modest(maxSweepBytes)}}
@@ -29,13 +33,15 @@ func (s *sweepSchedule) beginTimeline(dates []pit.Date, subjects int) *timeline 
 	return t
 }
 
-// needSweep gives a query at a single date a sweep without tiles, for its cross-sections.
+// needSweep makes sure that there is a sweep to hold cross-sections. A query at a single date gets
+// a sweep without tiles.
 func (s *sweepSchedule) needSweep() {
 	if s.sweep == nil {
 		s.beginTimeline(nil, 0)
 	}
 }
 
+// endTimeline releases the universe's own timeline, if it has one, and stops using any sweep.
 func (s *sweepSchedule) endTimeline() {
 	if s.timeline != nil {
 		s.timeline.root.release(s.service)
@@ -44,8 +50,8 @@ func (s *sweepSchedule) endTimeline() {
 	s.useSweep(nil)
 }
 
-// useSweep makes the blocks read through a sweep, and their steps read its cross-sections. The
-// sweep may be nil.
+// useSweep makes the universe's blocks read through a sweep, and its functions over time read that
+// sweep's cross-sections. w may be nil.
 func (s *sweepSchedule) useSweep(w *sweep) {
 	s.sweep, s.reader.Sections = w, nil
 	if w != nil {

@@ -16,55 +16,75 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// sectionResults has the results of an expr.Section on the days that the steps of a query have
-// demanded. A stage of the plan computes them (plan_sections.go). A day stays while each tile
-// demands it.
+// sectionResults holds the results of an expr.Section, which is a function of the universe inside a
+// function over time. Each step of the outer function needs the results of its own day.
+//
+// A first pass over the steps only demands these days, and a stage of the plan then computes them
+// (plan_sections.go). A day is kept for as long as every tile demands it.
 type sectionResults struct {
-	days    map[sectionDate]*sectionDay
-	recent  [1024]*sectionDay // by day; it spares steps the map
-	lacking map[string]int    // the encoded dates that have no values yet
+	days map[sectionDate]*sectionDay
+	// recent is a direct-mapped cache of days, which saves most lookups in the map.
+	recent [1024]*sectionDay
+	// lacking holds the encoded dates that have been demanded but not computed.
+	lacking map[string]int
 	path    sectionPath
-	steps   []pit.PeriodStep // scratch
+	// steps is a scratch buffer of followPeriods.
+	steps []pit.PeriodStep
 }
 
-// sectionPath is the days that the last steps have read or demanded. The next subject mostly has
-// reports on the same days, and then looks up none of them.
+// sectionPath caches the sequence of days that the previous subject's steps read or demanded. The
+// next subject usually has reports on the same days, and then needs no lookups.
 type sectionPath struct {
 	sectionUse
-	days   []int32     // descending
-	values [][]float64 // of each day; see sectionDay
+	// days is in descending order.
+	days []int32
+	// values holds the sectionDay.values of each day or period.
+	values [][]float64
 
-	periods []pit.PeriodStep // in place of days, under a monthly or quarterly clock
+	// periods replaces days if the steps are monthly or quarterly.
+	periods []pit.PeriodStep
 }
 
-// maxPathDays is the length from which a sectionPath begins again.
+// maxPathDays is the number of days into a sectionPath beyond which the path is started afresh.
 const maxPathDays = 4 * pit.MaxTile
 
-// sectionUse is how steps use a section.
+// sectionUse describes how steps access a cross-section. A sectionPath is valid for only one
+// sectionUse.
 type sectionUse struct {
-	at, known int64 // the limits of the query
-	until     int64 // at in the clock's table; see model.Period
-	demands   bool
+	// at and known are the query's limits on report dates and declare dates.
+	at, known int64
+	// until is the limit on report dates in the table that supplies the steps; see model.Period.
+	until int64
+	// demands is set in the pass that only demands days.
+	demands bool
 }
 
+// sectionDay holds the results of a cross-section at one date.
 type sectionDay struct {
 	sectionDate
-	values []float64 // by subject number; nil = not computed
-	used   bool      // in this tile
+	// values is indexed by subject number. It is nil until it is computed.
+	values []float64
+	// used is set if the current tile has demanded the day.
+	used bool
 }
 
-// universeScope says which subjects a universe has on another day. The zero value is all subjects.
+// universeScope records how a universe was defined, so that a cross-section can open the same
+// universe on another day. The zero value means all subjects.
 type universeScope struct {
-	request      *protocol.Screen
-	fresh, among *optionCondition // those of its options that have been applied
+	// request is set for the universe of a screen.
+	request *protocol.Screen
+	// fresh and among are the screen's options that have been applied so far.
+	fresh, among *optionCondition
 	age          expr.Span
-	topic        string    // of a formula
-	formulaAge   expr.Span // its setting fresh
-	ranked       []uint32  // the subjects of a ranking
-	ofRanking    bool
+	// topic and formulaAge are the settings topic and fresh of a formula.
+	topic      string
+	formulaAge expr.Span
+	// ranked lists the subjects of a ranking, if ofRanking is set.
+	ranked    []uint32
+	ofRanking bool
 }
 
-// sectionOf returns the section of an id.
+// sectionOf returns the cross-section with an id, and creates it if necessary.
 func (s *sweep) sectionOf(id string) *sectionResults {
 	if s.sections[id] == nil {
 		putInMap(&s.sections, id, &sectionResults{days: map[sectionDate]*sectionDay{}})
@@ -72,7 +92,8 @@ func (s *sweep) sectionOf(id string) *sectionResults {
 	return s.sections[id]
 }
 
-// demand returns a day, and keeps it for this tile and the next.
+// demand returns the entry of a date, and keeps it for this tile and the next tile. A new entry is
+// recorded as lacking.
 func (s *sectionResults) demand(date sectionDate) *sectionDay {
 	d := s.days[date]
 	if d == nil {
@@ -84,6 +105,8 @@ func (s *sectionResults) demand(date sectionDate) *sectionDay {
 	return d
 }
 
+// dropUnused frees the days that the ending tile has not demanded, and marks the other days as
+// unused.
 func (s *sectionResults) dropUnused(memory *sweepMemory) {
 	clear(s.recent[:])
 	s.path = sectionPath{}
@@ -96,19 +119,22 @@ func (s *sectionResults) dropUnused(memory *sweepMemory) {
 	}
 }
 
-// sectionTask is a section that is to be computed for a day.
+// sectionTask is the computation of one cross-section at one date.
 type sectionTask struct {
 	*expr.SectionRun
 	reads *model.Reads
 	day   *sectionDay
 }
 
-// takeLacking returns the ascending dates that the sections of a kind lack on any shard, and
-// what is due at each.
-func (u *universe) takeLacking(runs []expr.SectionRun, kind sectionKind) (dates []sectionDate, due map[sectionDate][]sectionTask, err error) {
+// takeLacking turns the lacking dates of the cross-sections of one kind into tasks. The dates of
+// all shards must have been merged. It returns the dates in ascending order, and the tasks that are
+// due at each date.
+func (u *universe) takeLacking(runs []expr.SectionRun,
+	kind sectionKind) (dates []sectionDate, due map[sectionDate][]sectionTask, err error) {
 	for i := range runs {
 		s := u.dates.sweep.sectionOf(runs[i].ID)
-		if kind != (sectionKind{runs[i].Formula, !isDaily(u.Root, runs[i].Table)}) || len(s.lacking) == 0 {
+		runKind := sectionKind{formulas: runs[i].Formula, periods: !isDaily(u.Root, runs[i].Table)}
+		if runKind != kind || len(s.lacking) == 0 {
 			continue
 		}
 		reads := new(model.Reads)
@@ -126,7 +152,8 @@ func (u *universe) takeLacking(runs []expr.SectionRun, kind sectionKind) (dates 
 	return slices.SortedFunc(maps.Keys(due), sectionDate.compare), due, err
 }
 
-// chargeSections charges all tasks by the size of the open universe.
+// chargeSections charges the budget for all tasks, assuming that the universe has its current size
+// at every date.
 func (s *Session) chargeSections(due map[sectionDate][]sectionTask) {
 	cost := s.compiler.narrowing.slidingCost() * float64(len(due))
 	for _, tasks := range due {
@@ -137,10 +164,11 @@ func (s *Session) chargeSections(due map[sectionDate][]sectionTask) {
 	s.universe.budget.charge(cost * float64(s.universe.budget.countReporting()))
 }
 
-// Section implements pit.Sections. Steps that lie between windows need not have been
-// demanded, and are missing.
+// Section implements pit.Sections. It stores in dst the cross-section's value for each step of
+// pieces. If dst is nil, it only demands the days of these steps. Steps between windows may not
+// have been demanded, and then their values are missing.
 func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, t *pit.Table, pieces []pit.Piece, dst []float64) []float64 {
-	all := s.sectionOf(run.ID)
+	cross := s.sectionOf(run.ID)
 	use := sectionUse{at: limitOf(r.At), known: limitOf(r.KnownIn(run.Table)), demands: dst == nil}
 	use.until = limitOf(r.Period.Limit(r.Root.Catalog(), run.Table, r.At))
 	if run.Hindsight {
@@ -158,9 +186,12 @@ func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, t *pit.Table, piece
 		}
 		var values [][]float64
 		if daily {
-			values = all.follow(use, days)
-		} else if values = all.followPeriods(use, t, p, days); r.Err() != nil {
-			break
+			values = cross.follow(use, days)
+		} else {
+			values = cross.followPeriods(use, t, p, days)
+			if r.Err() != nil {
+				break
+			}
 		}
 		if !use.demands {
 			pit.AllMissing(dst[filled:p.Row()])
@@ -172,7 +203,7 @@ func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, t *pit.Table, piece
 	return dst
 }
 
-// gatherSubject stores a subject's value of each day.
+// gatherSubject stores one subject's value of each day in dst.
 func gatherSubject(dst []float64, days [][]float64, number uint32) {
 	for i, values := range days[:len(dst)] {
 		if int(number) < len(values) {
@@ -183,7 +214,8 @@ func gatherSubject(dst []float64, days [][]float64, number uint32) {
 	}
 }
 
-// follow returns the values of one or more descending days. They are valid until the next call.
+// follow returns the values of each day in days, which must be descending and not empty. It looks
+// up only the days that differ from the cached path. The result is valid until the next call.
 func (s *sectionResults) follow(use sectionUse, days []int32) [][]float64 {
 	p := &s.path
 	first := sort.Search(len(p.days), func(i int) bool { return p.days[i] <= days[0] })
@@ -197,13 +229,16 @@ func (s *sectionResults) follow(use sectionUse, days []int32) [][]float64 {
 		p.values = p.values[:first+same]
 		for _, day := range days[same:] {
 			end := pit.EndOfDay(int64(day))
-			p.values = append(p.values, s.visit(sectionDate{at: min(use.at, end), known: min(use.known, end)}, day, use.demands))
+			p.values = append(p.values, s.visit(sectionDate{
+				at:    min(use.at, end),
+				known: min(use.known, end),
+			}, day, use.demands))
 		}
 	}
 	return p.values[first:]
 }
 
-// followPeriods is follow for a piece of monthly or quarterly steps.
+// followPeriods is like follow, for a piece of monthly or quarterly steps.
 func (s *sectionResults) followPeriods(use sectionUse, t *pit.Table, piece *pit.Piece, days []int32) [][]float64 {
 	p := &s.path
 	s.steps = t.AppendPeriodSteps(s.steps[:0], piece, days)
@@ -226,7 +261,8 @@ func (s *sectionResults) followPeriods(use sectionUse, t *pit.Table, piece *pit.
 
 // commonDays returns the length of the common prefix of two lists.
 func commonDays(a, b []int32) (n int) {
-	const step = 32 // arrays are compared with vector instructions
+	// Comparing arrays of this length uses vector instructions.
+	const step = 32
 	end := min(len(a), len(b))
 	for n+step <= end && *(*[step]int32)(a[n:]) == *(*[step]int32)(b[n:]) {
 		n += step
@@ -237,8 +273,8 @@ func commonDays(a, b []int32) (n int) {
 	return n
 }
 
-// visit reads or demands the date of a step, and returns its values, which may be nil. day is the
-// date's place among the recent dates.
+// visit returns the values at the date of a step, or nil if they have not been computed. If demands
+// is set, it also demands the date. day selects the entry of s.recent.
 func (s *sectionResults) visit(date sectionDate, day int32, demands bool) []float64 {
 	recent := &s.recent[uint32(day)%uint32(len(s.recent))]
 	if *recent == nil || (*recent).sectionDate != date {
@@ -254,7 +290,8 @@ func (s *sectionResults) visit(date sectionDate, day int32, demands bool) []floa
 	return d.values
 }
 
-// beginSections returns a session for the screens of u's sections. Service.endSections must follow.
+// beginSections returns a separate session in which u's cross-sections are computed at the given
+// dates. The caller must pass the session to Service.endSections.
 func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session {
 	s, ok := u.service.sessions.Get().(*Session)
 	if !ok {
@@ -277,7 +314,9 @@ func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session
 		limits[i] = pit.Date{At: d.at, Known: d.known, OwnKnown: d.known}
 	}
 	t := s.universe.dates.beginTimeline(limits, u.members.count())
-	t.sparse = kind.periods // a tile has one limit of report dates for all tables
+	// A tile has one limit on report dates for all tables, but a period limits only some tables.
+	// Periods therefore form no tiles.
+	t.sparse = kind.periods
 	t.memory = u.dates.sweep.memory
 	t.panel = u.dates.sweep.panel
 	t.uncached = true
@@ -285,12 +324,13 @@ func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session
 	return s
 }
 
+// endSections ends a session of beginSections, and returns it to the pool.
 func (s *Service) endSections(session *Session) {
 	session.End()
 	s.sessions.Put(session)
 }
 
-// adopt makes o run the condition of another option, which may be nil.
+// adopt makes o run the same condition as another option. It does nothing if from is nil.
 func (o *optionCondition) adopt(from *optionCondition) {
 	if from != nil {
 		o.program = from.program
@@ -299,14 +339,21 @@ func (o *optionCondition) adopt(from *optionCondition) {
 	}
 }
 
-// openScope opens the universe of its scope at a date, with the report types of a filter.
+// openScope opens the universe that u.scope describes at the date of a cross-section. It takes the
+// report types from types.
 func (u *universe) openScope(date sectionDate, types series.Filter) error {
 	types.HasKnown = date.known != series.Latest
 	types.Known = 0
 	if types.HasKnown {
 		types.Known = date.known
 	}
-	u.openAt(&model.Evaluation{Slot: u.reader.Own, At: protocol.At(date.at), Filter: types, Period: date.period, Shares: u.reader.Shares})
+	u.openAt(&model.Evaluation{
+		Slot:   u.reader.Own,
+		At:     protocol.At(date.at),
+		Filter: types,
+		Period: date.period,
+		Shares: u.reader.Shares,
+	})
 	if u.reader.Err() != nil {
 		return u.reader.Err()
 	}
@@ -328,10 +375,11 @@ func (u *universe) openScope(date sectionDate, types series.Filter) error {
 	return u.reader.Err()
 }
 
-// keepAligned removes the members whose current report in a table is not of the period of a
-// cross-section, or else of its day.
-func (s *subjectBlock) keepAligned(d *pit.Table) {
-	days := s.headsOf(d, expr.ReportDate, s.days())
+// keepAligned removes the members whose current report in a table does not belong to the
+// cross-section's date. The report must be in the same period if the date has a period, and
+// otherwise on the same day.
+func (s *subjectBlock) keepAligned(table *pit.Table) {
+	days := s.headsOf(table, expr.ReportDate, s.days())
 	day := float64(s.universe.reader.Day)
 	if period := s.universe.reader.Period; period.Given {
 		s.Keep(new(expr.AtLeast(days, float64(period.First))))
@@ -341,10 +389,12 @@ func (s *subjectBlock) keepAligned(d *pit.Table) {
 	s.Keep(new(expr.AtMost(days, day)))
 }
 
-// storeSection finishes the run of a section, and keeps its results.
+// storeSection runs the last pass of a cross-section's machine, and stores the results in day.
 func (u *universe) storeSection(m *expr.Machine, day *sectionDay) error {
 	if day.values == nil {
-		shift := 8 * int(u.reader.Day&31) // so that a subject's days lie in different sets of the processor's cache
+		// Offset each day's array differently, so that a subject's values fall into different sets
+		// of the CPU cache.
+		shift := 8 * int(u.reader.Day&31)
 		day.values = pit.AllMissing(make([]float64, shift+int(u.Root.SubjectLimit()))[shift:])
 		u.dates.sweep.memory.sections += valueBytes * len(day.values)
 		u.reader.Fail(u.dates.sweep.memory.hold())
@@ -356,7 +406,7 @@ func (u *universe) storeSection(m *expr.Machine, day *sectionDay) error {
 	return cmp.Or(err, u.reader.Failure())
 }
 
-// storeMembers stores the values of the members by subject number.
+// storeMembers copies the values of the block's members to dst, which is indexed by subject number.
 func (s *subjectBlock) storeMembers(dst, values []float64) {
 	for word, left := range s.Members {
 		if s.Chunk >= 0 && left == math.MaxUint64 {

@@ -7,26 +7,32 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// sectionKind is what the sections that share a screen at many dates have in common.
+// sectionKind classifies cross-sections. Cross-sections of the same kind are computed together, in
+// one screen at many dates.
 type sectionKind struct {
-	formulas bool // each has a universe of its own
-	periods  bool // their clocks are monthly or quarterly
+	// formulas is set if the cross-sections belong to formulas, each of which has its own universe.
+	formulas bool
+	// periods is set if the steps are monthly or quarterly.
+	periods bool
 }
 
+// sectionKinds lists all kinds, in the order in which every shard computes them.
 var sectionKinds = [...]sectionKind{{}, {periods: true}, {formulas: true}, {formulas: true, periods: true}}
 
-// sectionDate is at, known_at and the period of the screen of a step.
+// sectionDate is the point in time at which a cross-section is computed for a step: the at, the
+// known_at and the period of its screen.
 type sectionDate struct {
 	at, known int64
 	period    model.Period
 }
 
-// compare orders dates alike on all shards.
+// compare defines an order of dates that is the same on all shards.
 func (s sectionDate) compare(o sectionDate) int {
 	return cmp.Or(cmp.Compare(s.at, o.at), cmp.Compare(s.known, o.known), cmp.Compare(s.period.Until, o.period.Until),
 		cmp.Compare(s.period.First, o.period.First), cmp.Compare(boolToInt(s.period.Monthly), boolToInt(o.period.Monthly)))
 }
 
+// encode returns the form in which shards exchange a date. decodeSectionDate reverses it.
 func (s sectionDate) encode() string {
 	var w partial.Writer
 	w.Int64(s.at)

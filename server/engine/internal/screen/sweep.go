@@ -11,9 +11,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// sweep holds the columns of a universe for the dates of a tile: stored ones, and outermost
-// functions over time. When a block reads a column, each member that lacks its value gets it for
-// the following dates too, in one of two ways:
+// sweep computes the columns of a universe for all dates of a tile (timeline.go). Its columns are
+// stored columns and outermost functions over time. When a block reads a column, each member that
+// lacks a value gets values for the following dates too, in one of two ways:
 //
 //   - Sliding (sweep_slide.go). The subject's current reports at those dates are the rows of one
 //     block of steps, so a daily window reads each report once. A panel slides all its windows on
@@ -24,47 +24,66 @@ import (
 // Both give the value of a single screen, apart from the rounding of windows that slide.
 type sweep struct {
 	*timeline
-	own      int // the table that has pit.Date.OwnKnown; negative = none
-	columns  map[sweptKey]*sweptColumn
-	tracks   map[int][]*pit.Track // by table and row
+	// own is the slot of the table to which pit.Date.OwnKnown applies. It is negative if there is
+	// no such table.
+	own     int
+	columns map[sweptKey]*sweptColumn
+	// tracks is indexed by table slot, and then by row.
+	tracks   map[int][]*pit.Track
 	sections map[string]*sectionResults
-	// inner has the sweeps of other universes at the same dates: those of formulas, and of among.
+	// inner holds the sweeps of other universes at the same dates: the universes of formulas and of
+	// among.
 	inner map[any]*sweep
-	// rows numbers the subjects densely, if the first block of the tile was a list. Otherwise a
-	// subject's row is its number.
-	rows     map[uint32]uint32
-	numbered bool // a row is in use
-	bytes    int  // of the tile
+	// rows maps subject numbers to dense row numbers, if the first block of the tile was a list. If
+	// it is nil, a subject's row is its number.
+	rows map[uint32]uint32
+	// numbered is set once the tile has chosen how to number its rows.
+	numbered bool
+	// bytes is the memory that the sweep has reserved for the current tile.
+	bytes int
 
 	slider *slider
-	held   *subjectBlock
+	// held is the scratch block of computeAndHold.
+	held *subjectBlock
 }
 
+// sweptKey identifies a column of a sweep.
 type sweptKey struct {
 	slot int
 	derivedID
-	walkOnly bool // it has no values; see expr.Machine.Demand
+	// walkOnly is set if the column stores no values, because its steps only demand cross-sections;
+	// see expr.Machine.Demand.
+	walkOnly bool
 }
 
-// sweptColumn is a column of a sweep.
+// sweptColumn holds the values of a stored column, or of a function over time, at the dates of the
+// current tile.
 type sweptColumn struct {
 	sweptKey
-	function expr.SweptColumn // unless it is stored, and has no id
+	// function computes the column. It is unset for a stored column, whose id is empty.
+	function expr.SweptColumn
 	inputs   *expr.Inputs
-	splits   []pit.SplitSource // that adjust its inputs
-	holds    bool              // its value changes only with the visible reports, and these are few
-	chunks   []*sweptChunk
+	// splits lists the sources of the split ratios that adjust the column's inputs.
+	splits []pit.SplitSource
+	// holds is set if a value can be repeated until another report or split becomes visible. That
+	// requires that the column reads no daily table, and depends on nothing else that changes with
+	// the date.
+	holds  bool
+	chunks []*sweptChunk
 }
 
-// sweptChunk is the values of 256 rows.
+// sweptChunk holds the values of 256 rows of a column, at the dates of a tile.
 type sweptChunk struct {
-	until [model.ChunkRows]uint16 // the first date of the tile for which a row has no value
-	whole expr.Bits               // the rows for which that is the tile's end
-	pages []*sweepPage            // nil = there was no room
+	// until holds, for each row, the first date of the tile at which the row has no value.
+	until [model.ChunkRows]uint16
+	// whole marks the rows that have values up to the end of the tile.
+	whole expr.Bits
+	// pages is nil if the memory limit left no room for the values.
+	pages []*sweepPage
 }
 
-// sweepPage is the values of a chunk at consecutive dates. The padding spreads those of one row
-// over the sets of the processor's cache.
+// sweepPage holds the values of a chunk at consecutive dates. The padding spreads the values of one
+// row over the sets of the CPU cache.
 type sweepPage [pageDates][model.ChunkRows + 8]float64
 
 const (
@@ -74,11 +93,13 @@ const (
 
 var pagePool = sync.Pool{New: func() any { return new(sweepPage) }}
 
+// at returns the values of all rows at a date, which is an index into the tile.
 func (s *sweptChunk) at(date int) *[model.ChunkRows + 8]float64 {
 	return &s.pages[uint(date)/pageDates][uint(date)%pageDates]
 }
 
-// innerSweep returns the sweep of another universe, whose table is given.
+// innerSweep returns the sweep of another universe, and creates it if necessary. key identifies
+// that universe, and slot is its table.
 func (s *sweep) innerSweep(key any, slot int) *sweep {
 	if s.inner[key] == nil {
 		if slot != s.own {
@@ -89,16 +110,18 @@ func (s *sweep) innerSweep(key any, slot int) *sweep {
 	return s.inner[key]
 }
 
-// tooLateFor reports whether a formula is first needed at the last dates of a tile, as when a quote
-// has invalidated only these. A sweep would locate all subjects at all dates of the tile, while a
-// single date finds the unchanged subjects in the cache.
+// tooLateFor reports whether a formula is first needed so late in a tile that it should not be
+// swept. That happens when a new price has invalidated only the last dates. A sweep would locate
+// all subjects at all dates of the tile, whereas a single date finds the unchanged subjects in the
+// cache.
 func (s *sweep) tooLateFor(f *model.Formula) bool {
-	const lastDates = 5 // the last trading days of exchanges may differ by a week
+	// The last trading days of exchanges may differ by up to a week.
+	const lastDates = 5
 	left := s.end - s.now
 	return s.inner[f] == nil && !s.panel && !s.uncached && left <= lastDates && left < s.now-s.first
 }
 
-// putInMap sets an entry of a map that may be nil.
+// putInMap sets an entry of a map, and creates the map if it is nil.
 func putInMap[K comparable, V any](m *map[K]V, key K, value V) {
 	if *m == nil {
 		*m = map[K]V{}
@@ -106,6 +129,7 @@ func putInMap[K comparable, V any](m *map[K]V, key K, value V) {
 	(*m)[key] = value
 }
 
+// endTile frees the values of the current tile, in this sweep and in its inner sweeps.
 func (s *sweep) endTile() {
 	for _, c := range s.columns {
 		for _, chunk := range c.chunks {
@@ -121,8 +145,8 @@ func (s *sweep) endTile() {
 			}
 		}
 	}
-	for _, of := range s.sections {
-		of.dropUnused(s.memory)
+	for _, cross := range s.sections {
+		cross.dropUnused(s.memory)
 	}
 	for _, inner := range s.inner {
 		inner.endTile()
@@ -134,10 +158,12 @@ func (s *sweep) endTile() {
 	s.bytes = 0
 }
 
+// release frees all memory of the sweep at the end of its timeline.
 func (s *sweep) release(service *Service) {
 	s.endTile()
-	for _, of := range s.sections {
-		of.dropUnused(s.memory) // all are unused now
+	for _, cross := range s.sections {
+		// endTile has marked all days as unused, so this frees them all.
+		cross.dropUnused(s.memory)
 	}
 	for _, inner := range s.inner {
 		inner.release(service)
@@ -147,7 +173,8 @@ func (s *sweep) release(service *Service) {
 	}
 }
 
-// reserve counts memory of the tile.
+// reserve adds bytes to the memory of the tile. It fails the reader if the query exceeds its memory
+// limit.
 func (s *sweep) reserve(r *pit.Reader, bytes int) {
 	s.bytes = s.bytes + bytes
 	s.memory.tiles = s.memory.tiles + bytes
@@ -155,13 +182,13 @@ func (s *sweep) reserve(r *pit.Reader, bytes int) {
 }
 
 // sweeping reports whether the current blocks read reports through the sweep. A short page of a
-// large universe does not, because the next date has other subjects on it.
+// large universe does not, because the next date has other subjects on its page.
 func (u *universe) sweeping() bool {
 	const shortPage = 8
 	return u.dates.tiled() && (!u.members.paged || u.members.count()*shortPage >= u.Root.Table(u.reader.Own).SeriesCount())
 }
 
-// exprBlock returns the block as expressions see it.
+// exprBlock returns the block in the form that expressions read.
 func (s *subjectBlock) exprBlock() expr.Block {
 	b := expr.Block{Source: s, Len: s.Len, Members: s.Members}
 	if s.universe.sweeping() {
@@ -189,20 +216,21 @@ func (s *subjectBlock) sweptFunction(function expr.SweptColumn) *sweptColumn {
 	return c
 }
 
-// sweptValues returns a column of the current reports, or one of attributeColumn, from the sweep.
-// It returns nil if the block is to read the reports itself.
-func (s *subjectBlock) sweptValues(d *pit.Table, column int, dst []float64) []float64 {
-	if d.Shown != nil || !s.universe.sweeping() {
+// sweptValues returns a stored column of the current reports from the sweep. column may also be an
+// attributeColumn. It returns nil if the block has to read the reports itself.
+func (s *subjectBlock) sweptValues(table *pit.Table, column int, dst []float64) []float64 {
+	if table.Shown != nil || !s.universe.sweeping() {
 		return nil
 	}
-	c := s.sweptColumn(sweptKey{slot: d.Slot, derivedID: derivedID{column: column}}, nil)
+	c := s.sweptColumn(sweptKey{slot: table.Slot, derivedID: derivedID{column: column}}, nil)
 	if !s.fillSwept(c) {
 		return nil
 	}
 	return s.readSwept(c, dst)
 }
 
-// sweptColumn returns a column of the tile. inputs is nil for a stored one.
+// sweptColumn returns a column of the current tile, and creates it if necessary. inputs is nil for
+// a stored column.
 func (s *subjectBlock) sweptColumn(key sweptKey, inputs *expr.Inputs) *sweptColumn {
 	u, w := s.universe, s.universe.dates.sweep
 	if c := w.columns[key]; c != nil {
@@ -218,7 +246,11 @@ func (s *subjectBlock) sweptColumn(key sweptKey, inputs *expr.Inputs) *sweptColu
 			inputs.Columns = []expr.Column{{Table: key.slot, Column: key.column}}
 		}
 	}
-	c := &sweptColumn{sweptKey: key, inputs: inputs, holds: !inputs.Dated && !inputs.Sections && len(inputs.Subjects) == 0}
+	c := &sweptColumn{
+		sweptKey: key,
+		inputs:   inputs,
+		holds:    !inputs.Dated && !inputs.Sections && len(inputs.Subjects) == 0,
+	}
 	for _, slot := range inputs.Tables {
 		c.holds = c.holds && !u.reader.Table(slot).Rules().Daily
 	}
@@ -231,6 +263,7 @@ func (s *subjectBlock) sweptColumn(key sweptKey, inputs *expr.Inputs) *sweptColu
 	return c
 }
 
+// rowOf returns a subject's row in the columns of the tile, and assigns a row if necessary.
 func (s *sweep) rowOf(number uint32) uint32 {
 	s.numbered = true
 	if s.rows == nil {
@@ -244,7 +277,8 @@ func (s *sweep) rowOf(number uint32) uint32 {
 	return row
 }
 
-// chunkOf returns the chunk of a row, which gets its pages if there is room.
+// chunkOf returns the chunk of a column that contains a row. A new chunk gets pages only if they
+// fit into the memory limit.
 func (s *sweep) chunkOf(r *pit.Reader, c *sweptColumn, row uint32) *sweptChunk {
 	k := int(row >> model.ChunkBits)
 	if k < len(c.chunks) && c.chunks[k] != nil {
@@ -256,7 +290,8 @@ func (s *sweep) chunkOf(r *pit.Reader, c *sweptColumn, row uint32) *sweptChunk {
 		return c.chunks[k]
 	}
 	s.dateBytes += pageRowBytes
-	if pages := (s.tile.Len() + pageDates - 1) / pageDates; s.memory.tiles+pages*pageDates*pageRowBytes <= s.memory.limit {
+	pages := (s.tile.Len() + pageDates - 1) / pageDates
+	if s.memory.tiles+pages*pageDates*pageRowBytes <= s.memory.limit {
 		s.reserve(r, pages*pageDates*pageRowBytes)
 		for range pages {
 			c.chunks[k].pages = append(c.chunks[k].pages, pagePool.Get().(*sweepPage))
@@ -265,23 +300,25 @@ func (s *sweep) chunkOf(r *pit.Reader, c *sweptColumn, row uint32) *sweptChunk {
 	return c.chunks[k]
 }
 
-// fillSwept gives all members their values at the current date, and reports whether there was room.
+// fillSwept makes sure that all members have a value in a column at the current date. It returns
+// false if there is no room for the values, or if the reader has failed.
 func (s *subjectBlock) fillSwept(c *sweptColumn) bool {
 	r := &s.universe.reader
-	w := s.universe.dates.sweep
+	sw := s.universe.dates.sweep
 	var whole, sliding, rest expr.Bits
-	if s.Chunk >= 0 && w.rows == nil && s.Members != rest {
-		whole = w.chunkOf(r, c, s.Number(0)).whole
+	if s.Chunk >= 0 && sw.rows == nil && s.Members != (expr.Bits{}) {
+		whole = sw.chunkOf(r, c, s.Number(0)).whole
 	}
 	for word, members := range s.Members {
 		for left := members &^ whole[word]; left != 0 && r.Err() == nil; left &= left - 1 {
 			i := word*64 + bits.TrailingZeros64(left)
-			row := w.rowOf(s.Number(i))
-			switch chunk := w.chunkOf(r, c, row); {
+			row := sw.rowOf(s.Number(i))
+			switch chunk := sw.chunkOf(r, c, row); {
 			case chunk.pages == nil && !c.walkOnly:
 				return false
-			case int(chunk.until[row&model.ChunkMask]) > w.now-w.first:
-			case c.inputs.Slides && c.slidesOn(w.locatedTrack(r, c.slot, s.Number(i))):
+			case int(chunk.until[row&model.ChunkMask]) > sw.now-sw.first:
+				// The row already has a value at this date.
+			case c.inputs.Slides && c.slidesOn(sw.locatedTrack(r, c.slot, s.Number(i))):
 				sliding.Set(i)
 			default:
 				rest.Set(i)
@@ -297,31 +334,31 @@ func (s *subjectBlock) fillSwept(c *sweptColumn) bool {
 	return r.Err() == nil
 }
 
-// computeAndHold computes a function for some members at the current date, and repeats each value
-// while it is valid.
+// computeAndHold computes a function for the given members at the current date, and repeats each
+// value for the following dates at which it stays valid.
 func (s *subjectBlock) computeAndHold(c *sweptColumn, members expr.Bits) {
 	r := &s.universe.reader
-	w := s.universe.dates.sweep
-	if w.held == nil {
-		w.held = &subjectBlock{deriving: true}
+	sw := s.universe.dates.sweep
+	if sw.held == nil {
+		sw.held = &subjectBlock{deriving: true}
 	}
-	w.held.begin(s.universe, s.Chunk, s.List)
-	w.held.Members = members
-	now := w.now - w.first
-	for i, v := range c.function.Compute(&expr.Block{Source: w.held, Len: s.Len, Members: members}, nil) {
+	sw.held.begin(s.universe, s.Chunk, s.List)
+	sw.held.Members = members
+	now := sw.now - sw.first
+	for i, v := range c.function.Compute(&expr.Block{Source: sw.held, Len: s.Len, Members: members}, nil) {
 		if !members.Has(i) {
 			continue
 		}
-		row := w.rowOf(s.Number(i))
+		row := sw.rowOf(s.Number(i))
 		end := now + 1
 		if c.holds {
-			changes := w.splitDates(r, c, s.Number(i))
+			changes := sw.splitDates(r, c, s.Number(i))
 			for _, slot := range c.inputs.Tables {
-				changes = union(changes, w.tile.Filings(r, w.trackOf(slot, s.Number(i))))
+				changes = union(changes, sw.tile.Filings(r, sw.trackOf(slot, s.Number(i))))
 			}
-			end = w.nextDate(&changes, now)
+			end = sw.nextDate(&changes, now)
 		}
-		chunk := w.chunkOf(r, c, row)
+		chunk := sw.chunkOf(r, c, row)
 		chunk.until[row&model.ChunkMask] = uint16(end)
 		for date := now; date < end; date++ {
 			chunk.at(date)[row&model.ChunkMask] = v
@@ -329,15 +366,16 @@ func (s *subjectBlock) computeAndHold(c *sweptColumn, members expr.Bits) {
 	}
 }
 
-// readSwept returns the values of a filled column: in dst, or as a view. Rows that are not members
-// have any value, but their attributes are missing.
+// readSwept returns the values of a filled column at the current date, in dst or in the sweep's own
+// memory. Rows that are not members have undefined values, except in a column of an attribute,
+// where they are missing.
 func (s *subjectBlock) readSwept(c *sweptColumn, dst []float64) []float64 {
-	w := s.universe.dates.sweep
+	sw := s.universe.dates.sweep
 	if c.walkOnly || s.Members == (expr.Bits{}) {
 		return pit.AllMissing(dst)
 	}
-	if s.Chunk >= 0 && w.rows == nil {
-		values := c.chunks[s.Chunk].at(w.now - w.first)[:len(dst)]
+	if s.Chunk >= 0 && sw.rows == nil {
+		values := c.chunks[s.Chunk].at(sw.now - sw.first)[:len(dst)]
 		if c.column >= 0 {
 			return values
 		}
@@ -346,8 +384,8 @@ func (s *subjectBlock) readSwept(c *sweptColumn, dst []float64) []float64 {
 	}
 	for i := range pit.AllMissing(dst) {
 		if s.Members.Has(i) {
-			row := w.rowOf(s.Number(i))
-			dst[i] = c.chunks[row>>model.ChunkBits].at(w.now - w.first)[row&model.ChunkMask]
+			row := sw.rowOf(s.Number(i))
+			dst[i] = c.chunks[row>>model.ChunkBits].at(sw.now - sw.first)[row&model.ChunkMask]
 		}
 	}
 	return dst

@@ -11,25 +11,31 @@ import (
 
 // slider evaluates a column on one subject's current reports at many dates.
 //
-// A function over a daily clock reads nothing that is dated after the day of its step 0. So several
-// dates can share the limits of the last of them, unless one sees something else up to that day
-// than the date before it: a late report, a restatement, or a split. A new segment begins there.
+// A function over daily steps reads nothing that is dated after the day of its newest step, step 0.
+// Consecutive dates can therefore be evaluated together, under the limits of the last date. Such a
+// run of dates is a segment. A new segment begins at each date that sees a different past than the
+// date before it, because of a late report, a restatement or a split.
 type slider struct {
 	reports pit.Slider
-	values  [pit.MaxTile]float64 // of a stored column
-	lanes   [bandRows]laneBuffer
-	numbers []uint32 // scratch
+	// values is the buffer for reading a stored column.
+	values [pit.MaxTile]float64
+	lanes  [bandRows]laneBuffer
+	// numbers is a scratch buffer of subjectBlock.slide.
+	numbers []uint32
 }
 
-// bandRows is the size of a band: adjacent rows whose values at one date share a line of the
-// processor's cache. They slide together, so that each line is written once.
+// bandRows is the size of a band. A band is a run of adjacent rows whose values at one date share a
+// CPU cache line. These rows slide together, so that each line is written once.
 const bandRows = 8
 
 // laneBuffer is the working memory of one row of a band.
 type laneBuffer struct {
-	results   [pit.MaxTile]float64 // by date, from the last date of the tile back
-	shared    expr.SharedArguments
-	sharedEnd int // the end of the segment that shared serves; 0 = none
+	// results is indexed by date, backwards from the last date of the tile.
+	results [pit.MaxTile]float64
+	shared  expr.SharedArguments
+	// sharedEnd is the end of the segment for which shared is valid, or 0 if there is no such
+	// segment.
+	sharedEnd int
 }
 
 var sliderPool = sync.Pool{New: func() any { return new(slider) }}
@@ -39,7 +45,7 @@ func (s *slider) release(service *Service) {
 	sliderPool.Put(s)
 }
 
-// sliderOf returns the slider, with the tables of a column.
+// sliderOf returns the sweep's slider, prepared to read the tables that a column needs.
 func (s *sweep) sliderOf(r *pit.Reader, c *sweptColumn) *slider {
 	if s.slider == nil {
 		s.slider = sliderPool.Get().(*slider)
@@ -54,15 +60,17 @@ func (s *sweep) sliderOf(r *pit.Reader, c *sweptColumn) *slider {
 	return s.slider
 }
 
-// slidesOn reports whether a column that slides does so on a track. It does not if the limits of
-// some date hide a part of the day of its step 0 that the column may read.
+// slidesOn reports whether a sliding column can slide for the subject of a track. It cannot if some
+// date lies in the middle of the day of its step 0, and the column reads other tables, other
+// subjects or cross-sections. These could have data from the hidden rest of that day.
 func (s *sweptColumn) slidesOn(t *pit.Track) bool {
 	in := s.inputs
 	return !t.MidDay || len(in.Tables) == 1 && len(in.Subjects) == 0 && !in.Sections
 }
 
-// peersOf returns the columns that slide together with a column, including it. A query that uses
-// the cache may find the other columns there, and a block that fills the cache has other members.
+// peersOf returns the columns that slide together with c, including c. A column slides alone if the
+// query uses the cache, which may already have the other columns, or if the block computes a
+// derived column, and so has other members.
 func (s *subjectBlock) peersOf(c *sweptColumn) (columns []*sweptColumn) {
 	if c.id == "" || s.deriving || s.universe.dates.caches() {
 		return []*sweptColumn{c}
@@ -73,33 +81,34 @@ func (s *subjectBlock) peersOf(c *sweptColumn) (columns []*sweptColumn) {
 	return columns
 }
 
-// slide computes a column and its peers for some members, from the current date to the end of the
-// tile.
+// slide computes a column and its peers for the given members, from the current date to the end of
+// the tile.
 func (s *subjectBlock) slide(c *sweptColumn, members expr.Bits) {
 	r := &s.universe.reader
-	w := s.universe.dates.sweep
-	k := w.sliderOf(r, c)
+	sw := s.universe.dates.sweep
+	sl := sw.sliderOf(r, c)
 	columns := s.peersOf(c)
-	k.numbers = s.AppendNumbers(k.numbers[:0], members)
-	for numbers := k.numbers; len(numbers) > 0 && r.Err() == nil; {
+	sl.numbers = s.AppendNumbers(sl.numbers[:0], members)
+	for numbers := sl.numbers; len(numbers) > 0 && r.Err() == nil; {
 		n := 1
-		band := w.rowOf(numbers[0]) / bandRows
-		for n < len(numbers) && w.rowOf(numbers[n])/bandRows == band {
+		band := sw.rowOf(numbers[0]) / bandRows
+		for n < len(numbers) && sw.rowOf(numbers[n])/bandRows == band {
 			n++
 		}
-		for i := range k.lanes {
-			k.lanes[i].sharedEnd = 0
+		for i := range sl.lanes {
+			sl.lanes[i].sharedEnd = 0
 		}
 		for _, peer := range columns {
-			w.slideBand(r, peer, numbers[:n], len(columns) > 1)
+			sw.slideBand(r, peer, numbers[:n], len(columns) > 1)
 		}
 		numbers = numbers[n:]
 	}
 }
 
-// slideBand computes a column for those subjects of a band that lack it, if there is room.
+// slideBand computes a column for the subjects of a band that lack its values. It does nothing if
+// there is no room for the values. shares says whether peer columns share their arguments.
 func (s *sweep) slideBand(r *pit.Reader, c *sweptColumn, numbers []uint32, shares bool) {
-	k := s.sliderOf(r, c)
+	sl := s.sliderOf(r, c)
 	chunk := s.chunkOf(r, c, s.rowOf(numbers[0]))
 	now := s.now - s.first
 	if chunk.pages == nil && !c.walkOnly {
@@ -108,18 +117,18 @@ func (s *sweep) slideBand(r *pit.Reader, c *sweptColumn, numbers []uint32, share
 	rows := make([]uint32, 0, bandRows)
 	for _, number := range numbers {
 		row := s.rowOf(number) & model.ChunkMask
-		t := s.locatedTrack(r, c.slot, number)
-		if int(chunk.until[row]) > now || !c.slidesOn(t) {
+		track := s.locatedTrack(r, c.slot, number)
+		if int(chunk.until[row]) > now || !c.slidesOn(track) {
 			continue
 		}
-		breaks := s.breaksOf(r, c, t, number)
+		breaks := s.breaksOf(r, c, track, number)
 		for first := now; first < s.tile.Len() && r.Err() == nil; {
 			end := s.nextDate(&breaks, first)
-			to := &k.lanes[row%bandRows]
-			values := k.compute(c, k.reports.Segment(&s.tile, t, first, end), to.sharedUntil(end, shares))
-			r.Fail(k.reports.Err())
+			rowLane := &sl.lanes[row%bandRows]
+			values := sl.compute(c, sl.reports.Segment(&s.tile, track, first, end), rowLane.sharedUntil(end, shares))
+			r.Fail(sl.reports.Err())
 			if !c.walkOnly {
-				spread(to.results[s.tile.Len()-end:], values, t.Current[first:end])
+				spread(rowLane.results[s.tile.Len()-end:], values, track.Current[first:end])
 			}
 			first = end
 		}
@@ -128,7 +137,7 @@ func (s *sweep) slideBand(r *pit.Reader, c *sweptColumn, numbers []uint32, share
 		rows = append(rows, row)
 	}
 	if !c.walkOnly {
-		chunk.store(rows, &k.lanes, now, s.tile.Len())
+		chunk.store(rows, &sl.lanes, now, s.tile.Len())
 	}
 }
 
@@ -146,7 +155,8 @@ func (s *sweep) breaksOf(r *pit.Reader, c *sweptColumn, t *pit.Track, number uin
 	return union(breaks, t.Restated)
 }
 
-// sharedUntil returns the shared arguments of the segment that ends before a date, or nil.
+// sharedUntil returns the arguments that peer columns share in the segment that ends before the
+// date end. It returns nil if shares is false.
 func (l *laneBuffer) sharedUntil(end int, shares bool) *expr.SharedArguments {
 	if !shares {
 		return nil
@@ -158,7 +168,7 @@ func (l *laneBuffer) sharedUntil(end int, shares bool) *expr.SharedArguments {
 	return &l.shared
 }
 
-// compute evaluates a column on the rows of a segment, which may be nil.
+// compute evaluates a column on the rows of a segment. It returns nil if rows is nil.
 func (s *slider) compute(c *sweptColumn, rows *expr.Block, shared *expr.SharedArguments) []float64 {
 	switch {
 	case rows == nil:
@@ -174,7 +184,8 @@ func (s *slider) compute(c *sweptColumn, rows *expr.Block, shared *expr.SharedAr
 // spread gives each date of a segment the value of its current report. dst and values begin with
 // the newest date and report.
 func spread(dst, values []float64, current []uint8) {
-	if len(values) == len(current) { // each date has a report of its own
+	// Each date has its own report, so the values need no mapping.
+	if len(values) == len(current) {
 		copy(dst, values)
 		return
 	}
@@ -187,7 +198,8 @@ func spread(dst, values []float64, current []uint8) {
 	}
 }
 
-// store takes the results of some rows of a band at the dates [first, end). The tile ends at end.
+// store copies the results of a band's rows from their lanes into the chunk, for the dates [first,
+// end). end must be the end of the tile.
 func (s *sweptChunk) store(rows []uint32, from *[bandRows]laneBuffer, first, end int) {
 	if len(rows) < bandRows {
 		for _, row := range rows {

@@ -15,7 +15,8 @@ func union(a, b expr.Bits) expr.Bits {
 	return a
 }
 
-// nextDate returns the first date of a set after another one, or else the end of the tile.
+// nextDate returns the first date in a set that follows the date after, or the length of the tile
+// if there is none. Dates are indexes into the tile.
 func (t *timeline) nextDate(dates *expr.Bits, after int) int {
 	for from := after + 1; from < t.end-t.first; from = from&^63 + 64 {
 		if word := dates[from/64] >> (from % 64); word != 0 {
@@ -25,7 +26,8 @@ func (t *timeline) nextDate(dates *expr.Bits, after int) int {
 	return t.end - t.first
 }
 
-// trackOf returns the track of a subject in a table.
+// trackOf returns the track of a subject in a table, and creates it if necessary. A track follows
+// the subject's current reports through the dates of a tile.
 func (s *sweep) trackOf(slot int, number uint32) *pit.Track {
 	rows := s.tracks[slot]
 	row := int(s.rowOf(number))
@@ -40,7 +42,7 @@ func (s *sweep) trackOf(slot int, number uint32) *pit.Track {
 	return rows[row]
 }
 
-// locatedTrack is trackOf for a track with its current reports.
+// locatedTrack is like trackOf, but also finds the track's current report at each date of the tile.
 func (s *sweep) locatedTrack(r *pit.Reader, slot int, number uint32) *pit.Track {
 	t := s.trackOf(slot, number)
 	if bytes := s.tile.Locate(r, t); bytes > 0 {
