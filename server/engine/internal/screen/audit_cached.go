@@ -7,23 +7,27 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// A screen of the past whose columns are cached searches no series, and its audit should not
-// either. So the audit has a derived column of its own, which packs into one integer the day and
-// the type of each subject's current report, and whether it has a declare date.
+// A screen at a past date searches no series if its columns are cached, and its audit should not
+// search either. The audit therefore has its own derived column. Each value packs three facts about
+// a subject's current report into one integer: the day, the report type, and whether the report has
+// a declare date.
 
-// auditColumn identifies that column. The id of an expression is longer.
+// auditColumn identifies the audit's derived column. It cannot collide with an expression, whose id
+// is longer.
 var auditColumn = derivedID{id: "audit"}
 
-// firstDay is the earliest day of a report.
+// firstDay is the earliest day that a report can have.
 const firstDay = protocol.MinTime / protocol.SecondsPerDay
 
-// packReport returns the value of a report in the column. It has 48 bits, so it is exact.
+// packReport encodes a report as a value of the audit's column. The integer has 48 bits, so a
+// float64 holds it exactly.
 func packReport(r series.Report) float64 {
-	return float64(((pit.DayOf(r.Date)-firstDay)<<protocol.HeadNameBits|int64(r.Type()))<<1 | boolToInt(r.Declare != series.NoDate))
+	dayAndType := (pit.DayOf(r.Date)-firstDay)<<protocol.HeadNameBits | int64(r.Type())
+	return float64(dayAndType<<1 | boolToInt(r.Declare != series.NoDate))
 }
 
-// unpackReport returns a report at the start of its day. Its declare date, if it has one, is that
-// day.
+// unpackReport decodes a value of packReport. The report is dated at the start of its day. If the
+// original had a declare date, the result's declare date equals its report date.
 func unpackReport(value float64) series.Report {
 	packed := int64(value)
 	id := series.ID{Date: (packed>>(protocol.HeadNameBits+1) + firstDay) * protocol.SecondsPerDay, Declare: series.NoDate,
@@ -34,17 +38,20 @@ func unpackReport(value float64) series.Report {
 	return id.Report()
 }
 
-// AppendCurrent implements notices.Cache with the derived column, for a universe of chunks.
-func (u *universe) AppendCurrent(dst []pit.Current, d *pit.Table, numbers []uint32) []pit.Current {
-	if u.derived.admission.bypassesCache(d) && d.Indexable() {
-		return d.AppendCurrent(dst, numbers)
+// AppendCurrent implements notices.Cache for a universe of chunks. It appends the current report of
+// each subject, from the time index or from the audit's derived column.
+func (u *universe) AppendCurrent(dst []pit.Current, table *pit.Table, numbers []uint32) []pit.Current {
+	if u.derived.admission.bypassesCache(table) && table.Indexable() {
+		return table.AppendCurrent(dst, numbers)
 	}
-	u.members.chunked = true // the page has been dealt as a list since, and only chunks create columns
+	// Computing the page has turned the universe into a list, but only a universe of chunks creates
+	// columns.
+	u.members.chunked = true
 	var values []float64
 	for i, n := range numbers {
 		if chunk := n >> model.ChunkBits; i == 0 || chunk != numbers[i-1]>>model.ChunkBits {
 			u.block.begin(u, int(chunk), nil)
-			values = u.block.packedReports(d)
+			values = u.block.packedReports(table)
 		}
 		if values != nil && !protocol.IsMissing(values[n&model.ChunkMask]) {
 			dst = append(dst, pit.Current{Number: n, Report: unpackReport(values[n&model.ChunkMask])})
@@ -53,14 +60,15 @@ func (u *universe) AppendCurrent(dst []pit.Current, d *pit.Table, numbers []uint
 	return dst
 }
 
-// packedReports returns the chunk's part of the column; nil = the chunk has no reports.
-func (s *subjectBlock) packedReports(d *pit.Table) []float64 {
-	values, from := s.lookupDerived(d, auditColumn, nil, nil)
+// packedReports returns the audit's column for the block's chunk, or nil if the chunk has no
+// reports.
+func (s *subjectBlock) packedReports(table *pit.Table) []float64 {
+	values, from := s.lookupDerived(table, auditColumn, nil, nil)
 	if from == nil {
 		return values
 	}
 	dst := &s.derivation.values
-	p := from.Current(d.Slot)
+	p := from.Current(table.Slot)
 	for i := range dst {
 		dst[i] = protocol.Missing
 		if r, ok := p.Report(&from.Block, i); ok {

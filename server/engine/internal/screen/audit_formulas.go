@@ -8,13 +8,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// formulaMembers implements notices.Formulas. It opens a formula's universe as the evaluation does,
-// and so finds the days of its reports in the same sweep or cache.
+// formulaMembers implements notices.Formulas. It opens a formula's universe in the same way as the
+// formula's evaluation, so it finds the report days in the same sweep or cache.
 type formulaMembers struct{ query *universe }
 
-// AppendOlder implements notices.Formulas.
-func (f formulaMembers) AppendOlder(dst []notices.ReportDay, of *model.Formula, slot int, day int64) []notices.ReportDay {
-	u := f.query.formulaUniverse(of, f.query.Share)
+// AppendOlder implements notices.Formulas. It appends the members of a formula's universe whose
+// current report in a table is older than day.
+func (f formulaMembers) AppendOlder(dst []notices.ReportDay, formula *model.Formula, slot int,
+	day int64) []notices.ReportDay {
+	u := f.query.formulaUniverse(formula, f.query.Share)
 	defer u.service.release(u)
 	u.eachReportDay(slot, func(b *subjectBlock, days []float64) {
 		for word, older := range expr.AtMost(days, float64(day-1)) {
@@ -28,7 +30,7 @@ func (f formulaMembers) AppendOlder(dst []notices.ReportDay, of *model.Formula, 
 	return dst
 }
 
-// shownUniverses returns the universes of the formulas that a ranking only shows.
+// shownUniverses returns the universes of the formulas that a ranking shows but does not sort by.
 func (r *Ranking) shownUniverses(rt *model.Root) (all []expr.UniverseUsage) {
 	c := rt.Catalog()
 	for _, column := range r.Formulas {

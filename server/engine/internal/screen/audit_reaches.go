@@ -10,10 +10,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// The notices intraday and late_ranks need the reaches of a query. Few tables have several report
-// dates in one day, and few queries rank inside windows, so most audits do without.
+// A reach describes which days a function over time reads (see expr.Reach). Only the notices
+// intraday and late_ranks need reaches. Few tables have several report dates in one day, and few
+// queries rank inside windows, so most audits do not compute them.
 
-// needsReaches reports whether an audit that has begun needs reaches.
+// needsReaches reports whether the audit needs reaches. Begin must have been called.
 func (a *auditRecord) needsReaches(rt *model.Root) bool {
 	for i := range a.Usages {
 		if a.Usages[i].MayRank {
@@ -23,8 +24,10 @@ func (a *auditRecord) needsReaches(rt *model.Root) bool {
 	return slices.ContainsFunc(a.reads.Tables, func(slot int) bool { return rt.Table(slot).Intraday() })
 }
 
-// addReachesOfScreen completes an audit that has begun.
-func (a *auditRecord) addReachesOfScreen(q *protocol.Screen, e *expressions, among *optionCondition, names screenCatalog) error {
+// addReachesOfScreen sets the reaches of a screen and of its option among. It computes them once
+// for each request.
+func (a *auditRecord) addReachesOfScreen(q *protocol.Screen, e *expressions, among *optionCondition,
+	names screenCatalog) error {
 	if a.reaches == nil {
 		if err := e.parse(q, names); err != nil {
 			return err
@@ -45,7 +48,8 @@ func (a *auditRecord) addReachesOfScreen(q *protocol.Screen, e *expressions, amo
 	return nil
 }
 
-// addReachesOfRanking completes an audit that has begun. items are the ranking's.
+// addReachesOfRanking sets the reaches of a ranking, whose condition and sort field are in items.
+// For a ranking by day, it also records the ranked subjects and the first date of each.
 func (a *auditRecord) addReachesOfRanking(r *Ranking, items []expr.Item, rt *model.Root) {
 	firstColumn := len(items)
 	for _, column := range r.Formulas {
@@ -57,7 +61,8 @@ func (a *auditRecord) addReachesOfRanking(r *Ranking, items []expr.Item, rt *mod
 	}
 	a.Since = protocol.At(r.Days[len(r.Days)-1][0].Date)
 	a.FirstDates = map[uint32]int64{}
-	for _, day := range r.Days { // newest first
+	// The newest day comes first, so each subject ends up with its earliest date.
+	for _, day := range r.Days {
 		for _, row := range day {
 			a.FirstDates[row.Number] = row.Date
 		}

@@ -10,18 +10,20 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// cachedUsages has the usages of the last request of a program, so that the following requests are
-// not parsed for their notices.
+// cachedUsages holds the usages of the last request that ran a program, so that later requests need
+// not be parsed for their notices. A usage says how expressions read one table (see expr.Usage).
 type cachedUsages struct {
 	last atomic.Pointer[expr.SharedUsages]
 }
 
-// get returns the usages of a screen that was scanned. If they are not kept, it parses the screen
-// and calls find.
+// get returns the usages of a screen that has been scanned. If they are not cached, it parses the
+// screen and calls find.
 func (c *cachedUsages) get(p *screenProgram, e *expressions, q *protocol.Screen, names screenCatalog,
 	find func(*expressions, screenCatalog) []expr.Usage) ([]expr.Usage, error) {
 	if slices.ContainsFunc(p.reads().Subjects, func(key string) bool { return !names.HasSubject(key) }) {
-		c = new(cachedUsages) // a formula's key has a usage only while it names no subject
+		// A subject key in a formula has a usage only while no subject has that key, so bypass the
+		// cache.
+		c = new(cachedUsages)
 	}
 	if usages := c.last.Load().With(e.shape.Constants); usages != nil {
 		return usages, nil
@@ -34,11 +36,18 @@ func (c *cachedUsages) get(p *screenProgram, e *expressions, q *protocol.Screen,
 	return usages, nil
 }
 
-// ownExpressions copies the expressions of a screen, whose texts may be borrowed from a frame.
+// ownExpressions returns a copy of a screen's expressions that may outlive the request. The
+// original strings may point into the buffer of a wire frame.
 func ownExpressions(q *protocol.Screen) *protocol.Screen {
-	own := &protocol.Screen{Where: strings.Clone(q.Where), Sort: slices.Clone(q.Sort), Columns: slices.Clone(q.Columns), Params: q.Params}
+	own := &protocol.Screen{
+		Where:   strings.Clone(q.Where),
+		Sort:    slices.Clone(q.Sort),
+		Columns: slices.Clone(q.Columns),
+		Params:  q.Params,
+	}
 	own.Filters = q.Filters
-	own.Select = q.Select // their trees have copies
+	// Filters and selections need no copy, because their parsed trees copy the strings.
+	own.Select = q.Select
 	for i := range own.Sort {
 		own.Sort[i].Of = strings.Clone(own.Sort[i].Of)
 	}
@@ -55,7 +64,8 @@ func usagesOfScreen(e *expressions, names screenCatalog) []expr.Usage {
 	return expr.Usages(names, items, firstColumn, e.shape.Constants)
 }
 
-// usagesOfAmong is usagesOfScreen for the option among. Its matches are the universe of the screen.
+// usagesOfAmong returns how the parsed option among reads each table. The option's matches are the
+// screen's universe, so each scope is widened by one level.
 func usagesOfAmong(e *expressions, names screenCatalog) []expr.Usage {
 	usages := expr.Usages(names, e.picks, 1, e.shape.Constants)
 	for i := range usages {

@@ -9,8 +9,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// compiler turns the expressions of a request into programs, and holds their constants while they
-// run. It reads the catalog and the subjects, but no reports.
+// compiler turns the expressions of a request into programs, and holds their constants while the
+// programs run. It reads the catalog and the subjects, but no reports.
 type compiler struct {
 	programs *screenPrograms
 	root     *model.Root
@@ -20,6 +20,7 @@ type compiler struct {
 	executed  preparedExecution
 }
 
+// end drops all references to the request and the root.
 func (c *compiler) end() {
 	c.expressions.end()
 	c.narrowing.end()
@@ -28,7 +29,9 @@ func (c *compiler) end() {
 
 // program returns the program of a screen, and leaves its constants in c.expressions.
 func (c *compiler) program(q *protocol.Screen, names screenCatalog) (*screenProgram, error) {
-	if c.executed.Prepared == nil || q.Params != "" { // the types of parameters may differ each time
+	// A prepared screen with parameters is scanned at each execution, because their types may
+	// differ.
+	if c.executed.Prepared == nil || q.Params != "" {
 		return c.programs.programFor(q, names, &c.expressions, kindOf(q))
 	}
 	p, e := c.executed.Prepared, &c.expressions
@@ -51,8 +54,9 @@ func (c *compiler) program(q *protocol.Screen, names screenCatalog) (*screenProg
 	return kept.program, nil
 }
 
-// compileOptions compiles fresh and among, after the other expressions of a screen, and then
-// applies the constants of a prepared screen's execution to all of them.
+// compileOptions compiles the options fresh and among. The screen's other expressions must be
+// compiled already. For a prepared screen, it then replaces the constants of all expressions with
+// the constants of this execution.
 func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limits *budgetTracker) (err error) {
 	fresh := &c.narrowing.fresh
 	among := &c.narrowing.among
@@ -65,7 +69,7 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 			return err
 		}
 	}
-	var own, ofColumns []expr.Constant
+	var ofAmong, ofColumns []expr.Constant
 	if q.Among != "" {
 		condition := protocol.Screen{Where: q.Among, Params: q.Params, Notices: q.Notices}
 		kind := screenKind
@@ -79,17 +83,19 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 		if err := checkKeys(c.root, q, among.program.reads()); err != nil {
 			return err
 		}
-		own = among.shape.Constants[:among.columnsAt]
+		ofAmong = among.shape.Constants[:among.columnsAt]
 		ofColumns = among.shape.Constants[among.columnsAt:]
 	}
 	if c.executed.Prepared != nil {
-		err = replaceConstants(c.executed.change, c.shape.Constants, own)
+		err = replaceConstants(c.executed.change, c.shape.Constants, ofAmong)
 		copy(ofColumns, c.shape.Constants[c.columnsAt:])
 	}
 	return err
 }
 
-func (c *compiler) compileOption(o *optionCondition, condition protocol.Screen, kind programKind, names screenCatalog, limits *budgetTracker) (err error) {
+// compileOption compiles the condition of one option, and checks that a quick screen can afford it.
+func (c *compiler) compileOption(o *optionCondition, condition protocol.Screen, kind programKind,
+	names screenCatalog, limits *budgetTracker) (err error) {
 	o.request = condition
 	if o.program, err = c.programs.programFor(&o.request, names, &o.expressions, kind); err != nil {
 		return err
@@ -97,12 +103,14 @@ func (c *compiler) compileOption(o *optionCondition, condition protocol.Screen, 
 	return limits.checkQuick(o.program)
 }
 
-// costAlong is cost at one of many dates. Along ascending ends of days, a window that slides is
-// read once, and then costs the days between the dates.
+// costAlong returns the cost of a screen for one subject at one of many dates. If the dates are
+// ascending ends of days, a sliding window is read in full only once, and then costs only the days
+// between two dates.
 func (c *compiler) costAlong(p *screenProgram, dates []int64) float64 {
 	single := c.cost(p)
 	n := len(dates)
-	if n < minTile || !slices.IsSorted(dates) || slices.ContainsFunc(dates, func(at int64) bool { return at != pit.EndOfDay(pit.DayOf(at)) }) {
+	isMidDay := func(at int64) bool { return at != pit.EndOfDay(pit.DayOf(at)) }
+	if n < minTile || !slices.IsSorted(dates) || slices.ContainsFunc(dates, isMidDay) {
 		return single
 	}
 	sliding := p.picks.SlidingCost() + p.shows.SlidingCost() + c.narrowing.slidingCost()
@@ -116,20 +124,21 @@ func (c *compiler) cost(p *screenProgram) float64 {
 }
 
 // Independent reports whether the expressions of a screen give a subject the same values in any
-// universe. Formulas do, since their functions of the universe have a universe of their own.
+// universe. Formulas always do, because their functions of the universe use the formula's own
+// universe.
 func (c *compiler) Independent(q *protocol.Screen) bool {
 	slot, found := c.root.Catalog().Find(q.Table)
 	kind := kindOf(q)
-	alike := func(q *protocol.Screen) bool {
+	independent := func(q *protocol.Screen) bool {
 		p, err := c.programs.programFor(q, screenCatalog{c.root, slot}, &c.expressions, kind)
 		return err == nil && !p.picks.AcrossUniverse() && !p.shows.AcrossUniverse()
 	}
-	return found && alike(q) &&
-		(q.Among == "" || alike(&protocol.Screen{Where: q.Among, Columns: q.Columns, Params: q.Params}))
+	return found && independent(q) &&
+		(q.Among == "" || independent(&protocol.Screen{Where: q.Among, Columns: q.Columns, Params: q.Params}))
 }
 
-// Reads returns what a screen reads, or a request of its kind. Its errors are among those of
-// running it.
+// Reads returns what a screen, or a request that contains a screen, reads. If Reads fails, running
+// the request fails too.
 func (c *compiler) Reads(asked protocol.Screening) (reads model.Reads, err error) {
 	q := asked.Question()
 	slot, err := c.root.Catalog().Slot(q.Table)

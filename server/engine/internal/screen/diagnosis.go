@@ -13,19 +13,30 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// diagnoser finds out why one clause of a screen is missing for some subjects, and caches that.
+// diagnoser finds out why one clause of a screen is missing for some subjects, and caches the
+// causes. A clause is the condition, the option among, or the first sort key.
 type diagnoser struct {
-	screen   *universe // still at the screen's point in time
-	clause   *expressions
-	request  *protocol.Screen // from which clause was scanned
-	program  *screenProgram
+	// screen is the universe of the screen, which is still at the screen's point in time.
+	screen *universe
+	clause *expressions
+	// request holds the texts from which clause was scanned.
+	request *protocol.Screen
+	program *screenProgram
+	// item is the index of the clause in clause.picks.
 	item     int
 	prepared bool
 	suspects *expr.Suspects
 }
 
+// diagnoser returns a diagnoser for one clause of the screen that has just run.
 func (s *Session) diagnoser(q *protocol.Screen, program *screenProgram, clause notices.Clause) *diagnoser {
-	d := &diagnoser{screen: &s.universe, clause: &s.compiler.expressions, request: q, program: program, prepared: s.compiler.executed.Prepared != nil}
+	d := &diagnoser{
+		screen:   &s.universe,
+		clause:   &s.compiler.expressions,
+		request:  q,
+		program:  program,
+		prepared: s.compiler.executed.Prepared != nil,
+	}
 	switch among := &s.compiler.narrowing.among; clause {
 	case notices.Among:
 		d.clause = &among.expressions
@@ -39,18 +50,21 @@ func (s *Session) diagnoser(q *protocol.Screen, program *screenProgram, clause n
 
 func (d *diagnoser) names() screenCatalog { return screenCatalog{d.screen.Root, d.screen.reader.Own} }
 
-// errNoSuspect ends a diagnosis before it takes a worker or a place in the cache.
+// errNoSuspect ends a diagnosis that cannot find a cause, before it occupies a worker or an entry
+// in the cache.
 var errNoSuspect = errors.New("the subject lacks no value that it has had")
 
-// examples diagnoses those subjects that this node owns, and leaves the others empty. A lack of
-// memory also leaves an example empty: it must not fail a screen that has finished.
+// examples returns one example for each subject key. It diagnoses the subjects that this node owns,
+// and leaves the other examples empty. A lack of memory also leaves an example empty, because it
+// must not fail a screen that has already finished.
 func (d *diagnoser) examples(keys []string) ([]notices.Example, error) {
 	u := d.screen
 	examples := make([]notices.Example, len(keys))
 	query, err := d.queryKey()
 	for i := 0; err == nil && i < len(keys); i++ {
 		if number, ok := u.Root.Find(keys[i]); ok && (u.Share == nil || u.Root.Owns(number)) {
-			examples[i], err = u.service.diagnoses.get(d.appendSubject(query, number), func() (notices.Example, error) { return d.run(number) })
+			diagnose := func() (notices.Example, error) { return d.run(number) }
+			examples[i], err = u.service.diagnoses.get(d.appendSubject(query, number), diagnose)
 		}
 		if errors.Is(err, errNoSuspect) || errors.Is(err, protocol.ErrTooLarge) || errors.Is(err, protocol.ErrOverloaded) {
 			examples[i], err = notices.Example{}, nil
@@ -59,6 +73,7 @@ func (d *diagnoser) examples(keys []string) ([]notices.Example, error) {
 	return examples, err
 }
 
+// run diagnoses one subject, in a separate universe that contains only this subject.
 func (d *diagnoser) run(number uint32) (notices.Example, error) {
 	screen := d.screen
 	q := d.screen.request
@@ -66,7 +81,15 @@ func (d *diagnoser) run(number uint32) (notices.Example, error) {
 	u := screen.service.idleUniverse()
 	u.start(screen.ctx, screen.View)
 	defer screen.service.release(u)
-	if _, err := u.open(&protocol.Screen{Table: q.Table, Subjects: []string{key}, At: q.At, KnownAt: q.KnownAt, Today: q.Today, ReportTypes: q.ReportTypes}); err != nil {
+	single := &protocol.Screen{
+		Table:       q.Table,
+		Subjects:    []string{key},
+		At:          q.At,
+		KnownAt:     q.KnownAt,
+		Today:       q.Today,
+		ReportTypes: q.ReportTypes,
+	}
+	if _, err := u.open(single); err != nil {
 		return notices.Example{}, err
 	}
 	u.members.partitionList(u.members.numbers())
@@ -84,16 +107,25 @@ func (d *diagnoser) run(number uint32) (notices.Example, error) {
 	cause, err := diagnosis.Run(u)
 	err = cmp.Or(u.reader.Failure(), err)
 	if errors.Is(err, protocol.ErrBadRequest) {
-		return notices.Example{}, nil // a remedy has exceeded a limit on steps, but the screen has not
+		// Testing a remedy has exceeded a limit on steps. The screen itself is valid, so it must
+		// not fail.
+		return notices.Example{}, nil
 	}
 	return notices.ExampleOf(key, &cause), err
 }
 
+// diagnosis parses the clause, and returns an expr.Diagnosis for it. The columns of split ratios
+// are its events.
 func (d *diagnoser) diagnosis() (*expr.Diagnosis, error) {
 	if err := d.clause.parse(d.request, d.names()); err != nil {
 		return nil, err
 	}
-	diagnosis := &expr.Diagnosis{Catalog: d.names(), Items: d.clause.picks, Item: d.item, Constants: d.clause.pickConstants()}
+	diagnosis := &expr.Diagnosis{
+		Catalog:   d.names(),
+		Items:     d.clause.picks,
+		Item:      d.item,
+		Constants: d.clause.pickConstants(),
+	}
 	for slot := range d.screen.Root.Slots() {
 		if table, column, ok := d.screen.Root.Catalog().Splits(slot); ok {
 			diagnosis.Events = append(diagnosis.Events, expr.Column{Table: table, Column: column})
@@ -102,7 +134,8 @@ func (d *diagnoser) diagnosis() (*expr.Diagnosis, error) {
 	return diagnosis, nil
 }
 
-// findSuspects sets d.suspects, which the program keeps.
+// findSuspects sets d.suspects to the indicators that could make the clause missing. The program
+// caches them.
 func (d *diagnoser) findSuspects() error {
 	kept := &d.program.suspects[d.item]
 	d.suspects = kept.Load()
@@ -121,8 +154,8 @@ func (d *diagnoser) findSuspects() error {
 	return err
 }
 
-// lacksAny reports whether the only subject of a universe currently lacks an indicator that it may
-// have had. Errors stay in the reader.
+// lacksAny reports whether the only subject of the universe has no current value for an indicator
+// that it may once have had. It records errors in the reader.
 func (u *universe) lacksAny(indicators []expr.Column, number uint32) bool {
 	block, err := u.Block(0)
 	value := make([]float64, 1)
@@ -130,12 +163,15 @@ func (u *universe) lacksAny(indicators []expr.Column, number uint32) bool {
 		if s, exists := u.Root.Table(in.Table).Resident(number); !exists || s != nil && !s.HasColumn(in.Column) {
 			return false
 		}
-		return math.IsNaN(block.Numbers(expr.Place{Table: in.Table, Other: in.Table != u.reader.Own}, in.Column, value)[0])
+		return math.IsNaN(block.Numbers(expr.Place{
+			Table: in.Table,
+			Other: in.Table != u.reader.Own,
+		}, in.Column, value)[0])
 	})
 }
 
-// formulasWithout returns the formulas that are read, directly or not, and whose topic or fresh
-// leaves a subject out. Errors stay in the reader.
+// formulasWithout returns the formulas, read directly or indirectly, whose topic or setting fresh
+// excludes a subject. It records errors in the reader.
 func (u *universe) formulasWithout(number uint32, reads *model.Reads) (without []expr.Column) {
 	all := model.Reads{Formulas: slices.Clone(reads.Formulas)}
 	for i := 0; i < len(all.Formulas); i++ {
@@ -154,7 +190,8 @@ func (u *universe) formulasWithout(number uint32, reads *model.Reads) (without [
 	return without
 }
 
-// queryKey identifies all that a diagnosis depends on, except its subject.
+// queryKey returns a cache key of everything that a diagnosis depends on, except the subject. It
+// leaves out the thresholds of the condition, since they do not change why a value is missing.
 func (d *diagnoser) queryKey() ([]byte, error) {
 	thresholds, err := d.thresholds()
 	if err != nil {
@@ -164,7 +201,9 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 	q := d.screen.request
 	reads := d.program.reads()
 	point := protocol.Screen{Table: q.Table, At: q.At, KnownAt: q.KnownAt, Today: q.Today, ReportTypes: q.ReportTypes}
-	if d.prepared || d.request.Params != "" { // the shape and the constants do not give the text that is quoted
+	// A diagnosis quotes the text of the clause, which here does not follow from the shape and the
+	// constants.
+	if d.prepared || d.request.Params != "" {
 		point.Where = d.request.Where
 		point.Sort = d.request.Sort
 		point.Columns = d.request.Columns
@@ -172,7 +211,8 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 	key := appendSized(point.AppendTo(make([]byte, 0, 1024)), d.clause.shape.Key)
 	for i, c := range d.clause.pickConstants() {
 		if slices.Contains(thresholds, i) {
-			c = expr.Constant{Number: float64(min(len(c.Text), 1))} // an empty text is missing
+			// Keep only whether a text is empty, because an empty text is a missing value.
+			c = expr.Constant{Number: float64(min(len(c.Text), 1))}
 		}
 		key = appendSized(binary.AppendUvarint(key, math.Float64bits(c.Number)), c.Text)
 	}
@@ -193,7 +233,8 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 	return key, nil
 }
 
-// appendSubject appends what identifies a subject and the series that the clause reads.
+// appendSubject appends a subject's key, and the versions of the subject's series that the clause
+// reads.
 func (d *diagnoser) appendSubject(key []byte, number uint32) []byte {
 	rt := d.screen.Root
 	key = binary.AppendUvarint(appendSized(key, rt.Key(number)), seriesVersion(rt, d.screen.reader.Own, number))
@@ -203,7 +244,8 @@ func (d *diagnoser) appendSubject(key []byte, number uint32) []byte {
 	return key
 }
 
-// thresholds returns expr.Tree.Thresholds of the program's condition.
+// thresholds returns the indexes of the constants that are thresholds of the condition; see
+// expr.Tree.Thresholds. The program caches them.
 func (d *diagnoser) thresholds() ([]int, error) {
 	if !d.clause.where {
 		return nil, nil
@@ -217,6 +259,7 @@ func (d *diagnoser) thresholds() ([]int, error) {
 	return *d.program.thresholds.Load(), nil
 }
 
+// appendSized appends text with a length prefix.
 func appendSized[T string | []byte](dst []byte, text T) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(text))), text...)
 }

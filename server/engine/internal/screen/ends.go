@@ -7,8 +7,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// tableEnds implements pit.Ends. It remembers its last result, because a sweep asks for each
-// subject.
+// tableEnds implements pit.Ends: it finds the last day on which a table has a report. It caches its
+// last result, because a sweep asks again for each subject.
 type tableEnds struct {
 	table *model.Table
 	day   int64
@@ -16,7 +16,8 @@ type tableEnds struct {
 
 var errNoEnd = protocol.Errorf(protocol.CodeInternal, "the plan of the query lacks a stage for the end of a split table")
 
-// LastDay implements pit.Ends.
+// LastDay implements pit.Ends. For a split table, a stage must have shared the last day of all
+// shards.
 func (t *tableEnds) LastDay(r *pit.Reader, slot int) int64 {
 	if table := r.Root.Table(slot); table != t.table {
 		day, shared := r.Root.SharedEnd(slot)

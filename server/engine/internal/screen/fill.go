@@ -6,7 +6,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 )
 
-// prepareColumn makes room for the values of a column.
+// prepareColumn sets the name and the type of a result column, and sizes it for a number of rows.
 func prepareColumn(c *protocol.ScreenValues, name string, typ expr.Type, rows int) {
 	c.Name = name
 	switch typ {
@@ -24,7 +24,7 @@ func prepareColumn(c *protocol.ScreenValues, name string, typ expr.Type, rows in
 	sizeColumn(c, rows)
 }
 
-// sizeColumn makes room for the values of a column whose type is set.
+// sizeColumn sizes a result column for a number of rows. The column's type must be set.
 func sizeColumn(c *protocol.ScreenValues, rows int) {
 	switch c.Type {
 	case protocol.ValueText:
@@ -36,14 +36,14 @@ func sizeColumn(c *protocol.ScreenValues, rows int) {
 	}
 }
 
-// fillColumns fills in the columns of a row from subject i of a block.
+// fillColumns copies row i of a block's results to a row of the result columns.
 func fillColumns(columns []protocol.ScreenValues, row int, r *expr.Results, i int) {
 	for k := range columns {
 		fillValue(&columns[k], row, r, k, i)
 	}
 }
 
-// fillValue is fillColumns for the column of item k.
+// fillValue copies row i of item k of a block's results to a row of one result column.
 func fillValue(c *protocol.ScreenValues, row int, r *expr.Results, k, i int) {
 	switch c.Type {
 	case protocol.ValueText:
@@ -60,7 +60,8 @@ func fillValue(c *protocol.ScreenValues, row int, r *expr.Results, k, i int) {
 	default:
 		c.Numbers[row] = r.Numbers(k)[i]
 		if c.Numbers[row] != c.Numbers[row] {
-			c.Numbers[row] = protocol.Missing // and no other NaN
+			// Responses use only one bit pattern for NaN.
+			c.Numbers[row] = protocol.Missing
 		}
 	}
 }

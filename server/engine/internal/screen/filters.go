@@ -15,7 +15,7 @@ import (
 // The filters of a request become part of its condition, and their values become constants. Later
 // steps, such as notices and the stages of shards, therefore need not know of them.
 
-// Limits of one filter.
+// These limits apply to each filter.
 const (
 	maxFilterTexts = 1_000
 	maxFilterBytes = 32 << 10
@@ -29,6 +29,7 @@ func publicError(format string, args ...any) error {
 	return err
 }
 
+// filterError returns a public error about one filter.
 func filterError(f *protocol.ScreenFilter, problem any) error {
 	return publicError("filters: column %.80q: %v", f.Column, problem)
 }
@@ -51,9 +52,11 @@ func CheckFilters(asked protocol.Screening) error {
 	return nil
 }
 
+// hasCondition reports whether a screen has a condition, in where or in its filters.
 func hasCondition(q *protocol.Screen) bool { return q.Where != "" || len(q.Filters) > 0 }
 
-// filterTest checks the values of a filter, and returns its test.
+// filterTest validates the values of a filter, and returns the test that the filter applies to its
+// column.
 func filterTest(f *protocol.ScreenFilter) (expr.Filter, error) {
 	numbers := f.Min.Given || f.Max.Given
 	dates := f.From != "" || f.To != ""
@@ -116,7 +119,7 @@ func (e *expressions) scanCondition(q *protocol.Screen) error {
 	return nil
 }
 
-// parseCondition returns the condition of a screen together with its filters.
+// parseCondition parses the condition of a screen, and combines it with the screen's filters.
 func parseCondition(q *protocol.Screen, params expr.Params) (where *expr.Tree, err error) {
 	if q.Where != "" {
 		if where, err = expr.Bind(q.Where, params); err != nil {
@@ -130,6 +133,7 @@ func parseCondition(q *protocol.Screen, params expr.Params) (where *expr.Tree, e
 	return expr.Filtered(where, filters), nil
 }
 
+// parseFilters validates the filters of a screen, and resolves their columns.
 func parseFilters(q *protocol.Screen) (filters []expr.ColumnFilter, err error) {
 	if len(q.Filters) > protocol.MaxFilters {
 		return nil, publicError("filters: found %d, expected at most %d", len(q.Filters), protocol.MaxFilters)
@@ -147,14 +151,15 @@ func parseFilters(q *protocol.Screen) (filters []expr.ColumnFilter, err error) {
 	return filters, nil
 }
 
-// fieldsFor has the fields of a filter that suit each type of column.
+// fieldsFor names the fields of a filter that suit each type of column, for error messages.
 var fieldsFor = map[expr.Type]string{
 	expr.Number: "min or max", expr.Date: "from or to", expr.Text: "in or contains", expr.Set: "in or contains",
 	expr.Condition: "min 1 for true or max 0 for false",
 }
 
-// checkReferences checks the columns of a parsed screen that has filters or a selection, and that
-// each filter suits its column. The compiler's own error for a filter could quote the definition.
+// checkReferences checks that the columns of a parsed screen compile, and that each filter suits
+// its column. It does nothing for a screen without filters or a selection. It runs before the
+// compiler, whose error for a filter could reveal the column's definition to an end user.
 func (e *expressions) checkReferences(q *protocol.Screen, names screenCatalog) error {
 	if len(q.Filters)+len(q.Select) == 0 {
 		return nil

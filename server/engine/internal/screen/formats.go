@@ -6,12 +6,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 )
 
-// formatsOf returns the display format of each column that is an indicator or a formula, or nil if
-// no column has a format.
+// formatsOf returns the display format of each column that is a plain indicator or formula. It
+// returns nil if no column has a format.
 func formatsOf(columns []expr.Item, names screenCatalog) (formats []string) {
 	for i := range columns {
 		table, name := columns[i].Tree.Indicator()
-		if name == "" || table == "" && slices.ContainsFunc(columns[:i], func(c expr.Item) bool { return c.As == name }) {
+		// An unqualified name may refer to an earlier column instead of an indicator.
+		hasName := func(c expr.Item) bool { return c.As == name }
+		if name == "" || table == "" && slices.ContainsFunc(columns[:i], hasName) {
 			continue
 		}
 		if format := names.format(table, name); format != "" {
@@ -24,8 +26,10 @@ func formatsOf(columns []expr.Item, names screenCatalog) (formats []string) {
 	return formats
 }
 
+// format returns the display format of an indicator or a formula, or "" if it has none.
 func (s screenCatalog) format(table, name string) string {
-	t, _ := s.Table(table) // the column has compiled
+	// The table exists, because the column has compiled.
+	t, _ := s.Table(table)
 	in, ok := s.Indicator(t.Slot, name)
 	if !ok {
 		return ""

@@ -11,15 +11,19 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// Evaluate returns formulas for a list of subjects, from the derived columns that screens read. dst
-// receives the values column after column. The root may be one that a write is about to publish:
-// if that write fails, no other takes its index.
+// Evaluate computes formulas for a list of subjects, using the same derived columns as screens. dst
+// receives the values column after column.
+//
+// The root may be a draft that a write is about to publish. Caching its values is safe: if that
+// write fails, no other write reuses its index.
 func (s *Service) Evaluate(ctx context.Context, view View, e *model.Evaluation, subjects []uint32, dst []float64) error {
 	u, _ := s.openEvaluation(ctx, view, e)
 	defer s.release(u)
 	return u.evaluate(e.Columns, subjects, dst)
 }
 
+// evaluate computes the formulas in columns at the universe's moment. It lays out dst as Evaluate
+// does.
 func (u *universe) evaluate(columns []int, subjects []uint32, dst []float64) error {
 	pit.AllMissing(dst)
 	if u.reader.Err() != nil || u.reader.OwnTable().Empty {
@@ -47,8 +51,9 @@ func (u *universe) evaluate(columns []int, subjects []uint32, dst []float64) err
 	return u.reader.Failure()
 }
 
-// EvaluateView is Evaluate for a derived view.
-func (s *Service) EvaluateView(ctx context.Context, rt *model.Root, reader *series.Reader, e *model.Evaluation, subjects []uint32, dst []float64) error {
+// EvaluateView calls Evaluate on behalf of package derived, which cannot name a View.
+func (s *Service) EvaluateView(ctx context.Context, rt *model.Root, reader *series.Reader,
+	e *model.Evaluation, subjects []uint32, dst []float64) error {
 	return s.Evaluate(ctx, View{Root: rt, History: reader}, e, subjects, dst)
 }
 
@@ -57,16 +62,19 @@ func (s *Service) CheckFormulaCost(cost float64) error {
 	if cost <= float64(s.screenCost) {
 		return nil
 	}
-	return protocol.Errorf(protocol.CodeBadRequest, "the formulas cost %.0f (names, literals, operators and functions, times periods, "+
-		"subjects and dates), at most %d is allowed by [limits] screen_cost; use fewer subjects or dates", cost, s.screenCost)
+	return protocol.Errorf(protocol.CodeBadRequest,
+		"the formulas cost %.0f (names, literals, operators and functions, times periods, "+
+			"subjects and dates), at most %d is allowed by [limits] screen_cost; use fewer subjects or dates",
+		cost, s.screenCost)
 }
 
-// fixedHost is a Host whose time stands still, and that has no as-of views.
+// fixedHost is a Host with a constant time, in UTC seconds. It has no as-of views and no late
+// tables.
 type fixedHost int64
 
 func (f fixedHost) Now() int64 { return int64(f) }
 
-// Today is the same for all tables: a formula has the day of the query that reads it.
+// Today is the same for all tables, because a formula uses the day of the query that reads it.
 func (f fixedHost) Today(int) int64 { return int64(f) }
 
 func (fixedHost) Staleness() protocol.Staleness { return protocol.Staleness{} }
@@ -79,8 +87,8 @@ func (fixedHost) AsOf(int, *series.Filter, *model.DateRange, int) (*model.Table,
 	return nil, nil
 }
 
-// openEvaluation returns an empty universe of a table at a moment, and whether any report counts
-// there. The view needs no Host. release must follow.
+// openEvaluation returns an empty universe of a table at the moment of e, and reports whether any
+// report is visible at that moment. The view needs no Host. The caller must release the universe.
 func (s *Service) openEvaluation(ctx context.Context, view View, e *model.Evaluation) (u *universe, reported bool) {
 	u = s.idleUniverse()
 	view.Host = fixedHost(e.Today)
@@ -88,6 +96,7 @@ func (s *Service) openEvaluation(ctx context.Context, view View, e *model.Evalua
 	return u, u.openAt(e)
 }
 
+// idleUniverse takes a universe from the pool, or creates a new universe.
 func (s *Service) idleUniverse() *universe {
 	u, ok := s.universes.Get().(*universe)
 	if !ok {
@@ -97,18 +106,26 @@ func (s *Service) idleUniverse() *universe {
 	return u
 }
 
+// release ends a universe and returns it to the pool.
 func (s *Service) release(u *universe) {
 	u.end()
 	s.universes.Put(u)
 }
 
-// openAt makes an empty universe of a table at a moment, and reports whether any report counts.
+// openAt moves the universe to the table and the moment of e, and leaves it without members. It
+// reports whether any report is visible at that moment.
 func (u *universe) openAt(e *model.Evaluation) bool {
 	slot := e.Slot
 	at := e.At
 	filter := e.Filter
-	c := Condition{At: at, Slot: slot, Filter: filter, Known: protocol.Instant{Seconds: filter.Known, Given: filter.HasKnown}}
-	if err := u.Root.Table(slot).ResolveDates(&c.Dates, &c.Filter, e.Period.Limit(u.Root.Catalog(), slot, at), &protocol.Range{}); err != nil {
+	c := Condition{
+		At:     at,
+		Slot:   slot,
+		Filter: filter,
+		Known:  protocol.Instant{Seconds: filter.Known, Given: filter.HasKnown},
+	}
+	limit := e.Period.Limit(u.Root.Catalog(), slot, at)
+	if err := u.Root.Table(slot).ResolveDates(&c.Dates, &c.Filter, limit, &protocol.Range{}); err != nil {
 		u.reader.Fail(err)
 		return false
 	}
@@ -123,7 +140,8 @@ func (u *universe) openAt(e *model.Evaluation) bool {
 	return !c.Dates.Empty
 }
 
-// runFormula runs a formula whose universe, if it needs one, is all on this node.
+// runFormula runs a formula that needs no other shard, and calls set as finishFormula does. It
+// records errors in the reader.
 func (u *universe) runFormula(f *model.Formula, set func(i int, v float64)) {
 	u.reader.Fail(f.WithMachine(func(m *expr.Machine) error {
 		if err := localFunctions(u, m); err != nil {
@@ -133,7 +151,8 @@ func (u *universe) runFormula(f *model.Formula, set func(i int, v float64)) {
 	}))
 }
 
-// finishFormula calls set with each value that is not missing, and its row in the current block.
+// finishFormula runs the last pass of a formula's machine. It calls set with each value that is not
+// missing, and with the value's row in the current block.
 func (u *universe) finishFormula(m *expr.Machine, set func(i int, v float64)) error {
 	return m.Finish(u, func(_ int, r *expr.Results) error {
 		for i, v := range r.Numbers(0) {
@@ -157,7 +176,8 @@ func (u *universe) valuesByNumber(f *model.Formula) []float64 {
 	return all
 }
 
-// formulaNumbers returns the values of a formula that expressions do not compute themselves.
+// formulaNumbers returns the block's values of a formula with functions of the universe.
+// Expressions compute all other formulas themselves.
 func (s *subjectBlock) formulaNumbers(slot, column int, dst []float64) []float64 {
 	u := s.universe
 	f := u.Root.Catalog().Formula(slot, column)
@@ -168,6 +188,8 @@ func (s *subjectBlock) formulaNumbers(slot, column int, dst []float64) []float64
 	return dst
 }
 
+// gatherAcross stores in dst the value that a formula with functions of the universe has for each
+// subject.
 func (u *universe) gatherAcross(f *model.Formula, subjects []uint32, dst []float64) {
 	c := u.across.column(f)
 	for i, n := range subjects {
@@ -175,8 +197,8 @@ func (u *universe) gatherAcross(f *model.Formula, subjects []uint32, dst []float
 	}
 }
 
-// acrossChunk returns the values of a chunk. If they are not cached, it computes those of all
-// chunks.
+// acrossChunk returns a formula's values for one chunk. If they are not cached, it computes the
+// values of all chunks.
 func (u *universe) acrossChunk(c *acrossColumn, chunk int) []float64 {
 	if c.split {
 		return u.across.stagedChunk(u.Share, c, chunk)
@@ -193,58 +215,67 @@ func (u *universe) acrossChunk(c *acrossColumn, chunk int) []float64 {
 	return c.values[chunk*model.ChunkRows:][:model.ChunkRows]
 }
 
-// computeAcross evaluates a formula that reads no split table over its own universe.
+// computeAcross evaluates a formula over the formula's own universe, and returns the values by
+// subject number. The formula must not read a split table.
 func (u *universe) computeAcross(f *model.Formula) []float64 {
 	if !u.budget.Spend(quickSpare+1) || u.reader.Err() != nil {
 		return noValues(u.Root)
 	}
-	own := u.openFormula(f, nil)
-	defer u.service.release(own)
-	u.reader.Fail(own.reader.Err())
-	if own.reader.Err() != nil {
+	inner := u.openFormula(f, nil)
+	defer u.service.release(inner)
+	u.reader.Fail(inner.reader.Err())
+	if inner.reader.Err() != nil {
 		return noValues(u.Root)
 	}
-	values := own.valuesByNumber(f)
-	u.reader.Fail(own.reader.Failure())
+	values := inner.valuesByNumber(f)
+	u.reader.Fail(inner.reader.Failure())
 	return values
 }
 
-// openFormula returns the universe of a formula at the moment at which u reads it, and charges u
-// its cost. With a share it has only this shard's subjects. It may have an error; release must
-// follow.
+// openFormula returns the universe of a formula at the moment at which u reads the formula, and
+// charges the formula's cost to u. If share is not nil, the universe has only this shard's
+// subjects. The caller must check the new universe's reader for an error, and release the universe.
 func (u *universe) openFormula(f *model.Formula, share *Share) *universe {
 	u.budget.charge(u.Root.FormulaCost(f.Slot, []int{f.Column}, 0, 1))
 	return u.formulaUniverse(f, share)
 }
 
-// formulaUniverse is openFormula without the cost.
+// formulaUniverse opens a formula's universe like openFormula, but charges no cost.
 func (u *universe) formulaUniverse(f *model.Formula, share *Share) *universe {
 	known := u.reader.KnownIn(f.Slot)
-	e := model.Evaluation{Slot: f.Slot, At: u.reader.At, Filter: u.reader.Table(f.Slot).Filter, Today: u.reader.Day * protocol.SecondsPerDay,
-		Period: u.reader.Period, Shares: u.reader.Shares}
+	e := model.Evaluation{
+		Slot:   f.Slot,
+		At:     u.reader.At,
+		Filter: u.reader.Table(f.Slot).Filter,
+		Today:  u.reader.Day * protocol.SecondsPerDay,
+		Period: u.reader.Period,
+		Shares: u.reader.Shares,
+	}
 	e.Filter.HasKnown = known.Given
 	e.Filter.Known = known.Seconds
 	if u.reader.Known != known {
 		e.OthersKnown = u.reader.Known
 	}
-	own, reported := u.service.openEvaluation(u.ctx, View{Root: u.Root, History: u.History, Share: share}, &e)
-	own.dates.manyDates = u.dates.manyDates
-	own.scope = universeScope{topic: f.Topic, formulaAge: f.Fresh}
-	if w := u.dates.sweep; w != nil && (share != nil || !w.tooLateFor(f)) { // shards must keep the same cross-sections
-		own.dates.useSweep(w.innerSweep(f, f.Slot))
+	inner, reported := u.service.openEvaluation(u.ctx, View{Root: u.Root, History: u.History, Share: share}, &e)
+	inner.dates.manyDates = u.dates.manyDates
+	inner.scope = universeScope{topic: f.Topic, formulaAge: f.Fresh}
+	// A shard always uses the sweep, because all shards must keep the same cross-sections.
+	if sw := u.dates.sweep; sw != nil && (share != nil || !sw.tooLateFor(f)) {
+		inner.dates.useSweep(sw.innerSweep(f, f.Slot))
 	}
-	own.reader.Fail(u.reader.Err())
-	own.reader.Fail(u.reader.Query.Hold(running.Formulas, 8*len(u.across.list)*u.Root.ChunkCount()*model.ChunkRows))
+	inner.reader.Fail(u.reader.Err())
+	inner.reader.Fail(u.reader.Query.Hold(running.Formulas, 8*len(u.across.list)*u.Root.ChunkCount()*model.ChunkRows))
 	var members []uint32
 	if reported {
-		members = own.reader.TopicMembers(f.Topic)
+		members = inner.reader.TopicMembers(f.Topic)
 	}
-	own.members.partitionOwned(members, f.Topic)
-	own.keepFresh()
-	return own
+	inner.members.partitionOwned(members, f.Topic)
+	inner.keepFresh()
+	return inner
 }
 
-// keepFresh applies the setting fresh to the universe of a formula that was just opened (rule 42).
+// keepFresh applies a formula's setting fresh to the formula's newly opened universe: it removes
+// the members whose current report is too old (rule 42 of docs/reference/semantics.md).
 func (u *universe) keepFresh() {
 	if u.scope.formulaAge == (expr.Span{}) {
 		return
@@ -258,8 +289,8 @@ func (u *universe) keepFresh() {
 	u.members.restrict(u.freshMembers)
 }
 
-// eachReportDay visits all blocks with the days of their current reports in a table. Errors stay in
-// the reader.
+// eachReportDay calls visit for each block, with the days of the block's current reports in a
+// table. It records errors in the reader.
 func (u *universe) eachReportDay(slot int, visit func(b *subjectBlock, days []float64)) {
 	for i := range u.Blocks() {
 		if _, err := u.Block(i); err != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// groupingProgram is the compiled field by of a request for groups.
+// groupingProgram is the compiled field by of a request for groups. Its value names the groups of a
+// subject.
 type groupingProgram struct {
 	program   *expr.Program
 	machine   *expr.Machine
@@ -21,7 +22,7 @@ type groupingProgram struct {
 	reads     model.Reads
 }
 
-// compileGrouping compiles the expression whose values are the groups.
+// compileGrouping compiles the field by of a request for groups.
 func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*groupingProgram, error) {
 	if q.By == "" {
 		return nil, validate.BadRequest(`by: an expression is required, such as tag("industry"), category or ntile(pe, 5)`)
@@ -39,7 +40,8 @@ func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*gr
 	if g.program, err = expr.Compile(names, items); err != nil {
 		return nil, atExpression("by", err)
 	}
-	items[0].Grouped = true // its universe functions compare the matches
+	// The functions of the universe in by compare only the subjects that match the condition.
+	items[0].Grouped = true
 	g.machine = expr.NewMachine(g.program)
 	g.usages = expr.Usages(names, items, len(items), g.constants)
 	g.reads.AddInputs(names.root.Catalog(), g.program.Inputs())
@@ -47,9 +49,10 @@ func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*gr
 	return g, checkKeys(names.root, &q.Screen, &g.reads)
 }
 
-// assignGroups puts the matches into their groups. They are the universe of the grouping.
+// assignGroups puts each member of the universe into its groups, and counts the members without a
+// group. The universe must already be restricted to the matches.
 func (s *Session) assignGroups(g *groupingProgram, r *protocol.GroupList) (*groupMembers, error) {
-	of := &groupMembers{byName: map[string]int32{}}
+	groups := &groupMembers{byName: map[string]int32{}}
 	typ := g.program.Type(0)
 	var names []string
 	err := g.machine.Finish(&s.universe, func(_ int, results *expr.Results) error {
@@ -62,16 +65,17 @@ func (s *Session) assignGroups(g *groupingProgram, r *protocol.GroupList) (*grou
 				r.Ungrouped++
 			}
 			for _, name := range names {
-				of.add(s.universe.block.Number(i), name)
+				groups.add(s.universe.block.Number(i), name)
 			}
 		}
-		return s.universe.budget.checkSize(len(of.numbers), 0)
+		return s.universe.budget.checkSize(len(groups.numbers), 0)
 	})
-	of.total = len(of.numbers)
-	return of, err
+	groups.total = len(groups.numbers)
+	return groups, err
 }
 
-// appendGroupNames appends the groups of row i, of which a missing value has none.
+// appendGroupNames appends the names of the groups of row i. A missing value belongs to no group,
+// and a set may belong to several groups.
 func appendGroupNames(dst []string, typ expr.Type, results *expr.Results, i int) []string {
 	switch typ {
 	case expr.Set:
@@ -98,7 +102,8 @@ func appendGroupNames(dst []string, typ expr.Type, results *expr.Results, i int)
 
 // numberName returns the shortest text of a number, with an exponent only if it is extreme.
 func numberName(x float64) string {
-	if x == 0 { // of either sign
+	// Negative zero belongs to the same group as zero.
+	if x == 0 {
 		return "0"
 	}
 	if size := math.Abs(x); size < 1e-6 || size >= 1e21 {

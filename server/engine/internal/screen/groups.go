@@ -12,16 +12,21 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
-// groupMembers is the subjects of groups, each once for each of its groups.
+// groupMembers lists which subjects belong to which groups. A subject appears once for each of its
+// groups.
 type groupMembers struct {
+	// numbers and groups are parallel: subject numbers[i] belongs to group groups[i].
 	numbers []uint32
 	groups  []int32
-	names   []string // of the groups, in order
-	byName  map[string]int32
-	total   int // len(numbers), summed over all shards
+	// names is indexed by group number, and byName is its inverse.
+	names  []string
+	byName map[string]int32
+	// total is the sum of len(numbers) over all shards.
+	total int
 }
 
-// convertToGroups makes the expressions of a screen those of groups.
+// convertToGroups rearranges the parsed expressions of a screen for a request for groups. It moves
+// the sort keys from picks to the front of shows, and marks all of shows as grouped.
 func (e *expressions) convertToGroups() {
 	first := e.firstKey()
 	last := e.firstKey() + len(e.sorts)
@@ -35,55 +40,58 @@ func (e *expressions) convertToGroups() {
 
 // keepMatches restricts the universe to the subjects that satisfy the condition.
 func (s *Session) keepMatches(m *expr.Machine, r *protocol.GroupList) error {
+	u := &s.universe
 	var matches []uint32
 	s.audit.begin()
-	err := m.Finish(&s.universe, func(_ int, results *expr.Results) error {
+	err := m.Finish(u, func(_ int, results *expr.Results) error {
 		passed := results.Members
 		r.Universe += countBits(&passed)
 		if s.compiler.where {
 			passed = results.Passed(0)
 		}
-		if s.universe.request.Notices {
-			s.audit.add(&s.universe.block, results.Members, passed)
+		if u.request.Notices {
+			s.audit.add(&u.block, results.Members, passed)
 			s.noteMissing(results.Members, passed, results)
 		}
-		matches = s.universe.block.AppendNumbers(matches, passed)
+		matches = u.block.AppendNumbers(matches, passed)
 		return nil
 	})
 	r.Total = len(matches)
 	if err == nil {
-		err = s.universe.reader.Failure()
+		err = u.reader.Failure()
 	}
-	s.universe.members.restrict(matches)
+	u.members.restrict(matches)
 	return err
 }
 
-// add adds a subject to a group.
+// add adds a subject to a group, and creates the group if its name is new. The paired assignments
+// keep add small enough to be inlined.
 func (g *groupMembers) add(number uint32, name string) {
 	n, known := g.byName[name]
 	if !known {
-		n = int32(len(g.names))
-		name = strings.Clone(name) // it may be a literal of the request
-		g.byName[name] = n
-		g.names = append(g.names, name)
+		// The name may be a literal that points into the request's buffer.
+		n, name = int32(len(g.names)), strings.Clone(name)
+		g.byName[name], g.names = n, append(g.names, name)
 	}
-	g.numbers = append(g.numbers, number)
-	g.groups = append(g.groups, n)
+	g.numbers, g.groups = append(g.numbers, number), append(g.groups, n)
 }
 
-// order numbers the groups of byName, which may have gained those of other shards, in the order of
-// their names, or of the numbers that these spell.
+// order renumbers the groups in the order of their names, or in numeric order if numeric is set.
+// byName may have gained the groups of other shards, and then all shards arrive at the same
+// numbers.
 func (g *groupMembers) order(numeric bool) {
 	names := slices.Collect(maps.Keys(g.byName))
 	values := map[string]float64{}
 	for i := 0; numeric && i < len(names); i++ {
-		values[names[i]], _ = strconv.ParseFloat(names[i], 64) // numberName has formatted it
+		// Parsing cannot fail, because numberName has formatted the name.
+		values[names[i]], _ = strconv.ParseFloat(names[i], 64)
 	}
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(values[a], values[b]), cmp.Compare(a, b)) })
 	for place, name := range names {
 		g.byName[name] = int32(place)
 	}
-	places := make([]int32, len(g.names)) // of this node's groups, by their numbers so far
+	// places maps the old number of each of this node's groups to its new number.
+	places := make([]int32, len(g.names))
 	for n, name := range g.names {
 		places[n] = g.byName[name]
 	}
@@ -93,27 +101,29 @@ func (g *groupMembers) order(numeric bool) {
 	g.names = names
 }
 
-// prepareGroups makes the members of groups the universe, and returns room for the sort keys and
-// columns of all groups.
-func (s *Session) prepareGroups(p *expr.Program, q *protocol.Groups, of *groupMembers) ([]protocol.ScreenValues, error) {
+// prepareGroups makes the members of the groups the universe. It returns empty columns for the sort
+// keys and the output columns, with one row for each group.
+func (s *Session) prepareGroups(p *expr.Program, q *protocol.Groups,
+	groups *groupMembers) ([]protocol.ScreenValues, error) {
 	values := make([]protocol.ScreenValues, len(q.Sort)+len(q.Columns))
-	if err := s.universe.budget.checkSize(len(of.names), len(values)); err != nil {
+	if err := s.universe.budget.checkSize(len(groups.names), len(values)); err != nil {
 		return nil, err
 	}
 	for i := range values {
-		name := "" // sort keys are not shown
+		// Sort keys are not shown, so they need no name.
+		name := ""
 		if i >= len(q.Sort) {
 			name = columnName(&q.Columns[i-len(q.Sort)])
 		}
-		prepareColumn(&values[i], name, p.Type(i), len(of.names))
+		prepareColumn(&values[i], name, p.Type(i), len(groups.names))
 	}
-	s.universe.members.partitionList(of.numbers)
-	s.universe.members.groups = of.groups
+	s.universe.members.partitionList(groups.numbers)
+	s.universe.members.groups = groups.groups
 	return values, nil
 }
 
-// fill fills in the values of the groups that have a member on this node, and returns which
-// these are.
+// fill computes the values of the groups that have a member on this node. It returns, by group
+// number, whether it has filled in the group.
 func (g *groupMembers) fill(m *expr.Machine, u expr.Universe, values []protocol.ScreenValues) ([]bool, error) {
 	seen := make([]bool, len(g.names))
 	err := m.Finish(u, func(block int, results *expr.Results) error {
@@ -128,8 +138,10 @@ func (g *groupMembers) fill(m *expr.Machine, u expr.Universe, values []protocol.
 	return seen, err
 }
 
-// rank fills in the page from the values of all groups.
-func (g *groupMembers) rank(sorts []rank.Direction, page rank.Page, values []protocol.ScreenValues, r *protocol.GroupList) {
+// rank sorts the groups, and fills in the page of r. values holds the sort keys and then the
+// columns of all groups.
+func (g *groupMembers) rank(sorts []rank.Direction, page rank.Page, values []protocol.ScreenValues,
+	r *protocol.GroupList) {
 	order := make([]int32, len(g.names))
 	for i := range order {
 		order[i] = int32(i)
@@ -173,7 +185,7 @@ func sortKeys(c *protocol.ScreenValues, direction rank.Direction, rows int) []ui
 	return keys
 }
 
-// pickRows leaves some rows in a column, in their order.
+// pickRows reduces a column to the given rows, in the given order.
 func pickRows(c *protocol.ScreenValues, rows []int32) {
 	all := *c
 	c.Numbers = nil

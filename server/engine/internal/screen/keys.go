@@ -14,8 +14,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// KeyHolders returns the subjects whose computed keys count towards the limit of a screen: those of
-// its list, or those that are in its topic on any day.
+// KeyHolders returns the subjects whose computed keys count towards a screen's limit on keys. A
+// computed key is an argument of the function of() that is not a literal. The subjects are those
+// that the screen lists, or else those that belong to its topic on any day.
 func KeyHolders(rt *model.Root, q *protocol.Screen) []uint32 {
 	if len(q.Subjects) > 0 {
 		return rt.DropHidden(rt.FindAll(new(model.Resolver), q.Subjects))
@@ -32,8 +33,9 @@ func checkKeys(rt *model.Root, q *protocol.Screen, reads *model.Reads) error {
 	return reads.CheckKeys(rt, func() []uint32 { return KeyHolders(rt, q) })
 }
 
-// appendKeyed appends what identifies the subjects that computed keys can name, with their
-// attributes and their series in some tables. ok is false if they are too many.
+// appendKeyed appends a fingerprint of the subjects that computed keys can name. It covers their
+// attributes and their series in the tables in slots. ok is false if there are too many such
+// subjects.
 func appendKeyed(text []byte, rt *model.Root, sources []expr.KeySource, slots []int) (_ []byte, ok bool) {
 	text = binary.AppendUvarint(text, rt.SubjectsVersion())
 	start := len(text)
@@ -51,7 +53,7 @@ func appendKeyed(text []byte, rt *model.Root, sources []expr.KeySource, slots []
 	return binary.LittleEndian.AppendUint64(text[:start], xxhash.Sum64(text[start:])), true
 }
 
-// shownKeys returns the calls to of() in the formulas that a ranking only shows.
+// shownKeys returns the calls to of() in the formulas that a ranking shows but does not sort by.
 func (r *Ranking) shownKeys(rt *model.Root) (keys []*expr.KeyUsage) {
 	c := rt.Catalog()
 	for _, column := range r.Formulas {
@@ -63,13 +65,15 @@ func (r *Ranking) shownKeys(rt *model.Root) (keys []*expr.KeyUsage) {
 	return keys
 }
 
-// inspectKeysByDay inspects the keys of a ranking by day. It moves the universe to each day.
+// inspectKeysByDay checks the keys of of() for notices on each day of a ranking by day. It moves
+// the universe to each day in turn.
 func (a *auditRecord) inspectKeysByDay(u *universe, r *Ranking, usages []expr.Usage) error {
 	if !notices.HasKeys(usages) {
 		return nil
 	}
 	for _, day := range r.Days {
-		u.openAt(&model.Evaluation{Slot: r.Slot, At: protocol.At(pit.EndOfDay(pit.DayOf(day[0].Date))), Filter: r.Filter, OthersKnown: r.Known})
+		at := protocol.At(pit.EndOfDay(pit.DayOf(day[0].Date)))
+		u.openAt(&model.Evaluation{Slot: r.Slot, At: at, Filter: r.Filter, OthersKnown: r.Known})
 		a.begin()
 		for scope := range a.Subjects {
 			for _, c := range day {
@@ -85,7 +89,8 @@ func (a *auditRecord) inspectKeysByDay(u *universe, r *Ranking, usages []expr.Us
 	return nil
 }
 
-// KeyHint implements notices.Cache. A list or a formula repeats its unknown key in every request.
+// KeyHint implements notices.Cache. It caches the suggestion for an unknown key, because a list or
+// a formula repeats the same key in every request.
 func (u *universe) KeyHint(key string) string {
 	id := binary.AppendUvarint(binary.AppendUvarint(nil, u.Root.Epoch()), u.Root.SubjectsVersion())
 	hint, err := u.service.keyHints.get(append(id, key...), func() (string, error) {

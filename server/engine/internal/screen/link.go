@@ -8,9 +8,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// A screen's condition, each of its columns, and each filter or sort key on them is compiled once,
-// as a unit. A unit's shape has only the columns that it uses, so it serves all requests, whichever
-// other columns the saved screen has kept for them. A new combination only looks up its units.
+// Linking builds a screen's programs from units that are compiled separately. A unit is the
+// condition, one column, one filter or one sort key. A unit's shape (its cache key; see expr.Shape)
+// contains only the columns that the unit uses, so the unit serves every request, whichever other
+// columns the request has. A new combination of filters and sort keys only has to look up its
+// units.
 
 // linker finds the units of a screen that has been scanned and parsed.
 type linker struct {
@@ -19,24 +21,32 @@ type linker struct {
 	screen   *protocol.Screen
 	parsed   *expressions
 
-	columns   []expr.Item
-	byName    map[string]int // It has the positions of the columns with As.
-	constants []int          // The constants of column i begin at constants[i] among those of all columns.
+	columns []expr.Item
+	// byName maps the name of each column that has As to its index in columns.
+	byName map[string]int
+	// constants[i] is the index of the first constant of column i, among the constants of all
+	// columns.
+	constants []int
 
-	shape  expr.Shape // It is the shape of the current unit.
-	used   []int      // The current unit uses these columns.
+	// shape is the shape of the current unit.
+	shape expr.Shape
+	// used lists the columns that the current unit uses.
+	used []int
+	// nodes is the total size of the units so far.
 	nodes  int
 	linked *screenProgram
+	// failed is set once the screen turns out not to be linkable.
 	failed bool
 }
 
 // link returns the programs of a screen, or nil if its expressions have to be compiled together:
 //
-//   - They are invalid or near a limit. The compiler then has the error, which may span several
-//     units.
-//   - They have cross-sections, whose days are planned for a whole program.
-//   - Several units have functions of the universe, and there are shards. These exchange one sample
-//     for each distinct function, and one message for all functions of a depth.
+//   - The expressions are invalid or near a limit. The compiler then reports the error, which may
+//     span several units.
+//   - The expressions have cross-sections, whose days are planned for a whole program.
+//   - Several units have functions of the universe, and the node is a shard. Shards exchange one
+//     sample for each distinct function, and one message for all functions of the same nesting
+//     depth.
 func (s *screenPrograms) link(q *protocol.Screen, names screenCatalog, e *expressions) *screenProgram {
 	l := linker{programs: s, names: names, screen: q, parsed: e, columns: e.shows[len(e.selected):],
 		byName: map[string]int{}, constants: []int{0}, linked: &screenProgram{catalog: names.root.Catalog()}}
@@ -72,7 +82,7 @@ func (s *screenPrograms) link(q *protocol.Screen, names screenCatalog, e *expres
 	return p
 }
 
-// The roles of units, with which their shapes begin.
+// A unit's shape begins with one of these roles.
 const (
 	columnUnit = iota
 	whereUnit
@@ -80,7 +90,7 @@ const (
 	keyUnit
 )
 
-// column returns the unit that shows a column.
+// column returns the unit that computes output column i.
 func (l *linker) column(i int) expr.Unit {
 	l.begin(columnUnit)
 	l.use(i)
@@ -97,10 +107,11 @@ func (l *linker) where() []expr.Unit {
 	return []expr.Unit{l.expression(l.screen.Where, 0, expr.Item{Where: true, Unknowns: l.screen.Notices})}
 }
 
-// filters returns the units of the filters, whose constants come last before those of the sort
-// keys.
+// filters returns the units of the filters. Their constants directly precede the constants of the
+// sort keys, so it works backwards from there.
 func (l *linker) filters(columns []expr.Unit) []expr.Unit {
-	filters, _ := parseFilters(l.screen) // The screen has been parsed.
+	// This cannot fail, because the screen has been parsed.
+	filters, _ := parseFilters(l.screen)
 	units := make([]expr.Unit, len(filters))
 	first := l.parsed.sortsAt
 	for i := len(filters) - 1; i >= 0 && !l.failed; i-- {
@@ -131,13 +142,15 @@ func (l *linker) sortKeys() []expr.Unit {
 	return units
 }
 
-// expression finishes the unit of a text whose constants begin at first.
+// expression completes the current unit with an expression, and returns the unit. The expression's
+// constants begin at index first among the screen's constants.
 func (l *linker) expression(text string, first int, item expr.Item) expr.Unit {
 	l.useNamed(text, len(l.columns))
 	slices.Sort(l.used)
-	_ = l.shape.Add(text) // The screen has been scanned.
+	// Neither Add nor Bind can fail, because the screen has been scanned and parsed.
+	_ = l.shape.Add(text)
 	return l.finish(first, l.parsed.columnsAt, func() expr.Item {
-		item.Tree, _ = expr.Bind(text, l.shape.Params) // The screen has been parsed.
+		item.Tree, _ = expr.Bind(text, l.shape.Params)
 		return item
 	})
 }
@@ -152,13 +165,14 @@ func (l *linker) begin(role int) {
 	l.shape.AddNumber(role)
 }
 
-// beginCondition is begin for a condition, which computes more for notices.
+// beginCondition starts the shape of a condition or a filter. The shape includes whether notices
+// are requested, because the program then computes more.
 func (l *linker) beginCondition(role int) {
 	l.begin(role)
 	l.shape.AddNumber(int(boolToInt(l.screen.Notices)))
 }
 
-// use adds a column to the unit, and the columns that it names.
+// use adds column i to the current unit, together with the columns that column i refers to.
 func (l *linker) use(i int) {
 	if l.failed || slices.Contains(l.used, i) {
 		return
@@ -171,7 +185,8 @@ func (l *linker) use(i int) {
 	l.useNamed(l.screen.Columns[i].Of, visible)
 }
 
-// useNamed adds the columns that a text names, of those before a position.
+// useNamed adds the columns that an expression refers to. Only the columns before index visible can
+// be referred to.
 func (l *linker) useNamed(text string, visible int) {
 	lex.EachPlainName(text, func(name string) {
 		if i, ok := l.byName[name]; ok && i < visible {
@@ -180,16 +195,21 @@ func (l *linker) useNamed(text string, visible int) {
 	})
 }
 
-// reference puts the unit's columns in order, and makes one of them its subject.
+// reference sorts the current unit's columns, and returns a reference to the column that the unit
+// shows or filters. It adds that choice to the shape.
 func (l *linker) reference(column int) expr.ColumnRef {
 	slices.Sort(l.used)
-	ref := expr.ColumnRef{Name: columnName(&l.screen.Columns[column]), FromEnd: len(l.used) - slices.Index(l.used, column)}
+	ref := expr.ColumnRef{
+		Name:    columnName(&l.screen.Columns[column]),
+		FromEnd: len(l.used) - slices.Index(l.used, column),
+	}
 	l.shape.AddNumber(ref.FromEnd)
 	return ref
 }
 
-// finish adds the columns to the shape, and returns the unit. Among the constants of the linked
-// program, those of its item begin at first, and those of the screen's columns at columnsAt.
+// finish adds the used columns to the shape, and returns the cached or newly compiled unit. It
+// calls item only if it has to compile. Among the constants of the linked program, the item's
+// constants begin at first, and the constants of the screen's columns begin at columnsAt.
 func (l *linker) finish(first, columnsAt int, item func() expr.Item) (unit expr.Unit) {
 	if l.failed {
 		return unit
@@ -198,7 +218,8 @@ func (l *linker) finish(first, columnsAt int, item func() expr.Item) (unit expr.
 		unit.Constants = append(unit.Constants, first+i)
 	}
 	for _, i := range l.used {
-		_ = scanColumn(&l.shape, &l.screen.Columns[i], l.names) // The screen has been scanned.
+		// This cannot fail, because the screen has been scanned.
+		_ = scanColumn(&l.shape, &l.screen.Columns[i], l.names)
 		for at := l.constants[i]; at < l.constants[i+1]; at++ {
 			unit.Constants = append(unit.Constants, columnsAt+at)
 		}
@@ -219,7 +240,7 @@ func (l *linker) finish(first, columnsAt int, item func() expr.Item) (unit expr.
 	return unit
 }
 
-// compile compiles and keeps the current unit. It returns nil if the unit is invalid.
+// compile compiles and caches the current unit. It returns nil if the unit is invalid.
 func (l *linker) compile(item expr.Item) *screenProgram {
 	items := []expr.Item{item}
 	for _, i := range l.used {

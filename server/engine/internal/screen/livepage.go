@@ -9,37 +9,42 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
-// A watch runs one screen again and again, while writes change few of its subjects. So it remembers
-// which subjects were counted, and the first matches in their order: the leaders. An update runs
-// the screen on the changed subjects and the leaders alone.
+// A watch runs the same screen repeatedly, while writes change only a few of its subjects. It
+// therefore remembers which subjects were in the universe, which subjects matched, and the first
+// matches in sort order. These first matches are the leaders. An update runs the screen only on the
+// changed subjects and the leaders.
 //
 // Any other subject is unchanged, and was behind all leaders. It is therefore still behind the last
-// unchanged leader, and the new order is exact up to that leader. If that is not the whole page,
-// the screen runs in full. Either way, it computes columns only for rows that are new or have
-// changed.
+// unchanged leader, so the new order is exact up to that leader. If that does not cover the whole
+// page, the screen runs in full. In both cases, columns are computed only for rows that are new or
+// have changed.
 
 // LivePage is what one watch remembers between the runs of its screen. It keeps no root alive. The
-// zero value remembers nothing. It is for one goroutine at a time, and for one screen.
+// zero value remembers nothing. A LivePage belongs to one screen, and is not safe for concurrent
+// use.
 type LivePage struct {
-	valid  bool
-	draft  uint64 // The fields describe the root of this draft.
+	valid bool
+	// draft identifies the root that the other fields describe.
+	draft  uint64
 	shared sharedInputs
 	reads  model.Reads
 
 	universe, matches subjectBits
 	leaders           []uint32
-	reused            []int32 // It is the memory of what LiveScreen returns.
+	// reused is the buffer for the result of LiveScreen.
+	reused []int32
 }
 
-// Journal says what writes have changed.
+// Journal tells which subjects recent writes have changed.
 type Journal interface {
-	// Changed calls each, perhaps repeatedly, with the subjects whose series in some tables differ
-	// between the roots of two drafts. It reports false if it does not know them.
+	// Changed calls each, possibly several times, with the subjects whose series in the given
+	// tables differ between the roots of two drafts. It returns false if the journal does not know
+	// these subjects.
 	Changed(from, to uint64, slots []int, each func(numbers []uint32)) bool
 }
 
-// sharedInputs is what all rows of a screen depend on, apart from the subjects that the
-// function of() reads.
+// sharedInputs identifies the inputs that all rows of a screen depend on, apart from the subjects
+// that the function of() reads. If any of these inputs changes, the screen runs in full.
 type sharedInputs struct {
 	epoch, catalog, subjects, hidden uint64
 	day                              int64
@@ -77,15 +82,18 @@ func (l *LivePage) lastUnchanged(changed subjectBits) (number uint32, ok bool) {
 
 // livePolicy says when a page is updated instead of being computed in full.
 type livePolicy struct {
-	// reserve is how many leaders follow the page, to take the places of rows that leave it.
+	// reserve is the number of leaders kept beyond the page, to replace rows that leave the page.
 	reserve int
-	// A list pays if the universe is so many times as large. Chunks are cheaper to scan than lists.
+	// An update is worthwhile if the universe is at least this many times as large as the list of
+	// subjects to test. A universe of chunks has the higher factor, because chunks are cheaper to
+	// scan than lists.
 	chunkFactor, listFactor int
 }
 
 var defaultLivePolicy = livePolicy{reserve: 12, chunkFactor: 16, listFactor: 2}
 
-// prefersList reports whether evaluating a list of subjects costs less than evaluating a universe.
+// prefersList reports whether evaluating a list of the given length costs less than evaluating the
+// whole universe.
 func (l livePolicy) prefersList(listed int, universe *memberSet) bool {
 	if !universe.chunked {
 		return listed*l.listFactor <= universe.count()
@@ -95,15 +103,19 @@ func (l livePolicy) prefersList(listed int, universe *memberSet) bool {
 
 // liveWork is the working memory of a session for live pages.
 type liveWork struct {
-	page     *LivePage // It records the blocks of the current run, and is nil if the run is not live.
-	changed  subjectBits
-	retest   subjectBits // These are the changed members of the universe, and the leaders.
-	list     []uint32
-	reusable subjectBits // These are the unchanged subjects of the last page.
+	// page records the blocks of the current run. It is nil if the run is not for a watch.
+	page    *LivePage
+	changed subjectBits
+	// retest holds the changed members of the universe, and the leaders.
+	retest subjectBits
+	list   []uint32
+	// reusable holds the unchanged subjects of the previous page.
+	reusable subjectBits
 }
 
-// takeLeaders makes the candidates in onPage the leaders. It leaves there only the rows of the page
-// that are new or have changed.
+// takeLeaders makes the candidates in page.onPage the new leaders. It then reduces page.onPage to
+// the rows of the page that are new or have changed, and records the previous position of every
+// other row in LivePage.reused.
 func (l *liveWork) takeLeaders(page *screenPage) {
 	live := l.page
 	before := rank.Cut(page.cut, live.leaders)
@@ -122,7 +134,8 @@ func (l *liveWork) takeLeaders(page *screenPage) {
 	page.onPage = rows[:0]
 	for _, at := range rows {
 		if number := page.list[at].number; l.reusable.has(number) {
-			from += slices.Index(before[from:], number) // Unchanged rows keep their order.
+			// Unchanged rows keep their order, so the search continues from the previous position.
+			from += slices.Index(before[from:], number)
 			live.reused = append(live.reused, int32(from))
 		} else {
 			live.reused = append(live.reused, -1)

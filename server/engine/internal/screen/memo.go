@@ -5,11 +5,13 @@ import (
 	"sync"
 )
 
-// maxMemoEntries bounds a memo. Its values are parts of messages, mostly of about 200 bytes.
+// maxMemoEntries is the maximum size of a memoCache. Its values are parts of messages, typically
+// of about 200 bytes.
 const maxMemoEntries = 512
 
-// memoCache caches what notices compute rarely but at some cost. A key must include the versions
-// of all inputs, since nothing is invalidated. It is safe for concurrent use.
+// memoCache caches values that notices need rarely, but that are expensive to compute. A key must
+// include the versions of all inputs, because nothing is invalidated. A full memo is emptied. It is
+// safe for concurrent use.
 type memoCache[V any] struct {
 	mu     sync.Mutex
 	values map[[sha256.Size]byte]V

@@ -10,13 +10,17 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// missingValues records for which subjects each clause of a screen with notices has no value.
+// missingValues records, for each clause of a screen, which subjects have no value. It is filled
+// only if notices are requested.
 type missingValues [notices.Clauses]missingRows
 
-// missingRows is the record of one clause.
+// missingRows records the subjects for which one clause has no value.
 type missingRows struct {
-	seen, missing int         // subjects; of all shards once the counts are merged
-	rows          subjectBits // this node's missing subjects, by chunk; empty = none
+	// seen counts the subjects for which the clause was evaluated, and missing counts those without
+	// a value. Both cover all shards once the counts have been merged.
+	seen, missing int
+	// rows holds this node's subjects without a value. It is empty if there are none.
+	rows subjectBits
 }
 
 func (m *missingValues) reset() {
@@ -25,20 +29,21 @@ func (m *missingValues) reset() {
 	}
 }
 
-// counts is the partial.Value of all clauses.
+// counts merges the counts of all clauses across shards. It is a partial.Value.
 func (m *missingValues) counts(f *partial.Fold) {
 	for i := range m {
 		f.Sum(&m[i].seen, &m[i].missing)
 	}
 }
 
-// addCondition is add for the first item of a program.
+// addCondition records rows of a block for a condition that is the first item of results. A
+// condition has a value if it is either true or false.
 func (m *missingRows) addCondition(b *subjectBlock, rows expr.Bits, results *expr.Results) {
 	t := results.Condition(0)
 	m.add(b, rows, t.True.Or(t.False))
 }
 
-// add records some rows of a block, of which the clause has a value for those in present.
+// add records rows of a block. The clause has a value for the rows in present.
 func (m *missingRows) add(b *subjectBlock, rows, present expr.Bits) {
 	m.seen += countBits(&rows)
 	for i := range rows {
@@ -54,17 +59,20 @@ func (m *missingRows) add(b *subjectBlock, rows, present expr.Bits) {
 	m.rows.addRows(b, rows)
 }
 
-// noteMissing records a block of a screen: the members of its universe, and those that match.
+// noteMissing records the missing values of the current block. It checks the condition for all
+// members, and the first sort key for the members that passed.
 func (s *Session) noteMissing(members, passed expr.Bits, results *expr.Results) {
 	if s.compiler.where {
 		s.missing[notices.Where].addCondition(&s.universe.block, members, results)
 	}
-	if keys := s.page.sortKeys; !s.compiler.grouped && len(keys) > 0 && keys[0].typ != expr.Text && passed != (expr.Bits{}) {
+	keys := s.page.sortKeys
+	if !s.compiler.grouped && len(keys) > 0 && keys[0].typ != expr.Text && passed != (expr.Bits{}) {
 		s.missing[notices.SortKey].add(&s.universe.block, passed, expr.Present(results.Numbers(keys[0].item)))
 	}
 }
 
-// diagnosedClause has the examples of a clause. A request finds them once, for all its dates.
+// diagnosedClause holds the examples of why a clause is missing. A request finds them once, and
+// reuses them at all of its dates.
 type diagnosedClause struct {
 	done     bool
 	day      int64
@@ -74,9 +82,10 @@ type diagnosedClause struct {
 // maxExamples is how many subjects are diagnosed for a clause.
 const maxExamples = 3
 
-// examples returns the keys of this node's first missing subjects, each with its turn in an order
-// that all shards share. The order jumps across the keys by the golden ratio, since neighbouring
-// keys are often of one exchange or one kind.
+// examples returns the keys of this node's first subjects without a value. It maps each key to its
+// position in a sequence that is the same on all shards. The sequence strides across the keys by
+// the golden ratio, because adjacent keys often belong to the same exchange or the same kind of
+// security.
 func (m *missingRows) examples(rt *model.Root) map[string]int {
 	all := rt.VisibleSubjects()
 	turns := map[string]int{}
@@ -99,7 +108,7 @@ func (m *missingRows) examples(rt *model.Root) map[string]int {
 	return turns
 }
 
-// firstExamples chooses among the examples of all shards.
+// firstExamples returns the keys with the lowest positions among the examples of all shards.
 func firstExamples(turns map[string]int) (keys []string) {
 	for key := range turns {
 		keys = append(keys, key)

@@ -17,13 +17,18 @@ type screenPage struct {
 	groups *groupLookup
 
 	candidateSet
-	cut     rank.Page // the offset and the limit
-	onPage  []int32   // the candidates within the cut
-	rows    []pageRow // the same, as rows of the result
-	numbers []uint32  // their subjects
+	// cut is the offset and the limit of the request.
+	cut rank.Page
+	// onPage lists the candidates on the page, as indexes into list.
+	onPage []int32
+	// rows locates the same candidates in the result and in the universe.
+	rows []pageRow
+	// numbers holds their subject numbers.
+	numbers []uint32
 }
 
-// rank fills s.onPage with the page, and counts what top_per keeps.
+// rank sorts the candidates, applies top_per, and stores the requested page in s.onPage. It sets
+// r.Kept to the number of rows before paging.
 func (s *screenPage) rank(page rank.Page, top *protocol.TopPer, r *protocol.ScreenResult) {
 	s.rankTexts()
 	need := min(page.Offset, len(s.candidateSet.list)) + page.Limit
@@ -40,7 +45,7 @@ func (s *screenPage) rank(page rank.Page, top *protocol.TopPer, r *protocol.Scre
 	s.onPage = rank.Cut(page, ordered)
 }
 
-// pageRow is a row of the answer, with the place of its subject in the universe.
+// pageRow pairs a row of the result with its subject's position in the blocks of the universe.
 type pageRow struct{ row, place int32 }
 
 // prepareColumns lists the rows of the page, and makes room for their columns.
@@ -58,7 +63,8 @@ func (s *screenPage) prepareColumns(p *expr.Program, q *protocol.Screen, r *prot
 	}
 }
 
-// placeRows narrows the universe to the page, unless a column depends on other subjects.
+// placeRows prepares the rows for fillValues, which needs them in the order of the blocks. It
+// reduces the universe to the page, unless a column depends on other subjects.
 func (s *screenPage) placeRows(p *expr.Program, members *memberSet) {
 	rows := s.rows
 	if p.AcrossUniverse() {
@@ -71,7 +77,8 @@ func (s *screenPage) placeRows(p *expr.Program, members *memberSet) {
 	}
 }
 
-// fillValues fills in the columns of the page.
+// fillValues runs the machine of the columns, and copies the values of the page's rows to the
+// result.
 func (s *screenPage) fillValues(m *expr.Machine, u expr.Universe, r *protocol.ScreenResult) error {
 	rows := s.rows
 	err := m.Finish(u, func(block int, results *expr.Results) error {
@@ -86,7 +93,7 @@ func (s *screenPage) fillValues(m *expr.Machine, u expr.Universe, r *protocol.Sc
 	return err
 }
 
-// fillRows fills in what rows say of their subjects.
+// fillRows fills in the subject and the group of each row of the page.
 func (s *screenPage) fillRows(group *expr.GroupKey, r *protocol.ScreenResult) {
 	r.Rows = buffers.Sized(r.Rows, len(s.onPage))
 	s.numbers = s.numbers[:0]
@@ -103,8 +110,14 @@ func (s *screenPage) fillRows(group *expr.GroupKey, r *protocol.ScreenResult) {
 	}
 }
 
-// rowOf returns what a row says of its subject.
+// rowOf returns a result row with the key and the attributes of a subject.
 func (s *screenPage) rowOf(number uint32) protocol.ScreenRow {
-	of := s.reader.Subject(number)
-	return protocol.ScreenRow{Subject: of.Key, Name: of.Name, Status: of.Status, ListingDate: of.ListingDate, Category: of.Category}
+	subject := s.reader.Subject(number)
+	return protocol.ScreenRow{
+		Subject:     subject.Key,
+		Name:        subject.Name,
+		Status:      subject.Status,
+		ListingDate: subject.ListingDate,
+		Category:    subject.Category,
+	}
 }

@@ -12,6 +12,8 @@ type parsedParams struct {
 	params     expr.Params
 }
 
+// paramsOf returns the parsed parameters of a screen. It parses them only if their text has
+// changed.
 func (p *parsedParams) paramsOf(q *protocol.Screen) (expr.Params, error) {
 	if text := string(q.Params); text != p.paramsText {
 		params, err := expr.ParseParams(text)
@@ -23,13 +25,16 @@ func (p *parsedParams) paramsOf(q *protocol.Screen) (expr.Params, error) {
 	return p.params, nil
 }
 
-// CheckParams is Session.CheckParams without a session.
+// CheckParams rejects a request whose parameters are malformed or unused. Unlike
+// Session.CheckParams, it needs no session.
 func CheckParams(q protocol.Screening) error { return new(parsedParams).CheckParams(q) }
 
 // CheckParams rejects a request whose parameters are malformed or unused.
 func (p *parsedParams) CheckParams(q protocol.Screening) error {
 	if b, ok := q.(*protocol.Backtest); ok && b.Saved != "" && len(b.Dates) == 0 {
-		return nil // its expressions are not filled in, and it is rejected for its dates
+		// The saved screen's expressions have not been filled in. The request is rejected later for
+		// its lack of dates.
+		return nil
 	}
 	params, err := p.paramsOf(q.Question())
 	if len(params) == 0 {

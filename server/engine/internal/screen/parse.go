@@ -15,25 +15,34 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
-// expressions is the expressions of a screen. They go into two programs: one decides which subjects
-// are answered and in what order, and is run over the universe; the other computes the columns,
-// mostly of the page only.
+// expressions holds the expressions of a screen, which compile to two programs. The program picks
+// decides which subjects are returned and in what order, and runs over the whole universe. The
+// program shows computes the output columns, usually only for the page.
+//
+// Every request is scanned, which yields its shape and its constants. It is parsed only if
+// necessary, usually because no program is cached for the shape.
 type expressions struct {
 	parsedParams
-	shape     expr.Shape
-	sortsAt   int // the first constant of the sort keys
-	columnsAt int // and of the columns
-	where     bool
-	sorts     []rank.Direction
-	// grouped: the second program has the sort keys, and then the columns, of groups; the first one
-	// has the condition alone.
+	shape expr.Shape
+	// sortsAt is the index of the first constant of the sort keys in shape.Constants.
+	sortsAt int
+	// columnsAt is the index of the first constant of the columns.
+	columnsAt int
+	// where is set if the screen has a condition or filters.
+	where bool
+	sorts []rank.Direction
+	// grouped is set in a request for groups. Then picks has only the condition, and shows has the
+	// sort keys followed by the columns.
 	grouped bool
 
-	// They are parsed where no program is kept.
-	picks []expr.Item // the condition, the sort keys, and the columns that both may name
-	shows []expr.Item // the columns, after a reference to each selected one
+	// picks holds the parsed condition, the sort keys, and the columns that these may refer to.
+	// Only parse sets picks, shows and selected.
+	picks []expr.Item
+	// shows holds a reference to each selected column, followed by all columns.
+	shows []expr.Item
 
-	selected []int // the positions of the columns of Select
+	// selected holds the indexes of the columns that the field select names.
+	selected []int
 }
 
 func (e *expressions) end() {
@@ -43,7 +52,7 @@ func (e *expressions) end() {
 	clear(e.shows)
 }
 
-// pickConstants returns the constants of the first program, and shown those of the second.
+// pickConstants returns the constants of the program picks.
 func (e *expressions) pickConstants() []expr.Constant {
 	if e.grouped {
 		return e.shape.Constants[:e.sortsAt]
@@ -51,6 +60,7 @@ func (e *expressions) pickConstants() []expr.Constant {
 	return e.shape.Constants
 }
 
+// showConstants returns the constants of the program shows.
 func (e *expressions) showConstants() []expr.Constant {
 	if e.grouped {
 		return e.shape.Constants[e.sortsAt:]
@@ -58,8 +68,8 @@ func (e *expressions) showConstants() []expr.Constant {
 	return e.shape.Constants[e.columnsAt:]
 }
 
-// scan finds the shape of a screen's expressions. Where it returns an error parse or compile mostly
-// has a better one.
+// scan computes the shape and the constants of a screen's expressions, without parsing them. If
+// scan fails, parse or compile usually has a better error message.
 func (e *expressions) scan(q *protocol.Screen, names screenCatalog, kind programKind) (err error) {
 	e.where = hasCondition(q)
 	e.sorts = e.sorts[:0]
@@ -78,7 +88,8 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, kind program
 	}
 	s.AddNumber(int(kind))
 	s.AddNumber(names.own)
-	s.AddNumber(int(boolToInt(q.Notices))) // see expr.Item.Unknowns
+	// A condition compiles differently with notices; see expr.Item.Unknowns.
+	s.AddNumber(int(boolToInt(q.Notices)))
 	s.AddNumber(len(q.Select))
 	for _, name := range q.Select {
 		s.AddName(name)
@@ -107,7 +118,8 @@ func scanColumn(s *expr.Shape, c *protocol.ScreenColumn, names screenCatalog) er
 	s.AddName(c.As)
 	if c.As == "" {
 		s.AddName(c.Of)
-		if _, isID := names.Indicator(names.own, c.Of); isID { // such as 10k, which is no constant
+		// An indicator's ID, such as 10k, must not be scanned as a constant.
+		if _, isID := names.Indicator(names.own, c.Of); isID {
 			return nil
 		}
 	}
@@ -174,7 +186,7 @@ func parseColumn(c *protocol.ScreenColumn, names screenCatalog, params expr.Para
 	return item, err
 }
 
-// firstKey returns the item of picks that is the first sort key.
+// firstKey returns the index of the first sort key in picks.
 func (e *expressions) firstKey() int {
 	if e.where {
 		return 1
@@ -182,7 +194,7 @@ func (e *expressions) firstKey() int {
 	return 0
 }
 
-// checkColumns refuses two columns of one name.
+// checkColumns rejects two columns with the same name.
 func (e *expressions) checkColumns(q *protocol.Screen) error {
 	seen := make(map[string]bool, len(q.Columns))
 	for i := range q.Columns {
@@ -195,7 +207,7 @@ func (e *expressions) checkColumns(q *protocol.Screen) error {
 	return nil
 }
 
-// columnName returns the name of a column in the answer.
+// columnName returns the name of a column in the result.
 func columnName(c *protocol.ScreenColumn) string {
 	if c.As != "" {
 		return c.As
@@ -207,11 +219,11 @@ func nameOfKey(i int) string { return fmt.Sprintf("sort key %d", i+1) }
 
 func nameOfColumn(c *protocol.ScreenColumn) string { return fmt.Sprintf("column %.80q", columnName(c)) }
 
-// atExpression returns the error of an expression, which names the column of its text, with where
-// the expression stands.
+// atExpression returns a bad-request error that prefixes err with the place of its expression in
+// the request, such as "where" or "sort key 1".
 func atExpression(where string, err error) error { return validate.BadRequest("%s: %v", where, err) }
 
-// groupOf returns what top_per groups by; nil = nothing.
+// groupOf validates top_per and returns the key that it groups by, or nil if top_per is not given.
 func (e *expressions) groupOf(top *protocol.TopPer, names screenCatalog) (*expr.GroupKey, error) {
 	switch {
 	case top.By == "" && top.Limit == 0:
@@ -228,31 +240,32 @@ func (e *expressions) groupOf(top *protocol.TopPer, names screenCatalog) (*expr.
 	return &key, nil
 }
 
-// locateError names the expression of picks or shows that an error of compiling is about.
+// locateError prefixes a compile error with the name of the expression that caused it. items is the
+// list that was compiled.
 func (e *expressions) locateError(items []expr.Item, err error) error {
-	var of *expr.Error
-	if !errors.As(err, &of) {
+	var exprErr *expr.Error
+	if !errors.As(err, &exprErr) {
 		return err
 	}
-	switch item := &items[of.Item]; {
+	switch item := &items[exprErr.Item]; {
 	case item.Where:
 		return atExpression("where", err)
-	case e.grouped && of.Item < len(e.sorts):
-		return atExpression(nameOfKey(of.Item), err)
+	case e.grouped && exprErr.Item < len(e.sorts):
+		return atExpression(nameOfKey(exprErr.Item), err)
 	case item.As != "" || item.Named || len(e.shows) > 0 && &items[0] == &e.shows[0]:
 		return atExpression(nameOfColumn(&protocol.ScreenColumn{As: item.As, Of: item.Tree.Text()}), err)
 	}
-	return atExpression(nameOfKey(of.Item-e.firstKey()), err)
+	return atExpression(nameOfKey(exprErr.Item-e.firstKey()), err)
 }
 
-// screenCatalog is the tables of a root as expressions name them. own is the slot of the question's
-// table.
+// screenCatalog implements expr.Catalog: it resolves the names in expressions against a root. own
+// is the slot of the request's table.
 type screenCatalog struct {
 	root *model.Root
 	own  int
 }
 
-// Table implements expr.Catalog, as what follows does.
+// Table implements expr.Catalog, as do the following methods.
 func (s screenCatalog) Table(name string) (expr.Table, bool) {
 	return s.root.Catalog().TableOf(s.own, name)
 }
@@ -267,7 +280,8 @@ func (s screenCatalog) Indicators(slot int) iter.Seq[string] {
 	return slices.Values(s.root.Catalog().Readable(slot).All())
 }
 
-// HasTagKind looks for a subject that has such a tag, which is mostly the first.
+// HasTagKind reports whether any subject has a tag of this kind. The search usually ends at the
+// first subject.
 func (s screenCatalog) HasTagKind(kind string) bool {
 	for found := range s.TagKinds() {
 		if found == kind {
@@ -277,7 +291,7 @@ func (s screenCatalog) HasTagKind(kind string) bool {
 	return s.root.AwaitsSubjects()
 }
 
-// TagKinds returns the kinds of all tags, some of them repeatedly.
+// TagKinds returns the kinds of all current and past tags. It may yield a kind more than once.
 func (s screenCatalog) TagKinds() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, n := range s.root.AllSubjects() {
@@ -303,7 +317,8 @@ func (s screenCatalog) HasSubject(key string) bool {
 
 func (s screenCatalog) SubjectsNear(key string) iter.Seq[string] { return s.root.KeysNear(key) }
 
-// recordingCatalog is a catalog that notes which kinds of tags and which subjects are asked for.
+// recordingCatalog is a catalog that records which tag kinds and which subjects the compiler looks
+// up. A cached program is valid only while these exist.
 type recordingCatalog struct {
 	screenCatalog
 	kinds, subjects *[]string
@@ -319,14 +334,14 @@ func (r recordingCatalog) HasTagKind(kind string) bool {
 	return r.screenCatalog.HasTagKind(kind)
 }
 
-// addName adds a copy of a name to a list that lacks it.
+// addName adds a copy of a name to a list, unless the list already contains the name.
 func addName(list *[]string, name string) {
 	if !slices.Contains(*list, name) {
 		*list = append(*list, strings.Clone(name))
 	}
 }
 
-// compile compiles the expressions together.
+// compile compiles the parsed expressions as a whole, without linking.
 func (e *expressions) compile(q *protocol.Screen, names screenCatalog) (*screenProgram, error) {
 	p := &screenProgram{catalog: names.root.Catalog()}
 	catalog := recordingCatalog{names, &p.kinds, &p.subjects}
@@ -343,7 +358,8 @@ func (e *expressions) compile(q *protocol.Screen, names screenCatalog) (*screenP
 	return p, nil
 }
 
-// complete checks the programs of the expressions, and adds what follows from them.
+// complete checks the types of the sort keys of a compiled or linked program, and sets the
+// program's size, formats and reads.
 func (e *expressions) complete(p *screenProgram, names screenCatalog) error {
 	p.bytes = p.picks.Bytes() + p.shows.Bytes()
 	p.formats = e.resultFormats(names)
@@ -362,7 +378,8 @@ func (e *expressions) complete(p *screenProgram, names screenCatalog) error {
 	return nil
 }
 
-// nameOfItem returns where an expression stands, of the condition, the sort keys and the columns.
+// nameOfItem returns the name that messages use for item i. The items are the condition, the sort
+// keys and the columns, in that order.
 func (e *expressions) nameOfItem(i int) string {
 	switch first := e.firstKey(); {
 	case i < first:

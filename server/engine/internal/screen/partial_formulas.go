@@ -8,9 +8,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// Share is what the stages of one query have computed for the local steps of a shard.
+// Share holds what the stages of one query have computed for the local steps of a shard.
 type Share struct {
-	formulas map[derivedKey][][]float64 // of the universe, by chunk; only own subjects have values
+	// formulas holds the values of formulas with functions of the universe, by chunk. Only this
+	// shard's subjects have values.
+	formulas map[derivedKey][][]float64
 }
 
 func (s *Share) put(key *derivedKey, chunks [][]float64) {
@@ -20,15 +22,18 @@ func (s *Share) put(key *derivedKey, chunks [][]float64) {
 	s.formulas[*key] = chunks
 }
 
-// holdRows copies the chunks that rows need from another Share, or the cache, to that of the
-// session. It reports whether all of them were there.
+// holdRows copies the formula values that rows need into the session's Share. It copies whole
+// chunks, from the Share from or from the cache. It reports whether all values were available.
 func (s *Session) holdRows(rows *Rows, from *Share, reads *model.Reads) bool {
-	u, _ := s.universe.service.openEvaluation(s.universe.ctx, View{Root: s.universe.Root, History: s.universe.History, Share: from}, &rows.Evaluation)
+	view := View{Root: s.universe.Root, History: s.universe.History, Share: from}
+	u, _ := s.universe.service.openEvaluation(s.universe.ctx, view, &rows.Evaluation)
 	defer s.universe.service.release(u)
-	u.dates.manyDates = isDaily(u.Root, rows.Slot) // as in eachMoment
+	// manyDates is part of the cache key, so it must have the same value as in alongMoments.
+	u.dates.manyDates = isDaily(u.Root, rows.Slot)
 	list := s.universe.Root.SplitFormulas(reads)
 	if u.reader.Err() != nil || u.across.holdFormulas(u.Share, list) < len(list) {
-		return false // Plan.Formulas reports the error
+		// The stage that evaluates the missing formulas reports any error.
+		return false
 	}
 	for _, f := range list {
 		key := u.across.column(f).key
@@ -47,8 +52,8 @@ func (s *Session) holdRows(rows *Rows, from *Share, reads *model.Reads) bool {
 	return true
 }
 
-// encodeMoment returns the moment of a row's evaluation. It has the names of report types, whose
-// numbers differ between nodes.
+// encodeMoment encodes the moment of an evaluation for other shards. It encodes report types by
+// name, because their numbers differ between nodes.
 func encodeMoment(rt *model.Root, e *model.Evaluation) string {
 	var w partial.Writer
 	w.Instant(e.At)
@@ -63,12 +68,14 @@ func encodeMoment(rt *model.Root, e *model.Evaluation) string {
 	return string(w)
 }
 
+// decodeMoment decodes the result of encodeMoment as an evaluation of the table in a slot.
 func decodeMoment(rt *model.Root, slot int, moment string) (model.Evaluation, error) {
 	in := partial.NewReader([]byte(moment))
 	e := model.Evaluation{Slot: slot, At: in.Instant(), OthersKnown: in.Instant(),
 		Filter: series.Filter{HasKnown: in.Bool(), Known: in.Int64(), Ranked: in.Bool(), NoTypes: in.Bool()}}
 	for in.More() {
-		typ, ok := rt.FindType(in.String()) // all shards know all report types
+		// All shards know all report types, so an unknown type means that the message is malformed.
+		typ, ok := rt.FindType(in.String())
 		e.Filter.Types = append(e.Filter.Types, typ)
 		if !ok {
 			in.Fail()

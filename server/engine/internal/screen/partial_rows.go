@@ -8,11 +8,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
-// shardCandidates ranks a shard's candidates, and returns those that could be on the page of all
-// shards. s.onPage has them too.
+// shardCandidates ranks this shard's candidates, and returns the candidates that could be on the
+// merged page of all shards. It leaves the same candidates in s.onPage.
 func (s *screenPage) shardCandidates(top *protocol.TopPer, group *expr.GroupKey, r *protocol.ScreenResult) partial.Page {
 	need := min(s.cut.Offset, len(s.list)) + s.cut.Limit
-	if group != nil { // each may be the first of its group, and they are counted
+	// With top_per, any candidate may be among the first of its group, and the result counts all
+	// such rows.
+	if group != nil {
 		need = len(s.list)
 	}
 	s.rank(rank.Page{Limit: need}, top, r)
@@ -35,9 +37,10 @@ func (s *screenPage) shardCandidates(top *protocol.TopPer, group *expr.GroupKey,
 	return page
 }
 
-// fillMerged fills in the coordinator's result from a merged page, its own columns, and the encoded
-// ones of the other parts.
-func (s *screenPage) fillMerged(page *partial.Page, own []protocol.ScreenValues, parts [][]byte, r *protocol.ScreenResult) error {
+// fillMerged fills in the coordinator's result from a merged page. own holds the coordinator's
+// columns, and parts holds the encoded columns of the other shards, from index 1 on.
+func (s *screenPage) fillMerged(page *partial.Page, own []protocol.ScreenValues, parts [][]byte,
+	r *protocol.ScreenResult) error {
 	r.Universe = page.Universe
 	r.Total = page.Total
 	r.Kept = page.Total
@@ -60,7 +63,9 @@ func (s *screenPage) fillMerged(page *partial.Page, own []protocol.ScreenValues,
 		for i := 0; from.Part == 0 && i < len(own); i++ {
 			copyValue(&r.Columns[i], row, &own[i], from.Index)
 		}
-		for ; from.Part > 0 && read[from.Part] <= from.Index; read[from.Part]++ { // it overwrites those before the page
+		// A shard may also send rows that precede the page. They are decoded into the same row and
+		// overwritten.
+		for ; from.Part > 0 && read[from.Part] <= from.Index; read[from.Part]++ {
 			decodeRow(&readers[from.Part], r.Columns, row)
 		}
 		number, ok := s.reader.Root.Find(string(from.Subject))
@@ -76,7 +81,7 @@ func (s *screenPage) fillMerged(page *partial.Page, own []protocol.ScreenValues,
 // valueBytes is the size of a number in a message.
 const valueBytes = 8
 
-// encodeRows returns the rows [from, end) of some columns.
+// encodeRows encodes the rows [from, end) of result columns.
 func encodeRows(columns []protocol.ScreenValues, from, end int) []byte {
 	w := make(partial.Writer, 0, valueBytes*(end-from)*len(columns))
 	for row := from; row < end; row++ {
@@ -98,7 +103,7 @@ func encodeRow(w *partial.Writer, columns []protocol.ScreenValues, row int) {
 	}
 }
 
-// decodeRow reads the next of them into a row.
+// decodeRow reads the next row that encodeRow has written, and stores it in a row of the columns.
 func decodeRow(in *partial.Reader, columns []protocol.ScreenValues, row int) {
 	for i := range columns {
 		switch c := &columns[i]; c.Type {
@@ -112,6 +117,8 @@ func decodeRow(in *partial.Reader, columns []protocol.ScreenValues, row int) {
 	}
 }
 
+// copyValue copies one value between two columns of the same type. The copy of a set shares its
+// memory with the original.
 func copyValue(to *protocol.ScreenValues, row int, from *protocol.ScreenValues, at int) {
 	switch to.Type {
 	case protocol.ValueText:

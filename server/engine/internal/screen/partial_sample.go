@@ -6,8 +6,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// encodeSample returns a shard's arguments of a function of the universe. Groups by a key are
-// numbered differently on each node, so their names precede the subjects.
+// encodeSample encodes a shard's sample: the arguments that a function of the universe has for the
+// shard's subjects. Each node numbers the groups of a key differently, so the names of the groups
+// precede the values.
 func (gl *groupLookup) encodeSample(s *expr.Sample) []byte {
 	by := s.By
 	values := s.Values
@@ -19,6 +20,7 @@ func (gl *groupLookup) encodeSample(s *expr.Sample) []byte {
 		members = members + int(boolToInt(g >= 0))
 		count = max(count, g+1)
 	}
+	// perMember estimates the encoded size of one member, in bytes.
 	const perMember = 18
 	w := make(partial.Writer, 0, perMember*members)
 	names := s.Names
@@ -41,8 +43,9 @@ func (gl *groupLookup) encodeSample(s *expr.Sample) []byte {
 	return w
 }
 
-// computeSample computes a function over the subjects of all shards, and returns the results of
-// each. Groups without names have numbers below groupLimit.
+// computeSample joins the encoded samples of all shards, computes the function over them, and
+// returns the encoded results for each shard. Groups without names must have numbers below
+// groupLimit.
 func computeSample(parts [][]byte, groupLimit int, m *expr.Machine, joined expr.Sample) ([][]byte, error) {
 	var values, seconds []float64
 	var groups []int32
@@ -91,7 +94,8 @@ func computeSample(parts [][]byte, groupLimit int, m *expr.Machine, joined expr.
 	return results, nil
 }
 
-// acceptResults replaces the values of a shard's sample by its part of computeSample's results.
+// acceptResults replaces the values of a shard's sample with the results that computeSample has
+// returned for this shard.
 func acceptResults(s *expr.Sample, results []byte) error {
 	r := partial.NewReader(results)
 	for i, g := range s.Groups {

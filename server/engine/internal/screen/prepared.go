@@ -9,15 +9,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
-// Prepared is a screen that is asked again with other constants, dates and pages. Its
-// expressions are read once, and again when the catalog has changed. It is safe for concurrent use,
-// and keeps nothing of a root but the catalog.
+// Prepared is a screen that is run repeatedly with different constants, dates and pages. Its
+// expressions are compiled once, and again when the catalog has changed. It is safe for concurrent
+// use, and keeps nothing of a root alive but the catalog.
 type Prepared struct {
 	Query protocol.Screen
 	shape atomic.Pointer[preparedShape]
 }
 
-// preparedShape is what the expressions of a prepared screen have come to. It is immutable.
+// preparedShape is the result of compiling a prepared screen. It is immutable.
 type preparedShape struct {
 	program   *screenProgram
 	constants []expr.Constant
@@ -26,49 +26,53 @@ type preparedShape struct {
 	sorts     []rank.Direction
 }
 
-// preparedExecution is a prepared screen under way.
+// preparedExecution is one execution of a prepared screen.
 type preparedExecution struct {
 	*Prepared
 	change *protocol.ScreenChange
-	single protocol.Screen // with the change
+	// single is the prepared screen with the change applied.
+	single protocol.Screen
 }
 
-// replaceConstants puts those of a change in the place of those that were prepared, which
-// are in two lists.
+// replaceConstants overwrites the prepared literals with the numbers and texts of a change, in
+// order. The literals are those of first, followed by those of rest. A missing number or an empty
+// text keeps the prepared literal, and constants that are bound to parameters are skipped.
 func replaceConstants(c *protocol.ScreenChange, first, rest []expr.Constant) error {
 	numbers, texts := 0, 0
 	for i := range len(first) + len(rest) {
-		var one *expr.Constant
+		var constant *expr.Constant
 		if i < len(first) {
-			one = &first[i]
+			constant = &first[i]
 		} else {
-			one = &rest[i-len(first)]
+			constant = &rest[i-len(first)]
 		}
 		switch {
-		case one.Bound:
-		case one.Text != "": // no literal is empty
+		case constant.Bound:
+		// A text literal is never empty, so a constant without a text is a number.
+		case constant.Text != "":
 			if texts < len(c.Texts) && c.Texts[texts] != "" {
-				one.Text = c.Texts[texts]
+				constant.Text = c.Texts[texts]
 			}
 			texts++
 		default:
 			if numbers < len(c.Numbers) && !protocol.IsMissing(c.Numbers[numbers]) {
-				one.Number = c.Numbers[numbers]
-				if !protocol.Storable(one.Number) {
-					return validate.BadRequest("numbers: number %d is %v, expected a finite value", numbers+1, one.Number)
+				constant.Number = c.Numbers[numbers]
+				if !protocol.Storable(constant.Number) {
+					return validate.BadRequest("numbers: number %d is %v, expected a finite value", numbers+1, constant.Number)
 				}
 			}
 			numbers++
 		}
 	}
 	if len(c.Numbers) > numbers || len(c.Texts) > texts {
-		return validate.BadRequest("found %d numbers and %d texts, expected at most %d and %d, the number of literals in the prepared expressions",
+		return validate.BadRequest("found %d numbers and %d texts, expected at most %d and %d, "+
+			"the number of literals in the prepared expressions",
 			len(c.Numbers), len(c.Texts), numbers, texts)
 	}
 	return nil
 }
 
-// constantBytes is what a literal takes.
+// constantBytes is the memory of one constant, in bytes.
 const constantBytes = 32
 
 // ProgramBytes returns the size of the compiled program and its constants.

@@ -10,45 +10,59 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
-// candidateSet is the subjects that satisfy the condition of a screen.
+// candidateSet collects the subjects that satisfy the condition of a screen, and sorts them.
 type candidateSet struct {
-	list     []candidate
-	keys     []uint64 // of each candidate, one for each key of the order
-	texts    []string // the same, of the keys that are texts; they get their sort keys from rankTexts
+	list []candidate
+	// keys holds len(sortKeys) encoded sort keys for each candidate.
+	keys []uint64
+	// texts has the same layout as keys, and holds the sort keys that are texts. rankTexts encodes
+	// them into keys.
+	texts    []string
 	sortKeys []candidateKey
-	order    []int32 // candidates, by place in list
+	// order holds indexes into list, in sort order.
+	order []int32
 
-	need  int      // so many of them are shown; 0 = all may be
-	best  []uint64 // the first sort keys of the best so far, the last one on top: a heap
-	taken []int32  // of each group
+	// need is the number of best candidates that the page requires. Zero means that all candidates
+	// are kept.
+	need int
+	// best is a heap of the first sort keys of the best candidates so far. The worst of these keys
+	// is at the top.
+	best []uint64
+	// taken counts the candidates of each group for firstOfGroups.
+	taken []int32
 
 	sorter rank.Sorter
-	byKey  []rank.Item // of firstByOneKey
+	// byKey is a scratch buffer of firstByOneKey.
+	byKey []rank.Item
 
-	items     []rank.Item // of rankTexts
+	// items and itemTexts are scratch buffers of rankTexts.
+	items     []rank.Item
 	itemTexts []string
 }
 
-// candidate is one of them.
+// candidate is a subject that satisfies the condition.
 type candidate struct {
 	number uint32
-	place  int32 // among all subjects of the universe, block by block
-	group  int32 // negative = none
+	// place is the subject's position in the universe: its block times expr.BlockSize, plus its
+	// row.
+	place int32
+	// group is the subject's group for top_per. It is negative if the subject has no group.
+	group int32
 }
 
 // candidateKey is a key by which a screen is sorted.
 type candidateKey struct {
-	item      int // of the program
+	// item is the index of the key among the program's results.
+	item      int
 	typ       expr.Type
 	direction rank.Direction
 }
 
-// maxBest is the greatest number of shown candidates for which others are dropped at once that
-// certainly come behind them.
+// maxBest is the maximum value of need. For a longer page, no candidates are dropped early.
 const maxBest = 1024
 
-// begin begins to gather candidates for an order, whose keys are items of the program from first
-// on. Only the first need of them are shown; 0 = all may be.
+// begin starts an empty set. The sort keys are the program's items from index first on. need is the
+// number of best candidates that the page requires, or 0 to keep all candidates.
 func (c *candidateSet) begin(p *expr.Program, first int, directions []rank.Direction, need int) {
 	c.list = c.list[:0]
 	c.keys = c.keys[:0]
@@ -65,7 +79,7 @@ func (c *candidateSet) begin(p *expr.Program, first int, directions []rank.Direc
 
 func (c *candidateSet) end() { clear(c.texts) }
 
-// add adds the subjects of a block that passed.
+// add adds the subjects of a block that satisfy the condition, unless they cannot reach the page.
 func (c *candidateSet) add(block int, passed *expr.Bits, s *subjectBlock, r *expr.Results, group *expr.GroupKey) {
 	first := len(c.list)
 	if c.need > 0 {
@@ -89,13 +103,13 @@ func (c *candidateSet) add(block int, passed *expr.Bits, s *subjectBlock, r *exp
 	c.addKeys(added, r)
 }
 
-// filterContenders returns those of passed that may be shown: whose first sort key is not behind
-// that of as many others as are shown.
+// filterContenders returns the rows of passed that may still reach the page, and adds their first
+// sort keys to c.best. A row cannot reach the page if c.need other rows have a better first sort
+// key.
 //
-// Once there are so many, the values of a block are compared with the last of theirs before any
-// becomes a key: of 5,000 subjects a hundred do. With that, and without the candidates that were
-// overtaken later, a screen of them takes a fifth less (BenchmarkScreen).
-func (c *candidateSet) filterContenders(passed *expr.Bits, numbers []float64) (left expr.Bits) {
+// Once the heap is full, the whole block is compared with the threshold before any value is encoded
+// as a key. Only about a hundred of 5,000 subjects then have to be encoded.
+func (c *candidateSet) filterContenders(passed *expr.Bits, numbers []float64) (contenders expr.Bits) {
 	direction := c.sortKeys[0].direction
 	if last, ok := c.threshold(); ok {
 		ahead := expr.AtLeast(numbers, last)
@@ -114,15 +128,15 @@ func (c *candidateSet) filterContenders(passed *expr.Bits, numbers []float64) (l
 			if len(c.best) == c.need && key > c.best[0] {
 				continue
 			}
-			left.Set(i)
+			contenders.Set(i)
 			c.best = rank.Keep(c.best, c.need, key)
 		}
 	}
-	return left
+	return contenders
 }
 
-// threshold returns the value of the last candidate that may be shown; ok is false while there is
-// room for others, or it has none.
+// threshold returns the first sort value of the worst candidate that may reach the page. ok is
+// false if the heap is not full yet, or if that candidate's value is missing.
 func (c *candidateSet) threshold() (value float64, ok bool) {
 	if len(c.best) < c.need || c.best[0] == rank.Last {
 		return 0, false
@@ -130,7 +144,7 @@ func (c *candidateSet) threshold() (value float64, ok bool) {
 	return c.sortKeys[0].direction.Value(c.best[0]), true
 }
 
-// contenders returns how many candidates the first sort key does not rule out.
+// contenders returns how many candidates may be on the page, judging by the first sort key alone.
 func (c *candidateSet) contenders() (n int) {
 	if c.need == 0 || len(c.best) < c.need {
 		return len(c.list)
@@ -143,8 +157,8 @@ func (c *candidateSet) contenders() (n int) {
 	return n
 }
 
-// addKeys adds the sort keys of candidates, key after key: those of one key lie len(c.sorted)
-// apart.
+// addKeys appends the sort keys of newly added candidates. It fills in one sort key at a time,
+// whose entries are len(c.sortKeys) apart.
 func (c *candidateSet) addKeys(added []candidate, r *expr.Results) {
 	step := len(c.sortKeys)
 	from := len(c.keys)
@@ -169,7 +183,8 @@ func (c *candidateSet) addKeys(added []candidate, r *expr.Results) {
 	}
 }
 
-// rankTexts gives the candidates their sort keys by texts, which depend on those of all others.
+// rankTexts encodes the sort keys that are texts. It must run after all candidates have been added,
+// because the encoding of a text depends on all other texts.
 func (c *candidateSet) rankTexts() {
 	for k, key := range c.sortKeys {
 		if key.typ != expr.Text {
@@ -189,13 +204,14 @@ func (c *candidateSet) rankTexts() {
 	}
 }
 
-// firstCandidates returns the first n candidates in the order of the screen, by their places in the
-// list.
+// firstCandidates returns the first n candidates in sort order, as indexes into c.list. Subject
+// keys break ties.
 func (c *candidateSet) firstCandidates(n int, rt *model.Root) []int32 {
 	step := len(c.sortKeys)
 	last := uint64(rank.Last)
 	if c.need > 0 && len(c.best) == c.need {
-		last = c.best[0] // what is behind it was ahead when it came
+		// Skip the candidates that better candidates have overtaken since they were added.
+		last = c.best[0]
 	}
 	c.order = c.order[:0]
 	for i := range c.list {
@@ -231,8 +247,8 @@ func (c *candidateSet) firstByOneKey(n int, rt *model.Root) []int32 {
 	return c.order
 }
 
-// firstOfGroups keeps the first candidates of each group, in their order; those without a group are
-// dropped.
+// firstOfGroups keeps the first limit candidates of each group, in their order. It drops candidates
+// without a group, and reuses the memory of ordered.
 func (c *candidateSet) firstOfGroups(ordered []int32, limit int) []int32 {
 	c.taken = c.taken[:0]
 	kept := ordered[:0]

@@ -6,7 +6,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 )
 
-// rowFilter is the list Only of a screen, as a set of subjects by chunk. nil keeps all rows.
+// rowFilter is the set of subjects in a screen's field Only. A nil filter keeps all rows.
 type rowFilter subjectBits
 
 func newRowFilter(rt *model.Root, keys []string) rowFilter {
@@ -17,7 +17,7 @@ func newRowFilter(rt *model.Root, keys []string) rowFilter {
 
 func (r rowFilter) has(n uint32) bool { return subjectBits(r).has(n) }
 
-// keep returns those of some rows of a block that are listed.
+// keep returns the subset of a block's rows whose subjects are in the filter.
 func (r rowFilter) keep(b *subjectBlock, rows expr.Bits) (kept expr.Bits) {
 	if r == nil {
 		return rows
@@ -30,34 +30,35 @@ func (r rowFilter) keep(b *subjectBlock, rows expr.Bits) (kept expr.Bits) {
 	return kept
 }
 
-// withoutOnly returns the screen to run in place of one with the list Only. If no value depends on
-// the universe, that is a screen of the listed members alone. Otherwise the whole universe is
-// evaluated, and the session filters its rows.
+// withoutOnly returns the screen to run in place of a screen with the field Only. If no value
+// depends on the universe, the new screen's universe is just the listed members. Otherwise the
+// whole universe is evaluated, and s.filter removes the other rows.
 func (s *Session) withoutOnly(q *protocol.Screen) (*protocol.Screen, error) {
-	own := *q
-	filter := newRowFilter(s.universe.Root, q.Only)
-	own.Only = nil
+	u := &s.universe
+	rewritten := *q
+	filter := newRowFilter(u.Root, q.Only)
+	rewritten.Only = nil
 	if !s.compiler.Independent(q) {
 		s.filter = filter
-		return &own, nil
+		return &rewritten, nil
 	}
-	if _, err := s.universe.open(&own); err != nil {
+	if _, err := u.open(&rewritten); err != nil {
 		return nil, err
 	}
-	members, err := s.universe.resolve(&own)
+	members, err := u.resolve(&rewritten)
 	listed := make([]uint32, 0, len(q.Only))
 	for _, n := range members {
 		if filter.has(n) {
 			listed = append(listed, n)
 		}
 	}
-	s.universe.Root.PrefetchSubjects(listed)
+	u.Root.PrefetchSubjects(listed)
 	keys := make([]string, len(listed))
 	for i, n := range listed {
-		keys[i] = s.universe.Root.Key(n)
+		keys[i] = u.Root.Key(n)
 	}
-	own.Topic = ""
-	own.Selection = protocol.Selection{}
-	own.Subjects = protocol.Only(keys)
-	return &own, err
+	rewritten.Topic = ""
+	rewritten.Selection = protocol.Selection{}
+	rewritten.Subjects = protocol.Only(keys)
+	return &rewritten, err
 }

@@ -9,57 +9,65 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// Condition is the condition of a ranking, with the reports and subjects that it has
-// resolved.
+// Condition is the condition of a ranking, together with the reports and the subjects that the
+// ranking has resolved.
 type Condition struct {
-	Where    string
-	At       protocol.Instant // when other tables are read
-	Known    protocol.Instant // as the query gives it; Filter lacks it if it hides no report of this table
+	Where string
+	// At is the time at which other tables are read.
+	At protocol.Instant
+	// Known is the query's known_at. Filter omits this limit if it hides no report of the ranking's
+	// table.
+	Known    protocol.Instant
 	Slot     int
 	Filter   series.Filter
 	Dates    model.DateRange
 	Subjects model.Selection
 }
 
-// openCondition makes the universe of a ranking's condition.
+// openCondition opens the universe of a ranking's condition, and checks the condition's cost.
 func (s *Session) openCondition(c *Condition, program *screenProgram) error {
-	if err := program.reads().CheckKeys(s.universe.Root, func() []uint32 { return c.Subjects.Numbers }); err != nil {
+	u := &s.universe
+	if err := program.reads().CheckKeys(u.Root, func() []uint32 { return c.Subjects.Numbers }); err != nil {
 		return err
 	}
-	numbers := s.universe.Root.Matching(&c.Subjects.Set, c.Subjects.Numbers, &s.universe.resolver)
+	numbers := u.Root.Matching(&c.Subjects.Set, c.Subjects.Numbers, &u.resolver)
 	if !c.Subjects.Distinct {
-		numbers = s.universe.Root.Distinct(&s.universe.resolver, numbers)
+		numbers = u.Root.Distinct(&u.resolver, numbers)
 	}
 	all := len(numbers)
-	s.universe.scope = universeScope{ranked: numbers, ofRanking: true}
+	u.scope = universeScope{ranked: numbers, ofRanking: true}
 	if c.Dates.Empty {
 		numbers = nil
-	} else if s.universe.Share != nil {
-		numbers = s.universe.Root.AppendOwned(nil, numbers)
+	} else if u.Share != nil {
+		numbers = u.Root.AppendOwned(nil, numbers)
 	}
-	s.universe.openRanking(c, numbers)
-	s.universe.members.partition(numbers) // in chunks, the condition shares the cached columns of screens
-	return s.universe.budget.checkCost(s.compiler.cost(program), all, 1, func() int { return s.universe.budget.countReporting() * all / max(len(numbers), 1) })
+	u.openRanking(c, numbers)
+	// Reading by chunks lets the condition share the cached columns of screens.
+	u.members.partition(numbers)
+	countReporting := func() int { return u.budget.countReporting() * all / max(len(numbers), 1) }
+	return u.budget.checkCost(s.compiler.cost(program), all, 1, countReporting)
 }
 
-// appendPassed appends the members that satisfy the condition, in their order.
+// appendPassed runs the condition, and appends the members that satisfy it, in the order of the
+// member list.
 func (s *Session) appendPassed(dst []uint32, m *expr.Machine) ([]uint32, error) {
-	s.passed = buffers.Sized(s.passed, max(s.universe.Blocks(), s.universe.Root.ChunkCount()))
-	err := m.Finish(&s.universe, func(block int, results *expr.Results) error {
-		if s.universe.members.chunked {
-			block = s.universe.block.Chunk
+	u := &s.universe
+	s.passed = buffers.Sized(s.passed, max(u.Blocks(), u.Root.ChunkCount()))
+	err := m.Finish(u, func(block int, results *expr.Results) error {
+		if u.members.chunked {
+			block = u.block.Chunk
 		}
 		s.passed[block] = results.Passed(0)
 		return nil
 	})
 	if err == nil {
-		err = s.universe.reader.Failure()
+		err = u.reader.Failure()
 	}
 	if err != nil {
 		return dst, err
 	}
-	for i, n := range s.universe.members.numbers() {
-		if s.universe.members.chunked {
+	for i, n := range u.members.numbers() {
+		if u.members.chunked {
 			i = int(n)
 		}
 		if s.passed[i/expr.BlockSize].Has(i % expr.BlockSize) {
@@ -69,13 +77,14 @@ func (s *Session) appendPassed(dst []uint32, m *expr.Machine) ([]uint32, error) 
 	return dst, nil
 }
 
-// openRanking makes a universe of the subjects of a ranking, whose reports are those that count
-// there.
+// openRanking opens a universe of the given subjects, which sees the same reports as the ranking of
+// c.
 func (u *universe) openRanking(c *Condition, numbers []uint32) {
 	u.openResolved(pointAt(c.Slot, c.At, c.Known, u.Host), c, numbers)
 }
 
-// openResolved is openRanking at a given point.
+// openResolved opens a universe of the given subjects at a point in time. In its own table, the
+// universe sees the reports that c has resolved.
 func (u *universe) openResolved(point pit.Point, c *Condition, numbers []uint32) {
 	u.reader.MoveTo(point)
 	u.reader.SelectOwn(c.Filter, c.Dates)

@@ -9,10 +9,12 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// CheckSaved returns why a screen about the table in a slot would be rejected at a root, or nil. It
-// reads no reports, and leaves the cost to each run, since that depends on the data.
+// CheckSaved validates a saved screen of the table in a slot against a root. It reads no reports.
+// It does not check the cost, which depends on the data and is checked at each run.
 func CheckSaved(rt *model.Root, slot int, q *protocol.Screen) error {
-	s := NewService(0, 0, 0, 0).NewSession() // its programs are of a catalog that may never be published
+	// Use a private Service, so that the shared cache gets no programs of a catalog that may never
+	// be published.
+	s := NewService(0, 0, 0, 0).NewSession()
 	s.Start(context.Background(), View{Root: rt, Host: fixedHost(0)})
 	names := screenCatalog{rt, slot}
 	_, _, err := validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit)

@@ -20,7 +20,8 @@ func resultName(q *protocol.Screen, i int) string {
 	return columnName(&q.Columns[i])
 }
 
-// findColumn returns the column that a field of the request names.
+// findColumn returns a reference to the column with a name. field is the part of the request that
+// contains the name, for the error message.
 func findColumn(q *protocol.Screen, field, name string) (expr.ColumnRef, error) {
 	for i := range q.Columns {
 		if columnName(&q.Columns[i]) == name {
@@ -31,11 +32,13 @@ func findColumn(q *protocol.Screen, field, name string) (expr.ColumnRef, error) 
 	for i := range names {
 		names[i] = columnName(&q.Columns[i])
 	}
-	return expr.ColumnRef{}, publicError("%s: %.80q is not a column of the screen%s", field, name, suggest.Hint(name, slices.Values(names)))
+	hint := suggest.Hint(name, slices.Values(names))
+	return expr.ColumnRef{}, publicError("%s: %.80q is not a column of the screen%s", field, name, hint)
 }
 
-// selectColumns makes references to the selected columns the results of the second program. The
-// columns follow without results, in their own order, which decides what their names mean.
+// selectColumns applies the field select to e.shows. It inserts a reference to each selected column
+// at the front, and only these references produce results. All columns follow as named definitions
+// in their original order, because that order decides what their names refer to.
 func (e *expressions) selectColumns(q *protocol.Screen) error {
 	var results []expr.Item
 	for _, name := range q.Select {
@@ -57,7 +60,8 @@ func (e *expressions) selectColumns(q *protocol.Screen) error {
 	return nil
 }
 
-// resultFormats is formatsOf for the columns in the result.
+// resultFormats returns the display formats of the columns in the result, or nil if none of them
+// has a format.
 func (e *expressions) resultFormats(names screenCatalog) (formats []string) {
 	all := formatsOf(e.shows[len(e.selected):], names)
 	if len(e.selected) == 0 || all == nil {

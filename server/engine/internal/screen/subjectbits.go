@@ -6,10 +6,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 )
 
-// subjectBits is a set of the subjects of a root, by chunk.
+// subjectBits is a set of subjects, stored as one bitmap for each chunk of a root.
 type subjectBits []expr.Bits
 
-// cleared returns an empty set for the subjects of a root, in the memory of s.
+// cleared returns an empty set that is sized for a root. It reuses the memory of s.
 func (s subjectBits) cleared(rt *model.Root) subjectBits {
 	s = buffers.Sized(s, rt.ChunkCount())
 	clear(s)
@@ -26,7 +26,7 @@ func (s subjectBits) addAll(numbers []uint32) {
 	}
 }
 
-// addRows adds some subjects of a block.
+// addRows adds the subjects in the given rows of a block.
 func (s subjectBits) addRows(b *subjectBlock, rows expr.Bits) {
 	if b.Chunk >= 0 {
 		s[b.Chunk] = rows.Or(s[b.Chunk])
