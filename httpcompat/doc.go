@@ -13,6 +13,8 @@
 //     response: on the loop if that is cheap, else on a worker.
 //  6. The response is rendered (internal/render) in its envelope or as a table, or is streamed.
 //
+// docs/internals/design.md#where-an-http-request-runs lists the places in which these steps run.
+//
 // # Parts
 //
 //	endpointFunc    an endpoint: a function from a request to a response, named serveX
