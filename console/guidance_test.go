@@ -35,9 +35,9 @@ func (n node) testUnmoved(t *testing.T) {
 // testUnranked sorts by an indicator that no subject of the topic has, and that is not asked for.
 func (n node) testUnranked(t *testing.T) {
 	p := n.open(t, link("kind=ranking&topic=stock_a_listing_pool&ids=operating_income&field=operating_revenue&limit=5"))
-	p.says("[data-figure=unranked]", "No row has a value of operating_revenue.")
+	p.says("[data-figure=unranked]", "No row has a value of Operating revenue.")
 	names := value[string](p, `[...document.querySelectorAll(".rows th")].map(th => th.textContent).join()`)
-	if want := "#,Subject,Name,Trend,operating_revenue,report_date,operating_income"; names != want {
+	if want := "#,Subject,Name,Trend,Operating revenue,Period end,Operating income"; names != want {
 		t.Errorf("the columns are %s, want %s", names, want)
 	}
 	for _, row := range p.shownRows() {
@@ -46,7 +46,8 @@ func (n node) testUnranked(t *testing.T) {
 		}
 	}
 	p.fresh(link("kind=screen&topic=us_listed&columns=assets&sort=assets / equity desc&limit=5"))
-	p.until(`document.querySelector(".rows th:nth-child(5)")?.textContent === "sorted_by"`)
+	p.until(`document.querySelector(".rows th:nth-child(5)")?.dataset.column === "sorted_by"`)
+	p.says("th[data-column=sorted_by]", "assets / equity")
 }
 
 // testNotices follows the remedy of a notice.
@@ -54,6 +55,7 @@ func (n node) testNotices(t *testing.T) {
 	const ranking = "kind=screen&topic=us_listed&columns=operating_revenue&sort=operating_revenue&limit=3"
 	p := n.open(t, link(ranking))
 	p.until(`document.querySelector("[data-notice=mixed_spans] .message")?.textContent.endsWith('set report_types to "annual"') === true`)
+	p.press(".notice-line summary")
 	p.click("Use only annual reports")
 	p.says("[data-notice=mixed_spans]", "")
 	p.fresh(link(ranking + `&type=annual&fresh=100y&among=subject = "us:IBM"`))
@@ -63,7 +65,7 @@ func (n node) testNotices(t *testing.T) {
 
 func (n node) testHeaders(t *testing.T) {
 	p := n.open(t, link("kind=ranking&subjects=us:MSFT,us:T,us:WMT,us:AAPL&ids=assets,operating_revenue&field=assets&at=2016-03-31"))
-	for _, c := range [][2]string{{"operating_revenue", "us:WMT|us:AAPL|us:T|us:MSFT"}, {"Subject", "us:AAPL|us:MSFT|us:T|us:WMT"},
+	for _, c := range [][2]string{{"Operating revenue", "us:WMT|us:AAPL|us:T|us:MSFT"}, {"Subject", "us:AAPL|us:MSFT|us:T|us:WMT"},
 		{"Name", "us:T|us:AAPL|us:MSFT|us:WMT"}, {"Name", "us:WMT|us:MSFT|us:AAPL|us:T"}} {
 		p.click(c[0])
 		p.has(all(".rows .key", "textContent"), c[1])

@@ -18,8 +18,8 @@ func (n node) testSubjectPage(p *page) {
 	p.accessible("the matches of a search")
 	p.do(chromedp.KeyEvent(kb.Enter))
 	p.says(".subject h1", "Apple Inc. us:AAPL")
-	p.says("[data-figure=revenue_ttm]", "218.1B")
-	p.says(".statement [data-field=operating_revenue] td", "78.35B")
+	p.says("[data-figure=revenue_ttm]", "218B")
+	p.says(".statement [data-field=operating_revenue] td", "78.4B")
 	p.until(`document.querySelectorAll(".chart:has(canvas)").length === 4`)
 	p.do(chromedp.Click(".statement input:not(:checked)"))
 	p.until(`document.querySelectorAll(".chart:has(canvas)").length === 5`)
@@ -28,8 +28,8 @@ func (n node) testSubjectPage(p *page) {
 
 	p.do(chromedp.Focus(".search input"), chromedp.KeyEvent("zyx"+kb.Enter))
 	p.says(".subject h1", markup+" us:ZYX")
-	p.has(all(".restatements td", "textContent"), "Total assets|2016-12-31 annual|2.000B 2017-02-01|2.500B 2017-04-01|25.0 %")
-	p.says(".statement .restated", "2.500B")
+	p.has(all(".restatements td", "textContent"), "Total assets|2016-12-31 annual|2.00B 2017-02-01|2.50B 2017-04-01|25.0 %")
+	p.says(".statement .restated", "2.50B")
 }
 
 func (n node) testCatalog(p *page) {

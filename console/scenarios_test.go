@@ -29,11 +29,11 @@ func loaded(t *testing.T, settings ...string) node {
 // cell is what the page shows of a value: its text, and its title, which has all digits.
 type cell struct{ Text, Title string }
 
-// shownRows are the rows of the table that are in sight, by the names of the columns.
+// shownRows are the rows of the table that are in sight, by the IDs of the columns or else their titles.
 func (p *page) shownRows() []map[string]cell {
 	p.t.Helper()
 	return value[[]map[string]cell](p, `(() => {
-		const names = [...document.querySelectorAll(".rows th")].map(th => th.textContent)
+		const names = [...document.querySelectorAll(".rows th")].map(th => th.dataset.column ?? th.textContent)
 		return [...document.querySelectorAll(".rows tr[data-row]")].map(tr =>
 			Object.fromEntries([...tr.cells].map((td, i) => [names[i], {Text: td.textContent, Title: td.title}])))
 	})()`)

@@ -92,7 +92,7 @@ func (n node) testEmptyNode(p *page) {
 
 func (n node) testOpening(p *page) {
 	p.has(all(".rows th[data-column]", "dataset.column"), "revenue_ttm|earnings_ttm|net_margin|operating_margin|revenue_growth|return_on_equity|report_date")
-	p.has(`[...document.querySelector("tr[data-row]").cells].map(td => td.textContent).slice(1, 7).join("|")`, "us:WMT|Wal-Mart Stores||481.3B|13.64B|2.8 %")
+	p.has(`[...document.querySelector("tr[data-row]").cells].map(td => td.textContent).slice(1, 7).join("|")`, "us:WMT|Wal-Mart Stores||481B|13.6B|2.8 %")
 	p.says(".notices", "")
 	p.do(chromedp.WaitVisible("input[name=at]"))
 	p.accessible("the screener")
@@ -176,7 +176,8 @@ func (n node) testSorting(p *page) {
 	p.has(all(".rows th[data-column]", "dataset.column"), "revenue_ttm|cash|report_date")
 
 	p.visit(screener("topic=us_listed&columns=operating_revenue&sort=operating_revenue desc"))
-	p.click("Use twelve months of operating_revenue")
+	p.press(".notice-line summary")
+	p.click("Use twelve months of Operating revenue")
 	n.showsScreen(p, byRevenue)
 	p.says("[data-notice=mixed_spans]", "")
 }

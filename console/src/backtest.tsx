@@ -3,7 +3,7 @@ import { h } from "preact"
 import { useEffect, useState } from "preact/hooks"
 import { get } from "./api.js"
 import { Export } from "./export.tsx"
-import { indicatorsOf, qualified, readable } from "./fields.ts"
+import { indicatorsOf, qualified, readable, titleOf } from "./fields.ts"
 import { useLoaded, useNarrow } from "./hooks.ts"
 import { Notices } from "./notices.tsx"
 import { Choice, Field, Trouble } from "./parts.jsx"
@@ -24,12 +24,13 @@ interface Price {
   table: Table
   id: string
   of: string
+  title: string
 }
 
 // pricesOf lists the indicators that can be prices, likeliest first.
 function pricesOf(catalog: Table[]): Price[] {
   const rank = (p: Price) => (p.table.cadence === "day" ? 0 : 3) + (/^adj.*close$/i.test(p.id) ? 0 : /^(close|price)$/i.test(p.id) ? 1 : 2)
-  return readable(catalog).flatMap(table => indicatorsOf(table).map(({ id }) => ({ table, id, of: qualified(table, id) })))
+  return readable(catalog).flatMap(table => indicatorsOf(table).map(i => ({ table, id: i.id, of: qualified(table, i.id), title: titleOf(i) })))
     .filter(p => rank(p) < 5 || p.table.cadence === "month").sort((a, b) => rank(a) - rank(b))
 }
 
@@ -72,7 +73,7 @@ export function Backtest({ q, change, catalog, test, setTest, theme, hash }: Pro
     {narrow ? <details key={JSON.stringify(test)} open={!!error || !request && !opening.busy}><summary>{t("Settings")} <span class="dim">{test.start} – {test.end}</span></summary>{settings}</details> : settings}
     <Trouble error={error ?? opening.error} />
     {busy && <p class="dim" role="status">{t("Computing…")}</p>}
-    {value && !busy && <Notices notices={value.notices} q={q} change={change} ownDates />}
+    {value && !busy && <Notices notices={value.notices} scope={{ q, catalog }} change={change} ownDates />}
     {value && !busy && <Performance returns={value} theme={theme} />}
     {value && !busy && <p class="dim">{t("Dividends count only if the price includes them.")}</p>}
     {value && !busy && request && <div class="bar"><Export request={request} name="backtest" hash={hash} /></div>}
@@ -100,7 +101,7 @@ function Settings({ test, prices, run }: { test: Test; prices: Price[]; run: (te
     <Field name="Benchmark"><input {...bind("benchmark")} placeholder={t("Subject")} spellcheck={false} /></Field>
     <Field name="A last price of 0"><Choice name="zero" value={typed.zero} change={(zero: string) => setTyped(now => ({ ...now, zero }))} options={[["ignore", t("is ignored")], ["loss", t("is a total loss")]]} /></Field>
     <button class="main">{t("Compute")}</button>
-    <datalist id="prices">{prices.map(p => <option key={p.of} value={p.of} />)}</datalist>
+    <datalist id="prices">{prices.map(p => <option key={p.of} value={p.of}>{p.title}</option>)}</datalist>
   </form>
 }
 

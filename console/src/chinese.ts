@@ -16,7 +16,7 @@ export const screenerWords = {
 
   "Periods of different lengths": "报告期长度不同", "Reports of different types": "报告类型不同", "Not yet known on that date": "当时尚未公告", "Old reports": "报告过旧",
   "A midnight read as a whole day": "零点被视为整天", "Perhaps published later that day": "可能在当天更晚时才发布",
-  "Assumed fiscal year": "财年为假定值", "Rows left out": "部分行未显示", "Use twelve months of {0}": "改用近十二个月的 {0}", "Use only {0} reports": "只用 {0} 报告",
+  "Assumed fiscal year": "财年为假定值", "Rows left out": "部分行未显示", "{0} notices:": "{0} 条提示：", "Use twelve months of {0}": "改用近十二个月的 {0}", "Use only {0} reports": "只用 {0} 报告",
   "Use what was known on {0}": "只用 {0} 已知的数据", "Leave out reports older than {0}": "排除超过 {0} 的报告", "Go to {0}": "转到 {0}",
   "Leave out reports before {0}": "排除 {0} 之前的报告",
 

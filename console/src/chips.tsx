@@ -21,7 +21,7 @@ function Label({ filter, scope }: { filter: Filter; scope: Scope }) {
   if (!field) return <code title={filter.text}>{filter.text}</code>
   const shown = values.map(v => typeof v === "number" ? exact(v, field) : v)
   return <>
-    <span class="title">{field.title}</span>{" "}<b>{filter.op === "between" ? shown.join(" – ") : `${operatorName(filter.op!)} ${shown.join("")}`.trim()}</b>
+    <span class="title" title={field.of}>{field.title}</span>{" "}<b>{filter.op === "between" ? shown.join(" – ") : `${operatorName(filter.op!)} ${shown.join("")}`.trim()}</b>
     {distribution && <Bars of={distribution} op={filter.op!} values={values.map(Number)} />}
   </>
 }

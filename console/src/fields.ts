@@ -1,7 +1,7 @@
 // What the catalog says about a name or an expression: its title, unit and format.
 import { get } from "./api.js"
 import type { FieldType } from "./conditions.ts"
-import { formatNumber } from "./numbers.ts"
+import { formatCompact } from "./numbers.ts"
 import { columnsOf, expressionsOf, inQuotes, nameOf } from "./query.js"
 import { entryOf, styleOf } from "./styles.ts"
 import { callOf, unquoted } from "./syntax.ts"
@@ -117,9 +117,10 @@ export const isPercent = (style: Style) => !!style.format?.endsWith("%")
 
 // display returns a value as people read it.
 export function display(v: Value, style: Style = {}): string {
-  if (typeof v === "number") return formatNumber(v, style, languageNow())
+  if (typeof v === "number") return formatCompact(v, style, languageNow(), 3)
   return Array.isArray(v) ? v.join(", ") : String(v ?? "")
 }
 
 // brief is display without trailing zeros, for the round values of axes and filters.
-export const brief = (v: number, style: Style = {}) => display(v, style).replace(/(\.\d*?)0+(?=\D*$)/, "$1").replace(/\.(?=\D*$)/, "")
+// An amount may have a fourth digit, so that neighbouring labels of an axis differ.
+export const brief = (v: number, style: Style = {}) => formatCompact(v, style, languageNow(), 4).replace(/(\.\d*?)0+(?=\D*$)/, "$1").replace(/\.(?=\D*$)/, "")

@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks"
 import { get } from "./api.js"
 import { inText, useCheck } from "./check.js"
 import { Choice, Field, Tabs } from "./parts.jsx"
-import { offered } from "./fields.ts"
+import { offered, titleOf } from "./fields.ts"
 import { Help } from "./help.jsx"
 import { byExpressions, hasRanks } from "./query.js"
 import { SubjectKeys } from "./subjects.jsx"
@@ -59,7 +59,7 @@ function Fields({ q, change, open, fault, catalog, topics, tags }) {
     {q.kind !== "period" && input(q.kind === "recent" ? "Reports of each" : "Rows", "limit", { type: "number", min: 1, max: q.kind === "recent" ? 1000 : 10000 })}
     {(q.kind === "period" || q.kind === "recent") && check("Every declaration", "superseded")}
     {(q.kind === "period" || q.kind === "recent") && check("Adjusted for splits", "adjusted")}
-    <datalist id="indicators">{indicators.map(i => <option key={i.id} value={i.id}>{i.title}</option>)}</datalist>
+    <datalist id="indicators">{indicators.map(i => <option key={i.id} value={i.id}>{i.title && titleOf(i)}</option>)}</datalist>
     <datalist id="tags">{tags.map(kind => <option key={kind} value={kind} />)}</datalist>
   </div>
 }
@@ -91,7 +91,7 @@ function Indicators({ q, change, fault, indicators }) {
     <input value={q.ids} required aria-invalid={fault?.field === "ids"} onInput={e => change({ ids: e.currentTarget.value })} />
     {fault?.field === "ids" && <Fault text={q.ids} fault={fault} />}
     <Choice aria-label={`${t("Indicators")}: ${t("add")}`} value="" change={add}
-      options={[["", `+ ${t("add")}`], ...indicators.map(i => [i.id, i.title ? `${i.id}: ${i.title}` : i.id])]} />
+      options={[["", `+ ${t("add")}`], ...indicators.map(i => [i.id, i.title ? `${i.id}: ${titleOf(i)}` : i.id])]} />
   </Field>
 }
 

@@ -26,7 +26,7 @@ export function FormulaForm({ table, formula, save, close }: { table: Table; for
   const { act, busy, error } = useAction()
   const preview = useLoaded(signal => previewOf(table, f, signal), [f.expression, f.fresh], 250)
   const bind = (name: keyof Formula) => ({ name, value: f[name] ?? "", onInput: (e: Event) => setF(now => ({ ...now, [name]: (e.target as HTMLInputElement).value })) })
-  const example = (format: string) => `${display(format.endsWith("%") ? 0.2038 : /[MB]$/.test(format) ? 27_061_000_000 : 1234.567, { format })}  (${format})`
+  const example = (format: string) => `${display(format.endsWith("%") ? 0.2038 : format.endsWith("M") ? 270_610_000 : format.endsWith("B") ? 27_061_000_000 : 1234.567, { format })}  (${format})`
   const submit = (event: Event) => {
     event.preventDefault()
     act(() => save({ ...f, id: f.id.trim() }).then(close))

@@ -30,3 +30,16 @@ export function formatNumber(v: number, { unit = "", format = "" }: Style, langu
   if (unit === "%" || unit === "percent") return `${fixed(v, 1, true)} %`
   return unit.endsWith("/share") ? fixed(v, 2, true) : automatic(v, unit, language)
 }
+
+// formatCompact is formatNumber for the console, whose columns are narrow: it rounds a large amount to a few digits, as in 769B.
+// That applies to amounts without a format, and to those that outgrow the scale of their format, such as 769,123M.
+// Chinese amounts keep their four digits, because each unit is 10,000 times the one before.
+export function formatCompact(v: number, style: Style, language: string, digits: number): string {
+  const text = formatNumber(v, style, language)
+  const shortened = formatPattern.test(style.format ?? "") ? /^-?[\d,]{4,}(\.\d+)?[KMB]$/ : /[MBT]$/
+  if (!shortened.test(text)) return text
+  const rounded = Number(v.toPrecision(digits))
+  if (Math.abs(rounded) >= 1e15) return v.toExponential(3)
+  const unit = english.find(([, scale]) => Math.abs(rounded) >= scale)
+  return unit ? (rounded / unit[1]).toPrecision(digits) + unit[0] : text
+}

@@ -37,7 +37,7 @@ interface Props {
   move: Change
   theme: string
   catalog: Table[]
-  titled?: boolean // headers have titles in place of names, and columns keep their order
+  keepOrder?: boolean // the columns keep their order; otherwise the sorted column and the dates come first
   unranked?: boolean // a plain list, without ranks and sliders
   fields?: Record<string, Partial<Field>> // replace what the catalog says about columns
 }
@@ -53,12 +53,12 @@ function sorting(q: Query, name: string, first: string, move: Change): Pick<Colu
   return { order, sort: () => move({ [q.kind === "groups" ? "ranked" : "sort"]: `${of} ${next}` }) }
 }
 
-function valueColumns({ answer: { q }, move, catalog, titled, fields }: Props): Column[] {
+function valueColumns({ answer: { q }, move, catalog, fields }: Props): Column[] {
   const names: string[] = valuesOf(q).filter((name: string) => q.kind === "groups" || name !== "name" && name !== "subject")
   return names.map(name => {
     const field = { ...describe(name, { q, catalog }), ...fields?.[name], ...name === "year" && { format: "0" } }, expression = columnsOf(expressionsOf(q)[0]).find(c => c.as === name)?.of
     return {
-      id: name, title: titled ? field.title : name, hint: expression ?? (titled ? name : field.title), number: field.unit || field.format ? true : undefined,
+      id: name, title: field.title, hint: expression && name !== "sorted_by" ? `${name} = ${expression}` : expression ?? name, number: field.unit || field.format ? true : undefined,
       of: row => row.data[name], text: v => display(v, field), cell: row => <Marked value={row.data[name]} style={field} tick={row.ticks?.[name]} />,
       extra: field.signed ? 0.5 : 0, ...sorting(q, name, field.type === "text" ? "asc" : "desc", move),
     }
@@ -92,7 +92,7 @@ function columnsFor(props: Props, narrow: boolean, choose: (row: Row) => void, t
     // A phone has room for two or three values, so the price and its change come first.
     const { price, change } = quoteColumns({ q, catalog: props.catalog })
     const position = ({ id }: Column) => narrow && id === price ? -2 : narrow && id === change ? -1
-      : id === by && (narrow || !props.titled) ? 0 : !dates.includes(id!) ? 2 : narrow || props.titled ? 3 : 1
+      : id === by && (narrow || !props.keepOrder) ? 0 : !dates.includes(id!) ? 2 : narrow || props.keepOrder ? 3 : 1
     return [...rank, ...before ? [{ ...moveColumn(before), width: narrow ? 7 : 10 }] : [], ...subject, ...trend, ...values.sort((a, b) => position(a) - position(b))]
   }
   const details = [report(t("Fiscal"), "period"), ...q.kind === "recent" ? [report(t("Type"), "report_type")] : [], report(t("Declared"), "declare_date")]
@@ -108,9 +108,9 @@ export function Result(props: Props) {
   useLayoutEffect(() => choose(null), [timeless(q)]) // a deferred effect would undo a quick click
   const row = chosen && (rows.find(r => r.subject === chosen.subject) ?? chosen)
   return <>
-    {hasRanks(q) && rows.length > 0 && rows.every(r => r.rank === null) && <p class="notice" data-figure="unranked">{t("No row has a value of")} {sortedBy(q)}.</p>}
+    {hasRanks(q) && rows.length > 0 && rows.every(r => r.rank === null) && <p class="notice" data-figure="unranked">{t("No row has a value of")} <span title={sortedBy(q)}>{describe(sortedBy(q), { q, catalog }).title}</span>.</p>}
     {hasRanks(q) && !props.unranked && <TimeSlider q={q} moment={props.asked ?? q} rows={rows} catalog={catalog} move={move} />}
-    <Notices notices={answer.notices} q={q} change={move} />
+    <Notices notices={answer.notices} scope={{ q, catalog }} change={move} />
     {before && <Left answer={answer} choose={choose} />}
     {row && <Why answer={answer} row={row} theme={theme} catalog={catalog} indicators={table.indicators.map(i => i.id)} close={() => choose(null)} />}
     <Grid about={timeless(q)} name={t("Results")} columns={columnsFor(props, narrow, choose, line ? [trendColumn(adjusted, lines)] : [])} rows={rows} chosen={row} see={see} narrow={narrow} />

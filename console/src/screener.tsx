@@ -158,7 +158,7 @@ function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash }
     </div>
     <Trouble error={answer?.error ?? watched.error} />
     {shown && <div class={answer?.error ? "answer outdated" : "answer"} inert={!!answer?.error}>
-      <Result answer={shown} asked={asked} move={change} theme={theme} catalog={scope.catalog} titled />
+      <Result answer={shown} asked={asked} move={change} theme={theme} catalog={scope.catalog} keepOrder />
     </div>}
     {more && <div class="bar dim">{fill(t("The first {0} rows"), display(shown.rows.length))}
       <button type="button" onClick={() => change({ limit: String(Math.min(maxRows, 10 * shown.rows.length)) })}>{t("More rows")}</button></div>}

@@ -86,7 +86,7 @@ function Latest({ subject, table, history: { fields, reports: [report] } }: { su
   return <section>
     <h2>{t("Latest report")} <small>{values.report_date ?? report.end_date}{values.declare_date && `, ${t("declared")} ${values.declare_date}`}{live.stale && <LiveState state={live.state} stale={live.stale} />}</small></h2>
     <dl class="tiles">{shown.map(f => <div key={f.id}>
-      <dt>{titleOf(f)}</dt><dd data-figure={f.id} title={String(values[f.id] ?? "")}><Marked value={values[f.id] ?? "–"} style={f} /></dd>
+      <dt title={f.id}>{titleOf(f)}</dt><dd data-figure={f.id} title={String(values[f.id] ?? "")}><Marked value={values[f.id] ?? "–"} style={f} /></dd>
     </div>)}</dl>
     <Trouble error={live.error} />
   </section>
@@ -155,6 +155,6 @@ function Restatements({ all }: { all: Restatement[] }) {
   return <section class="restatements">
     <h2>{t("Restatements")} <small>{t("Values that a later declaration changed.")}</small></h2>
     {all.length === 0 ? <p class="dim">{t("None.")}</p> : <Sheet stacked name={t("Restatements")} text={2} columns={[t("Indicator"), t("Period end"), t("Was"), t("Became"), t("Difference")]}
-      rows={all.map(r => [titleOf(r.field), `${r.now.end_date} ${typeName(r.now.report_type)}`, value(r.was, r.field), value(r.now, r.field), change(r)])} />}
+      rows={all.map(r => [<span title={r.field.id}>{titleOf(r.field)}</span>, `${r.now.end_date} ${typeName(r.now.report_type)}`, value(r.was, r.field), value(r.now, r.field), change(r)])} />}
   </section>
 }

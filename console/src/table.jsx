@@ -43,7 +43,7 @@ function widthOf(column, rows, narrow, number) {
 function Header({ column, number }) {
   const [title, detail] = headingOf(column)
   const label = <span class="heading"><span>{title}</span>{detail && <small>{detail}</small>}</span>
-  return <th scope="col" class={number ? "number" : ""} title={[column.title, column.hint].filter(Boolean).join("\n")} data-column={column.id} aria-sort={{ asc: "ascending", desc: "descending" }[column.order]}>
+  return <th scope="col" class={number ? "number" : ""} title={[...new Set([column.title, column.hint])].filter(Boolean).join("\n")} data-column={column.id} aria-sort={{ asc: "ascending", desc: "descending" }[column.order]}>
     {column.sort ? <button type="button" onClick={column.sort}>{label}</button> : label}
   </th>
 }

@@ -1,6 +1,6 @@
 // The time slider: a ranked table at any date of its reports, as it was known at any date, and why a subject moved.
 import { h } from "preact"
-import { useEffect, useState } from "preact/hooks"
+import { useEffect, useMemo, useState } from "preact/hooks"
 import { get } from "./api.js"
 import { Chart } from "./chart.tsx"
 import { useDates } from "./dates.ts"
@@ -90,7 +90,7 @@ function attribute(was, now) {
 }
 
 // reason says in a sentence what changed between two moments. moved reports whether the subject has another rank.
-function reason(was, now, moved) {
+function reason(was, now, moved, titleOf) {
   if (!was.in_universe) return t("It was not in the universe.")
   if (!now.in_universe) return t("It is not in the universe.")
   if (!was.reported) return t("There was no report that counted.")
@@ -99,7 +99,7 @@ function reason(was, now, moved) {
   const changed = now.data.map((part, i) => [was.data[i], part]).find(([a, b]) => a && b.report_date && (a.report_date !== b.report_date || a.declare_date !== b.declare_date || a.report_type !== b.report_type))
   if (!changed) {
     const other = now.data.find((part, i) => part.depth === 0 && text(part.value) !== text(was.data[i]?.value)) // such as a mean of all subjects
-    if (moved && other) return `${plain(other.expression)}: ${text(other.value)} ${t("instead of")} ${text(was.data[now.data.indexOf(other)]?.value)}.`
+    if (moved && other) return `${titleOf(other.expression)}: ${text(other.value)} ${t("instead of")} ${text(was.data[now.data.indexOf(other)]?.value)}.`
     return t(moved ? "Its own figures are the same; others moved." : "It did not move.")
   }
   const [a, b] = changed
@@ -133,13 +133,17 @@ export function Why({ answer, row, catalog, indicators, theme, close }) {
   const report = part => part?.report_date ? `${part.report_date}${part.declare_date ? `, ${t("declared")} ${part.declare_date}` : ""}` : ""
   const styleOf = expression => describe(expression, { q: answer.q, catalog })
   const cell = part => <td class="number" title={part?.value}>{display(part?.value, part && styleOf(part.expression))}</td>
+  const label = expression => {
+    const { title } = styleOf(expression), written = plain(expression)
+    return title === written ? written : <span>{title} <code class="dim">{written}</code></span>
+  }
   const all = found?.now?.data || []
   // What the table is sorted by is often one of its columns too: once is enough.
   const parts = all.map((part, i) => ({ ...part, i })).filter(({ i, depth, expression }) => depth > 0 ||
     expression !== "report_date" && all.findIndex(p => p.depth === 0 && plain(p.expression) === plain(expression)) === i) // the date is beside each figure
   const moved = answer.before && ranksOf(answer).get(row.subject) !== ranksOf(answer.before).get(row.subject)
   return <section class="why" aria-label={t("Why")}>
-    <div class="bar"><h2>{row.name || row.subject}</h2> {found?.was && <span data-figure="reason">{reason(found.was, found.now, moved)}</span>}
+    <div class="bar"><h2>{row.name || row.subject}</h2> {found?.was && <span data-figure="reason">{reason(found.was, found.now, moved, expression => styleOf(expression).title)}</span>}
       <span class="right"><a href={subjectLink(row.subject, answer.q.table)}>{t("Charts and reports")}</a><button type="button" onClick={close}>{t("Close")}</button></span></div>
     <Trouble error={found?.error} />
     {found?.now && <div class="parts"><table class="plain">
@@ -149,14 +153,20 @@ export function Why({ answer, row, catalog, indicators, theme, close }) {
         const now = found.now.data[i], was = found.was?.data[i]
         const moved = found.was && (text(now?.value) !== text(was?.value) || report(now) !== report(was))
         return <tr key={i} class={moved ? "moved" : ""}>
-          <td style={{ paddingLeft: `${part.depth * 12}px` }}>{plain(part.expression)}</td>
+          <td style={{ paddingLeft: `${part.depth * 12}px` }}>{label(part.expression)}</td>
           {found.was && cell(was)}{found.was && <td class="dim">{report(was)}</td>}
           {cell(now)}<td class="dim">{report(now)}</td>
         </tr>
       })}</tbody>
     </table></div>}
-    {found?.series && <Chart {...found.series} days theme={theme} height={150} axis={v => brief(v, styleOf(found.series.lines[0].name))} />}
+    {found?.series && <SeriesChart series={found.series} field={styleOf(found.series.lines[0].name)} theme={theme} />}
   </section>
+}
+
+// SeriesChart draws the result of seriesOf under the title of its field, in the current language.
+function SeriesChart({ series, field, theme }) {
+  const lines = useMemo(() => series.lines.map((line, i) => i === 0 ? { ...line, name: field.title } : line), [series, field.title])
+  return <Chart title={`${field.title} (${series.type})`} note={series.note} times={series.times} lines={lines} days theme={theme} height={150} axis={v => brief(v, field)} />
 }
 
 // seriesOf returns the reports of a subject as a chart: what counts as a line, what was restated as points.
@@ -173,5 +183,5 @@ async function seriesOf(q, catalog, subject, id, type) {
   const lines = [{ name: id, values: counts.map(r => r[id] ?? null), show: v => display(v, describe(id, { q, catalog })) }]
   if (restated.some(v => v !== null)) lines.push({ name: t("restated"), points: true, values: restated })
   const note = !adjusted ? "" : day ? fill(t("Adjusted for splits up to {0}"), day) : t("Adjusted for splits")
-  return { title: `${id} (${found.type})`, note, times: times.map(end => Date.parse(end) / 1000), lines }
+  return { type: found.type, note, times: times.map(end => Date.parse(end) / 1000), lines }
 }

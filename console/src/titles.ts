@@ -1,4 +1,4 @@
-// Chinese for the titles of the built-in catalog and of the sample data. Any other title is shown as it was written.
+// Chinese for the titles of the built-in catalog, the library and the sample data. Any other title is shown as it was written.
 export const chineseTitles = new Map(Object.entries({
   "operating income": "营业收益", "net profit of the parent's holders": "归母净利润", "total operating cost": "营业总成本", "net profit": "净利润",
   "operating profit": "营业利润", "total profit": "利润总额", "operating revenue": "营业收入", "earnings per share, basic": "每股收益，基本",
@@ -16,4 +16,26 @@ export const chineseTitles = new Map(Object.entries({
   "open": "开盘价", "high": "最高价", "low": "最低价", "close": "收盘价", "volume": "成交量", "price": "价格", "change": "涨跌幅", "market cap": "总市值", "P/E": "市盈率",
   "return, one year": "涨跌幅，近一年", "revenue": "营业收入", "earnings per share": "每股收益", "shares outstanding": "总股本", "cheap and growing": "低估值成长", "top gainers": "涨幅榜",
   "large and profitable": "大型高盈利", "fast growth": "高速增长", "cash generators": "现金流充沛",
+  // The library of formulas (conf/library/sets.yaml).
+  "last close per unit of the adjusted price": "最新收盘价与复权价之比", "true range, in adjusted prices": "真实波幅，复权",
+  "+DM minus -DM, in adjusted prices": "+DM 减 -DM，复权", "P/S": "市销率", "P/B": "市净率", "price to free cash flow": "市值与自由现金流之比",
+  "market cap plus long-term debt minus cash": "总市值加长期借款减现金", "EV/sales": "企业价值/营业收入", "dividend yield, trailing year": "股息率，近一年",
+  "revenue, trailing year": "营业收入，近一年", "net income, trailing year": "净利润，近一年", "EPS, trailing year": "每股收益，近一年",
+  "free cash flow, trailing year": "自由现金流，近一年", "gross margin": "毛利率", "operating margin": "营业利润率", "net margin": "净利率",
+  "return on equity": "净资产收益率", "return on assets": "总资产收益率", "revenue growth, trailing year": "营收增长，近一年",
+  "net income growth, trailing year": "净利润增长，近一年", "EPS growth, trailing year": "每股收益增长，近一年",
+  "revenue growth, last quarter on a year ago": "营收增长，单季同比", "net income growth, last quarter on a year ago": "净利润增长，单季同比",
+  "annual revenue growth, 3 years": "营收年均增长，近三年", "annual revenue growth, 5 years": "营收年均增长，近五年",
+  "annual EPS growth, 5 years": "每股收益年均增长，近五年", "current assets to current liabilities": "流动比率",
+  "long-term debt to equity": "长期借款与股东权益之比", "liabilities to assets": "资产负债率", "return, 1 day": "涨跌幅，一日", "return, 1 week": "涨跌幅，近一周",
+  "return, 1 month": "涨跌幅，近一个月", "return, 3 months": "涨跌幅，近三个月", "return, 6 months": "涨跌幅，近六个月", "return, 1 year": "涨跌幅，近一年",
+  "return, 3 years": "涨跌幅，近三年", "return, year to date": "涨跌幅，年初至今", "return with dividends, 1 year": "含股息收益率，近一年",
+  "volatility, 21 days, annualized": "年化波动率，21 日", "volatility, 252 days, annualized": "年化波动率，252 日", "beta, 252 days": "贝塔系数，252 日",
+  "52-week high": "52 周最高价", "52-week low": "52 周最低价", "distance from the 52-week high": "距 52 周最高价",
+  "distance from the 52-week low": "距 52 周最低价", "20-day average price": "20 日均价", "50-day average price": "50 日均价",
+  "200-day average price": "200 日均价", "63-day average volume": "63 日均量", "volume to its 63-day average": "成交量与 63 日均量之比",
+  "MACD signal (9)": "MACD 信号线 (9)", "MACD minus its signal": "MACD 与信号线之差", "upper Bollinger band (20, 2)": "布林带上轨 (20, 2)",
+  "lower Bollinger band (20, 2)": "布林带下轨 (20, 2)", "K of KDJ (9, 3, 3)": "KDJ 的 K 值 (9, 3, 3)",
+  "D of KDJ (9, 3, 3)": "KDJ 的 D 值 (9, 3, 3)", "J of KDJ (9, 3, 3)": "KDJ 的 J 值 (9, 3, 3)",
+  "largest moves of the latest trading day": "最新交易日涨跌幅最大",
 }))

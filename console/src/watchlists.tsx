@@ -64,7 +64,7 @@ function Members({ subjects, catalog, opening, theme }: { subjects: string[]; ca
   const tables = answers.map((answer, i) => {
     const rows = answer.rows.filter(row => rest.delete(row.subject)), market = markets.at(i)
     const fields = market && quoteFields(market, Math.min(...rows.map(row => Number(row.data[market.close.id]) || Infinity)))
-    return rows.length > 0 && <Result key={i} answer={{ ...answer, rows }} move={sort => setSorts({ ...sorts, [i]: sort })} theme={theme} catalog={catalog} fields={fields} titled unranked />
+    return rows.length > 0 && <Result key={i} answer={{ ...answer, rows }} move={sort => setSorts({ ...sorts, [i]: sort })} theme={theme} catalog={catalog} fields={fields} keepOrder unranked />
   })
   return <>
     <Trouble error={error} />
