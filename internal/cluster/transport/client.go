@@ -47,13 +47,15 @@ type Client struct {
 
 	// closing is closed when Close begins. New requests fail from then on.
 	closing chan struct{}
-	// ctx is canceled when Close has stopped waiting for calls in flight. That breaks all connections.
+	// ctx is canceled when Close has stopped waiting for calls in flight. That breaks all
+	// connections.
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 	// wg counts the client's goroutines.
 	wg sync.WaitGroup
 
-	// id and sequence form the protocol.Origin of each write. sequence is the number of the latest write.
+	// id and sequence form the protocol.Origin of each write. sequence is the number of the latest
+	// write.
 	id       protocol.ClientID
 	sequence atomic.Uint64
 
@@ -61,17 +63,19 @@ type Client struct {
 	topologyMu sync.Mutex
 	// leaving lists the nodes that were removed from the topology but still have calls in flight.
 	leaving []*node
-	// nodesMade counts the nodes created since Open. It gives each node's connection slots distinct numbers.
+	// nodesMade counts the nodes created since Open. It gives each node's connection slots distinct
+	// numbers.
 	nodesMade atomic.Int64
 
 	mu     sync.Mutex
 	closed bool
-	// cluster is the cluster ID of the first node that responded. It is unused with a single address.
+	// cluster is the cluster ID of the first node that responded. It is unused with a single
+	// address.
 	cluster string
 }
 
-// Open returns a client without waiting for a node. The client connects in the background, and reconnects whenever a
-// connection is lost.
+// Open returns a client without waiting for a node. The client connects in the background, and
+// reconnects whenever a connection is lost.
 func Open(o Options) (*Client, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
@@ -96,8 +100,8 @@ func Open(o Options) (*Client, error) {
 	return c, nil
 }
 
-// Connect waits until a node is connected. If every known node has failed, or ctx ends first, it returns an *Error that
-// contains the latest failure of each node.
+// Connect waits until a node is connected. If every known node has failed, or ctx ends first, it
+// returns an *Error that contains the latest failure of each node.
 func (c *Client) Connect(ctx context.Context) error {
 	var t *topology
 	fault := func(err error) error {
@@ -136,7 +140,8 @@ func (c *Client) Connected() bool { return c.greeted.Load() }
 // now returns the monotonic time since Open, in nanoseconds.
 func (c *Client) now() int64 { return int64(time.Since(c.started)) }
 
-// spawn runs f in a goroutine that Close waits for. Once Close has begun, spawn starts nothing and returns false.
+// spawn runs f in a goroutine that Close waits for. Once Close has begun, spawn starts nothing and
+// returns false.
 func (c *Client) spawn(f func()) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -147,8 +152,8 @@ func (c *Client) spawn(f func()) bool {
 	return true
 }
 
-// checkCluster rejects a node that belongs to a different cluster than the first node that responded. A client with a
-// single address accepts any cluster.
+// checkCluster rejects a node that belongs to a different cluster than the first node that
+// responded. A client with a single address accepts any cluster.
 func (c *Client) checkCluster(cluster string) error {
 	if c.single() {
 		return nil
@@ -164,9 +169,9 @@ func (c *Client) checkCluster(cluster string) error {
 	return nil
 }
 
-// Close rejects new requests, and waits up to Timeouts.Close for those in flight. It then fails the rest with
-// ErrClosed, and returns when all goroutines of the client have ended. Close may be called repeatedly, and always
-// returns nil.
+// Close rejects new requests, and waits up to Timeouts.Close for those in flight. It then fails the
+// rest with ErrClosed, and returns when all goroutines of the client have ended. Close may be
+// called repeatedly, and always returns nil.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	if !c.closed {

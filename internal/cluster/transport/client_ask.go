@@ -8,8 +8,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// CallOptions are the options of a single request. The zero value routes the request in the usual way, and demands no
-// particular consistency.
+// CallOptions are the options of a single request. The zero value routes the request in the usual
+// way, and demands no particular consistency.
 type CallOptions struct {
 	// Flags may contain FlagAtLeast and FlagLinearizable. Writes ignore it.
 	Flags protocol.Flags
@@ -26,14 +26,16 @@ type CallOptions struct {
 	trace string
 }
 
-// WithTrace returns a copy of the options with the trace context of a request that is being forwarded.
+// WithTrace returns a copy of the options with the trace context of a request that is being
+// forwarded.
 func (c CallOptions) WithTrace(trace []byte) CallOptions {
 	c.trace = string(trace)
 	return c
 }
 
-// Query runs a query and stores the response in r, which can be reused for later queries. After an error, r is empty.
-// Query does not retain q, but the column names of r share the strings of q's IDs.
+// Query runs a query and stores the response in r, which can be reused for later queries. After an
+// error, r is empty. Query does not retain q, but the column names of r share the strings of q's
+// IDs.
 func (c *Client) Query(ctx context.Context, q protocol.Query, r *protocol.Result, opts CallOptions) error {
 	req := request{op: q.Op(), in: q, ids: columnsOf(q), opts: opts}
 	req.class, req.key = routeOf(req.op, q)
@@ -52,8 +54,9 @@ func (c *Client) query(ctx context.Context, req *request, r *protocol.Result) er
 	return err
 }
 
-// Call runs an operation that is neither a query nor a write, and decodes the result into response. If the response has
-// an Applied field, as listings do, Call sets that field, and empties the response after an error.
+// Call runs an operation that is neither a query nor a write, and decodes the result into response.
+// If the response has an Applied field, as listings do, Call sets that field, and empties the
+// response after an error.
 func (c *Client) Call(ctx context.Context, op protocol.Op, in, response protocol.Message, opts CallOptions) (applied uint64, err error) {
 	req := request{op: op, in: in, out: response, opts: opts}
 	req.class, req.key = routeOf(op, in)
@@ -67,8 +70,8 @@ func (c *Client) Call(ctx context.Context, op protocol.Op, in, response protocol
 	return applied, err
 }
 
-// Do runs an operation of any kind by dispatching it to the matching method. If o.Prepared is set, it must be a
-// protocol.Message, which Do prepares for this one execution.
+// Do runs an operation of any kind by dispatching it to the matching method. If o.Prepared is set,
+// it must be a protocol.Message, which Do prepares for this one execution.
 func (c *Client) Do(ctx context.Context, o operation.Call, opts CallOptions) (applied uint64, err error) {
 	if w, ok := o.Request.(protocol.WriteMessage); ok {
 		return c.write(ctx, operation.Copy(w), o.Response, opts)
@@ -110,8 +113,8 @@ func (c *Client) executeOnce(ctx context.Context, o operation.Call, opts CallOpt
 	return p.ExecuteScreen(ctx, change, r, opts)
 }
 
-// finishResponse empties a response after an error, and then stores the applied index in appliedField, which points
-// into that response.
+// finishResponse empties a response after an error, and then stores the applied index in
+// appliedField, which points into that response.
 func finishResponse[R any](response *R, appliedField *uint64, applied uint64, err error) {
 	if err != nil {
 		var zero R
@@ -120,11 +123,13 @@ func finishResponse[R any](response *R, appliedField *uint64, applied uint64, er
 	*appliedField = applied
 }
 
-// Write sends a write to the master, waits until it is durable, and returns the applied index from which reads see it.
-// The write's result, if it has one, is decoded into response, which may be nil. Write neither modifies nor retains w.
+// Write sends a write to the master, waits until it is durable, and returns the applied index from
+// which reads see it. The write's result, if it has one, is decoded into response, which may be
+// nil. Write neither modifies nor retains w.
 //
-// Each write carries a protocol.Origin, by which the cluster applies it only once however often it is sent. A write
-// whose response was lost can therefore be retried like a read. If w already has an origin, that origin is used.
+// Each write carries a protocol.Origin, by which the cluster applies it only once however often it
+// is sent. A write whose response was lost can therefore be retried like a read. If w already has
+// an origin, that origin is used.
 func Write[W any, P interface {
 	*W
 	protocol.WriteMessage
@@ -150,8 +155,8 @@ func (c *Client) write(ctx context.Context, w protocol.WriteMessage, response pr
 	return index, err
 }
 
-// columnsOf returns the IDs that name the columns of a query's response. If there are none, the response carries the
-// names itself.
+// columnsOf returns the IDs that name the columns of a query's response. If there are none, the
+// response carries the names itself.
 func columnsOf(q protocol.Query) []string {
 	if v := q.Asked(); v != nil {
 		return v.IDs
@@ -159,8 +164,8 @@ func columnsOf(q protocol.Query) []string {
 	return nil
 }
 
-// nameColumns sets the column names of a result from the query's IDs, if there are any. It then checks that the result
-// has a value for each row and column.
+// nameColumns sets the column names of a result from the query's IDs, if there are any. It then
+// checks that the result has a value for each row and column.
 func nameColumns(r *protocol.Result, ids []string) error {
 	if len(ids) > 0 {
 		r.IDs = appendColumns(r.IDs[:0], ids)
@@ -171,9 +176,9 @@ func nameColumns(r *protocol.Result, ids []string) error {
 	return nil
 }
 
-// appendColumns appends the column names of the response to a query with the given IDs. Each name appears once, in
-// order of first occurrence (docs/reference/semantics.md, rule 7). IDs that name a field of the row have no column
-// (docs/reference/semantics.md, rule 11a).
+// appendColumns appends the column names of the response to a query with the given IDs. Each name
+// appears once, in order of first occurrence (docs/reference/semantics.md, rule 7). IDs that name a
+// field of the row have no column (docs/reference/semantics.md, rule 11a).
 func appendColumns(dst, ids []string) []string {
 	// A short list is searched linearly, which saves allocating the map.
 	var seen map[string]struct{}

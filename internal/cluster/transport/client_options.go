@@ -25,8 +25,8 @@ const (
 	MaxMaxReply    = 1 << 30
 )
 
-// Options configure a Client. The zero value connects to one node at DefaultAddress. Fields without a comment here are
-// documented in client.Options, where applications set them.
+// Options configure a Client. The zero value connects to one node at DefaultAddress. Fields without
+// a comment here are documented in client.Options, where applications set them.
 type Options struct {
 	Addresses   []string
 	Discovery   Discovery
@@ -41,22 +41,24 @@ type Options struct {
 	Breaker  breaker.Options
 	Pool     Pool
 	MaxLag   int
-	// MaxQueueAge is how long a call may wait for room on its connection before it fails as overloaded. With 0, the
-	// call waits until its deadline.
+	// MaxQueueAge is how long a call may wait for room on its connection before it fails as
+	// overloaded. With 0, the call waits until its deadline.
 	MaxQueueAge time.Duration
-	// PassOverload returns an "overloaded" rejection immediately if no other node is available. It suits proxies, whose
-	// own clients know how long they can wait. By default, the request is retried when the node expects to have room.
+	// PassOverload returns an "overloaded" rejection immediately if no other node is available. It
+	// suits proxies, whose own clients know how long they can wait. By default, the request is
+	// retried when the node expects to have room.
 	PassOverload bool
-	// DropStalled closes a connection that is silent for Timeouts.Stall even if it leads to the only node. It suits
-	// callers that must themselves fail quickly. By default, such a connection is closed only if there are other nodes.
+	// DropStalled closes a connection that is silent for Timeouts.Stall even if it leads to the
+	// only node. It suits callers that must themselves fail quickly. By default, such a connection
+	// is closed only if there are other nodes.
 	DropStalled bool
 
 	Logger    *slog.Logger
 	Dial      func(ctx context.Context, network, address string) (net.Conn, error)
 	OnRequest func(ctx context.Context, s RequestStats)
-	// Trace, if set, is called when a request begins. It returns the trace context to send, which may be empty, and a
-	// function to call when the request has ended, which may be nil. Forwarded requests carry their own trace context,
-	// and do not call Trace.
+	// Trace, if set, is called when a request begins. It returns the trace context to send, which
+	// may be empty, and a function to call when the request has ended, which may be nil. Forwarded
+	// requests carry their own trace context, and do not call Trace.
 	Trace  func(ctx context.Context, op protocol.Op) (trace string, ended func(RequestStats))
 	OnConn func(addr string, err error)
 
@@ -67,8 +69,8 @@ type Options struct {
 // Credentials identify the client to a node in the HELLO request.
 type Credentials struct {
 	Token string
-	// Ambient marks a token that is offered to every node, so a node that checks no credentials is acceptable.
-	// Otherwise such a node is rejected with ErrUnguarded.
+	// Ambient marks a token that is offered to every node, so a node that checks no credentials is
+	// acceptable. Otherwise such a node is rejected with ErrUnguarded.
 	Ambient bool
 }
 
@@ -109,32 +111,33 @@ type RequestStats struct {
 // optionErrors collects the errors that Validate finds.
 type optionErrors []error
 
-func (f *optionErrors) add(format string, args ...any) {
-	*f = append(*f, fmt.Errorf("%w: "+format, append([]any{ErrOptions}, args...)...))
+func (o *optionErrors) add(format string, args ...any) {
+	*o = append(*o, fmt.Errorf("%w: "+format, append([]any{ErrOptions}, args...)...))
 }
 
 // checkRange requires n to be between minimum and maximum, or 0, which selects the default.
-func (f *optionErrors) checkRange(name string, n, minimum, maximum int) {
+func (o *optionErrors) checkRange(name string, n, minimum, maximum int) {
 	if n != 0 && (n < minimum || n > maximum) {
-		f.add("%s is %d, want %d to %d, or 0 for the default", name, n, minimum, maximum)
+		o.add("%s is %d, want %d to %d, or 0 for the default", name, n, minimum, maximum)
 	}
 }
 
 // checkNotNegative rejects a negative duration. Zero selects the default.
-func (f *optionErrors) checkNotNegative(name string, d time.Duration) {
+func (o *optionErrors) checkNotNegative(name string, d time.Duration) {
 	if d < 0 {
-		f.add("%s is %v, want more than 0, or 0 for the default", name, d)
+		o.add("%s is %v, want more than 0, or 0 for the default", name, d)
 	}
 }
 
-// checkBackoff requires that a group's Backoff, with defaults applied, does not exceed its MaxBackoff.
-func (f *optionErrors) checkBackoff(group string, initial, maximum, defaultInitial, defaultMaximum time.Duration) {
-	f.checkNotNegative(group+".Backoff", initial)
-	f.checkNotNegative(group+".MaxBackoff", maximum)
+// checkBackoff requires that a group's Backoff, with defaults applied, does not exceed its
+// MaxBackoff.
+func (o *optionErrors) checkBackoff(group string, initial, maximum, defaultInitial, defaultMaximum time.Duration) {
+	o.checkNotNegative(group+".Backoff", initial)
+	o.checkNotNegative(group+".MaxBackoff", maximum)
 	setDefault(&initial, defaultInitial)
 	setDefault(&maximum, defaultMaximum)
 	if initial > maximum {
-		f.add("%s.Backoff is %v, more than %s.MaxBackoff %v", group, initial, group, maximum)
+		o.add("%s.Backoff is %v, more than %s.MaxBackoff %v", group, initial, group, maximum)
 	}
 }
 

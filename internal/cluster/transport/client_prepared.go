@@ -12,19 +12,19 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Prepared is a query or screen that nodes store, so that an execution only sends a handle and what has changed. It is
-// safe for concurrent use.
+// Prepared is a query or screen that nodes store, so that an execution only sends a handle and what
+// has changed. It is safe for concurrent use.
 //
-// A handle is valid on one connection. The first execution on any other connection, including a reconnected one,
-// prepares the query there first. Concurrent executions of the query on that connection wait for the handle. Other
-// requests are not delayed.
+// A handle is valid on one connection. The first execution on any other connection, including a
+// reconnected one, prepares the query there first. Concurrent executions of the query on that
+// connection wait for the handle. Other requests are not delayed.
 type Prepared struct {
 	client *Client
 	op     protocol.Op
 	// query is the encoded query or screen.
 	query []byte
-	// withoutNotices is the encoding for nodes that lack protocol.FeatureNotices. It is nil if the query does not ask
-	// for notices.
+	// withoutNotices is the encoding for nodes that lack protocol.FeatureNotices. It is nil if the
+	// query does not ask for notices.
 	withoutNotices []byte
 	// ids are the column names of the response.
 	ids []string
@@ -55,21 +55,22 @@ type binding struct {
 	// fault is the error of a failed PREPARE. It is set before ready is closed.
 	fault *Error
 
-	// waiters counts the callers that have begun to wait for ready, and gaveUp counts those that timed out or were
-	// canceled.
+	// waiters counts the callers that have begun to wait for ready, and gaveUp counts those that
+	// timed out or were canceled.
 	waiters, gaveUp atomic.Int32
 	closed          atomic.Bool
 }
 
-// Gone implements Requester. The PREPARE is no longer needed once the query is closed or every waiter has given up.
+// Gone implements Requester. The PREPARE is no longer needed once the query is closed or every
+// waiter has given up.
 func (b *binding) Gone() bool {
 	gaveUp := b.gaveUp.Load()
 	return b.closed.Load() || (gaveUp > 0 && gaveUp == b.waiters.Load())
 }
 
-// Prepare prepares a query or screen on one connection right away, so that an invalid query fails here and not at its
-// first execution. protocol.Operation.Prepared says which operations can be prepared. Prepare does not retain m, but it
-// retains the strings of m's IDs.
+// Prepare prepares a query or screen on one connection right away, so that an invalid query fails
+// here and not at its first execution. protocol.Operation.Prepared says which operations can be
+// prepared. Prepare does not retain m, but it retains the strings of m's IDs.
 func (c *Client) Prepare(ctx context.Context, m protocol.Message, opts CallOptions) (*Prepared, error) {
 	p := &Prepared{client: c, op: protocol.PreparedOp(m)}
 	o := p.op.Operation()
@@ -109,8 +110,8 @@ func (p *Prepared) Prepared() protocol.Message {
 	return q
 }
 
-// Execute runs the query with the given change, and fills r as Client.Query does. A nil change runs the query as it was
-// prepared.
+// Execute runs the query with the given change, and fills r as Client.Query does. A nil change runs
+// the query as it was prepared.
 func (p *Prepared) Execute(ctx context.Context, change *protocol.Change, r *protocol.Result, opts CallOptions) error {
 	if change == nil {
 		change = &noChange
@@ -121,8 +122,8 @@ func (p *Prepared) Execute(ctx context.Context, change *protocol.Change, r *prot
 
 var noChange protocol.Change
 
-// Close tells the nodes to release the query, without waiting for them. Later executions return ErrPreparedClosed.
-// Close may be called repeatedly, and always returns nil.
+// Close tells the nodes to release the query, without waiting for them. Later executions return
+// ErrPreparedClosed. Close may be called repeatedly, and always returns nil.
 func (p *Prepared) Close() error {
 	p.mu.Lock()
 	p.closed = true
@@ -144,8 +145,8 @@ func (p *Prepared) class(change *protocol.Change) connClass {
 	return classOf(p.size.rows(change.Limit.Or(p.limit)), p.columns)
 }
 
-// handleOn returns the query's handle on a connection. If the query is not prepared there yet, handleOn prepares it and
-// waits.
+// handleOn returns the query's handle on a connection. If the query is not prepared there yet,
+// handleOn prepares it and waits.
 func (p *Prepared) handleOn(ctx context.Context, call *call, c *conn) (handle uint64, fault *Error) {
 	for {
 		b, created, err := p.bind(call, c)
@@ -158,15 +159,17 @@ func (p *Prepared) handleOn(ctx context.Context, call *call, c *conn) (handle ui
 		if fault := b.wait(ctx, call, c); fault != nil {
 			return 0, fault
 		}
-		// A node may reject the PREPARE of one call and accept that of another call, which demands a newer index. So
-		// only the call that created the binding returns its error. The other calls try again.
+		// A node may reject the PREPARE of one call and accept that of another call, which demands
+		// a newer index. So only the call that created the binding returns its error. The other
+		// calls try again.
 		if created && b.fault != nil {
 			return 0, b.fault
 		}
 	}
 }
 
-// knownHandle returns the query's handle on a connection without waiting, or 0 if there is no handle yet.
+// knownHandle returns the query's handle on a connection without waiting, or 0 if there is no
+// handle yet.
 func (p *Prepared) knownHandle(c *conn) (handle uint64) {
 	if b, ok := p.bindings.Load(c); ok {
 		return b.(*binding).handle.Load()
@@ -174,7 +177,8 @@ func (p *Prepared) knownHandle(c *conn) (handle uint64) {
 	return 0
 }
 
-// bind returns the query's binding on a connection, and reports whether it had to create the binding.
+// bind returns the query's binding on a connection, and reports whether it had to create the
+// binding.
 func (p *Prepared) bind(call *call, c *conn) (b *binding, created bool, err error) {
 	if existing, ok := p.bindings.Load(c); ok {
 		return existing.(*binding), false, nil
@@ -182,7 +186,8 @@ func (p *Prepared) bind(call *call, c *conn) (b *binding, created bool, err erro
 	return p.bindSlow(call, c)
 }
 
-// bindSlow is the slow path of bind. It creates the binding and starts the PREPARE, unless another goroutine just has.
+// bindSlow is the slow path of bind. It creates the binding and starts the PREPARE, unless another
+// goroutine just has.
 func (p *Prepared) bindSlow(call *call, c *conn) (_ *binding, created bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -211,8 +216,9 @@ func (p *Prepared) bindSlow(call *call, c *conn) (_ *binding, created bool, err 
 	return b, true, nil
 }
 
-// prepare sends PREPARE on a connection, and stores the outcome in b. It runs in its own goroutine and has no deadline.
-// Otherwise a caller that gives up could leave a handle on the node that the client never releases.
+// prepare sends PREPARE on a connection, and stores the outcome in b. It runs in its own goroutine
+// and has no deadline. Otherwise a caller that gives up could leave a handle on the node that the
+// client never releases.
 func (p *Prepared) prepare(c *conn, b *binding, flags protocol.Flags, index uint64, user string) {
 	defer close(b.ready)
 	call := newCall(protocol.OpPrepare)
@@ -251,7 +257,8 @@ func (p *Prepared) prepare(c *conn, b *binding, flags protocol.Flags, index uint
 	b.handle.Store(h.Number)
 }
 
-// wait returns nil once the PREPARE has succeeded or failed. It returns an error if the call must stop waiting first.
+// wait returns nil once the PREPARE has succeeded or failed. It returns an error if the call must
+// stop waiting first.
 func (b *binding) wait(ctx context.Context, call *call, c *conn) *Error {
 	fault := &Error{Op: protocol.OpPrepare, Addr: c.addr, Stage: StageRead}
 	b.waiters.Add(1)
@@ -261,8 +268,8 @@ func (b *binding) wait(ctx context.Context, call *call, c *conn) *Error {
 		defer t.Stop()
 		deadline = t.C
 	}
-	// If another node can serve the call, wait only briefly. That does not count as giving up, so this node goes on
-	// preparing the query for later calls.
+	// If another node can serve the call, wait only briefly. That does not count as giving up, so
+	// this node goes on preparing the query for later calls.
 	if !call.attemptDeadline.IsZero() {
 		t := time.NewTimer(min(time.Until(call.attemptDeadline), initialHedgeDelay))
 		defer t.Stop()
@@ -283,15 +290,16 @@ func (b *binding) wait(ctx context.Context, call *call, c *conn) *Error {
 	return fault
 }
 
-// unbind drops a handle that the node no longer knows, so that the next call prepares the query again.
+// unbind drops a handle that the node no longer knows, so that the next call prepares the query
+// again.
 func (p *Prepared) unbind(c *conn, handle uint64) {
 	if b, ok := p.bindings.Load(c); ok && b.(*binding).handle.Load() == handle {
 		p.bindings.CompareAndDelete(c, b)
 	}
 }
 
-// forget sends FORGET to release the handle on the node. A failure is ignored, because the node also releases the
-// handle when the connection closes.
+// forget sends FORGET to release the handle on the node. A failure is ignored, because the node
+// also releases the handle when the connection closes.
 func (p *Prepared) forget(c *conn, b *binding) {
 	<-b.ready
 	h := protocol.Handle{Number: b.handle.Load()}

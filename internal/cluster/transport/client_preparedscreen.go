@@ -23,8 +23,8 @@ func (p *Prepared) screenRequest(change *protocol.ScreenChange, opts CallOptions
 	}
 }
 
-// ExecuteScreen runs the screen with the given change, and fills r. A nil change runs the screen as it was prepared. A
-// change with several dates needs ExecuteMany.
+// ExecuteScreen runs the screen with the given change, and fills r. A nil change runs the screen as
+// it was prepared. A change with several dates needs ExecuteMany.
 func (p *Prepared) ExecuteScreen(ctx context.Context, change *protocol.ScreenChange, r *protocol.ScreenResult, opts CallOptions) error {
 	req := p.screenRequest(change, opts)
 	if req.replies > 1 {
@@ -37,8 +37,8 @@ func (p *Prepared) ExecuteScreen(ctx context.Context, change *protocol.ScreenCha
 	return err
 }
 
-// ExecuteMany runs the screen at each date of the change. For each date, it decodes the response into r and calls each.
-// If each returns an error, the request ends with that error.
+// ExecuteMany runs the screen at each date of the change. For each date, it decodes the response
+// into r and calls each. If each returns an error, the request ends with that error.
 func (p *Prepared) ExecuteMany(ctx context.Context, change *protocol.ScreenChange, r *protocol.ScreenResult, opts CallOptions,
 	each func(applied uint64) error) error {
 	req := p.screenRequest(change, opts)
@@ -49,8 +49,8 @@ func (p *Prepared) ExecuteMany(ctx context.Context, change *protocol.ScreenChang
 	return p.client.doMany(ctx, &req, r, each)
 }
 
-// ForwardScreen runs the screen with the given change, and returns the responses undecoded, as Client.ForwardMany does.
-// It uses the header fields of raw, but not its payload.
+// ForwardScreen runs the screen with the given change, and returns the responses undecoded, as
+// Client.ForwardMany does. It uses the header fields of raw, but not its payload.
 func (p *Prepared) ForwardScreen(ctx context.Context, raw *RawRequest, change *protocol.ScreenChange, r *RawReply,
 	each func(applied uint64, payload []byte) error) error {
 	*r = RawReply{Payload: r.Payload[:0]}

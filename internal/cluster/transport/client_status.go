@@ -11,17 +11,20 @@ import (
 // NodeState summarizes a node's health, which decides whether the node receives requests.
 type NodeState string
 
-// These are the states of a node. A slow, lagging or unready node is used only if no better node is available.
+// These are the states of a node. A slow, lagging or unready node is used only if no better node is
+// available.
 const (
 	// NodeReady means that the node receives requests.
 	NodeReady NodeState = "ready"
 	// NodeSlow means that the node is much slower than another node.
 	NodeSlow NodeState = "slow"
-	// NodeLagging means that the node is more than MaxLag behind, or reports that it is not current.
+	// NodeLagging means that the node is more than MaxLag behind, or reports that it is not
+	// current.
 	NodeLagging NodeState = "lagging"
 	// NodeUnready means that the node recently reported that it is starting or shutting down.
 	NodeUnready NodeState = "unready"
-	// NodeBroken means that a circuit breaker is open, so the node receives no requests of that operation.
+	// NodeBroken means that a circuit breaker is open, so the node receives no requests of that
+	// operation.
 	NodeBroken NodeState = "broken"
 	// NodeAway means that the client has no connection to the node.
 	NodeAway NodeState = "away"
@@ -55,11 +58,13 @@ type NodeStatus struct {
 	// Breakers has an entry for each operation that was sent to the node.
 	Breakers []OpBreaker
 
-	// MaxRequest is the largest request body that the node accepts, in bytes. It is 0 before the first handshake.
+	// MaxRequest is the largest request body that the node accepts, in bytes. It is 0 before the
+	// first handshake.
 	MaxRequest int
 }
 
-// Nodes returns the status of each node: first the members, sorted by address, and then the unlisted masters.
+// Nodes returns the status of each node: first the members, sorted by address, and then the
+// unlisted masters.
 func (c *Client) Nodes() []NodeStatus {
 	t := c.topology.Load()
 	list := make([]NodeStatus, 0, len(t.nodes)+len(t.unlisted))
@@ -92,7 +97,8 @@ func (n *node) status() NodeStatus {
 			s.Conns++
 		}
 	})
-	// Grade the node as for a new call. That call has no operation, so the breakers are checked separately.
+	// Grade the node as for a new call. That call has no operation, so the breakers are checked
+	// separately.
 	g := n.grade(&call{began: now}, &attemptHistory{})
 	if g != away && h.breakers.open(now) {
 		g = broken
@@ -109,7 +115,8 @@ type Counts struct {
 	Redirects uint64
 	// OverBudget counts the retries that the retry budget denied.
 	OverBudget uint64
-	// CircuitOpen counts the requests that failed because all suitable nodes had an open circuit breaker.
+	// CircuitOpen counts the requests that failed because all suitable nodes had an open circuit
+	// breaker.
 	CircuitOpen uint64
 	// Hedges counts the overdue reads that were also sent to a second node.
 	Hedges uint64
@@ -129,8 +136,8 @@ func (c *Client) Counts() Counts {
 	return n
 }
 
-// Identity returns the cluster ID and the highest catalog version that the nodes reported in their handshakes. Both are
-// zero before the first handshake.
+// Identity returns the cluster ID and the highest catalog version that the nodes reported in their
+// handshakes. Both are zero before the first handshake.
 func (c *Client) Identity() (id string, catalogVersion uint64) {
 	for _, n := range c.topology.Load().nodes {
 		if w := n.welcome.Load(); w != nil {

@@ -15,25 +15,26 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// maxPending is the number of bytes that may wait for the writer before further calls must wait for room. A larger
-// request is accepted when the write buffer is empty.
+// maxPending is the number of bytes that may wait for the writer before further calls must wait for
+// room. A larger request is accepted when the write buffer is empty.
 const maxPending = 1 << 20
 
-// conn is a connection to a node that has completed its handshake. It multiplexes many calls. A broken conn is never
-// repaired: the keeper of its slot replaces it.
+// conn is a connection to a node that has completed its handshake. It multiplexes many calls. A
+// broken conn is never repaired: the keeper of its slot replaces it.
 type conn struct {
 	addr string
 	// node records the health that responses reveal. It may be nil.
 	node *node
 	// hedger is nil if the client has no other node.
 	hedger *hedger
-	// stall is how long the connection may be silent while requests are in flight. With 0, the longer limit of an idle
-	// connection applies.
+	// stall is how long the connection may be silent while requests are in flight. With 0, the
+	// longer limit of an idle connection applies.
 	stall time.Duration
 	// pooled is set if the connection belongs to a connSet, and not to watches or a panel.
 	pooled bool
 	nc     net.Conn
-	// loop is set if an event loop serves the connection instead of a reader and a writer goroutine.
+	// loop is set if an event loop serves the connection instead of a reader and a writer
+	// goroutine.
 	loop LoopConn
 	// maxRequest and maxReply limit the body of a request and of a response, in bytes.
 	maxRequest int
@@ -42,7 +43,8 @@ type conn struct {
 	maxCalls int
 	// maxAge limits how long a call may wait for room. With 0, there is no limit.
 	maxAge time.Duration
-	// maxInFlight limits all requests in flight. If the node allows it, maxCalls is lower, to leave room for a PING.
+	// maxInFlight limits all requests in flight. If the node allows it, maxCalls is lower, to leave
+	// room for a PING.
 	maxInFlight int
 	// dedupesWrites is set if the node applies a write only once, however often it is sent.
 	dedupesWrites bool
@@ -64,23 +66,26 @@ type conn struct {
 	lost chan struct{}
 	// drained is closed when the connection is draining and its last call has ended.
 	drained chan struct{}
-	// reads counts the reads that returned data, so that the keeper can tell that the node is alive.
+	// reads counts the reads that returned data, so that the keeper can tell that the node is
+	// alive.
 	reads atomic.Uint64
-	// busy is the number of queries in flight plus the waiting calls. Callers prefer the least busy connection.
+	// busy is the number of queries in flight plus the waiting calls. Callers prefer the least busy
+	// connection.
 	busy atomic.Int32
 	// down is set when the connection is broken or draining.
 	down atomic.Bool
 	// hangs is set while the node does not even respond to PING.
 	hangs atomic.Bool
 
-	// mu guards the fields of this group. Code that adds or removes calls releases it with unlockAndWake.
+	// mu guards the fields of this group. Code that adds or removes calls releases it with
+	// unlockAndWake.
 	mu sync.Mutex
 	// pending is the write buffer. It holds the request frames that the writer has not taken yet.
 	pending []byte
-	// appended, handed and written are offsets in the outgoing byte stream. They tell whether a failed request can have
-	// reached the node. appended counts the bytes that ever entered pending. handed counts the bytes that the writer
-	// has taken, or after a failed write those that it sent. written counts the bytes that the operating system has
-	// accepted.
+	// appended, handed and written are offsets in the outgoing byte stream. They show whether a
+	// failed request can have reached the node. appended counts the bytes that ever entered
+	// pending. handed counts the bytes that the writer has taken, or after a failed write those
+	// that it sent. written counts the bytes that the operating system has accepted.
 	appended uint64
 	handed   uint64
 	written  uint64
@@ -95,7 +100,8 @@ type conn struct {
 
 	// liveness is used only by the keeper.
 	liveness liveness
-	// Only the reader uses the remaining fields. wakers are woken after the current batch of responses.
+	// Only the reader uses the remaining fields. wakers are woken after the current batch of
+	// responses.
 	wakers []Waker
 	// repliedCalls is the reusable argument of ReplyHandler.Replied.
 	repliedCalls []*AsyncCall
@@ -141,7 +147,8 @@ func lackedFlags(features []string) (lacks protocol.Flags) {
 	return lacks
 }
 
-// limitOrDefault returns a limit that a node announced in its Welcome, or defaultLimit if it announced 0.
+// limitOrDefault returns a limit that a node announced in its Welcome, or defaultLimit if it
+// announced 0.
 func limitOrDefault(announced uint32, defaultLimit int) int {
 	if announced == 0 {
 		return defaultLimit
@@ -149,8 +156,9 @@ func limitOrDefault(announced uint32, defaultLimit int) int {
 	return int(announced)
 }
 
-// run hands the connection to an event loop. If there are no loops, or they cannot take it, run starts a reader and a
-// writer goroutine. wg counts them until the connection breaks. slotNumber selects the loop.
+// run hands the connection to an event loop. If there are no loops, or they cannot take it, run
+// starts a reader and a writer goroutine. wg counts them until the connection breaks. slotNumber
+// selects the loop.
 func (c *conn) run(wg *sync.WaitGroup, loops Loops, slotNumber int) {
 	if loops != nil {
 		wg.Add(1)
@@ -173,16 +181,16 @@ func (c *conn) run(wg *sync.WaitGroup, loops Loops, slotNumber int) {
 	}()
 }
 
-// failOnPanic turns a panic of the reader or writer into a broken connection, so that nothing that a node sends can
-// crash the program. It must be deferred.
+// failOnPanic turns a panic of the reader or writer into a broken connection, so that nothing that
+// a node sends can crash the program. It must be deferred.
 func (c *conn) failOnPanic() {
 	if p := recover(); p != nil {
 		c.fail(malformed(fmt.Errorf("panic: %v\n%s", p, debug.Stack())))
 	}
 }
 
-// submit hands the call over to the connection. Whatever the outcome, call.done is signaled exactly once, unless
-// abandon takes the call back first.
+// submit hands the call over to the connection. Whatever the outcome, call.done is signaled exactly
+// once, unless abandon takes the call back first.
 func (c *conn) submit(call *call) {
 	now := time.Now()
 	c.mu.Lock()
@@ -223,8 +231,8 @@ func (c *conn) accept(call *call, now time.Time) {
 	}
 }
 
-// unlockAndWake updates busy, closes drained if a drain is complete, and releases c.mu. It then wakes the writer if
-// there is new data to write.
+// unlockAndWake updates busy, closes drained if a drain is complete, and releases c.mu. It then
+// wakes the writer if there is new data to write.
 func (c *conn) unlockAndWake() {
 	c.busy.Store(int32(c.table.queries() + c.waiting.length))
 	wake := !c.awake && len(c.pending) > 0
@@ -244,13 +252,14 @@ func (c *conn) unlockAndWake() {
 	}
 }
 
-// hasRoom reports whether the call fits both the limit of requests in flight and the write buffer. c.mu must be held.
+// hasRoom reports whether the call fits both the limit of requests in flight and the write buffer.
+// c.mu must be held.
 func (c *conn) hasRoom(call *call) bool {
 	return c.table.queries() < c.maxCalls && (len(c.pending) == 0 || len(c.pending)+len(call.payload) <= maxPending)
 }
 
-// send appends the call's request to the write buffer and puts the call in flight. It fails a call that is too large or
-// has expired. c.mu must be held.
+// send appends the call's request to the write buffer and puts the call in flight. It fails a call
+// that is too large or has expired. c.mu must be held.
 func (c *conn) send(call *call, now time.Time) {
 	if len(call.payload) > c.maxRequest {
 		call.fail(StageCheck, tooLarge(len(call.payload), c.maxRequest), true)
@@ -261,8 +270,8 @@ func (c *conn) send(call *call, now time.Time) {
 		call.fail(StagePool, context.DeadlineExceeded, true)
 		return
 	}
-	// The header is filled in place. A struct literal would be built and then copied, and that copy stalls until the
-	// CPU has finished storing the previous request.
+	// The header is filled in place. A struct literal would be built and then copied, and that copy
+	// stalls until the CPU has finished storing the previous request.
 	var h protocol.RequestHeader
 	h.Op = call.op
 	h.Flags = call.flags
@@ -291,8 +300,8 @@ func tooLarge(size, limit int) error {
 		"request of %d bytes, the node accepts %d (MaxRequest of its Welcome); split it", size, limit)
 }
 
-// sendWaiting sends waiting calls in order while there is room. It fails those that have waited longer than maxAge.
-// c.mu must be held.
+// sendWaiting sends waiting calls in order while there is room. It fails those that have waited
+// longer than maxAge. c.mu must be held.
 func (c *conn) sendWaiting() {
 	for call := c.waiting.first; call != nil && c.hasRoom(call); call = c.waiting.first {
 		c.waiting.remove(call)
@@ -323,8 +332,8 @@ func (c *conn) wait(ctx context.Context, call *call) {
 	}
 }
 
-// abandon takes the call back from the connection and sets its error, without signaling done. It returns false if
-// another goroutine has already taken the call and will signal done.
+// abandon takes the call back from the connection and sets its error, without signaling done. It
+// returns false if another goroutine has already taken the call and will signal done.
 func (c *conn) abandon(call *call, err error) bool {
 	c.mu.Lock()
 	defer c.unlockAndWake()
@@ -339,7 +348,8 @@ func (c *conn) abandon(call *call, err error) bool {
 	return true
 }
 
-// explainTimeout adds errHangs to a timeout if the node is known to hang. It returns any other error unchanged.
+// explainTimeout adds errHangs to a timeout if the node is known to hang. It returns any other
+// error unchanged.
 func (c *conn) explainTimeout(err error) error {
 	if c.hangs.Load() && errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("%w: %w", errHangs, err)
@@ -347,9 +357,9 @@ func (c *conn) explainTimeout(err error) error {
 	return err
 }
 
-// remove takes the call out of the wait queue or the call table. Its table entry stays reserved until the response
-// arrives. remove returns the stage that the call had reached, and whether the request is certain not to have been sent
-// completely. c.mu must be held.
+// remove takes the call out of the wait queue or the call table. Its table entry stays reserved
+// until the response arrives. remove returns the stage that the call had reached, and whether the
+// request is certain not to have been sent completely. c.mu must be held.
 func (c *conn) remove(call *call) (stage Stage, unsent bool) {
 	if call.state == callWaiting {
 		c.waiting.remove(call)
@@ -362,7 +372,8 @@ func (c *conn) remove(call *call) (stage Stage, unsent bool) {
 	return StageRead, false
 }
 
-// endCalls fails each waiting or in-flight call for which errorFor returns an error. c.mu must be held.
+// endCalls fails each waiting or in-flight call for which errorFor returns an error. c.mu must be
+// held.
 func (c *conn) endCalls(errorFor func(*call) error) {
 	end := func(call *call) {
 		if err := errorFor(call); err != nil {
@@ -382,7 +393,8 @@ func (c *conn) endCalls(errorFor func(*call) error) {
 	}
 }
 
-// drain makes the connection reject new calls with cause. c.drained is closed when the current calls have ended.
+// drain makes the connection reject new calls with cause. c.drained is closed when the current
+// calls have ended.
 func (c *conn) drain(cause error) {
 	c.down.Store(true)
 	c.mu.Lock()
@@ -392,8 +404,8 @@ func (c *conn) drain(cause error) {
 	c.unlockAndWake()
 }
 
-// fail closes the connection and fails every call on it with cause. If it is called repeatedly, the first cause is
-// kept.
+// fail closes the connection and fails every call on it with cause. If it is called repeatedly, the
+// first cause is kept.
 func (c *conn) fail(cause error) {
 	c.down.Store(true)
 	c.mu.Lock()

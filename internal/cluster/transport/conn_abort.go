@@ -7,8 +7,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Requester lets a read be canceled without a context. The connection polls Gone, with its lock held, while the call is
-// waiting or in flight.
+// Requester lets a read be canceled without a context. The connection polls Gone, with its lock
+// held, while the call is waiting or in flight.
 type Requester interface {
 	// Gone reports that the response is no longer needed.
 	Gone() bool
@@ -21,8 +21,9 @@ func (c *call) unwanted() bool {
 
 var cancelFeature = protocol.FeatureSetOf(protocol.FeatureCancel)
 
-// abortAbandoned sends an ABORT for each read whose response is no longer needed. It mainly runs at the keeper's ticks.
-// Most abandoned reads finish before the next tick, and so cost no message. c.mu must be held.
+// abortAbandoned sends an ABORT for each read whose response is no longer needed. It mainly runs at
+// the keeper's ticks. Most abandoned reads finish before the next tick, and so cost no message.
+// c.mu must be held.
 func (c *conn) abortAbandoned(now time.Time) {
 	if c.features&cancelFeature == 0 || c.err != nil {
 		return
@@ -32,7 +33,8 @@ func (c *conn) abortAbandoned(now time.Time) {
 		if !e.taken || e.aborted || !operation.Reads(e.op) {
 			continue
 		}
-		// An unwanted PREPARE keeps its call, because the node may still return a handle that must be released.
+		// An unwanted PREPARE keeps its call, because the node may still return a handle that must
+		// be released.
 		abandoned := e.call == nil || (e.op == protocol.OpPrepare && e.call.unwanted())
 		if abandoned {
 			e.aborted = true
@@ -42,11 +44,12 @@ func (c *conn) abortAbandoned(now time.Time) {
 	}
 }
 
-// mayTakeLong reports whether an operation's duration depends more on the request than on the node's health. Such a
-// read is hedged, but is not restarted after Timeouts.Try. Its timeouts do not count against the node, or else slow
-// screens would open the circuit breaker for fast screens.
+// mayTakeLong reports whether an operation's duration depends more on the request than on the
+// node's health. Such a read is hedged, but is not restarted after Timeouts.Try. Its timeouts do
+// not count against the node, or else slow screens would open the circuit breaker for fast screens.
 //
-// Watches are the exception: they cannot be hedged, so Stream.subscribe does restart them after Timeouts.Try.
+// Watches are the exception: they cannot be hedged, so Stream.subscribe does restart them after
+// Timeouts.Try.
 func mayTakeLong(op protocol.Op) bool {
 	switch op {
 	case protocol.OpPrepare, protocol.OpScreen, protocol.OpExecuteScreen, protocol.OpExplain, protocol.OpGroups,

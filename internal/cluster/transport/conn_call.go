@@ -10,10 +10,12 @@ import (
 )
 
 const (
-	// keepBuffer is the capacity, in bytes, of the largest buffer that a connection keeps for reuse.
+	// keepBuffer is the capacity, in bytes, of the largest buffer that a connection keeps for
+	// reuse.
 	keepBuffer = 256 << 10
-	// keepCallBuffer is the same limit for a pooled call. It is higher so that an import can reuse the buffer for its
-	// next write. The garbage collector empties the pool, so the memory is not held for long.
+	// keepCallBuffer is the same limit for a pooled call. It is higher so that an import can reuse
+	// the buffer for its next write. The garbage collector empties the pool, so the memory is not
+	// held for long.
 	keepCallBuffer = 1 << 20
 )
 
@@ -37,10 +39,11 @@ const (
 	callInFlight
 )
 
-// call carries a request over a connection, and its response back. It comes from a pool or is part of an AsyncCall. All
-// attempts of a request reuse the same call.
+// call carries a request over a connection, and its response back. It comes from a pool or is part
+// of an AsyncCall. All attempts of a request reuse the same call.
 type call struct {
-	// done has capacity 1. The goroutine that takes the call off its connection signals it, once for each submit.
+	// done has capacity 1. The goroutine that takes the call off its connection signals it, once
+	// for each submit.
 	done chan struct{}
 
 	// The caller sets the fields of this group before submit.
@@ -48,7 +51,8 @@ type call struct {
 	flags protocol.Flags
 	// minIndex is the index that the node must have applied. It applies with protocol.FlagAtLeast.
 	minIndex uint64
-	// trace is the trace context that is sent with protocol.FlagTrace. Its memory belongs to the caller.
+	// trace is the trace context that is sent with protocol.FlagTrace. Its memory belongs to the
+	// caller.
 	trace []byte
 	// user is the end user for the node's audit log. It may be empty.
 	user string
@@ -58,7 +62,8 @@ type call struct {
 	sweptAtDeadline bool
 	// began is the start of the current attempt, on the clock of Client.now.
 	began int64
-	// attemptDeadline is when conn.sweep ends the attempt so that another node can be tried. Zero means never.
+	// attemptDeadline is when conn.sweep ends the attempt so that another node can be tried. Zero
+	// means never.
 	attemptDeadline time.Time
 	// via, unless empty, is the address of the only node that may receive the call.
 	via string
@@ -67,7 +72,8 @@ type call struct {
 	class    connClass
 	// prepared is the prepared query that the call executes, if any.
 	prepared *Prepared
-	// extraQueries is the number of queries in a bundle beyond the first. Each counts as a request in flight.
+	// extraQueries is the number of queries in a bundle beyond the first. Each counts as a request
+	// in flight.
 	extraQueries int
 	// needsNumbers and needs are copies of the request's fields, from which a hedge is built.
 	needsNumbers bool
@@ -77,8 +83,9 @@ type call struct {
 	// async, if set, receives the outcome, and done is not signaled.
 	async *AsyncCall
 	// parts is set if the request has several responses.
-	parts *responseParts
-	// payload is the encoded request. It points into buf, or is the payload of a RawRequest, which is not copied.
+	parts *partialResponses
+	// payload is the encoded request. It points into buf, or is the payload of a RawRequest, which
+	// is not copied.
 	payload []byte
 	// buf holds the request's payload first, and the response's payload afterwards.
 	buf []byte
@@ -94,13 +101,16 @@ type call struct {
 
 	// The fields of this group are set before done is signaled.
 	header protocol.ReplyHeader
-	// reply is the response's payload. It points into buf, unless a large response brought its own buffer.
+	// reply is the response's payload. It points into buf, unless a large response brought its own
+	// buffer.
 	reply []byte
-	// err is set if no response arrived. stage and unsent then have the meaning that they have in Error.
+	// err is set if no response arrived. stage and unsent then have the meaning that they have in
+	// Error.
 	err    error
 	stage  Stage
 	unsent bool
-	// hedgeConn is the connection on which a hedge got the response first. It is nil if no hedge did.
+	// hedgeConn is the connection on which a hedge got the response first. It is nil if no hedge
+	// did.
 	hedgeConn *conn
 }
 
@@ -120,7 +130,8 @@ func (c *call) release() {
 	calls.Put(c)
 }
 
-// dropBuffer invalidates the payloads of an idle call. It keeps the buffer for reuse, unless the buffer is too large.
+// dropBuffer invalidates the payloads of an idle call. It keeps the buffer for reuse, unless the
+// buffer is too large.
 func (c *call) dropBuffer() {
 	invariants.Poison(c.buf[:cap(c.buf)]) // No decoded result may point into the buffer.
 	c.buf = reusable(c.buf, keepCallBuffer)
@@ -144,8 +155,8 @@ func (c *call) fail(stage Stage, err error, unsent bool) {
 	c.done <- struct{}{}
 }
 
-// finish completes a call with its response. The call must already be off its connection. The payload is copied, unless
-// takeOwnership says that nothing else uses its memory.
+// finish completes a call with its response. The call must already be off its connection. The
+// payload is copied, unless takeOwnership says that nothing else uses its memory.
 func (c *call) finish(h protocol.ReplyHeader, payload []byte, takeOwnership bool) {
 	c.header, c.err = h, nil
 	if takeOwnership {
@@ -157,8 +168,8 @@ func (c *call) finish(h protocol.ReplyHeader, payload []byte, takeOwnership bool
 	c.done <- struct{}{}
 }
 
-// remaining returns the milliseconds from now until the deadline, rounded up, or 0 if there is no deadline. It also
-// reports whether the deadline has passed.
+// remaining returns the milliseconds from now until the deadline, rounded up, or 0 if there is no
+// deadline. It also reports whether the deadline has passed.
 func (c *call) remaining(now time.Time) (ms uint32, expired bool) {
 	if c.deadline.IsZero() {
 		return 0, false

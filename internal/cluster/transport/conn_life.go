@@ -9,8 +9,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// liveness is the evidence from which a connection's keeper decides whether the node is alive. The keeper is the
-// goroutine that runs conn.keep, and only it uses this state.
+// liveness is the evidence from which a connection's keeper decides whether the node is alive. The
+// keeper is the goroutine that runs conn.keep, and only it uses this state.
 type liveness struct {
 	// reads is the value of conn.reads at the last tick.
 	reads uint64
@@ -22,7 +22,8 @@ type liveness struct {
 	pinged time.Time
 }
 
-// tickPeriod returns how often the keeper checks deadlines and liveness: several times within the shortest timeout.
+// tickPeriod returns how often the keeper checks deadlines and liveness: several times within the
+// shortest timeout.
 func (c *conn) tickPeriod(o *Options) time.Duration {
 	t := &o.Timeouts
 	period := 500 * time.Millisecond
@@ -41,8 +42,8 @@ func (c *conn) tickPeriod(o *Options) time.Duration {
 	return max(period, 5*time.Millisecond)
 }
 
-// keep enforces deadlines and checks liveness until the connection breaks, and returns why it broke. If ctx ends, keep
-// breaks the connection with the context's cause.
+// keep enforces deadlines and checks liveness until the connection breaks, and returns why it
+// broke. If ctx ends, keep breaks the connection with the context's cause.
 func (c *conn) keep(ctx context.Context, o *Options) error {
 	t := time.NewTicker(c.tickPeriod(o))
 	defer t.Stop()
@@ -61,8 +62,8 @@ func (c *conn) keep(ctx context.Context, o *Options) error {
 	}
 }
 
-// sweep ends the calls that have passed a deadline which no context enforces, the reads that are no longer wanted, and
-// the attempts that should move to another node.
+// sweep ends the calls that have passed a deadline which no context enforces, the reads that are no
+// longer wanted, and the attempts that should move to another node.
 func (c *conn) sweep(now time.Time, o *Options) {
 	c.mu.Lock()
 	defer c.unlockAndWake()
@@ -92,9 +93,9 @@ type silenceLimits struct {
 	lost time.Duration
 }
 
-// currentSilenceLimits returns the limits for the connection's current state. A busy connection without a stall limit,
-// such as one to the client's only node, is closed as late as an idle connection. It is marked as hanging earlier, so
-// that its callers' timeouts name the cause.
+// currentSilenceLimits returns the limits for the connection's current state. A busy connection
+// without a stall limit, such as one to the client's only node, is closed as late as an idle
+// connection. It is marked as hanging earlier, so that its callers' timeouts name the cause.
 func (c *conn) currentSilenceLimits(o *Options) silenceLimits {
 	idle := max(o.Timeouts.Idle, 0)
 	halfStall := o.Timeouts.Stall / 2
@@ -112,15 +113,16 @@ func (c *conn) currentSilenceLimits(o *Options) silenceLimits {
 
 var errHungNode = errors.New("the node responds on none of its connections, while other nodes do")
 
-// leadsToHungNode reports whether the node is silent on all its connections while another node is current. This
-// connection's calls, including writes, are then better retried there. The silence of one connection does not prove a
-// hang, because its PING may be queued behind a large write. The rule covers idle connections too, since they would
-// attract the next write.
+// leadsToHungNode reports whether the node is silent on all its connections while another node is
+// current. This connection's calls, including writes, are then better retried there. The silence of
+// one connection does not prove a hang, because its PING may be queued behind a large write. The
+// rule covers idle connections too, since they would attract the next write.
 func (c *conn) leadsToHungNode() bool {
 	return c.pooled && c.dedupesWrites && c.node.freshness.quiet.Load() >= maxQuietProbes && c.node.client.hasCurrent()
 }
 
-// checkLiveness pings a node that has been silent for too long, and breaks the connection if the silence continues.
+// checkLiveness pings a node that has been silent for too long, and breaks the connection if the
+// silence continues.
 func (c *conn) checkLiveness(now time.Time, o *Options) {
 	if reads := c.reads.Load(); reads != c.liveness.reads {
 		c.liveness = liveness{reads: reads, silentSince: now, busy: c.liveness.busy}
@@ -128,7 +130,8 @@ func (c *conn) checkLiveness(now time.Time, o *Options) {
 		return
 	}
 	if busy := c.busy.Load() > 0; busy != c.liveness.busy {
-		// Start counting anew, because the silence of an idle connection says nothing about a new request.
+		// Start counting anew, because the silence of an idle connection says nothing about a new
+		// request.
 		c.liveness.silentSince = now
 		c.liveness.busy = busy
 	}
@@ -149,8 +152,9 @@ func (c *conn) checkLiveness(now time.Time, o *Options) {
 	}
 }
 
-// sendPing sends a PING that nobody waits for, ahead of the calls that wait for room. It returns false if the
-// connection is broken or has no room even for a PING, as on a node that accepts only one request at a time.
+// sendPing sends a PING that nobody waits for, ahead of the calls that wait for room. It returns
+// false if the connection is broken or has no room even for a PING, as on a node that accepts only
+// one request at a time.
 func (c *conn) sendPing() bool {
 	c.mu.Lock()
 	defer c.unlockAndWake()

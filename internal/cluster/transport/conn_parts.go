@@ -9,36 +9,38 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// responseParts serves a request that has several responses. It queues all responses but the last, which completes the
-// call in the usual way. The connection's reader adds responses without ever blocking, and the caller's goroutine
-// consumes them. The queue needs no limit, because the node limits the total size of the responses.
-type responseParts struct {
+// partialResponses serves a request that has several responses. It queues all responses but the
+// last, which completes the call in the usual way. The connection's reader adds responses without
+// ever blocking, and the caller's goroutine consumes them. The queue needs no limit, because the
+// node limits the total size of the responses.
+type partialResponses struct {
 	// replies is the number of responses that the request has, including the last.
 	replies int
 	each    func(applied uint64, payload []byte) error
-	// delivered is set once the caller has received a response. The request cannot be retried after that.
+	// delivered is set once the caller has received a response. The request cannot be retried after
+	// that.
 	delivered bool
 	// arrived signals that the queue has new responses. Its capacity is 1.
 	arrived chan struct{}
 
 	mu    sync.Mutex
-	queue []responsePart
+	queue []partialResponse
 }
 
-// responsePart is a response other than the last response of its request.
-type responsePart struct {
+// partialResponse is a response other than the last response of its request.
+type partialResponse struct {
 	applied uint64
 	payload []byte
 }
 
-func newParts(req *request) *responseParts {
-	return &responseParts{replies: req.replies, each: req.each, arrived: make(chan struct{}, 1)}
+func newParts(req *request) *partialResponses {
+	return &partialResponses{replies: req.replies, each: req.each, arrived: make(chan struct{}, 1)}
 }
 
 // add queues a copy of a response.
-func (p *responseParts) add(applied uint64, payload []byte) {
+func (p *partialResponses) add(applied uint64, payload []byte) {
 	p.mu.Lock()
-	p.queue = append(p.queue, responsePart{applied, bytes.Clone(payload)})
+	p.queue = append(p.queue, partialResponse{applied, bytes.Clone(payload)})
 	p.mu.Unlock()
 	select {
 	case p.arrived <- struct{}{}:
@@ -47,7 +49,7 @@ func (p *responseParts) add(applied uint64, payload []byte) {
 }
 
 // deliver passes the queued responses to the caller's callback.
-func (p *responseParts) deliver() error {
+func (p *partialResponses) deliver() error {
 	p.mu.Lock()
 	queue := p.queue
 	p.queue = nil
@@ -61,9 +63,9 @@ func (p *responseParts) deliver() error {
 	return nil
 }
 
-// wait replaces conn.wait for a call with several responses, and delivers them as they arrive. If the callback returns
-// an error, the call ends and later responses are dropped.
-func (p *responseParts) wait(ctx context.Context, c *conn, call *call) {
+// wait replaces conn.wait for a call with several responses, and delivers them as they arrive. If
+// the callback returns an error, the call ends and later responses are dropped.
+func (p *partialResponses) wait(ctx context.Context, c *conn, call *call) {
 	for {
 		select {
 		case <-p.arrived:
@@ -86,19 +88,20 @@ func (p *responseParts) wait(ctx context.Context, c *conn, call *call) {
 }
 
 // stop ends the call with the callback's error, even if the last response has just arrived.
-func (p *responseParts) stop(c *conn, call *call, err error) {
+func (p *partialResponses) stop(c *conn, call *call, err error) {
 	if !c.abandon(call, stoppedError(err)) {
 		<-call.done
 		call.err, call.stage = stoppedError(err), StageRead
 	}
 }
 
-// stoppedError returns the error of a call whose caller wants no more responses. It wraps context.Canceled, so that it
-// does not count against the node.
+// stoppedError returns the error of a call whose caller wants no more responses. It wraps
+// context.Canceled, so that it does not count against the node.
 func stoppedError(err error) error { return fmt.Errorf("%w: %w", context.Canceled, err) }
 
-// CallMany is like Call for an operation with several responses. It decodes them into response one at a time, and calls
-// each after every response. If each returns an error, the request ends with that error.
+// CallMany is like Call for an operation with several responses. It decodes them into response one
+// at a time, and calls each after every response. If each returns an error, the request ends with
+// that error.
 func (c *Client) CallMany(ctx context.Context, op protocol.Op, in, response protocol.Message, opts CallOptions,
 	each func(applied uint64) error) error {
 	req := request{op: op, in: in, opts: opts}

@@ -25,8 +25,8 @@ const (
 type arrival struct {
 	header  protocol.ReplyHeader
 	payload []byte
-	call    *call          // nil: it was abandoned
-	parts   *responseParts // takes the reply, which is not the last one of its request
+	call    *call             // nil: it was abandoned
+	parts   *partialResponses // takes the reply, which is not the last one of its request
 }
 
 // codec cuts what a connection receives into replies and hands them over, whoever reads.

@@ -6,12 +6,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// callTable holds the calls in flight on one connection, by request ID. The low bits of an ID are the index of the
-// call's entry, and the high bits count how often that entry has been used. Finding a call therefore takes one array
-// access, and a late response can never match a newer call.
+// callTable holds the calls in flight on one connection, by request ID. The low bits of an ID are
+// the index of the call's entry, and the high bits count how often that entry has been used.
+// Finding a call therefore takes one array access, and a late response can never match a newer
+// call.
 //
-// The entry of an abandoned call stays taken until its response arrives, because the node still counts the request as
-// in flight.
+// The entry of an abandoned call stays taken until its response arrives, because the node still
+// counts the request as in flight.
 type callTable struct {
 	entries []tableEntry
 	// free lists the indexes of the entries that can be reused.
@@ -126,10 +127,10 @@ func (ct *callTable) abandon(c *call) {
 	}
 }
 
-// takePart accounts for a response that is not the last of its request, and returns the queue that receives it. The
-// queue is nil if the call was abandoned. ok is false for a last response, an error or an unknown ID, all of which go
-// to take.
-func (ct *callTable) takePart(h *protocol.ReplyHeader) (queue *responseParts, ok bool) {
+// takePart accounts for a response that is not the last of its request, and returns the queue that
+// receives it. The queue is nil if the call was abandoned. ok is false for a last response, an
+// error or an unknown ID, all of which go to take.
+func (ct *callTable) takePart(h *protocol.ReplyHeader) (queue *partialResponses, ok bool) {
 	e := ct.find(h.ID)
 	if e == nil || e.partsLeft == 0 || h.Code != protocol.CodeOK {
 		return nil, false
@@ -141,8 +142,8 @@ func (ct *callTable) takePart(h *protocol.ReplyHeader) (queue *responseParts, ok
 	return queue, true
 }
 
-// take frees the entry of a request whose last response has arrived, and returns its call. The call is nil if it was
-// abandoned. known is false if the ID is not in flight.
+// take frees the entry of a request whose last response has arrived, and returns its call. The call
+// is nil if it was abandoned. known is false if the ID is not in flight.
 func (ct *callTable) take(id uint64) (c *call, known bool) {
 	e := ct.find(id)
 	if e == nil {

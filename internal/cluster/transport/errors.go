@@ -9,18 +9,21 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// These errors are sentinels for errors.Is. A rejection by a node matches the sentinels of package protocol instead.
+// These errors are sentinels for errors.Is. A rejection by a node matches the sentinels of package
+// protocol instead.
 var (
-	// ErrClosed is returned for requests on a closed client, and for those that Close stopped waiting for.
+	// ErrClosed is returned for requests on a closed client, and for those that Close stopped
+	// waiting for.
 	ErrClosed = errors.New("client is closed")
 	// ErrPreparedClosed is returned by Execute on a closed Prepared.
 	ErrPreparedClosed = errors.New("prepared query is closed")
 	// ErrUnreachable matches every failure to reach a node. The error also wraps the cause.
 	ErrUnreachable = errors.New("no connection to the node")
-	// ErrConnLost is returned when the connection broke before the response arrived. A write may have been applied,
-	// unless Error.Unsent is set. It matches ErrUnreachable.
+	// ErrConnLost is returned when the connection broke before the response arrived. A write may
+	// have been applied, unless Error.Unsent is set. It matches ErrUnreachable.
 	ErrConnLost error = unreachableError("connection lost")
-	// ErrForeign is returned when a server speaks another protocol, which the message names. It matches ErrUnreachable.
+	// ErrForeign is returned when a server speaks another protocol, which the message names. It
+	// matches ErrUnreachable.
 	ErrForeign error = unreachableError("not a native port")
 	// ErrNoMembers is returned while Discovery has not delivered a usable list. It matches
 	// ErrUnreachable.
@@ -28,8 +31,8 @@ var (
 	// ErrCircuitOpen is returned at once when the breakers of all suitable nodes are open. It
 	// matches ErrUnreachable.
 	ErrCircuitOpen error = unreachableError("circuit open: too many requests to the nodes failed")
-	// ErrRetryBudget is added to the error of a request that was not retried because too many other requests were. It
-	// indicates a cluster in trouble.
+	// ErrRetryBudget is added to the error of a request that was not retried because too many other
+	// requests were. It indicates a cluster in trouble.
 	ErrRetryBudget = errors.New("not retried: the retry budget is exhausted")
 	// ErrUnguarded is returned when credentials were given and the node does not check any.
 	ErrUnguarded = errors.New("the node does not check credentials, so they protect nothing")
@@ -47,8 +50,8 @@ func (u unreachableError) Is(target error) bool { return target == ErrUnreachabl
 
 // These errors end a single attempt.
 var (
-	// errRemoved ends the calls that are still in flight Timeouts.Drain after their node left the cluster. A call that
-	// gets this error before it is sent goes to another node.
+	// errRemoved ends the calls that are still in flight Timeouts.Drain after their node left the
+	// cluster. A call that gets this error before it is sent goes to another node.
 	errRemoved error = unreachableError("the node left the cluster")
 	// errLoopStopped ends the connections of an event loop that stops. The node is not at fault.
 	errLoopStopped = errors.New("the event loop of this program has stopped")
@@ -56,8 +59,8 @@ var (
 	errHangs error = unreachableError("the node is unresponsive: it does not respond to PING either")
 	// errSlowTry ends an attempt whose node took too long.
 	errSlowTry = errors.New("no response")
-	// errSilent ends an attempt early because its node currently sends no responses at all. The circuit breaker does
-	// not count it, since the node may only be busy.
+	// errSilent ends an attempt early because its node currently sends no responses at all. The
+	// circuit breaker does not count it, since the node may only be busy.
 	errSilent = fmt.Errorf("%w yet", errSlowTry)
 )
 
@@ -66,13 +69,15 @@ type Stage uint8
 
 // These are the stages, in the order in which a request passes through them.
 const (
-	// StageCheck means that a check failed before sending, for example because the request is too large.
+	// StageCheck means that a check failed before sending, for example because the request is too
+	// large.
 	StageCheck Stage = iota
 	// StageDial means that the request was waiting for a connection and its handshake.
 	StageDial
 	// StagePool means that the request was waiting for room on its connection.
 	StagePool
-	// StageWrite means that the request was in the write buffer, and may not have been sent completely.
+	// StageWrite means that the request was in the write buffer, and may not have been sent
+	// completely.
 	StageWrite
 	// StageRead means that the request was sent, and its response was awaited or being read.
 	StageRead
@@ -114,8 +119,8 @@ func (e *Error) Error() string {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
-// Is makes a node's "deadline exceeded" response match context.DeadlineExceeded. It does not matter to a caller whether
-// the client or the node noticed the deadline first.
+// Is makes a node's "deadline exceeded" response match context.DeadlineExceeded. It does not matter
+// to a caller whether the client or the node noticed the deadline first.
 func (e *Error) Is(target error) bool {
 	return target == context.DeadlineExceeded && errors.Is(e.Err, protocol.ErrDeadline)
 }
@@ -123,8 +128,8 @@ func (e *Error) Is(target error) bool {
 // Timeout reports whether time ran out, at whatever stage.
 func (e *Error) Timeout() bool { return errors.Is(e, context.DeadlineExceeded) }
 
-// Uncertain reports whether a failed write may nevertheless have been applied: it may have been sent, and no response
-// rules out that it took effect.
+// Uncertain reports whether a failed write may nevertheless have been applied: it may have been
+// sent, and no response rules out that it took effect.
 func (e *Error) Uncertain() bool { return uncertain(e) || errors.Is(e.Err, protocol.ErrInternal) }
 
 // lostError wraps the cause of a broken connection in ErrConnLost, unless the client was closed.
@@ -135,8 +140,8 @@ func lostError(cause error) error {
 	return fmt.Errorf("%w: %w", ErrConnLost, cause)
 }
 
-// withLastFailure adds the latest connection failure, if there is one, to the error of a request that gave up waiting
-// for a connection.
+// withLastFailure adds the latest connection failure, if there is one, to the error of a request
+// that gave up waiting for a connection.
 func withLastFailure(err, latest error) error {
 	if latest == nil {
 		return err
@@ -144,7 +149,8 @@ func withLastFailure(err, latest error) error {
 	return fmt.Errorf("%w; the latest attempt: %w", err, latest)
 }
 
-// OneLine joins errors like errors.Join, but separates them with semicolons. It returns nil for an empty list.
+// OneLine joins errors like errors.Join, but separates them with semicolons. It returns nil for an
+// empty list.
 func OneLine(errs []error) error {
 	if len(errs) == 0 {
 		return nil

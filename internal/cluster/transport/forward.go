@@ -8,17 +8,20 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// RawRequest is an encoded request that a proxy has received, and forwards without encoding it again.
+// RawRequest is an encoded request that a proxy has received, and forwards without encoding it
+// again.
 type RawRequest struct {
 	Op    protocol.Op
 	Flags protocol.Flags
 	// MinIndex is the index that the node must have applied. It applies with protocol.FlagAtLeast.
 	MinIndex uint64
-	// Trace is the trace context for protocol.FlagTrace, of at most protocol.MaxTrace bytes. It is not modified.
+	// Trace is the trace context for protocol.FlagTrace, of at most protocol.MaxTrace bytes. It is
+	// not modified.
 	Trace []byte
 	// User has the meaning of CallOptions.User.
 	User string
-	// Deadline applies unless the context's deadline is earlier. If neither is set, Timeouts.Request applies.
+	// Deadline applies unless the context's deadline is earlier. If neither is set,
+	// Timeouts.Request applies.
 	Deadline time.Time
 	// Requester, if set, can cancel a read.
 	Requester Requester
@@ -28,7 +31,8 @@ type RawRequest struct {
 
 // RawReply is the undecoded response to a RawRequest.
 type RawReply struct {
-	// Code is CodeOK, or the code of the node's rejection. Payload is then an encoded protocol.Error.
+	// Code is CodeOK, or the code of the node's rejection. Payload is then an encoded
+	// protocol.Error.
 	Code protocol.Code
 	// Applied is the applied index that the response carries.
 	Applied uint64
@@ -38,22 +42,23 @@ type RawReply struct {
 	Addr string
 }
 
-// Forward sends an encoded request with the usual routing, retries and redirects, and stores the undecoded response in
-// r. A rejection by the node counts as a response. An error, which is always an *Error, means that there is no
-// response, and leaves r empty.
+// Forward sends an encoded request with the usual routing, retries and redirects, and stores the
+// undecoded response in r. A rejection by the node counts as a response. An error, which is always
+// an *Error, means that there is no response, and leaves r empty.
 //
-// The payload is validated first, because a node closes the connection on a malformed request, and that connection also
-// carries other callers' requests. Unknown operations, and those that are tied to one connection (HELLO, PREPARE,
-// EXECUTE, FORGET), are rejected with protocol.CodeUnsupported.
+// The payload is validated first, because a node closes the connection on a malformed request, and
+// that connection also carries other callers' requests. Unknown operations, and those that are tied
+// to one connection (HELLO, PREPARE, EXECUTE, FORGET), are rejected with protocol.CodeUnsupported.
 //
-// A write with an origin keeps that origin and may be retried. A write without an origin is retried only if it
-// certainly never reached a node.
+// A write with an origin keeps that origin and may be retried. A write without an origin is retried
+// only if it certainly never reached a node.
 func (c *Client) Forward(ctx context.Context, raw *RawRequest, r *RawReply) error {
 	return c.ForwardMany(ctx, raw, r, func(uint64, []byte) error { return nil })
 }
 
-// ForwardMany is like Forward for a request that may have several responses. It passes all responses but the last to
-// each, and stores the last in r. If each returns an error, the request ends with that error.
+// ForwardMany is like Forward for a request that may have several responses. It passes all
+// responses but the last to each, and stores the last in r. If each returns an error, the request
+// ends with that error.
 func (c *Client) ForwardMany(ctx context.Context, raw *RawRequest, r *RawReply, each func(applied uint64, payload []byte) error) error {
 	*r = RawReply{Payload: r.Payload[:0]}
 	i := inspectors.Get().(*requestInspector)
@@ -66,14 +71,15 @@ func (c *Client) ForwardMany(ctx context.Context, raw *RawRequest, r *RawReply, 
 	return r.errorUnlessRejection(err)
 }
 
-// errorUnlessRejection returns nil if err is the node's rejection that r holds, since a proxy passes that on as a
-// response. For any other error, it empties r and returns the error.
+// errorUnlessRejection returns nil if err is the node's rejection that r holds, since a proxy
+// passes that on as a response. For any other error, it empties r and returns the error.
 func (r *RawReply) errorUnlessRejection(err error) error {
 	if err == nil {
 		return nil
 	}
 	var fault *Error
-	// If an earlier attempt of a write may have been applied, the rejection of the last attempt would hide that.
+	// If an earlier attempt of a write may have been applied, the rejection of the last attempt
+	// would hide that.
 	earlierUncertain := errors.Is(err, protocol.ErrUnknownOutcome) && r.Code != protocol.CodeUnknownOutcome
 	if errors.As(err, &fault) && r.carries(fault) && !earlierUncertain {
 		return nil
@@ -82,14 +88,14 @@ func (r *RawReply) errorUnlessRejection(err error) error {
 	return err
 }
 
-// carries reports whether r holds the rejection that fault describes. It does not if the node rejected the PREPARE
-// before an execution, because the execution itself then has no response.
+// carries reports whether r holds the rejection that fault describes. It does not if the node
+// rejected the PREPARE before an execution, because the execution itself then has no response.
 func (r *RawReply) carries(fault *Error) bool {
 	return fault.Stage == StageNode && r.Code != protocol.CodeOK
 }
 
-// takeReply moves the call's response into the RawReply without copying it, and gives the call the RawReply's old
-// buffer in exchange. It returns an error if the response is a rejection.
+// takeReply moves the call's response into the RawReply without copying it, and gives the call the
+// RawReply's old buffer in exchange. It returns an error if the response is a rejection.
 func (r *request) takeReply(call *call, past *attemptHistory) *Error {
 	var fault *Error
 	if call.header.Code != protocol.CodeOK {

@@ -9,20 +9,22 @@ import (
 
 // ReplyHandler receives the outcomes of asynchronous calls. Its values must be comparable.
 type ReplyHandler interface {
-	// Replied receives finished calls. Each call has a Reply, or an Err if no node responded, and is delivered exactly
-	// once. Several calls are delivered together only if all have this handler and protocol.CodeOK.
+	// Replied receives finished calls. Each call has a Reply, or an Err if no node responded, and
+	// is delivered exactly once. Several calls are delivered together only if all have this handler
+	// and protocol.CodeOK.
 	//
-	// Replied may run on any goroutine, and must be quick because it blocks a connection's reader. The slice and each
-	// Reply.Payload are valid only until it returns. The calls belong to their owner again. If Replied returns a Waker,
-	// it is woken after all responses of the same batch have been delivered.
+	// Replied may run on any goroutine, and must be quick because it blocks a connection's reader.
+	// The slice and each Reply.Payload are valid only until it returns. The calls belong to their
+	// owner again. If Replied returns a Waker, it is woken after all responses of the same batch
+	// have been delivered.
 	Replied(calls []*AsyncCall) Waker
 }
 
 // Waker wakes the goroutine or event loop that processes delivered responses.
 type Waker interface{ Wake() }
 
-// AsyncCall is a request that a Forwarder sends, together with its response. It can be reused once the response has
-// been delivered.
+// AsyncCall is a request that a Forwarder sends, together with its response. It can be reused once
+// the response has been delivered.
 type AsyncCall struct {
 	// The request's Payload and Trace must not change until the response is delivered.
 	RawRequest
@@ -30,11 +32,13 @@ type AsyncCall struct {
 	Reply RawReply
 	// Err is an *Error if no node responded.
 	Err error
-	// Loop is the event loop (LoopConn.Loop) on which Replied runs. It is nil if there is none or it is unknown.
+	// Loop is the event loop (LoopConn.Loop) on which Replied runs. It is nil if there is none or
+	// it is unknown.
 	Loop any
 	// To receives the outcome.
 	To ReplyHandler
-	// Of is for the caller's own use, typically to find the larger request that this call is part of.
+	// Of is for the caller's own use, typically to find the larger request that this call is part
+	// of.
 	Of any
 	// Change is the change that SendPrepared sends.
 	Change protocol.Change
@@ -55,8 +59,9 @@ type AsyncCall struct {
 	single [1]*AsyncCall
 }
 
-// Forwarder forwards requests like Client.Forward, for a program that has many requests in flight and no goroutine for
-// each. The Send methods queue requests, Flush submits them together, and a ReplyHandler receives the responses.
+// Forwarder forwards requests like Client.Forward, for a program that has many requests in flight
+// and no goroutine for each. The Send methods queue requests, Flush submits them together, and a
+// ReplyHandler receives the responses.
 //
 // A Forwarder is not safe for concurrent use, but a Client may have many of them.
 type Forwarder struct {
@@ -83,12 +88,12 @@ const maxBatch = 128
 // NewForwarder returns a Forwarder that uses the client's connections.
 func (c *Client) NewForwarder() *Forwarder { return &Forwarder{client: c} }
 
-// Prefer makes the Forwarder prefer connections on the given event loop (LoopConn.Loop), which should be the loop that
-// the Forwarder runs on.
+// Prefer makes the Forwarder prefer connections on the given event loop (LoopConn.Loop), which
+// should be the loop that the Forwarder runs on.
 func (f *Forwarder) Prefer(loop any) { f.loop = loop }
 
-// Send queues the call's request without blocking. a.To must be set. Send returns an error for a request that
-// Client.Forward would not send either, and the ReplyHandler is then not called.
+// Send queues the call's request without blocking. a.To must be set. Send returns an error for a
+// request that Client.Forward would not send either, and the ReplyHandler is then not called.
 func (f *Forwarder) Send(a *AsyncCall) error {
 	a.req = request{op: a.Op, raw: &a.RawRequest, reply: &a.Reply}
 	if err := f.inspector.inspect(&a.RawRequest, &a.req); err != nil {
@@ -98,8 +103,8 @@ func (f *Forwarder) Send(a *AsyncCall) error {
 	return nil
 }
 
-// SendQuery encodes a query into a.Payload, reusing its memory, and queues it. The query can be reused once the
-// response has been delivered.
+// SendQuery encodes a query into a.Payload, reusing its memory, and queues it. The query can be
+// reused once the response has been delivered.
 func (f *Forwarder) SendQuery(a *AsyncCall, q protocol.Query) {
 	a.Op = q.Op()
 	a.Payload = q.AppendTo(a.Payload[:0])
@@ -125,12 +130,12 @@ func (f *Forwarder) SendPrepared(a *AsyncCall, p *Prepared) {
 // errLacksFlag rejects a forwarded query whose format the node would not understand.
 var errLacksFlag = protocol.Errorf(protocol.CodeUnsupported, "the node does not support JSON queries or bundles")
 
-// SendJSON queues the body of a request to an operation's JSON endpoint, for the node to parse. It encodes the body
-// into a.Payload, reusing its memory. key is the query's first subject, which selects the node on the hash ring. With
-// an empty key, any node may be chosen.
+// SendJSON queues the body of a request to an operation's JSON endpoint, for the node to parse. It
+// encodes the body into a.Payload, reusing its memory. key is the query's first subject, which
+// selects the node on the hash ring. With an empty key, any node may be chosen.
 //
-// SendJSON returns false, and queues nothing, if no node can take the query immediately. The response is a
-// protocol.JSON, unless its code or the call's error is protocol.ErrUnsupported.
+// SendJSON returns false, and queues nothing, if no node can take the query immediately. The
+// response is a protocol.JSON, unless its code or the call's error is protocol.ErrUnsupported.
 func (f *Forwarder) SendJSON(a *AsyncCall, op protocol.Op, body []byte, key string) (sent bool) {
 	a.Op = op
 	a.Flags |= protocol.FlagJSON
@@ -140,18 +145,19 @@ func (f *Forwarder) SendJSON(a *AsyncCall, op protocol.Op, body []byte, key stri
 	return f.sendNow(a)
 }
 
-// SendBundle queues a.Payload, which must be an encoded protocol.Bundle with the given number of queries. They must be
-// short queries of the operation a.Op that any node can serve.
+// SendBundle queues a.Payload, which must be an encoded protocol.Bundle with the given number of
+// queries. They must be short queries of the operation a.Op that any node can serve.
 //
-// SendBundle returns false, and queues nothing, if no node can take the bundle immediately. The response is a
-// protocol.Bundle, unless its code or the call's error is protocol.ErrUnsupported.
+// SendBundle returns false, and queues nothing, if no node can take the bundle immediately. The
+// response is a protocol.Bundle, unless its code or the call's error is protocol.ErrUnsupported.
 func (f *Forwarder) SendBundle(a *AsyncCall, queries int) (sent bool) {
 	a.Flags |= protocol.FlagBundle
 	a.req = request{op: a.Op, extraQueries: queries - 1, raw: &a.RawRequest, reply: &a.Reply}
 	return f.sendNow(a)
 }
 
-// send queues the request if a connection is ready for it, and otherwise leaves it to a goroutine that can wait.
+// send queues the request if a connection is ready for it, and otherwise leaves it to a goroutine
+// that can wait.
 func (f *Forwarder) send(a *AsyncCall) {
 	if !f.sendNow(a) {
 		a.slowPath(nil)
@@ -192,8 +198,8 @@ func (f *Forwarder) sendNow(a *AsyncCall) bool {
 	return true
 }
 
-// pickConn routes the first attempt, preferring a connection on the given loop. It returns nil unless the chosen
-// connection can take the request immediately and as it is.
+// pickConn routes the first attempt, preferring a connection on the given loop. It returns nil
+// unless the chosen connection can take the request immediately and as it is.
 func (a *AsyncCall) pickConn(loop any) *conn {
 	c, call, past := a.client, &a.call, &a.past
 	select {
@@ -263,8 +269,9 @@ func (f *Forwarder) Flush() {
 	f.last = lastRoute{}
 }
 
-// Decode decodes the response to SendQuery into a result. It must be called inside Replied, because it reads
-// Reply.Payload. If the call failed or the node rejected it, Decode returns an *Error and leaves the result empty.
+// Decode decodes the response to SendQuery into a result. It must be called inside Replied, because
+// it reads Reply.Payload. If the call failed or the node rejected it, Decode returns an *Error and
+// leaves the result empty.
 func (a *AsyncCall) Decode(into *protocol.Result) error {
 	into.Reset()
 	err := a.Err
@@ -286,8 +293,9 @@ func (a *AsyncCall) Refusal() error {
 	return &Error{Op: a.Op, Addr: a.Reply.Addr, Stage: StageNode, Err: serverError(a.Reply.Code, a.Reply.Payload)}
 }
 
-// KeepPayload returns the response's payload in memory that the caller owns, and may later pass to bufpool.Put. It must
-// be called inside Replied, at most once. A large payload is handed over without a copy.
+// KeepPayload returns the response's payload in memory that the caller owns, and may later pass to
+// bufpool.Put. It must be called inside Replied, at most once. A large payload is handed over
+// without a copy.
 func (a *AsyncCall) KeepPayload() []byte {
 	if a.payloadOwner == nil {
 		return append(bufpool.Get(len(a.Reply.Payload)), a.Reply.Payload...)

@@ -6,8 +6,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// requestInspector decodes raw requests in order to validate and route them. The decoded messages point into the
-// request's payload.
+// requestInspector decodes raw requests in order to validate and route them. The decoded messages
+// point into the request's payload.
 type requestInspector struct {
 	// requests has a reusable message for each operation, allocated on first use.
 	requests [protocol.MaxOp + 1]protocol.Message
@@ -17,13 +17,14 @@ type requestInspector struct {
 
 var inspectors = sync.Pool{New: func() any { return new(requestInspector) }}
 
-// maxKeptPayload is the size, in bytes, of the largest payload whose decoded message an inspector keeps for reuse. The
-// message takes about ten times as much memory as the payload.
+// maxKeptPayload is the size, in bytes, of the largest payload whose decoded message an inspector
+// keeps for reuse. The message takes about ten times as much memory as the payload.
 const maxKeptPayload = 64 << 10
 
-// inspect validates a raw request, and fills in what req needs for routing and retries: the connection class, the ring
-// key, the required features, the number of responses, and a write's origin.
-func (i *requestInspector) inspect(raw *RawRequest, req *request) error {
+// inspect validates a raw request, and fills in what req needs for routing and retries: the
+// connection class, the ring key, the required features, the number of responses, and a write's
+// origin.
+func (r *requestInspector) inspect(raw *RawRequest, req *request) error {
 	if len(raw.Trace) > protocol.MaxTrace {
 		return protocol.Errorf(protocol.CodeTooLarge, "trace context of %d bytes, at most %d", len(raw.Trace), protocol.MaxTrace)
 	}
@@ -32,18 +33,19 @@ func (i *requestInspector) inspect(raw *RawRequest, req *request) error {
 	if !forwardable || raw.Op == protocol.OpPanel {
 		return protocol.Errorf(protocol.CodeUnsupported, "%s cannot be forwarded", raw.Op)
 	}
-	if raw.Op == protocol.OpSnapshot && i.list.Check(raw.Payload) {
-		req.needsNumbers = len(i.list.Numbers) > 0
-		// The response has at most protocol.MaxListed rows, so the zero values apply: classQuick, and any node.
+	if raw.Op == protocol.OpSnapshot && r.list.Check(raw.Payload) {
+		req.needsNumbers = len(r.list.Numbers) > 0
+		// The response has at most protocol.MaxListed rows, so the zero values apply: classQuick,
+		// and any node.
 		return nil
 	}
-	m := i.requests[raw.Op]
+	m := r.requests[raw.Op]
 	if m == nil {
 		m = o.Request()
-		i.requests[raw.Op] = m
+		r.requests[raw.Op] = m
 	}
 	if len(raw.Payload) > maxKeptPayload {
-		i.requests[raw.Op] = nil
+		r.requests[raw.Op] = nil
 	}
 	if err := m.Decode(raw.Payload); err != nil {
 		return err

@@ -8,8 +8,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// replied handles the response to the first attempt, which arrived at the time now. It delivers a final response to the
-// handler, and otherwise starts the slow path. It runs on the connection's reader, which owns the payload.
+// replied handles the response to the first attempt, which arrived at the time now. It delivers a
+// final response to the handler, and otherwise starts the slow path. It runs on the connection's
+// reader, which owns the payload.
 func (a *AsyncCall) replied(h protocol.ReplyHeader, payload []byte, now int64) Waker {
 	a.call.header = h
 	var fault *Error
@@ -40,9 +41,10 @@ func (a *AsyncCall) acceptReply(h *protocol.ReplyHeader, payload []byte) {
 	a.Reply = RawReply{Code: h.Code, Applied: h.Applied, Payload: payload, Addr: a.past.node.addr}
 }
 
-// repliedAll delivers the first response of a batch, which must belong to an AsyncCall, together with the responses
-// directly after it that canBatchWith accepts. It returns how many responses it delivered. Batching lets the node's
-// health and the handler take their locks and update their counters once for all of them.
+// repliedAll delivers the first response of a batch, which must belong to an AsyncCall, together
+// with the responses directly after it that canBatchWith accepts. It returns how many responses it
+// delivered. Batching lets the node's health and the handler take their locks and update their
+// counters once for all of them.
 func (c *conn) repliedAll(batch []arrival, now int64) (n int, w Waker) {
 	first := batch[0].call.async
 	for n < len(batch) && first.canBatchWith(&batch[n]) {
@@ -64,8 +66,8 @@ func (c *conn) repliedAll(batch []arrival, now int64) (n int, w Waker) {
 	return n, first.To.Replied(calls)
 }
 
-// canBatchWith reports whether r is a successful response that can be delivered together with the response to a. Its
-// call must have the same handler, and the same effect on the node's health.
+// canBatchWith reports whether r is a successful response that can be delivered together with the
+// response to a. Its call must have the same handler, and the same effect on the node's health.
 func (a *AsyncCall) canBatchWith(r *arrival) bool {
 	if r.call == nil || r.call.async == nil || r.header.Code != protocol.CodeOK {
 		return false
@@ -75,8 +77,9 @@ func (a *AsyncCall) canBatchWith(r *arrival) bool {
 		b.breakerEpoch == a.breakerEpoch && b.To == a.To
 }
 
-// isFinalOverload reports whether the code is "overloaded" and the request cannot be retried on another node. Most
-// rejections under overload are of this kind, so they must avoid the cost of the slow path.
+// isFinalOverload reports whether the code is "overloaded" and the request cannot be retried on
+// another node. Most rejections under overload are of this kind, so they must avoid the cost of the
+// slow path.
 func (a *AsyncCall) isFinalOverload(code protocol.Code) bool {
 	if code != protocol.CodeOverloaded {
 		return false
@@ -94,8 +97,8 @@ func isFinal(code protocol.Code) bool {
 		code != protocol.CodeUnknownOutcome && !code.Retryable()
 }
 
-// failed handles a first attempt that ended without a response. The connection's lock is held, so the request continues
-// in another goroutine.
+// failed handles a first attempt that ended without a response. The connection's lock is held, so
+// the request continues in another goroutine.
 func (a *AsyncCall) failed() {
 	fault := a.past.fault(&a.call, a.call.stage, a.call.err, a.call.unsent)
 	a.judge(a.client.now(), fault)
@@ -107,8 +110,8 @@ func (a *AsyncCall) judge(now int64, fault *Error) {
 	a.client.judge(now, &a.call, fault, &a.past.node.health, a.breakerEpoch)
 }
 
-// slowPath continues the request in its own goroutine, where it can wait for a connection or a retry. fault is the
-// error of the first attempt, or nil if no attempt has been made.
+// slowPath continues the request in its own goroutine, where it can wait for a connection or a
+// retry. fault is the error of the first attempt, or nil if no attempt has been made.
 func (a *AsyncCall) slowPath(fault *Error) {
 	a.call.async = nil
 	a.payloadOwner, a.Loop = nil, nil
@@ -124,8 +127,8 @@ func (a *AsyncCall) slowPath(fault *Error) {
 	}
 }
 
-// runAttempts is the goroutine of slowPath. It makes the remaining attempts as Client.Forward would, and delivers the
-// outcome.
+// runAttempts is the goroutine of slowPath. It makes the remaining attempts as Client.Forward
+// would, and delivers the outcome.
 func (a *AsyncCall) runAttempts(fault *Error) {
 	ctx := context.Background()
 	if fault == nil {

@@ -2,8 +2,8 @@ package transport
 
 import "github.com/kamaitachi/kamaitachi/protocol"
 
-// SendShard encodes a request to another shard into a.Payload, reusing its memory, and queues it. It returns false, and
-// queues nothing, if no node can take the request immediately.
+// SendShard encodes a request to another shard into a.Payload, reusing its memory, and queues it.
+// It returns false, and queues nothing, if no node can take the request immediately.
 func (f *Forwarder) SendShard(a *AsyncCall, q *protocol.ShardCall) (sent bool) {
 	a.Op = protocol.OpShard
 	a.Payload = q.AppendTo(a.Payload[:0])

@@ -6,8 +6,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// connClass is the kind of traffic that a connection carries. A large response or write delays everything behind it on
-// its connection, so each class has its own connections.
+// connClass is the kind of traffic that a connection carries. A large response or write delays
+// everything behind it on its connection, so each class has its own connections.
 type connClass int
 
 const (
@@ -21,7 +21,8 @@ const (
 	classes
 )
 
-// These constants estimate the size of a response. They only choose the class, so they need not be accurate.
+// These constants estimate the size of a response. They only choose the class, so they need not be
+// accurate.
 const (
 	// bulkReply is the size, in bytes, above which a response counts as large.
 	bulkReply = 64 << 10
@@ -45,7 +46,8 @@ func classOf(rows, columns int) connClass {
 
 // responseSize estimates the maximum number of rows in the response to a query.
 type responseSize struct {
-	// subjects is the number of subjects that each have their own rows. It is 1 if the limit covers all rows together.
+	// subjects is the number of subjects that each have their own rows. It is 1 if the limit covers
+	// all rows together.
 	subjects int
 	// reports is the number of rows for each subject. With 0, the query's limit decides.
 	reports int
@@ -109,8 +111,8 @@ func Long(q protocol.Query) bool {
 	return class == classBulk
 }
 
-// routeOf returns a request's connection class, and the key that selects its node on the hash ring. The key is empty if
-// the request is not routed by the ring.
+// routeOf returns a request's connection class, and the key that selects its node on the hash ring.
+// The key is empty if the request is not routed by the ring.
 func routeOf(op protocol.Op, m protocol.Message) (class connClass, key string) {
 	route := op.Operation().Route
 	switch m := m.(type) {
@@ -137,7 +139,8 @@ func routeOf(op protocol.Op, m protocol.Message) (class connClass, key string) {
 	return classQuick, ""
 }
 
-// firstSubject takes the results of protocol.Query.Scope, and returns the first subject, which is the ring key.
+// firstSubject takes the results of protocol.Query.Scope, and returns the first subject, which is
+// the ring key.
 func firstSubject(_ string, subjects []string) string {
 	if len(subjects) == 0 {
 		return ""

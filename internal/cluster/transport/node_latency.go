@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// latencyHistogram estimates the 99th percentile of the recent response times of one kind of read. Only times of at
-// least minHedgeDelay matter for hedging, so only they are counted exactly. Faster responses are sampled, which spares
-// most of them an atomic write.
+// latencyHistogram estimates the 99th percentile of the recent response times of one kind of read.
+// Only times of at least minHedgeDelay matter for hedging, so only they are counted exactly. Faster
+// responses are sampled, which spares most of them an atomic write.
 type latencyHistogram struct {
 	// fast is the estimated number of responses that took less than minHedgeDelay.
 	fast   atomic.Uint32
@@ -28,7 +28,8 @@ const (
 	minLatencySamples = 100
 )
 
-// record counts n responses that arrived at the time now, and each took the given time. Both are in nanoseconds.
+// record counts n responses that arrived at the time now, and each took the given time. Both are in
+// nanoseconds.
 func (l *latencyHistogram) record(now, took int64, n uint32) {
 	switch {
 	case took >= int64(minHedgeDelay):
@@ -38,16 +39,18 @@ func (l *latencyHistogram) record(now, took int64, n uint32) {
 	}
 }
 
-// latencyBucket returns the bucket of a response time in nanoseconds, which must be at least minHedgeDelay.
+// latencyBucket returns the bucket of a response time in nanoseconds, which must be at least
+// minHedgeDelay.
 func latencyBucket(took int64) int {
 	units := uint64(took) / uint64(latencyUnit)
-	// The shift leaves the top three bits, a number from 4 to 7, which selects one of the four buckets of equal width.
+	// The shift leaves the top three bits, a number from 4 to 7, which selects one of the four
+	// buckets of equal width.
 	doublings := bits.Len64(units) - 3
 	return min(4*doublings+int(units>>doublings)-4, latencyBuckets-1)
 }
 
-// p99 returns the time within which 99 % of the responses arrived. The result is at least minHedgeDelay, or at least
-// initialHedgeDelay while there are too few samples.
+// p99 returns the time within which 99 % of the responses arrived. The result is at least
+// minHedgeDelay, or at least initialHedgeDelay while there are too few samples.
 func (l *latencyHistogram) p99() time.Duration {
 	total := l.fast.Load()
 	for i := range l.counts {

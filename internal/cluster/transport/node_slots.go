@@ -16,7 +16,8 @@ type connSet struct {
 	start sync.Once
 
 	mu sync.Mutex
-	// changed is closed and replaced whenever a connection is established, fails to connect or is lost.
+	// changed is closed and replaced whenever a connection is established, fails to connect or is
+	// lost.
 	changed chan struct{}
 	// err is the latest connection failure. It is nil after a successful connect.
 	err error
@@ -24,8 +25,8 @@ type connSet struct {
 	permanent bool
 }
 
-// connSlot holds one connection. The slot's keeper, the goroutine that runs node.keep, reconnects whenever that
-// connection is lost.
+// connSlot holds one connection. The slot's keeper, the goroutine that runs node.keep, reconnects
+// whenever that connection is lost.
 type connSlot struct {
 	set  *connSet
 	conn atomic.Pointer[conn]
@@ -33,8 +34,9 @@ type connSlot struct {
 	number int
 }
 
-// init creates the slots, and numbers them consecutively from first, which spreads them over the event loops. A gateway
-// uses more CPU time if one of its loops lacks a connection (gateway/DESIGN.md).
+// init creates the slots, and numbers them consecutively from first, which spreads them over the
+// event loops. A gateway uses more CPU time if one of its loops lacks a connection
+// (gateway/DESIGN.md).
 func (cs *connSet) init(n *node, conns, first int) {
 	cs.node = n
 	cs.slots = make([]connSlot, conns)
@@ -45,7 +47,8 @@ func (cs *connSet) init(n *node, conns, first int) {
 	}
 }
 
-// open starts the keeper of each slot. It does nothing if it was called before, or if the client is closing.
+// open starts the keeper of each slot. It does nothing if it was called before, or if the client is
+// closing.
 func (cs *connSet) open() {
 	cs.start.Do(func() {
 		for i := range cs.slots {
@@ -57,8 +60,8 @@ func (cs *connSet) open() {
 	})
 }
 
-// best returns the least busy usable connection, or nil if there is none. It returns avoid only if no other connection
-// is usable.
+// best returns the least busy usable connection, or nil if there is none. It returns avoid only if
+// no other connection is usable.
 func (cs *connSet) best(avoid *conn) *conn {
 	var best *conn
 	for i := range cs.slots {
@@ -73,7 +76,8 @@ func (cs *connSet) best(avoid *conn) *conn {
 	return best
 }
 
-// bestOnLoop returns a connection on the given event loop that has room. If there is none, it falls back to best.
+// bestOnLoop returns a connection on the given event loop that has room. If there is none, it falls
+// back to best.
 func (cs *connSet) bestOnLoop(loop any) *conn {
 	if loop != nil {
 		for i := range cs.slots {
@@ -87,8 +91,8 @@ func (cs *connSet) bestOnLoop(loop any) *conn {
 	return cs.best(nil)
 }
 
-// publish makes a new connection available to callers. If the client is closing or the node was removed, the connection
-// is drained immediately.
+// publish makes a new connection available to callers. If the client is closing or the node was
+// removed, the connection is drained immediately.
 func (cs *connSet) publish(slot *connSlot, c *conn) {
 	slot.conn.Store(c)
 	select {
@@ -101,8 +105,8 @@ func (cs *connSet) publish(slot *connSlot, c *conn) {
 	cs.recordOutcome(nil, false)
 }
 
-// recordOutcome records a successful connect (err is nil) or a connection failure, and wakes the calls that wait for a
-// connection.
+// recordOutcome records a successful connect (err is nil) or a connection failure, and wakes the
+// calls that wait for a connection.
 func (cs *connSet) recordOutcome(err error, permanent bool) {
 	cs.mu.Lock()
 	cs.err, cs.permanent = err, permanent
@@ -112,16 +116,17 @@ func (cs *connSet) recordOutcome(err error, permanent bool) {
 	cs.node.client.changes.Notify()
 }
 
-// outcome returns what recordOutcome stored last, and a channel that is closed when it stores the next outcome.
+// outcome returns what recordOutcome stored last, and a channel that is closed when it stores the
+// next outcome.
 func (cs *connSet) outcome() (changed <-chan struct{}, permanent bool, err error) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	return cs.changed, cs.permanent, cs.err
 }
 
-// acquire returns a connection as best does, and waits if there is none. It gives up after the time that connectWait
-// allows, when ctx ends, or on a permanent failure. With failFast, which callers set if another node could serve the
-// request, it gives up on any failure.
+// acquire returns a connection as best does, and waits if there is none. It gives up after the time
+// that connectWait allows, when ctx ends, or on a permanent failure. With failFast, which callers
+// set if another node could serve the request, it gives up on any failure.
 func (cs *connSet) acquire(ctx context.Context, deadline time.Time, avoid *conn, failFast bool) (*conn, error) {
 	if c := cs.best(avoid); c != nil {
 		return c, nil
@@ -152,11 +157,11 @@ func (cs *connSet) acquire(ctx context.Context, deadline time.Time, avoid *conn,
 	}
 }
 
-// connectWait returns how long a call may wait for a connection, and the error to report after that time. A zero
-// deadline means that the call has none.
+// connectWait returns how long a call may wait for a connection, and the error to report after that
+// time. A zero deadline means that the call has none.
 //
-// Until the client's first handshake, a call waits until its deadline, so that a program can start before its nodes.
-// Afterwards it waits at most Timeouts.Dial.
+// Until the client's first handshake, a call waits until its deadline, so that a program can start
+// before its nodes. Afterwards it waits at most Timeouts.Dial.
 func (c *Client) connectWait(deadline time.Time) (wait time.Duration, timeoutErr error) {
 	if !deadline.IsZero() {
 		if left := time.Until(deadline); left < c.opts.Timeouts.Dial || !c.greeted.Load() {
@@ -166,7 +171,8 @@ func (c *Client) connectWait(deadline time.Time) (wait time.Duration, timeoutErr
 	return c.opts.Timeouts.Dial, fmt.Errorf("%w within Timeouts.Dial of %v", ErrUnreachable, c.opts.Timeouts.Dial)
 }
 
-// connectContextError returns the error of a call whose context ended while it waited for a connection.
+// connectContextError returns the error of a call whose context ended while it waited for a
+// connection.
 func connectContextError(ctx context.Context) error {
 	err := ctx.Err()
 	if errors.Is(err, context.DeadlineExceeded) {

@@ -9,16 +9,17 @@ import (
 )
 
 const (
-	// maxQuietProbes is the number of consecutive probes without a response after which a node no longer counts as
-	// current.
+	// maxQuietProbes is the number of consecutive probes without a response after which a node no
+	// longer counts as current.
 	maxQuietProbes = 10
-	// moveAfter is how long a node must be stale before its watches move to another node. When a cluster loses its
-	// majority, all nodes report that they are stale within this time, so no watch moves needlessly.
+	// moveAfter is how long a node must be stale before its watches move to another node. When a
+	// cluster loses its majority, all nodes report that they are stale within this time, so no
+	// watch moves needlessly.
 	moveAfter = 2 * time.Second
 )
 
-// freshness records whether a node is current or stale (behind its cluster), as it reported in its last Welcome or
-// Pong. A node of a release without protocol.FeatureStaleness counts as current.
+// freshness records whether a node is current or stale (behind its cluster), as it reported in its
+// last Welcome or Pong. A node of a release without protocol.FeatureStaleness counts as current.
 type freshness struct {
 	// stale is nil while the node is current.
 	stale atomic.Pointer[protocol.Staleness]
@@ -47,8 +48,8 @@ func (n *node) noteStaleness(s protocol.Staleness) {
 	f.stale.Store(new(s))
 }
 
-// notePong records the state in the response to a probe. An error response is ignored, because it says nothing about
-// the node's data.
+// notePong records the state in the response to a probe. An error response is ignored, because it
+// says nothing about the node's data.
 func (n *node) notePong(a *arrival) {
 	var pong protocol.Pong
 	if a.header.Code == protocol.CodeOK && pong.Decode(a.payload) == nil {
@@ -72,8 +73,8 @@ func (n *node) superseded() bool {
 	return n.isStale() && n.client.now()-n.freshness.staleAt.Load() >= int64(moveAfter) && n.client.hasCurrent()
 }
 
-// Staleness returns the state that a gateway reports to its own clients. A gateway is current while any of its nodes is
-// current.
+// Staleness returns the state that a gateway reports to its own clients. A gateway is current while
+// any of its nodes is current.
 func (c *Client) Staleness() protocol.Staleness {
 	if c.hasCurrent() {
 		return protocol.Staleness{}

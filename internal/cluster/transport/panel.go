@@ -14,25 +14,27 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// panelStream runs a PANEL request, whose response is a stream of batches. It has its own connection, which the
-// caller's goroutine reads. TCP flow control therefore slows the node to the caller's pace, and closing the connection
-// cancels the request.
+// panelStream runs a PANEL request, whose response is a stream of batches. It has its own
+// connection, which the caller's goroutine reads. TCP flow control therefore slows the node to the
+// caller's pace, and closing the connection cancels the request.
 type panelStream struct {
 	client *Client
 	query  *protocol.Panel
 	batch  *protocol.PanelBatch
 
-	// conn is nil while no connection is open. Only its socket and limits are used, not its reader or writer.
+	// conn is nil while no connection is open. Only its socket and limits are used, not its reader
+	// or writer.
 	conn *conn
 	// body holds the body of the last frame that was read.
 	body []byte
 }
 
-// minPanelSilence is three heartbeat intervals. A node may be silent for Timeouts.Request, but at least this long.
+// minPanelSilence is three heartbeat intervals. A node may be silent for Timeouts.Request, but at
+// least this long.
 const minPanelSilence = 3 * time.Second
 
-// panel implements Do for a PANEL. The request is routed and retried like any read until its first batch arrives, and
-// is never retried afterwards. An error from o.Each is returned unwrapped.
+// panel implements Do for a PANEL. The request is routed and retried like any read until its first
+// batch arrives, and is never retried afterwards. An error from o.Each is returned unwrapped.
 func (c *Client) panel(ctx context.Context, o operation.Call, opts CallOptions) error {
 	if o.Each == nil {
 		err := protocol.Errorf(protocol.CodeUnsupported, "a panel cannot be passed on as a single response")
@@ -61,8 +63,8 @@ func (p *panelStream) close() {
 	}
 }
 
-// open implements Client.exchange for a PANEL. It connects to the attempt's node, sends the request, and reads the
-// first batch.
+// open implements Client.exchange for a PANEL. It connects to the attempt's node, sends the
+// request, and reads the first batch.
 func (p *panelStream) open(ctx context.Context, call *call, past *attemptHistory) *Error {
 	p.close()
 	conn, err := past.node.dial(ctx)
@@ -99,11 +101,11 @@ func (p *panelStream) open(ctx context.Context, call *call, past *attemptHistory
 	return fault
 }
 
-// send writes the request. A join lists its rows as pairs of a subject and a time, and these rows are split over as
-// many frames as the node's size limit requires.
+// send writes the request. A join lists its rows as pairs of a subject and a time, and these rows
+// are split over as many frames as the node's size limit requires.
 func (p *panelStream) send(ctx context.Context, h *protocol.RequestHeader) *Error {
-	// These are upper bounds, in bytes, of what msgpack adds to a subject's key for each row, and to each frame for
-	// the headers of the two lists.
+	// These are upper bounds, in bytes, of what msgpack adds to a subject's key for each row, and
+	// to each frame for the headers of the two lists.
 	const perRow, perFrame = 14, 16
 	q := *p.query
 	subjects, times := q.RowSubjects, q.RowTimes
@@ -195,7 +197,8 @@ func (p *panelStream) fault(stage Stage, err error) *Error {
 	return &Error{Op: protocol.OpPanel, Addr: p.conn.addr, Stage: stage, Err: err, Unsent: stage == StageCheck}
 }
 
-// socketError translates an error of the socket into its cause, such as a canceled context or a missed heartbeat.
+// socketError translates an error of the socket into its cause, such as a canceled context or a
+// missed heartbeat.
 func (p *panelStream) socketError(ctx context.Context, stage Stage, err error) *Error {
 	switch {
 	case ctx.Err() != nil:

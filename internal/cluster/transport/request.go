@@ -8,11 +8,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// request describes what a caller asks for, across all attempts. It lives on the caller's stack or in an AsyncCall.
+// request describes what a caller asks for, across all attempts. It lives on the caller's stack or
+// in an AsyncCall.
 type request struct {
 	op    protocol.Op
 	class connClass
-	// key is the subject that selects the node on the hash ring. It is empty if the ring is not used.
+	// key is the subject that selects the node on the hash ring. It is empty if the ring is not
+	// used.
 	key string
 	// in is the message to send, and out receives the decoded response.
 	in, out protocol.Message
@@ -29,13 +31,16 @@ type request struct {
 	// originValue is the origin to send to nodes that deduplicate writes.
 	originValue protocol.Origin
 
-	// keys are the query's subjects if they may be sent as numbers (request_numbers.go), and empty otherwise.
+	// keys are the query's subjects if they may be sent as numbers (request_numbers.go), and empty
+	// otherwise.
 	keys []string
-	// forceKeys is set after a node did not recognize the numbers, so that later attempts send the keys.
+	// forceKeys is set after a node did not recognize the numbers, so that later attempts send the
+	// keys.
 	forceKeys bool
 	// sentNumbers is set if the current payload lists the subjects by number.
 	sentNumbers bool
-	// needsNumbers is set if the payload contains or asks for numbers, which requires protocol.FeatureNumbers.
+	// needsNumbers is set if the payload contains or asks for numbers, which requires
+	// protocol.FeatureNumbers.
 	needsNumbers bool
 
 	// needs has the features that a node must support to decode the request.
@@ -63,13 +68,15 @@ type request struct {
 	stream *Stream
 	panel  *panelStream
 
-	// raw and reply replace in and out for a forwarded request. If prepared is set too, raw.Payload is not sent.
+	// raw and reply replace in and out for a forwarded request. If prepared is set too, raw.Payload
+	// is not sent.
 	raw   *RawRequest
 	reply *RawReply
 }
 
-// setOrigin puts a write's origin into its message if the connection's node deduplicates writes, and clears it
-// otherwise. It reports whether the request can safely be retried if its outcome on this connection is unknown.
+// setOrigin puts a write's origin into its message if the connection's node deduplicates writes,
+// and clears it otherwise. It reports whether the request can safely be retried if its outcome on
+// this connection is unknown.
 func (r *request) setOrigin(c *conn) (repeatable bool) {
 	switch {
 	case !r.op.Writes():
@@ -103,7 +110,8 @@ func (r *request) encode(c *call) {
 	}
 }
 
-// setPayload sets a payload that was appended to the call's buffer, and keeps the buffer if it has grown.
+// setPayload sets a payload that was appended to the call's buffer, and keeps the buffer if it has
+// grown.
 func (c *call) setPayload(payload []byte) { c.buf, c.payload = payload, payload }
 
 // decode decodes a response into r.out, and checks that a query's result matches the query.
@@ -121,8 +129,8 @@ func (r *request) decode(reply []byte) error {
 	return nameColumns(result, r.ids)
 }
 
-// do runs a request with retries, decodes its response, and returns the response's applied index. It also calls the
-// tracing and statistics hooks of Options.
+// do runs a request with retries, decodes its response, and returns the response's applied index.
+// It also calls the tracing and statistics hooks of Options.
 func (c *Client) do(ctx context.Context, req *request) (applied uint64, err error) {
 	if c.opts.OnRequest == nil && c.opts.Trace == nil && !req.opts.Log {
 		applied, _, err = c.runAttempts(ctx, req)
@@ -144,7 +152,8 @@ func (c *Client) do(ctx context.Context, req *request) (applied uint64, err erro
 	return applied, err
 }
 
-// startTrace sets the request's trace context. It returns a function to call when the request ends, or nil.
+// startTrace sets the request's trace context. It returns a function to call when the request ends,
+// or nil.
 func (c *Client) startTrace(ctx context.Context, req *request) (ended func(RequestStats)) {
 	if req.raw != nil {
 		return nil
@@ -163,7 +172,8 @@ func (c *Client) startTrace(ctx context.Context, req *request) (ended func(Reque
 	return ended
 }
 
-// runAttempts sets up the request's call, and makes attempts until one succeeds or there is a reason to stop.
+// runAttempts sets up the request's call, and makes attempts until one succeeds or there is a
+// reason to stop.
 func (c *Client) runAttempts(ctx context.Context, req *request) (applied uint64, past attemptHistory, err error) {
 	if err := ctx.Err(); err != nil {
 		return 0, past, &Error{Op: req.op, Stage: StageCheck, Err: err, Unsent: true}
@@ -188,8 +198,9 @@ func (c *Client) runAttempts(ctx context.Context, req *request) (applied uint64,
 	return call.header.Applied, past, nil
 }
 
-// retryUntilDone takes the outcome of the first attempt in fault, which is nil for a success. It retries until an
-// attempt succeeds or there is a reason to stop, and returns the request's final error.
+// retryUntilDone takes the outcome of the first attempt in fault, which is nil for a success. It
+// retries until an attempt succeeds or there is a reason to stop, and returns the request's final
+// error.
 func (c *Client) retryUntilDone(ctx context.Context, call *call, req *request, past *attemptHistory, fault *Error) *Error {
 	for {
 		past.attempts++
@@ -212,8 +223,8 @@ func (c *Client) retryUntilDone(ctx context.Context, call *call, req *request, p
 	}
 }
 
-// applyOptions copies the consistency demands, user, trace context and target node into the call. They come from the
-// options and from raw, which is nil unless the request is forwarded.
+// applyOptions copies the consistency demands, user, trace context and target node into the call.
+// They come from the options and from raw, which is nil unless the request is forwarded.
 func (c *call) applyOptions(o *CallOptions, raw *RawRequest) {
 	if raw != nil {
 		c.flags = raw.Flags &^ protocol.FlagUser
@@ -235,8 +246,8 @@ func (c *call) applyOptions(o *CallOptions, raw *RawRequest) {
 	}
 }
 
-// setDeadline gives the call the earlier of the context's and the raw request's deadline. If neither has a deadline,
-// Timeouts.Request applies.
+// setDeadline gives the call the earlier of the context's and the raw request's deadline. If
+// neither has a deadline, Timeouts.Request applies.
 func (c *Client) setDeadline(ctx context.Context, call *call, req *request) {
 	deadline, ok := ctx.Deadline()
 	if req.raw != nil && !req.raw.Deadline.IsZero() && (!ok || req.raw.Deadline.Before(deadline)) {
@@ -250,8 +261,8 @@ func (c *Client) setDeadline(ctx context.Context, call *call, req *request) {
 	call.deadline = deadline
 }
 
-// attempt makes one attempt: it chooses a node and a connection, checks that the node supports the request, exchanges
-// the messages, and records the outcome in the node's health.
+// attempt makes one attempt: it chooses a node and a connection, checks that the node supports the
+// request, exchanges the messages, and records the outcome in the node's health.
 func (c *Client) attempt(ctx context.Context, call *call, req *request, past *attemptHistory) *Error {
 	avoid := past.conn
 	past.conn = nil
@@ -297,8 +308,9 @@ func (c *Client) attempt(ctx context.Context, call *call, req *request, past *at
 	return fault
 }
 
-// limitAttempt limits the attempt to Timeouts.Try if the request could then be retried on another node. Operations that
-// wait for a log or a disk get no limit: they may take minutes, and continue on their node if the client gives up.
+// limitAttempt limits the attempt to Timeouts.Try if the request could then be retried on another
+// node. Operations that wait for a log or a disk get no limit: they may take minutes, and continue
+// on their node if the client gives up.
 func (c *Client) limitAttempt(call *call, past *attemptHistory) {
 	call.attemptDeadline = time.Time{}
 	limitable := c.opts.Timeouts.Try > 0 && call.parts == nil && call.op.Operation().Cost != protocol.CostWaits

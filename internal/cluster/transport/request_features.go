@@ -6,14 +6,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// noteFeatures adds to r.needs the protocol features that the request's fields require. For a raw request,
-// requestInspector.inspect does that instead.
+// noteFeatures adds to r.needs the protocol features that the request's fields require. For a raw
+// request, requestInspector.inspect does that instead.
 func (r *request) noteFeatures() {
 	r.needs |= r.op.RequestFeatures(r.in)
 	if r.prepared != nil {
 		r.needs |= r.prepared.needs
 	}
-	// The message of an execution is not built until it is sent, so build a temporary message to examine.
+	// The message of an execution is not built until it is sent, so build a temporary message to
+	// examine.
 	switch {
 	case r.screen != nil && protocol.OpExecuteScreen.HasRequestFeatures():
 		r.needs |= protocol.OpExecuteScreen.RequestFeatures(&protocol.ExecuteScreen{ScreenChange: *r.screen})
@@ -22,12 +23,13 @@ func (r *request) noteFeatures() {
 	}
 }
 
-// noticesFeature is the only optional feature: for a node that lacks it, the request is sent without asking for
-// notices.
+// noticesFeature is the only optional feature: for a node that lacks it, the request is sent
+// without asking for notices.
 var noticesFeature = protocol.FeatureSetOf(protocol.FeatureNotices)
 
-// adaptTo rewrites the request for a node that lacks a feature that it needs. That is possible only for noticesFeature,
-// so any other missing feature is an error. The caller's message and payload are not modified.
+// adaptTo rewrites the request for a node that lacks a feature that it needs. That is possible only
+// for noticesFeature, so any other missing feature is an error. The caller's message and payload
+// are not modified.
 func (r *request) adaptTo(c *conn) error {
 	if r.needs&^(c.features|noticesFeature) != 0 {
 		return errTooOld(c, r.needs&^noticesFeature)
@@ -51,7 +53,8 @@ func (r *request) adaptTo(c *conn) error {
 	return nil
 }
 
-// withoutNotices decodes a request and clears its Notices field. The returned message points into payload.
+// withoutNotices decodes a request and clears its Notices field. The returned message points into
+// payload.
 func withoutNotices(op protocol.Op, payload []byte) (protocol.Message, error) {
 	m := op.Operation().Request()
 	if err := m.Decode(payload); err != nil {
@@ -84,8 +87,9 @@ func (p *Prepared) queryFor(c *conn) []byte {
 	return p.query
 }
 
-// errTooOld returns the error for a request with fields that the connection's node does not know. Such a request must
-// not be sent, because the node would close a connection that other requests share.
+// errTooOld returns the error for a request with fields that the connection's node does not know.
+// Such a request must not be sent, because the node would close a connection that other requests
+// share.
 func errTooOld(c *conn, needs protocol.FeatureSet) error {
 	return protocol.Errorf(protocol.CodeUnsupported,
 		"the node or gateway at %s runs a version without the feature %s, which this request needs: upgrade it",

@@ -11,13 +11,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// A cluster gives each subject a number (protocol.Numbers), which takes 4 bytes and spares the node a string lookup.
-// The first query that lists a subject sends its key and asks for its number. Later queries send the number instead.
-// Numbers are valid within one epoch, and a restore starts a new epoch. All of this is invisible to callers.
+// A cluster gives each subject a number (protocol.Numbers), which takes 4 bytes and spares the node
+// a string lookup. The first query that lists a subject sends its key and asks for its number.
+// Later queries send the number instead. Numbers are valid within one epoch, and a restore starts a
+// new epoch. All of this is invisible to callers.
 
 const (
-	// minNumberedSubjects is the smallest list that is sent as numbers. Fewer keys are shorter than an epoch plus their
-	// numbers.
+	// minNumberedSubjects is the smallest list that is sent as numbers. Fewer keys are shorter than
+	// an epoch plus their numbers.
 	minNumberedSubjects = 3
 	// maxKnownNumbers limits how many subjects' numbers a client caches.
 	maxKnownNumbers = 1 << 20
@@ -27,8 +28,8 @@ const (
 var errNoNumbers = protocol.Errorf(protocol.CodeUnknownNumber,
 	"the node does not support subject numbers; specify the subjects by key")
 
-// numberableKeys returns the query's subject keys if they may be sent as numbers. It returns nil for a short list, and
-// for a query whose caller deals with numbers itself.
+// numberableKeys returns the query's subject keys if they may be sent as numbers. It returns nil
+// for a short list, and for a query whose caller deals with numbers itself.
 func numberableKeys(q protocol.Query) []string {
 	v := q.Asked()
 	if v == nil || len(v.Numbers) > 0 || v.With&protocol.WithNumbers != 0 {
@@ -48,8 +49,9 @@ type subjectNumbers struct {
 	writeMu sync.Mutex
 }
 
-// knownNumbers is a snapshot of the cached numbers of one epoch. Successive snapshots share their table and arrays:
-// learn appends beyond the length that older snapshots see, so their readers can continue.
+// knownNumbers is a snapshot of the cached numbers of one epoch. Successive snapshots share their
+// table and arrays: learn appends beyond the length that older snapshots see, so their readers can
+// continue.
 type knownNumbers struct {
 	epoch uint64
 	// places maps a key to its index in keys and numbers.
@@ -92,7 +94,8 @@ func (k *knownNumbers) find(f *numberFinder, keys []string) bool {
 	return true
 }
 
-// learn caches the numbers that a node has reported for keys. A new epoch discards all earlier numbers.
+// learn caches the numbers that a node has reported for keys. A new epoch discards all earlier
+// numbers.
 func (s *subjectNumbers) learn(keys []string, reported protocol.Numbers) {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
@@ -135,8 +138,9 @@ func (s *subjectNumbers) forget(keys []string) {
 	}
 }
 
-// encodeList appends the encoding of a query that lists subjects. It sends their numbers if all of them are cached for
-// the connection's epoch. Otherwise it sends the keys, and asks for the numbers if the node has any.
+// encodeList appends the encoding of a query that lists subjects. It sends their numbers if all of
+// them are cached for the connection's epoch. Otherwise it sends the keys, and asks for the numbers
+// if the node has any.
 func (c *Client) encodeList(r *request, conn *conn, dst []byte) []byte {
 	r.sentNumbers, r.needsNumbers = false, false
 	epoch := conn.epoch.Load()
@@ -155,8 +159,8 @@ func (c *Client) encodeList(r *request, conn *conn, dst []byte) []byte {
 	return appendList(dst, r.in, nil)
 }
 
-// appendList appends the encoding of a query with numbers in place of its subject keys. If numbers is nil, the query
-// keeps its keys and asks for their numbers. m is not modified.
+// appendList appends the encoding of a query with numbers in place of its subject keys. If numbers
+// is nil, the query keeps its keys and asks for their numbers. m is not modified.
 func appendList(dst []byte, m protocol.Message, numbers protocol.Numbers) []byte {
 	setNumbers := func(v *protocol.View, keys *[]string) {
 		v.Numbers = numbers
@@ -183,7 +187,8 @@ func appendList(dst []byte, m protocol.Message, numbers protocol.Numbers) []byte
 	return m.AppendTo(dst)
 }
 
-// learnNumbers caches the subject numbers in a response, if it has any, and removes them from the caller's result.
+// learnNumbers caches the subject numbers in a response, if it has any, and removes them from the
+// caller's result.
 func (c *Client) learnNumbers(r *request, conn *conn) {
 	result, ok := r.out.(*protocol.Result)
 	if !ok || result.With&protocol.WithNumbers == 0 {
@@ -197,8 +202,8 @@ func (c *Client) learnNumbers(r *request, conn *conn) {
 	result.Numbers = result.Numbers[:0]
 }
 
-// fallBackToKeys reports whether the node rejected the request with "unknown number". If so, it makes the next attempt
-// send subject keys.
+// fallBackToKeys reports whether the node rejected the request with "unknown number". If so, it
+// makes the next attempt send subject keys.
 func (c *Client) fallBackToKeys(r *request, conn *conn, fault *Error) bool {
 	var rejection *protocol.Error
 	if !errors.As(fault.Err, &rejection) || rejection.Code != protocol.CodeUnknownNumber {
@@ -208,14 +213,16 @@ func (c *Client) fallBackToKeys(r *request, conn *conn, fault *Error) bool {
 	c.numbers.forget(r.keys)
 	r.forceKeys = true
 	if !r.sentNumbers {
-		// Even asking for numbers was rejected, as by a gateway that also has older nodes. Send the plain query.
+		// Even asking for numbers was rejected, as by a gateway that also has older nodes. Send the
+		// plain query.
 		r.keys = nil
 		r.needsNumbers = false
 	}
 	return true
 }
 
-// noteEpoch records the node's current epoch if the node rejected a forwarded request with "unknown number".
+// noteEpoch records the node's current epoch if the node rejected a forwarded request with "unknown
+// number".
 func (c *Client) noteEpoch(fault *Error) {
 	var rejection *protocol.Error
 	if errors.As(fault.Err, &rejection) && rejection.Code == protocol.CodeUnknownNumber {

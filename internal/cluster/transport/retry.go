@@ -10,7 +10,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// attemptHistory records a request's attempts so far. Routing and the decision to retry depend on it.
+// attemptHistory records a request's attempts so far. Routing and the decision to retry depend on
+// it.
 type attemptHistory struct {
 	// attempts counts the finished attempts.
 	attempts int
@@ -34,8 +35,8 @@ type attemptHistory struct {
 	next *node
 	// conn is the last attempt's connection, or nil if it got none.
 	conn *conn
-	// uncertainWrite is the error of an earlier attempt of a write that may have been applied. Once it is set, the
-	// write may only be sent to nodes that deduplicate writes.
+	// uncertainWrite is the error of an earlier attempt of a write that may have been applied. Once
+	// it is set, the write may only be sent to nodes that deduplicate writes.
 	uncertainWrite *Error
 	// lostHandles counts the attempts whose node no longer knew the prepared query's handle.
 	lostHandles int
@@ -45,19 +46,21 @@ type attemptHistory struct {
 	repeatable bool
 }
 
-// maxAvoided is the number of recently tried nodes that routing avoids while other nodes are available.
+// maxAvoided is the number of recently tried nodes that routing avoids while other nodes are
+// available.
 const maxAvoided = 4
 
 // fault builds an *Error for the current attempt.
-func (h *attemptHistory) fault(call *call, stage Stage, err error, unsent bool) *Error {
+func (a *attemptHistory) fault(call *call, stage Stage, err error, unsent bool) *Error {
 	e := &Error{Op: call.op, Stage: stage, Err: err, Unsent: unsent}
-	if h.node != nil {
-		e.Addr = h.node.addr
+	if a.node != nil {
+		e.Addr = a.node.addr
 	}
 	return e
 }
 
-// waitToRetry reports whether a failed call should be retried. If so, it first sleeps for the backoff.
+// waitToRetry reports whether a failed call should be retried. If so, it first sleeps for the
+// backoff.
 func (c *Client) waitToRetry(ctx context.Context, call *call, fault *Error, past *attemptHistory) bool {
 	pause, ok := c.decideRetry(call, fault, past)
 	if !ok {
@@ -75,14 +78,16 @@ func (c *Client) waitToRetry(ctx context.Context, call *call, fault *Error, past
 	return true
 }
 
-// maxLostHandles is how often a request is retried because the node no longer knows its prepared query. Once is not
-// enough: after a node has dropped all handles, the retry may use another connection with a stale handle.
+// maxLostHandles is how often a request is retried because the node no longer knows its prepared
+// query. Once is not enough: after a node has dropped all handles, the retry may use another
+// connection with a stale handle.
 const maxLostHandles = 8
 
-// decideRetry is the retry policy. It reports whether a failed attempt should be retried, and after what pause.
+// decideRetry is the retry policy. It reports whether a failed attempt should be retried, and after
+// what pause.
 //
-// The first matching case decides. A case that does not return allows an ordinary retry, which counts against Retry.Max
-// and, if the request may have been sent, against the retry budget.
+// The first matching case decides. A case that does not return allows an ordinary retry, which
+// counts against Retry.Max and, if the request may have been sent, against the retry budget.
 func (c *Client) decideRetry(call *call, fault *Error, past *attemptHistory) (pause time.Duration, ok bool) {
 	// rejection stays nil unless the node responded with an error.
 	var rejection *protocol.Error
@@ -145,10 +150,10 @@ func (c *Client) decideRetry(call *call, fault *Error, past *attemptHistory) (pa
 	return pause, true
 }
 
-// pauseForOverload decides the retry of a call that was rejected as overloaded and has no other node to go to. The
-// pause includes the time for which the node expects to stay busy. If the node gives no such time, it has hit a limit
-// that waiting does not lift, and the call is not retried. An overloaded node has executed nothing, so writes can be
-// retried too.
+// pauseForOverload decides the retry of a call that was rejected as overloaded and has no other
+// node to go to. The pause includes the time for which the node expects to stay busy. If the node
+// gives no such time, it has hit a limit that waiting does not lift, and the call is not retried.
+// An overloaded node has executed nothing, so writes can be retried too.
 func (c *Client) pauseForOverload(fault *Error, rejection *protocol.Error, pauses backoff, past *attemptHistory) (pause time.Duration, ok bool) {
 	busyFor, err := time.ParseDuration(rejection.Detail)
 	if err != nil || c.opts.PassOverload || past.retries >= c.opts.Retry.Max || !c.takeRetryToken(fault) {
@@ -159,8 +164,8 @@ func (c *Client) pauseForOverload(fault *Error, rejection *protocol.Error, pause
 	return pause, true
 }
 
-// takeRetryToken takes a token from the retry budget. If none is left, it adds ErrRetryBudget to the fault and returns
-// false.
+// takeRetryToken takes a token from the retry budget. If none is left, it adds ErrRetryBudget to
+// the fault and returns false.
 func (c *Client) takeRetryToken(fault *Error) bool {
 	if c.budget.take(c.now()) {
 		return true
@@ -170,7 +175,8 @@ func (c *Client) takeRetryToken(fault *Error) bool {
 	return false
 }
 
-// hasUnaskedNode reports whether the call could go to a connected node that none of its latest attempts used.
+// hasUnaskedNode reports whether the call could go to a connected node that none of its latest
+// attempts used.
 func (c *Client) hasUnaskedNode(call *call, past *attemptHistory) bool {
 	return call.anyNode() && slices.ContainsFunc(c.topology.Load().nodes, func(n *node) bool {
 		return n.ready() && !slices.Contains(past.nodes[:], n)
@@ -182,29 +188,30 @@ func (c *call) anyNode() bool {
 	return c.via == "" && !c.op.NeedsMaster() && c.flags&protocol.FlagLinearizable == 0
 }
 
-// routesToUntriedNode reports whether routing would choose a node that the call has not tried. Unlike hasUnaskedNode,
-// it excludes the nodes that other calls have just found unavailable.
+// routesToUntriedNode reports whether routing would choose a node that the call has not tried.
+// Unlike hasUnaskedNode, it excludes the nodes that other calls have just found unavailable.
 func (c *Client) routesToUntriedNode(call *call, past *attemptHistory) bool {
 	return slices.ContainsFunc(c.topology.Load().nodes, func(n *node) bool { return n.grade(call, past) < tried })
 }
 
-// markUnavailable records the last attempt's node if a read found it unavailable. It returns true only the first time
-// for each node, which bounds the number of attempts. An unavailable shard does not count, because it affects all nodes
-// alike.
-func (h *attemptHistory) markUnavailable(call *call, fault *Error, rejection *protocol.Error) bool {
+// markUnavailable records the last attempt's node if a read found it unavailable. It returns true
+// only the first time for each node, which bounds the number of attempts. An unavailable shard does
+// not count, because it affects all nodes alike.
+func (a *attemptHistory) markUnavailable(call *call, fault *Error, rejection *protocol.Error) bool {
 	if !call.anyNode() || !nodeWasUnavailable(fault, rejection) {
 		return false
 	}
 	shardUnavailable := rejection != nil && rejection.Detail == protocol.ShardUnavailable
-	if shardUnavailable || slices.Contains(h.unavailable, h.node) {
+	if shardUnavailable || slices.Contains(a.unavailable, a.node) {
 		return false
 	}
-	h.unavailable = append(h.unavailable, h.node)
+	a.unavailable = append(a.unavailable, a.node)
 	return true
 }
 
-// waitsForMaster reports whether the call may succeed after an election. That applies to a write that was not executed,
-// and to a linearizable read, which a node rejects when it has just lost its master.
+// waitsForMaster reports whether the call may succeed after an election. That applies to a write
+// that was not executed, and to a linearizable read, which a node rejects when it has just lost its
+// master.
 func waitsForMaster(call *call, fault *Error, rejection *protocol.Error, hasAlternative bool) bool {
 	linearizable := call.flags&protocol.FlagLinearizable != 0 && call.via == ""
 	if linearizable && rejection != nil && rejection.Code == protocol.CodeUnavailable {
@@ -213,8 +220,8 @@ func waitsForMaster(call *call, fault *Error, rejection *protocol.Error, hasAlte
 	return (call.op.Writes() || linearizable) && hasAlternative && nodeWasUnavailable(fault, rejection)
 }
 
-// nodeWasUnavailable reports whether the call was certainly not executed, because its node was unreachable or responded
-// "unavailable", as it does without a quorum.
+// nodeWasUnavailable reports whether the call was certainly not executed, because its node was
+// unreachable or responded "unavailable", as it does without a quorum.
 func nodeWasUnavailable(fault *Error, rejection *protocol.Error) bool {
 	if rejection != nil {
 		return rejection.Code == protocol.CodeUnavailable
@@ -230,34 +237,35 @@ func mayRetry(op protocol.Op, code protocol.Code) bool {
 	return code.Retryable()
 }
 
-// uncertain reports whether a failed write may nevertheless have been applied. A node that responds "deadline exceeded"
-// may already have put the write into the log (protocol/SPEC.md, section 1.5).
+// uncertain reports whether a failed write may nevertheless have been applied. A node that responds
+// "deadline exceeded" may already have put the write into the log (protocol/SPEC.md, section 1.5).
 func uncertain(fault *Error) bool {
 	return !fault.Unsent && (fault.Stage != StageNode || errors.Is(fault.Err, protocol.ErrUnknownOutcome) ||
 		errors.Is(fault.Err, protocol.ErrDeadline))
 }
 
-// finalError returns the error of a request whose last attempt failed with fault. It adds what earlier attempts
-// revealed: that there was no master, that a shard was unavailable, or that a write may have been applied.
-func (h *attemptHistory) finalError(fault *Error) *Error {
-	if h.notMaster != nil && !errors.Is(fault.Err, protocol.ErrNotMaster) {
-		fault.Err = fmt.Errorf("%w; before that: %w", fault.Err, h.notMaster)
+// finalError returns the error of a request whose last attempt failed with fault. It adds what
+// earlier attempts revealed: that there was no master, that a shard was unavailable, or that a
+// write may have been applied.
+func (a *attemptHistory) finalError(fault *Error) *Error {
+	if a.notMaster != nil && !errors.Is(fault.Err, protocol.ErrNotMaster) {
+		fault.Err = fmt.Errorf("%w; before that: %w", fault.Err, a.notMaster)
 	}
 	// The last attempt may have gone to the unavailable shard's own node, and so got no response.
-	if h.shardUnavailable != nil && fault.Stage != StageNode {
-		fault.Err = fmt.Errorf("%w; before that: %w", fault.Err, h.shardUnavailable)
+	if a.shardUnavailable != nil && fault.Stage != StageNode {
+		fault.Err = fmt.Errorf("%w; before that: %w", fault.Err, a.shardUnavailable)
 	}
-	if h.uncertainWrite == nil || h.uncertainWrite == fault || uncertain(fault) {
+	if a.uncertainWrite == nil || a.uncertainWrite == fault || uncertain(fault) {
 		return fault
 	}
-	combined := *h.uncertainWrite
-	combined.Err = fmt.Errorf("%w; retried: %w", h.uncertainWrite.Err, fault.Err)
+	combined := *a.uncertainWrite
+	combined.Err = fmt.Errorf("%w; retried: %w", a.uncertainWrite.Err, fault.Err)
 	return &combined
 }
 
-// redirect decides the retry after a "not master" rejection, which guarantees that nothing was executed. The next
-// attempt goes to the master that the rejection names. If it names no master, or an unreachable one, the call waits for
-// an election.
+// redirect decides the retry after a "not master" rejection, which guarantees that nothing was
+// executed. The next attempt goes to the master that the rejection names. If it names no master, or
+// an unreachable one, the call waits for an election.
 func (c *Client) redirect(call *call, rejection *protocol.Error, past *attemptHistory) (pause time.Duration, ok bool) {
 	c.redirects.Add(1)
 	past.notMaster = rejection
@@ -292,8 +300,8 @@ const (
 	maxElections = 64
 )
 
-// pauseForElection decides the retry of a call that needs a master while there is none. The call is retried with
-// backoff until its deadline, regardless of Retry.Max and the retry budget.
+// pauseForElection decides the retry of a call that needs a master while there is none. The call is
+// retried with backoff until its deadline, regardless of Retry.Max and the retry budget.
 func (c *Client) pauseForElection(call *call, past *attemptHistory) (pause time.Duration, ok bool) {
 	past.elections++
 	if call.deadline.IsZero() && past.elections > maxElections {

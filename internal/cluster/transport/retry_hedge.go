@@ -11,19 +11,22 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// A read is overdue when it has waited longer than the 99th percentile of its operation and class. It is then hedged:
-// a copy goes to another node, and the first response wins. A hung node therefore delays a read by milliseconds
-// instead of Timeouts.Stall. Each hedge takes a token from the retry budget.
+// A read is overdue when it has waited longer than the 99th percentile of its operation and class.
+// It is then hedged: a copy goes to another node, and the first response wins. A hung node
+// therefore delays a read by milliseconds instead of Timeouts.Stall. Each hedge takes a token from
+// the retry budget.
 //
-// Calls have no timers of their own. One goroutine scans the calls in flight periodically, and sleeps while there are
-// none.
+// Calls have no timers of their own. One goroutine scans the calls in flight periodically, and
+// sleeps while there are none.
 const (
 	hedgeScanInterval = 5 * time.Millisecond
 	// minHedgeDelay is the age below which a call is never hedged.
 	minHedgeDelay = 10 * time.Millisecond
-	// initialHedgeDelay replaces minHedgeDelay while there are too few samples to estimate the percentile.
+	// initialHedgeDelay replaces minHedgeDelay while there are too few samples to estimate the
+	// percentile.
 	initialHedgeDelay = 50 * time.Millisecond
-	// idleScansUntilSleep is the number of consecutive scans without a call after which the goroutine sleeps.
+	// idleScansUntilSleep is the number of consecutive scans without a call after which the
+	// goroutine sleeps.
 	idleScansUntilSleep = 200
 	// scansPerEstimate is the number of scans between two estimates of the percentiles.
 	scansPerEstimate = 50
@@ -48,7 +51,8 @@ type hedger struct {
 	found []*hedge
 }
 
-// nodeActivity records a node's response counter, and when a scan last saw it change, on the clock of Client.now.
+// nodeActivity records a node's response counter, and when a scan last saw it change, on the clock
+// of Client.now.
 type nodeActivity struct {
 	responses uint64
 	at        int64
@@ -114,8 +118,8 @@ func (h *hedger) busy() bool {
 	return slices.ContainsFunc(h.client.topology.Load().nodes, func(n *node) bool { return n.busy() > 0 })
 }
 
-// updateThresholds recomputes the age at which each kind of read is overdue. With decay, it then halves the weight of
-// the samples so far.
+// updateThresholds recomputes the age at which each kind of read is overdue. With decay, it then
+// halves the weight of the samples so far.
 func (h *hedger) updateThresholds(decay bool) {
 	for op := range h.latencies {
 		for class := range h.latencies[op] {
@@ -128,8 +132,9 @@ func (h *hedger) updateThresholds(decay bool) {
 	}
 }
 
-// scan hedges the overdue reads, and reports whether any call is in flight. A node that has an overdue read and sends
-// no responses at all is marked as silent, so routing prefers other nodes until it responds again.
+// scan hedges the overdue reads, and reports whether any call is in flight. A node that has an
+// overdue read and sends no responses at all is marked as silent, so routing prefers other nodes
+// until it responds again.
 func (h *hedger) scan() (busy bool) {
 	now := h.client.now()
 	nodes := h.client.topology.Load().nodes
@@ -169,16 +174,17 @@ func (h *hedger) send() {
 	h.found = h.found[:0]
 }
 
-// hedgeable reports whether a copy of the call may go to a second node. The call must be a read of data that any node
-// can serve, and not a question about one node. Client.limitAttempt sets attemptDeadline only if another node is
-// available.
+// hedgeable reports whether a copy of the call may go to a second node. The call must be a read of
+// data that any node can serve, and not a question about one node. Client.limitAttempt sets
+// attemptDeadline only if another node is available.
 func (c *call) hedgeable() bool {
 	kind := c.op.Operation().Kind
 	return !c.attemptDeadline.IsZero() && c.flags&protocol.FlagLinearizable == 0 &&
 		(kind == protocol.KindQuery || kind == protocol.KindListing || c.op == protocol.OpExecute)
 }
 
-// findOverdue adds a hedge to h.found for each overdue call that has none yet. It reports whether any call is overdue.
+// findOverdue adds a hedge to h.found for each overdue call that has none yet. It reports whether
+// any call is overdue.
 func (c *conn) findOverdue(now int64, h *hedger) (overdue bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -201,9 +207,9 @@ func (c *conn) findOverdue(now int64, h *hedger) (overdue bool) {
 	return overdue
 }
 
-// countHedgedFailures reports a failure to the circuit breaker for each hedged read that has ended without this node,
-// and that the node has still not responded to after the timeout. Such a node hangs, even if it responds to PING. c.mu
-// must be held.
+// countHedgedFailures reports a failure to the circuit breaker for each hedged read that has ended
+// without this node, and that the node has still not responded to after the timeout. Such a node
+// hangs, even if it responds to PING. c.mu must be held.
 func (c *conn) countHedgedFailures(timeout time.Duration) {
 	if c.node == nil || timeout <= 0 {
 		return
@@ -220,8 +226,8 @@ func (c *conn) countHedgedFailures(timeout time.Duration) {
 	}
 }
 
-// rerouteWaiting fails the hedgeable reads that wait for room on a silent node's connection, so that they are retried
-// on another node.
+// rerouteWaiting fails the hedgeable reads that wait for room on a silent node's connection, so
+// that they are retried on another node.
 func (c *conn) rerouteWaiting() {
 	c.mu.Lock()
 	defer c.unlockAndWake()
@@ -268,11 +274,12 @@ func newHedge(c *conn, id uint64, call *call) *hedge {
 	return h
 }
 
-// run sends the copy to another node, if a suitable node exists, and completes the original call with the response. A
-// failure is ignored, because the first node may still respond.
+// run sends the copy to another node, if a suitable node exists, and completes the original call
+// with the response. A failure is ignored, because the first node may still respond.
 func (h *hedge) run() {
 	if h.req.prepared != nil {
-		// The handle in the payload is valid only on the original connection, so only the change is reused.
+		// The handle in the payload is valid only on the original connection, so only the change is
+		// reused.
 		var e protocol.Execute
 		if e.Decode(h.raw.Payload) != nil {
 			return // This cannot happen, because this package encoded the payload.
@@ -306,8 +313,8 @@ func (h *hedge) run() {
 	}
 }
 
-// claim takes a call off the connection so that its hedge can complete it. It returns nil if the call has already
-// ended.
+// claim takes a call off the connection so that its hedge can complete it. It returns nil if the
+// call has already ended.
 func (c *conn) claim(id uint64) *call {
 	c.mu.Lock()
 	defer c.unlockAndWake()
@@ -320,7 +327,8 @@ func (c *conn) claim(id uint64) *call {
 	return call
 }
 
-// finishFromHedge completes a claimed call with the response that its hedge received on another connection.
+// finishFromHedge completes a claimed call with the response that its hedge received on another
+// connection.
 func (c *call) finishFromHedge(other *conn, h protocol.ReplyHeader, payload []byte) {
 	c.hedgeConn = other
 	if c.async == nil {

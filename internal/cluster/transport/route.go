@@ -11,8 +11,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// chooseNode stores the next attempt's node in past.node. If no node is available, it waits for as long as connectWait
-// allows, or until ctx ends.
+// chooseNode stores the next attempt's node in past.node. If no node is available, it waits for as
+// long as connectWait allows, or until ctx ends.
 func (c *Client) chooseNode(ctx context.Context, call *call, req *request, past *attemptHistory) error {
 	n, err := c.route(call, req, past)
 	if n == nil && err == nil {
@@ -25,8 +25,8 @@ func (c *Client) chooseNode(ctx context.Context, call *call, req *request, past 
 	return err
 }
 
-// awaitRoute calls route again after every change of a node or the topology, until there is a node or waiting is
-// futile.
+// awaitRoute calls route again after every change of a node or the topology, until there is a node
+// or waiting is futile.
 func (c *Client) awaitRoute(ctx context.Context, call *call, req *request, past *attemptHistory) (*node, error) {
 	wait, timeoutErr := c.connectWait(call.deadline)
 	t := time.NewTimer(wait)
@@ -55,11 +55,12 @@ func (c *Client) awaitRoute(ctx context.Context, call *call, req *request, past 
 	}
 }
 
-// route returns the node for an attempt, without waiting. It returns neither a node nor an error if no node is
-// available at present.
+// route returns the node for an attempt, without waiting. It returns neither a node nor an error if
+// no node is available at present.
 //
-// In order of precedence, it chooses the node that the caller named, the target of a redirect, the master if the
-// request needs it, the node for the request's key on the hash ring, or a lightly loaded node.
+// In order of precedence, it chooses the node that the caller named, the target of a redirect, the
+// master if the request needs it, the node for the request's key on the hash ring, or a lightly
+// loaded node.
 func (c *Client) route(call *call, req *request, past *attemptHistory) (n *node, err error) {
 	t := c.topology.Load()
 	if call.via != "" {
@@ -99,8 +100,8 @@ func (c *Client) route(call *call, req *request, past *attemptHistory) (n *node,
 	return n, nil
 }
 
-// pinned returns the node with the address in CallOptions.Via. It returns neither a node nor an error while the list of
-// members is still empty.
+// pinned returns the node with the address in CallOptions.Via. It returns neither a node nor an
+// error while the list of members is still empty.
 func (t *topology) pinned(addr string) (*node, error) {
 	if n := t.find(addr); n != nil || len(t.nodes) == 0 {
 		return n, nil
@@ -115,15 +116,16 @@ func (t *topology) pinned(addr string) (*node, error) {
 	return nil, fmt.Errorf("%w: %s is not a member; the client's nodes are %s", ErrUnreachable, addr, strings.Join(known, ", "))
 }
 
-// hasAlternative reports whether the topology has a node other than the last attempt's node that the call may use. It
-// ignores the health of the nodes.
+// hasAlternative reports whether the topology has a node other than the last attempt's node that
+// the call may use. It ignores the health of the nodes.
 func (c *Client) hasAlternative(call *call, past *attemptHistory) bool {
 	t := c.topology.Load()
 	return call.via == "" && (len(t.nodes) > 1 || (len(t.unlisted) > 0 && past.node != t.nodes[0]))
 }
 
-// masterOf returns the known master if it is connected and was not the last attempt's node. Otherwise it returns an
-// untried node that claims to be the master. If it returns nil, the call goes to any node, which may redirect it.
+// masterOf returns the known master if it is connected and was not the last attempt's node.
+// Otherwise it returns an untried node that claims to be the master. If it returns nil, the call
+// goes to any node, which may redirect it.
 func (c *Client) masterOf(t *topology, past *attemptHistory) *node {
 	if n := c.master.Load(); n != nil && n.ready() && n != past.node {
 		return n
@@ -136,7 +138,8 @@ func (c *Client) masterOf(t *topology, past *attemptHistory) *node {
 	return nil
 }
 
-// byKey walks the hash ring from the key's position, and returns the first node with the best grade.
+// byKey walks the hash ring from the key's position, and returns the first node with the best
+// grade.
 func (t *topology) byKey(call *call, key string, past *attemptHistory) (best *node, bestGrade grade) {
 	// Start with a grade that is worse than any real grade.
 	bestGrade = away + 1
@@ -152,7 +155,8 @@ func (t *topology) byKey(call *call, key string, past *attemptHistory) (best *no
 	return best, min(bestGrade, away)
 }
 
-// byLoad picks two random nodes among those with the best grade, and returns the less loaded of the two.
+// byLoad picks two random nodes among those with the best grade, and returns the less loaded of the
+// two.
 func (t *topology) byLoad(call *call, past *attemptHistory) (best *node, bestGrade grade) {
 	candidates := 0
 	bestGrade = away
@@ -183,8 +187,9 @@ func (t *topology) byLoad(call *call, past *attemptHistory) (best *node, bestGra
 	return a, bestGrade
 }
 
-// nth returns the node with index i among the nodes of grade g. Grades may have changed since they were counted. If too
-// few nodes have the grade now, nth returns the last that does, or else the topology's first node.
+// nth returns the node with index i among the nodes of grade g. Grades may have changed since they
+// were counted. If too few nodes have the grade now, nth returns the last that does, or else the
+// topology's first node.
 func (t *topology) nth(call *call, past *attemptHistory, g grade, i int) *node {
 	found := t.nodes[0]
 	for _, n := range t.nodes {
@@ -201,6 +206,6 @@ func (t *topology) nth(call *call, past *attemptHistory, g grade, i int) *node {
 }
 
 // hasTried reports whether a recent attempt used the node, or any attempt found it unavailable.
-func (h *attemptHistory) hasTried(n *node) bool {
-	return h.attempts > 0 && (slices.Contains(h.nodes[:], n) || slices.Contains(h.unavailable, n))
+func (a *attemptHistory) hasTried(n *node) bool {
+	return a.attempts > 0 && (slices.Contains(a.nodes[:], n) || slices.Contains(a.unavailable, n))
 }

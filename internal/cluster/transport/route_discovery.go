@@ -31,7 +31,8 @@ func (s staticDiscovery) Watch(ctx context.Context, deliver func([]Member)) erro
 	return ctx.Err()
 }
 
-// checkMembers validates a list of members, and returns a copy whose addresses are normalized to host:port.
+// checkMembers validates a list of members, and returns a copy whose addresses are normalized to
+// host:port.
 func checkMembers(members []Member) ([]Member, error) {
 	if len(members) > MaxMembers {
 		return nil, fmt.Errorf("%d members, at most %d", len(members), MaxMembers)

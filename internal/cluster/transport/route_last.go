@@ -7,13 +7,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// maxSameRoute is the number of consecutive queries that may share one routing decision. With more, other nodes would
-// stay idle while one node works through a long pipeline.
+// maxSameRoute is the number of consecutive queries that may share one routing decision. With more,
+// other nodes would stay idle while one node works through a long pipeline.
 const maxSameRoute = 16
 
-// lastRoute caches the route of a Forwarder's latest query until the next Flush. Queries of the same kind reuse it,
-// since they would choose among the same nodes by the same statistics. They then also share one write to the socket,
-// instead of needing a write for each node.
+// lastRoute caches the route of a Forwarder's latest query until the next Flush. Queries of the
+// same kind reuse it, since they would choose among the same nodes by the same statistics. They
+// then also share one write to the socket, instead of needing a write for each node.
 type lastRoute struct {
 	// usesLeft is the number of queries that may still reuse the route.
 	usesLeft int
@@ -24,7 +24,8 @@ type lastRoute struct {
 	breakerEpoch    uint32
 }
 
-// routeKind holds every property of a query that routing depends on, provided that any node can serve the query.
+// routeKind holds every property of a query that routing depends on, provided that any node can
+// serve the query.
 type routeKind struct {
 	op           protocol.Op
 	flags        protocol.Flags
@@ -32,16 +33,16 @@ type routeKind struct {
 	needsNumbers bool
 }
 
-// routeKind returns the call's kind. ok is true only for a small, plain query that any node can serve. A bundle is
-// excluded, because it has enough queries to deserve its own routing decision.
+// routeKind returns the call's kind. ok is true only for a small, plain query that any node can
+// serve. A bundle is excluded, because it has enough queries to deserve its own routing decision.
 func (a *AsyncCall) routeKind() (_ routeKind, ok bool) {
 	suitsAnyNode := a.req.key == "" && a.req.needs == 0 && a.req.prepared == nil
 	ok = suitsAnyNode && a.req.class == classQuick && a.Flags&protocol.FlagBundle == 0
 	return routeKind{a.Op, a.Flags, a.MinIndex, a.req.needsNumbers}, ok
 }
 
-// remember caches the route that pickConn has chosen for a query. It does so only if the node's circuit breaker is
-// closed, because in any other state the breaker must see each call.
+// remember caches the route that pickConn has chosen for a query. It does so only if the node's
+// circuit breaker is closed, because in any other state the breaker must see each call.
 func (l *lastRoute) remember(a *AsyncCall) {
 	kind, ok := a.routeKind()
 	if !ok || a.Op.Operation().Kind != protocol.KindQuery {
@@ -55,8 +56,9 @@ func (l *lastRoute) remember(a *AsyncCall) {
 	}
 }
 
-// reuse sets up the call as pickConn would, but from the cached route. It returns nil if the call cannot use that
-// route. It does not check the connection: if it has broken, the call fails at Flush and is retried as usual.
+// reuse sets up the call as pickConn would, but from the cached route. It returns nil if the call
+// cannot use that route. It does not check the connection: if it has broken, the call fails at
+// Flush and is retried as usual.
 func (l *lastRoute) reuse(a *AsyncCall) *conn {
 	if kind, ok := a.routeKind(); l.usesLeft == 0 || !ok || kind != l.kind {
 		return nil

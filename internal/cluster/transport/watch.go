@@ -11,9 +11,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Stream follows the result page of one query as the data changes. It subscribes at one node, and resumes at another
-// node if that subscription fails. It holds only the newest page, so a slow caller skips pages and delays nobody. Pages
-// are immutable. A Stream has a goroutine only while it resumes.
+// Stream follows the result page of one query as the data changes. It subscribes at one node, and
+// resumes at another node if that subscription fails. It holds only the newest page, so a slow
+// caller skips pages and delays nobody. Pages are immutable. A Stream has a goroutine only while it
+// resumes.
 //
 // One goroutine at a time may call Next. The other methods are safe for concurrent use.
 type Stream struct {
@@ -45,7 +46,8 @@ type Stream struct {
 	// events counts the events that have been applied.
 	events uint64
 
-	// previous is the page before the current page, and step is the event between the two. Diff uses them.
+	// previous is the page before the current page, and step is the event between the two. Diff
+	// uses them.
 	previous *protocol.ScreenResult
 	step     *protocol.WatchEvent
 }
@@ -54,7 +56,8 @@ type Stream struct {
 // only that wait, in which the request is routed and retried like a read. The caller must close the
 // stream.
 func (c *Client) Watch(ctx context.Context, w *protocol.Watch, opts CallOptions) (*Stream, error) {
-	// Validate the query here, because a node would close the shared connection on a malformed request.
+	// Validate the query here, because a node would close the shared connection on a malformed
+	// request.
 	query, err := w.Open()
 	if err != nil {
 		return nil, &Error{Op: protocol.OpWatch, Stage: StageCheck, Err: err, Unsent: true}
@@ -72,7 +75,8 @@ func (c *Client) Watch(ctx context.Context, w *protocol.Watch, opts CallOptions)
 		s.cancel()
 		return nil, err
 	}
-	// The caller's consistency flags apply only to the first page. Later subscriptions demand the stream's own index.
+	// The caller's consistency flags apply only to the first page. Later subscriptions demand the
+	// stream's own index.
 	s.resumeOnFailure(CallOptions{Via: opts.Via, User: opts.User, Log: opts.Log}, 0)
 	return s, nil
 }
@@ -86,8 +90,9 @@ func (c *Client) withRequestTimeout(ctx context.Context) (context.Context, conte
 	return context.WithTimeout(ctx, c.opts.Timeouts.Request)
 }
 
-// Next returns the newest page and its staleness as soon as either differs from what Next returned last. If ctx ends
-// first, the stream stays usable. Any other error is final, and is returned only after the last page.
+// Next returns the newest page and its staleness as soon as either differs from what Next returned
+// last. If ctx ends first, the stream stays usable. Any other error is final, and is returned only
+// after the last page.
 func (s *Stream) Next(ctx context.Context) (*protocol.ScreenResult, protocol.Staleness, error) {
 	for ctx.Err() == nil {
 		s.mu.Lock()
@@ -109,8 +114,8 @@ func (s *Stream) Next(ctx context.Context) (*protocol.ScreenResult, protocol.Sta
 	return nil, protocol.Staleness{}, &Error{Op: protocol.OpWatch, Stage: StageRead, Err: ctx.Err()}
 }
 
-// Diff returns the event that turns one page of the stream into another, as protocol.DiffPages does. If they are the
-// two latest pages, it returns the stored event instead of comparing them.
+// Diff returns the event that turns one page of the stream into another, as protocol.DiffPages
+// does. If they are the two latest pages, it returns the stored event instead of comparing them.
 func (s *Stream) Diff(old, next *protocol.ScreenResult) *protocol.WatchEvent {
 	s.mu.Lock()
 	step := s.step
@@ -122,16 +127,17 @@ func (s *Stream) Diff(old, next *protocol.ScreenResult) *protocol.WatchEvent {
 	return protocol.DiffPages(old, next)
 }
 
-// Current returns the newest page, its staleness, and the highest applied index at which the page is known to be valid.
-// Heartbeats raise that index.
+// Current returns the newest page, its staleness, and the highest applied index at which the page
+// is known to be valid. Heartbeats raise that index.
 func (s *Stream) Current() (page *protocol.ScreenResult, staleness protocol.Staleness, index uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.page, s.stale, s.index
 }
 
-// Notify sets a callback for a caller that uses Current and Err instead of Next. f is called after each event,
-// including heartbeats, and when the stream ends. It must neither block nor call methods of the stream.
+// Notify sets a callback for a caller that uses Current and Err instead of Next. f is called after
+// each event, including heartbeats, and when the stream ends. It must neither block nor call
+// methods of the stream.
 func (s *Stream) Notify(f func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -161,7 +167,8 @@ func (s *Stream) open(ctx context.Context, opts CallOptions) error {
 	return err
 }
 
-// attach makes sub the current subscription, and returns the minimum applied index for its first page.
+// attach makes sub the current subscription, and returns the minimum applied index for its first
+// page.
 func (s *Stream) attach(sub *subscription) (index uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -178,8 +185,8 @@ func (s *Stream) detach() {
 	sub.cancel()
 }
 
-// applyEvent updates the page from an event of a subscription. A full page that equals the current page, as is usual
-// after a failover, only raises the index.
+// applyEvent updates the page from an event of a subscription. A full page that equals the current
+// page, as is usual after a failover, only raises the index.
 func (s *Stream) applyEvent(sub *subscription, e *protocol.WatchEvent) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -208,7 +215,8 @@ func (s *Stream) applyEvent(sub *subscription, e *protocol.WatchEvent) error {
 		if e.Kind != protocol.WatchHeartbeat {
 			if s.notify == nil {
 				s.previous, s.step = s.page, new(*e)
-				// The reader decodes the next event into e, and must not overwrite the memory that step now shares.
+				// The reader decodes the next event into e, and must not overwrite the memory that
+				// step now shares.
 				e.Data, e.Changes = protocol.ScreenResult{}, nil
 			}
 			s.page = page
@@ -240,8 +248,9 @@ func (s *Stream) end(err error) {
 	s.signal()
 }
 
-// resumeOnFailure monitors the current subscription, and arranges for it to be replaced when it ends. failures counts
-// the short-lived subscriptions directly before it, and determines the backoff.
+// resumeOnFailure monitors the current subscription, and arranges for it to be replaced when it
+// ends. failures counts the short-lived subscriptions directly before it, and determines the
+// backoff.
 func (s *Stream) resumeOnFailure(opts CallOptions, failures int) {
 	s.mu.Lock()
 	sub := s.sub
@@ -268,8 +277,8 @@ func (s *Stream) resumeOnFailure(opts CallOptions, failures int) {
 	})
 }
 
-// replace subscribes again, after a backoff, when a subscription has ended. It returns an error if the stream cannot be
-// resumed.
+// replace subscribes again, after a backoff, when a subscription has ended. It returns an error if
+// the stream cannot be resumed.
 func (s *Stream) replace(sub *subscription, opts CallOptions, failures int) error {
 	c := s.client
 	fault := sub.fault()
@@ -278,7 +287,8 @@ func (s *Stream) replace(sub *subscription, opts CallOptions, failures int) erro
 	}
 	staleTimer := s.markStaleAfterGrace(sub)
 	defer staleTimer.Stop()
-	// Mark the node as unready for a moment, because routing may not have noticed yet that it has failed.
+	// Mark the node as unready for a moment, because routing may not have noticed yet that it has
+	// failed.
 	sub.conn.node.health.until.Store(c.now() + int64(unreadyFor))
 	c.log.Warn("watch "+fault.Addr, "resuming a watch", "addr", fault.Addr, "error", fault.Err)
 	pauses := backoff{c.opts.Retry.Backoff, c.opts.Retry.MaxBackoff}
@@ -288,14 +298,15 @@ func (s *Stream) replace(sub *subscription, opts CallOptions, failures int) erro
 	return s.resume(s.ctx, opts)
 }
 
-// resumeGrace is how long a stream may take to resume before it reports that it is stale. An ordinary failover is
-// quicker, so the caller does not notice it.
+// resumeGrace is how long a stream may take to resume before it reports that it is stale. An
+// ordinary failover is quicker, so the caller does not notice it.
 const resumeGrace = 3 * time.Second
 
-// markStaleAfterGrace starts a timer that marks the stream as stale after resumeGrace, unless an event has arrived by
-// then.
+// markStaleAfterGrace starts a timer that marks the stream as stale after resumeGrace, unless an
+// event has arrived by then.
 func (s *Stream) markStaleAfterGrace(lost *subscription) *time.Timer {
-	// The page is stale since the lost subscription's last event. Convert that time to Unix seconds.
+	// The page is stale since the lost subscription's last event. Convert that time to Unix
+	// seconds.
 	since := time.Now().Add(time.Duration(lost.lastEventAt.Load() - s.client.now())).Unix()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -317,8 +328,8 @@ func (s *Stream) markStaleAfterGrace(lost *subscription) *time.Timer {
 	})
 }
 
-// resume subscribes again, demanding at least the stream's index. Unlike a read, it keeps trying for all of
-// Timeouts.Request, so it survives a restart of all nodes.
+// resume subscribes again, demanding at least the stream's index. Unlike a read, it keeps trying
+// for all of Timeouts.Request, so it survives a restart of all nodes.
 func (s *Stream) resume(streamCtx context.Context, opts CallOptions) error {
 	c := s.client
 	ctx, cancel := c.withRequestTimeout(streamCtx)
@@ -354,8 +365,8 @@ var (
 	errLagging     error = unreachableError("the node lags by more than MaxLag")
 )
 
-// resumable reports whether a failure lies with the node or the connection, so that subscribing again may help. It does
-// not help against an invalid query or invalid credentials.
+// resumable reports whether a failure lies with the node or the connection, so that subscribing
+// again may help. It does not help against an invalid query or invalid credentials.
 func resumable(fault *Error) bool {
 	if rejection, ok := errors.AsType[*protocol.Error](fault.Err); ok {
 		return rejection.Code.Retryable() || rejection.Code == protocol.CodeDeadline
@@ -363,5 +374,6 @@ func resumable(fault *Error) bool {
 	return errors.Is(fault, ErrUnreachable) || errors.Is(fault, errSlowTry) || fault.Timeout()
 }
 
-// lacksFeature reports whether an attempt failed because its node lacks a feature that the request needs.
+// lacksFeature reports whether an attempt failed because its node lacks a feature that the request
+// needs.
 func lacksFeature(fault *Error) bool { return errors.Is(fault.Err, protocol.ErrUnsupported) }

@@ -14,8 +14,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// watchConns holds the connections that carry the watches of one node. A new connection is dialed when all others are
-// full, and a connection is closed when its last watch ends.
+// watchConns holds the connections that carry the watches of one node. A new connection is dialed
+// when all others are full, and a connection is closed when its last watch ends.
 type watchConns struct {
 	// dialing is a semaphore of capacity 1, so that only one goroutine dials at a time.
 	dialing chan struct{}
@@ -24,14 +24,16 @@ type watchConns struct {
 	all []*watchConn
 }
 
-// watchConn is a connection that carries only watches. It uses the socket, limits and writer of a conn, but not its
-// call table, because a watch has any number of responses and does not count as in flight.
+// watchConn is a connection that carries only watches. It uses the socket, limits and writer of a
+// conn, but not its call table, because a watch has any number of responses and does not count as
+// in flight.
 type watchConn struct {
 	*conn
 	// event is the reader's reusable buffer for decoding.
 	event protocol.WatchEvent
 
-	// The lock of the node's watchConns guards the remaining fields. subs has the subscriptions by request ID.
+	// The lock of the node's watchConns guards the remaining fields. subs has the subscriptions by
+	// request ID.
 	subs map[uint64]*subscription
 	// limit is the number of subscriptions at which the connection accepts no more.
 	limit  int
@@ -41,7 +43,8 @@ type watchConn struct {
 // errUnused closes a connection whose last watch has ended.
 var errUnused = errors.New("the connection has no more watches")
 
-// placeSubscription assigns a connection and a request ID to a subscription. It dials if no connection has room.
+// placeSubscription assigns a connection and a request ID to a subscription. It dials if no
+// connection has room.
 func (n *node) placeSubscription(ctx context.Context, sub *subscription) error {
 	set := &n.watches
 	if set.tryAdd(sub, nil) {
@@ -61,8 +64,8 @@ func (n *node) placeSubscription(ctx context.Context, sub *subscription) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	// A watch counts as in flight until its first page, and all watches may wait for that page at the same time. The
-	// limit of calls in flight therefore limits the subscriptions too.
+	// A watch counts as in flight until its first page, and all watches may wait for that page at
+	// the same time. The limit of calls in flight therefore limits the subscriptions too.
 	w := &watchConn{conn: c, subs: map[uint64]*subscription{}, limit: c.maxCalls, lastID: helloID}
 	set.tryAdd(sub, w)
 	started := n.client.spawn(w.serve)
@@ -73,8 +76,8 @@ func (n *node) placeSubscription(ctx context.Context, sub *subscription) error {
 	return nil
 }
 
-// tryAdd adds a subscription to the new connection c, which it also registers. If c is nil, it uses an existing
-// connection with room, and returns false if there is none.
+// tryAdd adds a subscription to the new connection c, which it also registers. If c is nil, it uses
+// an existing connection with room, and returns false if there is none.
 func (w *watchConns) tryAdd(sub *subscription, c *watchConn) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -103,7 +106,8 @@ func (w *watchConn) drop(sub *subscription) {
 	if unused {
 		set.all = slices.DeleteFunc(set.all, func(c *watchConn) bool { return c == w })
 	} else {
-		// Queue the UNWATCH under the lock, so that the node receives it before a new WATCH that takes the free place.
+		// Queue the UNWATCH under the lock, so that the node receives it before a new WATCH that
+		// takes the free place.
 		w.lastID++
 		unwatch := protocol.Unwatch{ID: sub.id}
 		header := protocol.RequestHeader{ID: w.lastID, Op: protocol.OpUnwatch}
@@ -115,7 +119,8 @@ func (w *watchConn) drop(sub *subscription) {
 	}
 }
 
-// markFull lowers the connection's limit after the node has rejected one of its subscriptions for lack of room.
+// markFull lowers the connection's limit after the node has rejected one of its subscriptions for
+// lack of room.
 func (w *watchConn) markFull() {
 	set := &w.node.watches
 	set.mu.Lock()
@@ -126,8 +131,8 @@ func (w *watchConn) markFull() {
 // retire sends new watches to other connections, because this one may be dead.
 func (w *watchConn) retire() { w.down.Store(true) }
 
-// enqueue adds a request to the write buffer. It fails only if the request is too large. A lost connection is reported
-// by the reader instead.
+// enqueue adds a request to the write buffer. It fails only if the request is too large. A lost
+// connection is reported by the reader instead.
 func (w *watchConn) enqueue(h *protocol.RequestHeader, payload []byte) error {
 	frame := protocol.FinishFrame(append(protocol.BeginRequest(nil, h), payload...), 0)
 	if size := len(frame) - protocol.FramePrefix; size > w.maxRequest {
@@ -207,8 +212,8 @@ func (w *watchConn) readEvents() error {
 	}
 }
 
-// readFrame reads the next frame's body and returns its size. If the size exceeds MaxReply, it keeps only the header
-// and discards the rest.
+// readFrame reads the next frame's body and returns its size. If the size exceeds MaxReply, it
+// keeps only the header and discards the rest.
 func (w *watchConn) readFrame(in *bufio.Reader, body *bytes.Buffer) (size int, err error) {
 	body.Reset()
 	if body.Cap() > keepBuffer {

@@ -20,11 +20,13 @@ type subscription struct {
 	// shared is set if the connection already had other subscriptions at that time.
 	shared bool
 
-	// Only the connection's reader writes the fields of this group. lastEventAt is on the clock of Client.now.
+	// Only the connection's reader writes the fields of this group. lastEventAt is on the clock of
+	// Client.now.
 	lastEventAt atomic.Int64
 	// firstPage is closed when the first page has arrived.
 	firstPage chan struct{}
-	// heartbeat is the longest time that the node lets pass between events. It is set before firstPage is closed.
+	// heartbeat is the longest time that the node lets pass between events. It is set before
+	// firstPage is closed.
 	heartbeat time.Duration
 
 	// ctx is canceled when the subscription ends.
@@ -33,8 +35,9 @@ type subscription struct {
 	end context.CancelCauseFunc
 }
 
-// subscribe implements Client.exchange for a WATCH. It sends the request to the attempt's node, and waits for the first
-// page. If the node allows no more watches on that connection, subscribe tries another connection to the same node.
+// subscribe implements Client.exchange for a WATCH. It sends the request to the attempt's node, and
+// waits for the first page. If the node allows no more watches on that connection, subscribe tries
+// another connection to the same node.
 func (s *Stream) subscribe(ctx context.Context, call *call, past *attemptHistory) *Error {
 	c := s.client
 	if timeout := c.opts.Timeouts.Try; timeout > 0 && past.retries < c.opts.Retry.Max && c.hasAlternative(call, past) {
@@ -78,7 +81,8 @@ func (s *subscription) start(ctx context.Context, call *call, past *attemptHisto
 	if index > 0 {
 		h.Flags |= protocol.FlagAtLeast
 	}
-	// A node schedules watches by end user, so it needs the user even if only the gateway checks credentials.
+	// A node schedules watches by end user, so it needs the user even if only the gateway checks
+	// credentials.
 	wantsUser := s.conn.audits || s.conn.features&protocol.FeatureSetOf(protocol.FeatureEndUsers) != 0
 	if call.user != "" && wantsUser && len(call.user) <= protocol.MaxUser {
 		h.Flags |= protocol.FlagUser
@@ -110,12 +114,14 @@ func (s *subscription) start(ctx context.Context, call *call, past *attemptHisto
 	return past.fault(call, StageRead, context.Cause(ctx), false)
 }
 
-// monitor starts a timer that ends the subscription if its node misses a heartbeat. If movable is set, because another
-// node could serve the watch, the timer also ends it when the node is stale or lags.
+// monitor starts a timer that ends the subscription if its node misses a heartbeat. If movable is
+// set, because another node could serve the watch, the timer also ends it when the node is stale or
+// lags.
 func (s *subscription) monitor(movable bool) (stop func() bool) {
 	c := s.stream.client
 	maxSilence := s.heartbeat + c.opts.Timeouts.Stall
-	// The callback uses t, so the timer is created with an infinite delay and started once t is assigned.
+	// The callback uses t, so the timer is created with an infinite delay and started once t is
+	// assigned.
 	var t *time.Timer
 	t = time.AfterFunc(math.MaxInt64, func() {
 		silent := time.Duration(c.now() - s.lastEventAt.Load())
@@ -151,7 +157,8 @@ func (s *subscription) receive(h *protocol.ReplyHeader, payload []byte) {
 	first := !isClosed(s.firstPage)
 	err := e.Decode(payload)
 	e.Applied = h.Applied
-	// The first event must be a full page, and WatchEnd may only follow an UNWATCH, which has not been sent.
+	// The first event must be a full page, and WatchEnd may only follow an UNWATCH, which has not
+	// been sent.
 	unexpected := (first && e.Kind != protocol.WatchPage) || e.Kind == protocol.WatchEnd
 	if err == nil && unexpected {
 		err = protocol.Errorf(protocol.CodeProtocol, "unexpected watch event %q", e.Kind)
