@@ -57,6 +57,7 @@ func (n node) testTitles(t *testing.T) {
 		p.says(".why tbody td", "总市值 market_cap")
 		p.resize(phoneWidth, phoneHeight)
 		p.has(`String(document.querySelector(".why td.number").getBoundingClientRect().right < innerWidth)`, "true")
+		p.until(`document.querySelector(".why canvas")?.offsetWidth > innerWidth / 2`)
 	}
 }
 
