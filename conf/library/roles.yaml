@@ -2,16 +2,23 @@
 #
 #   in      where the column is: prices (the table with the close), daily (any daily table) or reports (a quarterly table)
 #   flow    it needs the kind flow or ytd
+#   stock   -apply may give it the kind stock
+#   flag    -apply may give it this flag, per_share or shares, if its values follow the splits. These keys say how that is tested:
+#     erratic   its values vary so much that only several splits show it
+#     total     it is this role per share, and their quotient is tested
+#     like      if its own values show nothing, it counts like this role
 #   sparse  most reports have no value
 #   spare   if two columns fit equally well, the role has none, and the command does not fail
 #   names   the preferred name first. Case, spaces and punctuation are ignored. The long form of a name has:
 #     beside    columns that the same table must have
+#     tables    the name of the table must contain one of these texts
 #     scale     the factor from the vendor's unit to shares, units of currency or a fraction
 #     adjusted  the vendor has adjusted the values for splits; for the close, this covers its whole table
 #     note      a remark for the generated file
 
 - role: close
   in: prices
+  flag: per_share
   names:
     - name: close # Yahoo
       beside: [adj_close, dividends, splits]
@@ -29,20 +36,33 @@
     - px_last
     - price
     - {name: adj_close, adjusted: true}
-- {role: high, in: prices, names: [high, s_dq_high, 最高, 最高价, high_price, px_high]}
-- {role: low, in: prices, names: [low, s_dq_low, 最低, 最低价, low_price, px_low]}
-- {role: volume, in: prices, names: [volume, vol, s_dq_volume, 成交量, px_volume]}
+- {role: open, in: prices, flag: per_share, like: close, names: [open, s_dq_open, 开盘, 开盘价, open_price, px_open]} # only for its flag
+- {role: high, in: prices, flag: per_share, like: close, names: [high, s_dq_high, 最高, 最高价, high_price, px_high]}
+- {role: low, in: prices, flag: per_share, like: close, names: [low, s_dq_low, 最低, 最低价, low_price, px_low]}
+- {role: volume, in: prices, flag: shares, erratic: true, like: close, names: [volume, vol, s_dq_volume, 成交量, px_volume]}
 - {role: adj_close, in: prices, names: [adj_close, adjusted_close, closeadj, s_dq_adjclose]} # for splits and dividends
 # The exchanges of China publish a previous close that allows for the day's dividend or bonus issue. The previous_close of other markets does not.
-- {role: previous_close, in: prices, names: [pre_close, s_dq_preclose, 前收盘, 前收盘价]}
+- {role: previous_close, in: prices, flag: per_share, like: close, names: [pre_close, s_dq_preclose, 前收盘, 前收盘价]}
 - {role: amount, in: prices, names: [amount, s_dq_amount, money, 成交额, 成交金额]} # the value traded, in any unit
 - role: vendor_change # the day's return
   in: prices
   names: [{name: pct_chg, scale: 0.01}, {name: s_dq_pctchange, scale: 0.01}, {name: 涨跌幅, scale: 0.01}]
-- {role: dividend, in: daily, sparse: true, spare: true, names: [dividends, dividend, div_cash]} # per share, on the ex-date
+- role: dividend # per share, on the ex-date
+  in: daily
+  sparse: true
+  spare: true
+  flag: per_share
+  erratic: true
+  like: close
+  names: [dividends, dividend, div_cash]
+- role: split # new shares for each old share, on the ex-date; -apply names it in the setting splits
+  in: daily
+  sparse: true
+  names: [split, splits, stock_splits, split_ratio, split_factor, split_coefficient, {name: ratio, tables: [split, action]}]
 - {role: adj_factor, in: daily, names: [adj_factor, s_dq_adjfactor, hfq_factor, adjustment_factor, 复权因子]} # cumulative
 - role: daily_shares
   in: daily
+  flag: shares
   names:
     - {name: total_share, scale: 1e4}
     - {name: tot_shr_today, scale: 1e4}
@@ -90,8 +110,17 @@
 - role: eps
   in: reports
   flow: true
+  flag: per_share
+  total: net_income
+  like: shares
   names: [eps_diluted, {name: epsdil, adjusted: true}, eps, eps_basic, basic_eps, s_fa_eps_basic, 基本每股收益, diluted_eps]
-- {role: dividends_per_share, in: reports, flow: true, names: [dividends_per_share, {name: dps, beside: [sharesbas], adjusted: true}, dps, dividend]}
+- role: dividends_per_share
+  in: reports
+  flow: true
+  flag: per_share
+  erratic: true
+  like: eps
+  names: [dividends_per_share, {name: dps, beside: [sharesbas], adjusted: true}, dps, dividend]
 - {role: depreciation, in: reports, flow: true, names: [depreciation, depamor]}
 - role: operating_cash_flow
   in: reports
@@ -104,6 +133,8 @@
 
 - role: shares
   in: reports
+  stock: true
+  flag: shares
   names:
     - shares_outstanding
     - shares
@@ -114,15 +145,16 @@
     - name: share_capital # East Money
       beside: [total_parent_equity]
       note: The share capital counts as the number of shares, which is wrong for the few stocks whose par value is not 1 yuan.
-- {role: shares_diluted, in: reports, names: [shares_diluted, {name: shareswadil, adjusted: true}]}
+- {role: shares_diluted, in: reports, flag: shares, like: shares, names: [shares_diluted, {name: shareswadil, adjusted: true}]}
 - role: equity # that of the parent's shareholders first
   in: reports
+  stock: true
   names: [total_hldr_eqy_exc_min_int, tot_shrhldr_eqy_excl_min_int, total_parent_equity, 归属于母公司股东权益合计, equity, stockholders_equity, total_equity]
-- {role: assets, in: reports, names: [assets, total_assets, tot_assets, 资产总计]}
-- {role: liabilities, in: reports, names: [liabilities, total_liab, tot_liab, total_liabilities, 负债合计]}
-- {role: current_assets, in: reports, names: [current_assets, cur_assets, total_cur_assets, tot_cur_assets, total_current_assets, 流动资产合计, assetsc]}
-- {role: current_liabilities, in: reports, names: [current_liabilities, cur_liab, total_cur_liab, tot_cur_liab, total_current_liab, 流动负债合计, liabilitiesc]}
-- {role: long_term_debt, in: reports, names: [long_term_debt, debtnc]}
-- {role: cash, in: reports, names: [cash, cashneq, money_cap, monetary_cap, monetaryfunds, 货币资金]}
+- {role: assets, in: reports, stock: true, names: [assets, total_assets, tot_assets, 资产总计]}
+- {role: liabilities, in: reports, stock: true, names: [liabilities, total_liab, tot_liab, total_liabilities, 负债合计]}
+- {role: current_assets, in: reports, stock: true, names: [current_assets, cur_assets, total_cur_assets, tot_cur_assets, total_current_assets, 流动资产合计, assetsc]}
+- {role: current_liabilities, in: reports, stock: true, names: [current_liabilities, cur_liab, total_cur_liab, tot_cur_liab, total_current_liab, 流动负债合计, liabilitiesc]}
+- {role: long_term_debt, in: reports, stock: true, names: [long_term_debt, debtnc]}
+- {role: cash, in: reports, stock: true, names: [cash, cashneq, money_cap, monetary_cap, monetaryfunds, 货币资金]}
 - {role: fx_rate, in: reports, spare: true, names: [fxusd]} # units of the statement's currency per unit of the price's currency
 - {role: share_factor, in: reports, spare: true, names: [sharefactor]} # listed shares, such as ADRs, per share of the statement

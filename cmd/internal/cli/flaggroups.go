@@ -42,6 +42,9 @@ const (
 		reports: all subject type from to declared-from declared-to undeclared empty same-day
 		indicators, subjects, tables and imports: indicator whole-subject whole-table import list-imports` + connectionGroup
 
+	libraryGroups = `
+		columns: tables role adjusted benchmark` + connectionGroup
+
 	backupGroups = `
 		stopped nodes and shards: db checkpoints cluster-id allow-inconsistent allow-missing-shards
 		S3: config set` + connectionGroup

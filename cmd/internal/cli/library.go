@@ -17,19 +17,26 @@ import (
 )
 
 var catalogLibraryText = command.Text{
-	Name: "library", Args: "[SET... | all] [flags]", Short: "print the usual formulas, such as P/E, returns and RSI, for your tables",
+	Name: "library", Args: "[SET... | all] [flags]", Short: "print or apply the usual formulas, such as P/E, returns and RSI, for your tables",
 	Long: "Without a set, lists the sets. Otherwise it finds the columns that the sets need by their names, and prints a file for catalog apply\n" +
 		"(docs/guides/library.md). Comments in the file name the columns, and what was left out. It warns of stocks whose data\n" +
-		"contradicts itself. The command changes nothing.",
+		"contradicts itself.\n" +
+		"Only -apply changes the catalog. It also sets the kinds, flags and splits that the formulas need, if they are unset and the data confirms them.",
+	FlagGroups: libraryGroups,
 	Examples: `
   kamaitachi catalog library
   # In the sample, the check margin warns of companies whose one-off gains exceed their revenue.
   kamaitachi catalog library margins growth > library.yaml
   kamaitachi catalog apply library.yaml
+  kamaitachi catalog library all -apply
+  kamaitachi catalog library all -settings > library.yaml
   # These need daily prices:
   kamaitachi catalog library all -benchmark SPY | kamaitachi catalog apply -
   kamaitachi catalog library rsi macd -role close=quotes.last -adjusted
 `}
+
+// libraryMode has the flags with which `catalog library` proposes settings.
+type libraryMode struct{ apply, settings bool }
 
 // catalogLibraryFlags defines the flags of `kamaitachi catalog library`.
 func catalogLibraryFlags(f *pflag.FlagSet, l link) command.Run {
@@ -40,9 +47,17 @@ func catalogLibraryFlags(f *pflag.FlagSet, l link) command.Run {
 	f.StringVar(&o.Benchmark, "benchmark", "", "`subject` against which beta is measured, such as an index")
 	adjusted := f.Bool("adjusted", false, "the vendor has adjusted prices and volumes for splits; without the flag, only Yahoo's and Sharadar's count as adjusted")
 	f.StringVar(&o.Prefix, "prefix", "", "`text` before the name of each formula and screen")
-	f.BoolVar(&o.Replace, "replace", false, "also print the formulas and screens whose names have another definition, so that apply replaces them")
+	f.BoolVar(&o.Replace, "replace", false, "also include the formulas and screens whose names have another definition, so that they are replaced")
+	var mode libraryMode
+	f.BoolVar(&mode.apply, "apply", false, "apply the formulas together with the missing settings that the data confirms, and show each figure's count and median")
+	f.BoolVar(&mode.settings, "settings", false, "print the file that -apply would apply, with its settings; change nothing")
 	return func(ctx context.Context, args []string) error {
-		if len(args) == 0 {
+		switch {
+		case mode.apply && mode.settings:
+			return usageError("-apply and -settings exclude each other")
+		case len(args) == 0 && mode != libraryMode{}:
+			return usageError("name the sets, or all")
+		case len(args) == 0:
 			return listLibrary(&l)
 		}
 		sets, err := library.Select(args)
@@ -52,7 +67,7 @@ func catalogLibraryFlags(f *pflag.FlagSet, l link) command.Run {
 		if f.Changed("adjusted") {
 			o.Adjusted = adjusted
 		}
-		return printLibrary(ctx, &l, sets, o)
+		return runLibrary(ctx, &l, sets, o, mode)
 	}
 }
 
@@ -64,7 +79,7 @@ func listLibrary(l *link) error {
 	return g.print(l.Out, cmp.Or(l.format, "table"))
 }
 
-func printLibrary(ctx context.Context, l *link, sets []library.Set, o library.Options) error {
+func runLibrary(ctx context.Context, l *link, sets []library.Set, o library.Options, mode libraryMode) error {
 	c, done, err := l.connect(ctx)
 	if err != nil {
 		return err
@@ -81,18 +96,33 @@ func printLibrary(ctx context.Context, l *link, sets []library.Set, o library.Op
 		})
 		return r.Total, err
 	}
-	p, err := library.Propose(catalog, count, sets, o)
+	remote := &destination.Remote{Client: c}
+	var p *library.Proposal
+	if mode.apply || mode.settings {
+		p, err = proposeWithSettings(ctx, remote, catalog, count, sets, o)
+	} else {
+		p, err = library.Propose(catalog, count, sets, o)
+	}
 	if err != nil {
 		return err
 	}
-	if err := catalogfile.WriteDefinitions(l.Out, p.Comment(), p.Tables); err != nil {
+	if mode.apply {
+		catalog, err = applyLibrary(ctx, l, remote, p)
+	} else {
+		err = catalogfile.WriteDefinitions(l.Out, p.Comment(), p.Tables)
+	}
+	if err != nil {
 		return err
 	}
 	for _, warning := range p.Warnings {
 		fmt.Fprintln(l.Err, "kamaitachi catalog: warning:", warning)
 	}
-	warnOfFigures(ctx, l.Err, c, catalog, sets, o)
-	if names := p.LeftOut(); len(names) > 0 {
+	if mode.settings && p.HasSettings() {
+		fmt.Fprintln(l.Err, "the checks of the figures need the file's settings: after you apply it, run this command again")
+	} else {
+		warnOfFigures(ctx, l.Err, c, catalog, sets, o)
+	}
+	if names := p.LeftOut(); len(names) > 0 && !mode.apply {
 		fmt.Fprintf(l.Err, "left out, for the reasons at the top of the file: %s\n", strings.Join(names, ", "))
 	}
 	return nil

@@ -37,12 +37,17 @@ type role struct {
 	Flow, Sparse bool
 	Spare        bool
 	Names        []columnName
+
+	Stock, Erratic bool
+	Flag           splitFlag
+	Like, Total    string
 }
 
 // columnName is a name under which a vendor delivers a role.
 type columnName struct {
 	Name     string
 	Beside   []string
+	Tables   []string
 	Scale    float64
 	Adjusted bool
 	Note     string

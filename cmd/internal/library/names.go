@@ -41,6 +41,9 @@ func (r *role) matches(t *protocol.Table) (found []*column) {
 		if slices.ContainsFunc(name.Beside, func(other string) bool { return byName[fold(other)] == nil }) {
 			continue
 		}
+		if name.Tables != nil && !slices.ContainsFunc(name.Tables, func(part string) bool { return strings.Contains(fold(t.Name), part) }) {
+			continue
+		}
 		for _, in := range byName[fold(name.Name)] {
 			if !slices.ContainsFunc(found, func(c *column) bool { return c.indicator == in }) {
 				found = append(found, &column{table: t, indicator: in, name: name, rank: rank})

@@ -28,13 +28,13 @@ func (p *probes) test(qualifier, term string) (*expression, error) {
 		return nil, err
 	}
 	table := p.queries.home(condition)
-	matches, err := p.count(table, term, condition.text(table))
+	matches, err := p.count(table, term, condition)
 	if err != nil {
 		return nil, err
 	}
 	needed := 1
 	if qualifier == "many" && matches > 0 {
-		stocks, err := p.count(table, table.Name+" stocks", "")
+		stocks, err := p.count(table, table.Name+" stocks", literal(""))
 		if err != nil {
 			return nil, err
 		}
@@ -48,11 +48,11 @@ func (p *probes) test(qualifier, term string) (*expression, error) {
 
 // count runs a condition once. The formulas do not depend on a probe, so its failure, such as a cost
 // over the node's limit, is only a warning.
-func (p *probes) count(table *protocol.Table, name, where string) (int, error) {
+func (p *probes) count(table *protocol.Table, name string, condition *expression) (int, error) {
 	if n, known := p.counts[name]; known {
 		return n, nil
 	}
-	n, err := p.queries.count(table.Name, where)
+	n, err := p.queries.o.pending.count(p.queries.count, table, condition)
 	if errors.Is(err, context.Canceled) {
 		return 0, err
 	}

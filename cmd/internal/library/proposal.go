@@ -18,18 +18,20 @@ type Options struct {
 	Prefix    string   // of the names of all formulas and screens
 	Replace   bool     // formulas and screens of the same names
 
-	preferred *protocol.Table // The checks of one table prefer its columns.
+	pending   *pendingSettings // It is nil unless the catalog has settings that the node lacks.
+	preferred *protocol.Table  // The checks of one table prefer its columns.
 }
 
 // Proposal is some sets of the library, written for a catalog.
 type Proposal struct {
-	Tables   []*protocol.Table // with only their names, formulas and screens
+	Tables   []*protocol.Table // with only their names, formulas, screens and new settings
 	Warnings []string          // about choices and results that may be wrong
 
-	sets    []string
-	columns [][2]string // each role that is used, and its column
-	notes   []string
-	omitted []omission
+	sets     []string
+	columns  [][2]string // each role that is used, and its column
+	notes    []string
+	omitted  []omission
+	settings *Settings // It is nil unless settings were asked for.
 }
 
 // omission lists what is left out for one reason.
@@ -226,8 +228,14 @@ func describe(c *column) string {
 
 // Comment returns the lines that explain the proposal at the top of its file.
 func (p *Proposal) Comment() []string {
-	lines := []string{"From the library of formulas: " + strings.Join(p.sets, ", ") + ".",
-		"Edit this file as you like, and apply it with kamaitachi catalog apply, without -prune."}
+	return append([]string{"From the library of formulas: " + strings.Join(p.sets, ", ") + ".",
+		"Edit this file as you like, and apply it with kamaitachi catalog apply, without -prune.", ""}, p.explain(p.Warnings)...)
+}
+
+// Explanation returns the sections of Comment other than the warnings.
+func (p *Proposal) Explanation() []string { return p.explain(nil) }
+
+func (p *Proposal) explain(warnings []string) (lines []string) {
 	section := func(heading string, items []string) {
 		if len(items) > 0 {
 			lines = append(lines, "", heading)
@@ -241,8 +249,12 @@ func (p *Proposal) Comment() []string {
 		columns = append(columns, fmt.Sprintf("%-20s %s", c[0], c[1]))
 	}
 	section("Columns; -role ROLE=TABLE.COLUMN chooses another:", columns)
-	section("Warnings:", p.Warnings)
+	if p.settings != nil {
+		section("Settings that the data confirms:", p.settings.Confirmed())
+		section("Not set; after any of these commands, run the library again with -replace:", p.settings.Open)
+	}
+	section("Warnings:", warnings)
 	section("Notes:", p.notes)
 	section("Left out:", p.omissions())
-	return lines
+	return lines[min(1, len(lines)):]
 }

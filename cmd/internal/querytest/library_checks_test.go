@@ -147,7 +147,7 @@ func TestGuardsComeWithTheDataThatNeedsThem(t *testing.T) {
 		s := soundStock()
 		faults[check](&s)
 		files := witnessFiles(map[string]stock{check: s})
-		expectSaid(t, n.load(t, files), "kamaitachi catalog library "+set+" -replace -prefix x_ | kamaitachi catalog apply -")
+		expectSaid(t, n.load(t, files), "kamaitachi catalog library "+set+" -replace -prefix x_ -apply")
 		n.applyLibrary(t, set, "-replace", "-prefix", "x_")
 		expectSaid(t, n.load(t, files), "warning: check "+check, "!run the library again")
 	}

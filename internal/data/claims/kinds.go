@@ -55,6 +55,20 @@ func (i *inquiry) kinds(ctx context.Context) (found []Finding, err error) {
 	if !i.applies(RuleKind) || i.table.Cadence.Monthly() || len(ids) == 0 {
 		return nil, nil
 	}
+	tallies, err := i.tallyKinds(ctx, flows, ids)
+	if err != nil {
+		return nil, err
+	}
+	for column, in := range flows {
+		if t := &tallies[column]; t.convincing() {
+			found = append(found, i.kindFinding(in, &t.tally))
+		}
+	}
+	return found, nil
+}
+
+// tallyKinds counts for some indicators the years that support or contradict their kinds.
+func (i *inquiry) tallyKinds(ctx context.Context, flows []*protocol.Indicator, ids []string) ([]kindTally, error) {
 	series, err := protocol.ParseSeries(i.table.Series)
 	if err != nil {
 		return nil, err
@@ -71,15 +85,7 @@ func (i *inquiry) kinds(ctx context.Context) (found []Finding, err error) {
 		}
 		return nil
 	})
-	if err != nil {
-		return nil, err
-	}
-	for column, in := range flows {
-		if t := &tallies[column]; t.convincing() {
-			found = append(found, i.kindFinding(in, &t.tally))
-		}
-	}
-	return found, nil
+	return tallies, err
 }
 
 func (i *inquiry) kindFinding(in *protocol.Indicator, t *tally) Finding {

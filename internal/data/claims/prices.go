@@ -84,17 +84,19 @@ type move struct {
 	size         float64
 }
 
+// basisDay returns the day from which the values of a row are adjusted.
+func (h *history) basisDay(row int) int64 {
+	head := h.head(row)
+	return dayOf(cmp.Or(head.DeclareDate, protocol.At(head.ReportDate)).Seconds)
+}
+
 func movesOf(h *history, column int) (moves []move) {
-	basis := func(row int) int64 {
-		head := h.head(row)
-		return dayOf(cmp.Or(head.DeclareDate, protocol.At(head.ReportDate)).Seconds)
-	}
 	last := map[string]int{}
 	for row := range h.len {
 		if v := h.value(row, column); v > 0 {
 			typ := h.head(row).Type
 			if earlier, ok := last[typ]; ok && h.day(row)-h.day(earlier) <= maxGapDays {
-				moves = append(moves, move{earlier, row, basis(earlier), basis(row), math.Log(v / h.value(earlier, column))})
+				moves = append(moves, move{earlier, row, h.basisDay(earlier), h.basisDay(row), math.Log(v / h.value(earlier, column))})
 			}
 			last[typ] = row
 		}

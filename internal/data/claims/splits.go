@@ -61,7 +61,7 @@ func (i *inquiry) splits(ctx context.Context) ([]Finding, error) {
 		}
 		return prices.judge(ctx, h.subject.Key, splits, changes)
 	})
-	factors := repeats.against >= minRepeats && repeats.mostlyAgainst()
+	factors := repeats.areFactors()
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("compare with the split ratios in %s: %w", i.table.Splits, err)
@@ -72,6 +72,9 @@ func (i *inquiry) splits(ctx context.Context) ([]Finding, error) {
 	}
 	return nil, nil
 }
+
+// areFactors reports whether the repetitions that splitsOf has counted show cumulative factors.
+func (t *tally) areFactors() bool { return t.against >= minRepeats && t.mostlyAgainst() }
 
 // ofPrices moves RuleFactor from a table of filings to a table of prices with the same ratios, if
 // there is one. Only prices show whether a factor multiplies or divides.

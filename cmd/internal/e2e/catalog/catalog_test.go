@@ -156,6 +156,7 @@ func TestRolesAndTheAuditLog(t *testing.T) {
 	}
 	as("restricted").run("catalog library rsi", "", 1, "rsi: needs close")
 	as("deployer").run("catalog library rsi", "", 0, "chosen by their names alone")
+	as("deployer").run("catalog library rsi -apply", "", 0, "not all figures can be shown")
 	n.Stop()
 	if log, _ := n.SaidSince(0); strings.Count(log, long) != 1 || strings.Count(log, "twice > 10") != 1 {
 		t.Errorf("the audit log must have each expression once:\n%s", log)

@@ -29,13 +29,13 @@ var pages = []page{
 	{"docs/start/quickstart.md", 14, true}, {"docs/legacy/migration.md", 2, false},
 	{"clients/python/README.md", 2, true}, {"docs/guides/formulas.md", 17, true}, {"docs/guides/check.md", 2, true},
 	{"docs/reference/queries.md", 2, false}, {"docs/start/concepts.md", 3, false}, {"docs/guides/markets.md", 27, true},
-	{"docs/guides/library.md", 10, true},
+	{"docs/guides/library.md", 9, true},
 	{"docs/legacy/manual.md", 37, true}, {"docs/operate/cluster.md", 8, true}, {"docs/operate/sizing.md", 1, true},
 	{"docs/operate/backup.md", 15, true}, {"docs/guides/deleting.md", 10, true}, {"docs/operate/recovery.md", 27, true},
 	{"docs/guides/importing.md", 21, true}, {"docs/reference/import-options.md", 23, true}, {"docs/guides/exporting.md", 9, true},
 	{"docs/guides/applications.md", 3, true}, {"docs/reference/dates.md", 5, true},
 	{"docs/guides/us-stocks.md", 8, true},
-	{"docs/guides/a-shares.zh.md", 15, true},
+	{"docs/guides/a-shares.zh.md", 14, true},
 }
 
 // only has some pages run while they are written.

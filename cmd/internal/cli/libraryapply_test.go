@@ -1,0 +1,218 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/generator"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server"
+)
+
+// says runs a command that must succeed. Its output must have each text, or with a leading ! must
+// not.
+func (i importTarget) says(line string, texts ...string) string {
+	i.t.Helper()
+	out := i.output("", 0, "", strings.Fields(line)...)
+	for _, text := range texts {
+		if unwanted, not := strings.CutPrefix(text, "!"); strings.Contains(out, unwanted) == not {
+			i.t.Errorf("%s: want %q in:\n%s", line, text, out)
+		}
+	}
+	return out
+}
+
+func TestOneCommandGivesTheTrueFigures(t *testing.T) {
+	market, err := generator.NewRealistic(generator.RealisticOptions{Subjects: 40, Days: 300, Quarters: 13, Seed: 7})
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	if err := market.WriteFiles(dir); err != nil {
+		t.Fatal(err)
+	}
+	target, n := nodeTarget(t, server.Options{})
+	target.says("import -create -table filings " + filepath.Join(dir, "finance.csv"))
+	target.says("import -table filings " + filepath.Join(dir, "companies.csv"))
+	target.says("import -create -table px " + filepath.Join(dir, "px.csv"))
+	target.says("catalog library all -apply", "revenue=ytd profit=ytd eps=ytd,per_share shares=stock,shares", "close=per_share", "!Not set", "!warning")
+
+	q := protocol.Screen{Table: "px", Limit: protocol.All, Columns: []protocol.ScreenColumn{{Of: "pe"}, {Of: "market_cap"}, {Of: "return_1d"}}}
+	companies, splits := slices.Collect(market.Companies()), 0
+	for _, day := range market.Days[2:] {
+		q.At, q.KnownAt = protocol.At(day), protocol.At(day)
+		var r protocol.ScreenResult
+		if err := n.Screen(t.Context(), &q, &r); err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range companies {
+			bars, f := c.BarsUntil(day), c.FiguresOn(day)
+			if len(bars) < 2 || bars[len(bars)-1].Day != day || day-bars[len(bars)-2].Day > 3*protocol.SecondsPerDay {
+				continue
+			}
+			now, row := &bars[len(bars)-1], slices.IndexFunc(r.Rows, func(r protocol.ScreenRow) bool { return r.Subject == c.Key })
+			want := []float64{now.Close / f.Trailing.EPS, now.Close * f.Shares, now.Close/bars[len(bars)-2].AdjustedClose(now) - 1}
+			if f.Trailing.EPS <= 0 {
+				want[0] = protocol.Missing
+			}
+			for column, want := range want {
+				if got := r.Columns[column].Numbers[row]; !sameFigure(got, want) && !(math.Abs(got-want) < 1e-12) {
+					t.Fatalf("%s of %s on %s is %v, want %v", q.Columns[column].Of, c.Key, protocol.AppendDay(nil, day), got, want)
+				}
+			}
+			if now.Split > 0 {
+				splits++
+			}
+		}
+	}
+	if splits == 0 {
+		t.Error("no split was compared")
+	}
+}
+
+// plainMarket has three stocks without any setting. A splits 4 for 1 on 2023-06-12, and the net
+// income of the bank B exceeds its revenue. The zero value has everything as traded and as filed.
+type plainMarket struct {
+	ratio                           float64 // It replaces the recorded ratio, unless it is 0.
+	adjustedPrices, restatedFilings bool
+	cumulative                      bool // The column split has a factor on every day.
+	factor                          bool // There is a column adj_factor.
+	quarters                        int  // The filings have only this many, unless it is 0.
+}
+
+func (p plainMarket) load(t *testing.T) importTarget {
+	split := time.Date(2023, 6, 12, 0, 0, 0, 0, time.UTC)
+	shares := func(subject string, day time.Time, restated bool) float64 {
+		if subject == "A" && (restated || !day.Before(split)) {
+			return 4
+		}
+		return 1
+	}
+	bars, filings := "subject,report_date,close,volume,split,adj_factor\n", "subject,report_date,declare_date,revenue,net_income,eps,shares\n"
+	for _, subject := range []string{"A", "B", "C"} {
+		for day := split.AddDate(0, 0, -10); day.Before(split.AddDate(0, 0, 10)); day = day.AddDate(0, 0, 1) {
+			n, ratio, factor := shares(subject, day, p.adjustedPrices), "", ""
+			if p.cumulative {
+				ratio = fmt.Sprint(n)
+			} else if subject == "A" && day.Equal(split) {
+				ratio = fmt.Sprint(cmp.Or(p.ratio, 4))
+			}
+			if p.factor {
+				factor = fmt.Sprint(n)
+			}
+			bars += fmt.Sprintf("%s,%s,%v,%v,%s,%s\n", subject, day.Format(time.DateOnly), 100/n, 1000*n, ratio, factor)
+		}
+		for quarter := range cmp.Or(p.quarters, 12) {
+			end := time.Date(2021, time.Month(4+3*quarter), 0, 0, 0, 0, 0, time.UTC)
+			filed, sofar, revenue := end.AddDate(0, 0, 30), float64(quarter%4+1), 1000.0
+			if subject == "B" {
+				revenue = 100
+			}
+			n := 100 * shares(subject, filed, p.restatedFilings)
+			filings += fmt.Sprintf("%s,%s,%s,%v,%v,%v,%v\n", subject, end.Format(time.DateOnly), filed.Format(time.DateOnly), revenue*sofar, 125*sofar,
+				125*sofar/n, n)
+		}
+	}
+	target, _ := nodeTarget(t, server.Options{})
+	target.output(bars, 0, "", "import", "-", "-create", "-table", "px")
+	target.output(filings, 0, "", "import", "-", "-create", "-table", "f")
+	return target
+}
+
+const (
+	applyAll      = "catalog library all -apply"
+	splitDay      = "screen -table px -subjects A -at 2023-06-12 -known-at at -o csv -columns "
+	barSettings   = "px: -splits px.split close=per_share volume=shares\n"
+	filedSettings = "f: -splits px.split revenue=ytd net_income=ytd eps=ytd,per_share shares=stock,shares\n"
+)
+
+func TestTheLibraryPrintsTheFileThatItWouldApply(t *testing.T) {
+	printing, applying := plainMarket{}.load(t), plainMarket{}.load(t)
+	before := printing.says("catalog dump")
+	printing.says("catalog library all", "!splits:", "!indicators:", "!Settings")
+	status, file, errs := run(t, nil, append(strings.Fields("catalog library all -settings"), printing.flags...)...)
+	if status != 0 || strings.Contains(errs, "failed") || printing.says("catalog dump") != before {
+		t.Fatalf("printing has failed or changed the catalog: %s", errs)
+	}
+	printing.output(file, 0, "applied", "catalog", "apply", "-")
+
+	// The guard of net_margin, and the finding, need the kinds that this command sets.
+	out := applying.says(applyAll, barSettings, filedSettings, "net_margin is missing where", "exceeds its revenue", "!Not set", "!failed")
+	if !regexp.MustCompile(`\nf +net_margin +2 +12\.5%\n`).MatchString(out) {
+		t.Errorf("want the count and the median of net_margin in:\n%s", out)
+	}
+	applying.says(splitDay+"pe,market_cap,return_1d", ",20,10000,0\n")
+	applied := applying.says("catalog dump")
+	if got := printing.says("catalog dump"); got != applied {
+		t.Errorf("the printed file gives\n%s\nand -apply\n%s", got, applied)
+	}
+	applying.says(applyAll, "\nno changes\n", "!Settings", "!Not set", "!another formula")
+	if applying.says("catalog dump") != applied {
+		t.Error("the second run has changed the catalog")
+	}
+	applying.output("", 2, "exclude each other", "catalog", "library", "all", "-apply", "-settings")
+	applying.output("", 2, "name the sets", "catalog", "library", "-apply")
+}
+
+func TestTheLibrarySetsOnlyWhatTheDataConfirms(t *testing.T) {
+	for name, c := range map[string]struct {
+		market plainMarket
+		first  string
+		flags  string
+		want   []string
+	}{
+		"adjusted prices": {market: plainMarket{adjustedPrices: true},
+			want: []string{filedSettings, "px: -splits px.split\n", "must have no flag: px.close, px.volume", "!Nothing adjusts"}},
+		"-adjusted": {flags: " -adjusted", want: []string{filedSettings, "!px: "}},
+		"restated filings": {market: plainMarket{restatedFilings: true},
+			want: []string{barSettings, "f: revenue=ytd net_income=ytd eps=ytd shares=stock\n", "must have no flag: f.eps, f.shares"}},
+		"inverted ratios":      {market: plainMarket{ratio: 0.25}, want: []string{"do not change by the ratios in px.split", "!: -splits"}},
+		"cumulative factors":   {market: plainMarket{cumulative: true}, want: []string{"-role 'adj_factor=px.split'", "!-splits px.split"}},
+		"prices with a factor": {market: plainMarket{factor: true}, want: []string{filedSettings, "!close=per_share"}},
+		"no ratios":            {flags: " -role split=none", want: []string{"f: revenue=ytd", "!-splits px.split"}},
+		"a kind that exists":   {first: "catalog set -table f revenue=flow shares=ratio", want: []string{"f: -splits px.split net_income=ytd eps=ytd,per_share shares=shares\n"}},
+		"a flag that exists": {first: "catalog set -table px -splits px.split close=per_share",
+			want: []string{filedSettings, "!px: ", "run: kamaitachi catalog set -table px volume=shares\n"}},
+		"flags without ratios": {market: plainMarket{quarters: 3}, first: "catalog set -table f eps=per_share shares=shares",
+			want: []string{barSettings, "f: -splits px.split\n"}},
+		"a flag that is wrong": {market: plainMarket{adjustedPrices: true}, first: "catalog set -table px close=per_share",
+			want: []string{"!px: -splits", "must have no flag: px.close"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			target := c.market.load(t)
+			if c.first != "" {
+				target.says(c.first)
+			}
+			target.says(applyAll+c.flags, c.want...)
+			target.says(applyAll+c.flags, "\nno changes\n")
+		})
+	}
+	plainMarket{}.load(t).says("catalog library rsi -apply", barSettings, "!f: ")
+}
+
+func TestTheLibraryPrintsCommandsForTheRest(t *testing.T) {
+	target := plainMarket{quarters: 3}.load(t)
+	out := target.says(applyAll, barSettings, "-table f revenue=flow net_income=flow eps=flow\n", "-table f -splits px.split eps=per_share shares=shares\n")
+	target.says("catalog dump", "!net_income: {kind")
+	for _, command := range regexp.MustCompile(`run: kamaitachi (.*)`).FindAllStringSubmatch(out, -1) {
+		target.says(strings.ReplaceAll(command[1], "=flow", "=ytd"))
+	}
+	target.says(applyAll+" -replace", "!Not set", "!Nothing adjusts")
+	target.says(splitDay+"market_cap", ",10000\n")
+}
+
+func TestTheLibraryNamesTheFormulasThatItKeepsOrReplaces(t *testing.T) {
+	target := plainMarket{}.load(t)
+	target.says("catalog define -table px pe=close*2")
+	target.says(applyAll, "pe: table px has another formula of this name", "!replaced formula")
+	target.says(splitDay+"pe", ",50\n")
+	target.says(applyAll+" -replace", "replaced formula px.pe, which was: close*2")
+	target.says(splitDay+"pe", ",20\n")
+}

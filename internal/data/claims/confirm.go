@@ -1,0 +1,237 @@
+package claims
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// The rules reject claims. This file turns them around for a catalog that makes no claim yet: a
+// setting is confirmed if a sample of the table rejects its opposite.
+
+// ErrFactors means that a column has cumulative factors, and not split ratios.
+var ErrFactors = errors.New("the ratios repeat from day to day, like cumulative factors")
+
+// ConfirmKinds returns the kinds that the years of some indicators of a quarterly table support. A
+// flow and a stock can look alike, so an indicator may have both. A stock must only not accumulate.
+func ConfirmKinds(ctx context.Context, source Source, table *protocol.Table, ids []string) (map[string][]protocol.Measure, error) {
+	confirmed := map[string][]protocol.Measure{}
+	for _, test := range []struct{ claimed, opposite protocol.Measure }{
+		{protocol.MeasureFlow, protocol.MeasureYTD}, {protocol.MeasureYTD, protocol.MeasureFlow},
+	} {
+		supposed := suppose(table, func(in *protocol.Indicator) { in.Kind = test.claimed })
+		i := inquiry{source: source, table: supposed, sample: &sample{wholeTable: true}}
+		indicators, judgedIDs := i.indicators(func(in *protocol.Indicator) bool { return slices.Contains(ids, in.ID) })
+		tallies, err := i.tallyKinds(ctx, indicators, judgedIDs)
+		if err != nil {
+			return nil, err
+		}
+		for column, id := range judgedIDs {
+			switch t := &tallies[column]; {
+			case t.convincing():
+				confirmed[id] = append(confirmed[id], test.opposite)
+			case test.claimed == protocol.MeasureFlow && t.judged >= minEvenYears && 4*t.against < t.judged:
+				confirmed[id] = append(confirmed[id], protocol.MeasureStock)
+			}
+		}
+	}
+	return confirmed, nil
+}
+
+// suppose returns a copy of a table in which all indicators are changed.
+func suppose(table *protocol.Table, change func(*protocol.Indicator)) *protocol.Table {
+	t := *table
+	t.Indicators = slices.Clone(t.Indicators)
+	for n := range t.Indicators {
+		change(&t.Indicators[n])
+	}
+	return &t
+}
+
+// Basis says in which shares the values of a column are counted.
+type Basis int
+
+// The outcomes of a comparison with split ratios.
+const (
+	BasisUnknown  Basis = iota // No large split has values on both sides.
+	BasisUnclear               // The values neither follow most splits nor stay level at them.
+	BasisOwnDay                // The values follow the splits, so each is in the shares of its day.
+	BasisAdjusted              // The values stay level, so their source has adjusted them.
+)
+
+func basisOf(judged, following, level int) Basis {
+	switch {
+	case judged == 0:
+		return BasisUnknown
+	case 2*following > judged:
+		return BasisOwnDay
+	case 2*level > judged:
+		return BasisAdjusted
+	}
+	return BasisUnclear
+}
+
+// Splits is a sample of the subjects that have a large split. Columns of any table can be compared
+// with it.
+type Splits struct {
+	source    Source
+	subjects  []string
+	bySubject map[string][]split
+}
+
+// SampleSplits reads the column of ratios that a setting splits names. It returns ErrFactors if
+// RuleFactor rejects the column.
+func SampleSplits(ctx context.Context, source Source, catalog []*protocol.Table, setting string) (*Splits, error) {
+	s := &Splits{source: source, bySubject: map[string][]split{}}
+	holder, id := tableref.Ratios(catalog, setting)
+	if holder == nil {
+		return s, nil
+	}
+	i := inquiry{source: source, table: holder, sample: &sample{wholeTable: true}}
+	var repeats tally
+	err := i.scan(ctx, i.query([]string{id}), pick{search: true}, func(h *history) error {
+		splits, _ := splitsOf(h, &repeats)
+		if slices.ContainsFunc(splits, func(s split) bool { return isLarge(s.ratio) }) {
+			s.subjects, s.bySubject[h.subject.Key] = append(s.subjects, h.subject.Key), splits
+		}
+		if len(s.subjects) == confirmingSubjects {
+			return errEnough
+		}
+		return nil
+	})
+	if err == nil && repeats.areFactors() {
+		err = ErrFactors
+	}
+	return s, err
+}
+
+// confirmingSubjects exceeds splitSubjects, because a table may lack the dates of many splits.
+const confirmingSubjects = 2 * splitSubjects
+
+// Prices applies RuleAdjusted to some prices of a table, once with the flag per_share and once
+// without it.
+func (s *Splits) Prices(ctx context.Context, table *protocol.Table, ids []string) (map[string]Basis, error) {
+	var judges [2]*prices
+	for n, perShare := range []bool{false, true} {
+		supposed := suppose(table, func(in *protocol.Indicator) { in.PerShare, in.Shares = perShare, false })
+		judges[n] = newPrices(&inquiry{Scope: Scope{IDs: ids}, source: s.source, table: supposed})
+		for _, subject := range s.subjects {
+			if err := judges[n].judge(ctx, subject, s.bySubject[subject], nil); err != nil {
+				return nil, err
+			}
+		}
+	}
+	found := map[string]Basis{}
+	for column, id := range judges[0].ids {
+		unflagged, flagged := &judges[0].tallies[column], &judges[1].tallies[slices.Index(judges[1].ids, id)]
+		found[id] = basisOf(unflagged.judged, unflagged.against, flagged.against)
+	}
+	return found, nil
+}
+
+// Quantity is a column that splits change, but that has no price's small steps from day to day.
+type Quantity struct {
+	ID string
+	// PerShare says that a split divides the values. Otherwise it multiplies them.
+	PerShare bool
+	// Total is the amount of which ID is the part per share, such as the net income for an EPS.
+	// Their quotient is a share count, which is steadier than either. It may be empty.
+	Total string
+	// Erratic says that the values vary so much that one split shows nothing, as volumes do.
+	Erratic bool
+}
+
+const (
+	// The level on each side of a split is the median of this many values. One of three filings may
+	// count the shares of the other side, if it has no declare date.
+	steadyValues, erraticValues = 3, 15
+	minErraticSplits            = 3
+	levelDays                   = 400 // Values further from the split do not count.
+)
+
+// Quantity compares the levels of a column before and after the splits.
+func (s *Splits) Quantity(ctx context.Context, table *protocol.Table, q Quantity) (Basis, error) {
+	ids := []string{q.ID}
+	if q.Total != "" {
+		ids = append(ids, q.Total)
+	}
+	var judged, following, level int
+	visit := func(h *history) error {
+		splits := s.bySubject[h.subject.Key]
+		for at, one := range splits {
+			m, ok := q.moveAt(h, splits, at)
+			if !ok {
+				continue
+			}
+			judged++
+			if m.shows(one.ratio) {
+				following++
+			} else if m.ignores(one.ratio) {
+				level++
+			}
+		}
+		return nil
+	}
+	reader := scanner{source: s.source, query: (&inquiry{table: table}).query(ids), visit: visit, budget: tableValues}
+	if err := reader.read(ctx, s.subjects); err != nil || q.Erratic && judged < minErraticSplits {
+		return BasisUnknown, err
+	}
+	return basisOf(judged, following, level), nil
+}
+
+// moveAt returns the change of the level at a split, with the sign that it has for a price. It
+// returns false if the split is small, or lacks values on one side.
+func (q *Quantity) moveAt(h *history, splits []split, at int) (move, bool) {
+	one := splits[at]
+	if !isLarge(one.ratio) {
+		return move{}, false
+	}
+	first, end := one.day-levelDays, one.day+levelDays
+	if at > 0 {
+		first = max(first, splits[at-1].day)
+	}
+	if at+1 < len(splits) {
+		end = min(end, splits[at+1].day)
+	}
+	var before, after []float64
+	for row := range h.len {
+		switch day, v := h.basisDay(row), q.perShare(h, row); {
+		case math.IsNaN(v) || math.IsInf(v, 0) || day < first || day >= end:
+		case day < one.day:
+			before = append(before, v)
+		default:
+			after = append(after, v)
+		}
+	}
+	if len(before) == 0 || len(after) == 0 {
+		return move{}, false
+	}
+	n := steadyValues
+	if q.Erratic {
+		n = erraticValues
+	}
+	return move{size: median(after[:min(n, len(after))]) - median(before[max(len(before)-n, 0):])}, true
+}
+
+// perShare returns the logarithm of a row's value as a quantity per share. It is not finite if the
+// row has no usable value.
+func (q *Quantity) perShare(h *history, row int) float64 {
+	switch v := h.value(row, 0); {
+	case q.Total != "":
+		return math.Log(v / h.value(row, 1))
+	case q.PerShare:
+		return math.Log(v)
+	default:
+		return -math.Log(v)
+	}
+}
+
+// median sorts values, of which there must be some.
+func median(values []float64) float64 {
+	slices.Sort(values)
+	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2
+}
