@@ -82,7 +82,7 @@ var sampledProposals = map[string]proposalCase{
 		INSERT INTO t VALUES ('A', '2024-03-31', '2024-05-10', 1), ('A', '2024-03-31', '2024-05-13', 1), ('A', '2024-03-31', '2024-05-14', 1)`,
 		[]string{fed, "\ndate = as_of"}},
 	"a publication before its period": {"CREATE TABLE t (ticker varchar(9), announced date, period_end date, v int); INSERT INTO t" + filedRows,
-		[]string{fed, "!declare-date =", "CHECK: announced precedes period_end in most"}},
+		[]string{fed, "!declare-date =", "CHECK: announced precedes period_end in 2 of 2 rows"}},
 	"an earlier date is not suggested": {"CREATE TABLE t (ticker varchar(9), meeting date, period_end date, v int); INSERT INTO t" + filedRows,
 		[]string{fed, "!says when it was published"}},
 	"a later end is not suggested": {`CREATE TABLE t (ticker varchar(9), as_of date, period_end date, v int, PRIMARY KEY (ticker, as_of));

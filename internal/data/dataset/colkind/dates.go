@@ -4,8 +4,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Form is a way to write dates.
@@ -42,7 +44,7 @@ var (
 
 // SuggestsDates reports whether a name is a hint of dates, which values must confirm.
 func SuggestsDates(name string) bool {
-	return isDateName(name) || Names("table-date").Has(name) || Words("date-hint").In(name) || strings.HasSuffix(Plain(name), "date")
+	return isDateName(name) || Names("report-date").Has(name) || Words("date-hint").In(name) || strings.HasSuffix(Plain(name), "date")
 }
 
 // DatesOf returns the dates in a column that has no time type, or nil if it has something else.
@@ -75,10 +77,34 @@ func DatesOf(name string, quantity bool, values []string) *Dates {
 	return d
 }
 
+// Day returns the day of a value in UTC seconds, by the first of some layouts if it needs one.
+func Day(text string, layouts ...string) (int64, error) {
+	text, name := strings.TrimSpace(text), ""
+	if isoDay.MatchString(text) {
+		text = text[:len(time.DateOnly)]
+	} else if IsNoDate(text) {
+		text = ""
+	} else if len(layouts) > 0 {
+		name = layouts[0]
+	}
+	layout, err := cells.ParseLayout(name, cells.Clock{Zone: time.UTC})
+	if err != nil {
+		return 0, err
+	}
+	seconds, err := layout.Parse(text)
+	return protocol.DayStart(seconds), err
+}
+
+// IsNoDate reports whether a text stands for no date, such as 0, 0.0 or N/A.
+func IsNoDate(text string) bool {
+	whole, isWhole := cells.Whole(text)
+	return IsMissing(text) || Pattern("no-date").MatchString(text) || isWhole && Pattern("no-date").MatchString(whole)
+}
+
 // withoutBlanks moves the values that stand for no date to Blanks, and returns the others.
 func (d *Dates) withoutBlanks(values []string) (rest []string) {
 	for _, text := range values {
-		if text = strings.TrimSpace(text); !IsMissing(text) && !Pattern("no-date").MatchString(text) {
+		if text = strings.TrimSpace(text); !IsNoDate(text) {
 			rest = append(rest, text)
 		} else if !slices.Contains(d.Blanks, text) {
 			d.Blanks = append(d.Blanks, text)
@@ -104,8 +130,11 @@ func (d *Dates) readDays(values []string) bool {
 	}
 	switch d.Form = Written; {
 	case !c.dates():
-		at := slices.IndexFunc(c.Values, func(text string) bool { return !(&Column{Texts: []string{text}}).dates() })
-		d.Invalid = c.Values[max(at, 0)]
+		head := c.Values[:min(len(c.Values), SampleRows)]
+		if 2*len(slices.DeleteFunc(slices.Clone(head), isValidDate)) > len(head) { // a time such as 18.00.00 only has the form of a day
+			return false
+		}
+		d.Invalid = c.Values[max(slices.IndexFunc(c.Values, func(text string) bool { return !isValidDate(text) }), 0)]
 	case every(values, IsDay):
 		d.Form = Compact
 	case every(values, isoDay.MatchString):
@@ -114,3 +143,5 @@ func (d *Dates) readDays(values []string) bool {
 	d.Layouts, d.Local = c.Layouts, c.Local || slices.ContainsFunc(c.Values, wallClock.MatchString)
 	return true
 }
+
+func isValidDate(text string) bool { return (&Column{Texts: []string{text}}).dates() }

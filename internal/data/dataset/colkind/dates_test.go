@@ -39,6 +39,7 @@ func TestDatesOf(t *testing.T) {
 		"period,2024-03":              nil,
 		"filing_id,20240131":          nil,
 		"ticker,20240131":             nil,
+		"time,18.00.00":               nil,
 		"version,1.2.10":              nil,
 		"sector":                      nil,
 	} {

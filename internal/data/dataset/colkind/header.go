@@ -33,7 +33,7 @@ func DataInHeader(rows [][]string, keys []int) (cell string, certain bool) {
 		case kind == Number && (isKey || strings.ContainsAny(top, ".,-")):
 			cell = cmp.Or(cell, top)
 		case kind == Number:
-		case Names("table-id").Has(top) || Names("list-name").Has(top) || Names("table-date").Has(top):
+		case Names("table-id").Has(top) || Names("list-name").Has(top) || Names("report-date").Has(top):
 			isNamed = true
 		case slices.Contains(below, top), isKey && isCodeAmong(top, below):
 			cell = cmp.Or(cell, top)

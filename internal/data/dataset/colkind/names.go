@@ -55,6 +55,12 @@ func (w WordSet) Ends(name string) bool {
 	return len(all) > 0 && w.Has(all[len(all)-1])
 }
 
+// Only reports whether a name is one of the words, apart from some fillers.
+func (w WordSet) Only(name string, fillers WordSet) bool {
+	rest := slices.DeleteFunc(Split(name), fillers.Has)
+	return len(rest) == 1 && w.Has(rest[0])
+}
+
 // Plain returns a name in small letters, without spaces and signs.
 func Plain(name string) string {
 	return strings.Map(func(r rune) rune {
@@ -68,20 +74,23 @@ func Plain(name string) string {
 // Role is the usual names of the columns with one use, as Plain writes them, most telling first.
 type Role []string
 
-// Rank returns the position of a column's name in the role, or -1.
-func (r Role) Rank(column string) int { return slices.Index(r, Plain(column)) }
-
 // Has reports whether a column has one of the names.
-func (r Role) Has(column string) bool { return r.Rank(column) >= 0 }
+func (r Role) Has(column string) bool { return slices.Contains(r, Plain(column)) }
 
-// Best returns the column with the most telling name; "" = none has the role.
-func (r Role) Best(columns []string) (best string) {
-	for _, name := range columns {
-		if rank := r.Rank(name); rank >= 0 && (best == "" || rank < r.Rank(best)) {
-			best = name
+// Best returns the column with the most telling name of a role, or nil. A name may repeat the noun
+// of its table, as sector_name does.
+func Best[C any](role Role, noun string, columns []*C, nameOf func(*C) string) (found *C) {
+	least, own := len(role), WordSet(Split(noun))
+	for _, c := range columns {
+		rank := slices.Index(role, Plain(nameOf(c)))
+		if rank < 0 && noun != "" {
+			rank = slices.Index(role, strings.Join(slices.DeleteFunc(Split(nameOf(c)), own.Has), ""))
+		}
+		if rank >= 0 && rank < least {
+			found, least = c, rank
 		}
 	}
-	return best
+	return found
 }
 
 // isDateName reports whether the name of a column suggests dates.

@@ -37,8 +37,6 @@ func (c *Column) classifyNumbers() bool {
 		c.Kind = Year
 	case isDateName(c.Header) && cells.ReadsAll("", digits):
 		c.Kind = Date
-	case isDateName(c.Header) && len(digits[0]) == len("202312") && cells.ReadsAll("YYYYMM", digits):
-		c.Kind, c.Layouts = Date, []string{"YYYYMM"}
 	case padded || c.Header == "" || strings.HasPrefix(c.Header, "Unnamed: 0"):
 		c.Kind = Code
 	}

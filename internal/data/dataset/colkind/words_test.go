@@ -52,6 +52,17 @@ func TestCodeAndFileHaveTheSameKeys(t *testing.T) {
 	}
 }
 
+func best(role Role, noun string, names ...string) string {
+	var columns []*string
+	for i := range names {
+		columns = append(columns, &names[i])
+	}
+	if found := Best(role, noun, columns, func(name *string) string { return *name }); found != nil {
+		return *found
+	}
+	return ""
+}
+
 func TestNames(t *testing.T) {
 	for _, c := range []struct{ got, want any }{
 		{strings.Join(Split("GICSSectorID_2"), " "), "gics sector id 2"},
@@ -61,9 +72,12 @@ func TestNames(t *testing.T) {
 		{Words("entity").Ends("security_prices"), false},
 		{Words("lookup").In("ccy_code"), true}, // from an included list
 		{Words("id").In("paid"), false},
-		{Names("declare-date").Best([]string{"close", "ann_date", "F_ANN_DATE"}), "F_ANN_DATE"},
+		{best(Names("declare-date"), "", "close", "ann_date", "F_ANN_DATE"), "F_ANN_DATE"},
 		{Names("declare-date").Has("披露日期"), true}, // from a continued line
-		{Names("subject").Best([]string{"close"}), ""},
+		{best(Names("subject"), "", "close"), ""},
+		{best(Names("table-name"), "sector", "title", "SectorName"), "SectorName"},
+		{Words("deleted").Only("is_deleted", Words("marker-filler")), true},
+		{Words("deleted").Only("deleted_by", Words("marker-filler")), false},
 	} {
 		if c.got != c.want {
 			t.Errorf("got %v, want %v", c.got, c.want)

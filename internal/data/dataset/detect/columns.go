@@ -10,15 +10,11 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 )
 
-// column is a column of a sample.
-type column struct {
-	colkind.Column
-	name  string // as a mapping calls it
-	index int
-	used  bool
-}
+// column is a column of a sample. Its Name is the one that a mapping uses.
+type column = roles.Column
 
 // readColumns finds out what each column has, and which rows are no reports.
 func (g *guess) readColumns() {
@@ -28,21 +24,19 @@ func (g *guess) readColumns() {
 			name = fmt.Sprintf("column %d", i+1)
 		}
 		seen[name] = true
-		g.columns = append(g.columns, column{Column: colkind.Column{Header: g.header[i]}, name: name, index: i})
+		g.Columns = append(g.Columns, &column{Column: colkind.Column{Header: g.header[i]}, Name: name, Index: i})
 	}
 	notes, commas := false, false
 	for _, r := range g.rows {
 		if g.CSV && len(r.Fields) > len(g.header) {
-			commas = commas || filled(r.Fields[len(g.header):]) == 0
+			commas = commas || len(filled(r.Fields[len(g.header):])) == 0
 		}
-		if len(r.Fields) < len(g.header) && g.CSV || filled(r.Fields) == 1 && len(g.header) > 2 {
+		if len(r.Fields) < len(g.header) && g.CSV || len(filled(r.Fields)) == 1 && len(g.header) > 2 {
 			notes = true
 			continue
 		}
-		for i := range g.columns {
-			if i < len(r.Fields) {
-				g.columns[i].Add(r.Fields[i], cells.TypeAt(r.Types, i))
-			}
+		for i, c := range g.Columns {
+			c.Add(r.field(i), cells.TypeAt(r.Types, i))
 		}
 	}
 	for what, found := range map[string]bool{"notes": notes, "commas": commas} {
@@ -51,9 +45,9 @@ func (g *guess) readColumns() {
 		}
 	}
 	slices.Sort(g.skip)
-	for i := range g.columns {
-		g.columns[i].Classify()
-		g.columns[i].findDates()
+	for _, c := range g.Columns {
+		c.Classify()
+		findDates(c)
 	}
 	g.keepMarkedNumbers()
 }
@@ -77,11 +71,7 @@ func (g *guess) numbers() {
 	read := func(i int, text string) (float64, bool) { return readNumber(manners[i].Numbers, text) }
 	var texts []string
 	percent := ""
-	for i := range g.columns {
-		c := &g.columns[i]
-		if c.Kind != colkind.Number {
-			continue
-		}
+	for _, c := range roles.Keep(g.Columns, func(c *column) bool { return c.Kind == colkind.Number }) {
 		for _, text := range c.Texts {
 			if c.Words[text] == 0 {
 				texts = append(texts, text)
@@ -127,12 +117,10 @@ func (g *guess) numbers() {
 // missing names words that stand in columns of numbers, and numbers that may mean no value.
 func (g *guess) missing() {
 	var words []string
-	for i := range g.columns {
-		if c := &g.columns[i]; c.Kind == colkind.Number {
-			for word := range c.Words {
-				if !slices.Contains(words, word) && !strings.Contains(word, ",") {
-					words = append(words, word)
-				}
+	for _, c := range roles.Keep(g.Columns, func(c *column) bool { return c.Kind == colkind.Number }) {
+		for word := range c.Words {
+			if !slices.Contains(words, word) && !strings.Contains(word, ",") {
+				words = append(words, word)
 			}
 		}
 	}
@@ -141,11 +129,11 @@ func (g *guess) missing() {
 		g.say("missing", quoted(strings.Join(words, ",")), "these appear among numbers")
 		return
 	}
-	for i := range g.columns {
-		if sentinel := g.columns[i].sentinel(); sentinel != "" {
+	for i := range g.Columns {
+		if sentinel := sentinel(g.Columns[i]); sentinel != "" {
 			g.say("missing", question, fmt.Sprintf("column %s has %s, far from its other numbers: if it means no value, write it here; "+
 				"otherwise delete this line",
-				g.columns[i].name, sentinel))
+				g.Columns[i].Name, sentinel))
 			return
 		}
 	}
@@ -156,7 +144,7 @@ var sentinels = []string{"-200", "-999", "-9999", "-99999", "9999", "99999", "99
 
 // sentinel returns the one that a column of numbers has, if all others are less than half as far
 // from 0; "" = it has none.
-func (c *column) sentinel() string {
+func sentinel(c *column) string {
 	for _, sentinel := range sentinels {
 		if c.Kind != colkind.Number || !slices.Contains(c.Texts, sentinel) {
 			continue

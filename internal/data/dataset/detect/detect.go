@@ -11,6 +11,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/vendors"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // MaxRows is the number of rows that are looked at.
@@ -34,9 +37,6 @@ type Sample struct {
 	Open func(dataset.SourceOptions) (dataset.Source, error)
 	// Scope says what Open reads, such as "the whole file".
 	Scope string
-
-	// early says why the columns that are named like publication dates cannot be; "" = they can.
-	early string
 }
 
 // isPartial reports whether the file may have more rows.
@@ -79,22 +79,18 @@ type Mapping struct {
 	// IgnoredDates are the columns of dates that the mapping does not use.
 	IgnoredDates []string
 	Warnings     []string
-
-	guessesDeclared bool // the declare dates were found by their names
 }
 
 // guess is what a file is taken for.
 type guess struct {
 	Sample
-	header   []string
-	columns  []column
-	skip     []string
-	rows     []Row // the reports
-	lines    []line
-	reported *column   // the report dates, or their years; nil = unknown
-	declared []*column // the declare dates, and their fallbacks
-	// declaredByUser says that an option has named the first of them.
-	declaredByUser bool
+	roles.Table
+	header    []string
+	skip      []string
+	rows      []Row // the reports
+	lines     []vendors.Option
+	reported  *column   // the report dates, or their years; nil = unknown
+	dateParts []*column // the year, the quarter or others that together are the report date
 	// canonical says that the columns have the names of a canonical file.
 	canonical bool
 	// pivoted says that the columns, or the rows, name something else than indicators.
@@ -103,15 +99,11 @@ type guess struct {
 	stacked bool
 	// list is set if the file only describes subjects.
 	list       bool
-	attributes []line
+	series     protocol.Series // of the report types
+	attributes []vendors.Option
 	tags       []*column // among the attributes
-	owner      *column   // the subjects, or the first candidate; nil = all rows have one subject
-	candidates []*column // for the subjects, if that is a question
 	warnings   []string
 }
-
-// line is a word of section [file] with its value and a comment.
-type line struct{ word, value, comment string }
 
 // Describe returns the mapping of a file. It ends with comments on what the mapping would store.
 func Describe(s Sample) (*Mapping, error) {
@@ -119,18 +111,14 @@ func Describe(s Sample) (*Mapping, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := newPreview(&s, m)
-	if m.guessesDeclared && p.refutesDeclared() {
-		s.early = fmt.Sprintf("in %d of %d rows, first on %s", p.early.n, p.reports, p.early.first)
-		return Describe(s)
-	}
-	p.write(m, s.Scope)
+	newPreview(&s, m).write(m, s.Scope)
 	return m, nil
 }
 
 // propose returns the mapping that the names and values of a sample suggest.
 func propose(s Sample) (*Mapping, error) {
 	g := &guess{Sample: s}
+	g.Pairs = g.pairs
 	if v := g.stackedVendor(); v != nil {
 		return g.writeVendor(v)
 	}
@@ -155,21 +143,19 @@ func propose(s Sample) (*Mapping, error) {
 	g.declareByRestatement()
 	g.numbers()
 	if g.canonical {
-		g.dates()
+		g.canonicalRoles()
 	} else {
-		g.roles()
+		g.chooseRoles()
 	}
-	g.doubtDeclared()
-	g.askDeclared()
 	g.askZone()
 	g.proposeSkipEmpty()
 	return g.write(), nil
 }
 
-// say adds a word, unless it was given or said before. A value of ? is a question.
+// say adds a word, unless it has no value, or was given or said before. A value of ? is a question.
 func (g *guess) say(word, value, comment string) {
-	if _, given := g.Words[word]; !given && g.value(word) == "" {
-		g.lines = append(g.lines, line{word, value, comment})
+	if _, given := g.Words[word]; !given && value != "" && g.value(word) == "" {
+		g.lines = append(g.lines, vendors.Option{Key: word, Value: value, Comment: comment})
 	}
 }
 
@@ -180,7 +166,7 @@ const question = "?"
 func (g *guess) findHeader() bool {
 	widths := map[int]int{}
 	for _, r := range g.Rows {
-		widths[filled(r.Fields)]++
+		widths[len(filled(r.Fields))]++
 	}
 	width, most := 0, 0
 	for w, n := range widths {
@@ -286,26 +272,15 @@ func (g *guess) twoRows() bool {
 	return order != ""
 }
 
-// filled returns the number of fields that are not empty.
-func filled(fields []string) (n int) {
-	for _, f := range fields {
-		if f != "" {
-			n++
-		}
-	}
-	return n
+// filled returns the fields that are not empty.
+func filled(fields []string) []string {
+	return roles.Keep(fields, func(f string) bool { return f != "" })
 }
 
 // distinct returns the number of different texts: the title over a sheet stands in all of its
 // merged cells.
 func distinct(fields []string) int {
-	texts := map[string]bool{}
-	for _, f := range fields {
-		if f != "" {
-			texts[f] = true
-		}
-	}
-	return len(texts)
+	return len(slices.Compact(slices.Sorted(slices.Values(filled(fields)))))
 }
 
 // isUnits reports whether a row says the units of the columns: it has no digits where the next one
@@ -320,5 +295,5 @@ func isUnits(first, next Row) bool {
 			numbers++
 		}
 	}
-	return numbers > 0 && filled(first.Fields) > 0
+	return numbers > 0 && len(filled(first.Fields)) > 0
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
-	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 )
 
 // proposeSkipEmpty adds skip-empty if a row would become a report without values.
@@ -19,7 +19,7 @@ func (g *guess) proposeSkipEmpty() {
 	markers := strings.Split(g.Words["missing"], ",")
 	for _, r := range g.rows {
 		hasValue := func(c *column) bool {
-			text := r.field(c.index)
+			text := r.field(c.Index)
 			return !colkind.IsMissing(text) && c.Words[text] == 0 && !slices.Contains(markers, text)
 		}
 		if g.isReport(r) && !g.isDeclared(r) && !slices.ContainsFunc(values, hasValue) {
@@ -32,17 +32,14 @@ func (g *guess) proposeSkipEmpty() {
 // valueColumns returns the columns with the values of a row's report. There are none if each value
 // has its own row or date, since those layouts store no empty reports.
 func (g *guess) valueColumns() []*column {
-	at := slices.IndexFunc(g.columns, func(c column) bool { return c.name == g.value("value") })
-	if at >= 0 && strings.HasPrefix(g.value("indicator"), "=") {
-		return []*column{&g.columns[at]}
+	if c := g.called(g.value("value")); c != nil && strings.HasPrefix(g.value("indicator"), "=") {
+		return []*column{c}
 	}
 	if g.pivoted {
 		return nil
 	}
-	year := g.named(colkind.Names("year"), colkind.Year)
-	return slices.DeleteFunc(slices.Concat(g.of(colkind.Number), g.of(colkind.Year)), func(c *column) bool {
-		return c == year || indicator(c.name) == "" || c.IsDates()
-	})
+	year := g.Named(colkind.Names("year"), colkind.Year)
+	return roles.Keep(g.Of(colkind.Number, colkind.Year), func(c *column) bool { return c != year && canBeIndicator(c) })
 }
 
 // isReport tells a report from a blank line, a note, and a row that only describes its subject.
@@ -50,19 +47,15 @@ func (g *guess) isReport(r Row) bool {
 	if g.CSV && len(r.Fields) < len(g.header) {
 		return false
 	}
-	date := slices.Index(g.header, protocol.ReportDateField)
-	if g.reported != nil {
-		date = g.reported.index
+	if g.reported == nil {
+		return len(filled(r.Fields)) > 0
 	}
-	if date < 0 {
-		return filled(r.Fields) > 0
-	}
-	return strings.ContainsAny(r.field(date), "0123456789")
+	return strings.ContainsAny(r.field(g.reported.Index), "0123456789")
 }
 
 // isDeclared reports whether a row has a declare date. Without values, it may be a withdrawal.
 func (g *guess) isDeclared(r Row) bool {
-	return slices.ContainsFunc(g.declared, func(c *column) bool { return strings.ContainsAny(r.field(c.index), "0123456789") })
+	return slices.ContainsFunc(g.Declared, func(c *column) bool { return strings.ContainsAny(r.field(c.Index), "0123456789") })
 }
 
 // field returns "" for the empty fields that a row omits at its end.

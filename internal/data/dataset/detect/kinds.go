@@ -13,7 +13,7 @@ import (
 
 // findDates finds the dates that Classify takes for text or numbers: those beside placeholders such
 // as 0 or a few invalid values, and those that only the column's name reveals.
-func (c *column) findDates() {
+func findDates(c *column) {
 	isBlank := colkind.Pattern("no-date").MatchString
 	if c.Kind == colkind.Empty || c.Kind == colkind.Year || c.Kind == colkind.Label || c.Kind == colkind.Date && !slices.ContainsFunc(c.Values, isBlank) {
 		return
@@ -28,13 +28,13 @@ func (c *column) findDates() {
 	values = slices.DeleteFunc(values, isBlank)
 	isDate := colkind.Pattern("date").MatchString(c.Header) && c.IsDates()
 	switch {
-	case d != nil && (d.Invalid == "" || mostAreDates(values)):
+	case d != nil:
 		c.Layouts, c.Local = d.Layouts, d.Local
 	case c.Kind != colkind.Number:
 		return
-	case (isDate || colkind.Names("month-of-year").Has(c.Header)) && allWithin(values, 1900_01, 2100_12) && cells.ReadsAll("YYYYMM", values):
+	case (c.IsDates() || colkind.Names("month-of-year").Has(c.Header)) && allWithin(values, "", 1900_01, 2100_12) && cells.ReadsAll("YYYYMM", values):
 		c.Layouts = []string{"YYYYMM"}
-	case isDate && allWithin(values, 10_000, 80_000): // a spreadsheet's day numbers from 1927 to 2119
+	case isDate && allWithin(values, "", 10_000, 80_000): // a spreadsheet's day numbers from 1927 to 2119
 		c.Layouts = []string{"days"}
 	default:
 		return
@@ -44,25 +44,10 @@ func (c *column) findDates() {
 	}
 }
 
-// mostAreDates reports whether most of the first texts are valid dates. A time such as 18.00.00
-// only has the form of one.
-func mostAreDates(texts []string) bool {
-	const enough = 20
-	texts = texts[:min(len(texts), enough)]
-	dates := 0
-	for _, text := range texts {
-		var one colkind.Column
-		one.Add(text, cells.Text)
-		if one.Classify(); one.Kind == colkind.Date {
-			dates++
-		}
-	}
-	return 2*dates > len(texts)
-}
-
-func allWithin(texts []string, least, most int) bool {
+// allWithin reports whether there are texts, and all are integers in a range after some letters.
+func allWithin(texts []string, letters string, least, most int) bool {
 	return len(texts) > 0 && !slices.ContainsFunc(texts, func(text string) bool {
-		n, err := strconv.Atoi(text)
+		n, err := strconv.Atoi(strings.TrimLeft(text, letters))
 		return err != nil || n < least || n > most
 	})
 }
@@ -75,17 +60,16 @@ func (g *guess) keepMarkedNumbers() {
 	for word := range strings.SplitSeq(g.Words["missing"], ",") {
 		markers[strings.TrimSpace(word)] = true
 	}
-	for i := range g.columns {
-		c := &g.columns[i]
-		if c.mayBeFigures() && len(c.Words) <= maxMarkers && c.hasAmounts() && c.allWords(isMarker) {
+	for _, c := range g.Columns {
+		if mayBeFigures(c) && len(c.Words) <= maxMarkers && hasAmounts(c) && allWords(c, isMarker) {
 			c.Kind = colkind.Number
 		}
 		for word := range c.Words {
 			markers[word] = markers[word] || c.Kind == colkind.Number
 		}
 	}
-	for _, c := range g.of(colkind.Text) {
-		if c.mayBeFigures() && c.allWords(func(word string) bool { return markers[word] }) {
+	for _, c := range g.Of(colkind.Text) {
+		if mayBeFigures(c) && allWords(c, func(word string) bool { return markers[word] }) {
 			c.Kind = colkind.Number
 		}
 	}
@@ -99,29 +83,24 @@ func isMarker(word string) bool {
 
 // mayBeFigures reports whether the name of a column of text allows figures. The word of a class
 // does, since it also occurs in exchange_rate.
-func (c *column) mayBeFigures() bool {
-	return c.Kind == colkind.Text && (!c.HasTextName() || c.isClass() && !colkind.Names("subject").Has(c.Header)) &&
-		!colkind.Words("predicate").In(c.Header) && !c.namesSubjects()
+func mayBeFigures(c *column) bool {
+	return c.Kind == colkind.Text && (!c.HasTextName() || c.IsClass() && !colkind.Names("subject").Has(c.Header)) &&
+		!colkind.Words("predicate").In(c.Header) && !c.NamesSubjects()
 }
 
-func (c *column) allWords(test func(string) bool) bool {
-	for word := range c.Words {
-		if !test(word) {
-			return false
-		}
-	}
-	return true
+func allWords(c *column, test func(string) bool) bool {
+	return c.All(func(text string) bool { return c.Words[text] == 0 || test(text) })
 }
 
 // hasAmounts reports whether the numbers in a column of text are measurements. Labels, such as the
 // quarters beside FY, are small integers, and codes repeat or have leading zeros.
-func (c *column) hasAmounts() bool {
+func hasAmounts(c *column) bool {
 	numbers := slices.DeleteFunc(slices.Clone(c.Values), func(text string) bool { return c.Words[text] > 0 })
 	if slices.ContainsFunc(numbers, func(text string) bool { return strings.Trim(text, "0123456789") != "" }) {
 		return true
 	}
 	labelDigits := 1
-	if c.isClass() {
+	if c.IsClass() {
 		labelDigits = len("45102010") // of an industry
 	}
 	return 2*distinct(numbers) > len(numbers) && slices.ContainsFunc(numbers, func(text string) bool { return len(text) > labelDigits }) &&
@@ -130,10 +109,10 @@ func (c *column) hasAmounts() bool {
 
 // mixedWarnings names the unused columns that have amounts among their text.
 func (g *guess) mixedWarnings() (warnings []string) {
-	for _, c := range g.of(colkind.Text) {
-		if c.mayBeFigures() && c.hasAmounts() && len(c.Words) > 0 {
+	for _, c := range g.Of(colkind.Text) {
+		if mayBeFigures(c) && hasAmounts(c) && len(c.Words) > 0 {
 			warnings = append(warnings, fmt.Sprintf("column %q is ignored, because it has text such as %.40q among its numbers; if such "+
-				"texts mean no value, repeat -detect and list them in -missing", c.name, slices.Min(slices.Collect(maps.Keys(c.Words)))))
+				"texts mean no value, repeat -detect and list them in -missing", c.Name, slices.Min(slices.Collect(maps.Keys(c.Words)))))
 		}
 	}
 	return warnings
@@ -144,7 +123,7 @@ func (g *guess) blanksIn(columns []*column, isBlank func(string) bool) []string 
 	found := map[string]bool{}
 	for _, r := range g.rows {
 		for _, c := range columns {
-			if text := r.field(c.index); text != "" && isBlank(text) {
+			if text := r.field(c.Index); text != "" && isBlank(text) {
 				found[text] = true
 			}
 		}

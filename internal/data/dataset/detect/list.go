@@ -19,46 +19,45 @@ func (g *guess) isList() bool {
 		return false
 	}
 	identifies, describes := false, false
-	for i := range g.columns {
-		c, name := &g.columns[i], colkind.Plain(g.columns[i].name)
-		isKey := c.name == g.Words["subject"] || slices.Contains(colkind.Names("subject"), name)
-		if !c.used && !isKey && c.Kind == colkind.Number && !colkind.Pattern("list-number").MatchString(name) {
+	for _, c := range g.Columns {
+		name := colkind.Plain(c.Name)
+		isKey := c.Name == g.Words["subject"] || slices.Contains(colkind.Names("subject"), name)
+		if !c.Used && !isKey && c.Kind == colkind.Number && !colkind.Pattern("list-number").MatchString(name) {
 			return false
 		}
 		identifies = identifies || c.Kind != colkind.Date && 2*distinct(c.Values) > len(g.rows)
 		describes = describes || c.Kind == colkind.Text &&
 			(slices.Contains(colkind.Names("list-name"), name) || colkind.Pattern("class").MatchString(name))
 	}
-	return identifies && describes && g.named(colkind.Names("value"), colkind.Empty) == nil
+	return identifies && describes && g.Named(colkind.Names("value"), colkind.Empty) == nil
 }
 
 // findAttributes finds the subjects of a list, and their attributes.
 func (g *guess) findAttributes() {
-	g.use("name", g.named(colkind.Names("list-name"), colkind.Text))
-	g.subject(false)
+	g.use("name", g.Named(colkind.Names("list-name"), colkind.Text))
+	g.chooseSubject()
+	g.saySubject(false)
 	for _, name := range []string{"status", "category", "topics"} {
-		g.use(name, g.named([]string{name}, colkind.Text))
+		g.use(name, g.Named([]string{name}, colkind.Text))
 	}
-	if c := g.named(colkind.Names("listed"), colkind.Date, colkind.Text); c != nil {
+	if c := g.Named(colkind.Names("listed"), colkind.Date, colkind.Text); c != nil {
 		if g.use("listing_date", c); c.Layouts != nil {
 			g.layout(c.Layouts, c.Values[0])
 		}
 	}
-	for _, c := range g.of(colkind.Text) {
-		if attribute, isTag := c.tagOf(); isTag || c.classifies() {
+	for _, c := range g.Of(colkind.Text) {
+		if attribute, isTag := tagOf(c); isTag || isShort(c) && !c.IsDates() && (c.IsClass() || repeats(c, len(c.Values))) {
 			g.use(attribute, c)
 		}
 	}
 }
 
-// classifies reports whether a column of a list can be a tag: its texts are short, and its name or
-// their repetition shows that they are classes.
-func (c *column) classifies() bool {
-	repeats := 2*distinct(c.Values) <= len(c.Values) && !colkind.Pattern("text").MatchString(colkind.Plain(c.name))
-	return c.isShort() && !c.IsDates() && (c.isClass() || repeats)
+// repeats reports whether some subjects share the texts of a column, as they share classes.
+func repeats(c *column, subjects int) bool {
+	return 2*distinct(c.Values) <= subjects && !colkind.Pattern("text").MatchString(colkind.Plain(c.Name))
 }
 
-func (c *column) isShort() bool {
+func isShort(c *column) bool {
 	return c.All(func(text string) bool {
 		return utf8.RuneCountInString(text) <= maxTagRunes && protocol.CheckText(text) == nil
 	})

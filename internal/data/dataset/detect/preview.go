@@ -46,9 +46,10 @@ var questionLine = regexp.MustCompile(`(?m)^([a-z-]+) = \?( +;.*)?$`)
 
 // newPreview reads a sample as an import into a new table does.
 func newPreview(s *Sample, m *Mapping) *preview {
-	p := &preview{open: m.Questions}
+	p := &preview{}
 	text := questionLine.ReplaceAllStringFunc(m.Text, func(line string) string {
 		word, _, _ := strings.Cut(line, " ")
+		p.open = append(p.open, word)
 		answer, ok := standIns[word]
 		if !ok {
 			p.blocked = append(p.blocked, word)
@@ -118,14 +119,8 @@ func (p *preview) add(rec *dataset.Record, repeats bool) {
 	}
 }
 
-// rareFault is the number of rows of which one may have a wrong date in a column that is right.
-const rareFault = 10
-
-// refutesDeclared reports whether too many publications precede their periods to be typing errors.
-func (p *preview) refutesDeclared() bool { return p.early.n*rareFault > p.reports }
-
-// write adds the preview to a mapping as comments, and its faults to the warnings. scope says how
-// much of the file was read.
+// write adds the preview to a mapping as comments, and lists its questions and faults. scope says
+// how much of the file was read.
 func (p *preview) write(m *Mapping, scope string) {
 	title, lines := "With this mapping, "+scope+" would store:", p.Lines()
 	noSubject, noDate := slices.Contains(p.open, "subject"), slices.Contains(p.open, "date")
@@ -158,5 +153,5 @@ func (p *preview) write(m *Mapping, scope string) {
 	for _, line := range slices.Concat(lines, faults) {
 		m.Text += ";   " + oneLine(line) + "\n"
 	}
-	m.Warnings = append(m.Warnings, faults...)
+	m.Questions, m.Warnings = p.open, append(m.Warnings, faults...)
 }

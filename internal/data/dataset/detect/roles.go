@@ -8,74 +8,43 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 )
 
-// named returns the unused column of one of some kinds that has the first of some names; nil = none
-// has.
-func (g *guess) named(names []string, kinds ...colkind.Kind) *column {
-	for _, name := range names {
-		for i := range g.columns {
-			if c := &g.columns[i]; !c.used && colkind.Plain(c.name) == name && slices.Contains(kinds, c.Kind) {
-				return c
-			}
-		}
+// assign gives a column to an option, unless the column is nil or the user has set the option.
+func (g *guess) assign(word string, c *column) {
+	if c != nil && g.Words[word] == "" {
+		c.Used = true
+		g.say(word, c.Name, "")
 	}
-	return nil
 }
 
-// all returns the unused columns of some kinds that have one of some names.
-func (g *guess) all(names []string, kinds ...colkind.Kind) (found []*column) {
-	for i := range g.columns {
-		if c := &g.columns[i]; !c.used && slices.Contains(names, colkind.Plain(c.name)) && slices.Contains(kinds, c.Kind) {
-			found = append(found, c)
-		}
-	}
-	return found
-}
-
-// of returns the unused columns of a kind.
-func (g *guess) of(k colkind.Kind) (found []*column) {
-	for i := range g.columns {
-		if c := &g.columns[i]; !c.used && c.Kind == k {
-			found = append(found, c)
-		}
-	}
-	return found
-}
-
-// roles finds the columns that say whose a row is, of when, and what its values are.
-func (g *guess) roles() {
+// chooseRoles finds the columns that say whose a row is, of when, and what its values are.
+func (g *guess) chooseRoles() {
 	spread := g.spread()
 	g.pivoted = spread
-	g.findDeclared()
+	g.chooseSubject()
 	if !spread && g.Words["date"] == "" {
 		g.date()
 	}
-	label := g.named(colkind.Names("indicator"), colkind.Text)
-	value := g.named(colkind.Names("value"), colkind.Number)
-	if given := g.Words["indicator"]; given != "" {
-		g.pivoted = spread || given[0] != '='
-		if !spread && value != nil && g.Words["value"] == "" {
-			value.used = true
-			g.say("value", value.name, "")
-		} else if !spread {
-			g.say("value", question, "the column with the values"+among(g.of(colkind.Number)))
+	g.findDeclared()
+	label, value := g.Long()
+	switch given := g.Words["indicator"]; {
+	case given != "" || label != nil && (spread || value != nil || g.Words["value"] != ""):
+		g.pivoted = spread || !strings.HasPrefix(given, "=")
+		g.assign("indicator", label)
+		if !spread {
+			g.assign("value", value)
+			g.say("value", question, "the column with the values"+among(g.Of(colkind.Number)))
 		}
-	} else if label != nil && (spread || value != nil || g.Words["value"] != "") {
-		label.used, g.pivoted = true, true
-		g.say("indicator", label.name, "")
-		if !spread && g.Words["value"] == "" {
-			value.used = true
-			g.say("value", value.name, "")
-		}
-	} else if spread {
+	case spread:
 		g.say("indicator", question, "the indicator of the values: =ID, such as =close, or the column that names it")
 	}
-	if reports := g.named(colkind.Names("report-type"), colkind.Text, colkind.Number, colkind.Label); reports != nil {
-		reports.used = true
-		g.say("report-type", reports.name, "")
+	if types := g.ReportType(); types != nil && g.Words["report-type"] == "" {
+		g.assign("report-type", types)
+		g.series, _ = roles.Series(types.Values)
 	}
-	g.subject(spread)
+	g.saySubject(spread)
 }
 
 // spread reports whether the columns are named by dates.
@@ -87,17 +56,15 @@ func (g *guess) spread() bool {
 			dates = append(dates, name)
 		}
 	}
-	if len(dates) < 2 || g.Words["date"] != "" || g.named(colkind.Names("date"), colkind.Date, colkind.Year) != nil {
+	if len(dates) < 2 || g.Words["date"] != "" || g.Named(colkind.Names("date"), colkind.Date, colkind.Year) != nil {
 		return false
 	}
 	g.say("columns", string(dataset.NamesDates), fmt.Sprintf("%d of them, such as %s", len(dates), dates[0]))
 	if !cells.ReadsAll("", dates) {
 		g.layout(cells.DateLayouts(dates), dates[0])
 	}
-	for i := range g.columns {
-		if slices.Contains(dates, g.columns[i].name) {
-			g.columns[i].used = true
-		}
+	for _, c := range g.Columns {
+		c.Used = c.Used || slices.Contains(dates, c.Name)
 	}
 	return true
 }
@@ -114,89 +81,71 @@ func (g *guess) layout(layouts []string, example string) {
 	}
 }
 
-// reportDates returns the column with the report dates; nil = that is a question.
-func (g *guess) reportDates() *column {
-	dates := g.eventDates()
-	named := slices.DeleteFunc(slices.Clone(dates), func(c *column) bool { return !colkind.Names("date").Has(c.name) && !c.namesPeriod() })
-	if len(named) == 0 {
-		named = g.all(colkind.Names("table-date"), colkind.Date)
-	}
-	year := g.named(colkind.Names("date"), colkind.Year)
-	switch {
-	case len(named) == 1 && (year == nil || colkind.Names("date").Has(named[0].name) || named[0].namesPeriod()):
-		return named[0]
-	case len(dates) == 0:
-		return year
-	case len(dates) == 1 && year == nil && !g.hasUnreadDates(): // beside a year, a day may be its end or another event
-		return dates[0]
-	}
-	return nil
-}
-
 // date proposes the report dates.
 func (g *guess) date() {
-	found := g.reportDates()
-	if found == nil {
-		g.say("date", question, "the column with the end of the period, or =2023-12-31 for all rows"+among(append(g.of(colkind.Date),
-			g.of(colkind.Year)...)))
+	g.ChooseDate()
+	found, certain := g.Date, g.Date != nil && g.Questions == nil
+	if certain && found.Kind == colkind.Year && g.yearAndPeriod(found) {
 		return
 	}
-	if found.used, g.reported = true, found; found.Kind == colkind.Year && g.yearAndPeriod(found) {
+	// Beside several types such as Q1 and FY, a year is only a part of a period's name.
+	types := g.ReportType()
+	annual := types == nil || distinct(types.Values) == 1 || colkind.Names("report-type").Has(types.Name)
+	if !certain || found.Kind != colkind.Date && (found.Kind != colkind.Year || !annual) {
+		g.say("date", question, "the column with the end of the period, or =2023-12-31 for all rows"+among(g.Of(colkind.Date, colkind.Year)))
 		return
 	}
-	clock := g.named([]string{"time"}, colkind.Text)
+	found.Used, g.reported = true, found
+	clock := g.Named([]string{"time"}, colkind.Text)
 	if clock == nil {
-		g.say("date", found.name, "")
+		g.say("date", found.Name, "")
 		if found.Layouts != nil {
 			g.layout(found.Layouts, found.Values[0])
 		}
 		return
 	}
-	g.say("date", found.name+" + "+clock.name, "")
+	g.say("date", found.Name+" + "+clock.Name, "")
 	g.say("date-layout", question, fmt.Sprintf("the layout of values such as %s %s, for example "+
 		"DD/MM/YYYY hh:mm", found.Values[0], clock.Values[0]))
-	clock.used = true
+	clock.Used = true
 }
 
-// dates says how the dates of a canonical file are written, if they have no form of their own.
-func (g *guess) dates() {
-	g.findDeclared()
-	g.owner = g.called("subject")
-	for i := range g.columns {
-		switch c := &g.columns[i]; c.name {
-		case "report_date":
-			if c.used, g.reported = true, c; c.Layouts != nil {
-				g.layout(c.Layouts, c.Values[0])
-			}
-		case "subject", "declare_date", "report_type", "period", "year", "listing_date", "effective":
-			c.used = true
-		}
+// canonicalRoles gives the columns of a canonical file their roles, and finds the layout of dates.
+func (g *guess) canonicalRoles() {
+	g.Subject, g.Date = g.called("subject"), g.called("report_date")
+	g.reported = g.Date
+	if g.Date.Layouts != nil {
+		g.layout(g.Date.Layouts, g.Date.Values[0])
 	}
+	for _, c := range g.Columns {
+		c.Used = c.Used || slices.Contains([]string{"subject", "report_date", "declare_date", "report_type", "period", "year", "listing_date", "effective"}, c.Name)
+	}
+	if c := g.called("declare_date"); c != nil && mayBeDates(c) && g.Words["declare-date"] == "" {
+		g.Declared = append(g.Declared, c)
+	}
+	g.findDeclared()
 }
 
 // among names columns that may be meant.
 func among(columns []*column) string {
-	var names []string
-	for _, c := range columns {
-		names = append(names, c.name)
-	}
-	if names == nil {
+	if len(columns) == 0 {
 		return ""
 	}
-	return "; it may be " + strings.Join(names, " or ")
+	return "; it may be " + roles.Join(columns, " or ", roles.NameOf)
 }
 
 // useKeys keeps the keys of a table that refers to others from becoming indicators. Its own key
 // only numbers its rows, so that is no subject either.
 func (g *guess) useKeys() {
-	for i := range g.columns {
-		switch c := &g.columns[i]; {
-		case len(g.Keys.Foreign) == 0 || c.Kind == colkind.Date || colkind.Names("date").Has(c.name):
-		case slices.Contains(g.Keys.Foreign, c.name):
+	for _, c := range g.Columns {
+		switch {
+		case len(g.Keys.Foreign) == 0 || c.Kind == colkind.Date || colkind.Names("date").Has(c.Name):
+		case slices.Contains(g.Keys.Foreign, c.Name):
+			c.Foreign = true
 			if c.Kind != colkind.Text {
 				c.Kind = colkind.Code
 			}
-		case c.name == g.Keys.Primary && (colkind.Plain(c.name) == "id" || !colkind.Names("subject").Has(c.name)):
+		case c.Name == g.Keys.Primary && (colkind.Plain(c.Name) == "id" || !colkind.Names("subject").Has(c.Name)):
 			c.Kind = colkind.Label
 		}
 	}

@@ -7,13 +7,14 @@ import (
 	"unicode"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/vendors"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // tagOf returns the attribute of a column as a tag, "" if its name gives none, and whether the
 // column is already named so.
-func (c *column) tagOf() (attribute string, isTag bool) {
-	name, isTag := strings.CutPrefix(strings.ToLower(c.name), protocol.TagPrefix)
+func tagOf(c *column) (attribute string, isTag bool) {
+	name, isTag := strings.CutPrefix(strings.ToLower(c.Name), protocol.TagPrefix)
 	words := strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	if len(words) == 0 {
 		return "", false
@@ -23,8 +24,8 @@ func (c *column) tagOf() (attribute string, isTag bool) {
 
 // use makes a column an attribute, unless another column is. c may be nil.
 func (g *guess) use(attribute string, c *column) {
-	if c != nil && attribute != "" && !slices.ContainsFunc(g.attributes, func(l line) bool { return l.word == attribute }) {
-		c.used, g.attributes = true, append(g.attributes, line{word: attribute, value: c.reference()})
+	if c != nil && attribute != "" && !slices.ContainsFunc(g.attributes, func(l vendors.Option) bool { return l.Key == attribute }) {
+		c.Used, g.attributes = true, append(g.attributes, vendors.Option{Key: attribute, Value: reference(c)})
 		if strings.HasPrefix(attribute, protocol.TagPrefix) {
 			g.tags = append(g.tags, c)
 		}
@@ -34,21 +35,20 @@ func (g *guess) use(attribute string, c *column) {
 // findTags proposes tags beside figures. A tag applies to all dates, so its column must have one
 // value for each subject. It returns comments on the classes that do not.
 func (g *guess) findTags() (comments []string) {
-	for _, c := range g.of(colkind.Text) {
-		attribute, isTag := c.tagOf()
-		reserved := isTag || protocol.CheckIndicator(strings.ReplaceAll(strings.ToLower(c.name), " ", "_")) != nil
-		if g.canonical && reserved || slices.Contains(g.candidates, c) || !c.isShort() || c.hasDates() {
+	for _, c := range g.Of(colkind.Text) {
+		attribute, isTag := tagOf(c)
+		reserved := isTag || protocol.CheckIndicator(strings.ReplaceAll(strings.ToLower(c.Name), " ", "_")) != nil
+		if g.canonical && reserved || slices.Contains(g.Candidates, c) || !isShort(c) || c.HasDates() {
 			continue
 		}
 		subjects, constant := g.perSubject(c)
-		classes := distinct(c.Values)
-		shared := classes > 1 && 2*classes <= subjects && !colkind.Pattern("text").MatchString(colkind.Plain(c.name)) && !c.hasAmounts()
+		shared := distinct(c.Values) > 1 && repeats(c, subjects) && !hasAmounts(c)
 		switch {
-		case isTag || constant && (c.isClass() || shared):
+		case isTag || constant && (c.IsClass() || shared):
 			g.use(attribute, c)
-		case c.isClass() && g.value("subject") != question:
+		case c.IsClass() && g.value("subject") != question:
 			comments = append(comments, fmt.Sprintf("%s differs between the rows of a subject. To keep its last value for all dates, move "+
-				"it to [attributes]: %s = %s", c.name, attribute, c.reference()))
+				"it to [attributes]: %s = %s", c.Name, attribute, reference(c)))
 		}
 	}
 	return comments
@@ -59,10 +59,7 @@ func (g *guess) findTags() (comments []string) {
 func (g *guess) perSubject(c *column) (subjects int, constant bool) {
 	values := map[string]string{}
 	for _, r := range g.rows {
-		subject, text := "", r.field(c.index)
-		if g.owner != nil {
-			subject = r.field(g.owner.index)
-		}
+		subject, text := g.subjectIn(r), r.field(c.Index)
 		if colkind.IsMissing(text) {
 			continue
 		}
@@ -82,11 +79,11 @@ func (g *guess) writeAttributes(b *strings.Builder, comment string) {
 	}
 	b.WriteString("\n" + commented("[attributes]", comment))
 	for _, l := range g.attributes {
-		fmt.Fprintf(b, "%s = %s\n", l.word, l.value)
+		fmt.Fprintf(b, "%s = %s\n", l.Key, l.Value)
 	}
 	markers := g.blanksIn(g.tags, colkind.IsMissing)
-	if g.owner != nil {
-		subjects := g.blanksIn([]*column{g.owner}, colkind.IsMissing)
+	if g.Subject != nil {
+		subjects := g.blanksIn([]*column{g.Subject}, colkind.IsMissing)
 		markers = slices.DeleteFunc(markers, func(text string) bool { return slices.Contains(subjects, text) })
 	}
 	if len(markers) > 0 {

@@ -1,7 +1,6 @@
 package detect
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -55,16 +54,16 @@ func (g *guess) askAbsentRoles(v *vendors.Vendor) {
 		case g.Words[role.Option] != "":
 		case role.Option == "date" && !strings.Contains(role.Column, " + "):
 			comment := "the file has no column " + role.Column
-			if at := slices.IndexFunc(g.columns, func(c column) bool { return c.IsDates() }); at >= 0 {
-				comment += fmt.Sprintf(": write %s if that column has the same dates", g.columns[at].reference())
+			if at := slices.IndexFunc(g.Columns, func(c *column) bool { return c.IsDates() }); at >= 0 {
+				comment += fmt.Sprintf(": write %s if that column has the same dates", reference(g.Columns[at]))
 			}
 			g.say("date", question, comment)
 		case role.Option == "subject" && v.Mapping.HasSubjectWithoutColumn():
-			at := slices.IndexFunc(g.columns, func(c column) bool {
+			at := slices.IndexFunc(g.Columns, func(c *column) bool {
 				return (c.Kind == colkind.Text || c.Kind == colkind.Code) && v.Mapping.UseOf(c.Header) == dataset.UseNone
 			})
 			if at >= 0 {
-				g.say("subject", question, fmt.Sprintf("write %s if that column names the subjects, or else =%s", g.columns[at].reference(),
+				g.say("subject", question, fmt.Sprintf("write %s if that column names the subjects, or else =%s", reference(g.Columns[at]),
 					dataset.FileSubject))
 			} else if !g.IsFile {
 				g.say("subject", question, "the rows do not name their subject: write =KEY")
@@ -80,27 +79,13 @@ func (g *guess) askAbsentRoles(v *vendors.Vendor) {
 func (g *guess) writeVendor(v *vendors.Vendor) (*Mapping, error) {
 	g.numbers()
 	// What the vendor's mapping says of its numbers is no guess.
-	g.lines = slices.DeleteFunc(g.lines, func(l line) bool { return strings.Contains(v.Text, "\n"+l.word+" = ") })
-	if len(g.skip) > 0 {
-		g.say("skip", strings.Join(g.skip, ","), "")
-	}
+	g.lines = slices.DeleteFunc(g.lines, func(l vendors.Option) bool { return strings.Contains(v.Text, "\n"+l.Key+" = ") })
+	g.say("skip", strings.Join(g.skip, ","), "")
 	if v.NeedsSubject {
 		g.say("subject", question, "the rows do not name their subject: write =KEY")
 	}
 	g.askAbsentRoles(v)
-	m := &Mapping{}
-	var options []vendors.Option
-	for _, word := range slices.Sorted(maps.Keys(g.Words)) {
-		if word != "ignore" {
-			options = append(options, vendors.Option{Key: word, Value: cmp.Or(inMapping[g.Words[word]], g.Words[word])})
-		}
-	}
-	for _, l := range g.lines {
-		options = append(options, vendors.Option{Key: l.word, Value: l.value, Comment: l.comment})
-		if l.value == question {
-			m.Questions = append(m.Questions, l.word)
-		}
-	}
+	options := slices.DeleteFunc(g.options(), func(o vendors.Option) bool { return o.Key == "ignore" })
 	ignored, err := g.strangers(v)
 	if err != nil {
 		return nil, err
@@ -108,9 +93,9 @@ func (g *guess) writeVendor(v *vendors.Vendor) (*Mapping, error) {
 	if len(ignored) > 0 {
 		options = append(options, vendors.Option{Key: "ignore", Value: strings.Join(ignored, ", "), Comment: "further columns of this file"})
 	}
-	m.Text = fmt.Sprintf("; kamaitachi import -map THIS-FILE %s\n;\n; The columns are those of %s, so this is the built-in mapping %s.\n%s",
+	text := fmt.Sprintf("; kamaitachi import -map THIS-FILE %s\n;\n; The columns are those of %s, so this is the built-in mapping %s.\n%s",
 		termtext.Escape(g.Name), v.Title, v.Name, v.With(options))
-	return m, nil
+	return &Mapping{Text: text}, nil
 }
 
 // strangers returns the columns that the vendor's mapping does not know and cannot import, and
@@ -128,16 +113,15 @@ func (g *guess) strangers(v *vendors.Vendor) (ignored []string, err error) {
 	if given := g.Words["ignore"]; given != "" {
 		ignored = append(ignored, given)
 	}
-	for i := range g.columns {
-		c := &g.columns[i]
-		isValue := c.name == c.Header && indicator(c.name) == c.name &&
-			(c.Kind == colkind.Number || c.Kind == colkind.Year || c.Kind == colkind.Empty && !colkind.SuggestsDates(c.name))
+	for _, c := range g.Columns {
+		isValue := c.Name == c.Header && indicator(c.Name) == c.Name &&
+			(c.Kind == colkind.Number || c.Kind == colkind.Year || c.Kind == colkind.Empty && !colkind.SuggestsDates(c.Name))
 		switch use := known.UseOf(c.Header); {
 		case use == dataset.UseIgnored && v.Mapping.UseOf(c.Header) == dataset.UseField && c.Header != "" && g.Words["declare-date"] != "":
-			ignored = append(ignored, c.reference()) // the option has replaced it
+			ignored = append(ignored, reference(c)) // the option has replaced it
 		case use == dataset.UseIgnored || c.Header == "" && c.Kind == colkind.Empty:
-		case use == dataset.UseNone || use == dataset.UseOwnName && !isValue || c.name != c.Header:
-			ignored = append(ignored, c.reference())
+		case use == dataset.UseNone || use == dataset.UseOwnName && !isValue || c.Name != c.Header:
+			ignored = append(ignored, reference(c))
 		}
 	}
 	return ignored, nil

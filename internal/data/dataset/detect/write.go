@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/vendors"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 	"github.com/kamaitachi/kamaitachi/internal/term/termtext"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -22,19 +24,11 @@ func (g *guess) write() *Mapping {
 	fmt.Fprintf(&b, "; kamaitachi import -map THIS-FILE %s\n;\n", oneLine(g.Name))
 	fmt.Fprintf(&b, "; Detected from the first rows (%d were read). Review it, replace each question mark, and import with -dry-run "+
 		"first.\n\n[file]\n", len(g.rows))
-	if len(g.skip) > 0 {
-		g.say("skip", strings.Join(g.skip, ","), "")
+	g.say("skip", strings.Join(g.skip, ","), "")
+	for _, o := range g.options() {
+		b.WriteString(commented(o.Key+" = "+quoted(o.Value), o.Comment))
 	}
-	for _, word := range slices.Sorted(maps.Keys(g.Words)) {
-		fmt.Fprintf(&b, "%s = %s\n", word, quoted(cmp.Or(inMapping[g.Words[word]], g.Words[word])))
-	}
-	for _, l := range g.lines {
-		if l.value == question {
-			m.Questions = append(m.Questions, l.word)
-		}
-		b.WriteString(commented(l.word+" = "+quoted(l.value), l.comment))
-	}
-	g.writeDeclared(&b, m)
+	g.writeDeclared(&b)
 	var comments []string
 	switch {
 	case g.canonical:
@@ -49,6 +43,9 @@ func (g *guess) write() *Mapping {
 		g.warnings = append(g.warnings, g.mixedWarnings()...)
 	}
 	g.writeIgnored(&b, m)
+	for _, q := range roles.Keep(g.Questions, func(q roles.Question) bool { return q.Option == "" && g.reported != nil }) {
+		comments = append(comments, q.Text)
+	}
 	for _, comment := range comments {
 		b.WriteString("; " + oneLine(comment) + "\n")
 	}
@@ -57,6 +54,14 @@ func (g *guess) write() *Mapping {
 	}
 	m.Text = b.String()
 	return m
+}
+
+// options returns the options of the user, and then those that were detected.
+func (g *guess) options() (options []vendors.Option) {
+	for _, word := range slices.Sorted(maps.Keys(g.Words)) {
+		options = append(options, vendors.Option{Key: word, Value: cmp.Or(inMapping[g.Words[word]], g.Words[word])})
+	}
+	return append(options, g.lines...)
 }
 
 var lineBreaks = strings.NewReplacer("\n", `\n`, "\t", `\t`)
@@ -86,12 +91,15 @@ func quoted(value string) string {
 // writeColumns writes what becomes of the columns that are left. It returns comments on those that
 // stay unused.
 func (g *guess) writeColumns(b *strings.Builder) (comments []string) {
-	g.use("name", g.named(colkind.Names("name"), colkind.Text))
+	g.use("name", g.Named(colkind.Names("name"), colkind.Text))
 	comments = g.findTags()
 	g.writeAttributes(b, "")
-	if year := g.named(colkind.Names("year"), colkind.Year); year != nil && g.reported != nil {
-		year.used = true
-		fmt.Fprintf(b, "\n[year]\ncolumn = %s\n", year.name)
+	if year := g.Named(colkind.Names("year"), colkind.Year); year != nil && g.reported != nil {
+		year.Used = true
+		fmt.Fprintf(b, "\n[year]\ncolumn = %s\n", year.Name)
+	}
+	if len(g.series) > 0 {
+		b.WriteString("\n[table]\n" + commented("series = "+g.series.String(), "the months that each report type spans"))
 	}
 	g.writeIndicators(b)
 	return comments
@@ -100,18 +108,17 @@ func (g *guess) writeColumns(b *strings.Builder) (comments []string) {
 // writeIgnored lists the unused columns. A canonical file uses all but dates and row numbers.
 func (g *guess) writeIgnored(b *strings.Builder, m *Mapping) {
 	var ignored []string
-	for i := range g.columns {
-		c := &g.columns[i]
-		if c.used || c.Header == "" && c.Kind == colkind.Empty {
+	for _, c := range g.Columns {
+		if c.Used || c.Header == "" && c.Kind == colkind.Empty {
 			continue
 		}
 		if g.canonical && c.Kind != colkind.Date && (c.Kind != colkind.Label || !colkind.Pattern("index").MatchString(c.Header)) {
 			continue
 		}
 		if c.IsDates() && !g.list {
-			m.IgnoredDates = append(m.IgnoredDates, c.name)
+			m.IgnoredDates = append(m.IgnoredDates, c.Name)
 		}
-		ignored = append(ignored, c.reference())
+		ignored = append(ignored, reference(c))
 	}
 	if len(ignored) > 0 {
 		fmt.Fprintf(b, "\n[ignore]                        ; unused columns\ncolumns = %s\n", strings.Join(ignored, ", "))
@@ -122,11 +129,11 @@ func (g *guess) writeIgnored(b *strings.Builder, m *Mapping) {
 }
 
 // reference returns how the value of a key names a column.
-func (c *column) reference() string {
-	if strings.ContainsAny(c.name, "#;`\"") {
-		return fmt.Sprintf("column %d", c.index+1)
+func reference(c *column) string {
+	if strings.ContainsAny(c.Name, "#;`\"") {
+		return fmt.Sprintf("column %d", c.Index+1)
 	}
-	return c.name
+	return c.Name
 }
 
 // writeIndicators writes which columns are indicators.
@@ -137,10 +144,13 @@ func (g *guess) writeIndicators(b *strings.Builder) {
 		}
 		return
 	}
-	numbers := slices.Concat(g.of(colkind.Number), g.of(colkind.Year), g.sparse())
-	numbers = slices.DeleteFunc(numbers, func(c *column) bool { return indicator(c.name) == "" || c.IsDates() })
+	// An empty column may have numbers after the sample or in the next file.
+	sparse := slices.DeleteFunc(g.Of(colkind.Empty), func(c *column) bool {
+		return c.HasTextName() || c.Header == "" || strings.HasPrefix(c.Header, "Unnamed: ") || !c.Marked && !g.isPartial()
+	})
+	numbers := roles.Keep(slices.Concat(g.Of(colkind.Number), g.Of(colkind.Year), sparse), canBeIndicator)
 	for _, c := range numbers {
-		c.used = true
+		c.Used = true
 	}
 	const most = 300
 	b.WriteString("\n[indicators]                    ; column = indicator\n")
@@ -149,7 +159,7 @@ func (g *guess) writeIndicators(b *strings.Builder) {
 		return
 	}
 	for _, c := range numbers {
-		text := key(c.name) + " = " + g.indicatorOf(c)
+		text := key(c.Name) + " = " + g.indicatorOf(c)
 		if c.Kind == colkind.Empty {
 			text = fmt.Sprintf("%-31s ; no value in the first rows; move it to [ignore] if it has text", text)
 		}
@@ -157,10 +167,12 @@ func (g *guess) writeIndicators(b *strings.Builder) {
 	}
 }
 
+func canBeIndicator(c *column) bool { return indicator(c.Name) != "" && !c.IsDates() }
+
 // indicatorOf returns the indicator of a column. A repeated name gets a suffix: close_2.
 func (g *guess) indicatorOf(c *column) string {
-	id := indicator(c.name)
-	for i, n := 0, 1; i < c.index && indicator(c.Header) != ""; i++ {
+	id := indicator(c.Name)
+	for i, n := 0, 1; i < c.Index && indicator(c.Header) != ""; i++ {
 		for taken := g.header[i] == c.Header; taken; taken = slices.Contains(g.header, id) {
 			n++
 			id = fmt.Sprintf("%s_%d", indicator(c.Header), n)

@@ -3,14 +3,12 @@ package propose
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
-	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 )
 
 // findDates gives a time class to the columns that store dates as text or numbers, so that every
@@ -52,31 +50,15 @@ func (f field) isTyped() bool { return f.Column.Dates == nil }
 // isConfirmed is false for a field that counts as dates only by its name, because it is empty.
 func (f field) isConfirmed() bool { return f.isTyped() || f.Column.Dates.Form != colkind.Unseen }
 
-// mayDisplace reports whether a field may be the report date although its row has another
-// candidate. A date without a time type needs a key, or the name of a period's end.
-func (f field) mayDisplace() bool { return f.isTyped() || f.keyed || f.endsPeriod() && f.isConfirmed() }
-
-// namesItsDay reports whether a field has dates, and a usual name for the day that a row describes.
-func (f field) namesItsDay() bool {
-	return f.isDate() && f.isConfirmed() && colkind.Names("table-date").Has(f.name) && !colkind.Words("ex-date").In(f.name)
-}
-
-// datesSnapshot is namesItsDay for a table with one row for each subject, in which end_date is
+// datesSnapshot is NamesItsDay for a table with one row for each subject, in which end_date is
 // rather the end of a listing.
 func (f field) datesSnapshot() bool {
-	return f.namesItsDay() && (!colkind.Words("end").In(f.name) || colkind.Words("period").In(f.name))
-}
-
-// mayBeLoadTime reports whether a field may say when its row was loaded, although its name is not
-// known for that: neither its name nor a key of days makes it the date of the row.
-func (f field) mayBeLoadTime() bool {
-	return f.isDate() && (f.Class != schema.Date || !f.keyed) && !colkind.Names("table-date").Has(f.name) && !f.endsPeriod() &&
-		!isDeclared(f) && !colkind.Words("ex-date").In(f.name) && !colkind.Words("daily").In(f.name)
+	return f.isDate() && f.role().NamesItsDay() && (!colkind.Words("end").In(f.name) || colkind.Words("period").In(f.name))
 }
 
 // addLayout says how the feeder reads some dates, or asks. A feed has one layout for all its dates.
 func (s *section) addLayout(dates ...field) {
-	dates = keep(dates, func(f field) bool { return !f.isTyped() && f.isConfirmed() })
+	dates = roles.Keep(dates, func(f field) bool { return !f.isTyped() && f.isConfirmed() })
 	layout := ""
 	for _, f := range dates {
 		switch d := f.Column.Dates; {
@@ -97,23 +79,6 @@ func (s *section) addLayout(dates ...field) {
 
 func (s *section) askForOneLayout(a, b field) {
 	s.ask("%s and %s are written differently, and a feed has one date-layout. Can a query convert them?", a.name, b.name)
-}
-
-// dayOf returns the day of a value of a column, in UTC seconds.
-func dayOf(c *schema.Column, text string) (int64, error) {
-	if c.Dates == nil || c.Dates.Form == colkind.ISO {
-		return new(cells.Layout).Parse(text[:min(len(text), len(time.DateOnly))])
-	}
-	name := ""
-	if c.Dates.Layouts != nil {
-		name = c.Dates.Layouts[0]
-	}
-	layout, err := cells.ParseLayout(name, cells.Clock{Zone: time.UTC})
-	if err != nil {
-		return 0, err
-	}
-	seconds, err := layout.Parse(strings.TrimSpace(text))
-	return protocol.DayStart(seconds), err
 }
 
 // sortsByTime reports whether SQL orders the values of a column of dates as time does.

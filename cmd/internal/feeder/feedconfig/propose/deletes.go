@@ -23,8 +23,7 @@ func (s *section) canSayDeleted(t *schema.Table, c *schema.Column) bool {
 func isMarker(c *schema.Column) bool { return marks(c, colkind.Words("deleted")) }
 
 func marks(c *schema.Column, state colkind.WordSet) bool {
-	rest := slices.DeleteFunc(colkind.Split(c.Name), colkind.Words("marker-filler").Has)
-	return len(rest) == 1 && state.Has(rest[0]) && !c.Foreign
+	return state.Only(c.Name, colkind.Words("marker-filler")) && !c.Foreign
 }
 
 // alive returns the conditions that leave out the soft-deleted rows of a source. They hold for the

@@ -55,7 +55,7 @@ func findTable(tables []*schema.Table, name string) (*schema.Table, error) {
 func priceLink(tables []*schema.Table, wanted *schema.Table) (found *schema.Link) {
 	var most []int
 	for _, t := range tables {
-		hasReports := best(t, colkind.Names("table-date"), isDate) != nil && !colkind.Words("entity").Ends(noun(t)) && !t.IsUnique(tickerOf(t))
+		hasReports := best(t, colkind.Names("report-date"), isDate) != nil && !colkind.Words("entity").Ends(noun(t)) && !t.IsUnique(tickerOf(t))
 		if t != wanted && (wanted != nil || isCalendar(t) || hasReports) {
 			continue
 		}
@@ -65,7 +65,7 @@ func priceLink(tables []*schema.Table, wanted *schema.Table) (found *schema.Link
 			return up.To != t && slices.ContainsFunc(linksTo(up.To, tables), func(l *schema.Link) bool { return l.From != t && isDated(l.From) })
 		})
 		for _, l := range links {
-			own, named := best(l.From, colkind.Names("table-subject"), canBeKey), tickerOf(t) != nil
+			own, named := best(l.From, colkind.Names("subject-key"), canBeKey), tickerOf(t) != nil
 			// A row that names its subject refers to something else, such as its exchange.
 			elsewhere := own != nil && !own.Foreign && !named && (own == tickerOf(l.From) || !l.InKey())
 			if slices.ContainsFunc(l.Targets, tellsTime) ||
@@ -87,7 +87,7 @@ func priceLink(tables []*schema.Table, wanted *schema.Table) (found *schema.Link
 // Being the only link of a table does not make it their subject.
 func onlyClassifies(l *schema.Link) bool {
 	oneSeries := l.From.Find(func(c *schema.Column) bool { return isDate(c) && l.From.IsUnique(c) }) != nil
-	return !l.InKey() && tickerOf(l.To) == nil && !colkind.Names("table-subject").Has(noun(l.To)) &&
+	return !l.InKey() && tickerOf(l.To) == nil && !colkind.Names("subject-key").Has(noun(l.To)) &&
 		(oneSeries || colkind.Words("lookup").Ends(noun(l.To)))
 }
 

@@ -54,13 +54,13 @@ func (d *describer) ticker() (query.Expr, bool) {
 		return e, true
 	}
 	keyed := func(c *schema.Column) bool { return canBeKey(c) && !c.Foreign && t.InKey(c) && !tellsTime(c) }
-	if c := cmp.Or(best(t, colkind.Role{"code"}, keyed), best(t, colkind.Names("table-subject"), keyed)); c != nil {
+	if c := cmp.Or(best(t, colkind.Role{"code"}, keyed), best(t, colkind.Names("subject-key"), keyed)); c != nil {
 		return d.q.Base.Column(c), true
 	}
 	c := cmp.Or(t.Find(func(c *schema.Column) bool {
 		return isText(c) && keyed(c) && c != nameOf(t) && !colkind.Words("lookup").In(c.Name)
 	}),
-		best(t, colkind.Names("table-subject"), func(c *schema.Column) bool { return own(c) && !colkind.Words("lookup").In(c.Name) }))
+		best(t, colkind.Names("subject-key"), func(c *schema.Column) bool { return own(c) && !colkind.Words("lookup").In(c.Name) }))
 	if c == nil {
 		return query.Expr{}, false
 	}

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/probe"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 )
 
 // minMatchPercent is the share of a column's values that its target must have. Without a key,
@@ -59,13 +59,9 @@ func confirm(l *schema.Link, probes *probe.Prober) (note string) {
 	return fmt.Sprintf("%s is read as a reference to %s: %d of %d values match.", from, to, matched, seen)
 }
 
-func columnNames(columns []*schema.Column) string {
-	var names []string
-	for _, c := range columns {
-		names = append(names, c.Name)
-	}
-	return strings.Join(names, ", ")
-}
+func columnNames(columns []*schema.Column) string { return roles.Join(columns, ", ", columnName) }
+
+func columnName(c *schema.Column) string { return c.Name }
 
 // target is columns to which other tables may refer.
 type target struct {

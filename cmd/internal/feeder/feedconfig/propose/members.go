@@ -8,6 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -25,7 +26,7 @@ func (r *rows) topic() (field, bool) {
 		return f.isText() && (named(f) || f.link != nil && !colkind.Words("lookup").Ends(noun(f.link.To)) &&
 			t.InKey(append(slices.Clip(r.owner), f.via)...))
 	})
-	if topics = prefer(prefer(topics, field.isKeyed), named); len(topics) == 0 {
+	if topics = roles.Prefer(topics, func(f field) bool { return f.keyed }, named); len(topics) == 0 {
 		return field{}, false
 	}
 	if f := topics[0]; len(topics) > 1 || !named(f) && !colkind.Words("member-table").In(t.Bare) {
@@ -68,14 +69,14 @@ func addMembers(r *rows, topic field) {
 		r.set("member-to", r.output(query.Day(ends[0].Expr), ends[0].name), checkMark+"the first day out; if it is the last day in, write member-through")
 	}
 	r.addLayout(slices.Concat(starts, ends)...)
-	dates := keep(r.fields, func(f field) bool {
-		return f.isDate() && !isDeclared(f) || f.Class == schema.Other && !colkind.Words("id").Ends(f.name)
+	dates := roles.Keep(r.fields, func(f field) bool {
+		return f.isDate() && !f.role().IsDeclared() || f.Class == schema.Other && !colkind.Words("id").Ends(f.name)
 	})
 	flag := cmp.Or(retiredColumn(r.table()), best(r.table(), colkind.Names("member-flag"), func(*schema.Column) bool { return true }))
 	switch {
 	case len(starts) == 1 && len(ends) == 1:
 	case len(starts) > 1 || len(ends) > 1 || len(dates) > len(starts)+len(ends) || len(starts) == 1 && starts[0].keyed:
-		r.ask("%s has %s. When does a membership begin (member-from) and end (member-to)?", r.table().Name, strings.Join(fieldNames(dates), ", "))
+		r.ask("%s has %s. When does a membership begin (member-from) and end (member-to)?", r.table().Name, fieldNames(dates))
 	case flag != nil && len(ends) == 0:
 		r.ask("%s has the column %s. Which rows are members?", r.table().Name, flag.Name)
 	}

@@ -6,13 +6,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/outline"
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // previewRows is the most rows of a section that its preview reads.
@@ -90,12 +88,9 @@ func (s *section) outline(subjects *section) []string {
 		naming, subjectAt = subjects, len(keys)
 	}
 	rows, failure := s.probes.Query(sql)
-	layout, err := cells.ParseLayout(s.get("date-layout"), cells.Clock{Zone: time.UTC})
 	switch {
 	case failure != "":
 		return []string{"No sample could be read: " + failure}
-	case dated && err != nil:
-		return []string{"No sample could be read: " + err.Error()}
 	case len(rows) == 0:
 		return []string{"It would store nothing yet: there are no rows."}
 	}
@@ -111,7 +106,7 @@ func (s *section) outline(subjects *section) []string {
 			unusable++
 		} else if !dated {
 			stored.AddSubject(subject)
-		} else if day, err := dayIn(&layout, s.used("date", row[1])); err != nil {
+		} else if day, err := colkind.Day(s.used("date", row[1]), s.get("date-layout")); err != nil {
 			unusable++
 		} else if report := fmt.Sprintf("%q %d %q", subject, day, row[2:len(keys)]); !seen[report] {
 			seen[report] = long
@@ -125,15 +120,4 @@ func (s *section) outline(subjects *section) []string {
 		lines = append(lines, fmt.Sprintf("- not counted, for lack of a known subject or a valid date: %d of the rows", unusable))
 	}
 	return lines
-}
-
-var isoDay = regexp.MustCompile(`^\d{4}-\d\d-\d\d`)
-
-// dayIn returns the day of a cell, in UTC seconds. Columns with a time type ignore the layout.
-func dayIn(layout *cells.Layout, text string) (int64, error) {
-	if isoDay.MatchString(text) {
-		return new(cells.Layout).Parse(text[:len(time.DateOnly)])
-	}
-	seconds, err := layout.Parse(text)
-	return protocol.DayStart(seconds), err
 }

@@ -2,11 +2,11 @@ package propose
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 )
 
 // prove comments the section out unless every row has a date, and no two rows share an identity.
@@ -30,11 +30,7 @@ func (r *reports) prove() {
 	if r.q.IsUnique(present) || r.q.IsUnique(append(present, r.keepLatestRevision()...)) {
 		return
 	}
-	var names []string
-	for _, e := range r.identity {
-		names = append(names, e.Column.Name)
-	}
-	identity, others := strings.Join(names, ", "), strings.Join(r.otherKeyFields(), ", ")
+	identity, others := roles.Join(r.identity, ", ", func(e query.Expr) string { return e.Column.Name }), r.otherKeyFields()
 	switch finding := r.probes.Duplicates(r.q, r.identity...); {
 	case finding.Found && others != "":
 		r.ask("rows of %s share %s, and its key also has %s. Which of these rows should be fed?", r.table().Name, identity, others)
@@ -60,8 +56,8 @@ func (r *rows) provePresent(date field) {
 	}
 }
 
-// otherKeyFields returns the unused fields by which a key tells rows apart.
-func (r *reports) otherKeyFields() []string {
+// otherKeyFields names the unused fields by which a key tells rows apart.
+func (r *reports) otherKeyFields() string {
 	return fieldNames(r.matching(func(f field) bool {
 		alone := r.table().IsUnique(f.via) || r.header != nil && r.header.Table.IsUnique(f.via)
 		used := slices.ContainsFunc(r.identity, func(e query.Expr) bool { return e.SQL == f.SQL })

@@ -186,15 +186,16 @@ func (p *proposal) addTables() {
 
 // complete fills the section of a table, and reports whether it has anything to feed.
 func (p *proposal) complete(r *rows) bool {
-	t, dates := r.table(), r.reportDates()
+	t, chosen := r.table(), r.chooser(r.fields)
+	chosen.ChooseDate()
 	linked := p.family.linkOf(t) != nil
 	switch topic, found := r.topic(); {
 	case found && (linked || topic.keyed):
 		addMembers(r, topic)
 	case len(valuesOf(t)) == 0:
 		return false
-	case len(dates) > 0 && (!r.isSingle() || colkind.Names("table-date").Has(dates[0].name)):
-		addReports(r)
+	case chosen.Date != nil && (!r.isSingle() || colkind.Names("report-date").Has(chosen.Date.Name)):
+		addReports(r, chosen)
 	case !linked && tickerOf(t) == nil:
 		return false
 	case r.isSingle():

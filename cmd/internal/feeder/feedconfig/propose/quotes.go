@@ -7,6 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 )
 
 // quoteTime returns the time in a table of latest quotes; false = it is another kind of table.
@@ -23,10 +24,8 @@ func (r *rows) quoteTime() (field, bool) {
 	if len(times) == 0 {
 		return field{}, false
 	}
-	times = prefer(prefer(times, func(f field) bool { return !colkind.Words("audit").In(f.name) }),
-		func(f field) bool {
-			return colkind.Words("quote-time").In(f.name) || colkind.Words("venue").In(f.name)
-		})
+	times = roles.Prefer(times, func(f field) bool { return !colkind.Words("audit").In(f.name) },
+		func(f field) bool { return colkind.Words("quote-time").In(f.name) || colkind.Words("venue").In(f.name) })
 	// By its load time, a row that is saved again would move to another day.
 	if days := r.matching(field.datesSnapshot); len(days) > 0 && colkind.Words("audit").In(times[0].name) {
 		if r.isSingle() {

@@ -8,6 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 )
 
 // rows is the section of a table whose rows belong to subjects.
@@ -72,12 +73,25 @@ func (r *rows) setSubject(parts []query.Expr, name string) {
 // attachByName handles a table from which no link leads to the subjects.
 func (r *rows) attachByName(f *family) bool {
 	t := r.table()
-	ticker := best(t, colkind.Names("table-subject"), canBeKey)
 	if f.hasRates(t) {
 		r.attachRates(f)
 		return true
-	} else if ticker == nil {
+	}
+	var own []field
+	for _, c := range t.Columns {
+		// An ID without a foreign key may refer to anything.
+		if canBeKey(c) && (!colkind.Words("id").Ends(c.Name) || colkind.Names("subject-key").Has(c.Name)) {
+			own = append(own, field{Expr: r.q.Base.Column(c), name: c.Name, via: c, keyed: t.InKey(c)})
+		}
+	}
+	chosen := r.chooser(own)
+	chosen.ChooseSubject()
+	if chosen.Subject == nil {
 		return r.attachElsewhere(f)
+	}
+	ticker := own[chosen.Subject.Index].Column
+	if chosen.Candidates != nil {
+		r.check("which column has the subjects: %s?", roles.Join(chosen.Candidates, " or ", roles.NameOf))
 	}
 	if f.table != nil && (f.qualified || ticker != tickerOf(t)) {
 		r.ask("no key joins %s to %s. Are the values of %s the keys of subjects?", t.Name, f.table.Name, ticker.Name)
@@ -130,7 +144,7 @@ func (r *rows) resolve(from *query.Source, c *schema.Column) field {
 func (r *rows) gather(f *family) {
 	for _, from := range []*query.Source{r.q.Base, r.header} {
 		if from == nil || slices.ContainsFunc(r.matching(field.isDate), func(f field) bool {
-			return f.mayDisplace() && (f.keyed || f.Class == schema.Date || !f.mayBeLoadTime())
+			return f.role().MayDisplace() && (f.keyed || f.Class == schema.Date || !f.role().MayBeLoadTime())
 		}) {
 			return
 		}
@@ -165,42 +179,65 @@ func (r *rows) gatherCalendar(from *query.Source, l *schema.Link) {
 	}
 }
 
-func (f field) isDate() bool {
-	return f.Class.IsTime() && !colkind.Words("audit").In(f.name) && !colkind.Words("deleted").In(f.name)
-}
+func (f field) isDate() bool { return isDate(&schema.Column{Name: f.name, Class: f.Class}) }
 
 func (f field) isText() bool { return f.Class == schema.Text }
 
-func (f field) isKeyed() bool { return f.keyed }
+// role returns what the schema says about a field, as the chooser of roles takes it.
+func (f field) role() *roles.Column {
+	c := &roles.Column{Name: f.name, Keyed: f.keyed}
+	c.Header, c.Values, c.Kind = f.name, f.Column.Labels, colkind.Label
+	if !f.isTyped() {
+		c.Layouts = f.Column.Dates.Layouts
+	}
+	switch {
+	case !f.isConfirmed():
+		c.Kind = colkind.Empty
+	case f.Class.IsTime():
+		c.Kind, c.Typed, c.Timed = colkind.Date, f.isTyped(), f.Class != schema.Date
+	case f.isText():
+		c.Kind = colkind.Text
+	case f.Class == schema.Integer && colkind.Names("period-part").Has(f.name):
+		c.Kind = colkind.Year
+	case f.Class == schema.Integer:
+		c.Kind = colkind.Code
+	}
+	return c
+}
+
+// chooser samples some fields. A column has the index of its field.
+func (r *rows) chooser(fields []field) *roles.Table {
+	t := &roles.Table{Noun: noun(r.table())}
+	var sampled []*roles.Column
+	var exprs []query.Expr
+	values := valuesOf(r.table())
+	for i, f := range fields {
+		c := f.role()
+		c.Index, c.Used = i, r.selects(f.Expr)
+		c.Shared = !slices.Contains(r.table().Columns, f.via) || r.table().IsUnique(f.via)
+		if slices.Contains(values, f.Column) {
+			c.Kind = colkind.Number
+		} else if canBeKey(f.Column) && c.Values == nil {
+			sampled, exprs = append(sampled, c), append(exprs, f.Expr)
+		}
+		t.Columns = append(t.Columns, c)
+	}
+	for i, texts := range r.probes.Head(r.q, exprs) {
+		sampled[i].Values = texts
+	}
+	t.Pairs = func(a, b *roles.Column) [][]string {
+		return r.probes.Present(r.q, r.q.Outputs[0].Expr, fields[a.Index].Expr, fields[b.Index].Expr)
+	}
+	return t
+}
 
 // matching returns the fields that have no use yet and meet a condition.
 func (r *rows) matching(meets func(field) bool) []field {
-	return keep(r.fields, func(f field) bool { return !r.selects(f.Expr) && meets(f) })
+	return roles.Keep(r.fields, func(f field) bool { return !r.selects(f.Expr) && meets(f) })
 }
 
-func keep(fields []field, meets func(field) bool) []field {
-	return slices.DeleteFunc(slices.Clone(fields), func(f field) bool { return !meets(f) })
-}
-
-// prefer returns the fields that meet a condition, or all if none does.
-func prefer(fields []field, meets func(field) bool) []field {
-	if some := keep(fields, meets); len(some) > 0 {
-		return some
-	}
-	return fields
-}
-
-// preferRole returns the field with the most telling name, or all if none has the role.
-func preferRole(fields []field, role colkind.Role) []field {
-	name := role.Best(fieldNames(fields))
-	return prefer(fields, func(f field) bool { return f.name == name })
-}
-
-func fieldNames(fields []field) (names []string) {
-	for _, f := range fields {
-		names = append(names, f.name)
-	}
-	return names
+func fieldNames(fields []field) string {
+	return roles.Join(fields, ", ", func(f field) string { return f.name })
 }
 
 // identify sets a key to a field that is part of the identity of rows.
@@ -226,12 +263,14 @@ func (r *rows) addValues(columns []*schema.Column) (names []string) {
 // that of a listing, do not date the numbers.
 func (r *rows) addSnapshot() {
 	for _, c := range r.table().Columns {
-		if isDate(c) {
+		if isDate(c) && r.resolve(r.q.Base, c).datesSnapshot() {
 			r.fields = append(r.fields, r.resolve(r.q.Base, c))
 		}
 	}
-	if r.fields = keep(r.fields, field.datesSnapshot); len(r.fields) > 0 {
-		addReports(r)
+	chosen := r.chooser(r.fields)
+	chosen.ChooseDate()
+	if chosen.Date != nil {
+		addReports(r, chosen)
 	} else {
 		r.addUndated()
 	}
@@ -240,8 +279,7 @@ func (r *rows) addSnapshot() {
 // addUndated selects numbers that the source overwrites.
 func (r *rows) addUndated() {
 	if dates := r.matching(func(f field) bool {
-		return f.isDate() && f.isConfirmed() && !colkind.Names("listed").Has(f.name) && !colkind.Names("delisted").Has(f.name) &&
-			!colkind.Words("future").In(f.name)
+		return f.role().IsEventDate() && f.isConfirmed() && !colkind.Words("future").In(f.name)
 	}); len(dates) > 0 {
 		r.check("if %s is the day that the values describe, feed it as the date, in place of dated-by.", dates[0].name)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 )
 
 // describer writes the feed of subjects.
@@ -55,11 +56,7 @@ func describeSubjects(s *section, f *family, tables []*schema.Table) {
 	if !s.isPlain() {
 		s.set("hide-missing", "true", "hide the subjects that the query does not return")
 	}
-	var tags []string
-	for _, t := range d.tags {
-		tags = append(tags, t.Name)
-	}
-	s.set("tags", strings.Join(tags, ", "), "")
+	s.set("tags", roles.Join(d.tags, ", ", func(t tag) string { return t.Name }), "")
 	s.identity = s.q.Base.Columns(f.id)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -38,32 +39,18 @@ func isDate(c *schema.Column) bool {
 // tellsTime reports whether a column has dates, load times or parts of periods, whatever its type.
 // Such a column is never part of a subject.
 func tellsTime(c *schema.Column) bool {
-	return c.Class.IsTime() || colkind.Names("table-date").Has(c.Name) || colkind.Names("period-part").Has(c.Name) ||
+	return c.Class.IsTime() || colkind.Names("report-date").Has(c.Name) || colkind.Names("period-part").Has(c.Name) ||
 		colkind.Words("date").Ends(colkind.Stem(c.Name)) || colkind.Words("audit").In(c.Name) && colkind.SuggestsDates(c.Name)
 }
 
-// best returns the fitting column with the most telling name, or nil. A name may begin with the
-// table's noun, as sector_name does.
-func best(t *schema.Table, role colkind.Role, fits func(*schema.Column) bool) (found *schema.Column) {
-	least, own := len(role), colkind.WordSet(colkind.Split(noun(t)))
-	for _, c := range t.Columns {
-		rank := role.Rank(c.Name)
-		if rank < 0 {
-			rank = role.Rank(strings.Join(slices.DeleteFunc(colkind.Split(c.Name), own.Has), ""))
-		}
-		if rank >= 0 && rank < least && fits(c) {
-			found, least = c, rank
-		}
-	}
-	return found
+// best returns the fitting column with the most telling name, or nil.
+func best(t *schema.Table, role colkind.Role, fits func(*schema.Column) bool) *schema.Column {
+	return colkind.Best(role, noun(t), roles.Keep(t.Columns, fits), columnName)
 }
 
 // priceOf returns the column with a role, or else the price with one of some words; nil = none.
 func priceOf(t *schema.Table, role colkind.Role, kind colkind.WordSet) *schema.Column {
-	byWords := t.Find(func(c *schema.Column) bool {
-		rest := slices.DeleteFunc(colkind.Split(c.Name), colkind.Words("price-filler").Has)
-		return isNumber(c) && len(rest) == 1 && kind.Has(rest[0])
-	})
+	byWords := t.Find(func(c *schema.Column) bool { return isNumber(c) && kind.Only(c.Name, colkind.Words("price-filler")) })
 	if c := best(t, role, isNumber); c != nil && (byWords == nil || kind.In(c.Name) && !strings.Contains(colkind.Fold(c.Name), "adj")) {
 		return c
 	}
@@ -125,7 +112,7 @@ func isAnnual(c *schema.Column) bool {
 func valuesOf(t *schema.Table) []*schema.Column {
 	return slices.DeleteFunc(slices.Clone(t.Columns), func(c *schema.Column) bool {
 		counts := c.Class == schema.Integer &&
-			(colkind.Words("id").Ends(c.Name) || colkind.Words("audit").In(c.Name) || colkind.Names("table-date").Has(c.Name))
+			(colkind.Words("id").Ends(c.Name) || colkind.Words("audit").In(c.Name) || colkind.Names("report-date").Has(c.Name))
 		return !isNumber(c) || c.Foreign || t.InKey(c) || counts || isRevision(c) || isMarker(c) || colkind.Names("subject").Has(c.Name) ||
 			colkind.Names("period-part").Has(c.Name) || isReserved(c.Name) || colkind.Names("year-end").Has(c.Name) || isSpan(c)
 	})
@@ -144,6 +131,6 @@ func isCalendar(t *schema.Table) bool {
 
 // isDated reports whether a table has numbers and dates.
 func isDated(t *schema.Table) bool {
-	return len(valuesOf(t)) > 0 && (t.Find(isDate) != nil || best(t, colkind.Names("table-date"), canBeKey) != nil ||
+	return len(valuesOf(t)) > 0 && (t.Find(isDate) != nil || best(t, colkind.Names("report-date"), canBeKey) != nil ||
 		slices.ContainsFunc(t.Links, func(l *schema.Link) bool { return isCalendar(l.To) }))
 }

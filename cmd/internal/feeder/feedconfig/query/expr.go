@@ -105,21 +105,15 @@ func Number(e Expr) Expr {
 	return e
 }
 
-// Date returns a column that CastsToDate as an SQL date.
-func (q *Query) Date(e Expr) Expr {
-	if e.Column.Dates == nil {
-		return Day(e)
-	}
-	// A blank or a 0 that is written later must not fail the whole query.
-	return Format("CASE WHEN char_length(trim(%s)) >= 8 THEN CAST(left(trim(%s), 10) AS date) END", q.Text(e), q.Text(e))
-}
-
 // ISODay returns a column that CastsToDate in the form 2024-01-31, and any other column as it is.
 func (q *Query) ISODay(e Expr) Expr {
 	if d := e.Column.Dates; !e.Column.CastsToDate() || d != nil && d.Form == colkind.ISO && !d.Timed {
 		return e
+	} else if d == nil {
+		return Day(e)
 	}
-	return q.Date(e)
+	// A blank or a 0 that is written later must not fail the whole query.
+	return Format("CASE WHEN char_length(trim(%s)) >= 8 THEN CAST(left(trim(%s), 10) AS date) END", q.Text(e), q.Text(e))
 }
 
 // Day returns a value without its time of day. Text and numbers are left to the feeder.

@@ -1,0 +1,87 @@
+package roles
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/spanname"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+var withYear = regexp.MustCompile(`(19|20)\d\d`)
+
+// ReportType returns the column with the report types, or nil.
+func (t *Table) ReportType() *Column {
+	spans := func(c *Column) bool {
+		series, unknown := Series(c.Values)
+		return len(series) > len(unknown)
+	}
+	// A label such as 2024Q1 would make each report a series of its own.
+	isUnfit := func(text string) bool { return withYear.MatchString(text) || protocol.CheckName(text) != nil }
+	types := t.Matching(func(c *Column) bool {
+		named := colkind.Names("period-type").Has(c.Name)
+		if colkind.Names("report-type").Has(c.Name) {
+			return c.Kind != colkind.Empty && c.Kind != colkind.Date && c.Kind != colkind.Year
+		} else if c.Kind != colkind.Text || slices.ContainsFunc(c.Values, isUnfit) {
+			return false
+		}
+		// Bars of several lengths must not be mixed.
+		return named && !t.hasPrices() || (named || c.Keyed || colkind.Words("calendar").In(c.Name) || colkind.Words("kind").In(c.Name)) && spans(c)
+	})
+	return t.first(Prefer(types, isKeyed, spans), colkind.Names("period-type"))
+}
+
+// Series returns the report types whose names state their spans, and some of the others. It adds
+// the types that are bound to follow those of the present rows.
+func Series(types []string) (series protocol.Series, unknown []string) {
+	has := func(name string) bool { return slices.Contains(types, name) }
+	cumulative := slices.ContainsFunc(types, func(name string) bool { return spanname.Months(name) == 6 || spanname.Months(name) == 9 })
+	if quarters := strings.Fields("Q1 Q2 Q3 Q4"); slices.ContainsFunc(quarters, has) && !cumulative {
+		types = slices.Concat(types, quarters, []string{"FY"})
+	}
+	if has("10-K") || has("10-Q") {
+		types = slices.Concat(types, []string{"10-K", "10-Q"})
+	}
+	types = slices.Compact(slices.Sorted(slices.Values(types)))
+	for _, name := range types {
+		months := spanname.Among(name, types)
+		if (name == "A" || name == "Y") && (has("Q") || has("Q1")) {
+			months = 12
+		}
+		if months > 0 && len(series) < protocol.MaxSpans {
+			series = append(series, protocol.Span{Type: name, Months: months})
+		} else if months == 0 && len(unknown) < protocol.MaxSpans {
+			unknown = append(unknown, name)
+		}
+	}
+	slices.SortStableFunc(series, func(a, b protocol.Span) int { return a.Months - b.Months })
+	return series, unknown
+}
+
+// Long returns the column that names the indicator of each row, and the column with its value.
+// Either is nil if the table has none.
+func (t *Table) Long() (indicator, value *Column) {
+	numbers := t.Of(colkind.Number)
+	value = t.best(numbers, colkind.Names("value"))
+	onlyValue := value != nil && len(numbers) == 1
+	named := func(c *Column) bool {
+		return colkind.Names("line-label").Has(c.Name) || colkind.Names("line-label").Has(colkind.Stem(c.Name))
+	}
+	labels := Keep(t.Of(colkind.Text), func(c *Column) bool {
+		switch {
+		case !named(c):
+			return c.Keyed && !c.Shared && onlyValue && !colkind.Words("lookup").In(c.Name) && !colkind.Words("calendar").In(c.Name)
+		case c.Keyed, onlyValue, len(c.Values) == 0, (value != nil || t.Date == nil) && colkind.Names("indicator").Has(c.Name):
+			return true
+		}
+		// With vaguer names, only several rows for a subject and a date show the long format.
+		o := t.order(t.Date, t.Date)
+		return o.periods < o.rows && !t.hasPrices()
+	})
+	if len(numbers) == 1 {
+		value = numbers[0]
+	}
+	return t.first(Prefer(labels, named, isKeyed), colkind.Names("line-label")), value
+}
