@@ -12,98 +12,115 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// A derived column belongs to the first table that it reads. Its other inputs are tracked in two
-// ways.
+// Writes never invalidate a derived column, so a query must check that cached values are still
+// valid. This file describes the inputs of a column for that purpose, in two ways:
 //
-// Inputs that all subjects share are part of the column's key. These are the reports that the query
-// selects in each table, the versions of other subjects, the last days of tables, and the query's
-// day.
+//   - An input that all subjects share is encoded into the column's cache key. If it changes, the
+//     query looks up a different column. Such inputs are the reports that the query selects in each
+//     table, the series that of() reads, the last days of tables, and the query's day.
+//   - A subject's own series are tracked by their versions, in an inputState for each chunk. After
+//     a write, only the values of the changed subjects are computed again.
 //
-// A subject's own series are tracked by version, in the first table and in all others, so that a
-// write makes only that subject's value pending.
+// For example, if a column divides each subject's price by the price of an index, a write to the
+// index changes the cache key. A write to any other subject outdates only that subject's value.
+//
+// A column belongs to the first table that it reads, and may read other tables too.
 
 // inputTable is a table that a derived column reads.
 type inputTable struct {
 	*model.Table
-	// newest is set if the column reads the newest report, so that ticks change it. Otherwise only
-	// the history version counts.
+	// newest is set if the column reads the newest report, so that ticks change the column.
+	// Otherwise only the history version counts, which ticks do not change.
 	newest bool
 }
 
-// resolveInputs sets c.tables, c.subjects and c.live. It returns the encoding of the inputs that
-// all subjects share, which is valid until the next call.
-func (cl *columnLookup) resolveInputs(c *derivedUse, table *pit.Table, in *expr.Inputs) (shared string) {
+// resolveInputs sets use.tables, use.subjects and use.live for a derived column of a table. in is
+// nil if the column is a stored column or an attribute of that table's reports.
+//
+// It returns the part of the cache key that encodes the inputs that all subjects share. The string
+// points into a scratch buffer, and is valid until the next call.
+func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, in *expr.Inputs) (shared string) {
 	text := appendTypes(cl.inputs[:0], table)
-	first := len(cl.inputTables)
-	c.live = in != nil
+	firstTable := len(cl.inputTables)
+	// A column of an expression is live unless one of the checks below finds otherwise.
+	use.live = in != nil
 	if in == nil {
-		cl.inputTables = append(cl.inputTables, inputTable{table.Base, true})
+		cl.inputTables = append(cl.inputTables, inputTable{Table: table.Base, newest: true})
 	} else {
-		var few [8]int
-		slots, adjusted := cl.appendTables(few[:0], in)
+		var slotBuffer [8]int
+		slots, adjusted := cl.appendTables(slotBuffer[:0], in)
 		for i, slot := range slots {
 			t := cl.reader.Table(slot)
-			cl.inputTables = append(cl.inputTables, inputTable{t.Base, slices.Contains(in.Newest, slot)})
-			c.live = c.live && t.From == series.Earliest && t.To == series.Latest && !t.Filter.HasKnown
+			cl.inputTables = append(cl.inputTables, inputTable{Table: t.Base, newest: slices.Contains(in.Newest, slot)})
+			seesAllDates := t.From == series.Earliest && t.To == series.Latest && !t.Filter.HasKnown
+			use.live = use.live && seesAllDates
+			// The selection of the first table has its own fields in derivedKey.
 			if i > 0 {
 				text = appendSelection(text, t)
 			}
+			historyOnly := in.Summary && i == 0
 			for _, key := range in.Subjects {
-				text = cl.appendSubject(text, t, key, in.Summary && i == 0)
+				text = cl.appendSubject(text, t, key, historyOnly)
 			}
 		}
-		// Computed keys imply in.Formula, and a formula is cached only if it is live.
-		if len(in.Keys) > 0 && c.live {
-			text, c.live = appendKeyed(text, cl.reader.Root, in.Keys, slots)
+		// A column with computed keys (see keys.go) always has in.Formula set, and such a column is
+		// cached only if it is live. The fingerprint is therefore needed only for a live column. If
+		// there are too many keys for a fingerprint, clearing use.live prevents caching.
+		if len(in.Keys) > 0 && use.live {
+			text, use.live = appendKeyed(text, cl.reader.Root, in.Keys, slots)
 		}
+		// in.Ends lists the tables on whose last day with reports the column depends.
 		for _, slot := range in.Ends {
 			text = binary.AppendVarint(text, cl.reader.Ends.LastDay(cl.reader, slot))
 		}
 		if in.Attributes {
-			c.subjects = cl.reader.Root
-			c.live = c.live && !cl.reader.PastAttributes()
+			use.subjects = cl.reader.Root
+			use.live = use.live && !cl.reader.PastAttributes()
 		}
-		// The value depends on the query's day, either directly or because splits apply up to that
-		// day.
+		// The value depends on the query's day, either directly or because stock splits apply up to
+		// that day.
 		if in.Dated || adjusted {
-			text = appendShares(binary.AppendVarint(text, cl.reader.Day), cl.reader.Shares)
+			text = binary.AppendVarint(text, cl.reader.Day)
+			text = appendShares(text, cl.reader.Shares)
 		}
 	}
 	cl.inputs = text
-	c.tables = cl.inputTables[first:]
+	use.tables = cl.inputTables[firstTable:]
 	return unsafe.String(unsafe.SliceData(text), len(text))
 }
 
-// appendSubject appends the version of another subject's series in a table. The subject need not
-// exist if a formula names it. If summary is set, the column summarizes only the history, so the
-// subject's ticks do not count.
-func (cl *columnLookup) appendSubject(text []byte, t *pit.Table, key string, summary bool) []byte {
+// appendSubject appends the number and the series version of a subject that of() names. The number
+// is increased by 1, because 0 stands for a key that names no subject, which is allowed in a
+// formula. If historyOnly is set, the column does not read the newest report, so the version
+// ignores ticks.
+func (cl *columnLookup) appendSubject(text []byte, t *pit.Table, key string, historyOnly bool) []byte {
 	number, exists := cl.reader.Root.Find(key)
 	if !exists {
 		return append(text, 0)
 	}
 	version := seriesVersion(cl.reader.Root, t.Slot, number)
-	if summary {
+	if historyOnly {
 		version = t.Base.Summary(number).History
 	}
 	return binary.AppendUvarint(binary.AppendUvarint(text, uint64(number)+1), version)
 }
 
 // allReportLastDay reports whether each subject in keys has a report on a table's last day, on this
-// node. That is never true of a series from another shard, which has no history version.
+// node. It returns false for a subject whose series is on another shard. Such a series has no
+// history version here, so the caller could not track its changes apart from ticks.
 func allReportLastDay(rt *model.Root, t *model.Table, keys []string) bool {
 	return !slices.ContainsFunc(keys, func(key string) bool {
 		number, exists := rt.Find(key)
 		if !exists {
 			return true
 		}
-		sum := t.Summary(number)
-		return sum.Reports == 0 || pit.DayOf(sum.Newest.Date) < NewestDay(t)
+		summary := t.Summary(number)
+		return summary.Reports == 0 || pit.DayOf(summary.Newest.Date) < NewestDay(t)
 	})
 }
 
-// seriesVersion returns a number that changes whenever a subject's series changes. For a series
-// that is borrowed from another shard, it returns the checksum.
+// seriesVersion returns a number that changes whenever a subject's series changes. A borrowed
+// series is a copy from another shard and has no version here, so its checksum is used instead.
 func seriesVersion(rt *model.Root, slot int, number uint32) uint64 {
 	if b := rt.Borrowed(slot, number); b != nil {
 		return b.Sum
@@ -111,15 +128,15 @@ func seriesVersion(rt *model.Root, slot int, number uint32) uint64 {
 	return rt.Table(slot).Summary(number).Version
 }
 
-// appendTables appends the slots of the tables that a derived column reads, including the tables of
-// the split ratios that adjust its inputs. It also reports whether any input is adjusted.
+// appendTables appends the slots of the tables that a derived column reads. If stock splits adjust
+// any of its indicators, adjusted is true, and the slots include the tables of the split ratios.
 func (cl *columnLookup) appendTables(slots []int, in *expr.Inputs) (_ []int, adjusted bool) {
 	slots = append(slots, in.Tables...)
 	for _, c := range in.Columns {
-		from, ok := cl.reader.SplitsOf(c.Table, c.Column)
+		ratios, ok := cl.reader.SplitsOf(c.Table, c.Column)
 		adjusted = adjusted || ok
-		if ok && !slices.Contains(slots, from.Slot) {
-			slots = append(slots, from.Slot)
+		if ok && !slices.Contains(slots, ratios.Slot) {
+			slots = append(slots, ratios.Slot)
 		}
 	}
 	return slots, adjusted
@@ -143,15 +160,16 @@ func appendTypes(text []byte, table *pit.Table) []byte {
 	if table.Filter.Types == nil && !table.Filter.NoTypes {
 		return text
 	}
-	text = binary.AppendVarint(append(text, byte(boolToInt(table.Filter.Ranked))), int64(len(table.Filter.Types)))
+	text = append(text, byte(boolToInt(table.Filter.Ranked)))
+	text = binary.AppendVarint(text, int64(len(table.Filter.Types)))
 	for _, typ := range table.Filter.Types {
 		text = binary.AppendUvarint(text, uint64(typ))
 	}
 	return text
 }
 
-// appendShares appends the share basis of a split-adjusted history. It appends nothing for other
-// queries.
+// appendShares appends the share basis of a split-adjusted history, which is the day in whose
+// shares all values are counted. It appends nothing for other queries.
 func appendShares(text []byte, shares model.ShareBasis) []byte {
 	if !shares.Given {
 		return text
@@ -168,18 +186,18 @@ func boolToInt(b bool) int64 {
 
 // inputState identifies the series from which a chunk of a derived column is computed.
 type inputState struct {
-	// version is the index of the last change in any input table.
+	// version is the index of the last write that changed the chunk in any input table.
 	version uint64
-	// present is a hash of which subjects have a series in the other tables. It is needed because a
-	// deleted series leaves no version behind. It includes the version of the attributes, if the
-	// column reads them.
+	// present is a hash of which subjects have a series in the tables after the first. It is needed
+	// because a deleted series leaves no version behind. If the column reads attributes of
+	// subjects, their version is included too.
 	present uint64
 }
 
 var presenceSeed = maphash.MakeSeed()
 
-// version returns the index of the last change to a chunk that affects the column, or 0 if the
-// table has no such chunk.
+// version returns the index of the last write to a chunk that affects the column, or 0 if the table
+// has no such chunk.
 func (i inputTable) version(chunk int) uint64 {
 	switch c := i.Chunk(chunk); {
 	case c == nil:
@@ -203,6 +221,7 @@ func (d *derivedUse) state(chunk int) inputState {
 			s.version = max(s.version, t.version(chunk))
 			rows = *reportedRows(c)
 		}
+		// Chain the hash so far with the rows that have a series in this table.
 		s.present = maphash.Comparable(presenceSeed, struct {
 			before uint64
 			rows   expr.Bits
@@ -211,12 +230,12 @@ func (d *derivedUse) state(chunk int) inputState {
 	return s
 }
 
-// addChanged returns rows together with the rows of a chunk whose inputs have changed since a
-// version.
-func (d *derivedUse) addChanged(rows expr.Bits, chunk int, since uint64) expr.Bits {
+// addChanged returns the union of rows and the rows of a chunk whose inputs were written after
+// sinceVersion.
+func (d *derivedUse) addChanged(rows expr.Bits, chunk int, sinceVersion uint64) expr.Bits {
 	for _, t := range d.tables {
-		if t.version(chunk) > since {
-			t.Chunk(chunk).AddChanged((*[model.ChunkRows / 64]uint64)(&rows), since, t.newest)
+		if t.version(chunk) > sinceVersion {
+			t.Chunk(chunk).AddChanged((*[model.ChunkRows / 64]uint64)(&rows), sinceVersion, t.newest)
 		}
 	}
 	return rows

@@ -14,17 +14,22 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// KeyHolders returns the subjects whose computed keys count towards a screen's limit on keys. A
-// computed key is an argument of the function of() that is not a literal. The subjects are those
-// that the screen lists, or else those that belong to its topic on any day.
+// The function of() reads the reports of another subject, which it names by its subject key. A key
+// that is not a literal is a computed key: it may come from a tag, for example, and so name a
+// different subject in each row. This file limits the number of computed keys, tracks the subjects
+// that they name for the cache, and supports the notices about keys that name no subject.
+
+// KeyHolders returns the subjects whose computed keys count towards a screen's limit on keys. These
+// are the subjects that the screen lists, or else the subjects that belong to its topic on any day,
+// or else all visible subjects.
 func KeyHolders(rt *model.Root, q *protocol.Screen) []uint32 {
 	if len(q.Subjects) > 0 {
 		return rt.DropHidden(rt.FindAll(new(model.Resolver), q.Subjects))
 	}
 	topic := cmp.Or(q.Topic, q.Selection.Topic)
-	member := func(s *protocol.Subject) bool { return topic == "" || slices.Contains(s.Topics, topic) }
+	inTopic := func(s *protocol.Subject) bool { return topic == "" || slices.Contains(s.Topics, topic) }
 	return slices.DeleteFunc(slices.Clone(rt.VisibleSubjects()), func(n uint32) bool {
-		return !slices.ContainsFunc(rt.Timeline(n).States(), member)
+		return !slices.ContainsFunc(rt.Timeline(n).States(), inTopic)
 	})
 }
 
@@ -33,11 +38,12 @@ func checkKeys(rt *model.Root, q *protocol.Screen, reads *model.Reads) error {
 	return reads.CheckKeys(rt, func() []uint32 { return KeyHolders(rt, q) })
 }
 
-// appendKeyed appends a fingerprint of the subjects that computed keys can name. It covers their
-// attributes and their series in the tables in slots. ok is false if there are too many such
-// subjects.
+// appendKeyed appends to a cache key a fingerprint of all subjects that computed keys can name. The
+// fingerprint covers their attributes and their series in the tables in slots. ok is false if there
+// are too many such subjects, and then nothing may be cached under the key.
 func appendKeyed(text []byte, rt *model.Root, sources []expr.KeySource, slots []int) (_ []byte, ok bool) {
 	text = binary.AppendUvarint(text, rt.SubjectsVersion())
+	// The series versions are appended only temporarily, and are then replaced by their hash.
 	start := len(text)
 	for _, source := range sources {
 		subjects, ok := rt.KeyedSubjects(source)
@@ -57,26 +63,31 @@ func appendKeyed(text []byte, rt *model.Root, sources []expr.KeySource, slots []
 func (r *Ranking) shownKeys(rt *model.Root) (keys []*expr.KeyUsage) {
 	c := rt.Catalog()
 	for _, column := range r.Formulas {
-		if f := c.Formula(r.Slot, column); column != r.Column && f.Err == nil && c.ReadsOf(f).HasOthers() {
+		f := c.Formula(r.Slot, column)
+		isSortColumn := column == r.Column
+		if !isSortColumn && f.Err == nil && c.ReadsOf(f).HasOthers() {
 			items := []expr.Item{{Tree: expr.IndicatorTree(c.ColumnID(r.Slot, column))}}
-			keys = append(keys, expr.Usages(screenCatalog{rt, r.Slot}, items, 0, nil)[0].Keys...)
+			usages := expr.Usages(screenCatalog{rt, r.Slot}, items, 0, nil)
+			keys = append(keys, usages[0].Keys...)
 		}
 	}
 	return keys
 }
 
-// inspectKeysByDay checks the keys of of() for notices on each day of a ranking by day. It moves
-// the universe to each day in turn.
+// inspectKeysByDay runs the audit's rules about the keys of of() on each day of a ranking by day,
+// which has separate candidates for each day. It moves the universe to each day in turn, and does
+// not move it back.
 func (a *auditRecord) inspectKeysByDay(u *universe, r *Ranking, usages []expr.Usage) error {
 	if !notices.HasKeys(usages) {
 		return nil
 	}
-	for _, day := range r.Days {
-		at := protocol.At(pit.EndOfDay(pit.DayOf(day[0].Date)))
+	for _, candidates := range r.Days {
+		at := protocol.At(pit.EndOfDay(pit.DayOf(candidates[0].Date)))
 		u.openAt(&model.Evaluation{Slot: r.Slot, At: at, Filter: r.Filter, OthersKnown: r.Known})
 		a.begin()
+		// The audit keeps one list of subjects for each expr.Scope. Here all lists are equal.
 		for scope := range a.Subjects {
-			for _, c := range day {
+			for _, c := range candidates {
 				a.Subjects[scope] = append(a.Subjects[scope], c.Number)
 			}
 		}
@@ -89,11 +100,12 @@ func (a *auditRecord) inspectKeysByDay(u *universe, r *Ranking, usages []expr.Us
 	return nil
 }
 
-// KeyHint implements notices.Cache. It caches the suggestion for an unknown key, because a list or
-// a formula repeats the same key in every request.
+// KeyHint implements notices.Cache. It returns a suggestion for a key that names no subject. The
+// suggestion is cached, because a list or a formula repeats the same key in every request.
 func (u *universe) KeyHint(key string) string {
 	id := binary.AppendUvarint(binary.AppendUvarint(nil, u.Root.Epoch()), u.Root.SubjectsVersion())
 	hint, err := u.service.keyHints.get(append(id, key...), func() (string, error) {
+		// The search for similar keys is too slow for a quick screen (see quick.go).
 		if u.Quick {
 			return "", ErrExpensive
 		}

@@ -8,32 +8,43 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Linking builds a screen's programs from units that are compiled separately. A unit is the
-// condition, one column, one filter or one sort key. A unit's shape (its cache key; see expr.Shape)
-// contains only the columns that the unit uses, so the unit serves every request, whichever other
-// columns the request has. A new combination of filters and sort keys only has to look up its
-// units.
+// Screens with filters or a selection of columns come in many combinations of the same few
+// expressions. Compiling each combination would be slow and would fill the cache of programs. Such
+// a screen is linked instead: its programs are assembled from units that are compiled and cached
+// separately. A unit is the condition, one column, one filter or one sort key.
+//
+// A unit is cached under its shape, which is its text without the values of its constants (see
+// expr.Shape). The shape includes only the columns that the unit refers to, so the unit serves
+// every request, whichever other columns the request has.
+//
+// A program receives its constants as one list when it runs. The list of a screen holds the
+// constants of the condition, the filters, the sort keys and the columns, in that order. Each unit
+// therefore records where its own constants are in that list.
 
-// linker finds the units of a screen that has been scanned and parsed.
+// linker finds the units of a screen that has been scanned and parsed. It works on one unit at a
+// time: begin starts the shape, use adds the columns that the unit needs, and finish looks up or
+// compiles the unit.
 type linker struct {
 	programs *screenPrograms
 	names    screenCatalog
 	screen   *protocol.Screen
 	parsed   *expressions
 
+	// columns holds all parsed columns of the screen, whether they are selected or not.
 	columns []expr.Item
-	// byName maps the name of each column that has As to its index in columns.
+	// byName maps the name that a request gives a column with As to the index in columns.
 	byName map[string]int
-	// constants[i] is the index of the first constant of column i, among the constants of all
-	// columns.
-	constants []int
+	// firstConstant[i] is the index of the first constant of column i, among the constants of all
+	// columns. A final entry holds their total number.
+	firstConstant []int
 
 	// shape is the shape of the current unit.
 	shape expr.Shape
-	// used lists the columns that the current unit uses.
+	// used lists the columns that the current unit uses, as indexes into columns.
 	used []int
-	// nodes is the total size of the units so far.
-	nodes  int
+	// nodes is the total number of syntax nodes in the units so far.
+	nodes int
+	// linked is the result under construction.
 	linked *screenProgram
 	// failed is set once the screen turns out not to be linkable.
 	failed bool
@@ -48,13 +59,22 @@ type linker struct {
 //     sample for each distinct function, and one message for all functions of the same nesting
 //     depth.
 func (s *screenPrograms) link(q *protocol.Screen, names screenCatalog, e *expressions) *screenProgram {
-	l := linker{programs: s, names: names, screen: q, parsed: e, columns: e.shows[len(e.selected):],
-		byName: map[string]int{}, constants: []int{0}, linked: &screenProgram{catalog: names.root.Catalog()}}
+	l := linker{
+		programs: s,
+		names:    names,
+		screen:   q,
+		parsed:   e,
+		// e.shows begins with the references to the selected columns.
+		columns:       e.shows[len(e.selected):],
+		byName:        map[string]int{},
+		firstConstant: []int{0},
+		linked:        &screenProgram{catalog: names.root.Catalog()},
+	}
 	for i, c := range q.Columns {
 		if c.As != "" {
 			l.byName[c.As] = i
 		}
-		l.constants = append(l.constants, l.constants[i]+l.columns[i].Tree.ConstantCount())
+		l.firstConstant = append(l.firstConstant, l.firstConstant[i]+l.columns[i].Tree.ConstantCount())
 	}
 	columns := make([]expr.Unit, len(l.columns))
 	for i := range columns {
@@ -76,7 +96,8 @@ func (s *screenPrograms) link(q *protocol.Screen, names screenCatalog, e *expres
 	p := l.linked
 	p.picks = expr.Link(where, filters, keys)
 	p.shows = expr.Link(nil, nil, shown)
-	if names.root.Share() != nil && max(p.picks.UnitsAcrossUniverse(), p.shows.UnitsAcrossUniverse()) > 1 {
+	isShard := names.root.Share() != nil
+	if isShard && max(p.picks.UnitsAcrossUniverse(), p.shows.UnitsAcrossUniverse()) > 1 {
 		return nil
 	}
 	return p
@@ -95,10 +116,12 @@ func (l *linker) column(i int) expr.Unit {
 	l.begin(columnUnit)
 	l.use(i)
 	ref := l.reference(i)
+	// The reference has no constants, and the program shows receives only the constants of the
+	// columns, so both offsets are 0.
 	return l.finish(0, 0, func() expr.Item { return expr.Item{Tree: ref.Tree(), Future: true} })
 }
 
-// where returns the unit of the condition, if the screen has one.
+// where returns a list with the unit of the condition, or nil if the screen has no condition.
 func (l *linker) where() []expr.Unit {
 	if l.screen.Where == "" {
 		return nil
@@ -107,8 +130,10 @@ func (l *linker) where() []expr.Unit {
 	return []expr.Unit{l.expression(l.screen.Where, 0, expr.Item{Where: true, Unknowns: l.screen.Notices})}
 }
 
-// filters returns the units of the filters. Their constants directly precede the constants of the
-// sort keys, so it works backwards from there.
+// filters returns the units of the filters. columns holds the units of all columns.
+//
+// The scan has recorded where the filters' constants end, which is where the constants of the sort
+// keys begin, but not where they start. The loop therefore goes from the last filter to the first.
 func (l *linker) filters(columns []expr.Unit) []expr.Unit {
 	// This cannot fail, because the screen has been parsed.
 	filters, _ := parseFilters(l.screen)
@@ -117,9 +142,11 @@ func (l *linker) filters(columns []expr.Unit) []expr.Unit {
 	for i := len(filters) - 1; i >= 0 && !l.failed; i-- {
 		f := filters[i]
 		column := len(columns) - f.Column.FromEnd
+		// A filter of the wrong type is an error, which the compiler reports.
 		l.failed = !f.Accepts(columns[column].Program.Type(0))
 		l.beginCondition(filterUnit)
 		l.use(column)
+		// The unit contains only the used columns, so the position of the column changes.
 		f.Column = l.reference(column)
 		l.shape.AddFilter("", &f.Filter)
 		first -= len(l.shape.Constants)
@@ -137,13 +164,15 @@ func (l *linker) sortKeys() []expr.Unit {
 	for i, key := range l.screen.Sort {
 		l.begin(keyUnit)
 		units[i] = l.expression(key.Of, first, expr.Item{Key: true})
-		first += l.parsed.picks[l.parsed.firstKey()+i].Tree.ConstantCount()
+		parsedKey := l.parsed.picks[l.parsed.firstKey()+i]
+		first += parsedKey.Tree.ConstantCount()
 	}
 	return units
 }
 
-// expression completes the current unit with an expression, and returns the unit. The expression's
-// constants begin at index first among the screen's constants.
+// expression completes the current unit with the text of an expression, and returns the unit. item
+// holds the flags for the compiler. first is the index of the expression's first constant among the
+// screen's constants.
 func (l *linker) expression(text string, first int, item expr.Item) expr.Unit {
 	l.useNamed(text, len(l.columns))
 	slices.Sort(l.used)
@@ -155,7 +184,7 @@ func (l *linker) expression(text string, first int, item expr.Item) expr.Unit {
 	})
 }
 
-// begin starts the shape of a unit.
+// begin starts the shape of a unit with the kind of program, the slot of the table and the role.
 func (l *linker) begin(role int) {
 	l.shape.Reset()
 	l.shape.Params = l.parsed.shape.Params
@@ -166,7 +195,7 @@ func (l *linker) begin(role int) {
 }
 
 // beginCondition starts the shape of a condition or a filter. The shape includes whether notices
-// are requested, because the program then computes more.
+// are requested, because the program must then distinguish false from unknown.
 func (l *linker) beginCondition(role int) {
 	l.begin(role)
 	l.shape.AddNumber(int(boolToInt(l.screen.Notices)))
@@ -178,25 +207,27 @@ func (l *linker) use(i int) {
 		return
 	}
 	l.used = append(l.used, i)
-	visible := len(l.columns)
+	// A column with a name can refer only to earlier columns, and any other column to all of them.
+	visibleCount := len(l.columns)
 	if l.columns[i].As != "" {
-		visible = i
+		visibleCount = i
 	}
-	l.useNamed(l.screen.Columns[i].Of, visible)
+	l.useNamed(l.screen.Columns[i].Of, visibleCount)
 }
 
-// useNamed adds the columns that an expression refers to. Only the columns before index visible can
-// be referred to.
-func (l *linker) useNamed(text string, visible int) {
+// useNamed adds to the current unit the columns whose names appear in an expression. It considers
+// only the first visibleCount columns.
+func (l *linker) useNamed(text string, visibleCount int) {
 	lex.EachPlainName(text, func(name string) {
-		if i, ok := l.byName[name]; ok && i < visible {
+		if i, ok := l.byName[name]; ok && i < visibleCount {
 			l.use(i)
 		}
 	})
 }
 
-// reference sorts the current unit's columns, and returns a reference to the column that the unit
-// shows or filters. It adds that choice to the shape.
+// reference returns a reference to the column that the current unit shows or filters. The reference
+// is a position among the unit's used columns, which this method sorts first. The position also
+// becomes part of the shape.
 func (l *linker) reference(column int) expr.ColumnRef {
 	slices.Sort(l.used)
 	ref := expr.ColumnRef{
@@ -208,25 +239,29 @@ func (l *linker) reference(column int) expr.ColumnRef {
 }
 
 // finish adds the used columns to the shape, and returns the cached or newly compiled unit. It
-// calls item only if it has to compile. Among the constants of the linked program, the item's
-// constants begin at first, and the constants of the screen's columns begin at columnsAt.
-func (l *linker) finish(first, columnsAt int, item func() expr.Item) (unit expr.Unit) {
+// calls buildItem only if it has to compile. If the unit cannot be linked, it sets l.failed.
+//
+// first and columnsAt are indexes into the constants of the linked program. The constants of the
+// unit's own expression begin at first, and the constants of the screen's columns begin at
+// columnsAt.
+func (l *linker) finish(first, columnsAt int, buildItem func() expr.Item) (unit expr.Unit) {
 	if l.failed {
 		return unit
 	}
+	// So far, the shape holds only the constants of the unit's own expression.
 	for i := range l.shape.Constants {
 		unit.Constants = append(unit.Constants, first+i)
 	}
 	for _, i := range l.used {
 		// This cannot fail, because the screen has been scanned.
 		_ = scanColumn(&l.shape, &l.screen.Columns[i], l.names)
-		for at := l.constants[i]; at < l.constants[i+1]; at++ {
+		for at := l.firstConstant[i]; at < l.firstConstant[i+1]; at++ {
 			unit.Constants = append(unit.Constants, columnsAt+at)
 		}
 	}
 	p := l.programs.find(l.names, l.shape.Key)
 	if p == nil {
-		p = l.compile(item())
+		p = l.compile(buildItem())
 	}
 	if p != nil {
 		l.nodes += p.picks.Nodes()
@@ -240,11 +275,13 @@ func (l *linker) finish(first, columnsAt int, item func() expr.Item) (unit expr.
 	return unit
 }
 
-// compile compiles and caches the current unit. It returns nil if the unit is invalid.
+// compile compiles and caches the current unit, and returns nil if the unit is invalid. The cache
+// stores a unit as a screenProgram that has only the program picks.
 func (l *linker) compile(item expr.Item) *screenProgram {
 	items := []expr.Item{item}
 	for _, i := range l.used {
 		column := l.columns[i]
+		// The item can refer to the column, but the column yields no result of its own.
 		column.Named = true
 		items = append(items, column)
 	}
@@ -259,7 +296,8 @@ func (l *linker) compile(item expr.Item) *screenProgram {
 	return p
 }
 
-// addUnit makes a linked program depend on a unit, and on the tags and subjects that it names.
+// addUnit makes a linked program depend on a unit, and on the tag kinds and subjects that the unit
+// names.
 func (s *screenProgram) addUnit(unit *screenProgram) {
 	s.units = append(s.units, unit)
 	for _, kind := range unit.kinds {

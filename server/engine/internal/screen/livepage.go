@@ -10,58 +10,72 @@ import (
 )
 
 // A watch runs the same screen repeatedly, while writes change only a few of its subjects. It
-// therefore remembers which subjects were in the universe, which subjects matched, and the first
-// matches in sort order. These first matches are the leaders. An update runs the screen only on the
-// changed subjects and the leaders.
+// therefore remembers which subjects were in the universe, which subjects matched, and the leaders.
+// The leaders are the first matches in sort order: the rows up to the end of the page, and a few
+// more in reserve. An update runs the screen only on the changed subjects and the leaders
+// (plan_live.go).
 //
 // Any other subject is unchanged, and was behind all leaders. It is therefore still behind the last
 // unchanged leader, so the new order is exact up to that leader. If that does not cover the whole
 // page, the screen runs in full. In both cases, columns are computed only for rows that are new or
 // have changed.
+//
+// For example, let the page have two rows, and the leaders be A, B and C. If A drops, the page
+// becomes B, C. If A and B both drop, only C is certain, and the screen runs in full.
 
 // LivePage is what one watch remembers between the runs of its screen. It keeps no root alive. The
 // zero value remembers nothing. A LivePage belongs to one screen, and is not safe for concurrent
 // use.
 type LivePage struct {
+	// valid is set if the last run succeeded and filled in the other fields.
 	valid bool
-	// draft identifies the root that the other fields describe.
+	// draft is the model.Root.Draft of the last run, a number that increases with every change of
+	// the data.
 	draft  uint64
 	shared sharedInputs
-	reads  model.Reads
+	// reads lists the tables and the other subjects that the screen reads.
+	reads model.Reads
 
+	// universe and matches hold the subjects that the result counts as Universe and as Total.
 	universe, matches subjectBits
-	leaders           []uint32
+	// leaders holds subject numbers in sort order, starting with the first match.
+	leaders []uint32
 	// reused is the buffer for the result of LiveScreen.
 	reused []int32
 }
 
 // Journal tells which subjects recent writes have changed.
 type Journal interface {
-	// Changed calls each, possibly several times, with the subjects whose series in the given
-	// tables differ between the roots of two drafts. It returns false if the journal does not know
-	// these subjects.
+	// Changed calls each, possibly several times, with the subjects whose series in the tables in
+	// slots differ between two roots. from and to are the draft numbers of these roots. Changed
+	// returns false if the journal does not know which subjects differ.
 	Changed(from, to uint64, slots []int, each func(numbers []uint32)) bool
 }
 
 // sharedInputs identifies the inputs that all rows of a screen depend on, apart from the subjects
 // that the function of() reads. If any of these inputs changes, the screen runs in full.
 type sharedInputs struct {
-	epoch, catalog, subjects, hidden uint64
-	day                              int64
+	epoch uint64
+	// These are the versions of the catalog, of the subjects and of the set of hidden subjects.
+	catalog, subjects, hidden uint64
+	// day is the day of the query.
+	day int64
 }
 
 func sharedInputsOf(rt *model.Root, day int64) sharedInputs {
 	return sharedInputs{rt.Epoch(), rt.Catalog().Version(), rt.UniverseVersion(nil, 0), rt.HiddenVersion(), day}
 }
 
-// Bytes returns the memory that the page keeps.
+// Bytes estimates the memory that the page keeps.
 func (l *LivePage) Bytes() int {
 	if !l.valid {
 		return 0
 	}
+	// readsBytes is an allowance for the slices in l.reads.
 	const readsBytes = 256
-	return int(unsafe.Sizeof(*l)) + readsBytes + (cap(l.universe)+cap(l.matches))*int(unsafe.Sizeof(expr.Bits{})) +
-		4*(cap(l.leaders)+cap(l.reused))
+	setBytes := (cap(l.universe) + cap(l.matches)) * int(unsafe.Sizeof(expr.Bits{}))
+	listBytes := 4 * (cap(l.leaders) + cap(l.reused))
+	return int(unsafe.Sizeof(*l)) + readsBytes + setBytes + listBytes
 }
 
 // record notes which subjects of a block belong to the universe, and which of them match.
@@ -103,43 +117,54 @@ func (l livePolicy) prefersList(listed int, universe *memberSet) bool {
 
 // liveWork is the working memory of a session for live pages.
 type liveWork struct {
-	// page records the blocks of the current run. It is nil if the run is not for a watch.
-	page    *LivePage
+	// page is the LivePage of the current run, in which Session.pick records each block. It is nil
+	// if the run is not for a watch.
+	page *LivePage
+	// changed holds the subjects that writes have changed since the last run.
 	changed subjectBits
 	// retest holds the changed members of the universe, and the leaders.
 	retest subjectBits
-	list   []uint32
+	// list is a scratch buffer. It holds the subjects of retest during an update, and later the new
+	// leaders in takeLeaders.
+	list []uint32
 	// reusable holds the unchanged subjects of the previous page.
 	reusable subjectBits
 }
 
-// takeLeaders makes the candidates in page.onPage the new leaders. It then reduces page.onPage to
-// the rows of the page that are new or have changed, and records the previous position of every
-// other row in LivePage.reused.
-func (l *liveWork) takeLeaders(page *screenPage) {
+// rowNotReused is the entry of LivePage.reused for a row that is new or has changed.
+const rowNotReused = -1
+
+// takeLeaders makes the candidates in ranked.onPage the new leaders, and compares the new page with
+// the previous page. For each row of the new page, it records the previous position or rowNotReused
+// in LivePage.reused. It leaves only the rows that are not reused in ranked.onPage, so that only
+// their columns are computed.
+func (l *liveWork) takeLeaders(ranked *screenPage) {
 	live := l.page
-	before := rank.Cut(page.cut, live.leaders)
-	l.reusable = l.reusable.cleared(page.reader.Root)
-	if len(before) > 0 {
-		l.reusable.addAll(before)
+	previousPage := rank.Cut(ranked.cut, live.leaders)
+	l.reusable = l.reusable.cleared(ranked.reader.Root)
+	if len(previousPage) > 0 {
+		l.reusable.addAll(previousPage)
 		l.reusable.remove(l.changed)
 	}
+	// The new leaders wait in l.list, because previousPage shares its memory with live.leaders.
 	l.list = l.list[:0]
-	for _, at := range page.onPage {
-		l.list = append(l.list, page.list[at].number)
+	for _, at := range ranked.onPage {
+		l.list = append(l.list, ranked.list[at].number)
 	}
-	rows := rank.Cut(page.cut, page.onPage)
-	from := 0
+	newPage := rank.Cut(ranked.cut, ranked.onPage)
+	previousRow := 0
 	live.reused = live.reused[:0]
-	page.onPage = rows[:0]
-	for _, at := range rows {
-		if number := page.list[at].number; l.reusable.has(number) {
-			// Unchanged rows keep their order, so the search continues from the previous position.
-			from += slices.Index(before[from:], number)
-			live.reused = append(live.reused, int32(from))
+	// The loop filters newPage in place.
+	ranked.onPage = newPage[:0]
+	for _, at := range newPage {
+		number := ranked.list[at].number
+		if l.reusable.has(number) {
+			// Unchanged rows keep their order, so the search continues from the last row found.
+			previousRow += slices.Index(previousPage[previousRow:], number)
+			live.reused = append(live.reused, int32(previousRow))
 		} else {
-			live.reused = append(live.reused, -1)
-			page.onPage = append(page.onPage, at)
+			live.reused = append(live.reused, rowNotReused)
+			ranked.onPage = append(ranked.onPage, at)
 		}
 	}
 	live.leaders = append(live.leaders[:0], l.list...)

@@ -9,13 +9,17 @@ import (
 )
 
 // matchKeys collects the first sort key of all matches while a screen picks its page, so that a
-// backtest needs no second run to get these keys.
+// backtest needs no second run to get these values. It delivers them as a panel with one column,
+// and so uses the types of panel.go. See Plan.ListMatches.
 type matchKeys struct {
-	// ordinals is the result of ordinalsOf.
+	// ordinals maps a subject's number to its position in the order of subject keys.
 	ordinals []uint32
-	matches  []matchEntry
-	frame    [1]protocol.ScreenValues
-	out      batchWriter
+	// matches lists the matches of the current date, with their rows in frame.
+	matches []matchEntry
+	// frame holds the first sort key for every row of every block, whether it matches or not.
+	frame [1]protocol.ScreenValues
+	// out only fills the batch, and never sends it.
+	out batchWriter
 }
 
 // matchKeyBytes estimates the memory that matchKeys needs for each subject of the universe.
@@ -27,9 +31,10 @@ func (m *matchKeys) begin(key candidateKey, blocks int) {
 	prepareColumn(&m.frame[0], "", key.typ, blocks*expr.BlockSize)
 }
 
-// add adds the matches of a block.
+// add records the matches of the block with the given index. passed holds the matching rows.
 func (m *matchKeys) add(key candidateKey, block int, passed expr.Bits, s *subjectBlock, results *expr.Results) {
 	fillBlock(&m.frame[0], block, results, key.item)
+	// Visit each set bit of passed.
 	for word, left := range passed {
 		for ; left != 0; left &= left - 1 {
 			i := word*64 + bits.TrailingZeros64(left)
@@ -38,7 +43,8 @@ func (m *matchKeys) add(key candidateKey, block int, passed expr.Bits, s *subjec
 	}
 }
 
-// finish fills the batch with the matches of a date.
+// finish replaces the rows of the batch with the matches of the current date, in the order of their
+// subject keys. at is that date in UTC seconds.
 func (m *matchKeys) finish(at int64) {
 	slices.Sort(m.matches)
 	m.out.clearRows()

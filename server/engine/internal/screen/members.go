@@ -19,17 +19,20 @@ import (
 // Otherwise the blocks are consecutive pieces of the list of members.
 type memberSet struct {
 	root *model.Root
-	// defaultChunkShare is a copy of columnCache.defaultChunkShare.
+	// chunkShare is a copy of columnCache.chunkShare. Members are dense if they make up at least
+	// 1/chunkShare of the rows of their chunks.
 	chunkShare int
-	// owned is nil if the query runs on this node alone.
+	// owned caches which subjects this shard owns. It is nil if the query runs on this node alone.
 	owned *ownedSets
 
+	// list holds the subject numbers of the members. It is empty while unlisted is positive, so
+	// read it through the method numbers.
 	list []uint32
-	// unlisted counts the members that are only in masks, as they are after restrictRows. The
-	// method numbers moves them to list.
+	// unlisted is the number of members if only masks holds them, as after restrictRows. It is 0
+	// otherwise.
 	unlisted int
-	// listed is the buffer in which numbers builds that list.
-	listed []uint32
+	// listBuffer is the memory in which the method numbers builds list from masks.
+	listBuffer []uint32
 	// groups holds the group of each member in a request for groups. It is nil otherwise.
 	groups []int32
 	// foreign counts the subjects of the opened universe that other shards own.
@@ -38,12 +41,15 @@ type memberSet struct {
 	chunked bool
 	// narrowed is set once the universe has been restricted, for example by fresh or among.
 	narrowed bool
-	// paged is set if the members were picked from a universe of chunks. Each member then has a
-	// visible report, and the columns that were read for the chunks are probably cached.
+	// paged is set if the members are the rows of a result's page, and were picked from a universe
+	// of chunks. Each member then has a visible report, and the columns that were read for the
+	// chunks are probably cached.
 	paged bool
-	// masks holds the members of each chunk. It is empty if all subjects are members.
+	// masks is indexed by chunk, and has one bit for each member. In a universe of chunks, it is
+	// empty if all subjects are members.
 	masks []expr.Bits
-	// chunks lists the chunks that have members. It is used only with masks.
+	// chunks lists the chunks that have members, so block i is chunk chunks[i]. It is used only
+	// with masks.
 	chunks []int32
 
 	// cacheKey identifies the members and their date in the keys of cached aggregates. It is empty
@@ -51,16 +57,18 @@ type memberSet struct {
 	cacheKey string
 }
 
+// end drops the references to the query, and frees the buffer if it has grown large.
 func (m *memberSet) end() {
 	m.root, m.groups = nil, nil
 	m.setList(nil)
-	if cap(m.listed) > maxScreened {
-		m.listed = nil
+	if cap(m.listBuffer) > maxScreened {
+		m.listBuffer = nil
 	}
 	m.narrowed, m.foreign = false, 0
 }
 
-// size returns an upper bound on the number of members on all shards.
+// size returns an upper bound on the number of members on all shards. It is not exact, because this
+// node does not see how other shards narrow their members.
 func (m *memberSet) size() int { return m.count() + m.foreign }
 
 // count returns the number of members on this node.
@@ -70,11 +78,11 @@ func (m *memberSet) count() int { return len(m.list) + m.unlisted }
 // necessary.
 func (m *memberSet) numbers() []uint32 {
 	if m.unlisted > 0 {
-		m.listed = m.listed[:0]
+		m.listBuffer = m.listBuffer[:0]
 		for _, chunk := range m.chunks {
-			m.listed = pit.AppendRows(m.listed, int(chunk), m.masks[chunk])
+			m.listBuffer = pit.AppendRows(m.listBuffer, int(chunk), m.masks[chunk])
 		}
-		m.setList(m.listed)
+		m.setList(m.listBuffer)
 	}
 	return m.list
 }
@@ -88,17 +96,21 @@ func (m *memberSet) partition(members []uint32) {
 	m.chunks = m.chunks[:0]
 	m.groups = nil
 	m.paged = false
-	m.chunked = len(members)*m.chunkShare >= model.ChunkRows
+	// Members that are too few even for one chunk need no closer look.
+	m.chunked = m.denseIn(model.ChunkRows)
 	if !m.chunked {
 		return
 	}
-	if len(members) == len(m.root.AllSubjects()) && len(members)*m.chunkShare >= int(m.root.SubjectLimit()) {
+	if len(members) == len(m.root.AllSubjects()) && m.denseIn(int(m.root.SubjectLimit())) {
 		// All subjects are members, so every chunk is a block and no masks are needed.
 		return
 	}
 	m.buildMasks(members)
-	m.chunked = len(members)*m.chunkShare >= len(m.chunks)*model.ChunkRows
+	m.chunked = m.denseIn(len(m.chunks) * model.ChunkRows)
 }
+
+// denseIn reports whether the members in m.list make up at least 1/chunkShare of a number of rows.
+func (m *memberSet) denseIn(rows int) bool { return len(m.list)*m.chunkShare >= rows }
 
 // partitionList sets the members, and makes consecutive pieces of the list the blocks.
 func (m *memberSet) partitionList(members []uint32) {
@@ -106,21 +118,24 @@ func (m *memberSet) partitionList(members []uint32) {
 	m.chunked, m.paged = false, false
 }
 
-// partitionPage is like partitionList, for members that were picked from the previous blocks.
+// partitionPage is like partitionList, for the rows of a result's page, which were picked from the
+// current members.
 func (m *memberSet) partitionPage(members []uint32) {
 	m.setList(members)
-	m.chunked, m.paged = false, m.chunked
+	m.paged = m.chunked
+	m.chunked = false
 }
 
 // placeOf returns the index of the block that contains a member, and the member's row in that
 // block.
-func (m *memberSet) placeOf(number uint32) (block, i int) {
-	switch chunk := int(number >> model.ChunkBits); {
+func (m *memberSet) placeOf(number uint32) (block, row int) {
+	chunk := int(number >> model.ChunkBits)
+	switch {
 	case !m.chunked:
 		at := slices.Index(m.list, number)
 		return at / expr.BlockSize, at % expr.BlockSize
-	// Chunks without members are not blocks.
 	case len(m.masks) > 0:
+		// Chunks without members are not blocks.
 		return slices.Index(m.chunks, int32(chunk)), int(number & model.ChunkMask)
 	default:
 		return chunk, int(number & model.ChunkMask)
@@ -149,8 +164,9 @@ func (m *memberSet) restrict(members []uint32) {
 }
 
 // restrictRows reduces a universe of chunks to the given rows, without building a list. The entries
-// of kept must ascend by chunk, and must not be empty.
+// of kept must ascend by chunk, and each entry must have at least one row.
 func (m *memberSet) restrictRows(kept []notices.ChunkRows) {
+	// Start from empty masks.
 	m.restrict(nil)
 	for i := range kept {
 		m.masks[kept[i].Chunk] = kept[i].Rows
@@ -162,6 +178,7 @@ func (m *memberSet) restrictRows(kept []notices.ChunkRows) {
 // keepMembers removes from a set the subjects that are not members.
 func (m *memberSet) keepMembers(set subjectBits) {
 	if !m.chunked {
+		// The masks of a list are absent or outdated.
 		m.buildMasks(m.list)
 	}
 	// A universe of all subjects has no masks, and then nothing is removed.
@@ -183,7 +200,9 @@ func (m *memberSet) buildMasks(members []uint32) {
 		for ; i < len(members) && members[i]/64 == first/64; i++ {
 			word |= 1 << (members[i] % 64)
 		}
-		m.masks[first>>model.ChunkBits][first&model.ChunkMask/64] |= word
+		chunk := first >> model.ChunkBits
+		row := first & model.ChunkMask
+		m.masks[chunk][row/64] |= word
 	}
 	for i := range m.masks {
 		if m.masks[i] != (expr.Bits{}) {

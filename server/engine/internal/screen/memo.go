@@ -5,19 +5,21 @@ import (
 	"sync"
 )
 
-// maxMemoEntries is the maximum size of a memoCache. Its values are parts of messages, typically
-// of about 200 bytes.
+// maxMemoEntries is the maximum number of entries in a memoCache. A value is a part of a notice's
+// message, and typically has about 200 bytes.
 const maxMemoEntries = 512
 
 // memoCache caches values that notices need rarely, but that are expensive to compute. A key must
-// include the versions of all inputs, because nothing is invalidated. A full memo is emptied. It is
-// safe for concurrent use.
+// include the versions of all inputs, because nothing is invalidated. When the cache is full, all
+// entries are dropped. It is safe for concurrent use.
 type memoCache[V any] struct {
-	mu     sync.Mutex
+	mu sync.Mutex
+	// values is indexed by the hash of a key, so that long keys take no extra memory.
 	values map[[sha256.Size]byte]V
 }
 
-// get returns the value of a key, and computes it if necessary. It caches no error.
+// get returns the cached value of a key, or else calls compute and caches the result unless it is
+// an error. compute runs without the lock, so concurrent callers may compute the same value.
 func (m *memoCache[V]) get(key []byte, compute func() (V, error)) (V, error) {
 	sum := sha256.Sum256(key)
 	m.mu.Lock()

@@ -10,6 +10,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
+// A screen may return few rows only because data is absent. To warn about that, a screen that
+// requests notices records which subjects have no value for each of its clauses. The clauses are
+// the option among, the condition and the first sort key. plan_missing.go then diagnoses a few of
+// these subjects as examples, and builds the notice missing_data.
+
 // missingValues records, for each clause of a screen, which subjects have no value. It is filled
 // only if notices are requested.
 type missingValues [notices.Clauses]missingRows
@@ -36,27 +41,30 @@ func (m *missingValues) counts(f *partial.Fold) {
 	}
 }
 
-// addCondition records rows of a block for a condition that is the first item of results. A
-// condition has a value if it is either true or false.
+// addCondition is like add, for a condition that is the first item of results. A condition has a
+// value if it is either true or false.
 func (m *missingRows) addCondition(b *subjectBlock, rows expr.Bits, results *expr.Results) {
 	t := results.Condition(0)
 	m.add(b, rows, t.True.Or(t.False))
 }
 
-// add records rows of a block. The clause has a value for the rows in present.
-func (m *missingRows) add(b *subjectBlock, rows, present expr.Bits) {
-	m.seen += countBits(&rows)
-	for i := range rows {
-		rows[i] &^= present[i]
+// add records that the clause was evaluated for some rows of a block, and that it has a value for
+// the rows in present.
+func (m *missingRows) add(b *subjectBlock, evaluated, present expr.Bits) {
+	m.seen += countBits(&evaluated)
+	var absent expr.Bits
+	for i := range absent {
+		absent[i] = evaluated[i] &^ present[i]
 	}
-	if rows == (expr.Bits{}) {
+	if absent == (expr.Bits{}) {
 		return
 	}
-	m.missing += countBits(&rows)
+	m.missing += countBits(&absent)
+	// The set is sized only when the first subject is added.
 	if len(m.rows) == 0 {
 		m.rows = m.rows.cleared(b.universe.Root)
 	}
-	m.rows.addRows(b, rows)
+	m.rows.addRows(b, absent)
 }
 
 // noteMissing records the missing values of the current block. It checks the condition for all
@@ -66,7 +74,9 @@ func (s *Session) noteMissing(members, passed expr.Bits, results *expr.Results) 
 		s.missing[notices.Where].addCondition(&s.universe.block, members, results)
 	}
 	keys := s.page.sortKeys
-	if !s.compiler.grouped && len(keys) > 0 && keys[0].typ != expr.Text && passed != (expr.Bits{}) {
+	// The sort keys of a request for groups belong to groups, and not to subjects.
+	sortsSubjectsByNumber := !s.compiler.grouped && len(keys) > 0 && keys[0].typ != expr.Text
+	if sortsSubjectsByNumber && passed != (expr.Bits{}) {
 		s.missing[notices.SortKey].add(&s.universe.block, passed, expr.Present(results.Numbers(keys[0].item)))
 	}
 }
@@ -74,7 +84,9 @@ func (s *Session) noteMissing(members, passed expr.Bits, results *expr.Results) 
 // diagnosedClause holds the examples of why a clause is missing. A request finds them once, and
 // reuses them at all of its dates.
 type diagnosedClause struct {
-	done     bool
+	// done is set once the clause has been diagnosed.
+	done bool
+	// day is the day of the query at which the examples were found.
 	day      int64
 	examples []notices.Example
 }
@@ -82,41 +94,49 @@ type diagnosedClause struct {
 // maxExamples is how many subjects are diagnosed for a clause.
 const maxExamples = 3
 
-// examples returns the keys of this node's first subjects without a value. It maps each key to its
-// position in a sequence that is the same on all shards. The sequence strides across the keys by
-// the golden ratio, because adjacent keys often belong to the same exchange or the same kind of
-// security.
-func (m *missingRows) examples(rt *model.Root) map[string]int {
+// sampleKeys picks up to maxExamples of this node's subjects without a value. It returns a map from
+// each subject's key to its position in a visiting order. All shards use the same order, so
+// firstExamples can choose the subjects that a single node would have chosen.
+//
+// Adjacent keys often belong to the same exchange or the same kind of security. To spread the
+// examples, the order advances through the sorted subjects by a stride of about 62 % of their
+// number (the golden ratio), and wraps around.
+func (m *missingRows) sampleKeys(rt *model.Root) map[string]int {
 	all := rt.VisibleSubjects()
-	turns := map[string]int{}
+	positions := map[string]int{}
 	if len(m.rows) == 0 {
-		return turns
+		return positions
 	}
+	// A stride that is coprime to the number of subjects visits each subject exactly once.
 	stride := int(float64(len(all)) / math.Phi)
 	for !coprime(stride, len(all)) {
 		stride++
 	}
-	for turn, i := 0, 0; turn < len(all) && len(turns) < min(maxExamples, m.missing); turn++ {
+	wanted := min(maxExamples, m.missing)
+	i := 0
+	for position := 0; position < len(all) && len(positions) < wanted; position++ {
 		if m.rows.has(all[i]) {
-			turns[rt.Key(all[i])] = turn
+			positions[rt.Key(all[i])] = position
 		}
 		i += stride
 		if i >= len(all) {
 			i -= len(all)
 		}
 	}
-	return turns
+	return positions
 }
 
-// firstExamples returns the keys with the lowest positions among the examples of all shards.
-func firstExamples(turns map[string]int) (keys []string) {
-	for key := range turns {
+// firstExamples returns up to maxExamples subject keys with the lowest positions. positions holds
+// the merged results of sampleKeys from all shards.
+func firstExamples(positions map[string]int) (keys []string) {
+	for key := range positions {
 		keys = append(keys, key)
 	}
-	slices.SortFunc(keys, func(a, b string) int { return turns[a] - turns[b] })
+	slices.SortFunc(keys, func(a, b string) int { return positions[a] - positions[b] })
 	return keys[:min(len(keys), maxExamples)]
 }
 
+// coprime reports whether the greatest common divisor of a and b is 1.
 func coprime(a, b int) bool {
 	for b != 0 {
 		a, b = b, a%b

@@ -12,6 +12,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
+// Two options of a screen remove subjects from its universe before the screen runs. The option
+// fresh keeps the subjects whose current report is recent enough, and the option among keeps the
+// subjects that satisfy an expression. Unlike the screen's condition, they change the set over
+// which a function such as rank is computed. Plan.applyOptions applies them.
+
 // narrowingOptions holds the options that narrow a screen's universe: first fresh, then among. Each
 // option is a condition with its own program, which runs before the screen's programs.
 type narrowingOptions struct {
@@ -23,20 +28,24 @@ type narrowingOptions struct {
 // optionCondition is a condition that narrows a universe.
 type optionCondition struct {
 	expressions
-	// request holds the condition, and the columns that the condition may refer to.
+	// request is a screen that consists of the condition, and of the columns that the condition may
+	// refer to. It lets the option be compiled like any other screen.
 	request protocol.Screen
 	// program is nil if the option is not given.
 	program *screenProgram
 	machine expr.Machine
 
-	// The seen subjects are those with a report before the option is applied, and the kept subjects
-	// are those that satisfy it. They are stored as rows if the blocks are chunks, and otherwise as
-	// lists.
+	// The seen subjects are the members with a report before the option is applied, and the kept
+	// subjects are the members that satisfy the option. Notices and explanations need both. A
+	// universe of chunks stores them in seenRows and keptRows, and any other universe stores their
+	// numbers in seen and kept.
 	seenRows, keptRows []notices.ChunkRows
 	seen, kept         []uint32
-	keptCount          int
+	// keptCount is the number of this node's kept subjects, in either form.
+	keptCount int
 }
 
+// end drops the references to the request, and frees buffers that have grown large.
 func (n *narrowingOptions) end() {
 	for _, o := range [...]*optionCondition{&n.fresh, &n.among} {
 		o.expressions.end()
@@ -58,7 +67,8 @@ func (n *narrowingOptions) cost(subjects, dates int) (cost float64) {
 	return cost
 }
 
-// slidingCost returns what the options cost for one subject on one of many consecutive days.
+// slidingCost returns what the option among costs for one subject on one of many consecutive days,
+// where the windows of functions over time slide from day to day. The option fresh is not counted.
 func (n *narrowingOptions) slidingCost() float64 {
 	if n.among.program == nil {
 		return 0
@@ -66,7 +76,8 @@ func (n *narrowingOptions) slidingCost() float64 {
 	return n.among.program.picks.SlidingCost()
 }
 
-// freshCondition is the condition of fresh. Its one constant is replaced at each date.
+// freshCondition is the condition of fresh: report_date >= date("1970-01-01"). The date is a
+// placeholder, which Plan.applyOptions replaces with firstFreshDay before each run.
 var freshCondition = notices.DatedFrom(0)
 
 // parseAge parses the option fresh.
@@ -78,12 +89,13 @@ func parseAge(text string) (expr.Span, error) {
 	return expr.Span{N: n, Unit: unit}, nil
 }
 
-// renameExpression changes the field name at the start of an expression's error message. It returns
-// other errors unchanged.
-func renameExpression(err error, from, to string) error {
+// renameExpression replaces the prefix "oldField: " of an error message with "newField: ". An
+// option is compiled as the condition of a screen, so its errors would otherwise blame the field
+// where. Errors without the prefix are returned unchanged.
+func renameExpression(err error, oldField, newField string) error {
 	if e, ok := errors.AsType[*protocol.Error](err); ok {
-		if rest, ok := strings.CutPrefix(e.Message, from+": "); ok {
-			return protocol.Errorf(e.Code, "%s: %s", to, rest)
+		if rest, ok := strings.CutPrefix(e.Message, oldField+": "); ok {
+			return protocol.Errorf(e.Code, "%s: %s", newField, rest)
 		}
 	}
 	return err
@@ -94,8 +106,9 @@ func (n *narrowingOptions) firstFreshDay(r *pit.Reader) int64 {
 	return r.Period.FirstFreshDay(n.age, r.Day)
 }
 
-// restrictToOption runs the last pass of an option's machine, and restricts the universe to the
-// subjects that satisfy the condition.
+// restrictToOption evaluates an option's condition on machine m, and restricts the universe to the
+// subjects that satisfy the condition. The condition's functions of the universe must have been
+// computed.
 func (s *Session) restrictToOption(o *optionCondition, m *expr.Machine) error {
 	u := &s.universe
 	o.seen = o.seen[:0]
@@ -103,10 +116,11 @@ func (s *Session) restrictToOption(o *optionCondition, m *expr.Machine) error {
 	o.seenRows = o.seenRows[:0]
 	o.keptRows = o.keptRows[:0]
 	err := m.Finish(u, func(_ int, results *expr.Results) error {
-		// Only among ever requests notices.
+		// Only the request of among ever has Notices set, so o is the option among.
 		if o.request.Notices {
 			s.missing[notices.Among].addCondition(&u.block, s.filter.keep(&u.block, results.Members), results)
 		}
+		// A block that is a piece of a list has a negative chunk.
 		if chunk := u.block.Chunk; chunk >= 0 {
 			o.seenRows = appendChunk(o.seenRows, chunk, results.Members)
 			o.keptRows = appendChunk(o.keptRows, chunk, results.Passed(0))
@@ -128,7 +142,8 @@ func (s *Session) restrictToOption(o *optionCondition, m *expr.Machine) error {
 	return u.reader.Failure()
 }
 
-// seenNumbers returns the subjects that had a report before the option was applied.
+// seenNumbers returns the members that had a report before the option was applied. For a universe
+// of chunks, it builds the list on the first call.
 func (o *optionCondition) seenNumbers() []uint32 {
 	if len(o.seen) == 0 {
 		for _, c := range o.seenRows {

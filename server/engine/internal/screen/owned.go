@@ -2,13 +2,15 @@ package screen
 
 import (
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 )
 
-// ownedSets caches which subjects of each topic a shard owns, already partitioned into blocks. The
-// empty topic stands for all subjects.
+// ownedSets caches which subjects of each topic a shard owns, already partitioned into blocks.
+// Every shard knows all subjects, so each query would otherwise have to filter the whole topic. The
+// empty topic stands for all visible subjects.
 type ownedSets struct {
 	mu      sync.Mutex
 	byTopic map[string]*ownedSet
@@ -16,15 +18,17 @@ type ownedSets struct {
 
 // ownedSet is the cached partition of one topic. It is immutable.
 type ownedSet struct {
-	// source is the root's immutable list from which the members were taken. The set is valid while
-	// the root has this same slice.
-	source  []uint32
+	// source is the root's immutable list of the topic's subjects on all shards. A change of the
+	// topic replaces that list, so the set is valid while the root has this same slice.
+	source []uint32
+	// The remaining fields are copies of list, masks, chunks and chunked of a memberSet.
 	members []uint32
 	masks   []expr.Bits
 	chunks  []int32
 	chunked bool
 }
 
+// maxOwnedSets is the maximum number of cached topics. When it is reached, all sets are dropped.
 const maxOwnedSets = 64
 
 // partitionOwned is like partition, but keeps only the subjects that this shard owns. A query on a
@@ -34,11 +38,12 @@ func (m *memberSet) partitionOwned(subjects []uint32, topic string) {
 		m.partition(subjects)
 		return
 	}
-	stable := m.root.VisibleSubjects()
+	rootList := m.root.VisibleSubjects()
 	if topic != "" {
-		stable = m.root.TopicMembers(topic)
+		rootList = m.root.TopicMembers(topic)
 	}
-	if !sameList(subjects, stable) {
+	if !sameList(subjects, rootList) {
+		// The list was built for this query, so a later query could not recognize it.
 		m.partition(m.root.AppendOwned(nil, subjects))
 		return
 	}
@@ -63,7 +68,8 @@ func (m *memberSet) partitionOwned(subjects []uint32, topic string) {
 	if cache.byTopic == nil || len(cache.byTopic) >= maxOwnedSets {
 		cache.byTopic = map[string]*ownedSet{}
 	}
-	cache.byTopic[string([]byte(topic))] = &ownedSet{
+	// The topic is cloned so that the cache does not point into the request's memory.
+	cache.byTopic[strings.Clone(topic)] = &ownedSet{
 		source:  subjects,
 		members: m.list,
 		masks:   slices.Clone(m.masks),

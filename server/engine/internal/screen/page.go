@@ -11,6 +11,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
+// A screen returns one page of its sorted matches. Session.pick collects the matches that may reach
+// the page, the candidates, in a candidateSet (rank.go). This file takes the remaining steps: rank
+// chooses the candidates of the page, fillRows describes their subjects, and prepareColumns,
+// placeRows and fillValues compute their columns.
+
 // screenPage ranks the candidates of a screen, and fills in the rows and columns of its result.
 type screenPage struct {
 	reader *pit.Reader
@@ -19,7 +24,7 @@ type screenPage struct {
 	candidateSet
 	// cut is the offset and the limit of the request.
 	cut rank.Page
-	// onPage lists the candidates on the page, as indexes into list.
+	// onPage lists the candidates on the page in sort order, as indexes into candidateSet.list.
 	onPage []int32
 	// rows locates the same candidates in the result and in the universe.
 	rows []pageRow
@@ -28,11 +33,14 @@ type screenPage struct {
 }
 
 // rank sorts the candidates, applies top_per, and stores the requested page in s.onPage. It sets
-// r.Kept to the number of rows before paging.
+// r.Kept to the number of rows after top_per and before paging.
 func (s *screenPage) rank(page rank.Page, top *protocol.TopPer, r *protocol.ScreenResult) {
 	s.rankTexts()
+	// need is how many of the first candidates must be sorted. An offset beyond the last candidate
+	// is capped, so that the sum cannot overflow.
 	need := min(page.Offset, len(s.candidateSet.list)) + page.Limit
 	if top.By != "" {
+		// Any candidate may be among the first of its group.
 		need = len(s.candidateSet.list)
 	}
 	ordered := s.firstCandidates(need, s.reader.Root)
@@ -46,9 +54,15 @@ func (s *screenPage) rank(page rank.Page, top *protocol.TopPer, r *protocol.Scre
 }
 
 // pageRow pairs a row of the result with its subject's position in the blocks of the universe.
-type pageRow struct{ row, place int32 }
+type pageRow struct {
+	// row is the index of the row in the result.
+	row int32
+	// place is the index of the subject's block times expr.BlockSize, plus its row in that block.
+	place int32
+}
 
-// prepareColumns lists the rows of the page, and makes room for their columns.
+// prepareColumns sets s.rows and s.numbers from s.onPage, and sizes the result's columns. p is the
+// program that computes the columns.
 func (s *screenPage) prepareColumns(p *expr.Program, q *protocol.Screen, r *protocol.ScreenResult) {
 	s.rows = s.rows[:0]
 	s.numbers = s.numbers[:0]
@@ -63,8 +77,9 @@ func (s *screenPage) prepareColumns(p *expr.Program, q *protocol.Screen, r *prot
 	}
 }
 
-// placeRows prepares the rows for fillValues, which needs them in the order of the blocks. It
-// reduces the universe to the page, unless a column depends on other subjects.
+// placeRows chooses the subjects for which program p computes the columns, and leaves s.rows in
+// ascending order of place, as fillValues needs them. If p has functions of the universe, it must
+// run on all members. Otherwise the universe is reduced to the subjects of the page.
 func (s *screenPage) placeRows(p *expr.Program, members *memberSet) {
 	rows := s.rows
 	if p.AcrossUniverse() {
@@ -82,8 +97,12 @@ func (s *screenPage) placeRows(p *expr.Program, members *memberSet) {
 func (s *screenPage) fillValues(m *expr.Machine, u expr.Universe, r *protocol.ScreenResult) error {
 	rows := s.rows
 	err := m.Finish(u, func(block int, results *expr.Results) error {
-		for ; len(rows) > 0 && int(rows[0].place) < (block+1)*expr.BlockSize; rows = rows[1:] {
-			fillColumns(r.Columns, int(rows[0].row), results, int(rows[0].place)%expr.BlockSize)
+		// Blocks and rows both ascend, so the rows of this block are at the front.
+		blockEnd := (block + 1) * expr.BlockSize
+		for len(rows) > 0 && int(rows[0].place) < blockEnd {
+			rowInBlock := int(rows[0].place) % expr.BlockSize
+			fillColumns(r.Columns, int(rows[0].row), results, rowInBlock)
+			rows = rows[1:]
 		}
 		return nil
 	})
@@ -93,7 +112,8 @@ func (s *screenPage) fillValues(m *expr.Machine, u expr.Universe, r *protocol.Sc
 	return err
 }
 
-// fillRows fills in the subject and the group of each row of the page.
+// fillRows fills in the subject of each row of the page. group is the key of top_per. If it is not
+// nil, each row also gets the name of its group.
 func (s *screenPage) fillRows(group *expr.GroupKey, r *protocol.ScreenResult) {
 	r.Rows = buffers.Sized(r.Rows, len(s.onPage))
 	s.numbers = s.numbers[:0]

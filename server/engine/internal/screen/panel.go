@@ -16,8 +16,18 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// panelRun is the state of a running panel (docs/reference/queries.md#panels). A panel is a screen
-// at many dates that returns all of its matches.
+// A panel runs a screen at many dates, and returns all matches of each date in the order of their
+// subject keys (docs/reference/queries.md#panels). Plan.Panel drives the local steps in this file.
+//
+// At each date, findMatches lists the matching subjects, and fillFrame computes the output columns
+// into the frame. The frame is a table with one row for each row of each block of the universe,
+// whether it matches or not. Other shards send their matching rows to the coordinator, which
+// appends them to its frame. addMatches then copies the matching rows into batches, the responses
+// of a panel (panel_batch.go).
+//
+// An as-of join is a panel that requests particular pairs of a subject and a time (panel_join.go).
+
+// panelRun is the state of a running panel.
 type panelRun struct {
 	session *Session
 	// dated is the panel expressed as a screen at many dates.
@@ -25,25 +35,26 @@ type panelRun struct {
 	// single is the screen of the current date.
 	single  protocol.Screen
 	program *screenProgram
-	// largest is the size of the largest universe whose cost has been checked.
-	largest int
+	// largestChecked is the size of the largest universe whose cost has been checked.
+	largestChecked int
 
-	// ordinals is the result of ordinalsOf.
+	// ordinals maps a subject's number to its ordinal; see ordinalsOf.
 	ordinals []uint32
 	// frame holds the output columns of the current date, for all blocks of the universe in order.
 	frame []protocol.ScreenValues
 	// length is the number of rows in frame.
-	length  int
+	length int
+	// matches lists the matches of the current date, with their rows in frame.
 	matches []matchEntry
-	// joined holds the rows that an as-of join requests at the current date. If it is not nil, no
-	// other subject can match.
+	// joined holds the rows that an as-of join requests at the current date, sorted by subject.
+	// Only their subjects can match. It is nil if the panel is not a join.
 	joined []matchEntry
 	audits panelAudit
 	out    batchWriter
 }
 
-// matchEntry packs a subject's ordinal and its row in a frame into one integer. Sorting matches
-// orders them by subject key.
+// matchEntry packs a subject's ordinal (high 32 bits) and its row in a frame (low 32 bits) into one
+// integer. Sorting these integers therefore orders the matches by subject key.
 type matchEntry uint64
 
 func matchOf(ordinal uint32, row int) matchEntry { return matchEntry(ordinal)<<32 | matchEntry(row) }
@@ -64,6 +75,7 @@ func ordinalsOf(rt *model.Root) []uint32 {
 func checkPanel(q *protocol.Panel) error {
 	ranged := q.From.Given || q.To.Given
 	joins := len(q.RowTimes) > 0
+	dateSources := boolToInt(ranged) + boolToInt(joins) + boolToInt(len(q.Dates) > 0)
 	switch {
 	case q.At.Given:
 		return validate.BadRequest("at: not allowed in a panel; use from and to")
@@ -74,15 +86,16 @@ func checkPanel(q *protocol.Panel) error {
 	case len(q.RowSubjects) != len(q.RowTimes):
 		return validate.BadRequest("rows: found %d subjects and %d times, expected as many of each",
 			len(q.RowSubjects), len(q.RowTimes))
-	case boolToInt(ranged)+boolToInt(joins)+boolToInt(len(q.Dates) > 0) > 1:
+	case dateSources > 1:
 		return validate.BadRequest("a panel takes only one of a range (from, to), dates and rows")
 	case q.From.Given && q.To.Given && pit.DayOf(q.From.Seconds) > pit.DayOf(q.To.Seconds):
 		return validate.BadRequest("from: found a day after that of to")
 	case !slices.IsSorted(q.Dates):
 		return validate.BadRequest("dates: expected ascending dates")
 	}
+	outOfRange := func(t int64) bool { return t < protocol.MinTime || t > protocol.MaxTime }
 	for name, times := range map[string][]int64{"dates": q.Dates, "rows": q.RowTimes} {
-		if i := slices.IndexFunc(times, func(t int64) bool { return t < protocol.MinTime || t > protocol.MaxTime }); i >= 0 {
+		if i := slices.IndexFunc(times, outOfRange); i >= 0 {
 			return validate.BadRequest("%s: time %d is outside the years 1 to 9999", name, i+1)
 		}
 	}
@@ -92,6 +105,8 @@ func checkPanel(q *protocol.Panel) error {
 // beginPanel checks and compiles a panel.
 func (s *Session) beginPanel(q *protocol.Panel) (*panelRun, error) {
 	p := &panelRun{session: s, dated: protocol.Backtest{Screen: q.Screen, Known: q.Known, Lag: q.Lag}}
+	// By default, each date sees the reports that were declared by that date, or by known_at if the
+	// request gives it.
 	if q.Known == protocol.KnownUnsaid {
 		p.dated.Known = protocol.KnownAtDate
 		if q.KnownAt.Given {
@@ -101,6 +116,7 @@ func (s *Session) beginPanel(q *protocol.Panel) (*panelRun, error) {
 	if err := cmp.Or(checkPanel(q), checkKnowledge(&p.dated)); err != nil {
 		return nil, err
 	}
+	// A panel reads each date once, so building an as-of view for a date would not pay.
 	s.universe.Host.DisableBuilds()
 	names, err := s.universe.open(&q.Screen)
 	if err != nil {
@@ -128,7 +144,8 @@ func (p *panelRun) prepare() error {
 	return s.universe.reader.Query.Hold(running.Response, 2*batchBytes)
 }
 
-// beginDates starts the panel's timeline. A panel adds no columns to the cache.
+// beginDates starts the panel's timeline. A panel adds no derived columns to the cache, where its
+// many dates would only evict other columns.
 func (p *panelRun) beginDates(dates []int64) *timeline {
 	p.dated.Dates = dates
 	t := p.session.beginDates(&p.dated)
@@ -145,32 +162,37 @@ func (p *panelRun) openDate(i int) error {
 	return err
 }
 
-// checkUniverse checks what the open universe would cost at all dates, if it is the largest
-// universe so far.
+// checkUniverse rejects the panel if the open universe would cost too much at all dates. The
+// universe may differ from date to date, so the check is repeated whenever it is larger than
+// before.
 func (p *panelRun) checkUniverse(dates []int64) error {
 	s := p.session
-	if s.universe.members.size() <= p.largest {
+	if s.universe.members.size() <= p.largestChecked {
 		return nil
 	}
-	p.largest = s.universe.members.size()
-	return p.checkRows(s.compiler.costAlong(p.program, dates), s.universe.budget.countReporting()*len(dates))
+	p.largestChecked = s.universe.members.size()
+	rowCost := s.compiler.costAlong(p.program, dates)
+	rows := s.universe.budget.countReporting() * len(dates)
+	return p.checkRows(rowCost, rows)
 }
 
-// checkRows rejects a panel whose rows cost more than the limit. each is the cost of one row.
-func (p *panelRun) checkRows(each float64, rows int) error {
+// checkRows rejects a panel whose rows cost more than the limit. Otherwise it records their cost as
+// the expected work of the query.
+func (p *panelRun) checkRows(rowCost float64, rows int) error {
 	s := p.session
-	cost := max(each, 1) * float64(rows)
+	cost := max(rowCost, 1) * float64(rows)
 	if cost > float64(s.universe.service.panelCost) {
 		return validate.BadRequest(
 			"the panel costs %.0f (%.0f for each of %d rows), at most %d is allowed by [limits] panel_cost; "+
-				"use fewer subjects, days or columns", cost, each, rows, s.universe.service.panelCost)
+				"use fewer subjects, days or columns", cost, rowCost, rows, s.universe.service.panelCost)
 	}
 	s.universe.reader.Query.Expect(cost)
 	return nil
 }
 
-// reportDays returns the days in a range on which this node has reports in a table. The days are
-// the keys of a map of counts, because shards can merge such maps.
+// reportDays returns the set of days in a range on which this node has reports in a table. The set
+// is a map from the decimal number of each day to 1, because that is the form that
+// partial.Fold.Counts merges across shards.
 func reportDays(t *pit.Table, from, to protocol.Instant) map[string]int {
 	days := map[string]int{}
 	for _, day := range t.ReportDays(from, to, protocol.MaxPanelDays) {
@@ -205,15 +227,18 @@ func (p *panelRun) findMatches() error {
 		if s.compiler.where {
 			passed = results.Passed(0)
 		}
+		// Visit each set bit of passed.
 		for word, left := range passed {
 			for ; left != 0; left &= left - 1 {
-				i := word*64 + bits.TrailingZeros64(left)
-				if ordinal := p.ordinals[s.universe.block.Number(i)]; p.joined == nil || hasMatch(p.joined, ordinal) {
+				bit := bits.TrailingZeros64(left)
+				i := word*64 + bit
+				ordinal := p.ordinals[s.universe.block.Number(i)]
+				if p.joined == nil || hasMatch(p.joined, ordinal) {
 					p.matches = append(p.matches, matchOf(ordinal, block*expr.BlockSize+i))
 				} else {
 					// The join does not request this subject, so the audit must not count it as a
 					// match.
-					passed[word] &^= left & -left
+					passed[word] &^= 1 << bit
 				}
 			}
 		}
@@ -224,9 +249,12 @@ func (p *panelRun) findMatches() error {
 	})
 }
 
-// resize sets the length of the frame, and keeps its rows.
+// resize sets the number of rows in the frame, and keeps the existing rows. It fails if the query
+// cannot reserve the memory.
 func (p *panelRun) resize(length int) error {
-	if err := p.session.universe.reader.Query.Hold(running.Candidates, 2*valueBytes*length*(1+len(p.frame))); err != nil {
+	// A row needs a matchEntry and one value for each column. The estimate allows twice that.
+	bytes := 2 * valueBytes * length * (1 + len(p.frame))
+	if err := p.session.universe.reader.Query.Hold(running.Candidates, bytes); err != nil {
 		return err
 	}
 	p.length = length
@@ -250,7 +278,8 @@ func (p *panelRun) fillFrame() error {
 	})
 }
 
-// fillBlock copies an item of a block's results to a column of a frame.
+// fillBlock copies the values of one expression, the item, from a block's results to that block's
+// rows in a column of a frame.
 func fillBlock(c *protocol.ScreenValues, block int, results *expr.Results, item int) {
 	if c.Type == protocol.ValueNumber || c.Type == protocol.ValueDate {
 		copy(c.Numbers[block*expr.BlockSize:], results.Numbers(item))
@@ -264,7 +293,8 @@ func fillBlock(c *protocol.ScreenValues, block int, results *expr.Results, item 
 // encodeMatches encodes this shard's matches and their values for the coordinator. On the
 // coordinator it returns nil.
 func (p *panelRun) encodeMatches() []byte {
-	if !p.out.silent {
+	isCoordinator := !p.out.silent
+	if isCoordinator {
 		return nil
 	}
 	w := make(partial.Writer, 0, valueBytes*len(p.matches)*(1+len(p.frame)))
@@ -279,36 +309,41 @@ func (p *panelRun) encodeMatches() []byte {
 // decodeMatches appends the matches of another shard to p.matches, and their values to the frame.
 func (p *panelRun) decodeMatches(part []byte) error {
 	in := partial.NewReader(part)
+	subjects := len(p.session.universe.Root.AllSubjects())
 	first := p.length
-	if err := p.resize(first + in.Count(len(p.session.universe.Root.AllSubjects())+1)); err != nil {
+	// Count reads a number, and fails the reader unless the number is below its argument.
+	added := in.Count(subjects + 1)
+	if err := p.resize(first + added); err != nil {
 		return err
 	}
 	for row := first; row < p.length; row++ {
-		p.matches = append(p.matches, matchOf(uint32(in.Count(len(p.session.universe.Root.AllSubjects()))), row))
+		ordinal := uint32(in.Count(subjects))
+		p.matches = append(p.matches, matchOf(ordinal, row))
 		decodeRow(in, p.frame, row)
 	}
 	return in.Close()
 }
 
-// addMatches adds the matches of the current date to the response, and sends the batches that fill
-// up. time is the date in UTC seconds, and date is its index.
-func (p *panelRun) addMatches(time int64, date int) error {
+// addMatches adds the matches of the current date to the batch, and sends each batch that is due.
+// at is the date in UTC seconds, and dateIndex is its index among the panel's dates.
+func (p *panelRun) addMatches(at int64, dateIndex int) error {
 	b := &p.out
 	for first := b.skip; first < len(p.matches) && !b.silent; {
-		if err := b.makeRoom(Progress{Done: date, Rows: first}); err != nil {
+		if err := b.makeRoom(Progress{Done: dateIndex, Rows: first}); err != nil {
 			return err
 		}
 		added := b.addValues(p.frame, p.matches[first:])
-		b.addSubjects(added, time)
+		b.addSubjects(added, at)
 		first += len(added)
 	}
+	// Only the first date of an attempt can have rows that were already delivered.
 	b.skip = 0
-	return b.makeRoom(Progress{Done: date + 1})
+	return b.makeRoom(Progress{Done: dateIndex + 1})
 }
 
-// beginNotices starts the audit of the panel. It puts the delay notices into the first batch,
-// because HTTP needs them for a header. found holds the notices of the dates that an earlier
-// attempt has delivered.
+// beginNotices starts the audit of the panel. found collects the notices of all dates, and already
+// holds some if the panel has restarted. The notices about delayed tables go into the first batch,
+// because an HTTP response needs them for a header.
 func (p *panelRun) beginNotices(q *protocol.Panel, found *notices.Panel) {
 	s := p.session
 	found.Root = s.universe.Root
@@ -323,8 +358,8 @@ func (p *panelRun) beginNotices(q *protocol.Panel, found *notices.Panel) {
 	p.out.batch.Notices = s.WithDelays(nil, q, s.audit.reads.Tables)
 }
 
-// allNotices returns the notices for the last batch. They always include the delays, since a delay
-// may be the reason why the panel has no dates.
+// allNotices returns the notices for the last batch. They repeat the notices about delayed tables
+// even if no date was audited, since a delay may be the reason why the panel has no dates.
 func (p *panelRun) allNotices() []protocol.Notice {
 	if !p.dated.Notices || p.out.silent {
 		return nil

@@ -6,24 +6,30 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
+// The audit is the set of rules that produce the notices of a screen (audit.go). A panel runs the
+// audit at each date, with one exception. Some rules inspect the reports in the windows of
+// functions over time, which the audit lists as its Reaches. The windows of consecutive dates
+// overlap, so these rules run only once, at the last date of a timeline, for the subjects of all
+// its dates.
+
 // panelAudit is the state that the audits of all dates of a panel share.
 type panelAudit struct {
-	// Cache provides this node's data.
+	// Cache supplies this node's data to the rules. panelAudit overrides only its method NewestDay.
 	notices.Cache
 	// newest maps the slot of a table to its newest day on any shard.
 	newest map[int]int64
-	found  *notices.Panel
+	// found collects the notices of all dates.
+	found *notices.Panel
 
-	// The windows of consecutive dates overlap, so the rules that inspect the steps of windows run
-	// only at the last date of a timeline. reached collects the subjects of all dates for these
-	// rules, by expr.Scope.
+	// reached collects the subjects of all dates so far, for the rules that inspect windows. It has
+	// one list for each expr.Scope, such as the matches or the whole universe.
 	reached [notices.BeforeAmong + 1][]uint32
 	// scopes is indexed by subject number. It has one bit for each list in reached that contains
-	// the subject.
+	// the subject. It is nil between timelines.
 	scopes []uint8
 }
 
-// NewestDay implements notices.Cache.
+// NewestDay implements notices.Cache. It prefers the newest day on any shard to this node's day.
 func (p *panelAudit) NewestDay(slot int) int64 {
 	if day, ok := p.newest[slot]; ok {
 		return day
@@ -31,10 +37,11 @@ func (p *panelAudit) NewestDay(slot int) int64 {
 	return p.Cache.NewestDay(slot)
 }
 
-// adapt adjusts the audit of a single screen for one date of a panel, which returns all of its
-// matches. It postpones the reaches until the last date of the timeline.
+// adapt adjusts the audit of a single screen for the current date of timeline t. All subject
+// numbers are below subjectLimit.
 func (p *panelAudit) adapt(a *notices.Audit, t *timeline, subjectLimit int) {
 	a.Panel = true
+	// A panel has no limit, so every match affects its result.
 	a.Counted = true
 	a.Limit = 0
 	a.Cache = p
@@ -42,17 +49,20 @@ func (p *panelAudit) adapt(a *notices.Audit, t *timeline, subjectLimit int) {
 		return
 	}
 	if p.scopes == nil {
+		// A new timeline begins. An as-of join has one timeline for each segment.
 		p.scopes = make([]uint8, subjectLimit)
 		p.reached = [len(p.reached)][]uint32{}
 	}
-	var used [len(p.reached)]bool
+	var added [len(p.reached)]bool
 	for i := range a.Reaches {
-		if scope := a.Reaches[i].Scope; !used[scope] {
-			used[scope] = true
-			p.reach(scope, a.Subjects[scope])
+		if scope := a.Reaches[i].Scope; !added[scope] {
+			added[scope] = true
+			p.addReached(scope, a.Subjects[scope])
 		}
 	}
-	if t.now < len(t.dates)-1 {
+	isLastDate := t.now >= len(t.dates)-1
+	if !isLastDate {
+		// Without reaches, the audit skips the rules that inspect windows.
 		a.Reaches = nil
 		return
 	}
@@ -61,8 +71,8 @@ func (p *panelAudit) adapt(a *notices.Audit, t *timeline, subjectLimit int) {
 	p.scopes = nil
 }
 
-// reach adds subjects to the list of a scope, unless the list already contains them.
-func (p *panelAudit) reach(scope expr.Scope, numbers []uint32) {
+// addReached adds subjects to the list of a scope, unless the list already contains them.
+func (p *panelAudit) addReached(scope expr.Scope, numbers []uint32) {
 	scopes := p.scopes
 	bit := uint8(1) << scope
 	for _, n := range numbers {

@@ -9,12 +9,19 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
+// A panel can be too large for one response, so it is sent as a sequence of batches. A batch stores
+// its rows column by column. It lists each distinct subject key once, in Keys, and its rows refer
+// to the keys by index.
+//
+// A panel that has to restart begins a new attempt, which continues after the rows that the client
+// has already received.
+
 // Progress records how much of a request with several responses the client has received. If the
 // request has to restart, it continues from there.
 type Progress struct {
 	// Done counts the completed dates, or the completed rows of a join.
 	Done int
-	// Rows counts the delivered rows of a panel's next date.
+	// Rows counts the delivered rows of the first date that is not complete.
 	Rows int
 
 	// notices holds the notices of the completed dates. It is nil until the panel has begun.
@@ -28,10 +35,12 @@ const (
 	batchAge   = time.Second
 )
 
-// batchWriter collects the rows of a panel into batches, and calls each to send a batch.
+// batchWriter collects the rows of a panel into batches, and sends them.
 type batchWriter struct {
-	batch     *protocol.PanelBatch
-	each      func() error
+	batch *protocol.PanelBatch
+	// each sends batch to the client. The writer reuses batch after each has returned.
+	each func() error
+	// delivered is the progress of the client as of the last batch that was sent.
 	delivered Progress
 	// skip counts the rows of the first date that an earlier attempt has delivered.
 	skip int
@@ -39,8 +48,8 @@ type batchWriter struct {
 	silent bool
 
 	root *model.Root
-	// indexes maps a subject's ordinal to its index in batch.Keys plus 1. Zero means that the batch
-	// lacks the key.
+	// indexes maps a subject's ordinal (see ordinalsOf) to the index of its key in batch.Keys, plus
+	// 1. Zero means that the batch lacks the key.
 	indexes []uint32
 	// unknown does the same for the keys of a join that name no subject.
 	unknown map[string]uint32
@@ -60,11 +69,14 @@ func (b *batchWriter) begin(rt *model.Root, columns []protocol.ScreenValues) {
 	b.begun = time.Now()
 }
 
-// makeRoom sends the batch if it is full or old enough, unless it is the last batch. reached is the
-// client's progress once it has received the batch.
+// makeRoom sends the batch if it is full or old enough. reached is the client's progress once it
+// has received the batch. The last batch is left for the caller to flush, because the notices of
+// the panel must be added first.
 func (b *batchWriter) makeRoom(reached Progress) error {
-	due := b.bytes >= batchBytes || len(b.batch.Times) == protocol.MaxBatchRows || time.Since(b.begun) >= batchAge
-	if !due || reached.Done == b.batch.Total {
+	full := b.bytes >= batchBytes || len(b.batch.Times) == protocol.MaxBatchRows
+	due := full || time.Since(b.begun) >= batchAge
+	isLast := reached.Done == b.batch.Total
+	if !due || isLast {
 		return nil
 	}
 	b.delivered.Done = reached.Done
@@ -72,20 +84,23 @@ func (b *batchWriter) makeRoom(reached Progress) error {
 	return b.flush(true)
 }
 
-// flush sends the batch. If more batches follow, it then empties the batch.
+// flush sends the batch. more is true if further batches follow, and flush then empties the batch
+// for reuse.
 func (b *batchWriter) flush(more bool) error {
 	if b.silent {
 		return nil
 	}
 	batch := b.batch
-	batch.More, batch.Done = more, batch.Total
+	batch.More = more
+	batch.Done = batch.Total
 	if more {
 		batch.Done = b.delivered.Done
 	}
 	if err := b.each(); err != nil || !more {
 		return err
 	}
-	batch.Keys, batch.Notices = batch.Keys[:0], nil
+	batch.Keys = batch.Keys[:0]
+	batch.Notices = nil
 	b.clearRows()
 	clear(b.indexes)
 	clear(b.unknown)
@@ -94,6 +109,7 @@ func (b *batchWriter) flush(more bool) error {
 	return nil
 }
 
+// clearRows removes the rows of the batch, but keeps its subject keys.
 func (b *batchWriter) clearRows() {
 	batch := b.batch
 	batch.Subjects = batch.Subjects[:0]
@@ -112,9 +128,14 @@ func (b *batchWriter) addValues(frame []protocol.ScreenValues, rows []matchEntry
 	// The size of texts is known only after they are copied, so rows with texts are added a few at
 	// a time.
 	const maxTextRows = 64
+	// A row has a subject, a time and one value for each column.
 	rowBytes := valueBytes * (2 + len(frame))
-	rows = rows[:min(len(rows), (batchBytes-b.bytes)/rowBytes+1, protocol.MaxBatchRows-len(b.batch.Times))]
-	if slices.ContainsFunc(frame, func(c protocol.ScreenValues) bool { return c.Numbers == nil }) {
+	// The last row may exceed batchBytes, so that the batch becomes full and is sent.
+	fitBySize := (batchBytes-b.bytes)/rowBytes + 1
+	fitByCount := protocol.MaxBatchRows - len(b.batch.Times)
+	rows = rows[:min(len(rows), fitBySize, fitByCount)]
+	holdsTexts := func(c protocol.ScreenValues) bool { return c.Numbers == nil }
+	if slices.ContainsFunc(frame, holdsTexts) {
 		rows = rows[:min(len(rows), maxTextRows)]
 	}
 	b.bytes += rowBytes * len(rows)
@@ -130,7 +151,7 @@ func (b *batchWriter) appendValues(frame []protocol.ScreenValues, rows []matchEn
 		case protocol.ValueText:
 			for _, m := range rows {
 				to.Texts = append(to.Texts, from.Texts[m.row()])
-				b.bytes = b.bytes + len(from.Texts[m.row()])
+				b.bytes += len(from.Texts[m.row()])
 			}
 		case protocol.ValueSet:
 			for _, m := range rows {
@@ -176,7 +197,7 @@ func (b *batchWriter) addSubjects(rows []matchEntry, at int64) {
 	b.batch.Times = times
 }
 
-// addUnknown adds the key and the time of one row whose key names no subject.
+// addUnknown is like addSubjects, for one row of a join whose key names no subject.
 func (b *batchWriter) addUnknown(key string, at int64) {
 	if b.unknown[key] == 0 {
 		putInMap(&b.unknown, key, b.addKey(key))
@@ -188,6 +209,6 @@ func (b *batchWriter) addUnknown(key string, at int64) {
 // addKey adds a key to the batch, and returns its index plus 1.
 func (b *batchWriter) addKey(key string) uint32 {
 	b.batch.Keys = append(b.batch.Keys, key)
-	b.bytes = b.bytes + len(key)
+	b.bytes += len(key)
 	return uint32(len(b.batch.Keys))
 }

@@ -6,8 +6,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// parsedParams remembers the parameters of the current request, which several of its steps need.
+// parsedParams remembers the parameters of the current request, the named values that its
+// expressions may refer to. Several steps of a request need them, and they are parsed only once.
 type parsedParams struct {
+	// paramsText is the text from which params was parsed.
 	paramsText string
 	params     expr.Params
 }
@@ -32,12 +34,12 @@ func CheckParams(q protocol.Screening) error { return new(parsedParams).CheckPar
 // CheckParams rejects a request whose parameters are malformed or unused.
 func (p *parsedParams) CheckParams(q protocol.Screening) error {
 	if b, ok := q.(*protocol.Backtest); ok && b.Saved != "" && len(b.Dates) == 0 {
-		// The saved screen's expressions have not been filled in. The request is rejected later for
-		// its lack of dates.
+		// Without dates, the expressions of the saved screen have not been copied into the request,
+		// so all parameters would seem unused. The request is rejected later for its lack of dates.
 		return nil
 	}
 	params, err := p.paramsOf(q.Question())
-	if len(params) == 0 {
+	if err != nil || len(params) == 0 {
 		return err
 	}
 	if err := params.CheckUsed(protocol.Expressions(q)); err != nil {

@@ -15,14 +15,23 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
-// expressions holds the expressions of a screen, which compile to two programs. The program picks
-// decides which subjects are returned and in what order, and runs over the whole universe. The
-// program shows computes the output columns, usually only for the page.
+// This file turns the texts of a screen's expressions into programs, in three steps:
 //
-// Every request is scanned, which yields its shape and its constants. It is parsed only if
-// necessary, usually because no program is cached for the shape.
+//  1. scan splits the texts into a shape and a list of constants. "pe < 10" and "pe < 15" have the
+//     same shape, and differ only in their constants. Programs are cached by their shape.
+//  2. parse builds the syntax trees. It is usually skipped if a program is cached for the shape.
+//  3. compile builds the programs from the trees, unless they are linked (link.go). complete then
+//     finishes the programs in either case.
+//
+// The file also has the catalogs through which the compiler resolves names.
+
+// expressions holds the expressions of a screen, which compile to two programs. The program named
+// picks decides which subjects are returned and in what order, and runs over the whole universe.
+// The program named shows computes the output columns, usually only for the page.
 type expressions struct {
 	parsedParams
+	// shape.Constants holds the constants of the condition with its filters, the sort keys and the
+	// columns, in that order.
 	shape expr.Shape
 	// sortsAt is the index of the first constant of the sort keys in shape.Constants.
 	sortsAt int
@@ -30,21 +39,25 @@ type expressions struct {
 	columnsAt int
 	// where is set if the screen has a condition or filters.
 	where bool
+	// sorts holds the direction of each sort key.
 	sorts []rank.Direction
 	// grouped is set in a request for groups. Then picks has only the condition, and shows has the
 	// sort keys followed by the columns.
 	grouped bool
 
-	// picks holds the parsed condition, the sort keys, and the columns that these may refer to.
-	// Only parse sets picks, shows and selected.
+	// picks holds the parsed input of the program picks: the condition, the sort keys, and the
+	// columns that these may refer to. picks, shows and selected are valid only after parse.
 	picks []expr.Item
-	// shows holds a reference to each selected column, followed by all columns.
+	// shows holds the parsed input of the program shows: a reference to each selected column,
+	// followed by all columns.
 	shows []expr.Item
 
-	// selected holds the indexes of the columns that the field select names.
+	// selected holds the indexes of the columns that the request's field select names. It is empty
+	// if the request returns all columns.
 	selected []int
 }
 
+// end drops the references to the request.
 func (e *expressions) end() {
 	e.shape.Reset()
 	e.parsedParams = parsedParams{}
@@ -52,7 +65,8 @@ func (e *expressions) end() {
 	clear(e.shows)
 }
 
-// pickConstants returns the constants of the program picks.
+// pickConstants returns the constants of the program picks. They include the constants of the
+// columns, because the condition and the sort keys may refer to columns.
 func (e *expressions) pickConstants() []expr.Constant {
 	if e.grouped {
 		return e.shape.Constants[:e.sortsAt]
@@ -86,6 +100,7 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, kind program
 	if s.Params, err = e.paramsOf(q); err != nil {
 		return err
 	}
+	// Everything that affects the programs, except the constants, must be part of the shape.
 	s.AddNumber(int(kind))
 	s.AddNumber(names.own)
 	// A condition compiles differently with notices; see expr.Item.Unknowns.
@@ -117,6 +132,7 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, kind program
 func scanColumn(s *expr.Shape, c *protocol.ScreenColumn, names screenCatalog) error {
 	s.AddName(c.As)
 	if c.As == "" {
+		// The column is named after its exact text, constants included.
 		s.AddName(c.Of)
 		// An indicator's ID, such as 10k, must not be scanned as a constant.
 		if _, isID := names.Indicator(names.own, c.Of); isID {
@@ -155,6 +171,8 @@ func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
 			return atExpression(nameOfColumn(&q.Columns[i]), err)
 		}
 		e.shows = append(e.shows, item)
+		// The condition and the sort keys may refer to a column by name, and a filter to any
+		// column. Named makes the column available to them without giving it a result in picks.
 		if item.As != "" || len(q.Filters) > 0 {
 			item.Named = true
 			e.picks = append(e.picks, item)
@@ -171,7 +189,9 @@ func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
 	return nil
 }
 
-// parseColumn parses a column. An expression without a name is named after its text.
+// parseColumn parses a column. If the request gives the column no name, its text may be the ID of
+// an indicator, which need not be a valid expression. A column without a name gets its text as its
+// name, unless that text is itself a single name.
 func parseColumn(c *protocol.ScreenColumn, names screenCatalog, params expr.Params) (expr.Item, error) {
 	if c.As == "" {
 		if _, ok := names.Indicator(names.own, c.Of); ok {
@@ -186,7 +206,8 @@ func parseColumn(c *protocol.ScreenColumn, names screenCatalog, params expr.Para
 	return item, err
 }
 
-// firstKey returns the index of the first sort key in picks.
+// firstKey returns the index of the first sort key in picks, where the sort keys follow the
+// condition.
 func (e *expressions) firstKey() int {
 	if e.where {
 		return 1
@@ -215,13 +236,15 @@ func columnName(c *protocol.ScreenColumn) string {
 	return c.Of
 }
 
+// nameOfKey returns the name that messages use for sort key i.
 func nameOfKey(i int) string { return fmt.Sprintf("sort key %d", i+1) }
 
+// nameOfColumn returns the name that messages use for a column.
 func nameOfColumn(c *protocol.ScreenColumn) string { return fmt.Sprintf("column %.80q", columnName(c)) }
 
 // atExpression returns a bad-request error that prefixes err with the place of its expression in
 // the request, such as "where" or "sort key 1".
-func atExpression(where string, err error) error { return validate.BadRequest("%s: %v", where, err) }
+func atExpression(place string, err error) error { return validate.BadRequest("%s: %v", place, err) }
 
 // groupOf validates top_per and returns the key that it groups by, or nil if top_per is not given.
 func (e *expressions) groupOf(top *protocol.TopPer, names screenCatalog) (*expr.GroupKey, error) {
@@ -247,14 +270,18 @@ func (e *expressions) locateError(items []expr.Item, err error) error {
 	if !errors.As(err, &exprErr) {
 		return err
 	}
-	switch item := &items[exprErr.Item]; {
+	item := &items[exprErr.Item]
+	itemsAreShows := len(e.shows) > 0 && &items[0] == &e.shows[0]
+	switch {
 	case item.Where:
 		return atExpression("where", err)
 	case e.grouped && exprErr.Item < len(e.sorts):
+		// In a request for groups, the sort keys are at the front of shows.
 		return atExpression(nameOfKey(exprErr.Item), err)
-	case item.As != "" || item.Named || len(e.shows) > 0 && &items[0] == &e.shows[0]:
+	case item.As != "" || item.Named || itemsAreShows:
 		return atExpression(nameOfColumn(&protocol.ScreenColumn{As: item.As, Of: item.Tree.Text()}), err)
 	}
+	// Any other item is a sort key in picks.
 	return atExpression(nameOfKey(exprErr.Item-e.firstKey()), err)
 }
 
@@ -280,8 +307,9 @@ func (s screenCatalog) Indicators(slot int) iter.Seq[string] {
 	return slices.Values(s.root.Catalog().Readable(slot).All())
 }
 
-// HasTagKind reports whether any subject has a tag of this kind. The search usually ends at the
-// first subject.
+// HasTagKind reports whether any subject has or had a tag of this kind. The search usually ends at
+// the first subject. A root that awaits its subjects accepts every kind, so that a screen can be
+// saved before the data arrives.
 func (s screenCatalog) HasTagKind(kind string) bool {
 	for found := range s.TagKinds() {
 		if found == kind {
@@ -297,7 +325,8 @@ func (s screenCatalog) TagKinds() iter.Seq[string] {
 		for _, n := range s.root.AllSubjects() {
 			tags := s.root.Subject(n).Tags
 			for i := range tags {
-				if (i == 0 || tags[i].Kind != tags[i-1].Kind) && !yield(tags[i].Kind) {
+				repeatsKind := i > 0 && tags[i].Kind == tags[i-1].Kind
+				if !repeatsKind && !yield(tags[i].Kind) {
 					return
 				}
 			}
@@ -310,6 +339,8 @@ func (s screenCatalog) TagKinds() iter.Seq[string] {
 	}
 }
 
+// HasSubject reports whether a key names a subject. A root that awaits its subjects accepts every
+// key.
 func (s screenCatalog) HasSubject(key string) bool {
 	_, ok := s.root.Find(key)
 	return ok || s.root.AwaitsSubjects()
@@ -318,7 +349,7 @@ func (s screenCatalog) HasSubject(key string) bool {
 func (s screenCatalog) SubjectsNear(key string) iter.Seq[string] { return s.root.KeysNear(key) }
 
 // recordingCatalog is a catalog that records which tag kinds and which subjects the compiler looks
-// up. A cached program is valid only while these exist.
+// up. A cached program is valid only while these tag kinds and subjects exist.
 type recordingCatalog struct {
 	screenCatalog
 	kinds, subjects *[]string
@@ -358,8 +389,8 @@ func (e *expressions) compile(q *protocol.Screen, names screenCatalog) (*screenP
 	return p, nil
 }
 
-// complete checks the types of the sort keys of a compiled or linked program, and sets the
-// program's size, formats and reads.
+// complete finishes a compiled or linked program. It rejects a sort key that is a condition, and
+// sets the program's size, the formats of its columns, and the function that lists what it reads.
 func (e *expressions) complete(p *screenProgram, names screenCatalog) error {
 	p.bytes = p.picks.Bytes() + p.shows.Bytes()
 	p.formats = e.resultFormats(names)
@@ -381,7 +412,8 @@ func (e *expressions) complete(p *screenProgram, names screenCatalog) error {
 // nameOfItem returns the name that messages use for item i. The items are the condition, the sort
 // keys and the columns, in that order.
 func (e *expressions) nameOfItem(i int) string {
-	switch first := e.firstKey(); {
+	first := e.firstKey()
+	switch {
 	case i < first:
 		return "where"
 	case i < first+len(e.sorts):

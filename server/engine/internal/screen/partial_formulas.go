@@ -8,13 +8,27 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// Share holds what the stages of one query have computed for the local steps of a shard.
+// A formula with a function of the universe, such as rank(pe), needs the subjects of all shards if
+// it reads a split table. A shard cannot compute such a formula when an expression asks for its
+// value, because only a Plan talks to other shards. The plan therefore evaluates the formula
+// beforehand (see stageFormulas), and leaves the values in a Share.
+//
+// A formula is evaluated at a moment: a point in time, together with the report types and the
+// declare dates that are visible. This file also encodes moments, so that shards can agree on them.
+
+// Share holds one shard's share of the values that all shards have computed together for a query.
+// Unlike the values in the cache, they cannot be evicted while the query runs. A View has a Share
+// only if the query runs on several shards.
+//
+// The type is unrelated to the method Plan.share, which merges a value across shards, and to
+// model.ShareBasis, which concerns stock splits.
 type Share struct {
-	// formulas holds the values of formulas with functions of the universe, by chunk. Only this
-	// shard's subjects have values.
+	// formulas maps the cache key of a formula at a moment to its values, indexed by chunk and then
+	// by row. Only this shard's subjects have values.
 	formulas map[derivedKey][][]float64
 }
 
+// put stores the values of a formula.
 func (s *Share) put(key *derivedKey, chunks [][]float64) {
 	if s.formulas == nil {
 		s.formulas = map[derivedKey][][]float64{}
@@ -22,30 +36,43 @@ func (s *Share) put(key *derivedKey, chunks [][]float64) {
 	s.formulas[*key] = chunks
 }
 
-// holdRows copies the formula values that rows need into the session's Share. It copies whole
-// chunks, from the Share from or from the cache. It reports whether all values were available.
-func (s *Session) holdRows(rows *Rows, from *Share, reads *model.Reads) bool {
-	view := View{Root: s.universe.Root, History: s.universe.History, Share: from}
-	u, _ := s.universe.service.openEvaluation(s.universe.ctx, view, &rows.Evaluation)
-	defer s.universe.service.release(u)
-	// manyDates is part of the cache key, so it must have the same value as in alongMoments.
+// holdRows copies into the session's Share the formula values that rows.Subjects need at the moment
+// of rows. It does so for each formula in reads that needs other shards, and copies only the chunks
+// that contain these subjects.
+//
+// The values come from source, to which holdRows first adds the values that are in the cache. It
+// reports whether all formulas were available, and otherwise copies nothing.
+func (s *Session) holdRows(rows *Rows, source *Share, reads *model.Reads) bool {
+	service := s.universe.service
+	view := View{Root: s.universe.Root, History: s.universe.History, Share: source}
+	// This universe serves only to compute the cache keys at the moment, and needs no members.
+	u, _ := service.openEvaluation(s.universe.ctx, view, &rows.Evaluation)
+	defer service.release(u)
+	// The flag manyDates is part of a formula's cache key, because a computation along many dates
+	// may round differently. Service.alongMoments, which later reads the values, sets the flag for
+	// daily tables, so the same rule must apply here.
 	u.dates.manyDates = isDaily(u.Root, rows.Slot)
-	list := s.universe.Root.SplitFormulas(reads)
-	if u.reader.Err() != nil || u.across.holdFormulas(u.Share, list) < len(list) {
-		// The stage that evaluates the missing formulas reports any error.
+	formulas := s.universe.Root.SplitFormulas(reads)
+	if u.reader.Err() != nil {
+		// The caller goes on to evaluate the formulas, which reports the error.
 		return false
 	}
-	for _, f := range list {
+	available := u.across.holdFormulas(u.Share, formulas)
+	if available < len(formulas) {
+		return false
+	}
+	target := s.universe.Share
+	for _, f := range formulas {
 		key := u.across.column(f).key
-		all := from.formulas[key]
-		kept := s.universe.Share.formulas[key]
+		sourceChunks := source.formulas[key]
+		targetChunks := target.formulas[key]
 		for _, n := range rows.Subjects {
-			if kept == nil {
-				kept = make([][]float64, len(all))
-				s.universe.Share.put(&key, kept)
+			if targetChunks == nil {
+				targetChunks = make([][]float64, len(sourceChunks))
+				target.put(&key, targetChunks)
 			}
-			if chunk := n >> model.ChunkBits; kept[chunk] == nil {
-				kept[chunk] = slices.Clone(all[chunk])
+			if chunk := n >> model.ChunkBits; targetChunks[chunk] == nil {
+				targetChunks[chunk] = slices.Clone(sourceChunks[chunk])
 			}
 		}
 	}
@@ -71,8 +98,13 @@ func encodeMoment(rt *model.Root, e *model.Evaluation) string {
 // decodeMoment decodes the result of encodeMoment as an evaluation of the table in a slot.
 func decodeMoment(rt *model.Root, slot int, moment string) (model.Evaluation, error) {
 	in := partial.NewReader([]byte(moment))
-	e := model.Evaluation{Slot: slot, At: in.Instant(), OthersKnown: in.Instant(),
-		Filter: series.Filter{HasKnown: in.Bool(), Known: in.Int64(), Ranked: in.Bool(), NoTypes: in.Bool()}}
+	// The fields are read in the order in which encodeMoment writes them.
+	e := model.Evaluation{
+		Slot:        slot,
+		At:          in.Instant(),
+		OthersKnown: in.Instant(),
+		Filter:      series.Filter{HasKnown: in.Bool(), Known: in.Int64(), Ranked: in.Bool(), NoTypes: in.Bool()},
+	}
 	for in.More() {
 		// All shards know all report types, so an unknown type means that the message is malformed.
 		typ, ok := rt.FindType(in.String())

@@ -8,9 +8,16 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
+// On shards, the page of a screen is assembled in two rounds (see Plan.mergePage). First each shard
+// sends the sort keys of its best candidates, and the coordinator merges them into a partial.Page.
+// Then each shard sends the output columns of its candidates, and the coordinator copies them into
+// the result. A shard's message is called a part. Part 0 is the coordinator's own.
+
 // shardCandidates ranks this shard's candidates, and returns the candidates that could be on the
-// merged page of all shards. It leaves the same candidates in s.onPage.
+// merged page of all shards. It leaves the same candidates in s.onPage. group is the key of
+// top_per, or nil. r supplies this shard's counts.
 func (s *screenPage) shardCandidates(top *protocol.TopPer, group *expr.GroupKey, r *protocol.ScreenResult) partial.Page {
+	// The offset applies only to the merged order, so the shard sends the rows before the page too.
 	need := min(s.cut.Offset, len(s.list)) + s.cut.Limit
 	// With top_per, any candidate may be among the first of its group, and the result counts all
 	// such rows.
@@ -22,13 +29,16 @@ func (s *screenPage) shardCandidates(top *protocol.TopPer, group *expr.GroupKey,
 	page.Grow(len(s.onPage))
 	for _, at := range s.onPage {
 		for k, key := range s.sortKeys {
-			if i := int(at)*len(s.sortKeys) + k; key.typ == expr.Text {
+			i := int(at)*len(s.sortKeys) + k
+			if key.typ == expr.Text {
+				// The encoding of a text in s.keys is comparable only within this shard.
 				page.TextKey(s.texts[i], key.direction)
 			} else {
 				page.Key(s.keys[i])
 			}
 		}
-		c, name := &s.list[at], ""
+		c := &s.list[at]
+		name := ""
 		if group != nil {
 			name = s.groups.byKey(*group).name(c.group)
 		}
@@ -55,25 +65,31 @@ func (s *screenPage) fillMerged(page *partial.Page, own []protocol.ScreenValues,
 		sizeColumn(&r.Columns[i], len(page.Rows))
 	}
 	readers := make([]partial.Reader, len(parts))
-	read := make([]int, len(parts))
+	// decoded[i] counts the rows that have been read from parts[i].
+	decoded := make([]int, len(parts))
 	for i, part := range parts {
 		readers[i] = *partial.NewReader(part)
 	}
-	for row, from := range page.Rows {
-		for i := 0; from.Part == 0 && i < len(own); i++ {
-			copyValue(&r.Columns[i], row, &own[i], from.Index)
+	for row, origin := range page.Rows {
+		// The row is candidate number origin.Index of part number origin.Part.
+		if origin.Part == 0 {
+			for i := range own {
+				copyValue(&r.Columns[i], row, &own[i], origin.Index)
+			}
+		} else {
+			// A shard may also send rows that precede the page. They are decoded into the same row
+			// and overwritten.
+			for decoded[origin.Part] <= origin.Index {
+				decodeRow(&readers[origin.Part], r.Columns, row)
+				decoded[origin.Part]++
+			}
 		}
-		// A shard may also send rows that precede the page. They are decoded into the same row and
-		// overwritten.
-		for ; from.Part > 0 && read[from.Part] <= from.Index; read[from.Part]++ {
-			decodeRow(&readers[from.Part], r.Columns, row)
-		}
-		number, ok := s.reader.Root.Find(string(from.Subject))
-		if !ok || readers[from.Part].Failed() {
+		number, ok := s.reader.Root.Find(string(origin.Subject))
+		if !ok || readers[origin.Part].Failed() {
 			return partial.ErrMalformed
 		}
 		r.Rows[row] = s.rowOf(number)
-		r.Rows[row].Group = string(from.Group)
+		r.Rows[row].Group = string(origin.Group)
 	}
 	return nil
 }
@@ -90,6 +106,7 @@ func encodeRows(columns []protocol.ScreenValues, from, end int) []byte {
 	return w
 }
 
+// encodeRow writes the value that each column has in one row.
 func encodeRow(w *partial.Writer, columns []protocol.ScreenValues, row int) {
 	for i := range columns {
 		switch c := &columns[i]; c.Type {
@@ -119,13 +136,13 @@ func decodeRow(in *partial.Reader, columns []protocol.ScreenValues, row int) {
 
 // copyValue copies one value between two columns of the same type. The copy of a set shares its
 // memory with the original.
-func copyValue(to *protocol.ScreenValues, row int, from *protocol.ScreenValues, at int) {
+func copyValue(to *protocol.ScreenValues, toRow int, from *protocol.ScreenValues, fromRow int) {
 	switch to.Type {
 	case protocol.ValueText:
-		to.Texts[row] = from.Texts[at]
+		to.Texts[toRow] = from.Texts[fromRow]
 	case protocol.ValueSet:
-		to.Sets[row] = from.Sets[at]
+		to.Sets[toRow] = from.Sets[fromRow]
 	default:
-		to.Numbers[row] = from.Numbers[at]
+		to.Numbers[toRow] = from.Numbers[fromRow]
 	}
 }

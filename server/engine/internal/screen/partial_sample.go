@@ -6,29 +6,41 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// encodeSample encodes a shard's sample: the arguments that a function of the universe has for the
-// shard's subjects. Each node numbers the groups of a key differently, so the names of the groups
-// precede the values.
+// A function of the universe, such as rank(pe), needs its argument for the subjects of all shards.
+// The arguments of one shard's subjects are that shard's sample. Each shard sends its sample to the
+// coordinator (encodeSample). The coordinator computes the function over all samples
+// (computeSample), and each shard receives the results for its own subjects (acceptResults).
+//
+// An encoded sample consists of the names of its groups, a flag for a second argument, the number
+// of members, and each member's group and arguments. A subject with a negative group does not count
+// as a member, and is left out.
+
+// encodeSample encodes a shard's sample. Each node numbers the groups differently, so the message
+// includes their names, in the order of this node's numbers.
 func (gl *groupLookup) encodeSample(s *expr.Sample) []byte {
 	by := s.By
 	values := s.Values
-	seconds := s.Seconds
+	secondArgs := s.Seconds
 	groups := s.Groups
 	members := 0
-	count := int32(0)
+	groupCount := int32(0)
 	for _, g := range groups {
-		members = members + int(boolToInt(g >= 0))
-		count = max(count, g+1)
+		members += int(boolToInt(g >= 0))
+		groupCount = max(groupCount, g+1)
 	}
 	// perMember estimates the encoded size of one member, in bytes.
 	const perMember = 18
 	w := make(partial.Writer, 0, perMember*members)
+	// The groups of "by = expression" already have names in the sample. The groups of an attribute,
+	// such as a tag, are named here.
 	names := s.Names
-	for g := int32(0); !by.All && g < count; g++ {
-		names = append(names, gl.byKey(by).name(g))
+	if !by.All {
+		for g := range groupCount {
+			names = append(names, gl.byKey(by).name(g))
+		}
 	}
 	w.Strings(names)
-	w.Bool(seconds != nil)
+	w.Bool(secondArgs != nil)
 	w.Int(members)
 	for i, g := range groups {
 		if g < 0 {
@@ -36,28 +48,33 @@ func (gl *groupLookup) encodeSample(s *expr.Sample) []byte {
 		}
 		w.Int(int(g))
 		w.Float(values[i])
-		if seconds != nil {
-			w.Float(seconds[i])
+		if secondArgs != nil {
+			w.Float(secondArgs[i])
 		}
 	}
 	return w
 }
 
 // computeSample joins the encoded samples of all shards, computes the function over them, and
-// returns the encoded results for each shard. Groups without names must have numbers below
-// groupLimit.
+// returns the encoded results for each shard. joined is a copy of the coordinator's sample, which
+// identifies the function. Its arguments are replaced with those of all shards.
+//
+// Named groups are matched by name. A sample without names has group numbers that mean the same on
+// all shards, and they must be below groupLimit.
 func computeSample(parts [][]byte, groupLimit int, m *expr.Machine, joined expr.Sample) ([][]byte, error) {
-	var values, seconds []float64
+	var values, secondArgs []float64
 	var groups []int32
 	numbers := newGroupNumbers()
+	// The members of shard i end at index ends[i] in values.
 	ends := make([]int, len(parts))
 	for i, part := range parts {
 		r := partial.NewReader(part)
+		// renumbered maps this shard's group numbers to the numbers in the joined sample.
 		var renumbered []int32
 		for _, name := range r.Strings() {
 			renumbered = append(renumbered, numbers.number(name))
 		}
-		pairs := r.Bool()
+		hasSecondArg := r.Bool()
 		for range r.Len() {
 			if renumbered == nil {
 				groups = append(groups, int32(r.Count(groupLimit)))
@@ -65,11 +82,12 @@ func computeSample(parts [][]byte, groupLimit int, m *expr.Machine, joined expr.
 				groups = append(groups, renumbered[r.Count(len(renumbered))])
 			}
 			values = append(values, r.Float())
-			if pairs {
-				seconds = append(seconds, r.Float())
+			if hasSecondArg {
+				secondArgs = append(secondArgs, r.Float())
 			}
 		}
-		if seconds != nil && len(seconds) != len(values) {
+		// Either all members of all shards have a second argument, or none has.
+		if secondArgs != nil && len(secondArgs) != len(values) {
 			r.Fail()
 		}
 		if err := r.Close(); err != nil {
@@ -78,24 +96,25 @@ func computeSample(parts [][]byte, groupLimit int, m *expr.Machine, joined expr.
 		ends[i] = len(values)
 	}
 	joined.Values = values
-	joined.Seconds = seconds
+	joined.Seconds = secondArgs
 	joined.Groups = groups
+	// Compute overwrites values with the results.
 	m.Compute(&joined)
-	all := make(partial.Writer, 0, valueBytes*len(values))
-	from := 0
+	encoded := make(partial.Writer, 0, valueBytes*len(values))
 	for _, v := range values {
-		all.Float(v)
+		encoded.Float(v)
 	}
 	results := make([][]byte, len(parts))
+	start := 0
 	for i, end := range ends {
-		results[i] = all[valueBytes*from : valueBytes*end]
-		from = end
+		results[i] = encoded[valueBytes*start : valueBytes*end]
+		start = end
 	}
 	return results, nil
 }
 
 // acceptResults replaces the values of a shard's sample with the results that computeSample has
-// returned for this shard.
+// returned for this shard. The subjects that were left out get a missing value.
 func acceptResults(s *expr.Sample, results []byte) error {
 	r := partial.NewReader(results)
 	for i, g := range s.Groups {

@@ -26,19 +26,20 @@ import (
 // The plan then ranks the page and computes its columns. A screen at many dates compiles once, and
 // repeats open, narrow and pick at each date.
 //
-// Plan is this package's boundary to other nodes: a Session cannot reach it, and only the files
-// plan*.go may name it. All shards must take the same stages, so a method of Plan may branch on the
-// request, the catalog and shared values, but not on local data or caches.
+// Plan is this package's boundary to other nodes: a Session cannot reach a Plan, and only the files
+// plan*.go may name the type. Every shard runs the same method, and all shards must pass through
+// the same stages in the same order. The decision to enter a stage may therefore depend on the
+// request, the catalog and values that all shards have merged, but not on local data or caches.
 type Plan struct {
 	// Session owns the compiler, the universe, the page and the audit of the query.
 	Session *Session
 	// Shards connects the plan to the other shards. It is nil if this node has all subjects, and
-	// then the stages merge nothing.
+	// then the stages merge nothing. Shards.Leads is true on the coordinator, and on a single node.
 	Shards *exchange.Exchange
 }
 
-// share merges a value across shards, and gives the result to all shards. If the reader has failed,
-// it returns that error instead.
+// share is a stage that merges a value across shards, and gives the result to all shards. If a
+// local step has recorded an error in the universe's reader, share returns that error instead.
 func (p Plan) share(stage exchange.Step, v partial.Value) error {
 	if err := p.Session.universe.reader.Failure(); err != nil {
 		return err
@@ -54,8 +55,9 @@ func (p Plan) collect(stage exchange.Step, v partial.Value) error {
 	return p.Shards.Collect(stage, v)
 }
 
-// narrow applies the options fresh and among to a universe that was just opened. It then evaluates
-// the formulas of the universe that the program reads at the current date.
+// narrow applies the options fresh and among to a universe that was just opened, after checking the
+// limit on computed keys. On shards, it then evaluates the formulas that the program reads and that
+// need the subjects of all shards.
 func (p Plan) narrow(program *screenProgram) error {
 	if err := checkKeys(p.Session.universe.Root, p.Session.universe.request, program.reads()); err != nil {
 		return err
@@ -81,6 +83,7 @@ func (p Plan) applyOptions() error {
 		clear(u.Share.formulas)
 	}
 	if fresh.program != nil {
+		// The only constant of freshCondition is the earliest day that it accepts.
 		fresh.shape.Constants[0].Number = float64(s.compiler.narrowing.firstFreshDay(&u.reader))
 		if err := p.applyOption(fresh); err != nil {
 			return err
@@ -91,12 +94,14 @@ func (p Plan) applyOptions() error {
 	if among.program == nil {
 		return nil
 	}
-	// The cross-sections of among have a different universe from the screen's cross-sections, so
-	// they need their own sweep.
+	// A sweep stores the values that a query computes for many dates at once (sweep.go). The
+	// cross-sections of among have a different universe from the screen's cross-sections, so they
+	// use their own sweep until this method returns.
 	if among.program.picks.HasSections() {
 		u.dates.needSweep()
-		defer u.dates.useSweep(u.dates.sweep)
-		u.dates.useSweep(u.dates.sweep.innerSweep(among, u.reader.Own))
+		screenSweep := u.dates.sweep
+		defer u.dates.useSweep(screenSweep)
+		u.dates.useSweep(screenSweep.innerSweep(among, u.reader.Own))
 	}
 	err := p.applyOption(among)
 	u.scope.among = among
@@ -122,9 +127,13 @@ func (p Plan) Satisfy(dst []uint32, c *Condition) ([]uint32, error) {
 	names := screenCatalog{s.universe.Root, c.Slot}
 	condition := &protocol.Screen{Where: c.Where}
 	program, err := s.compiler.programs.programFor(condition, names, &s.compiler.expressions, screenKind)
-	// A shard continues even without visible reports, because other shards may have some.
-	if err != nil || c.Dates.Empty && p.Shards == nil {
+	if err != nil {
 		return dst, err
+	}
+	// Without visible reports, no subject can satisfy the condition. A shard must still pass
+	// through the stages, because other shards may have reports.
+	if c.Dates.Empty && p.Shards == nil {
+		return dst, nil
 	}
 	if err := s.openCondition(c, program); err != nil {
 		return dst, err
@@ -148,8 +157,9 @@ func (p Plan) RankingNotices(r *Ranking) ([]protocol.Notice, error) {
 	return p.gatherNotices(rows)
 }
 
-// screenNotices returns the notices of a screen or of groups that have just run. returned lists
-// this shard's subjects on the page, and rows is the coordinator's number of rows before paging.
+// screenNotices returns the notices of a screen or a request for groups that has just run. returned
+// lists this shard's subjects on the page. rows is the number of rows before paging, and matters
+// only on the coordinator.
 func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, returned []uint32,
 	rows int) ([]protocol.Notice, error) {
 	s := p.Session
@@ -157,24 +167,27 @@ func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, returned
 		return nil, err
 	}
 	if !p.Shards.Leads() {
+		// The shards' numbers are added up, and the coordinator's number is already the total.
 		rows = 0
 	}
 	s.audit.Listed = q.Subjects
 	all, err := p.gatherNotices(rows)
-	// A simulated query gets the notice warm_up instead of missing_data.
+	// A simulated query is a panel or the backtest of a portfolio. It gets the notice warm_up
+	// instead of missing_data.
 	if err != nil || s.audit.Simulated {
 		return all, err
 	}
 	n, err := p.missingNotice(q, program)
+	// A count of zero means that there is no notice.
 	if n.Count > 0 {
 		all = append(all, n)
 	}
 	return all, err
 }
 
-// gatherNotices runs the rules of the audit, and merges their findings across shards in two rounds.
-// rows is this shard's contribution to the total number of rows. Only the coordinator returns
-// notices.
+// gatherNotices runs the rules of the audit, and merges their findings across shards. That takes
+// two rounds, because some rules follow up on what all shards have found in the first round. rows
+// is this shard's contribution to the total number of rows. Only the coordinator returns notices.
 func (p Plan) gatherNotices(rows int) ([]protocol.Notice, error) {
 	s := p.Session
 	s.audit.Inspect(rows)

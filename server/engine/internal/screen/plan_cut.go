@@ -11,39 +11,60 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
+// A portfolio holds the rows that a backtest returns at each date. If a limit falls between two
+// matches with equal sort keys, their subject keys decide which match is held, and the portfolio is
+// partly arbitrary. For example, a limit of 10 cuts arbitrarily if the 10th and the 11th match have
+// the same score. This file detects such a cut, for the limit of the page and the limit of top_per.
+
 // HoldRows declares that the rows of the following Backtest become the holdings of a portfolio,
-// which changes its notices.
+// which changes the notices of the backtest. It gives the audit a memo, in which the dates share
+// their findings. Having a memo is also what marks an audit as simulated.
 func (p Plan) HoldRows() { p.Session.audit.memo = new(notices.Memo) }
 
-// cutNotice returns a notice if subject keys, and not sort keys, decide which candidates become
-// holdings. It ranks the candidates with each limit raised by one, to see the first candidate that
-// is cut off. It must run before the page is ranked.
+// cutNotice returns the notice arbitrary_cut if a limit cuts between tied matches, and otherwise
+// the zero Notice. group is the key of top_per, or nil.
+//
+// It ranks the candidates with each limit raised by one, to see the first candidate that is cut
+// off. That overwrites page.onPage, so cutNotice must run before the page itself is ranked.
 func (p Plan) cutNotice(q *protocol.Screen, group *expr.GroupKey) (_ protocol.Notice, err error) {
-	page := &p.Session.page
-	cut := page.cut
-	top := q.TopPer
-	if p.Session.audit.memo == nil || !q.Notices {
+	s := p.Session
+	rowsAreHoldings := s.audit.memo != nil // See HoldRows.
+	if !rowsAreHoldings || !q.Notices {
 		return protocol.Notice{}, nil
 	}
-	localFirstPage := p.Shards == nil && group == nil && cut.Offset == 0
-	if localFirstPage && page.contenders() <= cut.Limit {
-		// No candidate ties with the last holding.
+	page := &s.page
+	requestedPage := page.cut
+	localFirstPage := p.Shards == nil && group == nil && requestedPage.Offset == 0
+	if localFirstPage && page.contenders() <= requestedPage.Limit {
+		// Every candidate that ties with the last holding is on the page too.
 		return protocol.Notice{}, nil
 	}
-	defer func() { page.cut = cut }()
-	asked := notices.Cut{Offset: cut.Offset, Limit: cut.Limit, Sorted: len(page.sortKeys) > 0}
-	page.cut = rank.Page{Limit: min(cut.Offset, len(p.Session.universe.Root.AllSubjects())) + cut.Limit + 1}
+	limits := notices.Cut{Offset: requestedPage.Offset, Limit: requestedPage.Limit, Sorted: len(page.sortKeys) > 0}
+
+	// Widen the page to run from the first match to one match beyond the limit. Capping the
+	// request's numbers at the number of subjects keeps the sums from overflowing.
+	defer func() { page.cut = requestedPage }()
+	subjects := len(s.universe.Root.AllSubjects())
+	page.cut = rank.Page{Limit: min(requestedPage.Offset, subjects) + requestedPage.Limit + 1}
+	widenedTopPer := q.TopPer
 	if group != nil {
-		asked.PerGroup = top.Limit
+		limits.PerGroup = q.TopPer.Limit
+		// Each group gains a row, and these rows must not push others off the widened page.
 		page.cut.Limit = math.MaxInt32
-		top.Limit = min(top.Limit, len(p.Session.universe.Root.AllSubjects())) + 1
+		widenedTopPer.Limit = min(q.TopPer.Limit, subjects) + 1
 	}
-	merged := page.shardCandidates(&top, group, new(protocol.ScreenResult))
+
+	ranked := page.shardCandidates(&widenedTopPer, group, new(protocol.ScreenResult))
 	if p.Shards == nil {
-		err = merged.Merge([][]byte{merged.Encode()})
+		// Only a merge fills in ranked.Rows, so a single node merges its candidates as the only
+		// part.
+		err = ranked.Merge([][]byte{ranked.Encode()})
 	} else {
-		err = p.Shards.MergePage(&merged)
+		err = p.Shards.MergePage(&ranked)
 	}
-	unranked := func(r partial.Row) bool { return asked.Sorted && r.LacksFirstKey(page.sortKeys[0].typ == expr.Text) }
-	return asked.Notice(slices.DeleteFunc(merged.Rows, unranked)), err
+	// Matches that lack the first sort key all sort last, and do not count as ties.
+	lacksSortKey := func(r partial.Row) bool {
+		return limits.Sorted && r.LacksFirstKey(page.sortKeys[0].typ == expr.Text)
+	}
+	return limits.Notice(slices.DeleteFunc(ranked.Rows, lacksSortKey)), err
 }

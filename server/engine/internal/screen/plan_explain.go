@@ -10,24 +10,37 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// Explain explains why a screen includes or excludes a subject. The shard that owns the subject
-// fills in the parts. The other shards take part only in the options and in the functions of the
-// universe.
+// An explanation shows why a screen includes or excludes one subject. It consists of parts, which
+// are the subexpressions of the screen with their values for that subject. For example, the
+// condition pe < 10 has two parts: the comparison, and pe.
+//
+// On shards, only the owner of the subject has these values. The other shards run the same plan,
+// because the options and the functions of the universe need their subjects too.
+
+// Explain explains why a screen includes or excludes a subject. On shards, only the coordinator is
+// certain to receive the complete explanation in r.
 func (p Plan) Explain(q *protocol.Explain, r *protocol.Explanation) error {
 	e := explainState{Explanation: r}
 	if err := p.explain(q, &e); err != nil {
 		return err
 	}
+	// If the owner is not the coordinator, it sends its explanation to the coordinator.
 	var encoded string
 	if p.Session.owns(e.number) && !p.Shards.Leads() {
 		encoded = string(r.AppendTo(nil))
 	}
-	err := p.collect("explanation", func(f *partial.Fold) { f.Least(&encoded) })
+	err := p.collect("explanation", textOfOneShard(&encoded))
 	if err == nil && encoded != "" && p.Shards.Leads() {
 		err = r.Decode([]byte(encoded))
 		r.Applied = p.Session.universe.Root.Applied()
 	}
 	return err
+}
+
+// textOfOneShard returns a partial.Value for a text that at most one shard has set, while all other
+// shards leave it empty. Fold.Least ignores empty texts, so the merge yields the text that was set.
+func textOfOneShard(text *string) partial.Value {
+	return func(f *partial.Fold) { f.Least(text) }
 }
 
 // explain opens, compiles and narrows the screen. It then explains either the screen's expressions,
@@ -40,8 +53,8 @@ func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	if err != nil {
 		return err
 	}
-	number, known := u.Root.Find(q.Subject)
-	if !known {
+	number, exists := u.Root.Find(q.Subject)
+	if !exists {
 		hint := suggest.Hint(q.Subject, u.Root.KeysNear(q.Subject))
 		return protocol.Errorf(protocol.CodeNotFound, "unknown subject %q%s", q.Subject, hint)
 	}
@@ -58,20 +71,22 @@ func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	if err := p.narrow(program); err != nil {
 		return err
 	}
+	// Find out how far the subject got: fresh is applied first, and then among. Only the subject's
+	// owner knows, so the shards merge these flags before they branch on them.
 	reached := func(o *optionCondition) bool { return o.program != nil && slices.Contains(o.seenNumbers(), number) }
-	// kept says whether the subject is still a member. among and fresh say whether it reached that
-	// option. Only the subject's owner knows, so the shards share these flags.
-	kept := slices.Contains(u.members.numbers(), number)
-	among := reached(&s.compiler.narrowing.among)
-	fresh := reached(&s.compiler.narrowing.fresh)
-	switch err := p.share("standing", func(f *partial.Fold) { f.Any(&e.Member, &kept, &among, &fresh) }); {
-	case err != nil:
+	stillMember := slices.Contains(u.members.numbers(), number)
+	reachedAmong := reached(&s.compiler.narrowing.among)
+	reachedFresh := reached(&s.compiler.narrowing.fresh)
+	err = p.share("standing", func(f *partial.Fold) { f.Any(&e.Member, &stillMember, &reachedAmong, &reachedFresh) })
+	if err != nil {
 		return err
-	case kept:
+	}
+	switch {
+	case stillMember:
 		return p.explainParts(&q.Screen, names, e)
-	case among && q.Among != "":
+	case reachedAmong && q.Among != "":
 		return p.explainOption(*q, q.Among, protocol.ExcludedByAmong, e)
-	case fresh && q.Fresh != "":
+	case reachedFresh && q.Fresh != "":
 		condition := notices.DatedFrom(s.compiler.narrowing.firstFreshDay(&u.reader))
 		return p.explainOption(*q, condition, protocol.ExcludedByFresh, e)
 	}
@@ -79,22 +94,28 @@ func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	return nil
 }
 
-// explainOption explains the condition of the option that has removed the subject.
-func (p Plan) explainOption(q protocol.Explain, condition, by string, e *explainState) error {
+// explainOption explains the condition of the option that has removed the subject. option is
+// protocol.ExcludedByFresh or protocol.ExcludedByAmong.
+//
+// It explains a copy of the screen in which the option's condition replaces the screen's condition.
+// The copy keeps only the options that are applied earlier, so the subject remains a member.
+func (p Plan) explainOption(q protocol.Explain, condition, option string, e *explainState) error {
 	q.Where = condition
 	q.Filters = nil
 	q.Sort = nil
 	q.Among = ""
-	if by == protocol.ExcludedByFresh {
+	if option == protocol.ExcludedByFresh {
 		q.Fresh = ""
 	}
 	if err := p.explain(&q, e); err != nil {
 		return err
 	}
-	e.Member, e.ExcludedBy = false, by
+	e.Member = false
+	e.ExcludedBy = option
+	// Keep only the parts of the condition, and label them with the name of the option.
 	e.Parts = slices.DeleteFunc(e.Parts, func(part protocol.ExplainedPart) bool { return part.In != "where" })
 	for i := range e.Parts {
-		e.Parts[i].In = by
+		e.Parts[i].In = option
 	}
 	return nil
 }
@@ -102,24 +123,33 @@ func (p Plan) explainOption(q protocol.Explain, condition, by string, e *explain
 // maxExplainRuns is the maximum number of times that one explanation runs its program.
 const maxExplainRuns = 32
 
-// explainParts lists the first protocol.MaxParts parts of a screen's expressions. Only a run shows
-// which steps of functions over time are listed. If unlisted steps have used up the room for parts,
-// the program is compiled and run again without them. Only the subject's owner can tell, so it
-// shares its progress with the other shards.
+// explainParts fills in the first protocol.MaxParts parts of a screen's expressions.
+//
+// It compiles a program with one result for each part, up to a maximum number of parts. A function
+// over time has parts for each of its steps, the reports in its window. Some steps appear in the
+// explanation only if the subject has a report for them, which is known only after the program has
+// run. If absent steps have used up the maximum, the explanation is too short. The program is then
+// compiled and run again without the steps that are now known to be absent.
 func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explainState) error {
 	s := p.Session
 	if err := s.compiler.parse(q, names); err != nil {
 		return err
 	}
-	items := slices.Concat(s.compiler.picks[:s.compiler.firstKey()+len(s.compiler.sorts)], s.compiler.shows)
+	// The rest of picks repeats columns, which shows already contains.
+	conditionAndSortKeys := s.compiler.picks[:s.compiler.firstKey()+len(s.compiler.sorts)]
+	items := slices.Concat(conditionAndSortKeys, s.compiler.shows)
 	members := s.universe.members.numbers()
-	listed := 0
+	// partsSoFar is the number of parts that the previous run has put into the explanation.
+	partsSoFar := 0
 	for range maxExplainRuns {
-		room := listed + protocol.MaxParts
-		program, parts, err := expr.Explain(names, items, room, e.listed)
+		// Each run may compile MaxParts parts beyond the parts that are already certain. e.listed
+		// tells the compiler which steps the earlier runs have found present or absent.
+		maxCompiled := partsSoFar + protocol.MaxParts
+		program, parts, err := expr.Explain(names, items, maxCompiled, e.listed)
 		if err != nil {
 			return s.compiler.locateError(items, err)
 		}
+		// Without functions of the universe, it is enough to evaluate the one subject.
 		if program.AcrossUniverse() {
 			s.universe.members.partition(members)
 		} else {
@@ -132,16 +162,21 @@ func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explainSt
 		if err := s.explainRun(e, program, m, parts); err != nil {
 			return err
 		}
-		// An empty progress means that the explanation is complete.
+		// The owner decides whether another run is needed, and then sends its progress to all
+		// shards. e.Reported is set only on the owner, and only if the subject has a report. An
+		// empty progress means that the explanation is complete.
 		var progress string
-		if e.Reported && len(parts) >= room && len(e.Parts) < protocol.MaxParts {
+		compilerStoppedEarly := len(parts) >= maxCompiled
+		if e.Reported && compilerStoppedEarly && len(e.Parts) < protocol.MaxParts {
 			progress = e.progress()
 		}
-		if err := p.share("progress", func(f *partial.Fold) { f.Least(&progress) }); err != nil || progress == "" {
+		err = p.share("progress", textOfOneShard(&progress))
+		if err != nil || progress == "" {
 			e.Parts = e.Parts[:min(len(e.Parts), protocol.MaxParts)]
 			return err
 		}
-		if listed, err = e.resume(progress); err != nil {
+		partsSoFar, err = e.resume(progress)
+		if err != nil {
 			return err
 		}
 	}

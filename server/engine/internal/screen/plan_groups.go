@@ -9,7 +9,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// maxDateColumns is the maximum number of columns times dates. The protocol has the same limit.
+// A request for groups divides the matches of a screen into groups, for example by industry, and
+// returns one row for each group. Its columns and sort keys are aggregates, such as a median, which
+// are computed as functions of the universe within each group.
+//
+// groupMatches finds the matches and their groups, and groupColumns computes and sorts the rows.
+// Their local steps are in groups.go and grouping.go.
+
+// maxDateColumns limits the product of the number of columns and the number of dates. The protocol
+// has the same limit.
 const maxDateColumns = 1 << 18
 
 // Groups computes the columns of each group of the subjects that satisfy a condition, at one date
@@ -48,9 +56,9 @@ func (p Plan) Groups(q *protocol.Groups, r *protocol.GroupList) error {
 	return nil
 }
 
-// groupsAt computes the groups at one date. dates is the number of dates in the request, for
-// checking its cost.
-func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (err error) {
+// groupsAt computes the groups at one date. dateCount is the number of dates in the whole request,
+// whose total cost is checked.
+func (p Plan) groupsAt(q *protocol.Groups, dateCount int, r *protocol.GroupList) (err error) {
 	s := p.Session
 	u := &s.universe
 	*r = protocol.GroupList{Applied: u.Root.Applied()}
@@ -72,64 +80,68 @@ func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (er
 	if err != nil {
 		return err
 	}
-	by, err := s.compiler.compileGrouping(q, names)
+	grouping, err := s.compiler.compileGrouping(q, names)
 	if err != nil {
 		return err
 	}
-	cost := s.compiler.cost(program) + by.program.Cost(1, 1)
-	if err := u.budget.checkCost(cost, u.members.size(), dates, u.budget.countReporting); err != nil {
+	cost := s.compiler.cost(program) + grouping.program.Cost(1, 1)
+	if err := u.budget.checkCost(cost, u.members.size(), dateCount, u.budget.countReporting); err != nil {
 		return err
 	}
 	m := s.machines.load(program)
-	groups, err := p.groupMatches(program, m.picks, by, r)
+	groups, err := p.groupMatches(program, m.picks, grouping, r)
 	if err != nil {
 		return err
 	}
-	// A subject counts once for each of its groups, so the cost is checked again.
+	// A subject can be in several groups, and is evaluated once for each of them. groups.total
+	// counts these memberships, so the cost is checked again with that number.
 	countMembers := func() int { return groups.total }
-	if err := u.budget.checkCost(s.compiler.cost(program), groups.total, dates, countMembers); err != nil {
+	if err := u.budget.checkCost(s.compiler.cost(program), groups.total, dateCount, countMembers); err != nil {
 		return err
 	}
 	err = p.groupColumns(m.shows, program.shows, q, groups, r)
 	if err == nil && q.Notices {
-		s.audit.grouping = by.usages
-		s.audit.by = by.items
-		s.audit.reads.AddTables(by.reads.Tables...)
+		s.audit.grouping = grouping.usages
+		s.audit.by = grouping.items
+		s.audit.reads.AddTables(grouping.reads.Tables...)
 		r.Notices, err = p.screenNotices(&q.Screen, program, nil, r.Groups)
 	}
 	return err
 }
 
-// groupMatches finds this node's matches and assigns them to groups. The shards then agree on the
-// list of groups and on the counts in r.
-func (p Plan) groupMatches(program *screenProgram, m *expr.Machine, by *groupingProgram,
+// groupMatches finds this node's matches and assigns them to groups. m is the machine of the
+// condition. The shards then agree on the list of groups and on the counts in r.
+func (p Plan) groupMatches(program *screenProgram, m *expr.Machine, grouping *groupingProgram,
 	r *protocol.GroupList) (*groupMembers, error) {
 	s := p.Session
 	if err := p.narrow(program); err != nil {
 		return nil, err
 	}
-	if err := p.stageFormulas(&s.universe, &by.reads); err != nil {
+	if err := p.stageFormulas(&s.universe, &grouping.reads); err != nil {
 		return nil, err
 	}
 	if err := p.computeFunctions(&s.universe, m, s.compiler.pickConstants()); err != nil {
 		return nil, err
 	}
+	// From here on, the universe consists of the matches.
 	if err := s.keepMatches(m, r); err != nil {
 		return nil, err
 	}
-	if err := p.computeFunctions(&s.universe, by.machine, by.constants); err != nil {
+	if err := p.computeFunctions(&s.universe, grouping.machine, grouping.constants); err != nil {
 		return nil, err
 	}
-	groups, err := s.assignGroups(by, r)
+	groups, err := s.assignGroups(grouping, r)
 	if err != nil {
 		return nil, err
 	}
 	err = p.share("groups", func(f *partial.Fold) {
 		f.Sum(&r.Universe, &r.Total, &r.Ungrouped, &groups.total)
-		// Only the names are merged. order assigns the numbers afterwards.
+		// Merge only the keys of the map, which are the names of the groups. groups.order assigns
+		// their numbers afterwards.
 		partial.Map(f, &groups.byName, func(*int32) {})
 	})
-	groups.order(by.program.Type(0) == expr.Number)
+	namesAreNumbers := grouping.program.Type(0) == expr.Number
+	groups.order(namesAreNumbers)
 	r.Groups = len(groups.names)
 	return groups, cmp.Or(err, s.universe.budget.checkSize(groups.total, 0))
 }
@@ -146,13 +158,16 @@ func (p Plan) groupColumns(m *expr.Machine, shows *expr.Program, q *protocol.Gro
 	if err := p.computeFunctions(&s.universe, m, s.compiler.showConstants()); err != nil {
 		return err
 	}
-	seen, err := groups.fill(m, &s.universe, values)
+	// hasLocalMember[group] is set if this shard has filled in the values of the group.
+	hasLocalMember, err := groups.fill(m, &s.universe, values)
 	if err != nil {
 		return err
 	}
-	rows := make([]string, len(seen))
+	// The other shards send the encoded values of their groups to the coordinator. Fold.Least
+	// ignores empty texts, so it picks a row from a shard that has the group.
+	rows := make([]string, len(hasLocalMember))
 	for group := range rows {
-		if seen[group] && !p.Shards.Leads() {
+		if hasLocalMember[group] && !p.Shards.Leads() {
 			rows[group] = string(encodeRows(values, group, group+1))
 		}
 	}
@@ -165,7 +180,8 @@ func (p Plan) groupColumns(m *expr.Machine, shows *expr.Program, q *protocol.Gro
 		return err
 	}
 	for group, row := range rows {
-		if in := partial.NewReader([]byte(row)); !seen[group] {
+		if !hasLocalMember[group] {
+			in := partial.NewReader([]byte(row))
 			decodeRow(in, values, group)
 			err = cmp.Or(err, in.Close())
 		}

@@ -9,17 +9,23 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
+// This file runs the screen of a watch incrementally. The watch remembers its leaders, which are
+// the first matches in sort order, up to a few rows beyond its page. An update tests only the
+// leaders and the subjects that have changed. If that does not determine the page, a full run tests
+// the whole universe. livepage.go explains why the result is exact.
+
 // LiveScreen runs a screen for a watch. If possible, it tests only the subjects that have changed
-// since the last run with the same LivePage (livepage.go).
+// since the last run with the same LivePage.
 //
 // If reused is nil, r has the whole page. Otherwise r has only the new and changed rows, and reused
 // has one entry for each row of the page: the row's position on the previous page, or -1 if the row
-// is in r.
+// is in r. For example, [1, -1] means that the old second row comes first, followed by the only row
+// of r.
 func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal,
 	r *protocol.ScreenResult) (reused []int32, err error) {
 	s := p.Session
 	u := &s.universe
-	remembered := live.valid
+	hasPreviousRun := live.valid
 	// The page stays invalid if this run fails.
 	live.valid = false
 	q, group, program, err := p.prepareScreen(q, r)
@@ -33,15 +39,19 @@ func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal,
 	}
 	s.live.page = live
 	shared := sharedInputsOf(u.Root, u.reader.Day)
-	known := remembered && shared == live.shared && p.findChanged(journal)
-	if err := p.rankLive(q, program, m, known, r); err != nil {
+	changesKnown := false
+	if hasPreviousRun && shared == live.shared {
+		changesKnown = p.collectChanged(journal)
+	}
+	if err := p.rankLive(q, program, m, changesKnown, r); err != nil {
 		return nil, err
 	}
-	if !known {
+	if !changesKnown {
 		// No row is known to be unchanged, so no row may be reused.
 		live.leaders = live.leaders[:0]
 	}
 	s.live.takeLeaders(&s.page)
+	// A live page has no top_per, so all matches are kept and the rows have no groups.
 	r.Kept = r.Total
 	if err := u.budget.checkSize(len(live.reused), resultWidth(q)); err != nil {
 		return nil, err
@@ -54,30 +64,45 @@ func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal,
 	live.draft = u.Root.Draft()
 	live.shared = shared
 	if len(r.Rows) == len(live.reused) {
+		// No row was reused, so r has the whole page.
 		return nil, nil
 	}
 	return live.reused, nil
 }
 
-// rankLive sets the counts of r, and leaves the first matches in the page's onPage. It tries an
-// update first if known says that the changed subjects are known, and otherwise runs the whole
-// screen.
-func (p Plan) rankLive(q *protocol.Screen, program *screenProgram, m *screenMachines, known bool,
+// rankLive sets the counts of r, and leaves the new leaders in screenPage.onPage. changesKnown is
+// true if liveWork.changed holds all changed subjects. rankLive then tries an update, unless too
+// many subjects have changed. In all other cases it falls back to a full run.
+func (p Plan) rankLive(q *protocol.Screen, program *screenProgram, m *screenMachines, changesKnown bool,
 	r *protocol.ScreenResult) error {
-	if known && p.listRetested() {
-		if decided, err := p.updateLeaders(program, m, r); decided || err != nil {
+	if !changesKnown {
+		return p.findLeaders(program, m, r)
+	}
+	u := &p.Session.universe
+	retested := p.buildRetestList()
+	policy := u.service.live
+	if policy.prefersList(len(retested), &u.members) {
+		decided, err := p.updateLeaders(program, m, r)
+		if decided || err != nil {
 			return err
 		}
-		if _, err := p.Session.universe.open(q); err != nil {
+		// The update has reduced the universe to the retested subjects. Opening the universe again
+		// restores all members for the full run.
+		if _, err := u.open(q); err != nil {
 			return err
 		}
 	}
 	return p.findLeaders(program, m, r)
 }
 
-// suitsLivePage reports whether a screen can be updated incrementally. It must read the present on
-// a single node, a row must depend on no other subjects except through the function of(), and the
-// page must be a small part of the universe.
+// suitsLivePage reports whether a screen can be updated incrementally. All of these must hold:
+//
+//   - The screen reads the present, on a single node.
+//   - It requests no notices, and has neither top_per nor the row filter of the field Only.
+//   - A row depends on no other subject, except through the function of(). This rules out functions
+//     of the universe, formulas that contain them, and the last day of a table, which a report of
+//     any subject may move.
+//   - The offset is at most protocol.MaxLimit, and the leaders are a small part of the universe.
 func (p Plan) suitsLivePage(q *protocol.Screen, program *screenProgram) bool {
 	s := p.Session
 	sharded := p.Shards != nil || s.universe.Share != nil
@@ -87,29 +112,37 @@ func (p Plan) suitsLivePage(q *protocol.Screen, program *screenProgram) bool {
 	}
 	for _, each := range [...]*screenProgram{program, s.compiler.narrowing.among.program} {
 		if each == nil {
+			// The option among is not given.
 			continue
 		}
-		acrossUniverse := each.picks.AcrossUniverse() || each.shows.AcrossUniverse()
-		if acrossUniverse || len(each.reads().Formulas)+len(each.reads().Ends) > 0 {
+		if each.picks.AcrossUniverse() || each.shows.AcrossUniverse() {
+			return false
+		}
+		if reads := each.reads(); len(reads.Formulas) > 0 || len(reads.Ends) > 0 {
 			return false
 		}
 	}
-	return s.filter == nil && s.page.cut.Offset <= protocol.MaxLimit &&
-		p.leaderCount()*s.universe.service.live.listFactor <= s.universe.members.count()
+	if s.filter != nil || s.page.cut.Offset > protocol.MaxLimit {
+		return false
+	}
+	policy := s.universe.service.live
+	return p.leaderCount()*policy.listFactor <= s.universe.members.count()
 }
 
 // leaderCount returns the maximum number of leaders that a live page keeps.
 func (p Plan) leaderCount() int {
 	s := p.Session
-	return s.page.cut.Offset + s.page.cut.Limit + s.universe.service.live.reserve
+	policy := s.universe.service.live
+	return s.page.cut.Offset + s.page.cut.Limit + policy.reserve
 }
 
-// findChanged stores the subjects that have changed since the last run in liveWork.changed. It
-// returns false if the journal does not know them, or if the function of() may read a changed
-// subject.
-func (p Plan) findChanged(journal Journal) bool {
+// collectChanged stores the subjects that have changed since the last run in liveWork.changed.
+// complete is false if the rows of other subjects may have changed too. That is the case if the
+// journal does not know the changes, or if the function of() may read a changed subject.
+func (p Plan) collectChanged(journal Journal) (complete bool) {
 	s := p.Session
-	work, live := &s.live, s.live.page
+	work := &s.live
+	live := work.page
 	work.changed = work.changed.cleared(s.universe.Root)
 	if !journal.Changed(live.draft, s.universe.Root.Draft(), live.reads.Tables, work.changed.addAll) {
 		return false
@@ -117,11 +150,12 @@ func (p Plan) findChanged(journal Journal) bool {
 	return !live.reads.HasOthers() || !live.reads.MayRead(s.universe.Root, work.changed.has)
 }
 
-// listRetested lists the subjects that an update has to test: the changed members and the leaders.
-// It reports whether they are few enough for an update to be worthwhile.
-func (p Plan) listRetested() bool {
+// buildRetestList returns the subjects that an update has to test: the changed members and the
+// leaders. It also stores them as a set in liveWork.retest, and as a list in liveWork.list.
+func (p Plan) buildRetestList() []uint32 {
 	s := p.Session
-	work, live := &s.live, s.live.page
+	work := &s.live
+	live := work.page
 	work.retest = append(work.retest[:0], work.changed...)
 	s.universe.members.keepMembers(work.retest)
 	work.retest.addAll(live.leaders)
@@ -129,27 +163,31 @@ func (p Plan) listRetested() bool {
 	for chunk, rows := range work.retest {
 		work.list = pit.AppendRows(work.list, chunk, rows)
 	}
-	return s.universe.service.live.prefersList(len(work.list), &s.universe.members)
+	return work.list
 }
 
-// updateLeaders runs the screen on the subjects that listRetested has listed. It leaves in onPage
-// the candidates that are certain to be the first matches, and reports whether they cover the whole
-// page.
+// updateLeaders runs the screen on the subjects that buildRetestList has stored. It leaves in
+// screenPage.onPage the candidates that are certain to be the first matches. decided is true if
+// these candidates cover the whole page.
 func (p Plan) updateLeaders(program *screenProgram, m *screenMachines,
 	r *protocol.ScreenResult) (decided bool, err error) {
 	s := p.Session
-	work, live := &s.live, s.live.page
+	work := &s.live
+	live := work.page
+	// The run adds back the retested subjects that still belong to each set.
 	live.universe.remove(work.retest)
 	live.matches.remove(work.retest)
 	s.universe.members.partitionList(work.list)
 	if err := p.rankLeaders(program, m, r); err != nil {
 		return false, err
 	}
-	tested := r.Total
+	// The run has counted only the retested subjects, but the result counts all subjects.
+	testedMatches := r.Total
 	r.Universe = live.universe.count()
 	r.Total = live.matches.count()
-	// Some matches were not tested, so the order is exact only up to the last unchanged leader.
-	if tested < r.Total {
+	if testedMatches < r.Total {
+		// Some matches were not tested, so the order is exact only up to the last unchanged leader.
+		// If that leader is not in onPage, all candidates in onPage precede it.
 		last, ok := live.lastUnchanged(work.changed)
 		if !ok {
 			return false, nil
@@ -166,7 +204,8 @@ func (p Plan) updateLeaders(program *screenProgram, m *screenMachines,
 	return true, nil
 }
 
-// findLeaders runs the screen on its whole universe, and leaves the first matches in onPage.
+// findLeaders runs the screen on its whole universe, and leaves the leaders in screenPage.onPage.
+// It also records what the screen reads, so that the next run can tell which writes matter.
 func (p Plan) findLeaders(program *screenProgram, m *screenMachines, r *protocol.ScreenResult) error {
 	s := p.Session
 	live := s.live.page
@@ -179,12 +218,13 @@ func (p Plan) findLeaders(program *screenProgram, m *screenMachines, r *protocol
 		live.reads.Add(among.program.reads())
 		live.reads.AddConstants(among.shape.Constants...)
 	}
+	// A text constant may be the key of a subject that of() reads.
 	live.reads.AddConstants(s.compiler.shape.Constants...)
 	return p.rankLeaders(program, m, r)
 }
 
 // rankLeaders narrows the current universe and picks its matches. It sets the counts of r, and
-// leaves the first matches in onPage.
+// leaves the first leaderCount matches in screenPage.onPage.
 func (p Plan) rankLeaders(program *screenProgram, m *screenMachines, r *protocol.ScreenResult) error {
 	s := p.Session
 	r.Applied = s.universe.Root.Applied()

@@ -7,52 +7,75 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// missingNotice returns the notice missing_data for the first clause that is missing for most
-// subjects because data is absent. The counts of all shards must have been merged. It takes no
-// stage if every clause has a value for at least half of the subjects.
+// This file builds the notice missing_data, which says that a clause of a screen has no value for
+// most subjects. The clauses are the option among, the condition and the first sort key, and
+// missing.go counts their missing values.
+//
+// A value can also be missing for reasons other than absent data. A few of the affected subjects
+// are therefore diagnosed (diagnosis.go). Each diagnosis is an example, which names the subject,
+// the cause and a remedy. The notice is given only if most examples have a cause.
+
+// missingNotice returns the notice missing_data for the first clause that deserves it, or the zero
+// Notice. The counts of all shards must have been merged, so that all shards diagnose the same
+// clauses. If no clause is missing for most subjects, the shards exchange no messages.
 func (p Plan) missingNotice(q *protocol.Screen, program *screenProgram) (protocol.Notice, error) {
 	s := p.Session
 	for clause := range notices.Clauses {
 		rows := &s.missing[clause]
-		if 2*rows.missing <= rows.seen {
+		mostlyMissing := 2*rows.missing > rows.seen
+		if !mostlyMissing {
 			continue
 		}
-		found, otherDay := &s.diagnosed[clause], ""
-		if !found.done {
+		// A request with many dates diagnoses a clause only at the first date that needs it.
+		diagnosis := &s.diagnosed[clause]
+		if !diagnosis.done {
 			examples, err := p.diagnose(s.diagnoser(q, program, clause), rows)
 			if err != nil {
 				return protocol.Notice{}, err
 			}
-			*found = diagnosedClause{done: true, day: s.universe.reader.Day, examples: examples}
+			*diagnosis = diagnosedClause{done: true, day: s.universe.reader.Day, examples: examples}
 		}
-		if found.day != s.universe.reader.Day {
-			otherDay = pit.DayText(found.day)
+		// If the examples are from another date, the notice names that date.
+		otherDay := ""
+		if diagnosis.day != s.universe.reader.Day {
+			otherDay = pit.DayText(diagnosis.day)
 		}
-		if n := notices.MissingData(clause, rows.missing, rows.seen, found.examples, otherDay); n.Count > 0 {
+		n := notices.MissingData(clause, rows.missing, rows.seen, diagnosis.examples, otherDay)
+		if n.Count > 0 {
 			return n, nil
 		}
 	}
 	return protocol.Notice{}, nil
 }
 
-// diagnose has the shards agree on a few subjects without a value, and returns the causes that
-// their owners find. It takes no stage if the clause reads no indicator.
+// diagnose returns the examples for one clause, which are the same on all shards. If the clause
+// reads no indicator, absent data cannot be the cause. It then returns no examples, and the shards
+// exchange no messages.
 func (p Plan) diagnose(d *diagnoser, rows *missingRows) ([]notices.Example, error) {
-	if err := d.findSuspects(); err != nil || len(d.suspects.Indicators) == 0 {
+	if err := d.findSuspects(); err != nil {
 		return nil, err
 	}
-	turns := rows.examples(p.Session.universe.Root)
-	if err := p.share("examples", func(f *partial.Fold) { f.Counts(&turns) }); err != nil {
+	if len(d.suspects.Indicators) == 0 {
+		return nil, nil
+	}
+	// First the shards agree on the subjects to diagnose. Each shard proposes some of its own
+	// subjects. Fold.Counts adds up the numbers of equal keys, but no key comes from two shards, so
+	// the merge is simply the union of the proposals.
+	positions := rows.sampleKeys(p.Session.universe.Root)
+	if err := p.share("examples", func(f *partial.Fold) { f.Counts(&positions) }); err != nil {
 		return nil, err
 	}
-	examples, err := d.examples(firstExamples(turns))
+	// Then each shard diagnoses the chosen subjects that it owns, and leaves the other examples
+	// empty. Fold.Least ignores empty texts, so all shards receive the owner's example.
+	examples, err := d.examples(firstExamples(positions))
 	if err != nil {
 		return nil, err
 	}
-	return examples, p.share("causes", func(f *partial.Fold) {
+	err = p.share("causes", func(f *partial.Fold) {
 		for i := range examples {
 			f.Least(&examples[i].Part)
 			f.Least(&examples[i].Text)
 		}
 	})
+	return examples, err
 }
