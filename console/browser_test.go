@@ -82,15 +82,19 @@ func start(t *testing.T, settings ...string) node {
 	return n
 }
 
-// startUntil starts a node, which ends with the test or when stop is called.
-func startUntil(t *testing.T, settings ...string) (n node, stop func()) {
+// startUntil starts a node, which ends with the test or when kill is called. A killed node sends no
+// further response, while a node that shuts down may still respond with 503.
+func startUntil(t *testing.T, settings ...string) (n node, kill func()) {
 	t.Helper()
 	args := []string{"node", "-db", filepath.Join(t.TempDir(), "data")}
 	for _, s := range append(settings, "server.port=0", "server.native_port=0", "log.level=error", "ratelimit.default=0") {
 		args = append(args, "-set", s)
 	}
 	p := launch(t, args...)
-	return p.ready(), p.stop
+	return p.ready(), func() {
+		p.cmd.Process.Kill()
+		p.stop()
+	}
 }
 
 // process is a running command of kamaitachi.

@@ -323,10 +323,10 @@ func (n node) testCluster(t *testing.T) {
 
 func TestAServerThatIsGoneIsSeen(t *testing.T) {
 	t.Parallel()
-	n, stop := startUntil(t)
+	n, kill := startUntil(t)
 	p := browse(t, n.http, "#/cluster")
 	p.do(chromedp.WaitVisible(".nodes li"))
-	stop()
+	kill()
 	p.do(chromedp.WaitVisible("[role=alert]"))
 	if got := value[string](p, `document.querySelector("[role=alert]").textContent + document.querySelectorAll(".nodes li").length`); got != "The server does not answer1" {
 		t.Errorf("the page says %s", got)
