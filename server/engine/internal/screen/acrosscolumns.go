@@ -9,8 +9,16 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
+// A formula such as rank(pe) contains a function of the universe, so it cannot be computed for one
+// subject alone. It is computed across all subjects of the formula's own universe, whichever
+// subjects the query asks for. Names that contain "across" refer to such formulas.
+//
+// This file finds the values that have already been computed. They are in the column cache or, if
+// the formula reads a split table, in the Share that a stage has filled. formulas.go computes the
+// values of local formulas that are not cached.
+
 // acrossLookup finds the values of formulas that contain functions of the universe, at a reader's
-// point in time. It looks in the cache or in a Share, and never computes a value.
+// moment. It never computes a value.
 type acrossLookup struct {
 	cache  *columnCache
 	reader *pit.Reader
@@ -19,16 +27,19 @@ type acrossLookup struct {
 	list []acrossColumn
 }
 
-// acrossColumn is a formula with functions of the universe, at the moment of a query. Its values
-// depend on all subjects of its topic, so cached values are valid for only one universeVersion.
+// acrossColumn is a formula with functions of the universe, at the moment of a query.
 type acrossColumn struct {
 	formula *model.Formula
 	moment  acrossMoment
-	key     derivedKey
+	// key identifies the values, both in the cache and in a Share.
+	key derivedKey
+	// version is the universeVersion that cached values must have. A change to any one subject can
+	// change the values of all subjects.
 	version uint64
-	// split is set if the formula needs other shards. A stage of the plan has then evaluated it.
+	// split is set if the formula reads a split table. A stage of the plan must then evaluate the
+	// formula before the query reads it.
 	split bool
-	// staged holds the results of that stage by chunk. It is nil until they are first read.
+	// staged holds the results of that stage by chunk. It is nil until stagedChunk first runs.
 	staged [][]float64
 	// cached is nil if the formula has no column in the cache.
 	cached *derivedColumn
@@ -48,8 +59,9 @@ type acrossMoment struct {
 // column returns the column of a formula at the reader's current moment. The result is valid until
 // the next call.
 func (a *acrossLookup) column(f *model.Formula) *acrossColumn {
-	now := acrossMoment{a.reader.At, a.reader.Known, a.reader.Day, a.reader.Period}
-	if len(a.list) > 0 && a.list[0].moment != now {
+	moment := acrossMoment{a.reader.At, a.reader.Known, a.reader.Day, a.reader.Period}
+	if len(a.list) > 0 && a.list[0].moment != moment {
+		// The query has moved on to another date.
 		a.list = nil
 	}
 	for i := range a.list {
@@ -57,35 +69,50 @@ func (a *acrossLookup) column(f *model.Formula) *acrossColumn {
 			return &a.list[i]
 		}
 	}
-	id := now
-	// The values do not depend on the day. A ranking has no day in this case, so leaving the day
-	// out of the key lets a ranking share the values with its condition.
-	if !f.Dated && !a.reader.Root.ZonedAttributes() {
-		id.day = 0
-	}
 	rt := a.reader.Root
-	key := derivedKey{epoch: rt.Epoch(), slot: f.Slot, catalog: rt.Catalog().Version(), manyDates: a.dates.manyDates,
-		shared:    string(appendTypes(nil, a.reader.Table(f.Slot))),
-		derivedID: derivedID{id: fmt.Sprint("formula ", id, a.reader.KnownIn(f.Slot)), column: f.Column}}
-	split := rt.AnyPartial(f.Reads)
-	later := f.Err != nil || rt.Catalog().ReadsOf(f).Later
-	if a.reader.Shares.Given && rt.Catalog().Adjusts(f.Slot, f.Column) {
-		// The values also depend on later splits. A tick changes no split, but a shard cannot
-		// distinguish the ticks of other shards from their other writes.
-		key.id = key.id + fmt.Sprint(a.reader.Shares, historyOf(rt, f.Reads))
-		later = later || split
+	keyMoment := moment
+	dependsOnDay := f.Dated || rt.ZonedAttributes()
+	if !dependsOnDay {
+		// A ranking passes no day for such a formula, whereas the ranking's condition does. Without
+		// the day in the key, both find the same cached values.
+		keyMoment.day = 0
 	}
-	a.list = append(a.list, acrossColumn{formula: f, moment: now, key: key, split: split,
-		version: universeVersion(a.reader, f.Reads, later),
-		cached:  a.cache.derivedColumn(&key, rt.ChunkCount(), a.dates.caches())})
+	key := derivedKey{
+		epoch:     rt.Epoch(),
+		slot:      f.Slot,
+		catalog:   rt.Catalog().Version(),
+		manyDates: a.dates.manyDates,
+		shared:    string(appendTypes(nil, a.reader.Table(f.Slot))),
+		derivedID: derivedID{id: fmt.Sprint("formula ", keyMoment, a.reader.KnownIn(f.Slot)), column: f.Column},
+	}
+	split := rt.AnyPartial(f.Reads)
+	// The inputs of a formula that does not compile are unknown, so assume the worst.
+	readsLaterReports := f.Err != nil || rt.Catalog().ReadsOf(f).Later
+	if a.reader.Shares.Given && rt.Catalog().Adjusts(f.Slot, f.Column) {
+		// The query adjusts its values for the stock splits up to a chosen day, which may be after
+		// the query's date. The key therefore includes the history of the tables. That history
+		// ignores ticks, because a tick changes no stock split. A shard cannot tell the ticks of
+		// other shards from their other writes, so for a split table every later report counts.
+		key.id += fmt.Sprint(a.reader.Shares, historyOf(rt, f.Reads))
+		readsLaterReports = readsLaterReports || split
+	}
+	a.list = append(a.list, acrossColumn{
+		formula: f,
+		moment:  moment,
+		key:     key,
+		split:   split,
+		version: universeVersion(a.reader, f.Reads, readsLaterReports),
+		cached:  a.cache.derivedColumn(&key, rt.ChunkCount(), a.dates.caches()),
+	})
 	return &a.list[len(a.list)-1]
 }
 
 // historyState identifies the history of a set of tables. Every write to these tables changes it,
 // except a tick, which only replaces values of a newest report.
 type historyState struct {
+	// version is the highest history version of any chunk.
 	version uint64
-	// chunks detects the removal of a chunk, which leaves no version behind.
+	// chunks counts the chunks. It detects the removal of a chunk, which raises no version.
 	chunks int
 }
 
@@ -127,9 +154,10 @@ func (a *acrossLookup) stagedChunk(share *Share, c *acrossColumn, chunk int) []f
 	return c.staged[chunk]
 }
 
-// holdFormulas adds the cached values of formulas to the Share, where they cannot be evicted. It
-// returns the index of the first formula that is in neither place, or len(list) if the Share now
-// has all of them.
+// holdFormulas copies references to the cached values of formulas into the Share, so that an
+// eviction from the cache cannot take the values from the query. It stops at the first formula
+// whose values are neither in the Share nor completely cached, and returns that formula's index. It
+// returns len(list) if the Share now has all formulas.
 func (a *acrossLookup) holdFormulas(share *Share, list []*model.Formula) int {
 	for i, f := range list {
 		c := a.column(f)
@@ -148,7 +176,8 @@ func (a *acrossLookup) holdFormulas(share *Share, list []*model.Formula) int {
 	return len(list)
 }
 
-// holdComputed puts the values of a formula into the Share and the cache.
+// holdComputed puts the values that a stage has computed for a formula into the Share and the
+// cache. values is indexed by subject number.
 func (a *acrossLookup) holdComputed(share *Share, f *model.Formula, values []float64) {
 	c := a.column(f)
 	share.put(&c.key, slices.Collect(slices.Chunk(values, model.ChunkRows)))

@@ -8,87 +8,108 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// Most past dates are read only once, and so are many functions, so caching them would only evict
-// useful data. The columns of a past date therefore enter the column cache at the second use of
-// that date, and the results of a function enter the time index at the second use of that function.
+// This file decides what a query may add to the caches. Most past dates are read only once, and so
+// are many functions. Caching them would only evict useful data, so both are admitted at their
+// second use:
+//
+//   - The columns of a past date enter the column cache when a second query reads that date.
+//   - The results of a function enter the time index when a second query uses that function.
+//
+// For example, the first screen at 2020-03-31 reads a quarterly table from the time index, and only
+// notes the date. The second screen at that date fills derived columns, which the third screen
+// finds in the cache.
 
-// recentUses remembers the hashes of recently used dates and functions. If a collision overwrites a
-// hash, its admission is delayed by one use.
+// recentUses is a hash table of the dates and functions that recent queries have used. It stores
+// only their hashes, one in each bucket. If a collision overwrites a hash, the admission of that
+// date or function is delayed by one use.
 type recentUses struct {
-	slots [4096]atomic.Uint64
+	buckets [4096]atomic.Uint64
 	// admitResults admits functions at their first use; see Service.AlwaysAdmitResults.
 	admitResults bool
 }
 
-func (r *recentUses) slot(hash uint64) *atomic.Uint64 { return &r.slots[hash%uint64(len(r.slots))] }
+func (r *recentUses) bucket(hash uint64) *atomic.Uint64 {
+	return &r.buckets[hash%uint64(len(r.buckets))]
+}
 
 var useSeed = maphash.MakeSeed()
 
 // admissionPolicy decides what one query adds to the caches.
 type admissionPolicy struct {
+	// seen is shared by all queries.
 	seen  *recentUses
 	dates *sweepSchedule
-	// unseen holds the hashes that this query is the first to use. They are recorded if the query
-	// succeeds.
-	unseen []uint64
-	// tables holds the decisions for the current date.
-	tables []tableDate
+	// firstUses holds the hashes that this query is the first to use. The method end adds them to
+	// seen, so a query never counts as its own second use.
+	firstUses []uint64
+	// decisions holds the results of bypassesCache at the current date.
+	decisions []bypassDecision
 }
 
-// tableDate records whether one table bypasses the column cache. The decision applies to all blocks
-// of a date.
-type tableDate struct {
+// bypassDecision records whether the table in a slot bypasses the column cache. The decision is
+// made once, so that it applies to all blocks of a date.
+type bypassDecision struct {
 	slot   int
 	bypass bool
 }
 
-// maxUnseen is the maximum number of entries of recentUses that one query may overwrite.
-const maxUnseen = 1024
+// maxFirstUses is the maximum number of entries of recentUses that one query may overwrite.
+const maxFirstUses = 1024
 
-// repeated reports whether an earlier query has used the date or function with this hash. If not,
-// it notes the first use.
-func (a *admissionPolicy) repeated(hash uint64) bool {
-	if a.seen.slot(hash).Load() == hash {
+// noteUse notes that the query uses the date or function with this hash, and reports whether an
+// earlier query has used it too.
+func (a *admissionPolicy) noteUse(hash uint64) (usedBefore bool) {
+	if a.seen.bucket(hash).Load() == hash {
 		return true
 	}
-	if len(a.unseen) < maxUnseen && !slices.Contains(a.unseen, hash) {
-		a.unseen = append(a.unseen, hash)
+	if len(a.firstUses) < maxFirstUses && !slices.Contains(a.firstUses, hash) {
+		a.firstUses = append(a.firstUses, hash)
 	}
 	return false
 }
 
-// bypassesCache reports whether a table at a past date is read without the column cache. A daily
-// table is then read in batches, and other tables from the time index. A sweep reads daily tables
-// faster than batches do, so with a sweep they do not bypass the cache.
+// bypassesCache reports whether the query reads a table without the column cache. The first call
+// for a table at a date makes the decision, and counts as a use of that date.
+//
+// Only a table at a past date bypasses the cache, and only if there is another fast way to read the
+// table. The time index is that way for most tables. A daily table has no time index, but the
+// series of a whole block can be read in one batch. A sweep is faster than such batches, so a daily
+// table never bypasses the cache in a query with a sweep.
 func (a *admissionPolicy) bypassesCache(table *pit.Table) bool {
 	if !table.Past() {
 		return false
 	}
-	for _, t := range a.tables {
+	for _, t := range a.decisions {
 		if t.slot == table.Slot {
 			return t.bypass
 		}
 	}
-	direct := table.Indexable() || table.Rules().Daily && a.dates.sweep == nil
-	if direct && a.dates.caches() {
-		direct = !a.repeated(maphash.Comparable(useSeed, [...]int64{int64(table.Slot), table.To, table.Filter.Known}))
+	bypass := table.Indexable() || table.Rules().Daily && a.dates.sweep == nil
+	if bypass && a.dates.caches() {
+		date := [...]int64{int64(table.Slot), table.To, table.Filter.Known}
+		usedBefore := a.noteUse(maphash.Comparable(useSeed, date))
+		bypass = !usedBefore
 	}
-	a.tables = append(a.tables, tableDate{table.Slot, direct})
-	return direct
+	a.decisions = append(a.decisions, bypassDecision{slot: table.Slot, bypass: bypass})
+	return bypass
 }
 
-// admitsResults reports whether the time index should cache the results of a function.
+// admitsResults reports whether the time index should cache the results of a function. The call
+// counts as a use of that function.
 func (a *admissionPolicy) admitsResults(id derivedID) bool {
-	return a.seen.admitResults || a.repeated(maphash.String(useSeed, id.id)+uint64(id.column))
+	if a.seen.admitResults {
+		return true
+	}
+	return a.noteUse(maphash.String(useSeed, id.id) + uint64(id.column))
 }
 
-// end records the first uses of a query. A failed query does not count as a use, because a worker
-// may repeat it.
+// end records the first uses of a query. A failed query does not count as a use. Otherwise a quick
+// screen that gives up, and that a worker then repeats, would count twice.
 func (a *admissionPolicy) end(succeeded bool) {
 	if succeeded {
-		for _, hash := range a.unseen {
-			a.seen.slot(hash).Store(hash)
+		for _, hash := range a.firstUses {
+			a.seen.bucket(hash).Store(hash)
 		}
 	}
-	a.unseen = a.unseen[:0]
+	a.firstUses = a.firstUses[:0]
 }

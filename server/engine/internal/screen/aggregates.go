@@ -9,16 +9,20 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// An aggregate is the result of a function of the universe, such as rank. It depends on all
-// subjects of the universe. Aggregates are cached as derived columns, and each view records the
-// universeVersion at which it was computed.
+// An aggregate is the result of a function of the universe that a screen calls itself, such as
+// rank(pe). This file caches aggregates as derived columns, so that the next screen over the same
+// universe need not sort all subjects again.
+//
+// The key of the column identifies the function, the members and the date. A write to any subject
+// can change the values of all subjects, so each view records the universeVersion at which it was
+// computed, and is valid only at that version.
 
-// universeVersion returns a version that identifies the subjects, and the reports that a reader
-// sees in the tables in slots. If later is set, reports after the reader's date count too; see
-// model.Reads.Later.
-func universeVersion(r *pit.Reader, slots []int, later bool) uint64 {
+// universeVersion returns a number that changes whenever a subject changes, or a report that the
+// reader can see in the tables in slots. At a past date it ignores writes of later reports, unless
+// readsLaterReports is set (see model.Reads.Later) or the reader reads a whole period.
+func universeVersion(r *pit.Reader, slots []int, readsLaterReports bool) uint64 {
 	until := int64(series.Latest)
-	if r.At.Given && !later && !r.Period.Given {
+	if r.At.Given && !readsLaterReports && !r.Period.Given {
 		until = r.At.Seconds
 	}
 	return r.Root.UniverseVersion(slots, until)
@@ -28,20 +32,29 @@ func universeVersion(r *pit.Reader, slots []int, later bool) uint64 {
 // includes the query's own table, because only subjects with a report in that table belong to the
 // universe.
 func (u *universe) aggregateVersion(in *expr.Inputs) uint64 {
+	// Reuse the slices of the previous call, to avoid allocations.
 	reads := &u.aggregateReads
 	*reads = model.Reads{Tables: append(reads.Tables[:0], u.reader.Own), Columns: reads.Columns[:0]}
 	reads.AddInputs(u.Root.Catalog(), *in)
-	// An idle session must not keep a catalog alive.
+	// The formulas are not needed here, and would keep their catalog alive while the session is
+	// idle.
 	reads.Formulas = nil
 	return universeVersion(&u.reader, reads.Tables, reads.Later)
 }
 
-// cachesAggregates reports whether functions of the universe are cached. They are not cached for an
-// explicit list of subjects, which rarely repeats, or for the condition of a ranking. Neither are
-// they cached for a narrowed universe that spans shards, because no single shard can identify its
-// members.
+// cachesAggregates reports whether functions of the universe are cached. There are three cases in
+// which they are not:
+//
+//   - No screen has opened the universe, as in the condition of a ranking.
+//   - The screen lists its subjects. Such a list rarely repeats.
+//   - The universe spans shards and has been narrowed, for example by fresh or among. No single
+//     shard then knows all members, so it cannot put them into a cache key.
 func (u *universe) cachesAggregates() bool {
-	return u.request != nil && len(u.request.Subjects) == 0 && (u.Share == nil || !u.members.narrowed)
+	if u.request == nil || len(u.request.Subjects) > 0 {
+		return false
+	}
+	spansShards := u.Share != nil
+	return !spansShards || !u.members.narrowed
 }
 
 // aggregateColumn returns the derived column of a function of the universe, or nil if the function
@@ -50,6 +63,7 @@ func (u *universe) aggregateColumn(id string) *derivedColumn {
 	if !u.members.chunked || !u.cachesAggregates() {
 		return nil
 	}
+	// The part of the key that identifies the members and the date is built once for all functions.
 	if u.members.cacheKey == "" {
 		q := u.request
 		u.members.cacheKey = fmt.Sprintf("%q %q %v %v %t %t %d %t %s",
@@ -64,25 +78,24 @@ func (u *universe) aggregateColumn(id string) *derivedColumn {
 func (u *universe) Aggregate(id string, in *expr.Inputs, values []float64) bool {
 	c := u.aggregateColumn(id)
 	if c == nil {
-		return u.missAggregate(values)
+		u.chargeAggregate(values)
+		return false
 	}
 	version := u.aggregateVersion(in)
 	for block := range len(values) / expr.BlockSize {
 		v := c.views[block].Load()
 		if v == nil || v.version != version {
-			return u.missAggregate(values)
+			u.chargeAggregate(values)
+			return false
 		}
 		copy(values[block*expr.BlockSize:], v.use())
 	}
 	return true
 }
 
-// missAggregate charges the budget for values that the caller now has to compute. It always returns
-// false.
-func (u *universe) missAggregate(values []float64) bool {
-	u.budget.Spend(len(values))
-	return false
-}
+// chargeAggregate charges a quick screen for an aggregate that is not cached, and whose values the
+// caller therefore has to compute.
+func (u *universe) chargeAggregate(values []float64) { u.budget.Spend(len(values)) }
 
 // StoreAggregate implements expr.CachingUniverse. It caches the results of a function, unless the
 // query has failed.

@@ -11,29 +11,50 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
+// A result can be correct and still mislead, for example if it ranks some subjects by reports that
+// are years old. The rules of package notices look for such problems after a query has run. This
+// file collects their input, the audit:
+//
+//   - The usages say how the query's expressions read each table (audit_usages.go).
+//   - The scopes say which subjects matter. Each scope contains the previous scope: the subjects on
+//     the page (expr.Returned), the matches (expr.Matches), all members (expr.WholeUniverse), and
+//     the members before the option among was applied (notices.BeforeAmong).
+//
+// The subjects of a scope are recorded either as a list in Audit.Subjects, or as a bit mask for
+// each chunk in Audit.Rows. The masks are cheaper to record.
+
 // auditRecord records, while a query runs, which subjects and tables the query uses. The rules of
 // package notices inspect this record afterwards.
 type auditRecord struct {
 	notices.Audit
-	// usages says how the whole request reads each table. It is nil until it is computed.
+	// usages says how the whole request reads each table. It is computed at the request's first
+	// date, and is nil until then.
 	usages []expr.Usage
-	// grouping holds the usages of the field by of a request for groups.
+	// grouping and by are set only in a request for groups. grouping holds the usages of the
+	// expression that names the groups, which is the request's field "by".
 	grouping []expr.Usage
-	// by is the parsed expression of that field.
+	// by is that expression in parsed form.
 	by []expr.Item
-	// reaches says how far the request's functions over time reach. It is nil until it is computed.
+	// reaches says which reports the request's functions over time can read (audit_reaches.go). It
+	// is nil until it is computed.
 	reaches []expr.Reach
-	// memo is nil unless the query is simulated; see notices.Query.Simulated.
+	// memo lets the audits of many dates share their findings. It is nil unless the query is
+	// simulated.
 	memo *notices.Memo
 	// reads lists the tables that the whole request reads. Its other fields are unused.
 	reads model.Reads
-	// hindsight is passed on as notices.Query.Hindsight.
+	// hindsight is set if the request deliberately reads reports that were declared after its
+	// dates.
 	hindsight bool
 	// chunked is set if the blocks of the result were chunks.
 	chunked bool
 }
 
-// begin starts the audit of one result.
+// simulated reports whether the query stands for a decision at a past date, as each date of a panel
+// or of a portfolio's backtest does; see notices.Query.Simulated.
+func (a *auditRecord) simulated() bool { return a.memo != nil }
+
+// begin starts the audit of one result. A request at many dates has one result for each date.
 func (a *auditRecord) begin() {
 	a.Reset()
 	a.chunked = false
@@ -41,8 +62,12 @@ func (a *auditRecord) begin() {
 
 // end prepares the audit for the next request, and frees its memory if that has grown large.
 func (a *auditRecord) end() {
-	if max(cap(a.Subjects[expr.WholeUniverse]), len(a.Rows[expr.WholeUniverse])*model.ChunkRows) > maxScreened ||
-		cap(a.Subjects[notices.BeforeAmong]) > maxScreened {
+	largestScope := max(
+		cap(a.Subjects[expr.WholeUniverse]),
+		len(a.Rows[expr.WholeUniverse])*model.ChunkRows,
+		cap(a.Subjects[notices.BeforeAmong]),
+	)
+	if largestScope > maxScreened {
 		*a = auditRecord{}
 	}
 	a.Reset()
@@ -56,10 +81,11 @@ func (a *auditRecord) end() {
 	a.reads.Tables = a.reads.Tables[:0]
 }
 
-// add records the subjects of a block that belong to the universe, and those that match.
+// add records the members of a block, and those members that have passed the condition. It records
+// the subjects of a chunk as bit masks, except in a simulated query, whose rules need lists.
 func (a *auditRecord) add(b *subjectBlock, members, passed expr.Bits) {
 	a.chunked = b.Chunk >= 0
-	if a.chunked && a.memo == nil {
+	if a.chunked && !a.simulated() {
 		a.keepReports(b)
 		a.Rows[expr.WholeUniverse] = appendChunk(a.Rows[expr.WholeUniverse], b.Chunk, members)
 		a.Rows[expr.Matches] = appendChunk(a.Rows[expr.Matches], b.Chunk, passed)
@@ -69,14 +95,16 @@ func (a *auditRecord) add(b *subjectBlock, members, passed expr.Bits) {
 	a.Subjects[expr.Matches] = b.AppendNumbers(a.Subjects[expr.Matches], passed)
 }
 
-// keepReports passes the reports that a block has found to the audit, so that the rules need not
-// search for them again at a date without cached columns. The first chunk with members decides for
-// which tables reports are kept.
+// keepReports passes the current reports that a block has looked up to the audit, so that the rules
+// need not search for them again. That helps only for a table that bypasses the column cache
+// (admission.go). For other tables, the rules find what they need in the cache.
 func (a *auditRecord) keepReports(b *subjectBlock) {
 	if b.Members == (expr.Bits{}) || b.universe.dates.manyDates || !b.universe.dates.caches() {
 		return
 	}
-	if len(a.Rows[expr.WholeUniverse]) == 0 {
+	// The first chunk with members decides for which tables the reports are kept.
+	isFirstChunk := len(a.Rows[expr.WholeUniverse]) == 0
+	if isFirstChunk {
 		for t := range b.Sought {
 			if b.universe.derived.admission.bypassesCache(t) {
 				a.ExpectReports(t.Slot)
@@ -94,30 +122,31 @@ func appendChunk(dst []notices.ChunkRows, chunk int, rows expr.Bits) []notices.C
 	return append(dst, notices.ChunkRows{Chunk: chunk, Rows: rows})
 }
 
-// auditScreen completes the audit of a screen or of groups after the query has run. returned lists
-// the subjects on the page.
+// auditScreen completes the audit of a screen or of groups after the query has run, so that the
+// rules can inspect it. returned lists the subjects on the page.
 func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, returned []uint32) error {
 	u := &s.universe
 	a := &s.audit
-	among := &s.compiler.narrowing.among
+	narrowing := &s.compiler.narrowing
+	among := &narrowing.among
 	if a.usages == nil {
 		names := screenCatalog{u.Root, u.reader.Own}
 		var ofAmong []expr.Usage
-		own, err := program.usages.get(program, &s.compiler.expressions, q, names, usagesOfScreen)
+		ofScreen, err := program.usages.get(program, &s.compiler.expressions, q, names, usagesOfScreen)
 		if err == nil && among.program != nil {
 			ofAmong, err = among.program.amongUsages.get(among.program, &among.expressions, &among.request, names, usagesOfAmong)
 		}
 		if err != nil {
 			return err
 		}
-		a.usages = slices.Concat(own, a.grouping, ofAmong)
+		a.usages = slices.Concat(ofScreen, a.grouping, ofAmong)
 	}
 	a.reads.AddTables(program.reads().Tables...)
 	a.Subjects[expr.Returned] = append(a.Subjects[expr.Returned], returned...)
 	if among.program != nil {
-		// If the subjects were recorded as rows of chunks, the rules convert them to a list only
-		// when they need it.
-		if len(among.seenRows) == 0 || a.memo != nil {
+		// If the option has recorded its subjects as bit masks, the rules convert the masks to a
+		// list only when they need a list. A simulated query always needs the list.
+		if len(among.seenRows) == 0 || a.simulated() {
 			a.Subjects[notices.BeforeAmong] = append(a.Subjects[notices.BeforeAmong], among.seenNumbers()...)
 		}
 		a.Rows[notices.BeforeAmong] = append(a.Rows[notices.BeforeAmong], among.seenRows...)
@@ -141,19 +170,21 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		Node:      u.Host.Staleness(),
 		Late:      s.lateTables(u.reader.Own, q),
 		Formulas:  formulaMembers{u},
-		Simulated: a.memo != nil,
+		Simulated: a.simulated(),
 		Memo:      a.memo,
 	}
-	if fresh := &s.compiler.narrowing.fresh; fresh.program != nil {
-		query.Fresh = s.compiler.narrowing.age
+	if fresh := &narrowing.fresh; fresh.program != nil {
+		query.Fresh = narrowing.age
 		query.BeforeFresh = fresh.seenNumbers()
 		query.AfterFresh = fresh.keptCount
-		query.FirstFresh = s.compiler.narrowing.firstFreshDay(&u.reader)
+		query.FirstFresh = narrowing.firstFreshDay(&u.reader)
 	}
+	// Offer the rules the faster ways to read reports that this query has: its sweep, and the
+	// column cache.
 	if a.chunked && u.dates.tiled() {
 		query.Sweep = sweptDays{u}
 	}
-	if query.Cached && a.memo == nil && !u.dates.manyDates {
+	if query.Cached && !a.simulated() && !u.dates.manyDates {
 		query.Chunks = chunkFacts{u}
 	}
 	a.Begin(&u.reader, query)
@@ -163,21 +194,24 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 	return nil
 }
 
-// auditedItems returns the parsed condition, sort keys and output columns. The columns begin at
-// index firstColumn.
+// auditedItems returns the parsed condition, sort keys and output columns, in that order. The
+// columns begin at index firstColumn. In a request for groups, picks has only the condition, and
+// the sort keys are at the front of shows.
 func (e *expressions) auditedItems() (items []expr.Item, firstColumn int) {
 	firstColumn = e.firstKey() + len(e.sorts)
 	return slices.Concat(e.picks[:min(firstColumn, len(e.picks))], e.shows), firstColumn
 }
 
-// Ranking describes a snapshot or a selection that has just been computed, so that its notices can
-// be found.
+// Ranking describes a ranking that the engine has just computed, so that its notices can be found.
+// A ranking is a snapshot or a selection request, which sorts subjects by one field.
 type Ranking struct {
 	// Condition.Subjects lists the distinct subjects before the condition was applied.
 	Condition
-	Asked     protocol.Query
+	// Asked is the request.
+	Asked protocol.Query
+	// Timestamp is the date as of which the ranking reads the reports.
 	Timestamp protocol.Instant
-	// Bounded is set if the ranking's range has a start.
+	// Bounded is set if the ranking's range of dates has a start, which excludes old reports.
 	Bounded bool
 	// Shown is the table that holds the current reports. It is nil if they must be read from the
 	// series.
@@ -189,16 +223,20 @@ type Ranking struct {
 	// FormulaTables lists the slots of the tables that these formulas read.
 	FormulaTables []int
 	// Listed holds the subject keys that the request lists.
-	Listed   []string
-	Matches  []uint32
+	Listed []string
+	// Matches holds the numbers of the subjects that satisfy the condition.
+	Matches []uint32
+	// Returned holds the numbers of the subjects on the page.
 	Returned []uint32
-	// Days holds the candidates of each day of a ranking by day. It is nil for other rankings.
+	// Days is nil unless the ranking is by day, that is, it ranks each day of a range separately.
+	// It then holds the reports that compete on each day, newest day first.
 	Days          [][]pit.Current
 	Offset, Limit int
 }
 
-// auditRanking prepares the audit of a ranking. It returns the number of rows before paging, if a
-// notice can depend on that.
+// auditRanking prepares the audit of a ranking. If the ranking asks for all rows, it returns how
+// many matches have a current report, because a notice may depend on that number. Otherwise, and
+// for a ranking by day, it returns 0.
 func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	u := &s.universe
 	a := &s.audit
@@ -207,8 +245,11 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 		return 0, err
 	}
 	usages := expr.Usages(screenCatalog{u.Root, r.Slot}, items, len(items), expr.AppendConstants(nil, items))
-	usages[0].Keys = append(usages[0].Keys, r.shownKeys(u.Root)...)
-	usages[0].Universes = append(usages[0].Universes, r.shownUniverses(u.Root)...)
+	// The first usage is that of the ranking's own table. Formulas that are only shown are not
+	// among the items, but their calls to of() and their universes are audited too.
+	own := &usages[0]
+	own.Keys = append(own.Keys, r.shownKeys(u.Root)...)
+	own.Universes = append(own.Universes, r.shownUniverses(u.Root)...)
 	if err := a.inspectKeysByDay(u, r, usages); err != nil {
 		return 0, err
 	}
@@ -247,13 +288,15 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 		a.addReachesOfRanking(r, items, u.Root)
 	}
 	if r.Days != nil {
+		// The rules take the subjects of a ranking by day from Query.Days.
 		return 0, nil
 	}
-	for scope, numbers := range [...][]uint32{r.Returned, r.Matches, r.Subjects.Numbers} {
-		a.Subjects[scope] = append(a.Subjects[scope], numbers...)
-	}
-	// Other tables matter only for subjects that have a report in the ranking's table.
-	if len(usages) > 1 {
+	a.Subjects[expr.Returned] = append(a.Subjects[expr.Returned], r.Returned...)
+	a.Subjects[expr.Matches] = append(a.Subjects[expr.Matches], r.Matches...)
+	a.Subjects[expr.WholeUniverse] = append(a.Subjects[expr.WholeUniverse], r.Subjects.Numbers...)
+	if readsOtherTables := len(usages) > 1; readsOtherTables {
+		// Other tables matter only for the subjects that have a report in the ranking's table, so
+		// remove the other subjects. Without a condition, all remaining subjects match.
 		universe := a.Subjects[expr.WholeUniverse][:0]
 		for _, c := range a.Current(u.reader.Own, expr.WholeUniverse) {
 			universe = append(universe, c.Number)
@@ -285,13 +328,15 @@ func (r *Ranking) items(rt *model.Root) ([]expr.Item, error) {
 	return items, nil
 }
 
-// lateTables returns the tables whose data is late. It omits a table if the request reads only its
-// past.
+// lateTables returns the tables whose expected data has not arrived. It omits a table if the
+// request reads only days before the present day, because the delay cannot affect that request.
+// slot is the request's own table.
 func (s *Session) lateTables(slot int, request protocol.Message) []protocol.TableDelay {
 	late := s.universe.Host.LateTables()
 	if len(late) == 0 {
 		return nil
 	}
+	// The horizon is the latest time that the request sees. It is not given for the newest data.
 	horizon := delays.Horizon(request)
 	catalog := s.universe.Root.Catalog()
 	if !horizon.Given {
@@ -303,14 +348,15 @@ func (s *Session) lateTables(slot int, request protocol.Message) []protocol.Tabl
 	})
 }
 
-// WithDelays replaces the delay notices in all with delay notices for every table that a request
-// reads. tables[0] is the request's own table.
-func (s *Session) WithDelays(all []protocol.Notice, request protocol.Message, tables []int) []protocol.Notice {
+// WithDelays returns the notices in existing with their delay notices replaced. The new delay
+// notices cover every table that the request reads. tables lists the slots of these tables,
+// beginning with the request's own table.
+func (s *Session) WithDelays(existing []protocol.Notice, request protocol.Message, tables []int) []protocol.Notice {
 	q := notices.Query{
 		Now:    s.universe.Host.Now(),
 		Node:   s.universe.Host.Staleness(),
 		Late:   s.lateTables(tables[0], request),
 		Tables: tables,
 	}
-	return notices.WithDelays(all, s.universe.Root, tables[0], &q)
+	return notices.WithDelays(existing, s.universe.Root, tables[0], &q)
 }

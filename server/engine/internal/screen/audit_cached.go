@@ -7,32 +7,44 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// A screen at a past date searches no series if its columns are cached, and its audit should not
-// search either. The audit therefore has its own derived column. Each value packs three facts about
-// a subject's current report into one integer: the day, the report type, and whether the report has
-// a declare date.
+// The rules of the audit need to know how old each subject's current report is. A screen at a past
+// date searches no series if its columns are cached, and its audit should not search either. The
+// audit therefore has its own derived column.
+//
+// A derived column holds one float64 for each subject, so each value packs what the rules need into
+// one integer. From the highest bits to the lowest, these are the day of the report, its report
+// type, and one bit that says whether the report has a declare date.
 
 // auditColumn identifies the audit's derived column. It cannot collide with an expression, whose id
 // is longer.
 var auditColumn = derivedID{id: "audit"}
 
-// firstDay is the earliest day that a report can have.
-const firstDay = protocol.MinTime / protocol.SecondsPerDay
+// earliestReportDay is the earliest day that a report can have. Packed days are counted from it, so
+// that they are never negative.
+const earliestReportDay = protocol.MinTime / protocol.SecondsPerDay
 
 // packReport encodes a report as a value of the audit's column. The integer has 48 bits, so a
 // float64 holds it exactly.
 func packReport(r series.Report) float64 {
-	dayAndType := (pit.DayOf(r.Date)-firstDay)<<protocol.HeadNameBits | int64(r.Type())
-	return float64(dayAndType<<1 | boolToInt(r.Declare != series.NoDate))
+	day := pit.DayOf(r.Date) - earliestReportDay
+	dayAndType := day<<protocol.HeadNameBits | int64(r.Type())
+	hasDeclareDate := r.Declare != series.NoDate
+	return float64(dayAndType<<1 | boolToInt(hasDeclareDate))
 }
 
 // unpackReport decodes a value of packReport. The report is dated at the start of its day. If the
 // original had a declare date, the result's declare date equals its report date.
 func unpackReport(value float64) series.Report {
 	packed := int64(value)
-	id := series.ID{Date: (packed>>(protocol.HeadNameBits+1) + firstDay) * protocol.SecondsPerDay, Declare: series.NoDate,
-		Type: uint32(packed>>1) & series.MaxNames}
-	if packed&1 != 0 {
+	hasDeclareDate := packed&1 != 0
+	dayAndType := packed >> 1
+	day := dayAndType>>protocol.HeadNameBits + earliestReportDay
+	id := series.ID{
+		Date:    day * protocol.SecondsPerDay,
+		Declare: series.NoDate,
+		Type:    uint32(dayAndType) & series.MaxNames,
+	}
+	if hasDeclareDate {
 		id.Declare = id.Date
 	}
 	return id.Report()
@@ -44,12 +56,13 @@ func (u *universe) AppendCurrent(dst []pit.Current, table *pit.Table, numbers []
 	if u.derived.admission.bypassesCache(table) && table.Indexable() {
 		return table.AppendCurrent(dst, numbers)
 	}
-	// Computing the page has turned the universe into a list, but only a universe of chunks creates
-	// columns.
+	// The screen has switched the universe to the list of the subjects on its page. Switch back to
+	// chunks, because a list creates no derived columns at a past date.
 	u.members.chunked = true
 	var values []float64
 	for i, n := range numbers {
-		if chunk := n >> model.ChunkBits; i == 0 || chunk != numbers[i-1]>>model.ChunkBits {
+		chunk := n >> model.ChunkBits
+		if startsChunk := i == 0 || chunk != numbers[i-1]>>model.ChunkBits; startsChunk {
 			u.block.begin(u, int(chunk), nil)
 			values = u.block.packedReports(table)
 		}
@@ -63,15 +76,15 @@ func (u *universe) AppendCurrent(dst []pit.Current, table *pit.Table, numbers []
 // packedReports returns the audit's column for the block's chunk, or nil if the chunk has no
 // reports.
 func (s *subjectBlock) packedReports(table *pit.Table) []float64 {
-	values, from := s.lookupDerived(table, auditColumn, nil, nil)
-	if from == nil {
+	values, pending := s.lookupDerived(table, auditColumn, nil, nil)
+	if pending == nil {
 		return values
 	}
 	dst := &s.derivation.values
-	p := from.Current(table.Slot)
+	current := pending.Current(table.Slot)
 	for i := range dst {
 		dst[i] = protocol.Missing
-		if r, ok := p.Report(&from.Block, i); ok {
+		if r, ok := current.Report(&pending.Block, i); ok {
 			dst[i] = packReport(r)
 		}
 	}

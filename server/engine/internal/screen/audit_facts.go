@@ -7,39 +7,53 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// chunkFacts implements notices.Chunks for a universe of chunks that uses the cache. A fact is a
-// number that a rule computes from a subject's series, and each fact is cached as a derived column.
+// Many rules of the audit need one number about each subject, such as the day of its current
+// report. Such a number is called a fact (see notices.Fact). Computing a fact may require opening
+// the subject's series, which would take longer than a cached screen does. This file therefore
+// caches each fact as a derived column.
+
+// chunkFacts implements notices.Chunks for a universe of chunks that uses the column cache.
 type chunkFacts struct{ universe *universe }
 
-// HasFact implements notices.Chunks. At the first use of a date there are no derived columns, so a
-// fact is available only if the time index can cache it.
+// HasFact implements notices.Chunks. It reports whether a fact of a table can be cached. At the
+// first use of a past date the table bypasses the column cache (admission.go), so only the time
+// index can cache the fact.
 func (c chunkFacts) HasFact(t *pit.Table, f *notices.Fact) bool {
-	return !t.Empty && (!c.universe.derived.admission.bypassesCache(t) || f.Indexed(t) && t.Indexable())
+	if t.Empty {
+		return false
+	}
+	if c.universe.derived.admission.bypassesCache(t) {
+		return f.Indexed(t) && t.Indexable()
+	}
+	return true
 }
 
-// Fact implements notices.Chunks.
+// Fact implements notices.Chunks. It returns the values of a fact for one chunk, and computes the
+// values that are not cached yet.
 func (c chunkFacts) Fact(t *pit.Table, f *notices.Fact, rows notices.ChunkRows) []float64 {
 	u, b := c.universe, &c.universe.block
-	// Computing the page has turned the universe into a list, but only a universe of chunks creates
-	// columns.
+	// The screen has switched the universe to the list of the subjects on its page. Switch back to
+	// chunks, because a list creates no derived columns at a past date.
 	u.members.chunked = true
 	u.members.paged = false
 	b.begin(u, rows.Chunk, nil)
 	b.Members = rows.Rows
 	inputs := &expr.Inputs{Tables: []int{t.Slot}}
-	if !f.Indexed(t) && (t.To != series.Latest || t.Filter.HasKnown) {
-		// A column without inputs stays out of the time index.
+	atPastDate := t.To != series.Latest || t.Filter.HasKnown
+	if atPastDate && !f.Indexed(t) {
+		// This fact does not belong in the time index, and lookupDerived uses the index only for a
+		// column that has inputs.
 		inputs = nil
 	}
-	values, from := b.lookupDerived(t, derivedID{id: f.Name}, inputs, b.days())
-	if from == nil || !u.reader.Proceed() {
+	values, pending := b.lookupDerived(t, derivedID{id: f.Name}, inputs, b.days())
+	if pending == nil || !u.reader.Proceed() {
 		return values
 	}
 	dst := pit.AllMissing(b.derivation.values[:])
-	current := from.Current(t.Slot)
-	for row := range from.Members.Rows {
-		if r, ok := current.Report(&from.Block, row); ok {
-			dst[row] = f.Of(t, pit.Current{Number: from.Number(row), Report: r})
+	current := pending.Current(t.Slot)
+	for row := range pending.Members.Rows {
+		if r, ok := current.Report(&pending.Block, row); ok {
+			dst[row] = f.Of(t, pit.Current{Number: pending.Number(row), Report: r})
 		}
 	}
 	return b.StoreDerived(dst)

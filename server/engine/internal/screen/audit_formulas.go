@@ -8,25 +8,32 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// formulaMembers implements notices.Formulas. It opens a formula's universe in the same way as the
-// formula's evaluation, so it finds the report days in the same sweep or cache.
+// A formula such as rank(pe) compares a subject with all members of the formula's own universe. Old
+// reports of these members can distort a result even if the query never asks for those subjects.
+// This file lets the audit inspect the universes of formulas.
+
+// formulaMembers implements notices.Formulas for the universe of a query. It opens a formula's
+// universe in the same way as the formula's evaluation does, so it finds the report days in the
+// same sweep or cache.
 type formulaMembers struct{ query *universe }
 
 // AppendOlder implements notices.Formulas. It appends the members of a formula's universe whose
 // current report in a table is older than day.
 func (f formulaMembers) AppendOlder(dst []notices.ReportDay, formula *model.Formula, slot int,
 	day int64) []notices.ReportDay {
-	u := f.query.formulaUniverse(formula, f.query.Share)
-	defer u.service.release(u)
-	u.eachReportDay(slot, func(b *subjectBlock, days []float64) {
-		for word, older := range expr.AtMost(days, float64(day-1)) {
-			for left := older & b.Members[word]; left != 0; left &= left - 1 {
-				i := word*64 + bits.TrailingZeros64(left)
+	formulaUniverse := f.query.formulaUniverse(formula, f.query.Share)
+	defer formulaUniverse.service.release(formulaUniverse)
+	formulaUniverse.eachReportDay(slot, func(b *subjectBlock, days []float64) {
+		// older has a bit for each row, in words of 64 bits. Visit the bits that belong to members.
+		older := expr.AtMost(days, float64(day-1))
+		for word := range older {
+			for remaining := older[word] & b.Members[word]; remaining != 0; remaining &= remaining - 1 {
+				i := word*64 + bits.TrailingZeros64(remaining)
 				dst = append(dst, notices.ReportDay{Number: b.Number(i), Day: int64(days[i])})
 			}
 		}
 	})
-	f.query.reader.Fail(u.reader.Failure())
+	f.query.reader.Fail(formulaUniverse.reader.Failure())
 	return dst
 }
 
@@ -36,7 +43,10 @@ func (r *Ranking) shownUniverses(rt *model.Root) (all []expr.UniverseUsage) {
 	for _, column := range r.Formulas {
 		if column != r.Column && c.UsesUniverse(r.Slot, []int{column}) {
 			items := []expr.Item{{Tree: expr.IndicatorTree(c.ColumnID(r.Slot, column))}}
-			all = append(all, expr.Usages(screenCatalog{rt, r.Slot}, items, 0, nil)[0].Universes...)
+			// The formula is an output column, so the columns begin at item 0.
+			const firstColumn = 0
+			ownTable := expr.Usages(screenCatalog{rt, r.Slot}, items, firstColumn, nil)[0]
+			all = append(all, ownTable.Universes...)
 		}
 	}
 	return all

@@ -10,11 +10,16 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// A reach describes which days a function over time reads (see expr.Reach). Only the notices
-// intraday and late_ranks need reaches. Few tables have several report dates in one day, and few
-// queries rank inside windows, so most audits do not compute them.
+// A reach describes which reports a function over time can read (see expr.Reach). Only two notices
+// need reaches:
+//
+//   - The notice intraday applies to tables that have several report dates in one day.
+//   - The notice late_ranks applies to functions of the universe inside functions over time.
+//
+// Both cases are rare, and computing reaches requires parsing the request, so most audits skip it.
 
-// needsReaches reports whether the audit needs reaches. Begin must have been called.
+// needsReaches reports whether one of the two notices can apply. Audit.Begin must have set the
+// usages.
 func (a *auditRecord) needsReaches(rt *model.Root) bool {
 	for i := range a.Usages {
 		if a.Usages[i].MayRank {
@@ -24,8 +29,9 @@ func (a *auditRecord) needsReaches(rt *model.Root) bool {
 	return slices.ContainsFunc(a.reads.Tables, func(slot int) bool { return rt.Table(slot).Intraday() })
 }
 
-// addReachesOfScreen sets the reaches of a screen and of its option among. It computes them once
-// for each request.
+// addReachesOfScreen passes the reaches of a screen and of its option among to the rules. They are
+// the same at all dates of a request, so they are computed once and kept in a.reaches. The rules
+// read a.Reaches, which Audit.Begin overwrites at each date.
 func (a *auditRecord) addReachesOfScreen(q *protocol.Screen, e *expressions, among *optionCondition,
 	names screenCatalog) error {
 	if a.reaches == nil {
@@ -38,7 +44,7 @@ func (a *auditRecord) addReachesOfScreen(q *protocol.Screen, e *expressions, amo
 			if err := among.parse(&among.request, names); err != nil {
 				return err
 			}
-			for _, reach := range expr.Reaches(names, among.picks, 1) {
+			for _, reach := range expr.Reaches(names, among.picks, firstColumnOfAmong) {
 				reach.Scope = notices.BeforeAmong
 				a.reaches = append(a.reaches, reach)
 			}
@@ -51,6 +57,7 @@ func (a *auditRecord) addReachesOfScreen(q *protocol.Screen, e *expressions, amo
 // addReachesOfRanking sets the reaches of a ranking, whose condition and sort field are in items.
 // For a ranking by day, it also records the ranked subjects and the first date of each.
 func (a *auditRecord) addReachesOfRanking(r *Ranking, items []expr.Item, rt *model.Root) {
+	// The ranking's formulas count as its output columns.
 	firstColumn := len(items)
 	for _, column := range r.Formulas {
 		items = append(items, expr.Item{Tree: expr.IndicatorTree(rt.Catalog().ColumnID(r.Slot, column))})
@@ -59,7 +66,8 @@ func (a *auditRecord) addReachesOfRanking(r *Ranking, items []expr.Item, rt *mod
 	if len(r.Days) == 0 {
 		return
 	}
-	a.Since = protocol.At(r.Days[len(r.Days)-1][0].Date)
+	oldestDay := r.Days[len(r.Days)-1]
+	a.Since = protocol.At(oldestDay[0].Date)
 	a.FirstDates = map[uint32]int64{}
 	// The newest day comes first, so each subject ends up with its earliest date.
 	for _, day := range r.Days {
@@ -67,6 +75,7 @@ func (a *auditRecord) addReachesOfRanking(r *Ranking, items []expr.Item, rt *mod
 			a.FirstDates[row.Number] = row.Date
 		}
 	}
+	// Every subject that is ranked on any day belongs to all scopes.
 	ranked := slices.Sorted(maps.Keys(a.FirstDates))
 	for scope := range a.Subjects {
 		a.Subjects[scope] = append(a.Subjects[scope], ranked...)

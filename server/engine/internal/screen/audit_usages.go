@@ -10,19 +10,29 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// cachedUsages holds the usages of the last request that ran a program, so that later requests need
-// not be parsed for their notices. A usage says how expressions read one table (see expr.Usage).
+// A usage says how the expressions of a query read one table, for example how many months they look
+// back (see expr.Usage). The rules of the audit need the usages of every query. Usages are computed
+// from parsed expressions, but a request whose program is cached is only scanned for its constants,
+// and is not parsed. This file caches the usages with the program, so that the audit need not parse
+// the request either.
+
+// firstColumnOfAmong is the index of the first column in the parsed option among. The option has
+// one condition and no sort keys.
+const firstColumnOfAmong = 1
+
+// cachedUsages holds the usages of the last request that was parsed for one program.
 type cachedUsages struct {
 	last atomic.Pointer[expr.SharedUsages]
 }
 
-// get returns the usages of a screen that has been scanned. If they are not cached, it parses the
-// screen and calls find.
+// get returns the usages of the screen q, whose constants are in e. If the cached usages do not
+// apply to these constants, it parses the screen, and calls compute for the new usages.
 func (c *cachedUsages) get(p *screenProgram, e *expressions, q *protocol.Screen, names screenCatalog,
-	find func(*expressions, screenCatalog) []expr.Usage) ([]expr.Usage, error) {
-	if slices.ContainsFunc(p.reads().Subjects, func(key string) bool { return !names.HasSubject(key) }) {
-		// A subject key in a formula has a usage only while no subject has that key, so bypass the
-		// cache.
+	compute func(*expressions, screenCatalog) []expr.Usage) ([]expr.Usage, error) {
+	isUnknown := func(key string) bool { return !names.HasSubject(key) }
+	if slices.ContainsFunc(p.reads().Subjects, isUnknown) {
+		// A formula names a subject that does not exist. The usages mention such a key only until
+		// the subject is created, so they must not be cached. Use a throwaway cache instead.
 		c = new(cachedUsages)
 	}
 	if usages := c.last.Load().With(e.shape.Constants); usages != nil {
@@ -31,13 +41,13 @@ func (c *cachedUsages) get(p *screenProgram, e *expressions, q *protocol.Screen,
 	if err := e.parse(ownExpressions(q), names); err != nil {
 		return nil, err
 	}
-	usages := find(e, names)
+	usages := compute(e, names)
 	c.last.Store(expr.ShareUsages(usages, e.shape.Constants))
 	return usages, nil
 }
 
-// ownExpressions returns a copy of a screen's expressions that may outlive the request. The
-// original strings may point into the buffer of a wire frame.
+// ownExpressions returns a copy of a screen's expressions that may outlive the request, as cached
+// usages do. The original strings may point into the buffer of a wire frame, which is reused.
 func ownExpressions(q *protocol.Screen) *protocol.Screen {
 	own := &protocol.Screen{
 		Where:   strings.Clone(q.Where),
@@ -45,8 +55,8 @@ func ownExpressions(q *protocol.Screen) *protocol.Screen {
 		Columns: slices.Clone(q.Columns),
 		Params:  q.Params,
 	}
-	own.Filters = q.Filters
 	// Filters and selections need no copy, because their parsed trees copy the strings.
+	own.Filters = q.Filters
 	own.Select = q.Select
 	for i := range own.Sort {
 		own.Sort[i].Of = strings.Clone(own.Sort[i].Of)
@@ -64,12 +74,17 @@ func usagesOfScreen(e *expressions, names screenCatalog) []expr.Usage {
 	return expr.Usages(names, items, firstColumn, e.shape.Constants)
 }
 
-// usagesOfAmong returns how the parsed option among reads each table. The option's matches are the
-// screen's universe, so each scope is widened by one level.
+// usagesOfAmong returns how the parsed option among reads each table.
+//
+// expr.Usages treats the option as a screen of its own, so its scopes must be translated. The
+// option's matches are the screen's whole universe, and the option's whole universe is
+// notices.BeforeAmong. Scopes are numbered from narrow to wide, so adding 1 translates both.
 func usagesOfAmong(e *expressions, names screenCatalog) []expr.Usage {
-	usages := expr.Usages(names, e.picks, 1, e.shape.Constants)
+	usages := expr.Usages(names, e.picks, firstColumnOfAmong, e.shape.Constants)
 	for i := range usages {
 		u := &usages[i]
+		// expr.Returned is the narrowest scope. It means that the option compares nothing in this
+		// table.
 		if u.Compared != expr.Returned {
 			u.Compared++
 		}

@@ -10,8 +10,18 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// budgetTracker applies the limits on cost and memory to a universe. Methods that return no error
-// record it in the reader.
+// This file rejects queries that would take too much time or memory.
+//
+// Time is limited through an estimate, the cost. The cost of a screen is the number of names,
+// literals, operators and functions in its expressions, times the periods that its functions over
+// time read, times its subjects, times its dates. [limits] screen_cost is the maximum. Most of the
+// cost is known before the query runs (checkCost), and the rest is added while it runs (charge).
+//
+// Memory is reserved against the query's memory limit before it is allocated. quick.go has the much
+// smaller limits of a screen on an event loop.
+
+// budgetTracker applies the limits on cost and memory to a universe. If a method has no error
+// result, it fails the query by recording the error in the reader.
 type budgetTracker struct {
 	service *Service
 	view    *View
@@ -27,16 +37,20 @@ type budgetTracker struct {
 	charged float64
 }
 
-// checkCost rejects a query whose total cost exceeds the limit. each is the cost for one subject at
-// one date, and subjects is an upper bound on their number. Only if that bound exceeds the limit
-// does checkCost call count, which is slower but more precise.
-func (b *budgetTracker) checkCost(each float64, subjects, dates int, count func() int) error {
-	each *= float64(dates)
-	if each*float64(subjects) > float64(b.service.screenCost) {
-		subjects = min(subjects, count())
+// checkCost rejects a query whose total cost exceeds the limit. unitCost is the cost for one
+// subject at one date.
+//
+// subjects is an upper bound on the number of subjects, and is cheap to obtain. If the cost of that
+// many subjects exceeds the limit, checkCost tries again with the result of countSubjects, which is
+// slower but more precise.
+func (b *budgetTracker) checkCost(unitCost float64, subjects, dates int, countSubjects func() int) error {
+	subjectCost := unitCost * float64(dates)
+	if subjectCost*float64(subjects) > float64(b.service.screenCost) {
+		subjects = min(subjects, countSubjects())
 	}
-	cost := each * float64(subjects)
+	cost := subjectCost * float64(subjects)
 	if cost <= float64(b.service.screenCost) {
+		// The scheduler treats costly queries differently, so it needs the estimate too.
 		b.reader.Query.Expect(cost)
 		return nil
 	}
@@ -50,11 +64,13 @@ func (b *budgetTracker) checkCost(each float64, subjects, dates int, count func(
 		cost, times, b.service.screenCost)
 }
 
-// charge adds a cost that is known only while the query runs: that of a formula of the universe or
-// of a cross-section. It fails the query if the sum exceeds the limit.
+// charge adds a cost that becomes known only while the query runs: the cost of a formula with
+// functions of the universe, or of a cross-section. It fails the query if the sum of these costs
+// exceeds the limit, which is panel_cost for a panel and screen_cost for other queries.
 func (b *budgetTracker) charge(cost float64) {
 	b.charged += cost
-	if b.dates.sweep == nil || !b.dates.sweep.panel {
+	isPanel := b.dates.sweep != nil && b.dates.sweep.panel
+	if !isPanel {
 		b.reader.Fail(b.service.CheckFormulaCost(b.charged))
 	} else if b.charged > float64(b.service.panelCost) {
 		b.reader.Fail(protocol.Errorf(protocol.CodeBadRequest,
@@ -64,21 +80,25 @@ func (b *budgetTracker) charge(cost float64) {
 	b.reader.Query.Expect(b.charged)
 }
 
-// countReporting returns how many members have a report in the query's table. A shard estimates the
-// total from the fraction of its own members that have a report.
-func (b *budgetTracker) countReporting() (n int) {
+// countReporting returns how many members have a report in the query's table. A shard sees only its
+// own members, so it assumes that the same fraction has a report on the other shards.
+func (b *budgetTracker) countReporting() int {
+	reporting := 0
 	table := b.reader.Root.Table(b.reader.Own)
 	for _, number := range b.members.numbers() {
 		if table.Latest(number).Exists() {
-			n++
+			reporting++
 		}
 	}
-	return n * b.members.size() / max(b.members.count(), 1)
+	onAllShards := b.members.size()
+	onThisNode := b.members.count()
+	return reporting * onAllShards / max(onThisNode, 1)
 }
 
-// holdMachine reserves the memory for running a machine over the universe. It reserves twice the
-// machine's size, because a screen has two programs. On shards it adds memory for the samples that
-// the coordinator joins.
+// holdMachine reserves the memory for running a program's machine over the universe. It reserves
+// twice the machine's size, because a screen has two programs: one picks the subjects, and one
+// computes the columns. On shards it also reserves memory for the members of all shards, because
+// the coordinator joins their inputs to the functions of the universe.
 func (b *budgetTracker) holdMachine(m *expr.Machine) error {
 	if !b.reader.Query.Limited() {
 		return nil
@@ -90,13 +110,14 @@ func (b *budgetTracker) holdMachine(m *expr.Machine) error {
 	return b.reader.Query.Hold(running.Expressions, bytes)
 }
 
-// checkSize rejects a result that exceeds the limit on values or on memory, before the result is
-// allocated.
+// checkSize rejects a result that has too many values, and otherwise reserves the result's memory.
+// Call it before the result is allocated.
 func (b *budgetTracker) checkSize(rows, columns int) error {
 	if err := b.service.checkSize(rows, columns); err != nil {
 		return err
 	}
 	// valueBytes is the size of a string header, or of a number in a slice that grows by doubling.
 	const valueBytes = 16
-	return b.reader.Query.Hold(running.Rows, rows*(int(unsafe.Sizeof(protocol.ScreenRow{}))+columns*valueBytes))
+	rowBytes := int(unsafe.Sizeof(protocol.ScreenRow{})) + columns*valueBytes
+	return b.reader.Query.Hold(running.Rows, rows*rowBytes)
 }

@@ -8,6 +8,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
+// Finding a derived column in the cache requires building its key, which is too slow to repeat for
+// every block. A query therefore looks up each column once for each date, and keeps the result as a
+// derivedUse. This file also decides whether a column that is not cached yet is worth creating.
+
 // columnLookup finds the derived columns that are valid at a reader's point in time, and remembers
 // them for the following blocks.
 type columnLookup struct {
@@ -17,6 +21,7 @@ type columnLookup struct {
 	dates     *sweepSchedule
 	admission admissionPolicy
 
+	// used holds the columns that the query has looked up at the current date.
 	used []derivedUse
 	// inputTables is the backing array of the tables of all entries in used.
 	inputTables []inputTable
@@ -26,6 +31,7 @@ type columnLookup struct {
 
 // derivedUse is a derived column as one query uses it.
 type derivedUse struct {
+	// slot is the slot of the table that the column belongs to.
 	slot int
 	derivedID
 	// derivedColumn is nil if the column is not cached.
@@ -35,27 +41,33 @@ type derivedUse struct {
 	// subjects is the root whose attributes the column reads. It is nil if the column reads no
 	// attributes.
 	subjects *model.Root
-	// live is set if the column is an expression of the newest reports. Many lists of subjects read
-	// the same rows of such a column, and writes keep changing these rows.
+	// live is set if the column is an expression that the query reads without a limit on dates, so
+	// that it follows the newest data. Many queries read the same rows of such a column, even
+	// queries of short lists of subjects, and writes keep changing these rows.
 	live bool
 }
 
-// slots returns the pointers to the views of a chunk. A live column has two views for each chunk,
-// because queries still read the previous root while a write prepares the next root, or for as long
-// as they hold the previous root.
-func (d *derivedUse) slots(chunk int) []atomic.Pointer[columnView] {
+// liveViewsPerChunk is the number of views that a live column keeps for each chunk. Other columns
+// keep one. Queries still read the previous root while a write prepares the next root, and some
+// queries run for longer. With a single view, the two roots would keep replacing each other's view.
+const liveViewsPerChunk = 2
+
+// viewPointers returns the pointers to the views of a chunk. Each pointer may be nil.
+func (d *derivedUse) viewPointers(chunk int) []atomic.Pointer[columnView] {
 	if d.live {
-		return d.views[2*chunk:][:2]
+		return d.views[liveViewsPerChunk*chunk:][:liveViewsPerChunk]
 	}
 	return d.views[chunk:][:1]
 }
 
-// column looks up a derived column of a table at the query's point in time. inputs is nil for a
-// column that reads only its own table. The result is valid until the next call.
+// column looks up a derived column of a table at the query's point in time. inputs says what the
+// column is computed from, and is nil if the column reads only its own table. The result is valid
+// until the next call.
 //
-// Past dates are numerous and rarely read twice. At a past date, a list of subjects therefore
-// creates no column, which would stay almost empty, and a formula caches only its functions over
-// time.
+// Past dates are numerous and rarely read twice, so two kinds of column are cached only if they are
+// live. One kind is a whole formula, whose functions over time are cached separately anyway. The
+// other kind is a column for a list of subjects, which would stay almost empty. A list does use
+// such a column if the column exists already.
 func (cl *columnLookup) column(table *pit.Table, id derivedID, inputs *expr.Inputs) *derivedUse {
 	for i := range cl.used {
 		if use := &cl.used[i]; use.slot == table.Slot && use.derivedID == id {
@@ -64,7 +76,8 @@ func (cl *columnLookup) column(table *pit.Table, id derivedID, inputs *expr.Inpu
 	}
 	c := derivedUse{slot: table.Slot, derivedID: id}
 	shared := cl.resolveInputs(&c, table, inputs)
-	if c.live || inputs == nil || !inputs.Formula {
+	isFormula := inputs != nil && inputs.Formula
+	if c.live || !isFormula {
 		rt := cl.reader.Root
 		key := derivedKey{
 			epoch:     rt.Epoch(),
@@ -76,23 +89,31 @@ func (cl *columnLookup) column(table *pit.Table, id derivedID, inputs *expr.Inpu
 			hasKnown:  table.Filter.HasKnown,
 			known:     table.Filter.Known,
 			shared:    shared,
-			manyDates: cl.dates.manyDates && id.id != "",
+			manyDates: cl.dates.manyDates && id.isComputed(),
 			derivedID: id,
 		}
-		slots := rt.ChunkCount() << boolToInt(c.live)
+		views := rt.ChunkCount()
+		if c.live {
+			views *= liveViewsPerChunk
+		}
 		create := (cl.members.chunked || c.live) && cl.dates.caches()
-		c.derivedColumn = cl.cache.derivedColumn(&key, slots, create)
+		c.derivedColumn = cl.cache.derivedColumn(&key, views, create)
 	}
-	if c.derivedColumn != nil && cl.members.chunked && 2*cl.members.blocks() >= cl.reader.Root.ChunkCount() {
+	if c.derivedColumn != nil && cl.readsMostChunks() {
 		c.prefetch()
 	}
 	cl.used = append(cl.used, c)
 	return &cl.used[len(cl.used)-1]
 }
 
+// readsMostChunks reports whether at least half of all chunks are blocks of the universe.
+func (cl *columnLookup) readsMostChunks() bool {
+	return cl.members.chunked && 2*cl.members.blocks() >= cl.reader.Root.ChunkCount()
+}
+
 // forget drops the lookups and the admission decisions of the current date.
 func (cl *columnLookup) forget() {
-	cl.admission.tables = cl.admission.tables[:0]
+	cl.admission.decisions = cl.admission.decisions[:0]
 	clear(cl.used)
 	clear(cl.inputTables)
 	cl.used = cl.used[:0]

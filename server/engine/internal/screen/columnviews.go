@@ -12,9 +12,22 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
-// columnViews holds the columns of a chunk that screens have read. A chunk stores its values row by
-// row, whereas a view stores one column contiguously. A screen reads a few columns of all rows, so
-// without views, each value of a wide table would cost its own cache line.
+// A chunk stores its values row by row, but a screen reads a few columns of all rows. In a wide
+// table, each value would therefore cost its own cache line. A view avoids that: it holds the 256
+// values that one column has in one chunk, contiguously. There are two kinds of view:
+//
+//   - The view of a stored column is a copy of the chunk's values. It is complete from the start,
+//     and never changes.
+//   - The view of a derived column is filled in as queries compute its rows (derivation.go). A row
+//     that has not been computed yet is pending.
+//
+// Queries find a view through an atomic pointer, without a lock. To publish a view is to store it
+// in that pointer. columnCache keeps all published views in a ring, and evicts them with the CLOCK
+// algorithm: a hand moves around the ring, and evicts the first view that no query has read since
+// the hand last passed it.
+
+// columnViews holds the views of a chunk's stored columns, and other values that are computed from
+// the chunk alone.
 //
 // A view is created when its column is first read, and lives no longer than its chunk. A write
 // replaces the chunks that it touches, and the new chunks start without views.
@@ -32,31 +45,36 @@ type columnViews struct {
 //
 // The pointers come first, so that the garbage collector does not scan the values.
 type columnView struct {
-	// slot is the pointer through which queries find the view.
+	// slot is the pointer through which queries find the view. It is an element of
+	// columnViews.columns or of derivedColumn.views, and is unrelated to the slot of a table.
 	slot *atomic.Pointer[columnView]
 	// texts replaces values in a column of texts.
 	texts *expr.TextColumn
 	// pending has a bit for each row whose value has not been computed yet.
 	pending [len(expr.Bits{})]atomic.Uint64
-	// checked is 1 plus the draft number of a root for which version and present were verified.
-	checked atomic.Uint64
-	// used is the reference bit of CLOCK. A read sets it, and the hand of the cache clears it.
+	// verifiedFor is the rootStamp of the last root for which the view of a derived column was
+	// found to be up to date, or 0. Further queries of that root need not check the inputs again.
+	verifiedFor atomic.Uint64
+	// used is set when a query reads the view, and cleared when the hand passes the view.
 	used atomic.Bool
-	// version is the last change of the inputs that the view of a derived column includes.
+	// version identifies the inputs from which the view of a derived column was computed. A higher
+	// version is newer. It is usually an inputState.version. A function of the universe stores a
+	// universeVersion instead, and a column of attributes stores model.Root.AttributeVersion.
 	version uint64
-	// present is the inputState.present of a derived column.
-	present uint64
-	// place is the view's index in columnCache.resident. The mutex of the cache guards it.
-	place  int
-	_      [valuesPadding]byte
-	values [model.ChunkRows]float64
+	// presenceHash is the inputState.present of those inputs. It detects changes that raise no
+	// version, such as the deletion of a series.
+	presenceHash uint64
+	// ringIndex is the view's index in columnCache.resident. columnCache.mu guards it.
+	ringIndex int
+	_         [valuesPadding]byte
+	values    [model.ChunkRows]float64
 }
 
 // valuesPadding aligns the values to a cache line. It allows for the 8 bytes that Go's allocator
 // puts before an object of this size.
 const valuesPadding = 32
 
-// extraViews returns the memory of the view's texts, in units of one view.
+// extraViews returns the memory of the view's texts, in units of one view and rounded up.
 func (c *columnView) extraViews() int {
 	if c.texts == nil {
 		return 0
@@ -96,18 +114,22 @@ func (c *columnView) copyTo(dst *[model.ChunkRows]float64) expr.Bits {
 	return pending
 }
 
-// set stores a row if it is pending. The caller holds the mutex of the column.
+// set stores the value of a row if the row is pending. The caller holds derivedColumn.mu of the
+// column that the view belongs to.
 func (c *columnView) set(row uint32, value float64) {
 	if c.isPending(row) {
 		c.use()[row] = value
+		// Clear the bit last, because readers take no lock and rely on the bit.
 		c.pending[row/64].And(^(uint64(1) << (row % 64)))
 	}
 }
 
-// complete stores all pending rows. The caller holds the mutex of the column.
+// complete stores the values of all pending rows. values is indexed by row. The caller holds
+// derivedColumn.mu of the column that the view belongs to.
 func (c *columnView) complete(values []float64) {
 	for i, word := range c.pendingRows() {
 		if ^word == 0 {
+			// All 64 rows of this word are pending, so copy them at once.
 			copy(c.values[64*i:][:64], values[64*i:])
 			word = 0
 		}
@@ -119,27 +141,29 @@ func (c *columnView) complete(values []float64) {
 	}
 }
 
-// defaultChunkShare is the value of columnCache.defaultChunkShare, except in tests.
+// defaultChunkShare is the value of columnCache.chunkShare, except in tests.
 const defaultChunkShare = 4
 
-// columnCache limits the total memory of the views of stored and derived columns, and of the time
-// index. It evicts views with the CLOCK algorithm, and each full turn of the hand ages the time
-// index.
+// columnCache limits the total memory of all views and of the time index. After each full turn of
+// the hand, it tells the time index to age its parts, so that the index can drop idle parts too.
 type columnCache struct {
 	// limit is the size of the cache, in views.
 	limit int
-	// A universe is read by chunks if at least 1/defaultChunkShare of the subjects in its chunks
-	// are members.
+	// chunkShare is the density at which a universe is read by chunks: at least one in chunkShare
+	// subjects of its chunks must be a member.
 	chunkShare int
 
 	index *timeindex.Cache
-	seen  recentUses
+	// seen remembers the dates and functions of recent queries (admission.go).
+	seen recentUses
 
+	// mu guards the following fields.
 	mu sync.Mutex
 	// resident is the ring of views around which the hand moves.
 	resident []*columnView
 	// extra is the sum of columnView.extraViews over resident.
-	extra   int
+	extra int
+	// hand is the index in resident of the next candidate for eviction.
 	hand    int
 	derived derivedColumns
 }
@@ -153,14 +177,18 @@ func (c *columnCache) init(bytes int64) {
 	c.index = timeindex.NewCache(c.limit*3/4*viewBytes, c.shrink)
 }
 
-// capacity returns how many views fit beside the time index. The memory by which the index has
-// grown beyond its original limit is not taken from the views.
+// capacity returns how many views fit beside the time index.
+//
+// The index takes its memory from the views, up to three quarters of the cache. For large tables,
+// the index may also raise its own limit. That growth is additional memory, and is not taken from
+// the views.
 func (c *columnCache) capacity() int {
-	taken := (max(c.index.Bytes()-c.index.Growth(), 0) + viewBytes - 1) / viewBytes
-	return c.limit - min(taken, c.limit*3/4)
+	takenBytes := max(c.index.Bytes()-c.index.Growth(), 0)
+	takenViews := (takenBytes + viewBytes - 1) / viewBytes
+	return c.limit - min(takenViews, c.limit*3/4)
 }
 
-// shrink evicts the views whose memory the index has taken.
+// shrink evicts views after the time index has taken more memory.
 func (c *columnCache) shrink() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -170,32 +198,37 @@ func (c *columnCache) shrink() {
 // trim evicts views until the remaining views fit. The caller holds mu.
 func (c *columnCache) trim() {
 	for len(c.resident)+c.extra > c.capacity() {
-		place, _ := c.evict()
-		c.remove(place)
+		ringIndex, _ := c.evict()
+		c.remove(ringIndex)
 	}
 }
 
 // evict unpublishes a view that was not used recently, and returns its index in resident. turned
-// reports whether the hand has completed a turn. The caller holds mu.
-func (c *columnCache) evict() (place int, turned bool) {
+// reports whether the hand has completed a turn. The caller holds mu, and must remove or replace
+// that entry of resident.
+func (c *columnCache) evict() (ringIndex int, turned bool) {
 	for ; ; c.hand++ {
 		if c.hand >= len(c.resident) {
-			c.hand, turned = 0, true
+			c.hand = 0
+			turned = true
 		}
-		if old := c.resident[c.hand]; !old.used.Swap(false) || old.slot.Load() != old {
+		old := c.resident[c.hand]
+		wasUsed := old.used.Swap(false)
+		// A view that is no longer published is useless, even if it was used recently.
+		if !wasUsed || old.slot.Load() != old {
 			old.slot.CompareAndSwap(old, nil)
 			c.hand++
-			return old.place, turned
+			return old.ringIndex, turned
 		}
 	}
 }
 
 // remove deletes an entry of resident by moving the last entry into its place.
-func (c *columnCache) remove(place int) {
+func (c *columnCache) remove(ringIndex int) {
 	last := len(c.resident) - 1
-	c.extra -= c.resident[place].extraViews()
-	c.resident[place] = c.resident[last]
-	c.resident[place].place = place
+	c.extra -= c.resident[ringIndex].extraViews()
+	c.resident[ringIndex] = c.resident[last]
+	c.resident[ringIndex].ringIndex = ringIndex
 	c.resident[last] = nil
 	c.resident = c.resident[:last]
 }
@@ -208,41 +241,43 @@ func (c *columnCache) bytes() int {
 	return c.index.Bytes() + (len(c.resident)+c.extra)*viewBytes + c.derived.size*int(unsafe.Sizeof(uintptr(0)))
 }
 
-// column returns a stored column of a chunk's newest reports, and whether it was already cached. It
-// returns nil if the cache is disabled. The values of rows without a report are undefined.
-func (c *columnCache) column(chunk *model.Chunk, place int) (values []float64, cached bool) {
+// column returns a stored column of a chunk's newest reports, and whether it was already cached.
+// position is the column's position in the chunk's shape. values is nil if the cache is disabled.
+// The values of rows without a report are undefined.
+func (c *columnCache) column(chunk *model.Chunk, position int) (values []float64, cached bool) {
 	if c.limit == 0 {
 		return nil, false
 	}
-	slot := &viewsOf(chunk).columns[place]
+	slot := &viewsOf(chunk).columns[position]
 	v := slot.Load()
 	if v == nil {
 		v = &columnView{slot: slot}
-		chunk.CopyColumn(place, v.values[:])
+		chunk.CopyColumn(position, v.values[:])
 		c.publish(v, nil)
 		return v.use(), false
 	}
 	return v.use(), true
 }
 
-// publish replaces the view before with v in their slot, and evicts other views to make room. It
-// returns false and does nothing if another query has changed the slot first.
-func (c *columnCache) publish(v, before *columnView) bool {
-	if !v.slot.CompareAndSwap(before, v) {
+// publish stores v in v.slot, and evicts other views to make room. previous is the view that the
+// caller has seen in that slot, or nil. publish reports whether it has succeeded, and does nothing
+// if another query has changed the slot in the meantime.
+func (c *columnCache) publish(v, previous *columnView) bool {
+	if !v.slot.CompareAndSwap(previous, v) {
 		return false
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case before != nil && before.place < len(c.resident) && c.resident[before.place] == before:
-		c.replace(before.place, v)
+	case previous != nil && c.isResident(previous):
+		c.replace(previous.ringIndex, v)
 	case len(c.resident)+c.extra < c.capacity():
-		v.place = len(c.resident)
+		v.ringIndex = len(c.resident)
 		c.resident = append(c.resident, v)
-		c.extra = c.extra + v.extraViews()
+		c.extra += v.extraViews()
 	default:
-		place, turned := c.evict()
-		c.replace(place, v)
+		ringIndex, turned := c.evict()
+		c.replace(ringIndex, v)
 		if turned {
 			c.index.Age()
 		}
@@ -251,10 +286,17 @@ func (c *columnCache) publish(v, before *columnView) bool {
 	return true
 }
 
+// isResident reports whether a view is still in the ring. The ringIndex of an evicted view is
+// stale. The caller holds mu.
+func (c *columnCache) isResident(v *columnView) bool {
+	return v.ringIndex < len(c.resident) && c.resident[v.ringIndex] == v
+}
+
 // replace stores a view at an index of resident, in place of the view that was there.
-func (c *columnCache) replace(place int, v *columnView) {
-	c.extra += v.extraViews() - c.resident[place].extraViews()
-	v.place, c.resident[place] = place, v
+func (c *columnCache) replace(ringIndex int, v *columnView) {
+	c.extra += v.extraViews() - c.resident[ringIndex].extraViews()
+	v.ringIndex = ringIndex
+	c.resident[ringIndex] = v
 }
 
 // reportedRows returns the rows of a chunk that have a report.
@@ -273,12 +315,13 @@ func reportedRows(c *model.Chunk) *expr.Bits {
 	return b
 }
 
-// viewsOf returns the views of a chunk, which live in its cache slot.
+// viewsOf returns the views of a chunk, which are attached to the chunk itself. It creates an empty
+// set of views at the first call.
 func viewsOf(c *model.Chunk) *columnViews {
-	slot := c.Cache()
-	if views, ok := slot.Load().(*columnViews); ok {
+	attached := c.Cache()
+	if views, ok := attached.Load().(*columnViews); ok {
 		return views
 	}
-	slot.CompareAndSwap(nil, &columnViews{columns: make([]atomic.Pointer[columnView], c.Shape().Width())})
-	return slot.Load().(*columnViews)
+	attached.CompareAndSwap(nil, &columnViews{columns: make([]atomic.Pointer[columnView], c.Shape().Width())})
+	return attached.Load().(*columnViews)
 }

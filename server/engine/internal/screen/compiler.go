@@ -9,41 +9,64 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
+// Screens that differ only in their literals, such as "pe < 10" and "pe < 15", have the same shape
+// and share one compiled program (programs.go). The literals are the request's constants, and are
+// passed to the program when it runs. The compiler of a session finds the programs of a request,
+// and keeps the request's constants.
+//
+// A screen has programs for its own expressions, and one more for each of the options fresh and
+// among, which narrow the universe first (options.go). This file also answers questions about a
+// request that need its programs but no data: what it costs, and what it reads.
+
 // compiler turns the expressions of a request into programs, and holds their constants while the
 // programs run. It reads the catalog and the subjects, but no reports.
 type compiler struct {
+	// programs is the cache that all sessions share.
 	programs *screenPrograms
 	root     *model.Root
 
+	// expressions holds the screen's condition, sort keys and columns.
 	expressions
 	narrowing narrowingOptions
-	executed  preparedExecution
+	// executed is the prepared screen that the request executes. It is zero for other requests.
+	executed preparedExecution
 }
 
 // end drops all references to the request and the root.
 func (c *compiler) end() {
 	c.expressions.end()
 	c.narrowing.end()
-	c.root, c.executed = nil, preparedExecution{}
+	c.root = nil
+	c.executed = preparedExecution{}
 }
 
 // program returns the program of a screen, and leaves its constants in c.expressions.
 func (c *compiler) program(q *protocol.Screen, names screenCatalog) (*screenProgram, error) {
-	// A prepared screen with parameters is scanned at each execution, because their types may
-	// differ.
+	// An ordinary screen is scanned for its shape and constants. So is a prepared screen with
+	// parameters, because the types of the parameters may differ at each execution.
 	if c.executed.Prepared == nil || q.Params != "" {
 		return c.programs.programFor(q, names, &c.expressions, kindOf(q))
 	}
-	p, e := c.executed.Prepared, &c.expressions
+	// Other prepared screens keep the result of their scan, until their program becomes invalid.
+	p := c.executed.Prepared
+	e := &c.expressions
 	kept := p.shape.Load()
 	if kept == nil || !kept.program.validFor(names) {
 		program, err := c.programs.programFor(&p.Query, names, e, kindOf(&p.Query))
 		if err != nil {
 			return nil, err
 		}
-		kept = &preparedShape{program, slices.Clone(e.shape.Constants), e.sortsAt, e.columnsAt, slices.Clone(e.sorts)}
+		kept = &preparedShape{
+			program:   program,
+			constants: slices.Clone(e.shape.Constants),
+			sortsAt:   e.sortsAt,
+			columnsAt: e.columnsAt,
+			sorts:     slices.Clone(e.sorts),
+		}
 		p.shape.Store(kept)
 	}
+	// Restore what a scan would have left in e. The constants are copied, because compileOptions
+	// overwrites them with the constants of this execution.
 	e.shape.Reset()
 	e.shape.Constants = append(e.shape.Constants, kept.constants...)
 	e.sortsAt = kept.sortsAt
@@ -69,7 +92,9 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 			return err
 		}
 	}
-	var ofAmong, ofColumns []expr.Constant
+	// The option among may refer to the screen's columns, so it is compiled together with them. Its
+	// constants are those of its condition, followed by its own copy of those of the columns.
+	var amongConstants, columnConstantsInAmong []expr.Constant
 	if q.Among != "" {
 		condition := protocol.Screen{Where: q.Among, Params: q.Params, Notices: q.Notices}
 		kind := screenKind
@@ -78,17 +103,19 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 			kind = kindOf(q)
 		}
 		if err := c.compileOption(among, condition, kind, names, limits); err != nil {
+			// The option was compiled as the condition of a screen, so its errors say "where".
 			return renameExpression(err, "where", "among")
 		}
 		if err := checkKeys(c.root, q, among.program.reads()); err != nil {
 			return err
 		}
-		ofAmong = among.shape.Constants[:among.columnsAt]
-		ofColumns = among.shape.Constants[among.columnsAt:]
+		amongConstants = among.shape.Constants[:among.columnsAt]
+		columnConstantsInAmong = among.shape.Constants[among.columnsAt:]
 	}
 	if c.executed.Prepared != nil {
-		err = replaceConstants(c.executed.change, c.shape.Constants, ofAmong)
-		copy(ofColumns, c.shape.Constants[c.columnsAt:])
+		err = replaceConstants(c.executed.change, c.shape.Constants, amongConstants)
+		// The option must see the same new constants in the columns as the screen does.
+		copy(columnConstantsInAmong, c.shape.Constants[c.columnsAt:])
 	}
 	return err
 }
@@ -103,29 +130,34 @@ func (c *compiler) compileOption(o *optionCondition, condition protocol.Screen, 
 	return limits.checkQuick(o.program)
 }
 
-// costAlong returns the cost of a screen for one subject at one of many dates. If the dates are
-// ascending ends of days, a sliding window is read in full only once, and then costs only the days
-// between two dates.
+// costAlong returns the average cost of a screen for one subject at one of many dates.
+//
+// A sweep can slide a window from one date to the next. It then reads the whole window only at the
+// first date, and at each later date only the days since the previous date. For example, a window
+// of 200 days at weekly dates costs about 7 days for each date. Sliding requires at least minTile
+// dates that ascend and are all ends of days.
 func (c *compiler) costAlong(p *screenProgram, dates []int64) float64 {
-	single := c.cost(p)
+	singleDateCost := c.cost(p)
 	n := len(dates)
 	isMidDay := func(at int64) bool { return at != pit.EndOfDay(pit.DayOf(at)) }
 	if n < minTile || !slices.IsSorted(dates) || slices.ContainsFunc(dates, isMidDay) {
-		return single
+		return singleDateCost
 	}
-	sliding := p.picks.SlidingCost() + p.shows.SlidingCost() + c.narrowing.slidingCost()
-	gap := max((pit.DayOf(dates[n-1])-pit.DayOf(dates[0]))/int64(n-1), 1)
-	return min(single, sliding*float64(gap)+single/float64(n))
+	costPerDay := p.picks.SlidingCost() + p.shows.SlidingCost() + c.narrowing.slidingCost()
+	daysPerDate := max((pit.DayOf(dates[n-1])-pit.DayOf(dates[0]))/int64(n-1), 1)
+	return min(singleDateCost, costPerDay*float64(daysPerDate)+singleDateCost/float64(n))
 }
 
 // cost returns the cost of a screen for one subject and date.
 func (c *compiler) cost(p *screenProgram) float64 {
-	return p.picks.Cost(1, 1) + p.shows.Cost(1, 1) + c.narrowing.cost(1, 1)
+	const subjects, dates = 1, 1
+	return p.picks.Cost(subjects, dates) + p.shows.Cost(subjects, dates) + c.narrowing.cost(subjects, dates)
 }
 
 // Independent reports whether the expressions of a screen give a subject the same values in any
-// universe. Formulas always do, because their functions of the universe use the formula's own
-// universe.
+// universe, that is, whether they call no function of the universe. A formula may call such
+// functions, because they use the formula's own universe. Independent returns false for a screen
+// that does not compile.
 func (c *compiler) Independent(q *protocol.Screen) bool {
 	slot, found := c.root.Catalog().Find(q.Table)
 	kind := kindOf(q)
@@ -137,8 +169,8 @@ func (c *compiler) Independent(q *protocol.Screen) bool {
 		(q.Among == "" || independent(&protocol.Screen{Where: q.Among, Columns: q.Columns, Params: q.Params}))
 }
 
-// Reads returns what a screen, or a request that contains a screen, reads. If Reads fails, running
-// the request fails too.
+// Reads returns the tables, columns, formulas and named subjects that a request reads. The request
+// is a screen, or contains a screen. If Reads fails, running the request fails too.
 func (c *compiler) Reads(asked protocol.Screening) (reads model.Reads, err error) {
 	q := asked.Question()
 	slot, err := c.root.Catalog().Slot(q.Table)
@@ -148,6 +180,8 @@ func (c *compiler) Reads(asked protocol.Screening) (reads model.Reads, err error
 	reads.AddTables(slot)
 	names := screenCatalog{c.root, slot}
 	groups, grouped := asked.(*protocol.Groups)
+	// add compiles one screen and adds what it reads. After an error it does nothing, so err keeps
+	// the first error.
 	add := func(q *protocol.Screen, kind programKind) {
 		var p *screenProgram
 		if err == nil {
@@ -189,6 +223,8 @@ func (c *compiler) ConditionReads(slot int, where string) (*model.Reads, error) 
 	if len(p.reads().Keys) == 0 {
 		return p.reads(), nil
 	}
+	// The condition computes subject keys for of(), and these may depend on its constants. Add the
+	// constants to a copy, because other requests share the program's reads.
 	reads := new(model.Reads)
 	reads.Add(p.reads())
 	reads.AddConstants(c.shape.Constants...)

@@ -10,17 +10,24 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
-// A block reads a derived column in three steps:
+// This file fills derived columns. A derived column has one view for each chunk (columnviews.go),
+// and a row of a view is pending until a query has computed its value. After a write to one
+// subject, for example, only that subject's row is pending, and the other 255 values of the chunk
+// are reused.
 //
-//  1. Find the view of each chunk for the root of the query. After a write, that is a copy of the
+// A block reads a derived column in three steps. lookupDerived does the first step, its caller does
+// the second, and StoreDerived does the third.
+//
+//  1. Find each chunk's view for the root of the query. After a write, the view is a copy of the
 //     previous view in which the changed rows are pending.
 //  2. Compute the pending rows: all pending rows of a chunk, or only the rows of a list's members.
 //     The time index may have some of these rows from other dates.
 //  3. Store the computed rows in the views, and in the time index.
 //
-// At the first use of a date, a column that the time index caches gets no views (admission.go).
+// To recall a row is to take its value from the time index. At the first use of a past date, a
+// column that can be recalled gets no views at all (admission.go).
 //
-// A row is written once, under the mutex of its column, before its pending bit is cleared. Readers
+// A row is written once, under derivedColumn.mu, before its pending bit is cleared. Readers
 // check the bit and take no lock. If two queries miss a row at the same time, both compute it
 // instead of waiting for each other.
 
@@ -30,24 +37,31 @@ type derivation struct {
 	block subjectBlock
 	// exprBlock is block in the form that expressions read.
 	exprBlock expr.Block
-	// begun is set while block has the same subjects as its parent block.
+	// begun is set while block still covers the same chunk or list as the block that reads the
+	// column. It is cleared when that block moves on.
 	begun bool
 	// column receives the computed rows. If it is nil, only the time index receives them.
 	column *derivedColumn
+	// recall is the lookup in the time index. It is inactive if the index is not used.
 	recall timeindex.Recall
 	// views holds the view of each pending member of a list, or the single view of a chunk.
 	views []*columnView
 	// dst is the column that StoreDerived returns. It already has the values that were cached.
-	dst    []float64
+	dst []float64
+	// values is a scratch buffer in which callers may compute the pending rows.
 	values [model.ChunkRows]float64
 }
 
+// rootStamp identifies a root in columnView.verifiedFor. The root's draft number increases with
+// every change of the data. Adding 1 keeps 0 free for a view that has not been verified yet.
+func rootStamp(rt *model.Root) uint64 { return rt.Draft() + 1 }
+
 // view returns the view of a chunk at the root of the query, or nil if the chunk has no reports.
 func (cl *columnLookup) view(c *derivedUse, chunk int) *columnView {
-	slots := c.slots(chunk)
-	draft := cl.reader.Root.Draft() + 1
-	for i := range slots {
-		if v := slots[i].Load(); v != nil && v.checked.Load() == draft {
+	pointers := c.viewPointers(chunk)
+	stamp := rootStamp(cl.reader.Root)
+	for i := range pointers {
+		if v := pointers[i].Load(); v != nil && v.verifiedFor.Load() == stamp {
 			return v
 		}
 	}
@@ -55,52 +69,61 @@ func (cl *columnLookup) view(c *derivedUse, chunk int) *columnView {
 		return nil
 	}
 	v := c.advance(cl.cache, chunk)
-	v.checked.Store(draft)
+	v.verifiedFor.Store(stamp)
 	return v
 }
 
-// advance finds or creates the view of a chunk that matches the current state of its inputs. A new
-// view replaces the oldest view, but never the only view of a later root. advance takes no lock
-// while it builds a view, and retries if another query has published a view first.
+// advance finds or creates the view of a chunk that matches the state of the column's inputs in the
+// query's root. It takes no lock while it builds a view, and retries if another query has published
+// a view first.
 func (d *derivedUse) advance(cache *columnCache, chunk int) *columnView {
-	now := d.state(chunk)
-	slots := d.slots(chunk)
+	inputs := d.state(chunk)
+	pointers := d.viewPointers(chunk)
 	for {
-		// base is the newest view that the new view can be copied from. replaced is the oldest
-		// view, or nil for an empty slot.
+		// base becomes the newest view from which the new view can be copied. slot becomes the
+		// pointer that receives the new view: an empty pointer if there is one, or else the pointer
+		// to the oldest view. replaced is the view in that pointer.
 		var base *columnView
-		slot := &slots[0]
-		replaced := slots[0].Load()
-		for i := range slots {
-			v := slots[i].Load()
+		slot := &pointers[0]
+		replaced := pointers[0].Load()
+		for i := range pointers {
+			v := pointers[i].Load()
 			if replaced != nil && (v == nil || v.version < replaced.version) {
-				slot, replaced = &slots[i], v
+				slot = &pointers[i]
+				replaced = v
 			}
-			usable := v != nil && v.present == now.present && v.version <= now.version
+			usable := v != nil && v.presenceHash == inputs.present && v.version <= inputs.version
 			if usable && (base == nil || v.version > base.version) {
 				base = v
 			}
 		}
-		if base != nil && base.version == now.version {
+		if base != nil && base.version == inputs.version {
 			return base
 		}
-		v := d.newView(base, now, chunk)
+		v := d.newView(base, inputs, chunk)
 		v.slot = slot
-		publishable := d.live || replaced == nil || replaced == base || replaced.present != now.present
-		if !publishable || cache.publish(v, replaced) {
+		// If the column has only one view for the chunk, and that view belongs to a later root,
+		// then the later view is more useful. The new view stays private to this query.
+		keepsLaterView := !d.live && replaced != nil && replaced != base && replaced.presenceHash == inputs.present
+		if keepsLaterView {
+			return v
+		}
+		if cache.publish(v, replaced) {
 			return v
 		}
 	}
 }
 
-// newView returns a view in which the rows that have changed since base are pending. base may be
-// nil.
-func (d *derivedUse) newView(base *columnView, now inputState, chunk int) *columnView {
-	v := &columnView{version: now.version, present: now.present}
+// newView returns a copy of base in which the rows that have changed since base are pending. If
+// base is nil, all rows are pending. In both cases, a row without a report is missing instead of
+// pending.
+func (d *derivedUse) newView(base *columnView, inputs inputState, chunk int) *columnView {
+	v := &columnView{version: inputs.version, presenceHash: inputs.present}
 	reported := reportedRows(d.tables[0].Chunk(chunk))
 	pending := *reported
 	if base != nil {
-		pending = d.addChanged(base.copyTo(&v.values), chunk, base.version)
+		pendingInBase := base.copyTo(&v.values)
+		pending = d.addChanged(pendingInBase, chunk, base.version)
 	}
 	for i := range pending {
 		v.pending[i].Store(pending[i] & reported[i])
@@ -109,20 +132,26 @@ func (d *derivedUse) newView(base *columnView, now inputState, chunk int) *colum
 	return v
 }
 
-// rowsPerSpare is how many rows of a list count as one uncached value of a quick screen.
-// subjectBlock.Walk charges for their windows separately.
+// rowsPerSpare is how many pending rows of a list count as one value against the budget of a quick
+// screen (see quickSpare). The rows are cheap here because subjectBlock.Walk charges separately for
+// the reports that their functions over time read.
 const rowsPerSpare = 32
 
-// Pending rows are read from their series if they are less than 1/repairShare of a chunk. Repairing
-// a view after a small write therefore never builds a time index.
+// repairShare separates repairing a view from filling it. If fewer than one in repairShare rows of
+// a chunk are pending, they are read directly from their series. A small write therefore never
+// causes a time index to be built.
 const repairShare = 16
 
-// lookupDerived looks up a derived column for the block. If all rows are cached, it returns their
-// values. Otherwise it returns a block of the pending rows, for which the caller must compute
-// values and call StoreDerived.
+// lookupDerived looks up a derived column for the block. It has three outcomes:
 //
-// Both results are nil if the column is not cached, if the block is a chunk without reports, or if
-// a quick screen has run out of budget. A chunk needs dst only for a column with inputs.
+//   - If all rows are cached, it returns their values and no block.
+//   - If rows are pending, it returns no values, and a block whose members are the pending rows.
+//     The caller must compute the values of that block, and pass them to StoreDerived.
+//   - It returns neither if the column is not cached, if the block is a chunk without reports, or
+//     if a quick screen has run out of budget.
+//
+// inputs is as for columnLookup.column. dst is a buffer for the values. It may be nil if the block
+// is a chunk and inputs is nil.
 func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *expr.Inputs,
 	dst []float64) ([]float64, *subjectBlock) {
 	if s.derivation == nil {
@@ -130,16 +159,21 @@ func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *exp
 	}
 	u, work := s.universe, s.derivation
 	work.recall.Reset()
-	if inputs != nil && u.derived.admission.bypassesCache(table) && s.recall(table, id, inputs, s.Members, dst) {
-		work.column = nil
-		return s.deriveUnrecalled()
+	if inputs != nil && u.derived.admission.bypassesCache(table) {
+		// The column gets no views at this date, so only the time index can cache its values.
+		inIndex := s.recall(table, id, inputs, s.Members, dst)
+		if inIndex {
+			work.column = nil
+			return s.deriveUnrecalled()
+		}
 	}
 	c := u.derived.column(table, id, inputs)
 	if c.derivedColumn == nil {
 		return nil, nil
 	}
 	values, pending := dst, expr.Bits{}
-	if s.Chunk < 0 {
+	isList := s.Chunk < 0
+	if isList {
 		pending = s.gather(c, dst)
 	} else if v := u.derived.view(c, s.Chunk); v != nil {
 		pending = v.pendingRows()
@@ -151,16 +185,23 @@ func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *exp
 	if pending == (expr.Bits{}) {
 		return values, nil
 	}
-	work.column, work.dst = c.derivedColumn, values
+	work.column = c.derivedColumn
+	work.dst = values
 	rows := countBits(&pending)
-	repair := s.Chunk >= 0 && rows*repairShare < countBits(reportedRows(table.Base.Chunk(s.Chunk)))
-	// Try the time index at a past date. Also try it at a date after the last filing for a column
-	// that is not live, because such a column still depends on the splits up to its date.
-	if !repair && (table.Past() || !c.live && table.Shown == table.Base) && s.recall(table, id, inputs, pending, dst) {
-		return s.deriveUnrecalled()
+	repair := !isList && rows*repairShare < countBits(reportedRows(table.Base.Chunk(s.Chunk)))
+	// The time index helps at a past date. It also helps at a date after the table's last report,
+	// if the column is not live. Such a column reads the newest reports, but each date still has
+	// its own column, because the values depend on the stock splits up to that date.
+	afterLastReport := !c.live && table.Shown == table.Base
+	if !repair && (table.Past() || afterLastReport) {
+		inIndex := s.recall(table, id, inputs, pending, dst)
+		if inIndex {
+			return s.deriveUnrecalled()
+		}
 	}
+	// Charge a quick screen for the pending rows. Rows that the time index supplies are free.
 	cost := rows
-	if s.Chunk < 0 {
+	if isList {
 		cost /= rowsPerSpare
 	} else if inputs == nil && !repair && s.indexHas(table, id) {
 		cost = 0
@@ -174,16 +215,20 @@ func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *exp
 	return nil, s.derive(pending, c.live, repair)
 }
 
-// indexHas reports whether the time index can supply a column, which is either stored or made from
-// the metadata of reports.
+// indexHas reports whether the time index can supply a column that has no inputs. Such a column is
+// either a stored column, or is made from the dates and types of the current reports. For a stored
+// column, indexHas finds out by reading the column into the scratch buffer.
 func (s *subjectBlock) indexHas(table *pit.Table, id derivedID) bool {
-	if id.id != "" || id.column < 0 {
+	isAttribute := id.column < 0
+	if id.isComputed() || isAttribute {
 		return s.Indexed(table.Slot)
 	}
 	return s.IndexedNumbers(table.Slot, id.column, s.derivation.values[:])
 }
 
-// derive returns the block from which the pending rows are computed.
+// derive returns a block whose members are the pending rows. live says whether the column is live
+// (see derivedUse). sparse makes the block read its few rows from their series, instead of from the
+// time index.
 func (s *subjectBlock) derive(pending expr.Bits, live, sparse bool) *subjectBlock {
 	w := s.derivation
 	b := &w.block
@@ -195,18 +240,22 @@ func (s *subjectBlock) derive(pending expr.Bits, live, sparse bool) *subjectBloc
 		b.Members = pending
 		w.begun = true
 	}
-	b.live, b.Sparse = live, sparse
+	b.live = live
+	b.Sparse = sparse
 	return b
 }
 
-// recall looks up rows of a function's results in the time index, and reports whether the index
-// caches that function.
+// recall copies the given rows of a function's results from the time index to dst, and reports
+// whether the index caches that function. If so, derivation.recall.Pending lists the rows that the
+// index lacks.
 func (s *subjectBlock) recall(table *pit.Table, id derivedID, inputs *expr.Inputs, rows expr.Bits, dst []float64) bool {
 	call := &s.derivation.recall
 	lookup := &s.universe.derived
 	if s.Chunk < 0 || inputs == nil || !pit.PerReport(inputs) || !table.Covered() {
 		return false
 	}
+	// The results depend on the selected report types, so these are part of the function's
+	// identity.
 	lookup.inputs = appendTypes(lookup.inputs[:0], table)
 	f := timeindex.Function{
 		ID:     id.id,
@@ -220,16 +269,23 @@ func (s *subjectBlock) recall(table *pit.Table, id derivedID, inputs *expr.Input
 // deriveUnrecalled returns the results of lookupDerived after recall has succeeded: the values if
 // the time index had all rows, or else a block of the remaining rows.
 func (s *subjectBlock) deriveUnrecalled() ([]float64, *subjectBlock) {
-	switch pending := s.derivation.recall.Pending; {
-	case pending == expr.Bits{}:
+	pending := s.derivation.recall.Pending
+	if pending == (expr.Bits{}) {
+		// Nothing needs computing, but the recalled values must still be stored in the view.
 		return s.StoreDerived(nil), nil
-	case s.universe.budget.Spend(countBits(&pending)):
-		return nil, s.derive(pending, false, countBits(&pending)*repairShare < model.ChunkRows)
 	}
-	return nil, nil
+	rows := countBits(&pending)
+	if !s.universe.budget.Spend(rows) {
+		return nil, nil
+	}
+	// A column that is recalled belongs to a particular date, so it is not live.
+	const live = false
+	sparse := rows*repairShare < model.ChunkRows
+	return nil, s.derive(pending, live, sparse)
 }
 
-// gather copies the cached values of a list's members, and returns the rows that are pending.
+// gather copies the cached values of a list's members to dst, and returns the rows that are
+// pending. It records the view of each pending row in derivation.views, in the order of the list.
 func (s *subjectBlock) gather(c *derivedUse, dst []float64) (pending expr.Bits) {
 	w := s.derivation
 	w.views = w.views[:0]
@@ -238,8 +294,11 @@ func (s *subjectBlock) gather(c *derivedUse, dst []float64) (pending expr.Bits) 
 		if !s.Members.Has(i) {
 			continue
 		}
-		switch v, row := s.universe.derived.view(c, int(n>>model.ChunkBits)), n&model.ChunkMask; {
+		v := s.universe.derived.view(c, int(n>>model.ChunkBits))
+		row := n & model.ChunkMask
+		switch {
 		case v == nil:
+			// The subject's chunk has no reports, so the value stays missing.
 		case v.isPending(row):
 			pending.Set(i)
 			w.views = append(w.views, v)
@@ -250,18 +309,20 @@ func (s *subjectBlock) gather(c *derivedUse, dst []float64) (pending expr.Bits) 
 	return pending
 }
 
-// Derived implements expr.DerivedSource.
+// Derived implements expr.DerivedSource. It is lookupDerived for the columns of expressions, and
+// has the same three outcomes.
 func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([]float64, *expr.Block) {
 	table := s.universe.reader.Table(inputs.Tables[0])
 	if s.Chunk >= 0 && table.Slot != s.universe.reader.Own && s.hasFarFewerThan(table) {
 		return nil, nil
 	}
-	values, from := s.lookupDerived(table, derivedID{id: id}, inputs, dst)
-	if from == nil {
+	values, pending := s.lookupDerived(table, derivedID{id: id}, inputs, dst)
+	if pending == nil {
 		return values, nil
 	}
-	s.derivation.exprBlock = from.exprBlock()
-	s.derivation.exprBlock.Ticking = from.live && table.Base.Ticking() &&
+	s.derivation.exprBlock = pending.exprBlock()
+	// Tell the expression if ticks are likely to outdate the column soon; see expr.Block.Ticking.
+	s.derivation.exprBlock.Ticking = pending.live && table.Base.Ticking() &&
 		allReportLastDay(s.universe.Root, table.Base, inputs.Subjects)
 	if call := &s.derivation.recall; call.Active() && call.Uncacheable == (expr.Bits{}) {
 		// The time index keeps the values for the following dates, so a sweep would be wasted.
@@ -271,8 +332,9 @@ func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([
 }
 
 // hasFarFewerThan reports whether, in the block's chunk, the query's table has far fewer subjects
-// than another table. Filling a column of the other table would then exceed the estimated cost,
-// which counts only the query's table.
+// than another table. A view is filled for all subjects of its table, but the query's cost was
+// estimated from the query's own table. Filling the other table's view would far exceed that
+// estimate.
 func (s *subjectBlock) hasFarFewerThan(other *pit.Table) bool {
 	const farFewer = 16
 	own := s.universe.Root.Table(s.universe.reader.Own).Chunk(s.Chunk)
@@ -300,11 +362,13 @@ func (s *subjectBlock) StoreDerived(values []float64) []float64 {
 		work.views[0].complete(values)
 		return work.dst
 	}
+	// gather has recorded one view for each pending row, in this order.
 	views := work.views
 	for i, n := range s.List {
 		if work.block.Members.Has(i) {
 			views[0].set(n&model.ChunkMask, values[i])
-			work.dst[i], views = values[i], views[1:]
+			work.dst[i] = values[i]
+			views = views[1:]
 		}
 	}
 	return work.dst

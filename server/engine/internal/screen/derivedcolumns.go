@@ -14,6 +14,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
+// A derived column caches values that are expensive to compute or to find, such as a moving
+// average, or the price that was current at a past date. This file has three parts:
+//
+//   - derivedColumn and derivedKey define a column and its identity.
+//   - derivedColumns is the directory in which queries find the columns. It has its own limit,
+//     because even a column without views needs a pointer for each chunk.
+//   - The methods of subjectBlock use derived columns to read stored values at past dates.
+
 // derivedColumn caches one value for each subject of a table: a formula, a function over time, the
 // value that was current at a date, or a group. It consists of one view for each chunk, and queries
 // fill the views as they need them (derivation.go). Writes do not touch the column, because each
@@ -21,7 +29,8 @@ import (
 type derivedColumn struct {
 	// mu serializes the queries that store rows in the views.
 	mu sync.Mutex
-	// views is indexed by chunk; see derivedUse.slots.
+	// views holds the pointers to the views, in the order of the chunks; see
+	// derivedUse.viewPointers.
 	views []atomic.Pointer[columnView]
 	// groups is set only for a column of group numbers.
 	groups *groupNumbers
@@ -36,48 +45,56 @@ func (d *derivedColumn) prefetch() {
 	seen := uint64(0)
 	for i := range d.views {
 		if v := d.views[i].Load(); v != nil {
-			seen |= v.checked.Load()
+			seen |= v.verifiedFor.Load()
 		}
 	}
+	// The value is meaningless. Using it keeps the compiler from dropping the loads.
 	runtime.KeepAlive(seen)
 }
 
 // derivedKey identifies a derived column by everything that it is computed from, except reports and
 // attributes. The views track the changes of those.
 type derivedKey struct {
+	// epoch is model.Root.Epoch, which changes when another store is loaded.
 	epoch uint64
 	// slot is the slot of the column's table, or groupSlot, or textSlot.
 	slot int
 	// catalog is the version of the catalog.
 	catalog uint64
-	// yearEnds is model.Root.YearEndVersion.
+	// yearEnds is model.Root.YearEndVersion, which changes with the subjects' fiscal years.
 	yearEnds uint64
 	// from and to are the limits of the visible report dates.
 	from, to int64
+	// If hasKnown is set, known is the latest visible declare date.
 	hasKnown bool
 	known    int64
 	// shared encodes the inputs that all subjects share; see resolveInputs.
 	shared string
-	// manyDates separates values that sliding may have rounded differently; see
-	// sweepSchedule.manyDates.
+	// manyDates is set for values that a query at many dates has computed. Such a query updates a
+	// window from one date to the next, which may round differently than computing the window anew.
 	manyDates bool
 	derivedID
 }
 
-// groupSlot and textSlot are the pseudo-slots of columns that depend only on the attributes of
-// subjects.
+// groupSlot and textSlot take the place of a table's slot in the keys of group numbers and of
+// texts. These columns depend only on the attributes of subjects, and belong to no table.
 const groupSlot, textSlot = -1, -2
 
 // derivedID distinguishes the derived columns of one table.
 type derivedID struct {
-	// id identifies an expression (see expr.DerivedSource), or a kind of tag. It is empty for a
-	// stored column.
+	// id identifies an expression (see expr.DerivedSource), or a kind of tag. It is empty if the
+	// column only holds a stored column or an attribute of the current reports.
 	id string
 	// column is a column of the table. A negative number is an attribute; see attributeColumn.
 	column int
 }
 
-// attributeColumn returns the negative column number that represents an attribute in a derivedID.
+// isComputed reports whether the column's values are computed, instead of being copied from the
+// current reports.
+func (d derivedID) isComputed() bool { return d.id != "" }
+
+// attributeColumn returns the column number that represents an attribute in a derivedID. The number
+// is negative, so that it cannot collide with a column of the table.
 func attributeColumn(a expr.Attribute) int { return -1 - int(a) }
 
 // derivedColumns is the directory of the derived columns in a columnCache. The least recently used
@@ -124,15 +141,15 @@ const (
 	pointersPerView = 32
 )
 
-// derivedColumn returns the column of a key, with slots for at least the given number of chunks. If
-// there is no such column, it creates the column if create is set, and otherwise returns nil. It
-// always returns nil if the cache is disabled.
-func (c *columnCache) derivedColumn(key *derivedKey, chunks int, create bool) *derivedColumn {
+// derivedColumn returns the column of a key, with room for at least minViews views. If there is no
+// such column, it creates the column if create is set, and otherwise returns nil. It always returns
+// nil if the cache is disabled.
+func (c *columnCache) derivedColumn(key *derivedKey, minViews int, create bool) *derivedColumn {
 	if c.limit == 0 {
 		return nil
 	}
-	all := &c.derived
-	if d := all.find(key); d != nil && len(d.views) >= chunks {
+	directory := &c.derived
+	if d := directory.find(key); d != nil && len(d.views) >= minViews {
 		return d
 	}
 	if !create {
@@ -140,22 +157,27 @@ func (c *columnCache) derivedColumn(key *derivedKey, chunks int, create bool) *d
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	d := all.find(key)
-	if d != nil && len(d.views) >= chunks {
+	// Another query may have created the column while this query waited for the lock.
+	d := directory.find(key)
+	if d != nil && len(d.views) >= minViews {
 		return d
 	}
 	if d != nil {
+		// The column is too short, because subjects have been added.
 		c.drop(d)
 	}
-	d = &derivedColumn{key: *key, views: make([]atomic.Pointer[columnView], 1<<bits.Len(uint(chunks)))}
+	// Round up to the next power of two, to leave room for more subjects.
+	views := 1 << bits.Len(uint(minViews))
+	d = &derivedColumn{key: *key, views: make([]atomic.Pointer[columnView], views)}
+	// key.shared may point into a buffer that the caller reuses.
 	d.key.shared = strings.Clone(key.shared)
-	d.used.Store(all.added.Add(1))
+	d.used.Store(directory.added.Add(1))
 	c.makeRoom(derivedFixed + len(d.views))
 	if key.slot == groupSlot {
 		d.groups = newGroupNumbers()
 	}
-	all.byKey.Store(d.key, d)
-	all.size += derivedFixed + len(d.views)
+	directory.byKey.Store(d.key, d)
+	directory.size += derivedFixed + len(d.views)
 	return d
 }
 
@@ -191,43 +213,50 @@ func (c *columnCache) drop(d *derivedColumn) {
 	c.derived.size -= derivedFixed + len(d.views)
 	for i := range d.views {
 		v := d.views[i].Swap(nil)
-		if v != nil && v.place < len(c.resident) && c.resident[v.place] == v {
-			c.remove(v.place)
+		if v != nil && c.isResident(v) {
+			c.remove(v.ringIndex)
 		}
 	}
 }
 
 // usesDateCache reports whether the block reads a table's values at a past date from derived
-// columns. A derived column takes only 8 bytes for each subject. The alternative, an as-of view,
-// has all columns of the table: it takes 8 MB for 5,000 subjects and 200 indicators, and a backtest
-// would need one for each date.
+// columns. That applies to a chunk whose current reports would have to be searched for, unless the
+// block is itself computing a derived column.
+//
+// The alternative is an as-of view, which is a copy of the whole table as of one date. It takes 8
+// MB for 5,000 subjects and 200 indicators, and a backtest would need a copy for each date. A
+// derived column takes only 8 bytes for each subject.
 func (s *subjectBlock) usesDateCache(table *pit.Table) bool {
 	return table.Shown == nil && s.Chunk >= 0 && !s.deriving && s.universe.dates.caches()
 }
 
 // cachedAt returns a stored column of the reports that are current at the query's date, through a
-// derived column. It returns nil if lookupDerived returns neither values nor a block.
+// derived column. It returns nil if the column is not cached, if the chunk has no reports, or if a
+// quick screen has run out of budget.
 func (s *subjectBlock) cachedAt(table *pit.Table, column int, dst []float64) []float64 {
-	values, from := s.lookupDerived(table, derivedID{column: column}, nil, dst)
-	if from != nil {
-		values = s.StoreDerived(from.Numbers(expr.Place{Table: table.Slot}, column, s.derivation.values[:s.Len]))
+	values, pending := s.lookupDerived(table, derivedID{column: column}, nil, dst)
+	if pending != nil {
+		values = s.StoreDerived(pending.Numbers(expr.Place{Table: table.Slot}, column, s.derivation.values[:s.Len]))
 	}
 	return values
 }
 
-// dropOld returns a column of the current reports in which the values older than within are
-// missing. If values is nil, all values are missing.
-func (s *subjectBlock) dropOld(table *pit.Table, values []float64, within expr.Span, dst []float64) []float64 {
+// dropOld applies the clause "within" of an expression to a column of the current reports: in the
+// result, a value is missing if its report is older than maxAge. A zero maxAge means no limit. If
+// values is nil, all values are missing. dropOld writes only to dst, because values may be a shared
+// view.
+func (s *subjectBlock) dropOld(table *pit.Table, values []float64, maxAge expr.Span, dst []float64) []float64 {
 	if values == nil {
 		return pit.AllMissing(dst)
 	}
-	if within.N == 0 {
+	if maxAge.N == 0 {
 		return values
 	}
 	copy(dst, values)
-	first := float64(within.Start(s.universe.reader.Day))
+	firstDay := float64(maxAge.Start(s.universe.reader.Day))
 	for i, day := range s.headsOf(table, expr.ReportDate, s.days()) {
-		if !(day >= first) {
+		// The negated comparison also covers NaN, the day of a subject without a report.
+		if !(day >= firstDay) {
 			dst[i] = protocol.Missing
 		}
 	}
@@ -238,16 +267,17 @@ func (s *subjectBlock) dropOld(table *pit.Table, values []float64, within expr.S
 // report date. It caches the result of pit.Block.Heads in a derived column, and returns nil if the
 // chunk has no reports.
 func (s *subjectBlock) headsAt(table *pit.Table, a expr.Attribute) []float64 {
-	values, from := s.lookupDerived(table, derivedID{column: attributeColumn(a)}, nil, nil)
-	if from == nil {
+	values, pending := s.lookupDerived(table, derivedID{column: attributeColumn(a)}, nil, nil)
+	if pending == nil {
 		return values
 	}
-	return s.StoreDerived(from.headsOf(table, a, s.derivation.values[:]))
+	return s.StoreDerived(pending.headsOf(table, a, s.derivation.values[:]))
 }
 
 // keepOnlyRows sets the values of a chunk to missing, except in the given rows. It returns dst.
 func keepOnlyRows(rows *expr.Bits, dst []float64) []float64 {
 	for word, kept := range rows {
+		// Visit each bit that is not set in this word.
 		for left := ^kept; left != 0; left &= left - 1 {
 			dst[word*64+bits.TrailingZeros64(left)] = protocol.Missing
 		}
@@ -255,12 +285,14 @@ func keepOnlyRows(rows *expr.Bits, dst []float64) []float64 {
 	return dst
 }
 
-// storeAll caches the values of all blocks of a column for one universeVersion.
+// storeAll caches the values of a function of the universe, which are computed for all blocks at
+// once. version is their universeVersion.
 func (c *columnCache) storeAll(d *derivedColumn, version uint64, values []float64) {
 	for block := range len(values) / expr.BlockSize {
 		slot := &d.views[block]
 		before := slot.Load()
 		if before != nil && before.version > version {
+			// A query of a newer root has already stored its values.
 			continue
 		}
 		v := &columnView{slot: slot, version: version}

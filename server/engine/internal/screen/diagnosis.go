@@ -13,18 +13,29 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// diagnoser finds out why one clause of a screen is missing for some subjects, and caches the
-// causes. A clause is the condition, the option among, or the first sort key.
+// If a clause of a screen is missing for most subjects, the notice missing_data gives a few of
+// these subjects as examples, each with the cause. A clause is the condition, the option among, or
+// the first sort key. A cause might be that a window needs more reports than the subject has.
+//
+// expr.Diagnosis finds the cause by evaluating parts of the clause for one subject. That is slow,
+// so this file avoids it in two ways. It caches the examples. And it first checks the suspects,
+// which are the indicators and functions over time that could be a cause at all (see
+// expr.Suspects).
+
+// diagnoser finds out why one clause of a screen is missing for some subjects.
 type diagnoser struct {
 	// screen is the universe of the screen, which is still at the screen's point in time.
 	screen *universe
+	// clause holds the expressions that contain the clause: those of the screen, or those of among.
 	clause *expressions
 	// request holds the texts from which clause was scanned.
 	request *protocol.Screen
 	program *screenProgram
 	// item is the index of the clause in clause.picks.
-	item     int
+	item int
+	// prepared is set if the request executes a prepared screen.
 	prepared bool
+	// suspects is nil until findSuspects has run.
 	suspects *expr.Suspects
 }
 
@@ -37,8 +48,10 @@ func (s *Session) diagnoser(q *protocol.Screen, program *screenProgram, clause n
 		program:  program,
 		prepared: s.compiler.executed.Prepared != nil,
 	}
-	switch among := &s.compiler.narrowing.among; clause {
+	// The condition needs no further settings, because it is item 0 of the screen's expressions.
+	switch clause {
 	case notices.Among:
+		among := &s.compiler.narrowing.among
 		d.clause = &among.expressions
 		d.request = &among.request
 		d.program = among.program
@@ -50,21 +63,21 @@ func (s *Session) diagnoser(q *protocol.Screen, program *screenProgram, clause n
 
 func (d *diagnoser) names() screenCatalog { return screenCatalog{d.screen.Root, d.screen.reader.Own} }
 
-// errNoSuspect ends a diagnosis that cannot find a cause, before it occupies a worker or an entry
-// in the cache.
+// errNoSuspect means that the subject has no suspect, so a diagnosis could not find a cause. It is
+// an error so that the empty result takes no entry in the cache.
 var errNoSuspect = errors.New("the subject lacks no value that it has had")
 
-// examples returns one example for each subject key. It diagnoses the subjects that this node owns,
-// and leaves the other examples empty. A lack of memory also leaves an example empty, because it
-// must not fail a screen that has already finished.
+// examples returns one example for each subject key. findSuspects must have been called. It
+// diagnoses the subjects that this node owns, and leaves the other examples empty. A lack of memory
+// also leaves an example empty, because a notice must not fail a screen that has already finished.
 func (d *diagnoser) examples(keys []string) ([]notices.Example, error) {
 	u := d.screen
 	examples := make([]notices.Example, len(keys))
-	query, err := d.queryKey()
+	queryKey, err := d.queryKey()
 	for i := 0; err == nil && i < len(keys); i++ {
 		if number, ok := u.Root.Find(keys[i]); ok && (u.Share == nil || u.Root.Owns(number)) {
 			diagnose := func() (notices.Example, error) { return d.run(number) }
-			examples[i], err = u.service.diagnoses.get(d.appendSubject(query, number), diagnose)
+			examples[i], err = u.service.diagnoses.get(d.appendSubject(queryKey, number), diagnose)
 		}
 		if errors.Is(err, errNoSuspect) || errors.Is(err, protocol.ErrTooLarge) || errors.Is(err, protocol.ErrOverloaded) {
 			examples[i], err = notices.Example{}, nil
@@ -97,6 +110,7 @@ func (d *diagnoser) run(number uint32) (notices.Example, error) {
 		return notices.Example{}, cmp.Or(u.reader.Failure(), errNoSuspect)
 	}
 	if screen.Quick {
+		// A diagnosis is too slow for an event loop, so a worker must repeat the screen.
 		return notices.Example{}, ErrExpensive
 	}
 	diagnosis, err := d.diagnosis()
@@ -107,15 +121,16 @@ func (d *diagnoser) run(number uint32) (notices.Example, error) {
 	cause, err := diagnosis.Run(u)
 	err = cmp.Or(u.reader.Failure(), err)
 	if errors.Is(err, protocol.ErrBadRequest) {
-		// Testing a remedy has exceeded a limit on steps. The screen itself is valid, so it must
-		// not fail.
+		// A diagnosis tries out changed expressions to find a remedy, and such an expression has
+		// exceeded the limit on the steps of functions over time. The screen itself is valid, so it
+		// must not fail.
 		return notices.Example{}, nil
 	}
 	return notices.ExampleOf(key, &cause), err
 }
 
-// diagnosis parses the clause, and returns an expr.Diagnosis for it. The columns of split ratios
-// are its events.
+// diagnosis parses the clause, and returns an expr.Diagnosis for it. It declares the columns of
+// stock split ratios as events: most reports lack them by design, so their absence is no cause.
 func (d *diagnoser) diagnosis() (*expr.Diagnosis, error) {
 	if err := d.clause.parse(d.request, d.names()); err != nil {
 		return nil, err
@@ -137,8 +152,8 @@ func (d *diagnoser) diagnosis() (*expr.Diagnosis, error) {
 // findSuspects sets d.suspects to the indicators that could make the clause missing. The program
 // caches them.
 func (d *diagnoser) findSuspects() error {
-	kept := &d.program.suspects[d.item]
-	d.suspects = kept.Load()
+	cached := &d.program.suspects[d.item]
+	d.suspects = cached.Load()
 	if d.suspects != nil {
 		return nil
 	}
@@ -149,31 +164,37 @@ func (d *diagnoser) findSuspects() error {
 	suspects, err := diagnosis.Suspects()
 	d.suspects = &suspects
 	if err == nil {
-		kept.Store(d.suspects)
+		cached.Store(d.suspects)
 	}
 	return err
 }
 
-// lacksAny reports whether the only subject of the universe has no current value for an indicator
-// that it may once have had. It records errors in the reader.
+// lacksAny reports whether a subject has no current value for an indicator that its earlier reports
+// may have. The subject must be the only member of the universe. Errors are recorded in the reader.
 func (u *universe) lacksAny(indicators []expr.Column, number uint32) bool {
 	block, err := u.Block(0)
+	if err != nil {
+		return false
+	}
 	value := make([]float64, 1)
-	return err == nil && slices.ContainsFunc(indicators, func(in expr.Column) bool {
-		if s, exists := u.Root.Table(in.Table).Resident(number); !exists || s != nil && !s.HasColumn(in.Column) {
+	return slices.ContainsFunc(indicators, func(in expr.Column) bool {
+		// resident is nil if the series exists but is not in memory. It may then have any column.
+		resident, exists := u.Root.Table(in.Table).Resident(number)
+		neverHadValue := !exists || resident != nil && !resident.HasColumn(in.Column)
+		if neverHadValue {
 			return false
 		}
-		return math.IsNaN(block.Numbers(expr.Place{
-			Table: in.Table,
-			Other: in.Table != u.reader.Own,
-		}, in.Column, value)[0])
+		current := expr.Place{Table: in.Table, Other: in.Table != u.reader.Own}
+		return math.IsNaN(block.Numbers(current, in.Column, value)[0])
 	})
 }
 
-// formulasWithout returns the formulas, read directly or indirectly, whose topic or setting fresh
-// excludes a subject. It records errors in the reader.
+// formulasWithout returns the formulas whose own universe does not include a subject, because the
+// subject is not in the formula's topic or fails the formula's setting fresh. It checks the
+// formulas in reads, and the formulas that these read in turn. It records errors in the reader.
 func (u *universe) formulasWithout(number uint32, reads *model.Reads) (without []expr.Column) {
 	all := model.Reads{Formulas: slices.Clone(reads.Formulas)}
+	// The list grows during the loop, as each formula adds the formulas that it reads.
 	for i := 0; i < len(all.Formulas); i++ {
 		f := all.Formulas[i]
 		all.Add(u.Root.Catalog().ReadsOf(f))
@@ -191,7 +212,8 @@ func (u *universe) formulasWithout(number uint32, reads *model.Reads) (without [
 }
 
 // queryKey returns a cache key of everything that a diagnosis depends on, except the subject. It
-// leaves out the thresholds of the condition, since they do not change why a value is missing.
+// leaves out the thresholds of the condition, such as the 10 in "pe < 10". Applications vary these
+// constants, but they do not change why a value is missing.
 func (d *diagnoser) queryKey() ([]byte, error) {
 	thresholds, err := d.thresholds()
 	if err != nil {
@@ -201,8 +223,8 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 	q := d.screen.request
 	reads := d.program.reads()
 	point := protocol.Screen{Table: q.Table, At: q.At, KnownAt: q.KnownAt, Today: q.Today, ReportTypes: q.ReportTypes}
-	// A diagnosis quotes the text of the clause, which here does not follow from the shape and the
-	// constants.
+	// A diagnosis quotes the text of the clause. The shape and the constants usually determine that
+	// text, but not if a prepared execution or parameters have supplied the constants.
 	if d.prepared || d.request.Params != "" {
 		point.Where = d.request.Where
 		point.Sort = d.request.Sort
@@ -212,29 +234,41 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 	for i, c := range d.clause.pickConstants() {
 		if slices.Contains(thresholds, i) {
 			// Keep only whether a text is empty, because an empty text is a missing value.
-			c = expr.Constant{Number: float64(min(len(c.Text), 1))}
+			hasText := c.Text != ""
+			c = expr.Constant{Number: float64(boolToInt(hasText))}
 		}
 		key = appendSized(binary.AppendUvarint(key, math.Float64bits(c.Number)), c.Text)
 	}
+	// The clause may also read other subjects, which of() names either literally or by a computed
+	// key.
 	for _, other := range reads.Subjects {
 		if number, ok := u.Root.Find(other); ok {
 			key = d.appendSubject(key, number)
 		}
 	}
-	var others uint64
-	key, few := appendKeyed(key, u.Root, reads.Keys, reads.Tables)
-	if !few {
-		others = universeVersion(&u.reader, reads.Tables, reads.Later)
+	var allSubjectsVersion uint64
+	key, appended := appendKeyed(key, u.Root, reads.Keys, reads.Tables)
+	if !appended {
+		// The computed keys can name too many subjects to list, so a write to any subject counts.
+		allSubjectsVersion = universeVersion(&u.reader, reads.Tables, reads.Later)
 	}
-	for _, n := range [...]uint64{uint64(d.item), uint64(u.reader.Day), uint64(u.Host.Today(u.reader.Own)), u.Root.Epoch(),
-		u.Root.Catalog().Version(), u.Root.SubjectsVersion(), others} {
+	numbers := [...]uint64{
+		uint64(d.item),
+		uint64(u.reader.Day),
+		uint64(u.Host.Today(u.reader.Own)),
+		u.Root.Epoch(),
+		u.Root.Catalog().Version(),
+		u.Root.SubjectsVersion(),
+		allSubjectsVersion,
+	}
+	for _, n := range numbers {
 		key = binary.AppendUvarint(key, n)
 	}
 	return key, nil
 }
 
-// appendSubject appends a subject's key, and the versions of the subject's series that the clause
-// reads.
+// appendSubject extends a cache key by the name of a subject, and by the versions of the subject's
+// series that the clause reads.
 func (d *diagnoser) appendSubject(key []byte, number uint32) []byte {
 	rt := d.screen.Root
 	key = binary.AppendUvarint(appendSized(key, rt.Key(number)), seriesVersion(rt, d.screen.reader.Own, number))

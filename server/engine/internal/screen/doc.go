@@ -5,25 +5,38 @@
 // # Terms
 //
 //   - A root is an immutable snapshot of the engine's data. It divides the subjects into chunks of
-//     256 by their numbers, and identifies each table by a slot.
-//   - A universe is the set of subjects that a query evaluates, its members. Programs run on one
-//     block of members at a time. A block is either a chunk or a piece of a list.
-//   - A subject's current report is its newest report that is visible at the query's point in time.
-//     A tick is a write that only replaces values of a newest report.
-//   - A function of the universe, such as rank, depends on all members. A function over time
-//     depends on a window of a subject's reports, its steps. A cross-section is a function of the
-//     universe inside a function over time.
+//     256 by their numbers, and identifies each table by an index, the table's slot.
+//   - A universe is the set of subjects that a query evaluates. These subjects are its members.
+//     Programs run on one block of members at a time. In a universe of chunks, each block is a
+//     chunk. Otherwise each block is a piece of the list of members.
+//   - A moment is the point in time at which a query reads. It limits the report dates (at) and the
+//     declare dates (known_at) that are visible.
+//   - A subject's current report is its newest report that is visible at that moment. A tick is a
+//     write that only replaces values of a newest report.
+//   - A function of the universe, such as rank(pe), depends on all members. A function over time
+//     depends on a window of one subject's reports, which are called the function's steps. A
+//     cross-section is a function of the universe inside a function over time.
+//   - A formula is a named expression in the catalog, which queries read like an indicator.
 //   - A derived column caches one computed value for each subject. It is stored as one columnView
-//     for each chunk.
-//   - A split table has its subjects spread over shards. At a stage, the shards merge what they
-//     have computed. One shard, the coordinator, assembles the result.
+//     for each chunk. The type View is unrelated: it gives a query access to the engine's data.
+//   - The time index (package timeindex) finds the current reports of a chunk at a past date
+//     without a search in each series. It can also cache the results of a function for each report.
+//   - A query at many dates divides its dates into tiles, which are runs of ascending dates. A
+//     sweep computes a column for all dates of a tile at once.
+//   - A quick screen runs on an event loop. It gives up if it has to compute many uncached values,
+//     and a worker then repeats it.
+//   - A notice is a warning that accompanies a result. The audit records what a query has read, so
+//     that package notices can find the notices that apply.
+//   - A split table has its subjects spread over shards; it has nothing to do with stock splits. At
+//     a stage, the shards merge what they have computed. One shard, the coordinator, assembles the
+//     result. A Share holds the values that stages have computed for one shard.
 //
 // # Invariants
 //
 //   - Data is read only through the View, and is never changed. The package imports neither the
 //     write path nor package derived, and uses no builder of package model.
 //   - A Session computes from local data alone. Only a Plan talks to other shards, and all shards
-//     take the same stages.
+//     go through the same stages in the same order.
 //   - The Service caches only what can be recomputed. A cached column records the version of its
 //     chunk and has all other inputs in its key, so writes need not invalidate it.
 //   - Nothing is cached or returned after an error. Code that cannot return an error records it in

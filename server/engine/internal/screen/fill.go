@@ -1,10 +1,15 @@
 package screen
 
 import (
+	"math"
+
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 )
+
+// A program computes its results for one block of subjects at a time, in buffers that the next
+// block overwrites. This file copies single rows from these buffers to the columns of a response.
 
 // prepareColumn sets the name and the type of a result column, and sizes it for a number of rows.
 func prepareColumn(c *protocol.ScreenValues, name string, typ expr.Type, rows int) {
@@ -36,30 +41,32 @@ func sizeColumn(c *protocol.ScreenValues, rows int) {
 	}
 }
 
-// fillColumns copies row i of a block's results to a row of the result columns.
-func fillColumns(columns []protocol.ScreenValues, row int, r *expr.Results, i int) {
-	for k := range columns {
-		fillValue(&columns[k], row, r, k, i)
+// fillColumns copies the row blockRow of a block's results to a row of the result columns.
+func fillColumns(columns []protocol.ScreenValues, row int, r *expr.Results, blockRow int) {
+	for item := range columns {
+		fillValue(&columns[item], row, r, item, blockRow)
 	}
 }
 
-// fillValue copies row i of item k of a block's results to a row of one result column.
-func fillValue(c *protocol.ScreenValues, row int, r *expr.Results, k, i int) {
+// fillValue copies one value of a block's results to a row of a result column. item is the index of
+// the program's expression, and blockRow is the subject's row in the block. A condition becomes 1
+// if it is true, 0 if it is false, and missing if it is unknown.
+func fillValue(c *protocol.ScreenValues, row int, r *expr.Results, item, blockRow int) {
 	switch c.Type {
 	case protocol.ValueText:
-		c.Texts[row] = r.Texts(k)[i]
+		c.Texts[row] = r.Texts(item)[blockRow]
 	case protocol.ValueSet:
-		c.Sets[row].Texts = append(c.Sets[row].Texts[:0], r.Sets(k).Of(i)...)
+		c.Sets[row].Texts = append(c.Sets[row].Texts[:0], r.Sets(item).Of(blockRow)...)
 	case protocol.ValueCondition:
 		c.Numbers[row] = protocol.Missing
-		if truth := r.Condition(k); truth.True.Has(i) {
+		if truth := r.Condition(item); truth.True.Has(blockRow) {
 			c.Numbers[row] = 1
-		} else if truth.False.Has(i) {
+		} else if truth.False.Has(blockRow) {
 			c.Numbers[row] = 0
 		}
 	default:
-		c.Numbers[row] = r.Numbers(k)[i]
-		if c.Numbers[row] != c.Numbers[row] {
+		c.Numbers[row] = r.Numbers(item)[blockRow]
+		if math.IsNaN(c.Numbers[row]) {
 			// Responses use only one bit pattern for NaN.
 			c.Numbers[row] = protocol.Missing
 		}

@@ -12,8 +12,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// The filters of a request become part of its condition, and their values become constants. Later
-// steps, such as notices and the stages of shards, therefore need not know of them.
+// A filter is a simple test on an output column, such as a minimum or a list of texts. An
+// application can let its end users set filters without letting them write expressions. Errors
+// about filters may therefore reach end users, and must not reveal how the columns are defined.
+//
+// The filters of a request become part of its condition, and their values become constants. A
+// filter with the minimum 10 on the column pe acts like "and pe >= 10". Later steps, such as
+// notices and the stages of shards, therefore need not know about filters.
 
 // These limits apply to each filter.
 const (
@@ -34,13 +39,15 @@ func filterError(f *protocol.ScreenFilter, problem any) error {
 	return publicError("filters: column %.80q: %v", f.Column, problem)
 }
 
-// CheckFilters rejects filters and select in the kinds of request that do not support them.
+// CheckFilters rejects the fields filters and select in the kinds of request that do not support
+// them.
 func CheckFilters(asked protocol.Screening) error {
 	q := asked.Question()
 	switch asked.(type) {
 	case *protocol.Screen, *protocol.Backtest:
 		return nil
 	case *protocol.Explain:
+		// An explanation supports filters, but not select.
 	default:
 		if len(q.Filters) > 0 {
 			return validate.BadRequest("filters: allowed only in a screen, a watch or an explanation; write the condition in where")
@@ -58,22 +65,25 @@ func hasCondition(q *protocol.Screen) bool { return q.Where != "" || len(q.Filte
 // filterTest validates the values of a filter, and returns the test that the filter applies to its
 // column.
 func filterTest(f *protocol.ScreenFilter) (expr.Filter, error) {
-	numbers := f.Min.Given || f.Max.Given
-	dates := f.From != "" || f.To != ""
+	hasNumbers := f.Min.Given || f.Max.Given
+	hasDates := f.From != "" || f.To != ""
 	bytes := len(f.Contains)
 	for _, text := range f.In {
 		bytes += len(text)
 	}
-	switch kinds := boolToInt(numbers) + boolToInt(dates) + boolToInt(len(f.In) > 0) + boolToInt(f.Contains != ""); {
+	// A filter must have exactly one of the four kinds of test.
+	kinds := boolToInt(hasNumbers) + boolToInt(hasDates) + boolToInt(len(f.In) > 0) + boolToInt(f.Contains != "")
+	switch {
 	case kinds == 0:
 		return expr.Filter{}, errors.New("expected a value in min, max, from, to, in or contains; omit a filter that is empty")
 	case kinds > 1:
 		return expr.Filter{}, errors.New("expected only one kind of test: min and max, from and to, in, or contains")
 	case !protocol.Storable(f.Min.Or(0)) || !protocol.Storable(f.Max.Or(0)):
 		return expr.Filter{}, errors.New("expected finite numbers in min and max")
-	case numbers:
+	case hasNumbers:
+		// NaN leaves that end of the range open.
 		return expr.RangeFilter(expr.Number, f.Min.Or(math.NaN()), f.Max.Or(math.NaN())), nil
-	case dates:
+	case hasDates:
 		from, badFrom := boundingDay("from", f.From)
 		to, badTo := boundingDay("to", f.To)
 		return expr.RangeFilter(expr.Date, from, to), cmp.Or(badFrom, badTo)
@@ -101,8 +111,11 @@ func boundingDay(field, text string) (float64, error) {
 	return day, nil
 }
 
-// scanCondition adds the condition and the filters to the shape.
+// scanCondition adds the condition and the filters to the shape, which identifies the screen's
+// program in the cache.
 func (e *expressions) scanCondition(q *protocol.Screen) error {
+	// One number encodes both how many filters there are and, in its lowest bit, whether there is a
+	// condition.
 	e.shape.AddNumber(len(q.Filters)<<1 | int(boolToInt(q.Where != "")))
 	if q.Where != "" {
 		if err := e.shape.Add(q.Where); err != nil {
@@ -127,7 +140,7 @@ func parseCondition(q *protocol.Screen, params expr.Params) (where *expr.Tree, e
 		}
 	}
 	filters, err := parseFilters(q)
-	if len(filters) == 0 {
+	if err != nil || len(filters) == 0 {
 		return where, err
 	}
 	return expr.Filtered(where, filters), nil
@@ -157,29 +170,39 @@ var fieldsFor = map[expr.Type]string{
 	expr.Condition: "min 1 for true or max 0 for false",
 }
 
-// checkReferences checks that the columns of a parsed screen compile, and that each filter suits
-// its column. It does nothing for a screen without filters or a selection. It runs before the
-// compiler, whose error for a filter could reveal the column's definition to an end user.
+// checkReferences checks the columns that filters and the field select refer to: all columns must
+// compile, and each filter must suit its column's type. It does nothing for a screen without
+// filters or a selection.
+//
+// It runs before the whole screen is compiled, because the compiler's error for a filter could
+// reveal the column's definition to an end user.
 func (e *expressions) checkReferences(q *protocol.Screen, names screenCatalog) error {
 	if len(q.Filters)+len(q.Select) == 0 {
 		return nil
 	}
-	columns := slices.Clone(e.shows[len(e.selected):])
+	// shows begins with references to the selected columns, and the columns themselves follow.
+	definitions := e.shows[len(e.selected):]
+	// Compile each column as a result, so that the program has its type.
+	columns := slices.Clone(definitions)
 	for i := range columns {
 		columns[i].Named = false
 	}
 	p, err := expr.Compile(names, columns)
 	if err != nil {
-		return e.locateError(e.shows[len(e.selected):], err)
+		return e.locateError(definitions, err)
 	}
 	filters, err := parseFilters(q)
+	if err != nil {
+		return err
+	}
 	for i, f := range filters {
-		switch column := len(columns) - f.Column.FromEnd; {
+		column := len(columns) - f.Column.FromEnd
+		switch {
 		case !f.Accepts(p.Type(column)):
 			return filterError(&q.Filters[i], fmt.Sprintf("it is %s, so use %s", p.Type(column), fieldsFor[p.Type(column)]))
 		case expr.ReadsAhead(columns, column):
 			return filterError(&q.Filters[i], "it reads the future, so it cannot be filtered")
 		}
 	}
-	return err
+	return nil
 }

@@ -6,14 +6,20 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 )
 
-// formatsOf returns the display format of each column that is a plain indicator or formula. It
-// returns nil if no column has a format.
+// formatsOf returns the display format of each output column, which tells a client how to show the
+// column's numbers. Only a column that consists of the bare name of an indicator or a formula has a
+// format, which comes from the catalog. Other columns get "". The result is nil if no column has a
+// format.
 func formatsOf(columns []expr.Item, names screenCatalog) (formats []string) {
 	for i := range columns {
 		table, name := columns[i].Tree.Indicator()
-		// An unqualified name may refer to an earlier column instead of an indicator.
+		if name == "" {
+			// The column is not a bare name.
+			continue
+		}
+		// A name without a table may refer to an earlier column instead of an indicator.
 		hasName := func(c expr.Item) bool { return c.As == name }
-		if name == "" || table == "" && slices.ContainsFunc(columns[:i], hasName) {
+		if table == "" && slices.ContainsFunc(columns[:i], hasName) {
 			continue
 		}
 		if format := names.format(table, name); format != "" {
@@ -34,9 +40,9 @@ func (s screenCatalog) format(table, name string) string {
 	if !ok {
 		return ""
 	}
-	described := s.root.Catalog().Table(t.Slot)
+	definition := s.root.Catalog().Table(t.Slot)
 	if in.Formula != nil {
-		return described.Formula(s.root.Catalog().ColumnID(t.Slot, in.Column)).Format
+		return definition.Formula(s.root.Catalog().ColumnID(t.Slot, in.Column)).Format
 	}
-	return described.Indicators[in.Column].Format
+	return definition.Indicators[in.Column].Format
 }

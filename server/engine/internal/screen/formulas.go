@@ -2,6 +2,7 @@ package screen
 
 import (
 	"context"
+	"math"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
@@ -11,11 +12,25 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// Evaluate computes formulas for a list of subjects, using the same derived columns as screens. dst
-// receives the values column after column.
+// A formula is a named expression in the catalog. This file evaluates formulas in two situations:
 //
-// The root may be a draft that a write is about to publish. Caching its values is safe: if that
-// write fails, no other write reuses its index.
+//   - Code outside screens, such as a ranking or a write, needs the values of formulas for a list
+//     of subjects. It calls Evaluate.
+//   - A query reads a formula that contains a function of the universe, such as rank(pe). That
+//     formula is computed across its own universe, which consists of the subjects of the formula's
+//     topic, whichever subjects the query has. The query opens a second, inner universe for that
+//     purpose. Names that contain "across" refer to such formulas, and acrosscolumns.go finds their
+//     cached values.
+//
+// Screens compute all other formulas as part of their own programs.
+
+// Evaluate computes the formulas e.Columns for a list of subjects, using the same derived columns
+// as screens. dst receives the first formula's value for each subject, then the second formula's
+// values, and so on.
+//
+// The root may be a draft that a write has built but not yet published. Caching the draft's values
+// is safe even if that write fails: cached values are identified by the log index of the write, and
+// no other write reuses that index.
 func (s *Service) Evaluate(ctx context.Context, view View, e *model.Evaluation, subjects []uint32, dst []float64) error {
 	u, _ := s.openEvaluation(ctx, view, e)
 	defer s.release(u)
@@ -29,6 +44,8 @@ func (u *universe) evaluate(columns []int, subjects []uint32, dst []float64) err
 	if u.reader.Err() != nil || u.reader.OwnTable().Empty {
 		return u.reader.Err()
 	}
+	// Start with the subjects as a plain list. If they fill more than one block, partition decides
+	// whether they are dense enough to be read by chunks instead.
 	u.members.partitionList(subjects)
 	if len(subjects) > model.ChunkRows {
 		u.members.partition(subjects)
@@ -40,18 +57,21 @@ func (u *universe) evaluate(columns []int, subjects []uint32, dst []float64) err
 		case f.AcrossUniverse():
 			u.gatherAcross(f, subjects, values)
 		case u.members.chunked:
+			// Chunks yield the values in the order of the subject numbers, so reorder them.
 			all := u.valuesByNumber(f)
 			for k, n := range subjects {
 				values[k] = all[n]
 			}
 		default:
-			u.runFormula(f, func(i int, v float64) { values[u.block.first+i] = v })
+			// The blocks are consecutive pieces of subjects.
+			u.runFormula(f, func(row int, v float64) { values[u.block.first+row] = v })
 		}
 	}
 	return u.reader.Failure()
 }
 
-// EvaluateView calls Evaluate on behalf of package derived, which cannot name a View.
+// EvaluateView is Evaluate with the root and the series reader as separate arguments. Package
+// derived calls it through a function value, because that package does not import the type View.
 func (s *Service) EvaluateView(ctx context.Context, rt *model.Root, reader *series.Reader,
 	e *model.Evaluation, subjects []uint32, dst []float64) error {
 	return s.Evaluate(ctx, View{Root: rt, History: reader}, e, subjects, dst)
@@ -68,8 +88,8 @@ func (s *Service) CheckFormulaCost(cost float64) error {
 		cost, s.screenCost)
 }
 
-// fixedHost is a Host with a constant time, in UTC seconds. It has no as-of views and no late
-// tables.
+// fixedHost is the Host of a formula's universe. Its value is the current time, in UTC seconds, and
+// never advances. It has no as-of views and no late tables.
 type fixedHost int64
 
 func (f fixedHost) Now() int64 { return int64(f) }
@@ -93,7 +113,8 @@ func (s *Service) openEvaluation(ctx context.Context, view View, e *model.Evalua
 	u = s.idleUniverse()
 	view.Host = fixedHost(e.Today)
 	u.start(ctx, view)
-	return u, u.openAt(e)
+	reported = u.openAt(e)
+	return u, reported
 }
 
 // idleUniverse takes a universe from the pool, or creates a new universe.
@@ -118,6 +139,7 @@ func (u *universe) openAt(e *model.Evaluation) bool {
 	slot := e.Slot
 	at := e.At
 	filter := e.Filter
+	// A formula's universe is opened like that of a ranking's condition.
 	c := Condition{
 		At:     at,
 		Slot:   slot,
@@ -140,9 +162,9 @@ func (u *universe) openAt(e *model.Evaluation) bool {
 	return !c.Dates.Empty
 }
 
-// runFormula runs a formula that needs no other shard, and calls set as finishFormula does. It
-// records errors in the reader.
-func (u *universe) runFormula(f *model.Formula, set func(i int, v float64)) {
+// runFormula evaluates a formula for all members, and calls set as finishFormula does. The formula
+// must not need other shards. runFormula records errors in the reader.
+func (u *universe) runFormula(f *model.Formula, set func(row int, v float64)) {
 	u.reader.Fail(f.WithMachine(func(m *expr.Machine) error {
 		if err := localFunctions(u, m); err != nil {
 			return err
@@ -151,13 +173,13 @@ func (u *universe) runFormula(f *model.Formula, set func(i int, v float64)) {
 	}))
 }
 
-// finishFormula runs the last pass of a formula's machine. It calls set with each value that is not
-// missing, and with the value's row in the current block.
-func (u *universe) finishFormula(m *expr.Machine, set func(i int, v float64)) error {
+// finishFormula computes the values of a formula whose functions of the universe have already been
+// computed. It calls set with each value that is not missing, and with the value's row in u.block.
+func (u *universe) finishFormula(m *expr.Machine, set func(row int, v float64)) error {
 	return m.Finish(u, func(_ int, r *expr.Results) error {
-		for i, v := range r.Numbers(0) {
-			if v == v && r.Members.Has(i) {
-				set(i, v)
+		for row, v := range r.Numbers(0) {
+			if !math.IsNaN(v) && r.Members.Has(row) {
+				set(row, v)
 			}
 		}
 		return nil
@@ -172,12 +194,12 @@ func noValues(rt *model.Root) []float64 {
 // valuesByNumber returns the values of a formula over the universe, by subject number.
 func (u *universe) valuesByNumber(f *model.Formula) []float64 {
 	all := noValues(u.Root)
-	u.runFormula(f, func(i int, v float64) { all[u.block.Number(i)] = v })
+	u.runFormula(f, func(row int, v float64) { all[u.block.Number(row)] = v })
 	return all
 }
 
-// formulaNumbers returns the block's values of a formula with functions of the universe.
-// Expressions compute all other formulas themselves.
+// formulaNumbers returns the block's values of a formula with functions of the universe. It is
+// never called for other formulas, which are compiled into the program that reads them.
 func (s *subjectBlock) formulaNumbers(slot, column int, dst []float64) []float64 {
 	u := s.universe
 	f := u.Root.Catalog().Formula(slot, column)
@@ -218,7 +240,11 @@ func (u *universe) acrossChunk(c *acrossColumn, chunk int) []float64 {
 // computeAcross evaluates a formula over the formula's own universe, and returns the values by
 // subject number. The formula must not read a split table.
 func (u *universe) computeAcross(f *model.Formula) []float64 {
-	if !u.budget.Spend(quickSpare+1) || u.reader.Err() != nil {
+	// Computing a whole universe is too slow for an event loop. This charge exceeds the whole
+	// budget of a quick screen, and has no effect on other queries.
+	const moreThanQuickBudget = quickSpare + 1
+	affordable := u.budget.Spend(moreThanQuickBudget)
+	if !affordable || u.reader.Err() != nil {
 		return noValues(u.Root)
 	}
 	inner := u.openFormula(f, nil)
@@ -236,7 +262,10 @@ func (u *universe) computeAcross(f *model.Formula) []float64 {
 // charges the formula's cost to u. If share is not nil, the universe has only this shard's
 // subjects. The caller must check the new universe's reader for an error, and release the universe.
 func (u *universe) openFormula(f *model.Formula, share *Share) *universe {
-	u.budget.charge(u.Root.FormulaCost(f.Slot, []int{f.Column}, 0, 1))
+	// Charge only for the functions over the formula's own universe, at one moment, and for no
+	// values beyond these.
+	const values, moments = 0, 1
+	u.budget.charge(u.Root.FormulaCost(f.Slot, []int{f.Column}, values, moments))
 	return u.formulaUniverse(f, share)
 }
 
@@ -254,17 +283,24 @@ func (u *universe) formulaUniverse(f *model.Formula, share *Share) *universe {
 	e.Filter.HasKnown = known.Given
 	e.Filter.Known = known.Seconds
 	if u.reader.Known != known {
+		// In the history of a formula, the formula's table has a later known_at than other tables.
 		e.OthersKnown = u.reader.Known
 	}
 	inner, reported := u.service.openEvaluation(u.ctx, View{Root: u.Root, History: u.History, Share: share}, &e)
 	inner.dates.manyDates = u.dates.manyDates
 	inner.scope = universeScope{topic: f.Topic, formulaAge: f.Fresh}
-	// A shard always uses the sweep, because all shards must keep the same cross-sections.
+	// In a query at many dates, the formula gets its own sweep, unless the query first needs the
+	// formula so late in a tile that a sweep would not pay. A shard always uses the sweep, because
+	// all shards must keep the same cross-sections.
 	if sw := u.dates.sweep; sw != nil && (share != nil || !sw.tooLateFor(f)) {
 		inner.dates.useSweep(sw.innerSweep(f, f.Slot))
 	}
 	inner.reader.Fail(u.reader.Err())
-	inner.reader.Fail(u.reader.Query.Hold(running.Formulas, 8*len(u.across.list)*u.Root.ChunkCount()*model.ChunkRows))
+	// Reserve one float64 for each subject number, for each formula that the query reads at this
+	// date.
+	const valueBytes = 8
+	formulaBytes := valueBytes * u.Root.ChunkCount() * model.ChunkRows
+	inner.reader.Fail(u.reader.Query.Hold(running.Formulas, len(u.across.list)*formulaBytes))
 	var members []uint32
 	if reported {
 		members = inner.reader.TopicMembers(f.Topic)
@@ -280,10 +316,10 @@ func (u *universe) keepFresh() {
 	if u.scope.formulaAge == (expr.Span{}) {
 		return
 	}
-	first := float64(u.reader.Period.FirstFreshDay(u.scope.formulaAge, u.reader.Day))
+	firstFreshDay := float64(u.reader.Period.FirstFreshDay(u.scope.formulaAge, u.reader.Day))
 	u.freshMembers = u.freshMembers[:0]
 	u.eachReportDay(u.reader.Own, func(b *subjectBlock, days []float64) {
-		b.Keep(new(expr.AtLeast(days, first)))
+		b.Keep(new(expr.AtLeast(days, firstFreshDay)))
 		u.freshMembers = b.AppendNumbers(u.freshMembers, b.Members)
 	})
 	u.members.restrict(u.freshMembers)

@@ -11,18 +11,23 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// groupingProgram is the compiled field by of a request for groups. Its value names the groups of a
-// subject.
+// A request for groups returns one row for each group of the subjects that match its condition. The
+// request's field "by" is an expression, such as tag("industry") or ntile(pe, 5), and its value for
+// a subject is the name of that subject's group. This file compiles the expression and assigns the
+// subjects to groups. groups.go then computes the rows.
+
+// groupingProgram is the compiled expression of the field "by".
 type groupingProgram struct {
 	program   *expr.Program
 	machine   *expr.Machine
 	constants []expr.Constant
-	items     []expr.Item
-	usages    []expr.Usage
-	reads     model.Reads
+	// items holds the parsed expression as its only element. The audit needs it, and the usages.
+	items  []expr.Item
+	usages []expr.Usage
+	reads  model.Reads
 }
 
-// compileGrouping compiles the field by of a request for groups.
+// compileGrouping compiles the field "by" of a request for groups.
 func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*groupingProgram, error) {
 	if q.By == "" {
 		return nil, validate.BadRequest(`by: an expression is required, such as tag("industry"), category or ntile(pe, 5)`)
@@ -40,7 +45,9 @@ func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*gr
 	if g.program, err = expr.Compile(names, items); err != nil {
 		return nil, atExpression("by", err)
 	}
-	// The functions of the universe in by compare only the subjects that match the condition.
+	// The expression is evaluated only for the subjects that match the condition, so its functions
+	// of the universe compare only these subjects. Marking the item after it has been compiled
+	// tells this to expr.Usages, without changing the program.
 	items[0].Grouped = true
 	g.machine = expr.NewMachine(g.program)
 	g.usages = expr.Usages(names, items, len(items), g.constants)
@@ -68,14 +75,15 @@ func (s *Session) assignGroups(g *groupingProgram, r *protocol.GroupList) (*grou
 				groups.add(s.universe.block.Number(i), name)
 			}
 		}
+		// A subject can be in many groups, so check the size of the list after each block.
 		return s.universe.budget.checkSize(len(groups.numbers), 0)
 	})
 	groups.total = len(groups.numbers)
 	return groups, err
 }
 
-// appendGroupNames appends the names of the groups of row i. A missing value belongs to no group,
-// and a set may belong to several groups.
+// appendGroupNames appends the names of the groups of the subject in row i of a block. A missing
+// value names no group, and a set names one group for each of its elements.
 func appendGroupNames(dst []string, typ expr.Type, results *expr.Results, i int) []string {
 	switch typ {
 	case expr.Set:
@@ -89,8 +97,10 @@ func appendGroupNames(dst []string, typ expr.Type, results *expr.Results, i int)
 			return append(dst, strconv.FormatBool(truth.True.Has(i)))
 		}
 	default:
-		switch x := results.Numbers(0)[i]; {
-		case x != x:
+		x := results.Numbers(0)[i]
+		switch {
+		case math.IsNaN(x):
+			// The value is missing.
 		case typ == expr.Date:
 			return append(dst, pit.DayText(int64(x)))
 		default:

@@ -10,6 +10,16 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
+// A function of the universe can compare each subject only with its peers, such as the subjects of
+// the same industry. An expr.GroupKey says which attribute or kind of tag defines these groups.
+// Comparing the names of groups would be slow, so this file gives each name a small number, and
+// caches each subject's number in a derived column.
+//
+// The groups of a request for groups are a separate mechanism; see groups.go.
+
+// noGroupNumber is the group number of a subject that belongs to no group.
+const noGroupNumber = -1
+
 // groupNumbers assigns numbers to the groups of one expr.GroupKey, from 0 in the order in which
 // screens meet the groups. It is cached with the derived column that holds each subject's group
 // number.
@@ -20,11 +30,11 @@ type groupNumbers struct {
 	names []string
 }
 
-// number returns the number of a group, and assigns a new number if the name is new. It returns -1
-// for an empty name, which means no group. The caller holds mu.
+// number returns the number of a group, and assigns the next number if the name is new. An empty
+// name means no group. The caller holds mu.
 func (g *groupNumbers) number(name string) int32 {
 	if name == "" {
-		return -1
+		return noGroupNumber
 	}
 	n, ok := g.numbers[name]
 	if !ok {
@@ -43,11 +53,13 @@ func (g *groupNumbers) name(number int32) string {
 	return g.names[number]
 }
 
-// spareGroups is how many group numbers may be unused, in addition to one for each subject.
+// spareGroups keeps a numbering of few subjects from being replaced too often; see isBloated.
 const spareGroups = 1024
 
-// full reports whether so many numbers are unused that the groups should be numbered afresh.
-func (g *groupNumbers) full(subjects int) bool {
+// isBloated reports whether the groups should be numbered afresh. A name keeps its number after its
+// last subject has left the group, so unused numbers accumulate. At most one number for each
+// subject is in use, and the numbering tolerates as many unused numbers again, plus spareGroups.
+func (g *groupNumbers) isBloated(subjects int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return len(g.names) > 2*subjects+spareGroups
@@ -62,7 +74,7 @@ type universeGroups struct {
 }
 
 // groupLookup holds the numbering for each group key that a query uses, so that the numbers stay
-// the same until the query ends.
+// the same until the query ends, even if the cache replaces the numbering.
 type groupLookup struct {
 	cache  *columnCache
 	reader *pit.Reader
@@ -98,10 +110,10 @@ func (gl *groupLookup) byKey(key expr.GroupKey) *universeGroups {
 }
 
 // groupColumn returns the derived column of group numbers for a key, or nil if the cache is
-// disabled. It replaces a column whose numbering is full.
+// disabled. It replaces a column whose numbering is bloated.
 func (c *columnCache) groupColumn(key *derivedKey, rt *model.Root) *derivedColumn {
 	column := c.derivedColumn(key, rt.ChunkCount(), true)
-	if column == nil || !column.groups.full(int(rt.SubjectLimit())) {
+	if column == nil || !column.groups.isBloated(int(rt.SubjectLimit())) {
 		return column
 	}
 	c.forget(key)
@@ -128,9 +140,11 @@ func groupName(key *expr.GroupKey, s *protocol.Subject) string {
 	return ""
 }
 
-// Groups implements expr.Source.
+// Groups implements expr.Source. It returns the group number of each row of the block.
 func (s *subjectBlock) Groups(key expr.GroupKey, dst []int32) []int32 {
 	if key.All {
+		// The expression names no grouping. All members form group 0, except in a request for
+		// groups, where the members have already been assigned to the request's groups.
 		clear(dst)
 		if s.universe.members.groups != nil {
 			copy(dst, s.universe.members.groups[s.first:])
@@ -138,10 +152,11 @@ func (s *subjectBlock) Groups(key expr.GroupKey, dst []int32) []int32 {
 		return dst
 	}
 	g := s.universe.groups.byKey(key)
-	// The cached groups reflect today's attributes, so they are not used if the chunk may have had
-	// other attributes on the query's day.
 	r := &s.universe.reader
-	if s.Chunk >= 0 && g.column != nil && (!r.PastAttributes() || !r.Root.HasTimelines(s.Chunk)) {
+	isCached := s.Chunk >= 0 && g.column != nil
+	// The cached numbers reflect today's attributes. They apply to a query of past attributes only
+	// if no subject of the chunk has a history of attributes.
+	if isCached && (!r.PastAttributes() || !r.Root.HasTimelines(s.Chunk)) {
 		for i, n := range s.groupsOfChunk(g)[:len(dst)] {
 			dst[i] = int32(n)
 		}
@@ -150,7 +165,7 @@ func (s *subjectBlock) Groups(key expr.GroupKey, dst []int32) []int32 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for i := range dst {
-		dst[i] = -1
+		dst[i] = noGroupNumber
 		if s.Members.Has(i) {
 			dst[i] = g.number(groupName(&key, s.universe.reader.Subject(s.Number(i))))
 		}
@@ -161,23 +176,24 @@ func (s *subjectBlock) Groups(key expr.GroupKey, dst []int32) []int32 {
 // groupsOfChunk returns the group number of each subject of the block's chunk. It recomputes the
 // numbers after each write that changes attributes in the chunk.
 func (s *subjectBlock) groupsOfChunk(g *universeGroups) []float64 {
-	at := &g.column.views[s.Chunk]
+	slot := &g.column.views[s.Chunk]
 	version := s.universe.Root.AttributeVersion(s.Chunk)
-	before := at.Load()
-	if before != nil && before.version == version {
-		return before.use()
+	cached := slot.Load()
+	if cached != nil && cached.version == version {
+		return cached.use()
 	}
-	v := &columnView{slot: at, version: version}
+	v := &columnView{slot: slot, version: version}
 	g.mu.Lock()
 	for i := range v.values {
-		v.values[i] = -1
+		v.values[i] = noGroupNumber
 		if subject := s.universe.Root.LookupSubject(uint32(s.Chunk<<model.ChunkBits | i)); subject != nil {
 			v.values[i] = float64(g.number(groupName(&g.key, subject)))
 		}
 	}
 	g.mu.Unlock()
-	if before == nil || before.version < version {
-		s.universe.service.columns.publish(v, before)
+	// A query of an older root must not replace the view of a newer root.
+	if cached == nil || cached.version < version {
+		s.universe.service.columns.publish(v, cached)
 	}
 	return v.use()
 }

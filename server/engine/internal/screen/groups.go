@@ -12,6 +12,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
+// This file computes the rows of a request for groups, after grouping.go has assigned the matches
+// to groups. Plan.Groups drives the steps.
+//
+// The sort keys and the columns of such a request are functions of the universe, evaluated
+// separately for each group. The universe becomes a list in which a subject appears once for each
+// of its groups, and an ordinary program runs over that list. All members of a group get the same
+// values, so the values of any one member are the group's row.
+
 // groupMembers lists which subjects belong to which groups. A subject appears once for each of its
 // groups.
 type groupMembers struct {
@@ -25,12 +33,13 @@ type groupMembers struct {
 	total int
 }
 
-// convertToGroups rearranges the parsed expressions of a screen for a request for groups. It moves
-// the sort keys from picks to the front of shows, and marks all of shows as grouped.
+// convertToGroups rearranges the parsed expressions of a screen for a request for groups. The sort
+// keys order groups instead of subjects, so they move from picks, which is evaluated for subjects,
+// to the front of shows, which is evaluated for groups. Only the condition stays in picks.
 func (e *expressions) convertToGroups() {
 	first := e.firstKey()
-	last := e.firstKey() + len(e.sorts)
-	e.shows = slices.Concat(e.picks[first:last], e.shows)
+	end := e.firstKey() + len(e.sorts)
+	e.shows = slices.Concat(e.picks[first:end], e.shows)
 	for i := range e.shows {
 		e.shows[i].Grouped = true
 	}
@@ -38,14 +47,16 @@ func (e *expressions) convertToGroups() {
 	e.picks = e.picks[:first]
 }
 
-// keepMatches restricts the universe to the subjects that satisfy the condition.
+// keepMatches restricts the universe to the subjects that satisfy the condition. It counts the
+// members in r.Universe, and the matches in r.Total.
 func (s *Session) keepMatches(m *expr.Machine, r *protocol.GroupList) error {
 	u := &s.universe
 	var matches []uint32
 	s.audit.begin()
 	err := m.Finish(u, func(_ int, results *expr.Results) error {
+		// Without a condition, all members pass.
 		passed := results.Members
-		r.Universe += countBits(&passed)
+		r.Universe += countBits(&results.Members)
 		if s.compiler.where {
 			passed = results.Passed(0)
 		}
@@ -67,8 +78,8 @@ func (s *Session) keepMatches(m *expr.Machine, r *protocol.GroupList) error {
 // add adds a subject to a group, and creates the group if its name is new. The paired assignments
 // keep add small enough to be inlined.
 func (g *groupMembers) add(number uint32, name string) {
-	n, known := g.byName[name]
-	if !known {
+	n, exists := g.byName[name]
+	if !exists {
 		// The name may be a literal that points into the request's buffer.
 		n, name = int32(len(g.names)), strings.Clone(name)
 		g.byName[name], g.names = n, append(g.names, name)
@@ -76,33 +87,36 @@ func (g *groupMembers) add(number uint32, name string) {
 	g.numbers, g.groups = append(g.numbers, number), append(g.groups, n)
 }
 
-// order renumbers the groups in the order of their names, or in numeric order if numeric is set.
-// byName may have gained the groups of other shards, and then all shards arrive at the same
-// numbers.
+// order renumbers the groups in the order of their names, or in numeric order if numeric is set. On
+// shards, a stage has added the names of all other shards to byName, so all shards arrive at the
+// same numbers.
 func (g *groupMembers) order(numeric bool) {
 	names := slices.Collect(maps.Keys(g.byName))
+	// If the names are not numeric, all values are 0, and so the names decide the order.
 	values := map[string]float64{}
-	for i := 0; numeric && i < len(names); i++ {
-		// Parsing cannot fail, because numberName has formatted the name.
-		values[names[i]], _ = strconv.ParseFloat(names[i], 64)
+	if numeric {
+		for _, name := range names {
+			// Parsing cannot fail, because numberName has formatted the name.
+			values[name], _ = strconv.ParseFloat(name, 64)
+		}
 	}
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(values[a], values[b]), cmp.Compare(a, b)) })
-	for place, name := range names {
-		g.byName[name] = int32(place)
+	for newNumber, name := range names {
+		g.byName[name] = int32(newNumber)
 	}
-	// places maps the old number of each of this node's groups to its new number.
-	places := make([]int32, len(g.names))
+	// newNumbers maps the old number of each of this node's groups to its new number.
+	newNumbers := make([]int32, len(g.names))
 	for n, name := range g.names {
-		places[n] = g.byName[name]
+		newNumbers[n] = g.byName[name]
 	}
 	for i, n := range g.groups {
-		g.groups[i] = places[n]
+		g.groups[i] = newNumbers[n]
 	}
 	g.names = names
 }
 
-// prepareGroups makes the members of the groups the universe. It returns empty columns for the sort
-// keys and the output columns, with one row for each group.
+// prepareGroups replaces the members of the universe with the list in groups. It returns empty
+// columns for the sort keys and the output columns, with one row for each group.
 func (s *Session) prepareGroups(p *expr.Program, q *protocol.Groups,
 	groups *groupMembers) ([]protocol.ScreenValues, error) {
 	values := make([]protocol.ScreenValues, len(q.Sort)+len(q.Columns))
@@ -122,24 +136,25 @@ func (s *Session) prepareGroups(p *expr.Program, q *protocol.Groups,
 	return values, nil
 }
 
-// fill computes the values of the groups that have a member on this node. It returns, by group
-// number, whether it has filled in the group.
+// fill computes the rows of the groups that have a member on this node, and takes each row from the
+// group's first member. It returns, by group number, whether it has filled in the group.
 func (g *groupMembers) fill(m *expr.Machine, u expr.Universe, values []protocol.ScreenValues) ([]bool, error) {
-	seen := make([]bool, len(g.names))
+	filled := make([]bool, len(g.names))
 	err := m.Finish(u, func(block int, results *expr.Results) error {
 		for i, group := range g.groups[block*expr.BlockSize:][:results.Len] {
-			if !seen[group] {
-				seen[group] = true
+			if !filled[group] {
+				filled[group] = true
 				fillColumns(values, int(group), results, i)
 			}
 		}
 		return nil
 	})
-	return seen, err
+	return filled, err
 }
 
-// rank sorts the groups, and fills in the page of r. values holds the sort keys and then the
-// columns of all groups.
+// rank sorts the groups, and fills in the page of r. values holds the sort keys and then the output
+// columns, each with a row for every group. Groups with equal sort keys stay in the order of their
+// numbers.
 func (g *groupMembers) rank(sorts []rank.Direction, page rank.Page, values []protocol.ScreenValues,
 	r *protocol.GroupList) {
 	order := make([]int32, len(g.names))
@@ -168,7 +183,8 @@ func (g *groupMembers) rank(sorts []rank.Direction, page rank.Page, values []pro
 	}
 }
 
-// sortKeys returns the sort keys of the rows of a column.
+// sortKeys returns an integer for each row of a column, such that ascending integers put the rows
+// in the requested direction.
 func sortKeys(c *protocol.ScreenValues, direction rank.Direction, rows int) []uint64 {
 	keys := make([]uint64, rows)
 	if c.Type != protocol.ValueText {

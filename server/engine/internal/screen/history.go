@@ -10,62 +10,80 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// Rows is a set of subjects whose formulas are evaluated at the same moment.
+// A request for a subject's series may include formulas. The history of a formula gives, for each
+// report, the value that a screen would have seen at the moment of that report. The caller groups
+// the rows of its response by their moments, and this file evaluates the formulas at one moment
+// after the other. Where possible, consecutive moments share a timeline (timeline.go), so that a
+// window slides from one moment to the next instead of being read again.
+
+// Rows describes the rows of a history that have the same moment. Each row belongs to one of the
+// subjects.
 type Rows struct {
 	model.Evaluation
 	Subjects []uint32
 }
 
-// EvaluateRows computes the history of formulas: it does what Evaluate does for each element of
-// all. The moments must ascend. dst receives the values of one moment after the other.
-func (s *Service) EvaluateRows(ctx context.Context, view View, all []Rows, columns []int, dst []float64) error {
-	return s.eachMoment(ctx, view, all, func(u *universe, rows *Rows) error {
+// EvaluateRows computes the history of the formulas in columns. The moments must ascend. dst
+// receives the values of one moment after the other, each laid out as by Evaluate.
+func (s *Service) EvaluateRows(ctx context.Context, view View, moments []Rows, columns []int, dst []float64) error {
+	return s.eachMoment(ctx, view, moments, func(u *universe, rows *Rows) error {
 		values := dst[:len(columns)*len(rows.Subjects)]
 		dst = dst[len(values):]
 		return u.evaluate(columns, rows.Subjects, values)
 	})
 }
 
-// eachMoment calls visit for each moment, with an empty universe at that moment. In a daily table,
-// consecutive moments with the same report types share a timeline. Other tables have a new report
-// at each moment, so their moments have no work to share.
-func (s *Service) eachMoment(ctx context.Context, view View, all []Rows, visit func(*universe, *Rows) error) error {
-	for len(all) > 0 {
-		n, types := 1, &all[0].Filter
-		for n < len(all) && all[n].Filter.Ranked == types.Ranked && slices.Equal(all[n].Filter.Types, types.Types) {
+// eachMoment calls visit for each moment, with an empty universe at that moment. A timeline
+// requires the same report types at all its dates, so eachMoment starts a new timeline wherever the
+// types change.
+func (s *Service) eachMoment(ctx context.Context, view View, moments []Rows, visit func(*universe, *Rows) error) error {
+	for len(moments) > 0 {
+		n := 1
+		for n < len(moments) && selectSameReportTypes(&moments[0].Filter, &moments[n].Filter) {
 			n++
 		}
-		if err := s.alongMoments(ctx, view, all[:n], visit); err != nil {
+		if err := s.alongMoments(ctx, view, moments[:n], visit); err != nil {
 			return err
 		}
-		all = all[n:]
+		moments = moments[n:]
 	}
 	return nil
 }
 
+// selectSameReportTypes reports whether two filters list the same report types, and agree on
+// whether the list is ranked.
+func selectSameReportTypes(a, b *series.Filter) bool {
+	return a.Ranked == b.Ranked && slices.Equal(a.Types, b.Types)
+}
+
 // alongMoments visits moments with the same report types, on one timeline.
-func (s *Service) alongMoments(ctx context.Context, view View, all []Rows, visit func(*universe, *Rows) error) error {
-	u, _ := s.openEvaluation(ctx, view, &all[0].Evaluation)
+func (s *Service) alongMoments(ctx context.Context, view View, moments []Rows, visit func(*universe, *Rows) error) error {
+	u, _ := s.openEvaluation(ctx, view, &moments[0].Evaluation)
 	defer s.release(u)
-	dates := make([]pit.Date, len(all))
-	for i := range all {
-		e := &all[i]
-		known := int64(series.Latest)
+	dates := make([]pit.Date, len(moments))
+	for i := range moments {
+		e := &moments[i]
+		// ownKnown is the latest visible declare date in the formula's table. Other tables may have
+		// an earlier limit.
+		ownKnown := int64(series.Latest)
 		if e.Filter.HasKnown {
-			known = e.Filter.Known
+			ownKnown = e.Filter.Known
 		}
-		dates[i] = pit.Date{At: e.At.Seconds, Known: min(known, limitOf(e.OthersKnown)), OwnKnown: known}
+		dates[i] = pit.Date{At: e.At.Seconds, Known: min(ownKnown, limitOf(e.OthersKnown)), OwnKnown: ownKnown}
 	}
-	t := u.dates.beginTimeline(dates, len(all[0].Subjects))
+	t := u.dates.beginTimeline(dates, len(moments[0].Subjects))
+	// Only the moments of a daily table have work to share. Other tables have a new report at each
+	// moment, so each moment is computed on its own, as a single screen would compute it.
 	u.dates.manyDates = isDaily(u.Root, u.reader.Own)
 	t.sparse = !u.dates.manyDates
-	for i := range all {
-		e := &all[i]
+	for i := range moments {
+		e := &moments[i]
 		t.moveTo(i)
 		u.openAt(&e.Evaluation)
 		if u.reader.Err() != nil {
 			return u.reader.Err()
 		}
+		// Forget the formula values of the previous moment.
 		u.across.list = nil
 		// The caller has already checked the total cost of all moments.
 		u.budget.charged = 0
