@@ -194,7 +194,7 @@ var fixedKeys = map[string]string{
 
 // freeSections are those with keys of the user's choice.
 const freeSections = "report_type.values report_type.warnings period.values optional.notes constants attributes indicators alternatives kinds units " +
-	"formulas form.warnings"
+	"formulas forms"
 
 func (m *mappingParser) parse() error {
 	for _, s := range m.file.Sections() {
@@ -216,7 +216,7 @@ func (m *mappingParser) parse() error {
 		{"optional", m.optionalColumns},
 		{"ignore", m.ignore}, {"table", m.table}, {"kinds", m.describe}, {"units", m.readUnits}, {"formulas", m.formulas},
 		{"adjusted", m.readAdjusted}, {"optional.notes", m.optionalNotes},
-		{"report_type.warnings", m.warnedTypes}, {"form.warnings", m.warnedForms}, {"file", m.shape},
+		{"report_type.warnings", m.warnedTypes}, {"forms", m.warnedForms}, {"file", m.shape},
 	} {
 		if err := step.read(m.section(step.section)); err != nil && step.section != "file" {
 			return fmt.Errorf("[%s]: %w", step.section, err)
