@@ -28,7 +28,7 @@ terms:
     - {if: adjusted close, is: "1"}
     - is: "{bar_factor}"
       note: "{adj_factor} includes dividends, so returns and technical formulas include them too."
-    - is: "{bar_adj_close} / {close}"
+    - is: "{adj_close} / {close}"
       note: &reads_adj_close >-
         Returns and technical formulas read {adj_close}, so they include dividends.
         If {close} is adjusted for splits, -adjusted makes them read that.
@@ -44,6 +44,7 @@ terms:
       warning: >-
         Nothing adjusts {close} for splits, so a split looks like a price move. Import adjustment factors, or set -splits and
         per_share (docs/guides/markets.md#splits). If the prices are adjusted already, add -adjusted.
+  bar_adjustment: [{if: adj_close, unless: adj_factor, is: "{bar_adj_close} / {close}", note: *reads_adj_close}, "{adjustment}"]
   scale:
     - {if: adjusted close, is: "1"}
     - {if: total_price, is: "{price_scale}"}
@@ -52,8 +53,8 @@ terms:
     - {if: adjusted close, is: "{bar_close}"}
     - {if: adj_close, unless: adj_factor, is: "{bar_adj_close}", note: *reads_adj_close}
     - "{bar_close} * {adjustment}"
-  h: ["if({adjusted high} > 0, {high}, missing)", {unless: adjusted close, is: "{bar_high} * {adjustment}"}]
-  l: ["if({adjusted low} > 0, {low}, missing)", {unless: adjusted close, is: "{bar_low} * {adjustment}"}]
+  h: ["if({adjusted high} > 0, {high}, missing)", {unless: adjusted close, is: "{bar_high} * {bar_adjustment}"}]
+  l: ["if({adjusted low} > 0, {low}, missing)", {unless: adjusted close, is: "{bar_low} * {bar_adjustment}"}]
   v: ["{adjusted volume}", {unless: adjusted close, is: "{volume} / {adjustment}"}]
   total_price: ["{bar_adj_close}", {unless: adjusted close, is: "{bar_close} * {bar_factor}"}]
 
@@ -110,8 +111,11 @@ terms:
   highest: ["max({h}, 52w, 1)", {is: "max({c}, 52w, 1)", note: "Without highs, high_52w is the highest close."}]
   lowest: ["min({l}, 52w, 1)", {is: "min({c}, 52w, 1)", note: "Without lows, low_52w is the lowest close."}]
   macd_line: ema({c}, 12d) - ema({c}, 26d)
-  up: change({h}, 1d)
-  down: ago({l}, 1d) - {l}
+  # ADX reads these eight times in each of its steps, so directional_move has one guard for all of them.
+  plain_h: ["{adjusted high}", {unless: adjusted close, is: "{high} * {adjustment}"}]
+  plain_l: ["{adjusted low}", {unless: adjusted close, is: "{low} * {adjustment}"}]
+  up: change({plain_h}, 1d)
+  down: ago({plain_l}, 1d) - {plain_l}
   raw_k: 100 * ({c} - min({l}, 9d, 7)) / (max({h}, 9d, 7) - min({l}, 9d, 7))
   age: days(report_date, at)
   traded: ["{close} > 0 and {volume} > 0", "{close} > 0"]
@@ -207,7 +211,7 @@ helpers:
   - name: directional_move
     title: +DM minus -DM, in adjusted prices
     format: "0.00"
-    is: sign({up} - {down}) * max({up}, {down}, 0)
+    is: if(min({low}, ago({low}, 1d)) > 0, sign({up} - {down}) * max({up}, {down}, 0), missing)
 
 sets:
   - name: valuation

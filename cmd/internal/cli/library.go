@@ -13,7 +13,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/library"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 var catalogLibraryText = command.Text{
@@ -89,13 +88,7 @@ func runLibrary(ctx context.Context, l *link, sets []library.Set, o library.Opti
 	if err != nil {
 		return err
 	}
-	count := func(table, where string) (int, error) {
-		var r protocol.ScreenResult
-		err := destination.Patiently(ctx, func() error {
-			return c.Screen(ctx, &protocol.Screen{Table: table, Where: where, Limit: 1}, &r, client.Linearizable())
-		})
-		return r.Total, err
-	}
+	count := library.CountIn(ctx, destination.SourceOf(c, client.Linearizable()))
 	remote := &destination.Remote{Client: c}
 	var p *library.Proposal
 	if mode.apply || mode.settings {

@@ -3,6 +3,7 @@ package library
 import (
 	"errors"
 	"slices"
+	"strconv"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -79,16 +80,16 @@ func (e *expander) expandCheck(c *check) (*expandedCheck, error) {
 			return nil, err
 		}
 		out.labels = append(out.labels, shown.As)
-		out.values = append(out.values, protocol.ScreenColumn{As: columnPrefix + string(rune('a'+len(out.values))), Of: value.text(table)})
+		out.values = append(out.values, protocol.ScreenColumn{As: columnPrefix + strconv.Itoa(len(out.values)), Of: value.text(table)})
 	}
 	return out, nil
 }
 
 // readsAny reports whether the check reads one of some indicators of a table, given by id or code.
 // Without names, any indicator counts.
-func (c *expandedCheck) readsAny(t *protocol.Table, names []string) bool {
+func (e *expandedCheck) readsAny(t *protocol.Table, names []string) bool {
 	return slices.ContainsFunc(t.Indicators, func(in protocol.Indicator) bool {
 		named := len(names) == 0 || slices.Contains(names, in.ID) || slices.Contains(names, in.Code)
-		return named && slices.Contains(c.reads, piece{t, in.ID})
+		return named && slices.Contains(e.reads, piece{t, in.ID})
 	})
 }

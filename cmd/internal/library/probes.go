@@ -46,8 +46,8 @@ func (p *probes) test(qualifier, term string) (*expression, error) {
 	return literal("1"), nil
 }
 
-// count runs a condition once. The formulas do not depend on a probe, so its failure, such as a cost
-// over the node's limit, is only a warning.
+// count runs a condition once. The formulas do not depend on a probe, so its failure, such as a
+// cost over the node's limit, is only a warning.
 func (p *probes) count(table *protocol.Table, name string, condition *expression) (int, error) {
 	if n, known := p.counts[name]; known {
 		return n, nil

@@ -76,7 +76,8 @@ func Propose(catalog []*protocol.Table, count Count, sets []Set, o Options) (*Pr
 }
 
 // keepApplied adds the formulas that an earlier run has written differently, as they are stored. A
-// script that prints and applies the library thus keeps working when the library or the data changes.
+// script that prints and applies the library thus keeps working when the library or the data
+// changes.
 func (p *Proposal) keepApplied(e *expander, sets []Set) {
 	for _, set := range sets {
 		for _, f := range set.Formulas {

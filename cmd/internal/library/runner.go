@@ -71,9 +71,9 @@ type runner struct {
 	outcome Outcome
 }
 
-// Check runs the checks of the library on the data of a catalog, whose columns it chooses as Propose
-// does. It needs no formula in the catalog, and changes nothing. A check that fails does not stop
-// the others.
+// Check runs the checks of the library on the data of a catalog, whose columns it chooses as
+// Propose does. It needs no formula in the catalog, and changes nothing. A check that fails does
+// not stop the others.
 func Check(ctx context.Context, source Screener, catalog []*protocol.Table, o Options, scope Scope) *Outcome {
 	r := &runner{Scope: scope, source: source}
 	if err := r.run(ctx, catalog, o); err != nil {
@@ -162,7 +162,7 @@ func (r *runner) screen(ctx context.Context, q protocol.Screen) (*protocol.Scree
 		q.Subjects, q.Topic = r.Subjects, r.Topic
 	}
 	result := new(protocol.ScreenResult)
-	return result, r.source.Screen(ctx, &q, result)
+	return result, screenInBatches(ctx, r.source, q, result)
 }
 
 // apply runs a check if it concerns the scope, and records its finding.

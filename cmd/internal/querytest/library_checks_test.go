@@ -104,6 +104,9 @@ func TestEachCheckNamesItsStockAndNoOther(t *testing.T) {
 		"short of memory": func(t *testing.T) nodes {
 			return nodes{open(t, server.Options{ReplyBytes: -1, BlockBytes: -1, Engine: engine.Options{HistoryBytes: 1, ColumnBytes: 1, OrderBytes: 1}})}
 		},
+		"with a low limit of cost": func(t *testing.T) nodes {
+			return nodes{open(t, server.Options{Engine: engine.Options{ScreenCost: 600_000}})}
+		},
 		"on shards": func(t *testing.T) nodes { return openShards(t, 2) },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -59,7 +59,8 @@ func (s *Summary) Warnings() []string {
 }
 
 // Table checks the reports that scope selects, and calls found for each finding, ordered by subject
-// and date. Advisory findings are only in the summary. It sets o.Recorded. Like an export, it reads each page at a different moment.
+// and date. Advisory findings are only in the summary. It sets o.Recorded. Like an export, it reads
+// each page at a different moment.
 func Table(ctx context.Context, r export.Reader, scope export.Options, o Options, found func(*Finding) error) (sum Summary, err error) {
 	from := scope.Range.From
 	if from.Given {
