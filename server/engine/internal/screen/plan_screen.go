@@ -10,7 +10,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// Screen runs a screen.
+// This file runs screens: at one date (Screen), at many dates (Backtest), and in prepared form
+// (Execute). All three end in Plan.run, which produces the result of one date.
+//
+// A screen compiles to two programs. The program picks evaluates the condition and the sort keys
+// for all members, and the matches become candidates for the page (rank.go). The page is the part
+// of the sorted matches that the request's offset and limit select. The program shows then computes
+// the output columns, usually for the page alone.
+
+// Screen runs a screen at one date, and stores the result in r.
 func (p Plan) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
 	q, group, program, err := p.prepareScreen(q, r)
 	if err != nil {
@@ -19,16 +27,17 @@ func (p Plan) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
 	return p.run(q, program, p.Session.machines.load(program), group, r)
 }
 
-// prepareScreen opens the universe of a screen, and compiles the screen. It returns the screen to
-// run, which differs from q if q has the field Only, together with the group key of top_per and the
-// program.
+// prepareScreen resets r, opens the universe of a screen, and compiles the screen. It returns:
+//
+//   - The screen to run. This is q, unless q has the field Only (rowfilter.go).
+//   - The key by which top_per groups the matches, or nil without top_per.
+//   - The compiled program.
 func (p Plan) prepareScreen(q *protocol.Screen, r *protocol.ScreenResult) (
 	_ *protocol.Screen, _ *expr.GroupKey, _ *screenProgram, err error,
 ) {
 	s := p.Session
 	r.Reset()
-	s.page.cut.Offset, s.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit)
-	if err != nil {
+	if err := s.setRequestedPage(q.Offset, q.Limit); err != nil {
 		return nil, nil, nil, err
 	}
 	if len(q.Only) > 0 {
@@ -56,11 +65,14 @@ func checkBacktest(q *protocol.Backtest) error {
 	return checkKnowledge(q)
 }
 
-// checkKnowledge rejects a screen at many dates whose known_at is absent or out of range.
+// checkKnowledge rejects a screen at many dates whose known_at is absent or out of range. known_at
+// limits the declare dates of the reports that each date sees. q.Known holds its form, and q.Lag
+// holds the number of days in a form such as "at+30d".
 func checkKnowledge(q *protocol.Backtest) error {
 	lacksDay := q.Known == protocol.KnownByDay && !q.KnownAt.Given
+	invalidForm := q.Known > protocol.KnownLatest
 	switch {
-	case q.Known == protocol.KnownUnsaid || q.Known > protocol.KnownLatest || lacksDay:
+	case q.Known == protocol.KnownUnsaid || invalidForm || lacksDay:
 		return validate.BadRequest(
 			`known_at: required in a screen at many dates: "at", "at+30d", a day, or "latest", which looks ahead`)
 	case q.Lag < -protocol.MaxLag || q.Lag > protocol.MaxLag:
@@ -70,10 +82,11 @@ func checkKnowledge(q *protocol.Backtest) error {
 	return nil
 }
 
-// ListMatches makes the following Backtest fill batch at each date with all matches and their first
-// sort key, in the form of a panel. The backtest must have a sort key. The batch keeps its Keys
-// from one date to the next. On shards the batch stays untouched, because they exchange only the
-// candidates of a page.
+// ListMatches asks the next call of Backtest for an additional output. At each date, Backtest then
+// fills batch with one row for every match, on the page or not, whose only column is the first sort
+// key. The backtest must have a sort key. batch.Keys is kept from one date to the next.
+//
+// On shards, batch stays untouched, because shards exchange only the candidates for the page.
 func (p Plan) ListMatches(batch *protocol.PanelBatch) {
 	s := p.Session
 	if p.Shards == nil {
@@ -82,124 +95,136 @@ func (p Plan) ListMatches(batch *protocol.PanelBatch) {
 	}
 }
 
-// Backtest runs a screen at many dates, starting at index *done. After each date it calls each with
-// the result in r, and then increments *done.
-func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult, each func() error) (err error) {
+// Backtest runs a screen at many dates. *done counts the dates whose results have been sent, so a
+// repeated call resumes where an earlier call stopped. For each remaining date, Backtest stores the
+// result in r, calls send, and increments *done.
+func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult, send func() error) (err error) {
 	s := p.Session
 	u := &s.universe
 	if err := checkBacktest(q); err != nil {
 		return err
 	}
-	s.page.cut.Offset, s.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit)
+	if err := s.setRequestedPage(q.Offset, q.Limit); err != nil {
+		return err
+	}
+	// Compile once, with the universe of the first remaining date.
+	firstScreen := q.Single(*done)
+	names, err := u.open(&firstScreen)
 	if err != nil {
 		return err
 	}
-	first := q.Single(*done)
-	names, err := u.open(&first)
+	group, program, err := s.compile(&firstScreen, names, q.Dates)
 	if err != nil {
 		return err
 	}
-	group, program, err := s.compile(&first, names, q.Dates)
-	if err != nil {
-		return err
-	}
-	m := s.machines.load(program)
-	largest := u.members.size()
-	dates := s.beginDates(q)
-	dates.expect(program.picks, program.shows)
+	machines := s.machines.load(program)
+	checkedSize := u.members.size()
+	timeline := s.beginDates(q)
+	timeline.expect(program.picks, program.shows)
 	for ; *done < len(q.Dates); *done++ {
-		dates.moveTo(*done)
+		timeline.moveTo(*done)
 		single := q.Single(*done)
 		if _, err := u.open(&single); err != nil {
 			return err
 		}
-		// The universe has grown since its cost was checked.
-		if u.members.size() > largest {
-			largest = u.members.size()
+		// The members depend on the date. If there are more than at the last check of the cost,
+		// check the cost again.
+		if u.members.size() > checkedSize {
+			checkedSize = u.members.size()
 			if err := s.checkScreen(program, q.Dates); err != nil {
 				return err
 			}
 		}
 		r.Reset()
-		if err := p.run(&single, program, m, group, r); err != nil {
+		if err := p.run(&single, program, machines, group, r); err != nil {
 			return err
 		}
 		if s.matchKeys != nil {
 			s.matchKeys.finish(q.Dates[*done])
 		}
-		if err := each(); err != nil {
+		if err := send(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Execute runs a prepared screen with a change. If the change has dates, it runs a Backtest, and
-// otherwise a Screen.
-func (p Plan) Execute(prepared *Prepared, c *protocol.ScreenChange, done *int, r *protocol.ScreenResult,
-	each func() error) error {
+// Execute runs a prepared screen with the constants, the dates and the page that change supplies.
+// If change has dates, Execute runs a Backtest, to which it passes done and send. Otherwise it runs
+// a Screen.
+func (p Plan) Execute(prepared *Prepared, change *protocol.ScreenChange, done *int, r *protocol.ScreenResult,
+	send func() error) error {
 	s := p.Session
-	s.compiler.executed.Prepared = prepared
-	s.compiler.executed.change = c
-	if c.Whose > protocol.UniverseOfToday {
-		return validate.BadRequest("universe_at: found %d, expected 0 to %d", c.Whose, protocol.UniverseOfToday)
+	execution := &s.compiler.executed
+	execution.Prepared = prepared
+	execution.change = change
+	// The field Whose holds the request's universe_at.
+	if change.Whose > protocol.UniverseOfToday {
+		return validate.BadRequest("universe_at: found %d, expected 0 to %d", change.Whose, protocol.UniverseOfToday)
 	}
-	if len(c.Dates) > 0 {
-		q := c.Backtest(prepared.Query)
-		return p.Backtest(&q, done, r, each)
+	if len(change.Dates) > 0 {
+		q := change.Backtest(prepared.Query)
+		return p.Backtest(&q, done, r, send)
 	}
-	if c.Known != protocol.KnownUnsaid || c.Lag != 0 {
+	if change.Known != protocol.KnownUnsaid || change.Lag != 0 {
 		return validate.BadRequest("known: allowed only in a screen at many dates")
 	}
-	s.compiler.executed.single = c.Screen(prepared.Query)
-	return p.Screen(&s.compiler.executed.single, r)
+	execution.single = change.Screen(prepared.Query)
+	return p.Screen(&execution.single, r)
 }
 
-// run narrows, picks and ranks a screen, and computes its columns and notices. The universe must be
-// open, and the expressions must be compiled.
-func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines, group *expr.GroupKey,
+// run produces the result of a screen at the current date. It applies the options fresh and among,
+// finds and sorts the matches, and computes the page's columns and the notices. The universe must
+// be open, and the machines must have loaded the program. group is nil without top_per.
+func (p Plan) run(q *protocol.Screen, program *screenProgram, machines *screenMachines, group *expr.GroupKey,
 	r *protocol.ScreenResult) (err error) {
 	s := p.Session
 	r.Applied = s.universe.Root.Applied()
 	if err := p.narrow(program); err != nil {
 		return err
 	}
-	// need is the number of best candidates that the page requires. Zero keeps all candidates.
-	need := 0
-	if group == nil && s.page.cut.Offset <= maxBest && s.page.cut.Offset+s.page.cut.Limit < s.universe.members.size() {
-		need = s.page.cut.Offset + s.page.cut.Limit
+	// The page needs only the best offset+limit candidates, so the others can be dropped early.
+	// With top_per, any candidate may be among the best of its group, so all are kept.
+	offset, limit := s.page.cut.Offset, s.page.cut.Limit
+	need := keepAllCandidates
+	if group == nil && offset <= maxBest && offset+limit < s.universe.members.size() {
+		need = offset + limit
 	}
 	s.page.begin(program.picks, s.compiler.firstKey(), s.compiler.sorts, need)
 	s.audit.begin()
-	if err := p.computeFunctions(&s.universe, m.picks, s.compiler.pickConstants()); err != nil {
+	if err := p.computeFunctions(&s.universe, machines.picks, s.compiler.pickConstants()); err != nil {
 		return err
 	}
-	if err := s.pick(m.picks, group, r); err != nil {
+	if err := s.pick(machines.picks, group, r); err != nil {
 		return err
 	}
-	cut, err := p.cutNotice(q, group)
+	// If the rows become the holdings of a portfolio, a notice says when a tie decides which
+	// matches make the page. Finding out ranks the candidates too, so it must come before the page
+	// is ranked.
+	cutNotice, err := p.cutNotice(q, group)
 	if err != nil {
 		return err
 	}
 	if p.Shards != nil {
-		err = p.mergePage(q, program.shows, m.shows, group, r)
+		err = p.mergePage(q, program.shows, machines.shows, group, r)
 	} else {
 		s.page.rank(s.page.cut, &q.TopPer, r)
 		s.page.fillRows(group, r)
-		err = p.computeColumns(q, program.shows, m.shows, r)
+		err = p.computeColumns(q, program.shows, machines.shows, r)
 	}
 	if err == nil && q.Notices {
 		r.Notices, err = p.screenNotices(q, program, s.page.numbers, r.Kept)
 		r.Unknown = s.missing[notices.Where].missing
 		r.Formats = slices.Clone(program.formats)
 	}
-	if cut.Count > 0 {
-		r.Notices = append(r.Notices, cut)
+	if cutNotice.Count > 0 {
+		r.Notices = append(r.Notices, cutNotice)
 	}
 	return err
 }
 
-// computeColumns computes the columns of this node's rows of the page.
+// computeColumns computes the output columns for this node's rows of the page, and stores them in
+// r.Columns. The machine m must have loaded the program shows.
 func (p Plan) computeColumns(q *protocol.Screen, shows *expr.Program, m *expr.Machine, r *protocol.ScreenResult) error {
 	s := p.Session
 	if err := s.universe.budget.checkSize(len(s.page.onPage), resultWidth(q)); err != nil {
@@ -208,8 +233,9 @@ func (p Plan) computeColumns(q *protocol.Screen, shows *expr.Program, m *expr.Ma
 	s.page.prepareColumns(shows, q, r)
 	// A shard without rows on the page must still take part in the stages of functions of the
 	// universe.
-	staged := p.Shards != nil && shows.AcrossUniverse()
-	if len(s.page.onPage) == 0 && !staged || resultWidth(q) == 0 {
+	hasStages := p.Shards != nil && shows.AcrossUniverse()
+	hasWork := len(s.page.onPage) > 0 || hasStages
+	if !hasWork || resultWidth(q) == 0 {
 		return nil
 	}
 	s.page.placeRows(shows, &s.universe.members)
@@ -219,8 +245,9 @@ func (p Plan) computeColumns(q *protocol.Screen, shows *expr.Program, m *expr.Ma
 	return s.page.fillValues(m, &s.universe, r)
 }
 
-// mergePage ranks the candidates of all shards, and gathers the columns of the page. Only the
-// coordinator receives a result.
+// mergePage builds the page of a screen that runs on shards. Each shard sends its best candidates
+// to the coordinator, which merges them into the page. Each shard then computes the columns of its
+// own rows, and sends them too. Only the coordinator receives a result.
 func (p Plan) mergePage(q *protocol.Screen, shows *expr.Program, m *expr.Machine, group *expr.GroupKey,
 	r *protocol.ScreenResult) error {
 	s := p.Session
@@ -233,9 +260,11 @@ func (p Plan) mergePage(q *protocol.Screen, shows *expr.Program, m *expr.Machine
 	}
 	// For a short page, each shard computes the columns of all its candidates, which saves the
 	// round trip that would tell it which candidates are on the page.
-	short := s.page.cut.Offset <= partial.MaxShortPage-s.page.cut.Limit &&
-		s.universe.service.checkSize(partial.MaxShortPage, resultWidth(q)) == nil
-	if !short || q.Notices || group != nil {
+	// Notices need the exact rows, however, and with top_per the number of candidates is unbounded.
+	endsEarly := s.page.cut.Offset <= partial.MaxShortPage-s.page.cut.Limit
+	isShort := endsEarly && s.universe.service.checkSize(partial.MaxShortPage, resultWidth(q)) == nil
+	if !isShort || q.Notices || group != nil {
+		// Keep only this shard's candidates that are on the merged page.
 		chosen, err := p.Shards.OnPage(&page)
 		if err != nil {
 			return err
@@ -245,17 +274,18 @@ func (p Plan) mergePage(q *protocol.Screen, shows *expr.Program, m *expr.Machine
 		}
 		s.page.onPage = s.page.onPage[:len(chosen)]
 	}
-	var own protocol.ScreenResult
-	if err := p.computeColumns(q, shows, m, &own); err != nil {
+	var local protocol.ScreenResult
+	if err := p.computeColumns(q, shows, m, &local); err != nil {
 		return err
 	}
 	var encoded []byte
 	if !p.Shards.Leads() {
-		encoded = encodeRows(own.Columns, 0, len(s.page.onPage))
+		encoded = encodeRows(local.Columns, 0, len(s.page.onPage))
 	}
 	parts, err := p.Shards.Gather("columns", encoded)
+	// Only the coordinator gets parts, so the other shards have finished.
 	if parts == nil {
 		return err
 	}
-	return s.page.fillMerged(&page, own.Columns, parts, r)
+	return s.page.fillMerged(&page, local.Columns, parts, r)
 }

@@ -7,21 +7,31 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// computeSections computes a program's cross-sections: the functions of the universe that are
-// nested in functions over time. It first finds the days that the program will read and that any
-// shard lacks, and then computes these days on all shards.
+// This file computes cross-sections. A cross-section is a function of the universe inside a
+// function over time. In mean(rank(close), 5d), for example, the mean needs the rank that each
+// subject had on each of the last 5 days, and the rank of one day needs all subjects on all shards.
+// These ranks are therefore computed before the program runs, as a screen at those days.
+// sections.go stores the results, and supplies them to the function over time.
+
+// computeSections computes the cross-sections of the program that m has loaded. It first finds the
+// days that the program will read and that any shard lacks. All shards then compute those days
+// together.
 func (p Plan) computeSections(u *universe, m *expr.Machine, constants []expr.Constant) error {
-	if !u.budget.Spend(quickSpare + 1) {
+	// Cross-sections are always too expensive for an event loop.
+	if !u.budget.Spend(exceedsQuickSpare) {
 		return u.reader.Err()
 	}
 	u.dates.needSweep()
+	// Demand visits the steps of the functions over time without evaluating anything. Each
+	// cross-section records the days of these steps that it has not computed yet.
 	if err := cmp.Or(m.Demand(u, constants), u.reader.Failure()); err != nil {
 		return err
 	}
 	runs := m.Sections()
 	err := p.Shards.Share("days", func(f *partial.Fold) {
 		for i := range runs {
-			f.Counts(&u.dates.sweep.sectionOf(runs[i].ID).lacking)
+			section := u.dates.sweep.sectionOf(runs[i].ID)
+			f.Counts(&section.lacking)
 		}
 	})
 	for _, kind := range sectionKinds {
@@ -32,10 +42,10 @@ func (p Plan) computeSections(u *universe, m *expr.Machine, constants []expr.Con
 	return err
 }
 
-// sectionScreens computes the cross-sections of one kind, as a screen at many dates. That screen
-// runs in a separate session, so that u keeps its members and its date.
+// sectionScreens computes the lacking days of the cross-sections of one kind, as a screen at many
+// dates. That screen runs in a separate session, so that u keeps its members and its date.
 func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, kind sectionKind, constants []expr.Constant) error {
-	dates, due, err := u.takeLacking(runs, kind)
+	dates, tasksByDate, err := u.takeLacking(runs, kind)
 	if len(dates) == 0 || err != nil {
 		return err
 	}
@@ -47,39 +57,47 @@ func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, kind sectionKi
 	for i := range runs {
 		programs[i] = runs[i].Program
 	}
-	s.universe.dates.timeline.expect(programs...)
+	timeline := s.universe.dates.timeline
+	timeline.expect(programs...)
 	for i, date := range dates {
-		s.universe.dates.timeline.moveTo(i)
+		timeline.moveTo(i)
 		if err := s.universe.openScope(date, u.reader.OwnTable().Filter); err != nil {
 			return err
 		}
+		// The cost depends on the size of the universe, which is known once the first date is open.
 		if i == 0 {
-			s.chargeSections(due)
+			s.chargeSections(tasksByDate)
 		}
 		if err := p.applyOptions(); err != nil {
 			return err
 		}
-		for _, task := range due[date] {
+		for _, task := range tasksByDate[date] {
 			if err := p.computeSection(task, constants); err != nil {
 				return err
 			}
 		}
 	}
+	// The separate session has continued u's count of the cost, so copy the new total back.
 	u.budget.charged = s.universe.budget.charged
 	return nil
 }
 
-// computeSection computes one cross-section at the current date.
+// computeSection computes one cross-section at the current date, and stores the results in
+// task.day.
 func (p Plan) computeSection(task sectionTask, constants []expr.Constant) error {
 	s := p.Session
 	u := &s.universe
 	if err := p.stageFormulas(u, task.reads); err != nil {
 		return err
 	}
+	// The clock is the table whose reports are the steps of the function over time. Only members
+	// with a report of this date in the clock take part in the cross-section.
 	u.clock = u.reader.Table(task.Table)
 	options, reader := &s.compiler.narrowing, &u.reader
-	if task.Table == reader.Own && options.fresh.program != nil && options.firstFreshDay(reader) == reader.Day {
-		// The option fresh has already removed every member without a report of this day.
+	freshLimitsClock := task.Table == reader.Own && options.fresh.program != nil
+	if freshLimitsClock && options.firstFreshDay(reader) == reader.Day {
+		// The option fresh has already removed every member without a report of this day, so the
+		// blocks need not check again.
 		u.clock = nil
 	}
 	if err := p.computeFunctions(u, task.Machine, constants); err != nil {

@@ -11,12 +11,30 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// computeFunctions computes a program's functions of the universe, such as rank, over u. The caller
-// must then call the machine's Finish, which computes the results.
+// This file computes functions of the universe, such as rank(close), and the formulas that contain
+// such functions. Their results depend on all members, so on shards they take three steps:
+//
+//   1. Each shard evaluates the function's arguments for its own members. These values are the
+//      shard's sample.
+//   2. The coordinator gathers the samples, and computes the function over all of them.
+//   3. Each shard receives the results for its own members.
+//
+// Functions that use each other's results, as in rank(close - mean(close)), take one such round
+// each. Package expr calls a round a stage of the machine.
+//
+// A formula is a column that the catalog defines by an expression. If a formula needs other shards,
+// a local step cannot compute it on demand. The plan therefore evaluates the formula in advance,
+// and keeps the values in the query's Share, where the local steps find them. The moment of a
+// formula is the point in time at which it is evaluated.
+
+// computeFunctions computes, over the members of u, the functions of the universe in the program
+// that m has loaded. The caller must then call m.Finish, which evaluates the rest of the program.
 func (p Plan) computeFunctions(u *universe, m *expr.Machine, constants []expr.Constant) error {
 	if err := u.budget.holdMachine(m); err != nil {
 		return err
 	}
+	// A unit is a separately compiled part of a linked program (link.go). Any other program is a
+	// single unit.
 	for i := range m.Units() {
 		unit, unitConstants := m.Unit(i, constants)
 		if err := p.computeUnit(u, unit, unitConstants); err != nil {
@@ -27,7 +45,8 @@ func (p Plan) computeFunctions(u *universe, m *expr.Machine, constants []expr.Co
 }
 
 // computeUnit computes the functions of the universe in one unit of a program. On shards, it skips
-// a stage only if every shard has its results cached.
+// a stage only if every shard has that stage's results cached, because a shard that lacks them
+// needs the samples of all shards.
 func (p Plan) computeUnit(u *universe, m *expr.Machine, constants []expr.Constant) error {
 	if len(m.Sections()) > 0 {
 		if err := p.computeSections(u, m, constants); err != nil {
@@ -37,18 +56,22 @@ func (p Plan) computeUnit(u *universe, m *expr.Machine, constants []expr.Constan
 	if p.Shards == nil {
 		return m.Stages(u, constants)
 	}
-	for stage := range m.Begin(constants) {
-		if cacheable, cached := m.Restore(u, stage); cacheable && u.cachesAggregates() {
-			lacking := !cached
-			if err := p.share("cached functions", func(f *partial.Fold) { f.Any(&lacking) }); err != nil {
+	stages := m.Begin(constants)
+	for stage := range stages {
+		// Restore loads the stage's results from this shard's cache, if they are there.
+		cacheable, cached := m.Restore(u, stage)
+		if cacheable && u.cachesAggregates() {
+			anyShardLacks := !cached
+			if err := p.share("cached functions", func(f *partial.Fold) { f.Any(&anyShardLacks) }); err != nil {
 				return err
 			}
-			if !lacking {
+			if !anyShardLacks {
 				continue
 			}
 		}
 		samples, err := m.Collect(u, stage)
-		if err = cmp.Or(err, u.reader.Failure()); err != nil {
+		err = cmp.Or(err, u.reader.Failure())
+		if err != nil {
 			return err
 		}
 		if err := p.computeSamples(u, m, samples); err != nil {
@@ -63,23 +86,27 @@ func (p Plan) computeUnit(u *universe, m *expr.Machine, constants []expr.Constan
 // the samples of all shards. It replaces the values of the samples with the results. All samples
 // share one round trip.
 func (p Plan) computeSamples(u *universe, m *expr.Machine, samples []expr.Sample) error {
+	// On the coordinator, results[i][k] holds the encoded results of sample i for shard k.
 	results := make([][][]byte, len(samples))
 	for i := range samples {
 		if !u.reader.Proceed() {
 			return u.reader.Err()
 		}
 		parts, err := p.Shards.Gather("sample", u.groups.encodeSample(&samples[i]))
+		// Only the coordinator gets parts.
 		if parts != nil {
-			results[i], err = computeSample(parts, (1+int(u.Root.SubjectLimit()))*protocol.MaxTags, m, samples[i])
+			// This bound on the numbers of groups guards against a malformed message.
+			groupLimit := (1 + int(u.Root.SubjectLimit())) * protocol.MaxTags
+			results[i], err = computeSample(parts, groupLimit, m, samples[i])
 		}
 		if err != nil {
 			return err
 		}
 	}
 	for i := range samples {
-		own, err := p.Shards.Scatter("results", results[i])
+		ownResults, err := p.Shards.Scatter("results", results[i])
 		if err == nil {
-			err = acceptResults(&samples[i], own)
+			err = acceptResults(&samples[i], ownResults)
 		}
 		if err != nil {
 			return err
@@ -97,29 +124,38 @@ func (p Plan) stageProgramFormulas(program *screenProgram) error {
 	return p.stageFormulas(&p.Session.universe, program.reads())
 }
 
-// stageFormulas puts into u.Share the formulas of the universe that u will read from split tables.
-// The shards agree on the first formula that any shard lacks, evaluate it, and repeat. The formulas
-// that a formula reads are evaluated first and stay in the Share, so each formula is evaluated
-// once, whatever the caches hold.
+// stageFormulas makes sure that u.Share has the values of every formula in reads that needs other
+// shards.
+//
+// The shards' caches may differ, but all shards must evaluate the same formulas. They therefore
+// agree on the first formula that any shard lacks, evaluate it together, and repeat this with the
+// rest of the list. The formulas that a formula reads are evaluated first and stay in u.Share, so
+// no formula is evaluated twice, whatever the caches contain.
 func (p Plan) stageFormulas(u *universe, reads *model.Reads) error {
-	for list := u.Root.SplitFormulas(reads); len(list) > 0; {
-		held := int64(u.across.holdFormulas(u.Share, list))
-		if err := p.share("cached formulas", func(f *partial.Fold) { f.Min(&held) }); err != nil || held == int64(len(list)) {
+	for remaining := u.Root.SplitFormulas(reads); len(remaining) > 0; {
+		// Copy cached formulas into u.Share, up to the first formula that this shard lacks.
+		firstLacking := int64(u.across.holdFormulas(u.Share, remaining))
+		if err := p.share("cached formulas", func(f *partial.Fold) { f.Min(&firstLacking) }); err != nil {
 			return err
 		}
-		if held < 0 {
+		if firstLacking == int64(len(remaining)) {
+			// Every shard has all remaining formulas.
+			return nil
+		}
+		if firstLacking < 0 {
 			return partial.ErrMalformed
 		}
-		if err := p.evaluateFormula(u, list[held]); err != nil {
+		if err := p.evaluateFormula(u, remaining[firstLacking]); err != nil {
 			return err
 		}
-		list = list[held+1:]
+		remaining = remaining[firstLacking+1:]
 	}
 	return nil
 }
 
-// evaluateFormula evaluates a formula over the formula's own universe on all shards, at the moment
-// at which u reads it. It stores the values in u.Share and in the cache.
+// evaluateFormula evaluates a formula together with the other shards, at u's point in time. A
+// formula has a universe of its own, which is independent of u's members. evaluateFormula stores
+// the values in u.Share and in the cache.
 func (p Plan) evaluateFormula(u *universe, f *model.Formula) error {
 	inner := u.openFormula(f, u.Share)
 	defer p.Session.universe.service.release(inner)
@@ -143,29 +179,39 @@ func (p Plan) evaluateFormula(u *universe, f *model.Formula) error {
 	})
 }
 
-// Formulas evaluates the formulas that need other shards, so that Service.Evaluate finds their
-// values in the Share. All shards must pass the same moment.
+// Formulas evaluates the formulas in reads that need other shards, so that a following call of
+// Service.Evaluate finds their values in the view's Share. e gives the moment, which must be the
+// same on all shards.
 func (p Plan) Formulas(e *model.Evaluation, reads *model.Reads) error {
 	s := p.Session
-	u, _ := s.universe.service.openEvaluation(s.universe.ctx, s.universe.View, e)
-	defer s.universe.service.release(u)
+	service := s.universe.service
+	u, _ := service.openEvaluation(s.universe.ctx, s.universe.View, e)
+	defer service.release(u)
 	if err := u.reader.Failure(); err != nil {
 		return err
 	}
 	return p.stageFormulas(u, reads)
 }
 
-// FormulasOfRows is like Formulas, for the moments of a table's reports, which differ between
-// shards. All shards evaluate every moment that any shard lacks, but each shard keeps only the
-// values that its own rows need.
-func (p Plan) FormulasOfRows(slot int, shares model.ShareBasis, own []Rows, reads *model.Reads) error {
+// FormulasOfRows is like Formulas, but prepares for Service.EvaluateRows, which computes the
+// history of formulas in the table in a slot. Each element of ownRows names a moment, and this
+// shard's subjects that need values at that moment. shareBasis says how values are adjusted for
+// stock splits.
+//
+// The moments come from the subjects' reports, so they differ between shards. All shards evaluate
+// every moment that any shard lacks, but each shard keeps only the values that its own rows need.
+func (p Plan) FormulasOfRows(slot int, shareBasis model.ShareBasis, ownRows []Rows, reads *model.Reads) error {
 	s := p.Session
+	// Both maps are keyed by the encoded moment. lacking is a set, in the form of counts because
+	// shards can merge counts.
 	lacking := map[string]int{}
 	subjects := map[string][]uint32{}
-	for i := range own {
-		key := encodeMoment(s.universe.Root, &own[i].Evaluation)
-		subjects[key] = append(subjects[key], own[i].Subjects...)
-		if !s.holdRows(&own[i], new(Share), reads) {
+	for i := range ownRows {
+		key := encodeMoment(s.universe.Root, &ownRows[i].Evaluation)
+		subjects[key] = append(subjects[key], ownRows[i].Subjects...)
+		// With an empty Share as its source, holdRows can copy the values only from the cache.
+		cached := s.holdRows(&ownRows[i], new(Share), reads)
+		if !cached {
 			lacking[key] = 1
 		}
 	}
@@ -178,11 +224,15 @@ func (p Plan) FormulasOfRows(slot int, shares model.ShareBasis, own []Rows, read
 		if err != nil {
 			return err
 		}
-		e.Shares = shares
-		moments = append(moments, Rows{e, subjects[key]})
+		e.Shares = shareBasis
+		moments = append(moments, Rows{Evaluation: e, Subjects: subjects[key]})
 	}
+	// eachMoment needs ascending moments. Ties stay in the order of their keys, so that all shards
+	// have the same order.
 	slices.SortStableFunc(moments, func(a, b Rows) int { return cmp.Compare(a.At.Seconds, b.At.Seconds) })
 	return s.universe.service.eachMoment(s.universe.ctx, s.universe.View, moments, func(u *universe, rows *Rows) error {
+		// Evaluate into a temporary Share, and copy only the values of this shard's rows from there
+		// into the session's Share.
 		u.Share = new(Share)
 		err := p.stageFormulas(u, reads)
 		s.holdRows(rows, u.Share, reads)

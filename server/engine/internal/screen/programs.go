@@ -11,13 +11,22 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 )
 
-// screenProgram is the compiled form of all screens with the same shape, that is, of screens that
-// differ only in their constants. See expressions for the roles of picks and shows.
+// This file caches compiled screens, so that most requests need no parsing or compiling. The
+// cache's key is the shape of a screen: its expressions with the values of the literals left out.
+// "pe < 20" and "pe < 15" have the same shape and share one program, which receives 20 or 15 as a
+// constant when it runs.
+//
+// Some screens have too many shapes for that, because their users combine filters and columns
+// freely. The parts of such a screen are compiled and cached separately, as units, and its program
+// is linked from these units (link.go).
+
+// screenProgram is the compiled form of all screens with the same shape.
 type screenProgram struct {
 	// catalog is the catalog with which the programs were compiled.
 	catalog *model.Catalog
-	picks   *expr.Program
-	shows   *expr.Program
+	// picks evaluates the condition and the sort keys, and shows computes the output columns.
+	picks *expr.Program
+	shows *expr.Program
 	// formats holds the display formats of the columns; see protocol.ScreenResult.
 	formats []string
 	// kinds lists the tag kinds that the expressions name.
@@ -26,23 +35,27 @@ type screenProgram struct {
 	subjects []string
 	// bytes is the memory of the instructions.
 	bytes int
+	// reads returns the tables, formulas and other subjects that the programs read.
 	reads func() *model.Reads
 
-	// units lists the units from which picks and shows are linked. A unit has its program in picks,
-	// and has no shows.
+	// units lists the units from which picks and shows are linked. It is empty if they are not
+	// linked. A unit is itself a screenProgram, which has its program in picks and has no shows.
 	units []*screenProgram
-	// keptBytes is the memory that the cache counts for the program. holders counts the references
-	// from the cache's map and from cached programs that link this unit. The mutex of
-	// screenPrograms guards both.
-	keptBytes, holders int
+	// keptBytes is the memory that the cache counts for the program. screenPrograms.mu guards it.
+	keptBytes int
+	// holders is a reference count. The cache's map counts as one holder, and so does each use of
+	// this unit by a program that has holders. screenPrograms.mu guards holders.
+	holders int
 
-	// The same shape may occur both as a screen and as the option among, and its usages differ
-	// between the two.
+	// usages caches how the expressions use their data, which the audit needs for notices. The same
+	// shape may also occur as the option among, where it has other usages, amongUsages.
 	usages, amongUsages cachedUsages
 
-	// thresholds caches the result of diagnoser.thresholds.
+	// thresholds and suspects cache what the diagnosis of a screen finds in the program's
+	// expressions (diagnosis.go). thresholds holds the result of diagnoser.thresholds.
 	thresholds atomic.Pointer[[]int]
-	// suspects caches the result of diagnoser.findSuspects, by diagnoser.item.
+	// suspects holds the results of diagnoser.findSuspects, indexed by the item of picks that was
+	// examined.
 	suspects [2]atomic.Pointer[expr.Suspects]
 }
 
@@ -60,11 +73,12 @@ const (
 	unitKind
 )
 
-// kindOf returns how a screen and its option among are compiled. A screen with filters, a selection
-// or several sort keys is linked, because these have too many combinations to compile each
-// combination.
+// kindOf returns how a screen and its option among are compiled. Filters, the field select and sort
+// keys can combine a screen's columns in too many ways to compile each combination, so a screen
+// that combines its columns in one of these ways is linked.
 func kindOf(q *protocol.Screen) programKind {
-	if len(q.Columns) > 0 && (len(q.Filters) > 0 || len(q.Select) > 0 || len(q.Sort) > 1) {
+	combinesColumns := len(q.Filters) > 0 || len(q.Select) > 0 || len(q.Sort) > 1
+	if len(q.Columns) > 0 && combinesColumns {
 		return linkedKind
 	}
 	return screenKind
@@ -75,7 +89,7 @@ const (
 	// but a program whose columns use each other many times can take megabytes.
 	maxProgramBytes = 16 << 20
 	// keptProgramBytes estimates the memory of a cached program apart from its instructions and its
-	// shape. Its usages take most of this memory.
+	// shape. Most of this memory is in screenProgram.usages.
 	keptProgramBytes = 4 << 10
 )
 
@@ -87,13 +101,16 @@ type screenPrograms struct {
 	mu      sync.Mutex
 	catalog *model.Catalog
 	byShape map[string]*screenProgram
-	bytes   int
+	// bytes is the sum of keptBytes over all programs that have holders.
+	bytes int
 }
 
 // programFor returns the program of a screen, and leaves the screen's constants in e. It parses and
 // compiles the screen only if no program is cached for its shape.
 func (s *screenPrograms) programFor(q *protocol.Screen, names screenCatalog, e *expressions,
 	kind programKind) (*screenProgram, error) {
+	// Scanning yields the shape and the constants, and is much cheaper than parsing. If it fails,
+	// parsing and compiling still run, and their errors take precedence.
 	scanErr := e.scan(q, names, kind)
 	if scanErr == nil {
 		if p := s.find(names, e.shape.Key); p != nil {
@@ -107,6 +124,7 @@ func (s *screenPrograms) programFor(q *protocol.Screen, names screenCatalog, e *
 	if kind == linkedKind && scanErr == nil && !s.neverLink {
 		p = s.link(q, names, e)
 	}
+	// The screen is not of the linked kind, or it could not be linked.
 	if p == nil {
 		var err error
 		if p, err = e.compile(q, names); err != nil {
@@ -139,14 +157,16 @@ func (s *screenProgram) validFor(names screenCatalog) bool {
 		!slices.ContainsFunc(s.subjects, func(key string) bool { return !names.HasSubject(key) })
 }
 
-// keep caches a program, and evicts other programs at random until it fits. It does not evict a
-// unit that cached programs link, because they would keep the unit's memory alive.
+// keep caches a program, and evicts other programs at random until the cache is within its limit.
+// It does not evict a unit that cached programs link, because those programs would keep the unit's
+// memory alive.
 func (s *screenPrograms) keep(shape string, p *screenProgram) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	// The cache holds the programs of only one catalog.
 	if s.byShape == nil || s.catalog != p.catalog {
-		for other := range s.byShape {
-			s.drop(other)
+		for cachedShape := range s.byShape {
+			s.drop(cachedShape)
 		}
 		s.catalog = p.catalog
 		s.byShape = map[string]*screenProgram{}
@@ -157,18 +177,20 @@ func (s *screenPrograms) keep(shape string, p *screenProgram) {
 	s.adjustHolders(p, 1)
 	// Evicting a linked program releases its units, which a second round can then evict.
 	for range 2 {
-		for other, kept := range s.byShape {
+		for cachedShape, cached := range s.byShape {
 			if s.bytes <= maxProgramBytes {
 				return
 			}
-			if kept != p && kept.holders == 1 {
-				s.drop(other)
+			onlyInMap := cached.holders == 1
+			if cached != p && onlyInMap {
+				s.drop(cachedShape)
 			}
 		}
 	}
 }
 
-// drop removes the program of a shape from the cache, if it is there. The caller holds mu.
+// drop removes the program of a shape from the cache, if it is there. The caller must have locked
+// s.mu.
 func (s *screenPrograms) drop(shape string) {
 	if p := s.byShape[shape]; p != nil {
 		s.adjustHolders(p, -1)
@@ -176,12 +198,14 @@ func (s *screenPrograms) drop(shape string) {
 	}
 }
 
-// adjustHolders adds delta, which is 1 or -1, to the holders of a program. A program's memory
-// counts while it has a holder, and for that time the program holds its units.
+// adjustHolders adds delta, which is 1 or -1, to the holders of a program. While a program has
+// holders, its memory counts in s.bytes, and it is a holder of each of its units. The caller must
+// have locked s.mu.
 func (s *screenPrograms) adjustHolders(p *screenProgram, delta int) {
 	p.holders += delta
-	// Only gaining the first holder or losing the last holder changes anything else.
-	if p.holders != max(delta, 0) {
+	gainedFirst := delta > 0 && p.holders == 1
+	lostLast := delta < 0 && p.holders == 0
+	if !gainedFirst && !lostLast {
 		return
 	}
 	s.bytes += delta * p.keptBytes

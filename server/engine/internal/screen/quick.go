@@ -6,12 +6,20 @@ import "errors"
 // are cached takes about 20 µs, which is less than handing it to a worker and back. An event loop
 // therefore tries every screen, and gives up with ErrExpensive if too much has to be computed. A
 // worker then runs the screen, and later screens find the results cached.
+//
+// Two checks detect too much work. checkQuick rejects a program before it runs. While the program
+// runs, Spend counts the values that were not cached against a small allowance,
+// budgetTracker.spare. Other work is converted to that unit.
+
 const (
-	// maxQuickSlow is the maximum number of subjects times the instructions that look up each
-	// subject separately (expr.Program.Slow). Such a lookup takes about 30 ns.
+	// maxQuickSlow is the maximum number of slow operations: the number of subjects times the
+	// number of instructions that look up each subject separately (expr.Program.Slow). One such
+	// lookup takes about 30 ns.
 	maxQuickSlow = 2_000
-	// maxQuickTexts is the maximum number of instructions on texts that a universe of chunks is
-	// charged for as they run, by spendTexts. A program with more is charged for them in advance.
+	// An instruction on texts is slow only if its column is not cached, which shows only when it
+	// runs. In a universe of chunks, a program may therefore have up to maxQuickTexts such
+	// instructions, which spendTexts charges as they run. If it has more, all of them count as slow
+	// in advance.
 	maxQuickTexts = 32
 	// maxQuickList is the maximum size of a universe that is not read by chunks, and so has no
 	// cached columns.
@@ -19,6 +27,9 @@ const (
 	// quickSpare is the number of uncached values that a quick screen may compute. It covers the
 	// values that a few writes have changed.
 	quickSpare = 128
+	// exceedsQuickSpare is a charge that no quick screen can pay. It marks work that must never run
+	// on an event loop.
+	exceedsQuickSpare = quickSpare + 1
 	// copySpare is the charge, in values, for copying one column out of the rows of a chunk.
 	copySpare = 16
 )
@@ -29,27 +40,33 @@ func (b *budgetTracker) checkQuick(p *screenProgram) error {
 	if !b.view.Quick {
 		return nil
 	}
-	if b.view.Share != nil && (p.reads().HasOthers() || len(p.reads().Ends) > 0) {
+	onShards := b.view.Share != nil
+	if onShards && (p.reads().HasOthers() || len(p.reads().Ends) > 0) {
 		// Other shards would have to supply series, or the last days of tables.
 		return ErrExpensive
 	}
 	slow := p.picks.Slow()
 	texts := p.picks.Texts()
+	// The output columns are computed only for the page, which is cheap, unless they contain a
+	// function of the universe.
 	if p.shows.AcrossUniverse() {
-		slow = slow + p.shows.Slow()
-		texts = texts + p.shows.Texts()
+		slow += p.shows.Slow()
+		texts += p.shows.Texts()
 	}
 	if !b.members.chunked || texts > maxQuickTexts {
 		slow += texts
 	}
-	if slow*b.members.size() > maxQuickSlow || !b.members.chunked && b.members.size() > maxQuickList {
+	tooSlow := slow*b.members.size() > maxQuickSlow
+	longList := !b.members.chunked && b.members.size() > maxQuickList
+	if tooSlow || longList {
 		return ErrExpensive
 	}
 	return nil
 }
 
-// Spend charges a quick screen for computing uncached values. If the budget is exhausted, it fails
-// the reader with ErrExpensive and returns false.
+// Spend charges a quick screen for computing a number of uncached values, and reports whether the
+// screen may continue. If the allowance is exhausted, Spend records ErrExpensive in the reader.
+// Screens that are not quick may always continue.
 func (b *budgetTracker) Spend(values int) bool {
 	if !b.view.Quick {
 		return true
@@ -62,7 +79,8 @@ func (b *budgetTracker) Spend(values int) bool {
 	return true
 }
 
-// spendTexts charges for n texts of a chunk that were processed one at a time.
+// spendTexts charges for n texts of a chunk that were processed one at a time, each of which counts
+// as a slow operation. If a quick screen has too many, it records ErrExpensive in the reader.
 func (b *budgetTracker) spendTexts(n int) {
 	b.texts += n
 	if b.view.Quick && b.texts > maxQuickSlow {

@@ -10,10 +10,22 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
+// This file sorts the matches of a screen. A match that may end up on the requested page is a
+// candidate.
+//
+// Each sort value is encoded as a uint64 key, such that a smaller key is better, that is, comes
+// earlier in the result, whether the order is ascending or descending. A missing value has the
+// largest key, rank.Last.
+//
+// Most screens request a short page of many matches. For the top 20, say, the set tracks the 20
+// best first sort keys so far. The worst of these is the threshold, and a match that is worse than
+// the threshold is dropped at once. A match that ties with the threshold is kept, because later
+// sort keys may decide in its favor.
+
 // candidateSet collects the subjects that satisfy the condition of a screen, and sorts them.
 type candidateSet struct {
 	list []candidate
-	// keys holds len(sortKeys) encoded sort keys for each candidate.
+	// keys holds the encoded sort keys. Sort key k of candidate i is at i*len(sortKeys)+k.
 	keys []uint64
 	// texts has the same layout as keys, and holds the sort keys that are texts. rankTexts encodes
 	// them into keys.
@@ -22,11 +34,10 @@ type candidateSet struct {
 	// order holds indexes into list, in sort order.
 	order []int32
 
-	// need is the number of best candidates that the page requires. Zero means that all candidates
-	// are kept.
+	// need is the number of best candidates that the page requires, or keepAllCandidates.
 	need int
-	// best is a heap of the first sort keys of the best candidates so far. The worst of these keys
-	// is at the top.
+	// best is a heap of the first sort keys of the best candidates so far, with at most need
+	// entries. The worst of these keys is best[0].
 	best []uint64
 	// taken counts the candidates of each group for firstOfGroups.
 	taken []int32
@@ -58,73 +69,95 @@ type candidateKey struct {
 	direction rank.Direction
 }
 
-// maxBest is the maximum value of need. For a longer page, no candidates are dropped early.
-const maxBest = 1024
+const (
+	// keepAllCandidates is the value of candidateSet.need with which no match is dropped early.
+	keepAllCandidates = 0
+	// maxBest is the maximum value of candidateSet.need. If a page needs more candidates, all are
+	// kept.
+	maxBest = 1024
+	// ungroupedCandidate is the group of a candidate in a screen without top_per.
+	ungroupedCandidate = -1
+)
 
-// begin starts an empty set. The sort keys are the program's items from index first on. need is the
-// number of best candidates that the page requires, or 0 to keep all candidates.
-func (c *candidateSet) begin(p *expr.Program, first int, directions []rank.Direction, need int) {
+// begin starts an empty set. The sort keys are the results of p from index firstKey on, one for
+// each direction. need is the number of best candidates that the page requires, or
+// keepAllCandidates.
+func (c *candidateSet) begin(p *expr.Program, firstKey int, directions []rank.Direction, need int) {
 	c.list = c.list[:0]
 	c.keys = c.keys[:0]
 	c.texts = c.texts[:0]
 	c.sortKeys = c.sortKeys[:0]
 	for i, d := range directions {
-		c.sortKeys = append(c.sortKeys, candidateKey{first + i, p.Type(first + i), d})
+		c.sortKeys = append(c.sortKeys, candidateKey{item: firstKey + i, typ: p.Type(firstKey + i), direction: d})
 	}
-	c.need, c.best = need, c.best[:0]
+	c.need = need
+	c.best = c.best[:0]
+	// A threshold needs a first sort key that can be encoded at once, which a text cannot.
 	if need > maxBest || len(c.sortKeys) == 0 || c.sortKeys[0].typ == expr.Text {
-		c.need = 0
+		c.need = keepAllCandidates
 	}
 }
 
+// end drops the references to the texts of the last screen.
 func (c *candidateSet) end() { clear(c.texts) }
 
-// add adds the subjects of a block that satisfy the condition, unless they cannot reach the page.
-func (c *candidateSet) add(block int, passed *expr.Bits, s *subjectBlock, r *expr.Results, group *expr.GroupKey) {
+// dropsEarly reports whether the set drops the matches that cannot reach the page.
+func (c *candidateSet) dropsEarly() bool { return c.need > keepAllCandidates }
+
+// hasThreshold reports whether the set drops matches early, and has seen enough matches to fill the
+// page. c.best[0] is then the worst first sort key that may still reach the page.
+func (c *candidateSet) hasThreshold() bool { return c.dropsEarly() && len(c.best) == c.need }
+
+// add adds the matches of one block, except those that cannot reach the page. blockIndex is the
+// block's index in the universe, passed marks its matching rows, and results holds its sort values.
+// group is nil without top_per.
+func (c *candidateSet) add(blockIndex int, passed *expr.Bits, block *subjectBlock, results *expr.Results,
+	group *expr.GroupKey) {
 	first := len(c.list)
-	if c.need > 0 {
-		better := c.filterContenders(passed, r.Numbers(c.sortKeys[0].item))
-		passed = &better
+	if c.dropsEarly() {
+		contenders := c.filterContenders(passed, results.Numbers(c.sortKeys[0].item))
+		passed = &contenders
 	}
 	for word, left := range passed {
 		for ; left != 0; left &= left - 1 {
 			i := word*64 + bits.TrailingZeros64(left)
-			c.list = append(c.list, candidate{number: s.Number(i), place: int32(block*expr.BlockSize + i), group: -1})
+			place := int32(blockIndex*expr.BlockSize + i)
+			c.list = append(c.list, candidate{number: block.Number(i), place: place, group: ungroupedCandidate})
 		}
 	}
 	added := c.list[first:]
 	if group != nil && len(added) > 0 {
-		var groups [expr.BlockSize]int32
-		numbers := s.Groups(*group, groups[:s.Len])
+		var buffer [expr.BlockSize]int32
+		groupOfRow := block.Groups(*group, buffer[:block.Len])
 		for i := range added {
-			added[i].group = numbers[added[i].place%expr.BlockSize]
+			added[i].group = groupOfRow[added[i].place%expr.BlockSize]
 		}
 	}
-	c.addKeys(added, r)
+	c.addKeys(added, results)
 }
 
 // filterContenders returns the rows of passed that may still reach the page, and adds their first
-// sort keys to c.best. A row cannot reach the page if c.need other rows have a better first sort
-// key.
+// sort keys to c.best. values holds the first sort value of each row. A row cannot reach the page
+// if c.need other rows have a better first sort key.
 //
-// Once the heap is full, the whole block is compared with the threshold before any value is encoded
-// as a key. Only about a hundred of 5,000 subjects then have to be encoded.
-func (c *candidateSet) filterContenders(passed *expr.Bits, numbers []float64) (contenders expr.Bits) {
+// Once there is a threshold, the whole block is compared with it before any value is encoded as a
+// key. Only about a hundred of 5,000 subjects then have to be encoded.
+func (c *candidateSet) filterContenders(passed *expr.Bits, values []float64) (contenders expr.Bits) {
 	direction := c.sortKeys[0].direction
-	if last, ok := c.threshold(); ok {
-		ahead := expr.AtLeast(numbers, last)
+	if threshold, ok := c.threshold(); ok {
+		goodEnough := expr.AtLeast(values, threshold)
 		if direction == rank.Ascending {
-			ahead = expr.AtMost(numbers, last)
+			goodEnough = expr.AtMost(values, threshold)
 		}
 		for i := range passed {
-			ahead[i] &= passed[i]
+			goodEnough[i] &= passed[i]
 		}
-		passed = &ahead
+		passed = &goodEnough
 	}
 	for word, bitsLeft := range passed {
 		for ; bitsLeft != 0; bitsLeft &= bitsLeft - 1 {
 			i := word*64 + bits.TrailingZeros64(bitsLeft)
-			key := direction.OfValue(numbers[i])
+			key := direction.OfValue(values[i])
 			if len(c.best) == c.need && key > c.best[0] {
 				continue
 			}
@@ -145,8 +178,9 @@ func (c *candidateSet) threshold() (value float64, ok bool) {
 }
 
 // contenders returns how many candidates may be on the page, judging by the first sort key alone.
+// It excludes the candidates that better candidates have overtaken since they were added.
 func (c *candidateSet) contenders() (n int) {
-	if c.need == 0 || len(c.best) < c.need {
+	if !c.hasThreshold() {
 		return len(c.list)
 	}
 	for i := range c.list {
@@ -159,26 +193,27 @@ func (c *candidateSet) contenders() (n int) {
 
 // addKeys appends the sort keys of newly added candidates. It fills in one sort key at a time,
 // whose entries are len(c.sortKeys) apart.
-func (c *candidateSet) addKeys(added []candidate, r *expr.Results) {
-	step := len(c.sortKeys)
-	from := len(c.keys)
-	if step == 0 || len(added) == 0 {
+func (c *candidateSet) addKeys(added []candidate, results *expr.Results) {
+	stride := len(c.sortKeys)
+	start := len(c.keys)
+	if stride == 0 || len(added) == 0 {
 		return
 	}
-	c.keys = buffers.Grown(c.keys, step*len(added))
+	c.keys = buffers.Grown(c.keys, stride*len(added))
 	for k, key := range c.sortKeys {
 		if key.typ == expr.Text {
-			c.texts = buffers.Grown(c.texts, from+step*len(added)-len(c.texts))
-			texts := r.Texts(key.item)
+			// Grow texts to the length of keys. A screen without text keys leaves texts empty.
+			c.texts = buffers.Grown(c.texts, start+stride*len(added)-len(c.texts))
+			texts := results.Texts(key.item)
 			for i := range added {
-				c.texts[from+i*step+k] = texts[added[i].place%expr.BlockSize]
+				c.texts[start+i*stride+k] = texts[added[i].place%expr.BlockSize]
 			}
 			continue
 		}
-		numbers := r.Numbers(key.item)
-		keys := c.keys[from+k:]
+		numbers := results.Numbers(key.item)
+		keys := c.keys[start+k:]
 		for i := range added {
-			keys[i*step] = key.direction.OfValue(numbers[added[i].place%expr.BlockSize])
+			keys[i*stride] = key.direction.OfValue(numbers[added[i].place%expr.BlockSize])
 		}
 	}
 }
@@ -195,6 +230,7 @@ func (c *candidateSet) rankTexts() {
 			items = append(items, rank.Item{Place: uint32(i)})
 			texts = append(texts, c.texts[i*len(c.sortKeys)+k])
 		}
+		// Texts sets the Key of each item, such that the keys sort as the texts do.
 		key.direction.Texts(items, texts)
 		for i := range items {
 			c.keys[i*len(c.sortKeys)+k] = items[i].Key
@@ -207,24 +243,24 @@ func (c *candidateSet) rankTexts() {
 // firstCandidates returns the first n candidates in sort order, as indexes into c.list. Subject
 // keys break ties.
 func (c *candidateSet) firstCandidates(n int, rt *model.Root) []int32 {
-	step := len(c.sortKeys)
-	last := uint64(rank.Last)
-	if c.need > 0 && len(c.best) == c.need {
+	stride := len(c.sortKeys)
+	worstKey := uint64(rank.Last)
+	if c.hasThreshold() {
 		// Skip the candidates that better candidates have overtaken since they were added.
-		last = c.best[0]
+		worstKey = c.best[0]
 	}
 	c.order = c.order[:0]
 	for i := range c.list {
-		if step == 0 || c.keys[i*step] <= last {
+		if stride == 0 || c.keys[i*stride] <= worstKey {
 			c.order = append(c.order, int32(i))
 		}
 	}
-	if step == 1 && len(c.order) <= rank.MaxList {
+	if stride == 1 && len(c.order) <= rank.MaxList {
 		return c.firstByOneKey(n, rt)
 	}
 	return rank.First(c.order, n, func(a, b int32) int {
-		x := c.keys[int(a)*step:][:step]
-		y := c.keys[int(b)*step:][:step]
+		x := c.keys[int(a)*stride:][:stride]
+		y := c.keys[int(b)*stride:][:stride]
 		for i := range x {
 			if x[i] != y[i] {
 				return cmp.Compare(x[i], y[i])
@@ -234,7 +270,8 @@ func (c *candidateSet) firstCandidates(n int, rt *model.Root) []int32 {
 	})
 }
 
-// firstByOneKey sorts c.order with the sorting network of rankings, and returns the first n.
+// firstByOneKey does the sorting of firstCandidates if there is only one sort key. It sorts the
+// candidates in c.order with the faster sorter that rankings use, and returns the first n.
 func (c *candidateSet) firstByOneKey(n int, rt *model.Root) []int32 {
 	c.byKey = c.byKey[:0]
 	for _, i := range c.order {
@@ -247,13 +284,14 @@ func (c *candidateSet) firstByOneKey(n int, rt *model.Root) []int32 {
 	return c.order
 }
 
-// firstOfGroups keeps the first limit candidates of each group, in their order. It drops candidates
-// without a group, and reuses the memory of ordered.
+// firstOfGroups applies top_per to ordered, which holds indexes into c.list in sort order. It keeps
+// the first limit candidates of each group, and drops candidates without a group. The result
+// overwrites ordered.
 func (c *candidateSet) firstOfGroups(ordered []int32, limit int) []int32 {
 	c.taken = c.taken[:0]
 	kept := ordered[:0]
-	for _, at := range ordered {
-		group := int(c.list[at].group)
+	for _, index := range ordered {
+		group := int(c.list[index].group)
 		if group < 0 {
 			continue
 		}
@@ -262,7 +300,7 @@ func (c *candidateSet) firstOfGroups(ordered []int32, limit int) []int32 {
 		}
 		c.taken[group]++
 		if int(c.taken[group]) <= limit {
-			kept = append(kept, at)
+			kept = append(kept, index)
 		}
 	}
 	return kept

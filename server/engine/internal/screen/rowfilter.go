@@ -6,9 +6,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 )
 
+// This file implements a screen's field Only, which limits the result to the listed subjects
+// without changing the universe. With the column rank(close) and Only set to one subject, for
+// example, the result has that subject's rank among all members. Listing the subject as the
+// universe would give it rank 1.
+
 // rowFilter is the set of subjects in a screen's field Only. A nil filter keeps all rows.
 type rowFilter subjectBits
 
+// newRowFilter returns the filter of the subjects with the given keys.
 func newRowFilter(rt *model.Root, keys []string) rowFilter {
 	listed := make(subjectBits, rt.ChunkCount())
 	listed.addAll(rt.FindAll(new(model.Resolver), keys))
@@ -30,9 +36,13 @@ func (r rowFilter) keep(b *subjectBlock, rows expr.Bits) (kept expr.Bits) {
 	return kept
 }
 
-// withoutOnly returns the screen to run in place of a screen with the field Only. If no value
-// depends on the universe, the new screen's universe is just the listed members. Otherwise the
-// whole universe is evaluated, and s.filter removes the other rows.
+// withoutOnly returns the screen to run in place of q, which has the field Only. There are two
+// cases:
+//
+//   - If a subject's values depend on the other members, the new screen evaluates the whole
+//     universe. withoutOnly sets s.filter, which removes the unlisted rows.
+//   - Otherwise it is enough to evaluate the listed subjects. The new screen's universe is the list
+//     of those that are members of q's universe.
 func (s *Session) withoutOnly(q *protocol.Screen) (*protocol.Screen, error) {
 	u := &s.universe
 	rewritten := *q
@@ -45,6 +55,8 @@ func (s *Session) withoutOnly(q *protocol.Screen) (*protocol.Screen, error) {
 	if _, err := u.open(&rewritten); err != nil {
 		return nil, err
 	}
+	// The open universe has only this shard's members, but the list must name those of all shards,
+	// so resolve them again.
 	members, err := u.resolve(&rewritten)
 	listed := make([]uint32, 0, len(q.Only))
 	for _, n := range members {
@@ -57,6 +69,8 @@ func (s *Session) withoutOnly(q *protocol.Screen) (*protocol.Screen, error) {
 	for i, n := range listed {
 		keys[i] = u.Root.Key(n)
 	}
+	// Replace the definition of the universe by the list. protocol.Only is unrelated to the field
+	// Only. It makes sure that an empty list selects no subjects instead of all.
 	rewritten.Topic = ""
 	rewritten.Selection = protocol.Selection{}
 	rewritten.Subjects = protocol.Only(keys)

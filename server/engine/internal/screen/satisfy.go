@@ -9,24 +9,40 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
+// This file evaluates the condition of a ranking. A ranking is a query outside this package that
+// sorts subjects by one indicator. It may have a condition, such as "pe < 20", for which it calls
+// Plan.Satisfy.
+//
+// Unlike a screen, the ranking has already resolved which subjects it covers and which reports of
+// its table count. The condition must see exactly the same subjects and reports, so its universe is
+// opened from those results instead of from a request.
+
 // Condition is the condition of a ranking, together with the reports and the subjects that the
 // ranking has resolved.
 type Condition struct {
+	// Where is the text of the condition.
 	Where string
-	// At is the time at which other tables are read.
-	At protocol.Instant
-	// Known is the query's known_at. Filter omits this limit if it hides no report of the ranking's
+	// At is the latest report date that the condition sees in tables other than the ranking's
 	// table.
-	Known    protocol.Instant
-	Slot     int
-	Filter   series.Filter
-	Dates    model.DateRange
+	At protocol.Instant
+	// Known is the query's known_at, the latest declare date that the condition sees. Other tables
+	// need it separately from Filter, which omits the limit if it hides no report of the ranking's
+	// table.
+	Known protocol.Instant
+	// Slot identifies the ranking's table.
+	Slot int
+	// Filter and Dates select the reports of that table which count.
+	Filter series.Filter
+	Dates  model.DateRange
+	// Subjects describes the subjects that the ranking covers.
 	Subjects model.Selection
 }
 
 // openCondition opens the universe of a ranking's condition, and checks the condition's cost.
 func (s *Session) openCondition(c *Condition, program *screenProgram) error {
 	u := &s.universe
+	// The function of() can read other subjects by a computed key. Reject a condition in which that
+	// gives too many distinct keys.
 	if err := program.reads().CheckKeys(u.Root, func() []uint32 { return c.Subjects.Numbers }); err != nil {
 		return err
 	}
@@ -34,30 +50,42 @@ func (s *Session) openCondition(c *Condition, program *screenProgram) error {
 	if !c.Subjects.Distinct {
 		numbers = u.Root.Distinct(&u.resolver, numbers)
 	}
-	all := len(numbers)
+	// The cost counts the subjects of all shards, and cross-sections start from all of them too.
+	totalSubjects := len(numbers)
 	u.scope = universeScope{ranked: numbers, ofRanking: true}
 	if c.Dates.Empty {
+		// No report counts, so no subject can satisfy the condition.
 		numbers = nil
 	} else if u.Share != nil {
+		// A shard evaluates only its own subjects.
 		numbers = u.Root.AppendOwned(nil, numbers)
 	}
 	u.openRanking(c, numbers)
-	// Reading by chunks lets the condition share the cached columns of screens.
+	// openRanking has made the blocks pieces of the list. Switch to chunks if the members are dense
+	// enough, so that the condition shares the cached columns of screens.
 	u.members.partition(numbers)
-	countReporting := func() int { return u.budget.countReporting() * all / max(len(numbers), 1) }
-	return u.budget.checkCost(s.compiler.cost(program), all, 1, countReporting)
+	// Estimate how many subjects of all shards have a report, from the fraction on this shard.
+	countReporting := func() int { return u.budget.countReporting() * totalSubjects / max(len(numbers), 1) }
+	const dates = 1
+	return u.budget.checkCost(s.compiler.cost(program), totalSubjects, dates, countReporting)
 }
 
-// appendPassed runs the condition, and appends the members that satisfy it, in the order of the
-// member list.
+// appendPassed evaluates the condition, which the machine m has loaded, and appends the members
+// that satisfy it to dst.
+//
+// The members must be appended in the order of the ranking's list, but chunks are evaluated in the
+// order of subject numbers. appendPassed therefore first records one bit for each member in
+// s.passed, and then goes through the list. In a universe of chunks, a member's bit is at its
+// subject number. Otherwise it is at the member's index in the list.
 func (s *Session) appendPassed(dst []uint32, m *expr.Machine) ([]uint32, error) {
 	u := &s.universe
 	s.passed = buffers.Sized(s.passed, max(u.Blocks(), u.Root.ChunkCount()))
 	err := m.Finish(u, func(block int, results *expr.Results) error {
+		index := block
 		if u.members.chunked {
-			block = u.block.Chunk
+			index = u.block.Chunk
 		}
-		s.passed[block] = results.Passed(0)
+		s.passed[index] = results.Passed(whereResult)
 		return nil
 	})
 	if err == nil {
@@ -66,25 +94,27 @@ func (s *Session) appendPassed(dst []uint32, m *expr.Machine) ([]uint32, error) 
 	if err != nil {
 		return dst, err
 	}
-	for i, n := range u.members.numbers() {
+	for i, number := range u.members.numbers() {
+		bit := i
 		if u.members.chunked {
-			i = int(n)
+			bit = int(number)
 		}
-		if s.passed[i/expr.BlockSize].Has(i % expr.BlockSize) {
-			dst = append(dst, n)
+		if s.passed[bit/expr.BlockSize].Has(bit % expr.BlockSize) {
+			dst = append(dst, number)
 		}
 	}
 	return dst, nil
 }
 
-// openRanking opens a universe of the given subjects, which sees the same reports as the ranking of
-// c.
+// openRanking opens a universe of the subjects in numbers, at the point in time of the ranking that
+// c belongs to.
 func (u *universe) openRanking(c *Condition, numbers []uint32) {
 	u.openResolved(pointAt(c.Slot, c.At, c.Known, u.Host), c, numbers)
 }
 
-// openResolved opens a universe of the given subjects at a point in time. In its own table, the
-// universe sees the reports that c has resolved.
+// openResolved opens a universe of the subjects in numbers at a point in time, with pieces of that
+// list as its blocks. In its own table, the universe sees the reports that c.Filter and c.Dates
+// select. It resets what the universe remembers of its previous members and date.
 func (u *universe) openResolved(point pit.Point, c *Condition, numbers []uint32) {
 	u.reader.MoveTo(point)
 	u.reader.SelectOwn(c.Filter, c.Dates)

@@ -9,16 +9,20 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// CheckSaved validates a saved screen of the table in a slot against a root. It reads no reports.
-// It does not check the cost, which depends on the data and is checked at each run.
+// CheckSaved validates a screen that is about to be saved. It checks the request's fields, resolves
+// the universe and compiles the expressions against rt, in which slot identifies the screen's
+// table. It reads no reports. It does not check the cost, which depends on the data and is checked
+// at each run.
 func CheckSaved(rt *model.Root, slot int, q *protocol.Screen) error {
 	// Use a private Service, so that the shared cache gets no programs of a catalog that may never
-	// be published.
+	// be published. The screen does not run, so it needs neither a column cache, limits nor the
+	// current time.
 	s := NewService(0, 0, 0, 0).NewSession()
 	s.Start(context.Background(), View{Root: rt, Host: fixedHost(0)})
 	names := screenCatalog{rt, slot}
-	_, _, err := validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit)
-	if err = cmp.Or(err, validate.Instant("at", q.At), validate.Instant("known_at", q.KnownAt), CheckParams(q)); err != nil {
+	_, _, pageErr := validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit)
+	err := cmp.Or(pageErr, validate.Instant("at", q.At), validate.Instant("known_at", q.KnownAt), CheckParams(q))
+	if err != nil {
 		return err
 	}
 	if _, err := s.universe.resolve(q); err != nil {

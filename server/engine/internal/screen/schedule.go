@@ -5,8 +5,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// sweepSchedule connects a universe to the timeline of a query at many dates. A universe either
-// begins its own timeline, or follows the timeline of the universe that reads it.
+// A query at many dates has a timeline, which lists the dates and divides them into tiles of
+// consecutive dates (timeline.go). Each universe of the query has a sweep, which computes that
+// universe's columns for a whole tile at once (sweep.go). This file records which timeline and
+// which sweep a universe uses.
+
+// sweepSchedule connects a universe to a timeline and a sweep. The universe of a screen begins its
+// own timeline. The universe of a formula instead follows the timeline of the universe that reads
+// the formula.
 type sweepSchedule struct {
 	service *Service
 	reader  *pit.Reader
@@ -15,8 +21,9 @@ type sweepSchedule struct {
 	timeline *timeline
 	// sweep is nil in a query at a single date without cross-sections.
 	sweep *sweep
-	// manyDates is part of cache keys. Sliding windows may round differently, so their values are
-	// cached separately from the values of single screens.
+	// manyDates is set in a query at more than one date, and is part of cache keys. A window that
+	// slides from date to date may round differently, so such values are cached separately from the
+	// values of screens at a single date.
 	manyDates bool
 }
 
@@ -24,17 +31,21 @@ type sweepSchedule struct {
 // size of the universe, for sizing the first tile.
 func (s *sweepSchedule) beginTimeline(dates []pit.Date, subjects int) *timeline {
 	s.endTimeline()
-	t := &timeline{dates: dates, memory: &sweepMemory{query: s.reader.Query, limit: s.reader.Query.Modest(maxSweepBytes)}}
-	t.root = &sweep{timeline: t, own: s.reader.Own}
-	t.dateBytes = assumedColumns * (subjects/model.ChunkRows + 1) * pageRowBytes
+	query := s.reader.Query
+	memory := &sweepMemory{query: query, limit: query.Modest(maxSweepBytes)}
+	t := &timeline{dates: dates, memory: memory}
+	t.root = &sweep{timeline: t, ownSlot: s.reader.Own}
+	chunks := subjects/model.ChunkRows + 1
+	t.dateBytes = assumedColumns * chunks * chunkDateBytes
 	s.timeline = t
 	s.manyDates = len(dates) > 1
 	s.useSweep(t.root)
 	return t
 }
 
-// needSweep makes sure that there is a sweep to hold cross-sections. A query at a single date gets
-// a sweep without tiles.
+// needSweep makes sure that the universe has a sweep, because the results of cross-sections are
+// stored there. A query at a single date gets a timeline without dates, whose sweep computes no
+// columns.
 func (s *sweepSchedule) needSweep() {
 	if s.sweep == nil {
 		s.beginTimeline(nil, 0)
@@ -46,16 +57,19 @@ func (s *sweepSchedule) endTimeline() {
 	if s.timeline != nil {
 		s.timeline.root.release(s.service)
 	}
-	s.timeline, s.manyDates = nil, false
+	s.timeline = nil
+	s.manyDates = false
 	s.useSweep(nil)
 }
 
-// useSweep makes the universe's blocks read through a sweep, and its functions over time read that
-// sweep's cross-sections. w may be nil.
-func (s *sweepSchedule) useSweep(w *sweep) {
-	s.sweep, s.reader.Sections = w, nil
-	if w != nil {
-		s.reader.Sections = w
+// useSweep makes the universe read its columns and its cross-sections from the sweep sw. If sw is
+// nil, the universe uses no sweep.
+func (s *sweepSchedule) useSweep(sw *sweep) {
+	s.sweep = sw
+	// Sections is an interface, which would not be nil if it were assigned a nil pointer.
+	s.reader.Sections = nil
+	if sw != nil {
+		s.reader.Sections = sw
 	}
 }
 
@@ -64,5 +78,7 @@ func (s *sweepSchedule) caches() bool {
 	return s.service.columns.limit > 0 && (s.sweep == nil || !s.sweep.uncached)
 }
 
-// tiled reports whether the current tile has enough dates for a sweep.
-func (s *sweepSchedule) tiled() bool { return s.sweep != nil && s.sweep.end-s.sweep.first >= minTile }
+// tiled reports whether the current tile has enough dates for sweeping to be worthwhile.
+func (s *sweepSchedule) tiled() bool {
+	return s.sweep != nil && s.sweep.tileLength() >= minTile
+}

@@ -16,27 +16,43 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// sectionResults holds the results of an expr.Section, which is a function of the universe inside a
-// function over time. Each step of the outer function needs the results of its own day.
+// This file stores the results of cross-sections, and supplies them to functions over time. A
+// cross-section is a function of the universe inside a function over time. In mean(rank(close),
+// 5d), the mean visits a subject's reports of the last 5 days, which are its steps. At each step,
+// it needs the rank that the subject had among all members on that step's day.
 //
-// A first pass over the steps only demands these days, and a stage of the plan then computes them
-// (plan_sections.go). A day is kept for as long as every tile demands it.
+// The program is therefore evaluated in three passes:
+//
+//   1. The demand pass visits the steps without computing anything. sweep.Section records which
+//      days they need, or demands.
+//   2. The plan computes the cross-section for each demanded day that has no results yet
+//      (plan_sections.go). It opens the query's universe again on that day, in a separate session.
+//   3. The real pass visits the steps again, and sweep.Section now returns the stored results.
+//
+// A query at many dates works through tiles of consecutive dates (timeline.go). The windows of
+// neighboring tiles overlap, so a day's results are kept until a whole tile passes without
+// demanding that day.
+
+// sectionResults holds the results of one cross-section, by date.
 type sectionResults struct {
 	days map[sectionDate]*sectionDay
-	// recent is a direct-mapped cache of days, which saves most lookups in the map.
+	// recent caches entries of days, which saves most lookups in the map. An entry's index is the
+	// day of its step modulo the length of the array.
 	recent [1024]*sectionDay
-	// lacking holds the encoded dates that have been demanded but not computed.
+	// lacking is the set of encoded dates that have been demanded but not computed. It has the form
+	// of counts, because shards can merge counts.
 	lacking map[string]int
 	path    sectionPath
-	// steps is a scratch buffer of followPeriods.
+	// steps is a scratch buffer of valuesOfPeriods.
 	steps []pit.PeriodStep
 }
 
-// sectionPath caches the sequence of days that the previous subject's steps read or demanded. The
-// next subject usually has reports on the same days, and then needs no lookups.
+// sectionPath caches the sequence of days that the previous subject's steps read or demanded, with
+// the results of these days. The next subject usually has reports on the same days, and then needs
+// no lookups. A path uses either days or periods.
 type sectionPath struct {
 	sectionUse
-	// days is in descending order.
+	// days holds the days of daily steps, newest first, in days since 1970-01-01.
 	days []int32
 	// values holds the sectionDay.values of each day or period.
 	values [][]float64
@@ -45,17 +61,19 @@ type sectionPath struct {
 	periods []pit.PeriodStep
 }
 
-// maxPathDays is the number of days into a sectionPath beyond which the path is started afresh.
+// maxPathDays limits the growth of a sectionPath. If a subject's newest step comes after more than
+// this many entries of the path, the path is started afresh.
 const maxPathDays = 4 * pit.MaxTile
 
 // sectionUse describes how steps access a cross-section. A sectionPath is valid for only one
 // sectionUse.
 type sectionUse struct {
-	// at and known are the query's limits on report dates and declare dates.
+	// at and known are the query's limits on report dates and on declare dates, in UTC seconds.
 	at, known int64
-	// until is the limit on report dates in the table that supplies the steps; see model.Period.
+	// until is the limit on report dates in the table that supplies the steps. It differs from at
+	// only if the query is itself the cross-section of a month or a quarter; see model.Period.
 	until int64
-	// demands is set in the pass that only demands days.
+	// demands is set in the demand pass.
 	demands bool
 }
 
@@ -73,10 +91,13 @@ type sectionDay struct {
 type universeScope struct {
 	// request is set for the universe of a screen.
 	request *protocol.Screen
-	// fresh and among are the screen's options that have been applied so far.
+	// fresh and among are the screen's options that have been applied so far. Each is nil until
+	// then.
 	fresh, among *optionCondition
-	age          expr.Span
-	// topic and formulaAge are the settings topic and fresh of a formula.
+	// age is the maximum age of a report that the option fresh accepts.
+	age expr.Span
+	// topic and formulaAge are set for the universe of a formula. They are the formula's topic, and
+	// the maximum age of a report that its setting fresh accepts.
 	topic      string
 	formulaAge expr.Span
 	// ranked lists the subjects of a ranking, if ofRanking is set.
@@ -84,7 +105,8 @@ type universeScope struct {
 	ofRanking bool
 }
 
-// sectionOf returns the cross-section with an id, and creates it if necessary.
+// sectionOf returns the results of the cross-section with an id, and creates an empty entry if
+// necessary.
 func (s *sweep) sectionOf(id string) *sectionResults {
 	if s.sections[id] == nil {
 		putInMap(&s.sections, id, &sectionResults{days: map[sectionDate]*sectionDay{}})
@@ -92,8 +114,8 @@ func (s *sweep) sectionOf(id string) *sectionResults {
 	return s.sections[id]
 }
 
-// demand returns the entry of a date, and keeps it for this tile and the next tile. A new entry is
-// recorded as lacking.
+// demand returns the entry of a date, and marks it as used, which keeps it for this tile and the
+// next tile. If the entry is new, demand also records the date as lacking.
 func (s *sectionResults) demand(date sectionDate) *sectionDay {
 	d := s.days[date]
 	if d == nil {
@@ -105,8 +127,8 @@ func (s *sectionResults) demand(date sectionDate) *sectionDay {
 	return d
 }
 
-// dropUnused frees the days that the ending tile has not demanded, and marks the other days as
-// unused.
+// dropUnused is called at the end of a tile. It frees the days that the tile has not demanded, and
+// marks the other days as unused for the next tile.
 func (s *sectionResults) dropUnused(memory *sweepMemory) {
 	clear(s.recent[:])
 	s.path = sectionPath{}
@@ -122,88 +144,104 @@ func (s *sectionResults) dropUnused(memory *sweepMemory) {
 // sectionTask is the computation of one cross-section at one date.
 type sectionTask struct {
 	*expr.SectionRun
+	// reads lists what the cross-section reads, including the formulas that must be evaluated
+	// first.
 	reads *model.Reads
-	day   *sectionDay
+	// day receives the results.
+	day *sectionDay
 }
 
-// takeLacking turns the lacking dates of the cross-sections of one kind into tasks. The dates of
-// all shards must have been merged. It returns the dates in ascending order, and the tasks that are
-// due at each date.
+// takeLacking turns the lacking dates of the cross-sections of one kind into tasks, and clears
+// these sets of lacking dates. The shards must already have merged their sets. takeLacking returns
+// the dates in ascending order, and the tasks of each date.
 func (u *universe) takeLacking(runs []expr.SectionRun,
-	kind sectionKind) (dates []sectionDate, due map[sectionDate][]sectionTask, err error) {
+	kind sectionKind) (dates []sectionDate, tasksByDate map[sectionDate][]sectionTask, err error) {
 	for i := range runs {
-		s := u.dates.sweep.sectionOf(runs[i].ID)
+		section := u.dates.sweep.sectionOf(runs[i].ID)
 		runKind := sectionKind{formulas: runs[i].Formula, periods: !isDaily(u.Root, runs[i].Table)}
-		if runKind != kind || len(s.lacking) == 0 {
+		if runKind != kind || len(section.lacking) == 0 {
 			continue
 		}
 		reads := new(model.Reads)
 		reads.AddInputs(u.Root.Catalog(), runs[i].Inputs())
-		for _, key := range slices.Collect(maps.Keys(s.lacking)) {
+		// Iterate over a copy of the keys, because demand writes to the map.
+		for _, key := range slices.Collect(maps.Keys(section.lacking)) {
 			in := partial.NewReader([]byte(key))
 			date := decodeSectionDate(in)
-			d := s.demand(date)
-			putInMap(&due, date, append(due[date], sectionTask{&runs[i], reads, d}))
+			// A date that only another shard has demanded has no entry here yet.
+			task := sectionTask{SectionRun: &runs[i], reads: reads, day: section.demand(date)}
+			putInMap(&tasksByDate, date, append(tasksByDate[date], task))
 			err = cmp.Or(err, in.Close())
 		}
-		clear(s.lacking)
-		s.path = sectionPath{}
+		clear(section.lacking)
+		// The path has cached nil values for the days that are about to be computed.
+		section.path = sectionPath{}
 	}
-	return slices.SortedFunc(maps.Keys(due), sectionDate.compare), due, err
+	return slices.SortedFunc(maps.Keys(tasksByDate), sectionDate.compare), tasksByDate, err
 }
 
 // chargeSections charges the budget for all tasks, assuming that the universe has its current size
 // at every date.
-func (s *Session) chargeSections(due map[sectionDate][]sectionTask) {
-	cost := s.compiler.narrowing.slidingCost() * float64(len(due))
-	for _, tasks := range due {
+func (s *Session) chargeSections(tasksByDate map[sectionDate][]sectionTask) {
+	// The options that narrow the universe run once at each date.
+	costPerSubject := s.compiler.narrowing.slidingCost() * float64(len(tasksByDate))
+	for _, tasks := range tasksByDate {
 		for _, task := range tasks {
-			cost += task.SlidingCost()
+			costPerSubject += task.SlidingCost()
 		}
 	}
-	s.universe.budget.charge(cost * float64(s.universe.budget.countReporting()))
+	s.universe.budget.charge(costPerSubject * float64(s.universe.budget.countReporting()))
 }
 
-// Section implements pit.Sections. It stores in dst the cross-section's value for each step of
-// pieces. If dst is nil, it only demands the days of these steps. Steps between windows may not
-// have been demanded, and then their values are missing.
-func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, t *pit.Table, pieces []pit.Piece, dst []float64) []float64 {
-	cross := s.sectionOf(run.ID)
+// Section implements pit.Sections. A function over time calls it for a block whose rows are steps
+// in the table clock. Each piece is a run of consecutive steps of one subject.
+//
+// Section stores the cross-section's value at each step in dst, and returns dst. Rows outside the
+// pieces get missing values. So do steps that were not demanded, which can happen to the steps
+// between two windows. In the demand pass, dst is nil, and Section only demands the days of the
+// steps.
+func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, clock *pit.Table, pieces []pit.Piece,
+	dst []float64) []float64 {
+	section := s.sectionOf(run.ID)
 	use := sectionUse{at: limitOf(r.At), known: limitOf(r.KnownIn(run.Table)), demands: dst == nil}
 	use.until = limitOf(r.Period.Limit(r.Root.Catalog(), run.Table, r.At))
+	// Inside the function ahead, the steps lie after the query's date, so the query's limits do not
+	// apply.
 	if run.Hindsight {
 		use.at = series.Latest
 		use.known = series.Latest
 		use.until = series.Latest
 	}
-	daily := t.Rules().Daily
+	daily := clock.Rules().Daily
+	// The rows dst[:filled] have been written.
 	filled := 0
 	for k := range pieces {
-		p := &pieces[k]
-		days, bytes := s.tile.Days(t, s.trackOf(t.Slot, p.Subject()), p)
-		if bytes > 0 {
-			s.reserve(r, bytes)
+		piece := &pieces[k]
+		days, addedBytes := s.tile.Days(clock, s.trackOf(clock.Slot, piece.Subject()), piece)
+		if addedBytes > 0 {
+			s.reserve(r, addedBytes)
 		}
 		var values [][]float64
 		if daily {
-			values = cross.follow(use, days)
+			values = section.valuesOfDays(use, days)
 		} else {
-			values = cross.followPeriods(use, t, p, days)
+			values = section.valuesOfPeriods(use, clock, piece, days)
 			if r.Err() != nil {
 				break
 			}
 		}
 		if !use.demands {
-			pit.AllMissing(dst[filled:p.Row()])
-			filled = p.Row() + len(days)
-			gatherSubject(dst[p.Row():filled], values, p.Subject())
+			pit.AllMissing(dst[filled:piece.Row()])
+			filled = piece.Row() + len(days)
+			gatherSubject(dst[piece.Row():filled], values, piece.Subject())
 		}
 	}
 	pit.AllMissing(dst[filled:])
 	return dst
 }
 
-// gatherSubject stores one subject's value of each day in dst.
+// gatherSubject stores in dst[i] the value that the subject with a number has in days[i]. The value
+// is missing if that day has not been computed.
 func gatherSubject(dst []float64, days [][]float64, number uint32) {
 	for i, values := range days[:len(dst)] {
 		if int(number) < len(values) {
@@ -214,49 +252,59 @@ func gatherSubject(dst []float64, days [][]float64, number uint32) {
 	}
 }
 
-// follow returns the values of each day in days, which must be descending and not empty. It looks
-// up only the days that differ from the cached path. The result is valid until the next call.
-func (s *sectionResults) follow(use sectionUse, days []int32) [][]float64 {
-	p := &s.path
-	first := sort.Search(len(p.days), func(i int) bool { return p.days[i] <= days[0] })
-	if p.sectionUse != use || first > maxPathDays {
-		p.sectionUse = use
-		p.days = p.days[:0]
+// valuesOfDays returns the results of each day in days, which must be descending and not empty. In
+// the demand pass, it also demands these days. The result may have further entries at its end, and
+// is valid until the next call.
+//
+// It looks up only the days that differ from the cached path. If the path is 9, 8, 7, 6 and days is
+// 8, 7, 5, for example, it reuses 8 and 7, looks up 5, and leaves the path 9, 8, 7, 5.
+func (s *sectionResults) valuesOfDays(use sectionUse, days []int32) [][]float64 {
+	path := &s.path
+	// Skip the part of the path that is newer than the newest step.
+	first := sort.Search(len(path.days), func(i int) bool { return path.days[i] <= days[0] })
+	if path.sectionUse != use || first > maxPathDays {
+		path.sectionUse = use
+		path.days = path.days[:0]
 		first = 0
 	}
-	if same := commonDays(p.days[first:], days); same < len(days) {
-		p.days = append(p.days[:first+same], days[same:]...)
-		p.values = p.values[:first+same]
+	if same := commonDays(path.days[first:], days); same < len(days) {
+		path.days = append(path.days[:first+same], days[same:]...)
+		path.values = path.values[:first+same]
 		for _, day := range days[same:] {
+			// A step sees what was known at the end of its day, but never more than the query sees.
 			end := pit.EndOfDay(int64(day))
-			p.values = append(p.values, s.visit(sectionDate{
-				at:    min(use.at, end),
-				known: min(use.known, end),
-			}, day, use.demands))
+			date := sectionDate{at: min(use.at, end), known: min(use.known, end)}
+			path.values = append(path.values, s.valuesAt(date, day, use.demands))
 		}
 	}
-	return p.values[first:]
+	return path.values[first:]
 }
 
-// followPeriods is like follow, for a piece of monthly or quarterly steps.
-func (s *sectionResults) followPeriods(use sectionUse, t *pit.Table, piece *pit.Piece, days []int32) [][]float64 {
-	p := &s.path
-	s.steps = t.AppendPeriodSteps(s.steps[:0], piece, days)
-	first := sort.Search(len(p.periods), func(i int) bool { return p.periods[i].Day <= days[0] })
-	if p.sectionUse != use || first > maxPathDays {
-		p.sectionUse = use
-		p.periods = p.periods[:0]
+// valuesOfPeriods is like valuesOfDays, for a piece of monthly or quarterly steps in the table
+// clock. days holds the days of these steps.
+func (s *sectionResults) valuesOfPeriods(use sectionUse, clock *pit.Table, piece *pit.Piece, days []int32) [][]float64 {
+	path := &s.path
+	s.steps = clock.AppendPeriodSteps(s.steps[:0], piece, days)
+	first := sort.Search(len(path.periods), func(i int) bool { return path.periods[i].Day <= days[0] })
+	if path.sectionUse != use || first > maxPathDays {
+		path.sectionUse = use
+		path.periods = path.periods[:0]
 		first = 0
 	}
 	for i, step := range s.steps {
-		if at := first + i; at == len(p.periods) || p.periods[at] != step {
-			period, end := step.Period(t.Rules().Monthly, use.until)
-			values := s.visit(sectionDate{min(use.at, end, period.Until), use.known, period}, step.Day, use.demands)
-			p.periods = append(p.periods[:at], step)
-			p.values = append(p.values[:at], values)
+		index := first + i
+		if index < len(path.periods) && path.periods[index] == step {
+			continue
 		}
+		// The path differs from this step on, so replace the rest of the path. A period's reports
+		// are declared after it ends, so only the query limits their declare dates.
+		period, end := step.Period(clock.Rules().Monthly, use.until)
+		date := sectionDate{at: min(use.at, end, period.Until), known: use.known, period: period}
+		values := s.valuesAt(date, step.Day, use.demands)
+		path.periods = append(path.periods[:index], step)
+		path.values = append(path.values[:index], values)
 	}
-	return p.values[first:]
+	return path.values[first:]
 }
 
 // commonDays returns the length of the common prefix of two lists.
@@ -273,9 +321,9 @@ func commonDays(a, b []int32) (n int) {
 	return n
 }
 
-// visit returns the values at the date of a step, or nil if they have not been computed. If demands
-// is set, it also demands the date. day selects the entry of s.recent.
-func (s *sectionResults) visit(date sectionDate, day int32, demands bool) []float64 {
+// valuesAt returns the values at the date of a step, or nil if they have not been computed. If
+// demands is set, it also demands the date. day selects the entry of s.recent.
+func (s *sectionResults) valuesAt(date sectionDate, day int32, demands bool) []float64 {
 	recent := &s.recent[uint32(day)%uint32(len(s.recent))]
 	if *recent == nil || (*recent).sectionDate != date {
 		*recent = s.days[date]
@@ -293,8 +341,8 @@ func (s *sectionResults) visit(date sectionDate, day int32, demands bool) []floa
 // beginSections returns a separate session in which u's cross-sections are computed at the given
 // dates. The caller must pass the session to Service.endSections.
 func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session {
-	s, ok := u.service.sessions.Get().(*Session)
-	if !ok {
+	s, pooled := u.service.sessions.Get().(*Session)
+	if !pooled {
 		s = u.service.NewSession()
 	}
 	view := View{Root: u.Root, History: u.History, Host: fixedHost(u.Host.Today(u.reader.Own))}
@@ -303,6 +351,8 @@ func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session
 	}
 	s.Start(u.ctx, view)
 	s.universe.reader.MoveTo(pit.Point{Own: u.reader.Own, Shares: u.reader.Shares})
+	// The cross-sections use u's definition of the universe, and its options. A formula instead
+	// opens its own universe.
 	if !kind.formulas {
 		s.universe.scope = u.scope
 		s.compiler.narrowing.age = u.scope.age
@@ -313,13 +363,14 @@ func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session
 	for i, d := range dates {
 		limits[i] = pit.Date{At: d.at, Known: d.known, OwnKnown: d.known}
 	}
-	t := s.universe.dates.beginTimeline(limits, u.members.count())
+	timeline := s.universe.dates.beginTimeline(limits, u.members.count())
 	// A tile has one limit on report dates for all tables, but a period limits only some tables.
 	// Periods therefore form no tiles.
-	t.sparse = kind.periods
-	t.memory = u.dates.sweep.memory
-	t.panel = u.dates.sweep.panel
-	t.uncached = true
+	timeline.sparse = kind.periods
+	// The new timeline counts against the same limits of memory and cost as u's timeline.
+	timeline.memory = u.dates.sweep.memory
+	timeline.panel = u.dates.sweep.panel
+	timeline.uncached = true
 	s.universe.budget.charged = u.budget.charged
 	return s
 }
@@ -330,38 +381,43 @@ func (s *Service) endSections(session *Session) {
 	s.sessions.Put(session)
 }
 
-// adopt makes o run the same condition as another option. It does nothing if from is nil.
-func (o *optionCondition) adopt(from *optionCondition) {
-	if from != nil {
-		o.program = from.program
+// adopt makes o run the same condition as source, with the same constants. It does nothing if
+// source is nil.
+func (o *optionCondition) adopt(source *optionCondition) {
+	if source != nil {
+		o.program = source.program
 		o.grouped = false
-		o.shape.Constants = append(o.shape.Constants[:0], from.shape.Constants...)
+		o.shape.Constants = append(o.shape.Constants[:0], source.shape.Constants...)
 	}
 }
 
-// openScope opens the universe that u.scope describes at the date of a cross-section. It takes the
-// report types from types.
-func (u *universe) openScope(date sectionDate, types series.Filter) error {
-	types.HasKnown = date.known != series.Latest
-	types.Known = 0
-	if types.HasKnown {
-		types.Known = date.known
+// openScope opens the universe that u.scope describes, at the date of a cross-section. filter
+// selects the report types of the query's table. Its limit on declare dates is replaced by the
+// limit of date.
+func (u *universe) openScope(date sectionDate, filter series.Filter) error {
+	filter.HasKnown = date.known != series.Latest
+	filter.Known = 0
+	if filter.HasKnown {
+		filter.Known = date.known
 	}
 	u.openAt(&model.Evaluation{
 		Slot:   u.reader.Own,
 		At:     protocol.At(date.at),
-		Filter: types,
+		Filter: filter,
 		Period: date.period,
 		Shares: u.reader.Shares,
 	})
 	if u.reader.Err() != nil {
 		return u.reader.Err()
 	}
+	// A ranking keeps its subjects. A screen or a formula has the members of the cross-section's
+	// day.
 	members := u.scope.ranked
 	topic := u.scope.topic
 	if u.scope.request != nil {
 		q := *u.scope.request
-		q.At, topic = u.reader.At, q.Topic
+		q.At = u.reader.At
+		topic = q.Topic
 		var err error
 		members, err = u.resolve(&q)
 		u.reader.Fail(err)
@@ -370,6 +426,8 @@ func (u *universe) openScope(date sectionDate, types series.Filter) error {
 	}
 	u.members.partitionOwned(members, topic)
 	u.members.foreign = len(members) - u.members.count()
+	// Clear the clock of the previous task, so that keepFresh, which applies the setting fresh of a
+	// formula, sees all members.
 	u.clock = nil
 	u.keepFresh()
 	return u.reader.Err()
@@ -381,6 +439,7 @@ func (u *universe) openScope(date sectionDate, types series.Filter) error {
 func (s *subjectBlock) keepAligned(table *pit.Table) {
 	days := s.headsOf(table, expr.ReportDate, s.days())
 	day := float64(s.universe.reader.Day)
+	// The reader sees no report after the end of the period, so only the start needs a check.
 	if period := s.universe.reader.Period; period.Given {
 		s.Keep(new(expr.AtLeast(days, float64(period.First))))
 		return
@@ -389,15 +448,19 @@ func (s *subjectBlock) keepAligned(table *pit.Table) {
 	s.Keep(new(expr.AtMost(days, day)))
 }
 
-// storeSection runs the last pass of a cross-section's machine, and stores the results in day.
+// storeSection finishes the run of a cross-section's machine, whose functions of the universe must
+// have been computed. It stores the value of each member in day.
 func (u *universe) storeSection(m *expr.Machine, day *sectionDay) error {
 	if day.values == nil {
-		// Offset each day's array differently, so that a subject's values fall into different sets
-		// of the CPU cache.
-		shift := 8 * int(u.reader.Day&31)
+		// A window reads one subject's value from the arrays of many days. Shift each array by a
+		// different number of cache lines, so that these values do not evict each other from the
+		// CPU cache.
+		const valuesPerLine, distinctShifts = 8, 32
+		shift := valuesPerLine * int(u.reader.Day&(distinctShifts-1))
 		day.values = pit.AllMissing(make([]float64, shift+int(u.Root.SubjectLimit()))[shift:])
-		u.dates.sweep.memory.sections += valueBytes * len(day.values)
-		u.reader.Fail(u.dates.sweep.memory.hold())
+		memory := u.dates.sweep.memory
+		memory.sections += valueBytes * len(day.values)
+		u.reader.Fail(memory.hold())
 	}
 	err := m.Finish(u, func(_ int, r *expr.Results) error {
 		u.block.storeMembers(day.values, r.Numbers(0))
@@ -409,7 +472,8 @@ func (u *universe) storeSection(m *expr.Machine, day *sectionDay) error {
 // storeMembers copies the values of the block's members to dst, which is indexed by subject number.
 func (s *subjectBlock) storeMembers(dst, values []float64) {
 	for word, left := range s.Members {
-		if s.Chunk >= 0 && left == math.MaxUint64 {
+		// If all 64 rows of a word are members of a chunk, their subject numbers are consecutive.
+		if s.readsChunk() && left == math.MaxUint64 {
 			copy(dst[s.Number(word*64):], values[word*64:][:64])
 			continue
 		}

@@ -7,29 +7,44 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
+// This file defines the dates at which cross-sections (sections.go) are computed, and the kinds by
+// which cross-sections are grouped. All shards compute the same cross-sections at the same dates,
+// so both have a fixed order, and dates have an encoding.
+
 // sectionKind classifies cross-sections. Cross-sections of the same kind are computed together, in
 // one screen at many dates.
 type sectionKind struct {
-	// formulas is set if the cross-sections belong to formulas, each of which has its own universe.
+	// formulas is set if the cross-sections are formulas. These do not use the universe of the
+	// query, and are not narrowed by its options.
 	formulas bool
-	// periods is set if the steps are monthly or quarterly.
+	// periods is set if the steps of the enclosing function over time are monthly or quarterly
+	// reports instead of daily reports.
 	periods bool
 }
 
 // sectionKinds lists all kinds, in the order in which every shard computes them.
 var sectionKinds = [...]sectionKind{{}, {periods: true}, {formulas: true}, {formulas: true, periods: true}}
 
-// sectionDate is the point in time at which a cross-section is computed for a step: the at, the
-// known_at and the period of its screen.
+// sectionDate is the point in time at which a cross-section is computed for one step of a function
+// over time.
 type sectionDate struct {
+	// at is the latest report date, and known is the latest declare date, that the cross-section
+	// sees. Both are UTC seconds, and series.Latest means no limit.
 	at, known int64
-	period    model.Period
+	// period is the range of report dates that count as the same month or quarter. It is not given
+	// for a daily step.
+	period model.Period
 }
 
 // compare defines an order of dates that is the same on all shards.
 func (s sectionDate) compare(o sectionDate) int {
-	return cmp.Or(cmp.Compare(s.at, o.at), cmp.Compare(s.known, o.known), cmp.Compare(s.period.Until, o.period.Until),
-		cmp.Compare(s.period.First, o.period.First), cmp.Compare(boolToInt(s.period.Monthly), boolToInt(o.period.Monthly)))
+	return cmp.Or(
+		cmp.Compare(s.at, o.at),
+		cmp.Compare(s.known, o.known),
+		cmp.Compare(s.period.Until, o.period.Until),
+		cmp.Compare(s.period.First, o.period.First),
+		cmp.Compare(boolToInt(s.period.Monthly), boolToInt(o.period.Monthly)),
+	)
 }
 
 // encode returns the form in which shards exchange a date. decodeSectionDate reverses it.
@@ -45,6 +60,7 @@ func (s sectionDate) encode() string {
 	return string(w)
 }
 
+// decodeSectionDate reads the result of sectionDate.encode. It records any error in the reader.
 func decodeSectionDate(in *partial.Reader) sectionDate {
 	s := sectionDate{at: in.Int64(), known: in.Int64()}
 	if in.More() {

@@ -13,34 +13,41 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// Service holds the caches and limits that all screens of an engine share.
+// Service holds the caches and limits that all screens of an engine share. It is safe for
+// concurrent use. The state of a single query is in a Session.
 type Service struct {
 	columns  columnCache
 	programs screenPrograms
 	// universes pools the universes in which formulas are evaluated.
 	universes sync.Pool
 	// sessions pools the sessions in which cross-sections are computed.
-	sessions   sync.Pool
-	owned      ownedSets
-	diagnoses  memoCache[notices.Example]
-	keyHints   memoCache[string]
+	sessions sync.Pool
+	// owned caches which members of a universe belong to this shard.
+	owned ownedSets
+	// diagnoses and keyHints cache parts of notices that are expensive to find.
+	diagnoses memoCache[notices.Example]
+	keyHints  memoCache[string]
+	// screenCost, panelCost and maxValues are the limits that NewService describes.
 	screenCost int64
 	panelCost  int64
 	maxValues  int
-	live       livePolicy
+	// live says when the page of a watched screen is updated incrementally (livepage.go).
+	live livePolicy
 
 	// formulas, steps and flows are the counters that Work returns.
 	formulas, steps, flows atomic.Int64
-	liveUpdates            atomic.Int64
+	// liveUpdates is the counter that LiveUpdates returns.
+	liveUpdates atomic.Int64
 }
 
 // Work counts what queries have computed instead of finding it cached.
 type Work struct {
 	// Formulas counts the formula values that were computed for the cache.
 	Formulas int
-	// Steps counts the steps of functions over time.
+	// Steps counts the reports that functions over time have visited.
 	Steps int
-	// Flows counts the values of the functions sq and ttm.
+	// Flows counts the computed values of the functions sq (single quarter) and ttm (trailing
+	// twelve months).
 	Flows int
 }
 
@@ -49,6 +56,9 @@ func (s *Service) Work() Work {
 	return Work{int(s.formulas.Load()), int(s.steps.Load()), int(s.flows.Load())}
 }
 
+// countWork adds the work of one query to the counters: the formula values that it has computed,
+// and the work of its reader. A query that found everything cached does not touch the shared
+// counters.
 func (s *Service) countWork(formulas int, read pit.Work) {
 	if formulas != 0 || read != (pit.Work{}) {
 		s.formulas.Add(int64(formulas))
@@ -57,9 +67,10 @@ func (s *Service) countWork(formulas int, read pit.Work) {
 	}
 }
 
-// NewService returns a Service whose column cache holds columnBytes. It rejects screens that cost
-// more than screenCost, panels that cost more than panelCost, and results with more than maxValues
-// values.
+// NewService returns a Service whose column cache takes at most columnBytes. The Service rejects
+// screens that cost more than screenCost, panels that cost more than panelCost, and results with
+// more than maxValues values. A cost counts the operations of the expressions, times periods,
+// subjects and dates.
 func NewService(columnBytes, screenCost, panelCost int64, maxValues int) *Service {
 	s := &Service{screenCost: screenCost, panelCost: panelCost, maxValues: maxValues, live: defaultLivePolicy}
 	s.columns.init(columnBytes)
@@ -72,28 +83,32 @@ func (s *Service) CachedBytes() int { return s.columns.bytes() }
 // AlwaysUseChunks makes screens read chunks however few subjects they have. It is for tests.
 func (s *Service) AlwaysUseChunks() { s.columns.chunkShare = model.ChunkRows }
 
-// AlwaysUpdateLivePages makes live pages update incrementally however many subjects have changed.
-// It also makes them keep so few leaders that they often run out. It is for tests.
+// AlwaysUpdateLivePages makes the pages of watched screens update incrementally however many
+// subjects have changed. It also makes a page remember only two matches beyond its end, so that the
+// page often runs out of matches and must be recomputed. It is for tests.
 func (s *Service) AlwaysUpdateLivePages() { s.live = livePolicy{reserve: 2} }
 
 // NeverLink makes screens compile all their expressions together. It is for tests.
 func (s *Service) NeverLink() { s.programs.neverLink = true }
 
-// LiveUpdates returns how many results of live pages were computed incrementally.
+// LiveUpdates returns how many results of watched screens were computed incrementally.
 func (s *Service) LiveUpdates() int { return int(s.liveUpdates.Load()) }
 
-// TimeIndex returns the cache of time indexes.
+// TimeIndex returns the cache of time indexes, which supply the reports of a chunk at past dates.
 func (s *Service) TimeIndex() *timeindex.Cache { return s.columns.index }
 
-// AlwaysAdmitResults makes the time index cache a function from its first use. It is for tests.
+// AlwaysAdmitResults makes the time index cache the results of a function from the function's first
+// use instead of its second. It is for tests.
 func (s *Service) AlwaysAdmitResults() { s.columns.seen.admitResults = true }
 
-// CacheCounts returns the number of cached views, how many of them belong to no derived column, and
-// the number of derived columns.
+// CacheCounts describes the column cache. views is the number of columnViews that queries can find,
+// and derived is the number of derived columns. unowned counts the resident views that belong to
+// none of these derived columns, such as the views of stored columns.
 func (s *Service) CacheCounts() (views, unowned, derived int) {
 	c := &s.columns
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	// owned is the set of pointers through which the derived columns refer to their views.
 	owned := map[*atomic.Pointer[columnView]]bool{}
 	columns := c.derived.byLastUse()
 	for _, d := range columns {
@@ -102,6 +117,7 @@ func (s *Service) CacheCounts() (views, unowned, derived int) {
 		}
 	}
 	for _, v := range c.resident {
+		// A view that has been replaced may still be resident, but its pointer has moved on.
 		if v.slot.Load() == v {
 			views++
 		}
@@ -112,22 +128,24 @@ func (s *Service) CacheCounts() (views, unowned, derived int) {
 	return views, unowned, len(columns)
 }
 
+// checkSize rejects a result that has more than s.maxValues values.
 func (s *Service) checkSize(rows, columns int) error {
 	return validate.Size(rows, columns, s.maxValues)
 }
 
 // View is all that a screen can see of the engine. It offers no way to change data.
 type View struct {
-	Root    *model.Root
+	Root *model.Root
+	// History reads the reports of the root's series.
 	History *series.Reader
 	Host    Host
 	// Quick is set on an event loop. The screen then fails with ErrExpensive instead of computing
 	// much (quick.go).
 	Quick bool
 
-	// Share is set if the query reads a split table, whose subjects are spread over shards. The
+	// Share is nil unless the query reads a split table, whose subjects are spread over shards. The
 	// universe then has only this shard's subjects, and a Plan merges its results with the results
-	// of the other shards.
+	// of the other shards. Share stores the formula values that the shards have computed together.
 	Share *Share
 }
 
@@ -138,14 +156,15 @@ type Host interface {
 	Now() int64
 	// Today returns the start of the current day, as a query of the table in a slot sees it.
 	Today(slot int) int64
-	// Staleness says whether the node is behind its cluster.
+	// Staleness returns how far the node is behind its cluster.
 	Staleness() protocol.Staleness
 	// LateTables returns the tables that lack data which a calendar expects.
 	LateTables() []protocol.TableDelay
-	// AsOf returns an as-of view: a table whose newest reports are the reports that f and dates
-	// select. It returns nil if no such view exists and building a view is not worthwhile for size
-	// subjects.
-	AsOf(slot int, f *series.Filter, dates *model.DateRange, size int) (*model.Table, error)
+	// AsOf returns an as-of view of the table in a slot: a table whose newest reports are the
+	// reports that filter and dates select, so that a past date can be read like the present.
+	// subjects is the number of subjects that the query will read. AsOf returns nil if no such view
+	// exists and building one is not worthwhile for so few subjects.
+	AsOf(slot int, filter *series.Filter, dates *model.DateRange, subjects int) (*model.Table, error)
 	// DisableBuilds stops AsOf from building tables for the rest of the query.
 	DisableBuilds()
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
 // Session owns the state of a running screen, and keeps its working memory for the next screen. Its
@@ -18,21 +19,31 @@ type Session struct {
 	compiler compiler
 	universe universe
 	machines screenMachines
-	page     screenPage
-	audit    auditRecord
+	// page collects and sorts the matches, and fills in the result.
+	page screenPage
+	// audit records what the query has read and matched, from which its notices are derived.
+	audit auditRecord
 	// passed holds the subjects that satisfy the condition of a ranking, by chunk or by block.
 	passed []expr.Bits
 
+	// missing and diagnosed hold, for each clause of the screen, the findings about missing values
+	// (missing.go and diagnosis.go).
 	missing   missingValues
 	diagnosed [notices.Clauses]diagnosedClause
-	filter    rowFilter
-	live      liveWork
+	// filter is nil unless the screen's field Only must be applied to the rows (rowfilter.go).
+	filter rowFilter
+	// live is the working memory for a watched screen. live.page is nil for all other queries.
+	live liveWork
 	// matchKeys is nil unless Plan.ListMatches was called.
 	matchKeys *matchKeys
 }
 
-// screenMachines holds the machines that run the two programs of a screen; see expressions.
+// screenMachines holds the machines that run the two programs of a screen. picks evaluates the
+// condition and the sort keys, and shows computes the output columns.
 type screenMachines struct{ picks, shows *expr.Machine }
+
+// whereResult is the index of the condition among the results of picks, if there is a condition.
+const whereResult = 0
 
 // load prepares the machines for a program, and returns s.
 func (s *screenMachines) load(p *screenProgram) *screenMachines {
@@ -70,6 +81,7 @@ const maxScreened = 1 << 16
 // End drops the session's references to the request and the root, and frees buffers that have grown
 // large.
 func (s *Session) End() {
+	// The root is nil if the session was not started.
 	if s.universe.Root != nil {
 		for _, m := range [...]*expr.Machine{s.machines.picks, s.machines.shows, &s.compiler.narrowing.among.machine} {
 			m.Trim(int(s.universe.Root.SubjectLimit()))
@@ -105,8 +117,19 @@ func (s *Session) ConditionReads(slot int, where string) (*model.Reads, error) {
 	return s.compiler.ConditionReads(slot, where)
 }
 
-// compile compiles a screen and its options, and returns the group key of top_per and the program.
-// It rejects a screen that costs too much at the given dates, so the universe must be open.
+// setRequestedPage validates the offset and the limit of a request, and stores them in the page.
+func (s *Session) setRequestedPage(offset, limit int) (err error) {
+	page := &s.page.cut
+	page.Offset, page.Limit, err = validate.Page(offset, limit, protocol.DefaultLimit, protocol.MaxLimit)
+	return err
+}
+
+// compile compiles a screen and its options fresh and among. It returns the key by which top_per
+// groups the matches, which is nil without top_per, and the program. dates is nil for a screen at a
+// single date.
+//
+// compile also rejects a screen that costs too much. The cost depends on the number of members, so
+// the universe must be open.
 func (s *Session) compile(q *protocol.Screen, names screenCatalog,
 	dates []int64) (*expr.GroupKey, *screenProgram, error) {
 	p, err := s.compiler.program(q, names)
@@ -129,15 +152,18 @@ func (s *Session) compile(q *protocol.Screen, names screenCatalog,
 // checkScreen rejects a screen that costs too much, before it runs. dates is nil for a screen at a
 // single date.
 func (s *Session) checkScreen(p *screenProgram, dates []int64) error {
-	cost := s.compiler.costAlong(p, dates)
-	return s.universe.budget.checkCost(cost, s.universe.members.size(), max(len(dates), 1), s.universe.budget.countReporting)
+	u := &s.universe
+	costPerSubjectAndDate := s.compiler.costAlong(p, dates)
+	return u.budget.checkCost(costPerSubjectAndDate, u.members.size(), max(len(dates), 1), u.budget.countReporting)
 }
 
-// pick adds the members that satisfy the condition to the page's candidates, with their sort keys.
-// It adds the numbers of members and of matches to r.
+// pick runs the program picks, which the machine m has loaded, on each block. It adds the members
+// that satisfy the condition to the page's candidates, with their sort keys. It counts the members
+// in r.Universe, and the matches in r.Total.
 func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.ScreenResult) error {
 	u := &s.universe
 	if s.matchKeys != nil {
+		// Plan.ListMatches needs room for the sort key of every row. Fail ignores a nil error.
 		u.reader.Fail(u.reader.Query.Hold(running.Response, u.Blocks()*expr.BlockSize*matchKeyBytes))
 		s.matchKeys.begin(s.page.sortKeys[0], u.Blocks())
 	}
@@ -146,7 +172,7 @@ func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.Screen
 		r.Universe += countBits(&members)
 		passed := members
 		if s.compiler.where {
-			passed = passed.And(results.Passed(0))
+			passed = passed.And(results.Passed(whereResult))
 		}
 		r.Total += countBits(&passed)
 		if u.request.Notices {
@@ -160,12 +186,13 @@ func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.Screen
 			s.matchKeys.add(s.page.sortKeys[0], block, passed, &u.block, results)
 		}
 		s.page.add(block, &passed, &u.block, results, group)
+		// Count the candidates against the query's memory limit.
 		bytes := buffers.Bytes(s.page.list) + buffers.Bytes(s.page.keys) + buffers.Bytes(s.page.texts)
 		return u.reader.Query.Hold(running.Candidates, bytes)
 	})
 	if err == nil {
-		// Fetching a block reports the failures of earlier blocks, so only the last block is still
-		// unchecked.
+		// Errors of reading are recorded in the reader. universe.Block returns those of earlier
+		// blocks, so only the last block is still unchecked.
 		err = u.reader.Failure()
 	}
 	return err

@@ -7,17 +7,32 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
+// This file supplies the data that a program reads for one block of subjects. Searching each
+// subject's series for its current report always works, and the embedded pit.Block does that, but
+// it is the slowest way. The methods here choose a faster source where one applies:
+//
+//   - The table's chunks, if the current reports are the newest reports of the table or of an as-of
+//     view. pit.Table.Shown is that table, and is nil otherwise. The column cache keeps contiguous
+//     copies of a chunk's columns (columnviews.go).
+//   - A derived column, which caches the values of a chunk at one date (derivation.go).
+//   - The time index, which finds the reports of a chunk at any past date. It serves the dates that
+//     are not worth caching (admission.go).
+//   - The sweep, which computes a column for many dates at once (sweep.go).
+//
+// The heads of reports are their metadata, such as the report date, as opposed to their values.
+
 // subjectBlock is one block of a universe: either a chunk, or a list of up to 256 subjects. It
-// implements expr.Source. It takes each column from a cache or from the sweep if possible, and
-// otherwise lets the pit.Block read the reports.
+// implements expr.Source.
 type subjectBlock struct {
 	pit.Block
 	universe *universe
 	// first is the index of a list block's first subject among all members.
 	first int
-	// deriving is set if the block is used to compute a derived column.
+	// deriving is set if the block computes values for a derived column or for the sweep, on behalf
+	// of another block.
 	deriving bool
-	// live is set if that derived column is live; see derivedUse.
+	// live is set if that derived column is an expression of the newest reports, which writes keep
+	// changing; see derivedUse.
 	live bool
 
 	// derivation is nil until the block reads a derived column.
@@ -26,14 +41,23 @@ type subjectBlock struct {
 	dates []float64
 }
 
+// listBlockChunk is the value of pit.Block.Chunk in a block that is a list of subjects.
+const listBlockChunk = -1
+
+// readsChunk reports whether the block's rows are the subjects of a chunk, rather than a list.
+func (s *subjectBlock) readsChunk() bool { return s.Chunk >= 0 }
+
+// hasNoMembers reports whether no row of the block is a member.
+func (s *subjectBlock) hasNoMembers() bool { return s.Members == (expr.Bits{}) }
+
 // days returns a scratch buffer for the report days of the block.
 func (s *subjectBlock) days() []float64 {
 	s.dates = buffers.Sized(s.dates, s.Len)
 	return s.dates
 }
 
-// begin points the block at a chunk of a universe. If chunk is -1, the block is the list of
-// subjects in numbers.
+// begin points the block at a chunk of a universe. If chunk is listBlockChunk, the block is the
+// list of subjects in numbers.
 func (s *subjectBlock) begin(u *universe, chunk int, numbers []uint32) {
 	s.universe = u
 	s.Begin(&u.reader, chunk, numbers)
@@ -42,15 +66,21 @@ func (s *subjectBlock) begin(u *universe, chunk int, numbers []uint32) {
 	}
 }
 
+// end drops the block's references to the data of the query.
 func (s *subjectBlock) end() {
 	s.End()
 	s.derivation.end()
 }
 
-// readsDirectly reports whether the block reads a table without the column cache and without the
-// sweep; see admissionPolicy.bypassesCache. For a daily table, it charges the budget for the read.
-func (s *subjectBlock) readsDirectly(table *pit.Table) bool {
-	if s.Chunk < 0 || !s.universe.derived.admission.bypassesCache(table) {
+// tryDirectRead reports whether the caller should read a table through the pit.Block, without the
+// column cache and without the sweep. That applies to a chunk at a past date that is not worth
+// caching; see admissionPolicy.bypassesCache.
+//
+// A daily table is then read from its series. tryDirectRead charges a quick screen for that, and
+// returns false if the screen cannot pay. Any other table is read directly only if the time index
+// has the chunk's reports.
+func (s *subjectBlock) tryDirectRead(table *pit.Table) bool {
+	if !s.readsChunk() || !s.universe.derived.admission.bypassesCache(table) {
 		return false
 	}
 	if table.Rules().Daily {
@@ -59,35 +89,38 @@ func (s *subjectBlock) readsDirectly(table *pit.Table) bool {
 	return s.Indexed(table.Slot)
 }
 
-// dropUnreported removes the members that have no visible report in the query's table.
+// dropUnreported removes the members that have no visible report in the query's table. It uses the
+// source that the block's columns will use too. A cache or a sweep shows such members by a missing
+// report date.
 func (s *subjectBlock) dropUnreported() {
-	own := s.universe.reader.OwnTable()
-	if s.readsDirectly(own) {
-		s.KeepReported(own.Slot)
+	table := s.universe.reader.OwnTable()
+	if s.tryDirectRead(table) {
+		s.KeepReported(table.Slot)
 		return
 	}
-	if s.usesDateCache(own) {
-		reported := expr.Present(s.headsAt(own, expr.ReportDate))
+	if s.usesDateCache(table) {
+		reported := expr.Present(s.headsAt(table, expr.ReportDate))
 		s.Keep(&reported)
 		return
 	}
-	if own.Shown == nil && s.universe.sweeping() {
-		s.keepListed(own.Base)
-		reported := expr.Present(s.headsOf(own, expr.ReportDate, s.days()))
+	if table.Shown == nil && s.universe.sweeping() {
+		// Do not sweep the subjects that have no report at any date.
+		s.keepReportedInChunk(table.Base)
+		reported := expr.Present(s.headsOf(table, expr.ReportDate, s.days()))
 		s.Keep(&reported)
 		return
 	}
-	if own.Shown != nil && s.Chunk >= 0 {
-		s.keepListed(own.Shown)
+	if table.Shown != nil && s.readsChunk() {
+		s.keepReportedInChunk(table.Shown)
 		return
 	}
-	s.KeepReported(own.Slot)
+	s.KeepReported(table.Slot)
 }
 
-// keepListed removes the members of a chunk that have no report in a table. It leaves a list block
-// unchanged.
-func (s *subjectBlock) keepListed(t *model.Table) {
-	if s.Chunk < 0 {
+// keepReportedInChunk removes the members of a chunk that have no report at all in the table t. It
+// leaves a list block unchanged.
+func (s *subjectBlock) keepReportedInChunk(t *model.Table) {
+	if !s.readsChunk() {
 		return
 	}
 	if c := t.Chunk(s.Chunk); c != nil {
@@ -97,66 +130,86 @@ func (s *subjectBlock) keepListed(t *model.Table) {
 	}
 }
 
-// Numbers implements expr.Source. It returns a column from the cheapest source that applies: the
-// time index, the sweep, a derived column, a view of the chunk, or the series.
-func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float64 {
-	if at.Formula {
-		return s.formulaNumbers(at.Table, column, dst)
+// Numbers implements expr.Source. It returns a column's value for each row, from the report that
+// place selects. It tries the sources in this order: a direct read, the sweep, a derived column,
+// the table's chunk, and the series. The result is either dst or shared memory, which the caller
+// must not modify.
+func (s *subjectBlock) Numbers(place expr.Place, column int, dst []float64) []float64 {
+	if place.Formula {
+		return s.formulaNumbers(place.Table, column, dst)
 	}
-	if at.Flow != expr.AsFiled {
-		return s.Block.Numbers(at, column, dst)
+	if place.Flow != expr.AsFiled {
+		// A reading such as sq or ttm combines several reports, so it needs the series.
+		return s.Block.Numbers(place, column, dst)
 	}
-	table := s.universe.reader.Table(at.Table)
-	_, adjusted := s.universe.reader.SplitsOf(at.Table, column)
-	if at.Earlier == 0 && (!adjusted || table.Rules().Daily) && s.readsDirectly(table) {
+	table := s.universe.reader.Table(place.Table)
+	// adjusted is set if the column's values must be adjusted for stock splits.
+	_, adjusted := s.universe.reader.SplitsOf(place.Table, column)
+	readsCurrent := place.Earlier == 0
+	// The time index has only unadjusted values, but a daily table is read from its series.
+	mayReadDirectly := readsCurrent && (!adjusted || table.Rules().Daily)
+	if mayReadDirectly && s.tryDirectRead(table) {
 		if table.Rules().Daily {
-			return s.Block.Numbers(at, column, dst)
+			return s.Block.Numbers(place, column, dst)
 		}
 		if s.IndexedNumbers(table.Slot, column, dst) {
-			return s.dropOld(table, dst, at.Within, dst)
+			return s.dropOld(table, dst, place.Within, dst)
 		}
 	}
-	if s.universe.dates.sweep != nil && at.Earlier == 0 && (adjusted || !s.usesDateCache(table)) {
+	// An unadjusted column prefers a derived column to the sweep, so that later queries find it.
+	maySweep := s.universe.dates.sweep != nil && readsCurrent
+	if maySweep && (adjusted || !s.usesDateCache(table)) {
 		if values := s.sweptValues(table, column, dst); values != nil {
-			return s.dropOld(table, values, at.Within, dst)
+			return s.dropOld(table, values, place.Within, dst)
 		}
 	}
 	if adjusted {
-		return s.adjustedNumbers(at, column, dst)
+		return s.adjustedNumbers(place, column, dst)
 	}
 	switch {
-	case at.Earlier != 0:
+	case !readsCurrent:
+		// Only the series has earlier reports.
 	case s.usesDateCache(table):
-		return s.dropOld(table, s.cachedAt(table, column, dst), at.Within, dst)
-	case table.Shown != nil && s.Chunk >= 0:
+		return s.dropOld(table, s.cachedAt(table, column, dst), place.Within, dst)
+	case table.Shown != nil && s.readsChunk():
 		values := s.chunkColumn(table.Shown.Chunk(s.Chunk), column, dst)
-		if !at.Other {
+		// In the query's own table, every member has a report, and no maximum age applies.
+		if !place.Other {
 			return values
 		}
-		// values may be a shared view, which must not be modified.
+		// Otherwise the rows without a recent enough report must become missing. values may be
+		// shared with the cache, so change a copy.
 		copy(dst, values)
 		if c := table.Shown.Chunk(s.Chunk); c != nil {
 			keepOnlyRows(reportedRows(c), dst)
 		}
-		return s.dropOld(table, dst, at.Within, dst)
-	case table.Shown == nil && s.Chunk < 0 && s.universe.members.paged && !s.deriving && !at.Other:
+		return s.dropOld(table, dst, place.Within, dst)
+	case table.Shown == nil && s.readsPageOfChunks() && !place.Other:
+		// Evaluating the condition and the sort keys by chunks has probably cached this column,
+		// which saves a search in the series of each row.
 		if values := s.cachedAt(table, column, dst); values != nil {
-			// Picking the page has probably cached this column, which saves a search in the series
-			// of each row.
 			return values
 		}
 	}
-	return s.Block.Numbers(at, column, dst)
+	return s.Block.Numbers(place, column, dst)
 }
 
-// Positions implements expr.Source. If the caller only needs to know whether a report exists, it
-// returns the report days instead, which need no search in the series.
-func (s *subjectBlock) Positions(at expr.Place, dst []float64) []float64 {
-	if !at.Exists {
-		return s.Block.Positions(at, dst)
+// readsPageOfChunks reports whether the block computes the output columns of a page whose subjects
+// were picked from a universe of chunks.
+func (s *subjectBlock) readsPageOfChunks() bool {
+	return !s.readsChunk() && s.universe.members.paged && !s.deriving
+}
+
+// Positions implements expr.Source. It returns the position of each row's report in its series. If
+// the caller only needs to know whether a report exists, any number will do. Positions then returns
+// the report days, which need no search in the series.
+func (s *subjectBlock) Positions(place expr.Place, dst []float64) []float64 {
+	if !place.Exists {
+		return s.Block.Positions(place, dst)
 	}
-	table := s.universe.reader.Table(at.Table)
-	return s.dropOld(table, s.headsOf(table, expr.ReportDate, dst)[:len(dst)], at.Within, dst)
+	table := s.universe.reader.Table(place.Table)
+	days := s.headsOf(table, expr.ReportDate, dst)[:len(dst)]
+	return s.dropOld(table, days, place.Within, dst)
 }
 
 // adjustedID is the id of the derived columns that hold the adjusted values of current reports.
@@ -164,90 +217,103 @@ const adjustedID = "per share"
 
 // adjustedNumbers returns a column that is adjusted for stock splits. The adjusted values of the
 // current reports are cached, because finding the splits takes a scan for each subject.
-func (s *subjectBlock) adjustedNumbers(at expr.Place, column int, dst []float64) []float64 {
-	if at.Earlier != 0 || s.deriving && !s.live {
-		return s.Block.Numbers(at, column, dst)
+func (s *subjectBlock) adjustedNumbers(place expr.Place, column int, dst []float64) []float64 {
+	// Only current reports are cached. A block that computes another derived column uses this cache
+	// only if that column is live, and so is recomputed often.
+	if place.Earlier != 0 || s.deriving && !s.live {
+		return s.Block.Numbers(place, column, dst)
 	}
 	u := s.universe
-	table := u.reader.Table(at.Table)
+	table := u.reader.Table(place.Table)
 	id := derivedID{id: adjustedID, column: column}
 	inputs := expr.Inputs{
-		Tables:  []int{at.Table},
-		Newest:  []int{at.Table},
-		Columns: []expr.Column{{Table: at.Table, Column: column}},
+		Tables:  []int{place.Table},
+		Newest:  []int{place.Table},
+		Columns: []expr.Column{{Table: place.Table, Column: column}},
 	}
-	values, from := s.lookupDerived(table, id, &inputs, dst)
-	if from != nil {
-		values = s.StoreDerived(from.AdjustedCurrent(table, column, s.derivation.values[:s.Len]))
+	// If some rows are not cached yet, lookupDerived returns a block of those rows to compute.
+	values, pending := s.lookupDerived(table, id, &inputs, dst)
+	if pending != nil {
+		values = s.StoreDerived(pending.AdjustedCurrent(table, column, s.derivation.values[:s.Len]))
 	}
+	// The column cannot be cached.
 	if values == nil {
-		return s.Block.Numbers(at, column, dst)
+		return s.Block.Numbers(place, column, dst)
 	}
 	copy(dst, values)
-	if at.Within.N > 0 {
-		s.DropAbsent(at, dst)
+	// The expression limits the age of the report, which the cached values ignore.
+	if place.Within.N > 0 {
+		s.DropAbsent(place, dst)
 	}
 	return dst
 }
 
-// chunkColumn returns a stored column of a chunk, as a cached view or as a copy in dst. If c is nil
-// or lacks the column, all values are missing. The values of rows without a report are undefined.
+// chunkColumn returns a stored column of a chunk, either from the column cache or as a copy in dst.
+// If c is nil or lacks the column, all values are missing. The values of rows without a report are
+// undefined.
 func (s *subjectBlock) chunkColumn(c *model.Chunk, column int, dst []float64) []float64 {
-	place := -1
+	// index is the column's position within the chunk, or negative if the chunk lacks the column.
+	index := -1
 	if c != nil {
-		place = c.Shape().Index(column)
+		index = c.Shape().Index(column)
 	}
-	if place < 0 {
+	if index < 0 {
 		return pit.AllMissing(dst)
 	}
-	view, cached := s.universe.service.columns.column(c, place)
+	view, cached := s.universe.service.columns.column(c, index)
 	if !cached {
 		s.universe.budget.Spend(copySpare)
 	}
 	if view != nil {
 		return view[:len(dst)]
 	}
-	c.CopyColumn(place, dst)
+	c.CopyColumn(index, dst)
 	return dst
 }
 
 // headsOf returns an attribute of the current reports, such as their report date. It gives the same
 // result as pit.Block.Heads, but uses a cache or the sweep if possible.
-func (s *subjectBlock) headsOf(table *pit.Table, a expr.Attribute, dst []float64) []float64 {
-	if s.readsDirectly(table) {
-		return s.Heads(table.Slot, a, dst)
+func (s *subjectBlock) headsOf(table *pit.Table, attribute expr.Attribute, dst []float64) []float64 {
+	if s.tryDirectRead(table) {
+		return s.Heads(table.Slot, attribute, dst)
 	}
 	if s.usesDateCache(table) {
-		if values := s.headsAt(table, a); values != nil {
+		if values := s.headsAt(table, attribute); values != nil {
 			return values
 		}
-	} else if values := s.shownHeads(table, a, dst); values != nil {
-		return values
-	} else if values := s.sweptValues(table, attributeColumn(a), dst); values != nil {
+		return s.Heads(table.Slot, attribute, dst)
+	}
+	if values := s.shownHeads(table, attribute, dst); values != nil {
 		return values
 	}
-	return s.Heads(table.Slot, a, dst)
+	if values := s.sweptValues(table, attributeColumn(attribute), dst); values != nil {
+		return values
+	}
+	return s.Heads(table.Slot, attribute, dst)
 }
 
 // headsID is the id of the derived columns of shownHeads.
 const headsID = "heads"
 
-// shownHeads returns an attribute of a chunk's newest reports from a derived column, or nil if the
-// block cannot use such a column. Unlike a view of the chunk, a derived column stays valid after a
-// tick.
-func (s *subjectBlock) shownHeads(table *pit.Table, a expr.Attribute, dst []float64) []float64 {
-	if table.Shown != table.Base || s.Chunk < 0 || s.deriving || !s.universe.dates.caches() {
+// shownHeads returns an attribute of a chunk's newest reports from a derived column. It returns nil
+// if the current reports are not the newest reports, or if the block cannot use a derived column. A
+// derived column suits these attributes because it stays valid after a tick, whereas a cached copy
+// of a chunk's column does not.
+func (s *subjectBlock) shownHeads(table *pit.Table, attribute expr.Attribute, dst []float64) []float64 {
+	seesNewest := table.Shown == table.Base
+	if !seesNewest || !s.readsChunk() || s.deriving || !s.universe.dates.caches() {
 		return nil
 	}
-	id := derivedID{id: headsID, column: attributeColumn(a)}
-	values, from := s.lookupDerived(table, id, &expr.Inputs{Tables: []int{table.Slot}}, dst)
-	if from != nil {
-		values = s.StoreDerived(from.Heads(table.Slot, a, s.derivation.values[:]))
+	id := derivedID{id: headsID, column: attributeColumn(attribute)}
+	values, pending := s.lookupDerived(table, id, &expr.Inputs{Tables: []int{table.Slot}}, dst)
+	if pending != nil {
+		values = s.StoreDerived(pending.Heads(table.Slot, attribute, s.derivation.values[:]))
 	}
 	return values
 }
 
-// Values implements expr.Source.
+// Values implements expr.Source. It returns a numeric attribute of each row's subject, or of the
+// subject's current report in the query's table.
 func (s *subjectBlock) Values(a expr.Attribute, dst []float64) []float64 {
 	if !a.OfReport() {
 		return s.Block.Values(a, dst)
@@ -255,7 +321,8 @@ func (s *subjectBlock) Values(a expr.Attribute, dst []float64) []float64 {
 	return s.headsOf(s.universe.reader.OwnTable(), a, dst)
 }
 
-// Texts implements expr.Source.
+// Texts implements expr.Source. It is like Values, for an attribute that is a text. The texts of a
+// report, such as its type, are read as numbers and then converted.
 func (s *subjectBlock) Texts(a expr.Attribute, dst []string) []string {
 	if !a.OfReport() {
 		return s.Block.Texts(a, dst)
@@ -264,13 +331,18 @@ func (s *subjectBlock) Texts(a expr.Attribute, dst []string) []string {
 	return pit.Labels(s.universe.Root, a, s.Values(a, numbers[:len(dst)]), dst)
 }
 
-// costPerSpare is the cost of windows that counts as one uncached value of a quick screen.
+// costPerSpare is the cost of functions over time that counts as one uncached value in the
+// allowance of a quick screen (quick.go).
 const costPerSpare = 512
 
-// Walk implements expr.Walker.
+// Walk implements expr.Walker. It finds the reports that a function over time reads, for a batch of
+// rows that begins at the row first. At the first batch, it charges a quick screen for the whole
+// block.
 func (s *subjectBlock) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 	if first == 0 {
-		s.universe.budget.Spend(int(min(w.Cost*float64(countBits(&s.Members))/costPerSpare, quickSpare+1)))
+		charge := w.Cost * float64(countBits(&s.Members)) / costPerSpare
+		// The cap keeps a huge cost from overflowing an int.
+		s.universe.budget.Spend(int(min(charge, exceedsQuickSpare)))
 	}
 	return s.Block.Walk(w, first, wanted)
 }

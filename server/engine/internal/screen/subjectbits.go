@@ -6,7 +6,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 )
 
-// subjectBits is a set of subjects, stored as one bitmap for each chunk of a root.
+// subjectBits is a set of subject numbers, stored as one bitmap for each chunk of a root. The high
+// bits of a number select the chunk, and the low bits select the row in that chunk.
 type subjectBits []expr.Bits
 
 // cleared returns an empty set that is sized for a root. It reuses the memory of s.
@@ -16,6 +17,7 @@ func (s subjectBits) cleared(rt *model.Root) subjectBits {
 	return s
 }
 
+// has reports whether the subject with number n is in the set.
 func (s subjectBits) has(n uint32) bool { return s[n>>model.ChunkBits].Has(int(n & model.ChunkMask)) }
 
 func (s subjectBits) add(n uint32) { s[n>>model.ChunkBits].Set(int(n & model.ChunkMask)) }
@@ -28,7 +30,7 @@ func (s subjectBits) addAll(numbers []uint32) {
 
 // addRows adds the subjects in the given rows of a block.
 func (s subjectBits) addRows(b *subjectBlock, rows expr.Bits) {
-	if b.Chunk >= 0 {
+	if b.readsChunk() {
 		s[b.Chunk] = rows.Or(s[b.Chunk])
 		return
 	}
@@ -46,6 +48,7 @@ func (s subjectBits) remove(other subjectBits) {
 	}
 }
 
+// count returns the number of subjects in the set.
 func (s subjectBits) count() (n int) {
 	for chunk := range s {
 		n += countBits(&s[chunk])

@@ -11,114 +11,160 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// sweep computes the columns of a universe for all dates of a tile (timeline.go). Its columns are
-// stored columns and outermost functions over time. When a block reads a column, each member that
-// lacks a value gets values for the following dates too, in one of two ways:
+// A query at many dates runs its screen at one date after the other, but reading a subject's
+// reports again at each date would be slow. A sweep therefore computes ahead. The dates are divided
+// into tiles of consecutive dates (timeline.go). When a block reads a column, each member that has
+// no value yet gets its values for the following dates of the tile too. At those dates, the block
+// finds the values ready.
 //
-//   - Sliding (sweep_slide.go). The subject's current reports at those dates are the rows of one
-//     block of steps, so a daily window reads each report once. A panel slides all its windows on
-//     a few subjects before it takes the next subjects.
-//   - Holding. The value is computed as in a single screen, and repeated up to the date at which
-//     another report or split becomes visible.
+// A column of a sweep is a stored column, an attribute of reports such as the report date, or an
+// outermost function over time such as mean(close, 20d). Its values are computed in one of two
+// ways:
 //
-// Both give the value of a single screen, apart from the rounding of windows that slide.
+//   - Sliding (sweep_slide.go) evaluates the column for one subject at many dates in one go, so
+//     that overlapping windows read each report only once.
+//   - Repeating computes the value at the current date as a single screen would, and repeats it up
+//     to the date at which another report or stock split becomes visible. This suits quarterly
+//     data, which rarely changes.
+//
+// Both give the values of a single screen, apart from the rounding of windows that slide.
+//
+// In the sweep's files, a date is usually an index into the current tile, and a row is the index
+// under which the sweep stores a subject's values; see rowOf.
+
+// sweep holds the columns of one universe at the dates of the current tile. It also holds the
+// results of that universe's cross-sections (sections.go).
 type sweep struct {
 	*timeline
-	// own is the slot of the table to which pit.Date.OwnKnown applies. It is negative if there is
-	// no such table.
-	own     int
+	// ownSlot is the slot of the query's table, to which pit.Date.OwnKnown applies. It is
+	// noOwnSweepSlot in the sweep of a formula of another table.
+	ownSlot int
 	columns map[sweptKey]*sweptColumn
-	// tracks is indexed by table slot, and then by row.
-	tracks   map[int][]*pit.Track
+	// tracks says which reports each date sees (sweep_tracks.go). It is indexed by table slot, and
+	// then by row.
+	tracks map[int][]*pit.Track
+	// sections holds the results of cross-sections by their id.
 	sections map[string]*sectionResults
-	// inner holds the sweeps of other universes at the same dates: the universes of formulas and of
-	// among.
+	// inner holds the sweeps of other universes at the same dates. The key is the *model.Formula or
+	// the *optionCondition of among to which the universe belongs.
 	inner map[any]*sweep
-	// rows maps subject numbers to dense row numbers, if the first block of the tile was a list. If
-	// it is nil, a subject's row is its number.
+	// rows maps subject numbers to consecutive rows, so that a short list of scattered subjects
+	// needs few chunks. It is used if the first block of the tile was a list. If rows is nil, a
+	// subject's row is its number.
 	rows map[uint32]uint32
-	// numbered is set once the tile has chosen how to number its rows.
-	numbered bool
+	// rowsChosen is set once the tile has chosen whether to use rows. The choice then stays fixed
+	// until the tile ends.
+	rowsChosen bool
 	// bytes is the memory that the sweep has reserved for the current tile.
 	bytes int
 
+	// slider is nil until a column slides.
 	slider *slider
-	// held is the scratch block of computeAndHold.
-	held *subjectBlock
+	// scratchBlock is the block on which computeAndRepeat evaluates a function.
+	scratchBlock *subjectBlock
 }
+
+// noOwnSweepSlot is the value of sweep.ownSlot that matches no table.
+const noOwnSweepSlot = -1
 
 // sweptKey identifies a column of a sweep.
 type sweptKey struct {
 	slot int
 	derivedID
-	// walkOnly is set if the column stores no values, because its steps only demand cross-sections;
-	// see expr.Machine.Demand.
+	// walkOnly is set in the pass that only visits the steps of a function over time, to find the
+	// days at which its cross-sections are needed (sections.go). Such a column stores no values,
+	// and only records which rows have been visited.
 	walkOnly bool
 }
 
-// sweptColumn holds the values of a stored column, or of a function over time, at the dates of the
-// current tile.
+// isFunctionOverTime reports whether the column is computed by a function over time, rather than
+// read from the current reports.
+func (s *sweptKey) isFunctionOverTime() bool { return s.isComputed() }
+
+// isReportAttribute reports whether the column is an attribute of the current reports; see
+// attributeColumn.
+func (s *sweptKey) isReportAttribute() bool { return s.column < 0 }
+
+// reportAttribute returns the attribute of such a column. It reverses attributeColumn.
+func (s *sweptKey) reportAttribute() expr.Attribute { return expr.Attribute(-1 - s.column) }
+
+// sweptColumn holds the values of one column at the dates of the current tile.
 type sweptColumn struct {
 	sweptKey
-	// function computes the column. It is unset for a stored column, whose id is empty.
+	// function computes the column. It is set only for a function over time.
 	function expr.SweptColumn
 	inputs   *expr.Inputs
 	// splits lists the sources of the split ratios that adjust the column's inputs.
 	splits []pit.SplitSource
-	// holds is set if a value can be repeated until another report or split becomes visible. That
-	// requires that the column reads no daily table, and depends on nothing else that changes with
-	// the date.
-	holds  bool
+	// repeatable is set if a value stays valid until another report or split becomes visible. The
+	// column must then read no daily table, and depend on nothing else that changes with the date.
+	repeatable bool
+	// chunks is indexed by row/256. An entry is nil until one of its rows is needed.
 	chunks []*sweptChunk
 }
 
 // sweptChunk holds the values of 256 rows of a column, at the dates of a tile.
 type sweptChunk struct {
-	// until holds, for each row, the first date of the tile at which the row has no value.
-	until [model.ChunkRows]uint16
-	// whole marks the rows that have values up to the end of the tile.
-	whole expr.Bits
-	// pages is nil if the memory limit left no room for the values.
+	// filledUntil holds, for each row, the date at which the row's computed values end,
+	// exclusively.
+	filledUntil [model.ChunkRows]uint16
+	// complete marks the rows that sliding has filled to the end of the tile, so that a block can
+	// skip them without looking at filledUntil.
+	complete expr.Bits
+	// pages holds the values. It is nil if the column is walkOnly, or if the memory limit left no
+	// room.
 	pages []*sweepPage
 }
 
-// sweepPage holds the values of a chunk at consecutive dates. The padding spreads the values of one
-// row over the sets of the CPU cache.
-type sweepPage [pageDates][model.ChunkRows + 8]float64
+// sweepPage holds the values of a chunk at pageDates consecutive dates, indexed by date and then by
+// row. It is the unit of allocation, and is unrelated to the page of a result.
+type sweepPage [pageDates][paddedChunkRows]float64
 
 const (
-	pageDates    = 16
-	pageRowBytes = int(unsafe.Sizeof(sweepPage{})) / pageDates
+	pageDates = 16
+	// paddedChunkRows adds one cache line to the values of each date. Without it, the values of one
+	// row at consecutive dates would compete for the same sets of the CPU cache.
+	paddedChunkRows = model.ChunkRows + 8
+	// chunkDateBytes is the memory of one chunk's values at one date.
+	chunkDateBytes = int(unsafe.Sizeof(sweepPage{})) / pageDates
 )
 
 var pagePool = sync.Pool{New: func() any { return new(sweepPage) }}
 
 // at returns the values of all rows at a date, which is an index into the tile.
-func (s *sweptChunk) at(date int) *[model.ChunkRows + 8]float64 {
+func (s *sweptChunk) at(date int) *[paddedChunkRows]float64 {
 	return &s.pages[uint(date)/pageDates][uint(date)%pageDates]
 }
+
+// hasRoomIn reports whether a chunk of the column can store the column's values. A walkOnly column
+// has no values, and so needs no room.
+func (s *sweptColumn) hasRoomIn(chunk *sweptChunk) bool { return chunk.pages != nil || s.walkOnly }
 
 // innerSweep returns the sweep of another universe, and creates it if necessary. key identifies
 // that universe, and slot is its table.
 func (s *sweep) innerSweep(key any, slot int) *sweep {
 	if s.inner[key] == nil {
-		if slot != s.own {
-			slot = -1
+		ownSlot := s.ownSlot
+		if slot != ownSlot {
+			ownSlot = noOwnSweepSlot
 		}
-		putInMap(&s.inner, key, &sweep{timeline: s.timeline, own: slot})
+		putInMap(&s.inner, key, &sweep{timeline: s.timeline, ownSlot: ownSlot})
 	}
 	return s.inner[key]
 }
 
-// tooLateFor reports whether a formula is first needed so late in a tile that it should not be
-// swept. That happens when a new price has invalidated only the last dates. A sweep would locate
-// all subjects at all dates of the tile, whereas a single date finds the unchanged subjects in the
-// cache.
+// tooLateFor reports whether a formula is first computed so late in a tile that it should not be
+// swept. That happens when the cache had the formula's values for the earlier dates, and a new
+// price has invalidated only the last dates. A sweep would locate all subjects at all dates of the
+// tile, whereas a single date finds the unchanged subjects in the cache.
 func (s *sweep) tooLateFor(f *model.Formula) bool {
 	// The last trading days of exchanges may differ by up to a week.
 	const lastDates = 5
-	left := s.end - s.now
-	return s.inner[f] == nil && !s.panel && !s.uncached && left <= lastDates && left < s.now-s.first
+	remaining := s.end - s.now
+	nearEnd := remaining <= lastDates && remaining < s.dateInTile()
+	usesCache := !s.panel && !s.uncached
+	alreadySwept := s.inner[f] != nil
+	return !alreadySwept && usesCache && nearEnd
 }
 
 // putInMap sets an entry of a map, and creates the map if it is nil.
@@ -138,15 +184,15 @@ func (s *sweep) endTile() {
 			}
 		}
 	}
-	for _, rows := range s.tracks {
-		for _, t := range rows {
-			if t != nil {
-				t.Reset()
+	for _, tracks := range s.tracks {
+		for _, track := range tracks {
+			if track != nil {
+				track.Reset()
 			}
 		}
 	}
-	for _, cross := range s.sections {
-		cross.dropUnused(s.memory)
+	for _, section := range s.sections {
+		section.dropUnused(s.memory)
 	}
 	for _, inner := range s.inner {
 		inner.endTile()
@@ -154,16 +200,16 @@ func (s *sweep) endTile() {
 	s.memory.tiles -= s.bytes
 	s.columns = nil
 	s.rows = nil
-	s.numbered = false
+	s.rowsChosen = false
 	s.bytes = 0
 }
 
 // release frees all memory of the sweep at the end of its timeline.
 func (s *sweep) release(service *Service) {
 	s.endTile()
-	for _, cross := range s.sections {
+	for _, section := range s.sections {
 		// endTile has marked all days as unused, so this frees them all.
-		cross.dropUnused(s.memory)
+		section.dropUnused(s.memory)
 	}
 	for _, inner := range s.inner {
 		inner.release(service)
@@ -176,16 +222,19 @@ func (s *sweep) release(service *Service) {
 // reserve adds bytes to the memory of the tile. It fails the reader if the query exceeds its memory
 // limit.
 func (s *sweep) reserve(r *pit.Reader, bytes int) {
-	s.bytes = s.bytes + bytes
-	s.memory.tiles = s.memory.tiles + bytes
+	s.bytes += bytes
+	s.memory.tiles += bytes
 	r.Fail(s.memory.hold())
 }
 
-// sweeping reports whether the current blocks read reports through the sweep. A short page of a
-// large universe does not, because the next date has other subjects on its page.
+// sweeping reports whether the current blocks read reports through the sweep. The subjects of a
+// result's page are swept only if they are a large part of the table. Otherwise the next date
+// probably has other subjects on its page, and the values computed ahead would be wasted.
 func (u *universe) sweeping() bool {
-	const shortPage = 8
-	return u.dates.tiled() && (!u.members.paged || u.members.count()*shortPage >= u.Root.Table(u.reader.Own).SeriesCount())
+	// A page is swept if it has at least 1/maxTableToPage of the table's subjects.
+	const maxTableToPage = 8
+	return u.dates.tiled() &&
+		(!u.members.paged || u.members.count()*maxTableToPage >= u.Root.Table(u.reader.Own).SeriesCount())
 }
 
 // exprBlock returns the block in the form that expressions read.
@@ -198,20 +247,27 @@ func (s *subjectBlock) exprBlock() expr.Block {
 	return b
 }
 
-// Sweep implements expr.Sweeper.
+// Sweep implements expr.Sweeper. It returns the values of a function over time for the block at the
+// current date.
 func (s *subjectBlock) Sweep(function expr.SweptColumn, dst []float64) []float64 {
 	c := s.sweptFunction(function)
-	if (c.inputs.Slides || c.holds) && s.fillSwept(c) {
-		return s.readSwept(c, dst)
+	if c.inputs.Slides || c.repeatable {
+		filled := s.fillSwept(c)
+		if filled {
+			return s.readSwept(c, dst)
+		}
 	}
+	// The function cannot be computed ahead, or has no room, so compute it for this date alone.
 	copy(dst, function.Compute(&expr.Block{Source: s, Len: s.Len, Members: s.Members}, nil))
 	return dst
 }
 
-// sweptFunction returns the column of a function over time, ready to be computed in this run.
+// sweptFunction returns the sweep's column for a function over time. It updates the column's
+// function, because an expr.SweptColumn is valid for only one run of its machine.
 func (s *subjectBlock) sweptFunction(function expr.SweptColumn) *sweptColumn {
 	inputs := function.Inputs()
-	c := s.sweptColumn(sweptKey{inputs.Tables[0], derivedID{id: function.ID()}, function.WalkOnly}, inputs)
+	key := sweptKey{slot: inputs.Tables[0], derivedID: derivedID{id: function.ID()}, walkOnly: function.WalkOnly}
+	c := s.sweptColumn(key, inputs)
 	c.function = function
 	return c
 }
@@ -219,6 +275,7 @@ func (s *subjectBlock) sweptFunction(function expr.SweptColumn) *sweptColumn {
 // sweptValues returns a stored column of the current reports from the sweep. column may also be an
 // attributeColumn. It returns nil if the block has to read the reports itself.
 func (s *subjectBlock) sweptValues(table *pit.Table, column int, dst []float64) []float64 {
+	// If Shown is set, the table's chunks have the current reports, and no sweep is needed.
 	if table.Shown != nil || !s.universe.sweeping() {
 		return nil
 	}
@@ -229,43 +286,47 @@ func (s *subjectBlock) sweptValues(table *pit.Table, column int, dst []float64) 
 	return s.readSwept(c, dst)
 }
 
-// sweptColumn returns a column of the current tile, and creates it if necessary. inputs is nil for
-// a stored column.
+// sweptColumn returns a column of the current tile, and creates it if necessary. inputs is nil
+// unless the column is a function over time.
 func (s *subjectBlock) sweptColumn(key sweptKey, inputs *expr.Inputs) *sweptColumn {
-	u, w := s.universe, s.universe.dates.sweep
-	if c := w.columns[key]; c != nil {
+	u := s.universe
+	sw := u.dates.sweep
+	if c := sw.columns[key]; c != nil {
 		return c
 	}
-	if !w.numbered && s.Chunk < 0 && !u.members.paged {
-		w.rows = map[uint32]uint32{}
+	// A universe that is a list gets consecutive rows. A page does not, because it was picked from
+	// chunks, and the next date reads chunks again.
+	if !sw.rowsChosen && !s.readsChunk() && !u.members.paged {
+		sw.rows = map[uint32]uint32{}
 	}
-	w.numbered = true
+	sw.rowsChosen = true
 	if inputs == nil {
-		inputs = (&expr.Inputs{Tables: []int{key.slot}, Slides: true})
-		if key.column >= 0 {
+		inputs = &expr.Inputs{Tables: []int{key.slot}, Slides: true}
+		if !key.isReportAttribute() {
 			inputs.Columns = []expr.Column{{Table: key.slot, Column: key.column}}
 		}
 	}
 	c := &sweptColumn{
 		sweptKey: key,
 		inputs:   inputs,
-		holds:    !inputs.Dated && !inputs.Sections && len(inputs.Subjects) == 0,
+		// The day of the query, cross-sections and other subjects can change a value at any date.
+		repeatable: !inputs.Dated && !inputs.Sections && len(inputs.Subjects) == 0,
 	}
 	for _, slot := range inputs.Tables {
-		c.holds = c.holds && !u.reader.Table(slot).Rules().Daily
+		c.repeatable = c.repeatable && !u.reader.Table(slot).Rules().Daily
 	}
-	for _, in := range inputs.Columns {
-		if from, ok := u.reader.SplitsOf(in.Table, in.Column); ok {
-			c.splits = append(c.splits, from.SplitSource)
+	for _, input := range inputs.Columns {
+		if source, ok := u.reader.SplitsOf(input.Table, input.Column); ok {
+			c.splits = append(c.splits, source.SplitSource)
 		}
 	}
-	putInMap(&w.columns, key, c)
+	putInMap(&sw.columns, key, c)
 	return c
 }
 
 // rowOf returns a subject's row in the columns of the tile, and assigns a row if necessary.
 func (s *sweep) rowOf(number uint32) uint32 {
-	s.numbered = true
+	s.rowsChosen = true
 	if s.rows == nil {
 		return number
 	}
@@ -277,8 +338,12 @@ func (s *sweep) rowOf(number uint32) uint32 {
 	return row
 }
 
-// chunkOf returns the chunk of a column that contains a row. A new chunk gets pages only if they
-// fit into the memory limit.
+// alignsWith reports whether the rows of a block are exactly the rows of one sweptChunk. That is so
+// if the block is a chunk, and the sweep uses subject numbers as its rows.
+func (s *sweep) alignsWith(block *subjectBlock) bool { return block.readsChunk() && s.rows == nil }
+
+// chunkOf returns the chunk of a column that contains a row, and creates the chunk if necessary. A
+// new chunk gets pages only if they fit into the memory limit.
 func (s *sweep) chunkOf(r *pit.Reader, c *sweptColumn, row uint32) *sweptChunk {
 	k := int(row >> model.ChunkBits)
 	if k < len(c.chunks) && c.chunks[k] != nil {
@@ -289,10 +354,13 @@ func (s *sweep) chunkOf(r *pit.Reader, c *sweptColumn, row uint32) *sweptChunk {
 	if c.walkOnly {
 		return c.chunks[k]
 	}
-	s.dateBytes += pageRowBytes
+	// Count the chunk even if it gets no pages, so that the next tile is short enough to have room
+	// for it.
+	s.dateBytes += chunkDateBytes
 	pages := (s.tile.Len() + pageDates - 1) / pageDates
-	if s.memory.tiles+pages*pageDates*pageRowBytes <= s.memory.limit {
-		s.reserve(r, pages*pageDates*pageRowBytes)
+	bytes := pages * pageDates * chunkDateBytes
+	if s.memory.tiles+bytes <= s.memory.limit {
+		s.reserve(r, bytes)
 		for range pages {
 			c.chunks[k].pages = append(c.chunks[k].pages, pagePool.Get().(*sweepPage))
 		}
@@ -300,92 +368,99 @@ func (s *sweep) chunkOf(r *pit.Reader, c *sweptColumn, row uint32) *sweptChunk {
 	return c.chunks[k]
 }
 
-// fillSwept makes sure that all members have a value in a column at the current date. It returns
-// false if there is no room for the values, or if the reader has failed.
+// fillSwept computes the values that the block's members lack in a column at the current date, and
+// reports whether all members now have a value. It returns false if there is no room for the
+// values, or if the reader has failed.
 func (s *subjectBlock) fillSwept(c *sweptColumn) bool {
 	r := &s.universe.reader
 	sw := s.universe.dates.sweep
-	var whole, sliding, rest expr.Bits
-	if s.Chunk >= 0 && sw.rows == nil && s.Members != (expr.Bits{}) {
-		whole = sw.chunkOf(r, c, s.Number(0)).whole
+	var complete, sliding, repeating expr.Bits
+	if sw.alignsWith(s) && !s.hasNoMembers() {
+		complete = sw.chunkOf(r, c, s.Number(0)).complete
 	}
+	// Sort the members without a value by the way in which their values are computed.
 	for word, members := range s.Members {
-		for left := members &^ whole[word]; left != 0 && r.Err() == nil; left &= left - 1 {
+		for left := members &^ complete[word]; left != 0 && r.Err() == nil; left &= left - 1 {
 			i := word*64 + bits.TrailingZeros64(left)
 			row := sw.rowOf(s.Number(i))
-			switch chunk := sw.chunkOf(r, c, row); {
-			case chunk.pages == nil && !c.walkOnly:
+			chunk := sw.chunkOf(r, c, row)
+			switch {
+			case !c.hasRoomIn(chunk):
 				return false
-			case int(chunk.until[row&model.ChunkMask]) > sw.now-sw.first:
+			case int(chunk.filledUntil[row&model.ChunkMask]) > sw.dateInTile():
 				// The row already has a value at this date.
 			case c.inputs.Slides && c.slidesOn(sw.locatedTrack(r, c.slot, s.Number(i))):
 				sliding.Set(i)
 			default:
-				rest.Set(i)
+				repeating.Set(i)
 			}
 		}
 	}
 	if sliding != (expr.Bits{}) {
 		s.slide(c, sliding)
 	}
-	if rest != (expr.Bits{}) {
-		s.computeAndHold(c, rest)
+	if repeating != (expr.Bits{}) {
+		s.computeAndRepeat(c, repeating)
 	}
 	return r.Err() == nil
 }
 
-// computeAndHold computes a function for the given members at the current date, and repeats each
-// value for the following dates at which it stays valid.
-func (s *subjectBlock) computeAndHold(c *sweptColumn, members expr.Bits) {
+// computeAndRepeat computes a function over time for the given members at the current date, and
+// repeats each value for the following dates at which it stays valid. If the column is not
+// repeatable, that is only the current date.
+func (s *subjectBlock) computeAndRepeat(c *sweptColumn, members expr.Bits) {
 	r := &s.universe.reader
 	sw := s.universe.dates.sweep
-	if sw.held == nil {
-		sw.held = &subjectBlock{deriving: true}
+	if sw.scratchBlock == nil {
+		sw.scratchBlock = &subjectBlock{deriving: true}
 	}
-	sw.held.begin(s.universe, s.Chunk, s.List)
-	sw.held.Members = members
-	now := sw.now - sw.first
-	for i, v := range c.function.Compute(&expr.Block{Source: sw.held, Len: s.Len, Members: members}, nil) {
+	sw.scratchBlock.begin(s.universe, s.Chunk, s.List)
+	sw.scratchBlock.Members = members
+	currentDate := sw.dateInTile()
+	values := c.function.Compute(&expr.Block{Source: sw.scratchBlock, Len: s.Len, Members: members}, nil)
+	for i, value := range values {
 		if !members.Has(i) {
 			continue
 		}
 		row := sw.rowOf(s.Number(i))
-		end := now + 1
-		if c.holds {
+		end := currentDate + 1
+		if c.repeatable {
+			// The value ends at the next date that sees a new split or a new report.
 			changes := sw.splitDates(r, c, s.Number(i))
 			for _, slot := range c.inputs.Tables {
 				changes = union(changes, sw.tile.Filings(r, sw.trackOf(slot, s.Number(i))))
 			}
-			end = sw.nextDate(&changes, now)
+			end = sw.nextDate(&changes, currentDate)
 		}
 		chunk := sw.chunkOf(r, c, row)
-		chunk.until[row&model.ChunkMask] = uint16(end)
-		for date := now; date < end; date++ {
-			chunk.at(date)[row&model.ChunkMask] = v
+		chunk.filledUntil[row&model.ChunkMask] = uint16(end)
+		for date := currentDate; date < end; date++ {
+			chunk.at(date)[row&model.ChunkMask] = value
 		}
 	}
 }
 
-// readSwept returns the values of a filled column at the current date, in dst or in the sweep's own
-// memory. Rows that are not members have undefined values, except in a column of an attribute,
-// where they are missing.
+// readSwept returns the block's values of a column at the current date, after fillSwept has
+// succeeded. The result is dst or the sweep's own memory. Rows that are not members have undefined
+// values, except in a column of an attribute, where they are missing.
 func (s *subjectBlock) readSwept(c *sweptColumn, dst []float64) []float64 {
 	sw := s.universe.dates.sweep
-	if c.walkOnly || s.Members == (expr.Bits{}) {
+	if c.walkOnly || s.hasNoMembers() {
 		return pit.AllMissing(dst)
 	}
-	if s.Chunk >= 0 && sw.rows == nil {
-		values := c.chunks[s.Chunk].at(sw.now - sw.first)[:len(dst)]
-		if c.column >= 0 {
+	if sw.alignsWith(s) {
+		values := c.chunks[s.Chunk].at(sw.dateInTile())[:len(dst)]
+		if !c.isReportAttribute() {
 			return values
 		}
 		copy(dst, values)
 		return keepOnlyRows(&s.Members, dst)
 	}
-	for i := range pit.AllMissing(dst) {
+	pit.AllMissing(dst)
+	for i := range dst {
 		if s.Members.Has(i) {
 			row := sw.rowOf(s.Number(i))
-			dst[i] = c.chunks[row>>model.ChunkBits].at(sw.now - sw.first)[row&model.ChunkMask]
+			dst[i] = c.chunks[row>>model.ChunkBits].at(sw.dateInTile())[row&model.ChunkMask]
 		}
 	}
 	return dst

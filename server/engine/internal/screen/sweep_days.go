@@ -7,30 +7,35 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// sweptDays implements notices.Sweep. It reuses the swept column of report days, which a universe
-// of chunks has already read to find its members.
+// sweptDays implements notices.Sweep, through which the audit of a query at many dates finds the
+// subjects with outdated reports. It reads the report days from the sweep (sweep.go) instead of
+// from the series. A universe of chunks has already swept these days, in order to find its members.
 type sweptDays struct{ universe *universe }
 
 // AppendOlder implements notices.Sweep. It appends the subjects in numbers whose current report in
-// a table is older than day.
+// a table is older than day, together with the days of those reports. It overwrites the universe's
+// current block.
 func (s sweptDays) AppendOlder(dst []notices.ReportDay, table *pit.Table, numbers []uint32,
 	day int64) []notices.ReportDay {
-	u, b := s.universe, &s.universe.block
-	// Computing the page has turned the universe into a list, but the swept column was read by
-	// chunks.
+	u := s.universe
+	block := &u.block
+	// Computing the page's columns has turned the universe into a list. Turn it back into a
+	// universe of chunks, because that is how the report days were swept.
 	u.members.chunked = true
 	u.members.paged = false
 	for len(numbers) > 0 && u.reader.Err() == nil {
-		chunk, n := numbers[0]>>model.ChunkBits, 0
-		b.begin(u, int(chunk), nil)
-		b.Members = expr.Bits{}
+		// Make a block of the first n subjects, which lie in the same chunk.
+		chunk := numbers[0] >> model.ChunkBits
+		n := 0
+		block.begin(u, int(chunk), nil)
+		block.Members = expr.Bits{}
 		for ; n < len(numbers) && numbers[n]>>model.ChunkBits == chunk; n++ {
-			b.Members.Set(int(numbers[n] & model.ChunkMask))
+			block.Members.Set(int(numbers[n] & model.ChunkMask))
 		}
-		days := b.headsOf(table, expr.ReportDate, b.days())
+		days := block.headsOf(table, expr.ReportDate, block.days())
 		for _, number := range numbers[:n] {
-			if reported := days[number&model.ChunkMask]; reported < float64(day) {
-				dst = append(dst, notices.ReportDay{Number: number, Day: int64(reported)})
+			if reportDay := days[number&model.ChunkMask]; reportDay < float64(day) {
+				dst = append(dst, notices.ReportDay{Number: number, Day: int64(reportDay)})
 			}
 		}
 		numbers = numbers[n:]

@@ -9,30 +9,43 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// slider evaluates a column on one subject's current reports at many dates.
+// This file implements sliding, the way in which a sweep (sweep.go) computes a column for one
+// subject at many dates. An ordinary block has one row for each subject, at one date. Sliding turns
+// that around: its block has one row for each report that is the subject's current report at some
+// date. mean(close, 20d) at 100 consecutive days then reads about 120 reports instead of 2,000.
 //
-// A function over daily steps reads nothing that is dated after the day of its newest step, step 0.
-// Consecutive dates can therefore be evaluated together, under the limits of the last date. Such a
-// run of dates is a segment. A new segment begins at each date that sees a different past than the
-// date before it, because of a late report, a restatement or a split.
+// All rows of such a block are read with the limits of its last date, although the earlier dates
+// must not see later data. That is safe because a function over daily reports starts at its row's
+// report, and reads nothing that is dated after that report's day. It is not safe if a later date
+// sees a different past, because of a late report, a restatement or a stock split. The dates are
+// therefore cut into segments at each such change, and each segment is one block.
+//
+// Sliding produces the values of one subject at all dates, but the sweep stores the values of all
+// subjects at one date together. To write each CPU cache line only once, 8 adjacent rows, a band,
+// are computed into separate buffers, their lanes, and then stored together.
+
+// slider is the working memory for sliding.
 type slider struct {
+	// reports builds the block of a segment.
 	reports pit.Slider
 	// values is the buffer for reading a stored column.
 	values [pit.MaxTile]float64
-	lanes  [bandRows]laneBuffer
+	// lanes is indexed by row modulo bandRows.
+	lanes [bandRows]laneBuffer
 	// numbers is a scratch buffer of subjectBlock.slide.
 	numbers []uint32
 }
 
-// bandRows is the size of a band. A band is a run of adjacent rows whose values at one date share a
-// CPU cache line. These rows slide together, so that each line is written once.
+// bandRows is the number of rows in a band. Their values at one date fill a CPU cache line.
 const bandRows = 8
 
 // laneBuffer is the working memory of one row of a band.
 type laneBuffer struct {
-	// results is indexed by date, backwards from the last date of the tile.
+	// results holds the row's values, newest first: index 0 is the last date of the tile.
 	results [pit.MaxTile]float64
-	shared  expr.SharedArguments
+	// shared caches the arguments that several windows have in common, such as close in mean(close,
+	// 20d) and mean(close, 60d).
+	shared expr.SharedArguments
 	// sharedEnd is the end of the segment for which shared is valid, or 0 if there is no such
 	// segment.
 	sharedEnd int
@@ -40,8 +53,10 @@ type laneBuffer struct {
 
 var sliderPool = sync.Pool{New: func() any { return new(slider) }}
 
+// release adds the slider's work to the Service's counters, and returns the slider to the pool.
 func (s *slider) release(service *Service) {
-	service.countWork(0, s.reports.End())
+	const formulaValues = 0
+	service.countWork(formulaValues, s.reports.End())
 	sliderPool.Put(s)
 }
 
@@ -49,30 +64,41 @@ func (s *slider) release(service *Service) {
 func (s *sweep) sliderOf(r *pit.Reader, c *sweptColumn) *slider {
 	if s.slider == nil {
 		s.slider = sliderPool.Get().(*slider)
-		s.slider.reports.Start(r, s.own)
+		s.slider.reports.Start(r, s.ownSlot)
 	}
 	for _, slot := range c.inputs.Tables {
 		s.slider.reports.AddTable(r, slot)
 	}
-	for _, from := range c.splits {
-		s.slider.reports.AddTable(r, from.Slot)
+	for _, source := range c.splits {
+		s.slider.reports.AddTable(r, source.Slot)
 	}
 	return s.slider
 }
 
-// slidesOn reports whether a sliding column can slide for the subject of a track. It cannot if some
-// date lies in the middle of the day of its step 0, and the column reads other tables, other
-// subjects or cross-sections. These could have data from the hidden rest of that day.
+// slidesOn reports whether a column whose inputs allow sliding can slide for the subject of a
+// track.
+//
+// The obstacle is a date whose limits end in the middle of the day of its current report, at noon
+// for example. With the limits of a later date, the function would see that afternoon's data in
+// other tables, in other subjects or in cross-sections. If the track has such a date, the column
+// slides only if it reads none of these.
 func (s *sweptColumn) slidesOn(t *pit.Track) bool {
-	in := s.inputs
-	return !t.MidDay || len(in.Tables) == 1 && len(in.Subjects) == 0 && !in.Sections
+	inputs := s.inputs
+	readsOneSeries := len(inputs.Tables) == 1 && len(inputs.Subjects) == 0 && !inputs.Sections
+	return !t.MidDay || readsOneSeries
 }
 
-// peersOf returns the columns that slide together with c, including c. A column slides alone if the
-// query uses the cache, which may already have the other columns, or if the block computes a
-// derived column, and so has other members.
+// peersOf returns the columns that slide together with c, including c. These peers are the
+// program's sliding functions over time. Computing all of them for one band before the next band
+// lets them share their arguments, and keeps the band's reports in the CPU cache.
+//
+// A column slides alone in three cases:
+//
+//   - It is not a function over time.
+//   - The block computes a derived column, and so has other members than the peers need.
+//   - The query uses the column cache, which may already have the other columns.
 func (s *subjectBlock) peersOf(c *sweptColumn) (columns []*sweptColumn) {
-	if c.id == "" || s.deriving || s.universe.dates.caches() {
+	if !c.isFunctionOverTime() || s.deriving || s.universe.dates.caches() {
 		return []*sweptColumn{c}
 	}
 	for _, function := range c.function.AppendPeers(nil) {
@@ -86,81 +112,100 @@ func (s *subjectBlock) peersOf(c *sweptColumn) (columns []*sweptColumn) {
 func (s *subjectBlock) slide(c *sweptColumn, members expr.Bits) {
 	r := &s.universe.reader
 	sw := s.universe.dates.sweep
-	sl := sw.sliderOf(r, c)
+	slider := sw.sliderOf(r, c)
 	columns := s.peersOf(c)
-	sl.numbers = s.AppendNumbers(sl.numbers[:0], members)
-	for numbers := sl.numbers; len(numbers) > 0 && r.Err() == nil; {
+	sharesArguments := len(columns) > 1
+	slider.numbers = s.AppendNumbers(slider.numbers[:0], members)
+	for numbers := slider.numbers; len(numbers) > 0 && r.Err() == nil; {
+		// Take the first n subjects, whose rows lie in the same band.
 		n := 1
 		band := sw.rowOf(numbers[0]) / bandRows
 		for n < len(numbers) && sw.rowOf(numbers[n])/bandRows == band {
 			n++
 		}
-		for i := range sl.lanes {
-			sl.lanes[i].sharedEnd = 0
+		// The lanes now belong to other subjects, so their shared arguments are invalid.
+		for i := range slider.lanes {
+			slider.lanes[i].sharedEnd = 0
 		}
 		for _, peer := range columns {
-			sw.slideBand(r, peer, numbers[:n], len(columns) > 1)
+			sw.slideBand(r, peer, numbers[:n], sharesArguments)
 		}
 		numbers = numbers[n:]
 	}
 }
 
-// slideBand computes a column for the subjects of a band that lack its values. It does nothing if
-// there is no room for the values. shares says whether peer columns share their arguments.
-func (s *sweep) slideBand(r *pit.Reader, c *sweptColumn, numbers []uint32, shares bool) {
-	sl := s.sliderOf(r, c)
+// slideBand computes a column from the current date to the end of the tile, for the subjects in
+// numbers, which lie in one band. It skips subjects that already have values or cannot slide.
+// sharesArguments is set if the column has peers.
+//
+// If the column stores values but has no room for them, slideBand does nothing. A walkOnly column
+// stores no values. It is evaluated all the same, because that demands the days of its
+// cross-sections.
+func (s *sweep) slideBand(r *pit.Reader, c *sweptColumn, numbers []uint32, sharesArguments bool) {
+	slider := s.sliderOf(r, c)
 	chunk := s.chunkOf(r, c, s.rowOf(numbers[0]))
-	now := s.now - s.first
-	if chunk.pages == nil && !c.walkOnly {
+	currentDate := s.dateInTile()
+	if !c.hasRoomIn(chunk) {
 		return
 	}
-	rows := make([]uint32, 0, bandRows)
+	computedRows := make([]uint32, 0, bandRows)
 	for _, number := range numbers {
 		row := s.rowOf(number) & model.ChunkMask
 		track := s.locatedTrack(r, c.slot, number)
-		if int(chunk.until[row]) > now || !c.slidesOn(track) {
+		hasValue := int(chunk.filledUntil[row]) > currentDate
+		if hasValue || !c.slidesOn(track) {
 			continue
 		}
-		breaks := s.breaksOf(r, c, track, number)
-		for first := now; first < s.tile.Len() && r.Err() == nil; {
-			end := s.nextDate(&breaks, first)
-			rowLane := &sl.lanes[row%bandRows]
-			values := sl.compute(c, sl.reports.Segment(&s.tile, track, first, end), rowLane.sharedUntil(end, shares))
-			r.Fail(sl.reports.Err())
+		segmentStarts := s.segmentStartsOf(r, c, track, number)
+		for first := currentDate; first < s.tile.Len() && r.Err() == nil; {
+			// The segment consists of the dates [first, end).
+			end := s.nextDate(&segmentStarts, first)
+			lane := &slider.lanes[row%bandRows]
+			segment := slider.reports.Segment(&s.tile, track, first, end)
+			var shared *expr.SharedArguments
+			if sharesArguments {
+				shared = lane.argumentsOfSegment(end)
+			}
+			values := slider.compute(c, segment, shared)
+			r.Fail(slider.reports.Err())
 			if !c.walkOnly {
-				spread(rowLane.results[s.tile.Len()-end:], values, track.Current[first:end])
+				// results runs backwards, so the segment begins after the dates that follow it.
+				spread(lane.results[s.tile.Len()-end:], values, track.Current[first:end])
 			}
 			first = end
 		}
-		chunk.until[row] = pit.MaxTile
-		chunk.whole.Set(int(row))
-		rows = append(rows, row)
+		chunk.filledUntil[row] = pit.MaxTile
+		chunk.complete.Set(int(row))
+		computedRows = append(computedRows, row)
 	}
 	if !c.walkOnly {
-		chunk.store(rows, &sl.lanes, now, s.tile.Len())
+		chunk.store(computedRows, &slider.lanes, currentDate, s.tile.Len())
 	}
 }
 
-// breaksOf returns the dates at which a new segment of a subject's column begins.
-func (s *sweep) breaksOf(r *pit.Reader, c *sweptColumn, t *pit.Track, number uint32) expr.Bits {
-	breaks := s.splitDates(r, c, number)
-	if c.id == "" {
-		return breaks
+// segmentStartsOf returns the dates at which a new segment of a subject's column begins, because
+// they see a different past than the date before. track is the subject's track in the column's
+// table.
+func (s *sweep) segmentStartsOf(r *pit.Reader, c *sweptColumn, track *pit.Track, number uint32) expr.Bits {
+	starts := s.splitDates(r, c, number)
+	if !c.isFunctionOverTime() {
+		// The column reads only the current report, so only splits can change its values.
+		return starts
 	}
+	// The function may also read the past of other subjects, such as an index.
 	for _, key := range c.inputs.Subjects {
 		if other, ok := r.Root.Find(key); ok {
-			breaks = union(breaks, union(s.tile.LateReports(r, s.trackOf(c.slot, other)), s.splitDates(r, c, other)))
+			starts = union(starts, s.tile.LateReports(r, s.trackOf(c.slot, other)))
+			starts = union(starts, s.splitDates(r, c, other))
 		}
 	}
-	return union(breaks, t.Restated)
+	return union(starts, track.Restated)
 }
 
-// sharedUntil returns the arguments that peer columns share in the segment that ends before the
-// date end. It returns nil if shares is false.
-func (l *laneBuffer) sharedUntil(end int, shares bool) *expr.SharedArguments {
-	if !shares {
-		return nil
-	}
+// argumentsOfSegment returns the cache of arguments that peer columns share in a segment, which is
+// identified by the date at which it ends. It first empties a cache that belongs to another
+// segment.
+func (l *laneBuffer) argumentsOfSegment(end int) *expr.SharedArguments {
 	if l.sharedEnd != end {
 		l.sharedEnd = end
 		l.shared.Reset()
@@ -168,23 +213,28 @@ func (l *laneBuffer) sharedUntil(end int, shares bool) *expr.SharedArguments {
 	return &l.shared
 }
 
-// compute evaluates a column on the rows of a segment. It returns nil if rows is nil.
+// compute evaluates a column on the block of a segment, and returns one value for each of its
+// reports, newest first. rows is nil if the segment has no reports, and then the result is nil too.
 func (s *slider) compute(c *sweptColumn, rows *expr.Block, shared *expr.SharedArguments) []float64 {
 	switch {
 	case rows == nil:
 		return nil
-	case c.id != "":
+	case c.isFunctionOverTime():
 		return c.function.Compute(rows, shared)
-	case c.column < 0:
-		return rows.Values(expr.Attribute(-1-c.column), s.values[:rows.Len])
+	case c.isReportAttribute():
+		return rows.Values(c.reportAttribute(), s.values[:rows.Len])
 	}
 	return rows.Numbers(expr.Place{Table: c.slot}, c.column, s.values[:rows.Len])
 }
 
-// spread gives each date of a segment the value of its current report. dst and values begin with
-// the newest date and report.
+// spread gives each date of a segment the value of its current report. Several dates may have the
+// same current report, as the days of a weekend do.
+//
+// values has one value for each report, and dst receives one value for each date, both newest
+// first. current has one entry for each date, oldest first: the index of the date's report among
+// all reports of the tile; see pit.Track.Current.
 func spread(dst, values []float64, current []uint8) {
-	// Each date has its own report, so the values need no mapping.
+	// If each date has its own report, the values need no mapping.
 	if len(values) == len(current) {
 		copy(dst, values)
 		return
@@ -192,33 +242,38 @@ func spread(dst, values []float64, current []uint8) {
 	last := len(current) - 1
 	for date, report := range current {
 		dst[last-date] = protocol.Missing
+		// values begins with the report of the last date. A date without a report has an index
+		// beyond values.
 		if i := int(report - current[last]); i < len(values) {
 			dst[last-date] = values[i]
 		}
 	}
 }
 
-// store copies the results of a band's rows from their lanes into the chunk, for the dates [first,
-// end). end must be the end of the tile.
-func (s *sweptChunk) store(rows []uint32, from *[bandRows]laneBuffer, first, end int) {
+// store copies the results of a band from its lanes into the chunk, for the dates [first, end).
+// rows lists the rows of the band that have been computed. end must be the end of the tile, because
+// the lanes count their dates backwards from there.
+func (s *sweptChunk) store(rows []uint32, lanes *[bandRows]laneBuffer, first, end int) {
 	if len(rows) < bandRows {
 		for _, row := range rows {
-			for i, v := range from[row%bandRows].results[:end-first] {
+			for i, v := range lanes[row%bandRows].results[:end-first] {
 				s.at(end - 1 - i)[row&model.ChunkMask] = v
 			}
 		}
 		return
 	}
-	row := rows[0] & model.ChunkMask &^ (bandRows - 1)
-	for i := range from[0].results[:end-first] {
-		to := (*[bandRows]float64)(s.at(end - 1 - i)[row:])
-		to[0] = from[0].results[i]
-		to[1] = from[1].results[i]
-		to[2] = from[2].results[i]
-		to[3] = from[3].results[i]
-		to[4] = from[4].results[i]
-		to[5] = from[5].results[i]
-		to[6] = from[6].results[i]
-		to[7] = from[7].results[i]
+	// The band is full, so write the 8 values of each date together. The loop over the lanes is
+	// unrolled for speed.
+	firstRow := rows[0] & model.ChunkMask &^ (bandRows - 1)
+	for i := range lanes[0].results[:end-first] {
+		line := (*[bandRows]float64)(s.at(end - 1 - i)[firstRow:])
+		line[0] = lanes[0].results[i]
+		line[1] = lanes[1].results[i]
+		line[2] = lanes[2].results[i]
+		line[3] = lanes[3].results[i]
+		line[4] = lanes[4].results[i]
+		line[5] = lanes[5].results[i]
+		line[6] = lanes[6].results[i]
+		line[7] = lanes[7].results[i]
 	}
 }

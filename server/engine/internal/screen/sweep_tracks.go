@@ -8,6 +8,12 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
+// This file tells a sweep (sweep.go) at which dates of a tile a subject's data changes. A track
+// follows one subject's series in one table through the dates of the tile, and all columns of the
+// sweep share it. A date is an index into the tile, and a set of dates is an expr.Bits with one bit
+// for each date.
+
+// union returns the union of two sets.
 func union(a, b expr.Bits) expr.Bits {
 	for i := range a {
 		a[i] |= b[i]
@@ -15,47 +21,53 @@ func union(a, b expr.Bits) expr.Bits {
 	return a
 }
 
-// nextDate returns the first date in a set that follows the date after, or the length of the tile
-// if there is none. Dates are indexes into the tile.
-func (t *timeline) nextDate(dates *expr.Bits, after int) int {
-	for from := after + 1; from < t.end-t.first; from = from&^63 + 64 {
-		if word := dates[from/64] >> (from % 64); word != 0 {
-			return from + bits.TrailingZeros64(word)
+// nextDate returns the first element of dates that is greater than previous, or the length of the
+// tile if there is none.
+func (t *timeline) nextDate(dates *expr.Bits, previous int) int {
+	// Each iteration searches the rest of one word, and then moves to the start of the next word.
+	for date := previous + 1; date < t.tileLength(); date = date&^63 + 64 {
+		if word := dates[date/64] >> (date % 64); word != 0 {
+			return date + bits.TrailingZeros64(word)
 		}
 	}
-	return t.end - t.first
+	return t.tileLength()
 }
 
-// trackOf returns the track of a subject in a table, and creates it if necessary. A track follows
-// the subject's current reports through the dates of a tile.
+// trackOf returns the track of a subject in the table in a slot, and creates the track if
+// necessary.
 func (s *sweep) trackOf(slot int, number uint32) *pit.Track {
-	rows := s.tracks[slot]
+	tracks := s.tracks[slot]
 	row := int(s.rowOf(number))
-	if row >= len(rows) {
-		rows = buffers.Grown(rows, row+1-len(rows))
-		putInMap(&s.tracks, slot, rows)
+	if row >= len(tracks) {
+		tracks = buffers.Grown(tracks, row+1-len(tracks))
+		putInMap(&s.tracks, slot, tracks)
 	}
-	if rows[row] == nil {
-		rows[row] = new(pit.Track)
+	if tracks[row] == nil {
+		tracks[row] = new(pit.Track)
 	}
-	rows[row].Follow(slot, number, slot == s.own)
-	return rows[row]
+	// Tracks are reused from tile to tile, and a row may have belonged to another subject before.
+	inOwnTable := slot == s.ownSlot
+	tracks[row].Follow(slot, number, inOwnTable)
+	return tracks[row]
 }
 
 // locatedTrack is like trackOf, but also finds the track's current report at each date of the tile.
 func (s *sweep) locatedTrack(r *pit.Reader, slot int, number uint32) *pit.Track {
-	t := s.trackOf(slot, number)
-	if bytes := s.tile.Locate(r, t); bytes > 0 {
-		s.reserve(r, bytes)
-		s.dateBytes += bytes/s.tile.Len() + 1
+	track := s.trackOf(slot, number)
+	addedBytes := s.tile.Locate(r, track)
+	if addedBytes > 0 {
+		// The track has grown. Count its memory, also in the size of a date, rounded up.
+		s.reserve(r, addedBytes)
+		s.dateBytes += addedBytes/s.tile.Len() + 1
 	}
-	return t
+	return track
 }
 
-// splitDates returns the dates at which the splits that adjust a subject's column may change.
+// splitDates returns the dates at which a stock split may change the adjustment of a subject's
+// values in a column.
 func (s *sweep) splitDates(r *pit.Reader, c *sweptColumn, number uint32) (dates expr.Bits) {
-	for _, from := range c.splits {
-		dates = union(dates, s.tile.SplitDates(r, s.trackOf(from.Slot, number), from.Column))
+	for _, source := range c.splits {
+		dates = union(dates, s.tile.SplitDates(r, s.trackOf(source.Slot, number), source.Column))
 	}
 	return dates
 }

@@ -6,15 +6,22 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// textLookup finds the derived columns of tags and other text attributes. A view holds today's
-// attributes of all subjects of its chunk, whichever tables they report in, and even if they are
-// hidden. It is valid while the chunk has the same AttributeVersion, which also changes when a
-// dated version of the attributes takes effect.
+// This file caches the tags and other text attributes of subjects, so that a condition on them need
+// not look up every subject. The texts of one chunk form an expr.TextColumn, which is stored in one
+// columnView of a derived column.
+//
+// A view holds today's attributes of all subjects of its chunk, whichever tables they report in,
+// and even if they are hidden, so that all queries can share it. The view is valid while the chunk
+// has the same AttributeVersion. That version changes when attributes are written, and also when a
+// change that was dated in advance takes effect.
+
+// textLookup finds the cached columns of texts for one query.
 type textLookup struct {
 	cache  *columnCache
 	reader *pit.Reader
 	budget *budgetTracker
-	used   []textUse
+	// used remembers the lookups, so that later blocks need not repeat them.
+	used []textUse
 }
 
 // textUse is a column of texts that the query has looked up.
@@ -29,27 +36,33 @@ type textUse struct {
 // next use.
 const viewsPerText = 48
 
+// textViewSpare is the charge to a quick screen for building the view of one chunk. The screen's
+// allowance covers two views.
+const textViewSpare = quickSpare / 2
+
 func (t *textLookup) end() {
 	clear(t.used)
 	t.used = t.used[:0]
 }
 
-// column returns the derived column of a key, or nil if the cache is too small.
+// column returns the derived column for the texts that key identifies, and creates the column if
+// necessary. It returns nil if the cache is too small.
 func (t *textLookup) column(key expr.TextKey) *derivedColumn {
 	for i := range t.used {
 		if t.used[i].key == key {
 			return t.used[i].column
 		}
 	}
-	rt, use := t.reader.Root, textUse{key: key}
+	rt := t.reader.Root
+	use := textUse{key: key}
 	if rt.ChunkCount()*viewsPerText <= t.cache.limit {
+		// A derivedID has only a text and a number, so pack the key's attribute and its three flags
+		// into the number.
 		variant := boolToInt(key.Days)<<2 | boolToInt(key.First)<<1 | boolToInt(key.Lower)
 		id := derivedID{id: key.Kind, column: int(key.Attribute)<<3 | int(variant)}
-		use.column = t.cache.derivedColumn(&derivedKey{
-			epoch:     rt.Epoch(),
-			slot:      textSlot,
-			derivedID: id,
-		}, rt.ChunkCount(), true)
+		cacheKey := derivedKey{epoch: rt.Epoch(), slot: textSlot, derivedID: id}
+		const create = true
+		use.column = t.cache.derivedColumn(&cacheKey, rt.ChunkCount(), create)
 	}
 	t.used = append(t.used, use)
 	return use.column
@@ -59,55 +72,67 @@ func (t *textLookup) column(key expr.TextKey) *derivedColumn {
 // returns nil if the cache cannot supply them.
 func (t *textLookup) chunkTexts(chunk int, key expr.TextKey) *expr.TextColumn {
 	rt := t.reader.Root
-	if chunk < 0 || t.reader.PastAttributes() && rt.HasTimelines(chunk) {
+	if chunk < 0 {
+		// The block is a list, but only whole chunks are cached.
+		return nil
+	}
+	if t.reader.PastAttributes() && rt.HasTimelines(chunk) {
+		// The cache has today's attributes, and this chunk may have had others on the query's day.
 		return nil
 	}
 	column := t.column(key)
 	if column == nil {
 		return nil
 	}
-	at := &column.views[chunk]
+	pointer := &column.views[chunk]
 	version := rt.AttributeVersion(chunk)
-	before := at.Load()
-	if before != nil && before.version == version {
-		before.use()
-		return before.texts
+	cached := pointer.Load()
+	if cached != nil && cached.version == version {
+		cached.use()
+		return cached.texts
 	}
-	if before != nil && before.version > version || !t.budget.Spend(quickSpare/2) {
+	if cached != nil && cached.version > version {
+		// The view belongs to a newer root, and must not be replaced by older texts.
 		return nil
 	}
-	v := &columnView{slot: at, version: version, texts: t.read(chunk, key)}
-	v.use()
-	t.cache.publish(v, before)
-	return v.texts
+	if !t.budget.Spend(textViewSpare) {
+		return nil
+	}
+	view := &columnView{slot: pointer, version: version, texts: t.read(chunk, key)}
+	// Mark the view as used, so that it is not the first to be evicted.
+	view.use()
+	t.cache.publish(view, cached)
+	return view.texts
 }
 
 // read builds the column of texts for all existing subjects of a chunk.
 func (t *textLookup) read(chunk int, key expr.TextKey) *expr.TextColumn {
-	var all pit.Block
-	all.Begin(t.reader, chunk, nil)
+	var block pit.Block
+	block.Begin(t.reader, chunk, nil)
 	for row := range model.ChunkRows {
-		if t.reader.Root.LookupSubject(all.Number(row)) != nil {
-			all.Members.Set(row)
+		if t.reader.Root.LookupSubject(block.Number(row)) != nil {
+			block.Members.Set(row)
 		}
 	}
-	return expr.NewTextColumn(key, &all)
+	return expr.NewTextColumn(key, &block)
 }
 
-// TextColumn implements expr.TextSource.
+// TextColumn implements expr.TextSource. It returns the cached texts of the block, or nil if the
+// program must read the texts one at a time.
 func (s *subjectBlock) TextColumn(key expr.TextKey) *expr.TextColumn {
 	// Do not build a column for a chunk without members, such as a chunk whose subjects report in
 	// other tables.
-	if s.Members == (expr.Bits{}) {
+	if s.hasNoMembers() {
 		return nil
 	}
 	return s.universe.texts.chunkTexts(s.Chunk, key)
 }
 
-// SpendTexts implements expr.TextSource. It charges only for chunks, because checkQuick has already
-// counted the texts of a list.
+// SpendTexts implements expr.TextSource. It charges a quick screen for n texts that were processed
+// one at a time. It charges only for chunks, because checkQuick has already counted the texts of a
+// list.
 func (s *subjectBlock) SpendTexts(n int) {
-	if s.Chunk >= 0 && s.Members != (expr.Bits{}) {
+	if s.readsChunk() && !s.hasNoMembers() {
 		s.universe.budget.spendTexts(n)
 	}
 }

@@ -9,20 +9,26 @@ import (
 )
 
 // timeline holds the dates of a query at many dates, which runs a screen at one date after the
-// other. It divides the dates into tiles, which are runs of ascending dates. Everything that reads
-// reports is computed for a whole tile at once (sweep.go). Tiles are local, so shards need not
-// agree on them.
+// other.
+//
+// Reading a subject's reports once for many dates is much cheaper than reading them again at each
+// date. The timeline therefore divides the dates into tiles, which are runs of ascending dates, and
+// a sweep computes a column for a whole tile at once (sweep.go). A tile is as long as the memory
+// for its values allows. Tiles do not affect the stages of a plan, so shards need not agree on
+// them.
 type timeline struct {
 	dates []pit.Date
-	// now is the index of the current date.
+	// now is the index of the current date in dates.
 	now int
 	// The current tile consists of dates[first:end].
 	first, end int
-	tile       pit.Tile
-	root       *sweep
-	memory     *sweepMemory
-	// dateBytes is the memory that the tile has requested for each date. It determines the length
-	// of the next tile.
+	// tile finds the reports that the dates of the current tile see.
+	tile pit.Tile
+	// root is the sweep of the universe that has begun the timeline.
+	root   *sweep
+	memory *sweepMemory
+	// dateBytes is the memory that the current tile has requested for each of its dates. It
+	// determines the length of the next tile. Before the first tile, it is an estimate.
 	dateBytes int
 
 	// panel is set if the cost limit of panels applies.
@@ -30,12 +36,19 @@ type timeline struct {
 	// uncached is set if the query adds no columns to the Service's cache, where they would only
 	// evict other columns.
 	uncached bool
-	// sparse makes each date its own tile, for example because consecutive dates have few subjects
-	// in common.
+	// sparse makes each date its own tile, which turns sweeping off. It is set if consecutive dates
+	// have few subjects in common, for example.
 	sparse bool
 }
 
-// limitOf returns the seconds of an instant, or series.Latest if the instant is not given.
+// dateInTile returns the index of the current date within the current tile.
+func (t *timeline) dateInTile() int { return t.now - t.first }
+
+// tileLength returns the number of dates in the current tile.
+func (t *timeline) tileLength() int { return t.end - t.first }
+
+// limitOf converts an optional limit on dates to UTC seconds. If the limit is not given, it returns
+// series.Latest, which excludes nothing.
 func limitOf(i protocol.Instant) int64 {
 	if i.Given {
 		return i.Seconds
@@ -44,7 +57,7 @@ func limitOf(i protocol.Instant) int64 {
 }
 
 const (
-	// minTile is the minimum number of dates for which a sweep is used.
+	// minTile is the minimum number of dates that a tile must have to be swept.
 	minTile = 3
 	// maxSweepBytes is the maximum memory that a query uses for the values of tiles.
 	maxSweepBytes = 128 << 20
@@ -54,23 +67,28 @@ const (
 	spareColumns   = 8
 )
 
-// sweepMemory counts the bytes that a timeline and the timelines of its cross-sections use
-// together.
+// sweepMemory counts the bytes that a timeline uses, together with the timelines on which its
+// cross-sections are computed.
 type sweepMemory struct {
 	query *running.Query
-	// limit applies only to tiles. A query that reaches it does not fail, but runs more slowly.
-	limit    int
-	tiles    int
+	// limit is the maximum of tiles. A query that reaches it does not fail, but computes the
+	// columns that have no room separately at each date.
+	limit int
+	// tiles is the memory of the current tiles, in bytes.
+	tiles int
+	// sections is the memory of the results of cross-sections, in bytes.
 	sections int
 }
 
-// hold reserves the counted bytes against the query's memory limit.
+// hold reserves the counted bytes, and returns an error if they exceed the query's memory limit.
 func (s *sweepMemory) hold() error { return s.query.Hold(running.Days, s.tiles+s.sections) }
 
 // beginDates starts the timeline of a screen at many dates.
 func (s *Session) beginDates(q *protocol.Backtest) *timeline {
+	// With known_at "latest", each date also sees reports that were declared after it.
 	s.audit.hindsight = q.Known == protocol.KnownLatest
-	// An as-of view for each date would exceed the memory for such views.
+	// An as-of view is a copy of a table at one date. Building one for each date would exceed the
+	// memory for such views.
 	s.universe.Host.DisableBuilds()
 	dates := make([]pit.Date, len(q.Dates))
 	for i := range dates {
@@ -80,14 +98,17 @@ func (s *Session) beginDates(q *protocol.Backtest) *timeline {
 	return s.universe.dates.beginTimeline(dates, s.universe.members.count())
 }
 
-// expect shortens the first tile so that the columns of the given programs fit into it. A column
-// without room would be computed separately at each date.
+// expect tells the timeline which programs will run, so that the first tile is short enough for all
+// their columns to fit into memory. A column without room would be computed separately at each
+// date. Call expect once, before the first moveTo.
 func (t *timeline) expect(programs ...*expr.Program) {
 	columns := spareColumns
 	for _, p := range programs {
 		columns += p.SweptColumns()
 	}
-	t.dateBytes = t.dateBytes / assumedColumns * max(columns, assumedColumns)
+	// beginTimeline has estimated dateBytes for assumedColumns columns.
+	bytesPerColumn := t.dateBytes / assumedColumns
+	t.dateBytes = bytesPerColumn * max(columns, assumedColumns)
 }
 
 // moveTo makes the date at an index the current date, and starts a new tile if necessary. Dates
@@ -98,15 +119,19 @@ func (t *timeline) moveTo(date int) {
 		return
 	}
 	t.root.endTile()
-	length := (t.memory.limit - t.memory.tiles) / max(t.dateBytes, 1) / pageDates * pageDates
-	length = min(max(length, pageDates), pit.MaxTile)
-	left := len(t.dates) - date
-	tiles := (left + length - 1) / length
+	// Find the longest tile that fits into the free memory. Values are allocated for pageDates
+	// dates at a time, so round down to a multiple of that.
+	freeBytes := t.memory.limit - t.memory.tiles
+	fittingDates := freeBytes / max(t.dateBytes, 1) / pageDates * pageDates
+	maxLength := min(max(fittingDates, pageDates), pit.MaxTile)
 	// Spread the remaining dates evenly, so that the last tile is not short.
-	length = (left + tiles - 1) / tiles
+	remainingDates := len(t.dates) - date
+	remainingTiles := (remainingDates + maxLength - 1) / maxLength
+	length := (remainingDates + remainingTiles - 1) / remainingTiles
 	t.first = date
 	t.end = date + 1
 	t.dateBytes = 0
+	// The tile ends early at a date that does not see everything that the previous date sees.
 	for !t.sparse && t.end < date+length && t.dates[t.end].Follows(t.dates[t.end-1]) {
 		t.end++
 	}

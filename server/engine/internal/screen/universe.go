@@ -11,6 +11,16 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
+// This file defines the universe, through which a program reads its subjects. A universe is used in
+// this order:
+//
+//   1. init connects its parts, once.
+//   2. start binds it to a query.
+//   3. open moves it to a point in time, and resolves its members. A query at many dates calls open
+//      again for each date. Rankings, formulas and cross-sections have their own variants of open.
+//   4. A machine runs a program by calling Block for each block of members.
+//   5. end releases the query's data, so that the universe can be started again.
+
 // universe is the set of subjects that a query evaluates, at one point in time. It implements
 // expr.Universe by combining its parts. It must not be copied after init, because the parts point
 // to each other.
@@ -19,24 +29,36 @@ type universe struct {
 	View
 	service *Service
 
+	// reader reads reports at the universe's point in time, and records the query's first error.
+	// reader.Own is the slot of the query's table.
 	reader  pit.Reader
 	members memberSet
-	dates   sweepSchedule
-	budget  budgetTracker
+	// dates connects the universe to the timeline of a query at many dates.
+	dates  sweepSchedule
+	budget budgetTracker
+	// derived finds the derived columns in the cache.
 	derived columnLookup
-	across  acrossLookup
-	groups  groupLookup
-	texts   textLookup
-	block   subjectBlock
-	ends    tableEnds
+	// across finds the values of formulas that contain functions of the universe.
+	across acrossLookup
+	// groups finds the group of each subject, and texts finds the cached columns of texts.
+	groups groupLookup
+	texts  textLookup
+	// block is the current block, which each call of Block overwrites.
+	block subjectBlock
+	// ends supplies the last day on which each table has reports (ends.go).
+	ends tableEnds
 
+	// resolver is the working memory for resolving subjects.
 	resolver model.Resolver
 	// request is the screen that opened the universe. It is nil for rankings, formulas and
 	// cross-sections.
 	request *protocol.Screen
-	scope   universeScope
-	// clock is set while a cross-section is computed. Members must then have a report of its day or
-	// period in this table.
+	// scope records how the members were chosen, so that a cross-section can choose them again on
+	// another day.
+	scope universeScope
+	// clock is nil except while a cross-section is computed. It is then the table whose reports are
+	// the steps of the enclosing function over time. Block removes the members that have no report
+	// of the cross-section's day or period in this table.
 	clock *pit.Table
 	// freshMembers is the buffer of keepFresh.
 	freshMembers []uint32
@@ -71,7 +93,8 @@ func (u *universe) start(ctx context.Context, view View) {
 	u.ctx, u.View = ctx, view
 	u.reader.Start(ctx, view.Root, view.History, u)
 	u.reader.UseIndex(u.service.columns.index, &u.budget)
-	u.reader.Ends, u.ends = &u.ends, tableEnds{}
+	u.ends = tableEnds{}
+	u.reader.Ends = &u.ends
 	u.members.root = view.Root
 	u.members.chunkShare = u.service.columns.chunkShare
 	u.members.owned = nil
@@ -80,14 +103,16 @@ func (u *universe) start(ctx context.Context, view View) {
 	}
 }
 
-// pointAt returns the point in time of a query on the table in a slot.
-func pointAt(slot int, at, known protocol.Instant, host Host) pit.Point {
-	p := pit.Point{Own: slot, At: at, Known: known, OwnKnown: known}
+// pointAt returns the point in time of a query on the table in a slot. at and knownAt are the
+// query's optional limits on report dates and on declare dates. The query's day comes from at, or
+// else from knownAt, or else is today.
+func pointAt(slot int, at, knownAt protocol.Instant, host Host) pit.Point {
+	p := pit.Point{Own: slot, At: at, Known: knownAt, OwnKnown: knownAt}
 	switch {
 	case at.Given:
 		p.Day = pit.DayOf(at.Seconds)
-	case known.Given:
-		p.Day = pit.DayOf(known.Seconds)
+	case knownAt.Given:
+		p.Day = pit.DayOf(knownAt.Seconds)
 	default:
 		p.Day = pit.DayOf(host.Today(slot))
 	}
@@ -118,6 +143,7 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	point := pointAt(slot, q.At, q.KnownAt, u.Host)
 	point.Types = q.ReportTypes
 	u.reader.MoveTo(point)
+	// Forget what applied to the previous date, and give a quick screen its allowance.
 	u.request = q
 	u.members.cacheKey = ""
 	u.scope = universeScope{request: q}
@@ -127,6 +153,7 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	if err != nil {
 		return names, err
 	}
+	// A shard keeps only its own members, and counts the others as foreign.
 	u.members.partitionOwned(members, q.Topic)
 	u.members.foreign = len(members) - u.members.count()
 	u.derived.forget()
@@ -136,8 +163,9 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	return screenCatalog{u.Root, slot}, u.reader.Err()
 }
 
-// AsOf implements pit.Views. A universe of chunks gets no as-of view, because it reads cached
-// columns instead; see subjectBlock.usesDateCache.
+// AsOf implements pit.Views. It returns an as-of view, which is a table whose newest reports are
+// the current reports of t, or nil. A universe of chunks gets no such view if there is a column
+// cache, because cached columns take far less memory; see subjectBlock.usesDateCache.
 func (u *universe) AsOf(t *pit.Table) (*model.Table, error) {
 	if u.members.chunked && u.service.columns.limit > 0 {
 		return nil, nil
@@ -152,10 +180,12 @@ func (u *universe) end() {
 	u.members.end()
 	u.block.end()
 	u.derived.forget()
-	u.derived.admission.end(u.reader.Err() == nil)
+	succeeded := u.reader.Err() == nil
+	u.derived.admission.end(succeeded)
 	u.groups.end()
 	u.texts.end()
-	u.service.countWork(u.formulaValues, u.reader.End())
+	readerWork := u.reader.End()
+	u.service.countWork(u.formulaValues, readerWork)
 	u.across.list = nil
 	u.budget.charged = 0
 	u.budget.texts = 0
@@ -167,43 +197,51 @@ func (u *universe) end() {
 	u.ctx, u.View = nil, View{}
 }
 
-// resolveDay stores in p the day whose subject attributes apply to a query of the table in a slot.
-func (u *universe) resolveDay(p *model.Selection, slot int, at, known protocol.Instant) {
-	if u.Root.ZonedAttributes() && !at.Given && !known.Given {
+// resolveDay stores in selection the day as of which a query sees the attributes of subjects, such
+// as their topics and tags, which can change over time. slot is the query's table, and at and
+// knownAt are the query's optional limits.
+func (u *universe) resolveDay(selection *model.Selection, slot int, at, knownAt protocol.Instant) {
+	// With time zones, which day is today depends on the table.
+	if u.Root.ZonedAttributes() && !at.Given && !knownAt.Given {
 		at = protocol.At(u.Host.Today(slot))
 	}
-	u.Root.ResolveDay(p, at, known)
+	u.Root.ResolveDay(selection, at, knownAt)
 }
 
-// resolve returns the distinct subjects of a screen's topic, list or selection. Without any of
-// these, it returns all visible subjects.
+// resolve returns the numbers of the distinct subjects that a screen's topic, list or selection
+// names, on all shards. Without any of these, it returns all visible subjects. It also tells the
+// reader as of which day to read the subjects' attributes.
 func (u *universe) resolve(q *protocol.Screen) ([]uint32, error) {
-	selected := q.Selection != protocol.Selection{}
-	var p model.Selection
+	hasTopic := q.Topic != ""
+	hasList := len(q.Subjects) > 0
+	hasSelection := q.Selection != protocol.Selection{}
+	var resolved model.Selection
 	if q.Today {
-		u.resolveDay(&p, u.reader.Own, protocol.Instant{}, protocol.Instant{})
+		// The request asks for today's members and attributes, whatever its date.
+		u.resolveDay(&resolved, u.reader.Own, protocol.Instant{}, protocol.Instant{})
 	} else {
-		u.resolveDay(&p, u.reader.Own, q.At, q.KnownAt)
+		u.resolveDay(&resolved, u.reader.Own, q.At, q.KnownAt)
 	}
-	u.reader.UseAttributesOf(&p)
+	u.reader.UseAttributesOf(&resolved)
 	switch {
-	case q.Topic != "" && (len(q.Subjects) > 0 || selected), len(q.Subjects) > 0 && selected:
+	case hasTopic && hasList, hasTopic && hasSelection, hasList && hasSelection:
 		return nil, validate.BadRequest("universe: at most one of topic, subjects and selection may be given")
-	case q.Topic != "":
-		err := u.Root.ResolveSet(&p, model.SubjectSet{Topic: q.Topic}, &u.resolver)
-		return p.Numbers, err
-	case len(q.Subjects) > 0:
-		return u.Root.Distinct(&u.resolver, u.Root.DropHidden(u.Root.FindAll(&u.resolver, q.Subjects))), nil
-	case selected:
-		if err := u.Root.ResolveSelection(&p, &q.Selection, &u.resolver); err != nil {
+	case hasTopic:
+		err := u.Root.ResolveSet(&resolved, model.SubjectSet{Topic: q.Topic}, &u.resolver)
+		return resolved.Numbers, err
+	case hasList:
+		visible := u.Root.DropHidden(u.Root.FindAll(&u.resolver, q.Subjects))
+		return u.Root.Distinct(&u.resolver, visible), nil
+	case hasSelection:
+		if err := u.Root.ResolveSelection(&resolved, &q.Selection, &u.resolver); err != nil {
 			return nil, err
 		}
-		return u.Root.Matching(&p.Set, p.Numbers, &u.resolver), nil
+		return u.Root.Matching(&resolved.Set, resolved.Numbers, &u.resolver), nil
 	}
 	return u.Root.VisibleSubjects(), nil
 }
 
-// Blocks implements expr.Universe.
+// Blocks implements expr.Universe. It returns the number of blocks.
 func (u *universe) Blocks() int { return u.members.blocks() }
 
 // Block implements expr.Universe. It points u.block at block i, and removes the members without a
@@ -212,29 +250,33 @@ func (u *universe) Block(i int) (expr.Block, error) {
 	if !u.reader.Proceed() {
 		return expr.Block{}, u.reader.Err()
 	}
-	s := &u.block
-	if u.members.chunked && len(u.members.masks) > 0 {
-		s.begin(u, int(u.members.chunks[i]), nil)
-		s.Members = u.members.masks[s.Chunk]
+	block := &u.block
+	// The members are either some rows of some chunks, which masks marks, or all rows of all
+	// chunks, or a list.
+	masked := u.members.chunked && len(u.members.masks) > 0
+	if masked {
+		block.begin(u, int(u.members.chunks[i]), nil)
+		block.Members = u.members.masks[block.Chunk]
 	} else if u.members.chunked {
-		s.begin(u, i, nil)
-		s.Members = expr.FirstBits(model.ChunkRows)
+		block.begin(u, i, nil)
+		block.Members = expr.FirstBits(model.ChunkRows)
 	} else {
-		from := i * expr.BlockSize
-		s.begin(u, -1, u.members.list[from:min(from+expr.BlockSize, len(u.members.list))])
-		s.first = from
-		s.Members = expr.FirstBits(s.Len)
+		first := i * expr.BlockSize
+		block.begin(u, listBlockChunk, u.members.list[first:min(first+expr.BlockSize, len(u.members.list))])
+		block.first = first
+		block.Members = expr.FirstBits(block.Len)
 	}
-	// An option that has narrowed a swept universe of chunks has already removed the members
-	// without a report.
-	reported := u.members.narrowed && u.members.chunked && len(u.members.masks) > 0 && u.sweeping()
-	if !u.members.paged && !reported {
-		s.dropUnreported()
+	// In two cases, an earlier pass has already removed the members without a report: if the
+	// members are a page that was picked from chunks, and if the option fresh or among has narrowed
+	// a swept universe of chunks.
+	checkedByOption := u.members.narrowed && masked && u.sweeping()
+	if !u.members.paged && !checkedByOption {
+		block.dropUnreported()
 	}
 	if u.clock != nil {
-		s.keepAligned(u.clock)
+		block.keepAligned(u.clock)
 	}
-	return s.exprBlock(), u.reader.Failure()
+	return block.exprBlock(), u.reader.Failure()
 }
 
 // countBits returns how many bits are set.
@@ -245,7 +287,8 @@ func countBits(b *expr.Bits) (n int) {
 	return n
 }
 
-// Check implements expr.Universe.
+// Check implements expr.Universe. It lets other queries run, and returns an error if this query has
+// failed or must stop.
 func (u *universe) Check() error {
 	u.reader.Proceed()
 	return u.reader.Err()
