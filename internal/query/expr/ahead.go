@@ -1,5 +1,10 @@
 package expr
 
+// The function ahead reads a report after the date of the query: ahead(close, 1m) is the price one
+// month later. That is useful in an output column, which shows what became of a selected subject.
+// In a condition or a ranking, it would let a backtest select subjects with knowledge of the
+// future. This file finds and rejects such uses.
+
 // aheadRule explains, in error messages, why an item without Item.Future cannot use ahead.
 const aheadRule = "it reads the future, so it is allowed only in output columns, " +
 	"and not in a condition, a sort key or a grouping"
@@ -10,7 +15,8 @@ func (c *compiler) checkAhead() error {
 	if c.items[c.item].Future {
 		return nil
 	}
-	switch n := c.findAhead(c.items[c.item].Tree.root, map[int]bool{}); {
+	n := c.findAhead(c.items[c.item].Tree.root, map[int]bool{})
+	switch {
 	case n == nil:
 		return nil
 	case n.op == opName:
@@ -27,24 +33,25 @@ func ReadsAhead(items []Item, item int) bool {
 }
 
 // findAhead returns the first call to ahead under n, or the first name of a column that uses ahead.
-// It returns nil if there is neither. clean records the items that are known not to use ahead.
-func (c *compiler) findAhead(n *node, clean map[int]bool) *node {
-	if n.op == opCall && n.fn.id == fnAhead {
+// It returns nil if there is neither. The map withoutAhead records the indexes of the items that
+// are known not to use ahead, so that each item is searched only once.
+func (c *compiler) findAhead(n *node, withoutAhead map[int]bool) *node {
+	if n.callsFunction(fnAhead) {
 		return n
 	}
 	if n.op == opName {
-		if i := c.namedItem(n); i >= 0 && !clean[i] {
-			before := c.item
+		if i := c.namedItem(n); i >= 0 && !withoutAhead[i] {
+			outerItem := c.item
 			c.item = i
-			clean[i] = c.findAhead(c.items[i].Tree.root, clean) == nil
-			c.item = before
-			if !clean[i] {
+			withoutAhead[i] = c.findAhead(c.items[i].Tree.root, withoutAhead) == nil
+			c.item = outerItem
+			if !withoutAhead[i] {
 				return n
 			}
 		}
 	}
 	for _, arg := range n.args {
-		if found := c.findAhead(arg, clean); found != nil {
+		if found := c.findAhead(arg, withoutAhead); found != nil {
 			return found
 		}
 	}

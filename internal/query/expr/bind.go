@@ -8,6 +8,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 )
 
+// Package syntax parses a text without knowing what its functions and parameters mean. Binding
+// copies the resulting syntax tree into a Tree: each call gets its implementation, and each
+// parameter gets its value. The values of all literals are also collected in Tree.constants,
+// because a Program takes them as inputs of a run. Names are resolved later, by the compiler.
+
 // MaxBytes limits the length of an expression.
 const MaxBytes = syntax.MaxBytes
 
@@ -29,7 +34,11 @@ func Bind(text string, params Params) (*Tree, error) {
 // bindTree converts a parsed text to a Tree. It binds calls to their implementations, and resolves
 // parameters and dates.
 func bindTree(text string, parsed syntax.Tree, params Params) (*Tree, error) {
-	b := treeBuilder{tree: &Tree{text: text, nodes: parsed.Nodes}, params: params, free: make([]nodeStorage, parsed.Nodes)}
+	b := treeBuilder{
+		tree:   &Tree{text: text, nodes: parsed.Nodes},
+		params: params,
+		free:   make([]nodeStorage, parsed.Nodes),
+	}
 	b.tree.root = b.bindNode(parsed.Root)
 	if b.err != nil {
 		return nil, b.err
@@ -55,49 +64,58 @@ type nodeStorage struct {
 
 // bindNode converts a syntax node and its descendants, and appends their literals to the constants
 // of the tree.
-func (t *treeBuilder) bindNode(from *syntax.Node) *node {
-	n, args := &t.free[0].node, t.free[0].args[:0]
+func (t *treeBuilder) bindNode(parsed *syntax.Node) *node {
+	storage := &t.free[0]
 	t.free = t.free[1:]
+	n := &storage.node
 	*n = node{
-		op:        from.Op,
-		quoted:    from.Quoted,
-		pos:       from.Pos,
-		name:      from.Name,
-		table:     from.Table,
-		value:     from.Value,
-		span:      Span(from.Span),
-		every:     Span(from.Every),
-		count:     from.Count,
-		ascending: from.Order,
-		param:     from.Param,
-		keyed:     from.Keyed,
+		op:        parsed.Op,
+		quoted:    parsed.Quoted,
+		pos:       parsed.Pos,
+		name:      parsed.Name,
+		table:     parsed.Table,
+		value:     parsed.Value,
+		span:      Span(parsed.Span),
+		every:     Span(parsed.Every),
+		count:     parsed.Count,
+		ascending: parsed.Order,
+		param:     parsed.Param,
+		keyed:     parsed.Keyed,
 	}
 	switch {
-	case from.Bound != "":
-		n.bound = t.params.find(from.Bound)
+	case parsed.Bound != "":
+		// The node is a parameter, and Bound is its name. The value decides the kind of literal.
+		n.bound = t.params.find(parsed.Bound)
 		n.op = n.bound.op
 	case n.op == opDate:
+		// The parser leaves the date as a text. Replace the text by the number of the day.
 		day, err := dayOf(t.tree.text, int(n.pos), n.name)
 		n.name, n.value = "", day
 		t.err = cmp.Or(t.err, err)
 	case n.op == opCall:
-		n.fn = implementations[from.Fn]
-		n.last = from.Last || n.fn.id == fnEOM
+		n.fn = implementations[parsed.Fn]
+		// eom always counts from the day of the query, as a window with "last" does.
+		n.last = parsed.Last || n.fn.id == fnEOM
 	}
 	switch n.op {
 	case opNumber, opDate, opText, opTruth, opList:
 		n.constant = len(t.tree.constants)
 		t.tree.constants = append(t.tree.constants, Constant{Number: n.value, Text: n.name, Bound: n.bound != nil})
 	}
-	for _, arg := range from.Args {
+	args := storage.args[:0]
+	for _, arg := range parsed.Args {
 		args = append(args, t.bindNode(arg))
 	}
 	n.args = slices.Clip(args)
-	if from.By != nil {
-		n.by = t.bindNode(from.By)
+	if parsed.By != nil {
+		n.by = t.bindNode(parsed.By)
 	}
 	return n
 }
+
+// isLiteralOrParameter reports whether a node is a literal, including "missing", or the value of a
+// parameter. These kinds come first in syntax.Op.
+func (n *node) isLiteralOrParameter() bool { return n.op <= opList }
 
 // dayOf parses a date and returns it as days since 1970-01-01. An error points at position pos of
 // the expression text.
@@ -106,6 +124,7 @@ func dayOf(text string, pos int, date string) (float64, error) {
 	if err != nil {
 		return 0, syntax.ErrorAt(text, pos, ErrSyntax, "found date(%q): %v", date, err)
 	}
+	// A text such as "2023-12" also parses, but covers more than one day.
 	if span.Upper()-span.Lower() != secondsPerDay-1 {
 		return 0, syntax.ErrorAt(text, pos, ErrSyntax, `found date(%q), expected a single day such as date("2023-12-31")`, date)
 	}

@@ -8,16 +8,18 @@ type Bits [BlockSize / 64]uint64
 // FirstBits returns a bitmap in which the first n bits are set.
 func FirstBits(n int) (b Bits) {
 	for i := range b {
-		if left := n - i*64; left >= 64 {
+		rowsLeft := n - i*64
+		if rowsLeft >= 64 {
 			b[i] = ^uint64(0)
-		} else if left > 0 {
-			b[i] = 1<<left - 1
+		} else if rowsLeft > 0 {
+			b[i] = 1<<rowsLeft - 1
 		}
 	}
 	return b
 }
 
-// Has reports whether the bit of row i is set.
+// Has reports whether the bit of row i is set. Here and in Set, the remainder by len(b) changes no
+// valid index, and lets the compiler omit the bounds check.
 func (b *Bits) Has(i int) bool { return b[uint(i)/64%uint(len(b))]>>(uint(i)%64)&1 != 0 }
 
 // Set sets the bit of row i.
@@ -41,9 +43,10 @@ func (b *Bits) Or(other Bits) Bits {
 
 // Rows iterates over the rows whose bits are set, in ascending order.
 func (b *Bits) Rows(yield func(int) bool) {
-	for word, left := range b {
-		for ; left != 0; left &= left - 1 {
-			if !yield(word*64 + bits.TrailingZeros64(left)) {
+	for word, unvisited := range b {
+		// Each iteration visits the lowest set bit, and then clears it.
+		for ; unvisited != 0; unvisited &= unvisited - 1 {
+			if !yield(word*64 + bits.TrailingZeros64(unvisited)) {
 				return
 			}
 		}

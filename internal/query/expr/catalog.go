@@ -2,6 +2,9 @@ package expr
 
 import "iter"
 
+// This file declares what the compiler needs to know about the data: the types of values, the
+// Catalog that resolves the names of tables and indicators, and the built-in attributes.
+
 // Type is the type of a value.
 type Type uint8
 
@@ -26,13 +29,15 @@ type Kind uint8
 
 // These are the kinds of indicators.
 const (
+	// NoKind means that the catalog does not say what the indicator measures.
 	NoKind Kind = iota
 	// Stock is a balance at the report date.
 	Stock
-	// YTD is a flow that accumulates from the start of the fiscal year.
+	// YTD (year to date) is an amount, such as revenue, since the start of the fiscal year.
 	YTD
-	// Flow is a flow over the months that the report itself spans.
+	// Flow is an amount over the months that the report itself spans.
 	Flow
+	// Ratio is a quotient such as a margin, which cannot be added up over periods.
 	Ratio
 )
 
@@ -61,12 +66,16 @@ type Indicator struct {
 type Catalog interface {
 	// Table returns a table by its name. The empty name stands for the query's own table.
 	Table(name string) (Table, bool)
+	// Tables returns the names of all tables.
 	Tables() iter.Seq[string]
 	// Indicator returns an indicator of a table by its id or code.
 	Indicator(slot int, name string) (Indicator, bool)
+	// Indicators returns the names of the indicators of a table.
 	Indicators(slot int) iter.Seq[string]
-	// HasTagKind reports whether subjects can have tags of a kind.
+	// HasTagKind reports whether subjects can have tags of a kind, such as the "sector" in
+	// tag("sector").
 	HasTagKind(kind string) bool
+	// TagKinds returns the kinds of tags that subjects can have.
 	TagKinds() iter.Seq[string]
 	// HasSubject reports whether a subject with the key exists.
 	HasSubject(key string) bool
@@ -117,7 +126,8 @@ var attributes = [...]attributeInfo{
 	Topics:      {"topic", Set},
 }
 
-// OfReport reports whether an attribute differs between the reports of a subject.
+// OfReport reports whether an attribute describes a report instead of the subject. It relies on the
+// order of the constants.
 func (a Attribute) OfReport() bool { return a >= ReportType && a <= Year }
 
 // attributeOf looks up an attribute by its name.

@@ -1,10 +1,14 @@
 package expr
 
-import (
-	"slices"
+import "slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
-)
+// This file decides which reports a function over time visits. Its arguments may read several
+// tables, as in mean(px.close / eps, 20d), where the prices are daily and eps is quarterly. One of
+// these tables becomes the clock, whose reports are the steps: here the daily table, because its
+// cadence is the finest. At each step, every other table supplies its latest report.
+//
+// compiler.uses collects the tables that an expression reads, clockOf chooses the clock among them,
+// and planCall translates the span of the call into a Walk.
 
 // stepContext describes the rows on which an expression is evaluated. The zero value stands for the
 // subjects of the query.
@@ -14,10 +18,11 @@ type stepContext struct {
 	// table is the slot of the table whose reports are the steps, or NoTable.
 	table int
 	// clock is the slot of the table that the innermost function over time steps through, or else
-	// of the query's table.
+	// of the query's table. It equals the field table, except inside a call to of() whose steps
+	// have NoTable.
 	clock int
 	// sameSpan is true if a flow counts only in reports that span as many months as the report at
-	// step 0.
+	// step 0. This keeps yoy(revenue) from comparing a quarter with a whole year.
 	sameSpan bool
 	// otherSubject is true if the innermost function is of().
 	otherSubject bool
@@ -56,8 +61,8 @@ func (t *tableUses) add(use tableUse) {
 	t.tables = append(t.tables, use)
 }
 
-// uses returns what a node reads. It ignores unknown names, because compiling the node reports
-// them.
+// uses returns what a node reads, and memoizes the result. It ignores unknown names, because
+// compiling the node reports them.
 func (c *compiler) uses(n *node) tableUses {
 	u, ok := c.usesOf[n]
 	if ok {
@@ -68,17 +73,19 @@ func (c *compiler) uses(n *node) tableUses {
 	} else if n.op == opFormula {
 		u.add(tableUse{Table: n.formula.table, aged: n.span.N > 0})
 	}
-	isFlow := n.op == opCall && (n.fn.id == fnSQ || n.fn.id == fnTTM)
+	// The result of sq or ttm always covers the same number of months, so the spans of the reports
+	// below it do not matter.
+	fixesSpan := n.callsSQOrTTM()
 	for _, arg := range n.args {
 		argUses := c.usesOfOperand(arg)
 		u.hasLast = u.hasLast || argUses.hasLast
-		u.otherSubjects = u.otherSubjects || argUses.otherSubjects || arg.op == opCall && arg.fn.id == fnOf
+		u.otherSubjects = u.otherSubjects || argUses.otherSubjects || arg.callsFunction(fnOf)
 		for _, t := range argUses.tables {
-			t.flows = t.flows && !isFlow
+			t.flows = t.flows && !fixesSpan
 			u.add(t)
 		}
 	}
-	if n.op == opCall && n.fn.Family == syntax.OfPeriods && c.borrowsClock(n, u) {
+	if n.callsOverTime() && c.borrowsClock(n, u) {
 		u.add(tableUse{Table: c.ownTableAt(n)})
 	}
 	c.usesOf[n] = u
@@ -91,7 +98,7 @@ func (c *compiler) uses(n *node) tableUses {
 func (c *compiler) usesOfOperand(n *node) tableUses {
 	u := c.uses(n)
 	if n.last {
-		u.tables = slices.Clone(u.tables)
+		u.tables = slices.Clone(u.tables) // The memoized result must not change.
 		u.hasLast = true
 		u.add(tableUse{Table: c.ownTableAt(n)})
 	}
@@ -107,11 +114,12 @@ func (c *compiler) usesOfName(n *node) (u tableUses) {
 		return u
 	}
 	if i := c.namedItem(n); i >= 0 {
-		before, root := c.item, c.items[i].Tree.root
+		root := c.items[i].Tree.root
+		outerItem := c.item
 		c.item = i
 		u = c.usesOfOperand(root)
-		c.item = before
-		u.otherSubjects = u.otherSubjects || root.op == opCall && root.fn.id == fnOf
+		c.item = outerItem
+		u.otherSubjects = u.otherSubjects || root.callsFunction(fnOf)
 		return u
 	}
 	if table, ok := c.catalog.Table(n.table); ok {
@@ -141,14 +149,18 @@ func (c *compiler) clockOf(n *node) Table {
 }
 
 // borrowsClock reports whether a call reads only quarterly tables, but has a step that is not a
-// whole number of quarters. A query on a monthly or daily table can sample the quarterly tables at
-// such steps, and the call then counts as reading the query's table.
+// whole number of quarters, as ago(fin.eps, 1m) does. A query on a monthly or daily table can
+// sample the quarterly tables at such steps, and the call then counts as reading the query's table.
 func (c *compiler) borrowsClock(n *node, u tableUses) bool {
-	return c.ownTableAt(n).Monthly && n.step().Months()%quarterMonths != 0 && len(u.tables) > 0 &&
-		!slices.ContainsFunc(u.tables, func(t tableUse) bool { return t.Monthly })
+	if !c.ownTableAt(n).Monthly || n.step().Months()%quarterMonths == 0 {
+		return false
+	}
+	readsFinerTable := slices.ContainsFunc(u.tables, func(t tableUse) bool { return t.Monthly })
+	return len(u.tables) > 0 && !readsFinerTable
 }
 
-// step returns the distance between two steps of a function over time.
+// step returns the distance between two steps of a function over time. It is 1q in mean(x, 8q),
+// whose span is the length of the window, and 8q in ago(x, 8q).
 func (n *node) step() Span {
 	switch {
 	case n.last:
@@ -176,9 +188,15 @@ const wholeHistory = 1 << 22
 // planCall decides which reports a function over time or a call to of() reads, and how it reduces
 // them. It returns the window, still without arguments, and the context in which to compile the
 // arguments.
+//
+// The window starts as a Counted walk of one step with the function fnAgo, which takes the value at
+// that step. The cases below change only what differs from that.
 func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, error) {
-	stepped := n.withoutKey()
-	clock, uses, step := c.clockOf(stepped), c.uses(stepped), n.step()
+	// The computed key of of() is not evaluated at the steps, so it has no say in the clock.
+	call := n.withoutKey()
+	clock := c.clockOf(call)
+	uses := c.uses(call)
+	step := n.step()
 	w := &window{
 		fn:      fnAgo,
 		keyTree: n.computedKey(),
@@ -193,12 +211,15 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 	switch n.fn.id {
 	case fnOf:
 		w.walk.Kind, w.walk.Subject = OtherSubject, n.name
+		// of() changes the subject but not the time, so the enclosing clock stays in force.
 		inner.steps.otherSubject = true
 		inner.steps.clock = c.ownTableAt(n).Slot
 		if ctx.steps.active {
 			inner.steps.clock = ctx.steps.clock
 		}
 		if clock.Slot != inner.steps.clock {
+			// The argument follows another table, so the other subject needs no report in the
+			// enclosing clock.
 			w.walk.Table, inner.steps.table = NoTable, NoTable
 		}
 	case fnFY:
@@ -211,6 +232,7 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 	default:
 		inner.steps.sameSpan = !clock.Daily
 	}
+	// Describe what the arguments read, so that the Source knows which rows can share a step.
 	w.walk.Joins = uses.otherSubjects
 	for _, t := range uses.tables {
 		if t.Slot == w.walk.Table {
@@ -222,12 +244,14 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 		}
 	}
 	if step.Unit == 'd' {
+		// The unit d counts reports, which are trading days, and not calendar days.
 		w.walk.Reports = step.N
 	}
 	w.daily = clock.Daily
 	err := c.checkStep(n, clock)
 	switch {
 	case err != nil, w.walk.Kind != Counted:
+		// Either the span is invalid, or the kind of the walk already determines its one step.
 	case n.fn.Window:
 		err = c.planWindow(n, w)
 	case n.fn.id == fnCumsum:
@@ -238,6 +262,7 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 		w.fn = fnStreak
 		w.walk.Count = initialStreakSteps
 	default:
+		// ago, yoy and similar functions read only step 1, which lies one whole span back.
 		w.walk.Skip = 1
 	}
 	return w, inner, err
@@ -245,9 +270,10 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 
 // checkStep rejects a span or a step that does not fit the function or the cadence of its clock.
 func (c *compiler) checkStep(n *node, clock Table) error {
-	step, found := n.step(), n.span
+	step := n.step()
+	writtenStep := n.span
 	if n.every.N > 0 {
-		found = n.every
+		writtenStep = n.every
 	}
 	switch {
 	case n.fn.id == fnEOM && n.span.Months() == 0:
@@ -255,6 +281,7 @@ func (c *compiler) checkStep(n *node, clock Table) error {
 	case n.fn.id == fnCross && n.span.N == 0 && !clock.Daily:
 		return c.fail(n, ErrType, "found cross without a span, expected one as in cross(a, b, 1q): the table is not daily")
 	case n.last:
+		// The span counts back from the day of the query, so it fits every cadence.
 	case n.span.Unit == 'd' && !clock.Daily:
 		return c.fail(n, ErrType, "found %s, expected a span in months, quarters or years: "+
 			"d counts the reports of a daily table, and this one has one report per %s; "+
@@ -270,7 +297,7 @@ func (c *compiler) checkStep(n *node, clock Table) error {
 		return c.fail(n, ErrType, "found every = %s for a span of %s, expected both in d, or both in m, q or y", n.every, n.span)
 	case step.Months()%quarterMonths != 0 && !clock.Monthly:
 		return c.fail(n, ErrType,
-			"found %s, expected a span in whole quarters, such as 2q: the table has one report per quarter", found)
+			"found %s, expected a span in whole quarters, such as 2q: the table has one report per quarter", writtenStep)
 	}
 	return nil
 }
@@ -279,38 +306,58 @@ func (c *compiler) checkStep(n *node, clock Table) error {
 // result.
 func (c *compiler) planWindow(n *node, w *window) error {
 	w.fn, w.function = n.fn.id, n.fn
-	smooths := w.fn == fnEMA || w.fn == fnRMA
+	// A minimum of 0 means that the text gives no minimum, so that the window must be complete.
 	minValues := n.count
 	if w.function.reducer == bySearch {
+		// since and last look for a single value, so they accept an incomplete window.
 		minValues = max(minValues, 1)
 	}
-	// A dated window covers a range of dates, so its number of steps is not fixed.
-	dated := n.last || w.daily && n.span.Unit != 'd' && n.every.N == 0
-	if dated {
-		if smooths && n.last {
-			return c.fail(n, ErrType,
-				"found last %s, expected a window without last: %s needs a fixed number of values", n.span, n.fn.Name)
-		}
-		if smooths {
-			return c.fail(n, ErrType, "found %s, expected a number of reports such as 12d, or a step such as every = 1m: %s needs a "+
-				"fixed number of values", n.span, n.fn.Name)
-		}
-		w.walk.Kind = Dated
-		w.walk.Months, w.walk.Days = n.span.Months(), n.span.weekDays()
-		w.walk.Whole = minValues == 0
-		w.minValues = max(minValues, 1)
-		if n.last {
-			w.walk.Last, w.walk.Whole = n.span, false
-		}
-		return nil
+	// A dated window covers a range of dates, so its number of steps is not fixed. An example is
+	// mean(close, 1y) on a daily table.
+	calendarSpanOfDays := w.daily && n.span.Unit != 'd' && n.every.N == 0
+	if n.last || calendarSpanOfDays {
+		return c.planDatedWindow(n, w, minValues)
 	}
-	length, step := n.span.Months()+n.span.weekDays(), w.walk.Months+w.walk.Days
+	return c.planCountedWindow(n, w, minValues)
+}
+
+// isExponentialMean reports whether the window computes ema or rma.
+func (w *window) isExponentialMean() bool { return w.fn == fnEMA || w.fn == fnRMA }
+
+// planDatedWindow is planWindow for a window that takes all reports in a range of dates.
+func (c *compiler) planDatedWindow(n *node, w *window, minValues int) error {
+	if w.isExponentialMean() && n.last {
+		return c.fail(n, ErrType,
+			"found last %s, expected a window without last: %s needs a fixed number of values", n.span, n.fn.Name)
+	}
+	if w.isExponentialMean() {
+		return c.fail(n, ErrType, "found %s, expected a number of reports such as 12d, or a step such as every = 1m: %s needs a "+
+			"fixed number of values", n.span, n.fn.Name)
+	}
+	w.walk.Kind = Dated
+	w.walk.Months, w.walk.Days = n.span.Months(), n.span.weekDays()
+	w.walk.Whole = minValues == 0
+	w.minValues = max(minValues, 1)
+	if n.last {
+		// A window with "last" takes whichever reports exist, however short the history is.
+		w.walk.Last = n.span
+		w.walk.Whole = false
+	}
+	return nil
+}
+
+// planCountedWindow is planWindow for a window that has a fixed number of steps.
+func (c *compiler) planCountedWindow(n *node, w *window, minValues int) error {
+	// Both lengths have the same unit: months, calendar days or reports. In each sum, only the term
+	// of that unit is not 0.
+	spanLength := n.span.Months() + n.span.weekDays()
+	stepLength := w.walk.Months + w.walk.Days
 	if n.span.Unit == 'd' {
-		length, step = n.span.N, w.walk.Reports
+		spanLength, stepLength = n.span.N, w.walk.Reports
 	}
-	steps := length / step
+	steps := spanLength / stepLength
 	switch {
-	case length%step != 0:
+	case spanLength%stepLength != 0:
 		return c.fail(n, ErrType, "found every = %s, expected a step that divides %s", n.every, n.span)
 	case n.count > steps:
 		return c.fail(n, ErrType, "found %d values of %s, expected 1 to %d", n.count, n.span, steps)
@@ -320,7 +367,8 @@ func (c *compiler) planWindow(n *node, w *window) error {
 	if w.minValues == 0 {
 		w.minValues = steps
 	}
-	if smooths {
+	if w.isExponentialMean() {
+		// The span only sets param, the weight of the newest value. Older values still count.
 		w.walk.Count = emaSpans * steps
 		w.param = 1 / float64(steps)
 		if w.fn == fnEMA {

@@ -7,8 +7,19 @@ import (
 	"unsafe"
 )
 
+// This file defines the instructions of a program, and the lists that hold them. An instruction
+// computes one register, which holds a value for each row of a block. For example, pe < 30 becomes:
+//
+//	0: codeColumn    pe
+//	1: codeConstant  the first constant of the run
+//	2: codeAtLeast   registers 0 and 1
+//	3: codeNot       register 2
+//
+// A condition can be true, false or unknown, so its register is a Truth: one bitmap of the true
+// rows and one of the false rows. These two bitmaps are called the halves of the condition.
+
 // opcode identifies the operation of an instruction. The order of the opcodes matters:
-// Machine.execute and instructionList.emit test for ranges of them.
+// Machine.execute and the methods below test for ranges of them.
 type opcode uint8
 
 const (
@@ -77,12 +88,13 @@ const (
 	codeMissingTruth
 
 	// These instructions take args[1] in the rows where args[0] is true, and args[2] in all other
-	// rows. A negative argument stands for a missing value.
+	// rows. Either of the two may be missingRegister.
 	codeSelect
 	codeSelectText
 	codeSelectSet
 	codeSelectTruth
 
+	// codeLower converts a text or a set to lower case.
 	codeLower
 	// codeFirstText takes the first text of a set in byte order.
 	codeFirstText
@@ -90,9 +102,19 @@ const (
 	// codePack is the Type.
 	codePack
 	codeUnpack
-	// codeDate takes the earliest day in a set.
+	// codeDate reads the texts of a set as dates, and takes the earliest.
 	codeDate
 )
+
+// loadsLiteral reports whether the opcode loads a constant or an immediate.
+func (o opcode) loadsLiteral() bool { return o <= codeConstantText }
+
+// loadsRegister reports whether the opcode fills its register from something other than registers.
+func (o opcode) loadsRegister() bool { return o <= codeDerived }
+
+// missingRegister, as a branch of a select instruction, stands for a value that is missing in all
+// rows. It is the only negative register.
+const missingRegister = -1
 
 // registerBank identifies a group of registers that hold one kind of data. Each bank numbers its
 // registers from 0.
@@ -122,6 +144,7 @@ func bankOf(t Type) registerBank {
 // instruction computes one register from other registers, for all rows of a block.
 type instruction struct {
 	code opcode
+	// bank is the bank of the result.
 	bank registerBank
 	// uniform is true if the result is the same for all rows of a run.
 	uniform bool
@@ -142,7 +165,8 @@ type instruction struct {
 	// window is set for codeWindow. text then holds the identity of the window.
 	window *window
 	// fn is set for codeScalar. text then holds the name of the function.
-	fn      *function
+	fn *function
+	// section is set for codeSection.
 	section *Section
 }
 
@@ -182,7 +206,8 @@ type instructionList struct {
 	instructions []instruction
 	// index maps the key of each instruction to its position, so that common subexpressions are
 	// emitted once.
-	index   map[string]int32
+	index map[string]int32
+	// scratch is a reusable buffer for the key of an instruction.
 	scratch []byte
 	// outputs holds the registers that are read after the list has run on a block.
 	outputs []int32
@@ -194,8 +219,9 @@ type instructionList struct {
 	outputPositions []int32
 	// itemSetCount is the length of frame.itemSets.
 	itemSetCount int32
-	// textualCount is the number of textual instructions.
-	textualCount   int
+	// textualCount is the number of instructions for which instruction.textual is true.
+	textualCount int
+	// registerCounts holds the number of registers that the list needs in each bank.
 	registerCounts [bankCount]int32
 	// windows holds the windows of the codeWindow instructions.
 	windows []*window
@@ -205,16 +231,16 @@ type instructionList struct {
 // instruction, emit returns the register of that instruction instead.
 func (il *instructionList) emit(in instruction) int32 {
 	il.scratch = in.appendKey(il.scratch[:0])
-	if have, ok := il.index[string(il.scratch)]; ok {
-		return have
+	if existing, ok := il.index[string(il.scratch)]; ok {
+		return existing
 	}
 	// Constants and immediates are uniform, and so is any computation whose arguments are all
 	// uniform.
-	in.uniform = in.code <= codeConstantText
-	if in.code > codeDerived && len(in.args) > 0 {
+	in.uniform = in.code.loadsLiteral()
+	if !in.code.loadsRegister() && len(in.args) > 0 {
 		in.uniform = true
 		for _, arg := range in.args {
-			in.uniform = in.uniform && (arg < 0 || il.instructions[arg].uniform)
+			in.uniform = in.uniform && (arg == missingRegister || il.instructions[arg].uniform)
 		}
 	}
 	in.dst = int32(len(il.instructions))
@@ -250,8 +276,11 @@ func (w *window) eachInstruction(f func(in *instruction)) {
 func (il *instructionList) bytes() int {
 	n := cap(il.instructions) * int(unsafe.Sizeof(instruction{}))
 	for i := range il.instructions {
-		n += 2*max(cap(il.instructions[i].args)*int(unsafe.Sizeof(int32(0))), minAllocBytes) + len(il.instructions[i].text)
-		if w := il.instructions[i].window; w != nil {
+		in := &il.instructions[i]
+		// The slices args and inputs have the same size.
+		argsBytes := max(cap(in.args)*int(unsafe.Sizeof(int32(0))), minAllocBytes)
+		n += 2*argsBytes + len(in.text)
+		if w := in.window; w != nil {
 			n += int(unsafe.Sizeof(*w)+unsafe.Sizeof(*w.args)) + w.args.bytes()
 			if w.key != nil {
 				n += int(unsafe.Sizeof(*w.key)+unsafe.Sizeof(*w.args)) + w.key.args.bytes()
@@ -264,7 +293,8 @@ func (il *instructionList) bytes() int {
 // minAllocBytes is the size of the smallest heap allocation.
 const minAllocBytes = 8
 
-// slowAggregate is the number of slow instructions that one uncached aggregate counts as.
+// slowAggregate is the number of slow instructions (see Program.Slow) that one uncached aggregate
+// counts as.
 const slowAggregate = 8
 
 // stepsPerSlow is the cost of a window that counts as one slow instruction.
@@ -284,9 +314,11 @@ func (i *instruction) textual() bool {
 // slowCount returns the number of slow instructions. See Program.Slow.
 func (il *instructionList) slowCount() (n int) {
 	for i := range il.instructions {
-		switch in := &il.instructions[i]; in.code {
+		in := &il.instructions[i]
+		switch in.code {
 		case codeColumn:
-			n += int(bit(in.place.Earlier != 0 || in.place.Other || in.place.Flow != AsFiled))
+			looksUpReport := in.place.Earlier != 0 || in.place.Other || in.place.Flow != AsFiled
+			n += int(bit(looksUpReport))
 		case codeValue:
 			n += int(bit(Attribute(in.operand) == ListingDate))
 		case codeScalar:
@@ -303,17 +335,17 @@ func (il *instructionList) slowCount() (n int) {
 // propagateNeeds determines which halves of each condition are read. One backward pass suffices,
 // because an instruction always follows the instructions that it reads.
 func (il *instructionList) propagateNeeds() {
-	for i, kept := range il.outputs {
+	for i, output := range il.outputs {
 		needs := needBoth
 		if i < len(il.outputNeeds) {
 			needs = il.outputNeeds[i]
 		}
-		il.instructions[kept].needs |= needs
+		il.instructions[output].needs |= needs
 	}
 	for i := len(il.instructions) - 1; i >= 0; i-- {
 		in := &il.instructions[i]
 		for argIndex, arg := range in.args {
-			if arg < 0 {
+			if arg == missingRegister {
 				continue
 			}
 			needs := needBoth
@@ -323,6 +355,7 @@ func (il *instructionList) propagateNeeds() {
 			case codeNot:
 				needs = in.needs.negated()
 			case codeSelect, codeSelectText, codeSelectSet, codeSelectTruth:
+				// A select treats a false and an unknown condition alike.
 				if argIndex == 0 {
 					needs = needTrue
 				}
@@ -333,7 +366,8 @@ func (il *instructionList) propagateNeeds() {
 }
 
 // recordInputs saves the data flow between the instructions before register reuse obscures it.
-// Constant folding needs the data flow (fold.go).
+// Constant folding needs the data flow (fold.go). recordInputs also counts the textual
+// instructions, and numbers the item sets.
 func (il *instructionList) recordInputs() {
 	il.outputPositions = slices.Clone(il.outputs)
 	for i := range il.instructions {
@@ -347,16 +381,19 @@ func (il *instructionList) recordInputs() {
 	}
 }
 
-// assignRegisters allocates the registers. A register is reused after its last read, so that the
-// working set of a long expression stays in the L1 cache. Uniform instructions and outputs keep
-// their registers.
+// assignRegisters allocates the registers, and numbers the windows. A register is reused after its
+// last read, so that the working set of a long expression stays in the L1 cache. Outputs keep their
+// registers to the end of the list. A uniform instruction runs only once for all blocks, so it
+// shares its register with no other instruction.
 func (il *instructionList) assignRegisters() {
 	il.propagateNeeds()
 	il.recordInputs()
+	// lastUse holds, for each instruction, the position of the last instruction that reads its
+	// result. A position beyond the list means that the register is never freed.
 	lastUse := make([]int, len(il.instructions))
 	for i := range il.instructions {
 		for _, arg := range il.instructions[i].args {
-			if arg >= 0 {
+			if arg != missingRegister {
 				lastUse[arg] = i
 			}
 		}
@@ -366,38 +403,40 @@ func (il *instructionList) assignRegisters() {
 			lastUse[i] = len(il.instructions)
 		}
 	}
-	for _, kept := range il.outputs {
-		lastUse[kept] = len(il.instructions)
+	for _, output := range il.outputs {
+		lastUse[output] = len(il.instructions)
 	}
-	register := make([]int32, len(il.instructions))
+	// registerOf maps the position of an instruction to its register.
+	registerOf := make([]int32, len(il.instructions))
 	var free [bankCount][]int32
 	for i := range il.instructions {
 		in := &il.instructions[i]
-		if f := free[in.bank]; len(f) > 0 && !in.uniform {
-			register[i] = f[len(f)-1]
-			free[in.bank] = f[:len(f)-1]
+		if reusable := free[in.bank]; len(reusable) > 0 && !in.uniform {
+			registerOf[i] = reusable[len(reusable)-1]
+			free[in.bank] = reusable[:len(reusable)-1]
 		} else {
-			register[i] = il.registerCounts[in.bank]
+			registerOf[i] = il.registerCounts[in.bank]
 			il.registerCounts[in.bank]++
 		}
-		in.dst = register[i]
+		in.dst = registerOf[i]
 		if in.window != nil {
 			in.operand = len(il.windows)
 			il.windows = append(il.windows, in.window)
 		}
 		for argIndex, arg := range in.args {
-			if arg < 0 {
+			if arg == missingRegister {
 				continue
 			}
-			in.args[argIndex] = register[arg]
+			in.args[argIndex] = registerOf[arg]
 			if lastUse[arg] == i {
 				lastUse[arg] = -1 // Free the register only once, even if this instruction reads it twice.
-				free[il.instructions[arg].bank] = append(free[il.instructions[arg].bank], register[arg])
+				bank := il.instructions[arg].bank
+				free[bank] = append(free[bank], registerOf[arg])
 			}
 		}
 	}
-	for i, kept := range il.outputs {
-		il.outputs[i] = register[kept]
+	for i, output := range il.outputs {
+		il.outputs[i] = registerOf[output]
 	}
 	il.index, il.scratch = nil, nil
 }

@@ -1,7 +1,16 @@
 package expr
 
+// This file has the kernels that compare and divide numbers. Each kernel handles its rows in
+// batches of 16 values, with vector instructions where the processor has them (compare_amd64.go),
+// and then handles the remaining rows one by one. A missing value is NaN, for which every
+// comparison is false, so a row with a missing operand never gets a bit.
+
 // batchSize is the number of values that are compared or divided in one iteration.
 const batchSize = 16
+
+// repeatBatch, as the distance between the batches of an operand, makes a kernel read the same
+// batch every time. This compares many values with a single number.
+const repeatBatch = 0
 
 // atLeast computes the condition a >= b. A row in which either value is missing gets neither bit.
 // dst must be zero on entry.
@@ -32,38 +41,41 @@ func less(x, y []float64, dst *Bits) {
 	}
 }
 
-// AtLeast returns the rows of a block whose values are greater than or equal to least.
-func AtLeast(values []float64, least float64) (set Bits) {
-	same, batches := batchOf(least), len(values)/batchSize
-	atMostBatches(same[:], values, 0, batchSize, batches, &set)
+// AtLeast returns the rows of a block whose values are greater than or equal to bound.
+func AtLeast(values []float64, bound float64) (set Bits) {
+	repeated := batchOf(bound)
+	batches := len(values) / batchSize
+	atMostBatches(repeated[:], values, repeatBatch, batchSize, batches, &set)
 	for i := batches * batchSize; i < len(values); i++ {
-		set[i/64] |= bit(least <= values[i]) << (i % 64)
+		set[i/64] |= bit(bound <= values[i]) << (i % 64)
 	}
 	return set
 }
 
-// AtMost returns the rows of a block whose values are less than or equal to most.
-func AtMost(values []float64, most float64) (set Bits) {
-	same, batches := batchOf(most), len(values)/batchSize
-	atMostBatches(values, same[:], batchSize, 0, batches, &set)
+// AtMost returns the rows of a block whose values are less than or equal to bound.
+func AtMost(values []float64, bound float64) (set Bits) {
+	repeated := batchOf(bound)
+	batches := len(values) / batchSize
+	atMostBatches(values, repeated[:], batchSize, repeatBatch, batches, &set)
 	for i := batches * batchSize; i < len(values); i++ {
-		set[i/64] |= bit(values[i] <= most) << (i % 64)
+		set[i/64] |= bit(values[i] <= bound) << (i % 64)
 	}
 	return set
 }
 
 // Present returns the rows of a block whose values are not missing.
 func Present(values []float64) (set Bits) {
+	// x <= x is false only for NaN.
 	atMost(values, values, &set)
 	return set
 }
 
 // batchOf returns a batch that is filled with one number.
-func batchOf(number float64) (same [batchSize]float64) {
-	for i := range same {
-		same[i] = number
+func batchOf(number float64) (repeated [batchSize]float64) {
+	for i := range repeated {
+		repeated[i] = number
 	}
-	return same
+	return repeated
 }
 
 // divide stores a[i] / b[i] in dst[i]. A quotient that is not finite becomes missing.
@@ -77,8 +89,8 @@ func divide(dst, a, b []float64) {
 
 // The following functions are the portable versions of the kernels in compare_amd64.s. They run on
 // processors without AVX2, and tests use them as the reference. xStep and yStep are the distances
-// between consecutive batches. A step of 0 compares the same batch with every batch of the other
-// operand.
+// between consecutive batches. Each is batchSize or repeatBatch. The comparisons are unrolled, and
+// four batches fill one word of dst.
 
 func atMostPortable(x, y []float64, xStep, yStep, batches int, dst *Bits) {
 	for k := range batches {

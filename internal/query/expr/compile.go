@@ -6,6 +6,18 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
+// This file drives the compiler, which works in three phases:
+//
+//   - prepare expands formulas, and rejects a query that is too large before any work is spent on
+//     it.
+//   - compileItem emits the instructions of each item. The files compile_*.go cover the kinds of
+//     nodes.
+//   - finish assigns the registers, and estimates the time and memory of a run.
+//
+// A program has one pass, plus one for each level of nested functions of the universe. For pe <
+// median(pe), the first pass computes pe for all subjects, and the last pass compares each pe with
+// the median.
+
 // maxNodes limits the number of nodes that are compiled, and therefore the memory of a program. The
 // nodes of a named column count once for each use, and the nodes inside yoy, qoq and cagr count
 // twice.
@@ -33,7 +45,8 @@ type Item struct {
 	// Key is true if the expression is a sort key. A set then stands for its first text.
 	Key bool
 
-	// defines is the name of the formula's table if the expression defines a formula.
+	// defines is empty for an item of a query. If the expression is the definition of a formula, it
+	// is the name of the formula's table.
 	defines string
 }
 
@@ -52,7 +65,8 @@ type Program struct {
 	constants int
 	// unitCost is the cost for one subject and one date.
 	unitCost float64
-	// slidingGain is the part of unitCost that consecutive days share.
+	// slidingGain is the part of unitCost that a query at consecutive days saves, because the
+	// windows of those days overlap.
 	slidingGain float64
 	// The methods Slow, Texts, Bytes and Nodes describe these four fields.
 	slow, texts int
@@ -62,13 +76,15 @@ type Program struct {
 	// A run needs fixedBytes of working memory, plus rowBytes for each subject.
 	fixedBytes, rowBytes int
 
-	// A linked program has units instead of passes (link.go). The first units are its conditions:
-	// the where condition if hasWhere is set, and then the filters.
+	// A linked program has units instead of passes (link.go). The field conditions is the number of
+	// leading units that are conditions: the where condition if hasWhere is set, and then the
+	// filters.
 	units      []Unit
 	conditions int
 	hasWhere   bool
 
-	// unitInputs is set in a unit, for the programs that link the unit.
+	// unitInputs is set only by CompileUnit. It records what the unit reads, so that a linked
+	// program need not analyze its units again.
 	unitInputs *phaseInputs
 }
 
@@ -106,9 +122,12 @@ type compiler struct {
 	// constantOffsets holds the index of the first constant of each item.
 	constantOffsets []int
 	program         *Program
-	// item is the index of the item that is being compiled.
+	// item is the index of the item that is being compiled. Names, constants and error positions
+	// are relative to this item, so code that follows a name into a named column sets item to that
+	// column, and restores it afterwards.
 	item int
-	// deriving is true while the compiler emits into a derived column, or must not create any.
+	// deriving is true while the compiler must not start a derived column: because it is already
+	// inside a derived function over time, or because it compiles for a diagnosis.
 	deriving bool
 	// ticking is true while the compiler emits into resumption.current, which runs after every
 	// tick.
@@ -117,7 +136,7 @@ type compiler struct {
 	diagnosing bool
 	// subjectIsTypical is true if the diagnosed subject represents the whole universe. See standIn.
 	subjectIsTypical bool
-	// outside is Diagnosis.Outside.
+	// outside lists the formulas whose universe does not include the diagnosed subject.
 	outside []Column
 	// enclosingWalks holds the kinds of the walks around the node that is being compiled.
 	enclosingWalks []WalkKind
@@ -132,8 +151,8 @@ type compiler struct {
 	usesOf   map[*node]tableUses
 	// costs holds the cost of each outermost function over time, for one subject.
 	costs map[*node]float64
-	// gains holds the part of each such cost that sliding saves, summed over all uses of the
-	// function.
+	// gains holds the part of each such cost that sliding would save in a query at consecutive
+	// days, summed over all uses of the function.
 	gains map[*node]float64
 }
 
@@ -146,9 +165,10 @@ type evalContext struct {
 // compiledValue is the result of compiling an expression.
 type compiledValue struct {
 	typ Type
-	// id is the register that holds the value.
+	// id is the register that holds the value, in the list into which the compiler is emitting.
 	id int32
-	// varies is true if the value can differ between the subjects of a group.
+	// varies is true if the value can differ between the subjects of a group, as pe does and
+	// median(pe) does not. An item of a grouped query must not vary.
 	varies bool
 }
 
@@ -158,6 +178,7 @@ func Compile(catalog Catalog, items []Item) (*Program, error) {
 	return newCompiler(catalog, items).compile()
 }
 
+// compile runs all three phases, and returns the program.
 func (c *compiler) compile() (*Program, error) {
 	resultItems, err := c.prepare()
 	if err != nil {
@@ -186,6 +207,7 @@ func prepareCompiler(catalog Catalog, items []Item) (c *compiler, resultItems []
 	return c, resultItems, err
 }
 
+// newCompiler returns a compiler that has not been prepared yet.
 func newCompiler(catalog Catalog, items []Item) *compiler {
 	own, _ := catalog.Table("")
 	return &compiler{
@@ -214,32 +236,33 @@ func (c *compiler) prepare() (resultItems []Item, err error) {
 	if err := c.expandFormulas(); err != nil {
 		return nil, err
 	}
-	items = c.items
+	items = c.items // expandFormulas has replaced the slice.
 	resultItems = items
 	for len(resultItems) > 0 && resultItems[len(resultItems)-1].Named {
 		resultItems = resultItems[:len(resultItems)-1]
 	}
-	depth, work := 0, 0.0
+	universeDepth := 0
+	nodeCount := 0.0
 	for i := range resultItems {
 		c.item = i
 		if err := c.checkAhead(); err != nil {
 			return nil, err
 		}
-		w := c.measure(items[i].Tree.root)
-		work += w.nodes
-		if work > maxNodes {
+		size := c.measure(items[i].Tree.root)
+		nodeCount += size.nodes
+		if nodeCount > maxNodes {
 			return nil, c.fail(items[i].Tree.root, ErrLimit, "found %.0f nodes, counting each use of a column and each period of "+
-				"yoy, qoq, cagr, sq and ttm, expected at most %d in total", work, maxNodes)
+				"yoy, qoq, cagr, sq and ttm, expected at most %d in total", nodeCount, maxNodes)
 		}
-		cost, err := c.cost(items[i].Tree.root, evalContext{}, stepGrid{copies: 1, steps: 1})
+		cost, err := c.cost(items[i].Tree.root, evalContext{}, oneRowGrid())
 		if err != nil {
 			return nil, err
 		}
 		c.program.unitCost += cost
-		depth = max(depth, w.universeDepth)
+		universeDepth = max(universeDepth, size.universeDepth)
 	}
-	c.program.nodes += int(work)
-	for range depth + 1 {
+	c.program.nodes += int(nodeCount)
+	for range universeDepth + 1 {
 		c.program.passes = append(c.program.passes, new(instructionList))
 	}
 	return resultItems, nil
@@ -257,14 +280,14 @@ func (c *compiler) addResult(v compiledValue, needs truthNeed) {
 	last.outputNeeds = append(last.outputNeeds, needs)
 }
 
-// instructionsPerSlow is the number of plain instructions that count as one slow instruction. They
-// must count, because formulas can expand a short text to a long program.
+// instructionsPerSlow is the number of plain instructions that count as one slow instruction. Plain
+// instructions must count too, because formulas can expand a short text to a long program.
 const instructionsPerSlow = 64
 
 // finish assigns the registers, computes the estimates of time and memory, and returns the program.
 func (c *compiler) finish() *Program {
-	// A section reads the universes of other days. No id covers them, so the aggregates then stay
-	// uncached.
+	// An aggregate can be cached only if it has an id. A section reads the universes of other days,
+	// which an id cannot describe, so a program with sections gives its aggregates no ids.
 	if len(c.program.sections) == 0 {
 		c.identifyAggregates()
 	}
@@ -308,8 +331,10 @@ func (c *compiler) compileItem(i int, ctx evalContext) (compiledValue, error) {
 		return c.conditionFormula(root, ctx)
 	}
 	v, err := c.compileNode(root, ctx)
+	if err != nil {
+		return v, err
+	}
 	switch {
-	case err != nil:
 	case item.Where && v.typ != Condition:
 		err = c.fail(root, ErrType, "found %s, expected a condition such as pe < 30", v.typ)
 	case item.Grouped && v.varies:
@@ -337,8 +362,8 @@ func (c *compiler) checkName(i int) error {
 	indicator, isIndicator := c.catalog.Indicator(c.ownTable.Slot, as)
 	// A column may shadow a formula, so that defining a formula cannot break an existing screen.
 	isIndicator = isIndicator && indicator.Formula == nil
-	twice := slices.ContainsFunc(c.items[:i], func(other Item) bool { return other.As == as })
-	if isAttribute || isIndicator || twice {
+	isEarlierColumn := slices.ContainsFunc(c.items[:i], func(other Item) bool { return other.As == as })
+	if isAttribute || isIndicator || isEarlierColumn {
 		c.item = i
 		return c.fail(c.items[i].Tree.root, ErrName, "the column name %q is already used by an indicator, an attribute or "+
 			"another column", as)
@@ -346,11 +371,14 @@ func (c *compiler) checkName(i int) error {
 	return nil
 }
 
-// namedItem returns the index of the item to which a name refers, or -1.
+// namedItem returns the index of the item to which a name refers, or -1 if the name does not refer
+// to an item.
 func (c *compiler) namedItem(n *node) int {
 	if n.column > 0 {
+		// The node comes from a ColumnRef, which counts from the end of the items.
 		return len(c.items) - n.column
 	}
+	// A quoted or qualified name is always an indicator, and a formula cannot see the query.
 	if n.quoted || n.table != "" || n.formulaTable != nil {
 		return -1
 	}
@@ -371,10 +399,10 @@ func (c *compiler) visibleItems() []Item {
 func (c *compiler) measureItem(i int) measurement {
 	m, ok := c.measures[i]
 	if !ok {
-		before := c.item
+		outerItem := c.item
 		c.item = i
 		m = c.measure(c.items[i].Tree.root)
-		c.item = before
+		c.item = outerItem
 		c.measures[i] = m
 	}
 	return m
@@ -392,7 +420,7 @@ type measurement struct {
 
 // measure returns the measurement of a node and its descendants.
 func (c *compiler) measure(n *node) measurement {
-	m := measurement{nodes: 1, acrossUniverse: n.op == opFormula && len(n.args) == 0}
+	m := measurement{nodes: 1, acrossUniverse: n.isUnexpandedFormula()}
 	if n.op == opName {
 		if i := c.namedItem(n); i >= 0 {
 			m = c.measureItem(i)
@@ -412,6 +440,7 @@ func (c *compiler) measure(n *node) measurement {
 		switch n.fn.Family {
 		case syntax.OfPeriods:
 			m.nodes *= float64(max(n.fn.steps, 1))
+			// A function of the universe in here becomes a Section, which has its own passes.
 			m.universeDepth = 0
 		case syntax.OfUniverse:
 			m.universeDepth++

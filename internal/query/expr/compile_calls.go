@@ -7,6 +7,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
+// This file dispatches a call by the family of its function, and compiles the functions that
+// combine values of the same row, such as if, coalesce and clip. compile_values.go has the
+// remaining functions of that kind.
+
 // spellingHint returns the part of an error message that suggests a similar name, if there is any.
 func (c *compiler) spellingHint(name string, names iter.Seq[string]) string {
 	return suggest.Hint(name, names)
@@ -24,6 +28,7 @@ func (c *compiler) compileCall(n *node, ctx evalContext) (compiledValue, error) 
 			v.id = c.emitSelect(ctx, Number, c.emitIsMissing(v, ctx), c.immediate(0, ctx), v.id)
 		}
 		if err == nil && n.fn.id == fnCross {
+			// compileCross yields 1 or 0, because a derived column holds only numbers.
 			v.typ, v.id = Condition, c.emit(ctx, codeEqual, Condition, v.id, c.immediate(1, ctx))
 		}
 		return v, err
@@ -45,11 +50,13 @@ func (c *compiler) compileCall(n *node, ctx evalContext) (compiledValue, error) 
 // unary returns the compile function for a function of one number that has its own opcode.
 func unary(code opcode) func(*compiler, *node, evalContext) (compiledValue, error) {
 	return func(c *compiler, n *node, ctx evalContext) (compiledValue, error) {
+		// n.count is the number of decimals for round, and otherwise 0.
 		return c.compileUnary(n, ctx, instruction{code: code, operand: n.count})
 	}
 }
 
-// compileUnary compiles the numeric argument of a call, and applies the instruction in to it.
+// compileUnary compiles the numeric argument of a call, and emits an instruction that takes the
+// argument as its only input.
 func (c *compiler) compileUnary(n *node, ctx evalContext, in instruction) (compiledValue, error) {
 	v, err := c.compileOperand(n.args[0], ctx, Number)
 	if err == nil {
@@ -94,29 +101,30 @@ func (c *compiler) compileCoalesce(n *node, ctx evalContext) (compiledValue, err
 	return v, nil
 }
 
+// compileMinMax compiles min(a, b, ...) and max(a, b, ...).
 func (c *compiler) compileMinMax(n *node, ctx evalContext) (compiledValue, error) {
 	if n.fn.id == fnMin {
-		return c.foldArguments(n, ctx, codeMin)
+		return c.combineArguments(n, ctx, codeMin)
 	}
-	return c.foldArguments(n, ctx, codeMax)
+	return c.combineArguments(n, ctx, codeMax)
 }
 
 // compileClip compiles clip(x, low, high) as min(max(x, low), high).
 func (c *compiler) compileClip(n *node, ctx evalContext) (compiledValue, error) {
-	return c.foldArguments(n, ctx, codeMax, codeMin)
+	return c.combineArguments(n, ctx, codeMax, codeMin)
 }
 
-// foldArguments combines the arguments of a call from left to right. It cycles through the given
-// opcodes.
-func (c *compiler) foldArguments(n *node, ctx evalContext, codes ...opcode) (compiledValue, error) {
-	v := compiledValue{typ: Number, id: -1}
+// combineArguments combines the arguments of a call from left to right, and cycles through the
+// given opcodes. With codeMax and codeMin, the arguments a, b and c give min(max(a, b), c).
+func (c *compiler) combineArguments(n *node, ctx evalContext, codes ...opcode) (compiledValue, error) {
+	v := compiledValue{typ: Number}
 	for i, arg := range n.args {
 		next, err := c.compileOperand(arg, ctx, Number)
 		if err != nil {
 			return v, err
 		}
 		v.varies = v.varies || next.varies
-		if v.id < 0 {
+		if i == 0 {
 			v.id = next.id
 		} else {
 			v.id = c.emit(ctx, codes[(i-1)%len(codes)], Number, v.id, next.id)

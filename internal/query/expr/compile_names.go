@@ -6,18 +6,23 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 )
 
-// compileName compiles the name of an attribute, a column of the query, or an indicator, in this
-// order of precedence.
+// This file resolves the names in an expression, and emits the instructions that read them. A read
+// is described by a Place, which says from which report of which table the value comes. The names
+// of formulas never arrive here, because expandFormulas has replaced them.
+
+// compileName compiles the name of an attribute, a column of the query, the date of the query, or
+// an indicator, in this order of precedence.
 func (c *compiler) compileName(n *node, ctx evalContext) (compiledValue, error) {
 	if a, ok := attributeOf(n.name); ok && !n.quoted && n.table == "" {
 		return c.compileAttribute(a, c.ownTableAt(n), ctx), nil
 	}
 	if i := c.namedItem(n); i >= 0 {
-		item := c.item
+		outerItem := c.item
 		c.item = i
 		v, err := c.compileItem(i, ctx)
-		c.item = item
+		c.item = outerItem
 		if err == nil && n.filter && v.typ == Condition {
+			// A filter tests a condition as the number 1 or 0. See RangeFilter.
 			v.typ, v.id = Number, c.oneOrZero(v.id, ctx)
 		}
 		return v, err
@@ -29,6 +34,7 @@ func (c *compiler) compileName(n *node, ctx evalContext) (compiledValue, error) 
 	if err != nil {
 		return compiledValue{}, err
 	}
+	// The enclosing function over time may restrict how a flow is read. See stepContext.
 	place.SameSpan = indicator.Kind == Flow && ctx.steps.sameSpan
 	if indicator.Kind == Flow && ctx.steps.yearEnds {
 		place.Flow = YearEnd
@@ -69,7 +75,9 @@ func (c *compiler) resolveIndicator(n *node) (Place, Indicator, error) {
 	if !ok {
 		return Place{}, Indicator{}, c.unknownNameError(n, table)
 	}
-	place := Place{Table: table.Slot, Within: n.span, Other: table.Slot != c.ownTable.Slot || n.span.N > 0}
+	// The span of a name is the maximum age of its report, as in "eps within 1y".
+	needsLookup := table.Slot != c.ownTable.Slot || n.span.N > 0
+	place := Place{Table: table.Slot, Within: n.span, Other: needsLookup}
 	return place, indicator, nil
 }
 
@@ -86,6 +94,7 @@ func (c *compiler) unknownNameError(n *node, table Table) error {
 		for _, item := range c.visibleItems() {
 			names = append(names, item.As)
 		}
+		// If a column has this name, then the current item is not allowed to see that column.
 		if slices.ContainsFunc(c.items, func(item Item) bool { return item.As == n.name }) {
 			return c.fail(n, ErrName,
 				"found %q, expected %s before this one: a column cannot use itself or a later one", n.name, expected)

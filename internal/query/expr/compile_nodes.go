@@ -2,12 +2,17 @@ package expr
 
 import "strings"
 
+// This file compiles literals and operators. compileNode is the entry point for every node. Each
+// compile method checks the types of its operands, emits instructions into the current pass, and
+// returns the register of the result.
+
 // compileNode compiles a node and its descendants for the rows that ctx describes.
 func (c *compiler) compileNode(n *node, ctx evalContext) (compiledValue, error) {
 	switch n.op {
 	case opNumber, opDate, opText:
 		return c.compileLiteral(n, ctx), nil
 	case opTruth:
+		// A boolean parameter arrives as a constant that is 1 for true.
 		id := c.emit(ctx, codeEqual, Condition, c.compileLiteral(n, ctx).id, c.immediate(1, ctx))
 		return compiledValue{typ: Condition, id: id}, nil
 	case opList:
@@ -37,7 +42,9 @@ func (c *compiler) compileNode(n *node, ctx evalContext) (compiledValue, error) 
 		if len(n.args) == 2 && n.args[1].op == opList {
 			return c.compileInList(n, ctx)
 		}
+		// A list that is written out is compiled as a comparison, below.
 	case opIsMissing:
+		// A list parameter is a text constant, which is missing if the list is empty.
 		if n.args[0].op == opList {
 			return compiledValue{typ: Condition, id: c.emitIsMissing(c.compileLiteral(n.args[0], ctx), ctx)}, nil
 		}
@@ -102,9 +109,10 @@ func (c *compiler) emitIsMissing(v compiledValue, ctx evalContext) int32 {
 	return c.emit(ctx, op, Condition, v.id)
 }
 
-// emitSelect emits an instruction that takes the register yes where the condition is true, and the
-// register no elsewhere. A negative register stands for a missing value.
-func (c *compiler) emitSelect(ctx evalContext, typ Type, condition, yes, no int32) int32 {
+// emitSelect emits an instruction that takes its value from the register ifTrue where the condition
+// is true, and from the register otherwise where it is false or unknown. Either register may be
+// missingRegister.
+func (c *compiler) emitSelect(ctx evalContext, typ Type, condition, ifTrue, otherwise int32) int32 {
 	op := codeSelect
 	switch typ {
 	case Text:
@@ -114,7 +122,7 @@ func (c *compiler) emitSelect(ctx evalContext, typ Type, condition, yes, no int3
 	case Condition:
 		op = codeSelectTruth
 	}
-	return c.emit(ctx, op, typ, condition, yes, no)
+	return c.emit(ctx, op, typ, condition, ifTrue, otherwise)
 }
 
 var arithmeticCodes = map[op]opcode{
@@ -126,6 +134,7 @@ var arithmeticCodes = map[op]opcode{
 	opPower:    codePower,
 }
 
+// compileArithmetic compiles a negation or a binary operator on numbers.
 func (c *compiler) compileArithmetic(n *node, ctx evalContext) (compiledValue, error) {
 	v := compiledValue{typ: Number}
 	var ids []int32
@@ -144,16 +153,20 @@ func (c *compiler) compileArithmetic(n *node, ctx evalContext) (compiledValue, e
 // compileLogic compiles "not", "and" and "or".
 func (c *compiler) compileLogic(n *node, ctx evalContext) (compiledValue, error) {
 	left, err := c.compileOperand(n.args[0], ctx, Condition)
-	if err != nil || n.op == opNot {
-		return compiledValue{typ: Condition, id: c.emitNot(left.id, ctx, err), varies: left.varies}, err
+	if err != nil {
+		return compiledValue{typ: Condition, id: missingRegister, varies: left.varies}, err
+	}
+	if n.op == opNot {
+		return compiledValue{typ: Condition, id: c.emit(ctx, codeNot, Condition, left.id), varies: left.varies}, nil
 	}
 	right, err := c.compileOperand(n.args[1], ctx, Condition)
 	if err != nil {
 		return compiledValue{}, err
 	}
 	v := compiledValue{typ: Condition, varies: left.varies || right.varies}
-	left.id = c.neutralizeOperand(n, 0, left.id, ctx)
-	right.id = c.neutralizeOperand(n, 1, right.id, ctx)
+	// The next two calls have an effect only in a diagnosis.
+	left.id = c.neutralizeOperand(n, n.args[0], left.id, ctx)
+	right.id = c.neutralizeOperand(n, n.args[1], right.id, ctx)
 	switch {
 	case n.filter:
 		// The filters apply only where the condition is true. See Filtered.
@@ -166,15 +179,7 @@ func (c *compiler) compileLogic(n *node, ctx evalContext) (compiledValue, error)
 	return v, nil
 }
 
-// emitNot emits the negation of a condition. It emits nothing and returns -1 if compiling the
-// condition failed with err.
-func (c *compiler) emitNot(id int32, ctx evalContext, err error) int32 {
-	if err != nil {
-		return -1
-	}
-	return c.emit(ctx, codeNot, Condition, id)
-}
-
+// emitOr emits the condition "a or b".
 func (c *compiler) emitOr(a, b int32, ctx evalContext) int32 {
 	return c.emit(ctx, codeOr, Condition, a, b)
 }
@@ -185,23 +190,24 @@ func (c *compiler) compileSearch(n *node, ctx evalContext) (compiledValue, error
 	if err != nil {
 		return left, err
 	}
+	// The literal "missing" takes the type that the operator expects.
 	if n.args[0].op == opMissing && n.op == opHas {
 		left = c.missingValue(Set, ctx)
 	} else if n.args[0].op == opMissing {
 		left = c.missingValue(Text, ctx)
 	}
-	name := n.op.Infix().Text
+	operator := n.op.Infix().Text
 	codes := map[op]opcode{opContains: codeContains, opStartsWith: codeStartsWith, opEndsWith: codeEndsWith}
 	if left.typ == Set {
 		codes = map[op]opcode{opHas: codeHas, opContains: codeSetContains}
 	}
-	code, ok := codes[n.op]
+	code, fitsType := codes[n.op]
 	switch {
 	case left.typ != Text && left.typ != Set:
-		return left, c.fail(n.args[0], ErrType, "found %s, expected a text or a set of texts before %q", left.typ, name)
-	case !ok && left.typ == Set:
-		return left, c.fail(n, ErrType, `found %q after a set, expected "has" or "contains"`, name)
-	case !ok:
+		return left, c.fail(n.args[0], ErrType, "found %s, expected a text or a set of texts before %q", left.typ, operator)
+	case !fitsType && left.typ == Set:
+		return left, c.fail(n, ErrType, `found %q after a set, expected "has" or "contains"`, operator)
+	case !fitsType:
 		return left, c.fail(n, ErrType, `found "has" after a text, expected "=" or "contains"`)
 	}
 	right, err := c.compileOperand(n.args[1], ctx, Text)
@@ -219,8 +225,9 @@ func (c *compiler) compileComparison(n *node, ctx evalContext) (compiledValue, e
 	if err != nil {
 		return left, err
 	}
-	// A set can be compared only if it is written as a name or a tag. The parser can then determine
-	// the language level of every such comparison without knowing types.
+	// Comparing a set with a text, as in tag("sector") = "Energy", tests membership. This is
+	// allowed only if the set is written as a name or a tag. The parser can then tell which release
+	// such a comparison needs (see Levels) without knowing types.
 	testsEquality := n.op == opEqual || n.op == opUnequal || n.op == opIn
 	testsMembership := testsEquality && (n.args[0].op == opTag || n.args[0].op == opName)
 	if left.typ == Set && !testsMembership || left.typ == Condition {
@@ -230,10 +237,11 @@ func (c *compiler) compileComparison(n *node, ctx evalContext) (compiledValue, e
 		}
 		return left, c.fail(n.args[0], ErrType, "found %s, expected %s", left.typ, hint)
 	}
-	v := compiledValue{typ: Condition, id: -1, varies: left.varies}
+	v := compiledValue{typ: Condition, varies: left.varies}
 	if n.op == opIn && isLongList(n.args[1:]) {
 		return c.compileInItems(left, n.args[1:], ctx)
 	}
+	// "between" joins two comparisons with "and", and "in" joins one for each item with "or".
 	for i, arg := range n.args[1:] {
 		right, err := c.compileOperand(arg, ctx, left.typ.elementType())
 		if err != nil {
@@ -242,7 +250,7 @@ func (c *compiler) compileComparison(n *node, ctx evalContext) (compiledValue, e
 		v.varies = v.varies || right.varies
 		id := c.emitComparison(n.op, i, left, right, ctx)
 		switch {
-		case v.id < 0:
+		case i == 0:
 			v.id = id
 		case n.op == opBetween:
 			v.id = c.emit(ctx, codeAnd, Condition, v.id, id)
@@ -279,8 +287,8 @@ func (c *compiler) emitComparison(op op, i int, left, right compiledValue, ctx e
 		}
 	}
 	a, b := left.id, right.id
-	// Only ">=" and "=" have opcodes. "a <= b" becomes "b >= a", and "a > b" becomes "not (b >=
-	// a)".
+	// Only ">=" and "=" have opcodes. The other comparisons swap the operands, negate the result,
+	// or do both. For example, a > b becomes not (b >= a).
 	if op == opAtMost || op == opGreater {
 		a, b = b, a
 	}

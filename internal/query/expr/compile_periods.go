@@ -6,6 +6,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 )
 
+// This file emits the instructions of functions over time, after planCall (clock.go) has decided
+// which reports they visit. A call becomes one codeWindow instruction, whose arguments form a
+// separate instruction list that runs on the steps. Two contexts therefore appear throughout: ctx
+// describes the rows of the call, and inner describes the steps.
+//
+// A pick is a window that takes the value at a single step, as ago(x, 1y) does. Several functions
+// are built from picks. For example, yoy(x) is (x - earlier) / abs(earlier), where earlier is the
+// pick of x one year back.
+
 const quarterMonths = 3
 
 // compileFunc compiles an expression in the given context.
@@ -13,7 +22,7 @@ type compileFunc func(ctx evalContext) (compiledValue, error)
 
 // compileOverTime compiles a function over time or a call to of().
 func (c *compiler) compileOverTime(n *node, ctx evalContext) (compiledValue, error) {
-	if n.fn.id == fnSQ || n.fn.id == fnTTM {
+	if n.callsSQOrTTM() {
 		return c.compileFlow(n, ctx)
 	}
 	w, inner, err := c.planCall(n, ctx)
@@ -21,10 +30,12 @@ func (c *compiler) compileOverTime(n *node, ctx evalContext) (compiledValue, err
 		return compiledValue{}, c.firstError(n, inner, err)
 	}
 	if n.fn.id == fnOf && n.computedKey() == nil {
+		// A formula may name a subject that does not exist yet.
 		if n.formulaTable == nil && !c.catalog.HasSubject(n.name) {
 			hint := suggest.Hint(n.name, c.catalog.SubjectsNear(n.name))
 			return compiledValue{}, c.fail(n, ErrName, "found %q, expected a subject%s", n.name, hint)
 		}
+		// The copy keeps the program from retaining the text of the query.
 		w.walk.Subject = strings.Clone(n.name)
 	}
 	if !ctx.steps.active {
@@ -33,20 +44,21 @@ func (c *compiler) compileOverTime(n *node, ctx evalContext) (compiledValue, err
 	switch {
 	case n.fn.id == fnCross:
 		return c.compileCross(n, w, ctx, inner)
-	case n.fn.steps == 2:
+	case n.fn.comparesTwoSteps():
 		return c.compileChange(n, w, ctx, inner)
 	case w.fn == fnAgo, w.fn == fnLast:
 		return c.compilePick(w, ctx, inner, func(ctx evalContext) (compiledValue, error) {
 			return c.compileNode(n.withoutKey().args[0], ctx)
 		})
 	}
+	argType := Number
+	if w.fn == fnCount || w.fn == fnStreak || w.fn == fnSince {
+		argType = Condition
+	}
 	args := make([]compileFunc, len(n.args))
 	for i, arg := range n.args {
 		args[i] = func(ctx evalContext) (compiledValue, error) {
-			if w.fn != fnCount && w.fn != fnStreak && w.fn != fnSince {
-				return c.compileOperand(arg, ctx, Number)
-			}
-			return c.compileOperand(arg, ctx, Condition)
+			return c.compileOperand(arg, ctx, argType)
 		}
 	}
 	v, err := c.compileWindow(w, ctx, inner, args...)
@@ -66,19 +78,21 @@ func (c *compiler) firstError(n *node, inner evalContext, spanErr error) error {
 	return spanErr
 }
 
-// emitInto calls compile, and redirects the instructions that it emits for a pass into list.
+// emitInto runs the callback compile. While the callback runs, list takes the place of the given
+// pass, and so receives the emitted instructions.
 func (c *compiler) emitInto(list *instructionList, pass int, compile func()) {
-	before := c.program.passes[pass]
+	original := c.program.passes[pass]
 	c.program.passes[pass] = list
 	compile()
-	c.program.passes[pass] = before
+	c.program.passes[pass] = original
 }
 
 // compileWindow compiles the arguments of a window into a separate list, and emits the window. The
 // register of the result holds a number (see asNumber), but the returned type is the type of the
 // last argument.
 func (c *compiler) compileWindow(w *window, ctx, inner evalContext, args ...compileFunc) (v compiledValue, err error) {
-	if v.varies, err = c.compileKey(w, ctx); err != nil {
+	v.varies, err = c.compileKey(w, ctx)
+	if err != nil {
 		return v, err
 	}
 	w.args = new(instructionList)
@@ -87,7 +101,8 @@ func (c *compiler) compileWindow(w *window, ctx, inner evalContext, args ...comp
 	c.emitInto(w.args, ctx.pass, func() {
 		for _, arg := range args {
 			var operand compiledValue
-			if operand, err = arg(inner); err != nil {
+			operand, err = arg(inner)
+			if err != nil {
 				return
 			}
 			v.typ = operand.typ
@@ -110,6 +125,7 @@ func (c *compiler) compilePick(w *window, ctx, inner evalContext, arg compileFun
 	if err != nil {
 		return v, err
 	}
+	// Decode the number that asNumber has made of the value.
 	switch v.typ {
 	case Condition:
 		v.id = c.emit(ctx, codeEqual, Condition, v.id, c.immediate(1, ctx))
@@ -119,28 +135,32 @@ func (c *compiler) compilePick(w *window, ctx, inner evalContext, arg compileFun
 	return v, nil
 }
 
-// asNumber encodes a value of any type as a number, because windows hold only numbers. compilePick
-// decodes it.
+// asNumber encodes a value of any type as a number, because windows hold only numbers. A condition
+// becomes 1, 0 or missing, and a text or a set is interned. compilePick decodes the number.
 func (c *compiler) asNumber(v compiledValue, ctx evalContext) int32 {
 	switch v.typ {
 	case Condition:
-		no := c.emitSelect(ctx, Number, c.emit(ctx, codeNot, Condition, v.id), c.immediate(0, ctx), -1)
-		return c.emitSelect(ctx, Number, v.id, c.immediate(1, ctx), no)
+		zeroIfFalse := c.emitSelect(ctx, Number, c.emit(ctx, codeNot, Condition, v.id), c.immediate(0, ctx), missingRegister)
+		return c.emitSelect(ctx, Number, v.id, c.immediate(1, ctx), zeroIfFalse)
 	case Text, Set:
 		return c.emitInstruction(ctx, instruction{code: codePack, args: []int32{v.id}, operand: int(v.typ)})
 	}
 	return v.id
 }
 
-// emitRead emits an instruction that reads a report. Steps hold the reports of only one table, so
-// any other table is read through a walk to its current report. Outside a walk, the Source reads
-// columns and positions of any table directly, but the attributes of another table's reports still
-// need such a walk.
+// emitRead emits an instruction that reads a report, and returns the register of its value. If the
+// rows cannot read the table directly, emitRead wraps the instruction in a pick of the table's
+// current report.
+//
+//   - Rows that are subjects can read the columns and positions of any table directly, but the
+//     attributes of a report only in the query's table.
+//   - Rows that are steps can read only the table whose reports they are.
 func (c *compiler) emitRead(in instruction, typ Type, ctx evalContext) int32 {
-	direct := in.code == codeColumn || in.code == codePosition || in.place.Table == c.ownTable.Slot
-	if !ctx.steps.active && direct {
+	subjectsCanRead := in.code == codeColumn || in.code == codePosition || in.place.Table == c.ownTable.Slot
+	if !ctx.steps.active && subjectsCanRead {
 		return c.emitInstruction(ctx, in)
 	}
+	// From here on, the instruction runs on steps of its own table.
 	in.place.Other = false
 	if ctx.steps.active && ctx.steps.table == in.place.Table {
 		return c.emitInstruction(ctx, in)
@@ -149,7 +169,7 @@ func (c *compiler) emitRead(in instruction, typ Type, ctx evalContext) int32 {
 		fn:   fnAgo,
 		walk: Walk{Kind: Current, Table: in.place.Table, Count: 1, SameSpan: in.place.SameSpan, Aged: in.place.Within.N > 0},
 	}
-	in.place.SameSpan = false
+	in.place.SameSpan = false // The walk checks the span instead.
 	read := func(ctx evalContext) (compiledValue, error) {
 		return compiledValue{typ: typ, id: c.emitInstruction(ctx, in)}, nil
 	}
@@ -160,11 +180,13 @@ func (c *compiler) emitRead(in instruction, typ Type, ctx evalContext) int32 {
 // atStepZero reports whether the argument of a call such as yoy has the same value in the context
 // of the call as at step 0. If so, the value at step 0 needs no walk.
 func (c *compiler) atStepZero(n *node, w *window, ctx evalContext) bool {
-	// Each step has its own universe.
+	// A function of the universe at a step uses the universe of the day of that step, which may
+	// differ from the universe of the query.
 	if c.measure(n).acrossUniverse {
 		return false
 	}
-	// Unlike a change, cross can have a value without the earlier step.
+	// If the walk finds no steps, a change is missing whatever its current value is, because it
+	// lacks its earlier value. cross could be false from its current value alone, so it must walk.
 	if n.fn.id == fnCross {
 		return false
 	}
@@ -182,7 +204,7 @@ func (c *compiler) atStepZero(n *node, w *window, ctx evalContext) bool {
 	return c.readsOnly(n, w.walk.Table)
 }
 
-// compileCross compiles cross(a, b), which holds if a > b at step 0 and a <= b one step earlier.
+// compileCross compiles cross(a, b), which is true if a > b at step 0 and a <= b one step earlier.
 // The result is a number instead of a condition, so that it can be a derived column.
 func (c *compiler) compileCross(n *node, w *window, ctx, inner evalContext) (compiledValue, error) {
 	atMost := func(ctx evalContext) (compiledValue, error) {
@@ -196,44 +218,48 @@ func (c *compiler) compileCross(n *node, w *window, ctx, inner evalContext) (com
 		}
 		return compiledValue{typ: Condition, varies: a.varies || b.varies, id: c.emit(ctx, codeAtLeast, Condition, b.id, a.id)}, nil
 	}
-	now, err := c.compilePick(w.pickStep(0), ctx, inner, atMost)
+	atMostNow, err := c.compilePick(w.pickStep(0), ctx, inner, atMost)
 	if err != nil {
-		return now, err
+		return atMostNow, err
 	}
-	v, err := c.compilePick(w, ctx, inner, atMost)
+	atMostBefore, err := c.compilePick(w, ctx, inner, atMost)
 	if err != nil {
-		return v, err
+		return atMostBefore, err
 	}
-	v.id = c.emit(ctx, codeAnd, Condition, c.emit(ctx, codeNot, Condition, now.id), v.id)
-	return compiledValue{typ: Number, varies: v.varies, id: c.asNumber(v, ctx)}, nil
+	aboveNow := c.emit(ctx, codeNot, Condition, atMostNow.id)
+	crossed := compiledValue{typ: Condition, id: c.emit(ctx, codeAnd, Condition, aboveNow, atMostBefore.id)}
+	return compiledValue{typ: Number, varies: atMostBefore.varies, id: c.asNumber(crossed, ctx)}, nil
 }
 
 // compileChange compiles change, yoy, qoq and cagr, which compare the current value with one
 // earlier value.
 func (c *compiler) compileChange(n *node, w *window, ctx, inner evalContext) (now compiledValue, err error) {
-	x := func(ctx evalContext) (compiledValue, error) { return c.compileOperand(n.args[0], ctx, Number) }
+	compileArg := func(ctx evalContext) (compiledValue, error) { return c.compileOperand(n.args[0], ctx, Number) }
 	if c.atStepZero(n, w, ctx) {
 		ctx.steps.yearEnds = inner.steps.yearEnds
-		now, err = x(ctx)
+		now, err = compileArg(ctx)
 	} else {
-		now, err = c.compilePick(w.pickStep(0), ctx, inner, x)
+		now, err = c.compilePick(w.pickStep(0), ctx, inner, compileArg)
 	}
 	if err != nil {
 		return now, err
 	}
-	before, err := c.derivePart(n, ctx, func() (compiledValue, error) { return c.compilePick(w, ctx, inner, x) })
+	// Usually the whole call is already a derived column, and derivePart only compiles the pick. In
+	// the program that runs after a tick, the pick alone is cached. See derive.
+	before, err := c.derivePart(n, ctx, func() (compiledValue, error) { return c.compilePick(w, ctx, inner, compileArg) })
 	if err != nil {
 		return before, err
 	}
 	v := compiledValue{typ: Number, varies: now.varies || before.varies}
 	if n.fn.id != fnCAGR {
+		// change is now - before. yoy and qoq divide that difference by abs(before).
 		v.id = c.emit(ctx, codeSubtract, Number, now.id, before.id)
 		if n.fn.id != fnChange {
 			v.id = c.emit(ctx, codeDivide, Number, v.id, c.emit(ctx, codeAbs, Number, before.id))
 		}
 		return v, nil
 	}
-	// A compound growth rate is defined only if both values are positive.
+	// cagr is (now / before) ^ (1 / years) - 1. It is defined only if both values are positive.
 	zero := c.immediate(0, ctx)
 	nowPositive := c.emit(ctx, codeNot, Condition, c.emit(ctx, codeAtLeast, Condition, zero, now.id))
 	beforePositive := c.emit(ctx, codeNot, Condition, c.emit(ctx, codeAtLeast, Condition, zero, before.id))
@@ -241,6 +267,6 @@ func (c *compiler) compileChange(n *node, w *window, ctx, inner evalContext) (no
 	ratio := c.emit(ctx, codeDivide, Number, now.id, before.id)
 	exponent := c.immediate(yearMonths/float64(w.walk.Months), ctx)
 	growth := c.emit(ctx, codePower, Number, ratio, exponent)
-	v.id = c.emitSelect(ctx, Number, positive, c.emit(ctx, codeSubtract, Number, growth, c.immediate(1, ctx)), -1)
+	v.id = c.emitSelect(ctx, Number, positive, c.emit(ctx, codeSubtract, Number, growth, c.immediate(1, ctx)), missingRegister)
 	return v, nil
 }

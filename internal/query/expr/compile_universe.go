@@ -2,27 +2,38 @@ package expr
 
 import "slices"
 
+// A function of the universe, such as rank(pe, by = category), needs its arguments for all subjects
+// before it has any result. The compiler therefore makes the arguments outputs of an earlier pass,
+// and records an aggregate that the machine computes after that pass (stages.go). A later pass
+// loads the results with codeUniverse.
+
+// noAggregateOutput takes the place of the index of an output that an aggregate does not have.
+const noAggregateOutput = -1
+
 // aggregate is a compiled function of the universe.
 type aggregate struct {
 	// pass is the index of the pass that computes the arguments.
 	pass int
-	// arg and second are the indexes of the arguments among the outputs of the pass, or negative if
-	// the argument is absent. A function without arguments counts every subject.
+	// arg and second are the indexes of the two arguments among the outputs of the pass, or
+	// noAggregateOutput. Only count() has no argument at all, and it counts every subject.
 	arg, second int32
 	fn          *function
-	// param and ascending are copied from the node of the call.
+	// param is the numeric parameter, such as the 30% of quantile(x, 30%), and ascending is the
+	// direction of a rank.
 	param     float64
 	ascending bool
-	by        GroupKey
-	// key is the index of the output that holds the value of "by = expression", or negative if
-	// there is no such expression. The key takes the place of by.
+	// by divides the universe into groups, by an attribute or a tag.
+	by GroupKey
+	// key is the index of the output that holds the value of "by = expression", or
+	// noAggregateOutput. If there is such an output, its values form the groups, and the field by
+	// does not.
 	key int32
-	// textKey is true if the key is an interned text.
+	// textKey is true if the values of that output are interned texts.
 	textKey bool
 	// id is the cache key. It is equal for equal functions of equal expressions in all programs of
 	// one catalog. It is empty if the pass reads constants, because constants differ between runs.
 	id string
-	// inputs is nil if id is empty.
+	// inputs tells a cache when the results are outdated. It is nil if id is empty.
 	inputs *Inputs
 }
 
@@ -31,9 +42,9 @@ type aggregate struct {
 func (c *compiler) compileAggregate(n *node, ctx evalContext) (compiledValue, error) {
 	a := aggregate{
 		pass:      c.measure(n).universeDepth - 1,
-		arg:       -1,
-		second:    -1,
-		key:       -1,
+		arg:       noAggregateOutput,
+		second:    noAggregateOutput,
+		key:       noAggregateOutput,
 		fn:        n.fn,
 		param:     n.param,
 		ascending: n.ascending,
@@ -41,9 +52,9 @@ func (c *compiler) compileAggregate(n *node, ctx evalContext) (compiledValue, er
 	}
 	v := compiledValue{typ: Number, varies: n.fn.perSubject || n.grouping() != nil}
 	var err error
-	outputs := [...]*int32{&a.arg, &a.second}
+	argFields := [...]*int32{&a.arg, &a.second}
 	for i, arg := range n.operands() {
-		*outputs[i], err = c.compileAggregateArg(arg, &a)
+		*argFields[i], err = c.compileAggregateArg(arg, &a)
 		if err != nil {
 			return v, err
 		}
@@ -81,7 +92,8 @@ func (c *compiler) compileAggregateArg(n *node, a *aggregate) (int32, error) {
 		return 0, c.fail(n, ErrType, "found a condition, expected a value to count; to count matches, use "+
 			"sum(if(condition, 1, 0))")
 	case a.fn.id == fnCount:
-		arg.id = c.emitSelect(inner, Number, c.emitIsMissing(arg, inner), -1, c.immediate(1, inner))
+		// count accepts a value of any type, so reduce the value to 1 if it is present.
+		arg.id = c.emitSelect(inner, Number, c.emitIsMissing(arg, inner), missingRegister, c.immediate(1, inner))
 	case arg.typ != Number:
 		return 0, c.fail(n, ErrType, "found %s, expected a number", arg.typ)
 	}

@@ -2,6 +2,10 @@ package expr
 
 import "slices"
 
+// This file compiles two special values, the date of the query ("at") and the literal "missing",
+// and the functions score, days and lower. The literal "missing" has no type of its own. It takes
+// the type that its surroundings expect, so that it is a text in if(pe > 0, missing, name).
+
 // atName is the name for the date of the query. An indicator or a column with the same name takes
 // precedence.
 const atName = "at"
@@ -25,7 +29,9 @@ func (c *compiler) queryDate(ctx evalContext) compiledValue {
 func (c *compiler) missingValue(typ Type, ctx evalContext) compiledValue {
 	id := c.immediate(missing, ctx)
 	if bankOf(typ) != bankNumbers {
-		id = c.emitSelect(ctx, typ, c.emit(ctx, codeMissing, Condition, id), -1, -1)
+		// The other types have no immediate for a missing value. A select between two missing
+		// branches produces that value, whatever its condition is.
+		id = c.emitSelect(ctx, typ, c.emit(ctx, codeMissing, Condition, id), missingRegister, missingRegister)
 	}
 	return compiledValue{typ: typ, id: id}
 }
@@ -33,11 +39,12 @@ func (c *compiler) missingValue(typ Type, ctx evalContext) compiledValue {
 // compileFirstOperand compiles the first of several nodes that must have the same type. If the
 // first node is the literal "missing", it takes its type from the first node that is not.
 func (c *compiler) compileFirstOperand(nodes []*node, ctx evalContext) (compiledValue, error) {
-	typed := slices.IndexFunc(nodes, func(n *node) bool { return n.op != opMissing })
-	if typed <= 0 {
+	firstTyped := slices.IndexFunc(nodes, func(n *node) bool { return n.op != opMissing })
+	if firstTyped <= 0 {
+		// Either the first node has a type, or all nodes are "missing" and count as numbers.
 		return c.compileNode(nodes[0], ctx)
 	}
-	typ, err := c.typeOf(nodes[typed], ctx)
+	typ, err := c.typeOf(nodes[firstTyped], ctx)
 	return c.missingValue(typ, ctx), err
 }
 
@@ -59,18 +66,19 @@ func (c *compiler) typeOf(n *node, ctx evalContext) (Type, error) {
 // compileScore compiles score, which counts its true conditions. The result is missing if any
 // condition is unknown.
 func (c *compiler) compileScore(n *node, ctx evalContext) (compiledValue, error) {
-	v := compiledValue{typ: Number, id: -1}
-	for _, arg := range n.args {
+	v := compiledValue{typ: Number}
+	for i, arg := range n.args {
 		operand, err := c.compileOperand(arg, ctx, Condition)
 		if err != nil {
 			return v, err
 		}
 		v.varies = v.varies || operand.varies
 		point := c.oneOrZero(operand.id, ctx)
-		if v.id >= 0 {
-			point = c.emit(ctx, codeAdd, Number, v.id, point)
+		if i == 0 {
+			v.id = point
+		} else {
+			v.id = c.emit(ctx, codeAdd, Number, v.id, point)
 		}
-		v.id = point
 	}
 	return v, nil
 }
@@ -78,7 +86,7 @@ func (c *compiler) compileScore(n *node, ctx evalContext) (compiledValue, error)
 // oneOrZero emits a condition as a number, which is missing where the condition is unknown.
 func (c *compiler) oneOrZero(condition int32, ctx evalContext) int32 {
 	one, zero := c.immediate(1, ctx), c.immediate(0, ctx)
-	zeroIfFalse := c.emitSelect(ctx, Number, c.emit(ctx, codeNot, Condition, condition), zero, -1)
+	zeroIfFalse := c.emitSelect(ctx, Number, c.emit(ctx, codeNot, Condition, condition), zero, missingRegister)
 	return c.emitSelect(ctx, Number, condition, one, zeroIfFalse)
 }
 

@@ -1,9 +1,14 @@
 package expr
 
-import "github.com/kamaitachi/kamaitachi/internal/base/syntax"
+// The cost of an expression is the number of rows for which its nodes are evaluated, for one
+// subject. It is estimated from the text alone, for a subject whose history is as long as the
+// windows, so that a query can be rejected before it runs.
+//
+// Nested windows share their steps. In max(mean(x, 20d), 250d), the 250 means overlap, so x is
+// evaluated at 269 steps and not at 5,000. A stepGrid tracks how the rows are laid out in time, in
+// order to tell when they overlap. All distances are in daily reports, that is, in trading days.
 
-// The cost of an expression is the number of rows for which its nodes are evaluated. It is
-// estimated from the text alone, for a subject whose history is as long as the windows.
+// These constants are the limits and assumptions of the estimate.
 const (
 	// maxSteps limits the steps of one function for one subject, because they are all in memory at
 	// once.
@@ -14,19 +19,24 @@ const (
 	dailyStreak, periodStreak = 256, 40
 	// cumsum reads the whole history, which counts as ten years.
 	historyReports = 10 * yearMonths * reportsPerMonth
-	// avedev cannot slide, so it rereads each window. This many values of a window count as one
-	// row.
+	// avedev cannot slide, so it rereads each window. distancesPerRow values of such a window cost
+	// as much as one row.
 	distancesPerRow = 2
 )
 
-// stepGrid models the rows of one subject for which a node is evaluated. The rows form a number of
-// copies of a sequence of evenly spaced steps.
+// stepGrid models the rows of one subject for which a node is evaluated. The rows form sequences of
+// evenly spaced steps, and different sequences share no steps.
 type stepGrid struct {
+	// copies is the number of sequences, and steps is the length of each sequence.
 	copies, steps float64
 	// spacing is the distance between two steps, in daily reports.
 	spacing int
 }
 
+// oneRowGrid returns the grid outside all functions over time, where a subject is a single row.
+func oneRowGrid() stepGrid { return stepGrid{copies: 1, steps: 1} }
+
+// rows returns the number of rows in the grid.
 func (s stepGrid) rows() float64 { return s.copies * s.steps }
 
 // extent returns the distance between the first and the last step, in daily reports.
@@ -39,54 +49,71 @@ func (t Table) spacing() int {
 	return []int{quarterMonths * reportsPerMonth, reportsPerMonth, 1}[t.fineness()]
 }
 
-// throughWindow returns the rows for which the arguments of a window are evaluated, if the window
-// itself is evaluated for the rows of s.
-func (s stepGrid) throughWindow(w *window, clock Table, from stepContext) stepGrid {
-	// Find the distance between the steps of one window, and their number. A week has five daily
-	// reports.
-	step := w.walk.Reports + w.walk.Days*5/7 + w.walk.Months*reportsPerMonth
-	count := w.walk.Count
+// estimateSteps returns the distance between two steps of one window, in daily reports, and the
+// number of its steps.
+func (w *window) estimateSteps(clock Table) (distance, count int) {
+	// A week of seven days has five daily reports.
+	distance = w.walk.Reports + w.walk.Days*5/7 + w.walk.Months*reportsPerMonth
+	count = w.walk.Count
 	switch {
 	case w.walk.Kind == MonthEnd:
+		// eom sets Walk.Last too, but visits only one report.
 	case w.fn == fnCumsum:
-		step = clock.spacing()
-		count = historyReports / step
+		distance = clock.spacing()
+		count = historyReports / distance
 	case w.walk.Last.N > 0 && !clock.Daily:
 		// Assume about one report a month.
-		step, count = reportsPerMonth, max(w.walk.Months, w.walk.Days/monthDays, w.walk.Last.N/monthDays, 1)
+		distance = reportsPerMonth
+		count = max(w.walk.Months, w.walk.Days/monthDays, w.walk.Last.N/monthDays, 1)
 	case w.walk.Last.Unit == 'd':
-		step, count = 1, w.walk.Last.N
+		distance = 1
+		count = w.walk.Last.N
 	case w.walk.Kind == Dated:
-		step, count = 1, step
+		// A Dated walk stores the length of the whole window, and visits every report in it.
+		count = distance
+		distance = 1
 	case w.fn == fnStreak && w.daily:
 		count = dailyStreak
 	case w.fn == fnStreak:
 		count = periodStreak
 	}
-	// Find out which rows of s can share steps.
+	return distance, count
+}
+
+// throughWindow returns the rows for which the arguments of a window are evaluated, if the window
+// itself is evaluated for the rows of s. The context outer describes the rows of s.
+func (s stepGrid) throughWindow(w *window, clock Table, outer stepContext) stepGrid {
+	distance, count := w.estimateSteps(clock)
+	// starts holds the steps 0 of the windows. Only windows that start in the same sequence can
+	// share steps.
+	starts := s
 	switch {
 	case w.walk.Last.N > 0:
 		// Each row counts from its own day.
-		s = stepGrid{copies: s.rows(), steps: 1}
-	case w.walk.Kind == OtherSubject, from.table == w.walk.Table && !w.walk.OtherFlows:
+		starts = stepGrid{copies: s.rows(), steps: 1}
+	case w.walk.Kind == OtherSubject, outer.table == w.walk.Table && !w.walk.OtherFlows:
+		// The walk keeps the time or the table of the rows, so the sequences stay as they are.
 	case w.walk.Joins || w.walk.Aged:
-		// Each row has its own steps.
-		s = stepGrid{copies: s.rows(), steps: 1}
+		// The arguments depend on the row from which the walk starts, so each row has its own
+		// steps.
+		starts = stepGrid{copies: s.rows(), steps: 1}
 	case !clock.Daily:
 		// Rows share steps only if they see the same latest report of the clock.
-		s = stepGrid{copies: s.copies * min(s.steps, s.extent()/float64(clock.spacing())+1), steps: 1}
+		reportsSeen := min(s.steps, s.extent()/float64(clock.spacing())+1)
+		starts = stepGrid{copies: s.copies * reportsSeen, steps: 1}
 	}
 	if count == 1 {
-		return s
+		return starts
 	}
-	// The windows either overlap on a common grid, or lie apart. The smaller number of rows
-	// applies.
-	spacing := gcd(s.spacing, step)
-	shared := (s.extent()+float64((count-1)*step))/float64(spacing) + 1
-	if apart := s.steps * float64(count); apart < shared {
-		return stepGrid{copies: s.rows(), steps: float64(count), spacing: step}
+	// The windows of one sequence either overlap on a common grid, or lie apart. The smaller number
+	// of rows applies.
+	spacing := gcd(starts.spacing, distance)
+	rowsIfShared := (starts.extent()+float64((count-1)*distance))/float64(spacing) + 1
+	rowsIfApart := starts.steps * float64(count)
+	if rowsIfApart < rowsIfShared {
+		return stepGrid{copies: starts.rows(), steps: float64(count), spacing: distance}
 	}
-	return stepGrid{copies: s.copies, steps: shared, spacing: spacing}
+	return stepGrid{copies: starts.copies, steps: rowsIfShared, spacing: spacing}
 }
 
 func gcd(a, b int) int {
@@ -96,36 +123,42 @@ func gcd(a, b int) int {
 	return a
 }
 
-// cost returns the cost of a node that is evaluated for the rows of a grid.
-func (c *compiler) cost(n *node, ctx evalContext, g stepGrid) (total float64, err error) {
+// cost returns the cost of a node that is evaluated for the rows of a grid. For each outermost
+// function over time, it also fills in c.costs and c.gains.
+func (c *compiler) cost(n *node, ctx evalContext, grid stepGrid) (total float64, err error) {
 	if n.op == opName {
 		if i := c.namedItem(n); i >= 0 {
-			before := c.item
+			outerItem := c.item
 			c.item = i
-			total, err = c.cost(c.items[i].Tree.root, ctx, g)
-			c.item = before
+			total, err = c.cost(c.items[i].Tree.root, ctx, grid)
+			c.item = outerItem
 			return total, err
 		}
 	}
-	periods, outermost := 1, false
-	if n.op == opCall && n.fn.Family == syntax.OfPeriods {
-		periods, outermost = max(n.fn.steps, 1), !ctx.steps.active
+	// periods is the number of times that a function without a window, such as yoy, reads its
+	// argument.
+	periods := 1
+	outermost := false
+	if n.callsOverTime() {
+		periods = max(n.fn.steps, 1)
+		outermost = !ctx.steps.active
 		// An error of planCall is ignored here, because compiling reports that error or its cause.
-		if w, inner, err := c.planCall(n, ctx); err == nil && n.fn.id != fnSQ && n.fn.id != fnTTM {
+		w, inner, err := c.planCall(n, ctx)
+		if err == nil && !n.callsSQOrTTM() {
 			if w.fn == fnAvedev {
-				windowLength := stepGrid{copies: 1, steps: 1}.throughWindow(w, c.clockOf(n), ctx.steps).rows()
-				total = g.rows() * windowLength / distancesPerRow
+				windowLength := oneRowGrid().throughWindow(w, c.clockOf(n), ctx.steps).rows()
+				total = grid.rows() * windowLength / distancesPerRow
 			}
-			g = g.throughWindow(w, c.clockOf(n), ctx.steps)
+			grid = grid.throughWindow(w, c.clockOf(n), ctx.steps)
 			ctx = inner
 		}
 	}
-	total += g.rows()
-	if g.rows() > maxSteps {
-		return 0, c.fail(n, ErrLimit, "found %.0f steps for each subject, expected at most %d", g.rows(), maxSteps)
+	total += grid.rows()
+	if grid.rows() > maxSteps {
+		return 0, c.fail(n, ErrLimit, "found %.0f steps for each subject, expected at most %d", grid.rows(), maxSteps)
 	}
 	for _, arg := range n.args {
-		argCost, err := c.cost(arg, ctx, g)
+		argCost, err := c.cost(arg, ctx, grid)
 		if err != nil {
 			return 0, err
 		}
@@ -134,6 +167,7 @@ func (c *compiler) cost(n *node, ctx evalContext, g stepGrid) (total float64, er
 	total *= float64(periods)
 	if outermost {
 		c.costs[n] = total
+		// With sliding, one date pays for its share of the window, plus one row for each node.
 		c.gains[n] += max(total-total/slidingDates-c.measure(n).nodes, 0)
 	}
 	return total, nil

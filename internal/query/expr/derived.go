@@ -9,7 +9,19 @@ import (
 	"sync/atomic"
 )
 
-// derivedColumn is a value for each subject that can be cached across queries. It is either a
+// Functions over time are expensive, and many queries repeat them: close > mean(close, 200d) and
+// close < 0.9 * mean(close, 200d) need the same mean. The compiler therefore moves each outermost
+// function over time, and each formula, into a separate instruction list, called a derived column.
+// A DerivedSource caches the values of that list across queries.
+//
+// A cache needs two things from this package. The id of a column, which is a hash of its
+// instructions followed by the constants that they read, says which columns are equal. The Inputs
+// of a column say which writes outdate it.
+//
+// The first part of this file compiles derived columns. The part from derivedState on reads them
+// during a run.
+
+// derivedColumn computes a value for each subject that can be cached across queries. It is either a
 // formula, or a function over time that depends only on reports. Its instruction list does not run
 // while a DerivedSource has the column in its cache. The list of a formula may read other derived
 // columns.
@@ -23,7 +35,8 @@ type derivedColumn struct {
 	constants []int
 	// result is the number register that holds the column.
 	result int32
-	// uncached is true if the column depends on the universe, or on attributes of other subjects.
+	// uncached is true if the column must be computed in every run, because it depends on something
+	// that Inputs cannot describe: the universe, or the attributes of other subjects.
 	uncached bool
 	// resumption updates the column after a tick. If it is nil, the whole list runs again.
 	resumption *resumption
@@ -32,32 +45,34 @@ type derivedColumn struct {
 }
 
 // Inputs describes the data from which a derived column is computed, so that a cache can tell when
-// it is outdated.
+// the column is outdated.
 type Inputs struct {
 	// Tables lists all tables that the column reads. If a subject has no reports in the first
 	// table, its value is missing or is not needed.
 	Tables []int
 	// Columns lists the indicators that the column reads.
 	Columns []Column
-	// Subjects lists other subjects whose reports in Tables the column may read.
+	// Subjects lists the keys of other subjects whose reports in Tables the column may read, such
+	// as "us:QQQ" in of("us:QQQ", close).
 	Subjects []string
-	// Keys lists the sources of computed keys, which name further subjects. Attributes is set if
-	// there are any.
+	// Keys lists the sources of computed keys, as in of(tag("fund"), close), which name further
+	// subjects. Attributes is set if there are any such sources.
 	Keys []KeySource
 	// Dated is true if the column depends on the day of the query.
 	Dated bool
 	// Ahead is true if the column reads reports after the day of the query.
 	Ahead bool
-	// Ends lists the tables on whose last day the column depends. A report of any subject may move
-	// that day.
+	// Ends lists the tables on whose last day the column depends. A call such as ahead(close, 1m)
+	// needs to know whether the data reaches that far. A new report of any subject may move the
+	// last day of a table.
 	Ends []int
 	// Newest lists the tables in which the column may read the subject's newest report. A tick in
 	// any other table does not change the column.
 	Newest []int
-	// Formula is true if the functions over time inside the column are separate derived columns.
-	// The remaining work is worth caching only if the column is read often. A call to of() with a
-	// computed key is treated in the same way, so that a tick of a price does not cause another
-	// lookup of its exchange rate.
+	// Formula is true if the column is a formula. The functions over time inside a formula are
+	// separate derived columns, so the remaining work is small, and is worth caching only if the
+	// column is read often. Formula is also true for a call to of() with a computed key, so that a
+	// tick of a price does not cause another lookup of its exchange rate.
 	Formula bool
 	// Attributes is true if the column reads attributes of the subject. This requires Formula.
 	Attributes bool
@@ -66,8 +81,9 @@ type Inputs struct {
 	Sections bool
 	// Slides is true if a Sweeper can compute the column for several dates at once.
 	Slides bool
-	// Summary is true if the column reads the first table only on days before the subject's newest
-	// report, even for other subjects. See Block.Ticking.
+	// Summary is true if these are the inputs of a tickSummary, which covers all steps of a window
+	// except step 0. It reads the first table only on days before the subject's newest report, even
+	// for other subjects. See Block.Ticking.
 	Summary bool
 }
 
@@ -76,11 +92,15 @@ type Column struct{ Table, Column int }
 
 // DerivedSource is an optional interface of a Source that caches derived columns.
 type DerivedSource interface {
-	// Derived returns the cached values of a column, and may use dst to hold them. If values is
-	// nil, the caller must compute the column. If from is also nil, the caller computes it from the
-	// current block. Otherwise the caller computes it from the block from, which has the same rows
-	// but other members, and then calls StoreDerived.
-	Derived(id string, inputs *Inputs, dst []float64) (values []float64, from *Block)
+	// Derived looks up a column for the current block, and may use dst to hold its values. There
+	// are three outcomes:
+	//
+	//   - If values is not nil, it holds the cached column.
+	//   - If computeFrom is not nil, the caller computes the column from that block, which has the
+	//     same rows but other members, and then calls StoreDerived.
+	//   - If both are nil, the caller computes the column from the current block, and stores
+	//     nothing.
+	Derived(id string, inputs *Inputs, dst []float64) (values []float64, computeFrom *Block)
 	// StoreDerived caches values that were computed from the block that Derived last returned. It
 	// returns the column for the current block.
 	StoreDerived(values []float64) []float64
@@ -89,20 +109,24 @@ type DerivedSource interface {
 // derive compiles a function over time, and makes it a derived column if possible. Screens that
 // differ only in constants outside the function then share its values.
 func (c *compiler) derive(n *node, ctx evalContext) (compiledValue, error) {
-	// After a tick, change caches only its earlier value, which the tick does not affect.
+	// In the program that runs after every tick, a cached change would be outdated at once.
+	// compileChange caches only its earlier value, which a tick does not affect.
 	if c.ticking && n.fn.id == fnChange {
 		return c.compileOverTime(n, ctx)
 	}
 	return c.derivePart(n, ctx, func() (compiledValue, error) { return c.compileOverTime(n, ctx) })
 }
 
-// derivePart is like derive, but covers only the part of the function n that compile emits.
+// derivePart makes a derived column of the instructions that the callback compile emits for the
+// call n. These may be the whole call or a part of it. Inside another function over time, the
+// instructions are emitted in place instead.
 func (c *compiler) derivePart(n *node, ctx evalContext, compile func() (compiledValue, error)) (v compiledValue, err error) {
 	if c.deriving || ctx.steps.active {
 		return compile()
 	}
 	d := derivedColumn{instructionList: new(instructionList), inputs: Inputs{Tables: []int{c.clockOf(n).Slot}}}
 	if n.fn.id == fnOf {
+		// The subject itself needs no report in the table that of() reads.
 		d.inputs.Tables[0] = c.ownTable.Slot
 	}
 	c.deriving = true
@@ -112,8 +136,10 @@ func (c *compiler) derivePart(n *node, ctx evalContext, compile func() (compiled
 		return v, err
 	}
 	d.addInputs(d.instructionList)
+	// A call to of() with a computed key is cached like a formula. See Inputs.Formula.
 	keyFromConstant := slices.ContainsFunc(d.inputs.Keys, func(k KeySource) bool { return k.Origin == FromConstant })
 	d.inputs.Formula = n.computedKey() != nil && !keyFromConstant
+	// A cache holds only numbers, and tracks the attributes of subjects only for formulas.
 	numeric := v.typ == Number || v.typ == Date
 	if !numeric || d.inputs.Attributes && !d.inputs.Formula {
 		// The value cannot be cached, so compile it again into the pass itself.
@@ -121,6 +147,7 @@ func (c *compiler) derivePart(n *node, ctx evalContext, compile func() (compiled
 	}
 	d.inputs.Slides = d.slides()
 	if d.inputs.Slides && !d.rereads() {
+		// The gain already covers all uses of the call, so it must be added only once.
 		c.program.slidingGain += c.gains[n]
 		c.gains[n] = 0
 	}
@@ -135,7 +162,8 @@ func (c *compiler) derivePart(n *node, ctx evalContext, compile func() (compiled
 // is a derived column. The formula's own program and all queries of its table share that column.
 func (c *compiler) deriveFormula(tree *node, ctx evalContext) (v compiledValue, err error) {
 	compile := func() {
-		if v, err = c.compileNode(tree, ctx); err == nil {
+		v, err = c.compileNode(tree, ctx)
+		if err == nil {
 			v.id = c.asNumber(v, ctx)
 		}
 	}
@@ -149,7 +177,9 @@ func (c *compiler) deriveFormula(tree *node, ctx evalContext) (v compiledValue, 
 		return v, err
 	}
 	d.addInputs(d.instructionList)
-	d.uncached = d.uncached || d.inputs.Attributes && len(d.inputs.Subjects) > 0 && len(d.inputs.Keys) == 0
+	// The attributes may be those of a subject that of() names by a literal key.
+	mayReadOthersAttributes := d.inputs.Attributes && len(d.inputs.Subjects) > 0 && len(d.inputs.Keys) == 0
+	d.uncached = d.uncached || mayReadOthersAttributes
 	for i := range d.instructions {
 		if in := &d.instructions[i]; in.code == codeDerived {
 			d.include(&c.program.derived[in.operand])
@@ -161,16 +191,16 @@ func (c *compiler) deriveFormula(tree *node, ctx evalContext) (v compiledValue, 
 
 // include adds the inputs of another derived column, which d reads, to the inputs of d.
 func (d *derivedColumn) include(part *derivedColumn) {
-	to, from := &d.inputs, &part.inputs
-	to.Tables = appendNew(to.Tables, from.Tables...)
-	to.Newest = appendNew(to.Newest, from.Newest...)
-	to.Columns = appendNew(to.Columns, from.Columns...)
-	to.Subjects = appendNew(to.Subjects, from.Subjects...)
-	to.Keys = appendNew(to.Keys, from.Keys...)
-	to.Ends = appendNew(to.Ends, from.Ends...)
-	to.Ahead = to.Ahead || from.Ahead
-	to.Dated = to.Dated || from.Dated
-	to.Attributes = to.Attributes || from.Attributes
+	own, added := &d.inputs, &part.inputs
+	own.Tables = appendNew(own.Tables, added.Tables...)
+	own.Newest = appendNew(own.Newest, added.Newest...)
+	own.Columns = appendNew(own.Columns, added.Columns...)
+	own.Subjects = appendNew(own.Subjects, added.Subjects...)
+	own.Keys = appendNew(own.Keys, added.Keys...)
+	own.Ends = appendNew(own.Ends, added.Ends...)
+	own.Ahead = own.Ahead || added.Ahead
+	own.Dated = own.Dated || added.Dated
+	own.Attributes = own.Attributes || added.Attributes
 	d.uncached = d.uncached || part.uncached
 }
 
@@ -179,12 +209,14 @@ func (d *derivedColumn) include(part *derivedColumn) {
 func (c *compiler) addDerived(d derivedColumn, result int32, ctx evalContext) int32 {
 	d.outputs = []int32{result}
 	d.assignRegisters()
-	sum := sha256.Sum256(d.describe([]byte{byte(bit(d.inputs.Formula))}, d.instructionList))
+	// A formula is cached by other rules, so it must not share an id with an equal function.
+	formulaFlag := []byte{byte(bit(d.inputs.Formula))}
+	sum := sha256.Sum256(d.describe(formulaFlag, d.instructionList))
 	d.id = string(sum[:])
 	d.result = d.outputs[0]
 	d.lastIDs = new(atomic.Pointer[derivedIDs])
-	i := slices.IndexFunc(c.program.derived, func(have derivedColumn) bool {
-		return have.id == d.id && slices.Equal(have.constants, d.constants)
+	i := slices.IndexFunc(c.program.derived, func(existing derivedColumn) bool {
+		return existing.id == d.id && slices.Equal(existing.constants, d.constants)
 	})
 	if i < 0 {
 		i = len(c.program.derived)
@@ -209,6 +241,7 @@ func (d *derivedColumn) addInputs(il *instructionList) {
 			if a := Attribute(in.operand); a.OfReport() {
 				d.inputs.Tables = appendNew(d.inputs.Tables, in.place.Table)
 			} else {
+				// Both "at" and the attributes of a subject depend on the day of the query.
 				d.inputs.Dated = true
 				d.inputs.Attributes = d.inputs.Attributes || a != At
 			}
@@ -234,7 +267,9 @@ func (d *derivedColumn) addWindowInputs(w *window) {
 	if w.walk.Table != NoTable {
 		d.inputs.Tables = appendNew(d.inputs.Tables, w.walk.Table)
 	}
-	if w.walk.Kind == Ahead && w.daily && w.walk.Reports == 0 {
+	// A step in months or weeks aims at a calendar day, which the table may not have reached yet.
+	stepsByCalendar := w.walk.Reports == 0
+	if w.walk.Kind == Ahead && w.daily && stepsByCalendar {
 		d.inputs.Ends = appendNew(d.inputs.Ends, w.walk.Table)
 	}
 	if w.key != nil {
@@ -259,6 +294,7 @@ func appendNew[T comparable](list []T, more ...T) []T {
 // the indexes that depend on the rest of the program, so that equal lists in different programs
 // have equal descriptions.
 func (d *derivedColumn) describe(text []byte, il *instructionList) []byte {
+	// Each iteration changes a copy of the instruction.
 	for _, in := range il.instructions {
 		switch in.code {
 		case codeConstant, codeConstantText:
@@ -272,7 +308,7 @@ func (d *derivedColumn) describe(text []byte, il *instructionList) []byte {
 			in.operand = 0 // The id in in.text suffices, because formulas have no constants.
 		case codeWindow:
 			text = d.describe(in.window.describe(text), in.window.args)
-			in.text = ""
+			in.text = "" // The identity of a window is valid only within one program.
 			if key := in.window.key; key != nil {
 				text = d.describe(text, key.args)
 			}
@@ -286,16 +322,19 @@ func (d *derivedColumn) describe(text []byte, il *instructionList) []byte {
 type derivedState struct {
 	frame *frame
 	ids   *derivedIDs
-	// current runs resumption.current. It is nil until it is needed.
+	// current runs the program resumption.current, which computes the arguments of the window at
+	// step 0 after a tick. It is nil until it is needed.
 	current *Machine
 	// run is the number of the run for which current.Begin was last called.
 	run uint64
 }
 
-// derivedIDs holds the cache keys of a derived column and of the fields of its tickSummary. The
-// keys include the constants of a run.
+// derivedIDs holds the cache keys of a derived column. The keys include the constants of a run.
 type derivedIDs struct {
+	// column is the key of the values themselves.
 	column string
+	// fields holds a key for each field of the column's tickSummary, because each field is cached
+	// as a separate column.
 	fields [len(tickSummary{})]string
 }
 
@@ -306,8 +345,10 @@ func (d *derivedColumn) idsOf(id []byte) *derivedIDs {
 		return last
 	}
 	ids := &derivedIDs{column: string(id)}
-	for i := 0; d.resumption != nil && i < d.resumption.fields; i++ {
-		ids.fields[i] = ids.column + string(rune(i))
+	if d.resumption != nil {
+		for i := range d.resumption.fields {
+			ids.fields[i] = ids.column + string(rune(i))
+		}
 	}
 	d.lastIDs.Store(ids)
 	return ids
@@ -339,23 +380,27 @@ func (m *Machine) identifyDerived() {
 	}
 }
 
-// readDerived returns the values of derived column k for a block. It takes them from the block's
-// Sweeper or cache if it can, and otherwise computes them.
+// readDerived returns the values of the derived column with index k for a block. It takes the
+// values from the cache if it can. Otherwise it gets them from the Sweeper of a query at many
+// dates, updates them after a tick, or runs the whole list of the column.
 func (m *Machine) readDerived(k, blockIndex int, b *Block, dst []float64) []float64 {
 	d, state := &m.program.derived[k], &m.derivedStates[k]
 	bypassesCache := d.uncached || b.Uncached && d.inputs.Slides
 	if b.Sweep != nil && !d.inputs.Formula && bypassesCache {
 		return b.Sweep.Sweep(SweptColumn{machine: m, index: k}, dst)
 	}
-	compute := func(from *Block) []float64 {
+	compute := func(input *Block) []float64 {
 		switch {
-		case from.Sweep != nil && !d.inputs.Formula:
-			result := m.readyFrame(&state.frame, d.instructionList).storage.numbers[d.result][:from.Len]
-			return from.Sweep.Sweep(SweptColumn{machine: m, index: k}, result)
-		case d.resumption != nil && from != b && from.Ticking:
-			return m.resume(d, state, from)
+		case input.Sweep != nil && !d.inputs.Formula:
+			// The register of the result serves as the buffer.
+			f := m.readyFrame(&state.frame, d.instructionList)
+			result := f.storage.numbers[d.result][:input.Len]
+			return input.Sweep.Sweep(SweptColumn{machine: m, index: k}, result)
+		case d.resumption != nil && input != b && input.Ticking:
+			// The block comes from the cache, which can also keep the summary of the older steps.
+			return m.resume(d, state, input)
 		}
-		return m.evaluate(d, state, blockIndex, from)
+		return m.evaluate(d, state, blockIndex, input)
 	}
 	if d.uncached {
 		copy(dst, compute(b))
@@ -374,11 +419,11 @@ func (m *Machine) evaluate(d *derivedColumn, state *derivedState, blockIndex int
 // throughCache returns a derived column for a block, and calls compute for the rows that the cache
 // lacks. The result never aliases the slice that compute returns, because another formula may run
 // the same list again and overwrite it.
-func throughCache(b *Block, id string, inputs *Inputs, dst []float64, compute func(from *Block) []float64) []float64 {
+func throughCache(b *Block, id string, inputs *Inputs, dst []float64, compute func(input *Block) []float64) []float64 {
 	if source, caches := b.Source.(DerivedSource); caches {
-		values, from := source.Derived(id, inputs, dst)
-		if from != nil {
-			values = source.StoreDerived(compute(from))
+		values, computeFrom := source.Derived(id, inputs, dst)
+		if computeFrom != nil {
+			values = source.StoreDerived(compute(computeFrom))
 		}
 		if values != nil {
 			return values[:len(dst)]
@@ -400,8 +445,8 @@ func (p *Program) outerLists() []*instructionList {
 	return lists
 }
 
-// appendTextKey appends bytes that identify a text constant. A text above MaxBytes, which is a long
-// list, is hashed.
+// appendTextKey appends bytes that identify a text constant. Only a packedList can be longer than
+// MaxBytes. Such a text is hashed, so that the key stays short.
 func appendTextKey(dst []byte, text string) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(text)))
 	if len(text) <= MaxBytes {

@@ -7,18 +7,26 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// A diagnosis finds out why an expression is missing for one subject. It descends from the root to
-// the innermost missing part, along the same routes as an explanation (explain_steps.go). An
-// explanation lists a few steps of each window in one program. A diagnosis instead runs a small
-// program, called a probe, for each decision. It can therefore search a whole window, and then
-// enter only the step that matters.
+// A diagnosis finds out why an expression is missing for one subject. For close > mean(close,
+// 200d), it may find that the history of close is too short, and propose a mean that accepts fewer
+// values.
+//
+// The diagnosis descends from the root to the innermost missing part. On the way, it keeps a route
+// (explain_steps.go), which leads from the subject's current report to the report at which the part
+// is evaluated. For each decision, it compiles and runs a small program, called a probe
+// (diagnose_probe.go). It can therefore search a whole window, and then enter only the step that
+// matters. diagnose_time.go has the rules for the nodes that read reports.
+//
+// A user may be allowed to read a formula, but not the tables from which it is computed. A table
+// counts as readable only if the query names it, and a cause reveals no details of other tables.
 
 // Lack classifies the absence of data that makes an expression missing for a subject.
 type Lack uint8
 
 // These are the kinds of Lack.
 const (
-	// NoLack means that the expression or the nature of the subject explains the missing value.
+	// NoLack means that no absent data is to blame. For example, the expression divides by zero, or
+	// the subject has never reported the indicator.
 	NoLack Lack = iota
 	// NewestLacks means that the newest report lacks a value that earlier reports have.
 	NewestLacks
@@ -39,8 +47,9 @@ type Cause struct {
 	Other string
 	// Day is the day of the report that lacks Part, or the first day of a short history. It is
 	// valid only if Dated is true.
-	Day    int64
-	Dated  bool
+	Day   int64
+	Dated bool
+	// Remedy is an edit that would give the part a value.
 	Remedy Replacement
 	// Formula is set if the cause lies in a table that the query reads only through this formula.
 	// The user may have no access to that table, so all other fields except Lack are then empty.
@@ -64,7 +73,8 @@ type Diagnosis struct {
 	// Item is the index of the item to diagnose.
 	Item      int
 	Constants []Constant
-	// Events lists the indicators that most reports lack by design.
+	// Events lists the indicators that most reports lack by design, such as a dividend in a table
+	// of daily prices. Their absence is never a cause.
 	Events []Column
 	// Outside lists the formulas whose universe does not include the subject.
 	Outside []Column
@@ -89,19 +99,21 @@ func (d *Diagnosis) Suspects() (s Suspects, err error) {
 	visited := map[int]bool{}
 	var visit func(n *node, item int)
 	visit = func(n *node, item int) {
-		s.OverTime = s.OverTime || n.op == opCall && n.fn.Family == syntax.OfPeriods
+		s.OverTime = s.OverTime || n.callsOverTime()
 		for _, arg := range n.args {
 			visit(arg, item)
 		}
+		// Visiting the arguments may have moved the compiler to another item.
 		c.item = item
 		if n.op != opName {
 			return
 		}
-		if i := c.namedItem(n); i < 0 {
+		column := c.namedItem(n)
+		if column < 0 {
 			s.Indicators = c.appendNames(s.Indicators, n)
-		} else if !visited[i] {
-			visited[i] = true
-			visit(c.items[i].Tree.root, i)
+		} else if !visited[column] {
+			visited[column] = true
+			visit(c.items[column].Tree.root, column)
 		}
 	}
 	visit(c.items[d.Item].Tree.root, d.Item)
@@ -112,7 +124,8 @@ func (d *Diagnosis) Suspects() (s Suspects, err error) {
 // compiler returns a compiler that is set up to compile probes of the item.
 func (d *Diagnosis) compiler() (*compiler, error) {
 	c := newCompiler(d.Catalog, d.Items)
-	c.diagnosing, c.outside = true, d.Outside
+	c.diagnosing = true
+	c.outside = d.Outside
 	// Probes run only once, so they must not fill the cache of derived columns.
 	c.deriving = true
 	_, err := c.prepare()
@@ -121,7 +134,8 @@ func (d *Diagnosis) compiler() (*compiler, error) {
 }
 
 // dropProbeError returns nil for a compile error or ErrLimit, and otherwise err. The query itself
-// has compiled, so only a probe can have caused such an error.
+// has compiled, so only a probe can have caused such an error. The diagnosis then finds no cause,
+// instead of failing the query.
 func dropProbeError(err error) error {
 	if _, ok := errors.AsType[*Error](err); ok || errors.Is(err, ErrLimit) {
 		return nil
@@ -143,8 +157,9 @@ func (d *Diagnosis) Run(u Universe) (Cause, error) {
 	for _, item := range d.Items {
 		f.addReadable(item.Tree.root)
 	}
-	// If the subject's own values suffice for the item, then the missing part must be an aggregate
-	// of the universe.
+	// If the item has a value when placeholders stand in for its functions of the universe (see
+	// standIn), then one of those functions must be what is missing. Assume that the other subjects
+	// lack the same data as this subject.
 	root := c.items[d.Item].Tree.root
 	c.subjectIsTypical = c.measure(root).acrossUniverse && !f.isMissing(root, route{})
 	cause := f.diagnose(root, partSite{})
@@ -157,6 +172,7 @@ func (d *Diagnosis) Run(u Universe) (Cause, error) {
 // causeFinder holds the rules of a diagnosis.
 type causeFinder struct {
 	*prober
+	// events is Diagnosis.Events.
 	events []Column
 	// readable holds the slots of the tables that the query names. The user may read these tables,
 	// but may have no access to other tables that formulas read.
@@ -175,8 +191,9 @@ func (c *causeFinder) addReadable(n *node) {
 
 // partSite describes where a part is in an expression, and at which report it is evaluated.
 type partSite struct {
+	// route leads to the report at which the part is evaluated.
 	route
-	// now is the route to the same subject at the date of the query.
+	// now leads to the same subject as route does, but stays at the date of the query.
 	now route
 	// past is true if the route leads to a report before the newest report.
 	past bool
@@ -186,14 +203,20 @@ type partSite struct {
 	private bool
 }
 
-// step returns the site of the step that a window picks.
-func (p partSite) step(w *window, inner evalContext, past bool) partSite {
+// atStep returns the site of the step that a window picks, if that step is not earlier than p.
+func (p partSite) atStep(w *window, inner evalContext) partSite {
 	p.route = p.then(w, inner)
-	p.past = p.past || past
 	return p
 }
 
-// diagnose returns the reason why a node is missing.
+// atEarlierStep is like atStep, for a step that lies before p.
+func (p partSite) atEarlierStep(w *window, inner evalContext) partSite {
+	p.past = true
+	return p.atStep(w, inner)
+}
+
+// diagnose returns the reason why a node is missing. The cases that do not return continue below
+// the switch, with the rule that the node needs all of its arguments.
 func (c *causeFinder) diagnose(n *node, s partSite) Cause {
 	switch {
 	case c.err != nil, n.op == opFormula && c.isOutside(n):
@@ -201,6 +224,7 @@ func (c *causeFinder) diagnose(n *node, s partSite) Cause {
 	case n.op == opName:
 		return c.diagnoseName(n, s)
 	case n.op == opFormula:
+		// The only argument is the definition of the formula.
 		s.private = s.private || !slices.Contains(c.readable, n.formula.table.Slot)
 		if !s.private {
 			s.formula = canonicalText(&node{op: opName, table: n.table, name: n.name})
@@ -208,6 +232,7 @@ func (c *causeFinder) diagnose(n *node, s partSite) Cause {
 	case n.op == opAnd, n.op == opOr, n.op == opCall && n.fn.Name == "coalesce":
 		return c.diagnoseAny(n.args, s)
 	case n.op != opCall:
+		// Any other operator needs all of its operands.
 	case n.fn.Name == "if":
 		return c.diagnoseIf(n, s)
 	case n.fn.Family == syntax.OfPeriods:
@@ -215,6 +240,7 @@ func (c *causeFinder) diagnose(n *node, s partSite) Cause {
 	}
 	cause := c.diagnoseAll(n.args, s)
 	if cause.Remedy.New != "" && comparesPeriods(n) {
+		// A remedy for only one of the compared periods would falsify the comparison.
 		return c.withLastValue(cause, n, s)
 	}
 	return cause
@@ -233,9 +259,9 @@ func (c *causeFinder) diagnoseName(n *node, s partSite) Cause {
 	return c.conceal(c.diagnoseIndicator(n, s), n, s)
 }
 
-// conceal removes the details from the cause of node n if the user may have no access to them. It
-// checks only the clock of n, because details that come from the arguments of n have already been
-// checked.
+// conceal removes the details from the cause of node n if the user may have no access to them. Of
+// the tables that n reads, it checks only the clock, because details that come from the arguments
+// of n have already been checked.
 func (c *causeFinder) conceal(cause Cause, n *node, s partSite) Cause {
 	switch {
 	case cause.Lack == NoLack:
@@ -252,8 +278,8 @@ func (c *causeFinder) conceal(cause Cause, n *node, s partSite) Cause {
 	return cause
 }
 
-// diagnoseAny returns the first cause among operands of which any single operand could supply a
-// value.
+// diagnoseAny diagnoses alternatives, such as the arguments of coalesce, where one value could be
+// enough. It returns the cause of the first missing operand that has a cause.
 func (c *causeFinder) diagnoseAny(args []*node, s partSite) Cause {
 	for _, arg := range args {
 		if c.isMissing(arg, s.route) {
@@ -283,42 +309,60 @@ func (c *causeFinder) diagnoseAll(args []*node, s partSite) (first Cause) {
 	return first
 }
 
-// diagnoseIf diagnoses a call to if. An unknown condition falls through to the second branch, so
-// either the condition or that branch can be the cause.
+// diagnoseIf diagnoses if(condition, a, b). An unknown condition selects b, so either the condition
+// or b can then be the cause.
 func (c *causeFinder) diagnoseIf(n *node, s partSite) Cause {
-	switch condition := n.args[0]; {
+	condition, ifTrue, otherwise := n.args[0], n.args[1], n.args[2]
+	switch {
 	case c.isMissing(condition, s.route):
-		return c.diagnoseAny([]*node{condition, n.args[2]}, s)
+		return c.diagnoseAny([]*node{condition, otherwise}, s)
 	case c.measure(condition).acrossUniverse:
 		// A single subject does not show which branch is taken.
 		return Cause{}
 	case c.probe(s.route, c.compileFuncOf(condition)) == 1:
-		return c.diagnoseAny(n.args[1:2], s)
+		// A probe returns a true condition as 1.
+		return c.diagnoseAny([]*node{ifTrue}, s)
 	}
-	return c.diagnoseAny(n.args[2:], s)
+	return c.diagnoseAny([]*node{otherwise}, s)
 }
 
 // Thresholds returns the indexes of the constants that cannot affect the diagnosis of a subject for
-// which the condition is unknown. Applications vary these constants between requests, so a cached
-// diagnosis can ignore them.
-func (t *Tree) Thresholds() []int { return appendThresholds(nil, t.root, opMissing) }
+// which the condition is unknown. An example is the 30 in pe < 30: the comparison is unknown if pe
+// is missing, whatever the bound is. Applications vary these constants between requests, so a
+// cached diagnosis can ignore them.
+func (t *Tree) Thresholds() []int { return appendThresholds(nil, t.root, noLogicChain) }
 
-// appendThresholds appends the thresholds in one chain of "and" or one chain of "or". chain is the
-// operator of the chain, or opMissing before the chain has begun. If such a chain is unknown, all
-// of its unknown comparisons count, whatever the results of the other comparisons are.
-func appendThresholds(dst []int, n *node, chain op) []int {
+// noLogicChain is the chain of a node that is not inside any "and" or "or".
+const noLogicChain = opMissing
+
+// appendThresholds appends the thresholds under a node. A chain is a series of operands that are
+// all joined by "and", or all by "or". The parameter chainOp is the operator of the chain around n,
+// or noLogicChain.
+//
+// If a chain is unknown, all of its unknown comparisons are to blame, whatever their thresholds
+// are. That does not hold where the operators mix: in (a < 1 and b < 2) or c < 3, the threshold of
+// a decides whether a missing b matters. The search therefore stops at a chain of the other
+// operator.
+func appendThresholds(dst []int, n *node, chainOp op) []int {
 	switch n.op {
 	case opAnd, opOr:
+		// An operator with a constant operand, as in "$all or pe < 30", only switches its other
+		// operand on or off, so it does not count as a chain.
 		if !slices.ContainsFunc(n.args, isConstantExpr) {
-			if chain != opMissing && chain != n.op {
+			if chainOp != noLogicChain && chainOp != n.op {
 				return dst
 			}
-			chain = n.op
+			chainOp = n.op
 		}
-		return appendThresholds(appendThresholds(dst, n.args[0], chain), n.args[1], chain)
+		return appendThresholds(appendThresholds(dst, n.args[0], chainOp), n.args[1], chainOp)
 	case opEqual, opUnequal, opLess, opAtMost, opGreater, opAtLeast, opBetween, opIsMissing, opIn,
 		opHas, opContains, opStartsWith, opEndsWith:
-		fixed := slices.DeleteFunc(slices.Clone(n.args), func(arg *node) bool { return !isConstantExpr(arg) || arg.op == opMissing })
+		// fixed holds the operands that are constant and have a value.
+		fixed := slices.DeleteFunc(slices.Clone(n.args), func(arg *node) bool {
+			return !isConstantExpr(arg) || arg.op == opMissing
+		})
+		// The constants do not matter if the comparison is unknown exactly where its one variable
+		// operand is missing. That is not so in "5 between x and 9", where the 9 can decide alone.
 		oneVariable := !isConstantExpr(n) && len(fixed) == len(n.args)-1
 		variableBound := (n.op == opBetween || n.op == opIn) && isConstantExpr(n.args[0])
 		if n.op != opIsMissing && (!oneVariable || variableBound) {

@@ -6,6 +6,12 @@ import (
 	"sync"
 )
 
+// A diagnosis (diagnose.go) asks questions about one subject, such as "on which day does the
+// history of eps begin?". Each question becomes a probe: a program with a single numeric result,
+// which is compiled and run on the spot. This file runs probes, and has the building blocks of
+// their expressions. An expression is passed around as a compileFunc, so that it can be compiled at
+// the end of any route.
+
 // These constants limit the diagnosis of one subject.
 const (
 	maxProbes = 256
@@ -18,8 +24,10 @@ const (
 // missing value.
 type prober struct {
 	explainer
-	universe   Universe
-	constants  []Constant
+	// universe holds only the diagnosed subject.
+	universe  Universe
+	constants []Constant
+	// probesLeft is the number of probes that may still run. One more sets err to ErrLimit.
 	probesLeft int
 	err        error
 }
@@ -35,7 +43,8 @@ func (p *prober) probe(r route, compile compileFunc) float64 {
 	}
 	p.program = &Program{passes: []*instructionList{new(instructionList)}}
 	var v compiledValue
-	if v, p.err = p.compileAlong(r, compile); p.err != nil {
+	v, p.err = p.compileAlong(r, compile)
+	if p.err != nil {
 		return missing
 	}
 	p.addResult(compiledValue{typ: Number, id: p.asNumber(v, evalContext{})}, needBoth)
@@ -43,6 +52,7 @@ func (p *prober) probe(r route, compile compileFunc) float64 {
 	result := missing
 	m.Begin(p.constants)
 	p.err = m.Finish(p.universe, func(_ int, results *Results) error {
+		// The universe has only one member.
 		for i := range results.Members.Rows {
 			result = results.Numbers(0)[i]
 		}
@@ -57,12 +67,13 @@ func (p *prober) hasValue(r route, compile compileFunc) bool { return !math.IsNa
 // isMissing reports whether a node is missing at the end of a route.
 func (p *prober) isMissing(n *node, r route) bool {
 	// A literal needs no probe.
-	if n.op <= opList {
+	if n.isLiteralOrParameter() {
 		return n.op == opMissing
 	}
 	return !p.hasValue(r, p.compileFuncOf(n))
 }
 
+// compileFuncOf returns a node as an expression for a probe.
 func (p *prober) compileFuncOf(n *node) compileFunc {
 	return func(ctx evalContext) (compiledValue, error) { return p.compileNode(n, ctx) }
 }
@@ -77,15 +88,16 @@ func (p *prober) reportDateIn(t Table) compileFunc {
 	return func(ctx evalContext) (compiledValue, error) { return p.compileAttribute(ReportDate, t, ctx), nil }
 }
 
-// requiring returns an expression that equals number where all of needed have values, and is
-// missing elsewhere.
-func (p *prober) requiring(number compileFunc, needed ...compileFunc) compileFunc {
+// requiring returns an expression that equals the expression value where all expressions in
+// required have values, and is missing elsewhere.
+func (p *prober) requiring(value compileFunc, required ...compileFunc) compileFunc {
 	return func(ctx evalContext) (compiledValue, error) {
-		v, err := number(ctx)
-		for i := 0; err == nil && i < len(needed); i++ {
-			var need compiledValue
-			if need, err = needed[i](ctx); err == nil {
-				v.id = p.emitSelect(ctx, Number, p.emitIsMissing(need, ctx), -1, v.id)
+		v, err := value(ctx)
+		for i := 0; err == nil && i < len(required); i++ {
+			var operand compiledValue
+			operand, err = required[i](ctx)
+			if err == nil {
+				v.id = p.emitSelect(ctx, Number, p.emitIsMissing(operand, ctx), missingRegister, v.id)
 			}
 		}
 		return v, err
@@ -103,8 +115,9 @@ func (p *prober) absence(compile compileFunc) compileFunc {
 	}
 }
 
-// scan applies the function id to arg over the steps of call. The function yields a result even if
-// only one step has a value.
+// scan probes the window of a call with another function and another argument. For the call mean(x,
+// 20d), the function fnSum and the argument 1, it counts the reports among the 20 steps. The
+// function yields a result even if only one step has a value.
 func (p *prober) scan(call *node, r route, id functionID, arg compileFunc) float64 {
 	return p.probe(r, func(ctx evalContext) (compiledValue, error) {
 		w, inner, err := p.planCall(call, ctx)
@@ -120,19 +133,23 @@ func (p *prober) scan(call *node, r route, id functionID, arg compileFunc) float
 	})
 }
 
-// firstDay returns the day of the oldest report in which needed has a value. It searches the
-// history up to the end of the route, in the table that would be the clock of a function over n.
-func (p *prober) firstDay(n *node, r route, needed compileFunc) float64 {
+// firstDay returns the day of the oldest report in which the expression required has a value, or
+// NaN if there is no such report. It searches the history up to the end of the route, in the table
+// that would be the clock of a function over n.
+func (p *prober) firstDay(n *node, r route, required compileFunc) float64 {
+	// cumsum only lends its window, which is the whole history.
 	history := wrapInCall(fnCumsum, n)
-	return p.scan(history, r, fnMin, p.requiring(p.reportDateIn(p.clockOf(history)), needed))
+	return p.scan(history, r, fnMin, p.requiring(p.reportDateIn(p.clockOf(history)), required))
 }
 
-// wrapInCall returns a call of the function id with n as its argument.
+// wrapInCall returns a call of the given function with n as its argument. The function must be one
+// of probeFunctions.
 func wrapInCall(id functionID, n *node) *node {
 	return &node{op: opCall, fn: probeFunctions()[id], args: []*node{n}, pos: n.pos, formulaTable: n.formulaTable}
 }
 
-// probeFunctions returns the functions over time that a diagnosis applies.
+// probeFunctions returns the functions over time that a diagnosis applies. It finds them by parsing
+// sample calls, because an id such as fnSum also belongs to a function of the universe.
 var probeFunctions = sync.OnceValue(func() map[functionID]*function {
 	byID := map[functionID]*function{}
 	for _, call := range []string{"sum(x, 2d)", "min(x, 2d)", "since(x, 2d)", "last(x, 2d)", "cumsum(x)"} {
@@ -152,8 +169,10 @@ var probeFunctions = sync.OnceValue(func() map[functionID]*function {
 func (c *compiler) standIn(n *node, ctx evalContext) (compiledValue, error) {
 	v := compiledValue{typ: Number, id: c.immediate(1, ctx)}
 	needed := n.args
-	if !n.fn.perSubject && (!c.subjectIsTypical || n.fn.id == fnCount) {
-		// Only the expression after "by =" is needed.
+	// count has a result even if all subjects lack its argument.
+	groupNeedsArguments := c.subjectIsTypical && n.fn.id != fnCount
+	if !n.fn.perSubject && !groupNeedsArguments {
+		// Other subjects supply the result, so only the expression after "by =" is needed.
 		needed = n.args[len(n.operands()):]
 	}
 	for _, arg := range needed {
@@ -161,26 +180,28 @@ func (c *compiler) standIn(n *node, ctx evalContext) (compiledValue, error) {
 		if err != nil {
 			return v, err
 		}
-		v.id = c.emitSelect(ctx, Number, c.emitIsMissing(operand, ctx), -1, v.id)
+		v.id = c.emitSelect(ctx, Number, c.emitIsMissing(operand, ctx), missingRegister, v.id)
 	}
 	return v, nil
 }
 
-// isOutside reports whether the diagnosed subject is outside the universe of a formula's node.
+// isOutside reports whether the diagnosed subject is outside the universe of the formula that n
+// names. It is always false outside a diagnosis.
 func (c *compiler) isOutside(n *node) bool {
 	return slices.Contains(c.outside, Column{n.formula.table.Slot, n.formula.Column})
 }
 
-// neutralizeOperand keeps a placeholder (see standIn) from deciding an "and" or an "or". If the
-// operand depends on the universe, then wherever it is known, it gets the neutral value: true for
-// "and", and false for "or".
-func (c *compiler) neutralizeOperand(n *node, operand int, id int32, ctx evalContext) int32 {
-	if !c.diagnosing || !c.measure(n.args[operand]).acrossUniverse {
+// neutralizeOperand keeps the meaningless value of a placeholder (see standIn) from deciding n,
+// which is an "and" or an "or". The register id holds the operand, and the result is the register
+// to use instead. If the operand depends on the universe, then wherever it is known, it gets the
+// neutral value: true for "and", and false for "or".
+func (c *compiler) neutralizeOperand(n, operand *node, id int32, ctx evalContext) int32 {
+	if !c.diagnosing || !c.measure(operand).acrossUniverse {
 		return id
 	}
-	neutral := c.emitOr(id, c.emit(ctx, codeNot, Condition, id), ctx)
+	trueIfKnown := c.emitOr(id, c.emit(ctx, codeNot, Condition, id), ctx)
 	if n.op == opOr {
-		return c.emit(ctx, codeNot, Condition, neutral)
+		return c.emit(ctx, codeNot, Condition, trueIfKnown)
 	}
-	return neutral
+	return trueIfKnown
 }

@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"math"
 	"slices"
-
-	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// This file has the rules of a diagnosis for the nodes that read reports: indicators, calls to
-// of(), and functions over time.
+// This file has the rules of a diagnosis (diagnose.go) for the nodes that read reports: indicators,
+// calls to of(), and functions over time. The rules tell three lacks apart by probing the history
+// of the subject: the newest report lacks a value, there is a gap, or the history is too short.
+//
+// There are two remedies. proposeMinCount lets a window accept fewer values, as in mean(close,
+// 200d, 120). proposeLastValue falls back on an earlier value, as in last(eps, 4q). A remedy is
+// proposed only after a probe has shown that it gives the subject a value.
 
 // diagnoseIndicator diagnoses a stored indicator.
 func (c *causeFinder) diagnoseIndicator(n *node, s partSite) Cause {
@@ -17,6 +20,7 @@ func (c *causeFinder) diagnoseIndicator(n *node, s partSite) Cause {
 	if err != nil || slices.Contains(c.events, Column{place.Table, indicator.Column}) {
 		return Cause{}
 	}
+	// stored reads the indicator without any limit on the age or the span of its report.
 	place.Within = Span{}
 	stored := func(ctx evalContext) (compiledValue, error) {
 		return compiledValue{typ: Number, id: c.emitColumn(place, indicator, ctx)}, nil
@@ -29,11 +33,13 @@ func (c *causeFinder) diagnoseIndicator(n *node, s partSite) Cause {
 	return c.diagnoseAbsence(n, s, stored)
 }
 
-// diagnoseAbsence diagnoses a node that lacks a stored value, by looking at the history of that
-// value.
+// diagnoseAbsence diagnoses a node whose value is absent from a report, by looking at the history
+// of that value. The expression stored reads the value.
 func (c *causeFinder) diagnoseAbsence(n *node, s partSite, stored compileFunc) Cause {
 	if math.IsNaN(c.firstDay(n, s.route, stored)) {
+		// No report up to the site has the value.
 		if !s.past {
+			// The subject has never reported the value, which is not a lack.
 			return Cause{}
 		}
 		return datedCause(ShortHistory, n, c.firstDay(n, s.now, stored))
@@ -42,11 +48,14 @@ func (c *causeFinder) diagnoseAbsence(n *node, s partSite, stored compileFunc) C
 	if s.past {
 		lack = Gap
 	}
-	clock := c.clockOf(wrapInCall(fnLast, n))
+	clock := c.clockAround(n)
 	cause := datedCause(lack, n, c.probe(s.route, c.reportDateIn(clock)))
 	cause.Remedy = c.proposeLastValue(n, s)
 	return cause
 }
+
+// clockAround returns the clock that a function over time would have with n as its argument.
+func (c *causeFinder) clockAround(n *node) Table { return c.clockOf(wrapInCall(fnLast, n)) }
 
 // datedCause returns a cause with a day. It returns no cause if the day is missing, because the
 // subject then never had such a report.
@@ -59,7 +68,7 @@ func datedCause(lack Lack, n *node, day float64) Cause {
 
 // diagnoseOverTime selects the rule for a function over time.
 func (c *causeFinder) diagnoseOverTime(n *node, s partSite) Cause {
-	if n.fn.id == fnSQ || n.fn.id == fnTTM {
+	if n.callsSQOrTTM() {
 		return c.withLastValue(c.diagnoseQuarters(n, s), n, s)
 	}
 	w, inner, err := c.planCall(n, s.ctx)
@@ -78,6 +87,7 @@ func (c *causeFinder) diagnoseOverTime(n *node, s partSite) Cause {
 	case w.fn == fnAgo:
 		return c.withLastValue(c.diagnosePick(n, s, w, inner), n, s)
 	}
+	// Only streak and cumsum remain, whose arguments are examined at the current report.
 	return c.withLastValue(c.diagnoseAll(n.args, s), n, s)
 }
 
@@ -87,6 +97,7 @@ func (c *causeFinder) diagnoseOtherSubject(n *node, s partSite, w *window, inner
 	if key := n.computedKey(); key != nil && c.isMissing(key, s.route) {
 		return c.diagnose(key, s)
 	}
+	// reported has a value if the other subject has a report.
 	reported := func(ctx evalContext) (compiledValue, error) {
 		w, inner, _ := c.planCall(n, ctx) // This cannot fail, because of() has no span.
 		return c.compilePick(w, ctx, inner, c.constantOne)
@@ -94,9 +105,10 @@ func (c *causeFinder) diagnoseOtherSubject(n *node, s partSite, w *window, inner
 	if !c.hasValue(s.route, reported) {
 		return c.diagnoseAbsence(n, s, reported)
 	}
-	s = s.step(w, inner, false)
-	w, inner, _ = c.planCall(n, s.now.ctx)
-	s.now = s.now.then(w, inner)
+	// Both routes of the site move to the other subject.
+	s = s.atStep(w, inner)
+	nowWindow, nowInner, _ := c.planCall(n, s.now.ctx)
+	s.now = s.now.then(nowWindow, nowInner)
 	cause := c.diagnoseAll(n.withoutKey().args, s)
 	cause.Other = cmp.Or(cause.Other, canonicalText(n))
 	return cause
@@ -119,6 +131,7 @@ func (c *causeFinder) diagnoseQuarters(n *node, s partSite) Cause {
 	} else if indicator.Kind == YTD {
 		months = yearMonths
 	}
+	// From here on, stored ignores the age of a report, because it shares the variable place.
 	place.Within = Span{}
 	return c.diagnoseAbsentReports(n, s, &Walk{Months: months}, 1, c.firstDay(x, s.route, stored))
 }
@@ -126,34 +139,41 @@ func (c *causeFinder) diagnoseQuarters(n *node, s partSite) Cause {
 // diagnosePick diagnoses a function that reads one earlier report, and possibly also the current
 // report.
 func (c *causeFinder) diagnosePick(n *node, s partSite, w *window, inner evalContext) Cause {
-	earlier := s.step(w, inner, true)
-	reported := c.hasValue(earlier.route, c.constantOne)
+	earlier := s.atEarlierStep(w, inner)
+	hasEarlierReport := c.hasValue(earlier.route, c.constantOne)
 	missingNow := func(arg *node) bool { return c.isMissing(arg, s.route) }
 	switch {
-	case (n.fn.steps == 2 || !reported) && slices.ContainsFunc(n.args, missingNow):
+	case (n.fn.comparesTwoSteps() || !hasEarlierReport) && slices.ContainsFunc(n.args, missingNow):
+		// The current value is missing, and either the function needs that value, or there is no
+		// earlier report to examine.
 		return c.diagnoseAll(n.args, s)
-	case reported:
+	case hasEarlierReport:
 		cause := c.diagnoseAll(n.args, earlier)
 		cause.Call = cmp.Or(cause.Call, canonicalText(n))
 		return cause
 	case w.walk.Kind == FiscalYear:
+		// The last end of a fiscal year is at most one year back.
 		w = &window{walk: Walk{Months: yearMonths}}
 	}
 	return c.diagnoseAbsentReports(n, s, &w.walk, 1, c.firstDay(n, s.route, c.constantOne))
 }
 
 // diagnoseAbsentReports diagnoses a call that lacks whole reports within the given number of steps
-// of a walk. first is the day on which the history begins.
-func (c *causeFinder) diagnoseAbsentReports(n *node, s partSite, w *Walk, steps int, first float64) Cause {
+// of a walk. If historyStart, the day of the oldest report, is later than the oldest of those
+// steps, the history is too short. Otherwise it has a gap.
+func (c *causeFinder) diagnoseAbsentReports(n *node, s partSite, w *Walk, steps int, historyStart float64) Cause {
 	clock := c.clockOf(n)
 	day := c.probe(s.route, c.reportDateIn(clock))
-	if math.IsNaN(day + first) {
+	if math.IsNaN(day) || math.IsNaN(historyStart) {
 		return Cause{}
 	}
-	// slack is the number of days by which a report may differ from the end of its period.
+	// slack is the number of days by which a report may differ from the end of its period, in a
+	// quarterly, a monthly and a daily table.
 	slack := [...]int64{28, 10, 0}[clock.fineness()]
-	if w.Reports > 0 || int64(first) > w.Back(int64(day), steps)+slack {
-		return datedCause(ShortHistory, n, first)
+	// A walk that counts reports passes over gaps, so only a short history can stop it.
+	countsReports := w.Reports > 0
+	if countsReports || int64(historyStart) > w.Back(int64(day), steps)+slack {
+		return datedCause(ShortHistory, n, historyStart)
 	}
 	return Cause{Lack: Gap, Part: canonicalText(n)}
 }
@@ -165,26 +185,34 @@ func (c *causeFinder) diagnoseWindow(n *node, s partSite, w *window, inner evalC
 	for _, arg := range n.args {
 		args = append(args, c.compileFuncOf(arg))
 	}
+	// complete is 1 at each step where all arguments have values, so its sum counts those steps.
 	complete := c.requiring(c.constantOne, args...)
 	values := 0
-	if sum := c.scan(n, s.route, fnSum, complete); sum > 0 {
+	sum := c.scan(n, s.route, fnSum, complete)
+	if sum > 0 {
 		values = int(sum)
 	}
 	remedy := c.proposeMinCount(n, s, w, values)
 	if values >= w.minValues && remedy.New == "" {
-		// There are enough values. Either the function needs the current value, or its result is
-		// undefined.
+		// There are enough values. pct and midpct also need the current value. Any other function
+		// is undefined for these values, as the correlation with a constant is.
 		if w.function.reducer != byPercentile {
 			return Cause{}
 		}
 		return c.withLastValue(c.diagnoseAll(n.args, s), n, s)
 	}
 	var cause Cause
-	switch step := c.scan(n, s.route, fnSince, c.absence(complete)); {
-	case values < w.minValues && !math.IsNaN(step):
-		cause = c.diagnoseAll(n.args, s.step(w.pickStep(int(step)), inner, step > 0))
+	// incompleteStep is the newest step that has a report but lacks a value, or NaN if there is
+	// none.
+	incompleteStep := c.scan(n, s.route, fnSince, c.absence(complete))
+	switch {
+	case values < w.minValues && !math.IsNaN(incompleteStep):
+		site := s.atStep(w.pickStep(int(incompleteStep)), inner)
+		site.past = s.past || incompleteStep > 0
+		cause = c.diagnoseAll(n.args, site)
 		cause.Call = cmp.Or(cause.Call, canonicalText(n))
 	case w.walk.Kind == Dated:
+		// One step of a Dated walk is as long as the whole window.
 		cause = c.diagnoseAbsentReports(n, s, &w.walk, 1, c.firstDay(n, s.route, c.constantOne))
 	default:
 		cause = c.diagnoseAbsentReports(n, s, &w.walk, w.minValues-1, c.firstDay(n, s.route, c.constantOne))
@@ -213,10 +241,13 @@ func comparesPeriods(n *node) bool {
 	return false
 }
 
-// proposeMinCount proposes a lower minimum number of values for a window. It leaves a margin of one
-// fifth for subjects that have fewer values than the diagnosed subject.
+// proposeMinCount proposes a lower minimum number of values for a window, in which the diagnosed
+// subject has the given number of values. It leaves a margin of one fifth for subjects that have
+// fewer values.
 func (c *causeFinder) proposeMinCount(n *node, s partSite, w *window, values int) Replacement {
-	if values == 0 || values >= w.minValues && !w.walk.Whole {
+	// Giving a minimum also lifts the rule that the history must cover the whole window.
+	minimumIsNoObstacle := values >= w.minValues && !w.walk.Whole
+	if values == 0 || minimumIsNoObstacle {
 		return Replacement{}
 	}
 	tolerant := *n
@@ -226,11 +257,12 @@ func (c *causeFinder) proposeMinCount(n *node, s partSite, w *window, values int
 
 // withLastValue replaces the remedy of a cause inside a node that compares or adds periods. Using
 // an earlier value or a shorter window for only one of the periods would falsify the result. The
-// only safe proposal is therefore an earlier result of the whole node.
+// only safe proposal is therefore an earlier result of the whole node: last(yoy(eps), 4q), and not
+// yoy(last(eps, 4q)).
 func (c *causeFinder) withLastValue(cause Cause, n *node, s partSite) Cause {
 	cause.Remedy = Replacement{}
 	isArithmetic := n.op >= opAdd && n.op <= opPower && !c.measure(n).acrossUniverse
-	isNumberOverTime := n.op == opCall && n.fn.Family == syntax.OfPeriods && n.fn.id != fnCross
+	isNumberOverTime := n.callsOverTime() && n.fn.id != fnCross
 	if (isArithmetic || isNumberOverTime) && (cause.Lack == NewestLacks || cause.Lack == Gap) {
 		cause.Remedy = c.proposeLastValue(n, s)
 	}
@@ -247,26 +279,37 @@ var lastSpans = [...][]Span{
 // proposeLastValue proposes to wrap a node in last(), which takes the newest value that the node
 // has had.
 func (c *causeFinder) proposeLastValue(n *node, s partSite) Replacement {
-	try := func(spans []Span, last bool) (r Replacement) {
-		for i := 0; i < len(spans) && r.New == ""; i++ {
-			call := wrapInCall(fnLast, n)
-			call.span, call.last = spans[i], last
-			r = c.replacement(n, call, s)
-		}
+	call := wrapInCall(fnLast, n)
+	r := c.firstWorkingSpan(n, *call, lastSpans[c.clockAround(n).fineness()], s)
+	if r.New != "" || n.op != opName {
 		return r
 	}
-	clock := c.clockOf(wrapInCall(fnLast, n))
-	if r := try(lastSpans[clock.fineness()], false); r.New != "" || n.op != opName {
-		return r
-	}
-	// Windows with "last" also reach reports that belong to no period.
-	return try([]Span{{1, 'y'}, {10, 'y'}}, true)
+	// A window with the keyword "last", as in last(eps, last 1y), also reaches reports that belong
+	// to no period.
+	call.last = true
+	return c.firstWorkingSpan(n, *call, []Span{{1, 'y'}, {10, 'y'}}, s)
 }
 
-// replacement returns the edit from old to proposed if proposed compiles and has a value. Otherwise
-// it returns the zero value.
+// firstWorkingSpan tries a call with each span in turn, and returns the first replacement of n that
+// has a value. It returns the zero value if no span works.
+func (c *causeFinder) firstWorkingSpan(n *node, call node, spans []Span, s partSite) Replacement {
+	for _, span := range spans {
+		// Each attempt needs its own node, because the compiler memoizes by the address of a node.
+		attempt := call
+		attempt.span = span
+		r := c.replacement(n, &attempt, s)
+		if r.New != "" {
+			return r
+		}
+	}
+	return Replacement{}
+}
+
+// replacement returns the edit that turns the node old into the node proposed, if the proposed node
+// is within the limit on steps and has a value. Otherwise it returns the zero value.
 func (c *causeFinder) replacement(old, proposed *node, s partSite) Replacement {
-	if _, err := c.cost(proposed, s.ctx, stepGrid{copies: 1, steps: 1}); err != nil || c.isMissing(proposed, s.route) {
+	_, err := c.cost(proposed, s.ctx, oneRowGrid())
+	if err != nil || c.isMissing(proposed, s.route) {
 		return Replacement{}
 	}
 	return Replacement{Old: canonicalText(old), New: canonicalText(proposed), Formula: s.formula}

@@ -9,19 +9,39 @@
 // # Terms
 //
 //   - A subject is an entity such as a company. A report is the record of one subject in one table
-//     for one date.
-//   - An item is one expression of a query: its condition, a sort key or a column.
+//     for one date. An indicator is a numeric field of the reports of a table.
+//   - The slot of a table is its number in the Catalog, and its cadence says whether it has a
+//     report for each quarter, month or day. The own table is the table that the query names.
+//   - The universe is the set of subjects that a query examines. A block is up to 256 rows that are
+//     evaluated together.
+//   - An item is one expression of a query: its condition, a sort key or a column. A named
+//     column is an item that other items refer to by its name.
+//   - A constant is the value of a literal or a parameter, such as the 30 in pe < 30. A run is one
+//     evaluation of a Program, for one universe and one list of constants.
+//   - A formula is a column of a table that the catalog defines by an expression.
+//   - A flow is an amount over a period, such as revenue, as opposed to a balance at a date.
 //   - A function of the universe, such as rank(x), combines the values of many subjects. It
 //     compiles to an aggregate.
 //   - A function over time, such as mean(x, 8q), combines reports of one subject. Its clock is the
 //     table whose reports it visits, and each visited report is a step. Step 0 is the current
 //     report, and higher steps are older.
-//   - A window is the range of steps that a function over time reduces to the value of one row.
+//   - A walk finds the steps of each row. A span is a length of time as written, such as 8q.
+//   - A window is the range of steps that a function over time reduces to the value of one row. The
+//     type window is the compiled function, and the type Window is one such range.
+//   - To slide is to compute a window from its overlapping neighbor instead of from all its steps.
 //   - A row is a subject or, inside a function over time, a step.
 //   - A pass is a list of instructions that runs over all blocks. Aggregates are computed between
-//     passes.
+//     passes. A stage is a pass other than the last, together with the aggregates that it feeds.
+//   - A register holds one value for each row of a block, and a frame holds the registers of one
+//     instruction list. A kernel is the loop that executes an instruction.
 //   - A uniform instruction depends only on constants, so it has the same value in all rows.
-//   - A tick is a write that replaces values in the newest report of a series.
+//   - A tick is a write that replaces values in the newest report of a series, as a new price does
+//     during a trading day.
+//   - A derived column holds the values of a function over time or of a formula for all subjects,
+//     and is cached across queries.
+//   - A sweep computes a derived column for many dates of one query at once.
+//   - A section is a function of the universe inside a function over time, as in mean(rank(x), 5d).
+//     It is computed separately for the universe of each day.
 //
 // # Invariants
 //

@@ -7,6 +7,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
+// An explanation shows how an expression got its value for one subject, by listing the value of
+// every part. For yoy(eps) > 10%, the parts are the comparison, yoy(eps), the current eps, and the
+// eps of a year earlier.
+//
+// Explain compiles an ordinary program that has one result for each part. The program also has
+// hidden results, which are not shown, but describe the parts: for example, from which report a
+// value comes. explain_steps.go adds the parts inside functions over time.
+
 // Part is one line of an explanation: a name, or an operator or function with its operands,
 // evaluated at one report. Parts are listed in preorder, so the descendants of a part directly
 // follow it.
@@ -24,25 +32,29 @@ type Part struct {
 	Table   int
 	Subject string
 
+	// op is the kind of the part's node.
 	op op
 	// end is the index of the first part after the descendants of this part.
 	end int
-	// These are the indexes of the hidden results that Listed, Position and SubjectOf read, or 0 if
-	// there is no such result. Hidden results follow the results of all parts.
+	// These are the indexes of the hidden results that Listed, Position and SubjectOf read, in this
+	// order. Hidden results follow the results of all parts, so 0 means that there is no such
+	// result. Until Explain returns, the fields hold the numbers that addHidden returned instead.
 	exists, position, key int
 }
 
 // Explain compiles a program that has one result for each part of the items, except for literals.
 // It lists at most maxParts parts.
 //
-// Some steps are listed only if the data has a report for them. listed holds this decision for the
-// first such steps, as ListedSteps returned it from an earlier run.
-func Explain(catalog Catalog, items []Item, maxParts int, listed []bool) (*Program, []Part, error) {
+// Some steps of a window are optional: they are shown only if the subject has a report for them,
+// which only a run can tell. An optional step that turns out to be absent would still use up parts.
+// The caller can therefore call Explain again, and pass as knownSteps what ListedSteps found in the
+// earlier run. It says whether to list each of the first optional steps.
+func Explain(catalog Catalog, items []Item, maxParts int, knownSteps []bool) (*Program, []Part, error) {
 	c, resultItems, err := prepareCompiler(catalog, items)
 	if err != nil {
 		return nil, nil, err
 	}
-	e := explainer{compiler: c, maxParts: maxParts, listed: listed}
+	e := explainer{compiler: c, maxParts: maxParts, knownSteps: knownSteps}
 	for i := range resultItems {
 		c.item = i
 		// Compiling the whole item checks that its type suits its role.
@@ -74,13 +86,13 @@ type explainer struct {
 	// hidden holds the results that describe parts but are not parts themselves.
 	hidden   []compiledValue
 	maxParts int
-	// listed says, for each upcoming optional step, whether to list it.
-	listed []bool
+	// knownSteps says, for each upcoming optional step, whether to list it. See Explain.
+	knownSteps []bool
 }
 
 // addPart adds a node, evaluated at the end of a route, and then its descendants.
 func (e *explainer) addPart(n *node, r route, depth int) error {
-	if n.op <= opList || len(e.parts) == e.maxParts {
+	if n.isLiteralOrParameter() || len(e.parts) == e.maxParts {
 		return nil
 	}
 	v, err := e.compileAlong(r, func(ctx evalContext) (compiledValue, error) { return e.compileNode(n, ctx) })
@@ -134,31 +146,37 @@ func (e *explainer) addChildren(n *node, r route, depth int) error {
 		// A user who may read the formula may have no access to its inputs.
 		return nil
 	case n.op == opCall && n.fn.Family == syntax.OfUniverse && r.ctx.steps.active:
-		// The arguments are evaluated in the screen of another day, not at this step.
+		// The arguments are evaluated in a Section, for the universe of the step's day.
 		return nil
-	case n.op != opCall || n.fn.Family != syntax.OfPeriods:
-		return e.addArguments(n, r, depth, 0)
-	case n.fn.id == fnSQ || n.fn.id == fnTTM:
+	case !n.callsOverTime():
+		return e.addArguments(n, r, depth, alwaysListed)
+	case n.callsSQOrTTM():
 		return e.addQuarters(n, r, depth)
 	}
 	return e.addSteps(n, r, depth)
 }
 
-// addArguments adds the operands of a node, and sets their Part.exists to exists.
-func (e *explainer) addArguments(n *node, r route, depth, exists int) error {
+// alwaysListed is the Part.exists of a part that no hidden result can suppress.
+const alwaysListed = 0
+
+// addArguments adds the operands of a node. They are listed only if the hidden result with the
+// number existsResult has a value, or if that number is alwaysListed.
+func (e *explainer) addArguments(n *node, r route, depth, existsResult int) error {
 	for _, arg := range n.args {
 		i := len(e.parts)
 		if err := e.addPart(arg, r, depth); err != nil {
 			return err
 		}
+		// addPart adds nothing for a literal, or if the limit has been reached.
 		if i < len(e.parts) {
-			e.parts[i].exists = exists
+			e.parts[i].exists = existsResult
 		}
 	}
 	return nil
 }
 
-// Blame calls mark for each part that keeps the condition parts[i] from being true. truth reports
+// Blame calls mark for each part that keeps the condition parts[i] from being true. It descends
+// through "and", "or" and "not", and marks the conditions below them. The callback truth reports
 // whether a part is true (yes), false (no) or unknown (neither) for the explained subject.
 func Blame(parts []Part, i int, truth func(part int) (yes, no bool), mark func(part int)) {
 	blame(parts, i, true, truth, mark)
@@ -166,16 +184,22 @@ func Blame(parts []Part, i int, truth func(part int) (yes, no bool), mark func(p
 
 // blame marks the parts that keep the condition parts[i] from having the value want.
 func blame(parts []Part, i int, want bool, truth func(int) (yes, no bool), mark func(int)) {
-	if yes, no := truth(i); want && yes || !want && no {
+	isTrue, isFalse := truth(i)
+	if want && isTrue || !want && isFalse {
 		return
 	}
 	p := &parts[i]
 	isLogic := p.op == opAnd || p.op == opOr || p.op == opNot
-	if !isLogic || p.end == i+1 {
+	hasChildren := p.end != i+1
+	if !isLogic || !hasChildren {
 		mark(i)
 		return
 	}
+	childWant := want
+	if p.op == opNot {
+		childWant = !want
+	}
 	for child := i + 1; child < p.end; child = parts[child].end {
-		blame(parts, child, want != (p.op == opNot), truth, mark)
+		blame(parts, child, childWant, truth, mark)
 	}
 }

@@ -1,11 +1,24 @@
 package expr
 
-import "slices"
+import (
+	"math"
+	"slices"
+)
+
+// This file adds the parts inside functions over time to an explanation (explain.go). For mean(eps,
+// 4q), it lists eps four times, once at each step.
+//
+// Such a part is not evaluated at the subject's current report, so it carries a route: the list of
+// moves that lead to its report. Each move picks one step of a window. In mean(yoy(eps), 4q), one
+// route goes to step 2 of the mean, and from there one year back. compileAlong compiles the part
+// inside one pick for each move, much like ago(ago(eps, 1y), 2q).
 
 // A function can have thousands of steps. These constants limit how many steps an explanation
 // lists.
 const (
-	listedSteps  = 5
+	// listedSteps is the number of newest steps that are listed for a long window.
+	listedSteps = 5
+	// listedStreak is the maximum number of steps that are listed for a streak.
 	listedStreak = 12
 )
 
@@ -32,9 +45,11 @@ type route struct {
 // then returns the route continued by the step that a window picks.
 func (r route) then(w *window, inner evalContext) route {
 	if w.walk.Kind == OtherSubject {
-		r.subject, r.keyed = w.walk.Subject, w.keyTree != nil
+		r.subject = w.walk.Subject
+		r.keyed = w.keyTree != nil
 	}
-	r.legs = append(r.legs[:len(r.legs):len(r.legs)], routeLeg{w, inner})
+	// Clipping makes append copy the legs, which other routes share.
+	r.legs = append(slices.Clip(r.legs), routeLeg{w, inner})
 	r.ctx = inner
 	return r
 }
@@ -48,11 +63,13 @@ func (r route) asFiled() route {
 	return r
 }
 
-// compileAlong compiles an expression at the end of a route.
+// compileAlong compiles an expression at the end of a route. It wraps the expression in a pick for
+// each leg, from the last leg outwards.
 func (e *explainer) compileAlong(r route, compile compileFunc) (compiledValue, error) {
 	compile = e.inItem(e.item, compile)
 	for i := len(r.legs) - 1; i >= 0; i-- {
-		w, inner := *r.legs[i].window, r.legs[i].inner
+		w := *r.legs[i].window // Compiling changes a window, so each use needs a copy.
+		inner := r.legs[i].inner
 		rest := compile
 		compile = e.inItem(w.keyItem, func(ctx evalContext) (compiledValue, error) { return e.compilePick(&w, ctx, inner, rest) })
 	}
@@ -78,8 +95,8 @@ func (e *explainer) addHidden(r route, compile func(ctx evalContext) int32) int 
 	return len(e.hidden)
 }
 
-// addSteps adds the arguments of a function over time at each listed step. For a long window, it
-// lists the newest steps and the oldest step.
+// addSteps adds the parts inside a function over time or a call to of(): the computed key, if there
+// is any, and then the arguments at each listed step.
 func (e *explainer) addSteps(n *node, r route, depth int) error {
 	w, inner, err := e.planCall(n, r.ctx)
 	if err != nil {
@@ -91,72 +108,99 @@ func (e *explainer) addSteps(n *node, r route, depth int) error {
 		}
 		n = n.withoutKey()
 	}
-	if w.fn == fnAgo {
-		if n.fn.steps == 2 {
-			now := r
-			if !e.atStepZero(n, w, r.ctx) {
-				now = r.then(w.pickStep(0), inner)
-			} else if r.ctx.steps.yearEnds && !inner.steps.yearEnds {
-				now = r.asFiled()
-			}
-			if err := e.addArguments(n, now, depth, 0); err != nil {
-				return err
-			}
-		}
-		optional := w.daily && (w.walk.Kind == Counted || w.walk.Kind == Ahead)
-		return e.addStep(n, r.then(w, inner), depth, optional)
-	}
-	// These functions look back so far that their oldest step is of no interest.
-	endless := w.fn == fnEMA || w.fn == fnRMA || w.fn == fnCumsum
-	bounded := w.daily || w.walk.Kind == Dated || endless
-	count := w.walk.Count
-	switch {
-	case w.fn == fnStreak:
+	switch w.fn {
+	case fnAgo:
+		return e.addPickedSteps(n, w, r, inner, depth)
+	case fnStreak:
 		return e.addStreak(n, w, r, inner, depth)
-	case w.walk.Kind == Dated, bounded && count > listedSteps:
-		count = listedSteps
 	}
-	for k := 0; k < count && len(e.parts) < e.maxParts && err == nil; k++ {
-		err = e.addStep(n, r.then(w.pickStep(k), inner), depth, bounded)
-	}
-	switch {
-	case err != nil, endless:
-	case w.walk.Kind == Dated:
-		err = e.addStep(n, r.then(w.pickStep(-listedSteps), inner), depth, true)
-	case count < w.walk.Count:
-		err = e.addStep(n, r.then(w.pickStep(w.walk.Count-1), inner), depth, true)
-	}
-	return err
+	return e.addWindowSteps(n, w, r, inner, depth)
 }
 
-// addStep adds the arguments of a call at one step. An optional step is listed only if it has a
-// report.
-func (e *explainer) addStep(n *node, r route, depth int, optional bool) error {
-	if !optional {
-		return e.addArguments(n, r, depth, 0)
+// addPickedSteps adds the arguments of a function that picks one step, such as ago. For a function
+// such as yoy, it first adds the arguments at step 0.
+func (e *explainer) addPickedSteps(n *node, w *window, r route, inner evalContext, depth int) error {
+	if n.fn.comparesTwoSteps() {
+		// The current value must be read in the same way as compileChange and compileCross read it.
+		now := r
+		if !e.atStepZero(n, w, r.ctx) {
+			now = r.then(w.pickStep(0), inner)
+		} else if r.ctx.steps.yearEnds && !inner.steps.yearEnds {
+			now = r.asFiled()
+		}
+		if err := e.addArguments(n, now, depth, alwaysListed); err != nil {
+			return err
+		}
 	}
+	picked := r.then(w, inner)
+	if w.daily && (w.walk.Kind == Counted || w.walk.Kind == Ahead) {
+		return e.addStepIfReported(n, picked, depth)
+	}
+	return e.addArguments(n, picked, depth, alwaysListed)
+}
+
+// addWindowSteps adds the arguments of a function over a window. A fixed number of months or
+// quarters is listed in full, including the steps without a report. Any other window is abridged:
+// it lists its newest steps and its oldest step, and only those that have a report.
+func (e *explainer) addWindowSteps(n *node, w *window, r route, inner evalContext, depth int) (err error) {
+	// These functions look back so far that their oldest step is of no interest.
+	endless := w.isExponentialMean() || w.fn == fnCumsum
+	abridged := w.daily || w.walk.Kind == Dated || endless
+	count := w.walk.Count
+	if w.walk.Kind == Dated || abridged && count > listedSteps {
+		count = listedSteps
+	}
+	for k := 0; k < count && len(e.parts) < e.maxParts; k++ {
+		step := r.then(w.pickStep(k), inner)
+		if abridged {
+			err = e.addStepIfReported(n, step, depth)
+		} else {
+			err = e.addArguments(n, step, depth, alwaysListed)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	switch {
+	case endless:
+		return nil
+	case w.walk.Kind == Dated:
+		// The number of steps depends on the data. A negative step picks the oldest step, unless
+		// that step is among those already listed. See window.nth.
+		return e.addStepIfReported(n, r.then(w.pickStep(-listedSteps), inner), depth)
+	case count < w.walk.Count:
+		return e.addStepIfReported(n, r.then(w.pickStep(w.walk.Count-1), inner), depth)
+	}
+	return nil
+}
+
+// addStepIfReported adds the arguments of a call at a step that is listed only if it has a report.
+func (e *explainer) addStepIfReported(n *node, r route, depth int) error {
 	return e.addOptionalStep(n, r, depth, func() int {
+		// Even a constant is missing at a step without a report.
 		return e.addHidden(r, func(ctx evalContext) int32 { return e.immediate(1, ctx) })
 	})
 }
 
 // addOptionalStep adds the arguments of a call at a step that is listed only if a hidden result has
-// a value. The callback exists adds that result and returns its number. A step that is already
-// known not to be listed is skipped, so that it does not count towards maxParts.
-func (e *explainer) addOptionalStep(n *node, r route, depth int, exists func() int) error {
+// a value. The callback addExists adds that result and returns its number. If knownSteps covers the
+// step, no hidden result is needed. A step that is known not to be listed is skipped, so that it
+// does not count towards maxParts.
+func (e *explainer) addOptionalStep(n *node, r route, depth int, addExists func() int) error {
+	// The kinds up to opDate are the literals that can be written in a text, which are not parts.
 	hasParts := slices.ContainsFunc(n.args, func(arg *node) bool { return arg.op > opDate })
 	switch {
 	case !hasParts || len(e.parts) == e.maxParts:
 		return nil
-	case len(e.listed) == 0:
-		return e.addArguments(n, r, depth, exists())
+	case len(e.knownSteps) == 0:
+		return e.addArguments(n, r, depth, addExists())
 	}
-	listed := e.listed[0]
-	e.listed = e.listed[1:]
+	listed := e.knownSteps[0]
+	e.knownSteps = e.knownSteps[1:]
 	if !listed {
 		return nil
 	}
-	return e.addArguments(n, r, depth, 0)
+	return e.addArguments(n, r, depth, alwaysListed)
 }
 
 // ListedSteps appends, for each optional step among the parts, whether the step is listed for row
@@ -164,7 +208,7 @@ func (e *explainer) addOptionalStep(n *node, r route, depth int, exists func() i
 // is not listed.
 func ListedSteps(listed []bool, parts []Part, r *Results, i int) []bool {
 	// All arguments of one step have the same Part.exists.
-	seen := map[int]bool{0: true}
+	seen := map[int]bool{alwaysListed: true}
 	for k := 0; k < len(parts); k++ {
 		p := &parts[k]
 		isListed := p.Listed(r, i)
@@ -173,7 +217,7 @@ func ListedSteps(listed []bool, parts []Part, r *Results, i int) []bool {
 			listed = append(listed, isListed)
 		}
 		if !isListed {
-			k = p.end - 1
+			k = p.end - 1 // Skip the descendants of the part.
 		}
 	}
 	return listed
@@ -185,30 +229,34 @@ func (e *explainer) addStreak(n *node, w *window, r route, inner evalContext, de
 		// reached has a value if step k has a report and the streak is at least k steps long.
 		reached := func(ctx evalContext) int32 {
 			length, _ := e.compileNode(n, ctx) // This cannot fail, because n has compiled before.
-			one, _ := e.compilePick(w.pickStep(k), ctx, inner, func(ctx evalContext) (compiledValue, error) {
+			oneIfReported, _ := e.compilePick(w.pickStep(k), ctx, inner, func(ctx evalContext) (compiledValue, error) {
 				return compiledValue{id: e.immediate(1, ctx)}, nil
 			})
 			longEnough := e.emit(ctx, codeAtLeast, Condition, length.id, e.immediate(float64(k), ctx))
-			return e.emitSelect(ctx, Number, longEnough, one.id, -1)
+			return e.emitSelect(ctx, Number, longEnough, oneIfReported.id, missingRegister)
 		}
-		exists := func() int { return e.addHidden(r, reached) }
-		if err := e.addOptionalStep(n, r.then(w.pickStep(k), inner), depth, exists); err != nil {
+		addExists := func() int { return e.addHidden(r, reached) }
+		if err := e.addOptionalStep(n, r.then(w.pickStep(k), inner), depth, addExists); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// addQuarters adds the values from which sq and ttm are computed.
+// addQuarters adds the values from which sq and ttm are computed: the indicator in the current
+// report, and in each earlier quarter that the function may read.
 func (e *explainer) addQuarters(n *node, r route, depth int) error {
 	x := n.args[0]
 	place, indicator, err := e.resolveIndicator(x)
-	for back := 0; err == nil && back <= readingOf(n).reach(indicator.Kind) && len(e.parts) < e.maxParts; back++ {
+	maxBack := readingOf(n).reach(indicator.Kind)
+	for back := 0; err == nil && back <= maxBack && len(e.parts) < e.maxParts; back++ {
 		var v compiledValue
 		v, err = e.compileAlong(r, func(ctx evalContext) (compiledValue, error) {
 			return compiledValue{typ: Number, id: e.emitColumn(place, indicator, ctx)}, nil
 		})
-		e.locate(e.openPart(x, v, depth), place, r)
+		part := e.openPart(x, v, depth)
+		e.locate(part, place, r)
+		// A limit on the age applies only to the current report.
 		place.Within = Span{}
 		place.Earlier += quarterMonths
 	}
@@ -218,6 +266,7 @@ func (e *explainer) addQuarters(n *node, r route, depth int) error {
 // locate records that a part takes its value from the report at a place. It adds the hidden results
 // that identify the report.
 func (e *explainer) locate(part int, place Place, r route) {
+	// Identify the report even if it is too old, so that the user sees why the value is missing.
 	place.Within = Span{}
 	p := &e.parts[part]
 	p.Table, p.Subject = place.Table, r.subject
@@ -246,11 +295,11 @@ func (p *Part) SubjectOf(r *Results, i int) string {
 // Listed reports whether the part is listed for row i. If it is not, its descendants are not listed
 // either.
 func (p *Part) Listed(r *Results, i int) bool {
-	if p.exists == 0 {
+	if p.exists == alwaysListed {
 		return true
 	}
 	x := r.Numbers(p.exists)[i]
-	return x == x
+	return !math.IsNaN(x)
 }
 
 // Position returns the position of the report from which the part takes its value in row i. See
@@ -260,5 +309,5 @@ func (p *Part) Position(r *Results, i int) (position int, ok bool) {
 		return 0, false
 	}
 	x := r.Numbers(p.position)[i]
-	return int(x), x == x
+	return int(x), !math.IsNaN(x)
 }

@@ -1,13 +1,15 @@
 package expr
 
 import (
+	"math"
 	"slices"
 	"strings"
 )
 
-// Filters and selected columns become trees without passing through the parser. Their texts are
-// therefore never interpreted as syntax, a column may have any name, and the limits of one
-// expression do not apply.
+// A filter is a simple test of one column of a screen, such as a range of pe, which a request gives
+// as data instead of as an expression. Filters and references to columns become trees without
+// passing through the parser. Their texts are therefore never interpreted as syntax, a column may
+// have any name, and the limits of one expression do not apply.
 
 // ColumnRef refers to an item by its position. The item does not count towards the limit on nodes
 // again, so the caller must first check that the columns compile by themselves.
@@ -19,6 +21,7 @@ type ColumnRef struct {
 	FromEnd int
 }
 
+// node returns a name that refers to the column by its position.
 func (c ColumnRef) node() *node {
 	return &node{op: opName, quoted: true, name: strings.Clone(c.Name), column: c.FromEnd}
 }
@@ -31,10 +34,13 @@ func (c ColumnRef) Tree() *Tree {
 
 // Filter is a test of one value against constants.
 type Filter struct {
-	typ  Type
+	// typ is the type of the values that the filter tests.
+	typ Type
+	// test is the operator, such as opBetween.
 	test op
 	// literal is the kind of literal that the operands become.
-	literal  op
+	literal op
+	// operands holds the constants to the right of the operator. See the method constants.
 	operands [2]Constant
 }
 
@@ -50,10 +56,10 @@ func RangeFilter(typ Type, low, high float64) Filter {
 	if typ == Date {
 		f.literal = opDate
 	}
-	if low != low {
+	if math.IsNaN(low) {
 		f.test = opAtMost
 		f.operands[0] = f.operands[1]
-	} else if high != high {
+	} else if math.IsNaN(high) {
 		f.test = opAtLeast
 	}
 	return f
@@ -77,10 +83,15 @@ func (f *Filter) Accepts(t Type) bool {
 }
 
 // constants returns the operands that are in use: two for "between", and otherwise one.
-func (f *Filter) constants() []Constant { return f.operands[:1+bit(f.test == opBetween)] }
+func (f *Filter) constants() []Constant {
+	if f.test == opBetween {
+		return f.operands[:2]
+	}
+	return f.operands[:1]
+}
 
 // AddFilter adds a filter on a column to the shape. Filters must be added directly after the
-// condition.
+// condition, because Filtered puts their constants in that position.
 func (s *Shape) AddFilter(column string, f *Filter) {
 	s.AddName(column)
 	s.Key = append(s.Key, byte(f.test), byte(f.literal))
@@ -93,21 +104,22 @@ type ColumnFilter struct {
 	Column ColumnRef
 }
 
-// Filtered returns the conjunction of the condition where, which may be nil, and one or more
-// filters. For a subject that does not satisfy where, the result is the value of where, whatever
-// the filters yield. Otherwise the count of unknown subjects would reveal values that the screen
-// does not return.
-func Filtered(where *Tree, filters []ColumnFilter) *Tree {
+// Filtered returns the conjunction of a condition, which may be nil, and one or more filters.
+//
+// This is not a plain "and". Where the condition is false or unknown, the result is the value of
+// the condition, whatever the filters yield. Otherwise a filter could turn unknown into false, and
+// the count of unknown subjects would reveal values of subjects that the screen does not return.
+func Filtered(condition *Tree, filters []ColumnFilter) *Tree {
 	t := new(Tree)
-	if where != nil {
-		t.text, t.nodes, t.constants = where.text, where.nodes, slices.Clone(where.constants)
+	if condition != nil {
+		t.text, t.nodes, t.constants = condition.text, condition.nodes, slices.Clone(condition.constants)
 	}
 	t.root = t.addFilter(&filters[0])
 	for i := 1; i < len(filters); i++ {
 		t.root = &node{op: opAnd, args: []*node{t.root, t.addFilter(&filters[i])}}
 	}
-	if where != nil {
-		t.root = &node{op: opAnd, filter: true, args: []*node{where.root, t.root}}
+	if condition != nil {
+		t.root = &node{op: opAnd, filter: true, args: []*node{condition.root, t.root}}
 	}
 	return t
 }
@@ -120,6 +132,7 @@ func (t *Tree) addFilter(f *ColumnFilter) *node {
 	tested := f.Column.node()
 	tested.filter = true
 	if f.test == opContains {
+		// SubstringFilter has already converted the substring to lower case.
 		tested = &node{op: opCall, fn: functions["lower"][0], args: []*node{tested}}
 	}
 	n := &node{op: f.test, args: []*node{tested}}

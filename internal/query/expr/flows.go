@@ -2,6 +2,15 @@ package expr
 
 import "math"
 
+// Companies report a flow, such as revenue, in different ways: for the year to date, for a single
+// quarter, for a half year, or for a whole year. This file derives two comparable values from such
+// reports: the single quarter (sq) and the trailing twelve months (ttm). For example, year-to-date
+// values of 10 in the first quarter and 25 in the second give an sq of 15.
+//
+// The compiler only records the wanted Reading in a Place. The Source finds the reports, and calls
+// Reading.Of. A result is missing if any report that it needs is absent: the NaN propagates through
+// the sums.
+
 // Reading selects how the value of an indicator is derived from a subject's reports.
 type Reading uint8
 
@@ -36,13 +45,14 @@ const (
 )
 
 // Of computes a reading of an indicator, as docs/reference/expressions.md specifies it. The
-// callback filing returns the report that lies the given number of quarters before the current
+// callback load returns the report that lies the given number of quarters before the current
 // report. It is called at most once for each report.
-func (r Reading) Of(kind Kind, filing func(quarters int) Filing) float64 {
-	f := filingHistory{kind: kind, load: filing}
+func (r Reading) Of(kind Kind, load func(quarters int) Filing) float64 {
+	f := filingHistory{kind: kind, load: load}
 	a := f.value(0)
 	switch {
-	case a.value != a.value:
+	case !a.isPresent():
+		// Every reading needs the value of the current report.
 	case r == SingleQuarter:
 		a = f.quarter(0)
 	case r == TrailingYear && kind == YTD:
@@ -69,10 +79,14 @@ func (r Reading) reach(kind Kind) int {
 	return maxQuartersBack
 }
 
-// amount is a sum of reported values, together with the largest magnitude among its terms.
+// amount is a sum of reported values, together with the largest magnitude among its terms. The
+// magnitude tells a result that is only rounding noise from a small true result.
 type amount struct{ value, largest float64 }
 
 var noAmount = amount{value: missing}
+
+// isPresent reports whether the amount is not missing.
+func (a amount) isPresent() bool { return !math.IsNaN(a.value) }
 
 func (a amount) plus(b amount) amount  { return amount{a.value + b.value, max(a.largest, b.largest)} }
 func (a amount) minus(b amount) amount { return amount{a.value - b.value, max(a.largest, b.largest)} }
@@ -83,8 +97,9 @@ func (a amount) minus(b amount) amount { return amount{a.value - b.value, max(a.
 // A calculation that relies on the fiscal year checks the quarter of each report that it uses,
 // because the subject may have changed its fiscal year between the reports.
 type filingHistory struct {
-	kind   Kind
-	load   func(quarters int) Filing
+	kind Kind
+	load func(quarters int) Filing
+	// all holds the reports for which loaded is true. Both are indexed by back.
 	loaded [maxQuartersBack + 1]bool
 	all    [maxQuartersBack + 1]Filing
 }
@@ -94,13 +109,15 @@ func (f *filingHistory) at(back int) Filing {
 	if !f.loaded[back] {
 		f.loaded[back] = true
 		f.all[back] = Filing{Value: missing}
-		if filing := f.load(back); filing.Exists {
+		filing := f.load(back)
+		if filing.Exists {
 			f.all[back] = filing
 		}
 	}
 	return f.all[back]
 }
 
+// value returns the value of a report as it was filed.
 func (f *filingHistory) value(back int) amount {
 	x := f.at(back).Value
 	return amount{x, math.Abs(x)}
@@ -108,13 +125,15 @@ func (f *filingHistory) value(back int) amount {
 
 // quarter returns the flow of a single quarter.
 func (f *filingHistory) quarter(back int) amount {
-	r, x := f.at(back), f.value(back)
+	report, filed := f.at(back), f.value(back)
 	switch {
-	case f.kind == YTD && r.Quarter == 1, f.kind == Flow && r.Months == quarterMonths:
-		return x
-	case f.kind == YTD && r.Quarter > 1 && f.at(back+1).Quarter == r.Quarter-1:
-		return x.minus(f.value(back + 1))
-	case f.kind == YTD || r.Months != yearMonths:
+	case f.kind == YTD && report.Quarter == 1, f.kind == Flow && report.Months == quarterMonths:
+		// The report covers exactly one quarter.
+		return filed
+	case f.kind == YTD && report.Quarter > 1 && f.at(back+1).Quarter == report.Quarter-1:
+		// Subtract the year to date of the previous quarter.
+		return filed.minus(f.value(back + 1))
+	case f.kind == YTD || report.Months != yearMonths:
 		return noAmount
 	}
 	// The report spans a whole year, so subtract the three quarters before it.
@@ -122,19 +141,20 @@ func (f *filingHistory) quarter(back int) amount {
 		if f.at(i).Months != quarterMonths {
 			return noAmount
 		}
-		x = x.minus(f.value(i))
+		filed = filed.minus(f.value(i))
 	}
-	return x
+	return filed
 }
 
 // toDate returns the flow since the fiscal year began.
 func (f *filingHistory) toDate(back int) amount {
-	r, x := f.at(back), f.value(back)
+	report, filed := f.at(back), f.value(back)
 	switch {
-	case f.kind == YTD || r.Months == r.Quarter*quarterMonths:
-		return x
-	case r.Months == quarterMonths && r.Quarter > 1 && f.at(back+1).Quarter == r.Quarter-1:
-		return x.plus(f.toDate(back + 1))
+	case f.kind == YTD || report.Months == report.Quarter*quarterMonths:
+		return filed
+	case report.Months == quarterMonths && report.Quarter > 1 && f.at(back+1).Quarter == report.Quarter-1:
+		// The report covers one quarter, so add the earlier quarters of its fiscal year.
+		return filed.plus(f.toDate(back + 1))
 	}
 	return noAmount
 }
@@ -142,7 +162,7 @@ func (f *filingHistory) toDate(back int) amount {
 // fourQuarters returns the sum of the last four single quarters.
 func (f *filingHistory) fourQuarters() amount {
 	total := f.quarter(0)
-	for back := 1; back < yearQuarters && total.value == total.value; back++ {
+	for back := 1; back < yearQuarters && total.isPresent(); back++ {
 		total = total.plus(f.quarter(back))
 	}
 	return total
@@ -155,8 +175,9 @@ func (f *filingHistory) rolledYear() amount {
 	if quarter == yearQuarters {
 		return f.toDate(0)
 	}
-	last := f.at(quarter)
-	endsYear := last.Quarter == yearQuarters && (f.kind != Flow || last.Months == yearMonths)
+	// In quarter n of a fiscal year, the previous year ended n quarters ago.
+	yearEnd := f.at(quarter)
+	endsYear := yearEnd.Quarter == yearQuarters && (f.kind != Flow || yearEnd.Months == yearMonths)
 	if !endsYear || int(f.at(yearQuarters).Quarter) != quarter {
 		return noAmount
 	}
@@ -165,7 +186,7 @@ func (f *filingHistory) rolledYear() amount {
 
 // yearOfYTD returns the trailing year of a YTD indicator, by the first method that gives a value.
 func (f *filingHistory) yearOfYTD() amount {
-	if a := f.rolledYear(); a.value == a.value {
+	if a := f.rolledYear(); a.isPresent() {
 		return a
 	}
 	return f.fourQuarters()
@@ -176,10 +197,10 @@ func (f *filingHistory) yearOfFlow() amount {
 	if f.at(0).Months == yearMonths {
 		return f.value(0)
 	}
-	if a := f.fourQuarters(); a.value == a.value {
+	if a := f.fourQuarters(); a.isPresent() {
 		return a
 	}
-	if a := f.rolledYear(); a.value == a.value {
+	if a := f.rolledYear(); a.isPresent() {
 		return a
 	}
 	return f.withHalves()
@@ -188,10 +209,17 @@ func (f *filingHistory) yearOfFlow() amount {
 // withHalves returns the trailing year of a subject that reports half years. It adds consecutive
 // reports back from the current report, and subtracts consecutive reports back from a year earlier,
 // until both sums begin in the same quarter.
+//
+// For example, take a half year of 40, an annual report of 100 and then a half year of 55. The last
+// two reports cover six quarters. Subtracting the 40 removes the two oldest of them, which leaves
+// 115.
 func (f *filingHistory) withHalves() amount {
-	total, halves := amount{}, false
-	for added, subtracted := 0, yearQuarters; added != subtracted; {
-		back := min(added, subtracted)
+	var total amount
+	usesHalf := false
+	// Each sum continues with the report that lies this many quarters back.
+	nextToAdd, nextToSubtract := 0, yearQuarters
+	for nextToAdd != nextToSubtract {
+		back := min(nextToAdd, nextToSubtract)
 		if back > maxQuartersBack {
 			return noAmount
 		}
@@ -199,23 +227,24 @@ func (f *filingHistory) withHalves() amount {
 		if months == 0 || months%quarterMonths != 0 {
 			return noAmount
 		}
-		if back == added {
+		if back == nextToAdd {
 			total = total.plus(f.value(back))
-			added = back + months/quarterMonths
+			nextToAdd = back + months/quarterMonths
 		} else {
 			total = total.minus(f.value(back))
-			subtracted = back + months/quarterMonths
+			nextToSubtract = back + months/quarterMonths
 		}
-		halves = halves || months == halfMonths
+		usesHalf = usesHalf || months == halfMonths
 	}
-	if !halves {
+	if !usesHalf {
 		return noAmount
 	}
 	return total
 }
 
-// readsYearEnds reports whether the flows in the arguments of a call are read as YearEnd. This
-// reading starts inside fy, and carries on through calls to of() and through steps of whole years.
+// readsYearEnds reports whether the flows in the arguments of a call are read as YearEnd, so that
+// fy(revenue) is a whole year even if the year ends with a half-year report. This reading starts
+// inside fy, and carries on through calls to of() and through steps of whole years.
 func readsYearEnds(n *node, ctx evalContext) bool {
 	months := n.step().Months()
 	wholeYears := months > 0 && months%yearMonths == 0

@@ -1,9 +1,12 @@
 package expr
 
 // One program serves all values of its constants, so constant folding happens at the start of each
-// run instead of in the compiler. The run computes its uniform instructions for one row, and finds
-// the conditions that they decide for all rows. It then schedules only the instructions on which
-// the results still depend.
+// run instead of in the compiler. In "$limit is missing or pe < $limit", a run without a limit
+// knows that the condition is true in all rows, and need not read pe at all.
+//
+// runUniform computes the uniform instructions for one row, and finds the conditions that they
+// decide for all rows. It then works back from the outputs to find the live instructions, on which
+// the results still depend. runBlock executes only those.
 
 // rowExtent says in how many rows a condition is true, or in how many rows it is false. The values
 // are ordered so that "and" is a minimum and "or" is a maximum.
@@ -17,8 +20,8 @@ const (
 
 // foldResult is what a run knows about an instruction before it reads any block.
 type foldResult struct {
-	// yes and no say where a condition is true and where it is false. A half that nothing reads is
-	// noRows.
+	// yes says in how many rows a condition is true, and no says in how many rows it is false. If
+	// no instruction reads the true rows or the false rows (see truthNeed), that field is noRows.
 	yes, no rowExtent
 	// absent is true if a value that is not a condition is missing in all rows.
 	absent bool
@@ -60,11 +63,14 @@ func (m *Machine) runUniform(f *frame, il *instructionList) {
 		f.folded[i].live = true
 	}
 	for i := len(il.instructions) - 1; i >= 0; i-- {
-		switch in := &il.instructions[i]; {
-		case !f.folded[i].live:
-		case in.uniform:
+		if !f.folded[i].live {
+			continue
+		}
+		// Neither a uniform nor a decided instruction reads its inputs for each block.
+		in := &il.instructions[i]
+		if in.uniform {
 			f.broadcast(in, f.folded[i])
-		case !f.folded[i].decided():
+		} else if !f.folded[i].decided() {
 			f.markInputs(in)
 		}
 	}
@@ -76,7 +82,8 @@ func (m *Machine) runUniform(f *frame, il *instructionList) {
 	}
 }
 
-// runBlock executes the scheduled instructions on one block.
+// runBlock executes the scheduled instructions on one block. If the Source caches texts
+// (TextSource), an instruction that processes texts first tries that cache.
 func (m *Machine) runBlock(f *frame, il *instructionList, blockIndex int, b *Block) {
 	var source TextSource
 	if il.textualCount > 0 {
@@ -110,7 +117,7 @@ func (f *frame) foldUniform(in *instruction) foldResult {
 	switch in.bank {
 	case bankTruths:
 		t := &f.truths[in.dst]
-		return foldResult{yes: allRows * rowExtent(t.True[0]&1), no: allRows * rowExtent(t.False[0]&1)}
+		return foldResult{yes: extentOfFirstRow(&t.True), no: extentOfFirstRow(&t.False)}
 	case bankNumbers:
 		x := f.numbers[in.dst][0]
 		return foldResult{absent: x != x}
@@ -121,6 +128,15 @@ func (f *frame) foldUniform(in *instruction) foldResult {
 	return foldResult{absent: true}
 }
 
+// extentOfFirstRow returns the extent of one half of a uniform condition, in which the first row
+// stands for all rows.
+func extentOfFirstRow(half *Bits) rowExtent {
+	if half.Has(0) {
+		return allRows
+	}
+	return noRows
+}
+
 // fold returns the foldResult of an instruction that is not uniform. Only a condition can be
 // decided.
 func (f *frame) fold(in *instruction) foldResult {
@@ -129,7 +145,8 @@ func (f *frame) fold(in *instruction) foldResult {
 		return out
 	}
 	arg := func(i int) foldResult {
-		if in.inputs[i] < 0 {
+		if in.inputs[i] == missingRegister {
+			// A missing condition is neither true nor false in any row.
 			return foldResult{}
 		}
 		return f.folded[in.inputs[i]]
@@ -142,17 +159,20 @@ func (f *frame) fold(in *instruction) foldResult {
 	case codeNot:
 		out.yes, out.no = arg(0).no, arg(0).yes
 	case codeMissingTruth:
+		// "is missing" is false wherever its argument is true or false.
 		out.no = max(arg(0).yes, arg(0).no)
-		out.yes = allRows - out.no
+		out.yes = allRows - out.no // The subtraction swaps allRows and noRows.
 	case codeSelectTruth:
-		if branch := f.decidedBranch(in); branch > 0 {
+		if branch := f.decidedBranch(in); branch != undecidedBranch {
 			out = arg(branch)
 		}
 	case codeInList:
 		if arg(1).absent {
+			// Nothing is in an empty list.
 			out.yes, out.no = noRows, allRows
 		}
 	case codeAtLeast, codeEqual, codeAtLeastText, codeEqualText, codeContains, codeStartsWith, codeEndsWith, codeHas, codeSetContains:
+		// A comparison with a missing value is unknown.
 		if arg(0).absent || arg(1).absent {
 			out.yes, out.no = noRows, noRows
 		}
@@ -166,8 +186,11 @@ func (f *frame) fold(in *instruction) foldResult {
 	return out
 }
 
-// decidedBranch returns the index of the argument that a select instruction takes in all rows, or 0
-// if the rows differ.
+// undecidedBranch means that a select instruction may take different branches in different rows.
+const undecidedBranch = 0
+
+// decidedBranch returns the index of the argument that a select instruction takes in all rows,
+// which is 1 or 2. It returns undecidedBranch if the rows may differ.
 func (f *frame) decidedBranch(in *instruction) int {
 	switch f.folded[in.inputs[0]].yes {
 	case allRows:
@@ -175,12 +198,13 @@ func (f *frame) decidedBranch(in *instruction) int {
 	case noRows:
 		return 2
 	}
-	return 0
+	return undecidedBranch
 }
 
 // markInputs marks the instructions that a scheduled instruction reads as live.
 func (f *frame) markInputs(in *instruction) {
-	inputs, branch := in.inputs, 0
+	inputs := in.inputs
+	branch := undecidedBranch
 	switch in.code {
 	case codeInList, codeInItems:
 		inputs = inputs[:1] // The items are read from frame.itemSets instead.
@@ -188,7 +212,9 @@ func (f *frame) markInputs(in *instruction) {
 		branch = f.decidedBranch(in)
 	}
 	for argIndex, i := range inputs {
-		if i >= 0 && (branch == 0 || argIndex == 0 || argIndex == branch) {
+		// A decided select reads only its condition, which is argument 0, and one branch.
+		isRead := branch == undecidedBranch || argIndex == 0 || argIndex == branch
+		if isRead && i != missingRegister {
 			f.folded[i].live = true
 		}
 	}
@@ -196,14 +222,15 @@ func (f *frame) markInputs(in *instruction) {
 
 // broadcast copies the first row of a uniform register to all rows. A uniform set needs no copy,
 // because it is empty.
-func (f *frame) broadcast(in *instruction, known foldResult) {
+func (f *frame) broadcast(in *instruction, folded foldResult) {
 	switch in.bank {
 	case bankTruths:
-		f.truths[in.dst] = known.truth()
+		f.truths[in.dst] = folded.truth()
 	case bankNumbers:
 		f.fill(in.dst, f.numbers[in.dst][0])
 	case bankTexts:
 		dst := f.storage.texts[in.dst][:]
+		// Each copy doubles the number of filled rows.
 		for filled := 1; filled < len(dst); {
 			filled += copy(dst[filled:], dst[:filled])
 		}

@@ -8,6 +8,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
+// A formula is a column of a table that is defined by an expression, such as margin = profit /
+// revenue. Queries use its name like the name of a stored indicator. This file has three parts:
+// Define checks and compiles a definition, expandFormulas substitutes definitions into the trees of
+// a query, and compileFormula compiles one use.
+
 // Formula is the compiled expression of a named column of a table.
 //
 // When an expression names a formula, the compiler substitutes a copy of the formula's tree for the
@@ -20,10 +25,13 @@ type Formula struct {
 	table string
 	// condition is true if the formula can be used as a condition.
 	condition bool
-	needs     syntax.Needs
-	names     []Column
-	program   *Program
-	machines  sync.Pool
+	// needs says which release is required to compile the formula.
+	needs syntax.Needs
+	// names holds the indicators and formulas that the text names.
+	names []Column
+	// program computes the formula by itself, and machines pools the machines that have loaded it.
+	program  *Program
+	machines sync.Pool
 }
 
 // maxFormulaNodes limits the nodes of a definition, including the nodes of the formulas that it
@@ -58,8 +66,9 @@ func Define(catalog Catalog, table, text string) (*Formula, error) {
 		return nil, c.fail(tree.root, ErrType, "found %s, expected a number or a condition", v.typ)
 	}
 	c.addResult(compiledValue{typ: Number, id: v.id}, needBoth)
-	named := c.items[0].Tree.root.formula
-	isCondition := v.typ == Condition || named != nil && named.Formula.condition
+	// A definition that is only the name of another formula is a condition if that formula is.
+	aliased := c.items[0].Tree.root.formula
+	isCondition := v.typ == Condition || aliased != nil && aliased.Formula.condition
 	f := &Formula{tree: tree, table: table, condition: isCondition, program: c.finish()}
 	f.names = c.appendNames(nil, tree.root)
 	f.needs = parsed.Needs((&Levels{Catalog: catalog}).resolve)
@@ -127,34 +136,41 @@ type formulaUse struct {
 type formulaOrigin struct {
 	table     *Table
 	tableName string
-	// pos is the position of the formula's name in the text of the item. It is negative if the item
-	// is the definition of the formula.
+	// pos is the position of the formula's name in the text of the item. The copied nodes take this
+	// position, so that their errors point at the name. It is keepOwnPositions if the item is the
+	// definition of the formula.
 	pos int32
 }
+
+// keepOwnPositions, as formulaOrigin.pos, leaves the positions of the copied nodes unchanged.
+const keepOwnPositions = -1
 
 // expandFormulas replaces each item that names formulas by a copy in which those names are
 // opFormula nodes.
 func (c *compiler) expandFormulas() error {
+	// copied counts the nodes of all copies so far, because the items share one limit.
 	copied := 0
-	c.items = slices.Clone(c.items)
+	c.items = slices.Clone(c.items) // The caller's items must not change.
 	for c.item = range c.items {
-		item, limit := &c.items[c.item], maxNodes
-		var from *formulaOrigin
+		item := &c.items[c.item]
+		limit := maxNodes
+		var origin *formulaOrigin
 		if item.defines != "" {
-			from = &formulaOrigin{table: &c.ownTable, tableName: item.defines, pos: -1}
+			origin = &formulaOrigin{table: &c.ownTable, tableName: item.defines, pos: keepOwnPositions}
 			limit = maxFormulaNodes
 		} else if !c.namesFormula(item.Tree.root) {
 			continue
 		}
-		e := formulaExpander{c, limit - copied}
+		e := formulaExpander{compiler: c, nodesLeft: limit - copied}
 		tree := *item.Tree
-		tree.root = e.copyOf(tree.root, from)
+		tree.root = e.copyOf(tree.root, origin)
 		if e.nodesLeft < 0 {
 			return c.fail(tree.root, ErrLimit, "found more than %d nodes, counting each use of a formula", limit)
 		}
 		item.Tree = &tree
 		copied = limit - e.nodesLeft
 	}
+	// A compiler that only analyzes expressions has no program.
 	if c.program != nil {
 		c.program.nodes += copied
 	}
@@ -195,45 +211,53 @@ type formulaExpander struct {
 	nodesLeft int
 }
 
-// copyOf copies a tree and expands the formulas that it names. from is nil if the tree belongs to
-// the query, and otherwise describes the formula to which the tree belongs.
-func (fe *formulaExpander) copyOf(n *node, from *formulaOrigin) *node {
+// copyOf copies a tree and expands the formulas that it names. The origin is nil if the tree
+// belongs to the query, and otherwise describes the formula to which the tree belongs.
+func (fe *formulaExpander) copyOf(n *node, origin *formulaOrigin) *node {
 	fe.nodesLeft--
 	if fe.nodesLeft < 0 {
 		return n
 	}
 	out := *n
-	if from != nil {
-		fe.adopt(&out, from)
+	if origin != nil {
+		fe.adopt(&out, origin)
 	}
 	out.args = make([]*node, len(n.args))
 	for i, arg := range n.args {
-		out.args[i] = fe.copyOf(arg, from)
+		out.args[i] = fe.copyOf(arg, origin)
 	}
 	if n.by != nil {
-		out.by = fe.copyOf(n.by, from)
+		out.by = fe.copyOf(n.by, origin)
 	}
 	if use := fe.formulaOf(&out); use != nil {
 		out.op, out.formula = opFormula, use
+		// The Source supplies a formula that has its own universe, but a diagnosis must look
+		// inside.
 		if f := use.Formula; !f.AcrossUniverse() || fe.diagnosing {
-			out.args = []*node{fe.copyOf(f.tree.root, &formulaOrigin{&use.table, f.table, out.pos})}
+			nested := &formulaOrigin{table: &use.table, tableName: f.table, pos: out.pos}
+			out.args = []*node{fe.copyOf(f.tree.root, nested)}
 		}
 	}
 	return &out
 }
 
 // adopt adjusts a node that was copied from a formula, so that it keeps its meaning in a query of
-// any table.
-func (fe *formulaExpander) adopt(n *node, from *formulaOrigin) {
-	n.formulaTable = from.table
-	if from.pos >= 0 {
-		n.pos = from.pos
+// any table. For example, the name revenue in a formula of the table fin becomes fin.revenue in a
+// query of another table.
+func (fe *formulaExpander) adopt(n *node, origin *formulaOrigin) {
+	n.formulaTable = origin.table
+	if origin.pos != keepOwnPositions {
+		n.pos = origin.pos
 	}
 	unqualified := n.op == opName && n.table == ""
-	if unqualified && from.table.Slot != fe.ownTable.Slot && !isAttribute(n) && !fe.isQueryDate(n) {
-		n.table, n.quoted = from.tableName, false
+	if unqualified && origin.table.Slot != fe.ownTable.Slot && !isAttribute(n) && !fe.isQueryDate(n) {
+		n.table, n.quoted = origin.tableName, false
 	}
 }
+
+// isUnexpandedFormula reports whether a node names a formula whose definition was not substituted,
+// because the formula has its own universe.
+func (n *node) isUnexpandedFormula() bool { return n.op == opFormula && len(n.args) == 0 }
 
 // ownTableAt returns the default table at a node. This is the formula's table inside a formula, and
 // otherwise the query's table.
@@ -252,13 +276,15 @@ func (c *compiler) compileFormula(n *node, ctx evalContext) (compiledValue, erro
 	switch {
 	case c.isOutside(n):
 		v.id = c.immediate(missing, ctx)
-	case len(n.args) > 0:
+	case !n.isUnexpandedFormula():
 		body, err := c.deriveFormula(n.args[0], ctx)
 		if err != nil {
 			return v, err
 		}
 		v.id = body.id
 	case ctx.steps.active:
+		// Each step needs the formula in the universe of its own day. The limit on the age
+		// ("within") is left out here, and checked below.
 		bare := *n
 		bare.span = Span{}
 		read, err := c.compileSection(&bare, ctx)
@@ -267,19 +293,20 @@ func (c *compiler) compileFormula(n *node, ctx evalContext) (compiledValue, erro
 		}
 		v.id = read.id
 	default:
+		// The Source supplies the values.
 		place := Place{Table: slot, Formula: true}
 		v.id = c.emitInstruction(ctx, instruction{code: codeColumn, place: place, operand: n.formula.Column})
 	}
-	// rows is the table in which every row is known to have a report. Any other table needs a
-	// check.
-	rows := c.ownTable.Slot
+	// Every row is known to have a report in rowTable. If the formula belongs to another table or
+	// limits the age, look up the report, and make the value missing where there is none.
+	rowTable := c.ownTable.Slot
 	if ctx.steps.active {
-		rows = ctx.steps.table
+		rowTable = ctx.steps.table
 	}
-	if slot != rows || n.span.N > 0 {
+	if slot != rowTable || n.span.N > 0 {
 		place := Place{Table: slot, Within: n.span, Other: true, Exists: !ctx.steps.active}
 		position := c.emitRead(instruction{code: codePosition, place: place}, Number, ctx)
-		v.id = c.emitSelect(ctx, Number, c.emit(ctx, codeMissing, Condition, position), -1, v.id)
+		v.id = c.emitSelect(ctx, Number, c.emit(ctx, codeMissing, Condition, position), missingRegister, v.id)
 	}
 	return v, nil
 }

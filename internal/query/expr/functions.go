@@ -6,6 +6,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
+// Package syntax declares the signature of each function, and functions_table.go lists the
+// implementations. This file defines the type of an implementation, joins the two lists, and has
+// the predicates with which the compiler recognizes calls.
+
 // functionID identifies a function that needs special treatment in the compiler, or in a reducer
 // that serves several functions. Other functions have the id 0.
 type functionID uint8
@@ -59,14 +63,17 @@ const (
 
 // function is the implementation of a function: a row of functions_table.go.
 type function struct {
-	// Function is the signature in package syntax that has the same example.
+	// Function is the signature, which init fills in.
 	*syntax.Function
 
+	// example is a sample call such as "sum(x, 8q)". It identifies the signature, because one name
+	// can have several signatures.
 	example string
 	id      functionID
 
 	// At most one of scalar, compile, reducer and sample computes the function. A function that
-	// only moves in time has none of them (clock.go).
+	// only reads its argument at other reports, such as ago or yoy, has none of them. See
+	// compileOverTime.
 
 	// scalar computes a function of one number.
 	scalar func(float64) float64
@@ -81,19 +88,23 @@ type function struct {
 
 	// slow is true if scalar takes about as long as looking up a report.
 	slow bool
-	// steps is the number of periods that a function over time reads if it has no window. The cost
-	// of a window follows from its span instead.
+	// steps is the number of reports that a function over time reads if it has no window: 1 for
+	// ago, 2 for yoy, and up to 7 for ttm. It multiplies the cost. It is 0 for a function with a
+	// window, whose cost follows from its span.
 	steps int
 
+	// display says how the results are shown.
 	display displayRule
-	// spanless is true if the result does not scale with the arguments, so that their spans cause
-	// no notice.
+	// spanless is true if the result does not scale with the arguments, as a growth rate does not.
+	// It then does not matter whether an argument covers 3 or 12 months, so no notice warns about
+	// that.
 	spanless bool
 }
 
 var (
 	// functions holds the overloads of each function name.
-	functions       = map[string][]*function{}
+	functions = map[string][]*function{}
+	// implementations maps each signature to its row of functions_table.go.
 	implementations = map[*syntax.Function]*function{}
 )
 
@@ -111,3 +122,17 @@ func init() {
 		functions[signature.Name] = append(functions[signature.Name], rows[i])
 	}
 }
+
+// comparesTwoSteps reports whether the function compares step 0 with one earlier step, as yoy, qoq,
+// cagr, change and cross do.
+func (f *function) comparesTwoSteps() bool { return f.steps == 2 }
+
+// callsFunction reports whether a node is a call to the function with the given id.
+func (n *node) callsFunction(id functionID) bool { return n.op == opCall && n.fn.id == id }
+
+// callsOverTime reports whether a node is a call to a function over time or to of().
+func (n *node) callsOverTime() bool { return n.op == opCall && n.fn.Family == syntax.OfPeriods }
+
+// callsSQOrTTM reports whether a node is a call to sq or ttm. Unlike other functions over time,
+// these two need no walk, because the Source computes them (flows.go).
+func (n *node) callsSQOrTTM() bool { return n.callsFunction(fnSQ) || n.callsFunction(fnTTM) }

@@ -4,7 +4,8 @@ import "math"
 
 // This file lists the implementations of the functions that package syntax declares. Each row is
 // matched with its signature by the example. The compiler, costs, notices, display formats, the
-// shell's completion and the console's lists all read this table.
+// shell's completion and the console's lists all read this table. The type function in functions.go
+// explains the fields of a row.
 
 // valueFunctions returns the functions that compute a result from values of the same row.
 func valueFunctions() []*function {
@@ -31,7 +32,9 @@ func valueFunctions() []*function {
 	}
 }
 
-// periodFunctions returns the functions over time.
+// periodFunctions returns the functions over time. The first group has no reducer, and is compiled
+// case by case (compile_periods.go). Each function of the second group reduces a window with one of
+// the reducers in reducers.go.
 func periodFunctions() []*function {
 	return []*function{
 		{example: "yoy(x)", id: fnYoY, steps: 2, display: asPercent, spanless: true},
@@ -81,7 +84,8 @@ func periodFunctions() []*function {
 	}
 }
 
-// universeFunctions returns the functions of the universe.
+// universeFunctions returns the functions of the universe. The first group gives each subject its
+// own result, such as its rank. The second group gives all subjects of a group the same result.
 func universeFunctions() []*function {
 	ranks := (*sampleState).rank
 	quantiles := (*sampleState).quantiles

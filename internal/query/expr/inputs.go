@@ -1,24 +1,31 @@
 package expr
 
+// Program.Inputs reports which tables, indicators and subjects a whole program reads. Its lists are
+// in order of first use, and shards must agree on that order even if one shard has compiled the
+// query and another has linked it from units (link.go). The inputs are therefore collected in three
+// phases. A linked program merges its units phase by phase, which reproduces the order of a
+// compiled program.
+
 // phaseInputs holds what a program reads in each of three phases: its stages, its last pass, and
-// its derived columns and sections. Each derivedColumn serves only to accumulate inputs.
+// its derived columns and sections. The elements are not real derived columns. They have that type
+// only for its methods addInputs and include, which accumulate inputs.
 type phaseInputs [3]derivedColumn
 
 // inputsByPhase collects the inputs of a program, including the inputs of its units.
 func (p *Program) inputsByPhase() (phases phaseInputs) {
-	stages, last, rest := &phases[0], &phases[1], &phases[2]
+	stages, lastPass, derived := &phases[0], &phases[1], &phases[2]
 	for i, pass := range p.passes {
 		if i < len(p.passes)-1 {
 			stages.addInputs(pass)
 		} else {
-			last.addInputs(pass)
+			lastPass.addInputs(pass)
 		}
 	}
 	for i := range p.derived {
-		rest.addInputs(p.derived[i].instructionList)
+		derived.addInputs(p.derived[i].instructionList)
 	}
 	for _, s := range p.sections {
-		rest.include(&derivedColumn{inputs: s.Inputs()})
+		derived.include(&derivedColumn{inputs: s.Inputs()})
 	}
 	for _, u := range p.units {
 		for i := range phases {
@@ -36,6 +43,7 @@ func (p *Program) Inputs() Inputs {
 	var all derivedColumn
 	for _, phase := range p.inputsByPhase() {
 		all.include(&phase)
+		// include does not carry this flag over.
 		all.inputs.Sections = all.inputs.Sections || phase.inputs.Sections
 	}
 	return all.inputs

@@ -2,6 +2,12 @@ package expr
 
 import "math"
 
+// A kernel is the loop that executes one instruction for the rows of a block. This file has the
+// kernels for arithmetic and for conditions. compare.go has the ordered comparisons, and
+// kernels_text.go has the kernels for texts and selects. The choice of the operation is made
+// outside the loops over the rows. An operand is resliced to len(dst) before a loop, so that the Go
+// compiler can omit its bounds checks.
+
 // finite returns x, or NaN if x is infinite, because a result that overflows is missing. It also
 // turns a negative zero into zero. The expression x - x is 0 for a finite x and otherwise NaN, so
 // no branch is needed.
@@ -16,6 +22,7 @@ func (f *frame) arithmetic(in *instruction, dst []float64) {
 		return
 	}
 	b := f.numbers[in.args[1]][:len(dst)]
+	// Vector instructions handle as many leading rows as they can, and the loops handle the rest.
 	done := arithmeticVectors(in, dst, a, b)
 	dst = dst[done:]
 	a, b = a[done:][:len(dst)], b[done:][:len(dst)]
@@ -30,6 +37,7 @@ func (f *frame) arithmetic(in *instruction, dst []float64) {
 		}
 	case codeMultiply:
 		for i := range dst {
+			// The conversion keeps the product from being fused with the addition in finite.
 			dst[i] = finite(float64(a[i] * b[i]))
 		}
 	case codeDivide:
@@ -63,6 +71,7 @@ func applyUnary(in *instruction, dst, a []float64) {
 	switch in.code {
 	case codeNegate:
 		for i := range dst {
+			// Unlike -a[i], the subtraction does not produce a negative zero.
 			dst[i] = 0 - a[i]
 		}
 	case codeAbs:
@@ -81,6 +90,7 @@ func applyUnary(in *instruction, dst, a []float64) {
 	}
 }
 
+// sign returns 1 or -1 for a positive or negative number. It returns 0 and NaN unchanged.
 func sign(x float64) float64 {
 	switch {
 	case x > 0:
@@ -144,6 +154,7 @@ func without(a, b Bits) Bits {
 // unknown result, unless the other operand decides the result.
 func (f *frame) logic(in *instruction, dst *Truth, n int) {
 	a := &f.truths[in.args[0]]
+	// For an operator with one operand, b is the same as a, and is not used.
 	b := &f.truths[in.args[len(in.args)-1]]
 	for i := range dst.True {
 		switch in.code {
@@ -154,14 +165,14 @@ func (f *frame) logic(in *instruction, dst *Truth, n int) {
 		case codeNot:
 			dst.True[i], dst.False[i] = a.False[i], a.True[i]
 		case codeMissingTruth:
-			known := a.True[i] | a.False[i]
-			dst.True[i], dst.False[i] = FirstBits(n)[i]&^known, known
+			trueOrFalse := a.True[i] | a.False[i]
+			dst.True[i], dst.False[i] = FirstBits(n)[i]&^trueOrFalse, trueOrFalse
 		}
 	}
 }
 
-// equalNumbers computes the needed halves of the condition a == b. A row in which either value is
-// missing gets neither bit.
+// equalNumbers computes the rows in which a == b is true, the rows in which it is false, or both,
+// as needs says. A row in which either value is missing gets neither bit.
 func equalNumbers(a, b []float64, dst *Truth, needs truthNeed) {
 	for word := 0; word*64 < len(a); word++ {
 		x := a[word*64 : min(word*64+64, len(a))]
@@ -176,6 +187,7 @@ func equalNumbers(a, b []float64, dst *Truth, needs truthNeed) {
 		if needs&needFalse != 0 {
 			no := uint64(0)
 			for i := range x {
+				// x[i] != y[i] would also be true for a missing value.
 				no |= (bit(x[i] < y[i]) | bit(x[i] > y[i])) << (i & 63)
 			}
 			dst.False[word] = no

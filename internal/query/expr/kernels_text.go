@@ -6,16 +6,19 @@ import (
 	"strings"
 )
 
+// This file has the kernels (see kernels.go) for texts and sets, and for the select instructions,
+// which implement if and coalesce for all types. A missing text is "", and a missing set is empty.
+
 // search executes an instruction that compares two texts, or searches for a text in another text or
 // in a set. The condition is unknown where either operand is missing.
 func (f *frame) search(in *instruction, dst *Truth, n int) {
-	b := f.texts[in.args[1]][:n]
+	sought := f.texts[in.args[1]][:n]
 	if in.code == codeHas || in.code == codeSetContains {
-		f.searchSets(in, b, dst)
+		f.searchSets(in, sought, dst)
 		return
 	}
 	for i, x := range f.texts[in.args[0]][:n] {
-		if y := b[i]; x != "" && y != "" {
+		if y := sought[i]; x != "" && y != "" {
 			dst.set(i, textsMatch(in.code, x, y))
 		}
 	}
@@ -36,31 +39,35 @@ func textsMatch(code opcode, x, y string) bool {
 	return x == y
 }
 
-// searchSets executes "has" or "contains" on sets. b holds the text to find in each row.
-func (f *frame) searchSets(in *instruction, b []string, dst *Truth) {
+// searchSets executes "has" or "contains" on sets. "has" needs an element that equals the text, and
+// "contains" needs an element that has the text as a substring. sought holds the text for each row.
+func (f *frame) searchSets(in *instruction, sought []string, dst *Truth) {
 	sets := f.sets[in.args[0]]
-	for i, y := range b {
+	for i, text := range sought {
 		set := sets.Of(i)
-		if len(set) == 0 || y == "" {
+		if len(set) == 0 || text == "" {
 			continue
 		}
-		yes := slices.Contains(set, y)
-		for j := 0; in.code == codeSetContains && !yes && j < len(set); j++ {
-			yes = strings.Contains(set[j], y)
+		found := slices.Contains(set, text)
+		if in.code == codeSetContains {
+			for j := 0; !found && j < len(set); j++ {
+				found = strings.Contains(set[j], text)
+			}
 		}
-		dst.set(i, yes)
+		dst.set(i, found)
 	}
 }
 
 // lower converts texts to lower case. Consecutive equal texts, such as the rows of a literal, are
 // converted only once.
 func (f *frame) lower(in *instruction, n int) {
-	from, dst := f.texts[in.args[0]], f.storage.texts[in.dst][:n]
+	texts := f.texts[in.args[0]]
+	dst := f.storage.texts[in.dst][:n]
 	for i := range dst {
-		if i > 0 && from[i] == from[i-1] {
+		if i > 0 && texts[i] == texts[i-1] {
 			dst[i] = dst[i-1]
 		} else {
-			dst[i] = strings.ToLower(from[i])
+			dst[i] = strings.ToLower(texts[i])
 		}
 	}
 	f.texts[in.dst] = dst
@@ -96,31 +103,33 @@ func (t *Truth) set(i int, yes bool) {
 }
 
 // selectValues executes a select instruction, which takes the value of each row from one of two
-// registers. A negative register stands for a missing value.
+// registers: ifTrue where the condition is true, and otherwise elsewhere. Either register may be
+// missingRegister.
 func (f *frame) selectValues(in *instruction, n int) {
-	condition, yes, no := f.truths[in.args[0]].True, in.args[1], in.args[2]
+	condition := f.truths[in.args[0]].True
+	ifTrue, otherwise := in.args[1], in.args[2]
 	switch in.code {
 	case codeSelect:
-		// A branch that no row takes may not have been computed, so it must not be read.
+		// A branch that no row takes may not have been computed (fold.go), so it must not be read.
 		if condition == (Bits{}) {
-			yes = -1
+			ifTrue = missingRegister
 		} else if without(FirstBits(n), condition) == (Bits{}) {
-			no = -1
+			otherwise = missingRegister
 		}
 		f.numbers[in.dst] = f.storage.numbers[in.dst][:n]
-		chooseNumbers(f.numbers[in.dst], &condition, f.numbersOf(yes), f.numbersOf(no))
+		chooseNumbers(f.numbers[in.dst], &condition, f.numbersOf(ifTrue), f.numbersOf(otherwise))
 	case codeSelectTruth:
-		f.selectTruth(in.dst, condition, yes, no)
+		f.selectTruth(in.dst, condition, ifTrue, otherwise)
 	case codeSelectText:
 		dst := f.storage.texts[in.dst][:n]
 		for i := range dst {
-			from := no
+			branch := otherwise
 			if condition.Has(i) {
-				from = yes
+				branch = ifTrue
 			}
 			dst[i] = ""
-			if from >= 0 {
-				dst[i] = f.texts[from][i]
+			if branch != missingRegister {
+				dst[i] = f.texts[branch][i]
 			}
 		}
 		f.texts[in.dst] = dst
@@ -128,12 +137,12 @@ func (f *frame) selectValues(in *instruction, n int) {
 		dst := &f.storage.sets[in.dst]
 		dst.Reset()
 		for i := range n {
-			from := no
+			branch := otherwise
 			if condition.Has(i) {
-				from = yes
+				branch = ifTrue
 			}
-			if from >= 0 {
-				dst.texts = append(dst.texts, f.sets[from].Of(i)...)
+			if branch != missingRegister {
+				dst.texts = append(dst.texts, f.sets[branch].Of(i)...)
 			}
 			dst.End()
 		}
@@ -149,21 +158,21 @@ var allMissing = func() (all [BlockSize]float64) {
 	return all
 }()
 
-// numbersOf returns the contents of a number register. A negative register is missing in all rows.
+// numbersOf returns the contents of a number register, which may be missingRegister.
 func (f *frame) numbersOf(register int32) []float64 {
-	if register < 0 {
+	if register == missingRegister {
 		return allMissing[:]
 	}
 	return f.numbers[register]
 }
 
-// chooseNumbers stores yes[i] in dst[i] where the condition is set, and no[i] elsewhere.
-func chooseNumbers(dst []float64, condition *Bits, yes, no []float64) {
-	yes, no = yes[:len(dst)], no[:len(dst)]
+// chooseNumbers stores ifTrue[i] in dst[i] where the condition is set, and otherwise[i] elsewhere.
+func chooseNumbers(dst []float64, condition *Bits, ifTrue, otherwise []float64) {
+	ifTrue, otherwise = ifTrue[:len(dst)], otherwise[:len(dst)]
 	for i := range dst {
 		// A choice between integers compiles to a conditional move, but a choice between floats
 		// needs a branch.
-		v, other := math.Float64bits(no[i]), math.Float64bits(yes[i])
+		v, other := math.Float64bits(otherwise[i]), math.Float64bits(ifTrue[i])
 		if condition.Has(i) {
 			v = other
 		}
@@ -172,17 +181,18 @@ func chooseNumbers(dst []float64, condition *Bits, yes, no []float64) {
 }
 
 // selectTruth is selectValues for conditions.
-func (f *frame) selectTruth(dst int32, condition Bits, yes, no int32) {
-	var a, b, to Truth
-	if yes >= 0 {
-		a = f.truths[yes]
+func (f *frame) selectTruth(dst int32, condition Bits, ifTrue, otherwise int32) {
+	// The zero Truth is unknown in all rows, which is what missingRegister stands for.
+	var a, b, result Truth
+	if ifTrue != missingRegister {
+		a = f.truths[ifTrue]
 	}
-	if no >= 0 {
-		b = f.truths[no]
+	if otherwise != missingRegister {
+		b = f.truths[otherwise]
 	}
 	for i, c := range condition {
-		to.True[i] = a.True[i]&c | b.True[i]&^c
-		to.False[i] = a.False[i]&c | b.False[i]&^c
+		result.True[i] = a.True[i]&c | b.True[i]&^c
+		result.False[i] = a.False[i]&c | b.False[i]&^c
 	}
-	f.truths[dst] = to
+	f.truths[dst] = result
 }

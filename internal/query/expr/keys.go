@@ -1,14 +1,19 @@
 package expr
 
 import (
+	"math"
 	"slices"
 	"strings"
 )
 
-// The key in of() may be computed for each row. No function builds a new text, so every possible
-// key is known before a run: it is an attribute or a tag of a subject, or a literal. Caches,
-// watches and shards use these sources to find the other subjects without evaluating the
-// expression.
+// The function of() evaluates an expression for another subject, which its first argument names by
+// key. In of(tag("currency"), close), that key is computed for each row. This file compiles and
+// evaluates such computed keys.
+//
+// The language cannot build arbitrary texts, so every possible key is known before a run: it is an
+// attribute or a tag of a subject, or a literal, possibly in lower case. A KeySource describes one
+// such possibility. Caches, watches and shards use the sources to find the other subjects without
+// evaluating the expression.
 
 // KeyOrigin says what kind of data a KeySource reads.
 type KeyOrigin uint8
@@ -54,17 +59,19 @@ func (k KeySource) String() string {
 	return attributes[k.Attribute].name
 }
 
-// computedKey is the compiled key of a call to of(). The embedded window has no walk. Its only
-// argument computes the key, and runs on the rows of the call itself.
+// computedKey is the compiled key of a call to of(). It embeds a window only to reuse the code that
+// evaluates the arguments of windows. That window has no walk, and its only argument computes the
+// key. The argument runs on the rows of the call itself, and not on the other subject.
 type computedKey struct {
 	window
 	// sources has at least one element.
 	sources []KeySource
 }
 
-// computedKey returns the computed key of a call to of(). It is nil for any other node.
+// computedKey returns the expression of the key in a call to of(). It returns nil for any other
+// node, and for a literal key, which is in n.name instead of n.args.
 func (n *node) computedKey() *node {
-	if n.op == opCall && n.fn.id == fnOf && len(n.args) == 2 {
+	if n.callsFunction(fnOf) && len(n.args) == 2 {
 		return n.args[0]
 	}
 	return nil
@@ -92,7 +99,8 @@ func (c *compiler) compileKey(w *window, ctx evalContext) (varies bool, err erro
 	list := w.key.args
 	c.emitInto(list, ctx.pass, func() {
 		var v compiledValue
-		if v, err = c.keyText(n, ctx); err == nil {
+		v, err = c.keyText(n, ctx)
+		if err == nil {
 			varies = v.varies
 			list.outputs = []int32{c.asNumber(v, ctx)}
 		}
@@ -101,7 +109,8 @@ func (c *compiler) compileKey(w *window, ctx evalContext) (varies bool, err erro
 		return false, err
 	}
 	list.assignRegisters()
-	return varies, c.addSources(w.key, n, KeySource{Foreign: slices.Contains(c.enclosingWalks, OtherSubject)})
+	insideOf := slices.Contains(c.enclosingWalks, OtherSubject)
+	return varies, c.addSources(w.key, n, KeySource{Foreign: insideOf})
 }
 
 // keyText compiles a computed key as a text.
@@ -113,8 +122,10 @@ func (c *compiler) keyText(n *node, ctx evalContext) (compiledValue, error) {
 		return c.missingValue(Text, ctx), nil
 	}
 	v, err := c.compileNode(n, ctx)
+	if err != nil {
+		return v, err
+	}
 	switch {
-	case err != nil:
 	case v.typ == Set:
 		v.typ, v.id = Text, c.emit(ctx, codeFirstText, Text, v.id)
 	case v.typ != Text:
@@ -123,11 +134,14 @@ func (c *compiler) keyText(n *node, ctx evalContext) (compiledValue, error) {
 	return v, err
 }
 
-// addSources adds the sources of a node to a key. The node must have compiled to a text or a set.
-// source carries the flags that the enclosing calls imply.
+// addSources adds to key.sources every place from which the node can take its text. The node must
+// have compiled to a text or a set. The parameter source is a template that carries the flags Lower
+// and Foreign of the enclosing calls.
 func (c *compiler) addSources(key *computedKey, n *node, source KeySource) error {
 	switch {
 	case n.op == opCall:
+		// A function passes on the text of one of its arguments, but never the text of a key in
+		// of(), or of the condition of if.
 		args := n.withoutKey().args
 		if n.fn.Name == "if" {
 			args = args[1:]
@@ -141,20 +155,24 @@ func (c *compiler) addSources(key *computedKey, n *node, source KeySource) error
 		}
 		return nil
 	case n.op == opName && isAttribute(n):
+		// The origin stays FromAttribute, which is the zero value.
 		source.Attribute, _ = attributeOf(n.name)
 		if source.Attribute.OfReport() {
 			return c.fail(n, ErrType, "found %s, which describes a report, "+
 				"expected a key from a tag, a text or an attribute of the subject", n.name)
 		}
 	case n.op == opName:
+		// An indicator is never a text, so the name refers to a column of the query.
 		defer func(item int) { c.item = item }(c.item)
 		c.item = c.namedItem(n)
 		return c.addSources(key, c.items[c.item].Tree.root, source)
 	case n.op == opTag:
 		source.Origin, source.Text = FromTag, strings.Clone(n.name)
 	case n.op == opText && n.formulaTable == nil:
+		// A literal of the query can differ between the runs of one program.
 		source.Origin = FromConstant
 	default:
+		// The node is a literal of a formula, or "missing".
 		source.Origin, source.Text = FromLiteral, strings.Clone(n.name)
 	}
 	key.sources = appendNew(key.sources, source)
@@ -163,14 +181,14 @@ func (c *compiler) addSources(key *computedKey, n *node, source KeySource) error
 
 // RowKeys holds the computed key of each row of a walk.
 type RowKeys struct {
-	// numbers holds the keys as numbers that texts has interned.
+	// numbers holds the interned key of each row, and texts translates it back.
 	numbers []float64
 	texts   *textInterner
 }
 
 // At returns the key of a row, or "" if the key is missing.
 func (r *RowKeys) At(row int) string {
-	if n := r.numbers[row]; n == n {
+	if n := r.numbers[row]; !math.IsNaN(n) {
 		return r.texts.sets[int(n)][0]
 	}
 	return ""
@@ -194,7 +212,8 @@ func (m *Machine) keyStateOf(state *windowState) *keyState {
 // computes the keys first.
 func (m *Machine) windowOfBlock(w *window, state *windowState, blockIndex int, b *Block, dst []float64) []float64 {
 	if w.key != nil {
-		key, list := m.keyStateOf(state), w.key.args
+		key := m.keyStateOf(state)
+		list := w.key.args
 		f := m.readyFrame(&key.frame, list)
 		m.runBlock(f, list, blockIndex, b)
 		key.rows.numbers = f.numbers[list.outputs[0]]
@@ -209,6 +228,7 @@ func (m *Machine) windowOfSteps(w *window, state *windowState, steps Steps, dst 
 	}
 	key := m.keyStateOf(state)
 	m.evaluateArguments(&w.key.window, &key.windowState, steps)
+	// The keys are in m.values, which computeWindow overwrites, so move them to a spare buffer.
 	key.rows.numbers = m.borrow(len(dst))
 	copy(key.rows.numbers, m.values[0])
 	m.computeWindow(w, state, steps, dst)
@@ -218,7 +238,8 @@ func (m *Machine) windowOfSteps(w *window, state *windowState, steps Steps, dst 
 }
 
 // keyVectors returns how many numbers for each step are needed to compute the keys of the list's
-// windows. The keys are computed one at a time, so the result is a maximum and not a sum.
+// windows. See Walk.Vectors. A key needs one number for itself, and one for each window inside it.
+// The keys are computed one at a time, so the result is a maximum and not a sum.
 func (il *instructionList) keyVectors() (most int) {
 	for _, w := range il.windows {
 		if w.key != nil {

@@ -5,6 +5,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
+// The language grows from release to release, and during a rolling upgrade the nodes of a cluster
+// run different releases. The level of an expression identifies the oldest release that understands
+// it. Package syntax finds the level of one text. This file adds what the text inherits from the
+// columns and formulas that it names.
+
 // Levels finds the language level of a query, which identifies the oldest release that can compile
 // all of its expressions.
 type Levels struct {
@@ -13,12 +18,13 @@ type Levels struct {
 	// Highest is the highest level among the expressions added so far.
 	Highest language.Level
 
+	// columns holds the requirements of the expressions added so far, by their names.
 	columns map[string]syntax.Needs
 }
 
-// Add adds an expression. The argument as is the name by which later expressions can refer to it,
-// or "" if it has no name.
-func (l *Levels) Add(text, as string) error {
+// Add adds an expression. columnName is the name by which later expressions can refer to the
+// expression, or "" if it has no name.
+func (l *Levels) Add(text, columnName string) error {
 	parsed, err := syntax.Parse(text, l.Params.binder(text))
 	if err != nil {
 		return err
@@ -26,8 +32,8 @@ func (l *Levels) Add(text, as string) error {
 	if l.columns == nil {
 		l.columns = map[string]syntax.Needs{}
 	}
-	l.columns[as] = parsed.Needs(l.resolve)
-	l.Highest = max(l.Highest, l.columns[as].Level)
+	l.columns[columnName] = parsed.Needs(l.resolve)
+	l.Highest = max(l.Highest, l.columns[columnName].Level)
 	return nil
 }
 

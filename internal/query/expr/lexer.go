@@ -8,6 +8,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
+// Package lex splits a text into tokens, and returns a parameter such as $limit as a token with
+// only a name. This file fills in the value of the parameter. The substitution works on tokens and
+// not on the text, so a value cannot inject syntax.
+
 // token is a lexical token. A parameter whose value is a number or a text takes the kind of that
 // literal, so its value is never interpreted as syntax.
 type token struct {
@@ -46,6 +50,7 @@ func (p Params) token(text string, param lex.Token) (token, error) {
 			"found $%s, expected a parameter that has a value in the params of a screen%s", t.Text, suggest.Hint(t.Text, p.names))
 	}
 	t.Number, t.Text = t.param.Number, t.param.Text
+	// A parameter of any other type, such as a date or a list, keeps the kind lex.Param.
 	switch t.param.op {
 	case opNumber:
 		t.Kind = lex.Number

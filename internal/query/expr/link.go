@@ -6,9 +6,9 @@ import (
 )
 
 // Users combine the columns of a screen in very many ways, as filters, sort keys and results. To
-// avoid compiling each combination, each such use is compiled separately, as a unit. The linked
-// program for a combination only lists its units, and a machine runs them side by side on each
-// block.
+// avoid compiling each combination, each such use is compiled separately, to a small program with
+// one result, called a unit. The linked program for a combination only lists its units. A machine
+// that loads it keeps an inner machine for each unit, and runs them all on each block in turn.
 
 // MaxLinkedNodes bounds the sum of Program.Nodes over the units of a linked program. Up to this
 // sum, the same items are certain to be within the limits of Compile.
@@ -37,22 +37,23 @@ func CompileUnit(catalog Catalog, items []Item) (*Program, error) {
 // Nodes returns how many nodes count towards the limits of Compile.
 func (p *Program) Nodes() int { return p.nodes }
 
-// Link returns a program that runs the given units. No unit may have sections, and where holds at
-// most one unit. If there are units in where or filters, the first result is their combined
-// condition, as Filtered defines it. The results of the units in results follow.
-func Link(where, filters, results []Unit) *Program {
+// Link returns a program that runs the given units. No unit may have sections, and whereUnits holds
+// at most one unit. If there are any whereUnits or filterUnits, the first result of the program is
+// their combined condition, as Filtered defines it. One result for each of resultUnits follows.
+func Link(whereUnits, filterUnits, resultUnits []Unit) *Program {
 	p := &Program{
-		units:      slices.Concat(where, filters, results),
-		conditions: len(where) + len(filters),
-		hasWhere:   len(where) > 0,
+		units:      slices.Concat(whereUnits, filterUnits, resultUnits),
+		conditions: len(whereUnits) + len(filterUnits),
+		hasWhere:   len(whereUnits) > 0,
 	}
 	if p.conditions > 0 {
 		p.types = append(p.types, Condition)
 		p.unitCost = float64(p.conditions - 1) // Each "and" between two conditions costs one node.
 	}
-	for _, u := range results {
+	for _, u := range resultUnits {
 		p.types = append(p.types, u.Program.types[0])
 	}
+	// The units are shared, so the linked program owns only a Unit and its indexes for each.
 	const unitBytes, positionBytes = 40, 8
 	for _, u := range p.units {
 		p.unitCost += u.Program.unitCost
@@ -74,22 +75,25 @@ func (p *Program) UnitsAcrossUniverse() (n int) {
 	return n
 }
 
-// loadUnits arranges that m.units[i] has loaded unit i of the program. It prefers a machine that
-// has already loaded the unit. Otherwise it takes a new machine or, at the limit, the last machine
-// of the list.
+// loadUnits arranges that m.units[i] has loaded unit i of the program. For each unit, it chooses
+// among the machines that are not assigned yet, which are m.units[i:], and swaps the chosen machine
+// into place. It prefers a machine that has already loaded the unit. Otherwise it adds a new
+// machine or, at the limit, reuses the last machine.
 func (m *Machine) loadUnits() {
 	limit := max(len(m.program.units), keptUnits)
 	for i, u := range m.program.units {
-		offset := slices.IndexFunc(m.units[i:], func(have *Machine) bool { return have.program == u.Program })
-		if offset < 0 && len(m.units) < limit {
-			m.units = append(m.units, new(Machine))
-		}
+		offset := slices.IndexFunc(m.units[i:], func(other *Machine) bool { return other.program == u.Program })
+		chosen := i + offset
 		if offset < 0 {
-			offset = len(m.units) - 1 - i
+			if len(m.units) < limit {
+				m.units = append(m.units, new(Machine))
+			}
+			chosen = len(m.units) - 1
 		}
-		m.units[i], m.units[i+offset] = m.units[i+offset], m.units[i]
+		m.units[i], m.units[chosen] = m.units[chosen], m.units[i]
 		m.units[i].Load(u.Program)
 	}
+	// Drop the machines beyond the limit, which a larger program has left.
 	m.units = slices.Delete(m.units, min(len(m.units), limit), len(m.units))
 }
 
@@ -98,8 +102,8 @@ func (m *Machine) loadUnits() {
 // allocate again.
 const keptUnits = 24
 
-// Units returns the number of units that Unit accepts. A program that is not linked counts as one
-// unit.
+// Units returns the number of units in the loaded program, which bounds the index of Machine.Unit.
+// A program that is not linked counts as one unit.
 func (m *Machine) Units() int {
 	if m.program.linked() {
 		return len(m.program.units)
@@ -107,7 +111,7 @@ func (m *Machine) Units() int {
 	return 1
 }
 
-// linked reports whether the program comes from Link.
+// linked reports whether the program comes from Link. A compiled program has at least one pass.
 func (p *Program) linked() bool { return len(p.passes) == 0 }
 
 // Unit returns the machine and the constants with which the caller runs the stages of unit i. After
@@ -138,13 +142,18 @@ func (m *Machine) unit(i int) *Machine {
 func (m *Machine) joinConditions() Truth {
 	joined := Truth{True: FirstBits(BlockSize)}
 	conditions := m.units[:m.program.conditions]
-	for _, filter := range conditions[bit(m.program.hasWhere):] {
+	filters := conditions
+	if m.program.hasWhere {
+		filters = conditions[1:]
+	}
+	for _, filter := range filters {
 		t := filter.blockResults.Condition(0)
-		joined = Truth{joined.True.And(t.True), joined.False.Or(t.False)}
+		joined = Truth{True: joined.True.And(t.True), False: joined.False.Or(t.False)}
 	}
 	if !m.program.hasWhere {
 		return joined
 	}
 	where := conditions[0].blockResults.Condition(0)
-	return Truth{where.True.And(joined.True), where.False.Or(where.True.And(joined.False))}
+	// The filters count only in the rows where the where condition is true.
+	return Truth{True: where.True.And(joined.True), False: where.False.Or(where.True.And(joined.False))}
 }

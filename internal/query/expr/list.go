@@ -6,9 +6,15 @@ import (
 	"slices"
 )
 
+// This file implements "x in list" by a lookup in a hash set. The list is either a parameter, as in
+// category in $wanted (codeInList), or at least minLookup literals in the text (codeInItems). Both
+// are constants, so the set is built at the start of a run. A shorter list compiles to a series of
+// comparisons instead. In this file, an item is an element of a list, and not an expression of a
+// query.
+
 // packedList encodes a list parameter as one text constant. Lists of any length can therefore share
-// a program, and caches distinguish them as they do other constants. Each item is preceded by its
-// length. An empty list is "", which is the missing text.
+// a program, and caches distinguish lists as they distinguish other constants. Each item is
+// preceded by its length. An empty list is "", which is the missing text.
 type packedList string
 
 // lengthBytes is the size of the length that precedes each item of a packedList.
@@ -25,6 +31,7 @@ func packList(items []string) packedList {
 	return packedList(list)
 }
 
+// appendItem appends one item, preceded by its length, to the bytes of a packedList.
 func appendItem(list []byte, item string) []byte {
 	return append(binary.LittleEndian.AppendUint32(list, uint32(len(item))), item...)
 }
@@ -40,13 +47,21 @@ func numberKey(x float64) (key [8]byte) {
 
 // itemSet holds the items of a list in a hash set. A missing item is "".
 type itemSet struct {
+	// list is the encoding from which the set was built.
 	list  packedList
 	items map[string]bool
 	// run is the number of the last run that used the set.
 	run uint64
 }
 
+// has reports whether the list contains an item.
 func (i *itemSet) has(item string) bool { return i.items[item] }
+
+// containsMissing reports whether any item of the list is missing.
+func (i *itemSet) containsMissing() bool { return i.has("") }
+
+// hasNoItems reports whether the list is empty.
+func (i *itemSet) hasNoItems() bool { return i.list == "" }
 
 // itemsOf returns the itemSet for the list of an instruction. Equal lists share a set within a run
 // and across consecutive runs.
@@ -54,6 +69,7 @@ func (m *Machine) itemsOf(f *frame, in *instruction) *itemSet {
 	m.scratch = f.appendList(m.scratch[:0], in)
 	index := slices.IndexFunc(m.itemSets, func(s *itemSet) bool { return string(s.list) == string(m.scratch) })
 	if index < 0 {
+		// Drop the sets that neither this run nor the previous run has used.
 		m.itemSets = slices.DeleteFunc(m.itemSets, func(s *itemSet) bool { return s.run+1 < m.runCount })
 		index = len(m.itemSets)
 		m.itemSets = append(m.itemSets, newItemSet(packedList(m.scratch)))
@@ -62,6 +78,7 @@ func (m *Machine) itemsOf(f *frame, in *instruction) *itemSet {
 	return m.itemSets[index]
 }
 
+// newItemSet decodes a list into a hash set.
 func newItemSet(list packedList) *itemSet {
 	s := &itemSet{list: list, items: map[string]bool{}}
 	for rest := string(list); rest != ""; {
@@ -72,7 +89,8 @@ func newItemSet(list packedList) *itemSet {
 	return s
 }
 
-// appendList appends the items of an instruction as a packedList.
+// appendList appends the items of an instruction as a packedList. The items are uniform, so row 0
+// of each register holds the value.
 func (f *frame) appendList(list []byte, in *instruction) []byte {
 	if in.code == codeInList {
 		return append(list, f.texts[in.args[1]][0]...)
@@ -80,7 +98,7 @@ func (f *frame) appendList(list []byte, in *instruction) []byte {
 	for _, arg := range in.args[1:] {
 		if Type(in.operand).elementType() == Text {
 			list = appendItem(list, f.texts[arg][0])
-		} else if x := f.numbers[arg][0]; x == x {
+		} else if x := f.numbers[arg][0]; !math.IsNaN(x) {
 			key := numberKey(x)
 			list = appendItem(list, string(key[:]))
 		} else {
@@ -128,7 +146,9 @@ func (c *compiler) compileInList(n *node, ctx evalContext) (compiledValue, error
 	if err != nil {
 		return left, err
 	}
-	if left.typ == Condition || list.name != "" && list.bound.typ != left.typ.elementType() {
+	// The name of the node holds the packedList. An empty list fits a value of any type.
+	hasItems := list.name != ""
+	if left.typ == Condition || hasItems && list.bound.typ != left.typ.elementType() {
 		return left, c.fail(list, ErrType,
 			"found %s in the list $%s, expected %s", list.bound.typ, list.bound.name, left.typ.elementType())
 	}
@@ -156,7 +176,7 @@ func (f *frame) inList(in *instruction, dst *Truth, n int) {
 	list := f.itemSets[in.itemSet]
 	for i := range n {
 		switch {
-		case list.list == "":
+		case list.hasNoItems():
 			dst.set(i, false)
 		case Type(in.operand) == Set:
 			if set := f.sets[in.args[0]].Of(i); len(set) > 0 {
@@ -174,7 +194,7 @@ func (f *frame) inList(in *instruction, dst *Truth, n int) {
 		}
 	}
 	// A missing item might equal any value, so the condition is then never false.
-	if list.has("") {
+	if list.containsMissing() {
 		dst.False = Bits{}
 	}
 }

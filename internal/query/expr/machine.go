@@ -2,38 +2,54 @@ package expr
 
 import "math"
 
+// This file defines the Machine, which holds all working memory of a run, and dispatches each
+// instruction to its kernel. stages.go drives a run, fold.go decides which instructions run on each
+// block, and machine_memory.go manages the memory. The type Results, at the end, gives the caller
+// the values of one block.
+
 // Machine runs the program that it has loaded. It reuses its working memory across runs and across
 // programs. The zero value has no program. A Machine is not safe for concurrent use.
 type Machine struct {
 	program   *Program
 	constants []Constant
 	// frames holds the registers of each pass.
-	frames        []*frame
+	frames []*frame
+	// derivedStates and sections have an element for each derived column and section of the
+	// program.
 	derivedStates []derivedState
 	sections      []SectionRun
-	// sweeps is nil until a block has a Sweeper.
+	// sweeps describes the derived columns that can be computed for many dates at once. It is nil
+	// until a block has a Sweeper.
 	sweeps *sweepPlan
-	// shared belongs to the SweptColumn that is being computed. It may be nil.
+	// shared lets windows with equal arguments evaluate them only once. It is set only while
+	// SweptColumn.Compute runs, and may be nil even then.
 	shared *SharedArguments
 	// runCount is the number of runs begun so far. It also identifies the current run.
 	runCount uint64
-	reducer  reducerState
-	// resuming is nil until a tick needs it.
+	// reducer is the working memory for reducing windows.
+	reducer reducerState
+	// resuming is the working memory for updating a window after a tick. It is nil until it is
+	// needed.
 	resuming *resumeState
 	// values holds the arguments of the window that is being reduced, indexed by step.
 	values [2][]float64
-	// spare holds the buffers that borrow hands out.
-	spare    [][]float64
+	// spare holds the unused buffers for the results of nested windows. See Machine.borrow.
+	spare [][]float64
+	// interner numbers the texts that pass through windows and groups.
 	interner textInterner
+	// itemSets caches the hash sets of the lists after "in".
 	itemSets []*itemSet
-	scratch  []byte
+	// scratch is a reusable buffer for building ids and lists.
+	scratch []byte
 	// results holds, for each aggregate, the first argument of every subject. Compute replaces the
 	// arguments by results.
 	results [][]float64
-	sample  sampleState
-	// samples belongs to the current stage.
+	// sample is the working memory for computing one aggregate.
+	sample sampleState
+	// samples holds the arguments of the aggregates of the current stage, as Collect returned them.
 	samples []Sample
-	// stagesBegun is the number of stages begun in this run.
+	// stagesBegun is the number of stages begun in this run, or -1 after the run has ended. Finish
+	// checks it.
 	stagesBegun int
 	// block is the block that Finish is evaluating, and blockResults gives access to its results.
 	block        Block
@@ -67,7 +83,9 @@ type frame struct {
 		texts   [][BlockSize]string
 		sets    []Sets
 	}
-	windows  []windowState
+	// windows holds the working memory of each window in instructionList.windows.
+	windows []windowState
+	// itemSets holds the hash set of each "in" instruction, indexed by instruction.itemSet.
 	itemSets []*itemSet
 	// folded holds the foldResult of each instruction.
 	folded []foldResult
@@ -80,7 +98,8 @@ type frame struct {
 	// textsHandled counts the texts that were processed one by one. See TextSource.SpendTexts.
 	textsHandled int
 
-	// The remaining fields are used only by lists that run on demand. See readyFrame.
+	// The remaining fields are used only by the lists of derived columns and windows, which are not
+	// passes and run only when they are needed. See readyFrame.
 
 	// run is the number of the run for which the uniform registers were computed.
 	run uint64
@@ -91,10 +110,12 @@ type frame struct {
 	block Block
 }
 
-// execute runs one instruction on the first n rows of a block.
+// execute runs one instruction on the first n rows of a block. A uniform instruction runs with a
+// nil block and n = 1. The first three cases are ranges of opcodes: loads, arithmetic and
+// conditions.
 func (m *Machine) execute(f *frame, in *instruction, blockIndex int, b *Block, n int) {
 	switch {
-	case in.code <= codeDerived:
+	case in.code.loadsRegister():
 		m.load(f, in, blockIndex, b, n)
 	case in.code <= codeMax:
 		f.numbers[in.dst] = f.storage.numbers[in.dst][:n]
@@ -119,7 +140,8 @@ func (m *Machine) execute(f *frame, in *instruction, blockIndex int, b *Block, n
 	}
 }
 
-// load fills a register from the constants, the block or the results of an earlier pass.
+// load fills a register from the constants, the block or the results of an earlier pass. A constant
+// or an immediate fills only row 0. frame.broadcast copies it to the other rows if they are read.
 func (m *Machine) load(f *frame, in *instruction, blockIndex int, b *Block, n int) {
 	switch in.code {
 	case codeConstant:
@@ -144,6 +166,7 @@ func (m *Machine) load(f *frame, in *instruction, blockIndex int, b *Block, n in
 	case codeWindow:
 		state := &f.windows[in.operand]
 		if f.onSteps {
+			// evaluateArguments has already computed the window for all steps.
 			f.numbers[in.dst] = state.results[blockIndex*BlockSize:][:n]
 		} else {
 			f.numbers[in.dst] = m.windowOfBlock(in.window, state, blockIndex, b, f.storage.numbers[in.dst][:n])
@@ -159,12 +182,12 @@ func (m *Machine) load(f *frame, in *instruction, blockIndex int, b *Block, n in
 
 // fill sets all rows of a register to the same number.
 func (f *frame) fill(dst int32, number float64) {
-	to := f.storage.numbers[dst][:]
-	same := batchOf(number)
+	rows := f.storage.numbers[dst][:]
+	batch := batchOf(number)
 	for i := 0; i < BlockSize; i += batchSize {
-		*(*[batchSize]float64)(to[i:]) = same
+		*(*[batchSize]float64)(rows[i:]) = batch
 	}
-	f.numbers[dst] = to
+	f.numbers[dst] = rows
 }
 
 // Results gives access to the results for one block. It is valid only until the callback of Finish
@@ -180,8 +203,10 @@ type Results struct {
 func (r *Results) register(item int) (*frame, int32) {
 	m := r.machine
 	if m.program.linked() {
-		// All conditions together make up item 0, and each unit has a single result.
-		m = m.units[item+max(m.program.conditions-1, 0)]
+		// All conditions together make up item 0, so each condition after the first shifts the
+		// units of the later items by one. Each unit has a single result.
+		extraConditions := max(m.program.conditions-1, 0)
+		m = m.units[item+extraConditions]
 		item = 0
 	}
 	last := len(m.frames) - 1

@@ -1,8 +1,9 @@
 package expr
 
-// A machine belongs to a worker, which loads one program after another into it. Each program reuses
-// the registers of the previous program, so a large number of programs costs neither memory nor
-// allocations.
+// A machine is long-lived: its owner loads one program after another into it. Unloading a program
+// moves its frames, which hold the registers, and its inner machines to idle lists, from which the
+// next program takes them. A large number of programs therefore costs neither memory nor
+// allocations. This file also estimates the working memory of a run.
 
 // maxKeptBytes is the maximum working memory that a machine keeps after Trim.
 const maxKeptBytes = 8 << 20
@@ -74,10 +75,11 @@ func (p *Program) measureMemory() {
 			p.fixedBytes += r.current.fixedBytes
 		}
 	}
+	// For each subject, an aggregate holds its arguments (float64) and its group (int32).
 	const valueBytes, groupBytes = 8, 4
 	for i := range p.aggregates {
 		p.rowBytes += valueBytes + groupBytes
-		if p.aggregates[i].second >= 0 {
+		if p.aggregates[i].second != noAggregateOutput {
 			p.rowBytes += valueBytes
 		}
 	}
@@ -85,8 +87,11 @@ func (p *Program) measureMemory() {
 
 // registerBytes returns the memory of the frames of a list and of its windows.
 func (il *instructionList) registerBytes() int {
-	// A row takes 8 bytes as a number, 16 bytes as a text, and an estimated 32 bytes as a set.
-	bytes := BlockSize * int(8*il.registerCounts[bankNumbers]+16*il.registerCounts[bankTexts]+32*il.registerCounts[bankSets])
+	// These are the sizes of one row of a register. The size of a set is an estimate.
+	const numberBytes, textBytes, setBytes = 8, 16, 32
+	counts := &il.registerCounts
+	rowBytes := numberBytes*counts[bankNumbers] + textBytes*counts[bankTexts] + setBytes*counts[bankSets]
+	bytes := BlockSize * int(rowBytes)
 	for _, w := range il.windows {
 		bytes += w.args.registerBytes()
 		if w.key != nil {
@@ -96,7 +101,8 @@ func (il *instructionList) registerBytes() int {
 	return bytes
 }
 
-// takeMachine returns an idle or new machine that has loaded p, which is a part of m's program.
+// takeMachine returns an idle or new inner machine that has loaded p. The program p is a part of
+// m's program, such as a Section.
 func (m *Machine) takeMachine(p *Program) *Machine { return takeLast(&m.idleMachines).Load(p) }
 
 // takeFrame returns an idle or new frame that is sized for an instruction list.
@@ -113,7 +119,8 @@ func (m *Machine) takeFrame(il *instructionList) *frame {
 	f.itemSets = zeroed(f.itemSets, int(il.itemSetCount))
 	f.folded = zeroed(f.folded, len(il.instructions))
 	f.columns = zeroed(f.columns, len(il.instructions))
-	f.run, f.onSteps = 0, false
+	f.run = 0 // No run has this number, so readyFrame computes the uniform registers again.
+	f.onSteps = false
 	return f
 }
 
