@@ -9,10 +9,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/jsonscan"
 )
 
+// A query may pass values separately from its expressions, as a JSON object. For example, the
+// condition "pe < $limit and category in $sectors" takes its values from {"limit": 15, "sectors":
+// ["bank", "energy"]}. This file parses that object. The lexer then treats each $name as a literal.
+
 // Params are the values of the parameters of a query. They are immutable.
 type Params []parameter
 
-// parameter is a named literal. Its op and type are part of a Shape, but its value is a constant.
+// parameter is a named literal. Its op and its type belong to the Shape of the query. Its value is
+// a Constant, so queries that differ only in that value can share a Program.
 type parameter struct {
 	Constant
 	name string
@@ -66,11 +71,13 @@ func readParam(s *jsonscan.Scanner) parameter {
 	var items []string
 	for first := s.Open('[', "a list"); s.Next(']', &first); {
 		item := readScalar(s)
-		if item.op == opMissing || item.op == opTruth || len(items) > 0 && item.typ != list.typ {
+		mixesTypes := len(items) > 0 && item.typ != list.typ
+		if item.op == opMissing || item.op == opTruth || mixesTypes {
 			s.Fail("item %d: expected a list of only numbers, only dates, or only texts that are not empty", len(items)+1)
 		}
 		list.typ = item.typ
 		if item.op != opText {
+			// A packed list holds only texts, so a number or a date is encoded as a text.
 			key := numberKey(item.Number)
 			item.Text = string(key[:])
 		}
@@ -86,6 +93,7 @@ func readScalar(s *jsonscan.Scanner) (p parameter) {
 	case s.Null():
 		p.op = opMissing
 	case s.AtNumber():
+		// The zero values of op and typ are opNumber and Number.
 		p.Number = s.Float()
 	case c == 't' || c == 'f':
 		p.op, p.typ = opTruth, Condition
@@ -154,7 +162,8 @@ func (p Params) names(yield func(string) bool) {
 // position.
 func (p Params) CheckUsed(expressions []string) error {
 	uses := lex.UsesOf(expressions...)
-	if uses.Invalid || slices.ContainsFunc(uses.Params, func(name string) bool { return p.find(name) == nil }) {
+	isUndefined := func(name string) bool { return p.find(name) == nil }
+	if uses.Invalid || slices.ContainsFunc(uses.Params, isUndefined) {
 		return nil
 	}
 	for name := range p.names {

@@ -1,5 +1,12 @@
 package expr
 
+// Reports do not always fall on the last day of a month: a company whose quarters consist of whole
+// weeks may end a quarter on 28 September or on 2 October. This file assigns such a report to the
+// period that ends on 30 September, so that functions over time can step from period to period.
+//
+// A day is a number of days since 1970-01-01. Unless a comment gives the range 1 to 12, a month is
+// a running number: 12 * year + 0 for January, 12 * year + 1 for February, and so on.
+
 // These are the maximum distances, in days, between a report and the end of its period. Quarters
 // need four weeks, because the third of three 12-week quarters ends up to four weeks early.
 const (
@@ -23,8 +30,10 @@ func (c Calendar) Period(day int64) (month int64, ok bool) {
 	month = year*12 + inYear - 1
 	switch {
 	case dayOfMonth <= c.slack() && c.endsPeriod(month-1):
+		// The day lies shortly after the end of a period.
 		return month - 1, true
 	case lastDay(month)-day <= c.slack() && c.endsPeriod(month):
+		// The day lies on or shortly before the end of a period.
 		return month, true
 	case c.endsPeriod(month+1) && lastDay(month+1)-day <= c.slack():
 		// This happens only on 31 January, before a February of 28 days.
@@ -48,6 +57,7 @@ func (c Calendar) Quarter(period int64) uint8 {
 	return uint8((period-int64(c.YearEnd)+12)%12/quarterMonths + 1)
 }
 
+// slack returns the maximum distance, in days, between a report and the end of its period.
 func (c Calendar) slack() int64 {
 	if c.Monthly {
 		return monthSlack
@@ -77,17 +87,20 @@ func nearestMonth(day int64) int64 {
 	return month
 }
 
-// CalendarPeriod returns the end of the calendar month or quarter that is nearest to a day. first
-// and last are the first and the last day that belong to the given number of periods, counted back
-// from that month or quarter.
+// CalendarPeriod finds the calendar month or, unless monthly is true, the calendar quarter whose
+// end is nearest to a day. end is the last day of that month or quarter. The days from first to
+// last are those that belong to the given number of periods, counted back from that month or
+// quarter. Unlike in a Calendar, every day belongs to a period.
 func CalendarPeriod(day int64, monthly bool, periods int64) (first, end, last int64) {
-	middle := func(month int64) int64 { return monthStart(month) + (monthStart(month+1)-monthStart(month))/2 }
-	month, length := nearestMonth(day), int64(1)
-	// February, March and April all map to March, and likewise for the other quarters.
+	middleDayOf := func(month int64) int64 { return monthStart(month) + (monthStart(month+1)-monthStart(month))/2 }
+	month, periodMonths := nearestMonth(day), int64(1)
 	if !monthly {
-		month, length = (month-1)/quarterMonths*quarterMonths+2, quarterMonths
+		// February, March and April all map to March, and likewise for the other quarters.
+		month = (month-1)/quarterMonths*quarterMonths + 2
+		periodMonths = quarterMonths
 	}
-	// Adjacent periods meet in the middle of the month next.
-	next := month + length/2 + 1
-	return middle(next - periods*length), monthStart(month+1) - 1, middle(next) - 1
+	// A period gives way to the next period halfway between their ends, which is in the middle of
+	// boundaryMonth.
+	boundaryMonth := month + periodMonths/2 + 1
+	return middleDayOf(boundaryMonth - periods*periodMonths), monthStart(month+1) - 1, middleDayOf(boundaryMonth) - 1
 }

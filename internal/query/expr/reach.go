@@ -6,16 +6,23 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
+// Some notices depend on the days that a query reads, such as the notice that a window passes over
+// several reports of one day. This file lists the functions over time of a query, each with the
+// walks that lead to its steps, so that the engine can work out those days. For example,
+// ago(mean(close, 5d), 1y) has two reaches: the reach of ago has one walk, and the reach of mean
+// has the walk of ago followed by its own walk.
+
 // Reach describes which reports a function over time can visit.
 type Reach struct {
 	// Written is the call in canonical spelling.
 	Written string
 	// Scope is the set of subjects for which the value of the call matters.
 	Scope Scope
-	// Foreign is true if the call is inside of(), and so reads Subject instead of the subjects of
-	// Scope.
+	// Foreign is true if the call is inside of(), and so reads another subject instead of the
+	// subjects of Scope.
 	Foreign bool
-	// Subject is empty if the key of of() is computed, and so may name any subject.
+	// Subject is the key of that other subject. It is empty if the key is computed, and so may name
+	// any subject.
 	Subject string
 	// Ranks is true if a function of the universe is evaluated at the steps of the call.
 	Ranks bool
@@ -40,6 +47,7 @@ func Reaches(catalog Catalog, items []Item, firstColumn int) []Reach {
 		f.universe = WholeUniverse
 		switch {
 		case item.Named:
+			// A named item is visited at each place where another item uses its name.
 			continue
 		case item.Where:
 			enclosing.Scope = WholeUniverse
@@ -66,17 +74,21 @@ type reachFinder struct {
 func (r *reachFinder) visit(n *node, enclosing Reach) {
 	switch {
 	case r.nodesLeft < 0:
+		// The copies of formulas have exceeded their limit, so the tree is incomplete.
 		return
 	case n.op == opName && !isAttribute(n) && r.namedItem(n) >= 0:
+		// The name refers to another item, so continue in the tree of that item.
 		defer func(item int) { r.item = item }(r.item)
 		r.item = r.namedItem(n)
 		r.visit(r.items[r.item].Tree.root, enclosing)
-	case n.op == opFormula && len(n.args) == 0:
+	case n.isUnexpandedFormula():
 		// The formula has its own universe, so its tree was not expanded.
 		r.addRanks(enclosing)
 		f := n.formula.Formula
-		r.visit(r.copyOf(f.tree.root, &formulaOrigin{&n.formula.table, f.table, n.pos}), enclosing)
+		origin := &formulaOrigin{table: &n.formula.table, tableName: f.table, pos: n.pos}
+		r.visit(r.copyOf(f.tree.root, origin), enclosing)
 	case n.op != opCall, n.fn.id == fnSQ, n.fn.id == fnTTM:
+		// These nodes have no walk. sq and ttm compile to a read of a column.
 	case n.fn.id == fnOf:
 		// The key reads the subject's own reports, not those of the other subject.
 		if key := n.computedKey(); key != nil {
@@ -84,6 +96,8 @@ func (r *reachFinder) visit(n *node, enclosing Reach) {
 			n = n.withoutKey()
 		}
 		enclosing.Foreign, enclosing.Subject = true, n.name
+		// If of() reads the clock of the enclosing function, that function also reaches the reports
+		// of the other subject.
 		if len(enclosing.Walks) > 0 && enclosing.Table() == r.clockOf(n).Slot {
 			r.found = append(r.found, enclosing)
 		}
@@ -108,7 +122,8 @@ func (r *reachFinder) visit(n *node, enclosing Reach) {
 	}
 }
 
-// addRanks records a function of the universe if it is inside a function over time.
+// addRanks is called for a function of the universe. If that function is inside a function over
+// time, addRanks records the reach of the function over time again, with Ranks set.
 func (r *reachFinder) addRanks(enclosing Reach) {
 	if len(enclosing.Walks) > 0 {
 		enclosing.Ranks = true

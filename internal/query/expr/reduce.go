@@ -5,12 +5,23 @@ import (
 	"slices"
 )
 
-// reducerState is the working memory for reducing windows to results.
+// Reducing is the last stage of a function over time: it turns the values at the steps of each
+// row's window into one result. For mean(close, 3d), it turns three prices into their mean. This
+// file chooses the algorithm for each window, and holds the simple algorithms that compute one
+// window directly from its values. reducers.go lists the algorithms of each function.
 //
-// The reducers share some conventions. x and y hold the values of the first and second argument,
-// indexed by step, newest first. A chain is a sequence of windows in which each window overlaps the
-// next and lies further in the past.
+// All reducers share these conventions:
+//
+//   - x and y hold the values of the first and the second argument, indexed by step, newest first.
+//   - A *window, usually named w, is the compiled function. A Window, usually named bounds, is the
+//     range of steps for one row.
+//   - A chain is a sequence of Windows in which each Window overlaps the next, and the next lies at
+//     least as far in the past, such as [0, 3), [1, 4), [2, 5). Sliding (slide.go) computes a chain
+//     without reading each value once for every Window.
+
+// reducerState is the working memory for reducing windows to results.
 type reducerState struct {
+	// sums is scratch space. Most reducers use only sums[0], and exactMoments uses all three.
 	sums [3]exactSum
 	// values is scratch space, for example for the values of a window that are not missing.
 	values []float64
@@ -23,9 +34,9 @@ type reducerState struct {
 	slideBuffers
 }
 
-// shortWindow is the length up to which a window has the same result, bit for bit, alone and in a
-// chain. Short windows often have equal results, and a rank must not separate them by rounding
-// errors.
+// shortWindow is the length up to which a window is called short. A short window has the same
+// result, bit for bit, whether it is computed alone or in a chain. Short windows often have equal
+// results, and a rank must not separate equal results by rounding errors.
 const shortWindow = 12
 
 // isShort reports whether the first window of a chain has at most shortWindow steps.
@@ -43,10 +54,13 @@ func (r *reducerState) reduce(w *window, x, y []float64, windows []Window, dst [
 		return
 	}
 	y = r.secondArgument(w, x, y)
-	windows = r.onePerRow(r.reduceRuns(w, x, y, windows, dst))
+	// Vector code computes as many leading windows as it can, and leaves the remaining windows.
+	windows = r.reduceRuns(w, x, y, windows, dst)
+	windows = r.onePerRow(windows)
 	reducer := w.function.reducer
 	for len(windows) > 0 {
 		if w.isDeviation() {
+			// Standard deviations of windows that do not overlap are computed several at a time.
 			done := r.deviations(w, x, windows, dst)
 			if done > 0 {
 				windows = windows[done:]
@@ -55,6 +69,8 @@ func (r *reducerState) reduce(w *window, x, y []float64, windows []Window, dst [
 		}
 		chain := windows[:chainLength(windows)]
 		windows = windows[len(chain):]
+		// A single window gains nothing from sliding, and short windows must not round differently
+		// (see shortWindow).
 		if len(chain) == 1 || reducer.rounds && isShort(chain) {
 			r.reduceEach(w, x, y, chain, dst)
 		} else {
@@ -104,17 +120,19 @@ func (r *reducerState) onePerRow(windows []Window) []Window {
 	return rows
 }
 
-// chainLength returns the length of the chain with which windows begins.
+// chainLength returns how many of the leading windows form a chain.
 func chainLength(windows []Window) int {
 	for i := 1; i < len(windows); i++ {
-		if a, b := windows[i-1], windows[i]; b.From >= a.To || b.From < a.From || b.To < a.To {
+		previous, next := windows[i-1], windows[i]
+		if next.From >= previous.To || next.From < previous.From || next.To < previous.To {
 			return i
 		}
 	}
 	return len(windows)
 }
 
-// pickSteps takes the value at one step of each window. See window.nth.
+// pickSteps takes the value at step nth of each window. A negative nth selects the oldest step,
+// provided that the window has more than -nth steps.
 func pickSteps(nth int, x []float64, windows []Window, dst []float64) {
 	for _, w := range windows {
 		step := int(w.From) + nth
@@ -134,6 +152,8 @@ func pickSteps(nth int, x []float64, windows []Window, dst []float64) {
 
 // streaks counts the consecutive true conditions at the start of each window. It overwrites x.
 func streaks(x []float64, windows []Window, dst []float64) {
+	// Replace each condition, which is 1 if it is true, by the length of the streak that runs from
+	// its step into the past.
 	length := 0.0
 	for i := len(x) - 1; i >= 0; i-- {
 		length++
@@ -163,7 +183,9 @@ func (r *reducerState) direct(w *window, x, y []float64, bounds Window) float64 
 func (r *reducerState) sum(x []float64) *exactSum {
 	s := &r.sums[0]
 	s.reset()
-	if narrowSum(s, x) || quickSum(s, x) {
+	// Try the fast methods first. Each fills s if it succeeds, and leaves s empty if it fails.
+	summed := narrowSum(s, x) || quickSum(s, x)
+	if summed {
 		return s
 	}
 	for _, v := range x {
@@ -175,6 +197,7 @@ func (r *reducerState) sum(x []float64) *exactSum {
 }
 
 // sumResult converts the sum of a window to the result of its function, which is a total or a mean.
+// For avedev, it returns the mean from which the distances are measured.
 func (w *window) sumResult(s *exactSum) float64 {
 	switch {
 	case s.n < w.minValues:
@@ -199,6 +222,8 @@ func (w *window) extremeOf(x []float64) extremeSummary {
 	e, sign := extremeSummary{value: math.Inf(-1)}, w.sign()
 	for i, v := range x {
 		v *= sign
+		// The scan runs towards the past, so an equal value replaces the maximum only if the oldest
+		// step wins ties.
 		if v >= e.value && (v > e.value || w.oldestWinsTies()) {
 			e.value, e.step = v, i
 		}
@@ -240,14 +265,16 @@ func (w *window) drawdownResult(p drawdownSummary) float64 {
 	return p.fall
 }
 
-// smooth extends the exponential mean of n earlier values by the values of x, from oldest to
-// newest. It returns the new count and mean.
+// smooth continues an exponential mean that already covers n earlier values. It adds the values of
+// x from oldest to newest, each with the weight alpha, and returns the new count and mean.
 func smooth(n int, mean float64, x []float64, alpha float64) (int, float64) {
 	for _, v := range slices.Backward(x) {
 		if v != v {
 			continue
 		}
 		n++
+		// The first value starts the mean. A weight of 1 also replaces the mean, and the assignment
+		// does that without a rounding error.
 		if n == 1 || alpha == 1 {
 			mean = v
 		}
@@ -265,14 +292,15 @@ func (w *window) ifEnough(n int, result float64) float64 {
 	return finite(result)
 }
 
-// smoothBy computes the function smooth, an exponential mean in which step i has the weight a[i].
-func (w *window) smoothBy(x, a []float64) float64 {
+// smoothBy computes the language's smooth(x, a, w), an exponential mean in which step i has the
+// weight weights[i]. The result is missing if a step with a value has an invalid weight.
+func (w *window) smoothBy(x, weights []float64) float64 {
 	n, mean := 0, 0.0
 	for i, v := range slices.Backward(x) {
 		if v != v {
 			continue
 		}
-		alpha := smoothingWeight(a[i])
+		alpha := smoothingWeight(weights[i])
 		if alpha != alpha {
 			return missing
 		}
@@ -285,8 +313,8 @@ func (w *window) smoothBy(x, a []float64) float64 {
 	return w.ifEnough(n, mean)
 }
 
-// smoothingWeight validates the weight of a step in the function smooth. It returns 0 if the weight
-// is missing, and NaN if the weight is outside [0, 1].
+// smoothingWeight validates the weight of a step in smooth(x, a, w). It returns 0 if the weight is
+// missing, so that the step has no effect, and NaN if the weight is outside [0, 1].
 func smoothingWeight(a float64) float64 {
 	switch {
 	case a >= 0 && a <= 1:
@@ -332,17 +360,18 @@ func (w *window) productResult(p productSummary) float64 {
 	return finite(p.value)
 }
 
-// stopsSearch reports whether a value ends the search. The function since stops at a true
-// condition, and the function last stops at any value that is not missing.
+// stopsSearch reports whether a value ends the search. since(c, w) stops at a true condition, which
+// is stored as 1, and last(x, w) stops at any value that is not missing.
 func (w *window) stopsSearch(v float64) bool { return v == 1 || w.fn == fnLast && v == v }
 
-// search returns the number of values in a window, and the result of since or last. The caller must
-// check that there are enough values.
+// search returns the number of values in a window that are not missing, and the result of since(c,
+// w) or last(x, w). The caller must check that there are enough values.
 func (w *window) search(x []float64) (n int, result float64) {
 	for _, v := range x {
 		n += int(bit(v == v))
 	}
-	switch step := slices.IndexFunc(x, w.stopsSearch); {
+	step := slices.IndexFunc(x, w.stopsSearch)
+	switch {
 	case step < 0:
 		return n, missing
 	case w.fn == fnLast:

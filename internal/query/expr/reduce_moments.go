@@ -2,12 +2,21 @@ package expr
 
 import "math"
 
-// Statistics based on moments are computed in one pass. The pass sums the distances of the values
-// from an origin, which is one of the values of the window. Equal values then have a distance of
-// exactly 0, and a large common offset costs no precision. If the totals suffer too much
-// cancellation, the window is recomputed with exact sums about its means.
+// This file computes the functions over time that are built from sums of squares and products:
+// stdev, stdevp, cov, corr and beta, and the functions that relate the values to time, which are
+// slope, trend, rsquare and wma. For the second group, the second argument y is the negated step
+// number, so that y grows with time. A pair is the values of x and y at one step, if neither value
+// is missing.
 //
-// The functions that fit a line over time use the negated step number as their second argument.
+// There are two methods:
+//
+//   - The one-pass method picks a pair of the window as the origin, and sums the distances of all
+//     pairs from that origin (momentTotals). Equal values then have a distance of exactly 0, and a
+//     large common offset costs no precision: 1000001 and 1000002 are summed as 0 and 1. The
+//     formulas subtract these totals from each other, which can cancel most of their digits, so
+//     totalsResult checks the accuracy of each result.
+//   - The two-pass method is the slower fallback. It computes the means first, and then sums the
+//     distances from the means (exactDeviation and exactMoments).
 
 // momentTotals holds sums over n pairs of values. x and y sum the distances of the pairs from the
 // origin. xx, yy and xy sum the squares and products of those distances.
@@ -18,8 +27,8 @@ const (
 	// squares about the mean. The relative rounding error of the sum about the mean grows by this
 	// ratio.
 	maxCancellation = 1024
-	// minSquaredShare is the square of the smallest ratio of a result to its terms that still
-	// leaves enough correct digits.
+	// minSquaredShare limits the cancellation in a result that is a difference of terms. The result
+	// has enough correct digits if (result / size of its terms)^2 is at least minSquaredShare.
 	minSquaredShare = 1e-10
 )
 
@@ -35,10 +44,12 @@ func (w *window) divisor(n float64) float64 {
 	return n - 1
 }
 
-// deviation computes stdev or stdevp from the totals of n values. ok is false if the result would
-// be inaccurate.
+// deviation computes stdev or stdevp of n values from the sum of their distances from the origin
+// (total) and the sum of the squares of those distances. ok is false if the result would be
+// inaccurate.
 func (w *window) deviation(n, total, squares float64) (result float64, ok bool) {
 	squares = float64(n * squares)
+	// centered is n times the sum of squares about the mean.
 	centered := squares - float64(total*total)
 	return math.Sqrt(centered / (n * w.divisor(n))), centered*maxCancellation-squares >= 0
 }
@@ -53,23 +64,30 @@ func (w *window) totalsResult(t *momentTotals, x []float64, origin int) (result 
 	if w.isDeviation() {
 		return w.deviation(n, t.x, t.xx)
 	}
-	// xx, yy and xy are n times the centered moments. The checks below are written so that NaN
-	// fails them.
+	// xx, yy and xy are n times the sums of squares and products about the means. The accuracy
+	// checks below are written so that NaN fails them.
 	squaresX, squaresY := float64(n*t.xx), float64(n*t.yy)
 	xx := squaresX - float64(t.x*t.x)
 	yy := squaresY - float64(t.y*t.y)
 	xy := float64(n*t.xy) - float64(t.x*t.y)
 	switch {
 	case w.fn == fnWMA:
-		weight := float64(w.fullLength(x) - origin)
-		result = x[origin] + (float64(weight*t.x)+t.xy)/(float64(weight*n)+t.y)
+		// wma is sum(weight * x) / sum(weight), where the weight of a step is fullLength minus the
+		// step. Measured from the origin, that weight is originWeight plus the distance in y.
+		originWeight := float64(w.fullLength(x) - origin)
+		result = x[origin] + (float64(originWeight*t.x)+t.xy)/(float64(originWeight*n)+t.y)
 		return finite(result), float64(result*result*n)-float64(minSquaredShare*t.xx) >= 0
 	case !(xx*maxCancellation-squaresX >= 0 && yy*maxCancellation-squaresY >= 0):
+		// The origin is too far from the means, so xx or yy has lost too many digits.
 		return 0, false
 	case w.fn == fnTrend:
+		// trend is the value of the least-squares line at step 0: the mean of x, plus the slope
+		// xy/yy times the time from the mean of y to step 0. Step 0 lies origin steps after the
+		// origin.
 		result = x[origin] + (t.x+float64(xy/yy*(float64(float64(origin)*n)-t.y)))/n
 		return finite(result), float64(result*result*n)-float64(minSquaredShare*t.xx) >= 0
 	case !(float64(xy*xy)-float64(minSquaredShare*squaresX*squaresY) >= 0):
+		// xy is so small, compared with its terms, that it is mostly rounding error.
 		return 0, false
 	case w.fn == fnCov:
 		return finite(xy / (n * (n - 1))), true
@@ -79,6 +97,8 @@ func (w *window) totalsResult(t *momentTotals, x []float64, origin int) (result 
 		if w.fn == fnRSquare {
 			result = square
 		}
+		// A correlation that is almost perfect may be a perfect correlation with rounding errors,
+		// and only the two-pass method can tell.
 		return result, !(square > doubtfulSquare && square < 1)
 	}
 	// The remaining functions are beta and slope.
@@ -97,8 +117,8 @@ func firstPair(x, y []float64) (step int) {
 	return step
 }
 
-// add accumulates the distances of the pairs (x[i], y[i]) from an origin. It skips pairs with a
-// missing value.
+// add accumulates the distances of the pairs (x[i], y[i]) from an origin. It skips steps with a
+// missing value. The totals are copied to local variables so that they stay in registers.
 func (m *momentTotals) add(x, y []float64, originX, originY float64) {
 	n, totalX, totalY, xx, yy, xy := m.n, m.x, m.y, m.xx, m.yy, m.xy
 	for i, b := range y[:len(x)] {
@@ -110,20 +130,26 @@ func (m *momentTotals) add(x, y []float64, originX, originY float64) {
 	*m = momentTotals{n, totalX, totalY, xx, yy, xy}
 }
 
-// moments computes one window. A short window over periods always uses the exact method. A window
-// that resumableMoments can summarize adds its newest step last, so that both methods give the same
-// bits.
+// moments computes one window. It tries the one-pass method if the clock is daily or the window has
+// at least longWindow steps. Otherwise, or if that result is inaccurate, it uses the two-pass
+// method.
+//
+// After a tick, resumableMoments adds the new value at step 0 to the cached totals of the older
+// steps. Its result must have the same bits as the result of moments. For a window that can be
+// resumed, moments therefore also takes its origin from the older steps, and adds step 0 last.
 func (r *reducerState) moments(w *window, x, y []float64) float64 {
 	if firstPair(x, y) == len(x) {
 		return missing
 	}
-	// older is 1 if the newest step must be added last, and otherwise 0.
-	older := int(bit(len(x) > shortWindow && w.function.reducer.resumable != nil))
-	origin := older + firstPair(x[older:], y[older:])
+	// postponed is the number of newest steps that are added last: 1 if the window can be resumed,
+	// and otherwise 0.
+	canResume := len(x) > shortWindow && w.function.reducer.resumable != nil
+	postponed := int(bit(canResume))
+	origin := postponed + firstPair(x[postponed:], y[postponed:])
 	if origin < len(x) && (w.daily || len(x) >= longWindow) {
 		var t momentTotals
-		t.add(x[older:], y[older:], x[origin], y[origin])
-		t.add(x[:older], y, x[origin], y[origin])
+		t.add(x[postponed:], y[postponed:], x[origin], y[origin])
+		t.add(x[:postponed], y, x[origin], y[origin])
 		if result, ok := w.totalsResult(&t, x, origin); ok {
 			return result
 		}
@@ -154,7 +180,8 @@ func (r *reducerState) exactDeviation(w *window, x []float64) float64 {
 	return finite(math.Sqrt(max(s.total()-rest/n*rest, 0) / w.divisor(n)))
 }
 
-// exactMoments computes a window of pairs in two passes. x is the dependent argument.
+// exactMoments computes a window of pairs in two passes. In a regression, x is the dependent
+// variable and y is the independent variable.
 func (r *reducerState) exactMoments(w *window, x, y []float64) float64 {
 	if w.function.reducer.timed {
 		// Count the time from the start of the window, so that the mean rounds alike wherever the
@@ -174,6 +201,7 @@ func (r *reducerState) exactMoments(w *window, x, y []float64) float64 {
 		return missing
 	}
 	n, meanX, meanY := float64(xs.n), xs.mean(), ys.mean()
+	// restX and restY correct for the rounding errors of the means, as rest does in exactDeviation.
 	var xx, yy, restX, restY float64
 	products.reset()
 	for i, a := range x {
@@ -195,27 +223,32 @@ func (r *reducerState) exactMoments(w *window, x, y []float64) float64 {
 		c := correlation(xy, xx, yy)
 		return c * c
 	case fnWMA:
+		// The weight of a step is fullLength + y, so the mean weight is fullLength + meanY.
 		return finite(meanX + xy/(n*(float64(w.fullLength(x))+meanY)))
 	case fnTrend:
+		// Follow the line from the means to step 0, where y is 0.
 		return finite(meanX - float64(xy/yy*meanY))
 	default:
+		// The remaining functions are beta and slope.
 		return finite(xy / yy)
 	}
 }
 
 // deviations computes stdev or stdevp for the first few windows together, with one window in each
-// vector lane. It takes only windows that are long, have equal lengths, and overlap no other
-// window. It returns the number of windows that it has computed.
+// vector lane. It takes only windows that have the same length, of at least longWindow steps, and
+// that do not overlap the next window. It returns the number of windows that it has computed.
 func (r *reducerState) deviations(w *window, x []float64, windows []Window, dst []float64) (n int) {
 	first := x[windows[0].From:windows[0].To]
 	if len(first) < max(longWindow, w.minValues) {
 		return 0
 	}
-	// Each lane omits the newest step, which is added last, as it is in moments.
+	// Each lane omits the newest step, which is added last, as it is in moments. A lane without a
+	// window of its own repeats the first window, and its totals are ignored.
 	laneValues := [lanes][]float64{first[1:], first[1:], first[1:], first[1:]}
 	for ; n < min(lanes, len(windows)); n++ {
 		values := x[windows[n].From:windows[n].To]
-		if len(values) != len(first) || n+1 < len(windows) && windows[n+1].From < windows[n].To {
+		overlapsNext := n+1 < len(windows) && windows[n+1].From < windows[n].To
+		if len(values) != len(first) || overlapsNext {
 			break
 		}
 		laneValues[n] = values[1:]
@@ -226,7 +259,10 @@ func (r *reducerState) deviations(w *window, x []float64, windows []Window, dst 
 	var sums, sumsOfSquares [lanes]float64
 	done := squareVectors(&laneValues, &sums, &sumsOfSquares)
 	for i, older := range laneValues[:n] {
-		values, total, squares := x[windows[i].From:windows[i].To], sums[i], sumsOfSquares[i]
+		values := x[windows[i].From:windows[i].To]
+		total, squares := sums[i], sumsOfSquares[i]
+		// Add the older steps that the vector loop has left over, and then the newest step. The
+		// origin is older[0].
 		for _, rest := range [...][]float64{older[done:], values[:1]} {
 			for _, v := range rest {
 				v -= older[0]
@@ -242,8 +278,9 @@ func (r *reducerState) deviations(w *window, x []float64, windows []Window, dst 
 	return n
 }
 
-// shortMoments computes each window of a chain from its own values. It computes the windows of
-// consecutive rows together if it can.
+// shortMoments computes a chain of short windows, each from its own values (see shortWindow). Where
+// windows of a daily clock form a run, in which each next row has the same window one step further
+// back, it lets vector code compute the run.
 func (r *reducerState) shortMoments(w *window, x, y []float64, chain []Window, dst []float64) {
 	for len(chain) > 0 {
 		run, rows := chain[0], int32(1)
@@ -252,7 +289,8 @@ func (r *reducerState) shortMoments(w *window, x, y []float64, chain []Window, d
 			rows++
 		}
 		run.More = rows - 1
-		if !r.shortRunMoments(w, x, y, run, dst) {
+		computed := r.shortRunMoments(w, x, y, run, dst)
+		if !computed {
 			r.reduceEach(w, x, y, chain[:rows], dst)
 		}
 		chain = chain[rows:]
@@ -266,21 +304,23 @@ func (r *reducerState) slideMoments(w *window, x, y []float64, chain []Window, d
 		r.shortMoments(w, x, y, chain, dst)
 		return
 	}
-	// All pairs before the step searched are known to be missing or to have left the window.
-	for searched := int32(0); len(chain) > 0; {
-		origin, newest := chain[0].To-1, max(chain[0].From, searched)
+	// The steps below searchedTo need no second search for an origin: each either has no pair, or
+	// is newer than all remaining windows.
+	for searchedTo := int32(0); len(chain) > 0; {
+		origin, newest := chain[0].To-1, max(chain[0].From, searchedTo)
 		for origin >= newest && !(x[origin] == x[origin] && y[origin] == y[origin]) {
 			origin--
 		}
-		searched = chain[0].To
-		n := 1
+		searchedTo = chain[0].To
+		computed := 1
 		if origin < newest {
+			// The window has no pair.
 			dst[chain[0].Row] = missing
 		} else {
-			n = countContaining(chain, origin)
-			r.aroundOrigin(w, x, y, int(origin), chain[:n], dst)
+			computed = countContaining(chain, origin)
+			r.aroundOrigin(w, x, y, int(origin), chain[:computed], dst)
 		}
-		chain = chain[n:]
+		chain = chain[computed:]
 	}
 }
 
@@ -299,8 +339,9 @@ func (r *reducerState) aroundOrigin(w *window, x, y []float64, origin int, windo
 	}
 }
 
-// addTotals stores the totals of each window in dst. It sums outwards from the origin, first over
-// the newer steps and then over the older steps.
+// addTotals stores the totals of each window in dst. It sums outwards from the origin, so that no
+// value is ever subtracted. The first loop extends the totals towards the present, from the last
+// window to the first. The second loop adds the older steps, from the first window to the last.
 func addTotals(x, y []float64, origin int, windows []Window, dst []momentTotals) {
 	y, dst = y[:len(x)], dst[:len(windows)]
 	originX, originY := x[origin], y[origin]

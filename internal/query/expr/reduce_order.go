@@ -6,15 +6,23 @@ import (
 	"slices"
 )
 
+// This file computes the functions over time that depend on the order of a window's values. median
+// and quantile select a value by its position in ascending order. pct and midpct do the reverse:
+// they find the position of the current value, which is the value at the newest step. For the
+// window 5, 9, 2 (newest first), one of the two other values is smaller than 5, so pct is 1/2.
+
 // orderKey maps a number to an integer that has the same sort order. A negative zero has the same
 // key as zero.
 func orderKey(v float64) int64 {
+	// Adding 0 turns a negative zero into zero. The bits of negative numbers sort in reverse, so
+	// all their bits except the sign are flipped.
 	key := int64(math.Float64bits(v + 0))
 	return key ^ int64(uint64(key>>63)>>1)
 }
 
-// placing counts the values of a window: n in total, of which some are smaller than the current
-// value, and some are equal to it.
+// placing locates the current value within its window. n is the number of values that are not
+// missing. smaller and equal count the values that are smaller than the current value and equal to
+// it. equal includes the current value itself, so it is 0 only if the current value is missing.
 type placing struct{ n, smaller, equal int }
 
 // percentile computes pct or midpct of one window.
@@ -37,6 +45,7 @@ func (w *window) placingResult(p placing) float64 {
 	case p.n < w.minValues || p.equal == 0:
 		return missing
 	case w.fn == fnMidPct:
+		// This is the mean rank of the equal values, divided by n.
 		return float64(2*p.smaller+p.equal+1) / float64(2*p.n)
 	}
 	return float64(p.smaller) / float64(max(p.n-1, 1))
@@ -94,6 +103,8 @@ func (r *reducerState) slideOrder(w *window, x, _ []float64, chain []Window, dst
 			sorted = replaceSorted(sorted, leaving, entering)
 		}
 		if w.fn == fnPct || w.fn == fnMidPct {
+			// x[from] is the current value. The values below the next larger float64 are those that
+			// are at most the current value.
 			smaller, atMost := countBelow(sorted, x[from], math.Nextafter(x[from], math.Inf(1)))
 			dst[bounds.Row] = w.placingResult(placing{len(sorted), smaller, atMost - smaller})
 		} else {
@@ -103,19 +114,22 @@ func (r *reducerState) slideOrder(w *window, x, _ []float64, chain []Window, dst
 	r.values = sorted
 }
 
-// replaceSorted removes one value from a sorted list and inserts another. Either may be missing.
+// replaceSorted removes the value leaving from a sorted list, and inserts the value entering. If
+// one of the two values is missing, that half of the work is skipped.
 func replaceSorted(sorted []float64, leaving, entering float64) []float64 {
 	i, j := countBelow(sorted, leaving, entering)
 	switch {
 	case leaving != leaving && entering != entering:
+		// Both values are missing, so the list does not change.
 	case leaving != leaving:
 		return slices.Insert(sorted, j, entering)
 	case entering != entering:
 		return slices.Delete(sorted, i, i+1)
 	default:
-		// Shift the values between i and j by one position. A branch on the direction would be
-		// unpredictable, so the direction is computed: down is 1 if they move down, and first is
-		// min(i, j).
+		// Close the gap at i and open a gap at j, by shifting the values between them by one
+		// position. A branch on the direction would be unpredictable, so the direction is computed.
+		// down is 1 if the values move down, and otherwise 0. -down is a mask of all ones or all
+		// zeros, so first is min(i, j), and i+j-first is max(i, j).
 		down := int(bit(j > i))
 		j -= down
 		first := j + (i-j)&-down
@@ -130,6 +144,7 @@ func replaceSorted(sorted []float64, leaving, entering float64) []float64 {
 func countBelow(sorted []float64, a, b float64) (i, j int) {
 	for n := len(sorted); n > 0; n >>= 1 {
 		half := (n + 1) >> 1
+		// A negated bit is a mask, so half is added only if the comparison is true.
 		i += half & -int(bit(sorted[i+half-1] < a))
 		j += half & -int(bit(sorted[j+half-1] < b))
 	}

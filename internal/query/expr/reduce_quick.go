@@ -2,9 +2,10 @@ package expr
 
 import "math"
 
-// Most long windows have no missing values, and no values of very different magnitudes. The
-// functions in this file sum such windows in one fast pass, and check that the result is exact. A
-// missing value fails the check.
+// An exactSum costs several operations and a branch for each value. Most long windows need less
+// care, because they have no missing values, and no values of very different magnitudes. The
+// functions in this file sum such a window in one fast pass, and check that the result is exact. If
+// the check fails, reducerState.sum falls back to adding the values one by one.
 
 // longWindow is the window length from which a one-pass method is worth trying.
 const longWindow = 32
@@ -20,20 +21,27 @@ const lanes = 4
 type splitSums struct {
 	// high and low are the sums of the upper and the lower parts of the values.
 	high, low float64
-	// above is the largest distance of a value's bits from the lower limit. Only its upper 32 bits
-	// are exact.
+	// above is the largest difference between the bits of a value and the bits of the smallest
+	// value that narrowSum accepts. Only the upper 32 bits of above are exact.
 	above uint64
 }
 
 // narrowSum is a faster form of quickSum for positive values of similar magnitude, such as prices.
-// It splits each value at a fixed bit, so that both the upper and the lower parts add up without
-// rounding. This is the error-free extraction of Rump, Ogita and Oishi.
+// It reports whether it has stored the sum of x in s, which must be empty.
+//
+// It splits each value at a fixed bit: adding and then subtracting a much larger number, the
+// splitter, rounds away the lower part of the value and leaves the upper part. Both the upper and
+// the lower parts then add up without rounding. This is the error-free extraction of Rump, Ogita
+// and Oishi.
 func narrowSum(s *exactSum, x []float64) bool {
+	// The limits on x[0] keep the exponents that are computed below within the range of a float64.
 	if len(x) < longWindow || len(x) > 1<<narrowBits || !(x[0] > 1e-200 && x[0] < 1e200) {
 		return false
 	}
 	// Adding binade to the bits of a number doubles the number.
 	const binade = 1 << mantissaBits
+	// first is x[0] rounded down to a power of two, and least is the smallest accepted value. Both
+	// are held as bits.
 	first := math.Float64bits(x[0]) &^ (binade - 1)
 	least := first - narrowBits*binade
 	splitter := math.Float64frombits(first + (2*narrowBits+1)*binade)
@@ -44,10 +52,13 @@ func narrowSum(s *exactSum, x []float64) bool {
 	if v.above >= 2*narrowBits*binade {
 		return false
 	}
+	// Two independent pairs of sums let the processor overlap the additions.
 	high0, low0 := v.high, v.low
 	high1, low1 := 0.0, 0.0
 	for ; len(x) >= 2; x = x[2:] {
 		a, b := x[0], x[1]
+		// The unsigned difference wraps around for a value below least, so this one comparison
+		// rejects values that are too small, too large, negative or missing.
 		if max(math.Float64bits(a)-least, math.Float64bits(b)-least) >= 2*narrowBits*binade {
 			return false
 		}
@@ -57,6 +68,7 @@ func narrowSum(s *exactSum, x []float64) bool {
 	}
 	s.high, s.low = high0+high1, low0+low1
 	s.n = n - len(x)
+	// An odd number of values leaves one value over.
 	if len(x) > 0 && x[0] == x[0] {
 		s.add(x[0])
 	}
@@ -68,6 +80,8 @@ func narrowSum(s *exactSum, x []float64) bool {
 func quickSum(s *exactSum, x []float64) bool {
 	high, low, lost := 0.0, 0.0, uint64(0)
 	for _, v := range x {
+		// high takes the value, and low takes the rounding error of high. Any rounding error of low
+		// is lost, and a missing value also counts as a loss.
 		high, v = twoSum(high, v)
 		low, v = twoSum(low, v)
 		lost |= math.Float64bits(v)

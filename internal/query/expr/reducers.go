@@ -1,5 +1,9 @@
 package expr
 
+// This file is the table of reducers. Functions over time that need the same kind of work share one
+// windowReducer, and functions_table.go assigns a reducer to each function. reduce.go defines the
+// terms, and chooses between the algorithms of a reducer.
+
 // windowReducer holds the algorithms for one family of functions over a window. The values of a
 // window are ordered newest first, and may be missing. The result is missing if fewer than
 // window.minValues are present.
@@ -12,7 +16,8 @@ type windowReducer struct {
 	resumable *resumableReducer
 	// rounds is true if slide rounds differently from direct. Short windows then do not use slide.
 	rounds bool
-	// timed is true if the second argument is the time.
+	// timed is true if the function has one argument, and the reducer receives the negated step
+	// numbers as y.
 	timed bool
 }
 

@@ -28,10 +28,12 @@ func round(x float64, decimals int) float64 {
 	} else {
 		scaled /= powersOfTen[-decimals]
 	}
-	if size := math.Abs(scaled); size < 1<<40 {
-		whole := math.Floor(size)
-		// Scaling has an error below 1e-3 here, so it can change the result only near a half.
-		if part := size - whole; math.Abs(part-0.5) > 1e-3 {
+	// Below maxFastSize, the rounding error of scaling is less than maxScalingError. That error can
+	// change the result only if the fraction is close to a half, which is left to the slow path.
+	const maxFastSize, maxScalingError = 1 << 40, 1e-3
+	if size := math.Abs(scaled); size < maxFastSize {
+		fraction := size - math.Floor(size)
+		if math.Abs(fraction-0.5) > maxScalingError {
 			return finite(unscale(math.Copysign(math.Round(size), x), decimals))
 		}
 	}
@@ -61,7 +63,8 @@ func roundDecimal(x float64, decimals int) float64 {
 		end--
 	}
 	digits = digits[:end]
-	// keep is the number of digits before the digit that decides the rounding.
+	// keep is the number of digits before the digit that decides the rounding. For 2.675 and 2
+	// decimals, digits is "2675" and keep is 3.
 	keep := exponent + 1 + decimals
 	if keep >= len(digits) {
 		return finite(x)

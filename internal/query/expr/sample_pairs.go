@@ -2,8 +2,15 @@ package expr
 
 import "math"
 
+// This file computes the functions of the universe that have two arguments, a and b: the weighted
+// mean, corr and residual. A weighted mean needs one pass over the sample. corr and residual need
+// two passes: the first finds the means, and the second sums the squares and products of the
+// deviations from those means. All sums are exact, so no result depends on the order of the
+// subjects.
+
 // pairSums accumulates the pairs of values (a, b) in one group.
 type pairSums struct {
+	// The meaning of these sums depends on the pass. See addWeighted, addValues and addDeviations.
 	a, b, ab     exactSum
 	meanA, meanB float64
 	// errorA and errorB are the rounding errors of the means. They matter to a correlation if the
@@ -11,6 +18,7 @@ type pairSums struct {
 	errorA, errorB float64
 }
 
+// reset empties the sums, but keeps the means and their errors for the second pass.
 func (p *pairSums) reset() {
 	p.a.reset()
 	p.b.reset()
@@ -20,13 +28,13 @@ func (p *pairSums) reset() {
 // pairStatistics computes a weighted mean, corr or residual, over the subjects that have both
 // arguments. residual replaces the values in a. The other functions store their results in
 // s.results.
-func (s *sampleState) pairStatistics(agg *aggregate, a, b []float64, groups []int32, count int) {
+func (s *sampleState) pairStatistics(agg *aggregate, a, b []float64, groups []int32, groupCount int) {
 	fn := agg.fn.id
-	s.results, s.pairs = resized(s.results, count), resized(s.pairs, count)
+	s.results, s.pairs = resized(s.results, groupCount), resized(s.pairs, groupCount)
 	for g := range s.pairs {
 		s.pairs[g].reset()
 	}
-	each := func(do func(p *pairSums, x, y float64)) {
+	forEachPair := func(do func(p *pairSums, x, y float64)) {
 		for i, g := range groups {
 			if g >= 0 && a[i] == a[i] && b[i] == b[i] {
 				do(&s.pairs[g], a[i], b[i])
@@ -34,16 +42,16 @@ func (s *sampleState) pairStatistics(agg *aggregate, a, b []float64, groups []in
 		}
 	}
 	if fn == fnMean {
-		each((*pairSums).addWeighted)
+		forEachPair((*pairSums).addWeighted)
 	} else {
-		each((*pairSums).addValues)
+		forEachPair((*pairSums).addValues)
 		for g := range s.pairs {
 			p := &s.pairs[g]
 			p.meanA, p.meanB = p.a.mean(), p.b.mean()
 			p.errorA, p.errorB = p.a.meanError(p.meanA), p.b.meanError(p.meanB)
 			p.reset()
 		}
-		each((*pairSums).addDeviations)
+		forEachPair((*pairSums).addDeviations)
 	}
 	for g := range s.pairs {
 		if p := &s.pairs[g]; fn == fnCorr {
@@ -58,6 +66,8 @@ func (s *sampleState) pairStatistics(agg *aggregate, a, b []float64, groups []in
 	}
 	for i, g := range groups {
 		if g >= 0 {
+			// The residual is the distance of a from the regression line, which passes through both
+			// means.
 			a[i] = finite(a[i] - s.pairs[g].meanA - float64(s.results[g]*(b[i]-s.pairs[g].meanB)))
 		}
 	}
@@ -87,6 +97,7 @@ func (p *pairSums) addDeviations(x, y float64) {
 // pairs.
 func (p *pairSums) correlation() float64 {
 	n := float64(p.ab.n)
+	// The deviations were measured from rounded means, so remove the effect of that rounding.
 	ab := p.ab.total() - float64(n*p.errorA*p.errorB)
 	aa := p.a.total() - float64(n*p.errorA*p.errorA)
 	bb := p.b.total() - float64(n*p.errorB*p.errorB)
@@ -102,9 +113,10 @@ const (
 	doubtfulSquare = 1 - 2e-9
 )
 
-// correlation returns Pearson's r from the sums of the products of deviations. It is missing if
-// either variance is 0. Taking one root of xx * yy gives exactly 1 for equal arguments. Two
-// separate roots are the fallback if that product would overflow or underflow.
+// correlation returns Pearson's r, which is xy / sqrt(xx * yy). xx and yy are the sums of the
+// squared deviations of the two arguments, and xy is the sum of the products of their deviations.
+// The result is missing if xx or yy is 0. Taking one root of xx * yy gives exactly 1 for equal
+// arguments. Two separate roots are the fallback if that product would overflow or underflow.
 func correlation(xy, xx, yy float64) float64 {
 	scale := math.Sqrt(xx * yy)
 	if !(scale > minScale && scale < maxScale) {

@@ -5,6 +5,10 @@ import (
 	"slices"
 )
 
+// This file computes quantile, winsorize and ntile for a sample (sample.go). A quantile p of n
+// sorted values lies at the position p * (n - 1). If that position is not a whole number, the
+// quantile is interpolated between its two neighbors: the quantile 25% of 10, 20, 30 is 15.
+
 // quantileOf returns the quantile p of n > 0 values, by linear interpolation. at(k) returns the
 // value at index k in ascending order.
 func quantileOf(n int, p float64, at func(int) float64) float64 {
@@ -14,20 +18,20 @@ func quantileOf(n int, p float64, at func(int) float64) float64 {
 	if nearest := math.Round(position); math.Abs(position-nearest) <= 1e-15*nearest {
 		return finite(at(int(nearest)))
 	}
-	below, share := math.Modf(position)
+	below, fraction := math.Modf(position)
 	low, high := at(int(below)), at(int(below)+1)
-	x := low + float64((high-low)*share)
-	if x-x == 0 {
+	x := low + float64((high-low)*fraction)
+	if isFinite := x-x == 0; isFinite {
 		return finite(x)
 	}
 	// x is not finite, because high - low has overflowed.
-	return finite(float64(low*(1-share)) + float64(high*share))
+	return finite(float64(low*(1-fraction)) + float64(high*fraction))
 }
 
 // quantiles computes quantile or winsorize. It stores the quantile a.param of each group in
 // s.results, and the quantile 1 - a.param in s.others.
-func (s *sampleState) quantiles(a *aggregate, values, _ []float64, groups []int32, count int) {
-	s.sortEntries(values, groups, count)
+func (s *sampleState) quantiles(a *aggregate, values, _ []float64, groups []int32, groupCount int) {
+	s.sortEntries(values, groups, groupCount)
 	s.arrangeByGroup(values)
 	s.results, s.others = resized(s.results, len(s.tallies)), resized(s.others, len(s.tallies))
 	for g, t := range s.tallies {
@@ -43,6 +47,7 @@ func (s *sampleState) quantiles(a *aggregate, values, _ []float64, groups []int3
 	}
 	for i, g := range groups {
 		if g >= 0 {
+			// winsorize limits each value to the range between the two quantiles.
 			values[i] = finite(min(max(values[i], s.results[g]), s.others[g]))
 		}
 	}

@@ -5,12 +5,19 @@ import (
 	"math/bits"
 )
 
+// Ranking a universe means sorting thousands of numbers, which a radix sort does faster than a
+// comparison sort. Each number is mapped to a 64-bit key with the same order. A digit is digitBits
+// bits of a key. A full radix sort would need six passes, so Sorter sorts by only two digits: the
+// leading digits of the distance from the smallest key. It then repairs the few ranges in which
+// those two digits are equal.
+
 // sortEntry is one value to be sorted.
 type sortEntry struct {
 	// key has the same sort order as the value.
 	key uint64
 	// index is the position of the value in the input.
 	index int32
+	// group is the group of the subject in a sample. It does not affect the order.
 	group int32
 }
 
@@ -19,9 +26,10 @@ func entryKey(v float64) uint64 { return uint64(orderKey(v)) ^ 1<<63 }
 
 // Sorter sorts numbers, and keeps its memory for the next call. The zero value is ready to use.
 type Sorter struct {
+	// entries holds the entries to be sorted, and spare holds a copy of them during sortDigits.
 	entries, spare []sortEntry
-	// Each of the items holds two digits of an entry in its upper half, and the index of the entry
-	// in its lower half.
+	// items is scratch space for sortDigits. Each item holds the two digits of an entry in its
+	// upper 32 bits, and the index of the entry in its lower 32 bits.
 	items []uint64
 	// counts is the histogram of the low digit and of the high digit.
 	counts [digitValues]struct{ low, high uint32 }
@@ -60,12 +68,16 @@ func (s *Sorter) sort(entries []sortEntry) {
 	for i := range entries {
 		least, most = min(least, entries[i].key), max(most, entries[i].key)
 	}
+	// The % 64, here and in sortDigits, changes nothing. It shows the compiler that a shift needs
+	// no range check.
 	shift := uint(max(bits.Len64(most-least)-2*digitBits, 0)) % 64
 	s.sortDigits(entries, least, shift)
 	for i := 1; i < len(entries); i++ {
 		if entries[i].key >= entries[i-1].key {
 			continue
 		}
+		// Entry i is out of order. Find the whole range of entries that have its two digits, and
+		// sort that range.
 		first, digits := i-1, (entries[i].key-least)>>shift
 		for first > 0 && (entries[first-1].key-least)>>shift == digits {
 			first--
@@ -100,7 +112,8 @@ func (s *Sorter) sortDigits(entries []sortEntry, least uint64, shift uint) {
 		c.low, c.high = uint32(starts), uint32(starts>>32)
 		starts += both
 	}
-	// Distribute the items by their low digit, and then the entries by their high digit.
+	// Distribute the items by their low digit, and then the entries by their high digit. next
+	// points to the next free position for a digit.
 	for _, item := range items {
 		next := &counts[item>>32%digitValues].low
 		byLowDigit[*next], *next = item, *next+1

@@ -6,15 +6,23 @@ import (
 	"slices"
 )
 
-// Section is a cross-section: a function of the universe, or a formula that contains such a
-// function, inside a function over time. It is a separate program. Before a run, the caller uses
-// Machine.Demand to find the days of the steps, and runs the section over the universe of each day.
-// The steps then read those results.
+// A function of the universe may occur inside a function over time. For example, mean(rank(volume),
+// 5d) needs the rank of each subject on each of five days, and each rank needs all subjects on that
+// day. One run over one universe cannot compute that, so rank(volume) is compiled as a separate
+// program, a Section. The caller then takes three steps:
+//
+//   - It calls Machine.Demand, which finds the days on which the query will read each section.
+//   - It runs each section over the universe of each of those days, and keeps the results.
+//   - It runs the query, whose steps read the results through a SectionSource.
+
+// Section is the program of a cross-section: a function of the universe, or a formula that contains
+// such a function, inside a function over time.
 type Section struct {
 	*Program
 	// Table is the slot of the clock.
 	Table int
-	// Hindsight is true if the section is inside ahead.
+	// Hindsight is true if the section is inside ahead(), and so may see reports after the date of
+	// the query.
 	Hindsight bool
 	// Formula is true if the section is a formula, which has its own universe.
 	Formula bool
@@ -49,6 +57,7 @@ func (c *compiler) compileSection(n *node, ctx evalContext) (compiledValue, erro
 	s := &Section{Table: ctx.steps.table, Hindsight: slices.Contains(c.enclosingWalks, Ahead), Formula: n.op == opFormula}
 	sum := sha256.Sum256(c.describeTree(fmt.Append(nil, s.Table, s.Hindsight), n, s))
 	s.id = string(sum[:])
+	// Equal sections of one program are compiled only once.
 	i := slices.IndexFunc(c.program.sections, func(have *Section) bool {
 		return have.id == s.id && slices.Equal(have.constants, s.constants)
 	})
@@ -72,10 +81,13 @@ func (c *compiler) compileAlone(n *node) (_ *Program, err error) {
 	inner.deriving = false
 	inner.enclosingWalks = nil
 	inner.gains = map[*node]float64{}
+	// Each level of nested functions of the universe needs a pass, and the last pass gives the
+	// result.
 	for range inner.measure(n).universeDepth + 1 {
 		inner.program.passes = append(inner.program.passes, new(instructionList))
 	}
-	if inner.program.unitCost, err = inner.cost(n, evalContext{}, stepGrid{copies: 1, steps: 1}); err != nil {
+	inner.program.unitCost, err = inner.cost(n, evalContext{}, stepGrid{copies: 1, steps: 1})
+	if err != nil {
 		return nil, err
 	}
 	v, err := inner.compileNode(n, evalContext{pass: inner.lastPass()})
@@ -96,7 +108,10 @@ func (c *compiler) describeTree(text []byte, n *node, s *Section) []byte {
 			return c.describeTree(text, c.items[i].Tree.root, s)
 		}
 	}
-	if n.op <= opList && n.op != opMissing && n.formulaTable == nil {
+	// The ops up to opList are the literals. A literal of the query is a constant, whose value is
+	// not part of the description. A literal of a formula is fixed, and is described like any node.
+	isConstant := n.op <= opList && n.op != opMissing && n.formulaTable == nil
+	if isConstant {
 		s.constants = append(s.constants, c.constantOffsets[c.item]+n.constant)
 		return fmt.Appendf(text, "$%d;", n.op)
 	}
@@ -135,9 +150,13 @@ func (m *Machine) Demand(u Universe, constants []Constant) error {
 		}
 		for k := range m.program.derived {
 			d := &m.program.derived[k]
-			if d.inputs.Sections && b.Sweep != nil && d.inputs.Slides {
+			if !d.inputs.Sections {
+				continue
+			}
+			if b.Sweep != nil && d.inputs.Slides {
+				// The Sweeper computes this column for several dates, so it must choose the steps.
 				b.Sweep.Sweep(SweptColumn{WalkOnly: true, machine: m, index: k}, nil)
-			} else if d.inputs.Sections {
+			} else {
 				m.demand(d.instructionList, b.Source, b.Len)
 			}
 		}
@@ -148,24 +167,27 @@ func (m *Machine) Demand(u Universe, constants []Constant) error {
 // demand does the work of Demand for the windows of one instruction list, which runs on n rows.
 func (m *Machine) demand(list *instructionList, rows Walker, n int) {
 	for _, w := range list.windows {
-		reads := false
-		w.args.eachInstruction(func(in *instruction) { reads = reads || in.code == codeSection })
+		readsSection := false
+		w.args.eachInstruction(func(in *instruction) { readsSection = readsSection || in.code == codeSection })
 		walk := w.walk
 		if w.fn == fnStreak {
 			// The length of a streak depends on results that are not known yet.
 			walk.Count = maxSteps
 		}
-		for first := 0; reads && first < n; {
+		for first := 0; readsSection && first < n; {
 			var steps Steps
 			steps, first = rows.Walk(&walk, first, nil)
 			if len(steps.Windows()) == 0 {
 				continue
 			}
+			// Visit the nested windows, and then announce the sections that these steps read
+			// themselves.
 			m.demand(w.args, steps, steps.Len())
 			for i := range w.args.instructions {
 				in := &w.args.instructions[i]
 				for blockIndex := 0; in.code == codeSection && blockIndex*BlockSize < steps.Len(); blockIndex++ {
-					steps.Block(blockIndex).Source.(SectionSource).Section(&m.sections[in.operand], nil)
+					source := steps.Block(blockIndex).Source.(SectionSource)
+					source.Section(&m.sections[in.operand], nil)
 				}
 			}
 		}

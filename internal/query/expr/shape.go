@@ -10,6 +10,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
+// This file computes the key under which a compiled Program is cached. The key consists of the
+// tokens of the expressions, without the values of most literals: "pe < 15" and "pe < 20" have the
+// same key, and the constants 15 and 20. A literal that affects compilation is fixed, which means
+// that its value stays in the key. For example, round(pe, 1) and round(pe, 2) have different keys.
+
 // Shape is everything about the expressions of a query except the values of their constants.
 // Queries with the same shape can share one Program, and the queries of an application mostly
 // differ only in constants and dates. A shape is computed from tokens, which is much faster than
@@ -24,8 +29,8 @@ type Shape struct {
 	Params Params
 }
 
-// keyMark plus the kind of a token precedes the token's text in a key. Valid UTF-8 never contains
-// such a byte.
+// In a key, each token begins with the byte keyMark + its kind. Valid UTF-8 never contains such a
+// byte, so it cannot be mistaken for the text of a token.
 const keyMark = 0xf8
 
 // Reset empties the shape for another query.
@@ -52,52 +57,58 @@ func (s *Shape) Add(text string) error {
 	if i := strings.IndexRune(text, utf8.RuneError); i >= 0 {
 		return syntax.ErrorAt(text, i, ErrSyntax, "found invalid UTF-8")
 	}
-	p := literalTracker{lexer: newLexer(text, s.Params)}
+	tracker := literalTracker{lexer: newLexer(text, s.Params)}
 	for {
-		t, err := p.next()
+		t, err := tracker.next()
 		if err != nil {
 			return err
 		}
 		s.Key = append(s.Key, keyMark+byte(t.Kind))
-		switch bound := t.param != nil; {
+		bound := t.param != nil
+		switch {
 		case t.Kind == lex.End:
 			return nil
-		case t.Kind == lex.Text && p.called == "date":
+		case t.Kind == lex.Text && tracker.called == "date":
 			day, err := dayOf(text, t.Pos, t.Text)
 			if err != nil {
 				return err
 			}
 			s.Constants = append(s.Constants, Constant{Number: day, Bound: bound})
-		case t.Kind == lex.Text && p.called != "tag" && p.called != syntax.OfName:
+		case t.Kind == lex.Text && tracker.called != "tag" && tracker.called != syntax.OfName:
 			s.Constants = append(s.Constants, Constant{Text: t.Text, Bound: bound})
-		case t.Kind == lex.Number && !p.numberIsFixed:
+		case t.Kind == lex.Number && !tracker.numberIsFixed:
 			s.Constants = append(s.Constants, Constant{Number: t.Number, Bound: bound})
 		case t.Kind == lex.Number, t.Kind == lex.Span:
+			// A fixed number or a span belongs to the key.
 			s.Key = append(binary.LittleEndian.AppendUint64(s.Key, math.Float64bits(t.Number)), t.Unit)
 		case t.Kind == lex.Param:
+			// The lexer turns a number or text parameter into a literal token. For any other
+			// parameter, the key holds what the compiler needs to know, and the value is a
+			// constant.
 			s.Key = append(s.Key, byte(t.param.op), byte(t.param.typ), byte(bit(t.Text == "")))
 			if t.param.op != opMissing {
 				s.Constants = append(s.Constants, t.param.Constant)
 			}
 		default:
+			// This is a name, an operator or a fixed text.
 			s.Key = append(s.Key, t.Text...)
 		}
 		// A parameter is valid after "in", but a literal is not, so their keys must differ.
-		if t.param != nil && p.last.Is("in") {
+		if t.param != nil && tracker.last.Is("in") {
 			s.Key = append(s.Key, keyMark+byte(lex.Param), '$')
 		}
-		if err := p.advance(&t); err != nil {
+		if err := tracker.advance(&t); err != nil {
 			return err
 		}
 	}
 }
 
-// literalTracker follows the tokens of an expression, to tell which literals belong to the shape
-// instead of being constants. These are the kind of a tag, the subject in of(), the decimals of
-// round, a function's numeric parameter (see syntax.HasParam), and the minimum number of values of
-// a window.
+// literalTracker follows the tokens of an expression, to tell which literals are fixed. These are
+// the kind of a tag, the subject in of(), the decimals of round, a numeric parameter such as the
+// fraction of quantile (see syntax.HasParam), and the minimum number of values of a window.
 type literalTracker struct {
 	lexer
+	// last is the previous token.
 	last token
 	// called is the name of the function if the last token was its opening bracket.
 	called string
@@ -108,12 +119,14 @@ type literalTracker struct {
 	// fixedArguments is a stack with one bit for each open bracket. The bit is set if the numbers
 	// after a comma belong to the shape.
 	fixedArguments uint64
-	depth          int
+	// depth is the number of open brackets.
+	depth int
 }
 
 // advance updates the state with the next token.
 func (l *literalTracker) advance(t *token) error {
-	fixed, window, called := false, false, ""
+	var fixed, isWindowSpan bool
+	var called string
 	switch {
 	case t.Is("("):
 		l.depth++
@@ -123,19 +136,21 @@ func (l *literalTracker) advance(t *token) error {
 		if l.last.Kind == lex.Name {
 			called = l.last.Text
 		}
-		l.fixedArguments = l.fixedArguments<<1 | bit(called == "round" || syntax.HasParam(called))
+		hasFixedArguments := called == "round" || syntax.HasParam(called)
+		l.fixedArguments = l.fixedArguments<<1 | bit(hasFixedArguments)
 	case t.Is(")"):
 		l.depth--
 		l.fixedArguments >>= 1
 	case t.Is(","):
 		fixed = l.afterWindowSpan || l.fixedArguments&1 != 0
 	case t.Is("-"):
+		// A sign passes the state on to its number, as in round(x, -2).
 		fixed = l.numberIsFixed
 	case t.Kind == lex.Span:
-		window = !l.last.Is("within")
+		isWindowSpan = !l.last.Is("within")
 	}
 	l.last = *t
-	l.numberIsFixed, l.afterWindowSpan, l.called = fixed, window, called
+	l.numberIsFixed, l.afterWindowSpan, l.called = fixed, isWindowSpan, called
 	return nil
 }
 

@@ -5,22 +5,34 @@ import (
 	"math/bits"
 )
 
-// Sliding computes a chain of overlapping windows in time proportional to its number of steps. No
-// method in this file subtracts a rounded value, so a value that has left the window leaves no
-// error behind. Sums are exact, order statistics keep the values themselves, and the other
-// functions merge summaries of adjacent ranges.
+// Sliding computes a chain of overlapping windows (see reduce.go), such as [0, 20), [1, 21), [2,
+// 22), without reading each value once for every window that contains it.
+//
+// The usual way to slide adds the entering value and subtracts the leaving value. With
+// floating-point numbers, a large value would then leave a rounding error behind in all later
+// windows. No method in this file subtracts a rounded value:
+//
+//   - Sums are exact, so they can be subtracted.
+//   - Most other functions split each window at a step that several windows share. They summarize
+//     the newer and the older part outwards from that step, and merge the two summaries.
+//
+// Order statistics keep the values themselves (reduce_order.go).
 
 // slideBuffers is the working memory of sliding.
 type slideBuffers struct {
+	// The first four slices hold summaries for product, drawdown, exponential means and moments.
 	products []productSummary
 	paths    []drawdownSummary
 	smoothed []smoothingSummary
 	totals   []momentTotals
-	// running and counts hold prefix sums. Their first elements are always zero.
+	// running holds the prefix sums of runningSums, and counts holds the prefix counts of
+	// dropSparse. The first element of each slice is never written, and so stays zero.
 	running []splitSum
 	counts  []int32
-	keys    []int64
-	steps   []int32
+	// For slideExtreme, keys holds the sort key of each step, and steps holds the step of the
+	// extreme of each window.
+	keys  []int64
+	steps []int32
 	// laneSteps holds the values that runOrder has distributed over the vector lanes.
 	laneSteps [][lanes]float64
 }
@@ -32,14 +44,14 @@ type rangeSummary[T any] interface {
 	then(older T) T
 }
 
-// slideSummaries calls done with the summary of each window of a chain. one returns the summary of
-// a single step.
+// slideSummaries calls emit with the summary of each window of a chain. summarizeStep returns the
+// summary of a single step, and suffixes is scratch space.
 //
-// This is the two-stack algorithm. Each window is split at a middle step. The summaries of all
-// suffixes of the newer part are stored, and the summary of the older part grows as the window
-// moves. When the start of the window passes the middle, the end of the window becomes the new
-// middle.
-func slideSummaries[T rangeSummary[T]](suffixes *[]T, x []float64, chain []Window, one func(step int) T, done func(Window, T)) {
+// This is the two-stack algorithm. Each window is split at the step middle. For each step i of the
+// newer part, suffixes holds the summary of [i, middle). The summary of the older part, [middle,
+// end), grows as the window moves. When the start of the window passes the middle, the end of the
+// window becomes the new middle.
+func slideSummaries[T rangeSummary[T]](suffixes *[]T, x []float64, chain []Window, summarizeStep func(step int) T, emit func(Window, T)) {
 	var older T
 	var first, middle, end int
 	for _, w := range chain {
@@ -50,23 +62,23 @@ func slideSummaries[T rangeSummary[T]](suffixes *[]T, x []float64, chain []Windo
 			*suffixes = resized(*suffixes, middle-first)
 			for i, suffix := middle-1, none; i >= first; i-- {
 				if x[i] == x[i] {
-					suffix = one(i).then(suffix)
+					suffix = summarizeStep(i).then(suffix)
 				}
 				(*suffixes)[i-first] = suffix
 			}
 		}
 		for ; end < int(w.To); end++ {
 			if x[end] == x[end] {
-				older = older.then(one(end))
+				older = older.then(summarizeStep(end))
 			}
 		}
-		done(w, (*suffixes)[int(w.From)-first].then(older))
+		emit(w, (*suffixes)[int(w.From)-first].then(older))
 	}
 }
 
 // slideWideSum is the fallback of slideSum for values of very different magnitudes.
 func (r *reducerState) slideWideSum(w *window, x []float64, chain []Window, dst []float64) {
-	s := r.sum(nil)
+	s := r.sum(nil) // This is an empty sum.
 	from, to := chain[0].From, chain[0].From
 	for _, bounds := range chain {
 		for ; from < bounds.From; from++ {
@@ -98,11 +110,14 @@ type exponents struct{ top, bottom int }
 const maxExponent = 2046
 
 // splitter returns a number that splits each of n values at a fixed bit: (splitter + v) - splitter
-// is the upper part of v. Both the upper and the lower parts can then be summed without rounding.
-// ok is false if the values differ too much in magnitude.
+// is the upper part of v, and the remainder is the lower part. Both the upper and the lower parts
+// can then be summed without rounding. ok is false if the values differ too much in magnitude, or
+// if their sum could overflow.
 func (e exponents) splitter(n int) (splitter float64, ok bool) {
+	// A sum of n values needs up to carry more bits than one value.
 	top, carry := e.top+1, bits.Len(uint(n))
 	ok = top-e.bottom+2*carry <= mantissaBits && top+carry < maxExponent
+	// The factor 1.5 gives splitter + v the same exponent for positive and negative v.
 	return 1.5 * math.Float64frombits(uint64(top+carry+1)<<mantissaBits), ok
 }
 
@@ -110,6 +125,7 @@ func (e exponents) splitter(n int) (splitter float64, ok bool) {
 func (r *reducerState) runningSums(x []float64) []splitSum {
 	largest, smallest := uint64(0), uint64(math.MaxUint64)
 	for _, v := range x {
+		// The shift drops the sign bit, which leaves the exponent in the leading bits.
 		if size := math.Float64bits(v) << 1; v == v {
 			largest = max(largest, size)
 			smallest = min(smallest, size-1) // Zero wraps around to the maximum, and so is ignored.
@@ -140,14 +156,15 @@ func (r *reducerState) slideSum(w *window, x, _ []float64, chain []Window, dst [
 		r.slideWideSum(w, x, chain, dst)
 		return
 	}
-	need := w.minValues
-	mean := w.fn == fnMean || w.fn == fnAvedev
+	minValues := w.minValues
+	wantsMean := w.fn == fnMean || w.fn == fnAvedev
 	for _, bounds := range chain {
 		a, b := &sums[bounds.From-first], &sums[bounds.To-first]
-		switch high, low, n := b.high-a.high, b.low-a.low, b.n-a.n; {
-		case n < need:
+		high, low, n := b.high-a.high, b.low-a.low, b.n-a.n
+		switch {
+		case n < minValues:
 			dst[bounds.Row] = missing
-		case mean:
+		case wantsMean:
 			total, rest := twoSum(high, low)
 			dst[bounds.Row] = quotient(total, rest, float64(n))
 		default:
@@ -199,12 +216,14 @@ func (r *reducerState) slideExtreme(w *window, x, _ []float64, chain []Window, d
 	r.keys, r.steps = resized(r.keys, len(x)), resized(r.steps, len(chain))
 	keys, steps := r.keys[:len(x)], r.steps[:len(chain)]
 	sign := w.sign()
-	gaps := false
+	hasMissing := false
 	for i, end := int(chain[0].From), int(chain[len(chain)-1].To); i < end; i++ {
 		if v := x[i]; v == v {
 			keys[i] = orderKey(v * sign)
 		} else {
-			keys[i], gaps = math.MinInt64, true
+			// A missing value loses against every other value.
+			keys[i] = math.MinInt64
+			hasMissing = true
 		}
 	}
 	for done := 0; done < len(chain); {
@@ -212,27 +231,27 @@ func (r *reducerState) slideExtreme(w *window, x, _ []float64, chain []Window, d
 		findMaxima(keys, int64(bit(w.oldestWinsTies())), chain[done:done+n], steps[done:])
 		done += n
 	}
-	need := int32(w.minValues)
-	position := w.fn == fnArgmin || w.fn == fnArgmax
+	minValues := int32(w.minValues)
+	wantsStep := w.fn == fnArgmin || w.fn == fnArgmax
 	for k, bounds := range chain {
 		switch {
-		case bounds.To-bounds.From < need:
+		case bounds.To-bounds.From < minValues:
 			dst[bounds.Row] = missing
-		case position:
+		case wantsStep:
 			dst[bounds.Row] = float64(steps[k] - bounds.From)
 		default:
-			dst[bounds.Row] = x[steps[k]] + 0
+			dst[bounds.Row] = x[steps[k]] + 0 // Adding 0 turns a negative zero into zero.
 		}
 	}
-	if gaps {
+	if hasMissing {
 		r.dropSparse(w, x, chain, dst)
 	}
 }
 
 // findMaxima stores the step of the largest key of each window in dst. All windows must contain the
-// oldest step of the first window. If bonus is 1, the older of two equal keys wins. If bonus is 0,
-// the newer key wins.
-func findMaxima(keys []int64, bonus int64, windows []Window, dst []int32) {
+// oldest step of the first window. olderBonus is added to the older key in each comparison, and so
+// decides ties: the older of two equal keys wins if it is 1, and the newer key wins if it is 0.
+func findMaxima(keys []int64, olderBonus int64, windows []Window, dst []int32) {
 	dst = dst[:len(windows)]
 	// Scan the newer part of each window, from the shared step towards the present.
 	best, step := int64(math.MinInt64), int(windows[0].To-1)
@@ -242,7 +261,7 @@ func findMaxima(keys []int64, bonus int64, windows []Window, dst []int32) {
 			if key >= best {
 				step = i
 			}
-			best = max(best, key+bonus)
+			best = max(best, key+olderBonus)
 		}
 		dst[k] = int32(step)
 	}
@@ -251,17 +270,20 @@ func findMaxima(keys []int64, bonus int64, windows []Window, dst []int32) {
 	for k, i := 0, int(windows[0].To); k < len(windows); k++ {
 		for to := int(windows[k].To); i < to; i++ {
 			key := keys[i]
-			if key+bonus > best {
+			if key+olderBonus > best {
 				step = i
 			}
 			best = max(best, key)
 		}
 		newer := dst[k]
-		dst[k] = newer + (int32(step)-newer)&-int32(bit(best+bonus > keys[newer]))
+		// The negated bit is a mask, which selects step if the older part wins, and otherwise
+		// newer.
+		dst[k] = newer + (int32(step)-newer)&-int32(bit(best+olderBonus > keys[newer]))
 	}
 }
 
-// slideSearch computes since or last for a chain. The search position only moves towards the past.
+// slideSearch computes since(c, w) or last(x, w) for a chain. The search position only moves
+// towards the past, so no step is searched twice in vain.
 func (r *reducerState) slideSearch(w *window, x, _ []float64, chain []Window, dst []float64) {
 	step := int32(0)
 	for _, bounds := range chain {
@@ -273,7 +295,7 @@ func (r *reducerState) slideSearch(w *window, x, _ []float64, chain []Window, ds
 		case step == bounds.To:
 			dst[bounds.Row] = missing
 		case w.fn == fnLast:
-			dst[bounds.Row] = x[step] + 0
+			dst[bounds.Row] = x[step] + 0 // Adding 0 turns a negative zero into zero.
 		default:
 			dst[bounds.Row] = float64(step - bounds.From)
 		}
@@ -291,32 +313,38 @@ type smoothingSummary struct {
 }
 
 // slideSmoothing computes exponential means for a chain, with the algorithm of slideSummaries. For
-// the function smooth, a holds the weight of each step.
-func (r *reducerState) slideSmoothing(w *window, x, a []float64, chain []Window, dst []float64) {
+// the language's smooth(x, a, w), weights holds the weight of each step. ema and rma use the fixed
+// weight w.param.
+func (r *reducerState) slideSmoothing(w *window, x, weights []float64, chain []Window, dst []float64) {
 	if w.fn != fnSmooth {
-		a = nil
+		weights = nil
 	}
-	// oldest is the oldest value among the steps before the step seen. From the step equal on, all
-	// values are equal to oldest. present is the step after the step of oldest.
-	oldest, seen, equal := missing, chain[0].From, int32(0)
-	for present := int32(0); len(chain) > 0; {
+	// An exponential mean starts at the oldest value of its window, so the loop tracks that value:
+	//
+	//   - oldest is the oldest value in the steps below scannedTo.
+	//   - afterOldest is the step of that value, plus 1.
+	//   - All values in the steps [equalFrom, scannedTo) are equal to oldest.
+	oldest := missing
+	scannedTo := chain[0].From
+	var afterOldest, equalFrom int32
+	for len(chain) > 0 {
 		windows := chain[:countContaining(chain, chain[0].To-1)]
 		chain = chain[len(windows):]
 		r.smoothed = resized(r.smoothed, len(windows))
-		addSmoothed(x, a, w.param, windows, r.smoothed)
+		addSmoothed(x, weights, w.param, windows, r.smoothed)
 		for k, bounds := range windows {
-			for ; seen < bounds.To; seen++ {
-				if v := x[seen]; v == v {
+			for ; scannedTo < bounds.To; scannedTo++ {
+				if v := x[scannedTo]; v == v {
 					if math.Float64bits(v) != math.Float64bits(oldest) {
-						equal = present
+						equalFrom = afterOldest
 					}
-					oldest, present = v, seen+1
+					oldest, afterOldest = v, scannedTo+1
 				}
 			}
 			s := &r.smoothed[k]
 			mean := s.sum + float64(s.decay*oldest)
 			// The mean of equal values must be exactly that value.
-			if equal <= bounds.From && mean == mean {
+			if equalFrom <= bounds.From && mean == mean {
 				mean = oldest
 			}
 			dst[bounds.Row] = w.ifEnough(s.n, mean)
@@ -325,14 +353,16 @@ func (r *reducerState) slideSmoothing(w *window, x, a []float64, chain []Window,
 }
 
 // addSmoothed stores the summary of each window in dst. All windows must contain the newest step of
-// the last window. The weight of step i is a[i], or alpha if a is nil.
-func addSmoothed(x, a []float64, alpha float64, windows []Window, dst []smoothingSummary) {
+// the last window, which is the step middle. The weight of step i is weights[i], or alpha if
+// weights is nil. The first loop summarizes the steps that are newer than middle, and the second
+// loop merges those summaries with the remaining steps.
+func addSmoothed(x, weights []float64, alpha float64, windows []Window, dst []smoothingSummary) {
 	dst = dst[:len(windows)]
 	s, middle := smoothingSummary{decay: 1}, int(windows[len(windows)-1].From)
 	for k, i := len(windows)-1, middle-1; k >= 0; k-- {
 		for ; i >= int(windows[k].From); i-- {
-			if a != nil {
-				alpha = smoothingWeight(a[i])
+			if weights != nil {
+				alpha = smoothingWeight(weights[i])
 			}
 			if v := x[i]; v == v {
 				s = smoothingSummary{s.n + 1, float64(alpha*v) + float64((1-alpha)*s.sum), s.decay * (1 - alpha)}
@@ -343,8 +373,8 @@ func addSmoothed(x, a []float64, alpha float64, windows []Window, dst []smoothin
 	s = smoothingSummary{decay: 1}
 	for k, i := 0, middle; k < len(windows); k++ {
 		for ; i < int(windows[k].To); i++ {
-			if a != nil {
-				alpha = smoothingWeight(a[i])
+			if weights != nil {
+				alpha = smoothingWeight(weights[i])
 			}
 			if v := x[i]; v == v {
 				s = smoothingSummary{s.n + 1, s.sum + float64(alpha*v*s.decay), s.decay * (1 - alpha)}
@@ -362,6 +392,8 @@ type drawdownSummary struct {
 	high, low, fall float64
 }
 
+// then implements rangeSummary. The largest fall lies within one of the two ranges, or runs from
+// the high of the older range to the low of the newer range.
 func (d drawdownSummary) then(older drawdownSummary) drawdownSummary {
 	switch {
 	case d.n == 0:
@@ -387,6 +419,7 @@ type productSummary struct {
 // factor returns the summary of a single value.
 func factor(v float64) productSummary { return productSummary{n: 1, value: v} }
 
+// then implements rangeSummary.
 func (p productSummary) then(older productSummary) productSummary {
 	switch {
 	case p.n == 0:
@@ -396,6 +429,8 @@ func (p productSummary) then(older productSummary) productSummary {
 	}
 	all := productSummary{p.n + older.n, p.exponent + older.exponent, p.value * older.value}
 	if size := math.Abs(all.value); size < 1e-300 || size > 1e300 {
+		// The product is close to overflow or underflow, so move the exponents of both factors into
+		// the exponent field and multiply again.
 		a, i := math.Frexp(p.value)
 		b, j := math.Frexp(older.value)
 		all.exponent += i + j

@@ -2,10 +2,14 @@ package expr
 
 import "math"
 
-// In this file, a run is a sequence of windows that belong to consecutive rows, have the same
-// length, and begin at consecutive steps (Window.More). If a run has no missing value, vector
-// instructions compute several rows at a time. The results have the same bits as the results of
-// sliding (slide.go), which handles all other windows.
+// This file computes regular chains with vector instructions. Here a run is a sequence of windows
+// that belong to consecutive rows, have the same length, and begin at consecutive steps, such as
+// [0, 20), [1, 21), [2, 22). One Window with More > 0 describes a run. The inner mean of
+// max(mean(close, 20d), 250d) is an example: it has one window for each of 250 consecutive days.
+//
+// If a run has no missing value, vector instructions compute several rows at a time, one row in
+// each lane of a vector. The results have the same bits as the results of sliding (slide.go), which
+// handles all other windows. vector_runs_amd64.go declares the assembly functions.
 
 // windowRun holds the arguments and the results of a run. The window of dst[i] covers the steps [i,
 // i+length).
@@ -17,7 +21,7 @@ type windowRun struct {
 	sizes exponents
 }
 
-// complete reports whether no value is missing.
+// complete reports whether no value is missing. NaN has a larger exponent than any finite number.
 func (e exponents) complete() bool { return e.top <= maxExponent }
 
 // reduceRuns computes leading windows for as long as each is a run that overlaps no other window.
@@ -25,18 +29,21 @@ func (e exponents) complete() bool { return e.top <= maxExponent }
 func (r *reducerState) reduceRuns(w *window, x, y []float64, windows []Window, dst []float64) []Window {
 	for hasRunVectors && w.daily && len(windows) > 0 {
 		bounds := windows[0]
-		if bounds.More+1 < lanes || len(windows) > 1 && windows[1].From < bounds.To+bounds.More {
+		rows := bounds.More + 1
+		overlapsNext := len(windows) > 1 && windows[1].From < bounds.To+bounds.More
+		if rows < lanes || overlapsNext {
 			break
 		}
 		run := windowRun{
 			x:      x[bounds.From : bounds.To+bounds.More],
-			dst:    dst[bounds.Row:][:bounds.More+1],
+			dst:    dst[bounds.Row:][:rows],
 			length: int(bounds.To - bounds.From),
 		}
 		if len(y) > 0 {
 			run.y = y[bounds.From : bounds.To+bounds.More]
 		}
-		if !r.reduceRun(w, &run) {
+		computed := r.reduceRun(w, &run)
+		if !computed {
 			break
 		}
 		windows = windows[1:]
@@ -78,19 +85,26 @@ func (r *reducerState) shortRunMoments(w *window, x, y []float64, bounds Window,
 	return true
 }
 
-// prepare reports whether vector instructions can compute the run. If a window needs all of its
-// values, prepare first completes and removes the trailing rows whose oldest value is missing. Such
-// rows are common, because a return has no value at the start of a history.
-func (w *windowRun) prepare(need int) bool {
-	for need == w.length && len(w.dst) > 0 && math.IsNaN(w.x[len(w.x)-1]) {
+// prepare trims a run and sets its sizes. It reports whether vector instructions can compute the
+// remaining rows.
+//
+// If a window needs all of its values, a trailing row whose oldest value is missing has a missing
+// result. prepare stores that result and removes the row from the run. Such rows are common,
+// because a change in price has no value at the start of a history.
+func (w *windowRun) prepare(minValues int) bool {
+	for minValues == w.length && len(w.dst) > 0 && math.IsNaN(w.x[len(w.x)-1]) {
 		w.dst[len(w.dst)-1] = missing
 		w.x, w.dst = w.x[:len(w.x)-1], w.dst[:len(w.dst)-1]
 	}
-	if len(w.dst) < lanes || w.length < max(need, 2) {
+	if len(w.dst) < lanes || w.length < max(minValues, 2) {
 		return false
 	}
 	w.sizes = exponentsOf(w.x)
-	return w.sizes.complete() && (len(w.y) == 0 || &w.y[0] == &w.x[0] || exponentsOf(w.y[:len(w.x)]).complete())
+	if !w.sizes.complete() {
+		return false
+	}
+	// y needs no check if it is absent, or if it is x again, as for a standard deviation.
+	return len(w.y) == 0 || &w.y[0] == &w.x[0] || exponentsOf(w.y[:len(w.x)]).complete()
 }
 
 // runSums computes the sums or means of a run, as slideSum does for a chain. It reports false if
@@ -104,8 +118,10 @@ func (r *reducerState) runSums(w *window, run *windowRun) bool {
 	r.values = resized(r.values, 2*(n+1))
 	high, low := r.values[:n+1], r.values[n+1:]
 	high[0], low[0] = 0, 0
-	prefixSums(high[1:], low[1:], run.x[:n&^(lanes-1)], splitter)
-	for i := n &^ (lanes - 1); i < n; i++ {
+	// The vector code takes the values that fill whole vectors, and the loop takes the remainder.
+	inVectors := n &^ (lanes - 1)
+	prefixSums(high[1:], low[1:], run.x[:inVectors], splitter)
+	for i := inVectors; i < n; i++ {
 		upper := (splitter + run.x[i]) - splitter
 		high[i+1], low[i+1] = high[i]+upper, low[i]+(run.x[i]-upper)
 	}
@@ -117,8 +133,10 @@ func (r *reducerState) runSums(w *window, run *windowRun) bool {
 	return true
 }
 
-// runExtremes computes min or max for a run. Each pass doubles the number of steps that an element
-// covers.
+// runExtremes computes min or max for a run. It reports false for argmin and argmax.
+//
+// x[i] is the extreme of the steps [i, i+covered), and each pass doubles covered. The last pass
+// combines two such ranges, which may overlap, into a whole window.
 func (r *reducerState) runExtremes(w *window, run *windowRun) bool {
 	if w.fn == fnArgmin || w.fn == fnArgmax {
 		return false
@@ -142,15 +160,19 @@ func (r *reducerState) runExtremes(w *window, run *windowRun) bool {
 // maxLaneSorted is the window length up to which runOrder is faster than slideOrder.
 const maxLaneSorted = 64
 
-// runOrder computes medians or quantiles for a run. Each vector lane takes a part of the rows, and
-// keeps the values of its current window sorted. The windows are filled with infinities until their
-// first values enter.
+// runOrder computes medians or quantiles for a run. It reports false if the windows are too long,
+// or the rows too few, for this method to pay.
+//
+// The rows are divided into one range for each vector lane. Each lane slides through its range, and
+// keeps the values of its current window sorted. A window starts full of infinities, which its
+// first values replace.
 func (r *reducerState) runOrder(w *window, run *windowRun) bool {
 	if run.length > min(maxLaneSorted, len(run.dst)) {
 		return false
 	}
 	var sorted [maxLaneSorted + 1][lanes]float64
-	// first holds the first row of each lane. The parts may overlap.
+	// first holds the first row of each lane. All lanes have the same number of rows, so their
+	// ranges may overlap.
 	var first [lanes]int
 	rows, inf := (len(run.dst)+lanes-1)/lanes, math.Inf(1)
 	for k := range first {
@@ -166,6 +188,7 @@ func (r *reducerState) runOrder(w *window, run *windowRun) bool {
 			steps[i][k] = v
 		}
 	}
+	// Until the first window is full, the value that leaves is an infinity.
 	leaving := &sorted[run.length]
 	for i := range steps {
 		replaceInLanes(sorted[:min(i+1, run.length)+1], leaving, &steps[i])
@@ -185,8 +208,8 @@ func (r *reducerState) runOrder(w *window, run *windowRun) bool {
 // by row.
 type runTotals struct{ x, y, xx, yy, xy []float64 }
 
-// runMoments is slideMoments for a run. The run may have missing values if its windows are short.
-// They make the totals NaN, which totalsResult rejects.
+// runMoments is slideMoments for a run. The run may have missing values if its windows are short. A
+// missing value makes the totals NaN, so totalsResult rejects them, and the row is computed alone.
 func (r *reducerState) runMoments(w *window, run *windowRun) {
 	rows, n := len(run.dst), float64(run.length)
 	r.values = resized(r.values, 5*rows)
@@ -201,12 +224,16 @@ func (r *reducerState) runMoments(w *window, run *windowRun) {
 	case w.fn == fnCorr:
 		finishCorrelations(run.dst, &t, n, doubtfulSquare, &momentLimits)
 	default:
+		// The other functions have no vector code for their results, so leave all rows to the loop
+		// below.
 		fillMissing(run.dst)
 	}
 	if exponentsOf(run.dst).complete() {
 		return
 	}
-	// Use scalar code for the rows that the vector code has left as NaN.
+	// Use scalar code for the rows that the vector code has left as NaN. origin follows the origins
+	// that fill has used: the newest step of each short window, or otherwise one shared step for
+	// every run.length rows.
 	for i, origin := 0, -1; i < rows; i++ {
 		if run.length <= shortWindow {
 			origin = i
@@ -231,7 +258,7 @@ type accuracyLimits struct{ cancellation, squaredShare, minScale, maxScale, perf
 var momentLimits = accuracyLimits{maxCancellation, minSquaredShare, minScale, maxScale, perfectSquare, 1}
 
 // fill computes the totals of a run. It uses the same origins as slideMoments, so that the results
-// have the same bits.
+// have the same bits. If onlyX is true, the totals that involve y may be left out.
 func (r *runTotals) fill(run *windowRun, onlyX bool) {
 	if run.length <= shortWindow {
 		shortTotals(r, run.x, run.y, run.length)
@@ -247,7 +274,7 @@ func (r *runTotals) fill(run *windowRun, onlyX bool) {
 }
 
 // addSquares is like addTotals, for the first argument only. It covers the windows of a run that
-// contain the origin.
+// contain the origin. The window of sums[i] and squares[i] is the steps from i to origin+i.
 func addSquares(x []float64, origin int, sums, squares []float64) {
 	var total, xx float64
 	squares = squares[:len(sums)]

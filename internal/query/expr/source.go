@@ -1,9 +1,15 @@
 package expr
 
+// The package stores no data. This file declares how the caller supplies the data: a Universe is
+// divided into Blocks of up to BlockSize rows, and the Source of a block returns one value for each
+// row. A row is a subject or, inside a function over time, a step, which is one earlier report of a
+// subject (walk.go).
+
 // BlockSize is the maximum number of rows in a block.
 const BlockSize = 256
 
-// Place selects the report from which each row reads a value.
+// Place selects the report from which each row reads a value, and how the value is read. If only
+// Table is set, the row reads its own report, as it was filed.
 type Place struct {
 	// Table is the slot of the table in the Catalog.
 	Table int
@@ -20,13 +26,14 @@ type Place struct {
 	// Earlier moves the read back from that report by this many months. Explanations use it for the
 	// inputs of sq and ttm.
 	Earlier int
-	// Flow is the reading of the indicator at that report.
+	// Flow selects the value as it was filed, or a value that is derived from several reports, such
+	// as the trailing year.
 	Flow Reading
 	// Formula is true if the column is a formula with functions of the universe. The rows are then
 	// subjects.
 	Formula bool
-	// Exists is true if only the presence of a position matters, so that any number may stand for
-	// the position. The rows are then subjects.
+	// Exists is true if the caller tests only whether each row has a report, so that any number may
+	// stand for the result of Source.Positions. The rows are then subjects.
 	Exists bool
 }
 
@@ -38,18 +45,20 @@ type Report struct {
 	Exists bool
 	// Quarter is the quarter of the fiscal year, from 1 to 4. It is 0 in a monthly table.
 	Quarter uint8
-	// Months is the number of months that the flows of the report span, such as 3 or 12.
+	// Months is the number of months that the flows of the report span, such as 3 or 12. A flow is
+	// an amount over a time, such as revenue.
 	Months uint8
 }
 
 // GroupKey says how a universe is divided into groups.
 type GroupKey struct {
-	// By is Category, Status, or Topics. Topics stands for the tags of the kind Kind.
+	// By is Category, Status or Topics. Here Topics does not mean the topics of a subject: it means
+	// that the subjects are grouped by their tag of the kind that Kind names.
 	By Attribute
 	// Kind is empty unless the subjects are grouped by a tag.
 	Kind string
-	// All is true if the whole universe is one group. In a grouped query, it selects the groups of
-	// the query instead.
+	// All is true if the call has no "by". The whole universe is then one group, except in a
+	// grouped query, whose own groups apply.
 	All bool
 }
 
@@ -94,12 +103,15 @@ type Block struct {
 	// Members marks the rows that belong to the universe.
 	Members Bits
 	// Ticking is true if a derived column is being computed from the block, and ticks are likely to
-	// outdate the column (ticks.go). It guarantees that no row has a report of a later day than any
-	// subject in Inputs.Subjects, so ticks of those subjects do not change a summary either.
+	// outdate the column, so that caching a summary of its older steps pays (ticks.go). The caller
+	// may set Ticking only if no row has a report of a later day than any subject in
+	// Inputs.Subjects. A tick of one of those subjects then cannot change a summary either.
 	Ticking bool
-	// Sweep is nil if functions over time are computed only for the current date.
+	// Sweep computes functions over time for several dates at once (sweep.go). It is nil if they
+	// are computed only for the current date.
 	Sweep Sweeper
-	// Uncached is true if the sliding columns of Sweep bypass the cache of a DerivedSource.
+	// Uncached is true if the derived columns with Inputs.Slides are taken directly from Sweep,
+	// without the cache of a DerivedSource.
 	Uncached bool
 }
 

@@ -2,6 +2,11 @@ package expr
 
 import "github.com/kamaitachi/kamaitachi/internal/base/syntax"
 
+// This file holds spans, such as the 3y in mean(x, 3y), and the calendar arithmetic that they need.
+// The arithmetic runs for every step of a walk, so it uses integers instead of time.Time. A day is
+// a number of days since 1970-01-01, and a month is numbered as in Calendar.Period unless a comment
+// gives the range 1 to 12.
+
 // maxMonths is the maximum length of a span, which is 100 years.
 const maxMonths = 1_200
 
@@ -9,7 +14,7 @@ const maxMonths = 1_200
 type Span struct {
 	N int
 	// Unit is 'd', 'w', 'm', 'q' or 'y'. The unit 'd' counts the reports of a daily table, except
-	// after "within", where it counts calendar days.
+	// after "within" or "last", where it counts calendar days.
 	Unit byte
 }
 
@@ -32,7 +37,8 @@ func (s Span) unitMonths() int {
 // Months returns the length of the span in months, or 0 if the unit is days or weeks.
 func (s Span) Months() int {
 	if s.N > maxMonths {
-		// The span already exceeds the maximum. Skip the multiplication, which could overflow.
+		// The span already exceeds the maximum, so the exact result does not matter. Skip the
+		// multiplication by the unit, which could overflow, but still return 0 for days and weeks.
 		return s.N * min(s.unitMonths(), 1)
 	}
 	return s.N * s.unitMonths()
@@ -69,6 +75,7 @@ var monthStarts = func() (days [200 * yearMonths]int32) {
 	return days
 }()
 
+// firstTabledYear is the year with which monthStarts begins.
 const firstTabledYear = 1900
 
 // monthStart returns the first day of a month. The month is numbered as in Calendar.Period.
@@ -86,8 +93,11 @@ func civilDate(day int64) (year, month, dayOfMonth int64) {
 	day += 719_468 // Count from 0000-03-01.
 	era := day / 146_097
 	dayOfEra := day % 146_097
+	// Remove the leap days, which occur every 4 years, except every 100 years, except every 400
+	// years.
 	yearOfEra := (dayOfEra - dayOfEra/1_460 + dayOfEra/36_524 - dayOfEra/146_096) / 365
 	dayOfYear := dayOfEra - (365*yearOfEra + yearOfEra/4 - yearOfEra/100)
+	// From March on, the lengths of the months repeat every 5 months, or 153 days.
 	monthFromMarch := (5*dayOfYear + 2) / 153
 	year = era*400 + yearOfEra
 	month = monthFromMarch + 3

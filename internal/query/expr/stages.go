@@ -2,10 +2,14 @@ package expr
 
 import "errors"
 
-// The functions of the universe in a program are computed in stages. Each stage needs the results
-// of the earlier stages. Machine.Stages runs all stages. If the local universe holds only some of
-// the subjects, as on a shard, the caller runs the stages itself and merges the samples of all
-// shards:
+// This file drives a run of a Program. A function of the universe needs its arguments for all
+// subjects before any row can use its result, so a run has stages. Stage i runs pass i over all
+// blocks to collect arguments, and then computes the functions from them. For example, rank(x -
+// mean(x)) has one stage for mean and a second stage for rank. Finish runs the last pass, which
+// gives the results of the query.
+//
+// Machine.Stages runs all stages. If the local universe holds only some of the subjects, as on a
+// shard, the caller runs the stages itself and merges the samples of all shards:
 //
 //	Begin
 //	for each stage:
@@ -13,7 +17,8 @@ import "errors"
 //		if the stage is not cached: Collect, Compute, Store
 //	Finish
 //
-// For a linked program, the caller runs everything before Finish once for each unit (Machine.Unit).
+// A linked program (link.go) combines several compiled programs, its units. The caller runs
+// everything before Finish once for each unit (Machine.Unit).
 
 // Begin starts a run, and returns the number of its stages. The constants are kept until Finish.
 func (m *Machine) Begin(constants []Constant) (stages int) {
@@ -28,7 +33,8 @@ func (m *Machine) Begin(constants []Constant) (stages int) {
 // Stages calls Begin and runs all stages. The universe must hold all subjects.
 func (m *Machine) Stages(u Universe, constants []Constant) error {
 	for stage := range m.Begin(constants) {
-		if _, cached := m.Restore(u, stage); cached {
+		_, cached := m.Restore(u, stage)
+		if cached {
 			continue
 		}
 		samples, err := m.Collect(u, stage)
@@ -63,9 +69,13 @@ func (m *Machine) Restore(u Universe, stage int) (cacheable, cached bool) {
 		if a.second >= 0 {
 			m.secondArgs[k] = resized(m.secondArgs[k], size)
 		}
+		// An aggregate without an id depends on constants, and is never cached.
 		cacheable = cacheable && a.id != ""
 	}
-	return cacheable, cacheable && m.restoreAggregates(cache, stage)
+	if !cacheable {
+		return false, false
+	}
+	return true, m.restoreAggregates(cache, stage)
 }
 
 // Sample holds the arguments of one function of the universe, indexed by subject. No result depends
@@ -79,8 +89,8 @@ type Sample struct {
 	// Groups holds the group of each subject. A subject with a negative group does not count, and
 	// its result is missing.
 	Groups []int32
-	// Names holds the names of the groups of "by = expression". They match the groups of different
-	// shards.
+	// Names holds the name of each group for "by = expression". Each shard numbers these groups in
+	// its own way, so the caller matches the groups of different shards by their names.
 	Names []string
 
 	function *aggregate
@@ -135,9 +145,9 @@ func (m *Machine) Store(u Universe, stage int) {
 
 var errUnstaged = errors.New("expr: the stages of the program have not run")
 
-// Finish runs the last pass, after all stages. It calls each with the results of every block, in
-// order. It stops at the first error from the universe or from each.
-func (m *Machine) Finish(u Universe, each func(block int, r *Results) error) (err error) {
+// Finish runs the last pass, after all stages. It calls onBlock with the results of every block, in
+// order. It stops at the first error from the universe or from onBlock.
+func (m *Machine) Finish(u Universe, onBlock func(block int, r *Results) error) (err error) {
 	defer m.endRun()
 	for k := range m.Units() {
 		unit := m.unit(k)
@@ -150,7 +160,8 @@ func (m *Machine) Finish(u Universe, each func(block int, r *Results) error) (er
 	}
 	m.blockResults = Results{Block: &m.block, machine: m}
 	for i := range u.Blocks() {
-		if m.block, err = u.Block(i); err != nil {
+		m.block, err = u.Block(i)
+		if err != nil {
 			return err
 		}
 		for k := range m.Units() {
@@ -159,9 +170,10 @@ func (m *Machine) Finish(u Universe, each func(block int, r *Results) error) (er
 			unit.runBlock(unit.frames[last], unit.program.passes[last], i, &m.block)
 		}
 		if m.program.conditions > 0 {
+			// The program is linked, and its condition combines the conditions of its units.
 			m.blockResults.joined = m.joinConditions()
 		}
-		if err := each(i, &m.blockResults); err != nil {
+		if err := onBlock(i, &m.blockResults); err != nil {
 			return err
 		}
 	}
@@ -173,7 +185,9 @@ func (m *Machine) endRun() {
 	for k := range m.Units() {
 		unit := m.unit(k)
 		clear(unit.unitConstants)
-		unit.constants, unit.stagesBegun = nil, -1
+		unit.constants = nil
+		// No program has -1 stages, so another Finish fails until Begin is called again.
+		unit.stagesBegun = -1
 		unit.interner.reset()
 	}
 	m.block = Block{}

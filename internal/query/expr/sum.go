@@ -5,6 +5,11 @@ import (
 	"math/bits"
 )
 
+// Floating-point addition rounds, so an ordinary sum depends on the order of its values: 1e16 + 1 -
+// 1e16 is 0, but 1e16 - 1e16 + 1 is 1. This file adds numbers exactly. An exactSum normally holds
+// its sum in two float64 values, and moves any value that does not fit into a wideSum, a
+// fixed-point number that is wide enough for every float64.
+
 // exactSum adds numbers without rounding, and rounds only the result. The result therefore does not
 // depend on the order of the values, which differs between nodes, and the mean of equal values is
 // exactly that value.
@@ -34,6 +39,7 @@ func (e *exactSum) reset() {
 	e.high, e.low, e.n = 0, 0, 0
 }
 
+// add adds x to the sum. high takes x, and low takes the rounding error of high.
 func (e *exactSum) add(x float64) {
 	high, lost := twoSum(e.high, x)
 	low, lost := twoSum(e.low, lost)
@@ -42,7 +48,8 @@ func (e *exactSum) add(x float64) {
 		e.high, e.low = high, low
 		return
 	}
-	// Bits were lost, or a partial sum has overflowed.
+	// low could not take the error exactly, or a partial sum has overflowed. Leave high and low as
+	// they are, and add x to wide instead.
 	if e.wide == nil {
 		e.wide = new(wideSum)
 	}
@@ -136,6 +143,7 @@ const (
 	wideDigits = 68
 	// wideExponent is the exponent of the lowest bit, which is the smallest positive float64.
 	wideExponent = -1074
+	// mantissaBits is the number of bits that a float64 stores below its exponent.
 	mantissaBits = 52
 )
 
@@ -143,20 +151,25 @@ const (
 // digit holds 32 bits in an int64. The spare bits collect carries, which are propagated only when
 // the sum is rounded.
 type wideSum struct {
+	// digits holds the lowest digit first.
 	digits [wideDigits]int64
-	used   bool
+	// used is true if anything was added.
+	used bool
 	// invalid is true if an infinity or NaN was added.
 	invalid bool
 }
 
+// add adds x to the sum.
 func (w *wideSum) add(x float64) {
 	w.used = true
-	if x-x != 0 {
+	if isFinite := x-x == 0; !isFinite {
 		w.invalid = true
 		return
 	}
 	word := math.Float64bits(x)
 	mantissa := word & (1<<mantissaBits - 1)
+	// position starts as the biased exponent, and becomes the position of the lowest bit of the
+	// mantissa within the sum.
 	position := word << 1 >> (mantissaBits + 1)
 	if position > 0 {
 		// A normal number has an implicit leading bit.
@@ -164,12 +177,12 @@ func (w *wideSum) add(x float64) {
 		position--
 	}
 	// The shifted mantissa spreads over three digits.
-	sign := 1 - 2*int64(word>>63)
-	at, shift := position/wideBits, position%wideBits
+	sign := 1 - 2*int64(word>>63) // This is 1 or -1.
+	lowest, shift := position/wideBits, position%wideBits
 	upper := mantissa >> (wideBits - shift)
-	w.digits[at] += sign * int64(uint32(mantissa<<shift))
-	w.digits[at+1] += sign * int64(uint32(upper))
-	w.digits[at+2] += sign * int64(upper>>wideBits)
+	w.digits[lowest] += sign * int64(uint32(mantissa<<shift))
+	w.digits[lowest+1] += sign * int64(uint32(upper))
+	w.digits[lowest+2] += sign * int64(upper>>wideBits)
 }
 
 // magnitude returns the digits of the absolute value, each below 2^32, and the sign.
@@ -200,7 +213,8 @@ func (w *wideSum) rounded() float64 {
 	leading, exponent := uint64(0), wideDigits*wideBits
 	for i := wideDigits - 1; i >= 0; i-- {
 		take := min(bits.LeadingZeros64(leading), wideBits)
-		leading = leading<<take | digits[i]>>(wideBits-take) | bit(uint32(digits[i]<<take) != 0)
+		sticky := bit(uint32(digits[i]<<take) != 0)
+		leading = leading<<take | digits[i]>>(wideBits-take) | sticky
 		exponent -= take
 	}
 	return sign * math.Ldexp(float64(leading), exponent+wideExponent)

@@ -5,6 +5,15 @@ import (
 	"slices"
 )
 
+// A query may run at many dates, as a backtest does. Computing mean(close, 200d) separately for
+// each date would read almost the same 200 reports every time. A sweep instead computes the
+// function for one subject at several dates at once, with one row for each date, so that the
+// windows overlap and can slide.
+//
+// The caller organizes the sweep, by implementing Sweeper. This file gives it the derived columns
+// (derived.go) to compute. A sliding column is a derived column that can be computed for several
+// dates at once (Inputs.Slides). The peers of a column are all sliding columns of the same program.
+
 // Sweeper serves a block of a query that runs at many dates. It computes a function over time for
 // several dates at once, and keeps the values until the query reaches each date.
 type Sweeper interface {
@@ -33,15 +42,15 @@ func (s SweptColumn) Inputs() *Inputs { return &s.machine.program.derived[s.inde
 // Compute evaluates the column on a block. The rows of the block are subjects or, if Inputs.Slides
 // is set, the current reports of one subject at several dates. The result is valid until the next
 // call. shared must be nil unless the column comes from AppendPeers.
-func (s SweptColumn) Compute(from *Block, shared *SharedArguments) []float64 {
+func (s SweptColumn) Compute(block *Block, shared *SharedArguments) []float64 {
 	m, d := s.machine, &s.machine.program.derived[s.index]
 	if s.WalkOnly {
-		m.demand(d.instructionList, from.Source, from.Len)
+		m.demand(d.instructionList, block.Source, block.Len)
 		return nil
 	}
 	m.shared = shared
 	defer func() { m.shared = nil }()
-	return m.evaluate(d, &m.derivedStates[s.index], 0, from)
+	return m.evaluate(d, &m.derivedStates[s.index], 0, block)
 }
 
 // AppendPeers appends all sliding columns that the run computes for the same subjects, including s.
@@ -53,6 +62,8 @@ func (s SweptColumn) AppendPeers(dst []SweptColumn) []SweptColumn {
 	}
 	m.classifyArguments()
 	for _, index := range m.sweeps.sliding {
+		// s is a copy, which now stands for the peer. Demand needs only the peers that read a
+		// section.
 		s.index = index
 		if !s.WalkOnly || s.Inputs().Sections {
 			dst = append(dst, s)
@@ -64,19 +75,22 @@ func (s SweptColumn) AppendPeers(dst []SweptColumn) []SweptColumn {
 // sweepPlan describes the sliding columns of the program that a machine has loaded.
 type sweepPlan struct {
 	// sliding holds the indexes of the columns in Program.derived, longest window first.
-	sliding   []int
+	sliding []int
+	// arguments lists the windows of those columns whose arguments may be shared (sweep_shared.go).
 	arguments []argumentList
-	// classes gives the same number to windows that have equal arguments. It omits windows without
-	// such a partner.
+	// classes gives the same number, called a class, to windows that have equal arguments. It omits
+	// a window whose arguments no other window has.
 	classes map[*window]int
-	// classified holds the ids that the derived columns had when classes was computed.
+	// classified holds the ids that the derived columns had when classes was computed. The ids
+	// include the constants, so classes is valid for as long as the ids stay the same.
 	classified []string
 }
 
+// newSweepPlan finds the sliding columns of a program.
 func newSweepPlan(p *Program) *sweepPlan {
-	const monthSteps = 21
 	s := new(sweepPlan)
-	reach := make([]int, len(p.derived))
+	// longestWindow estimates the number of steps in the longest window of each derived column.
+	longestWindow := make([]int, len(p.derived))
 	for k := range p.derived {
 		d := &p.derived[k]
 		if !d.inputs.Slides {
@@ -84,11 +98,11 @@ func newSweepPlan(p *Program) *sweepPlan {
 		}
 		s.sliding = append(s.sliding, k)
 		for _, w := range d.windows {
-			reach[k] = max(reach[k], w.walk.Count, w.walk.Months*monthSteps)
+			longestWindow[k] = max(longestWindow[k], w.walk.Count, w.walk.Months*reportsPerMonth)
 			s.arguments = appendShareable(s.arguments, w)
 		}
 	}
-	slices.SortStableFunc(s.sliding, func(a, b int) int { return cmp.Compare(reach[b], reach[a]) })
+	slices.SortStableFunc(s.sliding, func(a, b int) int { return cmp.Compare(longestWindow[b], longestWindow[a]) })
 	return s
 }
 
@@ -115,14 +129,14 @@ func (p *Program) SweptColumns() int {
 // that are visible from step 0.
 func (d *derivedColumn) slides() bool {
 	clock := d.inputs.Tables[0]
-	ok, walks := true, false
+	ok, hasWindow := true, false
 	for i := range d.instructions {
 		in := &d.instructions[i]
 		if w := in.window; w != nil {
-			fromStep := w.walk.Kind == Counted || w.walk.Kind == Dated || w.walk.Kind == Ahead || w.walk.Kind == FiscalYear
+			countsFromStepZero := w.walk.Kind == Counted || w.walk.Kind == Dated || w.walk.Kind == Ahead || w.walk.Kind == FiscalYear
 			countsFromQuery := w.walk.Aged || w.walk.Last.N != 0
-			ok = ok && fromStep && w.daily && w.walk.Table == clock && !countsFromQuery
-			walks = true
+			ok = ok && countsFromStepZero && w.daily && w.walk.Table == clock && !countsFromQuery
+			hasWindow = true
 		}
 		ok = ok && in.place.Within.N == 0
 	}
@@ -131,21 +145,21 @@ func (d *derivedColumn) slides() bool {
 		hasOtherClock := in.code == codeSection && in.section.Table != clock
 		ok = ok && !readsQueryDate && !hasOtherClock
 	})
-	return ok && walks
+	return ok && hasWindow
 }
 
 // rereads reports whether any reducer of the column reads each window in full, however much the
-// windows overlap.
-func (d *derivedColumn) rereads() (some bool) {
+// windows overlap. Such a column does not become much cheaper in a sweep.
+func (d *derivedColumn) rereads() (found bool) {
 	d.eachInstruction(func(in *instruction) {
-		some = some || in.window != nil && in.window.fn == fnAvedev
+		found = found || in.window != nil && in.window.fn == fnAvedev
 	})
-	return some
+	return found
 }
 
 // slidingDates is the assumed number of consecutive dates that share the steps of a window.
 const slidingDates = 64
 
 // SlidingCost returns the cost for one subject and one date, in a query that runs at consecutive
-// days.
+// days. It is the cost of a single date, minus the work that sliding saves.
 func (p *Program) SlidingCost() float64 { return p.unitCost - p.slidingGain }

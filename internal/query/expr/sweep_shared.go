@@ -5,17 +5,26 @@ import (
 	"slices"
 )
 
+// Several functions over time often have the same arguments, as in mean(high - low, 50d) and
+// max(high - low, 20d). During a sweep (sweep.go), they are computed for the same subject one after
+// another. This file lets the later windows reuse the values of high - low that the first window
+// has evaluated.
+//
+// Values can be reused if two things match. The windows must be in the same class, which means that
+// their arguments are equal. And the steps of the later window must lie within the stretch of
+// reports that the first window has evaluated.
+
 // Stretch identifies a sequence of adjacent reports in a series by its first position.
 type Stretch struct {
 	Series   SeriesView
 	Position int
 }
 
-// SeriesView identifies the series of a subject in a table, as it is visible up to the report date
-// To and the declare date Known.
+// SeriesView identifies the visible part of the series of a subject in a table.
 type SeriesView struct {
-	Table     int
-	Subject   uint32
+	Table   int
+	Subject uint32
+	// To is the latest visible report date, and Known is the latest visible declare date.
 	To, Known int64
 }
 
@@ -31,6 +40,7 @@ type StretchSteps interface {
 // arguments. Between two calls to Reset, it may serve only one SweptColumn and its peers, in one
 // run and at one point in time. The zero value is an empty cache.
 type SharedArguments struct {
+	// kept holds the cache entries, whose slices point into values.
 	kept []keptArguments
 	// used is the number of elements of values that are occupied.
 	used   int
@@ -72,7 +82,9 @@ func (s *SharedArguments) find(class int, stretch Stretch, n int) (x, y []float6
 // keep copies arguments into the cache if there is room.
 func (s *SharedArguments) keep(class int, stretch Stretch, x, y []float64) {
 	if free := s.values[s.used:]; len(x)+len(y) <= len(free) {
-		s.used += copy(free, x) + copy(free[len(x):], y)
+		copy(free, x)
+		copy(free[len(x):], y)
+		s.used += len(x) + len(y)
 		s.kept = append(s.kept, keptArguments{class, stretch, free[:len(x)], free[len(x):][:len(y)]})
 	}
 }
@@ -81,21 +93,21 @@ func (s *SharedArguments) keep(class int, stretch Stretch, x, y []float64) {
 // sweep if it can.
 func (m *Machine) argumentsOf(w *window, state *windowState, steps Steps) (x, y []float64) {
 	var stretch Stretch
-	class, shares := 0, false
+	class, canShare := 0, false
 	if source, ok := steps.(StretchSteps); ok && m.shared != nil {
-		class, shares = m.sweeps.classes[w]
-		if shares {
-			stretch, shares = source.Stretch()
+		class, canShare = m.sweeps.classes[w]
+		if canShare {
+			stretch, canShare = source.Stretch()
 		}
 	}
-	if shares {
+	if canShare {
 		x, y = m.shared.find(class, stretch, steps.Len())
 		if x != nil {
 			return x, y
 		}
 	}
 	m.evaluateArguments(w, state, steps)
-	if shares {
+	if canShare {
 		m.shared.keep(class, stretch, m.values[0], m.values[1])
 	}
 	return m.values[0], m.values[1]
@@ -111,20 +123,21 @@ type argumentList struct {
 	constants []int
 }
 
-// appendShareable appends the arguments of a window, unless their values could differ between
-// windows. That happens in two cases: a streak overwrites its arguments, and the rounding of a
-// nested window may depend on its first step.
+// appendShareable appends the argumentList of a window, unless sharing the arguments could change a
+// result. That happens in two cases: a streak overwrites its arguments, and the rounding of a
+// nested window may depend on the step at which its chain begins.
 func appendShareable(dst []argumentList, w *window) []argumentList {
-	exact := w.fn != fnStreak
+	shareable := w.fn != fnStreak
 	w.args.eachInstruction(func(in *instruction) {
 		if in.window != nil && in.window.function != nil {
 			reducer := in.window.function.reducer
-			exact = exact && reducer != nil && !reducer.rounds && reducer != byMoments && reducer != byLine
+			shareable = shareable && reducer != nil && !reducer.rounds && reducer != byMoments && reducer != byLine
 		}
 	})
-	if !exact {
+	if !shareable {
 		return dst
 	}
+	// An empty derived column serves to collect the constants and to describe the instructions.
 	var d derivedColumn
 	d.addInputs(w.args)
 	sum := sha256.Sum256(d.describe(nil, w.args))
@@ -146,6 +159,8 @@ func (m *Machine) classifyArguments() {
 	s.classes = map[*window]int{}
 	firstOf := map[string]int{}
 	for i, list := range s.arguments {
+		// completeID writes the id with the constants to m.scratch. A class is numbered by the
+		// index of its first list.
 		m.completeID(list.id, list.constants)
 		if first, ok := firstOf[string(m.scratch)]; ok {
 			s.classes[s.arguments[first].window], s.classes[list.window] = first, first

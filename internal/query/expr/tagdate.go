@@ -6,6 +6,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 )
 
+// A tag may hold a date as a text, such as the date of the next earnings call. date(tag("kind"))
+// converts such tags to a date. A subject may have several tags of one kind, and the earliest date
+// then counts.
+
 // compileTagDate compiles date(tag("kind")).
 func (c *compiler) compileTagDate(n *node, ctx evalContext) (compiledValue, error) {
 	v, err := c.compileOperand(n.args[0], ctx, Set)
@@ -21,7 +25,9 @@ func (s *Sets) earliestDays(dst []float64) []float64 {
 	for i := range dst {
 		dst[i] = missing
 		for _, text := range s.Of(i) {
-			if day := dayOfTag(text); day < dst[i] || dst[i] != dst[i] {
+			day := dayOfTag(text)
+			noDayYet := dst[i] != dst[i]
+			if day < dst[i] || noDayYet {
 				dst[i] = day
 			}
 		}
@@ -40,6 +46,7 @@ func dayOfTag(text string) float64 {
 
 // ParseDay returns a date as days since 1970-01-01, or NaN unless the text denotes a single day.
 func ParseDay(text string) float64 {
+	// A text such as 2024 or 2024-01 also parses, but covers more than one day.
 	span, err := times.Parse(text)
 	if err != nil || span.Upper()-span.Lower() != secondsPerDay-1 {
 		return missing

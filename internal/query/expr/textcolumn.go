@@ -7,11 +7,19 @@ import (
 	"unsafe"
 )
 
+// Comparing texts row by row is slow, and the attributes and tags of subjects rarely change. A
+// Source may therefore cache them for each block, as a TextColumn with an index from each distinct
+// text to its rows. The condition category = "bank" then takes one lookup for the whole block.
+//
+// A TextKey names such a column by what is read and by the conversions that follow. For example,
+// lower(name) has the key {Attribute: Name, Lower: true}. The second half of this file executes
+// instructions with cached columns.
+
 // TextKey identifies a column of texts that depends only on the attributes and tags of each
 // subject.
 type TextKey struct {
-	// Attribute is the attribute that is read. Topics stands for any set, and Kind then selects the
-	// set.
+	// Attribute is the attribute that is read. The value Topics stands for any set of texts,
+	// whether topics or tags, and Kind then selects the set. See readsSet.
 	Attribute Attribute
 	// Kind is the kind of the tags, or empty for the topics.
 	Kind string
@@ -19,15 +27,21 @@ type TextKey struct {
 	First bool
 	// Lower converts the texts to lower case.
 	Lower bool
-	// Days reduces a set to its earliest day.
+	// Days parses the texts of a set as dates and takes the earliest, as date(tag("kind")) does.
+	// The column then holds numbers instead of texts.
 	Days bool
 }
+
+// readsSet reports whether the column is computed from a set of texts for each row, as opposed to a
+// single text.
+func (t TextKey) readsSet() bool { return t.Attribute == Topics }
 
 // TextSource is an optional interface of a Source that caches columns of texts.
 type TextSource interface {
 	// TextColumn returns the texts of all rows of the block, or nil if they are not cached.
 	TextColumn(key TextKey) *TextColumn
-	// SpendTexts reports to the source how many texts an instruction list has processed one by one.
+	// SpendTexts tells the source how many texts an instruction list has processed one by one, so
+	// that the source can account for the work.
 	SpendTexts(n int)
 }
 
@@ -47,26 +61,27 @@ type TextColumn struct {
 	rows     []Bits
 	// present marks the rows that have any text.
 	present Bits
-	bytes   int
+	// bytes is the result of Bytes.
+	bytes int
 }
 
 // NewTextColumn reads a column from a full block.
-func NewTextColumn(key TextKey, from interface {
+func NewTextColumn(key TextKey, source interface {
 	Texts(a Attribute, dst []string) []string
 	Sets(kind string, dst *Sets) *Sets
 }) *TextColumn {
 	t := &TextColumn{key: key}
 	switch {
 	case key.Days:
-		t.days = from.Sets(key.Kind, new(Sets)).earliestDays(make([]float64, BlockSize))
+		t.days = source.Sets(key.Kind, new(Sets)).earliestDays(make([]float64, BlockSize))
 		t.bytes = int(unsafe.Sizeof(*t) + unsafe.Sizeof([BlockSize]float64{}))
 		return t
-	case key.Attribute != Topics:
-		t.texts = from.Texts(key.Attribute, make([]string, BlockSize))
+	case !key.readsSet():
+		t.texts = source.Texts(key.Attribute, make([]string, BlockSize))
 	case key.First:
-		t.texts = from.Sets(key.Kind, new(Sets)).firsts(make([]string, BlockSize))
+		t.texts = source.Sets(key.Kind, new(Sets)).firsts(make([]string, BlockSize))
 	default:
-		t.sets = from.Sets(key.Kind, new(Sets))
+		t.sets = source.Sets(key.Kind, new(Sets))
 		if key.Lower {
 			t.sets = t.sets.lower(new(Sets), BlockSize)
 			for _, text := range t.sets.texts {
@@ -76,20 +91,23 @@ func NewTextColumn(key TextKey, from interface {
 		t.bytes += int(unsafe.Sizeof(Sets{})) + stringBytes*cap(t.sets.texts)
 	}
 	if key.Lower {
+		// This converts single texts. t.texts is nil for a column of sets, which was converted
+		// above.
 		for i, text := range t.texts {
 			t.texts[i] = strings.ToLower(text)
 			t.bytes += len(t.texts[i])
 		}
 	}
-	t.index()
+	t.buildIndex()
 	t.bytes += int(unsafe.Sizeof(*t)) + stringBytes*(len(t.texts)+cap(t.distinct)) + len(t.rows)*int(unsafe.Sizeof(Bits{}))
 	return t
 }
 
+// stringBytes is the size of a string header.
 const stringBytes = int(unsafe.Sizeof(""))
 
-// index builds the inverted index.
-func (t *TextColumn) index() {
+// buildIndex builds the inverted index.
+func (t *TextColumn) buildIndex() {
 	byText := map[string]Bits{}
 	add := func(row int, text string) {
 		rows := byText[text]
@@ -138,8 +156,10 @@ func (t *TextColumn) matching(test func(text string) bool) (rows Bits) {
 // text, and otherwise unknown.
 func (t *TextColumn) truth(rows Bits) Truth { return Truth{rows, without(t.present, rows)} }
 
-// executeCached executes a textual instruction with the cached columns of a source. It reports
-// false if a column is not cached, and the caller must then execute the instruction row by row.
+// executeCached executes the textual instruction at a position of a list with the cached columns of
+// a source. It records the resulting column in f.columns, for the instructions that read the
+// result. It reports false if a column is not cached, and the caller must then execute the
+// instruction row by row.
 func (f *frame) executeCached(il *instructionList, position int, source TextSource) bool {
 	in := &il.instructions[position]
 	var key TextKey
@@ -147,16 +167,19 @@ func (f *frame) executeCached(il *instructionList, position int, source TextSour
 	case codeText:
 		key.Attribute = Attribute(in.operand)
 		if key.Attribute.OfReport() {
+			// Only the attributes of subjects are cached.
 			return false
 		}
 	case codeSet:
 		key = TextKey{Attribute: Topics, Kind: in.text}
 	case codeLower, codeFirstText, codeDate:
-		from := f.columns[in.inputs[0]]
-		if from == nil {
+		// A conversion of a cached column is another cached column, whose key includes the
+		// conversion.
+		input := f.columns[in.inputs[0]]
+		if input == nil {
 			return false
 		}
-		key = from.key
+		key = input.key
 		key.Lower = in.code == codeLower
 		key.Days = in.code == codeDate
 		key.First = key.First || in.code == codeFirstText
@@ -180,9 +203,11 @@ func (f *frame) executeCached(il *instructionList, position int, source TextSour
 	return true
 }
 
-// testCached is executeCached for a condition that compares a cached column with uniform texts.
+// testCached is executeCached for a condition that compares a cached column with uniform texts,
+// which are the same for all rows.
 func (f *frame) testCached(il *instructionList, in *instruction) bool {
-	// other is the index of the argument that is not the column. Only equality is symmetric.
+	// other is the index of the argument that is not the column. The column must be the first
+	// argument, except in an equality, which is symmetric.
 	column, other := f.columns[in.inputs[0]], 1
 	if column == nil && in.code == codeEqualText {
 		column, other = f.columns[in.inputs[1]], 0
@@ -194,10 +219,13 @@ func (f *frame) testCached(il *instructionList, in *instruction) bool {
 	case in.code == codeMissingText || in.code == codeMissingSet:
 		*dst = Truth{True: without(FirstBits(BlockSize), column.present), False: column.present}
 	case in.code == codeInList || in.code == codeInItems:
-		// The list is not empty, because folding would then have decided the condition.
+		// The list is not empty, because constant folding (fold.go) would then have decided the
+		// condition.
 		list := f.itemSets[in.itemSet]
 		*dst = column.truth(f.rowsInList(column, list))
-		if list.has("") {
+		// A list stores a missing item as "". As in SQL, a row that matches no other item is then
+		// unknown instead of false.
+		if hasMissingItem := list.has(""); hasMissingItem {
 			dst.False = Bits{}
 		}
 	case !il.instructions[in.inputs[other]].uniform:

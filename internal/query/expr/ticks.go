@@ -5,25 +5,29 @@ import (
 	"slices"
 )
 
-// A tick replaces values in the newest report of a series. After a tick, two kinds of functions
-// over a daily table need not read the earlier reports again:
+// A tick is a write that replaces values in the newest report of a series, such as a new price
+// during the trading day. It outdates the cached value of mean(close, 200d), although 199 of the
+// 200 prices have not changed. After a tick, two kinds of functions over a daily table need not
+// read the earlier reports again:
 //
 //   - A function that skips step 0, such as ago, keeps its value.
-//   - A window with a resumableReducer caches a summary of all steps except step 0, with one
-//     derived column for each field of the summary. Resuming the window combines the summary with
-//     the new value at step 0.
+//   - A window with a resumableReducer caches a summary of all steps except step 0, such as the
+//     count and the sum of those 199 prices. Each field of the summary is cached as a separate
+//     derived column. Resuming the window combines the summary with the new value at step 0.
+//
+// ticks_plan.go decides at compile time which of these applies. This file holds the resumable
+// reducers, and the code that runs them.
 
-// tickSummary summarizes the steps of a window that are older than step 0. The first field is the
-// number of values. It is missing if the row has no window, and is unsummarized if the values do
-// not fit. Each reducer defines the other fields.
+// tickSummary summarizes the steps of a window that are older than step 0. Field 0 is the number of
+// values, or one of two markers: a missing value if the row has no window, and unsummarized if the
+// reducer cannot summarize the values. Each reducer defines the other fields.
 type tickSummary [8]float64
 
-// unsummarized marks a window whose values do not fit into a tickSummary. Such a window is computed
-// directly.
+// unsummarized marks a window that has no usable tickSummary. Such a window is computed directly.
 const unsummarized = -1
 
-// unresumed is the result of resume for a window that must be computed directly because of its
-// newest value.
+// unresumed is the result of resumableReducer.resume if the summary and the newest value give no
+// accurate result, so that the window must be computed directly. No real result is infinite.
 var unresumed = math.Inf(1)
 
 // resumableReducer computes a window in two parts: the older steps, and then step 0. The result
@@ -31,13 +35,16 @@ var unresumed = math.Inf(1)
 type resumableReducer struct {
 	// fields is the number of fields of tickSummary that the reducer uses.
 	fields int
-	// summarize summarizes the older steps. older holds the first argument, and second holds the
-	// last argument.
+	// summarize summarizes the older steps. The slices older and second hold the first and the
+	// second argument at those steps. For a function of one argument, both slices hold that
+	// argument.
 	summarize func(r *reducerState, w *window, older, second []float64) tickSummary
 	// resume computes the result from a summary. newest holds the value of each argument at step 0.
 	resume func(r *reducerState, w *window, s *tickSummary, newest []float64) float64
 }
 
+// resumableSum caches the count, and the high and low parts of an exactSum. A sum that needs its
+// wide part is not summarized.
 var resumableSum = &resumableReducer{
 	fields: 3,
 	summarize: func(r *reducerState, _ *window, older, _ []float64) tickSummary {
@@ -58,6 +65,8 @@ var resumableSum = &resumableReducer{
 	},
 }
 
+// resumableExtreme caches the count, the extreme, and the step of the extreme. It adds 1 to that
+// step, because the older values begin at step 1.
 var resumableExtreme = &resumableReducer{
 	fields: 3,
 	summarize: func(_ *reducerState, w *window, older, _ []float64) tickSummary {
@@ -75,6 +84,7 @@ var resumableExtreme = &resumableReducer{
 	},
 }
 
+// resumableDrawdown caches the fields of a drawdownSummary.
 var resumableDrawdown = &resumableReducer{
 	fields: 4,
 	summarize: func(_ *reducerState, _ *window, older, _ []float64) tickSummary {
@@ -87,6 +97,7 @@ var resumableDrawdown = &resumableReducer{
 	},
 }
 
+// resumableSmoothing caches the count and the exponential mean at step 1.
 var resumableSmoothing = &resumableReducer{
 	fields: 2,
 	summarize: func(_ *reducerState, w *window, older, _ []float64) tickSummary {
@@ -98,6 +109,7 @@ var resumableSmoothing = &resumableReducer{
 	},
 }
 
+// resumableProduct caches the fields of a productSummary.
 var resumableProduct = &resumableReducer{
 	fields: 3,
 	summarize: func(_ *reducerState, _ *window, older, _ []float64) tickSummary {
@@ -110,11 +122,12 @@ var resumableProduct = &resumableReducer{
 	},
 }
 
+// resumableSearch caches the count, and the result that applies unless step 0 ends the search.
 var resumableSearch = &resumableReducer{
 	fields: 2,
 	summarize: func(_ *reducerState, w *window, older, _ []float64) tickSummary {
 		n, result := w.search(older)
-		// The function since counts from step 0, but older begins at step 1.
+		// since(c, w) counts from step 0, but the older values begin at step 1.
 		return tickSummary{float64(n), result + float64(bit(w.fn == fnSince))}
 	},
 	resume: func(_ *reducerState, w *window, s *tickSummary, newest []float64) float64 {
@@ -130,6 +143,13 @@ var resumableSearch = &resumableReducer{
 // needs.
 const deviationFields = 4
 
+// resumableMoments caches the origin and the momentTotals, in this order:
+//
+//	0: n
+//	1: origin of x   2: x   3: xx
+//	4: origin of y   5: y   6: yy   7: xy
+//
+// The fields of the first argument come first, so that a standard deviation can omit the others.
 var resumableMoments = &resumableReducer{
 	fields: 8,
 	summarize: func(_ *reducerState, _ *window, x, y []float64) tickSummary {
@@ -147,7 +167,8 @@ var resumableMoments = &resumableReducer{
 			s[4], s[5], s[6], s[7] = s[1], s[2], s[3], s[3]
 		}
 		t := momentTotals{n: s[0], x: s[2], xx: s[3], y: s[5], yy: s[6], xy: s[7]}
-		t.add(newest[:1], newest[len(newest)-1:], s[1], s[4])
+		originX, originY := s[1], s[4]
+		t.add(newest[:1], newest[len(newest)-1:], originX, originY)
 		if result, ok := w.totalsResult(&t, nil, 0); ok {
 			return result
 		}
@@ -157,11 +178,11 @@ var resumableMoments = &resumableReducer{
 
 // resumeState is the working memory of Machine.resume, whose calls do not nest.
 type resumeState struct {
-	// For each field of the summary, computed receives the output of summarize, and cached is the
-	// buffer for the cache.
+	// Both arrays have one column for each field of the summary. computed receives the output of
+	// summarize, and cached is the buffer into which the cache may copy its values.
 	computed, cached [len(tickSummary{})][BlockSize]float64
-	// newest holds each argument at step 0 for all rows, and row holds the same for the current
-	// row.
+	// newest holds each argument at step 0 for all rows, and row holds the arguments of the row
+	// that is being resumed.
 	newest [2][BlockSize]float64
 	row    [2]float64
 	// direct marks the rows whose windows must be computed directly.
@@ -177,26 +198,30 @@ func (m *Machine) resume(d *derivedColumn, state *derivedState, b *Block) []floa
 	w := d.windows[0]
 	memory := m.resuming
 	var fields [len(tickSummary{})][]float64
-	// The cache usually lacks the same rows for all fields, and one walk then serves all of them.
-	var summarized Bits
+	// Fetch each field from the cache, which calls the function for the rows that it lacks. It
+	// usually lacks the same rows for all fields. summarizedRows remembers the rows of the last
+	// call, so that one walk then serves all fields.
+	var summarizedRows Bits
 	for k := range d.resumption.fields {
 		id, buffer := state.ids.fields[k], memory.cached[k][:b.Len]
-		fields[k] = throughCache(b, id, &d.resumption.inputs, buffer, func(from *Block) []float64 {
-			if from.Members != summarized {
-				summarized = from.Members
-				m.summarize(w, &f.windows[0], from)
+		fields[k] = throughCache(b, id, &d.resumption.inputs, buffer, func(uncachedRows *Block) []float64 {
+			if uncachedRows.Members != summarizedRows {
+				summarizedRows = uncachedRows.Members
+				m.summarize(w, &f.windows[0], uncachedRows)
 			}
-			return memory.computed[k][:from.Len]
+			return memory.computed[k][:uncachedRows.Len]
 		})
 	}
 	m.newestArguments(d, state, b)
 	dst := f.storage.numbers[d.result][:b.Len]
 	direct := memory.direct[:b.Len]
 	s := &m.reducer.summary
+	counts := fields[0]
 	for i := range dst {
 		dst[i] = missing
-		direct[i] = b.Members.Has(i) && fields[0][i] == unsummarized
-		if b.Members.Has(i) && fields[0][i] >= 0 {
+		direct[i] = b.Members.Has(i) && counts[i] == unsummarized
+		// Neither marker is >= 0, so this selects the rows that have a summary.
+		if b.Members.Has(i) && counts[i] >= 0 {
 			for k := range d.resumption.fields {
 				s[k] = fields[k][i]
 			}
@@ -220,10 +245,12 @@ func (m *Machine) resume(d *derivedColumn, state *derivedState, b *Block) []floa
 // 0.
 func (m *Machine) newestArguments(d *derivedColumn, state *derivedState, b *Block) {
 	w, dst := d.resumption.newest, &m.resuming.newest
+	// The argument is a plain indicator of the clock, so read it from the current reports.
 	if in := w.soleColumn(); in != nil && in.place == (Place{Table: w.walk.Table}) {
 		copy(dst[0][:], b.Numbers(in.place, in.operand, dst[0][:b.Len]))
 		return
 	}
+	// A separate program computes the arguments for the subjects.
 	if p := d.resumption.current; p != nil {
 		if state.current == nil {
 			state.current = m.takeMachine(p)
@@ -240,6 +267,7 @@ func (m *Machine) newestArguments(d *derivedColumn, state *derivedState, b *Bloc
 		}
 		return
 	}
+	// Walk to step 0, and evaluate the arguments there.
 	walking := &state.frame.windows[0]
 	dst[0], dst[1] = allMissing, allMissing
 	m.beginWalk(w, walking)

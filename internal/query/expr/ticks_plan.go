@@ -2,6 +2,14 @@ package expr
 
 import "slices"
 
+// This file decides at compile time what a derived column can keep after a tick, which replaces
+// values in the newest report (ticks.go). There are three outcomes:
+//
+//   - The whole value stays valid, as for ago(close, 5d), which does not read the newest report.
+//   - A summary of the older steps stays valid, as for mean(close, 200d). The column gets a
+//     resumption.
+//   - Nothing stays valid, as for median(close, 200d). The column is computed again.
+
 // resumption describes how to update a derived column that consists of a single window after a tick
 // (ticks.go).
 type resumption struct {
@@ -10,8 +18,9 @@ type resumption struct {
 	inputs Inputs
 	// newest picks the arguments at step 0.
 	newest *window
-	// current computes the same arguments directly for the subjects, without a walk. Functions over
-	// time in the arguments are then derived columns, which survive ticks in turn. It may be nil.
+	// current computes the same arguments directly for the subjects, without a walk. Each function
+	// over time in the arguments then becomes a derived column of its own, which can also keep its
+	// work after a tick. current may be nil.
 	current *Program
 }
 
@@ -19,17 +28,20 @@ type resumption struct {
 type nestedWindows struct {
 	// present is true if there is any such function.
 	present bool
-	// ahead is true if any of them is ahead, which can lead back to step 0.
+	// ahead is true if any nested function is ahead(), which can lead from an older step back to
+	// step 0.
 	ahead bool
-	// rounds is true if any of them may round differently when it is computed only for step 0. The
-	// windows in smoothed do not count, because window.firstDirect prevents the difference.
+	// rounds is true if any nested function may round differently when it is computed only for step
+	// 0. The windows in smoothed do not count, because window.firstDirect prevents the difference.
 	rounds bool
 	// smoothed holds the directly nested exponential means that have the same clock.
 	smoothed []*window
-	// leavesClock is true if any of them has another clock, or counts from the day of the query.
+	// leavesClock is true if any nested function has another clock, or counts from the day of the
+	// query.
 	leavesClock bool
 }
 
+// nestingOf describes the functions over time, at any depth, in the arguments of w.
 func nestingOf(w *window) (n nestedWindows) {
 	w.args.eachInstruction(func(in *instruction) {
 		nested := in.window
@@ -50,9 +62,11 @@ func nestingOf(w *window) (n nestedWindows) {
 }
 
 // planTicks determines how much of the derived column d, which was compiled from the call n, stays
-// valid after a tick. It narrows d.inputs if the whole value stays valid, and sets d.resumption if
-// a summary does.
+// valid after a tick. If the whole value stays valid, planTicks removes the clock from
+// d.inputs.Newest, so that the cache ignores its ticks. If a summary stays valid, planTicks sets
+// d.resumption.
 func (c *compiler) planTicks(d *derivedColumn, n *node) (err error) {
+	// The column must be a single window over a daily table, whose steps run back from step 0.
 	w := d.instructions[0].window
 	if len(d.instructions) > 1 || w == nil || !w.daily {
 		return nil
@@ -61,26 +75,27 @@ func (c *compiler) planTicks(d *derivedColumn, n *node) (err error) {
 		return nil
 	}
 	nested := nestingOf(w)
-	// older describes the inputs of the steps that are older than step 0.
-	older := d.inputs
-	older.Newest = slices.DeleteFunc(slices.Clone(older.Newest), func(table int) bool { return table == w.walk.Table })
+	// olderInputs describes the inputs of the steps that are older than step 0.
+	olderInputs := d.inputs
+	olderInputs.Newest = slices.DeleteFunc(slices.Clone(olderInputs.Newest), func(table int) bool { return table == w.walk.Table })
 	switch {
 	case nested.ahead:
-	// An older step may read the newest report.
+		// Nothing stays valid, because an older step may read the newest report.
 	case w.walk.Skip > 0:
-		d.inputs = older
+		// The window does not include step 0, so its whole value stays valid.
+		d.inputs = olderInputs
 	case nested.rounds, w.function == nil, w.function.reducer.resumable == nil:
-	// The window cannot be resumed with the same bits.
+		// The window cannot be resumed with the same bits.
 	case w.function.reducer == byMoments && w.walk.Kind == Counted && w.walk.Count <= shortWindow:
-	// resumableMoments does not summarize short windows.
-	case len(older.Subjects) > 0 && nested.leavesClock:
+		// resumableMoments does not summarize short windows.
+	case len(olderInputs.Subjects) > 0 && nested.leavesClock:
 		// An older step may read the newest report of the other subject.
 	default:
-		older.Summary = true
+		olderInputs.Summary = true
 		walk := Walk{Table: w.walk.Table, Reports: 1, Count: 1, Aged: w.walk.Aged, Joins: w.walk.Joins}
 		r := &resumption{
 			resumableReducer: *w.function.reducer.resumable,
-			inputs:           older,
+			inputs:           olderInputs,
 			newest:           &window{walk: walk, daily: true, args: w.args, fn: fnAgo},
 		}
 		d.resumption = r
@@ -90,7 +105,9 @@ func (c *compiler) planTicks(d *derivedColumn, n *node) (err error) {
 		for _, mean := range nested.smoothed {
 			mean.firstDirect = true
 		}
-		cacheableNested := nested.present && !nested.leavesClock && !older.Dated && !d.uncached
+		cacheableNested := nested.present && !nested.leavesClock && !olderInputs.Dated && !d.uncached
+		// The separate program runs on the rows of the query. These rows are step 0 only if the
+		// call reads nothing but the query's own table.
 		if cacheableNested && w.walk.Table == c.ownTable.Slot && c.readsOnly(n, c.ownTable.Slot) {
 			r.current, err = c.currentArguments(n)
 		}

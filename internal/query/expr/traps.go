@@ -6,8 +6,24 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
+// A trap is a valid function over time that probably does not compute what its author meant. This
+// file finds such calls and prepares corrected spellings. The engine decides from the data whether
+// to show a notice. There are three traps, and Usage has a field for each:
+//
+//   - OneStep. A window has one step for each unit of its span, so sum(revenue, 1y) has a single
+//     step and reads only the latest report. The author probably meant ttm(revenue), or
+//     sum(revenue, 4q).
+//   - Window. A daily window such as mean(close, 20d) ends at the subject's latest report, however
+//     old that report is. mean(close, last 20d) ends at the date of the query instead.
+//   - Quarters. sq and ttm depend on how many months each report spans, which the table may not
+//     declare.
+//
+// A flow is an indicator that measures an amount over a time, such as revenue. The functions that
+// rewrite a call take its node by value, and so change only a copy.
+
 // Rewrite describes a call that probably does not compute what the user meant, and suggests
-// alternatives. Each field is in canonical spelling, and is empty if there is no such call.
+// alternatives. Each field is in canonical spelling. All fields are empty if the query has no such
+// call, and an alternative is empty if it does not apply.
 type Rewrite struct {
 	// Written is the call that the user wrote.
 	Written string
@@ -17,58 +33,78 @@ type Rewrite struct {
 	Last string
 }
 
-// canonicalText returns a node in canonical spelling.
+// canonicalText returns a node in canonical spelling, as Tree.String writes it.
 func canonicalText(n *node) string {
 	var w treeWriter
 	w.node(n, syntax.PrecOr)
 	return string(w.dst)
 }
 
-// noteTraps records a function over time in the Usage of its clock if the call may deserve a
-// notice.
+// noteTraps records a function over time in the Usage of its clock if the call is a trap. A Usage
+// keeps only the first call of each kind.
 func (uc *usageCollector) noteTraps(n *node) {
-	flow := n.fn.id == fnSQ || n.fn.id == fnTTM
-	if !flow && (!n.fn.Window || n.last) {
+	combinesQuarters := n.fn.id == fnSQ || n.fn.id == fnTTM
+	endsAtLatestReport := n.fn.Window && !n.last
+	if !combinesQuarters && !endsAtLatestReport {
 		return
 	}
-	clock, step := uc.clockOf(n), n.step()
+	clock := uc.clockOf(n)
 	index := slices.IndexFunc(uc.tables, func(u Usage) bool { return u.Table == clock.Slot })
 	if index < 0 {
-		return // The call reads only other subjects.
+		return // The call reads only other subjects, so its clock has no Usage.
 	}
-	u := &uc.tables[index]
-	byCalendar := clock.Daily && n.span.Unit != 'd' && n.every.N == 0
-	single := n.span == step || step.Months() > 0 && n.span.Months() == step.Months()
+	usage := &uc.tables[index]
 	switch {
-	case flow && u.Quarters == "":
-		u.Quarters = canonicalText(n)
-	case flow:
-	case single && !byCalendar && u.OneStep.Written == "":
-		u.OneStep = Rewrite{canonicalText(n), uc.withMoreSteps(*n, clock), withLast(*n)}
-		if !clock.Daily && canonicalText(uc.inQuarters(*n)) != canonicalText(n) {
-			// Do not suggest "last" for flows. Unlike events, their spans may overlap.
-			u.OneStep.Last = ""
+	case combinesQuarters:
+		if usage.Quarters == "" {
+			usage.Quarters = canonicalText(n)
 		}
-	case clock.Daily && u.Window.Written == "" && withLast(*n) != "":
-		u.Window = Rewrite{Written: canonicalText(n), Last: withLast(*n)}
+	case isOneStepWindow(n, clock) && usage.OneStep.Written == "":
+		usage.OneStep = Rewrite{Written: canonicalText(n), Steps: uc.withMoreSteps(*n, clock), Last: withLast(*n)}
+		if !clock.Daily && uc.readsFlowAsFiled(n) {
+			// Do not suggest "last" for flows. It would visit every report, and the reports of a
+			// flow may overlap, as an annual report overlaps the quarterly reports of its year.
+			usage.OneStep.Last = ""
+		}
+	case clock.Daily && usage.Window.Written == "" && acceptsLast(n):
+		usage.Window = Rewrite{Written: canonicalText(n), Last: withLast(*n)}
 	}
+}
+
+// isOneStepWindow reports whether the window of a call has a single step, because the step is as
+// long as the whole span.
+func isOneStepWindow(n *node, clock Table) bool {
+	// In a daily table, a span such as 1m covers all reports of that month, unless "every" is
+	// given.
+	coversAllReports := clock.Daily && n.span.Unit != 'd' && n.every.N == 0
+	if coversAllReports {
+		return false
+	}
+	// The span and the step may also be equal in different units, such as 12m and 1y.
+	step := n.step()
+	return n.span == step || step.Months() > 0 && n.span.Months() == step.Months()
 }
 
 // withMoreSteps rewrites a window of a single step so that it covers every report in its span, or
 // at least two reports.
 func (uc *usageCollector) withMoreSteps(n node, clock Table) string {
+	const reportsPerWeek = 5
 	n.every = Span{}
 	switch {
 	case n.span.Unit == 'd':
 		n.span.N = max(n.span.N, 2)
-	case n.span.Unit == 'w' && withLast(n) == "":
-		n.span = Span{n.span.N * 5, 'd'}
-	case clock.Daily && withLast(n) == "":
+	case n.span.Unit == 'w' && !acceptsLast(&n):
+		// Here and in the next case, the function is ema or rma. Its weight depends on a fixed
+		// number of steps, so the span is converted to a number of daily reports.
+		n.span = Span{n.span.N * reportsPerWeek, 'd'}
+	case clock.Daily && !acceptsLast(&n):
 		n.span = Span{n.span.Months() * reportsPerMonth, 'd'}
 	case clock.Daily:
+		// Without "every", the window already covers all daily reports in its span.
 	case clock.Monthly:
 		n.span = Span{max(n.span.Months(), 2), 'm'}
 	default:
+		// The table has fiscal quarters. The sum of a flow over four quarters is its trailing year.
 		n.span = Span{max(n.span.Months()/quarterMonths, 2), 'q'}
 		if n.fn.id == fnSum && n.span.Months() == yearMonths && uc.isFlow(n.args[0]) {
 			return "ttm(" + canonicalText(n.args[0]) + ")"
@@ -78,8 +114,14 @@ func (uc *usageCollector) withMoreSteps(n node, clock Table) string {
 	return canonicalText(&n)
 }
 
+// readsFlowAsFiled reports whether a call has a flow that inQuarters would wrap in sq.
+func (uc *usageCollector) readsFlowAsFiled(n *node) bool {
+	return canonicalText(uc.inQuarters(*n)) != canonicalText(n)
+}
+
 // inQuarters copies an expression and wraps each flow in sq, because a report of a flow may span a
-// whole year.
+// whole year. For example, mean(revenue, 4q) becomes mean(sq(revenue), 4q). It leaves nested
+// functions over time as they are.
 func (uc *usageCollector) inQuarters(n node) *node {
 	if uc.isFlow(&n) {
 		return &node{op: opCall, fn: functions["sq"][0], args: []*node{&n}}
@@ -103,13 +145,18 @@ func (uc *usageCollector) isFlow(n *node) bool {
 	return indicator.Kind == Flow || indicator.Kind == YTD
 }
 
+// acceptsLast reports whether the window of a call may be written with "last". All functions accept
+// that form except ema and rma, which need a fixed number of steps.
+func acceptsLast(n *node) bool { return n.fn.id != fnEMA && n.fn.id != fnRMA }
+
 // withLast rewrites a window so that its span ends at the date of the query. It returns "" if the
 // function does not accept "last".
 func withLast(n node) string {
-	if n.fn.id == fnEMA || n.fn.id == fnRMA {
+	if !acceptsLast(&n) {
 		return ""
 	}
 	n.last = true
+	// The steps now go from report to report, so the written step and minimum count no longer fit.
 	n.every = Span{}
 	n.count = 0
 	return canonicalText(&n)

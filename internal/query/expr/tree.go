@@ -9,6 +9,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 )
 
+// This file defines the Tree of a parsed expression, and writes a tree back as text. bind.go builds
+// the tree from the output of the parser.
+//
+// The text is in canonical spelling, which has uniform spaces, quotes and numbers, and only the
+// brackets that are needed. For example, (a+b)>5% is written as a + b > 0.05. Notices and
+// explanations quote expressions in this spelling.
+
 // op is the kind of a node.
 type op = syntax.Op
 
@@ -47,12 +54,15 @@ const (
 	opPower      = syntax.OpPower
 )
 
-// node is a syntax.Node that is bound to its function, parameter or formula.
+// node is a syntax.Node that is bound to its function, parameter or formula. Which fields apply
+// depends on op.
 type node struct {
 	op op
-	// quoted is true if the name can only be an indicator, unless column is set.
+	// quoted is true if the name must not be looked up as an attribute, as for a name in
+	// backquotes. The name is then an indicator or, if column is set, another item.
 	quoted bool
-	// filter marks a name that a filter tests, or the "and" between a condition and its filters.
+	// filter is true for the nodes that stand for the filters of a request (filter.go): a name that
+	// a filter tests, and the "and" that joins a condition and its filters.
 	filter bool
 	// pos is the byte offset of the node in the text.
 	pos  int32
@@ -74,22 +84,24 @@ type node struct {
 	// constant is the index of a literal in Tree.constants.
 	constant int
 
+	// fn is the function of an opCall.
 	fn *function
 	// span is the span of a function over time or, for a name, the maximum age after "within".
 	span Span
-	// last is true if a window or eom counts from the day of the query instead of from step 0.
+	// last is true for a window that is written with "last", and for eom. Both count from the day
+	// of the query instead of from step 0.
 	last bool
 	// every is the step of a window, if the text gives it.
 	every Span
-	// count is the number of decimals for round. For a window, it is the minimum number of values,
-	// and 0 requires all values.
+	// count has two uses. For round, it is the number of decimals. For a window, it is the minimum
+	// number of values, or 0 if the text gives no minimum.
 	count int
 	// ascending is the direction of rank.
 	ascending bool
-	// param is the numeric parameter of a function (see syntax.HasParam). It is 1 for "ties =
-	// first".
+	// param is the numeric parameter of a function, such as the fraction of quantile (see
+	// syntax.HasParam). For argmin and argmax, it is 1 if the call has "ties = first".
 	param float64
-	// by is set if a function of the universe is grouped by a GroupKey.
+	// by is the attribute or tag after "by =" in a function of the universe (see GroupKey).
 	by *node
 	// keyed is true if the function is instead grouped by an expression, which is the last of args.
 	keyed bool
@@ -124,8 +136,9 @@ type Constant struct {
 
 // Tree is a parsed expression. It is immutable.
 type Tree struct {
-	text  string
-	root  *node
+	text string
+	root *node
+	// nodes is the number of nodes in the tree.
 	nodes int
 	// constants holds the literals in order of appearance.
 	constants []Constant
@@ -168,6 +181,8 @@ func (t *Tree) String() string {
 func precedenceOf(n *node) int {
 	switch n.op {
 	case opNot:
+		// These three comparisons spell their negation inside, as in "x not in (1, 2)", and then
+		// bind as tightly as any comparison.
 		if inner := n.args[0].op; inner != opIn && inner != opBetween && inner != opIsMissing {
 			return syntax.PrecNot
 		}
@@ -188,7 +203,7 @@ type treeWriter struct{ dst []byte }
 
 func (t *treeWriter) add(s string) { t.dst = append(t.dst, s...) }
 
-// quote adds a text or a name in quotation marks.
+// quote adds a text or a name in quotation marks, and doubles any such mark inside it.
 func (t *treeWriter) quote(s, mark string) {
 	t.add(mark)
 	t.add(strings.ReplaceAll(s, mark, mark+mark))
@@ -240,13 +255,15 @@ func (t *treeWriter) node(n *node, prec int) {
 		t.node(n.args[0], syntax.PrecNegate)
 	case opNot:
 		if inner := n.args[0]; inner.op == opIn || inner.op == opBetween || inner.op == opIsMissing {
-			t.condition(inner, true)
+			const negated = true
+			t.condition(inner, negated)
 			return
 		}
 		t.add("not ")
 		t.node(n.args[0], syntax.PrecNot)
 	case opIn, opBetween, opIsMissing:
-		t.condition(n, false)
+		const negated = false
+		t.condition(n, negated)
 	default:
 		b := n.op.Infix()
 		t.node(n.args[0], b.Left)
@@ -255,6 +272,7 @@ func (t *treeWriter) node(n *node, prec int) {
 	}
 }
 
+// literal adds a number, a text or a date.
 func (t *treeWriter) literal(n *node) {
 	switch n.op {
 	case opNumber:
@@ -268,16 +286,16 @@ func (t *treeWriter) literal(n *node) {
 	}
 }
 
-// condition writes an "in", "between" or "is missing" comparison. If not is true, it writes the
-// negated form.
-func (t *treeWriter) condition(n *node, not bool) {
+// condition writes an "in", "between" or "is missing" comparison. If negated is true, it writes
+// "not in", "not between" or "is not missing".
+func (t *treeWriter) condition(n *node, negated bool) {
 	t.node(n.args[0], syntax.PrecAdd)
 	if n.op == opIsMissing {
 		t.add(" is ")
 	} else {
 		t.add(" ")
 	}
-	if not {
+	if negated {
 		t.add("not ")
 	}
 	switch n.op {
@@ -290,6 +308,8 @@ func (t *treeWriter) condition(n *node, not bool) {
 		t.node(n.args[2], syntax.PrecAdd)
 	default:
 		if n.args[1].op == opList {
+			// An opList always comes from a parameter. A written list has one argument for each
+			// item.
 			t.add("in $" + n.args[1].bound.name)
 			return
 		}

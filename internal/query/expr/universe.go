@@ -6,6 +6,13 @@ import (
 	"math/bits"
 )
 
+// This file has two parts of the work on aggregates, the compiled functions of the universe (see
+// stages.go). It gives each aggregate an id, under which a CachingUniverse keeps the results for
+// later queries. And it collects the arguments of an aggregate, block by block.
+//
+// An aggregate gets an id only if its whole pass is free of constants. For example, rank(pe) can be
+// cached, but rank(pe * 2) cannot, because the same program also serves rank(pe * 3).
+
 // CachingUniverse is an optional interface of a Universe that caches the results of functions of
 // the universe.
 type CachingUniverse interface {
@@ -24,11 +31,13 @@ func (c *compiler) identifyAggregates() {
 		if !ok {
 			continue
 		}
-		for _, arg := range []int32{a.arg, a.second, a.key} {
-			if arg >= 0 {
-				arg = c.program.passes[a.pass].outputs[arg]
+		// Describe each argument by its register. An absent argument keeps its negative index.
+		for _, output := range []int32{a.arg, a.second, a.key} {
+			register := output
+			if output >= 0 {
+				register = c.program.passes[a.pass].outputs[output]
 			}
-			text = fmt.Appendf(text, "%d ", arg)
+			text = fmt.Appendf(text, "%d ", register)
 		}
 		text = fmt.Appendf(text, "%s %v %t %d %q", a.fn.Name, a.param, a.ascending, a.by.By, a.by.Kind)
 		sum := sha256.Sum256(fmt.Appendf(text, " %t", a.by.All))
@@ -40,6 +49,7 @@ func (c *compiler) identifyAggregates() {
 // inputsOf returns what a pass reads, including through derived columns and through the aggregates
 // of earlier passes. The inputs of those aggregates must already be set.
 func (c *compiler) inputsOf(pass *instructionList) *Inputs {
+	// An empty derived column serves to accumulate the inputs.
 	var all derivedColumn
 	all.addInputs(pass)
 	pass.eachInstruction(func(in *instruction) {
@@ -63,11 +73,11 @@ func (c *compiler) describePass(pass *instructionList) (text []byte, ok bool) {
 		case codeConstant, codeConstantText:
 			return nil, false
 		case codeWindow:
-			constants := false
+			readsConstant := false
 			in.window.eachInstruction(func(in *instruction) {
-				constants = constants || in.code == codeConstant || in.code == codeConstantText
+				readsConstant = readsConstant || in.code == codeConstant || in.code == codeConstantText
 			})
-			if constants {
+			if readsConstant {
 				return nil, false
 			}
 		case codeDerived:
@@ -90,7 +100,12 @@ func (c *compiler) describePass(pass *instructionList) (text []byte, ok bool) {
 // all of them.
 func (m *Machine) restoreAggregates(u CachingUniverse, pass int) bool {
 	for k := range m.program.aggregates {
-		if a := &m.program.aggregates[k]; a.pass == pass && !u.Aggregate(a.id, a.inputs, m.results[k]) {
+		a := &m.program.aggregates[k]
+		if a.pass != pass {
+			continue
+		}
+		restored := u.Aggregate(a.id, a.inputs, m.results[k])
+		if !restored {
 			return false
 		}
 	}
@@ -108,6 +123,7 @@ func (m *Machine) collectBlock(k, blockIndex int, b *Block) {
 	if a.arg >= 0 {
 		copy(values, registers[outputs[a.arg]])
 	} else {
+		// The function has no argument, as in count(), so every subject gets a value.
 		for i := range values {
 			values[i] = 1
 		}
@@ -116,11 +132,13 @@ func (m *Machine) collectBlock(k, blockIndex int, b *Block) {
 		copy(m.secondArgs[k][from:end], registers[outputs[a.second]])
 	}
 	copy(groups, b.Groups(a.by, groups))
+	// Visit the set bits of the rows that are not members, 64 rows at a time.
 	for word, left := range without(FirstBits(b.Len), b.Members) {
 		for ; left != 0; left &= left - 1 {
 			groups[word*64+bits.TrailingZeros64(left)] = -1
 		}
 	}
+	// For "by = expression", the value of the expression determines the group.
 	if a.key >= 0 {
 		var texts *textInterner
 		if a.textKey {
@@ -132,6 +150,8 @@ func (m *Machine) collectBlock(k, blockIndex int, b *Block) {
 			}
 		}
 	}
+	// A sample has BlockSize elements for each block, so exclude those beyond the end of a short
+	// block.
 	for i := end; i < (blockIndex+1)*BlockSize; i++ {
 		m.groups[k][i] = -1
 	}

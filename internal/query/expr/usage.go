@@ -6,8 +6,20 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
+// The engine attaches notices to a result, for example if a query compares the annual revenue of
+// some subjects with the quarterly revenue of others. A notice needs facts about the expressions
+// and facts about the data. This file collects the facts about the expressions, as one Usage for
+// each table. It reads no data.
+//
+// A flow is an indicator that measures an amount over a time, such as revenue. Its kind is Flow or
+// YTD. The span of a flow is the number of months that a report covers. To walk, in this file, is
+// to traverse a tree, and has nothing to do with the Walk of a function over time.
+//
+// traps.go, usage_keys.go, usage_universes.go and usage_ytd.go fill individual fields of Usage, and
+// usage_shared.go caches the result.
+
 // Scope is the set of subjects whose values an expression compares with each other or with one
-// threshold. Each scope contains those before it.
+// threshold. Each scope contains the narrower scopes, so the larger of two Scopes is the wider.
 type Scope uint8
 
 // These are the scopes, from narrowest to widest.
@@ -23,6 +35,7 @@ const (
 // Usage describes how the expressions of a query read one table. The engine derives notices from
 // it.
 type Usage struct {
+	// Table is the slot of the table.
 	Table int
 	// Compared is the widest scope in which any indicator of the table is used.
 	Compared Scope
@@ -38,10 +51,12 @@ type Usage struct {
 	Fiscal bool
 	// AddsFlows is true if sq or ttm reads a Flow, and so depends on the spans of the reports.
 	AddsFlows bool
-	// Spans has at most one element for each Kind.
+	// Spans lists the flows whose spans affect a comparison. It has at most one element for each
+	// Kind.
 	Spans []SpanUsage
 
-	// Each of the next four fields describes the first such use whose clock is the table.
+	// Each of the next four fields describes the first matching expression that reads the table,
+	// and is empty if there is no such expression. See traps.go.
 
 	// Quarters is the spelling of a call to sq or ttm.
 	Quarters string
@@ -55,7 +70,8 @@ type Usage struct {
 	// The remaining fields are set only for the query's own table.
 
 	// Keys describes the calls to of().
-	Keys      []*KeyUsage
+	Keys []*KeyUsage
+	// Universes describes the functions of the universe that may count outdated subjects.
 	Universes []UniverseUsage
 	// Current holds the slots of the tables whose current reports are read, as opposed to only
 	// earlier reports.
@@ -65,8 +81,8 @@ type Usage struct {
 	// MayRank is true if a function of the universe may occur inside a function over time.
 	MayRank bool
 
-	// quotesLiterals is true if a function over time, which a notice may quote, contains a literal
-	// or a parameter.
+	// quotesLiterals is true if a function over time contains a literal or a parameter. A notice
+	// may quote that function, so other queries of the same Shape cannot share the usages.
 	quotesLiterals bool
 }
 
@@ -88,38 +104,40 @@ type SpanUsage struct {
 // profit / revenue > 10% and profit > 0 do not.
 func Usages(catalog Catalog, items []Item, firstColumn int, constants []Constant) []Usage {
 	own, _ := catalog.Table("")
-	w := usageCollector{
+	collector := usageCollector{
 		compiler:  compiler{catalog: catalog, ownTable: own, items: items, usesOf: map[*node]tableUses{}},
 		constants: constants,
 	}
-	_ = w.expandFormulas() // This cannot fail, because the items have compiled.
-	items = w.items
-	w.usageOf(own.Slot)
+	_ = collector.expandFormulas() // This cannot fail, because the items have compiled.
+	items = collector.items
+	collector.usageOf(own.Slot) // This makes the query's own table the first.
 	offset := 0
 	for i := range items {
-		w.constantOffsets = append(w.constantOffsets, offset)
+		collector.constantOffsets = append(collector.constantOffsets, offset)
 		offset += len(items[i].Tree.constants)
 	}
 	for i := range items {
-		w.item = i
+		collector.item = i
 		ctx, root := usageContext{scope: Returned}, items[i].Tree.root
 		if items[i].Where && !namesPeriod(root) {
 			ctx.scope = WholeUniverse
 		} else if i < firstColumn {
-			// This includes a condition that selects periods, because only its matches are
-			// compared.
+			// The item is a sort key, or a condition that selects periods. Such a condition keeps
+			// subjects with other spans out of the result, so only its matches are compared.
 			ctx.scope = Matches
 		}
 		ctx.grouped = items[i].Grouped
-		w.noteComparison(w.walk(root, ctx), ctx)
+		// Sorting compares the values of the item itself.
+		itemDimension := collector.walk(root, ctx)
+		collector.noteComparison(itemDimension, ctx)
 	}
-	if w.otherSubjects || w.acrossUniverse {
-		w.tables[0].Universes = universeUsages(&w.compiler)
+	if collector.otherSubjects || collector.acrossUniverse {
+		collector.tables[0].Universes = universeUsages(&collector.compiler)
 	}
-	if w.otherSubjects {
-		w.tables[0].Keys = keyUsages(&w.compiler, firstColumn, constants)
+	if collector.otherSubjects {
+		collector.tables[0].Keys = keyUsages(&collector.compiler, firstColumn, constants)
 	}
-	return w.tables
+	return collector.tables
 }
 
 // namesPeriod reports whether an expression tests the type or the period of reports.
@@ -135,7 +153,9 @@ func namesPeriod(n *node) bool {
 type usageCollector struct {
 	compiler
 	constants []Constant
-	tables    []Usage
+	// tables holds the usages that have been found. tables[0] belongs to the query's own table, and
+	// also takes the facts about the whole query.
+	tables []Usage
 	// acrossUniverse is true if a function of the universe occurs.
 	acrossUniverse bool
 	// formulas memoizes the usages that noteFormula finds. It is nil until it is needed.
@@ -148,24 +168,30 @@ type usageCollector struct {
 // usageContext describes the functions that enclose a node.
 type usageContext struct {
 	scope Scope
-	// months is how far the enclosing functions look back in total.
-	months  int
+	// months is how far the enclosing functions look back in total. It is positive exactly inside a
+	// function over time.
+	months int
+	// grouped is true in an item that is evaluated for groups of subjects (Item.Grouped).
 	grouped bool
-	// fiscal is true inside fy.
-	fiscal bool
-	// quarters is true inside sq or ttm.
-	quarters bool
-	// recent is true inside eom or a window with "last".
-	recent bool
-	// events is true inside a window with "last".
-	events bool
-	// shifted is true inside a function that does not read step 0.
-	shifted bool
-	// settled is true inside a function that gives flows the same span for all subjects.
-	settled bool
+	// inFiscalYear is true inside fy.
+	inFiscalYear bool
+	// inQuarterSum is true if the innermost function over time is sq or ttm.
+	inQuarterSum bool
+	// fromQueryDate is true inside eom or a window with "last", which count from the date of the
+	// query and so read no outdated report.
+	fromQueryDate bool
+	// inLastWindow is true inside a window with "last".
+	inLastWindow bool
+	// skipsCurrent is true inside a function that does not read step 0.
+	skipsCurrent bool
+	// equalSpans is true inside a function that gives flows the same span for all subjects.
+	equalSpans bool
 }
 
-// dimension is the product of the powers of spans in a value. See Usages. It omits powers of 0.
+// dimension says how a value scales with the spans of reports, as a product of powers of spans (see
+// Usages). revenue has the power 1, equity / revenue has the power -1, and profit / revenue has the
+// power 0. Powers of 0 are omitted, so an empty dimension means that the value does not depend on
+// spans.
 type dimension []spanPower
 
 // spanPower is a power of the span of one kind of indicator in one table.
@@ -218,7 +244,8 @@ func (uc *usageCollector) usageOf(table int) *Usage {
 	return &uc.tables[i]
 }
 
-// noteComparison records that values of the dimension d are compared.
+// noteComparison records that values of the dimension d are compared. For each table and kind, it
+// keeps the comparison with the widest scope.
 func (uc *usageCollector) noteComparison(d dimension, ctx usageContext) {
 	if ctx.scope == Returned {
 		return
@@ -241,7 +268,7 @@ func (uc *usageCollector) walk(n *node, ctx usageContext) (d dimension) {
 	case opCall:
 		return uc.walkCall(n, ctx)
 	case opFormula:
-		uc.otherSubjects = uc.otherSubjects || len(n.args) == 0
+		uc.otherSubjects = uc.otherSubjects || n.isUnexpandedFormula()
 		uc.noteFormula(n, ctx)
 	case opAdd:
 		left, right := uc.walk(n.args[0], ctx), uc.walk(n.args[1], ctx)
@@ -258,6 +285,7 @@ func (uc *usageCollector) walk(n *node, ctx usageContext) (d dimension) {
 		for _, arg := range n.args[1:] {
 			right := uc.walk(arg, ctx)
 			if !uc.isZero(arg) && !uc.isZero(n.args[0]) {
+				// The comparison depends on the spans that do not cancel in left / right.
 				uc.noteComparison(left.times(right, -1), ctx)
 			}
 		}
@@ -278,9 +306,11 @@ func (uc *usageCollector) walkArgs(n *node, ctx usageContext) (d dimension) {
 	return d
 }
 
-// isZero reports whether a node is the constant 0, which is comparable with every dimension.
+// isZero reports whether a node is the literal 0. A comparison with 0 tests only the sign, which
+// does not depend on a span.
 func (uc *usageCollector) isZero(n *node) bool {
 	if n.formulaTable != nil {
+		// A literal of a formula is not a constant of the query.
 		return n.op == opNumber && n.value == 0
 	}
 	return n.op == opNumber && uc.constants[uc.constantOffsets[uc.item]+n.constant].Number == 0
@@ -308,16 +338,17 @@ func (uc *usageCollector) walkName(n *node, ctx usageContext) dimension {
 	u := uc.usageOf(table.Slot)
 	u.Compared = max(u.Compared, ctx.scope)
 	u.Months = max(u.Months, ctx.months)
-	u.Periods = u.Periods || ctx.months > 0 && !ctx.recent
-	u.Fiscal = u.Fiscal || ctx.fiscal || ctx.quarters && indicator.Kind == YTD
-	u.AddsFlows = u.AddsFlows || ctx.quarters && indicator.Kind == Flow
-	if n.span.N == 0 && !ctx.recent && u.Unbounded == "" {
+	u.Periods = u.Periods || ctx.months > 0 && !ctx.fromQueryDate
+	u.Fiscal = u.Fiscal || ctx.inFiscalYear || ctx.inQuarterSum && indicator.Kind == YTD
+	u.AddsFlows = u.AddsFlows || ctx.inQuarterSum && indicator.Kind == Flow
+	if n.span.N == 0 && !ctx.fromQueryDate && u.Unbounded == "" {
 		u.Unbounded = string(name.dst)
 	}
-	if ctx.settled || indicator.Kind != Flow && indicator.Kind != YTD {
+	isFlow := indicator.Kind == Flow || indicator.Kind == YTD
+	if ctx.equalSpans || !isFlow {
 		return nil
 	}
-	if ctx.events && u.LastFlow.Name == "" {
+	if ctx.inLastWindow && u.LastFlow.Name == "" {
 		u.LastFlow = SpanUsage{string(name.dst), indicator.Kind, ctx.scope}
 	}
 	return dimension{{table: table.Slot, kind: indicator.Kind, power: 1, name: string(name.dst)}}
@@ -346,42 +377,47 @@ func (uc *usageCollector) walkCall(n *node, ctx usageContext) dimension {
 			ctx.scope = Matches
 		}
 		d := uc.walkArgs(n, ctx)
+		// Every other function of the universe combines or compares the values of different
+		// subjects.
 		if name != "count" {
 			uc.noteComparison(d, ctx)
 		}
 		return nil
 	case n.fn.Family == syntax.OfPeriods:
 		uc.tables[0].quotesLiterals = uc.tables[0].quotesLiterals || hasLiteral(n)
-		// The arguments must be walked first, because they determine the order of the usages.
+		// noteTraps is deferred, because it needs the Usage of the clock, which walking the
+		// arguments adds.
 		defer uc.noteTraps(n)
 		ctx.months += lookBack(n)
-		ctx.recent = ctx.recent || n.last
-		ctx.events = ctx.events || n.last && n.fn.Window
-		ctx.fiscal = ctx.fiscal || name == "fy"
-		ctx.quarters = name == "sq" || name == "ttm"
-		ctx.settled = ctx.settled || ctx.fiscal || ctx.quarters
-		ctx.shifted = ctx.shifted || n.fn.id == fnAgo || n.fn.id == fnAhead || n.fn.id == fnEOM
+		ctx.fromQueryDate = ctx.fromQueryDate || n.last
+		ctx.inLastWindow = ctx.inLastWindow || n.last && n.fn.Window
+		ctx.inFiscalYear = ctx.inFiscalYear || name == "fy"
+		ctx.inQuarterSum = name == "sq" || name == "ttm"
+		ctx.equalSpans = ctx.equalSpans || ctx.inFiscalYear || ctx.inQuarterSum
+		ctx.skipsCurrent = ctx.skipsCurrent || n.fn.id == fnAgo || n.fn.id == fnAhead || n.fn.id == fnEOM
 		if mixesPeriods(n) {
 			return uc.walkMixture(n, ctx)
 		}
 	}
 	d := uc.walkArgs(n, ctx)
-	if !n.fn.spanless {
-		return d
+	if n.fn.spanless {
+		// The result does not scale with the arguments, so it has no dimension.
+		return nil
 	}
-	return nil
+	return d
 }
 
 // noteCurrent records that the current report of a table is read, unless an enclosing function
 // skips step 0.
 func (uc *usageCollector) noteCurrent(slot int, ctx usageContext) {
-	if own := &uc.tables[0]; !ctx.shifted && !slices.Contains(own.Current, slot) {
+	if own := &uc.tables[0]; !ctx.skipsCurrent && !slices.Contains(own.Current, slot) {
 		own.Current = append(own.Current, slot)
 	}
 }
 
 // noteFormula records the usage of a formula that has its own universe, and so was not expanded
-// into the query.
+// into the query. It walks the formula with a separate collector, and takes over only MayRank,
+// Current and YearToDate. It ignores an expanded formula, whose tree the caller walks.
 func (uc *usageCollector) noteFormula(n *node, ctx usageContext) {
 	if len(n.args) > 0 {
 		return
@@ -393,9 +429,10 @@ func (uc *usageCollector) noteFormula(n *node, ctx usageContext) {
 	inner := usageCollector{compiler: uc.compiler, formulas: uc.formulas}
 	inner.tables = uc.formulas[f]
 	if inner.tables == nil {
-		text := formulaExpander{&inner.compiler, maxNodes}
+		expander := formulaExpander{&inner.compiler, maxNodes}
 		inner.usageOf(n.formula.table.Slot)
-		inner.walk(text.copyOf(f.tree.root, &formulaOrigin{&n.formula.table, f.table, n.pos}), usageContext{})
+		origin := &formulaOrigin{table: &n.formula.table, tableName: f.table, pos: n.pos}
+		inner.walk(expander.copyOf(f.tree.root, origin), usageContext{})
 		uc.formulas[f] = inner.tables
 	}
 	uc.tables[0].MayRank = uc.tables[0].MayRank || ctx.months > 0 || inner.tables[0].MayRank
@@ -410,17 +447,20 @@ func (uc *usageCollector) noteFormula(n *node, ctx usageContext) {
 // lookBack estimates how many months a function over time looks back. The result is at least 1.
 func lookBack(n *node) int {
 	if n.last {
-		return max(n.span.Months(), max(n.span.N, n.span.weekDays())/monthDays, 1)
+		// days matters only for a span in days or weeks, for which Months returns 0.
+		days := max(n.span.N, n.span.weekDays())
+		return max(n.span.Months(), days/monthDays, 1)
 	}
 	switch n.fn.Name {
 	case "qoq", "sq":
 		return quarterMonths
 	case "yoy", "ttm", "fy":
-		return 12
+		return yearMonths
 	case "ahead":
 		return 1
 	case "ago", "cagr", "change", "cross":
 		return max(n.span.Months(), 1)
 	}
+	// A window includes step 0, so its oldest step lies one unit less than its span back.
 	return max(n.span.Months()-n.span.unitMonths(), 1)
 }

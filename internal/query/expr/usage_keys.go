@@ -8,13 +8,24 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
+// of(key, x) reads x from another subject, as in of(tag("currency"), fx.usd). The engine warns if
+// that subject does not exist or if its reports are outdated, and so must know which subjects a
+// query reads. For each call to of(), this file compiles a small program that computes only the
+// key, which is the text that names the other subject.
+//
+// A key matters only for the subjects that reach the call. In if(category = "adr", of(tag("home"),
+// close), close), the key program therefore gives a missing key for subjects of other categories.
+// The path of a call is the list of enclosing calls that have such an effect, followed by the call
+// itself.
+
 // KeyUsage describes a call to of(), for notices about the subjects that it reads.
 type KeyUsage struct {
 	// Scope is the set of subjects for which the call affects the result.
 	Scope Scope
 	// Literal is true if the key is not computed.
 	Literal bool
-	// Reads lists the indicators in order of appearance.
+	// Reads lists the indicators that the call reads from the other subject, in order of
+	// appearance.
 	Reads []KeyRead
 
 	// program computes the key.
@@ -37,12 +48,13 @@ func Qualified(table, name string) string {
 	return canonicalText(&node{op: opName, table: table, name: name})
 }
 
+// keyMachines holds idle machines for key programs.
 var keyMachines = sync.Pool{New: func() any { return new(Machine) }}
 
-// Keys evaluates the key for every block of a universe. It calls each with every key and the
+// Keys evaluates the key for every block of a universe. It calls onKey with every key and the
 // members of the block that have that key. The same key may be reported several times. A key inside
 // a function over time is evaluated at the current report.
-func (k *KeyUsage) Keys(u Universe, each func(key string, rows Bits)) error {
+func (k *KeyUsage) Keys(u Universe, onKey func(key string, rows Bits)) error {
 	if k.err != nil {
 		return k.err
 	}
@@ -54,15 +66,19 @@ func (k *KeyUsage) Keys(u Universe, each func(key string, rows Bits)) error {
 		report := func(key string, rows Bits) {
 			rows = rows.And(r.Members)
 			if key != "" && rows != (Bits{}) {
-				each(key, rows)
+				onKey(key, rows)
 			}
 		}
-		switch column := m.frames[0].columns[list.outputPositions[0]]; {
+		keyPosition := list.outputPositions[0]
+		column := m.frames[0].columns[keyPosition]
+		switch {
 		case column != nil:
+			// The keys are a cached TextColumn, whose index already groups the rows by key.
 			for i, key := range column.distinct {
 				report(key, column.rows[i])
 			}
-		case list.instructions[list.outputPositions[0]].uniform:
+		case list.instructions[keyPosition].uniform:
+			// All rows have the same key.
 			report(r.Texts(0)[0], r.Members)
 		default:
 			for i, key := range r.Texts(0) {
@@ -80,7 +96,8 @@ type keyFinder struct {
 	*compiler
 	constants []Constant
 	found     []*KeyUsage
-	byID      map[string]*KeyUsage
+	// byID holds the elements of found by the id of their path, so that each call is listed once.
+	byID map[string]*KeyUsage
 	// entered marks the formulas with their own universe that have been visited.
 	entered map[*Formula]bool
 }
@@ -88,16 +105,19 @@ type keyFinder struct {
 // keyContext describes the calls that enclose a node.
 type keyContext struct {
 	scope Scope
-	path  []keyStep
+	path  []keyPathCall
 	// reads collects the reads of the innermost call to of(). If it is nil, reads are not recorded.
 	reads *[]KeyRead
 }
 
-// keyStep is an enclosing call that determines for which subjects a key is needed. It is either a
-// call to of(), or a call to if together with the index of the branch that is taken.
-type keyStep struct {
-	call         *node
-	item, branch int
+// keyPathCall is one call on a path: an enclosing call that determines for which subjects a key is
+// needed. It is a call to of() or to if().
+type keyPathCall struct {
+	call *node
+	// item is the index of the item that contains the call.
+	item int
+	// branch is the argument of if() that contains the rest of the path: 1 or 2. It is 0 for of().
+	branch int
 }
 
 // keyUsages describes the calls to of() in the compiler's items, whose formulas must be expanded.
@@ -109,6 +129,7 @@ func keyUsages(c *compiler, firstColumn int, constants []Constant) []*KeyUsage {
 		ctx := keyContext{scope: Returned}
 		switch {
 		case item.Named:
+			// A named item is walked at each place where another item uses its name.
 			continue
 		case item.Where:
 			ctx.scope = WholeUniverse
@@ -126,20 +147,25 @@ func (k *keyFinder) walk(n *node, ctx keyContext) {
 	switch {
 	case n.op == opName:
 		k.walkName(n, ctx)
-	case n.op == opFormula && len(n.args) == 0:
+	case n.isUnexpandedFormula():
 		if f := n.formula.Formula; !k.entered[f] {
 			k.entered[f] = true
-			e := formulaExpander{k.compiler, maxFormulaNodes}
-			k.walk(e.copyOf(f.tree.root, &formulaOrigin{&n.formula.table, f.table, n.pos}), keyContext{scope: WholeUniverse})
+			expander := formulaExpander{k.compiler, maxFormulaNodes}
+			origin := &formulaOrigin{table: &n.formula.table, tableName: f.table, pos: n.pos}
+			k.walk(expander.copyOf(f.tree.root, origin), keyContext{scope: WholeUniverse})
 		}
 	case n.op == opFormula && n.span.N > 0, n.last:
-		// These nodes limit the age of the reports that they read.
+		// A formula with "within", eom and a window with "last" limit the age of the reports that
+		// they read, so their reads cannot be outdated.
 		ctx.reads = nil
 	case n.op != opCall:
+		// An operator passes its context on to its operands.
 	case n.fn.id == fnOf:
 		k.walkOf(n, ctx)
 		return
 	case n.fn.Family == syntax.OfUniverse && k.items[k.item].Grouped:
+		// Here and in the next case, the function evaluates its arguments for all subjects of its
+		// scope, whatever encloses it. The path therefore starts again.
 		ctx = keyContext{scope: Matches}
 	case n.fn.Family == syntax.OfUniverse:
 		ctx = keyContext{scope: WholeUniverse}
@@ -153,15 +179,15 @@ func (k *keyFinder) walk(n *node, ctx keyContext) {
 	}
 }
 
-// choosesByAttributes reports whether a node is a call to if whose condition reads neither reports
-// nor the universe. Such a call takes the same branch at all steps of a subject.
+// choosesByAttributes reports whether a node is a call to if() whose condition reads neither
+// reports nor the universe. Such a call takes the same branch at all steps of a subject.
 func (k *keyFinder) choosesByAttributes(n *node) bool {
 	return n.op == opCall && n.fn.Name == "if" && len(k.uses(n.args[0]).tables) == 0 && !k.measure(n.args[0]).acrossUniverse
 }
 
 // enterCall returns the context with one more call on its path.
 func (k *keyFinder) enterCall(ctx keyContext, call *node, branch int) keyContext {
-	ctx.path = append(slices.Clip(ctx.path), keyStep{call, k.item, branch})
+	ctx.path = append(slices.Clip(ctx.path), keyPathCall{call, k.item, branch})
 	return ctx
 }
 
@@ -175,7 +201,7 @@ func (k *keyFinder) walkName(n *node, ctx keyContext) {
 	}
 	if ctx.reads != nil && !isAttribute(n) && !k.isQueryDate(n) {
 		table, _ := k.catalog.Table(n.table)
-		*ctx.reads = appendNew(*ctx.reads, KeyRead{table.Slot, n.span.N > 0, n.name})
+		*ctx.reads = appendNew(*ctx.reads, KeyRead{Table: table.Slot, Bounded: n.span.N > 0, Name: n.name})
 	}
 }
 
@@ -202,17 +228,20 @@ func (k *keyFinder) walkOf(n *node, ctx keyContext) {
 	}
 	k.byID[id] = use
 	k.found = append(k.found, use)
+	// Point the compiler at a new program, which computes only the key.
 	k.program = &Program{passes: []*instructionList{new(instructionList)}}
 	var key compiledValue
-	if key, use.err = k.keyAlong(inner.path, evalContext{}); use.err == nil {
+	key, use.err = k.keyAlong(inner.path, evalContext{})
+	if use.err == nil {
 		k.addResult(key, needBoth)
 		use.program = k.finish()
 	}
 }
 
-// identifyPath returns an id for a path. The id is equal for all uses of the same column or
-// formula.
-func (k *keyFinder) identifyPath(path []keyStep) string {
+// identifyPath returns an id for a path. A call in an item is identified by its position, and a
+// call in a formula by its spelling, because each use of a formula is a separate copy. The id is
+// therefore equal for all uses of the same column or formula.
+func (k *keyFinder) identifyPath(path []keyPathCall) string {
 	var text []byte
 	for _, step := range path {
 		if step.call.formulaTable == nil {
@@ -226,31 +255,33 @@ func (k *keyFinder) identifyPath(path []keyStep) string {
 
 // keyAlong compiles the key of the last call on a path. The key is missing for subjects that do not
 // take the path.
-func (k *keyFinder) keyAlong(path []keyStep, ctx evalContext) (compiledValue, error) {
+func (k *keyFinder) keyAlong(path []keyPathCall, ctx evalContext) (compiledValue, error) {
 	defer func(item int) { k.item = item }(k.item)
 	n := path[0].call
 	k.item = path[0].item
-	rest := func(ctx evalContext) (compiledValue, error) { return k.keyAlong(path[1:], ctx) }
+	compileRest := func(ctx evalContext) (compiledValue, error) { return k.keyAlong(path[1:], ctx) }
 	switch {
 	case len(path) == 1 && n.computedKey() == nil:
 		return k.formulaLiteral(&node{op: opText, name: n.name}, ctx), nil
 	case len(path) == 1:
 		return k.keyText(n.computedKey(), ctx)
 	case n.fn.id == fnOf:
+		// The rest of the path lies inside this of(), so it is evaluated for the other subject.
 		w := &window{
 			fn:      fnAgo,
 			keyTree: n.computedKey(),
 			walk:    Walk{Kind: OtherSubject, Table: NoTable, Count: 1, Subject: n.name, Joins: true},
 		}
 		inner := evalContext{steps: stepContext{active: true, table: NoTable, clock: k.ownTable.Slot, otherSubject: true}}
-		return k.compilePick(w, ctx, inner, rest)
+		return k.compilePick(w, ctx, inner, compileRest)
 	}
-	// The call is an if. The key is missing in the branch that is not on the path.
+	// The call is an if(). The key is missing in the branch that is not on the path, and emitSelect
+	// takes the register -1 as a missing value.
 	condition, err := k.compileOperand(n.args[0], ctx, Condition)
 	if err != nil {
 		return condition, err
 	}
-	key, err := rest(ctx)
+	key, err := compileRest(ctx)
 	if err != nil {
 		return key, err
 	}

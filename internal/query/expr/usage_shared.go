@@ -2,6 +2,11 @@ package expr
 
 import "slices"
 
+// Usages needs parsed trees, but a query whose Program is cached otherwise needs no parsing. This
+// file lets such a query reuse the usages of an earlier query of the same Shape. For example,
+// "profit / equity > 0.1" and "profit / equity > 0.2" have the same usages. "profit / equity > 0"
+// has different usages, because a comparison with zero does not depend on the span of profit.
+
 // SharedUsages caches the result of Usages for the queries of one Shape. Usages depends on
 // constants only through which of them are zero, so the result serves all queries that have zeros
 // in the same places. It is immutable.
@@ -14,8 +19,9 @@ type SharedUsages struct {
 // maxSharedBytes limits the total memory of the key programs that one SharedUsages keeps.
 const maxSharedBytes = 16 << 10
 
-// ShareUsages prepares the usages of one query for reuse by other queries. It returns nil if they
-// cannot be shared. The result keeps references to the parsed texts, but not to the constants.
+// ShareUsages prepares the usages of one query for reuse by other queries. It returns nil if the
+// usages may quote a literal, which differs between queries, or if their key programs are too
+// large. The result keeps references to the parsed texts, but not to the constants.
 func ShareUsages(usages []Usage, constants []Constant) *SharedUsages {
 	bytes := 0
 	for _, key := range usages[0].Keys {
@@ -58,7 +64,9 @@ func withConstants(usages []Usage, constants []Constant) []Usage {
 	return copied
 }
 
-// hasLiteral reports whether the spelling of a node may differ between queries of one Shape.
+// hasLiteral reports whether a node or a descendant is a literal or a parameter of the query, so
+// that its spelling may differ between queries of one Shape. The literals of a formula do not
+// count, because they are the same in all queries.
 func hasLiteral(n *node) bool {
 	isLiteral := n.bound != nil || n.op == opNumber || n.op == opText || n.op == opDate
 	return n.formulaTable == nil && isLiteral || slices.ContainsFunc(n.args, hasLiteral)

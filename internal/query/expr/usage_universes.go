@@ -6,6 +6,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
+// A function of the universe counts every subject that has a value, however old the value is.
+// rank(pe), for example, also ranks companies that stopped reporting years ago, whereas rank(pe
+// within 1y) does not. This file finds the functions that set no limit on the age of reports, so
+// that the engine can warn if outdated subjects affect them.
+//
+// universeFinder finds the calls, and agedReads examines the arguments of each call.
+
 // UniverseUsage reports that the functions of one universe count subjects regardless of the age of
 // their reports in a table. The engine uses it to warn about outdated subjects.
 type UniverseUsage struct {
@@ -14,19 +21,21 @@ type UniverseUsage struct {
 	OfFormula bool
 	Formula   Column
 	Scope     Scope
-	Table     int
+	// Table is the slot of the table whose reports may be outdated.
+	Table int
 	// Function is the name of the first such function.
 	Function string
 	// Name is the first indicator that the functions read in the table. It may be empty.
 	Name string
-	// Required lists, for each call, the indicators of the table that a subject must have in order
-	// to count.
+	// Required has one element for each call. The element lists the columns of the table in which a
+	// subject must have a value in order to count in that call.
 	Required [][]int
 }
 
 // universeFinder lists the functions of the universe in the items of a query, and in its formulas.
 type universeFinder struct {
 	*compiler
+	// entered marks the formulas with their own universe that have been visited.
 	entered map[*Formula]bool
 	found   []UniverseUsage
 }
@@ -44,9 +53,9 @@ func universeUsages(c *compiler) []UniverseUsage {
 	return u.found
 }
 
-// throughColumn reports whether a node names a column. If so, it calls visit with the expression of
-// that column.
-func (c *compiler) throughColumn(n *node, visit func(root *node)) bool {
+// visitNamedItem calls visit with the expression of the item that a node names, such as an output
+// column. It reports whether the node names an item.
+func (c *compiler) visitNamedItem(n *node, visit func(root *node)) bool {
 	if n.op != opName || c.namedItem(n) < 0 {
 		return false
 	}
@@ -59,17 +68,23 @@ func (c *compiler) throughColumn(n *node, visit func(root *node)) bool {
 // walk records the functions of the universe in a node and its descendants. usage identifies their
 // universe. If exempt is true, only functions inside formulas with their own universe are recorded.
 func (u *universeFinder) walk(n *node, usage UniverseUsage, exempt bool) {
-	namesColumn := u.throughColumn(n, func(root *node) { u.walk(root, usage, exempt) })
+	namesItem := u.visitNamedItem(n, func(root *node) { u.walk(root, usage, exempt) })
 	switch {
-	case namesColumn:
-	case n.op == opFormula && len(n.args) == 0 && !u.entered[n.formula.Formula]:
-		f, e := n.formula.Formula, formulaExpander{u.compiler, maxFormulaNodes}
+	case namesItem:
+		// visitNamedItem has already walked the item.
+	case n.isUnexpandedFormula() && !u.entered[n.formula.Formula]:
+		f := n.formula.Formula
 		u.entered[f] = true
 		own := UniverseUsage{OfFormula: true, Formula: Column{n.formula.table.Slot, n.formula.Column}}
-		u.walk(e.copyOf(f.tree.root, &formulaOrigin{&n.formula.table, f.table, n.pos}), own, false)
+		expander := formulaExpander{u.compiler, maxFormulaNodes}
+		origin := &formulaOrigin{table: &n.formula.table, tableName: f.table, pos: n.pos}
+		// The formula has its own universe, so no exemption of the enclosing nodes applies to it.
+		u.walk(expander.copyOf(f.tree.root, origin), own, false)
 	case n.op != opCall:
+		// Only the operands of an operator can contain a call.
 	case n.fn.Family == syntax.OfPeriods:
-		// A cross-section includes only the reports of its own day or period.
+		// A function of the universe inside a function over time counts only the reports of the day
+		// or period of each step, so it counts no outdated subjects.
 		exempt = true
 	case n.fn.Family == syntax.OfUniverse && !exempt:
 		u.addCall(n, usage)
@@ -84,18 +99,24 @@ func (u *universeFinder) walk(n *node, usage UniverseUsage, exempt bool) {
 func (u *universeFinder) addCall(n *node, usage UniverseUsage) {
 	args := agedReads{compiler: u.compiler, tables: []agedRead{{Table: u.ownTableAt(n)}}}
 	for _, arg := range n.args {
-		args.walk(arg, true)
+		const required = true
+		args.walk(arg, required)
 	}
 	for i, read := range args.tables {
 		// A table is safe if the arguments limit the age of its reports. The table of the universe
 		// is also safe if they limit the age in a table of the same or a finer cadence, which
 		// proves that the subject is still active.
+		isUniverseTable := i == 0
 		limited := slices.ContainsFunc(args.limited, func(t Table) bool {
-			return t.Slot == read.Slot || i == 0 && t.fineness() >= read.fineness()
+			return t.Slot == read.Slot || isUniverseTable && t.fineness() >= read.fineness()
 		})
-		if limited || read.name == "" && read.indirect {
+		// A table is also safe if all its reads are indirect. A window with "last" reads no old
+		// reports, and a formula with its own universe is examined separately.
+		onlyIndirect := read.name == "" && read.indirect
+		if limited || onlyIndirect {
 			continue
 		}
+		// All calls with the same universe and table share one UniverseUsage.
 		index := slices.IndexFunc(u.found, func(have UniverseUsage) bool {
 			return have.OfFormula == usage.OfFormula && have.Formula == usage.Formula && have.Table == read.Slot
 		})
@@ -123,7 +144,8 @@ type agedRead struct {
 	Table
 	// name is the first indicator that is read without a limit on its age.
 	name string
-	// required becomes an element of UniverseUsage.Required.
+	// required lists the columns without which an argument is missing. It becomes an element of
+	// UniverseUsage.Required.
 	required []int
 	// indirect is true if a window with "last", or a formula with its own universe, reads the
 	// table.
@@ -143,14 +165,16 @@ func (a *agedReads) readOf(t Table) *agedRead {
 // walk records the reads of a node and its descendants. required is true if the whole argument is
 // missing whenever the node is missing.
 func (a *agedReads) walk(n *node, required bool) {
-	namesColumn := a.throughColumn(n, func(root *node) { a.walk(root, required) })
+	namesItem := a.visitNamedItem(n, func(root *node) { a.walk(root, required) })
 	switch {
-	case namesColumn:
+	case namesItem:
+		// visitNamedItem has already walked the item.
 	case n.op == opName:
 		a.walkName(n, required)
 	case n.op == opFormula && n.span.N > 0:
+		// The formula is read with "within".
 		a.limited = append(a.limited, n.formula.table)
-	case n.op == opFormula && len(n.args) == 0:
+	case n.isUnexpandedFormula():
 		a.readOf(n.formula.table).indirect = true
 	case n.last:
 		a.readOf(a.clockOf(n)).indirect = true
@@ -159,12 +183,14 @@ func (a *agedReads) walk(n *node, required bool) {
 		// KeyUsage covers the reads of other subjects.
 		return
 	}
+	// Only these operations are certain to be missing whenever an operand is missing.
 	required = required && slices.Contains([]op{opFormula, opNegate, opAdd, opSubtract, opMultiply, opDivide}, n.op)
 	for _, arg := range n.args {
 		a.walk(arg, required)
 	}
 }
 
+// walkName is walk for the name of an attribute or an indicator.
 func (a *agedReads) walkName(n *node, required bool) {
 	table, _ := a.catalog.Table(n.table)
 	indicator, ok := a.catalog.Indicator(table.Slot, n.name)
@@ -176,6 +202,7 @@ func (a *agedReads) walkName(n *node, required bool) {
 	case !ok:
 		// The name is "at", the date of the query.
 	case n.span.N > 0:
+		// The indicator is read with "within".
 		a.limited = append(a.limited, table)
 	default:
 		read := a.readOf(table)

@@ -9,7 +9,7 @@ import "golang.org/x/sys/cpu"
 // arithmeticVectors is the vector loop of frame.arithmetic, for addition, subtraction and
 // multiplication.
 func arithmeticVectors(in *instruction, dst, a, b []float64) int {
-	n := len(dst) &^ 3
+	n := len(dst) &^ 3 // Round down to whole vectors of 4 values.
 	switch {
 	case !cpu.X86.HasAVX2 || n == 0:
 		return 0
@@ -27,7 +27,7 @@ func arithmeticVectors(in *instruction, dst, a, b []float64) int {
 
 // splitVectors is the vector loop of narrowSum.
 func splitVectors(x []float64, least uint64, splitter float64, dst *splitSums) int {
-	n := len(x) &^ 7
+	n := len(x) &^ 7 // The loop takes 8 values at a time.
 	if !cpu.X86.HasAVX2 || n == 0 {
 		return 0
 	}
@@ -38,7 +38,7 @@ func splitVectors(x []float64, least uint64, splitter float64, dst *splitSums) i
 // squareVectors is the vector loop of reducerState.deviations. All windows must have the same
 // length.
 func squareVectors(x *[lanes][]float64, total, squares *[lanes]float64) int {
-	n := len(x[0]) &^ 1
+	n := len(x[0]) &^ 1 // The loop takes 2 values of each window at a time.
 	if !cpu.X86.HasAVX2 || n == 0 {
 		return 0
 	}
@@ -48,7 +48,7 @@ func squareVectors(x *[lanes][]float64, total, squares *[lanes]float64) int {
 
 // placeVectors is the vector loop of window.percentile.
 func placeVectors(x []float64, dst *placing) int {
-	n := len(x) &^ 3
+	n := len(x) &^ 3 // Round down to whole vectors of 4 values.
 	if !cpu.X86.HasAVX2 || n == 0 {
 		return 0
 	}
@@ -56,14 +56,17 @@ func placeVectors(x []float64, dst *placing) int {
 	return n
 }
 
-// maxCounted returns the window length up to which counting in each window is faster than keeping
-// the window sorted.
+// maxCounted returns the window length up to which pct and midpct are faster if they count the
+// smaller values in each window than if they keep the window sorted. See slidePlace.
 func maxCounted() int32 {
 	if cpu.X86.HasAVX2 {
 		return 32 * shortWindow
 	}
 	return shortWindow
 }
+
+// The following functions are in vector_amd64.s. Each processes n values, where n is positive and
+// rounded as its caller above rounds it.
 
 //go:noescape
 func placeAVX2(x *float64, n int, dst *placing)

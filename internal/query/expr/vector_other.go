@@ -3,7 +3,8 @@
 package expr
 
 // Processors other than amd64 have no vector code. These stubs process no values, and leave all
-// work to the portable loops of their callers.
+// work to the portable loops of their callers. vector_amd64.go and slide_runs_amd64.go document the
+// functions.
 
 func arithmeticVectors(*instruction, []float64, []float64, []float64) int { return 0 }
 

@@ -2,9 +2,11 @@ package expr
 
 import "golang.org/x/sys/cpu"
 
-// hasRunVectors is true if the processor supports the assembly functions that this file declares.
-// They do not check bounds, and each needs at least one whole vector. See slide_runs_amd64.go for
-// their callers.
+// This file declares the assembly functions in vector_runs_amd64.s. slide_runs_amd64.go calls them
+// to compute a run, which is a sequence of windows of equal length that begin at consecutive steps.
+// The functions do not check bounds, and each needs enough values for at least one whole vector.
+
+// hasRunVectors is true if the processor supports the functions in this file.
 var hasRunVectors = cpu.X86.HasAVX2 && cpu.X86.HasFMA
 
 // exponentsOf returns the range of the exponents of x. A missing value has an exponent above
@@ -13,8 +15,9 @@ var hasRunVectors = cpu.X86.HasAVX2 && cpu.X86.HasFMA
 //go:noescape
 func exponentsOf(x []float64) (e exponents)
 
-// prefixSums stores the prefix sums of the upper and the lower parts of x. The length of x must be
-// a multiple of lanes.
+// prefixSums splits each value of x as exponents.splitter describes. It stores the prefix sums of
+// the upper parts in high, and those of the lower parts in low. The length of x must be a multiple
+// of lanes.
 //
 //go:noescape
 func prefixSums(high, low, x []float64, splitter float64)
@@ -51,8 +54,9 @@ func replaceInLanes(sorted [][lanes]float64, leaving, entering *[lanes]float64)
 //go:noescape
 func shortTotals(t *runTotals, x, y []float64, length int)
 
-// finishDeviations computes stdev or stdevp from the totals, as totalsResult does. It stores NaN
-// where an accuracy check fails.
+// finishDeviations computes stdev or stdevp from the totals, as totalsResult does. n is the length
+// of a window, and divisor is n times the denominator of the variance. It stores NaN where an
+// accuracy check fails.
 //
 //go:noescape
 func finishDeviations(dst []float64, t *runTotals, n, divisor float64, limits *accuracyLimits)
@@ -63,7 +67,8 @@ func finishDeviations(dst []float64, t *runTotals, n, divisor float64, limits *a
 func finishCovariances(dst []float64, t *runTotals, n, divisor float64, limits *accuracyLimits)
 
 // finishCorrelations is like finishDeviations, but computes corr. It also stores NaN if the square
-// of a result exceeds most, unless the correlation is perfect.
+// of a result exceeds the limit in the parameter most, unless the correlation is perfect. See
+// doubtfulSquare.
 //
 //go:noescape
 func finishCorrelations(dst []float64, t *runTotals, n, most float64, limits *accuracyLimits)

@@ -1,5 +1,17 @@
 package expr
 
+// This file declares how the caller finds the reports that a function over time reads. Take
+// mean(close, 3d) for a block of two subjects:
+//
+//   - The Walk describes what is wanted: three steps in the table of close, the clock of the
+//     function. A step is one visited report. Step 0 is the current report, and higher steps are
+//     older.
+//   - The Walker, here the Source of the block, returns Steps with six rows: the three reports of
+//     each subject, newest first.
+//   - Each subject has a Window into those rows: [0, 3) and [3, 6).
+//
+// The machine evaluates close on the six rows, and reduces each Window to a mean (window.go).
+
 // WalkKind selects the reports that a Walk visits.
 type WalkKind uint8
 
@@ -10,21 +22,22 @@ const (
 	// Counted visits Count steps, starting at step Skip. A step without a report becomes a row that
 	// is not a member of its block. A window ends early if the history ends.
 	Counted WalkKind = iota
-	// Dated visits all reports of a daily table in the last Months months or Days days. If Last is
-	// set, it visits the reports of any table in that span.
+	// Dated visits all reports of a daily table in the Walk.Months months or Walk.Days days that
+	// end at step 0. If Walk.Last is set, it instead visits the reports in that span, in a table of
+	// any cadence.
 	Dated
 	// Current visits step 0, even if it belongs to no period.
 	Current
 	// FiscalYear visits the last report that ends a fiscal year.
 	FiscalYear
-	// OtherSubject visits the report of Subject on the day of step 0. With NoTable it visits the
-	// subject at the row's own time, without a report.
+	// OtherSubject visits the report of Walk.Subject on the day of step 0. If Walk.Table is
+	// NoTable, it visits that subject at the row's own time, without a report.
 	OtherSubject
 	// Ahead visits the report one step after step 0. This walk, and every walk from its steps,
 	// ignores the query's at and known_at.
 	Ahead
-	// MonthEnd visits the last report of the calendar month that lies the span Last before the
-	// row's own day.
+	// MonthEnd goes back from the row's own day by the span Walk.Last, and visits the last report
+	// of that calendar month.
 	MonthEnd
 )
 
@@ -36,12 +49,13 @@ type Walk struct {
 	Kind WalkKind
 	// Table is the slot of the clock.
 	Table int
-	// The length of a step is Reports reports if that is set, or else Days calendar days of a daily
-	// table, or else Months months.
+	// These fields give the length of a step. The first field that is not 0 applies: a number of
+	// reports, a number of calendar days in a daily table, or a number of months.
 	Reports, Days, Months int
 	// Skip is the first step that a Counted walk visits, and Count is its number of steps.
 	Skip, Count int
-	// Least is the minimum useful length of a window. A Walker may omit shorter windows.
+	// Least is the minimum number of values that the function needs. A Walker may omit a window
+	// with fewer steps, because its result would be missing.
 	Least int
 	// Whole is true if the history must cover the whole window of a Dated walk. There must then be
 	// a report on or before the day that precedes the window.
@@ -52,12 +66,15 @@ type Walk struct {
 	Subject string
 	// Keys replaces Subject if the key is computed.
 	Keys *RowKeys
-	// SameSpan makes a Current walk skip a report whose span differs from the span of the report
-	// that the row's step 0 sees.
+	// SameSpan applies to a Current walk from the steps of an outer function into another table.
+	// The walk then skips a report unless it spans as many months as the report that is visible
+	// from the outer step 0, so that a window does not mix quarters with years.
 	SameSpan bool
 
-	// The next four fields describe the arguments of the function. Rows can share a step only if
-	// the arguments have the same value there for all of those rows.
+	// The next four fields describe the arguments of the function. The windows of two rows may
+	// visit the same report, but a Walker can let them share one step only if the arguments have
+	// the same value there for both rows. Each field names a way in which the value can depend on
+	// the row.
 
 	// Flows is true if the arguments read a column of the clock with Place.SameSpan.
 	Flows bool
@@ -70,16 +87,19 @@ type Walk struct {
 
 	// Cost is the cost of the whole function for one subject. It is 0 in a nested walk.
 	Cost float64
-	// Vectors is how many numbers the machine holds for each step.
+	// Vectors is how many numbers the machine holds for each step. A Walker can use it to limit the
+	// memory of a batch.
 	Vectors int
 }
 
 // Walker finds steps for its rows: the subjects of a block, or the steps of an outer function.
 type Walker interface {
-	// Walk returns the steps for a batch of rows that begins at the row first, and the first row of
-	// the next batch. first must be 0, or the result of the previous call. The steps are valid
-	// until the next call. If wanted is not nil, the rows for which it is false may be omitted.
-	// After an error, there are no steps.
+	// Walk returns the steps for a batch of rows. A batch is as many consecutive rows as the Walker
+	// chooses to handle at once. The batch begins at the row with the index first, which must be 0
+	// or the value of next from the previous call.
+	//
+	// The steps are valid until the next call. If wanted is not nil, the rows for which it is false
+	// may be omitted. After an error, there are no steps.
 	Walk(w *Walk, first int, wanted []bool) (steps Steps, next int)
 }
 
@@ -109,13 +129,15 @@ type StoredSteps interface {
 	Borrow(window, column int, spare []float64) []float64
 }
 
-// Window is the range of steps [From, To) for one row, newest first. It is never empty. The windows
-// of a subject overlap where possible, so that the arguments are evaluated once for each step, and
-// statistics can slide.
+// Window is the range [From, To) of the rows of a Steps that are reduced to the result of one outer
+// row, Row. The range runs from newest to oldest, and is never empty. The windows of a subject
+// overlap where possible, so that the arguments are evaluated once for each step, and statistics
+// can slide.
 type Window struct {
 	Row, From, To int32
 	// More is the number of following rows that have the same window, each shifted one step further
-	// back.
+	// back. For example, {Row: 0, From: 0, To: 3, More: 1} also stands for {Row: 1, From: 1, To:
+	// 4}.
 	More int32
 }
 

@@ -7,6 +7,15 @@ import (
 	"slices"
 )
 
+// This file evaluates a function over time, such as mean(high - low, 20d), for the rows of a block.
+// It asks the Walker of the rows for their steps (walk.go), evaluates the argument high - low on
+// all those steps, and hands the values to a reducer (reduce.go), which computes one result for
+// each row.
+//
+// The type window is the compiled function. The exported type Window is something else: the range
+// of steps of one row. The values of steps are always numbers, so texts and sets are converted to
+// numbers and back by a textInterner, at the end of this file.
+
 // window is a compiled function over time. It consists of a walk, the instructions that run on the
 // steps of the walk, and the function that reduces the values of a row's steps to one result.
 type window struct {
@@ -15,7 +24,8 @@ type window struct {
 	daily bool
 	// args computes the arguments of the function. Its outputs are numbers.
 	args *instructionList
-	fn   functionID
+	// fn identifies the reduction. It is fnAgo for every function that picks a single step.
+	fn functionID
 	// function is set if the function has a reducer.
 	function *function
 	// minValues is the minimum number of values for a result.
@@ -26,8 +36,9 @@ type window struct {
 	// nth is the step whose value fnAgo takes. A negative value -n selects the oldest step,
 	// provided that the window has more than n steps.
 	nth int
-	// firstDirect is true if the newest window of a chain is computed directly. It then has the
-	// same bits as after a tick, when it is computed alone.
+	// firstDirect is true if the newest window of a chain of overlapping windows is computed
+	// directly instead of by sliding. It then has the same bits as after a tick, when it is
+	// computed alone.
 	firstDirect bool
 
 	// key is the computed key in a call to of(). If it is nil, the key is Walk.Subject.
@@ -40,19 +51,22 @@ type window struct {
 
 // pickStep returns a window without arguments that picks step k of w.
 func (w *window) pickStep(k int) *window {
-	one := &window{walk: w.walk, daily: w.daily, fn: fnAgo}
+	picker := &window{walk: w.walk, daily: w.daily, fn: fnAgo}
 	if w.walk.Kind == Counted {
-		one.walk.Skip, one.walk.Count = k, 1
+		picker.walk.Skip, picker.walk.Count = k, 1
 	} else {
-		one.walk.Whole = false
-		one.nth = k
+		// Other walks cannot skip steps, so walk the whole window and pick the step afterwards.
+		picker.walk.Whole = false
+		picker.nth = k
 	}
-	return one
+	return picker
 }
 
 // describe appends everything that determines the result of the window, except its arguments.
 func (w *window) describe(dst []byte) []byte {
 	walk := w.walk
+	// The cost does not affect the result. The subject is appended separately, in quotes, because
+	// it may contain any characters.
 	walk.Cost, walk.Subject = 0, ""
 	if w.function != nil {
 		dst = append(dst, w.function.Name...)
@@ -67,7 +81,8 @@ func (w *window) identity() string {
 		text = append(text, w.key.identity()...)
 	}
 	for i := range w.args.instructions {
-		text = binary.AppendVarint(w.args.instructions[i].appendKey(text), int64(w.args.instructions[i].dst))
+		in := &w.args.instructions[i]
+		text = binary.AppendVarint(in.appendKey(text), int64(in.dst))
 	}
 	sum := sha256.Sum256(fmt.Append(text, w.args.outputs))
 	return string(sum[:])
@@ -75,6 +90,7 @@ func (w *window) identity() string {
 
 // windowState is the working memory of a window.
 type windowState struct {
+	// frame holds the registers of the arguments. It is nil until it is needed.
 	frame *frame
 	// walk is the walk that is in progress.
 	walk Walk
@@ -98,16 +114,18 @@ func (m *Machine) computeWindow(w *window, state *windowState, rows Walker, dst 
 	if w.fn != fnStreak {
 		return dst
 	}
+	// A streak that fills its whole window may be longer still. Walk further for those rows, until
+	// all streaks have ended.
 	state.open = resized(state.open, len(dst))
-	longer := &state.walk
+	walk := &state.walk
 	for {
 		for i, length := range dst {
-			state.open[i] = length == float64(longer.Count)
+			state.open[i] = length == float64(walk.Count)
 		}
 		if !slices.Contains(state.open, true) {
 			return dst
 		}
-		longer.Count *= streakGrowth
+		walk.Count *= streakGrowth
 		m.walk(w, state, rows, state.open, dst)
 	}
 }
@@ -122,14 +140,16 @@ func fillMissing(dst []float64) {
 func (m *Machine) beginWalk(w *window, state *windowState) {
 	state.walk = w.walk
 	state.walk.Least = w.minValues
-	// The final 1 is the vector that the reducer uses.
+	// For each step, the machine holds the results of nested windows, their computed keys, the
+	// arguments, and one number for the reducer.
 	state.walk.Vectors = len(w.args.windows) + w.args.keyVectors() + len(m.values) + 1
 	if w.key != nil {
 		state.walk.Keys = &state.key.rows
 	}
 }
 
-// walk reduces the windows of the rows, batch by batch.
+// walk reduces the windows of the rows, batch by batch. If wanted is not nil, only the rows for
+// which it is true need a result.
 func (m *Machine) walk(w *window, state *windowState, rows Walker, wanted []bool, dst []float64) {
 	for first := 0; first < len(dst); {
 		var steps Steps
@@ -155,16 +175,18 @@ func (w *window) soleColumn() *instruction {
 }
 
 // reduceStored reduces the windows of a plain indicator directly from storage, without copying the
-// values. It reports whether it could. It leaves out standard deviations, which gain more from
-// being computed together, and reducers over a single step, whose window may stand for several
-// rows.
+// values. It reports whether it could.
+//
+// It declines two kinds of reducers. Standard deviations gain more from being computed several at a
+// time (reducerState.deviations). A reducer over a single step may get a Window that stands for
+// several rows (Window.More), which the loop below handles only for fnAgo.
 func (m *Machine) reduceStored(w *window, steps Steps, dst []float64) bool {
 	in := w.soleColumn()
-	source, ok := steps.(StoredSteps)
+	source, canBorrow := steps.(StoredSteps)
 	picksNewest := w.fn == fnAgo && w.nth == 0
 	reducesSeveralSteps := w.function != nil && !w.isDeviation() && (w.walk.Count > 1 || w.walk.Kind == Dated)
 	suits := picksNewest || reducesSeveralSteps
-	if !ok || in == nil || !suits || !source.Stored(in.place, in.operand) {
+	if !canBorrow || in == nil || !suits || !source.Stored(in.place, in.operand) {
 		return false
 	}
 	m.values[0] = resized(m.values[0], steps.Len())
@@ -173,7 +195,8 @@ func (m *Machine) reduceStored(w *window, steps Steps, dst []float64) bool {
 		if w.fn == fnAgo {
 			copy(dst[bounds.Row:], x[:1+bounds.More])
 		} else if len(x) >= w.minValues {
-			dst[bounds.Row] = w.function.reducer.direct(&m.reducer, w, x, m.reducer.secondArgument(w, x, nil))
+			y := m.reducer.secondArgument(w, x, nil)
+			dst[bounds.Row] = w.function.reducer.direct(&m.reducer, w, x, y)
 		}
 	}
 	return true
@@ -189,6 +212,7 @@ func (m *Machine) evaluateArguments(w *window, state *windowState, steps Steps) 
 		nestedState.results = m.windowOfSteps(nested, nestedState, steps, m.borrow(n))
 	}
 	defer m.giveBack(f.windows)
+	// The second argument stays empty unless the function has one.
 	m.values[1] = m.values[1][:0]
 	for i := range w.args.outputs {
 		m.values[i] = resized(m.values[i], n)
@@ -201,11 +225,12 @@ func (m *Machine) evaluateArguments(w *window, state *windowState, steps Steps) 
 	for blockIndex := 0; blockIndex*BlockSize < n; blockIndex++ {
 		f.block = steps.Block(blockIndex)
 		m.runBlock(f, w.args, blockIndex, &f.block)
-		gaps := f.block.Members != FirstBits(f.block.Len)
+		// A step without a report is not a member of its block, and its arguments must be missing.
+		hasGaps := f.block.Members != FirstBits(f.block.Len)
 		for i, register := range w.args.outputs {
 			values := m.values[i][blockIndex*BlockSize:][:f.block.Len]
 			copy(values, f.numbers[register])
-			for k := 0; gaps && k < len(values); k++ {
+			for k := 0; hasGaps && k < len(values); k++ {
 				if !f.block.Members.Has(k) {
 					values[k] = missing
 				}
@@ -233,13 +258,14 @@ func (m *Machine) giveBack(nested []windowState) {
 	}
 }
 
-// readyFrame returns the frame of a list that runs on demand. It allocates the frame in *slot on
-// first use, and computes the uniform instructions once for each run.
-func (m *Machine) readyFrame(slot **frame, il *instructionList) *frame {
-	if *slot == nil {
-		*slot = m.takeFrame(il)
+// readyFrame returns the frame, which holds the registers, of a list that runs on demand. It
+// allocates the frame on first use and keeps it in *cached. It computes the uniform instructions
+// once for each run.
+func (m *Machine) readyFrame(cached **frame, il *instructionList) *frame {
+	if *cached == nil {
+		*cached = m.takeFrame(il)
 	}
-	f := *slot
+	f := *cached
 	if f.run != m.runCount {
 		f.run = m.runCount
 		m.runUniform(f, il)
@@ -285,7 +311,7 @@ func (t *textInterner) number(set []string) float64 {
 	return n
 }
 
-// pack executes codePack.
+// pack executes codePack, which converts the texts or sets of n rows to their numbers.
 func (t *textInterner) pack(f *frame, in *instruction, n int) {
 	dst := f.storage.numbers[in.dst][:n]
 	for i := range dst {
@@ -298,7 +324,7 @@ func (t *textInterner) pack(f *frame, in *instruction, n int) {
 	f.numbers[in.dst] = dst
 }
 
-// unpack executes codeUnpack.
+// unpack executes codeUnpack, which converts the numbers of n rows back to texts or sets.
 func (t *textInterner) unpack(f *frame, in *instruction, n int) {
 	numbers := f.numbers[in.args[0]][:n]
 	if in.bank == bankTexts {
