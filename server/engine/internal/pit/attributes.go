@@ -8,6 +8,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
+// This file reads attributes, which are the inputs of an expression other than indicators. An
+// attribute belongs to a subject, such as its name, tags and topics, or to a report, such as its
+// year and type. The attributes of a subject change over time, so the Reader chooses the day as of
+// which they are read.
+
 // UseAttributesOf makes the reader return the attributes that subjects had on the day of a
 // selection. By default it returns today's attributes.
 func (r *Reader) UseAttributesOf(s *model.Selection) {
@@ -37,9 +42,9 @@ func (r *Reader) TopicMembers(topic string) []uint32 {
 	return r.Root.TopicMembers(topic)
 }
 
-// Heads fills dst with an attribute of the current reports in a table, encoded as by attributeOf.
-// Labels converts report types and periods back to text. The value is missing for a row without a
-// report.
+// Heads fills dst with an attribute of the current reports in a table, such as their year, as a
+// number (see attributeOf). Labels converts the numbers of report types and periods back to text.
+// The value is missing for a row without a report.
 func (b *Block) Heads(slot int, a expr.Attribute, dst []float64) []float64 {
 	reports := b.Current(slot)
 	for i := range dst {
@@ -80,7 +85,8 @@ func listingDay(text string) float64 {
 	return protocol.Missing
 }
 
-// Values implements expr.Source.
+// Values implements expr.Source. It returns a numeric attribute: the day of the query, the listing
+// date, or an attribute of the current report in the query's own table.
 func (b *Block) Values(a expr.Attribute, dst []float64) []float64 {
 	if a == expr.At {
 		for i := range dst {
@@ -100,7 +106,8 @@ func (b *Block) Values(a expr.Attribute, dst []float64) []float64 {
 	return b.Heads(b.reader.Own, a, dst)
 }
 
-// Texts implements expr.Source.
+// Texts implements expr.Source. It returns a textual attribute of each member, or of the member's
+// current report in the query's own table.
 func (b *Block) Texts(a expr.Attribute, dst []string) []string {
 	if a == expr.ReportType || a == expr.Period {
 		var numbers [expr.BlockSize]float64
@@ -129,20 +136,22 @@ func (b *Block) Texts(a expr.Attribute, dst []string) []string {
 // Sets implements expr.Source. It returns each member's tags of a kind, or its topics if kind is
 // empty.
 func (b *Block) Sets(kind string, dst *expr.Sets) *expr.Sets {
+	wantsTopics := kind == ""
 	for i := range b.Len {
 		if b.Members.Has(i) {
 			subject := b.reader.Subject(b.Number(i))
-			if kind == "" {
+			if wantsTopics {
 				for _, topic := range subject.Topics {
 					dst.Add(topic)
 				}
 			}
 			for j := range subject.Tags {
-				if kind != "" && subject.Tags[j].Kind == kind {
+				if !wantsTopics && subject.Tags[j].Kind == kind {
 					dst.Add(subject.Tags[j].Text)
 				}
 			}
 		}
+		// Every row gets a set. The set is empty if the row is not a member.
 		dst.End()
 	}
 	return dst

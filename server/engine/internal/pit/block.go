@@ -10,6 +10,17 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
+// This file reads indicators for a block of subjects, one column at a time. A value comes from one
+// of three sources, of which the first is the cheapest:
+//
+//   - Table.Shown, whose chunks hold each subject's current report. A query without limits reads
+//     the stored table in this way.
+//   - The time index (indexed.go), which finds the current reports of a whole chunk at a past date.
+//   - A search in the subject's series.
+//
+// Reports (reports.go) records the source of each row. A value that must be adjusted for splits, or
+// derived from several reports, usually needs the subject's series as well.
+
 // Block reads the current reports of up to expr.BlockSize subjects, one subject in each row. It has
 // all methods of expr.Source except Groups.
 //
@@ -20,7 +31,8 @@ type Block struct {
 	Chunk int
 	// List holds the subject number of each row if Chunk is -1.
 	List []uint32
-	Len  int
+	// Len is the number of rows, whether they are members or not.
+	Len int
 	// Members is the set of rows to read. A read may leave any value in the other rows.
 	Members expr.Bits
 	// Sparse is set by the caller if there are too few members for the time index to pay off. Begin
@@ -28,16 +40,20 @@ type Block struct {
 	Sparse bool
 
 	reader *Reader
-	// reports[:used] holds the reports at each place that was read since Begin. The rest is kept
-	// for reuse.
+	// reports[:used] holds the reports at each place that was read since Begin. The remaining
+	// elements are kept for reuse.
 	reports []*Reports
 	used    int
-	// subjects presents the rows as steps, from which walks begin. It is nil until the first walk.
+	// subjects presents the rows as steps, because a walk always begins at steps. It is nil until
+	// the first walk.
 	subjects *steps
 	// near is the position that the last search found. It is the hint for the next subject's
 	// search.
 	near int
 }
+
+// noChunk is the value of Block.Chunk if Block.List names the subjects.
+const noChunk = -1
 
 // Begin makes b a block of a chunk, or of a list of subjects if chunk is -1. The caller sets
 // Members.
@@ -83,6 +99,7 @@ func (b *Block) AppendNumbers(dst []uint32, rows expr.Bits) []uint32 {
 		return AppendRows(dst, b.Chunk, rows)
 	}
 	for word, left := range rows {
+		// Each iteration takes the lowest set bit of left, and clears that bit.
 		for ; left != 0; left &= left - 1 {
 			dst = append(dst, b.Number(word*64+bits.TrailingZeros64(left)))
 		}
@@ -126,14 +143,16 @@ func (b *Block) KeepReported(slot int) {
 func (b *Block) Numbers(at expr.Place, column int, dst []float64) []float64 {
 	reports := b.reportsAt(at)
 	adjustment, adjusted := b.reader.SplitsOf(at.Table, column)
+	currentAsFiled := at.Flow == expr.AsFiled && at.Earlier == 0
 	switch {
-	case adjusted && at.Flow == expr.AsFiled && at.Earlier == 0 && reports.shown == nil && reports.table.Rules().Daily:
+	case adjusted && currentAsFiled && reports.shown == nil && reports.table.Rules().Daily:
 		b.readAdjustedDaily(reports, &adjustment, column, dst)
 	case adjusted || at.Flow != expr.AsFiled:
 		b.computeColumn(reports, column, at.Flow, dst)
 	case reports.shown == nil:
 		b.readStored(reports, column, dst)
 	default:
+		// The chunks of reports.shown hold the values as they are needed.
 		for i := range b.Len {
 			dst[i] = protocol.Missing
 			if c, row := reports.shown.ChunkOf(b.Number(i)); c != nil {
@@ -141,6 +160,7 @@ func (b *Block) Numbers(at expr.Place, column int, dst []float64) []float64 {
 			}
 		}
 	}
+	// A read from another table, or with a maximum age, must check each member's report.
 	if at.Other {
 		b.DropAbsent(at, dst)
 	}
@@ -161,6 +181,7 @@ func (b *Block) computeColumn(reports *Reports, column int, flow expr.Reading, d
 		}
 		position := reports.position(i)
 		if reports.shown != nil {
+			// The chunks of reports.shown do not record positions.
 			position = b.searchSeries(cursor, reports, nil, i)
 		}
 		if position >= 0 {
@@ -172,7 +193,9 @@ func (b *Block) computeColumn(reports *Reports, column int, flow expr.Reading, d
 
 // readStored fills dst with the stored values of a column. It requires that reports.shown is nil.
 func (b *Block) readStored(reports *Reports, column int, dst []float64) {
-	if !reports.section.Valid() || !reports.section.Column(column, dst) {
+	readFromIndex := reports.section.Valid() && reports.section.Column(column, dst)
+	if !readFromIndex {
+		// The index may know the positions of the reports although it lacks this column.
 		b.readEach(reports, reports.indexed.And(b.Members), column, AllMissing(dst))
 	}
 	b.readSearched(reports, column, dst)
@@ -215,9 +238,8 @@ func (b *Block) DropAbsent(at expr.Place, dst []float64) {
 	}
 }
 
-// AdjustedCurrent fills dst with a column of the current reports, adjusted for splits. If
-// table.Shown has the reports, it avoids opening the series of a subject whose newest report in the
-// table of the ratios is not later than the filing, because no split can apply to that subject.
+// AdjustedCurrent fills dst with a column of the current reports, adjusted for splits. The result
+// is that of Numbers, but AdjustedCurrent opens fewer series if table.Shown has the reports.
 func (b *Block) AdjustedCurrent(table *Table, column int, dst []float64) []float64 {
 	if table.Shown == nil {
 		return b.Numbers(expr.Place{Table: table.Slot}, column, dst)
@@ -236,7 +258,10 @@ func (b *Block) AdjustedCurrent(table *Table, column int, dst []float64) []float
 		dst[i] = c.Value(row, column)
 		filed := b.reader.splits.filedAt(&adjustment, n, c.Summary(row).Newest)
 		ratioSummary := ratios.Summary(n)
-		if ratioSummary.Reports == 0 || ratioSummary.Newest.Date > filed || b.reader.Shares.Given {
+		// No split applies if the subject's ratios end by the time of the filing. A subject without
+		// ratios on this shard may still have ratios that were borrowed from another shard.
+		splitMayFollow := ratioSummary.Reports == 0 || ratioSummary.Newest.Date > filed
+		if splitMayFollow || b.reader.Shares.Given {
 			dst[i] = b.reader.splits.adjust(&adjustment, n, filed, dst[i])
 		}
 	}
@@ -244,15 +269,17 @@ func (b *Block) AdjustedCurrent(table *Table, column int, dst []float64) []float
 }
 
 // Walk implements expr.Walker. For the first batch, it presents each subject as a step without a
-// table, in a group of its own, so that a walk from subjects works like a walk from steps.
+// table, so that a walk from subjects works like a walk from steps. Each subject forms a group of
+// its own (see stepRun.group), and the number of that group is the subject's row.
 func (b *Block) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 	if b.subjects == nil {
 		b.subjects = new(steps)
 	}
 	if first == 0 {
-		rows := b.subjects
-		rows.reset(b.reader, nil)
-		rows.views = append(rows.views, stepView{
+		subjects := b.subjects
+		subjects.reset(b.reader, nil)
+		// All rows have this one view, which adds no limit to those of the query.
+		subjects.views = append(subjects.views, stepView{
 			to:     series.Latest,
 			known:  series.Latest,
 			fixed:  true,
@@ -263,11 +290,12 @@ func (b *Block) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 			if !b.Members.Has(i) {
 				r.position = noReport
 			}
-			rows.runs = append(rows.runs, r)
+			subjects.runs = append(subjects.runs, r)
 		}
-		rows.rows = b.Len
+		subjects.rows = b.Len
+		// If the current reports must be searched for, the walks of the block share one search.
 		if w.Kind != expr.OtherSubject && b.reader.Table(w.Table).Shown == nil {
-			rows.current = b.reportsAt(expr.Place{Table: w.Table})
+			subjects.current = b.reportsAt(expr.Place{Table: w.Table})
 		}
 	}
 	return b.subjects.Walk(w, first, wanted)

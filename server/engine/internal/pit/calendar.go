@@ -10,6 +10,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
+// This file maps reports to fiscal periods, so that a function such as yoy or ttm finds the report
+// of an earlier period. A period is a fiscal quarter, or a month in a monthly or daily table.
+//
+// The quarters of a subject depend on the month in which its fiscal year ends. If the year ends in
+// June, for example, a report of 30 September belongs to the first quarter. The month comes from
+// the attribute fiscal_year_end. Without that attribute, it is inferred from the subject's reports.
+
 // quarterOfLabel returns the fiscal quarter that a period label names, or 0 if it names none. It
 // also accepts the numeric period codes 596001 to 596004.
 func quarterOfLabel(label string) int {
@@ -37,7 +44,8 @@ type calendarCache struct {
 	// which it was inferred.
 	inferredFor visibleReports
 	inferred    yearEnd
-	period      datePeriod
+	// period caches the period of the last report date that was looked up.
+	period datePeriod
 	// near is the position that findInPeriod found last. It is the hint for the next search.
 	near int
 	// labeledNear is the position of the last subject's newest labeled report. It is the hint for
@@ -45,7 +53,9 @@ type calendarCache struct {
 	labeledNear int
 }
 
-// visibleReports identifies the reports of a subject that one query sees, at one of its steps.
+// visibleReports identifies the reports that are visible in one series: those of the subject with
+// the given number, in the table with the given slot, under the limits from, to and known. The zero
+// value identifies nothing.
 type visibleReports struct {
 	valid           bool
 	number          uint32
@@ -75,7 +85,15 @@ func (c *calendarCache) yearEndOf(table *Table, cursor series.Cursor, number uin
 	if month := c.root.SubjectAt(number, date).FiscalYearEnd; month != 0 {
 		return yearEnd{month: int(month)}
 	}
-	if key := (visibleReports{true, number, table.Slot, table.From, table.To, table.Filter.Known}); key != c.inferredFor {
+	key := visibleReports{
+		valid:  true,
+		number: number,
+		slot:   table.Slot,
+		from:   table.From,
+		to:     table.To,
+		known:  table.Filter.Known,
+	}
+	if key != c.inferredFor {
 		c.inferredFor, c.inferred = key, c.inferYearEnd(table, cursor)
 	}
 	return c.inferred
@@ -85,7 +103,9 @@ func (c *calendarCache) yearEndOf(table *Table, cursor series.Cursor, number uin
 // date of the latest 12-month report, then the period labels, and then the dates of reports that
 // are all annual.
 func (c *calendarCache) inferYearEnd(table *Table, cursor series.Cursor) yearEnd {
-	month, rules := 0, table.Rules()
+	rules := table.Rules()
+	// month stays 0 until one of the methods succeeds.
+	month := 0
 	if rules.annual {
 		table.Visible(cursor, func(r series.Report) bool {
 			if months, _ := rules.Months(r.Type()); months == YearMonths {
@@ -111,6 +131,7 @@ func (c *calendarCache) inferYearEnd(table *Table, cursor series.Cursor) yearEnd
 // quarter of 12 weeks can end nearer to the end of another month.
 func (c *calendarCache) yearEndFromLabels(table *Table, cursor series.Cursor) int {
 	labels := c.root.Periods()
+	// quarter and date describe the best labeled report so far. quarter is 0 if there is none.
 	quarter, date := 0, int64(0)
 	position := cursor.SearchNear(table.To, c.labeledNear)
 	for ; position < cursor.Len() && quarter != lastQuarter; position = cursor.After(position, &table.Filter) {
@@ -120,7 +141,7 @@ func (c *calendarCache) yearEndFromLabels(table *Table, cursor series.Cursor) in
 		}
 		q := quarterOfLabel(labels[r.Period()])
 		better := q == lastQuarter || q != 0 && quarter == 0
-		if better && cursor.NextVisible(position, position+1, &table.Filter) == position {
+		if better && isVisibleAt(cursor, position, &table.Filter) {
 			if quarter == 0 {
 				c.labeledNear = position
 			}
@@ -132,7 +153,13 @@ func (c *calendarCache) yearEndFromLabels(table *Table, cursor series.Cursor) in
 	}
 	month := expr.NearestEnd(DayOf(date))
 	monthsLeft := (lastQuarter - quarter) * QuarterMonths
+	// Months count from 1, and wrap around after December.
 	return (month+monthsLeft-1)%YearMonths + 1
+}
+
+// isVisibleAt reports whether a filter shows the report at a position.
+func isVisibleAt(cursor series.Cursor, position int, filter *series.Filter) bool {
+	return cursor.NextVisible(position, position+1, filter) == position
 }
 
 // yearEndFromDates recognizes a subject that reports once a year, outside the calendar quarters. It
@@ -141,23 +168,24 @@ func (c *calendarCache) yearEndFromLabels(table *Table, cursor series.Cursor) in
 func (c *calendarCache) yearEndFromDates(table *Table, cursor series.Cursor) int {
 	month := 0
 	latest := int64(series.NoDate)
-	several := false
+	severalDates := false
 	table.Visible(cursor, func(r series.Report) bool {
 		day := DayOf(r.Date)
 		if latest == series.NoDate {
 			latest = r.Date
-			if !c.period.set(expr.Calendar{YearEnd: December}, r.Date).ok {
+			inCalendarQuarter := c.period.set(expr.Calendar{YearEnd: December}, r.Date).ok
+			if !inCalendarQuarter {
 				month = expr.NearestEnd(day)
 			}
 		} else {
-			several = several || r.Date != latest
+			severalDates = severalDates || r.Date != latest
 			if expr.NearestEnd(day) != month {
 				month = 0
 			}
 		}
 		return month != 0
 	})
-	if !several {
+	if !severalDates {
 		return 0
 	}
 	return month
@@ -224,10 +252,11 @@ func (c *calendarCache) findInPeriod(
 	table *Table, cursor series.Cursor, number uint32, r series.Report, calendar expr.Calendar, months int,
 ) int {
 	rules := table.Rules()
-	if !c.period.set(calendar, r.Date).ok {
+	period := c.period.set(calendar, r.Date)
+	if !period.ok {
 		return noReport
 	}
-	from, to := c.period.earlierRange(months)
+	from, to := period.earlierRange(months)
 	c.near = cursor.SearchNear(min(to, table.To), c.near)
 	position := cursor.NextVisible(c.near, cursor.Len(), &table.Filter)
 	for ; position < cursor.Len(); position = cursor.NextVisible(position+1, cursor.Len(), &table.Filter) {

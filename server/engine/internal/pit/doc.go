@@ -18,18 +18,32 @@
 //     its slot, and a subject by its number. A chunk is 256 subjects with consecutive numbers.
 //   - A series holds the reports of one subject in one table. A position is an index into a series.
 //     Position 0 is the newest report, so a greater position is further in the past.
+//   - A report has two dates. Its report date is the date that it describes, and its declare date
+//     is when it was published, or filed. A report without a declare date is known from its report
+//     date. The limits of a query are at, the latest report date, and known_at, the latest declare
+//     date. The code often calls these limits to and known.
 //   - A report is visible if it passes the limits of the query. A subject's current report is its
 //     newest visible report.
 //   - A regular series is plain daily data: it has one report type and at most one report per day,
 //     and each report is known from its own day. Most fast paths require a regular series.
+//   - A sequence is a set of report types that continue each other, such as quarterly and annual
+//     reports (Rules.Series). Any other report type is a sequence by itself.
+//   - A flow is an amount over a period, such as sales. The span of a report is the number of
+//     months that its flows cover.
+//   - A row of a block is a subject or a step. The members of a block are the rows that are to be
+//     read. A place (expr.Place) says from which table, and from which period, each row reads.
+//   - A missing value is NaN, so x != x tests for it.
 //   - A step is a report that a function over time reads. Step 0 is the report from which the
 //     function counts, and a window is the steps of one row. A walk is the search for the steps.
+//   - A cross-section is a function of the universe, such as a rank, inside a function over time.
+//   - A hint is a position at which a search begins. Fields and variables named near hold hints. A
+//     wrong hint costs time, but does not change the result.
 //   - A time is in seconds since 1970-01-01 UTC, and a day is in days since that date.
 //
 // # Invariants
 //
 //   - The package knows nothing of universes, cached columns or notices. It calls back only through
-//     Views, Sections, Ends and the budget of the time index.
+//     the interfaces Views, Sections and Ends, and the budget of the time index.
 //   - Reads return no errors. The Reader keeps the first error, and no value that is read after an
 //     error is valid. Callers check Reader.Failure before they keep or return values.
 //   - A Reader and a Block keep their memory for the next query, so a repeated read does not

@@ -2,26 +2,32 @@ package pit
 
 import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
-	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
+// This file computes one value of one report, in the reading that the expression asks for
+// (expr.Reading). A flow is an amount over a period, such as sales. If a report of the third
+// quarter states the sales of nine months, for example, then sq(sales) subtracts the sales of the
+// half-year report. Package expr has these formulas, and this file supplies the reports.
+
 // valueAt returns the value of an indicator at a position of a subject's series, adjusted for
-// splits. flow selects the value as filed, for the single quarter (sq), or for the trailing year
-// (ttm).
+// splits. reading selects the value as filed, for the single quarter (sq), for the trailing year
+// (ttm), or for the year that the report ends (fy).
 func (r *Reader) valueAt(
-	table *Table, cursor series.Cursor, number uint32, position, column int, flow expr.Reading,
+	table *Table, cursor series.Cursor, number uint32, position, column int, reading expr.Reading,
 ) float64 {
-	if flow == expr.YearEnd {
-		flow = r.calendars.yearEndReading(table, cursor, number, cursor.Report(position))
+	if reading == expr.YearEnd {
+		reading = r.calendars.yearEndReading(table, cursor, number, cursor.Report(position))
 	}
-	if flow == expr.AsFiled {
+	if reading == expr.AsFiled {
 		if adjustment, ok := r.SplitsOf(table.Slot, column); ok {
 			filed := r.splits.filedAt(&adjustment, number, cursor.Report(position))
 			x := r.splits.adjust(&adjustment, number, filed, cursor.Value(position, column))
 			if table.hindsight {
-				return r.splits.undoLaterSplits(&adjustment, number, filed, protocol.Instant{}, x)
+				// The report may be newer than the query, and then counts the shares of a later
+				// day.
+				return r.splits.undoLaterSplits(&adjustment, number, filed, anyDeclareDate, x)
 			}
 			return x
 		}
@@ -29,9 +35,9 @@ func (r *Reader) valueAt(
 	}
 	r.work.Flows++
 	current := cursor.Report(position)
-	// sq and ttm combine the filings of several quarters, which flow.Of requests by their distance
-	// from this report.
-	return flow.Of(kindOf(r.Root, table.Slot, column), func(quarters int) expr.Filing {
+	// sq and ttm combine the filings of several quarters, which reading.Of requests by their
+	// distance from this report.
+	return reading.Of(kindOf(r.Root, table.Slot, column), func(quarters int) expr.Filing {
 		at := position
 		if quarters > 0 {
 			at = r.calendars.findEarlier(table, cursor, number, current, quarters*QuarterMonths)

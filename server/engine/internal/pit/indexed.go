@@ -7,10 +7,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
-// UseIndex lets the reader use and fill a cache of time indexes until End. It must follow Start.
+// This file connects a Reader to the time index. The index orders the reports of a chunk by date,
+// so that a query at a past date finds the current reports of all subjects of the chunk without a
+// search in each series. See package timeindex.
 //
-// The time index orders the reports of a chunk by date, so that a query at a past date finds the
-// current reports of all its subjects without a search in each series. See package timeindex.
+// A lookup fills a timeindex.Section, which is unrelated to cross-sections. Section.Reported is the
+// set of rows whose current reports the index has. Section.Changed is the set of rows for which the
+// index is out of date, and whose series must therefore be searched.
+
+// UseIndex lets the reader use and fill a cache of time indexes until End. It must follow Start.
 func (r *Reader) UseIndex(c *timeindex.Cache, budget timeindex.Budget) {
 	r.index.Start(c, r.Root, r.history, budget)
 }
@@ -36,6 +41,12 @@ func (t *Table) seekIndex(s *timeindex.Section, chunk int, build bool) bool {
 	return t.reader.index.Seek(s, timeindex.Query{Slot: t.Slot, Chunk: chunk, To: t.To, Filter: &t.Filter, Build: build})
 }
 
+// These constants are the values of the argument build of seekIndex.
+const (
+	buildIfMissing = true
+	onlyIfBuilt    = false
+)
+
 // minIndexedRun is the number of subjects of one chunk from which the time index is cheaper than
 // separate searches.
 const minIndexedRun = 8
@@ -51,7 +62,8 @@ func (t *Table) appendIndexed(dst []Current, numbers []uint32) []Current {
 		}
 		run := numbers[:length]
 		numbers = numbers[length:]
-		if length < minIndexedRun || !t.seekIndex(&section, int(chunk), false) {
+		indexed := length >= minIndexedRun && t.seekIndex(&section, int(chunk), onlyIfBuilt)
+		if !indexed {
 			dst = t.appendWithoutIndex(dst, run)
 			continue
 		}
@@ -79,7 +91,9 @@ func (b *Block) indexSection(slot int) *timeindex.Section {
 // IndexedNumbers fills dst with a stored column of the current reports. It returns false if the
 // time index lacks the column.
 func (b *Block) IndexedNumbers(slot, column int, dst []float64) bool {
-	if s := b.indexSection(slot); !s.Valid() || !s.Column(column, dst) {
+	section := b.indexSection(slot)
+	readFromIndex := section.Valid() && section.Column(column, dst)
+	if !readFromIndex {
 		return false
 	}
 	b.readSearched(b.Current(slot), column, dst)
@@ -94,22 +108,26 @@ func PerReport(in *expr.Inputs) bool {
 		!in.Dated && !in.Sections && !in.Attributes && !in.Formula
 }
 
-// Recall looks up the cached results of a PerReport column in the time index; see
-// timeindex.Section.Recall. It adds to f the splits on which the column depends. Unlike other
-// reads, it also uses the index if the current reports are the newest reports.
+// Recall looks up the results that the time index has cached for a PerReport column, and reports
+// whether the index can serve the column. function identifies the column, and inputs lists what the
+// column reads. timeindex.Section.Recall describes the other arguments.
+//
+// Recall adds to function the splits on which the column depends. Unlike other reads, it also uses
+// the index if the current reports are the newest reports.
 func (b *Block) Recall(
-	call *timeindex.Recall, f timeindex.Function, in *expr.Inputs, wanted expr.Bits, dst []float64,
+	call *timeindex.Recall, function timeindex.Function, inputs *expr.Inputs, wanted expr.Bits, dst []float64,
 ) bool {
-	s := b.indexSection(in.Tables[0])
+	section := b.indexSection(inputs.Tables[0])
 	r := b.reader
-	t := r.Table(in.Tables[0])
-	if !s.Valid() {
-		readsNewest := t.Shown == t.Base
-		if !readsNewest || b.Sparse || !t.seekIndex(s, b.Chunk, true) {
+	table := r.Table(inputs.Tables[0])
+	if !section.Valid() {
+		readsNewest := table.Shown == table.Base
+		indexed := readsNewest && !b.Sparse && table.seekIndex(section, b.Chunk, buildIfMissing)
+		if !indexed {
 			return false
 		}
 	}
-	for _, c := range in.Columns {
+	for _, c := range inputs.Columns {
 		adjustment, adjusted := r.SplitsOf(c.Table, c.Column)
 		if !adjusted {
 			continue
@@ -118,16 +136,16 @@ func (b *Block) Recall(
 		if r.Shares.Given {
 			return false
 		}
-		f.Adjusted = true
-		f.Splits = timeindex.Splits{
+		function.Adjusted = true
+		function.Splits = timeindex.Splits{
 			Slot:   adjustment.Slot,
 			Column: adjustment.Column,
 			To:     EndOfDay(r.Day),
 			Known:  series.Latest,
 		}
 		if known := r.KnownIn(adjustment.Slot); known.Given {
-			f.Splits.Known = known.Seconds
+			function.Splits.Known = known.Seconds
 		}
 	}
-	return s.Recall(call, &f, wanted, dst)
+	return section.Recall(call, &function, wanted, dst)
 }

@@ -9,6 +9,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
+// This file decides which reports a cross-section compares at a step of a monthly or quarterly
+// table. Subjects end their periods on different days, so a rank inside a function over time
+// compares the reports of one calendar period, not those of one day. For example, a step of 28
+// March is ranked among the reports of the first calendar quarter.
+
 // PeriodStep describes a step in a monthly or quarterly table. It holds everything that determines
 // which calendar period a cross-section compares at that step. See rule 43 in
 // docs/reference/semantics.md.
@@ -23,22 +28,23 @@ type PeriodStep struct {
 	annual bool
 }
 
-// Period returns the period that the step's cross-section compares, which ends at the time until at
-// the latest. It also returns the last second of the step's calendar month or quarter.
+// Period returns the period that the step's cross-section compares. The period does not extend
+// beyond the time until. The second result is the last second of the step's calendar month or
+// quarter.
 func (p PeriodStep) Period(monthly bool, until int64) (model.Period, int64) {
 	periods := int64(1)
 	if p.annual {
-		periods = lastQuarter
+		periods = quartersPerYear
 	}
-	first, end, last := expr.CalendarPeriod(int64(p.Day), monthly, periods)
+	firstDay, calendarEnd, lastDay := expr.CalendarPeriod(int64(p.Day), monthly, periods)
 	// Two quarters of 12 weeks can end in one calendar period, so the period ends before the
 	// subject's next report.
 	if p.daysToNext > 0 {
-		last = min(last, int64(p.Day+p.daysToNext-1))
+		lastDay = min(lastDay, int64(p.Day+p.daysToNext-1))
 	}
-	until = min(until, EndOfDay(last), protocol.MaxTime)
-	period := model.Period{Given: true, Monthly: monthly, First: first, Until: until}
-	return period, max(EndOfDay(end), protocol.MinTime)
+	until = min(until, EndOfDay(lastDay), protocol.MaxTime)
+	period := model.Period{Given: true, Monthly: monthly, First: firstDay, Until: until}
+	return period, max(EndOfDay(calendarEnd), protocol.MinTime)
 }
 
 // AppendPeriodSteps appends a PeriodStep for each report of a piece. days holds the days of these
@@ -54,16 +60,18 @@ func (t *Table) AppendPeriodSteps(dst []PeriodStep, p *Piece, days []int32) []Pe
 	for i, day := range days {
 		step := PeriodStep{Day: day}
 		position := int(p.position) + i
+		// The difference is 0 for the newest report of the piece, and for a second report of one
+		// day. The neighbor must then be searched for. The same holds for gap below.
 		step.daysToNext = days[max(i-1, 0)] - day
 		if step.daysToNext == 0 {
-			step.daysToNext = t.daysToNeighbor(cursor, position, day, -1)
+			step.daysToNext = t.daysToNeighbor(cursor, position, day, towardNewer)
 		}
 		if quarterly {
 			// gap is the number of days since the previous report. The oldest report uses the next
 			// report instead.
 			gap := day - days[min(i+1, len(days)-1)]
 			if gap == 0 {
-				gap = cmp.Or(t.daysToNeighbor(cursor, position, day, 1), step.daysToNext)
+				gap = cmp.Or(t.daysToNeighbor(cursor, position, day, towardOlder), step.daysToNext)
 			}
 			step.annual = gap >= minYearDays && gap <= maxYearDays
 		}
@@ -75,9 +83,14 @@ func (t *Table) AppendPeriodSteps(dst []PeriodStep, p *Piece, days []int32) []Pe
 // minYearDays and maxYearDays bound the number of days between two consecutive annual reports.
 const minYearDays, maxYearDays = 350, 380
 
+// These constants are the directions in which a position can move.
+const (
+	towardOlder = 1
+	towardNewer = -1
+)
+
 // daysToNeighbor returns the number of days between a report and the nearest visible report of
-// another day, or 0 if there is none. Direction 1 looks for an earlier day, and direction -1 for a
-// later day.
+// another day, or 0 if there is none. direction is towardOlder or towardNewer.
 func (t *Table) daysToNeighbor(cursor series.Cursor, position int, day int32, direction int) int32 {
 	for position += direction; position >= 0 && position < cursor.Len(); position += direction {
 		switch r := cursor.Report(position); {

@@ -6,18 +6,26 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// Reached tells which reports a chain of nested walks can read for a subject, without reading any
-// values. It returns the table of the innermost walk, limited to the dates from the subject's
-// oldest step to its newest step.
+// This file estimates which reports a function over time reads, so that a notice concerns only the
+// reports that can affect the result. It works on ranges of days, from the outermost function
+// inward. For mean(ago(x, 1y), 4q), the outer walk turns the day of the current report into a range
+// of four reports, and the inner walk extends that range one year back.
+
+// Reached tells which reports some nested walks can read for a subject, without reading any values.
+// walks lists the outermost walk first. Reached returns the table of the innermost walk, limited to
+// the dates from the subject's oldest step to its newest step.
 //
-// For a query at many dates, since is the first date, and the reader's point is the last date.
-func (r *Reader) Reached(number uint32, walks []expr.Walk, since protocol.Instant) Table {
+// For a query at many dates, firstDate is the first of these dates, and the reader's point is the
+// last date.
+func (r *Reader) Reached(number uint32, walks []expr.Walk, firstDate protocol.Instant) Table {
+	// A walk normally begins at the current report, which is the newest visible report up to the
+	// end of time. A walk with Last counts from the day of the query instead.
 	reached := reachedDays{first: DayOf(protocol.MaxTime), last: DayOf(protocol.MaxTime)}
 	if walks[0].Last.N > 0 {
 		reached.first, reached.last = r.Day, r.Day
 	}
-	if since.Given {
-		reached.first = DayOf(since.Seconds)
+	if firstDate.Given {
+		reached.first = DayOf(firstDate.Seconds)
 	}
 	for i := range walks {
 		table := r.Table(walks[i].Table)
@@ -35,7 +43,7 @@ func (r *Reader) Reached(number uint32, walks []expr.Walk, since protocol.Instan
 	return table
 }
 
-// reachedDays is the range of days [first, last] in which the steps of a walk lie.
+// reachedDays is the range of days [first, last] in which the steps of a walk through a table lie.
 type reachedDays struct {
 	table       *Table
 	first, last int64
@@ -45,30 +53,35 @@ type reachedDays struct {
 // of the range.
 func (r *reachedDays) extend(cursor series.Cursor, w *expr.Walk) {
 	const yearDays = 366
-	// zero is the day of the oldest step 0.
-	zero, _ := r.dayUpTo(cursor, r.first)
+	// oldestStart is the day of the oldest step 0.
+	oldestStart, _ := r.dayUpTo(cursor, r.first)
 	r.last, _ = r.dayUpTo(cursor, r.last)
-	switch steps := w.Skip + w.Count - 1; {
+	lastStep := w.Skip + w.Count - 1
+	switch {
 	case w.Kind == expr.Ahead:
 		r.table = r.table.inHindsight()
-		r.first = zero
+		r.first = oldestStart
 		r.last = dayAhead(cursor, w, r.last)
 	case w.Kind == expr.MonthEnd:
+		// The oldest step is the last report up to the end of the month that eom asks for.
 		month, _ := expr.MonthAndDay(w.Last.Start(r.first))
 		r.first, _ = r.dayUpTo(cursor, expr.DayInMonth(month+1, 1)-1)
 	case w.Last.N > 0:
+		// The window counts back from the row's own day, and excludes the day before it begins.
 		r.first = w.Last.Start(r.first) + 1
 	case w.Kind == expr.Dated:
-		r.first = w.Back(zero, 1) + 1
+		r.first = w.Back(oldestStart, 1) + 1
 	case w.Kind == expr.FiscalYear:
-		r.first = zero - yearDays
+		r.first = oldestStart - yearDays
 	case w.Reports > 0:
-		r.first = zero
-		for left, more := steps*w.Reports, true; left > 0 && more; left-- {
+		// Go back one day with reports at a time, until the steps or the history end.
+		r.first = oldestStart
+		for left, more := lastStep*w.Reports, true; left > 0 && more; left-- {
 			r.first, more = r.dayUpTo(cursor, r.first-1)
 		}
 	default:
-		r.first, _ = r.dayUpTo(cursor, w.Back(zero, steps))
+		// The steps are calendar days or months.
+		r.first, _ = r.dayUpTo(cursor, w.Back(oldestStart, lastStep))
 	}
 }
 

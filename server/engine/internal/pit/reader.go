@@ -14,6 +14,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
+// This file holds the Reader, which carries the state of one query: the root, the point in time,
+// the first error, and the tables that the query has opened. Reader.Table turns the point into the
+// limits of one table. The interfaces Views, Sections and Ends are implemented by the callers,
+// which own the caches that this package knows nothing of.
+
 // Point is the point in time at which a query reads.
 type Point struct {
 	// At is the latest report date that the query sees.
@@ -27,15 +32,15 @@ type Point struct {
 	// Own is the slot of the query's own table, which is the table that the request names. It is
 	// negative if the query has no such table.
 	Own int
-	// OwnKnown replaces Known for the own table. It is later than Known only in the history of a
-	// formula.
+	// OwnKnown replaces Known for the own table; see KnownIn. It differs from Known only when the
+	// history of a formula is computed, and is then the later time.
 	OwnKnown protocol.Instant
 	// Types lists the report types to read from the own table. If it is empty, the table's default
 	// types apply.
 	Types []string
 
-	// Period is set when the query computes a cross-section of a monthly or quarterly table. It
-	// replaces At in the tables of that cadence.
+	// Period is set when the query computes a cross-section of a monthly or quarterly table (see
+	// periods.go). It then replaces At in the monthly or the quarterly tables, respectively.
 	Period model.Period
 
 	// Shares, if given, replaces Day and Known in the adjustment for splits. A value that was filed
@@ -43,7 +48,8 @@ type Point struct {
 	Shares model.ShareBasis
 }
 
-// Views supplies tables that hold the current reports, which saves a search in each series.
+// Views supplies snapshots of tables at a past point in time. Such a snapshot holds the current
+// reports, which saves a search in each series. It is unrelated to stepView.
 type Views interface {
 	// AsOf returns a table whose newest reports are the current reports of t, or nil if it has no
 	// such table.
@@ -96,6 +102,7 @@ type Reader struct {
 	pastAttributes bool
 	attributesAt   int64
 
+	// tables holds the tables that were opened at the current point.
 	tables    []*Table
 	index     timeindex.Reader
 	calendars calendarCache
@@ -121,6 +128,7 @@ func (r *Reader) MoveTo(p Point) {
 	r.index.Forget()
 }
 
+// closeTables empties the open tables, and keeps their memory for addTable.
 func (r *Reader) closeTables() {
 	for _, t := range r.tables {
 		*t = Table{}
@@ -203,9 +211,12 @@ func (r *Reader) Table(slot int) *Table {
 	err := t.Base.ResolveDates(&t.DateRange, &t.Filter, at, &protocol.Range{})
 	switch {
 	case err != nil:
+		// The error is recorded below.
 	case t.Empty:
+		// No report is visible.
 		t.Shown = &model.Table{}
 	case t.Newest:
+		// The limits hide nothing, so the newest reports are the current reports.
 		t.Shown = t.Base
 	case r.views != nil:
 		t.Shown, err = r.views.AsOf(t)
@@ -241,7 +252,7 @@ func (r *Reader) addTable(slot int, filter series.Filter) *Table {
 }
 
 // chooseTypes restricts a filter to the named report types. An empty list of names leaves the
-// filter open.
+// filter open. If none of the names exists, the filter accepts no report.
 func chooseTypes(root *model.Root, names []string, f *series.Filter) {
 	for _, name := range names {
 		if n, ok := root.FindType(name); ok {

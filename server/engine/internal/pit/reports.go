@@ -7,6 +7,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
+// This file finds the report from which each row of a Block reads. The result is a Reports, which
+// the block keeps for each place, so that all columns share one lookup. The lookup has two phases:
+// reportsWithoutSearch takes what Table.Shown or the time index has, and searchMembers searches the
+// series of the remaining members.
+
 // Reports holds one report for each subject of a block: the current report in a table, or the
 // report of an earlier period. An expr.Place says which.
 //
@@ -15,6 +20,7 @@ import (
 type Reports struct {
 	place expr.Place
 	table *Table
+	// shown is table.Shown for the current reports, and nil for those of an earlier period.
 	shown *model.Table
 
 	// searchDone is true once searchMembers has run.
@@ -27,11 +33,13 @@ type Reports struct {
 	// time.
 	unbatched expr.Bits
 
+	// section holds the reports that the time index has found.
 	section timeindex.Section
 	// positions and found hold the position and the report of each row in searched.
 	positions [expr.BlockSize]int32
 	found     [expr.BlockSize]series.Report
-	batch     series.Batch
+	// batch reads a column of the searched reports without opening their series again.
+	batch series.Batch
 }
 
 // reset releases the data of the previous place.
@@ -79,6 +87,7 @@ func (b *Block) reportsAt(at expr.Place) *Reports {
 // reportsWithoutSearch returns the reports at a place as far as Table.Shown or the time index has
 // them. It does not search any series.
 func (b *Block) reportsWithoutSearch(at expr.Place) *Reports {
+	// The other fields of a place do not affect which reports are found.
 	at = expr.Place{Table: at.Table, Earlier: at.Earlier}
 	for _, reports := range b.reports[:b.used] {
 		if reports.place == at {
@@ -96,7 +105,8 @@ func (b *Block) reportsWithoutSearch(at expr.Place) *Reports {
 		reports.shown = reports.table.Shown
 	}
 	mayUseIndex := at.Earlier == 0 && b.Chunk >= 0 && !b.Sparse && reports.table.Past()
-	if mayUseIndex && reports.table.seekIndex(&reports.section, b.Chunk, true) {
+	indexed := mayUseIndex && reports.table.seekIndex(&reports.section, b.Chunk, buildIfMissing)
+	if indexed {
 		reports.indexed = reports.section.Reported
 	}
 	return reports
@@ -155,13 +165,14 @@ func (b *Block) searchMembers(reports *Reports) {
 	}
 	reports.searchDone = true
 	// The batched search runs at most once, and finds only current reports.
-	batched := current != nil
+	mayBatch := current == nil
 	rows := b.Members
 	if reports.section.Valid() {
 		rows = rows.And(reports.section.Changed)
 	}
 	for i := range rows.Rows {
 		if reports.searched.Has(i) {
+			// The batched search has found this row.
 			continue
 		}
 		cursor := reports.table.open(b.Number(i))
@@ -171,7 +182,8 @@ func (b *Block) searchMembers(reports *Reports) {
 		position := b.searchSeries(cursor, reports, current, i)
 		if position != noReport {
 			reports.set(i, position, cursor.Report(position))
-			if !reports.batch.Add(i, cursor, position) {
+			added := reports.batch.Add(i, cursor, position)
+			if !added {
 				reports.unbatched.Set(i)
 			}
 		}
@@ -179,29 +191,30 @@ func (b *Block) searchMembers(reports *Reports) {
 		// The batched search needs a hint of where the reports lie, and this result provides it.
 		// Position 0 is a poor hint for a past date, because the subject may have been delisted
 		// before that date.
-		if !batched && (position > 0 || reports.table.To == series.Latest) {
+		goodHint := position > 0 || reports.table.To == series.Latest
+		if mayBatch && goodHint {
 			b.searchBatch(reports, &rows, i)
-			batched = true
+			mayBatch = false
 		}
 	}
 }
 
 // set stores the report that was found for a row.
-func (r *Reports) set(i, position int, head series.Report) {
-	r.positions[i], r.found[i] = int32(position), head
+func (r *Reports) set(i, position int, report series.Report) {
+	r.positions[i], r.found[i] = int32(position), report
 	r.searched.Set(i)
 }
 
-// searchBatch searches the rows beyond the row after for their current reports, all in one batch.
-// It handles only the usual case of a series in memory, and leaves the other rows to searchMembers.
-func (b *Block) searchBatch(reports *Reports, rows *expr.Bits, after int) {
+// searchBatch finds the current reports of the rows that follow lastSearched, all in one batch. It
+// handles only the usual case of a series in memory, and leaves the other rows to searchMembers.
+func (b *Block) searchBatch(reports *Reports, rows *expr.Bits, lastSearched int) {
 	var resident [expr.BlockSize]*series.Series
 	var residentRows [expr.BlockSize]uint8
 	table := reports.table
 	n := 0
 	for i := range rows.Rows {
-		if of, _ := table.Base.Resident(b.Number(i)); of != nil && i > after {
-			resident[n], residentRows[n] = of, uint8(i)
+		if inMemory, _ := table.Base.Resident(b.Number(i)); inMemory != nil && i > lastSearched {
+			resident[n], residentRows[n] = inMemory, uint8(i)
 			n++
 		}
 	}
@@ -230,7 +243,8 @@ func (b *Block) searchSeries(cursor series.Cursor, reports, current *Reports, i 
 	return b.reader.calendars.findEarlier(table, cursor, b.Number(i), r, at.Earlier)
 }
 
-// Positions implements expr.Source.
+// Positions implements expr.Source. It returns the position of each row's report in its series, or
+// a missing value if the row has no report.
 func (b *Block) Positions(at expr.Place, dst []float64) []float64 {
 	reports := b.reportsAt(at)
 	for i := range dst {

@@ -7,6 +7,12 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
+// This file derives from the catalog how the reports of a table form periods. In these names,
+// "series" means the table's setting of that name, not the reports of a subject. The setting joins
+// several report types into one sequence, and gives each type its span in months. With quarterly
+// and annual reports in one sequence, for example, the step before a first quarter is the annual
+// report.
+
 // These constants are the number of the month December, and the lengths of periods in months.
 const (
 	December      = 12
@@ -15,14 +21,19 @@ const (
 	QuarterMonths = 3
 )
 
-const lastQuarter = 4
+// Fiscal quarters are numbered from 1 to lastQuarter.
+const (
+	quartersPerYear = 4
+	lastQuarter     = quartersPerYear
+)
 
 // Rules describes how the reports of a table map to periods.
 type Rules struct {
 	// Monthly is true if the periods are months rather than quarters. It is true for daily tables
 	// too.
 	Monthly bool
-	Daily   bool
+	// Daily is true if the table's cadence is a day.
+	Daily bool
 	// Halves is true if the periods are quarters and a type in Series spans 6 months.
 	Halves bool
 	// Series lists the report types that the table's setting "series" joins into one sequence, such
@@ -86,9 +97,9 @@ func (r *Rules) Months(typ uint32) (months uint8, ok bool) {
 // OneSeries reports whether two report types belong to one sequence: they are equal, or both are in
 // r.Series.
 func (r *Rules) OneSeries(a, b uint32) bool {
-	_, first := r.Months(a)
-	_, second := r.Months(b)
-	return a == b || first && second
+	_, aListed := r.Months(a)
+	_, bListed := r.Months(b)
+	return a == b || aListed && bListed
 }
 
 // Longest returns the type in r.Series with the longest span, and the first in case of a tie. It

@@ -6,43 +6,51 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
+// This file lets a query at many dates evaluate a function over time once for all dates. For
+// mean(close, 50d) at 20 consecutive trading days, the 20 current reports become the rows of one
+// block. Their windows overlap, so the walk reads 69 reports instead of 1,000.
+//
+// A Tile holds the dates, and a Track holds the report that is current at each date. A segment is a
+// range of the dates whose reports can all be read under the same limits. The caller chooses the
+// segments.
+
 // Slider reads the reports of a Track as the rows of one block of steps, so that the windows of
 // consecutive dates share their steps.
 type Slider struct {
-	// The tables of reader have no limits on dates. Segment puts the limits into the view of its
-	// steps instead.
+	// The tables of this reader have no limits on dates, so they serve all segments. Segment puts
+	// the limits on the rows instead, as a stepView.
 	reader Reader
-	rows   steps
-	block  expr.Block
+	// segment holds the rows of the last segment, and block presents these rows to package expr.
+	segment steps
+	block   expr.Block
 }
 
-// Start begins to read the same root as the reader from. own is the slot of the table that
-// Date.OwnKnown limits, or negative if there is no such table.
-func (s *Slider) Start(from *Reader, own int) {
-	s.reader.Start(from.ctx, from.Root, from.history, nil)
-	s.reader.MoveTo(Point{Own: own, Shares: from.Shares})
-	s.reader.Sections, s.reader.Ends = from.Sections, from.Ends
+// Start begins to read the same root as source. ownSlot is the slot of the table that Date.OwnKnown
+// limits, or negative if there is no such table.
+func (s *Slider) Start(source *Reader, ownSlot int) {
+	s.reader.Start(source.ctx, source.Root, source.history, nil)
+	s.reader.MoveTo(Point{Own: ownSlot, Shares: source.Shares})
+	s.reader.Sections, s.reader.Ends = source.Sections, source.Ends
 }
 
 // End releases the root, and returns the work since Start.
 func (s *Slider) End() Work {
-	s.rows.end()
+	s.segment.end()
 	return s.reader.End()
 }
 
 // Err returns the first error that occurred while reading a segment.
 func (s *Slider) Err() error { return s.reader.err }
 
-// AddTable opens a table with the report types that the reader from uses, unless the table is open
-// already. The caller must add all tables that a segment reads, including the tables of split
-// ratios.
-func (s *Slider) AddTable(from *Reader, slot int) {
+// AddTable opens a table with the report types that source uses, unless the table is open already.
+// The caller must add all tables that a segment reads, including the tables of split ratios.
+func (s *Slider) AddTable(source *Reader, slot int) {
 	for _, t := range s.reader.tables {
 		if t.Slot == slot {
 			return
 		}
 	}
-	unlimited := from.Table(slot).inHindsight()
+	unlimited := source.Table(slot).inHindsight()
 	added := s.reader.addTable(slot, unlimited.Filter)
 	added.DateRange = unlimited.DateRange
 }
@@ -59,24 +67,30 @@ func (s *Slider) Segment(tile *Tile, track *Track, first, end int) *expr.Block {
 	r.Day = DayOf(last.At)
 	r.Known = protocol.Instant{Seconds: last.Known, Given: last.Known != series.Latest}
 	r.OwnKnown = protocol.Instant{Seconds: last.OwnKnown, Given: last.OwnKnown != series.Latest}
-	s.rows.reset(r, r.Table(track.slot))
-	s.rows.views = append(s.rows.views, stepView{to: last.At, known: track.knownAt(last)})
-	s.addRows(track.number, track.reports, int32(track.Current[end-1]), int32(track.Current[first])+1)
-	if s.rows.rows == 0 {
+	s.segment.reset(r, r.Table(track.slot))
+	s.segment.views = append(s.segment.views, stepView{to: last.At, known: track.knownAt(last)})
+	// Dates are ordered oldest first, and reports newest first. The last date therefore has the
+	// lowest index of a report.
+	newest, oldest := int32(track.Current[end-1]), int32(track.Current[first])
+	s.addRows(track.number, track.reports, newest, oldest+1)
+	if s.segment.Len() == 0 {
 		return nil
 	}
-	s.block = s.rows.Block(0)
+	s.block = s.segment.Block(0)
 	return &s.block
 }
 
-// addRows adds the reports with the indexes [from, end) of a track as steps. The indexes count
-// through all runs of reports, as those in Track.Current do.
-func (s *Slider) addRows(number uint32, reports []positionRun, from, end int32) {
+// addRows adds the reports with the indexes [first, end) of a track as rows. The indexes count
+// through all runs of reports, as those in Track.Current do. An index beyond the last run, which
+// stands for a date without a report, adds nothing.
+func (s *Slider) addRows(number uint32, reports []positionRun, first, end int32) {
 	for _, r := range reports {
-		if skip := max(from, 0); skip < min(end, r.length) {
-			s.rows.add(stepRun{subject: number, position: r.first + skip, length: min(end, r.length) - skip})
+		// The indexes [low, high) are the part of the range that lies in this run.
+		low, high := max(first, 0), min(end, r.length)
+		if low < high {
+			s.segment.add(stepRun{subject: number, position: r.first + low, length: high - low})
 		}
 		// Make the indexes relative to the next run.
-		from, end = from-r.length, end-r.length
+		first, end = first-r.length, end-r.length
 	}
 }

@@ -12,21 +12,36 @@ import (
 // This file adjusts values for stock splits. A per-share value refers to the shares of the day on
 // which it was filed, even if a later declaration of the report inherits the value. Dividing the
 // value by the ratios of all later splits, up to the day of the query, makes it comparable with the
-// values of that day. A number of shares is multiplied instead.
+// values of that day. A number of shares is multiplied instead. For example, a price of 100 before
+// a split with the ratio 2 reads as 50 in a query after the split.
+//
+// The ratios are the values of an indicator, which may be in another table than the adjusted
+// values.
+//
+// A value can also refer to the shares of a day after the query's day. The splits in between are
+// then undone (undoLaterSplits). That happens in three cases:
+//
+//   - The function ahead reads a report of the future.
+//   - Point.Shares asks for the shares of a day before the filing.
+//   - The report is a backdated first copy. A feed whose values have no dates stores the first copy
+//     that it fetches twice: on the day of the copy, and at model.FirstCopyDate, so that queries at
+//     earlier dates have values too. Both reports refer to the shares of the day of the copy.
 
 // SplitSource identifies the indicator that holds split ratios.
 type SplitSource struct{ Slot, Column int }
 
 // Adjustment describes how splits change the values of a column.
 type Adjustment struct {
+	// SplitSource locates the ratios. The promoted fields Slot and Column therefore belong to the
+	// ratios, not to the adjusted values.
 	SplitSource
-	// shares is true if the values are numbers of shares, and false if they are per share.
-	shares bool
+	// countsShares is true if the values are numbers of shares, and false if they are per share.
+	countsShares bool
 	// merges is true if the table merges amendments, so that a report may inherit a value from an
 	// earlier declaration.
 	merges bool
-	// table and indicator are the slot and the column of the values.
-	table, indicator int32
+	// valueSlot and valueColumn locate the values that are adjusted.
+	valueSlot, valueColumn int32
 }
 
 // SplitsOf returns how a column is adjusted for splits. ok is false if the column is not adjusted.
@@ -36,16 +51,16 @@ func (r *Reader) SplitsOf(slot, column int) (adjustment Adjustment, ok bool) {
 	if t.Splits == "" || !catalog.FollowsSplits(slot, column) {
 		return adjustment, false
 	}
-	if c := &r.splits; !c.resolved || c.table != slot {
-		c.resolved, c.table = true, slot
+	if c := &r.splits; !c.resolved || c.valueSlot != slot {
+		c.resolved, c.valueSlot = true, slot
 		c.source.Slot, c.source.Column, c.hasSource = catalog.Splits(slot)
 	}
 	adjustment = Adjustment{
-		SplitSource: r.splits.source,
-		shares:      t.Indicators[column].Shares,
-		merges:      t.Amendments == protocol.AmendmentsMerge,
-		table:       int32(slot),
-		indicator:   int32(column),
+		SplitSource:  r.splits.source,
+		countsShares: t.Indicators[column].Shares,
+		merges:       t.Amendments == protocol.AmendmentsMerge,
+		valueSlot:    int32(slot),
+		valueColumn:  int32(column),
 	}
 	// The ratios themselves are never adjusted.
 	return adjustment, r.splits.hasSource && r.splits.source != SplitSource{slot, column}
@@ -56,22 +71,23 @@ func (r *Reader) SplitsOf(slot, column int) (adjustment Adjustment, ok bool) {
 type splitCache struct {
 	reader *Reader
 
-	// If resolved is true, source holds the ratios for the table in the slot table. hasSource is
-	// false if the catalog has no such indicator.
+	// If resolved is true, source locates the ratios for the table in valueSlot. hasSource is false
+	// if the catalog has no such indicator.
 	resolved, hasSource bool
-	table               int
+	valueSlot           int
 	source              SplitSource
 
-	// list holds the splits that key identifies, newest first. It is complete for the days after
-	// the day since.
-	key   splitKey
-	since int64
-	list  []split
+	// list holds the splits that key identifies, newest first. It has all splits that are dated
+	// after completeAfterDay. Older splits are added on demand.
+	key              splitKey
+	completeAfterDay int64
+	list             []split
 	// ratios is the buffer of scan.
 	ratios [64]float64
 }
 
-// splitKey identifies the splits of a subject that a query sees.
+// splitKey identifies the splits of a subject that a query sees: those that are dated by day, and
+// declared by known. The zero value identifies nothing.
 type splitKey struct {
 	valid  bool
 	source SplitSource
@@ -93,32 +109,38 @@ func (s *splitCache) end() { s.resolved, s.key = false, splitKey{} }
 // splitsAfter returns a subject's splits after the given day and up to the day of the query, newest
 // first. The result may also include earlier splits that are already cached. It scans no further
 // back than the given day.
-func (s *splitCache) splitsAfter(from SplitSource, number uint32, day int64) []split {
-	last, known := s.reader.splitLimits(from.Slot)
-	if key := (splitKey{true, from, number, last, known}); key != s.key {
+func (s *splitCache) splitsAfter(source SplitSource, number uint32, day int64) []split {
+	queryDay, known := s.reader.splitLimits(source.Slot)
+	key := splitKey{valid: true, source: source, number: number, day: queryDay, known: known}
+	if key != s.key {
 		s.key = key
-		s.since = last
+		s.completeAfterDay = queryDay
 		s.list = s.list[:0]
 	}
-	if day >= s.since || s.reader.err != nil {
+	if day >= s.completeAfterDay || s.reader.err != nil {
 		return s.list
 	}
-	cursor := s.reader.openSeries(from.Slot, number)
-	if cursor.Exists() && cursor.Shape().Index(from.Column) >= 0 {
-		s.scan(cursor, cursor.Search(EndOfDay(s.since)), cursor.Search(EndOfDay(day)))
-		s.since = day
+	cursor := s.reader.openSeries(source.Slot, number)
+	if cursor.Exists() && hasColumn(cursor, source.Column) {
+		s.scan(cursor, cursor.Search(EndOfDay(s.completeAfterDay)), cursor.Search(EndOfDay(day)))
+		s.completeAfterDay = day
 	} else {
 		// The subject has no ratios, so the empty list is complete for all days.
-		s.since = math.MinInt64
+		s.completeAfterDay = math.MinInt64
 	}
 	cursor.Release()
 	return s.list
 }
 
+// hasColumn reports whether any report of a series can have a value in a column.
+func hasColumn(cursor series.Cursor, column int) bool { return cursor.Shape().Index(column) >= 0 }
+
 // scan appends to s.list the splits at the positions [first, end) of a series, at most one for each
 // day.
 func (s *splitCache) scan(cursor series.Cursor, first, end int) {
 	filter := series.Filter{HasKnown: s.key.known.Given, Known: s.key.known.Seconds}
+	// Each iteration reads one buffer of ratios. SkipUnsplit skips compressed blocks that have no
+	// split, and SkipVersions skips declarations that are hidden or superseded.
 	for ; first < end; first = cursor.SkipVersions(first+len(s.ratios), &filter) {
 		first = cursor.SkipUnsplit(s.key.source.Column, first, end)
 		if first == end {
@@ -127,7 +149,9 @@ func (s *splitCache) scan(cursor series.Cursor, first, end int) {
 		ratios := s.ratios[:min(len(s.ratios), end-first)]
 		cursor.Column(ratios, s.key.source.Column, first)
 		for i, ratio := range ratios {
-			if position := first + i; ratio > 0 && ratio != 1 && s.isRatioOfDay(cursor, position, &filter) {
+			position := first + i
+			isSplit := ratio > 0 && ratio != 1
+			if isSplit && s.isRatioOfDay(cursor, position, &filter) {
 				s.add(DayOf(cursor.Date(position)), ratio)
 			}
 		}
@@ -137,7 +161,9 @@ func (s *splitCache) scan(cursor series.Cursor, first, end int) {
 // isRatioOfDay reports whether the report at a position has the latest visible positive ratio of
 // its day. A day may have several reports, of different types or times, and only that ratio counts.
 func (s *splitCache) isRatioOfDay(cursor series.Cursor, position int, filter *series.Filter) bool {
-	at := cursor.NextVisible(cursor.Search(EndOfDay(DayOf(cursor.Date(position)))), position+1, filter)
+	newestOfDay := cursor.Search(EndOfDay(DayOf(cursor.Date(position))))
+	at := cursor.NextVisible(newestOfDay, position+1, filter)
+	// Skip the newer reports without a positive ratio. The negation also covers a missing value.
 	for at < position && !(cursor.Value(at, s.key.source.Column) > 0) {
 		at = cursor.NextVisible(at+1, position+1, filter)
 	}
@@ -156,8 +182,8 @@ func (s *splitCache) add(day int64, ratio float64) {
 // inherits from an earlier declaration, it is the time of that declaration.
 func (s *splitCache) filedAt(adjustment *Adjustment, number uint32, r series.Report) int64 {
 	if adjustment.merges {
-		origins := s.reader.Root.Origins(int(adjustment.table), number)
-		if at, inherited := origins.Of(r).Filed(int(adjustment.indicator)); inherited {
+		origins := s.reader.Root.Origins(int(adjustment.valueSlot), number)
+		if at, inherited := origins.Of(r).Filed(int(adjustment.valueColumn)); inherited {
 			return at
 		}
 	}
@@ -165,15 +191,14 @@ func (s *splitCache) filedAt(adjustment *Adjustment, number uint32, r series.Rep
 }
 
 // firstCopyTime returns the time whose shares a subject's report at model.FirstCopyDate refers to.
-// A feed of undated values stores its first copy twice, at FirstCopyDate and on the day of the
-// copy, so the result is the date of the next report. For any other series, the result is
-// FirstCopyDate itself.
+// For a backdated first copy, that is the day of the copy, which is the date of the second oldest
+// report. For any other series, the result is FirstCopyDate itself.
 func (s *splitCache) firstCopyTime(adjustment *Adjustment, number uint32) int64 {
 	at := int64(model.FirstCopyDate)
-	if !s.reader.Root.Catalog().AdjustsFirstCopy(int(adjustment.table)) || s.reader.err != nil {
+	if !s.reader.Root.Catalog().AdjustsFirstCopy(int(adjustment.valueSlot)) || s.reader.err != nil {
 		return at
 	}
-	cursor := s.reader.openSeries(int(adjustment.table), number)
+	cursor := s.reader.openSeries(int(adjustment.valueSlot), number)
 	if cursor.Exists() && cursor.Len() > 1 && cursor.Date(cursor.Len()-1) == at {
 		at = cursor.Date(cursor.Len() - 2)
 	}
@@ -187,21 +212,30 @@ func (s *splitCache) adjust(adjustment *Adjustment, number uint32, filed int64, 
 	if x != x {
 		return x
 	}
+	// First undo any splits between the query's day and a later filing. These splits are already
+	// part of a first copy, whether or not the query knows of them, so no declare date limits them.
+	// With Point.Shares, only the splits that Shares.Known admits are undone.
 	if filed == model.FirstCopyDate {
 		filed = s.firstCopyTime(adjustment, number)
-		x = s.undoLaterSplits(adjustment, number, filed, protocol.Instant{}, x)
+		x = s.undoLaterSplits(adjustment, number, filed, anyDeclareDate, x)
 	} else if shares := &s.reader.Shares; shares.Given {
 		x = s.undoLaterSplits(adjustment, number, filed, shares.Known, x)
 	}
-	day, factor := DayOf(filed), 1.0
+	// Then apply the splits between the filing and the query's day. The factor of the oldest of
+	// these splits includes the ratios of all the others.
+	day := DayOf(filed)
+	factor := 1.0
 	for _, later := range s.splitsAfter(adjustment.SplitSource, number, day) {
 		if later.day <= day {
 			break
 		}
 		factor = later.factor
 	}
-	return scaled(x, factor, adjustment.shares)
+	return scaled(x, factor, adjustment.countsShares)
 }
+
+// anyDeclareDate is the limit on declare dates that hides no split.
+var anyDeclareDate protocol.Instant
 
 // scaled returns x multiplied or divided by a product of ratios. The result is missing if the
 // product or the result is out of the range of a float64.
@@ -235,8 +269,9 @@ func (s *splitCache) adjustRange(slot, column int, cursor series.Cursor, number 
 	}
 }
 
-// filedInOrder reports whether each report at the positions [first, end) was filed on its own day,
-// and none of them needs undoLaterSplits.
+// filedInOrder reports whether each report at the positions [first, end) is known from its own day,
+// and none is dated after Shares.Day. The oldest report may still be a first copy or inherit a
+// value, which adjustRegular handles separately.
 func (s *splitCache) filedInOrder(cursor series.Cursor, first, end int) bool {
 	shares := &s.reader.Shares
 	return cursor.Regular(first, end) && (!shares.Given || DayOf(cursor.Date(first)) <= shares.Day)
@@ -247,6 +282,7 @@ func (s *splitCache) filedInOrder(cursor series.Cursor, first, end int) bool {
 func (s *splitCache) adjustRegular(
 	adjustment *Adjustment, cursor series.Cursor, number uint32, first int, values []float64,
 ) {
+	// values[:end] are the values that remain to be adjusted. The values are ordered newest first.
 	end := len(values)
 	oldest := cursor.Date(first + end - 1)
 	// Only the oldest report can be a first copy or inherit a value, because the other reports have
@@ -256,15 +292,16 @@ func (s *splitCache) adjustRegular(
 		filed := s.filedAt(adjustment, number, cursor.Report(first+end))
 		values[end] = s.adjust(adjustment, number, filed, values[end])
 	}
-	for _, next := range slices.Backward(s.splitsAfter(adjustment.SplitSource, number, DayOf(oldest))) {
-		if next.day <= DayOf(oldest) || end == 0 {
+	for _, later := range slices.Backward(s.splitsAfter(adjustment.SplitSource, number, DayOf(oldest))) {
+		// The cache may also hold splits from before the oldest report.
+		if later.day <= DayOf(oldest) || end == 0 {
 			continue
 		}
 		// values[start:end] are the remaining values that are dated before this split.
-		start := min(max(cursor.Search(EndOfDay(next.day-1))-first, 0), end)
+		start := min(max(cursor.Search(EndOfDay(later.day-1))-first, 0), end)
 		for i, x := range values[start:end] {
 			if x == x {
-				values[start+i] = scaled(x, next.factor, adjustment.shares)
+				values[start+i] = scaled(x, later.factor, adjustment.countsShares)
 			}
 		}
 		end = start
@@ -277,20 +314,22 @@ func (s *splitCache) adjustRegular(
 func (s *splitCache) undoLaterSplits(
 	adjustment *Adjustment, number uint32, filed int64, known protocol.Instant, x float64,
 ) float64 {
-	declared := DayOf(filed)
-	last, _ := s.reader.splitLimits(adjustment.Slot)
-	if declared <= last || x != x {
+	filedDay := DayOf(filed)
+	queryDay, _ := s.reader.splitLimits(adjustment.Slot)
+	if filedDay <= queryDay || x != x {
 		return x
 	}
 	// These splits lie after the query's day, so they are collected apart from s.list.
 	later := splitCache{key: splitKey{source: adjustment.SplitSource, known: known}}
 	s.reader.Table(adjustment.Slot).WithSeries(number, func(cursor series.Cursor) {
-		if cursor.Shape().Index(adjustment.Column) >= 0 {
-			later.scan(cursor, cursor.Search(EndOfDay(declared)), cursor.Search(EndOfDay(last)))
+		if hasColumn(cursor, adjustment.Column) {
+			later.scan(cursor, cursor.Search(EndOfDay(filedDay)), cursor.Search(EndOfDay(queryDay)))
 		}
 	})
 	if n := len(later.list); n > 0 {
-		return scaled(x, later.list[n-1].factor, !adjustment.shares)
+		// Undoing is the inverse of adjusting: it multiplies a per-share value, and divides a
+		// number of shares.
+		return scaled(x, later.list[n-1].factor, !adjustment.countsShares)
 	}
 	return x
 }

@@ -7,10 +7,16 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
+// This file reads the values of steps, so that the argument of a function over time is evaluated on
+// steps in the same way as on subjects. A block of steps consists of pieces. A piece is a range of
+// rows whose reports are adjacent in one series, so the values of a piece can usually be read as
+// one range of a column.
+
 // stepBlock is a block of steps. It implements expr.Source. The expression compiler guarantees that
 // it is asked only for reports of the steps' own table.
 type stepBlock struct {
 	*steps
+	// len is the number of rows, and members is the set of rows that have reports.
 	len     int
 	members expr.Bits
 	pieces  []Piece
@@ -22,9 +28,9 @@ type stepBlock struct {
 	first bool
 	// gaps is true if some rows have no report, and are therefore in no piece.
 	gaps bool
-	// The next block begins at row offset of steps.runs[run].
-	run    int
-	offset int32
+	// The next block begins in steps.runs[nextRun], after the first nextOffset rows of that run.
+	nextRun    int
+	nextOffset int32
 
 	// list reads the attributes of the rows' subjects, whose numbers are in numbers.
 	list    Block
@@ -36,6 +42,7 @@ type stepBlock struct {
 // Piece is the part of a run of steps that lies in one block. All its rows have reports.
 type Piece struct {
 	stepRun
+	// row is the row of the block at which the piece begins.
 	row int32
 }
 
@@ -68,8 +75,8 @@ func (s *stepBlock) readPieces(dst []float64, fill func(p *Piece, cursor series.
 	return dst
 }
 
-// locate returns the position of the report that a place selects for a row, or noReport. position
-// is that of the row's own report.
+// locate returns the position of the report that a place selects for a row, or noReport. The
+// argument position is the position of the row's own report.
 func (s *stepBlock) locate(at *expr.Place, p *Piece, cursor series.Cursor, position int) int {
 	if at.Earlier == 0 {
 		return position
@@ -77,10 +84,11 @@ func (s *stepBlock) locate(at *expr.Place, p *Piece, cursor series.Cursor, posit
 	return s.reader.calendars.findEarlier(s.tableOf(p), cursor, p.subject, cursor.Report(position), at.Earlier)
 }
 
-// tooOld reports whether the walk entered the table at a report that is older than within allows.
-func (s *stepBlock) tooOld(p *Piece, within expr.Span) bool {
+// tooOld reports whether the walk entered the table at a report that is older than maxAge allows.
+// See walk_enter.go.
+func (s *stepBlock) tooOld(p *Piece, maxAge expr.Span) bool {
 	v := &s.views[p.view]
-	return within.N > 0 && v.enteredDay < within.Start(v.askedDay)
+	return maxAge.N > 0 && v.enteredDay < maxAge.Start(v.askedDay)
 }
 
 // tableOf returns the table as the rows of a piece see it.
@@ -92,23 +100,26 @@ func (s *stepBlock) tableOf(p *Piece) *Table {
 // Numbers implements expr.Source.
 func (s *stepBlock) Numbers(at expr.Place, column int, dst []float64) []float64 {
 	r := s.reader
+	// The reading YearEnd differs from AsFiled only for half-year reports. See yearEndReading.
 	if at.Flow == expr.YearEnd && !s.table.Rules().Halves {
 		at.Flow = expr.AsFiled
 	}
-	// stored is true if the values can be read as ranges of a stored column, and then adjusted.
+	// readRanges is true if the values can be read as ranges of a stored column, and then adjusted.
 	// Otherwise each value is computed separately.
-	stored := at.Flow == expr.AsFiled && at.Earlier == 0
+	readRanges := at.Flow == expr.AsFiled && at.Earlier == 0
 	adjusted := false
-	if stored {
+	if readRanges {
 		_, adjusted = r.SplitsOf(s.table.Slot, column)
-		stored = !s.hindsight || !adjusted
+		// adjustRange does not undo the later splits that a value in hindsight includes.
+		readRanges = !s.hindsight || !adjusted
 	}
-	unchanged := stored && !adjusted && !at.SameSpan && at.Within.N == 0
-	if unchanged && s.readScattered(column, dst) {
+	usedAsStored := readRanges && !adjusted && !at.SameSpan && at.Within.N == 0
+	done := usedAsStored && s.readScattered(column, dst)
+	if done {
 		return dst
 	}
 	// A single run is read at once, so it gains nothing from prefetching.
-	if stored && s.first && len(s.runs) > 1 {
+	if readRanges && s.first && len(s.runs) > 1 {
 		s.prefetchColumn(column)
 	}
 	return s.readPieces(dst, func(p *Piece, cursor series.Cursor, dst []float64) {
@@ -116,7 +127,7 @@ func (s *stepBlock) Numbers(at expr.Place, column int, dst []float64) []float64 
 			AllMissing(dst)
 			return
 		}
-		if stored {
+		if readRanges {
 			s.readColumn(p, cursor, column, dst)
 			if adjusted {
 				r.splits.adjustRange(s.table.Slot, column, cursor, p.subject, int(p.position), dst)
@@ -129,6 +140,7 @@ func (s *stepBlock) Numbers(at expr.Place, column int, dst []float64) []float64 
 				}
 			}
 		}
+		// A flow is comparable with that of step 0 only if both span the same number of months.
 		if at.SameSpan {
 			for i := range dst {
 				months, _ := s.table.Rules().Months(cursor.Report(int(p.position) + i).Type())
@@ -220,7 +232,7 @@ func (s *stepBlock) subjects() *Block {
 			s.numbers[p.row+i] = p.subject
 		}
 	}
-	s.list.Begin(s.reader, -1, s.numbers[:s.len])
+	s.list.Begin(s.reader, noChunk, s.numbers[:s.len])
 	s.list.Members = s.members
 	return &s.list
 }

@@ -2,6 +2,16 @@ package pit
 
 import "github.com/kamaitachi/kamaitachi/internal/query/expr"
 
+// This file holds steps, the result of a walk. For mean(close, 3d), the walk from a block of
+// subjects gives each subject three steps, which are its three newest visible reports, and one
+// window, which is the range of these steps. Package expr evaluates the argument close on the
+// steps, and reduces each window to one value. If the argument is itself a function over time, the
+// steps become the rows of a nested walk.
+//
+// The steps are stored as runs of adjacent reports. Each run has a view (stepView), which holds the
+// limits under which its rows read, and a group, which stands for the subject of the query that the
+// run serves. A walk returns its steps in batches of whole groups, to limit its memory.
+
 // steps is a sequence of rows, each of which is a report of a subject in one table. The rows are
 // stored as runs of adjacent positions. It implements expr.Steps.
 //
@@ -15,13 +25,14 @@ type steps struct {
 	views []stepView
 	// rows is the total length of the runs.
 	rows int
-	// held is the number of bytes that these steps and the steps of all outer walks have reserved.
-	held int
+	// reservedBytes is the memory that these steps and the steps of all outer walks have reserved.
+	reservedBytes int
 	// windows assigns these steps to the rows from which the walk began.
 	windows []expr.Window
-	// folded counts the windows of several steps that are implied by Window.More instead of being
-	// stored. A reducer may expand them, so they count toward held.
-	folded int
+	// impliedWindows counts the windows of several steps that Window.More implies, and that are
+	// therefore not stored. Package expr may expand these windows, so they count toward
+	// reservedBytes.
+	impliedWindows int
 	// hindsight is true for the steps of the function ahead, and for all steps that are reached
 	// from them.
 	hindsight bool
@@ -33,9 +44,10 @@ type steps struct {
 
 	// walker runs the walks that begin at these steps. It is nil until the first walk.
 	walker *walker
-	// walked is the number of runs that the current walk has finished.
-	walked int
-	block  stepBlock
+	// walkedRuns is the number of runs that the current walk has finished.
+	walkedRuns int
+	// block is the memory of the block that Block or Column has read last.
+	block stepBlock
 }
 
 // Package expr looks for these interfaces at run time, so the compiler would not otherwise check
@@ -55,7 +67,9 @@ type stepRun struct {
 	// group is equal for the runs that serve the same subject of the query. Only the rows of one
 	// group share the steps of a walk, so that a subject's value does not depend on which other
 	// subjects are computed with it.
-	group            int32
+	group int32
+	// position is the position of the first row's report, or noReport if the rows have no reports.
+	// length is the number of rows.
 	position, length int32
 	// view is an index into steps.views.
 	view int32
@@ -89,17 +103,19 @@ type stepView struct {
 	enteredDay, askedDay int64
 	// end is the day on which the window ends, for a walk with expr.Walk.Last.
 	end int64
-	// origin is the date of step 0. See expr.Walk.SameSpan.
+	// origin is the report date of step 0. A nested walk with expr.Walk.SameSpan compares spans as
+	// of this date.
 	origin int64
 }
 
 // maxKeptRuns limits the memory that steps keep for the next query.
 const maxKeptRuns = 1 << 14
 
+// reset empties the steps for a walk through a table, and keeps their memory.
 func (s *steps) reset(r *Reader, table *Table) {
 	s.reader, s.table = r, table
 	s.runs, s.views, s.windows = s.runs[:0], s.views[:0], s.windows[:0]
-	s.rows, s.held, s.folded = 0, 0, 0
+	s.rows, s.reservedBytes, s.impliedWindows = 0, 0, 0
 	s.current = nil
 	s.hindsight = false
 }
@@ -107,6 +123,8 @@ func (s *steps) reset(r *Reader, table *Table) {
 // end releases the query's data in these steps and in the steps of all nested walks. It drops any
 // walker whose buffers have grown too large to keep.
 func (s *steps) end() {
+	// Each iteration descends to the next nested walk. Steps without a reader were not used by this
+	// query.
 	for s.reader != nil {
 		s.reset(nil, nil)
 		s.block.list.End()
@@ -171,21 +189,23 @@ const checkBlocks = 32
 // processor's cache.
 const batchSteps = 2048
 
-// Walk implements expr.Walker. It walks whole groups until the batch has at least batchSteps steps.
+// Walk implements expr.Walker. It walks whole groups, beginning at the row first, until the batch
+// has at least batchSteps steps. It returns the batch, and the row at which the next batch begins.
 func (s *steps) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 	r := s.reader
 	if s.walker == nil {
 		s.walker = new(walker)
 	}
 	if first == 0 {
-		s.walked = 0
+		s.walkedRuns = 0
 	}
+	// If the query must stop, the reader keeps the error, which the loop below checks.
 	r.Proceed()
 	nested := s.walker
 	nested.begin(s, w, wanted)
-	for s.walked < len(s.runs) && nested.out.rows < batchSteps && r.err == nil {
+	for s.walkedRuns < len(s.runs) && nested.out.rows < batchSteps && r.err == nil {
 		// Collect the runs of the next group, and count their rows.
-		runs, rows := s.runs[s.walked:], 0
+		runs, rows := s.runs[s.walkedRuns:], 0
 		for i := range runs {
 			if runs[i].group != runs[0].group {
 				runs = runs[:i]
@@ -194,15 +214,17 @@ func (s *steps) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 			rows += int(runs[i].length)
 		}
 		nested.walkGroup(runs, int32(first))
-		s.walked += len(runs)
+		s.walkedRuns += len(runs)
 		first += rows
 	}
 	nested.reserveMemory()
 	r.work.Steps += nested.out.rows
 	if r.Failure() != nil {
+		// Return no steps, and skip all remaining rows.
 		nested.out.reset(r, nil)
 		return &nested.out, s.rows
 	}
+	// An Ahead walk finds step 0 under the query's limits, but its steps are read without them.
 	if w.Kind == expr.Ahead {
 		nested.out.useHindsight()
 	}
@@ -242,7 +264,7 @@ func (s *steps) Block(i int) expr.Block {
 	b := &s.block
 	if i == 0 {
 		b.steps = s
-		b.run, b.offset = 0, 0
+		b.nextRun, b.nextOffset = 0, 0
 	}
 	if i%checkBlocks == checkBlocks-1 {
 		// If the query must stop, the reader keeps the error, which ends the next walk.
@@ -252,11 +274,11 @@ func (s *steps) Block(i int) expr.Block {
 	members := expr.FirstBits(n)
 	b.pieces = b.pieces[:0]
 	for row := int32(0); int(row) < n; {
-		p := Piece{stepRun: s.runs[b.run], row: row}
-		rest := p.length - b.offset
+		p := Piece{stepRun: s.runs[b.nextRun], row: row}
+		rest := p.length - b.nextOffset
 		p.length = min(rest, int32(n)-row)
 		if p.position != noReport {
-			p.position += b.offset
+			p.position += b.nextOffset
 			b.pieces = append(b.pieces, p)
 		} else {
 			for k := row; k < row+p.length; k++ {
@@ -264,10 +286,10 @@ func (s *steps) Block(i int) expr.Block {
 			}
 		}
 		row += p.length
-		b.offset += p.length
+		b.nextOffset += p.length
 		if p.length == rest {
-			b.run++
-			b.offset = 0
+			b.nextRun++
+			b.nextOffset = 0
 		}
 	}
 	b.len = n
@@ -277,8 +299,9 @@ func (s *steps) Block(i int) expr.Block {
 	return expr.Block{Source: b, Len: n, Members: members}
 }
 
-// Stretch implements expr.StretchSteps. The steps are a stretch if they are one run of reports, and
-// their view has nothing but limits.
+// Stretch implements expr.StretchSteps. A stretch is a range of adjacent reports whose values
+// depend only on the series and its limits, so that other windows can reuse them. The steps are a
+// stretch if they are one run of reports, and their view has nothing but limits.
 func (s *steps) Stretch() (expr.Stretch, bool) {
 	if len(s.runs) != 1 || s.table == nil || s.hindsight {
 		return expr.Stretch{}, false
@@ -289,5 +312,6 @@ func (s *steps) Stretch() (expr.Stretch, bool) {
 		Series:   expr.SeriesView{Table: s.table.Slot, Subject: r.subject, To: v.to, Known: v.known},
 		Position: int(r.position),
 	}
-	return at, r.position != noReport && r.months == 0 && *v == stepView{to: v.to, known: v.known}
+	onlyLimits := *v == stepView{to: v.to, known: v.known}
+	return at, r.position != noReport && r.months == 0 && onlyLimits
 }

@@ -8,6 +8,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
+// This file holds Table, which is a stored table together with the limits and the report types of a
+// query. It has the reads of single reports, and the variants of a table that walks need: with
+// tighter limits (withLimits), and without limits (inHindsight).
+
 // Table is a table as a Reader sees it. A report is visible if it passes Filter and lies in the
 // range of dates. A subject's newest visible report is its current report.
 type Table struct {
@@ -15,9 +19,12 @@ type Table struct {
 	// Base is the stored table, which holds the series.
 	Base *model.Table
 	// Shown is a table whose newest reports are the current reports, so that they can be read from
-	// its chunks. If Shown is nil, the current reports must be searched for in the series.
-	Shown  *model.Table
+	// its chunks. It is Base if the limits hide nothing, or else a snapshot from Views, or an empty
+	// table if no report is visible. If Shown is nil, the current reports must be searched for.
+	Shown *model.Table
+	// Filter selects the report types, and holds the limit on declare dates.
 	Filter series.Filter
+	// DateRange holds the limits From and To on report dates.
 	model.DateRange
 
 	reader *Reader
@@ -150,7 +157,8 @@ func (t *Table) ReportDays(from, to protocol.Instant, limit int) (days []int64) 
 	seen := make([]uint64, (last-first)/protocol.SecondsPerDay/64+1)
 	var dates []int64
 	for i, n := range t.reader.Root.VisibleSubjects() {
-		if i%expr.BlockSize == 0 && !t.reader.Proceed() || len(days) > limit {
+		stopped := i%expr.BlockSize == 0 && !t.reader.Proceed()
+		if stopped || len(days) > limit {
 			break
 		}
 		t.WithSeries(n, func(cursor series.Cursor) {

@@ -12,21 +12,31 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
+// This file serves queries at many dates, such as backtests. A Tile is up to MaxTile dates in
+// ascending order. For one series, it finds the current report at all dates in one pass, and the
+// dates at which something else changes: a report is restated, or a split occurs. Between such
+// dates, the caller can reuse a value, or slide a window (slider.go).
+//
+// "Date" alone means a date of the tile, and k is its index. A date sees a report if both the
+// report date and the declare date are within the date's limits. Dates are ordered oldest first,
+// whereas positions are ordered newest first.
+
 // Date holds the limits of a query at one of its dates, in seconds. The fields mean the same as in
 // Point, and series.Latest means no limit.
 type Date struct{ At, Known, OwnKnown int64 }
 
-// Follows reports whether d may follow the date before in a Tile: d sees everything that before
-// sees, and both limits At lie in the supported range of times.
-func (d Date) Follows(before Date) bool {
-	return d.At >= before.At && d.Known >= before.Known && d.OwnKnown >= before.OwnKnown &&
-		before.At >= protocol.MinTime && d.At <= protocol.MaxTime
+// Follows reports whether d may follow the previous date in a Tile: d sees everything that the
+// previous date sees, and both limits At lie in the supported range of times.
+func (d Date) Follows(previous Date) bool {
+	return d.At >= previous.At && d.Known >= previous.Known && d.OwnKnown >= previous.OwnKnown &&
+		previous.At >= protocol.MinTime && d.At <= protocol.MaxTime
 }
 
-// cutsDay reports whether known, a limit on declare dates, falls in the middle of a day whose
-// reports d may see.
+// cutsDay reports whether a limit on declare dates falls in the middle of a day whose reports d may
+// see. Whether d sees a report of that day then depends on the time of its declaration.
 func (d Date) cutsDay(known int64) bool {
-	return known < d.At+protocol.SecondsPerDay && (known+1)%protocol.SecondsPerDay != 0
+	atEndOfDay := (known+1)%protocol.SecondsPerDay == 0
+	return known < d.At+protocol.SecondsPerDay && !atEndOfDay
 }
 
 // MaxTile is the maximum number of dates in a Tile.
@@ -37,17 +47,16 @@ const MaxTile = expr.BlockSize
 // types of a Reader, but ignore its limits.
 type Tile struct {
 	dates []Date
-	// wholeDays is true if no date has a limit on declare dates that cuts a day which the date
-	// sees.
+	// wholeDays is true if cutsDay is false for all limits of all dates.
 	wholeDays bool
 
 	regular regularTrack
 
 	// reportDates is a buffer for the dates of a range of reports.
 	reportDates []int64
-	// ends holds, for each date, the last second of the day of its current report in the track that
-	// was computed last.
-	ends [MaxTile]int64
+	// dayEnds[k] is the last second of the day of the report that is current at date k. It belongs
+	// to the track that was computed last.
+	dayEnds [MaxTile]int64
 }
 
 // regularTrack caches the last track that locateRegular has computed. The subjects of a market
@@ -94,21 +103,23 @@ func (t *Tile) Locate(r *Reader, track *Track) int {
 		track.MidDay = daily && t.endsMidDay(track)
 	}
 	if daily && !regular {
+		// A regular series cannot have restated reports. In any other series, look for a report
+		// that appears at or before the day of the report that was current until then.
 		track.Restated = t.appearances(track, cursor, func(k int) int64 {
-			if int(track.Current[k]) == track.Count {
+			if !track.hasReportAt(k) {
 				return series.Earliest
 			}
-			return t.ends[k]
+			return t.dayEnds[k]
 		})
 	}
 	cursor.Release()
 	return int(unsafe.Sizeof(*track)) + len(dates) + buffers.Bytes(track.reports)
 }
 
-// endsMidDay computes Track.MidDay. It requires that t.ends belongs to the track.
+// endsMidDay computes Track.MidDay. It requires that t.dayEnds belongs to the track.
 func (t *Tile) endsMidDay(track *Track) bool {
-	for k := len(t.dates) - 1; k >= 0 && int(track.Current[k]) < track.Count; k-- {
-		if date := &t.dates[k]; t.ends[k] > min(date.At, date.Known, date.OwnKnown) {
+	for k := len(t.dates) - 1; k >= 0 && track.hasReportAt(k); k-- {
+		if date := &t.dates[k]; t.dayEnds[k] > min(date.At, date.Known, date.OwnKnown) {
 			return true
 		}
 	}
@@ -123,13 +134,16 @@ func (t *Tile) locateAny(track *Track, table *Table, cursor series.Cursor) {
 	runtime.KeepAlive(cursor.Preload())
 	dates := t.dates
 	filter := table.Filter
+	// position, r and dayEnd describe the current report of the date that was handled last. That
+	// report stays current until an earlier date no longer sees it.
 	position := noReport
 	var r series.Report
-	var end int64
+	var dayEnd int64
 	for k := len(dates) - 1; k >= 0; k-- {
 		at, known := dates[k].At, track.knownAt(&dates[k])
 		if position == noReport || r.Date > at || r.KnownFrom() > known {
-			// Usually the next older report is the current report, so try it before searching.
+			// Usually the next older report is the current report, so try it before searching. At
+			// first, position is noReport, which is -1, so the next position is 0.
 			tryNext := filter.Types == nil && !filter.NoTypes && position+1 < cursor.Len()
 			position++
 			if tryNext {
@@ -145,10 +159,10 @@ func (t *Tile) locateAny(track *Track, table *Table, cursor series.Cursor) {
 				r = cursor.Report(position)
 			}
 			track.add(position)
-			end = EndOfDay(DayOf(r.Date))
+			dayEnd = EndOfDay(DayOf(r.Date))
 		}
 		track.Current[k] = uint8(track.Count - 1)
-		t.ends[k] = end
+		t.dayEnds[k] = dayEnd
 	}
 }
 
@@ -174,16 +188,17 @@ func (t *Tile) locateRegular(track *Track, table *Table, cursor series.Cursor) b
 	}
 	t.reportDates = buffers.Sized(t.reportDates, end-newest)
 	cursor.Dates(t.reportDates, newest)
-	last := &t.regular
-	if last.track.ownTable != track.ownTable || !slices.Equal(last.reportDates, t.reportDates) {
-		last.track.Reset()
-		last.track.ownTable = track.ownTable
-		last.track.Current = buffers.Sized(last.track.Current, len(dates))
-		t.matchDates(&last.track)
-		last.track.MidDay = t.endsMidDay(&last.track)
-		last.reportDates = append(last.reportDates[:0], t.reportDates...)
+	// Recompute the cached track unless the previous subject had the same report dates.
+	cached := &t.regular
+	if cached.track.ownTable != track.ownTable || !slices.Equal(cached.reportDates, t.reportDates) {
+		cached.track.Reset()
+		cached.track.ownTable = track.ownTable
+		cached.track.Current = buffers.Sized(cached.track.Current, len(dates))
+		t.matchDates(&cached.track)
+		cached.track.MidDay = t.endsMidDay(&cached.track)
+		cached.reportDates = append(cached.reportDates[:0], t.reportDates...)
 	}
-	track.copyCurrent(&last.track, newest)
+	track.copyCurrent(&cached.track, newest)
 	return true
 }
 
@@ -206,7 +221,7 @@ func (t *Tile) matchDates(track *Track) {
 			track.add(i)
 		}
 		track.Current[k] = uint8(track.Count - 1)
-		t.ends[k] = EndOfDay(DayOf(t.reportDates[i]))
+		t.dayEnds[k] = EndOfDay(DayOf(t.reportDates[i]))
 		added = i
 	}
 }
@@ -223,28 +238,32 @@ func (t *Tile) firstDateSeeing(track *Track, date, known int64) int {
 	return sort.Search(len(dates), sees)
 }
 
-// appearances returns the set of dates k that are the first to see some report whose report date is
+// appearances returns the set of dates at which a report appears, which means that the date sees
+// the report and the previous date does not. At date k, it counts only reports whose report date is
 // at most bound(k-1).
 func (t *Tile) appearances(track *Track, cursor series.Cursor, bound func(k int) int64) (dates expr.Bits) {
-	// first is the position of the newest report with the report date in date.
-	date, first := int64(series.NoDate), 0
+	// The versions of a report are its declarations, which have the same report date and adjacent
+	// positions. The loop is among the versions of reportDate, which begin at firstVersion.
+	reportDate, firstVersion := int64(series.NoDate), 0
 	for i := cursor.Search(t.dates[len(t.dates)-1].At); i < cursor.Len(); i++ {
 		r := cursor.Report(i)
-		if k := t.firstDateSeeing(track, r.Date, r.KnownFrom()); k > 0 && r.Date <= bound(k-1) {
+		k := t.firstDateSeeing(track, r.Date, r.KnownFrom())
+		if k > 0 && r.Date <= bound(k-1) {
 			dates.Set(k)
 		}
-		if r.Date != date {
-			date, first = r.Date, i
-		} else if i-first >= series.FewVersions {
-			// This report date has many versions. Skip the versions that the same date of the tile
-			// sees first.
+		if r.Date != reportDate {
+			reportDate, firstVersion = r.Date, i
+		} else if i-firstVersion >= series.FewVersions {
+			// This report date has many versions. Skip those that appear at the same date as r,
+			// because they would set the same bit.
 			i = cursor.DeclaredBy(i, t.knownBefore(track, r.Declare)) - 1
 		}
 	}
 	return dates
 }
 
-// knownBefore returns the tile's latest limit of declare dates before a time, or series.NoDate.
+// knownBefore returns the latest of the tile's limits on declare dates that hides a report with the
+// given declare date. It returns series.NoDate if no limit hides the report.
 func (t *Tile) knownBefore(track *Track, declared int64) int64 {
 	k := sort.Search(len(t.dates), func(k int) bool { return track.knownAt(&t.dates[k]) >= declared })
 	if k == 0 {
@@ -282,8 +301,9 @@ func (t *Tile) LateReports(r *Reader, track *Track) expr.Bits {
 // SplitDates returns the set of dates at which the subject's splits may change. column holds the
 // ratios in the track's table.
 func (t *Tile) SplitDates(r *Reader, track *Track, column int) expr.Bits {
-	if track.splitColumn != column+1 {
-		track.splitColumn = column + 1
+	if !track.hasSplits || track.splitColumn != column {
+		track.hasSplits = true
+		track.splitColumn = column
 		track.splits = expr.Bits{}
 		r.Table(track.slot).WithSeries(track.number, func(cursor series.Cursor) {
 			track.splits = t.findSplits(track, column, cursor)
@@ -298,6 +318,8 @@ func (t *Tile) findSplits(track *Track, column int, cursor series.Cursor) (dates
 	lastDay := DayOf(t.dates[len(t.dates)-1].At)
 	for position := range cursor.SplitReports(column, cursor.Search(EndOfDay(lastDay))) {
 		r := cursor.Report(position)
+		// A split applies from the start of its day. The first call finds the date that reaches
+		// this day, and the second call finds the date that also knows of the report.
 		dates.Set(t.firstDateSeeing(track, protocol.DayStart(r.Date), series.Earliest))
 		dates.Set(t.firstDateSeeing(track, protocol.DayStart(r.Date), r.KnownFrom()))
 	}
@@ -313,17 +335,18 @@ func (t *Tile) Days(table *Table, track *Track, p *Piece) (days []int32, bytes i
 	if outside || len(track.days) > 2*MaxTile {
 		track.daysFrom, track.days = p.position, track.days[:0]
 	}
-	have := len(track.days)
-	from := int(p.position - track.daysFrom)
-	if more := from + int(p.length) - have; more > 0 {
-		before := cap(track.days)
-		t.reportDates = buffers.Sized(t.reportDates, more)
-		track.days = buffers.Grown(track.days, more)
-		table.WithSeries(p.subject, func(cursor series.Cursor) { cursor.Dates(t.reportDates, int(track.daysFrom)+have) })
+	cached := len(track.days)
+	offset := int(p.position - track.daysFrom)
+	if lacking := offset + int(p.length) - cached; lacking > 0 {
+		oldCapacity := cap(track.days)
+		t.reportDates = buffers.Sized(t.reportDates, lacking)
+		track.days = buffers.Grown(track.days, lacking)
+		table.WithSeries(p.subject, func(cursor series.Cursor) { cursor.Dates(t.reportDates, int(track.daysFrom)+cached) })
 		for i, date := range t.reportDates {
-			track.days[have+i] = int32(DayOf(date))
+			track.days[cached+i] = int32(DayOf(date))
 		}
-		bytes = 4 * (cap(track.days) - before)
+		const bytesPerDay = 4
+		bytes = bytesPerDay * (cap(track.days) - oldCapacity)
 	}
-	return track.days[from:][:p.length], bytes
+	return track.days[offset:][:p.length], bytes
 }

@@ -5,8 +5,11 @@ import "github.com/kamaitachi/kamaitachi/internal/query/expr"
 // Track records what the dates of a Tile see of one series. All columns of the series share the
 // track, and the Tile computes each part at its first use.
 //
-// Dates are identified by their index in the tile. A set of dates has bit k set if something
-// changes between date k-1 and date k, so bit 0 has no meaning.
+// Dates are identified by their index in the tile, oldest first. A set of dates has bit k set if
+// something changes between date k-1 and date k, so bit 0 has no meaning.
+//
+// For example, take four dates, of which the first sees no report, the next two see the report of
+// March, and the last sees the report of June. Count is then 2, and Current is [2, 1, 1, 0].
 type Track struct {
 	// Tile.Locate sets the fields of this first group.
 
@@ -18,8 +21,8 @@ type Track struct {
 	// Restated is the set of dates that first see a report dated on or before the day of the
 	// previous date's current report. It is computed only for daily tables.
 	Restated expr.Bits
-	// MidDay is true if the limits of some date end before the day of its current report does. It
-	// is computed only for daily tables.
+	// MidDay is true if some date has a limit that lies within the day of its current report,
+	// before the last second of that day. It is computed only for daily tables.
 	MidDay bool
 	// reports holds the positions of the Count reports, newest first.
 	reports []positionRun
@@ -31,8 +34,9 @@ type Track struct {
 
 	// These sets cache the results of Tile.Filings, Tile.LateReports and Tile.SplitDates.
 	filings, late, splits expr.Bits
-	hasFilings, hasLate   bool
-	// splitColumn is 1 plus the column for which splits was computed, or 0 if it was not computed.
+	// These flags tell which of the sets have been computed.
+	hasFilings, hasLate, hasSplits bool
+	// splitColumn is the column of ratios for which splits was computed.
 	splitColumn int
 
 	// days caches the results of Tile.Days: the days of the reports from the position daysFrom on.
@@ -59,8 +63,12 @@ func (t *Track) knownAt(date *Date) int64 {
 	return date.Known
 }
 
-// limitAt returns the latest report date that a date sees of a regular series.
+// limitAt returns the latest report date that a date sees of a regular series. Such reports are
+// known from their own days, so the earlier of the two limits decides.
 func (t *Track) limitAt(date *Date) int64 { return min(date.At, t.knownAt(date)) }
+
+// hasReportAt reports whether date k has a current report.
+func (t *Track) hasReportAt(k int) bool { return int(t.Current[k]) < t.Count }
 
 // copyCurrent copies the current reports of another track, and adds shift to their positions.
 func (t *Track) copyCurrent(from *Track, shift int) {

@@ -13,33 +13,44 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
+// This file finds the steps of a function over time. The rows at which a walk begins are the outer
+// rows: subjects, or the steps of an enclosing function. expr.Walk specifies the walk, and the
+// result is a window of steps for each outer row.
+//
+// Most of the code serves to share steps. In mean(mean(x, 3y), 8q), the inner walk has eight outer
+// rows for a subject, one for each quarter. The row of 2024 Q1 needs the first quarters of 2024,
+// 2023 and 2022, and the row of 2023 Q1 needs those of 2023, 2022 and 2021. The first quarters form
+// a lane, with one cell for each year. Both windows are ranges of that lane, so x is evaluated for
+// four reports instead of six.
+
 // walker finds the steps of a function over time (docs/reference/expressions.md). It handles one
 // group of rows at a time, which all belong to one subject, in three stages:
 //
 //  1. It finds step 0 of each row (walk_enter.go).
-//  2. It assigns each row to a lane, and to a slot in that lane. A lane is a sequence of steps that
+//  2. It assigns each row to a lane, and to a cell in that lane. A lane is a list of steps that
 //     rows can share. For example, a walk in steps of a year through quarterly reports has one lane
-//     for each quarter. Step k of a row is k slots after the row's own slot, and all rows of a lane
-//     find the same report in a given slot.
-//  3. It visits the slots of each lane once, so that overlapping windows share their steps.
+//     for each quarter. Step k of a row is k cells after the row's own cell, and all rows of a lane
+//     find the same report in a given cell.
+//  3. It visits the cells of each lane once, so that overlapping windows share their steps.
 //
 // A regular series takes a shortcut (walkRegular in walk_days.go).
 type walker struct {
 	reader *Reader
-	// from holds the rows at which the walk begins.
-	from *steps
-	spec *expr.Walk
+	// outer holds the rows at which the walk begins.
+	outer *steps
+	spec  *expr.Walk
 	// wanted tells which rows need a window. If it is nil, all rows do.
 	wanted []bool
 	// out receives the steps and the windows of the current batch.
 	out steps
 
-	// plain is true if the view of a step depends only on the view of its row.
-	plain bool
-	// lastViews caches the last result of plainView: the index of a row's view, and the index of
-	// its steps' view.
+	// inheritsView is true if the view of a step depends only on the view of its outer row.
+	inheritsView bool
+	// lastViews caches the last result of inheritedView: the index of an outer row's view, and the
+	// index of the view of that row's steps. row is -1 if nothing is cached.
 	lastViews struct{ row, step int32 }
 
+	// subject and group are given to the steps that are being added.
 	subject uint32
 	group   int32
 	// cursor is the subject's series in out.table.
@@ -54,37 +65,42 @@ type walker struct {
 	// days or months.
 	lastDay int64
 
-	// spans holds step 0 of the group's rows as ranges, and starts holds it for each row.
-	spans  []startSpan
-	starts []windowStart
+	// startRanges holds step 0 of the group's rows as ranges. starts holds step 0 of each row
+	// separately, and is filled only by walkLanes.
+	startRanges []startRange
+	starts      []windowStart
 	// unsorted is the buffer of sortStarts.
 	unsorted []windowStart
-	// slots holds the position of the report in each slot of the current lane.
-	slots []int32
+	// cells holds the position of the report in each cell of the current lane.
+	cells []int32
 	// axis holds the positions of consecutive reports, one for each day. See walkAxis.
-	axis  []int32
+	axis []int32
+	// dates holds two buffers for report dates. Only matchingDates uses the second buffer.
 	dates [2][]int64
+	// index speeds up a walk by months through a regular series (walk_days.go).
 	index dayIndex
+	// entry caches the last step 0 that was found for a row of another table (walk_enter.go).
 	entry tableEntry
 	// spare is the memory for the results of Table.withLimits.
 	spare Table
+	// keyed is the memory of a walk to computed keys (walk_keys.go).
 	keyed keyedWalk
 }
 
-// startSpan is a range of consecutive rows whose steps 0 lie at adjacent positions and have the
+// startRange is a range of consecutive rows whose steps 0 lie at adjacent positions and have the
 // same view.
-type startSpan struct{ row, position, length, view int32 }
+type startRange struct{ row, position, length, view int32 }
 
 // begin starts a batch.
-func (w *walker) begin(from *steps, spec *expr.Walk, wanted []bool) {
-	w.reader, w.from, w.spec, w.wanted = from.reader, from, spec, wanted
-	w.plain = !spec.OtherFlows && spec.Last.N == 0
+func (w *walker) begin(outer *steps, spec *expr.Walk, wanted []bool) {
+	w.reader, w.outer, w.spec, w.wanted = outer.reader, outer, spec, wanted
+	w.inheritsView = !spec.OtherFlows && spec.Last.N == 0
 	w.lastViews.row = -1
 	w.out.reset(w.reader, nil)
 	if spec.Table != expr.NoTable {
 		w.out.table = w.reader.Table(spec.Table)
 	}
-	if from.hindsight {
+	if outer.hindsight {
 		w.out.useHindsight()
 	}
 }
@@ -111,7 +127,7 @@ func (w *walker) walkGroup(runs []stepRun, row int32) {
 		return
 	}
 	w.subject, w.group = runs[0].subject, runs[0].group
-	w.spans = w.spans[:0]
+	w.startRanges = w.startRanges[:0]
 	if w.spec.Keys != nil {
 		w.walkToKeys(runs, row)
 		return
@@ -132,13 +148,14 @@ func (w *walker) walkGroup(runs []stepRun, row int32) {
 	w.index.positions = w.index.positions[:0]
 	w.findStarts(runs, row)
 	switch {
-	case len(w.spans) == 0:
+	case len(w.startRanges) == 0:
 		// No row has a step 0.
 	case w.spec.Kind == expr.Ahead:
 		w.walkAhead()
 	case w.spec.Kind == expr.Current || w.spec.Kind == expr.FiscalYear || w.spec.Kind == expr.MonthEnd:
 		w.walkSingleSteps()
 	default:
+		// This is a Counted or Dated walk. Try the fast path first.
 		done := w.out.table.Rules().Daily && w.spec.Last.N <= 0 && w.walkRegular()
 		if !done {
 			w.walkLanes()
@@ -175,7 +192,7 @@ func (s *stepRun) endsWith(r *stepRun) bool {
 // walkSingleSteps adds the steps of a Current, FiscalYear or MonthEnd walk, whose windows have one
 // step each.
 func (w *walker) walkSingleSteps() {
-	for _, s := range w.spans {
+	for _, s := range w.startRanges {
 		for i := range s.length {
 			position := int(s.position + i)
 			switch w.spec.Kind {
@@ -194,32 +211,33 @@ func (w *walker) walkSingleSteps() {
 // monthEnd returns the position of the last report in the month that the function eom asks for, or
 // noReport. It ignores reports that are newer than the given position.
 func (w *walker) monthEnd(view int32, position int) int {
+	// The months count back from the outer row's own day, which the view holds.
 	month, _ := expr.MonthAndDay(w.out.views[view].end)
 	month -= int64(w.spec.Last.Months())
 	from := expr.DayInMonth(month, 1) * protocol.SecondsPerDay
 	to := expr.DayInMonth(month+1, 1)*protocol.SecondsPerDay - 1
 	w.near = w.cursor.SearchNear(to, w.near)
-	return w.nextInSeries(w.tableInView(view), w.cursor.Report(position), max(position, w.near), from, to)
+	return w.nextInSequence(w.tableInView(view), w.cursor.Report(position), max(position, w.near), from, to)
 }
 
 // fiscalYear returns the position of the newest report that ends a fiscal year, or noReport. It
 // ignores reports that are newer than the given position.
 func (w *walker) fiscalYear(table *Table, position int) int {
-	rules, first := table.Rules(), w.cursor.Report(position)
+	rules, stepZero := table.Rules(), w.cursor.Report(position)
 	yearEnd := func(date int64) int {
 		return cmp.Or(int(w.reader.Root.SubjectAt(w.subject, date).FiscalYearEnd), December)
 	}
 	if rules.Daily {
-		lastYearEnd := expr.LastYearEnd(DayOf(first.Date), yearEnd(first.Date))
+		lastYearEnd := expr.LastYearEnd(DayOf(stepZero.Date), yearEnd(stepZero.Date))
 		// max turns pastHistory into noReport.
-		return max(w.onOrBefore(table, first, lastYearEnd), noReport)
+		return max(w.onOrBefore(table, stepZero, lastYearEnd), noReport)
 	}
 	for ; position < w.cursor.Len(); position = w.cursor.NextVisible(position+1, w.cursor.Len(), &table.Filter) {
 		r := w.cursor.Report(position)
 		if r.Date < table.From {
 			break
 		}
-		if !rules.OneSeries(r.Type(), first.Type()) {
+		if !rules.OneSeries(r.Type(), stepZero.Type()) {
 			continue
 		}
 		calendar := w.reader.calendars.calendarOf(table, w.cursor, w.subject, r.Date)
@@ -227,25 +245,34 @@ func (w *walker) fiscalYear(table *Table, position int) int {
 		if !ok {
 			continue
 		}
-		if calendar.Quarter(period) == lastQuarter || rules.Monthly && int(period%YearMonths)+1 == yearEnd(r.Date) {
+		// A monthly table has no quarters. Its period is a count of months, of which January is 0.
+		endsYear := calendar.Quarter(period) == lastQuarter ||
+			rules.Monthly && int(period%YearMonths)+1 == yearEnd(r.Date)
+		if endsYear {
 			return position
 		}
 	}
 	return noReport
 }
 
+// goesByReports reports whether the walk goes from report to report, instead of counting calendar
+// days or months.
+func (w *walker) goesByReports() bool { return w.spec.Reports > 0 || w.spec.Kind == expr.Dated }
+
 // walkLanes adds the steps of a Counted or Dated walk in the general case.
 func (w *walker) walkLanes() {
 	w.starts = w.starts[:0]
-	for _, s := range w.spans {
+	for _, s := range w.startRanges {
 		for i := range s.length {
 			if w.wanted == nil || w.wanted[s.row+i] {
 				w.addStart(s.row+i, s.position+i, s.view)
 			}
 		}
 	}
-	if w.spec.Reports > 0 || w.spec.Kind == expr.Dated {
-		w.eachLane(w.starts, true, w.walkAxis)
+	if w.goesByReports() {
+		// walkAxis needs the starts in order, whatever the length of the windows.
+		const sortFirst = true
+		w.eachLane(w.starts, sortFirst, w.walkAxis)
 		return
 	}
 	if len(w.starts) >= minIndexedStarts && w.out.table.Rules().Daily {
@@ -258,7 +285,7 @@ func (w *walker) walkLanes() {
 }
 
 // addStart appends step 0 of a row to w.starts, and assigns its lane. A walk by days or months also
-// gets its slot here, while walkAxis assigns the slots of a walk from report to report. A row whose
+// gets its cell here, while walkAxis assigns the cells of a walk from report to report. A row whose
 // report belongs to no fiscal period is left out of a walk by periods.
 func (w *walker) addStart(row, position, view int32) {
 	w.starts = append(w.starts, windowStart{})
@@ -267,33 +294,37 @@ func (w *walker) addStart(row, position, view int32) {
 	s.row, s.position, s.view = row, position, view
 	s.count = int32(w.spec.Count)
 	s.report = w.cursor.Report(int(s.position))
-	months, inSeries := rules.Months(s.report.Type())
-	s.lane.series = int64(s.report.Type())
-	if inSeries {
-		s.lane.series = -1
+	months, joined := rules.Months(s.report.Type())
+	s.lane.sequence = int64(s.report.Type())
+	if joined {
+		s.lane.sequence = joinedTypes
 	}
 	if w.spec.Flows {
 		s.months = months
 	}
-	// Slots increase toward the past, so each slot is a negated number of steps since a fixed
-	// origin.
-	step := int64(w.spec.Months)
+	// A cell is the number of whole steps from a fixed origin to the report, negated, so that cells
+	// increase toward the past. The remainder of that division is the phase of the lane.
+	stepMonths := int64(w.spec.Months)
 	day := DayOf(s.report.Date)
 	switch {
-	case w.spec.Reports > 0 || w.spec.Kind == expr.Dated:
+	case w.goesByReports():
 		s.lane.variant = int64(s.months)
 	case w.spec.Days > 0:
-		days := int64(w.spec.Days)
-		since := day - DayOf(protocol.MinTime)
-		s.lane.phase = since % days
-		s.slot = -since / days
+		stepDays := int64(w.spec.Days)
+		daysSinceOrigin := day - DayOf(protocol.MinTime)
+		s.lane.phase = daysSinceOrigin % stepDays
+		s.cell = -daysSinceOrigin / stepDays
 	case rules.Daily:
+		// The steps are months through daily data. Rows share steps only if they have the same day
+		// of the month.
 		month, dayOfMonth := expr.MonthAndDay(day)
 		// A 64-bit division would take several times as long.
-		s.slot = -int64(int32(month) / int32(step))
+		s.cell = -int64(int32(month) / int32(stepMonths))
 		s.lane.variant = dayOfMonth
-		s.lane.phase = month + s.slot*step
+		s.lane.phase = month + s.cell*stepMonths
 	default:
+		// The steps are fiscal periods. Rows share steps only if they have the same end of the
+		// fiscal year and the same span, so the variant packs both.
 		calendar := w.reader.calendars.calendarOf(w.tableInView(s.view), w.cursor, w.subject, s.report.Date)
 		p := w.reader.calendars.period.set(calendar, s.report.Date)
 		if !p.ok {
@@ -301,15 +332,16 @@ func (w *walker) addStart(row, position, view int32) {
 			return
 		}
 		s.lane.variant = int64(calendar.YearEnd)<<8 | int64(s.months)
-		s.lane.phase = p.period % step
-		s.slot = -p.period / step
+		s.lane.phase = p.period % stepMonths
+		s.cell = -p.period / stepMonths
 	}
 }
 
-// eachLane calls walk for each run of starts that have the same view and lane. If sort is true, it
-// first sorts the starts, so that each lane is one run. Windows of a single step do not need that.
-func (w *walker) eachLane(starts []windowStart, sort bool, walk func([]windowStart)) {
-	if sort && len(starts) > 1 {
+// eachLane calls walk for each run of starts that have the same view and lane. If sortFirst is
+// true, it first sorts the starts, so that each lane is one run. Windows of a single step do not
+// need that.
+func (w *walker) eachLane(starts []windowStart, sortFirst bool, walk func([]windowStart)) {
+	if sortFirst && len(starts) > 1 {
 		w.sortStarts(starts)
 	}
 	for len(starts) > 0 && w.reader.err == nil {
@@ -335,30 +367,36 @@ func (w *walker) walkLane(starts []windowStart) {
 	out := &w.out
 	skip := int64(w.spec.Skip)
 	indexed := w.usesDayIndex(table)
-	// w.slots[0] belongs to the slot firstSlot, and to the row firstRow of out.
-	var firstSlot int64
+	// w.cells holds consecutive cells of the lane, whose steps are already in out. w.cells[0] is
+	// the cell firstCell, and its step is the row firstRow of out.
+	var firstCell int64
 	var firstRow int32
 	for i := range starts {
 		s := &starts[i]
-		// A window shares the steps in w.slots if it begins among them or directly after them. If a
-		// period has two reports, the row's step 0 may differ from the report in its slot, and then
+		// A window shares the steps in w.cells if it begins among them or directly after them. If a
+		// period has two reports, the row's step 0 may differ from the report in its cell, and then
 		// the window cannot share.
-		from := s.slot + skip - firstSlot
-		filled := int64(len(w.slots))
-		outside := i == 0 || from < 0 || from > filled
-		if outside || skip == 0 && from < filled && w.slots[from] != s.position {
-			firstSlot = s.slot + skip
+		//
+		// windowFrom is the index in w.cells of the window's first step.
+		windowFrom := s.cell + skip - firstCell
+		filled := int64(len(w.cells))
+		outside := i == 0 || windowFrom < 0 || windowFrom > filled
+		otherStepZero := !outside && skip == 0 && windowFrom < filled && w.cells[windowFrom] != s.position
+		if outside || otherStepZero {
+			// Begin a new range of cells at this window.
+			firstCell = s.cell + skip
 			firstRow = int32(out.rows)
-			from = 0
-			w.slots = w.slots[:0]
+			windowFrom = 0
+			w.cells = w.cells[:0]
 		}
 		// Find the steps that the window still lacks.
-		for end := from + int64(s.count); int64(len(w.slots)) < end; {
+		for end := windowFrom + int64(s.count); int64(len(w.cells)) < end; {
 			position := s.position
-			slot := firstSlot + int64(len(w.slots))
-			step := int(slot - s.slot)
+			cell := firstCell + int64(len(w.cells))
+			step := int(cell - s.cell)
 			if step > 0 && indexed && step*w.spec.Months <= maxMonths {
-				month := s.lane.phase - slot*int64(w.spec.Months)
+				// This is a shortcut for findStep. In such a lane, variant is the day of the month.
+				month := s.lane.phase - cell*int64(w.spec.Months)
 				position = int32(w.lookUpDay(expr.DayInMonth(month, s.lane.variant)))
 			} else if step > 0 {
 				position = int32(w.findStep(table, s, step))
@@ -366,7 +404,7 @@ func (w *walker) walkLane(starts []windowStart) {
 			if position == pastHistory {
 				break
 			}
-			w.slots = append(w.slots, position)
+			w.cells = append(w.cells, position)
 			out.add(stepRun{
 				subject:  w.subject,
 				group:    w.group,
@@ -376,11 +414,12 @@ func (w *walker) walkLane(starts []windowStart) {
 				months:   s.months,
 			})
 		}
-		if to := min(from+int64(s.count), int64(len(w.slots))); to > from {
+		// The window is shorter than s.count if the history has ended.
+		if windowTo := min(windowFrom+int64(s.count), int64(len(w.cells))); windowTo > windowFrom {
 			out.windows = append(out.windows, expr.Window{
 				Row:  s.row,
-				From: firstRow + int32(from),
-				To:   firstRow + int32(to),
+				From: firstRow + int32(windowFrom),
+				To:   firstRow + int32(windowTo),
 			})
 		}
 	}
@@ -391,11 +430,13 @@ func (w *walker) walkLane(starts []windowStart) {
 // query's memory limit.
 func (w *walker) reserveMemory() {
 	if out := &w.out; w.reader.Query.Limited() {
+		// Each step needs spec.Vectors values of 8 bytes. The runs and the starts count twice,
+		// because they are copied to pieces and to w.unsorted.
 		valueBytes := 8 * out.rows * w.spec.Vectors
-		windowBytes := out.folded*int(unsafe.Sizeof(expr.Window{})) + buffers.Bytes(out.windows)
+		windowBytes := out.impliedWindows*int(unsafe.Sizeof(expr.Window{})) + buffers.Bytes(out.windows)
 		stepBytes := 2*buffers.Bytes(out.runs) + buffers.Bytes(out.views) + 2*buffers.Bytes(w.starts)
-		out.held = w.from.held + valueBytes + windowBytes + stepBytes
-		w.reader.Fail(w.reader.Query.Hold(running.Windows, out.held))
+		out.reservedBytes = w.outer.reservedBytes + valueBytes + windowBytes + stepBytes
+		w.reader.Fail(w.reader.Query.Hold(running.Windows, out.reservedBytes))
 	}
 }
 
@@ -416,8 +457,9 @@ func (w *walker) checkSteps() {
 // findStep returns the position of the given step of a start, noReport, or pastHistory. step must
 // be positive.
 func (w *walker) findStep(table *Table, s *windowStart, step int) int {
-	if w.spec.Reports > 0 || w.spec.Kind == expr.Dated {
-		if index := (int(s.slot)+step)*max(w.spec.Reports, 1) + int(s.lane.phase); index < len(w.axis) {
+	if w.goesByReports() {
+		// This inverts the division by which walkAxis has computed the cell and the phase.
+		if index := (int(s.cell)+step)*max(w.spec.Reports, 1) + int(s.lane.phase); index < len(w.axis) {
 			return int(w.axis[index])
 		}
 		return pastHistory
@@ -430,8 +472,8 @@ func (w *walker) findStep(table *Table, s *windowStart, step int) int {
 		if months > maxMonths {
 			return pastHistory
 		}
-		// This recovers the month of step 0 from the lane and the slot that addStart has computed.
-		month := s.lane.phase - s.slot*int64(w.spec.Months)
+		// This recovers the month of step 0 from the lane and the cell that addStart has computed.
+		month := s.lane.phase - s.cell*int64(w.spec.Months)
 		return w.onOrBefore(table, s.report, expr.DayInMonth(month-int64(months), s.lane.variant))
 	}
 	if position := w.reader.calendars.findEarlier(table, w.cursor, w.subject, s.report, months); position != noReport {

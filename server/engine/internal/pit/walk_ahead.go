@@ -6,10 +6,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// The function ahead reads the future of a report. It finds step 0 as every function over time
-// does, and from there on reads in hindsight, which means without the query's limits at and
-// known_at. Walks that begin at its steps stay in hindsight. A cached column of ahead therefore
-// records the version of the whole series, and has the end of the table in its key.
+// This file implements the function ahead, which reads the future of a report: ahead(close, 5d) is
+// the fifth close after the current one. The walk finds step 0 as every function over time does.
+// From there on it reads in hindsight, which means without the query's limits at and known_at.
+// Walks that begin at its steps stay in hindsight.
+//
+// The result can therefore change with any later report of the subject, and with the last day of
+// the table (see Ends). A caller that caches the result must take both into account.
 
 // useHindsight makes the steps ignore the query's limits at and known_at.
 func (s *steps) useHindsight() {
@@ -26,7 +29,8 @@ func (w *walker) walkAhead() {
 	if unlimited.Rules().Daily && w.spec.Reports == 0 {
 		w.lastDay = w.reader.Ends.LastDay(w.reader, unlimited.Slot)
 	}
-	for _, s := range w.spans {
+	for _, s := range w.startRanges {
+		// The step keeps the view of step 0, without its limits.
 		v := out.views[s.view]
 		v.to, v.known = series.Latest, series.Latest
 		view := out.viewOf(&v)
@@ -65,13 +69,15 @@ func (w *walker) stepAhead(unlimited *Table, view int32, position int) int {
 			return noReport
 		}
 		found := w.onOrBefore(unlimited, stepZero, day)
-		// onOrBefore looks back further than a week, so it may find the day of step 0 again, which
-		// is not a step ahead.
+		// onOrBefore looks back by up to maxDaysEarlier days. After a short step, such as a week,
+		// it may thus find the day of step 0 again, which is not a step ahead.
 		if found >= 0 && DayOf(w.cursor.Date(found)) == DayOf(stepZero.Date) {
 			return noReport
 		}
 		return found
 	}
+	// The step is a number of fiscal periods. The calendar is the one that step 0 sees, without
+	// hindsight.
 	calendar := w.reader.calendars.calendarOf(w.tableInView(view), w.cursor, w.subject, stepZero.Date)
 	return w.reader.calendars.findInPeriod(unlimited, w.cursor, w.subject, stepZero, calendar, -w.spec.Months)
 }
@@ -82,22 +88,23 @@ func (w *walker) stepAheadByReports(unlimited *Table, stepZero series.Report, po
 	target := position - w.spec.Reports
 	// In a regular range, each position is a day. The range includes the next newer report, because
 	// that report might be on the target's day and replace the target.
+	// A negative target lies beyond the newest report, and so means that there is no step.
 	if target < 0 || w.cursor.Regular(max(target-1, 0), position+1) {
 		return target
 	}
-	left := w.spec.Reports
-	// Go forward one day with reports at a time. first is the position of the newest report of that
-	// day.
-	for first := w.cursor.SearchNear(EndOfDay(DayOf(stepZero.Date)), position); first > 0; {
-		day := DayOf(w.cursor.Date(first - 1))
+	daysLeft := w.spec.Reports
+	// Go forward to the next day with reports, until enough days have had a report of the same
+	// sequence as step 0.
+	for newestOfDay := w.cursor.SearchNear(EndOfDay(DayOf(stepZero.Date)), position); newestOfDay > 0; {
+		day := DayOf(w.cursor.Date(newestOfDay - 1))
 		// min guarantees progress even if the series has failed to load.
-		first = min(w.cursor.SearchNear(EndOfDay(day), first-1), first-1)
-		found := w.nextInSeries(unlimited, stepZero, first, day*protocol.SecondsPerDay, series.Latest)
+		newestOfDay = min(w.cursor.SearchNear(EndOfDay(day), newestOfDay-1), newestOfDay-1)
+		found := w.nextInSequence(unlimited, stepZero, newestOfDay, day*protocol.SecondsPerDay, series.Latest)
 		if found == noReport {
 			continue
 		}
-		left--
-		if left == 0 {
+		daysLeft--
+		if daysLeft == 0 {
 			return found
 		}
 	}

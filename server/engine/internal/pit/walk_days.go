@@ -7,6 +7,19 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
+// This file finds steps by days and by reports. It has four parts:
+//
+//   - onOrBefore finds the report for a calendar day, as in ago(close, 1w). A slightly older report
+//     stands in for a day without a report.
+//   - dayIndex caches these results, if many rows need them.
+//   - walkRegular is the fast path for consecutive reports of a regular series, as in mean(close,
+//     50d).
+//   - walkAxis handles consecutive reports of any other series. It first lists the reports that
+//     count, one for each day. That list is the axis.
+//
+// A Counted walk takes a fixed number of steps. A Dated walk takes all reports within a length of
+// time.
+
 // maxDaysEarlier is the maximum age in days of a report that stands in for a day without a report,
 // such as a holiday.
 const maxDaysEarlier = 10
@@ -15,10 +28,10 @@ const maxDaysEarlier = 10
 // the series is regular.
 const searchesBeforeCheck = 16
 
-// onOrBefore returns the position of the newest visible report up to a day whose type belongs to
-// one sequence with the type of r. It returns noReport if that report is older than maxDaysEarlier,
-// and pastHistory if the series begins after the day.
-func (w *walker) onOrBefore(table *Table, r series.Report, day int64) int {
+// onOrBefore returns the position of the newest visible report up to a day. It considers only
+// reports of the same sequence as stepZero. It returns noReport if the report is more than
+// maxDaysEarlier days older than the day, and pastHistory if the series begins after the day.
+func (w *walker) onOrBefore(table *Table, stepZero series.Report, day int64) int {
 	w.near = w.cursor.SearchNear(min(table.To, EndOfDay(day)), w.near)
 	if w.near == w.cursor.Len() {
 		return pastHistory
@@ -30,12 +43,12 @@ func (w *walker) onOrBefore(table *Table, r series.Report, day int64) int {
 	from := (day - maxDaysEarlier) * protocol.SecondsPerDay
 	switch {
 	case !w.regular:
-		return w.nextInSeries(table, r, w.near, from, series.Latest)
+		return w.nextInSequence(table, stepZero, w.near, from, series.Latest)
 	case w.cursor.Date(w.near) < max(from, table.From):
 		return noReport
 	}
-	// The filter need not be checked. Either the report was known before r, which is visible, or
-	// the walk reads in hindsight.
+	// The filter need not be checked. Either the report was known before stepZero, which is
+	// visible, or the walk reads in hindsight.
 	return w.near
 }
 
@@ -64,8 +77,9 @@ func (w *walker) usesDayIndex(table *Table) bool {
 func (w *walker) lookUpDay(day int64) int {
 	index := &w.index
 	if len(index.positions) == 0 {
+		// Begin the index at the newest step 0.
 		index.next = w.cursor.Len()
-		for _, s := range w.spans {
+		for _, s := range w.startRanges {
 			index.next = min(index.next, int(s.position))
 		}
 		index.newest = DayOf(w.cursor.Date(index.next))
@@ -74,11 +88,12 @@ func (w *walker) lookUpDay(day int64) int {
 		if index.next == w.cursor.Len() {
 			return pastHistory
 		}
-		w.dates[0] = buffers.Sized(w.dates[0], min(regularStretch, w.cursor.Len()-index.next))
+		w.dates[0] = buffers.Sized(w.dates[0], min(regularCheckLength, w.cursor.Len()-index.next))
 		w.cursor.Dates(w.dates[0], index.next)
 		positions, next := index.positions, index.next
 		for _, date := range w.dates[0] {
-			// The report stands for its own day, and for the later days that have no entry yet.
+			// The report stands for its own day, and for the later days that have no entry yet. age
+			// is the age of the report on each of these days.
 			for age := index.newest - int64(len(positions)) - DayOf(date); age >= 0; age-- {
 				positions = append(positions, int32(next))
 				if age > maxDaysEarlier {
@@ -93,10 +108,10 @@ func (w *walker) lookUpDay(day int64) int {
 	return int(index.positions[max(index.newest-day, 0)])
 }
 
-// nextInSeries returns the first position, at or after the given position, whose report is visible,
-// is dated in [from, to], and has a type of one sequence with the type of r. It returns noReport if
+// nextInSequence returns the first position, at or after the given position, whose report is
+// visible, is dated in [from, to], and belongs to the same sequence as r. It returns noReport if
 // there is none.
-func (w *walker) nextInSeries(table *Table, r series.Report, position int, from, to int64) int {
+func (w *walker) nextInSequence(table *Table, r series.Report, position int, from, to int64) int {
 	position = w.cursor.NextVisible(position, w.cursor.Len(), &table.Filter)
 	for ; position < w.cursor.Len(); position = w.cursor.NextVisible(position+1, w.cursor.Len(), &table.Filter) {
 		found := w.cursor.Report(position)
@@ -116,19 +131,22 @@ func (w *walker) beforeWindow(date int64) int64 {
 	return EndOfDay(w.spec.Back(DayOf(date), 1))
 }
 
-// walkRegular is the fast path for regular reports. Each position is then a step, so it adds the
-// steps of all rows as one run, and computes the windows by arithmetic. If the fast path does not
-// apply, it adds nothing and returns false.
+// walkRegular is the fast path for regular reports, and reports whether it has handled the group.
+// Each position is then a step, so it adds the steps of all rows as one run, and computes the
+// windows by arithmetic. If the fast path does not apply, it adds nothing.
 func (w *walker) walkRegular() bool {
-	spec, out, view := w.spec, &w.out, w.spans[0].view
+	spec, out := w.spec, &w.out
+	view := w.startRanges[0].view
 	dated := spec.Kind == expr.Dated
-	needsAdjacentReports := dated || spec.Reports != 0 && (spec.Reports <= 1 || spec.Count <= 1)
-	if !needsAdjacentReports || out.table.From != series.Earliest {
+	// Each window must be a range of adjacent reports. A counted window is such a range if its
+	// steps are one report apart, or if it has only one step.
+	windowsAreRanges := dated || spec.Reports != 0 && (spec.Reports <= 1 || spec.Count <= 1)
+	if !windowsAreRanges || out.table.From != series.Earliest {
 		return false
 	}
 	// Find the range of positions [newest, oldest] that holds step 0 of all rows.
 	newest, oldest, rows := w.cursor.Len(), 0, 0
-	for _, s := range w.spans {
+	for _, s := range w.startRanges {
 		if s.view != view {
 			return false
 		}
@@ -143,13 +161,14 @@ func (w *walker) walkRegular() bool {
 		end = w.cursor.Search(w.beforeWindow(w.cursor.Date(oldest)))
 	}
 	// If the rows lie far apart, most steps of a single run would be in no window.
-	tooSparse := oldest-newest > rows*max(end-oldest-skip+1, 2)
+	stepsPerRow := max(end-oldest-skip+1, 2)
+	tooSparse := oldest-newest > rows*stepsPerRow
 	// The check includes the next older report, which might be on the same day as the last step.
 	if tooSparse || !w.cursor.Regular(newest, min(end+1, w.cursor.Len())) {
 		return false
 	}
-	least := max(spec.Least, 1)
-	if newest+skip+least > end {
+	minSteps := max(spec.Least, 1)
+	if newest+skip+minSteps > end {
 		// The history is too short for any window.
 		return true
 	}
@@ -162,12 +181,14 @@ func (w *walker) walkRegular() bool {
 		length:   int32(end - newest - skip),
 		view:     view,
 	})
-	for _, s := range w.spans {
+	for _, s := range w.startRanges {
 		if dated {
 			w.addDated(s, offset, end)
 		} else {
 			first := s.position + int32(skip)
-			out.addCounted(s.row, first+offset, min(s.length, int32(end-least+1)-first), int32(spec.Count))
+			// The oldest rows get no window if fewer than minSteps steps remain for them.
+			rowsWithWindow := min(s.length, int32(end-minSteps+1)-first)
+			out.addCounted(s.row, first+offset, rowsWithWindow, int32(spec.Count))
 		}
 	}
 	w.checkSteps()
@@ -175,27 +196,29 @@ func (w *walker) walkRegular() bool {
 }
 
 // addCounted adds windows of count steps for the rows [row, row+rows). The first window begins at
-// the step from, and each following window begins one step later. The windows of full length are
-// stored as one expr.Window. The remaining windows are cut off at the last step.
-func (s *steps) addCounted(row, from, rows, count int32) {
+// firstStep, and each following window begins one step later. The windows of full length are stored
+// as one expr.Window. The remaining windows are cut off at the last step.
+func (s *steps) addCounted(row, firstStep, rows, count int32) {
 	end := int32(s.rows)
-	full := max(min(rows, end-from-count+1), 0)
+	full := max(min(rows, end-firstStep-count+1), 0)
 	if full > 0 {
-		s.windows = append(s.windows, expr.Window{Row: row, From: from, To: from + count, More: full - 1})
+		s.windows = append(s.windows, expr.Window{Row: row, From: firstStep, To: firstStep + count, More: full - 1})
 	}
 	if full > 0 && count > 1 {
-		s.folded += int(full - 1)
+		s.impliedWindows += int(full - 1)
 	}
 	for i := full; i < rows; i++ {
-		s.windows = append(s.windows, expr.Window{Row: row + i, From: from + i, To: end})
+		s.windows = append(s.windows, expr.Window{Row: row + i, From: firstStep + i, To: end})
 	}
 }
 
 // addDated adds the windows of a Dated walk through regular reports. Adding offset to a position
 // gives the row of its step. near is a hint of the position at which the first window ends.
-func (w *walker) addDated(s startSpan, offset int32, near int) {
+func (w *walker) addDated(s startRange, offset int32, near int) {
 	for i := range s.length {
 		near = w.cursor.SearchNear(w.beforeWindow(w.cursor.Date(int(s.position+i))), near)
+		// A Whole window requires a report from before the window, as proof that the history covers
+		// it.
 		if near < w.cursor.Len() || !w.spec.Whole {
 			w.out.windows = append(w.out.windows, expr.Window{
 				Row:  s.row + i,
@@ -210,7 +233,7 @@ func (w *walker) addDated(s startSpan, offset int32, near int) {
 // view and sequence of report types, and be ordered newest first.
 //
 // It lists the positions of the visible reports in w.axis, one for each day. The index of a start
-// in that list determines its lane and slot, and walkLane then adds the steps.
+// in that list determines its lane and cell, and walkLane then adds the steps.
 func (w *walker) walkAxis(starts []windowStart) {
 	table, spec := w.tableInView(starts[0].view), w.spec
 	a := axisBuilder{walker: w, table: table, first: starts[0].report}
@@ -220,6 +243,7 @@ func (w *walker) walkAxis(starts []windowStart) {
 	index, end := 0, 0
 	kept := starts[:0]
 	for _, s := range starts {
+		// Advance to the start. Each call of extendTo may add reports to w.axis.
 		for w.axis[index] < s.position && a.extendTo(index+1) {
 			index++
 		}
@@ -233,13 +257,16 @@ func (w *walker) walkAxis(starts []windowStart) {
 				end++
 			}
 			s.count = int32(end - index)
-			if s.count == 0 || spec.Whole && !a.extendTo(end) {
+			// A Whole window requires a report from before the window, which is at w.axis[end].
+			omitted := s.count == 0 || spec.Whole && !a.extendTo(end)
+			if omitted {
 				continue
 			}
 		} else {
+			// The axis must reach the last step of the window.
 			a.extendTo(index + (spec.Skip+spec.Count-1)*stride)
 		}
-		s.slot, s.lane.phase = int64(index/stride), int64(index%stride)
+		s.cell, s.lane.phase = int64(index/stride), int64(index%stride)
 		kept = append(kept, s)
 	}
 	w.eachLane(kept, spec.Count > 1, w.walkLane)
@@ -253,28 +280,31 @@ type axisBuilder struct {
 	first series.Report
 	// ended is true once the axis has reached the end of the history.
 	ended bool
-	// wait is the number of reports to add one by one before the next check for a regular stretch.
+	// wait is the number of reports to add one by one before the next check for a regular range.
 	wait int
 }
 
-// regularStretch is how many reports are checked for regularity at a time.
-const regularStretch = 32
+// regularCheckLength is how many reports are checked for regularity at a time.
+const regularCheckLength = 32
 
 // extendTo extends the axis to include an index, and reports whether the history reaches that far.
 func (a *axisBuilder) extendTo(index int) bool {
 	for index >= len(a.axis) && !a.ended {
 		last := int(a.axis[len(a.axis)-1])
 		a.wait--
-		if a.wait < 0 && a.table.From == series.Earliest && last+regularStretch < a.cursor.Len() {
-			if a.cursor.Regular(last, last+regularStretch+1) {
-				for position := last + 1; position < last+regularStretch; position++ {
+		// In a regular range, every position belongs to the axis. The last report of the range is
+		// left out, because the report after it might be of the same day.
+		if a.wait < 0 && a.table.From == series.Earliest && last+regularCheckLength < a.cursor.Len() {
+			if a.cursor.Regular(last, last+regularCheckLength+1) {
+				for position := last + 1; position < last+regularCheckLength; position++ {
 					a.axis = append(a.axis, int32(position))
 				}
 				continue
 			}
-			a.wait = regularStretch
+			a.wait = regularCheckLength
 		}
-		next := a.nextInSeries(a.table, a.first, last+1, series.Earliest, protocol.DayStart(a.cursor.Date(last))-1)
+		endOfPreviousDay := protocol.DayStart(a.cursor.Date(last)) - 1
+		next := a.nextInSequence(a.table, a.first, last+1, series.Earliest, endOfPreviousDay)
 		a.ended = next == noReport
 		if !a.ended {
 			a.axis = append(a.axis, int32(next))

@@ -9,14 +9,26 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
+// This file finds step 0 of each outer row, from which the walk counts its steps.
+//
+// A row in the table of the walk is its own step 0. Any other row enters the table: its step 0 is
+// the newest report that is visible at the row's moment. In mean(close / ago(finance.eps, 1y),
+// 50d), for example, each of the 50 daily rows enters the table finance at the report that was the
+// newest on that row's day. Most of these rows enter at the same report. findEntry gives such rows
+// equal views, so that they share their steps.
+//
+// The second half of the file implements of(), whose only step is a report of another subject.
+
 // tableEntry caches the report at which rows of another table enter the table of the walk: the
 // subject's newest report that is visible at a moment. Rows arrive newest first, so the next rows
 // can often reuse it.
 type tableEntry struct {
-	// since is the earliest time for which the entry also holds. series.Latest means that it cannot
-	// be reused.
-	moment   moment
-	since    int64
+	// moment is the moment for which the entry was found. The entry also holds for earlier moments
+	// whose limits are not before validFrom. validFrom is notReusable if the entry holds for no
+	// other moment.
+	moment    moment
+	validFrom int64
+	// position and report describe step 0. position is noReport if the moment sees no report.
 	position int
 	report   series.Report
 	// to and known are limits that show the same reports as the moment does. They are normalized so
@@ -28,20 +40,32 @@ type tableEntry struct {
 	checked, regular bool
 }
 
-// findStarts fills w.spans with step 0 of the rows of a group.
+// notReusable is the value of tableEntry.validFrom for an entry that must be found anew for each
+// row.
+const notReusable = series.Latest
+
+// holdsAt reports whether the entry can be reused for a moment.
+func (t *tableEntry) holdsAt(m moment) bool {
+	notNewer := m.to <= t.moment.to && m.known <= t.moment.known
+	return t.validFrom != notReusable && min(m.to, m.known) >= t.validFrom && notNewer
+}
+
+// findStarts fills w.startRanges with step 0 of the rows of a group.
 func (w *walker) findStarts(runs []stepRun, row int32) {
 	// If the rows are the subjects of a Block, the block may have found their current reports
-	// already.
-	reports := w.from.current
-	if reports != nil && w.plain && !w.spec.Aged && !w.spec.SameSpan {
+	// already. The group is then the subject's row in the block. The shortcut does not apply if the
+	// view or the span of step 0 needs more work.
+	reports := w.outer.current
+	if reports != nil && w.inheritsView && !w.spec.Aged && !w.spec.SameSpan {
 		if position := int32(reports.position(int(w.group))); position != noReport {
-			w.spans = append(w.spans, startSpan{row, position, 1, w.plainView(runs[0].view)})
+			start := startRange{row: row, position: position, length: 1, view: w.inheritedView(runs[0].view)}
+			w.startRanges = append(w.startRanges, start)
 		}
 		return
 	}
 	// A row of another table begins at the newest report that it can see in the table of the walk.
-	if w.from.table != w.out.table {
-		w.entry = tableEntry{since: series.Latest}
+	if w.outer.table != w.out.table {
+		w.entry = tableEntry{validFrom: notReusable}
 		w.eachMoment(runs, row, w.enterTable)
 		return
 	}
@@ -50,16 +74,19 @@ func (w *walker) findStarts(runs []stepRun, row int32) {
 		r := &runs[k]
 		switch {
 		case r.position == noReport:
-		// These rows have no step 0.
-		case w.plain:
-			w.spans = append(w.spans, startSpan{row, r.position, r.length, w.plainView(r.view)})
+			// These rows have no step 0.
+		case w.inheritsView:
+			start := startRange{row: row, position: r.position, length: r.length, view: w.inheritedView(r.view)}
+			w.startRanges = append(w.startRanges, start)
 		default:
+			// The view depends on the row's report date, so each row gets a view of its own.
 			for i := range r.length {
-				outer := &w.from.views[r.view]
+				outer := &w.outer.views[r.view]
 				v := outer.inherited()
 				v.origin = w.cursor.Date(int(r.position + i))
-				v.end = w.from.momentOf(outer, v.origin).day
-				w.spans = append(w.spans, startSpan{row + i, r.position + i, 1, w.out.viewOf(&v)})
+				v.end = w.outer.momentOf(outer, v.origin).day
+				start := startRange{row: row + i, position: r.position + i, length: 1, view: w.out.viewOf(&v)}
+				w.startRanges = append(w.startRanges, start)
 			}
 		}
 		row += r.length
@@ -71,11 +98,11 @@ func (s *stepView) inherited() stepView {
 	return stepView{to: s.to, known: s.known, enteredDay: s.enteredDay, askedDay: s.askedDay}
 }
 
-// plainView returns the index of the steps' view, given the index of their row's view. It requires
-// that w.plain is true.
-func (w *walker) plainView(rowView int32) int32 {
+// inheritedView returns the index of the steps' view, given the index of their row's view. It
+// requires that w.inheritsView is true.
+func (w *walker) inheritedView(rowView int32) int32 {
 	if w.lastViews.row != rowView {
-		v := w.from.views[rowView].inherited()
+		v := w.outer.views[rowView].inherited()
 		w.lastViews.row, w.lastViews.step = rowView, w.out.viewOf(&v)
 	}
 	return w.lastViews.step
@@ -86,7 +113,7 @@ func (w *walker) plainView(rowView int32) int32 {
 func (w *walker) eachMoment(runs []stepRun, row int32, visit func(row int32, v *stepView, m moment)) {
 	var cursor series.Cursor
 	for _, r := range runs {
-		v := &w.from.views[r.view]
+		v := &w.outer.views[r.view]
 		first := row
 		row += r.length
 		if r.position == noReport {
@@ -96,7 +123,7 @@ func (w *walker) eachMoment(runs []stepRun, row int32, visit func(row int32, v *
 		// A fixed moment does not depend on the report date, so the dates need not be read.
 		if !v.fixed {
 			if !cursor.Exists() {
-				cursor = w.from.table.open(r.subject)
+				cursor = w.outer.table.open(r.subject)
 				if !cursor.Exists() {
 					return
 				}
@@ -104,14 +131,14 @@ func (w *walker) eachMoment(runs []stepRun, row int32, visit func(row int32, v *
 			cursor.Dates(w.dates[0], int(r.position))
 		}
 		for i, date := range w.dates[0] {
-			visit(first+int32(i), v, w.from.momentOf(v, date))
+			visit(first+int32(i), v, w.outer.momentOf(v, date))
 		}
 	}
 	cursor.Release()
 }
 
-// enterTable adds step 0 for a row of another table to w.spans. outer is the row's view, and m is
-// its moment.
+// enterTable adds step 0 for a row of another table to w.startRanges. outer is the row's view, and
+// m is its moment.
 func (w *walker) enterTable(row int32, outer *stepView, m moment) {
 	e := &w.entry
 	// A query without at also sees reports with future dates, but a window with Last ends on the
@@ -119,17 +146,18 @@ func (w *walker) enterTable(row int32, outer *stepView, m moment) {
 	if w.spec.Last.N > 0 {
 		m.to = min(m.to, EndOfDay(m.day))
 	}
-	reusable := e.since != series.Latest && min(m.to, m.known) >= e.since &&
-		m.to <= e.moment.to && m.known <= e.moment.known
-	if !reusable {
+	if !e.holdsAt(m) {
 		w.findEntry(m)
 	}
 	if e.position == noReport {
 		return
 	}
-	if w.spec.SameSpan && !w.sameSpan(e.report, w.from.momentOf(outer, outer.origin)) {
+	// With SameSpan, the report must have the same span as the report that step 0 of the enclosing
+	// walk sees in this table.
+	if w.spec.SameSpan && !w.sameSpan(e.report, w.outer.momentOf(outer, outer.origin)) {
 		return
 	}
+	// Set only the fields that the function's arguments need, so that more rows have equal views.
 	v := stepView{to: e.to, known: e.known}
 	if w.spec.Aged {
 		v.enteredDay, v.askedDay = DayOf(e.report.Date), m.day
@@ -140,25 +168,26 @@ func (w *walker) enterTable(row int32, outer *stepView, m moment) {
 	if w.spec.OtherFlows {
 		v.origin = e.report.Date
 	}
-	next := startSpan{row, int32(e.position), 1, w.out.viewOf(&v)}
-	if n := len(w.spans); n > 0 {
-		last := &w.spans[n-1]
+	next := startRange{row: row, position: int32(e.position), length: 1, view: w.out.viewOf(&v)}
+	// Extend the last range if this row continues it.
+	if n := len(w.startRanges); n > 0 {
+		last := &w.startRanges[n-1]
 		if last.view == next.view && last.row+last.length == row && last.position+last.length == next.position {
 			last.length++
 			return
 		}
 	}
-	w.spans = append(w.spans, next)
+	w.startRanges = append(w.startRanges, next)
 }
 
-// newestVisible returns the position of the newest visible report that is not dated before from, or
-// noReport.
-func (w *walker) newestVisible(table *Table, from int64) int {
+// newestVisible returns the position of the newest visible report that is dated at minDate or
+// later, or noReport.
+func (w *walker) newestVisible(table *Table, minDate int64) int {
 	if table.To == series.Latest {
-		return w.cursor.NewestFrom(0, &table.Filter, from)
+		return w.cursor.NewestFrom(0, &table.Filter, minDate)
 	}
 	w.near = w.cursor.SearchNear(table.To, w.near)
-	return w.cursor.NewestFrom(w.near, &table.Filter, from)
+	return w.cursor.NewestFrom(w.near, &table.Filter, minDate)
 }
 
 // findEntry sets w.entry to the newest report that is visible at a moment.
@@ -167,8 +196,9 @@ func (w *walker) findEntry(m moment) {
 	table := w.out.table.withLimits(m.to, m.known, &w.spare)
 	e.moment = m
 	e.to, e.known = m.to, m.known
-	e.since = series.Latest
-	if reports := w.from.current; reports != nil && w.spec.Last.N == 0 {
+	e.validFrom = notReusable
+	if reports := w.outer.current; reports != nil && w.spec.Last.N == 0 {
+		// The rows are the subjects of a Block, which has found their current reports.
 		e.position, e.report = reports.position(int(w.group)), reports.foundReport(int(w.group))
 	} else {
 		e.position = w.newestVisible(table, table.From)
@@ -178,14 +208,15 @@ func (w *walker) findEntry(m moment) {
 	}
 	if e.position == noReport {
 		// No earlier moment sees a report either.
-		e.since = series.Earliest
+		e.validFrom = series.Earliest
 		return
 	}
-	// Normalize the limits where that does not change what the steps see.
+	// Every row has a moment of its own, and rows with different limits cannot share steps. So
+	// replace the limits with normalized limits that show the same reports.
 	switch {
 	case m.to == series.Latest, w.spec.Joins:
-	// There is no limit to normalize, or the argument reads other series, to which the exact limits
-	// matter.
+	// There is no limit to normalize, or the function's arguments read other series, to which the
+	// exact limits matter.
 	case table.Rules().Daily:
 		// Limits are unnecessary if the walk reads only step 0, or if every older report was known
 		// before step 0.
@@ -198,7 +229,7 @@ func (w *walker) findEntry(m moment) {
 	case m.known == series.Latest:
 		// Only the report date is limited, and any limit from the report's date on shows the same
 		// reports.
-		e.to, e.since = e.report.Date, e.report.Date
+		e.to, e.validFrom = e.report.Date, e.report.Date
 	default:
 		// Both dates are limited. The latest declaration among the visible reports is the tightest
 		// limit that shows them all.
@@ -207,7 +238,7 @@ func (w *walker) findEntry(m moment) {
 			e.known = max(e.known, r.KnownFrom())
 			return true
 		})
-		e.to, e.since = e.report.Date, max(e.report.Date, e.known)
+		e.to, e.validFrom = e.report.Date, max(e.report.Date, e.known)
 	}
 }
 
@@ -219,35 +250,40 @@ func (w *walker) sameSpan(r series.Report, m moment) bool {
 	if position == noReport {
 		return false
 	}
-	a, _ := table.Rules().Months(r.Type())
-	b, _ := table.Rules().Months(w.cursor.Report(position).Type())
-	return a == b
+	months, _ := table.Rules().Months(r.Type())
+	newestMonths, _ := table.Rules().Months(w.cursor.Report(position).Type())
+	return months == newestMonths
 }
 
 // walkToSubject adds the steps of the function of(), which reads the subject with the given key.
 func (w *walker) walkToSubject(key string, runs []stepRun, row int32) {
 	other, exists := w.reader.Root.Find(key)
-	switch table := w.out.table; {
+	table := w.out.table
+	switch {
 	case !exists:
 	// An unknown key gives no steps, so the values are missing.
 	case table == nil:
 		// The walk has no table. Each step is the other subject at the row's moment, without a
 		// report.
+		// The position is never read. It only must differ from noReport.
+		const position = 0
 		w.subject = other
 		w.eachMoment(runs, row, func(row int32, _ *stepView, m moment) {
-			w.shareWithPrevious(0, m)
-			w.addSingleStep(row, 0, w.out.viewOf(&stepView{
+			w.shareWithPrevious(position, m)
+			w.addSingleStep(row, position, w.out.viewOf(&stepView{
 				to:     series.Latest,
 				known:  series.Latest,
 				fixed:  true,
 				moment: m,
 			}))
 		})
-	case table != w.from.table:
+	case table != w.outer.table:
+		// The rows are subjects, or steps in another table.
 		w.eachMoment(runs, row, func(row int32, _ *stepView, m moment) {
 			w.enterSubject(row, m, runs[0].subject, other)
 		})
 	default:
+		// The rows are steps in the table of the walk.
 		w.subject = other
 		for _, r := range runs {
 			if r.position != noReport {
@@ -259,11 +295,14 @@ func (w *walker) walkToSubject(key string, runs []stepRun, row int32) {
 }
 
 // shareWithPrevious lets a subject of the query share the step of the previous subject, if both
-// need the same report of another subject. It does so by joining the previous group, which is safe
-// because that step is the only step of both groups.
+// need the same report of another subject. In of("us:QQQ", close), for example, close is then read
+// once instead of once for each subject.
+//
+// It changes w.group to the previous group, so that addSingleStep finds an equal step. That is safe
+// because the step is the only step of both groups.
 func (w *walker) shareWithPrevious(position int, m moment) {
 	n := len(w.out.runs)
-	rowsAreSubjects := w.from.table == nil
+	rowsAreSubjects := w.outer.table == nil
 	if n == 0 || m.to != series.Latest || !rowsAreSubjects || w.spec.Keys != nil {
 		return
 	}
@@ -329,33 +368,35 @@ func (w *walker) walkSameDays(r stepRun, row int32) {
 	if !w.cursor.Exists() {
 		return
 	}
-	view := out.viewOf(&w.from.views[r.view])
+	view := out.viewOf(&w.outer.views[r.view])
 	table := w.tableInView(view)
 	// While both subjects have the same dates, whole ranges of rows are added without a search. The
 	// first attempt that gains no row turns this shortcut off.
-	matches := true
+	tryRanges := true
 	for i := 0; i < len(dates); i++ {
 		position := w.onDay(table, dates[i])
 		if position == noReport {
 			continue
 		}
 		w.addSingleStep(row+int32(i), position, view)
-		if !matches {
+		if !tryRanges {
 			continue
 		}
-		n := w.matchingDates(position, dates[i:]) - 1
-		out.windows[len(out.windows)-1].More = int32(n)
-		matches = n > 0
-		if matches {
+		// The following rows whose dates match continue the window that was just added, each with
+		// the next older report.
+		following := w.matchingDates(position, dates[i:]) - 1
+		out.windows[len(out.windows)-1].More = int32(following)
+		tryRanges = following > 0
+		if tryRanges {
 			out.add(stepRun{
 				subject:  w.subject,
 				group:    w.group,
 				position: int32(position + 1),
-				length:   int32(n),
+				length:   int32(following),
 				view:     view,
 			})
-			i += n
-			w.near = position + n
+			i += following
+			w.near = position + following
 		}
 	}
 	w.cursor.Release()

@@ -1,5 +1,9 @@
 package pit
 
+// This file implements of() with a computed key, such as of(tag("currency"), fx.usd). It divides
+// the rows into ranges with equal keys, and treats each range like a call with a fixed key
+// (walkToSubject). Many subjects usually have the same key, so their equal steps are merged.
+
 // keyedWalk is the working memory of a walk for the function of() with a computed key, in which
 // each row may lead to a different subject.
 type keyedWalk struct {
@@ -22,17 +26,18 @@ type keyedStep struct {
 func (w *walker) walkToKeys(runs []stepRun, row int32) {
 	k, keys := &w.keyed, w.spec.Keys
 	if w.out.rows == 0 {
+		// A new batch has begun, so the steps of the previous batch are gone.
 		clear(k.rows)
 	}
-	// The current range begins at the row first.
-	first := row
+	// The current range begins at rangeStart, and its rows have this key.
+	rangeStart := row
 	key := keys.At(int(row))
 	k.runs = k.runs[:0]
 	for _, rest := range runs {
 		for rest.length > 0 {
 			if next := keys.At(int(row)); next != key && rest.position != noReport {
-				w.walkToKey(key, first)
-				first, key = row, next
+				w.walkToKey(key, rangeStart)
+				rangeStart, key = row, next
 				k.runs = k.runs[:0]
 			}
 			// Move the leading rows of the run that have this key to k.runs.
@@ -47,7 +52,7 @@ func (w *walker) walkToKeys(runs []stepRun, row int32) {
 			rest.length -= same.length
 		}
 	}
-	w.walkToKey(key, first)
+	w.walkToKey(key, rangeStart)
 }
 
 // walkToKey adds the steps for the rows in w.keyed.runs, which begin at the given row and all lead
@@ -55,13 +60,17 @@ func (w *walker) walkToKeys(runs []stepRun, row int32) {
 // have the same subject.
 func (w *walker) walkToKey(key string, row int32) {
 	if key == "" {
+		// The key is missing, so the rows get no steps.
 		return
 	}
 	out := &w.out
 	rowsBefore, windowsBefore := out.rows, len(out.windows)
+	// The number of steps so far serves as the number of the group, because no earlier group with
+	// steps has it.
 	w.group = int32(rowsBefore)
 	w.walkToSubject(key, w.keyed.runs, row)
-	if out.rows == rowsBefore+1 && len(out.windows) == windowsBefore+1 {
+	addedOneStep := out.rows == rowsBefore+1 && len(out.windows) == windowsBefore+1
+	if addedOneStep {
 		w.keyed.shareLast(out)
 	}
 }

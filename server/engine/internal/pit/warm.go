@@ -8,9 +8,12 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// This file reads stored columns for steps. The older reports of a series lie in compressed blocks,
-// so these functions decode each range once for a query, and prefetch the ranges that they will
-// need.
+// This file reads stored columns for steps. The older reports of a series are stored in compressed
+// blocks, which are unrelated to the blocks of rows in this package. Decoding them is the main cost
+// of a long window, so a query caches the ranges that it has decoded. It also prefetches the
+// compressed data of several subjects into the processor's cache before it decodes them.
+//
+// A flat series (series.Cursor.Flat) has no compressed blocks, and is read directly.
 
 // decodedPool shares the large buffers of decoded ranges among readers.
 var decodedPool = sync.Pool{New: func() any { return new(series.Decoded) }}
@@ -40,13 +43,14 @@ func (s *stepBlock) readColumn(p *Piece, cursor series.Cursor, column int, dst [
 	s.reader.decodedRanges().Column(cursor, s.table.Slot, p.subject, dst, column, int(p.position))
 }
 
-// Stored implements expr.StoredSteps. Borrow can read a column if each window covers exactly one
-// run of reports, and the values are used as they are stored. The runs must also be long enough on
-// average for that to pay off.
+// Stored implements expr.StoredSteps. It reports whether Borrow can read a column, and if so,
+// prefetches the column. Each window must cover exactly one run of reports, and the values must be
+// used as they are stored. The runs must also be long enough on average for borrowing to pay off.
 func (s *steps) Stored(at expr.Place, column int) bool {
-	oneWindowPerRun := len(s.windows) == len(s.runs) && s.folded <= 0
+	oneWindowPerRun := len(s.windows) == len(s.runs) && s.impliedWindows <= 0
 	longRuns := s.rows >= minPrefetched*len(s.runs)
-	if !oneWindowPerRun || !longRuns || at != (expr.Place{Table: at.Table}) {
+	plainRead := at == expr.Place{Table: at.Table}
+	if !oneWindowPerRun || !longRuns || !plainRead {
 		return false
 	}
 	row := int32(0)
@@ -97,14 +101,14 @@ func (s *steps) prefetchColumn(column int) {
 		if r.length < minPrefetched || r.position == noReport {
 			continue
 		}
-		of, _ := s.table.Base.Resident(r.subject)
-		if of == nil {
+		inMemory, _ := s.table.Base.Resident(r.subject)
+		if inMemory == nil {
 			continue
 		}
-		if len(extents) == 0 && s.reader.decodedRanges().Has(of, s.table.Slot, r.subject, column) {
+		if len(extents) == 0 && s.reader.decodedRanges().Has(inMemory, s.table.Slot, r.subject, column) {
 			return
 		}
-		extents = append(extents, series.Extent{Series: of, From: r.position, End: r.position + r.length})
+		extents = append(extents, series.Extent{Series: inMemory, From: r.position, End: r.position + r.length})
 	}
 	series.PrefetchColumn(extents, column)
 }
