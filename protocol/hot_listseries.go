@@ -33,6 +33,7 @@ func (l *ListSeries) Read(op Op, payload []byte) bool {
 	}
 	switch {
 	case fields < 3:
+		// The request has only a view and subjects.
 	case op == OpPeriod && fields == 3:
 		at = l.Range.read(payload, at)
 	case op == OpRecent && fields == 4 && at < len(payload) && payload[at] == markFixArray:

@@ -10,6 +10,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
+// This file restricts the requests of end users. An end user may run a saved screen, but must learn
+// nothing beyond its results. The request may therefore sort only by the screen's columns, and set
+// only parameters that cannot redirect the screen to other data. Errors do not quote the
+// definition.
+
 // FeatureEndUsers is the HELLO feature for Screen.Only, Screen.EndUserRows, Page.EndUser and
 // Page.MaxCursors. An end user is a customer of an application, who may run saved screens but must
 // not learn their definitions (docs/reference/end-users.md).
@@ -40,12 +45,15 @@ func restrictToEndUser(request Screen, t *Table, saved *Screen) (Screen, error) 
 			return Screen{}, endUserError(CodeForbidden, "sort: %.80q is not a column of the screen", key.Of)
 		}
 		request.Sort[i].Of = sortKeyOf(t, saved.Columns[at])
-		// In a sort key, the name of a later column would hide the formula of that name, which this
-		// column reads.
+		// The key may now be the column's expression, in which a name can change its meaning. Take
+		// the columns "P/E" = price / eps and eps = ttm(eps). In the first column, eps is the
+		// table's indicator or formula, because a column sees only earlier columns. In a sort key,
+		// eps would be the second column, and the order would not match the first column's values.
 		if namesColumn(request.Sort[i].Of, saved.Columns[at+1:]) {
 			return Screen{}, endUserError(CodeBadRequest, "sort: column %.80q needs a plain name to be sorted by", key.Of)
 		}
 	}
+	// Cap the length of the page.
 	if PageLimit(cmp.Or(request.Limit, saved.Limit), DefaultLimit, MaxLimit) > request.EndUserRows {
 		request.Limit = request.EndUserRows
 	}
@@ -54,10 +62,19 @@ func restrictToEndUser(request Screen, t *Table, saved *Screen) (Screen, error) 
 	if len(request.Sort) > 0 {
 		sorted := *saved
 		sorted.Sort = request.Sort
-		request.Params = Params(lex.MergeParams(string(request.Params), "", Expressions(&sorted)))
+		request.Params = usedParams(request.Params, &sorted)
 	}
+	// The restrictions are now part of the request. Clear the mark of an end user, because
+	// Screen.override accepts only the fields that any request may set.
 	request.EndUserRows = 0
 	return request, nil
+}
+
+// usedParams returns the parameters that the expressions of a screen use. It passes params to
+// MergeParams as the defaults, because MergeParams drops the defaults that are not used.
+func usedParams(params Params, s *Screen) Params {
+	const noOverrides = ""
+	return Params(lex.MergeParams(string(params), noOverrides, Expressions(s)))
 }
 
 // sortKeyOf returns an expression that sorts by the values of a column. It uses the column's name
@@ -67,9 +84,13 @@ func sortKeyOf(t *Table, c ScreenColumn) string {
 	var first lex.Token
 	name := cmp.Or(c.As, c.Of)
 	tokens := lex.New(name)
-	if tokens.Next(&first) == nil && first.Kind == lex.Name && first.Text == name {
+	err := tokens.Next(&first)
+	isPlainName := err == nil && first.Kind == lex.Name && first.Text == name
+	if isPlainName {
 		return name
 	}
+	// An unnamed column may consist of the ID of an indicator or a formula, which must be quoted to
+	// be read as one name. Any other column is sorted by its expression.
 	isID := slices.ContainsFunc(t.Indicators, func(in Indicator) bool { return in.ID == name && !in.Retired }) ||
 		slices.ContainsFunc(t.Formulas, func(f Formula) bool { return f.ID == name })
 	if c.As == "" && isID {
@@ -106,7 +127,10 @@ func checkEndUserParams(given Params, saved *Screen) error {
 	}
 	expressions := Expressions(saved)
 	used, _ := lex.ParamsOf(expressions)
-	fixed := lex.ParamsReaching([]string{syntax.OfName, "tag"}, expressions, columns)
+	// The functions of() and tag() read the subject or the kind of tag that their argument names. A
+	// parameter that reaches such an argument, even through a column, keeps its saved value.
+	selectingFunctions := []string{syntax.OfName, "tag"}
+	fixed := lex.ParamsReaching(selectingFunctions, expressions, columns)
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if !slices.Contains(used, name) || fixed[name] {
 			return endUserError(CodeForbidden,

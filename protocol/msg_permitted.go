@@ -50,6 +50,7 @@ func findPermitted(tables []*Table, name string, permitted []string) (*Table, *S
 	c := Catalog{Tables: tables}
 	switch {
 	case len(permitted) == 0:
+		// All tables are permitted.
 	case err != nil:
 		// The error suggests similar names, so repeat the search among the screens that the user
 		// may see.

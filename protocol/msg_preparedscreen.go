@@ -78,6 +78,7 @@ func (s *ScreenChange) Screen(q Screen) Screen {
 // Numbers and Texts.
 func (s *ScreenChange) Backtest(q Screen) Backtest {
 	b := Backtest{Screen: s.Screen(q), Dates: s.Dates, Known: s.Known, Lag: s.Lag}
+	// Dates replaces the prepared At, so only an At of the change itself remains.
 	b.At = s.At
 	return b
 }

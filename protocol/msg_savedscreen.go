@@ -35,8 +35,9 @@ type SavedScreen struct {
 	Dates []int64   `wire:"dates,max=MaxBacktestDates"`
 	Known Knowledge `wire:"known"`
 	Lag   int       `wire:"lag"`
-	// Screen must leave Table, Saved and Notices unset. It always reads the table that holds it.
-	// Its fields are encoded inline, because a catalog would otherwise exceed MaxDepth.
+	// Screen must leave Table, Saved, Notices, Permitted, Only, EndUserRows, Filters and Select
+	// unset. It always reads the table that holds it. Its fields are encoded inline, because a
+	// catalog would otherwise exceed MaxDepth.
 	Screen Screen `wire:",inline"`
 }
 

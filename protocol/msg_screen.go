@@ -50,7 +50,10 @@ type Screen struct {
 	// Notices requests the notices of the result. Explain ignores it.
 	Notices bool `wire:"notices,feature=notices"`
 	// Saved names a SavedScreen to run. The request may then override At, KnownAt, Sort, the
-	// universe, individual Params, Offset and Limit. It may also set Notices, Filters and Select.
+	// universe, individual Params, Offset and Limit. It may also set Notices, Filters, Select,
+	// Only, Permitted and EndUserRows, and Table if that names the saved screen's table. Any other
+	// field is rejected.
+	//
 	// An Offset or Limit of 0 keeps the saved value, so use the offset All to begin at the first
 	// row.
 	Saved string `wire:"saved,feature=formulas"`

@@ -15,8 +15,8 @@ const MaxTotalUndoBytes = 4 << 30
 // UndoState says whether an import can be undone (Remove.Undo).
 type UndoState uint8
 
-// These are the states of an import. An import that leaves UndoAvailable never returns to that
-// state.
+// These are the states of an import. The state can change from UndoAvailable to another state, but
+// never back, because the replaced data is then incomplete.
 const (
 	// UndoNotRecorded means that a write of the import was not marked Undoable.
 	UndoNotRecorded UndoState = 0

@@ -7,6 +7,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/reorder"
 )
 
+// This file computes and applies the events of a watch. A page is the watched result. A node sends
+// only the rows that have entered, left, moved or changed (DiffPages), and the client rebuilds the
+// new page from the old page and these changes (WatchEvent.Apply). Rows that no change lists keep
+// their relative order, and fill the remaining positions.
+
 // DiffPages returns the event that turns the page old into the page next. The event is a WatchPage
 // if old is nil or has different columns, a WatchHeartbeat if the pages are equal, and otherwise a
 // WatchChange. It shares memory with next.
@@ -89,6 +94,7 @@ func (w *WatchEvent) Apply(old *ScreenResult) (page *ScreenResult, err error) {
 			return nil, err
 		}
 	default:
+		// A heartbeat or the last event changes only the applied index.
 		same := *old
 		page = &same
 	}
