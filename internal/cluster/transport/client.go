@@ -37,7 +37,7 @@ type Client struct {
 	// log throttles the warnings about lasting conditions, such as an unreachable node.
 	log *throttle.Log
 
-	// currentAt is the Unix time, in seconds, at which a node last reported that it is current.
+	// currentAt is the Unix time, in seconds, at which a node last reported that it is not stale.
 	currentAt atomic.Int64
 	// probed is set after the first round of probes, when the nodes have had time to connect.
 	probed atomic.Bool

@@ -39,7 +39,7 @@ func (c CallOptions) WithTrace(trace []byte) CallOptions {
 func (c *Client) Query(ctx context.Context, q protocol.Query, r *protocol.Result, opts CallOptions) error {
 	req := request{op: q.Op(), in: q, ids: columnsOf(q), opts: opts}
 	req.class, req.key = routeOf(req.op, q)
-	req.keys = numberableKeys(q)
+	req.subjectKeys = numberableKeys(q)
 	return c.query(ctx, &req, r)
 }
 

@@ -48,9 +48,12 @@ type Options struct {
 	// suits proxies, whose own clients know how long they can wait. By default, the request is
 	// retried when the node expects to have room.
 	PassOverload bool
-	// DropStalled closes a connection that is silent for Timeouts.Stall even if it leads to the
-	// only node. It suits callers that must themselves fail quickly. By default, such a connection
-	// is closed only if there are other nodes.
+	// DropStalled closes a connection that has requests in flight and is silent for Timeouts.Stall,
+	// even if it leads to the only node. It suits callers that must themselves fail quickly. By
+	// default, such a connection is closed only if there are other nodes.
+	//
+	// In both cases, connections for writes are exempt, because a PING may be queued behind a large
+	// write. See conn.leadsToHungNode for their limit.
 	DropStalled bool
 
 	Logger    *slog.Logger

@@ -15,6 +15,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
+// This file is the sending side of a connection. A submitted call is put in flight at once if there
+// is room, which means a free entry in the call table and space in the write buffer. Otherwise the
+// call waits in a queue. The writer sends the write buffer, and the reader completes each call when
+// its response arrives. The package comment has a diagram.
+
 // maxPending is the number of bytes that may wait for the writer before further calls must wait for
 // room. A larger request is accepted when the write buffer is empty.
 const maxPending = 1 << 20
@@ -221,9 +226,9 @@ func (c *conn) wakeHedger() {
 func (c *conn) accept(call *call, now time.Time) {
 	switch {
 	case c.err != nil:
-		call.fail(StageWrite, c.err, true)
+		call.fail(StageWrite, c.err, certainlyUnsent)
 	case c.draining != nil:
-		call.fail(StageCheck, c.draining, true)
+		call.fail(StageCheck, c.draining, certainlyUnsent)
 	case c.waiting.empty() && c.hasRoom(call):
 		c.send(call, now)
 	default:
@@ -262,12 +267,12 @@ func (c *conn) hasRoom(call *call) bool {
 // that is too large or has expired. c.mu must be held.
 func (c *conn) send(call *call, now time.Time) {
 	if len(call.payload) > c.maxRequest {
-		call.fail(StageCheck, tooLarge(len(call.payload), c.maxRequest), true)
+		call.fail(StageCheck, tooLarge(len(call.payload), c.maxRequest), certainlyUnsent)
 		return
 	}
 	remainingMillis, expired := call.remaining(now)
 	if expired {
-		call.fail(StagePool, context.DeadlineExceeded, true)
+		call.fail(StagePool, context.DeadlineExceeded, certainlyUnsent)
 		return
 	}
 	// The header is filled in place. A struct literal would be built and then copied, and that copy
@@ -287,7 +292,7 @@ func (c *conn) send(call *call, now time.Time) {
 	frame := append(protocol.BeginRequest(c.pending, &h), call.payload...)
 	if size := len(frame) - start - protocol.FramePrefix; size > c.maxRequest {
 		c.table.undo(call)
-		call.fail(StageCheck, tooLarge(size, c.maxRequest), true)
+		call.fail(StageCheck, tooLarge(size, c.maxRequest), certainlyUnsent)
 		return
 	}
 	c.pending = protocol.FinishFrame(frame, start)
@@ -306,7 +311,7 @@ func (c *conn) sendWaiting() {
 	for call := c.waiting.first; call != nil && c.hasRoom(call); call = c.waiting.first {
 		c.waiting.remove(call)
 		if c.node != nil && c.maxAge > 0 && c.node.client.now()-call.began > int64(c.maxAge) {
-			call.fail(StageCheck, errNoRoom, true)
+			call.fail(StageCheck, errNoRoom, certainlyUnsent)
 			continue
 		}
 		c.send(call, time.Now())

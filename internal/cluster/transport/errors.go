@@ -107,6 +107,12 @@ type Error struct {
 	Err error
 }
 
+// These constants are the values of Error.Unsent, for use as arguments.
+const (
+	certainlyUnsent = true
+	maybeSent       = false
+)
+
 // Error returns a message such as "SNAPSHOT at 127.0.0.1:7080: read: context deadline exceeded".
 func (e *Error) Error() string {
 	at := ""

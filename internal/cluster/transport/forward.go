@@ -94,16 +94,21 @@ func (r *RawReply) carries(fault *Error) bool {
 	return fault.Stage == StageNode && r.Code != protocol.CodeOK
 }
 
+// forgetRejection discards the rejection of an earlier attempt, after a later attempt has failed
+// without a response of its own. Otherwise carries would take the old rejection for the outcome of
+// the later attempt. CodeOK here means only that r holds no rejection.
+func (r *RawReply) forgetRejection() { r.Code = protocol.CodeOK }
+
 // takeReply moves the call's response into the RawReply without copying it, and gives the call the
 // RawReply's old buffer in exchange. It returns an error if the response is a rejection.
-func (r *request) takeReply(call *call, past *attemptHistory) *Error {
+func (r *request) takeReply(call *call, history *attemptHistory) *Error {
 	var fault *Error
 	if call.header.Code != protocol.CodeOK {
-		fault = past.fault(call, StageNode, serverError(call.header.Code, call.reply), false)
-		past.node.client.noteEpoch(fault)
+		fault = history.fault(call, StageNode, serverError(call.header.Code, call.reply), maybeSent)
+		history.node.client.noteEpoch(fault)
 	}
 	oldBuffer := r.reply.Payload
-	*r.reply = RawReply{Code: call.header.Code, Applied: call.header.Applied, Payload: call.reply, Addr: past.node.addr}
+	*r.reply = RawReply{Code: call.header.Code, Applied: call.header.Applied, Payload: call.reply, Addr: history.node.addr}
 	call.buf = oldBuffer[:0]
 	call.reply = nil
 	return fault

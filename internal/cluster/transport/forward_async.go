@@ -7,6 +7,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
+// This file forwards requests without a goroutine for each, as a gateway needs. On the fast path,
+// the Forwarder queues the first attempt on a connection that is ready, and that connection's
+// reader delivers the response. A request that must wait or be retried takes the slow path: it
+// continues in a goroutine of its own, like any other request (forward_outcome.go).
+
 // ReplyHandler receives the outcomes of asynchronous calls. Its values must be comparable.
 type ReplyHandler interface {
 	// Replied receives finished calls. Each call has a Reply, or an Err if no node responded, and
@@ -50,7 +55,7 @@ type AsyncCall struct {
 	client       *Client
 	call         call
 	req          request
-	past         attemptHistory
+	history      attemptHistory
 	// breakerEpoch is what the node's circuit breaker returned when the first attempt entered it.
 	breakerEpoch uint32
 	// began is the start of the request, on the clock of Client.now.
@@ -169,7 +174,7 @@ func (f *Forwarder) sendNow(a *AsyncCall) bool {
 	c := f.client
 	a.client = c
 	a.Reply, a.Err = RawReply{}, nil
-	a.past = attemptHistory{}
+	a.history = attemptHistory{}
 	a.payloadOwner, a.Loop = nil, nil
 	call := &a.call
 	call.reset()
@@ -201,13 +206,13 @@ func (f *Forwarder) sendNow(a *AsyncCall) bool {
 // pickConn routes the first attempt, preferring a connection on the given loop. It returns nil
 // unless the chosen connection can take the request immediately and as it is.
 func (a *AsyncCall) pickConn(loop any) *conn {
-	c, call, past := a.client, &a.call, &a.past
+	c, call, history := a.client, &a.call, &a.history
 	select {
 	case <-c.closing:
 		return nil
 	default:
 	}
-	n, err := c.route(call, &a.req, past)
+	n, err := c.route(call, &a.req, history)
 	if n == nil || err != nil {
 		return nil
 	}
@@ -226,10 +231,10 @@ func (a *AsyncCall) pickConn(loop any) *conn {
 			return nil
 		}
 	}
-	past.node, past.conn = n, conn
-	past.nodes[0] = n
-	past.repeatable = a.req.setOrigin(conn)
-	c.limitAttempt(call, past)
+	history.node, history.conn = n, conn
+	history.nodes[0] = n
+	history.repeatable = a.req.setOrigin(conn)
+	c.limitAttempt(call, history)
 	a.breakerEpoch = n.health.breakers.of(call.op).Enter()
 	return conn
 }

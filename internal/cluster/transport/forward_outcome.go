@@ -8,6 +8,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
+// This file handles the outcome of an AsyncCall's first attempt. A final response goes straight to
+// the ReplyHandler. Any other outcome starts the slow path, which is a goroutine that makes the
+// remaining attempts.
+
 // replied handles the response to the first attempt, which arrived at the time now. It delivers a
 // final response to the handler, and otherwise starts the slow path. It runs on the connection's
 // reader, which owns the payload.
@@ -15,12 +19,12 @@ func (a *AsyncCall) replied(h protocol.ReplyHeader, payload []byte, now int64) W
 	a.call.header = h
 	var fault *Error
 	if h.Code != protocol.CodeOK {
-		fault = a.past.fault(&a.call, StageNode, serverError(h.Code, payload), false)
+		fault = a.history.fault(&a.call, StageNode, serverError(h.Code, payload), maybeSent)
 		a.client.noteEpoch(fault)
 		if !isFinal(h.Code) && !a.isFinalOverload(h.Code) {
-			a.Reply = RawReply{Code: h.Code, Applied: h.Applied, Payload: bytes.Clone(payload), Addr: a.past.node.addr}
+			a.Reply = RawReply{Code: h.Code, Applied: h.Applied, Payload: bytes.Clone(payload), Addr: a.history.node.addr}
 			if h.Code == protocol.CodeUnknownHandle && a.req.prepared != nil {
-				a.req.prepared.unbind(a.past.conn, a.req.handle)
+				a.req.prepared.unbind(a.history.conn, a.req.handle)
 			}
 			a.judge(now, fault)
 			a.slowPath(fault)
@@ -29,7 +33,7 @@ func (a *AsyncCall) replied(h protocol.ReplyHeader, payload []byte, now int64) W
 	}
 	a.judge(now, fault)
 	if hedgeConn := a.call.hedgeConn; hedgeConn != nil {
-		a.past.node, a.past.conn = hedgeConn.node, hedgeConn
+		a.history.node, a.history.conn = hedgeConn.node, hedgeConn
 	}
 	a.acceptReply(&h, payload)
 	return a.finish()
@@ -37,8 +41,8 @@ func (a *AsyncCall) replied(h protocol.ReplyHeader, payload []byte, now int64) W
 
 // acceptReply counts the first attempt, and stores its response without copying the payload.
 func (a *AsyncCall) acceptReply(h *protocol.ReplyHeader, payload []byte) {
-	a.past.attempts++
-	a.Reply = RawReply{Code: h.Code, Applied: h.Applied, Payload: payload, Addr: a.past.node.addr}
+	a.history.attempts++
+	a.Reply = RawReply{Code: h.Code, Applied: h.Applied, Payload: payload, Addr: a.history.node.addr}
 }
 
 // repliedAll delivers the first response of a batch, which must belong to an AsyncCall, together
@@ -53,7 +57,7 @@ func (c *conn) repliedAll(batch []arrival, now int64) (n int, w Waker) {
 	if n < 2 {
 		return 1, first.replied(batch[0].header, batch[0].payload, now)
 	}
-	first.client.succeeded(now, &first.call, &first.past.node.health, first.breakerEpoch, n)
+	first.client.succeeded(now, &first.call, &first.history.node.health, first.breakerEpoch, n)
 	calls := c.repliedCalls[:0]
 	for i := range batch[:n] {
 		a := batch[i].call.async
@@ -88,7 +92,7 @@ func (a *AsyncCall) isFinalOverload(code protocol.Code) bool {
 		a.client.overBudget.Add(1)
 		return true
 	}
-	return !a.client.hasUnaskedNode(&a.call, &a.past)
+	return !a.client.hasUnaskedNode(&a.call, &a.history)
 }
 
 // isFinal reports whether a response with this code is never a reason for another attempt.
@@ -100,14 +104,14 @@ func isFinal(code protocol.Code) bool {
 // failed handles a first attempt that ended without a response. The connection's lock is held, so
 // the request continues in another goroutine.
 func (a *AsyncCall) failed() {
-	fault := a.past.fault(&a.call, a.call.stage, a.call.err, a.call.unsent)
+	fault := a.history.fault(&a.call, a.call.stage, a.call.err, a.call.unsent)
 	a.judge(a.client.now(), fault)
 	a.slowPath(fault)
 }
 
 // judge records the outcome of the first attempt in the node's health.
 func (a *AsyncCall) judge(now int64, fault *Error) {
-	a.client.judge(now, &a.call, fault, &a.past.node.health, a.breakerEpoch)
+	a.client.judge(now, &a.call, fault, &a.history.node.health, a.breakerEpoch)
 }
 
 // slowPath continues the request in its own goroutine, where it can wait for a connection or a
@@ -120,7 +124,7 @@ func (a *AsyncCall) slowPath(fault *Error) {
 	}
 	started := a.client.spawn(func() { a.runAttempts(fault) })
 	if !started {
-		a.Err = a.past.fault(&a.call, StageCheck, ErrClosed, fault == nil || fault.Unsent)
+		a.Err = a.history.fault(&a.call, StageCheck, ErrClosed, fault == nil || fault.Unsent)
 		if w := a.finish(); w != nil {
 			w.Wake()
 		}
@@ -132,9 +136,9 @@ func (a *AsyncCall) slowPath(fault *Error) {
 func (a *AsyncCall) runAttempts(fault *Error) {
 	ctx := context.Background()
 	if fault == nil {
-		fault = a.client.attempt(ctx, &a.call, &a.req, &a.past)
+		fault = a.client.attempt(ctx, &a.call, &a.req, &a.history)
 	}
-	fault = a.client.retryUntilDone(ctx, &a.call, &a.req, &a.past, fault)
+	fault = a.client.retryUntilDone(ctx, &a.call, &a.req, &a.history, fault)
 	if fault != nil {
 		a.Err = a.Reply.errorUnlessRejection(fault)
 	}
@@ -154,12 +158,12 @@ func (a *AsyncCall) finish() Waker {
 func (a *AsyncCall) report() {
 	c := a.client
 	if c.opts.OnRequest != nil {
-		s := RequestStats{Op: a.Op, Duration: time.Duration(c.now() - a.began), Attempts: a.past.attempts, Err: a.Err}
-		if a.past.node != nil {
-			s.Addr = a.past.node.addr
+		s := RequestStats{Op: a.Op, Duration: time.Duration(c.now() - a.began), Attempts: a.history.attempts, Err: a.Err}
+		if a.history.node != nil {
+			s.Addr = a.history.node.addr
 		}
 		if a.Err == nil && a.Reply.Code != protocol.CodeOK {
-			s.Err = a.past.fault(&a.call, StageNode, serverError(a.Reply.Code, a.Reply.Payload), false)
+			s.Err = a.history.fault(&a.call, StageNode, serverError(a.Reply.Code, a.Reply.Payload), maybeSent)
 		}
 		c.opts.OnRequest(context.Background(), s)
 	}

@@ -8,6 +8,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
+// This file tracks which nodes have up-to-date data, so that reads and watches prefer these nodes.
+// A node is stale if it has reported that it is behind its cluster. A node is current if it is not
+// stale, is connected, and responds to probes, which are the PINGs that the client sends
+// periodically. A node that hangs may therefore be neither stale nor current.
+
 const (
 	// maxQuietProbes is the number of consecutive probes without a response after which a node no
 	// longer counts as current.
@@ -18,10 +23,10 @@ const (
 	moveAfter = 2 * time.Second
 )
 
-// freshness records whether a node is current or stale (behind its cluster), as it reported in its
-// last Welcome or Pong. A node of a release without protocol.FeatureStaleness counts as current.
+// freshness records whether a node is stale, as it reported in its last Welcome or Pong, and
+// whether it still responds. A node of a release without protocol.FeatureStaleness is never stale.
 type freshness struct {
-	// stale is nil while the node is current.
+	// stale is the node's last report of staleness. It is nil while the node is not stale.
 	stale atomic.Pointer[protocol.Staleness]
 	// staleAt is when the node first reported that it is stale, on the clock of Client.now.
 	staleAt atomic.Int64
@@ -59,26 +64,30 @@ func (n *node) notePong(a *arrival) {
 
 func (n *node) isStale() bool { return n.freshness.stale.Load() != nil }
 
-// isCurrent reports whether the node responds and is not behind.
+// isCurrent reports whether the node is not stale, responds to probes, and is connected.
 func (n *node) isCurrent() bool {
 	return !n.isStale() && n.freshness.quiet.Load() < maxQuietProbes && n.ready()
 }
 
+// hasCurrent reports whether any node is current.
 func (c *Client) hasCurrent() bool {
 	return slices.ContainsFunc(c.topology.Load().nodes, (*node).isCurrent)
 }
 
 // superseded reports whether the node's watches should move to a current node.
 func (n *node) superseded() bool {
-	return n.isStale() && n.client.now()-n.freshness.staleAt.Load() >= int64(moveAfter) && n.client.hasCurrent()
+	longStale := n.isStale() && n.client.now()-n.freshness.staleAt.Load() >= int64(moveAfter)
+	return longStale && n.client.hasCurrent()
 }
 
-// Staleness returns the state that a gateway reports to its own clients. A gateway is current while
-// any of its nodes is current.
+// Staleness returns the state that a gateway reports to its own clients. The gateway is stale if
+// none of its nodes is current.
 func (c *Client) Staleness() protocol.Staleness {
 	if c.hasCurrent() {
 		return protocol.Staleness{}
 	}
+	// Changes may be missing since a node last reported that it was not stale, or since an earlier
+	// time that a connected node reports.
 	since := max(c.currentAt.Load(), c.started.Unix())
 	for _, n := range c.topology.Load().nodes {
 		if s := n.freshness.stale.Load(); s != nil && n.ready() {

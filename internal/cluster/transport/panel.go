@@ -65,11 +65,11 @@ func (p *panelStream) close() {
 
 // open implements Client.exchange for a PANEL. It connects to the attempt's node, sends the
 // request, and reads the first batch.
-func (p *panelStream) open(ctx context.Context, call *call, past *attemptHistory) *Error {
+func (p *panelStream) open(ctx context.Context, call *call, history *attemptHistory) *Error {
 	p.close()
-	conn, err := past.node.dial(ctx)
+	conn, err := history.node.dial(ctx)
 	if err != nil {
-		return past.fault(call, StageDial, fmt.Errorf("%w: %w", ErrUnreachable, err), true)
+		return history.fault(call, StageDial, fmt.Errorf("%w: %w", ErrUnreachable, err), certainlyUnsent)
 	}
 	p.conn = conn
 	// Closing the connection is what interrupts a blocked read or write.
@@ -83,7 +83,7 @@ func (p *panelStream) open(ctx context.Context, call *call, past *attemptHistory
 		}
 	})
 	if !started {
-		return past.fault(call, StageCheck, ErrClosed, true)
+		return history.fault(call, StageCheck, ErrClosed, certainlyUnsent)
 	}
 	h := protocol.RequestHeader{ID: helloID + 1, Op: protocol.OpPanel, Flags: call.flags, Trace: call.trace, MinIndex: call.minIndex}
 	if _, limited := ctx.Deadline(); limited {

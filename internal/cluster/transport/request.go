@@ -8,12 +8,22 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
+// This file runs one request from start to end. Client.do calls the hooks, runAttempts sets up the
+// call, and retryUntilDone repeats attempt until the request succeeds or must stop. Each attempt
+// chooses a node and a connection, and exchange then sends the request and waits for the response.
+// An attemptHistory records what the attempts have found out, so that routing avoids a node that
+// has just failed.
+//
+// A request is either a message, which this package encodes, or a raw request, which a proxy
+// forwards in encoded form (forward.go).
+
 // request describes what a caller asks for, across all attempts. It lives on the caller's stack or
 // in an AsyncCall.
 type request struct {
 	op    protocol.Op
 	class connClass
-	// key is the subject that selects the node on the hash ring. It is empty if the ring is not
+	// key selects the node on the hash ring, so that queries about one subject go to the same node.
+	// It is the key or the number of the query's first subject, and is empty if the ring is not
 	// used.
 	key string
 	// in is the message to send, and out receives the decoded response.
@@ -26,16 +36,17 @@ type request struct {
 	// respondedBy is the node that responded. It is set when the request succeeds.
 	respondedBy *node
 
-	// origin points to the Origin field of in if the request is a write. It is nil otherwise.
+	// origin points to the message's Origin field if the request is a write, and is nil
+	// otherwise. An origin identifies a write, so that a node applies the write only once.
 	origin *protocol.Origin
 	// originValue is the origin to send to nodes that deduplicate writes.
 	originValue protocol.Origin
 
-	// keys are the query's subjects if they may be sent as numbers (request_numbers.go), and empty
-	// otherwise.
-	keys []string
-	// forceKeys is set after a node did not recognize the numbers, so that later attempts send the
-	// keys.
+	// subjectKeys lists all subjects of the query if they may be sent as numbers
+	// (request_numbers.go). It is empty otherwise.
+	subjectKeys []string
+	// forceKeys is set after a node did not recognize the numbers, so that later attempts send
+	// subjectKeys.
 	forceKeys bool
 	// sentNumbers is set if the current payload lists the subjects by number.
 	sentNumbers bool
@@ -46,7 +57,7 @@ type request struct {
 	// needs has the features that a node must support to decode the request.
 	needs protocol.FeatureSet
 
-	// prepared replaces in for PREPARE, EXECUTE and EXECUTE_SCREEN.
+	// prepared replaces the field in for PREPARE, EXECUTE and EXECUTE_SCREEN.
 	prepared *Prepared
 	// change is the argument of EXECUTE.
 	change *protocol.Change
@@ -61,15 +72,16 @@ type request struct {
 	// each receives all responses but the last.
 	each func(applied uint64, payload []byte) (err error)
 
-	// extraQueries is the number of queries in a bundle beyond the first.
+	// extraQueries is the number of queries in a bundle beyond the first. A bundle
+	// (protocol.Bundle) is one request that carries several queries.
 	extraQueries int
 
 	// stream is set for a WATCH, and panel for a PANEL. Both use connections outside the pool.
 	stream *Stream
 	panel  *panelStream
 
-	// raw and reply replace in and out for a forwarded request. If prepared is set too, raw.Payload
-	// is not sent.
+	// raw and reply replace the fields in and out for a forwarded request. If prepared is set too,
+	// raw.Payload is not sent.
 	raw   *RawRequest
 	reply *RawReply
 }
@@ -123,8 +135,8 @@ func (r *request) decode(reply []byte) error {
 	if !ok {
 		return nil
 	}
-	if len(r.keys) > 0 && result.With&protocol.WithNumbers != 0 && result.Numbers.Len() != len(r.keys) {
-		return protocol.Errorf(protocol.CodeProtocol, "%d numbers for %d subjects", result.Numbers.Len(), len(r.keys))
+	if len(r.subjectKeys) > 0 && result.With&protocol.WithNumbers != 0 && result.Numbers.Len() != len(r.subjectKeys) {
+		return protocol.Errorf(protocol.CodeProtocol, "%d numbers for %d subjects", result.Numbers.Len(), len(r.subjectKeys))
 	}
 	return nameColumns(result, r.ids)
 }
@@ -138,10 +150,10 @@ func (c *Client) do(ctx context.Context, req *request) (applied uint64, err erro
 	}
 	ended := c.startTrace(ctx, req)
 	began := time.Now()
-	applied, past, err := c.runAttempts(ctx, req)
-	s := RequestStats{Op: req.op, Duration: time.Since(began), Attempts: past.attempts, Err: err}
-	if past.node != nil {
-		s.Addr = past.node.addr
+	applied, history, err := c.runAttempts(ctx, req)
+	s := RequestStats{Op: req.op, Duration: time.Since(began), Attempts: history.attempts, Err: err}
+	if history.node != nil {
+		s.Addr = history.node.addr
 	}
 	if ended != nil {
 		ended(s)
@@ -174,9 +186,9 @@ func (c *Client) startTrace(ctx context.Context, req *request) (ended func(Reque
 
 // runAttempts sets up the request's call, and makes attempts until one succeeds or there is a
 // reason to stop.
-func (c *Client) runAttempts(ctx context.Context, req *request) (applied uint64, past attemptHistory, err error) {
+func (c *Client) runAttempts(ctx context.Context, req *request) (applied uint64, history attemptHistory, err error) {
 	if err := ctx.Err(); err != nil {
-		return 0, past, &Error{Op: req.op, Stage: StageCheck, Err: err, Unsent: true}
+		return 0, history, &Error{Op: req.op, Stage: StageCheck, Err: err, Unsent: true}
 	}
 	req.noteFeatures()
 	call := newCall(req.op)
@@ -190,36 +202,36 @@ func (c *Client) runAttempts(ctx context.Context, req *request) (applied uint64,
 		call.parts = newParts(req)
 	}
 	c.budget.addRequests(1)
-	firstFault := c.attempt(ctx, call, req, &past)
-	if fault := c.retryUntilDone(ctx, call, req, &past, firstFault); fault != nil {
-		return 0, past, fault
+	firstFault := c.attempt(ctx, call, req, &history)
+	if fault := c.retryUntilDone(ctx, call, req, &history, firstFault); fault != nil {
+		return 0, history, fault
 	}
-	req.respondedBy = past.node
-	return call.header.Applied, past, nil
+	req.respondedBy = history.node
+	return call.header.Applied, history, nil
 }
 
 // retryUntilDone takes the outcome of the first attempt in fault, which is nil for a success. It
 // retries until an attempt succeeds or there is a reason to stop, and returns the request's final
 // error.
-func (c *Client) retryUntilDone(ctx context.Context, call *call, req *request, past *attemptHistory, fault *Error) *Error {
+func (c *Client) retryUntilDone(ctx context.Context, call *call, req *request, history *attemptHistory, fault *Error) *Error {
 	for {
-		past.attempts++
+		history.attempts++
 		if fault == nil {
 			return nil
 		}
 		if req.atMostOnce && uncertain(fault) {
-			return past.finalError(fault)
+			return history.finalError(fault)
 		}
-		retry := c.waitToRetry(ctx, call, fault, past)
+		retry := c.waitToRetry(ctx, call, fault, history)
 		if !retry {
-			return past.finalError(fault)
+			return history.finalError(fault)
 		}
 		if call.op.Writes() && uncertain(fault) {
-			past.uncertainWrite = fault
+			history.uncertainWrite = fault
 		}
 		c.retries.Add(1)
 		call.began = c.now()
-		fault = c.attempt(ctx, call, req, past)
+		fault = c.attempt(ctx, call, req, history)
 	}
 }
 
@@ -248,13 +260,17 @@ func (c *call) applyOptions(o *CallOptions, raw *RawRequest) {
 
 // setDeadline gives the call the earlier of the context's and the raw request's deadline. If
 // neither has a deadline, Timeouts.Request applies.
+//
+// The context ends the call only at its own deadline. For any other deadline, setDeadline sets
+// sweptAtDeadline, so that the connection's periodic check (conn.sweep) ends the call. That saves a
+// timer for each call.
 func (c *Client) setDeadline(ctx context.Context, call *call, req *request) {
-	deadline, ok := ctx.Deadline()
-	if req.raw != nil && !req.raw.Deadline.IsZero() && (!ok || req.raw.Deadline.Before(deadline)) {
-		deadline, ok = req.raw.Deadline, true
+	deadline, hasDeadline := ctx.Deadline()
+	if req.raw != nil && !req.raw.Deadline.IsZero() && (!hasDeadline || req.raw.Deadline.Before(deadline)) {
+		deadline, hasDeadline = req.raw.Deadline, true
 		call.sweptAtDeadline = true
 	}
-	if !ok && c.opts.Timeouts.Request > 0 {
+	if !hasDeadline && c.opts.Timeouts.Request > 0 {
 		deadline = c.started.Add(time.Duration(call.began) + c.opts.Timeouts.Request)
 		call.sweptAtDeadline = true
 	}
@@ -263,47 +279,50 @@ func (c *Client) setDeadline(ctx context.Context, call *call, req *request) {
 
 // attempt makes one attempt: it chooses a node and a connection, checks that the node supports the
 // request, exchanges the messages, and records the outcome in the node's health.
-func (c *Client) attempt(ctx context.Context, call *call, req *request, past *attemptHistory) *Error {
-	avoid := past.conn
-	past.conn = nil
+func (c *Client) attempt(ctx context.Context, call *call, req *request, history *attemptHistory) *Error {
+	// Prefer another connection than that of the previous attempt.
+	avoid := history.conn
+	history.conn = nil
 	select {
 	case <-c.closing:
-		return past.fault(call, StageCheck, ErrClosed, true)
+		return history.fault(call, StageCheck, ErrClosed, certainlyUnsent)
 	default:
 	}
-	if err := c.chooseNode(ctx, call, req, past); err != nil {
-		return past.fault(call, StageDial, err, true)
+	if err := c.chooseNode(ctx, call, req, history); err != nil {
+		return history.fault(call, StageDial, err, certainlyUnsent)
 	}
-	set := &past.node.sets[req.class]
+	set := &history.node.sets[req.class]
 	conn := set.best(avoid)
 	if conn == nil {
 		var err error
-		conn, err = set.acquire(ctx, call.deadline, avoid, c.hasAlternative(call, past))
+		conn, err = set.acquire(ctx, call.deadline, avoid, c.hasAlternative(call, history))
 		if err != nil {
-			return past.fault(call, StageDial, err, true)
+			return history.fault(call, StageDial, err, certainlyUnsent)
 		}
 		call.began = c.now()
 	}
 	if req.raw != nil && req.needsNumbers && !conn.supportsNumbers {
-		return past.fault(call, StageCheck, errNoNumbers, true)
+		return history.fault(call, StageCheck, errNoNumbers, certainlyUnsent)
 	}
 	if req.raw != nil && req.raw.Flags&conn.unsupportedFlags != 0 {
-		return past.fault(call, StageCheck, errLacksFlag, true)
+		return history.fault(call, StageCheck, errLacksFlag, certainlyUnsent)
 	}
 	if req.needs&^conn.features != 0 {
 		if err := req.adaptTo(conn); err != nil {
-			return past.fault(call, StageCheck, err, true)
+			return history.fault(call, StageCheck, err, certainlyUnsent)
 		}
 	}
-	past.conn = conn
-	past.repeatable = req.setOrigin(conn)
-	if past.uncertainWrite != nil && !past.repeatable {
-		return past.uncertainWrite // This node does not deduplicate writes, and might apply the write a second time.
+	history.conn = conn
+	history.repeatable = req.setOrigin(conn)
+	if history.uncertainWrite != nil && !history.repeatable {
+		// An earlier attempt may have applied the write. This node does not deduplicate writes, and
+		// might apply the write a second time.
+		return history.uncertainWrite
 	}
-	c.limitAttempt(call, past)
-	h := &past.node.health
+	c.limitAttempt(call, history)
+	h := &history.node.health
 	breakerEpoch := h.breakers.of(call.op).Enter()
-	fault := c.exchange(ctx, call, req, past)
+	fault := c.exchange(ctx, call, req, history)
 	c.judge(c.now(), call, fault, h, breakerEpoch)
 	return fault
 }
@@ -311,34 +330,36 @@ func (c *Client) attempt(ctx context.Context, call *call, req *request, past *at
 // limitAttempt limits the attempt to Timeouts.Try if the request could then be retried on another
 // node. Operations that wait for a log or a disk get no limit: they may take minutes, and continue
 // on their node if the client gives up.
-func (c *Client) limitAttempt(call *call, past *attemptHistory) {
+func (c *Client) limitAttempt(call *call, history *attemptHistory) {
 	call.attemptDeadline = time.Time{}
 	limitable := c.opts.Timeouts.Try > 0 && call.parts == nil && call.op.Operation().Cost != protocol.CostWaits
-	if limitable && past.retries < c.opts.Retry.Max && c.budget.ample() && c.hasAlternative(call, past) {
+	if limitable && history.retries < c.opts.Retry.Max && c.budget.ample() && c.hasAlternative(call, history) {
 		call.attemptDeadline = c.started.Add(time.Duration(call.began) + c.opts.Timeouts.Try)
 	}
 }
 
-// exchange sends the call over past.conn, waits for the response, and decodes it.
-func (c *Client) exchange(ctx context.Context, call *call, req *request, past *attemptHistory) *Error {
+// exchange sends the call over history.conn, waits for the response, and decodes it.
+func (c *Client) exchange(ctx context.Context, call *call, req *request, history *attemptHistory) *Error {
 	if req.stream != nil {
-		return req.stream.subscribe(ctx, call, past)
+		return req.stream.subscribe(ctx, call, history)
 	}
 	if req.panel != nil {
-		return req.panel.open(ctx, call, past)
+		return req.panel.open(ctx, call, history)
 	}
-	conn := past.conn
+	conn := history.conn
 	if req.prepared != nil {
 		handle, fault := req.prepared.handleOn(ctx, call, conn)
 		if fault != nil && req.raw != nil {
-			req.reply.Code = protocol.CodeOK // Discard the rejection of an earlier attempt, which is out of date.
+			req.reply.forgetRejection()
 		}
 		if fault != nil || req.op == protocol.OpPrepare {
 			return fault
 		}
 		req.handle = handle
 	}
-	if len(req.keys) > 0 {
+	// A list of subjects is encoded for each attempt, because their numbers depend on the
+	// connection.
+	if len(req.subjectKeys) > 0 {
 		call.setPayload(c.encodeList(req, conn, call.buf[:0]))
 	} else {
 		req.encode(call)
@@ -352,27 +373,28 @@ func (c *Client) exchange(ctx context.Context, call *call, req *request, past *a
 	}
 	if call.hedgeConn != nil { // A hedge got the response first.
 		conn = call.hedgeConn
-		past.node, past.conn = conn.node, conn
+		history.node, history.conn = conn.node, conn
 	}
 	if call.err != nil {
-		return past.fault(call, call.stage, call.err, call.unsent)
+		return history.fault(call, call.stage, call.err, call.unsent)
 	}
 	if call.header.Code == protocol.CodeUnknownHandle && req.prepared != nil {
 		req.prepared.unbind(conn, req.handle)
 	}
 	if req.raw != nil {
-		return req.takeReply(call, past)
+		return req.takeReply(call, history)
 	}
 	if call.header.Code != protocol.CodeOK {
-		fault := past.fault(call, StageNode, serverError(call.header.Code, call.reply), false)
-		past.resendWithKeys = req.needsNumbers && c.fallBackToKeys(req, conn, fault)
+		fault := history.fault(call, StageNode, serverError(call.header.Code, call.reply), maybeSent)
+		// If the node did not recognize the subjects' numbers, the next attempt sends their keys.
+		history.resendWithKeys = req.needsNumbers && c.fallBackToKeys(req, conn, fault)
 		return fault
 	}
 	if err := req.decode(call.reply); err != nil {
 		conn.fail(malformed(err))
-		return past.fault(call, StageRead, malformed(err), false)
+		return history.fault(call, StageRead, malformed(err), maybeSent)
 	}
-	if len(req.keys) > 0 {
+	if len(req.subjectKeys) > 0 {
 		c.learnNumbers(req, conn)
 	}
 	return nil

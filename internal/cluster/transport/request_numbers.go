@@ -151,7 +151,7 @@ func (c *Client) encodeList(r *request, conn *conn, dst []byte) []byte {
 	if k := c.numbers.known.Load(); !r.forceKeys && k != nil && k.epoch == epoch {
 		f := numberFinders.Get().(*numberFinder)
 		defer numberFinders.Put(f)
-		r.sentNumbers = k.find(f, r.keys)
+		r.sentNumbers = k.find(f, r.subjectKeys)
 		if r.sentNumbers {
 			return appendList(dst, r.in, f.packed)
 		}
@@ -197,7 +197,7 @@ func (c *Client) learnNumbers(r *request, conn *conn) {
 	result.With &^= protocol.WithNumbers
 	conn.epoch.Store(result.Numbers.Epoch())
 	if result.Numbers.Epoch() != 0 {
-		c.numbers.learn(r.keys, result.Numbers)
+		c.numbers.learn(r.subjectKeys, result.Numbers)
 	}
 	result.Numbers = result.Numbers[:0]
 }
@@ -210,12 +210,12 @@ func (c *Client) fallBackToKeys(r *request, conn *conn, fault *Error) bool {
 		return false
 	}
 	conn.epoch.Store(protocol.ParseEpoch(rejection.Detail))
-	c.numbers.forget(r.keys)
+	c.numbers.forget(r.subjectKeys)
 	r.forceKeys = true
 	if !r.sentNumbers {
 		// Even asking for numbers was rejected, as by a gateway that also has older nodes. Send the
 		// plain query.
-		r.keys = nil
+		r.subjectKeys = nil
 		r.needsNumbers = false
 	}
 	return true

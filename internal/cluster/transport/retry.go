@@ -61,8 +61,8 @@ func (a *attemptHistory) fault(call *call, stage Stage, err error, unsent bool) 
 
 // waitToRetry reports whether a failed call should be retried. If so, it first sleeps for the
 // backoff.
-func (c *Client) waitToRetry(ctx context.Context, call *call, fault *Error, past *attemptHistory) bool {
-	pause, ok := c.decideRetry(call, fault, past)
+func (c *Client) waitToRetry(ctx context.Context, call *call, fault *Error, history *attemptHistory) bool {
+	pause, ok := c.decideRetry(call, fault, history)
 	if !ok {
 		return false
 	}
@@ -88,18 +88,18 @@ const maxLostHandles = 8
 //
 // The first matching case decides. A case that does not return allows an ordinary retry, which
 // counts against Retry.Max and, if the request may have been sent, against the retry budget.
-func (c *Client) decideRetry(call *call, fault *Error, past *attemptHistory) (pause time.Duration, ok bool) {
+func (c *Client) decideRetry(call *call, fault *Error, history *attemptHistory) (pause time.Duration, ok bool) {
 	// rejection stays nil unless the node responded with an error.
 	var rejection *protocol.Error
 	if fault.Stage == StageNode {
 		errors.As(fault.Err, &rejection)
 	}
 	if rejection != nil && rejection.Detail == protocol.ShardUnavailable {
-		past.shardUnavailable = rejection
+		history.shardUnavailable = rejection
 	}
 	pauses := backoff{c.opts.Retry.Backoff, c.opts.Retry.MaxBackoff}
-	hasAlternative := c.hasAlternative(call, past)
-	newlyUnavailable := past.markUnavailable(call, fault, rejection)
+	hasAlternative := c.hasAlternative(call, history)
+	newlyUnavailable := history.markUnavailable(call, fault, rejection)
 	isStream := call.op == protocol.OpWatch || call.op == protocol.OpPanel
 	switch {
 	case call.parts != nil && call.parts.delivered:
@@ -109,35 +109,37 @@ func (c *Client) decideRetry(call *call, fault *Error, past *attemptHistory) (pa
 	case fault.Unsent && errors.Is(fault.Err, errRemoved) && call.via == "":
 		return 0, true // The topology has already changed, so routing will choose another node.
 	case rejection != nil && rejection.Code == protocol.CodeNotMaster:
-		return c.redirect(call, rejection, past)
-	case rejection != nil && rejection.Code == protocol.CodeUnknownHandle && past.lostHandles < maxLostHandles:
-		past.lostHandles++
+		return c.redirect(call, rejection, history)
+	case rejection != nil && rejection.Code == protocol.CodeUnknownHandle && history.lostHandles < maxLostHandles:
+		history.lostHandles++
 		return 0, true // The next attempt prepares the query again.
-	case past.resendWithKeys:
-		past.resendWithKeys = false
+	case history.resendWithKeys:
+		history.resendWithKeys = false
 		return 0, true
-	case isStream && lacksFeature(fault) && past.attempts < maxAvoided && c.hasUnaskedNode(call, past):
+	case isStream && lacksFeature(fault) && history.attempts < maxAvoided && c.hasUnaskedNode(call, history):
 		return 0, true // During a rolling upgrade, another node may have the feature.
 	case waitsForMaster(call, fault, rejection, hasAlternative):
-		return c.pauseForElection(call, past)
-	case rejection != nil && rejection.Code == protocol.CodeOverloaded && !c.hasUnaskedNode(call, past):
-		return c.pauseForOverload(fault, rejection, pauses, past)
-	case newlyUnavailable && c.opts.Retry.Max > 0 && past.retries >= c.opts.Retry.Max && c.routesToUntriedNode(call, past):
-	// Continue beyond Retry.Max, because more nodes than that may restart at the same time.
-	case past.retries >= c.opts.Retry.Max || (call.op.Writes() && uncertain(fault) && !past.repeatable):
+		return c.pauseForElection(call, history)
+	case rejection != nil && rejection.Code == protocol.CodeOverloaded && !c.hasUnaskedNode(call, history):
+		return c.pauseForOverload(fault, rejection, pauses, history)
+	case newlyUnavailable && c.opts.Retry.Max > 0 && history.retries >= c.opts.Retry.Max && c.routesToUntriedNode(call, history):
+		// Continue beyond Retry.Max, because more nodes than that may restart at the same time.
+	case history.retries >= c.opts.Retry.Max || (call.op.Writes() && uncertain(fault) && !history.repeatable):
 		return 0, false
 	case rejection != nil && rejection.Detail == protocol.ShardUnavailable && !c.budget.halfFull():
 		return 0, false // Keep the rest of the budget for requests that another node can serve.
 	case errors.Is(fault.Err, ErrConnLost) && fault.Stage != StageDial:
-		if past.retries > 0 && !hasAlternative {
-			pause = pauses.pause(past.retries - 1)
+		// The connection broke. Pause only before a repeated retry at the only node.
+		if history.retries > 0 && !hasAlternative {
+			pause = pauses.pause(history.retries - 1)
 		}
 	case rejection != nil && mayRetry(call.op, rejection.Code):
-		if past.retries > 0 || !hasAlternative {
-			pause = pauses.pause(past.retries)
+		// The rejection is temporary. Only a first retry at another node needs no pause.
+		if history.retries > 0 || !hasAlternative {
+			pause = pauses.pause(history.retries)
 		}
 	case errors.Is(fault.Err, errSlowTry):
-	// The node was too slow, so try another node immediately.
+		// The node was too slow, so try another node immediately.
 	case fault.Stage == StageDial && errors.Is(fault.Err, ErrUnreachable) && hasAlternative:
 		// The node is unreachable, so try another node immediately.
 	default:
@@ -146,7 +148,7 @@ func (c *Client) decideRetry(call *call, fault *Error, past *attemptHistory) (pa
 	if !fault.Unsent && !c.takeRetryToken(fault) {
 		return 0, false
 	}
-	past.retries++
+	history.retries++
 	return pause, true
 }
 
@@ -154,13 +156,13 @@ func (c *Client) decideRetry(call *call, fault *Error, past *attemptHistory) (pa
 // node to go to. The pause includes the time for which the node expects to stay busy. If the node
 // gives no such time, it has hit a limit that waiting does not lift, and the call is not retried.
 // An overloaded node has executed nothing, so writes can be retried too.
-func (c *Client) pauseForOverload(fault *Error, rejection *protocol.Error, pauses backoff, past *attemptHistory) (pause time.Duration, ok bool) {
+func (c *Client) pauseForOverload(fault *Error, rejection *protocol.Error, pauses backoff, history *attemptHistory) (pause time.Duration, ok bool) {
 	busyFor, err := time.ParseDuration(rejection.Detail)
-	if err != nil || c.opts.PassOverload || past.retries >= c.opts.Retry.Max || !c.takeRetryToken(fault) {
+	if err != nil || c.opts.PassOverload || history.retries >= c.opts.Retry.Max || !c.takeRetryToken(fault) {
 		return 0, false
 	}
-	pause = pauses.pause(past.retries) + min(max(busyFor, 0), c.opts.Retry.MaxBackoff)
-	past.retries++
+	pause = pauses.pause(history.retries) + min(max(busyFor, 0), c.opts.Retry.MaxBackoff)
+	history.retries++
 	return pause, true
 }
 
@@ -177,9 +179,9 @@ func (c *Client) takeRetryToken(fault *Error) bool {
 
 // hasUnaskedNode reports whether the call could go to a connected node that none of its latest
 // attempts used.
-func (c *Client) hasUnaskedNode(call *call, past *attemptHistory) bool {
+func (c *Client) hasUnaskedNode(call *call, history *attemptHistory) bool {
 	return call.anyNode() && slices.ContainsFunc(c.topology.Load().nodes, func(n *node) bool {
-		return n.ready() && !slices.Contains(past.nodes[:], n)
+		return n.ready() && !slices.Contains(history.nodes[:], n)
 	})
 }
 
@@ -190,8 +192,8 @@ func (c *call) anyNode() bool {
 
 // routesToUntriedNode reports whether routing would choose a node that the call has not tried.
 // Unlike hasUnaskedNode, it excludes the nodes that other calls have just found unavailable.
-func (c *Client) routesToUntriedNode(call *call, past *attemptHistory) bool {
-	return slices.ContainsFunc(c.topology.Load().nodes, func(n *node) bool { return n.grade(call, past) < tried })
+func (c *Client) routesToUntriedNode(call *call, history *attemptHistory) bool {
+	return slices.ContainsFunc(c.topology.Load().nodes, func(n *node) bool { return n.grade(call, history) < tried })
 }
 
 // markUnavailable records the last attempt's node if a read found it unavailable. It returns true
@@ -266,29 +268,29 @@ func (a *attemptHistory) finalError(fault *Error) *Error {
 // redirect decides the retry after a "not master" rejection, which guarantees that nothing was
 // executed. The next attempt goes to the master that the rejection names. If it names no master, or
 // an unreachable one, the call waits for an election.
-func (c *Client) redirect(call *call, rejection *protocol.Error, past *attemptHistory) (pause time.Duration, ok bool) {
+func (c *Client) redirect(call *call, rejection *protocol.Error, history *attemptHistory) (pause time.Duration, ok bool) {
 	c.redirects.Add(1)
-	past.notMaster = rejection
+	history.notMaster = rejection
 	if call.via != "" {
 		return 0, false
 	}
-	c.master.CompareAndSwap(past.node, nil)
+	c.master.CompareAndSwap(history.node, nil)
 	if rejection.Detail == "" {
-		return c.pauseForElection(call, past)
+		return c.pauseForElection(call, history)
 	}
 	n, err := c.namedMaster(rejection.Detail)
 	if err != nil {
-		c.log.Warn("master "+past.node.addr, "a node reported a master with an unusable address", "addr", past.node.addr, "error", err)
+		c.log.Warn("master "+history.node.addr, "a node reported a master with an unusable address", "addr", history.node.addr, "error", err)
 		return 0, false
 	}
 	if _, _, connErr := n.sets[classWrite].outcome(); connErr != nil && !n.ready() {
-		return c.pauseForElection(call, past)
+		return c.pauseForElection(call, history)
 	}
 	c.master.Store(n)
-	past.next = n
-	past.redirects++
-	if past.redirects > 1 { // During an election, nodes may name each other for a while.
-		return c.pauseForElection(call, past)
+	history.next = n
+	history.redirects++
+	if history.redirects > 1 { // During an election, nodes may name each other for a while.
+		return c.pauseForElection(call, history)
 	}
 	return 0, true
 }
@@ -302,11 +304,11 @@ const (
 
 // pauseForElection decides the retry of a call that needs a master while there is none. The call is
 // retried with backoff until its deadline, regardless of Retry.Max and the retry budget.
-func (c *Client) pauseForElection(call *call, past *attemptHistory) (pause time.Duration, ok bool) {
-	past.elections++
-	if call.deadline.IsZero() && past.elections > maxElections {
+func (c *Client) pauseForElection(call *call, history *attemptHistory) (pause time.Duration, ok bool) {
+	history.elections++
+	if call.deadline.IsZero() && history.elections > maxElections {
 		return 0, false
 	}
 	pauses := backoff{c.opts.Retry.Backoff, max(electionPause, c.opts.Retry.Backoff)}
-	return pauses.pause(past.elections), true
+	return pauses.pause(history.elections), true
 }

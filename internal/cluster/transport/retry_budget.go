@@ -12,6 +12,8 @@ const (
 	budgetBurst = 1_000
 	// minRetriesPerSecond is the rate at which tokens are added even without any requests.
 	minRetriesPerSecond = 10
+	// wholeToken is one token in the unit of the bucket, which counts thousandths of a token.
+	wholeToken = 1000
 )
 
 // retryBudget limits retries to a share of the requests, so that retries do not multiply the load
@@ -31,29 +33,33 @@ type retryBudget struct {
 }
 
 func newRetryBudget(share float64) *retryBudget {
-	b := &retryBudget{share: int64(math.Round(share * 1000))}
-	b.tokens.Store(budgetBurst * 1000)
+	b := &retryBudget{share: int64(math.Round(share * wholeToken))}
+	b.tokens.Store(budgetBurst * wholeToken)
 	return b
 }
 
 // addRequests adds the share of n requests. While the bucket is full, it costs only one atomic
 // load.
 func (r *retryBudget) addRequests(n int) {
-	if r.tokens.Load() < budgetBurst*1000 {
+	if r.tokens.Load() < budgetBurst*wholeToken {
 		r.tokens.Add(int64(n) * max(r.share, 0))
 	}
 }
 
 // ample reports whether at least a tenth of the tokens is left, so that a later retry will probably
 // get a token.
-func (r *retryBudget) ample() bool { return r.share < 0 || r.tokens.Load() >= budgetBurst*1000/10 }
+func (r *retryBudget) ample() bool {
+	return r.share < 0 || r.tokens.Load() >= budgetBurst*wholeToken/10
+}
 
 // halfFull reports whether at least half of the tokens are left.
-func (r *retryBudget) halfFull() bool { return r.share < 0 || r.tokens.Load() >= budgetBurst*1000/2 }
+func (r *retryBudget) halfFull() bool {
+	return r.share < 0 || r.tokens.Load() >= budgetBurst*wholeToken/2
+}
 
 // exhausted reports whether less than one token is left. Unlike take, it does not refill the bucket
 // first.
-func (r *retryBudget) exhausted() bool { return r.share >= 0 && r.tokens.Load() < 1000 }
+func (r *retryBudget) exhausted() bool { return r.share >= 0 && r.tokens.Load() < wholeToken }
 
 // take refills the bucket for the elapsed time, takes one token, and reports whether there was a
 // token to take.
@@ -63,14 +69,14 @@ func (r *retryBudget) take(now int64) bool {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	const nanosPerThousandth = 1e9 / (minRetriesPerSecond * 1000)
+	const nanosPerThousandth = 1e9 / (minRetriesPerSecond * wholeToken)
 	if refill := (now - r.refilledAt) / nanosPerThousandth; refill > 0 {
 		r.refilledAt += refill * nanosPerThousandth
-		r.tokens.Store(min(r.tokens.Load()+refill, budgetBurst*1000))
+		r.tokens.Store(min(r.tokens.Load()+refill, budgetBurst*wholeToken))
 	}
-	if r.tokens.Load() < 1000 {
+	if r.tokens.Load() < wholeToken {
 		return false
 	}
-	r.tokens.Add(-1000)
+	r.tokens.Add(-wholeToken)
 	return true
 }

@@ -166,7 +166,8 @@ func (h *hedger) scan() (busy bool) {
 // send starts the hedges that the scan has found, as far as the retry budget allows.
 func (h *hedger) send() {
 	for _, found := range h.found {
-		if h.client.budget.take(h.client.now()) && h.client.spawn(found.run) {
+		started := h.client.budget.take(h.client.now()) && h.client.spawn(found.run)
+		if started {
 			h.sent.Add(1)
 		}
 	}
@@ -293,8 +294,8 @@ func (h *hedge) run() {
 	hedgeCall.class = h.req.class
 	hedgeCall.applyOptions(&h.req.opts, &h.raw)
 	c.setDeadline(context.Background(), hedgeCall, &h.req)
-	past := attemptHistory{attempts: 1, nodes: [maxAvoided]*node{h.originalConn.node}}
-	n, err := c.route(hedgeCall, &h.req, &past)
+	history := attemptHistory{attempts: 1, nodes: [maxAvoided]*node{h.originalConn.node}}
+	n, err := c.route(hedgeCall, &h.req, &history)
 	if err != nil || n == nil || n == h.originalConn.node {
 		return
 	}
@@ -302,14 +303,14 @@ func (h *hedge) run() {
 		return
 	}
 	hedgeCall.via = n.addr
-	fault := c.attempt(context.Background(), hedgeCall, &h.req, &past)
+	fault := c.attempt(context.Background(), hedgeCall, &h.req, &history)
 	noResponse := fault != nil && !h.reply.carries(fault)
 	if noResponse || !isFinal(h.reply.Code) {
 		return
 	}
 	original := h.originalConn.claim(h.id)
 	if original != nil {
-		original.finishFromHedge(past.conn, hedgeCall.header, h.reply.Payload)
+		original.finishFromHedge(history.conn, hedgeCall.header, h.reply.Payload)
 	}
 }
 

@@ -11,29 +11,33 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// chooseNode stores the next attempt's node in past.node. If no node is available, it waits for as
-// long as connectWait allows, or until ctx ends.
-func (c *Client) chooseNode(ctx context.Context, call *call, req *request, past *attemptHistory) error {
-	n, err := c.route(call, req, past)
+// This file chooses the node for an attempt. The choice rests on each node's grade
+// (node_health.go), which says how suitable the node is for the call. A lower grade is better: fit
+// is the best grade, and away, for a node without a connection, is the worst.
+
+// chooseNode stores the next attempt's node in history.node. If no node is available, it waits for
+// as long as connectWait allows, or until ctx ends.
+func (c *Client) chooseNode(ctx context.Context, call *call, req *request, history *attemptHistory) error {
+	n, err := c.route(call, req, history)
 	if n == nil && err == nil {
-		n, err = c.awaitRoute(ctx, call, req, past)
+		n, err = c.awaitRoute(ctx, call, req, history)
 	}
-	past.node = n
+	history.node = n
 	if n != nil {
-		past.nodes[past.attempts%maxAvoided] = n
+		history.nodes[history.attempts%maxAvoided] = n
 	}
 	return err
 }
 
 // awaitRoute calls route again after every change of a node or the topology, until there is a node
 // or waiting is futile.
-func (c *Client) awaitRoute(ctx context.Context, call *call, req *request, past *attemptHistory) (*node, error) {
+func (c *Client) awaitRoute(ctx context.Context, call *call, req *request, history *attemptHistory) (*node, error) {
 	wait, timeoutErr := c.connectWait(call.deadline)
 	t := time.NewTimer(wait)
 	defer t.Stop()
 	for {
 		changed := c.changes.Changed()
-		if n, err := c.route(call, req, past); n != nil || err != nil {
+		if n, err := c.route(call, req, history); n != nil || err != nil {
 			return n, err
 		}
 		_, hopeless, latest := c.topology.Load().connecting()
@@ -61,19 +65,19 @@ func (c *Client) awaitRoute(ctx context.Context, call *call, req *request, past 
 // In order of precedence, it chooses the node that the caller named, the target of a redirect, the
 // master if the request needs it, the node for the request's key on the hash ring, or a lightly
 // loaded node.
-func (c *Client) route(call *call, req *request, past *attemptHistory) (n *node, err error) {
+func (c *Client) route(call *call, req *request, history *attemptHistory) (n *node, err error) {
 	t := c.topology.Load()
 	if call.via != "" {
 		return t.pinned(call.via)
 	}
-	n = past.next
-	past.next = nil
+	n = history.next
+	history.next = nil
 	if n != nil && !n.gone() {
 		return n, nil
 	}
 	needsMaster := call.op.NeedsMaster() || call.flags&protocol.FlagLinearizable != 0
 	if needsMaster {
-		if n := c.masterOf(t, past); n != nil {
+		if n := c.masterOf(t, history); n != nil {
 			return n, nil
 		}
 	}
@@ -82,9 +86,9 @@ func (c *Client) route(call *call, req *request, past *attemptHistory) (n *node,
 	}
 	var g grade
 	if req.key != "" && !needsMaster {
-		n, g = t.byKey(call, req.key, past)
+		n, g = t.byKey(call, req.key, history)
 	} else {
-		n, g = t.byLoad(call, past)
+		n, g = t.byLoad(call, history)
 	}
 	switch g {
 	case stale, staleLagging:
@@ -118,20 +122,20 @@ func (t *topology) pinned(addr string) (*node, error) {
 
 // hasAlternative reports whether the topology has a node other than the last attempt's node that
 // the call may use. It ignores the health of the nodes.
-func (c *Client) hasAlternative(call *call, past *attemptHistory) bool {
+func (c *Client) hasAlternative(call *call, history *attemptHistory) bool {
 	t := c.topology.Load()
-	return call.via == "" && (len(t.nodes) > 1 || (len(t.unlisted) > 0 && past.node != t.nodes[0]))
+	return call.via == "" && (len(t.nodes) > 1 || (len(t.unlisted) > 0 && history.node != t.nodes[0]))
 }
 
 // masterOf returns the known master if it is connected and was not the last attempt's node.
 // Otherwise it returns an untried node that claims to be the master. If it returns nil, the call
 // goes to any node, which may redirect it.
-func (c *Client) masterOf(t *topology, past *attemptHistory) *node {
-	if n := c.master.Load(); n != nil && n.ready() && n != past.node {
+func (c *Client) masterOf(t *topology, history *attemptHistory) *node {
+	if n := c.master.Load(); n != nil && n.ready() && n != history.node {
 		return n
 	}
 	for _, n := range t.nodes {
-		if n.saysMaster() && n.ready() && !past.hasTried(n) {
+		if n.saysMaster() && n.ready() && !history.hasTried(n) {
 			return n
 		}
 	}
@@ -140,7 +144,7 @@ func (c *Client) masterOf(t *topology, past *attemptHistory) *node {
 
 // byKey walks the hash ring from the key's position, and returns the first node with the best
 // grade.
-func (t *topology) byKey(call *call, key string, past *attemptHistory) (best *node, bestGrade grade) {
+func (t *topology) byKey(call *call, key string, history *attemptHistory) (best *node, bestGrade grade) {
 	// Start with a grade that is worse than any real grade.
 	bestGrade = away + 1
 	for w := t.ring.from(key); bestGrade != fit; {
@@ -148,7 +152,7 @@ func (t *topology) byKey(call *call, key string, past *attemptHistory) (best *no
 		if !ok {
 			break
 		}
-		if g := t.nodes[i].grade(call, past); g < bestGrade {
+		if g := t.nodes[i].grade(call, history); g < bestGrade {
 			best, bestGrade = t.nodes[i], g
 		}
 	}
@@ -157,11 +161,11 @@ func (t *topology) byKey(call *call, key string, past *attemptHistory) (best *no
 
 // byLoad picks two random nodes among those with the best grade, and returns the less loaded of the
 // two.
-func (t *topology) byLoad(call *call, past *attemptHistory) (best *node, bestGrade grade) {
+func (t *topology) byLoad(call *call, history *attemptHistory) (best *node, bestGrade grade) {
 	candidates := 0
 	bestGrade = away
 	for _, n := range t.nodes {
-		switch g := n.grade(call, past); {
+		switch g := n.grade(call, history); {
 		case g < bestGrade:
 			bestGrade, candidates = g, 1
 		case g == bestGrade:
@@ -172,7 +176,7 @@ func (t *topology) byLoad(call *call, past *attemptHistory) (best *node, bestGra
 		return nil, bestGrade
 	}
 	i := rand.IntN(candidates)
-	a := t.nth(call, past, bestGrade, i)
+	a := t.nth(call, history, bestGrade, i)
 	if candidates == 1 {
 		return a, bestGrade
 	}
@@ -181,7 +185,7 @@ func (t *topology) byLoad(call *call, past *attemptHistory) (best *node, bestGra
 	if j >= i {
 		j++
 	}
-	if b := t.nth(call, past, bestGrade, j); b.load(call.began) < a.load(call.began) {
+	if b := t.nth(call, history, bestGrade, j); b.load(call.began) < a.load(call.began) {
 		return b, bestGrade
 	}
 	return a, bestGrade
@@ -190,10 +194,10 @@ func (t *topology) byLoad(call *call, past *attemptHistory) (best *node, bestGra
 // nth returns the node with index i among the nodes of grade g. Grades may have changed since they
 // were counted. If too few nodes have the grade now, nth returns the last that does, or else the
 // topology's first node.
-func (t *topology) nth(call *call, past *attemptHistory, g grade, i int) *node {
+func (t *topology) nth(call *call, history *attemptHistory, g grade, i int) *node {
 	found := t.nodes[0]
 	for _, n := range t.nodes {
-		if n.grade(call, past) != g {
+		if n.grade(call, history) != g {
 			continue
 		}
 		found = n

@@ -48,9 +48,9 @@ func (l *lastRoute) remember(a *AsyncCall) {
 	if !ok || a.Op.Operation().Kind != protocol.KindQuery {
 		return
 	}
-	if a.past.node.health.breakers.of(a.Op).State() == breaker.Closed {
+	if a.history.node.health.breakers.of(a.Op).State() == breaker.Closed {
 		*l = lastRoute{
-			usesLeft: maxSameRoute - 1, kind: kind, conn: a.past.conn,
+			usesLeft: maxSameRoute - 1, kind: kind, conn: a.history.conn,
 			attemptDeadline: a.call.attemptDeadline, breakerEpoch: a.breakerEpoch,
 		}
 	}
@@ -64,10 +64,10 @@ func (l *lastRoute) reuse(a *AsyncCall) *conn {
 		return nil
 	}
 	l.usesLeft--
-	past := &a.past
-	past.node, past.conn = l.conn.node, l.conn
-	past.nodes[0] = l.conn.node
-	past.repeatable = true
+	history := &a.history
+	history.node, history.conn = l.conn.node, l.conn
+	history.nodes[0] = l.conn.node
+	history.repeatable = true
 	a.call.needsNumbers = a.req.needsNumbers
 	a.call.attemptDeadline = l.attemptDeadline
 	a.breakerEpoch = l.breakerEpoch

@@ -346,9 +346,12 @@ func (s *Stream) resume(streamCtx context.Context, opts CallOptions) error {
 			return errStreamClosed()
 		case !resumable(fault) && !lacksFeature(fault): // If this node is too old, an upgraded node may still come back.
 			return fault
-		case sleep(ctx, c.closing, pauses.pause(attempts)):
+		}
+		sleptFully := sleep(ctx, c.closing, pauses.pause(attempts))
+		if sleptFully {
 			continue
-		case !errors.Is(ctx.Err(), context.DeadlineExceeded):
+		}
+		if !errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			return errStreamClosed()
 		}
 		fault.Err = fmt.Errorf("%w (Timeouts.Request is %v); the last attempt: %w",

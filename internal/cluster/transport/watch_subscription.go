@@ -38,9 +38,9 @@ type subscription struct {
 // subscribe implements Client.exchange for a WATCH. It sends the request to the attempt's node, and
 // waits for the first page. If the node allows no more watches on that connection, subscribe tries
 // another connection to the same node.
-func (s *Stream) subscribe(ctx context.Context, call *call, past *attemptHistory) *Error {
+func (s *Stream) subscribe(ctx context.Context, call *call, history *attemptHistory) *Error {
 	c := s.client
-	if timeout := c.opts.Timeouts.Try; timeout > 0 && past.retries < c.opts.Retry.Max && c.hasAlternative(call, past) {
+	if timeout := c.opts.Timeouts.Try; timeout > 0 && history.retries < c.opts.Retry.Max && c.hasAlternative(call, history) {
 		var cancel context.CancelFunc
 		cause := fmt.Errorf("%w within Timeouts.Try of %v", errSlowTry, timeout)
 		ctx, cancel = context.WithTimeoutCause(ctx, timeout, cause)
@@ -49,7 +49,7 @@ func (s *Stream) subscribe(ctx context.Context, call *call, past *attemptHistory
 	for {
 		sub := &subscription{stream: s, firstPage: make(chan struct{})}
 		sub.ctx, sub.end = context.WithCancelCause(s.ctx)
-		fault := sub.start(ctx, call, past)
+		fault := sub.start(ctx, call, history)
 		if fault == nil {
 			call.header.Applied = s.Index()
 			return nil
@@ -68,12 +68,12 @@ func (s *Stream) subscribe(ctx context.Context, call *call, past *attemptHistory
 }
 
 // start sends the request and waits for the first page.
-func (s *subscription) start(ctx context.Context, call *call, past *attemptHistory) *Error {
+func (s *subscription) start(ctx context.Context, call *call, history *attemptHistory) *Error {
 	c := s.stream.client
 	streamIndex := s.stream.attach(s)
 	index := max(call.minIndex, streamIndex)
-	if err := past.node.placeSubscription(ctx, s); err != nil {
-		return past.fault(call, StageDial, err, true)
+	if err := history.node.placeSubscription(ctx, s); err != nil {
+		return history.fault(call, StageDial, err, certainlyUnsent)
 	}
 	call.began = c.now()
 	h := protocol.RequestHeader{ID: s.id, Op: protocol.OpWatch, Flags: call.flags, Trace: call.trace, MinIndex: index}
@@ -89,10 +89,10 @@ func (s *subscription) start(ctx context.Context, call *call, past *attemptHisto
 		h.User = []byte(call.user)
 	}
 	if s.stream.needs&^s.conn.features != 0 {
-		return past.fault(call, StageCheck, errTooOld(s.conn.conn, s.stream.needs), true)
+		return history.fault(call, StageCheck, errTooOld(s.conn.conn, s.stream.needs), certainlyUnsent)
 	}
 	if err := s.conn.enqueue(&h, s.stream.payload); err != nil {
-		return past.fault(call, StageCheck, err, true)
+		return history.fault(call, StageCheck, err, certainlyUnsent)
 	}
 	select {
 	case <-s.firstPage:
@@ -103,15 +103,15 @@ func (s *subscription) start(ctx context.Context, call *call, past *attemptHisto
 		}
 		return s.fault()
 	case <-c.closing:
-		return past.fault(call, StageRead, ErrClosed, false)
+		return history.fault(call, StageRead, ErrClosed, maybeSent)
 	case <-ctx.Done():
 	}
 	if errors.Is(ctx.Err(), context.Canceled) {
-		return past.fault(call, StageRead, ctx.Err(), false)
+		return history.fault(call, StageRead, ctx.Err(), maybeSent)
 	}
 	// The wait has timed out, so the connection may be dead.
 	s.conn.retire()
-	return past.fault(call, StageRead, context.Cause(ctx), false)
+	return history.fault(call, StageRead, context.Cause(ctx), maybeSent)
 }
 
 // monitor starts a timer that ends the subscription if its node misses a heartbeat. If movable is
