@@ -33,7 +33,8 @@ var feedInitText = command.Text{
 
 func feedInitCommand(s Streams) *cobra.Command {
 	return command.New(feedInitText, command.Any, func(set *pflag.FlagSet) command.Run {
-		addrFlag(set, s, new(string)) // scripts pass it to all commands of feed
+		var addr string
+		addrFlag(set, s, &addr) // scripts pass it to all commands of feed
 		set.Lookup("addr").Hidden = true
 		subjects := set.String("subjects", "", "`table` whose rows are the subjects (default: the table that prices refer to)")
 		return func(ctx context.Context, args []string) error {
@@ -44,7 +45,11 @@ func feedInitCommand(s Streams) *cobra.Command {
 			if err != nil {
 				return usageError("%v", err)
 			}
-			return propose.Write(ctx, db, *subjects, s.Out, s.Err)
+			var flags []string
+			if set.Changed("addr") {
+				flags = []string{"-addr", shownAddress(addr)}
+			}
+			return propose.Write(ctx, db, *subjects, s.Out, s.Err, flags...)
 		}
 	})
 }

@@ -30,28 +30,34 @@ func marks(c *schema.Column, state colkind.WordSet) bool {
 // NULLs of a LEFT JOIN.
 func (s *section) alive(source *query.Source) (conditions []query.Expr) {
 	for _, c := range source.Table.Columns {
-		e, name := source.Column(c), schema.AfterDot(s.q.DB, c.Name)
-		switch {
-		case s.canSayDeleted(source.Table, c):
-			conditions = append(conditions, query.Format("lower(coalesce(%s, '')) <> 'deleted'", s.q.Text(e)))
-		case !isMarker(c) && !s.isWithdrawal(c):
-		case c.Class == schema.Boolean:
-			conditions = append(conditions, query.Format("%s IS NOT TRUE", e))
-			if c.NotNull {
-				source.Holds = append(source.Holds, "(NOT "+name+")", "("+name+" = false)")
-			}
-		case c.Type().IsNumber():
-			conditions = append(conditions, query.Format("coalesce(%s, 0) = 0", e))
-		case c.Type() == schema.Text:
-			conditions = append(conditions, query.Format("lower(coalesce(%s, '')) IN ('', '0', 'n', 'no', 'f', 'false')", s.q.Text(e)))
-		case c.NotNull:
-			s.ask("%s.%s is never NULL. Which value marks the rows that are not deleted?", source.Table.Name, c.Name)
-		default:
-			conditions = append(conditions, query.Format("%s IS NULL", e))
-			source.Holds = append(source.Holds, "("+name+" IS NULL)")
+		if s.canSayDeleted(source.Table, c) {
+			conditions = append(conditions, query.Format("lower(coalesce(%s, '')) <> 'deleted'", s.q.Text(source.Column(c))))
+		} else if isMarker(c) || s.isWithdrawal(c) {
+			conditions = append(conditions, s.unmarked(source, c)...)
 		}
 	}
 	return conditions
+}
+
+// unmarked returns the condition that a flag or a time of removal is not set, or else asks.
+func (s *section) unmarked(source *query.Source, c *schema.Column) []query.Expr {
+	e, name := source.Column(c), schema.AfterDot(s.q.DB, c.Name)
+	switch {
+	case c.Class == schema.Boolean:
+		if c.NotNull {
+			source.Holds = append(source.Holds, "(NOT "+name+")", "("+name+" = false)")
+		}
+		return []query.Expr{query.Format("%s IS NOT TRUE", e)}
+	case c.Type().IsNumber():
+		return []query.Expr{query.Format("coalesce(%s, 0) = 0", e)}
+	case c.Type() == schema.Text:
+		return []query.Expr{query.Format("lower(coalesce(%s, '')) IN ('', '0', 'n', 'no', 'f', 'false')", s.q.Text(e))}
+	case c.NotNull:
+		s.ask("%s.%s is never NULL. Which value marks the rows that are not deleted?", source.Table.Name, c.Name)
+		return nil
+	}
+	source.Holds = append(source.Holds, "("+name+" IS NULL)")
+	return []query.Expr{query.Format("%s IS NULL", e)}
 }
 
 // filter leaves out the soft-deleted rows of a source.

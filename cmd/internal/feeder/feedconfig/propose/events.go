@@ -20,7 +20,7 @@ func (r *reports) hasEvents() bool {
 func (r *reports) addEvents() {
 	r.set("cadence", "day", "")
 	r.addLayout(r.date)
-	r.addZone()
+	r.noteClock()
 	kinds := r.matching(func(f field) bool { return f.isText() && colkind.Words("kind").Ends(colkind.Stem(f.name)) })
 	if len(kinds) == 0 {
 		r.prove()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/replication"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/term/termtext"
 )
@@ -23,6 +24,8 @@ type file struct {
 	links    []string // about references without foreign keys
 	sections []*section
 	omitted  []string
+	market   market
+	flags    []string // by which the printed commands reach the cluster
 }
 
 var notInSlot = regexp.MustCompile(`[^a-z0-9]+`)
@@ -48,6 +51,8 @@ func (f *file) write(out, notes io.Writer) error {
 	for _, sentence := range f.omitted {
 		lines = append(lines, "", comment(checkMark+sentence))
 	}
+	library := f.command("catalog library all -apply")
+	lines = append(lines, "", comment(nextStep), comment(library))
 	var text strings.Builder
 	for _, line := range lines {
 		text.WriteString(oneLine(line) + "\n")
@@ -60,11 +65,23 @@ func (f *file) write(out, notes io.Writer) error {
 	if f.choice != "" {
 		fmt.Fprintln(notes, oneLine(f.choice))
 	}
+	fmt.Fprintf(notes, "%s\n  %s\n", nextStep, oneLine(library))
 	return nil
 }
 
+const nextStep = "Once the feeds have copied their tables, define P/E, returns and other figures:"
+
+// command returns a command line of the program that reaches the user's cluster.
+func (f *file) command(arguments string) string {
+	words := []string{"kamaitachi", arguments}
+	for _, flag := range f.flags {
+		words = append(words, shellword.Quote(flag))
+	}
+	return strings.Join(words, " ")
+}
+
 func (f *file) head() []string {
-	lines := []string{"; kamaitachi feed -config THIS-FILE", "; Review it, and start with -dry-run. docs/reference/feeds.md#keys lists the keys."}
+	lines := []string{comment(f.command("feed -config THIS-FILE")), "; Review it, and start with -dry-run. docs/reference/feeds.md#keys lists the keys."}
 	if f.choice != "" {
 		lines = append(lines, comment(f.choice))
 	}
@@ -91,7 +108,8 @@ func (f *file) head() []string {
 	if polls || slices.ContainsFunc(f.sections, func(s *section) bool { return !s.replicates() }) {
 		lines = append(lines, setting{"poll-load", "10%", "polls keep the source busy for at most this share of the time"}.String())
 	}
-	return append(lines, setting{"wait-for-rows", "true", "keep a table while its source lacks most rows, as during a reload"}.String())
+	lines = append(lines, setting{"wait-for-rows", "true", "keep a table while its source lacks most rows, as during a reload"}.String())
+	return append(lines, f.market.lines()...)
 }
 
 // String returns the text of a setting, which has several lines if it is a query.

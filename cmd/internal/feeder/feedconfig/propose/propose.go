@@ -32,8 +32,8 @@ type proposal struct {
 }
 
 // Write writes a configuration to out, and a summary to notes. subjects names the table of
-// subjects; "" = the table that prices refer to.
-func Write(ctx context.Context, db *sqldb.Database, subjects string, out, notes io.Writer) error {
+// subjects; "" = the table that prices refer to. flags are added to the commands that it prints.
+func Write(ctx context.Context, db *sqldb.Database, subjects string, out, notes io.Writer, flags ...string) error {
 	found, err := schema.Read(ctx, db)
 	if err != nil {
 		return err
@@ -48,6 +48,7 @@ func Write(ctx context.Context, db *sqldb.Database, subjects string, out, notes 
 			return err
 		}
 	}
+	f.flags = flags
 	return f.write(out, notes)
 }
 
@@ -66,13 +67,18 @@ func (p *proposal) decide(found *schema.Schema, subjects string) (f *file, err e
 		return nil, err
 	}
 	p.addTables()
+	f.market = p.findMarket()
+	for _, s := range p.sections {
+		s.addZoneKeys(f.market.zone())
+	}
 	keepPrivate(p.sections, usersTables(found.Tables, nil))
 	p.verify()
 	if len(p.sections)+len(personal) == 0 {
 		return nil, fmt.Errorf("%s: none of the %d readable tables has a subject (a foreign key, or a column such as ticker), a date and numbers",
 			p.db, len(found.Tables))
 	}
-	read := p.tablesRead()
+	nameDropped(p.tables, p.sections)
+	fed := len(p.sections)
 	for _, t := range found.Tables {
 		switch {
 		case personal[t] != "":
@@ -80,7 +86,7 @@ func (p *proposal) decide(found *schema.Schema, subjects string) (f *file, err e
 			s.askIfPublic(t, personal[t])
 			s.set("subject", feedconfig.Undecided, "")
 			p.sections = append(p.sections, s)
-		case !read[t]:
+		case !slices.ContainsFunc(p.sections[:fed], func(s *section) bool { return s.reaches(t) }):
 			f.omitted = append(f.omitted, t.Name+" is not fed: it lacks a subject, a date or numbers.")
 		}
 	}
@@ -218,20 +224,4 @@ func (p *proposal) verify() {
 		}
 		s.verify()
 	}
-}
-
-// tablesRead returns the tables that the sections read, and the lookups that these refer to.
-func (p *proposal) tablesRead() map[*schema.Table]bool {
-	read := map[*schema.Table]bool{}
-	for _, s := range p.sections {
-		for _, part := range s.parts() {
-			for _, source := range part.q.Sources() {
-				read[source.Table] = true
-				for _, l := range source.Table.Links {
-					read[l.To] = true
-				}
-			}
-		}
-	}
-	return read
 }

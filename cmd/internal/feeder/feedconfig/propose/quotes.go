@@ -94,10 +94,7 @@ func addQuotes(r *rows, when field, sections []*section, zoneTag string) bool {
 		r.set("date-layout", "seconds", "")
 	}
 	r.set("cadence", "day", "")
-	r.set("market-zone", "UTC", checkMark+"the zone of the trading day, such as America/New_York")
-	if when.Class == schema.LocalTime {
-		r.set("time-zone", "UTC", checkMark+"the zone of times that have none")
-	}
+	r.clock = clock{needsZone: true, local: when.Class == schema.LocalTime}
 	return false
 }
 
@@ -144,12 +141,7 @@ func completeBars(bars *section, r *rows, when field, values []string, zoneTag s
 	}
 	bars.set("quote-columns", strings.Join(values, ", "), "")
 	bars.set("quote-zone", zoneTag, "the tag with the zone of a subject's trading day")
-	if zoneTag == "" {
-		bars.set("market-zone", "UTC", checkMark+"the zone of the trading day, such as America/New_York")
-	}
-	if when.Class == schema.LocalTime {
-		bars.set("quote-time-zone", "UTC", checkMark+"the zone in which the times of quotes are written")
-	}
+	bars.clock.needsZone, bars.clock.localQuotes = zoneTag == "", when.Class == schema.LocalTime
 }
 
 // measure returns what a column of quotes or bars measures: the same for day_volume and vol.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/probe"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
@@ -33,9 +32,11 @@ func addReports(of *rows, chosen *roles.Table) {
 	}
 	r.identify("date", r.date)
 	r.withdraws = true
-	r.filter(r.q.Base)
-	if r.header != nil {
-		r.filter(r.header)
+	for _, source := range slices.Compact([]*query.Source{r.q.Base, cmp.Or(r.header, r.q.Base)}) {
+		r.filter(source)
+		if r.isAction() {
+			r.leaveOutCancelled(source)
+		}
 	}
 	r.checkRetired(r.table())
 	if r.hasEvents() {
@@ -56,7 +57,7 @@ func addReports(of *rows, chosen *roles.Table) {
 	r.prove()
 	r.addCadence(len(series) > 0)
 	r.set("series", series.String(), "the months that each report type spans")
-	r.addZone()
+	r.noteClock()
 	if len(series) > 0 {
 		r.note("For ttm, name the totals of a period: kamaitachi catalog set -table %s INDICATOR=flow (=ytd if they add up over the year).", r.name)
 	}
@@ -159,15 +160,6 @@ func (r *reports) addCadence(hasSeries bool) {
 		r.set("cadence", "day", checkMark+"too few rows to tell: quarter, month or day")
 	default:
 		r.set("cadence", "quarter", checkMark+"too few rows to tell: quarter, month or day")
-	}
-}
-
-func (r *reports) addZone() {
-	if r.date.Class == schema.LocalTime || r.declared != nil && r.declared.Class == schema.LocalTime {
-		r.set("time-zone", "UTC", checkMark+"the zone of times that have none")
-	}
-	if r.date.Class == schema.Instant {
-		r.check("%s counts for its day in UTC. If the market's day differs, set market-zone.", r.date.name)
 	}
 }
 

@@ -30,6 +30,11 @@ type section struct {
 	quotes   *section     // the quotes that complete its bars; nil = none
 	polled   bool         // although it reads a table of a source that replicates
 
+	// explained are the columns that a note names as left out.
+	explained []*schema.Column
+
+	clock clock
+
 	// spell turns a code into the key of a subject, as its mapping does; nil = they are equal.
 	spell func(code string) string
 

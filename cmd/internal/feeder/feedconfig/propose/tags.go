@@ -9,7 +9,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/probe"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
-	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -29,7 +28,6 @@ type tag struct {
 
 // addTags selects the tags. The nearest columns go first, and so get the shortest names.
 func (d *describer) addTags() {
-	var skipped []string
 	for _, s := range d.own {
 		for _, c := range s.Table.Columns {
 			e := s.Column(c)
@@ -41,7 +39,7 @@ func (d *describer) addTags() {
 				d.isTag(e, colkind.Words("lookup").In(c.Name) || colkind.Words("zone").In(c.Name) || s.Table.InKey(c) && c == tickerOf(s.Table)):
 				d.tag(e, c.Name, s)
 			default:
-				skipped = append(skipped, c.Name)
+				d.explained = append(d.explained, c)
 			}
 		}
 		for _, l := range d.lookups {
@@ -57,8 +55,8 @@ func (d *describer) addTags() {
 		d.addCategories(l)
 	}
 	d.chooseMarketTags()
-	if len(skipped) > 0 {
-		d.note("These columns may be free text, so they are not tags: %s.", strings.Join(skipped, ", "))
+	if len(d.explained) > 0 {
+		d.note("These columns may be free text, so they are not tags: %s.", columnNames(d.explained))
 	}
 }
 
@@ -124,10 +122,7 @@ func (d *describer) valuesIn(e query.Expr) probe.Values {
 
 func (d *describer) hasZones(e query.Expr) bool {
 	v := d.valuesIn(e)
-	return v.Complete && !slices.ContainsFunc(v.Texts, func(name string) bool {
-		_, err := marketzone.Load(name)
-		return err != nil
-	})
+	return v.Complete && !slices.ContainsFunc(v.Texts, func(name string) bool { return zoneOfName(name) == "" })
 }
 
 // isTag reports whether a column has labels, and no free text. Unless its name or use makes it a

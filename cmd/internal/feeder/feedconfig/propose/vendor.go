@@ -151,7 +151,7 @@ func (v *vendorTable) addDates(of *rows) {
 	} else {
 		r.addCadence(described.Series != "")
 	}
-	r.addZone()
+	r.noteClock()
 }
 
 // addColumns selects the attributes and the numbers. A loader such as pandas gives a column the

@@ -17,7 +17,13 @@ type Expr struct {
 	Source *Source
 	Column *schema.Column
 
-	reads []*Source
+	reads []read
+}
+
+// read is a column that an expression reads.
+type read struct {
+	source *Source
+	column *schema.Column
 }
 
 // Column returns a column of the source's table, with NULL in place of its blanks.
@@ -26,7 +32,7 @@ func (s *Source) Column(c *schema.Column) Expr {
 	for _, blank := range c.Blanks() {
 		sql = fmt.Sprintf("nullif(%s, '%s')", sql, blank)
 	}
-	return Expr{SQL: sql, Class: c.Class, Source: s, Column: c, reads: []*Source{s}}
+	return Expr{SQL: sql, Class: c.Class, Source: s, Column: c, reads: []read{{s, c}}}
 }
 
 // Columns returns several columns of the source's table.

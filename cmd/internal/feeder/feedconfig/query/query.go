@@ -97,21 +97,39 @@ func (q *Query) Select(exprs ...Expr) *Query {
 	return other
 }
 
+// reads returns what the outputs and the conditions read.
+func (q *Query) reads() []read {
+	reads := List(q.Where, "").reads
+	for _, o := range q.Outputs {
+		reads = append(reads, o.reads...)
+	}
+	return reads
+}
+
 // Sources returns the base, and the joins that the query reads.
 func (q *Query) Sources() []*Source {
-	exprs := slices.Clone(q.Where)
-	for _, o := range q.Outputs {
-		exprs = append(exprs, o.Expr)
-	}
-	read := map[*Source]bool{}
-	for _, e := range exprs {
-		for _, s := range e.reads {
-			for ; s.parent != nil; s = s.parent {
-				read[s] = true
-			}
+	needed := map[*Source]bool{}
+	for _, r := range q.reads() {
+		for s := r.source; s.parent != nil; s = s.parent {
+			needed[s] = true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(q.sources), func(s *Source) bool { return s != q.Base && !read[s] })
+	return slices.DeleteFunc(slices.Clone(q.sources), func(s *Source) bool { return s != q.Base && !needed[s] })
+}
+
+// ColumnsRead returns the columns in the outputs, the conditions and the joins. Some may repeat.
+func (q *Query) ColumnsRead() (columns []*schema.Column) {
+	reads := q.reads()
+	for _, s := range q.Sources() {
+		reads = append(reads, List(s.On, "").reads...)
+		for _, pair := range s.equal {
+			reads = append(reads, List(pair[:], "").reads...)
+		}
+	}
+	for _, r := range reads {
+		columns = append(columns, r.column)
+	}
+	return columns
 }
 
 // lineWidth is the width at which the list of outputs wraps.
