@@ -37,6 +37,8 @@ func (c *Column) classifyNumbers() bool {
 		c.Kind = Year
 	case isDateName(c.Header) && cells.ReadsAll("", digits):
 		c.Kind = Date
+	case isDateName(c.Header) && len(digits[0]) == len("202312") && cells.ReadsAll("YYYYMM", digits):
+		c.Kind, c.Layouts = Date, []string{"YYYYMM"}
 	case padded || c.Header == "" || strings.HasPrefix(c.Header, "Unnamed: 0"):
 		c.Kind = Code
 	}
@@ -52,6 +54,14 @@ func isRowNumbers(name string, digits []string) bool {
 	return slices.ContainsFunc(digits, func(text string) bool {
 		n, err := strconv.Atoi(text)
 		return err == nil && n < SampleRows
+	})
+}
+
+// AllWithin reports whether there are texts, and all are integers in a range after some letters.
+func AllWithin(texts []string, letters string, least, most int) bool {
+	return len(texts) > 0 && every(texts, func(text string) bool {
+		n, err := strconv.Atoi(strings.TrimLeft(text, letters))
+		return err == nil && n >= least && n <= most
 	})
 }
 

@@ -71,7 +71,9 @@ func (g *guess) pairs(a, b *column) (rows [][]string) {
 
 // yearAndPeriod proposes a column of years together with one of quarters or months as the date.
 func (g *guess) yearAndPeriod(year *column) bool {
-	inRange := func(c *column, prefix string, most int) bool { return c != nil && allWithin(c.Values, prefix, 1, most) }
+	inRange := func(c *column, prefix string, most int) bool {
+		return c != nil && colkind.AllWithin(c.Values, prefix, 1, most)
+	}
 	parts, layout := []*column{year}, ""
 	quarter, period := g.Named(colkind.Names("quarter-of-year"), colkind.Number, colkind.Text), g.Named(colkind.Names("period-of-year"), colkind.Text)
 	month, day := g.Named(colkind.Names("month"), colkind.Number), g.Named(colkind.Names("day"), colkind.Number)

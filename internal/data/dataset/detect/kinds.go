@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
@@ -32,9 +31,9 @@ func findDates(c *column) {
 		c.Layouts, c.Local = d.Layouts, d.Local
 	case c.Kind != colkind.Number:
 		return
-	case (c.IsDates() || colkind.Names("month-of-year").Has(c.Header)) && allWithin(values, "", 1900_01, 2100_12) && cells.ReadsAll("YYYYMM", values):
+	case (isDate || colkind.Names("month-of-year").Has(c.Header)) && colkind.AllWithin(values, "", 1900_01, 2100_12) && cells.ReadsAll("YYYYMM", values):
 		c.Layouts = []string{"YYYYMM"}
-	case isDate && allWithin(values, "", 10_000, 80_000): // a spreadsheet's day numbers from 1927 to 2119
+	case isDate && colkind.AllWithin(values, "", 10_000, 80_000): // a spreadsheet's day numbers from 1927 to 2119
 		c.Layouts = []string{"days"}
 	default:
 		return
@@ -42,14 +41,6 @@ func findDates(c *column) {
 	if c.Kind, c.Values, c.Texts, c.Words = colkind.Date, values, values, nil; len(values) == 0 {
 		c.Kind = colkind.Empty
 	}
-}
-
-// allWithin reports whether there are texts, and all are integers in a range after some letters.
-func allWithin(texts []string, letters string, least, most int) bool {
-	return len(texts) > 0 && !slices.ContainsFunc(texts, func(text string) bool {
-		n, err := strconv.Atoi(strings.TrimLeft(text, letters))
-		return err != nil || n < least || n > most
-	})
 }
 
 // keepMarkedNumbers finds the columns of numbers in which markers for missing values are too

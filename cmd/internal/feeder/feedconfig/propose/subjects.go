@@ -3,7 +3,6 @@ package propose
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
@@ -134,11 +133,7 @@ func (d *describer) addAttributes() {
 		}
 	}
 	if e, found := d.find(colkind.Names("year-end"), isNumber); found {
-		noMonth := func(text string) bool {
-			month, err := strconv.Atoi(text)
-			return err != nil || month < 1 || month > 12
-		}
-		if slices.ContainsFunc(d.probes.Values(d.q, e).Texts, noMonth) {
+		if months := d.probes.Values(d.q, e).Texts; len(months) > 0 && !colkind.AllWithin(months, "", 1, 12) {
 			d.check("%s is not fed, since fiscal_year_end takes a month from 1 to 12.", e.Column.Name)
 		} else {
 			d.outputAs(e, "fiscal_year_end")
