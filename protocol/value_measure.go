@@ -119,7 +119,7 @@ const (
 	// DefaultSpan is the number of months that a report type spans if the table's Series does not
 	// list it.
 	DefaultSpan = 3
-	// NoSeries, as the series of a table in a PutTables, removes the table's series.
+	// NoSeries removes the series of a table if a PutTables gives it as that series.
 	NoSeries = "none"
 	// MaxSpans is the maximum number of types in a Series.
 	MaxSpans = 16
