@@ -23,7 +23,8 @@ import (
 type importIdentity struct {
 	id      protocol.ImportID
 	source  string
-	written atomic.Bool // A write of any file succeeded, or may have.
+	written atomic.Bool  // A write of any file succeeded, or may have.
+	reports atomic.Int64 // This many reports were in the writes that succeeded.
 	support undoSupport
 }
 
@@ -110,7 +111,11 @@ func (i *importSink) Put(ctx context.Context, w *protocol.Put) error {
 	w.Import, w.Source = i.id, i.source
 	return i.send(func(undoable bool) error {
 		w.Undoable = undoable
-		return i.Target.Put(ctx, w)
+		err := i.Target.Put(ctx, w)
+		if err == nil {
+			i.reports.Add(int64(len(w.Reports)))
+		}
+		return err
 	})
 }
 
@@ -163,6 +168,10 @@ func (j *Job) reportUndo(ctx context.Context, failed bool) {
 		list, err := j.target.Imports(ctx)
 		if at := slices.IndexFunc(list, func(m protocol.Import) bool { return m.ID == i.id }); at >= 0 {
 			state = list[at].Undo
+			if sent := int(i.reports.Load()); list[at].Reports < sent {
+				report.Warnf(path, "newer imports displaced the record of this one while it ran, so its undo covers only the last %d of %d reports; "+
+					"a table keeps %d imports, so run fewer at a time", list[at].Reports, sent, protocol.MaxImports)
+			}
 		} else if err != nil && !errors.Is(err, protocol.ErrForbidden) { // a user of some tables can neither list nor undo
 			report.Warnf(path, "could not check that the import can be undone: %v", err)
 		}
