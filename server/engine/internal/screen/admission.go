@@ -39,8 +39,8 @@ type admissionPolicy struct {
 	// seen is shared by all queries.
 	seen  *recentUses
 	dates *sweepSchedule
-	// firstUses holds the hashes that this query is the first to use. The method end adds them to
-	// seen, so a query never counts as its own second use.
+	// firstUses holds the hashes that this query is the first to use. They are added to the field
+	// seen only when the query ends, so a query never counts as its own second use.
 	firstUses []uint64
 	// decisions holds the results of bypassesCache at the current date.
 	decisions []bypassDecision
@@ -79,12 +79,13 @@ func (a *admissionPolicy) bypassesCache(table *pit.Table) bool {
 	if !table.Past() {
 		return false
 	}
-	for _, t := range a.decisions {
-		if t.slot == table.Slot {
-			return t.bypass
+	for _, decision := range a.decisions {
+		if decision.slot == table.Slot {
+			return decision.bypass
 		}
 	}
 	bypass := table.Indexable() || table.Rules().Daily && a.dates.sweep == nil
+	// The table can do without the cache, but enters it if an earlier query has read this date.
 	if bypass && a.dates.caches() {
 		date := [...]int64{int64(table.Slot), table.To, table.Filter.Known}
 		usedBefore := a.noteUse(maphash.Comparable(useSeed, date))

@@ -18,7 +18,7 @@ import (
 //   - The usages say how the query's expressions read each table (audit_usages.go).
 //   - The scopes say which subjects matter. Each scope contains the previous scope: the subjects on
 //     the page (expr.Returned), the matches (expr.Matches), all members (expr.WholeUniverse), and
-//     the members before the option among was applied (notices.BeforeAmong).
+//     the members before the option "among" was applied (notices.BeforeAmong).
 //
 // The subjects of a scope are recorded either as a list in Audit.Subjects, or as a bit mask for
 // each chunk in Audit.Rows. The masks are cheaper to record.
@@ -30,16 +30,17 @@ type auditRecord struct {
 	// usages says how the whole request reads each table. It is computed at the request's first
 	// date, and is nil until then.
 	usages []expr.Usage
-	// grouping and by are set only in a request for groups. grouping holds the usages of the
-	// expression that names the groups, which is the request's field "by".
+	// grouping says how the expression that names the groups reads each table. That expression is
+	// the field "by" of a request for groups. Other requests leave grouping nil.
 	grouping []expr.Usage
-	// by is that expression in parsed form.
+	// by is the same expression in parsed form, or nil.
 	by []expr.Item
 	// reaches says which reports the request's functions over time can read (audit_reaches.go). It
-	// is nil until it is computed.
+	// is nil until it is computed. It lasts for the whole request, whereas the embedded field
+	// Audit.Reaches lasts for one date.
 	reaches []expr.Reach
-	// memo lets the audits of many dates share their findings. It is nil unless the query is
-	// simulated.
+	// memo lets the audits of many dates share their findings. It is nil except in a simulated
+	// query (see the method simulated).
 	memo *notices.Memo
 	// reads lists the tables that the whole request reads. Its other fields are unused.
 	reads model.Reads
@@ -50,8 +51,8 @@ type auditRecord struct {
 	chunked bool
 }
 
-// simulated reports whether the query stands for a decision at a past date, as each date of a panel
-// or of a portfolio's backtest does; see notices.Query.Simulated.
+// simulated reports whether the query replays decisions that would have been made at past dates. A
+// panel and the backtest of a portfolio do that; see notices.Query.Simulated.
 func (a *auditRecord) simulated() bool { return a.memo != nil }
 
 // begin starts the audit of one result. A request at many dates has one result for each date.
@@ -123,18 +124,18 @@ func appendChunk(dst []notices.ChunkRows, chunk int, rows expr.Bits) []notices.C
 }
 
 // auditScreen completes the audit of a screen or of groups after the query has run, so that the
-// rules can inspect it. returned lists the subjects on the page.
+// rules can inspect it. The parameter returned lists the subjects on the page.
 func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, returned []uint32) error {
 	u := &s.universe
 	a := &s.audit
 	narrowing := &s.compiler.narrowing
 	among := &narrowing.among
 	if a.usages == nil {
-		names := screenCatalog{u.Root, u.reader.Own}
+		catalog := screenCatalog{u.Root, u.reader.Own}
 		var ofAmong []expr.Usage
-		ofScreen, err := program.usages.get(program, &s.compiler.expressions, q, names, usagesOfScreen)
+		ofScreen, err := program.usages.get(program, &s.compiler.expressions, q, catalog, usagesOfScreen)
 		if err == nil && among.program != nil {
-			ofAmong, err = among.program.amongUsages.get(among.program, &among.expressions, &among.request, names, usagesOfAmong)
+			ofAmong, err = among.program.amongUsages.get(among.program, &among.expressions, &among.request, catalog, usagesOfAmong)
 		}
 		if err != nil {
 			return err
@@ -195,8 +196,8 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 }
 
 // auditedItems returns the parsed condition, sort keys and output columns, in that order. The
-// columns begin at index firstColumn. In a request for groups, picks has only the condition, and
-// the sort keys are at the front of shows.
+// columns begin at index firstColumn. In a request for groups, e.picks has only the condition, and
+// the sort keys are at the front of e.shows.
 func (e *expressions) auditedItems() (items []expr.Item, firstColumn int) {
 	firstColumn = e.firstKey() + len(e.sorts)
 	return slices.Concat(e.picks[:min(firstColumn, len(e.picks))], e.shows), firstColumn
@@ -213,8 +214,8 @@ type Ranking struct {
 	Timestamp protocol.Instant
 	// Bounded is set if the ranking's range of dates has a start, which excludes old reports.
 	Bounded bool
-	// Shown is the table that holds the current reports. It is nil if they must be read from the
-	// series.
+	// Shown is a table that has each subject's current report as its newest report. It is nil if
+	// there is no such table, so that the current reports must be searched for in the series.
 	Shown *model.Table
 	// Column is the column of the sort field. It is negative if the field is not an indicator.
 	Column int
@@ -245,8 +246,9 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 		return 0, err
 	}
 	usages := expr.Usages(screenCatalog{u.Root, r.Slot}, items, len(items), expr.AppendConstants(nil, items))
-	// The first usage is that of the ranking's own table. Formulas that are only shown are not
-	// among the items, but their calls to of() and their universes are audited too.
+	// The first usage is that of the ranking's own table. The items omit formulas that the ranking
+	// returns but does not sort or filter by. Some rules still need to know which subjects these
+	// formulas read through of(), and over which universes they are computed.
 	own := &usages[0]
 	own.Keys = append(own.Keys, r.shownKeys(u.Root)...)
 	own.Universes = append(own.Universes, r.shownUniverses(u.Root)...)
@@ -348,9 +350,9 @@ func (s *Session) lateTables(slot int, request protocol.Message) []protocol.Tabl
 	})
 }
 
-// WithDelays returns the notices in existing with their delay notices replaced. The new delay
-// notices cover every table that the request reads. tables lists the slots of these tables,
-// beginning with the request's own table.
+// WithDelays updates a list of notices: it replaces those about delayed data, and keeps the others.
+// The new notices cover every table that the request reads. The parameter tables lists the slots of
+// these tables, beginning with the request's own table.
 func (s *Session) WithDelays(existing []protocol.Notice, request protocol.Message, tables []int) []protocol.Notice {
 	q := notices.Query{
 		Now:    s.universe.Host.Now(),

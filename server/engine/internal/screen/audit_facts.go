@@ -29,7 +29,7 @@ func (c chunkFacts) HasFact(t *pit.Table, f *notices.Fact) bool {
 }
 
 // Fact implements notices.Chunks. It returns the values of a fact for one chunk, and computes the
-// values that are not cached yet.
+// values that are not cached yet. It overwrites the universe's current block.
 func (c chunkFacts) Fact(t *pit.Table, f *notices.Fact, rows notices.ChunkRows) []float64 {
 	u, b := c.universe, &c.universe.block
 	// The screen has switched the universe to the list of the subjects on its page. Switch back to
@@ -41,8 +41,8 @@ func (c chunkFacts) Fact(t *pit.Table, f *notices.Fact, rows notices.ChunkRows) 
 	inputs := &expr.Inputs{Tables: []int{t.Slot}}
 	atPastDate := t.To != series.Latest || t.Filter.HasKnown
 	if atPastDate && !f.Indexed(t) {
-		// This fact does not belong in the time index, and lookupDerived uses the index only for a
-		// column that has inputs.
+		// The time index must not cache this fact. Passing no inputs keeps lookupDerived from using
+		// the index.
 		inputs = nil
 	}
 	values, pending := b.lookupDerived(t, derivedID{id: f.Name}, inputs, b.days())

@@ -10,16 +10,19 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// A reach describes which reports a function over time can read (see expr.Reach). Only two notices
-// need reaches:
+// A reach describes which reports a function over time can read (see expr.Reach). For example,
+// mean(close, 5d) reaches back five days. The rules of package notices need reaches for only two
+// notices:
 //
-//   - The notice intraday applies to tables that have several report dates in one day.
-//   - The notice late_ranks applies to functions of the universe inside functions over time.
+//   - The notice "intraday" warns that a window covers several report dates of one day.
+//   - The notice "late_ranks" warns that a rank inside a window is missing, because the report was
+//     declared after its day.
 //
 // Both cases are rare, and computing reaches requires parsing the request, so most audits skip it.
 
-// needsReaches reports whether one of the two notices can apply. Audit.Begin must have set the
-// usages.
+// needsReaches reports whether one of the two notices can apply: the query may have a function of
+// the universe inside a function over time, or it reads a table with several report dates in one
+// day. Audit.Begin must have set the usages.
 func (a *auditRecord) needsReaches(rt *model.Root) bool {
 	for i := range a.Usages {
 		if a.Usages[i].MayRank {
@@ -29,22 +32,28 @@ func (a *auditRecord) needsReaches(rt *model.Root) bool {
 	return slices.ContainsFunc(a.reads.Tables, func(slot int) bool { return rt.Table(slot).Intraday() })
 }
 
-// addReachesOfScreen passes the reaches of a screen and of its option among to the rules. They are
-// the same at all dates of a request, so they are computed once and kept in a.reaches. The rules
-// read a.Reaches, which Audit.Begin overwrites at each date.
-func (a *auditRecord) addReachesOfScreen(q *protocol.Screen, e *expressions, among *optionCondition,
-	names screenCatalog) error {
+// addReachesOfScreen sets Audit.Reaches, which the rules read, for one date of a screen. It covers
+// the screen's expressions, the expression that names its groups, and the option "among".
+//
+// The reaches are the same at all dates, but Audit.Begin clears the field at each date. They are
+// therefore computed once, and saved in auditRecord.reaches.
+func (a *auditRecord) addReachesOfScreen(q *protocol.Screen, screenExprs *expressions, amongOption *optionCondition,
+	catalog screenCatalog) error {
 	if a.reaches == nil {
-		if err := e.parse(q, names); err != nil {
+		if err := screenExprs.parse(q, catalog); err != nil {
 			return err
 		}
-		items, firstColumn := e.auditedItems()
-		a.reaches = slices.Concat(expr.Reaches(names, items, firstColumn), expr.Reaches(names, a.by, len(a.by)))
-		if among.program != nil {
-			if err := among.parse(&among.request, names); err != nil {
+		items, firstColumn := screenExprs.auditedItems()
+		// The last argument of expr.Reaches is the index at which the output columns begin. The
+		// expression that names the groups is not an output column.
+		a.reaches = slices.Concat(expr.Reaches(catalog, items, firstColumn), expr.Reaches(catalog, a.by, len(a.by)))
+		if amongOption.program != nil {
+			if err := amongOption.parse(&amongOption.request, catalog); err != nil {
 				return err
 			}
-			for _, reach := range expr.Reaches(names, among.picks, firstColumnOfAmong) {
+			// The option is evaluated for subjects that it then removes, so their windows matter
+			// too.
+			for _, reach := range expr.Reaches(catalog, amongOption.picks, firstColumnOfAmong) {
 				reach.Scope = notices.BeforeAmong
 				a.reaches = append(a.reaches, reach)
 			}
@@ -54,8 +63,12 @@ func (a *auditRecord) addReachesOfScreen(q *protocol.Screen, e *expressions, amo
 	return nil
 }
 
-// addReachesOfRanking sets the reaches of a ranking, whose condition and sort field are in items.
-// For a ranking by day, it also records the ranked subjects and the first date of each.
+// addReachesOfRanking sets Audit.Reaches for a ranking. The parameter items holds the ranking's
+// condition and sort field.
+//
+// A ranking by day reads windows on many days. For such a ranking, the method also tells the rules
+// which windows to inspect: it sets the first ranked date (Since), each subject's first ranked date
+// (FirstDates), and the ranked subjects (Subjects).
 func (a *auditRecord) addReachesOfRanking(r *Ranking, items []expr.Item, rt *model.Root) {
 	// The ranking's formulas count as its output columns.
 	firstColumn := len(items)
@@ -75,7 +88,8 @@ func (a *auditRecord) addReachesOfRanking(r *Ranking, items []expr.Item, rt *mod
 			a.FirstDates[row.Number] = row.Date
 		}
 	}
-	// Every subject that is ranked on any day belongs to all scopes.
+	// The audit keeps one list of subjects for each scope, such as the page or the matches
+	// (audit.go). A subject that is ranked on any day belongs in all of these lists.
 	ranked := slices.Sorted(maps.Keys(a.FirstDates))
 	for scope := range a.Subjects {
 		a.Subjects[scope] = append(a.Subjects[scope], ranked...)

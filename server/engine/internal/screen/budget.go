@@ -14,8 +14,9 @@ import (
 //
 // Time is limited through an estimate, the cost. The cost of a screen is the number of names,
 // literals, operators and functions in its expressions, times the periods that its functions over
-// time read, times its subjects, times its dates. [limits] screen_cost is the maximum. Most of the
-// cost is known before the query runs (checkCost), and the rest is added while it runs (charge).
+// time read, times its subjects, times its dates. The setting screen_cost in the section [limits]
+// is the maximum. Most of the cost is known before the query runs (checkCost), and the rest is
+// added while it runs (charge).
 //
 // Memory is reserved against the query's memory limit before it is allocated. quick.go has the much
 // smaller limits of a screen on an event loop.
@@ -31,7 +32,8 @@ type budgetTracker struct {
 
 	// spare is the number of uncached values that a quick screen may still compute (quick.go).
 	spare int
-	// texts counts the texts that were processed one at a time; see spendTexts.
+	// texts counts the text values that the query has processed one at a time, which is slow; see
+	// spendTexts.
 	texts int
 	// charged is the sum of the costs passed to charge, over all dates of the request.
 	charged float64
@@ -40,9 +42,9 @@ type budgetTracker struct {
 // checkCost rejects a query whose total cost exceeds the limit. unitCost is the cost for one
 // subject at one date.
 //
-// subjects is an upper bound on the number of subjects, and is cheap to obtain. If the cost of that
-// many subjects exceeds the limit, checkCost tries again with the result of countSubjects, which is
-// slower but more precise.
+// The parameter subjects is an upper bound on the number of subjects, and is cheap to obtain. If
+// the cost of that many subjects exceeds the limit, checkCost tries again with the result of
+// countSubjects, which is slower but more precise.
 func (b *budgetTracker) checkCost(unitCost float64, subjects, dates int, countSubjects func() int) error {
 	subjectCost := unitCost * float64(dates)
 	if subjectCost*float64(subjects) > float64(b.service.screenCost) {
@@ -97,8 +99,8 @@ func (b *budgetTracker) countReporting() int {
 
 // holdMachine reserves the memory for running a program's machine over the universe. It reserves
 // twice the machine's size, because a screen has two programs: one picks the subjects, and one
-// computes the columns. On shards it also reserves memory for the members of all shards, because
-// the coordinator joins their inputs to the functions of the universe.
+// computes the columns. On shards it reserves more, because the coordinator collects the arguments
+// of the functions of the universe from the members of all shards.
 func (b *budgetTracker) holdMachine(m *expr.Machine) error {
 	if !b.reader.Query.Limited() {
 		return nil

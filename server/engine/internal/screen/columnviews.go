@@ -36,7 +36,7 @@ type columnViews struct {
 	reported atomic.Pointer[expr.Bits]
 	// newest caches the date of the newest report.
 	newest atomic.Pointer[int64]
-	// columns is indexed by a column's position in the chunk's shape.
+	// columns has one entry for each column that the chunk stores, in the chunk's order.
 	columns []atomic.Pointer[columnView]
 }
 
@@ -45,10 +45,10 @@ type columnViews struct {
 //
 // The pointers come first, so that the garbage collector does not scan the values.
 type columnView struct {
-	// slot is the pointer through which queries find the view. It is an element of
+	// slot is the atomic pointer in which the view is published. It is an element of
 	// columnViews.columns or of derivedColumn.views, and is unrelated to the slot of a table.
 	slot *atomic.Pointer[columnView]
-	// texts replaces values in a column of texts.
+	// texts holds the column if it is a column of texts. The field values is then unused.
 	texts *expr.TextColumn
 	// pending has a bit for each row whose value has not been computed yet.
 	pending [len(expr.Bits{})]atomic.Uint64
@@ -58,11 +58,12 @@ type columnView struct {
 	// used is set when a query reads the view, and cleared when the hand passes the view.
 	used atomic.Bool
 	// version identifies the inputs from which the view of a derived column was computed. A higher
-	// version is newer. It is usually an inputState.version. A function of the universe stores a
-	// universeVersion instead, and a column of attributes stores model.Root.AttributeVersion.
+	// version is newer. Which counter it comes from depends on the column: inputState.version for
+	// most columns, universeVersion for a function of the universe, and model.Root.AttributeVersion
+	// for attributes.
 	version uint64
-	// presenceHash is the inputState.present of those inputs. It detects changes that raise no
-	// version, such as the deletion of a series.
+	// presenceHash identifies which subjects had a series in those inputs (see inputState.present).
+	// It detects changes that raise no version, such as the deletion of a series.
 	presenceHash uint64
 	// ringIndex is the view's index in columnCache.resident. columnCache.mu guards it.
 	ringIndex int
@@ -144,13 +145,13 @@ func (c *columnView) complete(values []float64) {
 // defaultChunkShare is the value of columnCache.chunkShare, except in tests.
 const defaultChunkShare = 4
 
-// columnCache limits the total memory of all views and of the time index. After each full turn of
-// the hand, it tells the time index to age its parts, so that the index can drop idle parts too.
+// columnCache limits the total memory of all views and of the time index. It tells the time index
+// about each full turn of the hand, so that the index can drop its unused parts too.
 type columnCache struct {
 	// limit is the size of the cache, in views.
 	limit int
-	// chunkShare is the density at which a universe is read by chunks: at least one in chunkShare
-	// subjects of its chunks must be a member.
+	// chunkShare decides when a universe is read by chunks. With the value 4, for example, at least
+	// a quarter of the rows of its chunks must be members.
 	chunkShare int
 
 	index *timeindex.Cache
@@ -161,7 +162,7 @@ type columnCache struct {
 	mu sync.Mutex
 	// resident is the ring of views around which the hand moves.
 	resident []*columnView
-	// extra is the sum of columnView.extraViews over resident.
+	// extra is the memory of the texts that the views in the ring hold, in units of one view.
 	extra int
 	// hand is the index in resident of the next candidate for eviction.
 	hand    int
@@ -203,9 +204,9 @@ func (c *columnCache) trim() {
 	}
 }
 
-// evict unpublishes a view that was not used recently, and returns its index in resident. turned
-// reports whether the hand has completed a turn. The caller holds mu, and must remove or replace
-// that entry of resident.
+// evict unpublishes a view that was not used recently, and returns its index in c.resident. The
+// result turned is true if the hand has passed the end of the ring. The caller holds mu, and must
+// remove or replace that entry of the ring.
 func (c *columnCache) evict() (ringIndex int, turned bool) {
 	for ; ; c.hand++ {
 		if c.hand >= len(c.resident) {
@@ -223,7 +224,7 @@ func (c *columnCache) evict() (ringIndex int, turned bool) {
 	}
 }
 
-// remove deletes an entry of resident by moving the last entry into its place.
+// remove deletes an entry of the ring by moving the last entry into its place.
 func (c *columnCache) remove(ringIndex int) {
 	last := len(c.resident) - 1
 	c.extra -= c.resident[ringIndex].extraViews()
@@ -242,16 +243,16 @@ func (c *columnCache) bytes() int {
 }
 
 // column returns a stored column of a chunk's newest reports, and whether it was already cached.
-// position is the column's position in the chunk's shape. values is nil if the cache is disabled.
-// The values of rows without a report are undefined.
+// position is the column's index among the columns that the chunk stores. The values are nil if the
+// cache is disabled. The values of rows without a report are undefined.
 func (c *columnCache) column(chunk *model.Chunk, position int) (values []float64, cached bool) {
 	if c.limit == 0 {
 		return nil, false
 	}
-	slot := &viewsOf(chunk).columns[position]
-	v := slot.Load()
+	pointer := &viewsOf(chunk).columns[position]
+	v := pointer.Load()
 	if v == nil {
-		v = &columnView{slot: slot}
+		v = &columnView{slot: pointer}
 		chunk.CopyColumn(position, v.values[:])
 		c.publish(v, nil)
 		return v.use(), false
@@ -259,9 +260,9 @@ func (c *columnCache) column(chunk *model.Chunk, position int) (values []float64
 	return v.use(), true
 }
 
-// publish stores v in v.slot, and evicts other views to make room. previous is the view that the
-// caller has seen in that slot, or nil. publish reports whether it has succeeded, and does nothing
-// if another query has changed the slot in the meantime.
+// publish stores v in v.slot, and evicts other views to make room. The parameter previous is the
+// view that the caller has seen there, or nil. publish reports whether it has succeeded, and does
+// nothing if another query has changed the slot in the meantime.
 func (c *columnCache) publish(v, previous *columnView) bool {
 	if !v.slot.CompareAndSwap(previous, v) {
 		return false
@@ -292,7 +293,7 @@ func (c *columnCache) isResident(v *columnView) bool {
 	return v.ringIndex < len(c.resident) && c.resident[v.ringIndex] == v
 }
 
-// replace stores a view at an index of resident, in place of the view that was there.
+// replace stores a view at an index of the ring, in place of the view that was there.
 func (c *columnCache) replace(ringIndex int, v *columnView) {
 	c.extra += v.extraViews() - c.resident[ringIndex].extraViews()
 	v.ringIndex = ringIndex

@@ -27,6 +27,9 @@ import (
 // To recall a row is to take its value from the time index. At the first use of a past date, a
 // column that can be recalled gets no views at all (admission.go).
 //
+// A column is live if it is an expression that is read without a limit on dates, so that it follows
+// the newest data. A live column keeps two views for each chunk, for queries of different roots.
+//
 // A row is written once, under derivedColumn.mu, before its pending bit is cleared. Readers
 // check the bit and take no lock. If two queries miss a row at the same time, both compute it
 // instead of waiting for each other.
@@ -37,8 +40,8 @@ type derivation struct {
 	block subjectBlock
 	// exprBlock is block in the form that expressions read.
 	exprBlock expr.Block
-	// begun is set while block still covers the same chunk or list as the block that reads the
-	// column. It is cleared when that block moves on.
+	// begun is set while the field block covers the same chunk or list as the outer block, which
+	// reads the column. It is cleared when the outer block moves on.
 	begun bool
 	// column receives the computed rows. If it is nil, only the time index receives them.
 	column *derivedColumn
@@ -80,16 +83,16 @@ func (d *derivedUse) advance(cache *columnCache, chunk int) *columnView {
 	inputs := d.state(chunk)
 	pointers := d.viewPointers(chunk)
 	for {
-		// base becomes the newest view from which the new view can be copied. slot becomes the
-		// pointer that receives the new view: an empty pointer if there is one, or else the pointer
-		// to the oldest view. replaced is the view in that pointer.
+		// Choose two views. The base is the newest view that is not newer than the query's data, so
+		// the new view can start as its copy. The replaced view makes room for the new view: it is
+		// the oldest one, or nil if a pointer is still empty.
 		var base *columnView
-		slot := &pointers[0]
+		target := &pointers[0]
 		replaced := pointers[0].Load()
 		for i := range pointers {
 			v := pointers[i].Load()
 			if replaced != nil && (v == nil || v.version < replaced.version) {
-				slot = &pointers[i]
+				target = &pointers[i]
 				replaced = v
 			}
 			usable := v != nil && v.presenceHash == inputs.present && v.version <= inputs.version
@@ -101,7 +104,7 @@ func (d *derivedUse) advance(cache *columnCache, chunk int) *columnView {
 			return base
 		}
 		v := d.newView(base, inputs, chunk)
-		v.slot = slot
+		v.slot = target
 		// If the column has only one view for the chunk, and that view belongs to a later root,
 		// then the later view is more useful. The new view stays private to this query.
 		keepsLaterView := !d.live && replaced != nil && replaced != base && replaced.presenceHash == inputs.present
@@ -132,14 +135,14 @@ func (d *derivedUse) newView(base *columnView, inputs inputState, chunk int) *co
 	return v
 }
 
-// rowsPerSpare is how many pending rows of a list count as one value against the budget of a quick
-// screen (see quickSpare). The rows are cheap here because subjectBlock.Walk charges separately for
-// the reports that their functions over time read.
+// rowsPerSpare is how many pending rows of a list count as one value against the allowance of a
+// quick screen (see quickSpare). The charge is low because subjectBlock.Walk charges separately for
+// the reports that functions over time read for these rows.
 const rowsPerSpare = 32
 
-// repairShare separates repairing a view from filling it. If fewer than one in repairShare rows of
-// a chunk are pending, they are read directly from their series. A small write therefore never
-// causes a time index to be built.
+// repairShare decides when a view needs only a repair, which means that fewer than one in
+// repairShare of its rows are pending. A repair reads these rows directly from their series, so a
+// small write never causes a time index to be built.
 const repairShare = 16
 
 // lookupDerived looks up a derived column for the block. It has three outcomes:
@@ -147,11 +150,12 @@ const repairShare = 16
 //   - If all rows are cached, it returns their values and no block.
 //   - If rows are pending, it returns no values, and a block whose members are the pending rows.
 //     The caller must compute the values of that block, and pass them to StoreDerived.
-//   - It returns neither if the column is not cached, if the block is a chunk without reports, or
-//     if a quick screen has run out of budget.
+//   - It returns neither if the column is not admitted to the cache, if the block is a chunk
+//     without reports, or if a quick screen has run out of budget.
 //
-// inputs is as for columnLookup.column. dst is a buffer for the values. It may be nil if the block
-// is a chunk and inputs is nil.
+// The parameter inputs says what the column is computed from, and is nil if the column comes
+// directly from the table's current reports. dst is a buffer for the values. It may be nil if the
+// block is a chunk and inputs is nil.
 func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *expr.Inputs,
 	dst []float64) ([]float64, *subjectBlock) {
 	if s.derivation == nil {
@@ -167,15 +171,15 @@ func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *exp
 			return s.deriveUnrecalled()
 		}
 	}
-	c := u.derived.column(table, id, inputs)
-	if c.derivedColumn == nil {
+	column := u.derived.column(table, id, inputs)
+	if column.derivedColumn == nil {
 		return nil, nil
 	}
 	values, pending := dst, expr.Bits{}
 	isList := s.Chunk < 0
 	if isList {
-		pending = s.gather(c, dst)
-	} else if v := u.derived.view(c, s.Chunk); v != nil {
+		pending = s.gather(column, dst)
+	} else if v := u.derived.view(column, s.Chunk); v != nil {
 		pending = v.pendingRows()
 		values = v.use()
 		work.views = append(work.views[:0], v)
@@ -185,14 +189,14 @@ func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *exp
 	if pending == (expr.Bits{}) {
 		return values, nil
 	}
-	work.column = c.derivedColumn
+	work.column = column.derivedColumn
 	work.dst = values
 	rows := countBits(&pending)
 	repair := !isList && rows*repairShare < countBits(reportedRows(table.Base.Chunk(s.Chunk)))
-	// The time index helps at a past date. It also helps at a date after the table's last report,
-	// if the column is not live. Such a column reads the newest reports, but each date still has
-	// its own column, because the values depend on the stock splits up to that date.
-	afterLastReport := !c.live && table.Shown == table.Base
+	// The time index helps where each date has its own column, but the dates share most values.
+	// That is so at a past date. It is also so at a date after the table's last report: all such
+	// dates read the newest reports, but the stock splits up to each date may differ.
+	afterLastReport := !column.live && table.Shown == table.Base
 	if !repair && (table.Past() || afterLastReport) {
 		inIndex := s.recall(table, id, inputs, pending, dst)
 		if inIndex {
@@ -212,7 +216,7 @@ func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *exp
 	if inputs != nil && inputs.Formula {
 		u.formulaValues += rows
 	}
-	return nil, s.derive(pending, c.live, repair)
+	return nil, s.derive(pending, column.live, repair)
 }
 
 // indexHas reports whether the time index can supply a column that has no inputs. Such a column is
@@ -226,19 +230,19 @@ func (s *subjectBlock) indexHas(table *pit.Table, id derivedID) bool {
 	return s.IndexedNumbers(table.Slot, id.column, s.derivation.values[:])
 }
 
-// derive returns a block whose members are the pending rows. live says whether the column is live
-// (see derivedUse). sparse makes the block read its few rows from their series, instead of from the
-// time index.
+// derive returns a block whose members are the pending rows. The parameter live says whether the
+// column is live. If sparse is set, the block reads its few rows from their series, instead of from
+// the time index.
 func (s *subjectBlock) derive(pending expr.Bits, live, sparse bool) *subjectBlock {
-	w := s.derivation
-	b := &w.block
+	work := s.derivation
+	b := &work.block
 	// If the block already has these members, keep it, so that it reuses the reports that it has
 	// found.
-	if !w.begun || b.Members != pending {
+	if !work.begun || b.Members != pending {
 		b.begin(s.universe, s.Chunk, s.List)
 		b.deriving = true
 		b.Members = pending
-		w.begun = true
+		work.begun = true
 	}
 	b.live = live
 	b.Sparse = sparse
@@ -249,7 +253,7 @@ func (s *subjectBlock) derive(pending expr.Bits, live, sparse bool) *subjectBloc
 // whether the index caches that function. If so, derivation.recall.Pending lists the rows that the
 // index lacks.
 func (s *subjectBlock) recall(table *pit.Table, id derivedID, inputs *expr.Inputs, rows expr.Bits, dst []float64) bool {
-	call := &s.derivation.recall
+	indexLookup := &s.derivation.recall
 	lookup := &s.universe.derived
 	if s.Chunk < 0 || inputs == nil || !pit.PerReport(inputs) || !table.Covered() {
 		return false
@@ -263,7 +267,7 @@ func (s *subjectBlock) recall(table *pit.Table, id derivedID, inputs *expr.Input
 		Types:  unsafe.String(unsafe.SliceData(lookup.inputs), len(lookup.inputs)),
 		Admit:  lookup.admission.admitsResults(id),
 	}
-	return s.Recall(call, f, inputs, rows, dst)
+	return s.Recall(indexLookup, f, inputs, rows, dst)
 }
 
 // deriveUnrecalled returns the results of lookupDerived after recall has succeeded: the values if
@@ -286,22 +290,22 @@ func (s *subjectBlock) deriveUnrecalled() ([]float64, *subjectBlock) {
 
 // gather copies the cached values of a list's members to dst, and returns the rows that are
 // pending. It records the view of each pending row in derivation.views, in the order of the list.
-func (s *subjectBlock) gather(c *derivedUse, dst []float64) (pending expr.Bits) {
-	w := s.derivation
-	w.views = w.views[:0]
-	for i, n := range s.List {
+func (s *subjectBlock) gather(column *derivedUse, dst []float64) (pending expr.Bits) {
+	work := s.derivation
+	work.views = work.views[:0]
+	for i, number := range s.List {
 		dst[i] = protocol.Missing
 		if !s.Members.Has(i) {
 			continue
 		}
-		v := s.universe.derived.view(c, int(n>>model.ChunkBits))
-		row := n & model.ChunkMask
+		v := s.universe.derived.view(column, int(number>>model.ChunkBits))
+		row := number & model.ChunkMask
 		switch {
 		case v == nil:
 			// The subject's chunk has no reports, so the value stays missing.
 		case v.isPending(row):
 			pending.Set(i)
-			w.views = append(w.views, v)
+			work.views = append(work.views, v)
 		default:
 			dst[i] = v.use()[row]
 		}
@@ -324,7 +328,7 @@ func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([
 	// Tell the expression if ticks are likely to outdate the column soon; see expr.Block.Ticking.
 	s.derivation.exprBlock.Ticking = pending.live && table.Base.Ticking() &&
 		allReportLastDay(s.universe.Root, table.Base, inputs.Subjects)
-	if call := &s.derivation.recall; call.Active() && call.Uncacheable == (expr.Bits{}) {
+	if indexLookup := &s.derivation.recall; indexLookup.Active() && indexLookup.Uncacheable == (expr.Bits{}) {
 		// The time index keeps the values for the following dates, so a sweep would be wasted.
 		s.derivation.exprBlock.Sweep = nil
 	}
@@ -332,9 +336,9 @@ func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([
 }
 
 // hasFarFewerThan reports whether, in the block's chunk, the query's table has far fewer subjects
-// than another table. A view is filled for all subjects of its table, but the query's cost was
-// estimated from the query's own table. Filling the other table's view would far exceed that
-// estimate.
+// than another table. A derived column of the other table is then not cached. Its view would be
+// filled for all subjects of that table, which would far exceed the cost that was estimated from
+// the query's own table.
 func (s *subjectBlock) hasFarFewerThan(other *pit.Table) bool {
 	const farFewer = 16
 	own := s.universe.Root.Table(s.universe.reader.Own).Chunk(s.Chunk)
@@ -364,9 +368,9 @@ func (s *subjectBlock) StoreDerived(values []float64) []float64 {
 	}
 	// gather has recorded one view for each pending row, in this order.
 	views := work.views
-	for i, n := range s.List {
+	for i, number := range s.List {
 		if work.block.Members.Has(i) {
-			views[0].set(n&model.ChunkMask, values[i])
+			views[0].set(number&model.ChunkMask, values[i])
 			work.dst[i] = values[i]
 			views = views[1:]
 		}

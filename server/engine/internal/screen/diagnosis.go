@@ -13,22 +13,23 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// If a clause of a screen is missing for most subjects, the notice missing_data gives a few of
-// these subjects as examples, each with the cause. A clause is the condition, the option among, or
-// the first sort key. A cause might be that a window needs more reports than the subject has.
+// If a clause of a screen is missing for most subjects, the notice "missing_data" gives a few of
+// these subjects as examples, each with the cause. A clause is the condition, the option "among",
+// or the first sort key. A cause might be that a window needs more reports than the subject has.
 //
 // expr.Diagnosis finds the cause by evaluating parts of the clause for one subject. That is slow,
-// so this file avoids it in two ways. It caches the examples. And it first checks the suspects,
-// which are the indicators and functions over time that could be a cause at all (see
-// expr.Suspects).
+// so this file caches the examples. It also skips a subject for which no suspect applies. The
+// suspects are the indicators and functions over time of the clause, because only they can be a
+// cause (see expr.Suspects).
 
 // diagnoser finds out why one clause of a screen is missing for some subjects.
 type diagnoser struct {
 	// screen is the universe of the screen, which is still at the screen's point in time.
 	screen *universe
-	// clause holds the expressions that contain the clause: those of the screen, or those of among.
+	// clause holds the expressions that contain the clause: those of the screen, or those of the
+	// option "among".
 	clause *expressions
-	// request holds the texts from which clause was scanned.
+	// request holds the source texts of these expressions.
 	request *protocol.Screen
 	program *screenProgram
 	// item is the index of the clause in clause.picks.
@@ -63,8 +64,8 @@ func (s *Session) diagnoser(q *protocol.Screen, program *screenProgram, clause n
 
 func (d *diagnoser) names() screenCatalog { return screenCatalog{d.screen.Root, d.screen.reader.Own} }
 
-// errNoSuspect means that the subject has no suspect, so a diagnosis could not find a cause. It is
-// an error so that the empty result takes no entry in the cache.
+// errNoSuspect means that no suspect applies to the subject, so a diagnosis could not find a cause.
+// It is an error so that the empty result takes no entry in the cache.
 var errNoSuspect = errors.New("the subject lacks no value that it has had")
 
 // examples returns one example for each subject key. findSuspects must have been called. It
@@ -106,6 +107,8 @@ func (d *diagnoser) run(number uint32) (notices.Example, error) {
 		return notices.Example{}, err
 	}
 	u.members.partitionList(u.members.numbers())
+	// Without a function over time, the only possible cause is an indicator that the subject's
+	// earlier reports have and its current report lacks.
 	if !d.suspects.OverTime && !u.lacksAny(d.suspects.Indicators, number) {
 		return notices.Example{}, cmp.Or(u.reader.Failure(), errNoSuspect)
 	}
@@ -190,8 +193,9 @@ func (u *universe) lacksAny(indicators []expr.Column, number uint32) bool {
 }
 
 // formulasWithout returns the formulas whose own universe does not include a subject, because the
-// subject is not in the formula's topic or fails the formula's setting fresh. It checks the
-// formulas in reads, and the formulas that these read in turn. It records errors in the reader.
+// subject is not in the formula's topic or fails the formula's setting "fresh". It checks the
+// formulas that the parameter reads lists, and the formulas that these read in turn. It records
+// errors in the reader.
 func (u *universe) formulasWithout(number uint32, reads *model.Reads) (without []expr.Column) {
 	all := model.Reads{Formulas: slices.Clone(reads.Formulas)}
 	// The list grows during the loop, as each formula adds the formulas that it reads.
@@ -222,15 +226,16 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 	u := d.screen
 	q := d.screen.request
 	reads := d.program.reads()
-	point := protocol.Screen{Table: q.Table, At: q.At, KnownAt: q.KnownAt, Today: q.Today, ReportTypes: q.ReportTypes}
-	// A diagnosis quotes the text of the clause. The shape and the constants usually determine that
-	// text, but not if a prepared execution or parameters have supplied the constants.
+	keyFields := protocol.Screen{Table: q.Table, At: q.At, KnownAt: q.KnownAt, Today: q.Today, ReportTypes: q.ReportTypes}
+	// A diagnosis quotes the text of the clause. The shape (see parse.go) and the constants usually
+	// determine that text. They do not if a prepared execution or parameters have supplied the
+	// constants, so the key then includes the text itself.
 	if d.prepared || d.request.Params != "" {
-		point.Where = d.request.Where
-		point.Sort = d.request.Sort
-		point.Columns = d.request.Columns
+		keyFields.Where = d.request.Where
+		keyFields.Sort = d.request.Sort
+		keyFields.Columns = d.request.Columns
 	}
-	key := appendSized(point.AppendTo(make([]byte, 0, 1024)), d.clause.shape.Key)
+	key := appendSized(keyFields.AppendTo(make([]byte, 0, 1024)), d.clause.shape.Key)
 	for i, c := range d.clause.pickConstants() {
 		if slices.Contains(thresholds, i) {
 			// Keep only whether a text is empty, because an empty text is a missing value.

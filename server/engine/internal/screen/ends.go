@@ -7,7 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// The function ahead reads reports after the query's date, and is missing beyond the last day for
+// The function ahead() reads reports after the query's date, and is missing beyond the last day for
 // which a table has any data. That day is the table's end: the day of the newest report of any
 // subject, on any shard. This file finds it.
 

@@ -21,7 +21,8 @@ type groupingProgram struct {
 	program   *expr.Program
 	machine   *expr.Machine
 	constants []expr.Constant
-	// items holds the parsed expression as its only element. The audit needs it, and the usages.
+	// items holds the parsed expression as its only element, and usages says how it reads each
+	// table. The audit needs both.
 	items  []expr.Item
 	usages []expr.Usage
 	reads  model.Reads

@@ -34,8 +34,9 @@ type groupMembers struct {
 }
 
 // convertToGroups rearranges the parsed expressions of a screen for a request for groups. The sort
-// keys order groups instead of subjects, so they move from picks, which is evaluated for subjects,
-// to the front of shows, which is evaluated for groups. Only the condition stays in picks.
+// keys order groups instead of subjects, so they move from e.picks, which is evaluated for
+// subjects, to the front of e.shows, which is evaluated for groups. Only the condition stays in
+// e.picks.
 func (e *expressions) convertToGroups() {
 	first := e.firstKey()
 	end := e.firstKey() + len(e.sorts)
@@ -77,14 +78,14 @@ func (s *Session) keepMatches(m *expr.Machine, r *protocol.GroupList) error {
 
 // add adds a subject to a group, and creates the group if its name is new. The paired assignments
 // keep add small enough to be inlined.
-func (g *groupMembers) add(number uint32, name string) {
-	n, exists := g.byName[name]
+func (g *groupMembers) add(subject uint32, name string) {
+	group, exists := g.byName[name]
 	if !exists {
 		// The name may be a literal that points into the request's buffer.
-		n, name = int32(len(g.names)), strings.Clone(name)
-		g.byName[name], g.names = n, append(g.names, name)
+		group, name = int32(len(g.names)), strings.Clone(name)
+		g.byName[name], g.names = group, append(g.names, name)
 	}
-	g.numbers, g.groups = append(g.numbers, number), append(g.groups, n)
+	g.numbers, g.groups = append(g.numbers, subject), append(g.groups, group)
 }
 
 // order renumbers the groups in the order of their names, or in numeric order if numeric is set. On
@@ -115,8 +116,9 @@ func (g *groupMembers) order(numeric bool) {
 	g.names = names
 }
 
-// prepareGroups replaces the members of the universe with the list in groups. It returns empty
-// columns for the sort keys and the output columns, with one row for each group.
+// prepareGroups makes the members of the groups the universe, with one entry for each pair of a
+// subject and a group. It returns empty columns for the sort keys and the output columns, with one
+// row for each group.
 func (s *Session) prepareGroups(p *expr.Program, q *protocol.Groups,
 	groups *groupMembers) ([]protocol.ScreenValues, error) {
 	values := make([]protocol.ScreenValues, len(q.Sort)+len(q.Columns))
@@ -152,9 +154,9 @@ func (g *groupMembers) fill(m *expr.Machine, u expr.Universe, values []protocol.
 	return filled, err
 }
 
-// rank sorts the groups, and fills in the page of r. values holds the sort keys and then the output
-// columns, each with a row for every group. Groups with equal sort keys stay in the order of their
-// numbers.
+// rank sorts the groups, and fills in the page of r. The parameter values holds the sort keys and
+// then the output columns, each with a row for every group. Groups with equal sort keys stay in the
+// order of their numbers.
 func (g *groupMembers) rank(sorts []rank.Direction, page rank.Page, values []protocol.ScreenValues,
 	r *protocol.GroupList) {
 	order := make([]int32, len(g.names))

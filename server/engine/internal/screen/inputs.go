@@ -17,7 +17,7 @@ import (
 //
 //   - An input that all subjects share is encoded into the column's cache key. If it changes, the
 //     query looks up a different column. Such inputs are the reports that the query selects in each
-//     table, the series that of() reads, the last days of tables, and the query's day.
+//     table, the series that of() reads, the last days of tables (ends.go), and the query's day.
 //   - A subject's own series are tracked by their versions, in an inputState for each chunk. After
 //     a write, only the values of the changed subjects are computed again.
 //
@@ -30,84 +30,92 @@ import (
 type inputTable struct {
 	*model.Table
 	// newest is set if the column reads the newest report, so that ticks change the column.
-	// Otherwise only the history version counts, which ticks do not change.
+	// Otherwise the column depends only on the history version, which every write but a tick
+	// raises.
 	newest bool
 }
 
-// resolveInputs sets use.tables, use.subjects and use.live for a derived column of a table. in is
-// nil if the column is a stored column or an attribute of that table's reports.
+// resolveInputs works out what a derived column of a table depends on. It sets use.tables,
+// use.subjects and use.live, which says that the column follows the newest data. The inputs are nil
+// if the column is a stored column or an attribute of that table's reports.
 //
 // It returns the part of the cache key that encodes the inputs that all subjects share. The string
 // points into a scratch buffer, and is valid until the next call.
-func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, in *expr.Inputs) (shared string) {
-	text := appendTypes(cl.inputs[:0], table)
+func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, inputs *expr.Inputs) (shared string) {
+	cacheKey := appendTypes(cl.inputs[:0], table)
 	firstTable := len(cl.inputTables)
 	// A column of an expression is live unless one of the checks below finds otherwise.
-	use.live = in != nil
-	if in == nil {
+	use.live = inputs != nil
+	if inputs == nil {
 		cl.inputTables = append(cl.inputTables, inputTable{Table: table.Base, newest: true})
 	} else {
 		var slotBuffer [8]int
-		slots, adjusted := cl.appendTables(slotBuffer[:0], in)
+		slots, adjusted := cl.appendTables(slotBuffer[:0], inputs)
 		for i, slot := range slots {
 			t := cl.reader.Table(slot)
-			cl.inputTables = append(cl.inputTables, inputTable{Table: t.Base, newest: slices.Contains(in.Newest, slot)})
+			cl.inputTables = append(cl.inputTables, inputTable{Table: t.Base, newest: slices.Contains(inputs.Newest, slot)})
 			seesAllDates := t.From == series.Earliest && t.To == series.Latest && !t.Filter.HasKnown
 			use.live = use.live && seesAllDates
-			// The selection of the first table has its own fields in derivedKey.
+			// The limits on the first table's dates are already in the fields of derivedKey.
 			if i > 0 {
-				text = appendSelection(text, t)
+				cacheKey = appendSelection(cacheKey, t)
 			}
-			historyOnly := in.Summary && i == 0
-			for _, key := range in.Subjects {
-				text = cl.appendSubject(text, t, key, historyOnly)
+			// A summary of a window's older steps never reads the newest reports of the first
+			// table.
+			historyOnly := inputs.Summary && i == 0
+			for _, subjectKey := range inputs.Subjects {
+				cacheKey = cl.appendSubject(cacheKey, t, subjectKey, historyOnly)
 			}
 		}
-		// A column with computed keys (see keys.go) always has in.Formula set, and such a column is
-		// cached only if it is live. The fingerprint is therefore needed only for a live column. If
-		// there are too many keys for a fingerprint, clearing use.live prevents caching.
-		if len(in.Keys) > 0 && use.live {
-			text, use.live = appendKeyed(text, cl.reader.Root, in.Keys, slots)
+		// A call such as of(tag("fund"), close) computes the keys of the subjects that it reads
+		// (keys.go), so the cache key must cover all subjects that the call can name. Such a column
+		// is cached only while it is live. If there are too many subjects to cover, use.live is
+		// cleared, which prevents caching.
+		if len(inputs.Keys) > 0 && use.live {
+			cacheKey, use.live = appendKeyed(cacheKey, cl.reader.Root, inputs.Keys, slots)
 		}
-		// in.Ends lists the tables on whose last day with reports the column depends.
-		for _, slot := range in.Ends {
-			text = binary.AppendVarint(text, cl.reader.Ends.LastDay(cl.reader, slot))
+		// The function ahead() depends on the last day for which a table has reports.
+		for _, slot := range inputs.Ends {
+			cacheKey = binary.AppendVarint(cacheKey, cl.reader.Ends.LastDay(cl.reader, slot))
 		}
-		if in.Attributes {
+		if inputs.Attributes {
 			use.subjects = cl.reader.Root
 			use.live = use.live && !cl.reader.PastAttributes()
 		}
 		// The value depends on the query's day, either directly or because stock splits apply up to
 		// that day.
-		if in.Dated || adjusted {
-			text = binary.AppendVarint(text, cl.reader.Day)
-			text = appendShares(text, cl.reader.Shares)
+		if inputs.Dated || adjusted {
+			cacheKey = binary.AppendVarint(cacheKey, cl.reader.Day)
+			cacheKey = appendShares(cacheKey, cl.reader.Shares)
 		}
 	}
-	cl.inputs = text
+	cl.inputs = cacheKey
 	use.tables = cl.inputTables[firstTable:]
-	return unsafe.String(unsafe.SliceData(text), len(text))
+	return unsafe.String(unsafe.SliceData(cacheKey), len(cacheKey))
 }
 
 // appendSubject appends the number and the series version of a subject that of() names. The number
 // is increased by 1, because 0 stands for a key that names no subject, which is allowed in a
 // formula. If historyOnly is set, the column does not read the newest report, so the version
 // ignores ticks.
-func (cl *columnLookup) appendSubject(text []byte, t *pit.Table, key string, historyOnly bool) []byte {
-	number, exists := cl.reader.Root.Find(key)
+func (cl *columnLookup) appendSubject(cacheKey []byte, t *pit.Table, subjectKey string, historyOnly bool) []byte {
+	number, exists := cl.reader.Root.Find(subjectKey)
 	if !exists {
-		return append(text, 0)
+		return append(cacheKey, 0)
 	}
 	version := seriesVersion(cl.reader.Root, t.Slot, number)
 	if historyOnly {
 		version = t.Base.Summary(number).History
 	}
-	return binary.AppendUvarint(binary.AppendUvarint(text, uint64(number)+1), version)
+	return binary.AppendUvarint(binary.AppendUvarint(cacheKey, uint64(number)+1), version)
 }
 
-// allReportLastDay reports whether each subject in keys has a report on a table's last day, on this
-// node. It returns false for a subject whose series is on another shard. Such a series has no
-// history version here, so the caller could not track its changes apart from ticks.
+// allReportLastDay reports whether every listed subject has a report on a table's last day, on this
+// node. A tick of such a subject then cannot change the older steps of any window, so these steps
+// may be cached (see expr.Block.Ticking).
+//
+// It returns false for a subject whose series is on another shard, because this node cannot tell a
+// tick of that series from other writes.
 func allReportLastDay(rt *model.Root, t *model.Table, keys []string) bool {
 	return !slices.ContainsFunc(keys, func(key string) bool {
 		number, exists := rt.Find(key)
@@ -129,7 +137,8 @@ func seriesVersion(rt *model.Root, slot int, number uint32) uint64 {
 }
 
 // appendTables appends the slots of the tables that a derived column reads. If stock splits adjust
-// any of its indicators, adjusted is true, and the slots include the tables of the split ratios.
+// any of its indicators, the result adjusted is true, and the slots include the tables of the split
+// ratios.
 func (cl *columnLookup) appendTables(slots []int, in *expr.Inputs) (_ []int, adjusted bool) {
 	slots = append(slots, in.Tables...)
 	for _, c := range in.Columns {
@@ -143,38 +152,38 @@ func (cl *columnLookup) appendTables(slots []int, in *expr.Inputs) (_ []int, adj
 }
 
 // appendSelection appends an encoding of which reports of a table the query sees.
-func appendSelection(text []byte, table *pit.Table) []byte {
+func appendSelection(cacheKey []byte, table *pit.Table) []byte {
 	fields := [...]int64{
 		int64(table.Slot), table.From, table.To,
 		boolToInt(table.Filter.HasKnown), table.Filter.Known, int64(len(table.Filter.Types)),
 	}
 	for _, n := range fields {
-		text = binary.AppendVarint(text, n)
+		cacheKey = binary.AppendVarint(cacheKey, n)
 	}
-	return appendTypes(text, table)
+	return appendTypes(cacheKey, table)
 }
 
 // appendTypes appends the report types that the query selects in a table. It appends nothing if the
 // query selects all types.
-func appendTypes(text []byte, table *pit.Table) []byte {
+func appendTypes(cacheKey []byte, table *pit.Table) []byte {
 	if table.Filter.Types == nil && !table.Filter.NoTypes {
-		return text
+		return cacheKey
 	}
-	text = append(text, byte(boolToInt(table.Filter.Ranked)))
-	text = binary.AppendVarint(text, int64(len(table.Filter.Types)))
+	cacheKey = append(cacheKey, byte(boolToInt(table.Filter.Ranked)))
+	cacheKey = binary.AppendVarint(cacheKey, int64(len(table.Filter.Types)))
 	for _, typ := range table.Filter.Types {
-		text = binary.AppendUvarint(text, uint64(typ))
+		cacheKey = binary.AppendUvarint(cacheKey, uint64(typ))
 	}
-	return text
+	return cacheKey
 }
 
-// appendShares appends the share basis of a split-adjusted history, which is the day in whose
-// shares all values are counted. It appends nothing for other queries.
-func appendShares(text []byte, shares model.ShareBasis) []byte {
+// appendShares appends the share basis of a split-adjusted history: the day up to which stock
+// splits are applied to all of its values. It appends nothing for other queries.
+func appendShares(cacheKey []byte, shares model.ShareBasis) []byte {
 	if !shares.Given {
-		return text
+		return cacheKey
 	}
-	return binary.AppendVarint(binary.AppendVarint(text, shares.Day), limitOf(shares.Known))
+	return binary.AppendVarint(binary.AppendVarint(cacheKey, shares.Day), limitOf(shares.Known))
 }
 
 func boolToInt(b bool) int64 {
@@ -230,8 +239,8 @@ func (d *derivedUse) state(chunk int) inputState {
 	return s
 }
 
-// addChanged returns the union of rows and the rows of a chunk whose inputs were written after
-// sinceVersion.
+// addChanged extends a set of rows by the rows of a chunk whose inputs were written after
+// sinceVersion, and returns the new set.
 func (d *derivedUse) addChanged(rows expr.Bits, chunk int, sinceVersion uint64) expr.Bits {
 	for _, t := range d.tables {
 		if t.version(chunk) > sinceVersion {

@@ -22,8 +22,8 @@ import (
 // therefore records where its own constants are in that list.
 
 // linker finds the units of a screen that has been scanned and parsed. It works on one unit at a
-// time: begin starts the shape, use adds the columns that the unit needs, and finish looks up or
-// compiles the unit.
+// time. The method begin starts the shape, the method use adds the columns that the unit needs, and
+// the method finish looks up or compiles the unit.
 type linker struct {
 	programs *screenPrograms
 	names    screenCatalog
@@ -32,7 +32,7 @@ type linker struct {
 
 	// columns holds all parsed columns of the screen, whether they are selected or not.
 	columns []expr.Item
-	// byName maps the name that a request gives a column with As to the index in columns.
+	// byName maps a column's explicit name, its field As, to the column's index.
 	byName map[string]int
 	// firstConstant[i] is the index of the first constant of column i, among the constants of all
 	// columns. A final entry holds their total number.
@@ -55,9 +55,9 @@ type linker struct {
 //   - The expressions are invalid or near a limit. The compiler then reports the error, which may
 //     span several units.
 //   - The expressions have cross-sections, whose days are planned for a whole program.
-//   - Several units have functions of the universe, and the node is a shard. Shards exchange one
-//     sample for each distinct function, and one message for all functions of the same nesting
-//     depth.
+//   - Several units have functions of the universe, and the node is a shard. A whole program
+//     exchanges the data of a repeated function only once, and combines all functions of the same
+//     nesting depth in one message. Separate units cannot do that.
 func (s *screenPrograms) link(q *protocol.Screen, names screenCatalog, e *expressions) *screenProgram {
 	l := linker{
 		programs: s,
@@ -89,8 +89,8 @@ func (s *screenPrograms) link(q *protocol.Screen, names screenCatalog, e *expres
 	shown := columns
 	if len(e.selected) > 0 {
 		shown = make([]expr.Unit, len(e.selected))
-		for i, at := range e.selected {
-			shown[i] = columns[at]
+		for i, column := range e.selected {
+			shown[i] = columns[column]
 		}
 	}
 	p := l.linked
@@ -116,8 +116,8 @@ func (l *linker) column(i int) expr.Unit {
 	l.begin(columnUnit)
 	l.use(i)
 	ref := l.reference(i)
-	// The reference has no constants, and the program shows receives only the constants of the
-	// columns, so both offsets are 0.
+	// Both offsets are 0: the reference has no constants of its own, and the program for the output
+	// columns receives only the constants of the columns.
 	return l.finish(0, 0, func() expr.Item { return expr.Item{Tree: ref.Tree(), Future: true} })
 }
 
@@ -132,13 +132,13 @@ func (l *linker) where() []expr.Unit {
 
 // filters returns the units of the filters. columns holds the units of all columns.
 //
-// The scan has recorded where the filters' constants end, which is where the constants of the sort
-// keys begin, but not where they start. The loop therefore goes from the last filter to the first.
+// The constants of the filters end where those of the sort keys begin, but their start is not
+// recorded. The loop therefore goes from the last filter to the first.
 func (l *linker) filters(columns []expr.Unit) []expr.Unit {
 	// This cannot fail, because the screen has been parsed.
 	filters, _ := parseFilters(l.screen)
 	units := make([]expr.Unit, len(filters))
-	first := l.parsed.sortsAt
+	firstConstant := l.parsed.sortsAt
 	for i := len(filters) - 1; i >= 0 && !l.failed; i-- {
 		f := filters[i]
 		column := len(columns) - f.Column.FromEnd
@@ -149,8 +149,8 @@ func (l *linker) filters(columns []expr.Unit) []expr.Unit {
 		// The unit contains only the used columns, so the position of the column changes.
 		f.Column = l.reference(column)
 		l.shape.AddFilter("", &f.Filter)
-		first -= len(l.shape.Constants)
-		units[i] = l.finish(first, l.parsed.columnsAt, func() expr.Item {
+		firstConstant -= len(l.shape.Constants)
+		units[i] = l.finish(firstConstant, l.parsed.columnsAt, func() expr.Item {
 			return expr.Item{Tree: expr.Filtered(nil, []expr.ColumnFilter{f}), Where: true, Unknowns: l.screen.Notices}
 		})
 	}
@@ -160,25 +160,25 @@ func (l *linker) filters(columns []expr.Unit) []expr.Unit {
 // sortKeys returns the units of the sort keys.
 func (l *linker) sortKeys() []expr.Unit {
 	units := make([]expr.Unit, len(l.screen.Sort))
-	first := l.parsed.sortsAt
+	firstConstant := l.parsed.sortsAt
 	for i, key := range l.screen.Sort {
 		l.begin(keyUnit)
-		units[i] = l.expression(key.Of, first, expr.Item{Key: true})
+		units[i] = l.expression(key.Of, firstConstant, expr.Item{Key: true})
 		parsedKey := l.parsed.picks[l.parsed.firstKey()+i]
-		first += parsedKey.Tree.ConstantCount()
+		firstConstant += parsedKey.Tree.ConstantCount()
 	}
 	return units
 }
 
-// expression completes the current unit with the text of an expression, and returns the unit. item
-// holds the flags for the compiler. first is the index of the expression's first constant among the
-// screen's constants.
-func (l *linker) expression(text string, first int, item expr.Item) expr.Unit {
+// expression completes the current unit with the text of an expression, and returns the unit. The
+// parameter item holds the flags for the compiler. firstConstant is the index of the expression's
+// first constant among the screen's constants.
+func (l *linker) expression(text string, firstConstant int, item expr.Item) expr.Unit {
 	l.useNamed(text, len(l.columns))
 	slices.Sort(l.used)
 	// Neither Add nor Bind can fail, because the screen has been scanned and parsed.
 	_ = l.shape.Add(text)
-	return l.finish(first, l.parsed.columnsAt, func() expr.Item {
+	return l.finish(firstConstant, l.parsed.columnsAt, func() expr.Item {
 		item.Tree, _ = expr.Bind(text, l.shape.Params)
 		return item
 	})
@@ -241,22 +241,22 @@ func (l *linker) reference(column int) expr.ColumnRef {
 // finish adds the used columns to the shape, and returns the cached or newly compiled unit. It
 // calls buildItem only if it has to compile. If the unit cannot be linked, it sets l.failed.
 //
-// first and columnsAt are indexes into the constants of the linked program. The constants of the
-// unit's own expression begin at first, and the constants of the screen's columns begin at
-// columnsAt.
-func (l *linker) finish(first, columnsAt int, buildItem func() expr.Item) (unit expr.Unit) {
+// firstConstant and columnsAt are indexes into the constants of the linked program. The constants
+// of the unit's own expression begin at firstConstant, and the constants of the screen's columns
+// begin at columnsAt.
+func (l *linker) finish(firstConstant, columnsAt int, buildItem func() expr.Item) (unit expr.Unit) {
 	if l.failed {
 		return unit
 	}
 	// So far, the shape holds only the constants of the unit's own expression.
 	for i := range l.shape.Constants {
-		unit.Constants = append(unit.Constants, first+i)
+		unit.Constants = append(unit.Constants, firstConstant+i)
 	}
 	for _, i := range l.used {
 		// This cannot fail, because the screen has been scanned.
 		_ = scanColumn(&l.shape, &l.screen.Columns[i], l.names)
-		for at := l.firstConstant[i]; at < l.firstConstant[i+1]; at++ {
-			unit.Constants = append(unit.Constants, columnsAt+at)
+		for constant := l.firstConstant[i]; constant < l.firstConstant[i+1]; constant++ {
+			unit.Constants = append(unit.Constants, columnsAt+constant)
 		}
 	}
 	p := l.programs.find(l.names, l.shape.Key)
@@ -276,7 +276,7 @@ func (l *linker) finish(first, columnsAt int, buildItem func() expr.Item) (unit 
 }
 
 // compile compiles and caches the current unit, and returns nil if the unit is invalid. The cache
-// stores a unit as a screenProgram that has only the program picks.
+// stores a unit as a screenProgram, with the unit's program in the field picks.
 func (l *linker) compile(item expr.Item) *screenProgram {
 	items := []expr.Item{item}
 	for _, i := range l.used {

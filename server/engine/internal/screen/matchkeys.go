@@ -14,11 +14,11 @@ import (
 type matchKeys struct {
 	// ordinals maps a subject's number to its position in the order of subject keys.
 	ordinals []uint32
-	// matches lists the matches of the current date, with their rows in frame.
+	// matches lists the matches of the current date, each with its row in the field frame.
 	matches []matchEntry
 	// frame holds the first sort key for every row of every block, whether it matches or not.
 	frame [1]protocol.ScreenValues
-	// out only fills the batch, and never sends it.
+	// out writes the result into a panel's batch. Unlike in a panel, the batch is never sent.
 	out batchWriter
 }
 
@@ -31,20 +31,21 @@ func (m *matchKeys) begin(key candidateKey, blocks int) {
 	prepareColumn(&m.frame[0], "", key.typ, blocks*expr.BlockSize)
 }
 
-// add records the matches of the block with the given index. passed holds the matching rows.
+// add records the matches of the block with the given index. The set passed holds the matching
+// rows.
 func (m *matchKeys) add(key candidateKey, block int, passed expr.Bits, s *subjectBlock, results *expr.Results) {
 	fillBlock(&m.frame[0], block, results, key.item)
 	// Visit each set bit of passed.
-	for word, left := range passed {
-		for ; left != 0; left &= left - 1 {
-			i := word*64 + bits.TrailingZeros64(left)
+	for word, remaining := range passed {
+		for ; remaining != 0; remaining &= remaining - 1 {
+			i := word*64 + bits.TrailingZeros64(remaining)
 			m.matches = append(m.matches, matchOf(m.ordinals[s.Number(i)], block*expr.BlockSize+i))
 		}
 	}
 }
 
 // finish replaces the rows of the batch with the matches of the current date, in the order of their
-// subject keys. at is that date in UTC seconds.
+// subject keys. The parameter at is that date in UTC seconds.
 func (m *matchKeys) finish(at int64) {
 	slices.Sort(m.matches)
 	m.out.clearRows()

@@ -13,15 +13,15 @@ import (
 )
 
 // Two options of a screen remove subjects from its universe before the screen runs. The option
-// fresh keeps the subjects whose current report is recent enough, and the option among keeps the
-// subjects that satisfy an expression. Unlike the screen's condition, they change the set over
+// "fresh" keeps the subjects whose current report is recent enough, and the option "among" keeps
+// the subjects that satisfy an expression. Unlike the screen's condition, they change the set over
 // which a function such as rank is computed. Plan.applyOptions applies them.
 
-// narrowingOptions holds the options that narrow a screen's universe: first fresh, then among. Each
-// option is a condition with its own program, which runs before the screen's programs.
+// narrowingOptions holds the options that narrow a screen's universe: first "fresh", then "among".
+// Each option is a condition with its own program, which runs before the screen's programs.
 type narrowingOptions struct {
 	fresh, among optionCondition
-	// age is the maximum age of a report that fresh accepts.
+	// age is the maximum age of a report that "fresh" accepts.
 	age expr.Span
 }
 
@@ -38,7 +38,7 @@ type optionCondition struct {
 	// The seen subjects are the members with a report before the option is applied, and the kept
 	// subjects are the members that satisfy the option. Notices and explanations need both. A
 	// universe of chunks stores them in seenRows and keptRows, and any other universe stores their
-	// numbers in seen and kept.
+	// numbers in the fields seen and kept.
 	seenRows, keptRows []notices.ChunkRows
 	seen, kept         []uint32
 	// keptCount is the number of this node's kept subjects, in either form.
@@ -67,8 +67,9 @@ func (n *narrowingOptions) cost(subjects, dates int) (cost float64) {
 	return cost
 }
 
-// slidingCost returns what the option among costs for one subject on one of many consecutive days,
-// where the windows of functions over time slide from day to day. The option fresh is not counted.
+// slidingCost returns what the option "among" costs for one subject on one of many consecutive
+// days, where the windows of functions over time slide from day to day. The option "fresh" is not
+// counted.
 func (n *narrowingOptions) slidingCost() float64 {
 	if n.among.program == nil {
 		return 0
@@ -76,11 +77,11 @@ func (n *narrowingOptions) slidingCost() float64 {
 	return n.among.program.picks.SlidingCost()
 }
 
-// freshCondition is the condition of fresh: report_date >= date("1970-01-01"). The date is a
-// placeholder, which Plan.applyOptions replaces with firstFreshDay before each run.
+// freshCondition is the condition of the option "fresh": report_date >= date("1970-01-01"). The
+// date is a placeholder, which Plan.applyOptions replaces with firstFreshDay before each run.
 var freshCondition = notices.DatedFrom(0)
 
-// parseAge parses the option fresh.
+// parseAge parses the option "fresh".
 func parseAge(text string) (expr.Span, error) {
 	n, unit, err := lex.ParseAge(text)
 	if err != nil {
@@ -91,7 +92,7 @@ func parseAge(text string) (expr.Span, error) {
 
 // renameExpression replaces the prefix "oldField: " of an error message with "newField: ". An
 // option is compiled as the condition of a screen, so its errors would otherwise blame the field
-// where. Errors without the prefix are returned unchanged.
+// "where". Errors without the prefix are returned unchanged.
 func renameExpression(err error, oldField, newField string) error {
 	if e, ok := errors.AsType[*protocol.Error](err); ok {
 		if rest, ok := strings.CutPrefix(e.Message, oldField+": "); ok {
@@ -101,7 +102,7 @@ func renameExpression(err error, oldField, newField string) error {
 	return err
 }
 
-// firstFreshDay returns the earliest report day that fresh accepts at a reader's point in time.
+// firstFreshDay returns the earliest report day that "fresh" accepts at a reader's point in time.
 func (n *narrowingOptions) firstFreshDay(r *pit.Reader) int64 {
 	return r.Period.FirstFreshDay(n.age, r.Day)
 }
@@ -116,7 +117,8 @@ func (s *Session) restrictToOption(o *optionCondition, m *expr.Machine) error {
 	o.seenRows = o.seenRows[:0]
 	o.keptRows = o.keptRows[:0]
 	err := m.Finish(u, func(_ int, results *expr.Results) error {
-		// Only the request of among ever has Notices set, so o is the option among.
+		// Only the option "among" ever has Notices set, so the missing values belong to that
+		// option.
 		if o.request.Notices {
 			s.missing[notices.Among].addCondition(&u.block, s.filter.keep(&u.block, results.Members), results)
 		}

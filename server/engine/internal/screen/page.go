@@ -12,9 +12,9 @@ import (
 )
 
 // A screen returns one page of its sorted matches. Session.pick collects the matches that may reach
-// the page, the candidates, in a candidateSet (rank.go). This file takes the remaining steps: rank
-// chooses the candidates of the page, fillRows describes their subjects, and prepareColumns,
-// placeRows and fillValues compute their columns.
+// the page, the candidates, in a candidateSet (rank.go). This file takes the remaining steps.
+// screenPage.rank chooses the candidates of the page, and fillRows describes their subjects. Then
+// prepareColumns, placeRows and fillValues compute their columns.
 
 // screenPage ranks the candidates of a screen, and fills in the rows and columns of its result.
 type screenPage struct {
@@ -32,18 +32,18 @@ type screenPage struct {
 	numbers []uint32
 }
 
-// rank sorts the candidates, applies top_per, and stores the requested page in s.onPage. It sets
-// r.Kept to the number of rows after top_per and before paging.
+// rank sorts the candidates, applies top_per (a limit on the rows of each group), and stores the
+// requested page in s.onPage. It sets r.Kept to the number of rows after top_per and before paging.
 func (s *screenPage) rank(page rank.Page, top *protocol.TopPer, r *protocol.ScreenResult) {
 	s.rankTexts()
-	// need is how many of the first candidates must be sorted. An offset beyond the last candidate
-	// is capped, so that the sum cannot overflow.
-	need := min(page.Offset, len(s.candidateSet.list)) + page.Limit
+	// Only the candidates up to the end of the page must be sorted. An offset beyond the last
+	// candidate is capped, so that the sum cannot overflow.
+	sortCount := min(page.Offset, len(s.candidateSet.list)) + page.Limit
 	if top.By != "" {
 		// Any candidate may be among the first of its group.
-		need = len(s.candidateSet.list)
+		sortCount = len(s.candidateSet.list)
 	}
-	ordered := s.firstCandidates(need, s.reader.Root)
+	ordered := s.firstCandidates(sortCount, s.reader.Root)
 	if top.By != "" {
 		ordered = s.firstOfGroups(ordered, top.Limit)
 		r.Kept = len(ordered)
@@ -66,8 +66,8 @@ type pageRow struct {
 func (s *screenPage) prepareColumns(p *expr.Program, q *protocol.Screen, r *protocol.ScreenResult) {
 	s.rows = s.rows[:0]
 	s.numbers = s.numbers[:0]
-	for row, at := range s.onPage {
-		c := &s.candidateSet.list[at]
+	for row, index := range s.onPage {
+		c := &s.candidateSet.list[index]
 		s.rows = append(s.rows, pageRow{int32(row), c.place})
 		s.numbers = append(s.numbers, c.number)
 	}
@@ -112,17 +112,17 @@ func (s *screenPage) fillValues(m *expr.Machine, u expr.Universe, r *protocol.Sc
 	return err
 }
 
-// fillRows fills in the subject of each row of the page. group is the key of top_per. If it is not
-// nil, each row also gets the name of its group.
+// fillRows fills in the subject of each row of the page. The parameter group is the key of top_per.
+// If it is not nil, each row also gets the name of its group.
 func (s *screenPage) fillRows(group *expr.GroupKey, r *protocol.ScreenResult) {
 	r.Rows = buffers.Sized(r.Rows, len(s.onPage))
 	s.numbers = s.numbers[:0]
-	for _, at := range s.onPage {
-		s.numbers = append(s.numbers, s.candidateSet.list[at].number)
+	for _, index := range s.onPage {
+		s.numbers = append(s.numbers, s.candidateSet.list[index].number)
 	}
 	s.reader.Root.PrefetchSubjects(s.numbers)
-	for row, at := range s.onPage {
-		c := &s.candidateSet.list[at]
+	for row, index := range s.onPage {
+		c := &s.candidateSet.list[index]
 		r.Rows[row] = s.rowOf(c.number)
 		if group != nil {
 			r.Rows[row].Group = s.groups.byKey(*group).name(c.group)

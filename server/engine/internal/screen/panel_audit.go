@@ -6,11 +6,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// The audit is the set of rules that produce the notices of a screen (audit.go). A panel runs the
-// audit at each date, with one exception. Some rules inspect the reports in the windows of
-// functions over time, which the audit lists as its Reaches. The windows of consecutive dates
-// overlap, so these rules run only once, at the last date of a timeline, for the subjects of all
-// its dates.
+// The audit records what a query has read, so that the rules of package notices can inspect it
+// (audit.go). A panel runs these rules at each date, with one exception. Some rules inspect the
+// reports in the windows of functions over time (audit_reaches.go). The windows of consecutive
+// dates overlap, so these rules run only once, at the last date of a timeline, for the subjects of
+// all its dates.
 
 // panelAudit is the state that the audits of all dates of a panel share.
 type panelAudit struct {
@@ -24,8 +24,8 @@ type panelAudit struct {
 	// reached collects the subjects of all dates so far, for the rules that inspect windows. It has
 	// one list for each expr.Scope, such as the matches or the whole universe.
 	reached [notices.BeforeAmong + 1][]uint32
-	// scopes is indexed by subject number. It has one bit for each list in reached that contains
-	// the subject. It is nil between timelines.
+	// scopes keeps duplicates out of these lists. Bit i of scopes[n] is set if reached[i] contains
+	// the subject with number n. It is nil between timelines.
 	scopes []uint8
 }
 

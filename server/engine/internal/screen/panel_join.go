@@ -26,37 +26,43 @@ type joinSegment struct {
 	// keys and times hold the subject key and the time of each row, in the order of the request.
 	keys  []string
 	times []int64
-	// requested has one entry for each row, in the order of the request. An entry holds the ordinal
-	// of the subject (see ordinalsOf), and the row's index in keys, times and values.
+	// requested has one entry for each row of the segment, in the order of the request. It borrows
+	// the type matchEntry, whether the row matches or not, for a pair of numbers. The entry's
+	// ordinal is the position of the subject in key order. The entry's row is its index in the
+	// fields keys, times and values.
 	requested []matchEntry
-	// rows[i] holds the entries of requested whose time is date i of the timeline, sorted by
-	// subject.
+	// rows holds the same entries grouped by time: rows[i] has those at date i of the timeline,
+	// sorted by subject.
 	rows [][]matchEntry
 	// values holds the output columns, in the order of the request.
 	values []protocol.ScreenValues
-	// wanted is a scratch buffer of narrow.
+	// wanted lists the members that are requested at the current date. Only the method narrow uses
+	// it.
 	wanted []uint32
 }
 
 // unknownSubject is the ordinal of a key that names no subject.
 const unknownSubject = math.MaxUint32
 
-// joinRowValues estimates how many values a joinSegment stores for one row: the output columns, and
-// four more for the key, the time and the entries that locate the row.
+// joinRowValues estimates the size of one row of a joinSegment, as a number of values. It counts
+// one for each output column, and four more for the key, the time and the two entries that locate
+// the row.
 func (p *panelRun) joinRowValues() int { return 4 + len(p.frame) }
 
-// joinLength returns the maximum number of rows in a joinSegment.
+// joinLength returns the maximum number of rows in a joinSegment. The more columns the join has,
+// the fewer rows fit.
 func (p *panelRun) joinLength() int {
 	const maxValues = 4 << 20
 	return maxValues / p.joinRowValues()
 }
 
-// rowsAreIndependent reports whether a subject's row is independent of the other subjects of the
-// universe.
+// rowsAreIndependent reports whether a subject's values can be computed without the other members.
+// That is so if there is no function of the universe in the condition (the program "picks"), in the
+// output columns (the program "shows"), or in the option "among".
 func (p *panelRun) rowsAreIndependent() bool {
-	among := p.session.compiler.narrowing.among.program
+	amongProgram := p.session.compiler.narrowing.among.program
 	return !p.program.picks.AcrossUniverse() && !p.program.shows.AcrossUniverse() &&
-		(among == nil || !among.picks.AcrossUniverse())
+		(amongProgram == nil || !amongProgram.picks.AcrossUniverse())
 }
 
 // checkJoin rejects a join that costs too much. Independent rows are computed only as requested.
@@ -77,6 +83,7 @@ func (p *panelRun) checkJoin(q *protocol.Panel) error {
 // beginJoin groups the rows of a segment by time, and starts a timeline of their distinct times.
 func (p *panelRun) beginJoin(keys []string, times []int64) (*joinSegment, error) {
 	s := p.session
+	// Allow twice the size of a number for each value, which is enough for the header of a text.
 	if err := s.universe.reader.Query.Hold(running.Rows, 2*valueBytes*len(keys)*p.joinRowValues()); err != nil {
 		if e, ok := errors.AsType[*protocol.Error](err); ok && e.Code == protocol.CodeTooLarge {
 			err = protocol.Errorf(e.Code, "the join is too large, so split it: %s", e.Message)
@@ -101,7 +108,7 @@ func (p *panelRun) beginJoin(keys []string, times []int64) (*joinSegment, error)
 		return nil, err
 	}
 	var dates []int64
-	// Cut sorted into runs of equal times. sorted[first:i] is the current run.
+	// Cut the entries into runs of equal times. sorted[first:i] is the current run.
 	for first, i := 0, 1; i <= len(sorted); i++ {
 		at := times[sorted[first].row()]
 		if i == len(sorted) || times[sorted[i].row()] != at {
@@ -116,10 +123,10 @@ func (p *panelRun) beginJoin(keys []string, times []int64) (*joinSegment, error)
 		pit.AllMissing(column.Numbers)
 		j.values = append(j.values, column)
 	}
-	// A timeline normally slides the windows of functions over time from date to date, which
-	// computes about slidingGain rows for the cost of one separate row. But sliding computes every
-	// subject at every date. If the join requests only a few of these rows, the timeline is made
-	// sparse, and computes each date separately.
+	// A timeline normally slides the windows of functions over time from date to date. That makes
+	// one subject at one date about slidingGain times cheaper, but it computes every subject at
+	// every date. If the join requests only a few of these pairs, it is cheaper to compute each
+	// date separately, which a sparse timeline does.
 	const slidingGain = 16
 	t := p.beginDates(dates)
 	separateIsCheaper := len(keys)*slidingGain < len(subjects)*len(dates)
@@ -141,11 +148,15 @@ func hasMatch(sorted []matchEntry, ordinal uint32) bool {
 	return ok
 }
 
-// narrow lets only the subjects that are requested at a date match. date is an index into the
-// timeline. If rows are independent, narrow also reduces the open universe to these subjects.
+// narrow restricts the screen at one date to the subjects that the join requests at that date. The
+// date is an index into the timeline, and the universe must already be open at it.
+//
+// If rows are independent, narrow removes all other members from the universe. Otherwise they stay,
+// because functions of the universe need them, but they do not count as matches.
 func (j *joinSegment) narrow(date int) {
 	s := j.panel.session
 	u := &s.universe
+	// panelRun.findMatches skips the subjects that are not in this list.
 	j.panel.joined = j.rows[date]
 	if !j.panel.rowsAreIndependent() {
 		return
@@ -155,11 +166,11 @@ func (j *joinSegment) narrow(date int) {
 	// If the universe has all visible subjects, the requested subjects can be listed without
 	// scanning the members.
 	if u.members.size() == len(u.Root.VisibleSubjects()) {
-		for _, m := range j.rows[date] {
-			if m.ordinal() == unknownSubject {
+		for _, entry := range j.rows[date] {
+			if entry.ordinal() == unknownSubject {
 				continue
 			}
-			number := byOrdinal[m.ordinal()]
+			number := byOrdinal[entry.ordinal()]
 			if s.owns(number) && !u.Root.Hidden(number) {
 				wanted = append(wanted, number)
 			}
@@ -173,43 +184,46 @@ func (j *joinSegment) narrow(date int) {
 	}
 	// A request may list the same subject and time more than once.
 	j.wanted = slices.Compact(wanted)
+	// Make these subjects the only members.
 	u.members.partition(j.wanted)
 }
 
-// copyValues copies the values of a date's rows from the frame to j.values. Rows that did not match
-// stay missing.
+// copyValues saves the values that are requested at a date in j.values. It takes them from the
+// panel's frame, the buffer that holds the output columns of the current date. The values of a
+// subject that did not match stay missing.
 func (j *joinSegment) copyValues(date int) {
-	for _, entry := range j.rows[date] {
-		m, ok := findMatch(j.panel.matches, entry.ordinal())
+	for _, requested := range j.rows[date] {
+		match, ok := findMatch(j.panel.matches, requested.ordinal())
 		if !ok {
 			continue
 		}
 		for k := range j.values {
-			c := &j.values[k]
-			copyValue(c, entry.row(), &j.panel.frame[k], m.row())
-			if c.Type == protocol.ValueSet {
+			column := &j.values[k]
+			copyValue(column, requested.row(), &j.panel.frame[k], match.row())
+			if column.Type == protocol.ValueSet {
 				// The frame reuses this slice at the next date.
-				c.Sets[entry.row()].Texts = slices.Clone(c.Sets[entry.row()].Texts)
+				column.Sets[requested.row()].Texts = slices.Clone(column.Sets[requested.row()].Texts)
 			}
 		}
 	}
 }
 
 // deliver adds the segment's rows to the batch in the order of the request, and sends each batch
-// that is due. earlierRows is the number of rows in earlier segments.
+// that is due. earlierRows is the number of rows in earlier segments. Only the coordinator sends
+// batches. On other shards the writer is silent, and deliver does nothing.
 func (j *joinSegment) deliver(earlierRows int) error {
-	b := &j.panel.out
-	for first := 0; first < len(j.requested) && !b.silent; {
-		if err := b.makeRoom(Progress{Done: earlierRows + first}); err != nil {
+	writer := &j.panel.out
+	for first := 0; first < len(j.requested) && !writer.silent; {
+		if err := writer.makeRoom(Progress{Done: earlierRows + first}); err != nil {
 			return err
 		}
-		added := b.addValues(j.values, j.requested[first:])
-		for _, m := range added {
-			at := j.times[m.row()]
-			if m.ordinal() == unknownSubject {
-				b.addUnknown(j.keys[m.row()], at)
+		added := writer.addValues(j.values, j.requested[first:])
+		for _, entry := range added {
+			at := j.times[entry.row()]
+			if entry.ordinal() == unknownSubject {
+				writer.addUnknown(j.keys[entry.row()], at)
 			} else {
-				b.addSubjects([]matchEntry{m}, at)
+				writer.addSubjects([]matchEntry{entry}, at)
 			}
 		}
 		first += len(added)

@@ -20,14 +20,14 @@ import (
 //  1. scan splits the texts into a shape and a list of constants. "pe < 10" and "pe < 15" have the
 //     same shape, and differ only in their constants. Programs are cached by their shape.
 //  2. parse builds the syntax trees. It is usually skipped if a program is cached for the shape.
-//  3. compile builds the programs from the trees, unless they are linked (link.go). complete then
-//     finishes the programs in either case.
+//  3. compile builds the programs from the trees, unless they are linked (link.go). The method
+//     complete then finishes the programs in either case.
 //
 // The file also has the catalogs through which the compiler resolves names.
 
-// expressions holds the expressions of a screen, which compile to two programs. The program named
-// picks decides which subjects are returned and in what order, and runs over the whole universe.
-// The program named shows computes the output columns, usually only for the page.
+// expressions holds the expressions of a screen, which compile to two programs. The program "picks"
+// decides which subjects are returned and in what order, and runs over the whole universe. The
+// program "shows" computes the output columns, usually only for the page.
 type expressions struct {
 	parsedParams
 	// shape.Constants holds the constants of the condition with its filters, the sort keys and the
@@ -41,19 +41,19 @@ type expressions struct {
 	where bool
 	// sorts holds the direction of each sort key.
 	sorts []rank.Direction
-	// grouped is set in a request for groups. Then picks has only the condition, and shows has the
-	// sort keys followed by the columns.
+	// grouped is set in a request for groups. Then "picks" has only the condition, and "shows" has
+	// the sort keys followed by the columns.
 	grouped bool
 
-	// picks holds the parsed input of the program picks: the condition, the sort keys, and the
-	// columns that these may refer to. picks, shows and selected are valid only after parse.
+	// picks holds the syntax trees of the program "picks": the condition, the sort keys, and the
+	// columns that these may refer to. This field and the next two are set by the method parse.
 	picks []expr.Item
-	// shows holds the parsed input of the program shows: a reference to each selected column,
+	// shows holds the syntax trees of the program "shows": a reference to each selected column,
 	// followed by all columns.
 	shows []expr.Item
 
-	// selected holds the indexes of the columns that the request's field select names. It is empty
-	// if the request returns all columns.
+	// selected holds the indexes of the columns that the request lists in its field "select". It is
+	// empty if the request returns all columns.
 	selected []int
 }
 
@@ -65,7 +65,7 @@ func (e *expressions) end() {
 	clear(e.shows)
 }
 
-// pickConstants returns the constants of the program picks. They include the constants of the
+// pickConstants returns the constants of the program "picks". They include the constants of the
 // columns, because the condition and the sort keys may refer to columns.
 func (e *expressions) pickConstants() []expr.Constant {
 	if e.grouped {
@@ -74,7 +74,7 @@ func (e *expressions) pickConstants() []expr.Constant {
 	return e.shape.Constants
 }
 
-// showConstants returns the constants of the program shows.
+// showConstants returns the constants of the program "shows".
 func (e *expressions) showConstants() []expr.Constant {
 	if e.grouped {
 		return e.shape.Constants[e.sortsAt:]
@@ -172,7 +172,8 @@ func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
 		}
 		e.shows = append(e.shows, item)
 		// The condition and the sort keys may refer to a column by name, and a filter to any
-		// column. Named makes the column available to them without giving it a result in picks.
+		// column. The flag Named makes the column a mere definition: they can refer to it, but it
+		// yields no result in e.picks.
 		if item.As != "" || len(q.Filters) > 0 {
 			item.Named = true
 			e.picks = append(e.picks, item)
@@ -190,8 +191,8 @@ func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
 }
 
 // parseColumn parses a column. If the request gives the column no name, its text may be the ID of
-// an indicator, which need not be a valid expression. A column without a name gets its text as its
-// name, unless that text is itself a single name.
+// an indicator, such as 10k, which need not be a valid expression. Otherwise an unnamed column such
+// as close * 2 gets its text as its name, unless that text is itself a single name.
 func parseColumn(c *protocol.ScreenColumn, names screenCatalog, params expr.Params) (expr.Item, error) {
 	if c.As == "" {
 		if _, ok := names.Indicator(names.own, c.Of); ok {
@@ -199,6 +200,7 @@ func parseColumn(c *protocol.ScreenColumn, names screenCatalog, params expr.Para
 		}
 	}
 	tree, err := expr.Bind(c.Of, params)
+	// An output column may call ahead(), which the flag Future allows.
 	item := expr.Item{Tree: tree, As: c.As, Future: true}
 	if err == nil && !tree.IsName() {
 		item.As = columnName(c)
@@ -206,7 +208,7 @@ func parseColumn(c *protocol.ScreenColumn, names screenCatalog, params expr.Para
 	return item, err
 }
 
-// firstKey returns the index of the first sort key in picks, where the sort keys follow the
+// firstKey returns the index of the first sort key in e.picks, where the sort keys follow the
 // condition.
 func (e *expressions) firstKey() int {
 	if e.where {
@@ -263,8 +265,8 @@ func (e *expressions) groupOf(top *protocol.TopPer, names screenCatalog) (*expr.
 	return &key, nil
 }
 
-// locateError prefixes a compile error with the name of the expression that caused it. items is the
-// list that was compiled.
+// locateError prefixes a compile error with the name of the expression that caused it. The
+// parameter items is the list that was compiled.
 func (e *expressions) locateError(items []expr.Item, err error) error {
 	var exprErr *expr.Error
 	if !errors.As(err, &exprErr) {
@@ -276,12 +278,12 @@ func (e *expressions) locateError(items []expr.Item, err error) error {
 	case item.Where:
 		return atExpression("where", err)
 	case e.grouped && exprErr.Item < len(e.sorts):
-		// In a request for groups, the sort keys are at the front of shows.
+		// In a request for groups, the sort keys are at the front of e.shows.
 		return atExpression(nameOfKey(exprErr.Item), err)
 	case item.As != "" || item.Named || itemsAreShows:
 		return atExpression(nameOfColumn(&protocol.ScreenColumn{As: item.As, Of: item.Tree.Text()}), err)
 	}
-	// Any other item is a sort key in picks.
+	// Any other item is a sort key in e.picks.
 	return atExpression(nameOfKey(exprErr.Item-e.firstKey()), err)
 }
 
@@ -308,8 +310,8 @@ func (s screenCatalog) Indicators(slot int) iter.Seq[string] {
 }
 
 // HasTagKind reports whether any subject has or had a tag of this kind. The search usually ends at
-// the first subject. A root that awaits its subjects accepts every kind, so that a screen can be
-// saved before the data arrives.
+// the first subject. A screen may be saved before any subjects exist, so in that case every kind is
+// accepted (see model.Root.AwaitsSubjects).
 func (s screenCatalog) HasTagKind(kind string) bool {
 	for found := range s.TagKinds() {
 		if found == kind {
@@ -339,8 +341,8 @@ func (s screenCatalog) TagKinds() iter.Seq[string] {
 	}
 }
 
-// HasSubject reports whether a key names a subject. A root that awaits its subjects accepts every
-// key.
+// HasSubject reports whether a key names a subject. Like HasTagKind, it accepts every key for a
+// screen that is saved before any subjects exist.
 func (s screenCatalog) HasSubject(key string) bool {
 	_, ok := s.root.Find(key)
 	return ok || s.root.AwaitsSubjects()

@@ -14,22 +14,22 @@ import (
 // the result. A shard's message is called a part. Part 0 is the coordinator's own.
 
 // shardCandidates ranks this shard's candidates, and returns the candidates that could be on the
-// merged page of all shards. It leaves the same candidates in s.onPage. group is the key of
-// top_per, or nil. r supplies this shard's counts.
+// merged page of all shards. It leaves the same candidates in s.onPage. The parameter group is the
+// key of top_per, or nil. r supplies this shard's counts.
 func (s *screenPage) shardCandidates(top *protocol.TopPer, group *expr.GroupKey, r *protocol.ScreenResult) partial.Page {
 	// The offset applies only to the merged order, so the shard sends the rows before the page too.
-	need := min(s.cut.Offset, len(s.list)) + s.cut.Limit
+	sendCount := min(s.cut.Offset, len(s.list)) + s.cut.Limit
 	// With top_per, any candidate may be among the first of its group, and the result counts all
 	// such rows.
 	if group != nil {
-		need = len(s.list)
+		sendCount = len(s.list)
 	}
-	s.rank(rank.Page{Limit: need}, top, r)
+	s.rank(rank.Page{Limit: sendCount}, top, r)
 	page := partial.Page{Cut: s.cut, PerGroup: rank.Page{Limit: top.Limit}, Universe: r.Universe, Total: r.Total}
 	page.Grow(len(s.onPage))
-	for _, at := range s.onPage {
+	for _, index := range s.onPage {
 		for k, key := range s.sortKeys {
-			i := int(at)*len(s.sortKeys) + k
+			i := int(index)*len(s.sortKeys) + k
 			if key.typ == expr.Text {
 				// The encoding of a text in s.keys is comparable only within this shard.
 				page.TextKey(s.texts[i], key.direction)
@@ -37,7 +37,7 @@ func (s *screenPage) shardCandidates(top *protocol.TopPer, group *expr.GroupKey,
 				page.Key(s.keys[i])
 			}
 		}
-		c := &s.list[at]
+		c := &s.list[index]
 		name := ""
 		if group != nil {
 			name = s.groups.byKey(*group).name(c.group)
@@ -47,9 +47,9 @@ func (s *screenPage) shardCandidates(top *protocol.TopPer, group *expr.GroupKey,
 	return page
 }
 
-// fillMerged fills in the coordinator's result from a merged page. own holds the coordinator's
-// columns, and parts holds the encoded columns of the other shards, from index 1 on.
-func (s *screenPage) fillMerged(page *partial.Page, own []protocol.ScreenValues, parts [][]byte,
+// fillMerged fills in the coordinator's result from a merged page. ownColumns holds the
+// coordinator's columns. The parts from index 1 on hold the encoded columns of the other shards.
+func (s *screenPage) fillMerged(page *partial.Page, ownColumns []protocol.ScreenValues, parts [][]byte,
 	r *protocol.ScreenResult) error {
 	r.Universe = page.Universe
 	r.Total = page.Total
@@ -58,10 +58,10 @@ func (s *screenPage) fillMerged(page *partial.Page, own []protocol.ScreenValues,
 		r.Kept = page.Kept
 	}
 	r.Rows = buffers.Sized(r.Rows, len(page.Rows))
-	r.Columns = buffers.Sized(r.Columns, len(own))
-	for i := range own {
-		r.Columns[i].Name = own[i].Name
-		r.Columns[i].Type = own[i].Type
+	r.Columns = buffers.Sized(r.Columns, len(ownColumns))
+	for i := range ownColumns {
+		r.Columns[i].Name = ownColumns[i].Name
+		r.Columns[i].Type = ownColumns[i].Type
 		sizeColumn(&r.Columns[i], len(page.Rows))
 	}
 	readers := make([]partial.Reader, len(parts))
@@ -73,8 +73,8 @@ func (s *screenPage) fillMerged(page *partial.Page, own []protocol.ScreenValues,
 	for row, origin := range page.Rows {
 		// The row is candidate number origin.Index of part number origin.Part.
 		if origin.Part == 0 {
-			for i := range own {
-				copyValue(&r.Columns[i], row, &own[i], origin.Index)
+			for i := range ownColumns {
+				copyValue(&r.Columns[i], row, &ownColumns[i], origin.Index)
 			}
 		} else {
 			// A shard may also send rows that precede the page. They are decoded into the same row

@@ -12,11 +12,11 @@ import (
 // A Plan has no state of its own. Its Session owns the state, and a screen takes these steps in
 // this order:
 //
-//  1. universe.open resolves the table, the point in time and the members, and returns the names
-//     that expressions may use.
+//  1. universe.open resolves the table, the point in time and the members, and returns the catalog
+//     of the names that expressions may use.
 //  2. Session.compile compiles the expressions with those names, and checks their cost for those
-//     members. The session's compiler holds the constants and the programs of the options fresh and
-//     among.
+//     members. The session's compiler holds the constants and the programs of the options "fresh"
+//     and "among".
 //  3. Plan.narrow runs the programs of the options, and removes the members that fail them from the
 //     universe.
 //  4. Session.pick evaluates the condition and the sort keys for the remaining members, and adds
@@ -24,7 +24,7 @@ import (
 //     the universe by then.
 //
 // The plan then ranks the page and computes its columns. A screen at many dates compiles once, and
-// repeats open, narrow and pick at each date.
+// repeats steps 1, 3 and 4 at each date.
 //
 // Plan is this package's boundary to other nodes: a Session cannot reach a Plan, and only the files
 // plan*.go may name the type. Every shard runs the same method, and all shards must pass through
@@ -47,7 +47,7 @@ func (p Plan) share(stage exchange.Step, v partial.Value) error {
 	return p.Shards.Share(stage, v)
 }
 
-// collect is like share, but only the coordinator receives the merged value.
+// collect is like Plan.share, but only the coordinator receives the merged value.
 func (p Plan) collect(stage exchange.Step, v partial.Value) error {
 	if err := p.Session.universe.reader.Failure(); err != nil {
 		return err
@@ -55,9 +55,9 @@ func (p Plan) collect(stage exchange.Step, v partial.Value) error {
 	return p.Shards.Collect(stage, v)
 }
 
-// narrow applies the options fresh and among to a universe that was just opened, after checking the
-// limit on computed keys. On shards, it then evaluates the formulas that the program reads and that
-// need the subjects of all shards.
+// narrow applies the options "fresh" and "among" to a universe that was just opened. It first
+// checks the limit on computed keys, such as the key in of(tag("fund"), close). On shards, it
+// finally evaluates those formulas of the program that need the subjects of all shards.
 func (p Plan) narrow(program *screenProgram) error {
 	if err := checkKeys(p.Session.universe.Root, p.Session.universe.request, program.reads()); err != nil {
 		return err
@@ -68,8 +68,9 @@ func (p Plan) narrow(program *screenProgram) error {
 	return p.stageProgramFormulas(program)
 }
 
-// applyOptions restricts the universe by fresh and then by among. It records both options in the
-// universe's scope, so that cross-sections can apply them on other days.
+// applyOptions restricts the universe by the option "fresh", and then by the option "among". It
+// records both in u.scope, the definition of the universe, so that cross-sections can apply them on
+// other days.
 func (p Plan) applyOptions() error {
 	s := p.Session
 	u := &s.universe
@@ -95,8 +96,8 @@ func (p Plan) applyOptions() error {
 		return nil
 	}
 	// A sweep stores the values that a query computes for many dates at once (sweep.go). The
-	// cross-sections of among have a different universe from the screen's cross-sections, so they
-	// use their own sweep until this method returns.
+	// cross-sections in the option "among" have a different universe from the screen's
+	// cross-sections, so they use their own sweep until this method returns.
 	if among.program.picks.HasSections() {
 		u.dates.needSweep()
 		screenSweep := u.dates.sweep
@@ -157,37 +158,38 @@ func (p Plan) RankingNotices(r *Ranking) ([]protocol.Notice, error) {
 	return p.gatherNotices(rows)
 }
 
-// screenNotices returns the notices of a screen or a request for groups that has just run. returned
-// lists this shard's subjects on the page. rows is the number of rows before paging, and matters
-// only on the coordinator.
-func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, returned []uint32,
-	rows int) ([]protocol.Notice, error) {
+// screenNotices returns the notices of a screen or a request for groups that has just run. onPage
+// lists this shard's subjects on the page. totalRows is the number of rows before paging, and
+// matters only on the coordinator.
+func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, onPage []uint32,
+	totalRows int) ([]protocol.Notice, error) {
 	s := p.Session
-	if err := s.auditScreen(q, program, returned); err != nil {
+	if err := s.auditScreen(q, program, onPage); err != nil {
 		return nil, err
 	}
 	if !p.Shards.Leads() {
 		// The shards' numbers are added up, and the coordinator's number is already the total.
-		rows = 0
+		totalRows = 0
 	}
 	s.audit.Listed = q.Subjects
-	all, err := p.gatherNotices(rows)
-	// A simulated query is a panel or the backtest of a portfolio. It gets the notice warm_up
-	// instead of missing_data.
+	all, err := p.gatherNotices(totalRows)
+	// A simulated query is a panel or the backtest of a portfolio. It gets the notice "warm_up"
+	// instead of "missing_data".
 	if err != nil || s.audit.Simulated {
 		return all, err
 	}
-	n, err := p.missingNotice(q, program)
+	missing, err := p.missingNotice(q, program)
 	// A count of zero means that there is no notice.
-	if n.Count > 0 {
-		all = append(all, n)
+	if missing.Count > 0 {
+		all = append(all, missing)
 	}
 	return all, err
 }
 
 // gatherNotices runs the rules of the audit, and merges their findings across shards. That takes
-// two rounds, because some rules follow up on what all shards have found in the first round. rows
-// is this shard's contribution to the total number of rows. Only the coordinator returns notices.
+// two rounds, because some rules follow up on what all shards have found in the first round. The
+// parameter rows is this shard's contribution to the total number of rows. Only the coordinator
+// returns notices.
 func (p Plan) gatherNotices(rows int) ([]protocol.Notice, error) {
 	s := p.Session
 	s.audit.Inspect(rows)

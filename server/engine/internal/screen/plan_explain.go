@@ -71,8 +71,9 @@ func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	if err := p.narrow(program); err != nil {
 		return err
 	}
-	// Find out how far the subject got: fresh is applied first, and then among. Only the subject's
-	// owner knows, so the shards merge these flags before they branch on them.
+	// Find out how far the subject got: the option "fresh" is applied first, and then the option
+	// "among". Only the subject's owner knows, so the shards merge these flags before they branch
+	// on them.
 	reached := func(o *optionCondition) bool { return o.program != nil && slices.Contains(o.seenNumbers(), number) }
 	stillMember := slices.Contains(u.members.numbers(), number)
 	reachedAmong := reached(&s.compiler.narrowing.among)
@@ -94,8 +95,8 @@ func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	return nil
 }
 
-// explainOption explains the condition of the option that has removed the subject. option is
-// protocol.ExcludedByFresh or protocol.ExcludedByAmong.
+// explainOption explains the condition of the option that has removed the subject. The parameter
+// option is protocol.ExcludedByFresh or protocol.ExcludedByAmong.
 //
 // It explains a copy of the screen in which the option's condition replaces the screen's condition.
 // The copy keeps only the options that are applied earlier, so the subject remains a member.
@@ -126,16 +127,18 @@ const maxExplainRuns = 32
 // explainParts fills in the first protocol.MaxParts parts of a screen's expressions.
 //
 // It compiles a program with one result for each part, up to a maximum number of parts. A function
-// over time has parts for each of its steps, the reports in its window. Some steps appear in the
-// explanation only if the subject has a report for them, which is known only after the program has
-// run. If absent steps have used up the maximum, the explanation is too short. The program is then
-// compiled and run again without the steps that are now known to be absent.
+// over time has parts for each of its steps, the reports in its window.
+//
+// Some steps appear in the explanation only if the subject has a report for them, which is known
+// only after the program has run. The other steps are absent, but still count against the maximum,
+// so the explanation may come out too short. The program is then compiled and run again without the
+// steps that are now known to be absent.
 func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explainState) error {
 	s := p.Session
 	if err := s.compiler.parse(q, names); err != nil {
 		return err
 	}
-	// The rest of picks repeats columns, which shows already contains.
+	// The remaining items of the field picks are columns, which the field shows contains too.
 	conditionAndSortKeys := s.compiler.picks[:s.compiler.firstKey()+len(s.compiler.sorts)]
 	items := slices.Concat(conditionAndSortKeys, s.compiler.shows)
 	members := s.universe.members.numbers()
@@ -162,9 +165,9 @@ func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explainSt
 		if err := s.explainRun(e, program, m, parts); err != nil {
 			return err
 		}
-		// The owner decides whether another run is needed, and then sends its progress to all
-		// shards. e.Reported is set only on the owner, and only if the subject has a report. An
-		// empty progress means that the explanation is complete.
+		// The owner decides whether another run is needed, and then tells all shards which steps it
+		// has found so far, its progress. e.Reported is set only on the owner, and only if the
+		// subject has a report. An empty progress means that the explanation is complete.
 		var progress string
 		compilerStoppedEarly := len(parts) >= maxCompiled
 		if e.Reported && compilerStoppedEarly && len(e.Parts) < protocol.MaxParts {

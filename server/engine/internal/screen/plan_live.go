@@ -17,10 +17,10 @@ import (
 // LiveScreen runs a screen for a watch. If possible, it tests only the subjects that have changed
 // since the last run with the same LivePage.
 //
-// If reused is nil, r has the whole page. Otherwise r has only the new and changed rows, and reused
-// has one entry for each row of the page: the row's position on the previous page, or -1 if the row
-// is in r. For example, [1, -1] means that the old second row comes first, followed by the only row
-// of r.
+// The result reused says how the new page is assembled. If it is nil, r has the whole page.
+// Otherwise r has only the new and changed rows, and reused has one entry for each row of the page:
+// the row's position on the previous page, or -1 if the row is in r. For example, [1, -1] means
+// that the old second row comes first, followed by the only row of r.
 func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal,
 	r *protocol.ScreenResult) (reused []int32, err error) {
 	s := p.Session
@@ -38,6 +38,7 @@ func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal,
 		return nil, p.run(q, program, m, group, r)
 	}
 	s.live.page = live
+	// A change to an input that all subjects share, such as the day, may change every row.
 	shared := sharedInputsOf(u.Root, u.reader.Day)
 	changesKnown := false
 	if hasPreviousRun && shared == live.shared {
@@ -98,7 +99,7 @@ func (p Plan) rankLive(q *protocol.Screen, program *screenProgram, m *screenMach
 // suitsLivePage reports whether a screen can be updated incrementally. All of these must hold:
 //
 //   - The screen reads the present, on a single node.
-//   - It requests no notices, and has neither top_per nor the row filter of the field Only.
+//   - It requests no notices, and has neither top_per nor a row filter (rowfilter.go).
 //   - A row depends on no other subject, except through the function of(). This rules out functions
 //     of the universe, formulas that contain them, and the last day of a table, which a report of
 //     any subject may move.
@@ -110,15 +111,15 @@ func (p Plan) suitsLivePage(q *protocol.Screen, program *screenProgram) bool {
 	if sharded || dated || q.Notices || q.TopPer.By != "" {
 		return false
 	}
-	for _, each := range [...]*screenProgram{program, s.compiler.narrowing.among.program} {
-		if each == nil {
-			// The option among is not given.
+	for _, checked := range [...]*screenProgram{program, s.compiler.narrowing.among.program} {
+		if checked == nil {
+			// The option "among" is not given.
 			continue
 		}
-		if each.picks.AcrossUniverse() || each.shows.AcrossUniverse() {
+		if checked.picks.AcrossUniverse() || checked.shows.AcrossUniverse() {
 			return false
 		}
-		if reads := each.reads(); len(reads.Formulas) > 0 || len(reads.Ends) > 0 {
+		if reads := checked.reads(); len(reads.Formulas) > 0 || len(reads.Ends) > 0 {
 			return false
 		}
 	}
@@ -136,9 +137,9 @@ func (p Plan) leaderCount() int {
 	return s.page.cut.Offset + s.page.cut.Limit + policy.reserve
 }
 
-// collectChanged stores the subjects that have changed since the last run in liveWork.changed.
-// complete is false if the rows of other subjects may have changed too. That is the case if the
-// journal does not know the changes, or if the function of() may read a changed subject.
+// collectChanged stores the subjects that have changed since the last run in liveWork.changed. It
+// reports whether only the rows of these subjects can have changed. That is not so if the journal
+// does not know the changes, or if the function of() may read a changed subject.
 func (p Plan) collectChanged(journal Journal) (complete bool) {
 	s := p.Session
 	work := &s.live
@@ -167,14 +168,15 @@ func (p Plan) buildRetestList() []uint32 {
 }
 
 // updateLeaders runs the screen on the subjects that buildRetestList has stored. It leaves in
-// screenPage.onPage the candidates that are certain to be the first matches. decided is true if
-// these candidates cover the whole page.
+// screenPage.onPage the candidates that are certain to be the first matches. The result decided is
+// true if these candidates cover the whole page.
 func (p Plan) updateLeaders(program *screenProgram, m *screenMachines,
 	r *protocol.ScreenResult) (decided bool, err error) {
 	s := p.Session
 	work := &s.live
 	live := work.page
-	// The run adds back the retested subjects that still belong to each set.
+	// The live page keeps the set of members and the set of matches, in order to count them. Remove
+	// the retested subjects from both. The run adds back those that still belong.
 	live.universe.remove(work.retest)
 	live.matches.remove(work.retest)
 	s.universe.members.partitionList(work.list)
@@ -186,13 +188,14 @@ func (p Plan) updateLeaders(program *screenProgram, m *screenMachines,
 	r.Universe = live.universe.count()
 	r.Total = live.matches.count()
 	if testedMatches < r.Total {
-		// Some matches were not tested, so the order is exact only up to the last unchanged leader.
-		// If that leader is not in onPage, all candidates in onPage precede it.
+		// Some matches were not tested. They are unchanged and were no leaders, so they all follow
+		// the last unchanged leader, and the order is exact up to that leader. If that leader is
+		// not in onPage, all candidates in onPage precede it.
 		last, ok := live.lastUnchanged(work.changed)
 		if !ok {
 			return false, nil
 		}
-		isLast := func(at int32) bool { return s.page.list[at].number == last }
+		isLast := func(index int32) bool { return s.page.list[index].number == last }
 		if i := slices.IndexFunc(s.page.onPage, isLast); i >= 0 {
 			s.page.onPage = s.page.onPage[:i+1]
 		}

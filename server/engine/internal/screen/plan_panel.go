@@ -22,9 +22,9 @@ import (
 // frame. The rows are then copied from the frame into a batch, which is one of the panel's several
 // responses. panelRun holds the state between these calls.
 
-// Panel runs a panel, and calls send whenever batch is ready to be sent. delivered says how much an
-// earlier attempt has sent. Panel resumes from there, and returns the new progress. Only the
-// coordinator produces batches.
+// Panel runs a panel. It fills the batch, and calls the callback send whenever the batch is ready.
+// The parameter delivered says how much an earlier attempt has sent. Panel resumes from there, and
+// returns the new progress. Only the coordinator produces batches.
 func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.PanelBatch,
 	send func() error) (Progress, error) {
 	if send == nil {

@@ -22,7 +22,7 @@ func (p Plan) computeSections(u *universe, m *expr.Machine, constants []expr.Con
 		return u.reader.Err()
 	}
 	u.dates.needSweep()
-	// Demand visits the steps of the functions over time without evaluating anything. Each
+	// Machine.Demand visits the steps of the functions over time without evaluating anything. Each
 	// cross-section records the days of these steps that it has not computed yet.
 	if err := cmp.Or(m.Demand(u, constants), u.reader.Failure()); err != nil {
 		return err
@@ -42,8 +42,9 @@ func (p Plan) computeSections(u *universe, m *expr.Machine, constants []expr.Con
 	return err
 }
 
-// sectionScreens computes the lacking days of the cross-sections of one kind, as a screen at many
-// dates. That screen runs in a separate session, so that u keeps its members and its date.
+// sectionScreens computes the cross-sections of one kind on the days that have no results yet. It
+// does so as a screen at many dates. That screen runs in a separate session, so that u keeps its
+// members and its date.
 func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, kind sectionKind, constants []expr.Constant) error {
 	dates, tasksByDate, err := u.takeLacking(runs, kind)
 	if len(dates) == 0 || err != nil {
@@ -77,7 +78,7 @@ func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, kind sectionKi
 			}
 		}
 	}
-	// The separate session has continued u's count of the cost, so copy the new total back.
+	// The separate session has continued u's count of the cost, so copy the new total back to u.
 	u.budget.charged = s.universe.budget.charged
 	return nil
 }
@@ -96,7 +97,7 @@ func (p Plan) computeSection(task sectionTask, constants []expr.Constant) error 
 	options, reader := &s.compiler.narrowing, &u.reader
 	freshLimitsClock := task.Table == reader.Own && options.fresh.program != nil
 	if freshLimitsClock && options.firstFreshDay(reader) == reader.Day {
-		// The option fresh has already removed every member without a report of this day, so the
+		// The option "fresh" has already removed every member without a report of this day, so the
 		// blocks need not check again.
 		u.clock = nil
 	}

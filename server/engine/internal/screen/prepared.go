@@ -20,7 +20,7 @@ type Prepared struct {
 }
 
 // preparedShape is the result of compiling a prepared screen. It is immutable. The fields after
-// program are copies of what scanning the screen leaves in the type expressions, so that an
+// program are copies of what scanning the screen leaves in the struct "expressions", so that an
 // execution need not scan the screen again.
 type preparedShape struct {
 	program *screenProgram
@@ -42,13 +42,13 @@ type preparedExecution struct {
 }
 
 // replaceConstants overwrites the prepared literals with the numbers and texts of a change. The
-// literals are those of the screen's expressions, followed by those of its option among.
+// literals are those of the screen's expressions, followed by those of its option "among".
 //
 // Numbers and texts are matched separately, by position. A missing number or an empty text keeps
-// the prepared literal. For example, the numbers [missing, 8] turn "pe < 20 and roe > 5" into "pe <
-// 20 and roe > 8".
+// the prepared literal. For example, the numbers [missing, 8] turn "pe < 20 and roe > 5" into
+// "pe < 20 and roe > 8".
 func replaceConstants(change *protocol.ScreenChange, ofScreen, ofAmong []expr.Constant) error {
-	// numbers and texts count the literals of each type that have been visited.
+	// These count the literals of each type that have been visited.
 	numbers, texts := 0, 0
 	for i := range len(ofScreen) + len(ofAmong) {
 		var constant *expr.Constant

@@ -16,10 +16,10 @@ const (
 	// number of instructions that look up each subject separately (expr.Program.Slow). One such
 	// lookup takes about 30 ns.
 	maxQuickSlow = 2_000
-	// An instruction on texts is slow only if its column is not cached, which shows only when it
-	// runs. In a universe of chunks, a program may therefore have up to maxQuickTexts such
-	// instructions, which spendTexts charges as they run. If it has more, all of them count as slow
-	// in advance.
+	// maxQuickTexts is the maximum number of instructions on texts that are assumed to be fast.
+	// Such an instruction is slow only if its column is not cached, which is not known until it
+	// runs, and spendTexts charges for it then. If a program has more of them, or its universe is
+	// not read by chunks, all of them count as slow in advance.
 	maxQuickTexts = 32
 	// maxQuickList is the maximum size of a universe that is not read by chunks, and so has no
 	// cached columns.

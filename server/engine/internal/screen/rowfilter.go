@@ -6,12 +6,12 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 )
 
-// This file implements a screen's field Only, which limits the result to the listed subjects
-// without changing the universe. With the column rank(close) and Only set to one subject, for
+// This file implements a screen's field "Only", which limits the result to the listed subjects
+// without changing the universe. With the column rank(close) and "Only" set to one subject, for
 // example, the result has that subject's rank among all members. Listing the subject as the
 // universe would give it rank 1.
 
-// rowFilter is the set of subjects in a screen's field Only. A nil filter keeps all rows.
+// rowFilter is the set of subjects in a screen's field "Only". A nil filter keeps all rows.
 type rowFilter subjectBits
 
 // newRowFilter returns the filter of the subjects with the given keys.
@@ -36,7 +36,7 @@ func (r rowFilter) keep(b *subjectBlock, rows expr.Bits) (kept expr.Bits) {
 	return kept
 }
 
-// withoutOnly returns the screen to run in place of q, which has the field Only. There are two
+// withoutOnly returns the screen to run in place of q, which has the field "Only". There are two
 // cases:
 //
 //   - If a subject's values depend on the other members, the new screen evaluates the whole
@@ -69,8 +69,8 @@ func (s *Session) withoutOnly(q *protocol.Screen) (*protocol.Screen, error) {
 	for i, n := range listed {
 		keys[i] = u.Root.Key(n)
 	}
-	// Replace the definition of the universe by the list. protocol.Only is unrelated to the field
-	// Only. It makes sure that an empty list selects no subjects instead of all.
+	// Replace the definition of the universe by the list. The function protocol.Only, which is
+	// unrelated to the field, makes sure that an empty list selects no subjects instead of all.
 	rewritten.Topic = ""
 	rewritten.Selection = protocol.Selection{}
 	rewritten.Subjects = protocol.Only(keys)

@@ -24,7 +24,7 @@ import (
 // The program is therefore evaluated in three passes:
 //
 //   1. The demand pass visits the steps without computing anything. sweep.Section records which
-//      days they need, or demands.
+//      days they need. To record a day is to demand it.
 //   2. The plan computes the cross-section for each demanded day that has no results yet
 //      (plan_sections.go). It opens the query's universe again on that day, in a separate session.
 //   3. The real pass visits the steps again, and sweep.Section now returns the stored results.
@@ -39,8 +39,8 @@ type sectionResults struct {
 	// recent caches entries of days, which saves most lookups in the map. An entry's index is the
 	// day of its step modulo the length of the array.
 	recent [1024]*sectionDay
-	// lacking is the set of encoded dates that have been demanded but not computed. It has the form
-	// of counts, because shards can merge counts.
+	// lacking is the set of encoded dates that have been demanded but not computed. Only the keys
+	// matter. The values are counts because shards can merge a map of counts.
 	lacking map[string]int
 	path    sectionPath
 	// steps is a scratch buffer of valuesOfPeriods.
@@ -49,7 +49,7 @@ type sectionResults struct {
 
 // sectionPath caches the sequence of days that the previous subject's steps read or demanded, with
 // the results of these days. The next subject usually has reports on the same days, and then needs
-// no lookups. A path uses either days or periods.
+// no lookups. A path uses either the field days or the field periods.
 type sectionPath struct {
 	sectionUse
 	// days holds the days of daily steps, newest first, in days since 1970-01-01.
@@ -57,7 +57,7 @@ type sectionPath struct {
 	// values holds the sectionDay.values of each day or period.
 	values [][]float64
 
-	// periods replaces days if the steps are monthly or quarterly.
+	// periods holds the steps if they are monthly or quarterly. The field days is then unused.
 	periods []pit.PeriodStep
 }
 
@@ -68,10 +68,12 @@ const maxPathDays = 4 * pit.MaxTile
 // sectionUse describes how steps access a cross-section. A sectionPath is valid for only one
 // sectionUse.
 type sectionUse struct {
-	// at and known are the query's limits on report dates and on declare dates, in UTC seconds.
+	// The fields at and known are the query's limits on report dates and on declare dates, in UTC
+	// seconds.
 	at, known int64
-	// until is the limit on report dates in the table that supplies the steps. It differs from at
-	// only if the query is itself the cross-section of a month or a quarter; see model.Period.
+	// until is the limit on report dates in the table that supplies the steps. It differs from the
+	// field at only if the query is itself the cross-section of a month or a quarter; see
+	// model.Period.
 	until int64
 	// demands is set in the demand pass.
 	demands bool
@@ -91,13 +93,12 @@ type sectionDay struct {
 type universeScope struct {
 	// request is set for the universe of a screen.
 	request *protocol.Screen
-	// fresh and among are the screen's options that have been applied so far. Each is nil until
-	// then.
+	// These are the screen's options "fresh" and "among". Each is nil until it has been applied.
 	fresh, among *optionCondition
-	// age is the maximum age of a report that the option fresh accepts.
+	// age is the maximum age of a report that the option "fresh" accepts.
 	age expr.Span
 	// topic and formulaAge are set for the universe of a formula. They are the formula's topic, and
-	// the maximum age of a report that its setting fresh accepts.
+	// the maximum age of a report that its setting "fresh" accepts.
 	topic      string
 	formulaAge expr.Span
 	// ranked lists the subjects of a ranking, if ofRanking is set.
@@ -151,9 +152,9 @@ type sectionTask struct {
 	day *sectionDay
 }
 
-// takeLacking turns the lacking dates of the cross-sections of one kind into tasks, and clears
-// these sets of lacking dates. The shards must already have merged their sets. takeLacking returns
-// the dates in ascending order, and the tasks of each date.
+// takeLacking creates a task for each date that a cross-section of the given kind lacks, and clears
+// the sets sectionResults.lacking. The shards must already have merged these sets. takeLacking
+// returns the dates in ascending order, and the tasks of each date.
 func (u *universe) takeLacking(runs []expr.SectionRun,
 	kind sectionKind) (dates []sectionDate, tasksByDate map[sectionDate][]sectionTask, err error) {
 	for i := range runs {
@@ -164,7 +165,7 @@ func (u *universe) takeLacking(runs []expr.SectionRun,
 		}
 		reads := new(model.Reads)
 		reads.AddInputs(u.Root.Catalog(), runs[i].Inputs())
-		// Iterate over a copy of the keys, because demand writes to the map.
+		// Iterate over a copy of the keys, because the method demand writes to the map.
 		for _, key := range slices.Collect(maps.Keys(section.lacking)) {
 			in := partial.NewReader([]byte(key))
 			date := decodeSectionDate(in)
@@ -193,8 +194,9 @@ func (s *Session) chargeSections(tasksByDate map[sectionDate][]sectionTask) {
 	s.universe.budget.charge(costPerSubject * float64(s.universe.budget.countReporting()))
 }
 
-// Section implements pit.Sections. A function over time calls it for a block whose rows are steps
-// in the table clock. Each piece is a run of consecutive steps of one subject.
+// Section implements pit.Sections. A function over time calls it for a block whose rows are steps.
+// The clock is the table whose reports are these steps. Each piece is a run of consecutive steps of
+// one subject.
 //
 // Section stores the cross-section's value at each step in dst, and returns dst. Rows outside the
 // pieces get missing values. So do steps that were not demanded, which can happen to the steps
@@ -205,8 +207,8 @@ func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, clock *pit.Table, p
 	section := s.sectionOf(run.ID)
 	use := sectionUse{at: limitOf(r.At), known: limitOf(r.KnownIn(run.Table)), demands: dst == nil}
 	use.until = limitOf(r.Period.Limit(r.Root.Catalog(), run.Table, r.At))
-	// Inside the function ahead, the steps lie after the query's date, so the query's limits do not
-	// apply.
+	// Inside the function ahead(), the steps lie after the query's date, so the query's limits do
+	// not apply.
 	if run.Hindsight {
 		use.at = series.Latest
 		use.known = series.Latest
@@ -240,10 +242,11 @@ func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, clock *pit.Table, p
 	return dst
 }
 
-// gatherSubject stores in dst[i] the value that the subject with a number has in days[i]. The value
-// is missing if that day has not been computed.
-func gatherSubject(dst []float64, days [][]float64, number uint32) {
-	for i, values := range days[:len(dst)] {
+// gatherSubject collects one subject's value on each of several days. valuesByDay[i] holds the
+// values of all subjects on day i, and dst[i] receives the subject's value. That value is missing
+// if the day has not been computed.
+func gatherSubject(dst []float64, valuesByDay [][]float64, number uint32) {
+	for i, values := range valuesByDay[:len(dst)] {
 		if int(number) < len(values) {
 			dst[i] = values[number]
 		} else {
@@ -252,12 +255,12 @@ func gatherSubject(dst []float64, days [][]float64, number uint32) {
 	}
 }
 
-// valuesOfDays returns the results of each day in days, which must be descending and not empty. In
-// the demand pass, it also demands these days. The result may have further entries at its end, and
-// is valid until the next call.
+// valuesOfDays returns the results of each of the given days, which must be descending and not
+// empty. In the demand pass, it also demands these days. The result may have further entries at its
+// end, and is valid until the next call.
 //
-// It looks up only the days that differ from the cached path. If the path is 9, 8, 7, 6 and days is
-// 8, 7, 5, for example, it reuses 8 and 7, looks up 5, and leaves the path 9, 8, 7, 5.
+// It looks up only the days that differ from the cached path. If the path is 9, 8, 7, 6 and the
+// days are 8, 7, 5, for example, it reuses 8 and 7, looks up 5, and leaves the path 9, 8, 7, 5.
 func (s *sectionResults) valuesOfDays(use sectionUse, days []int32) [][]float64 {
 	path := &s.path
 	// Skip the part of the path that is newer than the newest step.
@@ -280,8 +283,8 @@ func (s *sectionResults) valuesOfDays(use sectionUse, days []int32) [][]float64 
 	return path.values[first:]
 }
 
-// valuesOfPeriods is like valuesOfDays, for a piece of monthly or quarterly steps in the table
-// clock. days holds the days of these steps.
+// valuesOfPeriods is like valuesOfDays, for a piece of monthly or quarterly steps. The clock is the
+// table of these steps, and the parameter days holds their days.
 func (s *sectionResults) valuesOfPeriods(use sectionUse, clock *pit.Table, piece *pit.Piece, days []int32) [][]float64 {
 	path := &s.path
 	s.steps = clock.AppendPeriodSteps(s.steps[:0], piece, days)
@@ -310,10 +313,10 @@ func (s *sectionResults) valuesOfPeriods(use sectionUse, clock *pit.Table, piece
 // commonDays returns the length of the common prefix of two lists.
 func commonDays(a, b []int32) (n int) {
 	// Comparing arrays of this length uses vector instructions.
-	const step = 32
+	const groupLength = 32
 	end := min(len(a), len(b))
-	for n+step <= end && *(*[step]int32)(a[n:]) == *(*[step]int32)(b[n:]) {
-		n += step
+	for n+groupLength <= end && *(*[groupLength]int32)(a[n:]) == *(*[groupLength]int32)(b[n:]) {
+		n += groupLength
 	}
 	for n < end && a[n] == b[n] {
 		n++
@@ -321,15 +324,15 @@ func commonDays(a, b []int32) (n int) {
 	return n
 }
 
-// valuesAt returns the values at the date of a step, or nil if they have not been computed. If
-// demands is set, it also demands the date. day selects the entry of s.recent.
-func (s *sectionResults) valuesAt(date sectionDate, day int32, demands bool) []float64 {
+// valuesAt returns the values at the date of a step, or nil if they have not been computed. In the
+// demand pass, it also demands the date. The step's day only selects the entry of s.recent.
+func (s *sectionResults) valuesAt(date sectionDate, day int32, inDemandPass bool) []float64 {
 	recent := &s.recent[uint32(day)%uint32(len(s.recent))]
 	if *recent == nil || (*recent).sectionDate != date {
 		*recent = s.days[date]
 	}
 	d := *recent
-	if demands && (d == nil || !d.used) {
+	if inDemandPass && (d == nil || !d.used) {
 		d = s.demand(date)
 	}
 	if d == nil {
@@ -391,9 +394,9 @@ func (o *optionCondition) adopt(source *optionCondition) {
 	}
 }
 
-// openScope opens the universe that u.scope describes, at the date of a cross-section. filter
-// selects the report types of the query's table. Its limit on declare dates is replaced by the
-// limit of date.
+// openScope opens the universe that u.scope describes, at the date of a cross-section. The filter
+// selects the report types of the query's table. Its limit on declare dates is replaced by
+// date.known.
 func (u *universe) openScope(date sectionDate, filter series.Filter) error {
 	filter.HasKnown = date.known != series.Latest
 	filter.Known = 0
@@ -426,8 +429,8 @@ func (u *universe) openScope(date sectionDate, filter series.Filter) error {
 	}
 	u.members.partitionOwned(members, topic)
 	u.members.foreign = len(members) - u.members.count()
-	// Clear the clock of the previous task, so that keepFresh, which applies the setting fresh of a
-	// formula, sees all members.
+	// Clear the clock of the previous task, so that keepFresh, which applies the setting "fresh" of
+	// a formula, sees all members.
 	u.clock = nil
 	u.keepFresh()
 	return u.reader.Err()
@@ -471,14 +474,14 @@ func (u *universe) storeSection(m *expr.Machine, day *sectionDay) error {
 
 // storeMembers copies the values of the block's members to dst, which is indexed by subject number.
 func (s *subjectBlock) storeMembers(dst, values []float64) {
-	for word, left := range s.Members {
+	for word, remaining := range s.Members {
 		// If all 64 rows of a word are members of a chunk, their subject numbers are consecutive.
-		if s.readsChunk() && left == math.MaxUint64 {
+		if s.readsChunk() && remaining == math.MaxUint64 {
 			copy(dst[s.Number(word*64):], values[word*64:][:64])
 			continue
 		}
-		for ; left != 0; left &= left - 1 {
-			i := word*64 + bits.TrailingZeros64(left)
+		for ; remaining != 0; remaining &= remaining - 1 {
+			i := word*64 + bits.TrailingZeros64(remaining)
 			dst[s.Number(i)] = values[i]
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// This file implements a screen's field select, which chooses the columns of the result and their
+// This file implements a screen's field "select", which chooses the columns of the result and their
 // order. A screen with the columns "a = close", "b = a * 2" and the selection ["b"], for example,
 // returns only b. The column a remains defined, so that b and the condition can refer to it.
 
@@ -26,8 +26,8 @@ func resultName(q *protocol.Screen, i int) string {
 }
 
 // findColumn returns a reference to the screen's column with a name. A reference identifies the
-// column by its distance from the end of q.Columns, so the last column has FromEnd 1. field is the
-// part of the request that contains the name, for the error message.
+// column by its distance from the end of q.Columns, so the last column has FromEnd 1. The parameter
+// field is the part of the request that contains the name, for the error message.
 func findColumn(q *protocol.Screen, field, name string) (expr.ColumnRef, error) {
 	for i := range q.Columns {
 		if columnName(&q.Columns[i]) == name {
@@ -42,7 +42,7 @@ func findColumn(q *protocol.Screen, field, name string) (expr.ColumnRef, error) 
 	return expr.ColumnRef{}, publicError("%s: %.80q is not a column of the screen%s", field, name, hint)
 }
 
-// selectColumns applies the field select to e.shows, which holds one item for each column. It
+// selectColumns applies the field "select" to e.shows, which holds one item for each column. It
 // inserts a reference to each selected column at the front, and only these references produce
 // results. The columns' own items follow as mere definitions of names. They keep their original
 // order, because that order decides what the names refer to.
@@ -58,8 +58,8 @@ func (e *expressions) selectColumns(q *protocol.Screen) error {
 			return publicError("select: %.80q appears twice", name)
 		}
 		e.selected = append(e.selected, i)
-		// Future allows the result to read reports after the query's date, as any output column
-		// may.
+		// The flag Future allows the result to read reports after the query's date, as any output
+		// column may.
 		results = append(results, expr.Item{Tree: column.Tree(), Future: true})
 	}
 	for i := range e.shows {

@@ -26,11 +26,11 @@ type Session struct {
 	// passed holds the subjects that satisfy the condition of a ranking, by chunk or by block.
 	passed []expr.Bits
 
-	// missing and diagnosed hold, for each clause of the screen, the findings about missing values
-	// (missing.go and diagnosis.go).
+	// These two fields hold the findings about missing values (missing.go and diagnosis.go). They
+	// have one entry for each clause: the condition, the option "among" and the first sort key.
 	missing   missingValues
 	diagnosed [notices.Clauses]diagnosedClause
-	// filter is nil unless the screen's field Only must be applied to the rows (rowfilter.go).
+	// filter is nil unless the screen's field "Only" must be applied to the rows (rowfilter.go).
 	filter rowFilter
 	// live is the working memory for a watched screen. live.page is nil for all other queries.
 	live liveWork
@@ -38,11 +38,12 @@ type Session struct {
 	matchKeys *matchKeys
 }
 
-// screenMachines holds the machines that run the two programs of a screen. picks evaluates the
-// condition and the sort keys, and shows computes the output columns.
+// screenMachines holds the machines that run the two programs of a screen. The program "picks"
+// evaluates the condition and the sort keys, and the program "shows" computes the output columns.
 type screenMachines struct{ picks, shows *expr.Machine }
 
-// whereResult is the index of the condition among the results of picks, if there is a condition.
+// whereResult is the index of the condition in the results of the program "picks", if there is a
+// condition.
 const whereResult = 0
 
 // load prepares the machines for a program, and returns s.
@@ -124,9 +125,9 @@ func (s *Session) setRequestedPage(offset, limit int) (err error) {
 	return err
 }
 
-// compile compiles a screen and its options fresh and among. It returns the key by which top_per
-// groups the matches, which is nil without top_per, and the program. dates is nil for a screen at a
-// single date.
+// compile compiles a screen and its options "fresh" and "among". It returns the key by which
+// top_per groups the matches, which is nil without top_per, and the program. dates is nil for a
+// screen at a single date.
 //
 // compile also rejects a screen that costs too much. The cost depends on the number of members, so
 // the universe must be open.
@@ -157,7 +158,7 @@ func (s *Session) checkScreen(p *screenProgram, dates []int64) error {
 	return u.budget.checkCost(costPerSubjectAndDate, u.members.size(), max(len(dates), 1), u.budget.countReporting)
 }
 
-// pick runs the program picks, which the machine m has loaded, on each block. It adds the members
+// pick runs the program "picks", which the machine m has loaded, on each block. It adds the members
 // that satisfy the condition to the page's candidates, with their sort keys. It counts the members
 // in r.Universe, and the matches in r.Total.
 func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.ScreenResult) error {

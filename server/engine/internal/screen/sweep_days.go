@@ -12,9 +12,9 @@ import (
 // from the series. A universe of chunks has already swept these days, in order to find its members.
 type sweptDays struct{ universe *universe }
 
-// AppendOlder implements notices.Sweep. It appends the subjects in numbers whose current report in
-// a table is older than day, together with the days of those reports. It overwrites the universe's
-// current block.
+// AppendOlder implements notices.Sweep. It appends those of the given subjects whose current report
+// in a table is older than the given day, together with the days of those reports. It overwrites
+// the universe's current block.
 func (s sweptDays) AppendOlder(dst []notices.ReportDay, table *pit.Table, numbers []uint32,
 	day int64) []notices.ReportDay {
 	u := s.universe

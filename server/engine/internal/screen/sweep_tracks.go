@@ -21,7 +21,7 @@ func union(a, b expr.Bits) expr.Bits {
 	return a
 }
 
-// nextDate returns the first element of dates that is greater than previous, or the length of the
+// nextDate returns the first date in the set that comes after a previous date, or the length of the
 // tile if there is none.
 func (t *timeline) nextDate(dates *expr.Bits, previous int) int {
 	// Each iteration searches the rest of one word, and then moves to the start of the next word.
@@ -56,7 +56,8 @@ func (s *sweep) locatedTrack(r *pit.Reader, slot int, number uint32) *pit.Track 
 	track := s.trackOf(slot, number)
 	addedBytes := s.tile.Locate(r, track)
 	if addedBytes > 0 {
-		// The track has grown. Count its memory, also in the size of a date, rounded up.
+		// The track has grown, so reserve its memory. Also add its share for one date, rounded up,
+		// to the measure from which the next tile's length is chosen.
 		s.reserve(r, addedBytes)
 		s.dateBytes += addedBytes/s.tile.Len() + 1
 	}

@@ -24,11 +24,13 @@ type timeline struct {
 	first, end int
 	// tile finds the reports that the dates of the current tile see.
 	tile pit.Tile
-	// root is the sweep of the universe that has begun the timeline.
+	// root is the sweep of the query's own universe. Other universes, such as those of formulas,
+	// use sweeps that are nested in it. The name is unrelated to the root of the engine's data.
 	root   *sweep
 	memory *sweepMemory
-	// dateBytes is the memory that the current tile has requested for each of its dates. It
-	// determines the length of the next tile. Before the first tile, it is an estimate.
+	// dateBytes is the memory that one date of a tile needs, in bytes. moveTo chooses the length of
+	// each tile from it. The first tile has only an estimate. Each tile then counts from zero what
+	// its sweeps request, which gives the value for the next tile.
 	dateBytes int
 
 	// panel is set if the cost limit of panels applies.
@@ -61,18 +63,19 @@ const (
 	minTile = 3
 	// maxSweepBytes is the maximum memory that a query uses for the values of tiles.
 	maxSweepBytes = 128 << 20
-	// The first tile is sized for the programs' columns plus spareColumns, and for at least
-	// assumedColumns. Each later tile is sized by what the previous tile needed.
+	// assumedColumns is the minimum number of columns for which the first tile leaves room.
 	assumedColumns = 32
-	spareColumns   = 8
+	// spareColumns is the room that the first tile leaves beyond the columns that the programs
+	// declare. Later tiles need neither guess, because they are sized by the previous tile.
+	spareColumns = 8
 )
 
 // sweepMemory counts the bytes that a timeline uses, together with the timelines on which its
 // cross-sections are computed.
 type sweepMemory struct {
 	query *running.Query
-	// limit is the maximum of tiles. A query that reaches it does not fail, but computes the
-	// columns that have no room separately at each date.
+	// limit is the maximum memory of the tiles, in bytes. A query that reaches it does not fail.
+	// The columns that have no room are computed separately at each date instead.
 	limit int
 	// tiles is the memory of the current tiles, in bytes.
 	tiles int
@@ -81,18 +84,21 @@ type sweepMemory struct {
 }
 
 // hold reserves the counted bytes, and returns an error if they exceed the query's memory limit.
+// running.Days names the account for the memory of queries at many dates.
 func (s *sweepMemory) hold() error { return s.query.Hold(running.Days, s.tiles+s.sections) }
 
 // beginDates starts the timeline of a screen at many dates.
 func (s *Session) beginDates(q *protocol.Backtest) *timeline {
 	// With known_at "latest", each date also sees reports that were declared after it.
 	s.audit.hindsight = q.Known == protocol.KnownLatest
-	// An as-of view is a copy of a table at one date. Building one for each date would exceed the
-	// memory for such views.
+	// The engine can copy a table as of one date, to speed up further reads of that date. Turn that
+	// off, because a copy for each date would exceed the memory for such copies.
 	s.universe.Host.DisableBuilds()
 	dates := make([]pit.Date, len(q.Dates))
 	for i := range dates {
 		known := limitOf(q.Single(i).KnownAt)
+		// The same limit on declare dates applies to the query's own table (OwnKnown) and to the
+		// other tables (Known).
 		dates[i] = pit.Date{At: q.Dates[i], Known: known, OwnKnown: known}
 	}
 	return s.universe.dates.beginTimeline(dates, s.universe.members.count())
@@ -106,7 +112,8 @@ func (t *timeline) expect(programs ...*expr.Program) {
 	for _, p := range programs {
 		columns += p.SweptColumns()
 	}
-	// beginTimeline has estimated dateBytes for assumedColumns columns.
+	// sweepSchedule.beginTimeline has estimated the memory of assumedColumns columns. Scale that
+	// estimate up if there are more columns.
 	bytesPerColumn := t.dateBytes / assumedColumns
 	t.dateBytes = bytesPerColumn * max(columns, assumedColumns)
 }
@@ -131,7 +138,8 @@ func (t *timeline) moveTo(date int) {
 	t.first = date
 	t.end = date + 1
 	t.dateBytes = 0
-	// The tile ends early at a date that does not see everything that the previous date sees.
+	// Within a tile, the limits on report dates and declare dates must never decrease, so the tile
+	// ends early at a date that goes back in time.
 	for !t.sparse && t.end < date+length && t.dates[t.end].Follows(t.dates[t.end-1]) {
 		t.end++
 	}
