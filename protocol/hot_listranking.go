@@ -9,12 +9,13 @@ import (
 // the engine write values directly into the response. That costs a node less CPU time than decoding
 // a Snapshot and encoding a Result.
 //
-// The parsing functions take a buffer b and an offset at, and return the offset after the value. If
-// the value does not have the expected form, they return badOffset. Every function rejects that
-// offset in turn, so the caller checks only once, at the end.
+// The parsing functions take a buffer (b) and an offset in it (at), and return the offset after the
+// value. If the value does not have the expected form, they return badOffset. Every function
+// rejects that offset in turn, so the caller checks only once, at the end.
 //
 // Tests such as b[at]-markFixArray > 4 rely on the wraparound of bytes: one comparison rejects both
-// another marker and an array of more than 4 elements.
+// another marker and an array of more than 4 elements. Subtracting a further 1, as in
+// b[at]-markFixArray-1, also rejects an empty array, because its length wraps around to 255.
 
 // ListRanking is a Snapshot of the most frequent form. It ranks a list of subjects or a topic by
 // the newest reports, now or at a date, and its response has only keys and values.
@@ -31,7 +32,7 @@ type Listed struct {
 	// View is the table name and the indicator IDs, still encoded. An application sends the same
 	// bytes in many requests, so they can serve as a cache key. ViewNames decodes them.
 	View []byte
-	// With is 0 or WithMore.
+	// With holds the flags that ask for optional parts of the response. Only WithMore is supported.
 	With     With
 	Subjects []string
 	// Numbers replaces Subjects if the request lists its subjects by number.
@@ -74,6 +75,8 @@ func (l *ListRanking) Read(payload []byte) bool {
 func (l *ListRanking) begin(payload []byte) (fields int) {
 	l.reset()
 	l.Ranking, l.Topic, l.Timestamp = Ranking{}, "", Instant{}
+	// Four bytes are the headers of the payload, the view, the table name and the IDs. readView
+	// relies on this check to read the view's header.
 	if len(payload) < 4 || payload[0]-markFixArray > 5 {
 		return 0
 	}
@@ -81,13 +84,13 @@ func (l *ListRanking) begin(payload []byte) (fields int) {
 }
 
 // hasOneUniverse reports whether the request selects its subjects in exactly one way: by key, by
-// number or by topic. subjects is the number of keys. With a topic, the limit must also be at most
+// number or by topic. keyCount is the number of keys. With a topic, the limit must also be at most
 // MaxListed.
-func (l *ListRanking) hasOneUniverse(subjects int) bool {
+func (l *ListRanking) hasOneUniverse(keyCount int) bool {
 	if l.Topic != "" {
-		return subjects == 0 && len(l.Numbers) == 0 && l.Limit <= MaxListed
+		return keyCount == 0 && len(l.Numbers) == 0 && l.Limit <= MaxListed
 	}
-	return (subjects > 0) != (len(l.Numbers) > 0)
+	return (keyCount > 0) != (len(l.Numbers) > 0)
 }
 
 // badOffset is the offset that the parsing functions return for a value of an unexpected form. It
@@ -101,18 +104,18 @@ func (l *ListRanking) Check(payload []byte) bool {
 	if fields == 0 {
 		return false
 	}
-	at, subjects := l.readView(payload), 0
+	at, keyCount := l.readView(payload), 0
 	if fields > 1 {
 		at = l.readRanking(payload, at)
 	}
 	if fields > 2 {
-		subjects, at = readListHeader(payload, at)
-		at = stringsEnd(payload, at, subjects)
+		keyCount, at = readListHeader(payload, at)
+		at = stringsEnd(payload, at, keyCount)
 	}
 	if fields > 3 {
 		at = l.readTopicAndTimestamp(payload, at, fields)
 	}
-	return at == len(payload) && l.hasOneUniverse(subjects)
+	return at == len(payload) && l.hasOneUniverse(keyCount)
 }
 
 // stringsEnd skips n strings of 1 to 31 bytes each.
@@ -136,8 +139,8 @@ func stringsEnd(b []byte, at, n int) int {
 // readView parses the View that is the first field of a payload.
 func (l *Listed) readView(b []byte) int {
 	fields := b[1] - markFixArray
-	// A supported view ends after table and ids (2 fields), after with (5 fields), or after numbers
-	// (6 fields).
+	// The fields of a view are "table", "ids", "report_types", "known_at", "with" and "numbers".
+	// Trailing defaults are omitted, so a supported view ends after "ids", "with" or "numbers".
 	if fields != 2 && fields != 5 && fields != 6 {
 		return badOffset
 	}
@@ -158,7 +161,8 @@ func (l *Listed) readView(b []byte) int {
 	if fields == 2 {
 		return at
 	}
-	// report_types must be empty, known_at must be nil, and with may have only the flag WithMore.
+	// "report_types" must be empty, "known_at" must be nil, and "with" may have only the flag
+	// WithMore. Each of them then takes one byte.
 	if at+3 > len(b) || b[at] != markFixArray || b[at+1] != markNil || b[at+2]&^byte(WithMore) != 0 {
 		return badOffset
 	}
@@ -167,7 +171,7 @@ func (l *Listed) readView(b []byte) int {
 	if fields == 5 {
 		return at
 	}
-	// numbers is a bin of size bytes.
+	// "numbers" is a msgpack byte string that holds an epoch and the subject numbers.
 	size := 0
 	switch {
 	case at+2 <= len(b) && b[at] == markBin8:
@@ -182,7 +186,7 @@ func (l *Listed) readView(b []byte) int {
 	return at + size
 }
 
-// readRanking parses a Ranking, whose fields are field, order, offset and limit.
+// readRanking parses a Ranking, whose fields are "field", "order", "offset" and "limit".
 func (l *ListRanking) readRanking(b []byte, at int) int {
 	if at >= len(b) || b[at]-markFixArray > 4 {
 		return badOffset
@@ -293,6 +297,8 @@ func ViewNames(view []byte, dst []string) (table string, ids []string) {
 // AppendMissing.
 func AppendPage(dst []byte, with With, rows, columns int) (_, values []byte) {
 	size := 8 * rows * columns
+	// The five fields are the flags, the number of rows, the values, the bitmap of missing values,
+	// and the keys.
 	dst = append(dst, markFixArray|5)
 	dst = appendUint(dst, uint64(with))
 	dst = appendUint(dst, uint64(rows))
@@ -305,6 +311,8 @@ func AppendPage(dst []byte, with With, rows, columns int) (_, values []byte) {
 // pageRest returns the capacity that a page needs after its values: for the bitmap of missing
 // values, for short keys, and for the bytes that ShortKey.AppendTo overwrites beyond the last key.
 func pageRest(rows int) int {
+	// The bitmap and the list of keys each have a header of at most 3 bytes. AppendMissing writes
+	// the bitmap in whole words of 8 bytes.
 	return 3 + 8*(MaxPageRows*MaxPageColumns/64+1) + 3 + len(ShortKey{})*(rows+1)
 }
 
@@ -312,21 +320,22 @@ func pageRest(rows int) int {
 // The caller then appends the keys. missing has one word for each column, with one bit for each
 // row.
 func AppendMissing(dst []byte, rows int, missing []uint64) []byte {
-	// Concatenate the bits of all columns. at is the number of bits so far.
+	// Concatenate the bits of all columns. The next column begins in word bitCount/64, at bit
+	// bitCount%64.
 	var words [MaxPageRows*MaxPageColumns/64 + 1]uint64
-	all, at := uint64(0), 0
+	anyMissing, bitCount := uint64(0), 0
 	for _, bits := range missing {
-		all |= bits
-		words[at>>6] |= bits << (at & 63)
+		anyMissing |= bits
+		words[bitCount>>6] |= bits << (bitCount & 63)
 		// These are the bits that overflow into the next word. The shift gives 0 if the column
 		// begins a word.
-		words[at>>6+1] |= bits >> (64 - at&63)
-		at += rows
+		words[bitCount>>6+1] |= bits >> (64 - bitCount&63)
+		bitCount += rows
 	}
-	if all == 0 {
+	if anyMissing == 0 {
 		return appendArray(appendNil(dst), rows)
 	}
-	size := (at + 7) / 8
+	size := (bitCount + 7) / 8
 	dst = appendSize(dst, markBin8, size)
 	end := len(dst) + size
 	for i := 0; 8*i < size; i++ {

@@ -5,9 +5,12 @@ import (
 	"slices"
 )
 
-// ListSeries is a Period or a Recent of the most frequent form. It reads the reports of listed
-// subjects, and its response has their keys, heads and values. It is parsed in place, by the
-// conventions of hot_listranking.go.
+// ListSeries is the fast path's form of the requests Period and Recent, which read the reports of a
+// list of subjects. It covers the usual requests, which have a range of dates (Period) or a number
+// of reports (Recent), and no further options. The response has the subjects' keys, and the values
+// and the Head of each report: its dates, type, period and year.
+//
+// The request is parsed in place, by the conventions of hot_listranking.go.
 type ListSeries struct {
 	Listed
 	// Range is set for a Period.
@@ -22,7 +25,9 @@ type ListSeries struct {
 func (l *ListSeries) Read(op Op, payload []byte) bool {
 	l.reset()
 	l.Range, l.Limit = Range{}, 0
-	// The payload must be an array of 1 to 4 fields.
+	// The payload must be an array of 1 to 4 fields. The subtraction of bytes wraps around, so an
+	// empty array or another marker also gives more than 3. A payload of fewer than 4 bytes has no
+	// room for a view.
 	if len(payload) < 4 || payload[0]-markFixArray-1 > 3 {
 		return false
 	}
@@ -42,11 +47,11 @@ func (l *ListSeries) Read(op Op, payload []byte) bool {
 	default:
 		return false
 	}
-	hasOneUniverse := (len(l.Subjects) > 0) != (len(l.Numbers) > 0)
-	return at == len(payload) && hasOneUniverse
+	eitherKeysOrNumbers := (len(l.Subjects) > 0) != (len(l.Numbers) > 0)
+	return at == len(payload) && eitherKeysOrNumbers
 }
 
-// read parses the Range at the offset at, and returns the offset after it.
+// read parses the Range that begins at b[at], and returns the offset after it.
 func (r *Range) read(b []byte, at int) int {
 	if at >= len(b) || b[at]-markFixArray > 2 {
 		return badOffset
@@ -63,7 +68,8 @@ func (r *Range) read(b []byte, at int) int {
 }
 
 // recentInstant parses an Instant that is nil or a 32-bit unsigned integer, which covers the years
-// 1970 to 2106. It also returns the offset after the value.
+// 1970 to 2106. It also returns the offset after the value. "Recent" refers to these years, not to
+// the request Recent.
 func recentInstant(b []byte, at int) (i Instant, end int) {
 	switch {
 	case at < len(b) && b[at] == markNil:
@@ -83,9 +89,10 @@ type SeriesPage struct {
 	Reports []PackedReports
 	// Keys holds the key of each subject.
 	Keys []ShortKey
-	// Long holds the full key of each subject whose ShortKey is long.
+	// Long has the same indexes as Keys. Long[i] is the key of subject i if that key does not fit a
+	// ShortKey, and is unused otherwise.
 	Long []string
-	// Groups holds the number of rows of each subject.
+	// Groups[i] is the number of rows of subject i. A row is one report.
 	Groups []int32
 	// Types and Periods are the names of the report types and periods, indexed by their numbers in
 	// a packed head.
@@ -99,7 +106,10 @@ type SeriesPage struct {
 
 // AppendTo appends the same bytes as Result.AppendTo would. It writes the values directly into dst.
 func (s *SeriesPage) AppendTo(dst []byte) []byte {
+	// Each value takes 8 bytes.
 	size := 8 * s.Rows * s.Columns
+	// The eight fields are the flags, the number of rows, the values, the bitmap of missing values,
+	// the keys, the attributes of the subjects, the groups, and the heads.
 	dst = append(dst, markFixArray|8)
 	dst = appendUint(dst, uint64(WithReports))
 	dst = appendUint(dst, uint64(s.Rows))
@@ -128,14 +138,17 @@ func (s *SeriesPage) transpose(values []byte) headColumns {
 			row += r.transpose(values[8*row:], s.heads[row:], s.Rows)
 		}
 	}
+	// s.heads now holds the first words of all heads, then the second words, and then the third.
+	// The rows of each column are therefore adjacent, which is a stride of 1.
 	return headColumns{dates: s.heads, declared: s.heads[s.Rows:], metas: s.heads[2*s.Rows:], rows: s.Rows, stride: 1}
 }
 
 // appendMissing appends the bitmap of the missing values among the values in dst[at:], or nil if no
 // value is missing.
 func (s *SeriesPage) appendMissing(dst []byte, at int) []byte {
-	// markMissing reads groups of 8 values, so the spare capacity after the last value must be
-	// zero.
+	// markMissing reads 8 values, or 64 bytes, for each byte of the bitmap. It may thus read past
+	// len(dst), into the spare capacity that AppendTo has reserved. Zero those bytes, so that they
+	// do not look like missing values. The conversion to an array does that in one assignment.
 	*(*[spareBytes]byte)(dst[len(dst):cap(dst)]) = [spareBytes]byte{}
 	s.missing = resize(s.missing, (s.Rows*s.Columns+7)/8)
 	if !markMissing(s.missing, dst[at:at+64*len(s.missing)]) {

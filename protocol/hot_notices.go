@@ -2,8 +2,8 @@ package protocol
 
 // This file is the hand-written codec for the notices of Result and ScreenResult.
 
-// appendNotices appends the field notices, and records it in w. It appends nothing if the list is
-// empty.
+// appendNotices appends the field "notices" of a message, and tells w that the field is present. It
+// appends nothing if the list is empty.
 func appendNotices(dst []byte, w *fieldWriter, notices []Notice) []byte {
 	if len(notices) == 0 {
 		return dst

@@ -41,7 +41,7 @@ func (r *Result) PackHeads(rows int, types, periods []string) []uint64 {
 }
 
 // AppendGroup appends a group of rows that all belong to one subject. An EncodeOnly result stores
-// the subject only once, and counts the other rows.
+// the subject only once, and counts the other rows in r.folded.
 func (r *Result) AppendGroup(s *Subject, k ShortKey, rows int) {
 	r.Groups = append(r.Groups, int32(r.Rows()+rows))
 	if r.EncodeOnly && rows > 1 {
@@ -53,8 +53,8 @@ func (r *Result) AppendGroup(s *Subject, k ShortKey, rows int) {
 	}
 }
 
-// headColumns gives access to packed heads by column. In each of the three slices, row i is at
-// index i*stride.
+// headColumns gives access to packed heads by column. The three slices hold the report dates, the
+// declare dates and the meta words. In each slice, row i is at index i*stride.
 type headColumns struct {
 	dates, declared, metas []uint64
 	rows, stride           int
@@ -69,6 +69,8 @@ func headsByRow(packed []uint64) headColumns {
 // appendTo appends the same bytes as appendHeads. It encodes each column directly into dst, and
 // compares names by their indexes.
 func (h *headColumns) appendTo(dst []byte, types, periods []string) []byte {
+	// The five columns are the report dates, the declare dates, the types, the periods and the
+	// years.
 	dst = appendArray(dst, 5)
 	dst = h.appendIntegers(dst, h.dates, &recentDates, false)
 	dst = h.appendIntegers(dst, h.declared, &recentDates, true)
@@ -80,8 +82,8 @@ func (h *headColumns) appendTo(dst []byte, types, periods []string) []byte {
 // maxInteger is the maximum size of an encoded integer, in bytes.
 const maxInteger = 9
 
-// appendIntegers appends a column of integers, most of which have the form f. If optional is true,
-// NoDate is encoded as nil.
+// appendIntegers appends a column of integers, most of which lie in the range that f describes. If
+// optional is true, NoDate is encoded as nil.
 func (h *headColumns) appendIntegers(dst []byte, words []uint64, f *integerForm, optional bool) []byte {
 	dst = slices.Grow(appendArray(dst, h.rows), maxInteger*h.rows+spareBytes)
 	for i := 0; i < h.rows; {
@@ -108,15 +110,15 @@ func (h *headColumns) appendIntegers(dst []byte, words []uint64, f *integerForm,
 // appendTexts appends the column of report types or of periods. bit is the offset of the name's
 // index in the meta word.
 func (h *headColumns) appendTexts(dst []byte, bit uint, texts []string) []byte {
-	var seen nameDictionary
+	var dictionary nameDictionary
 	dst = appendArray(dst, h.rows)
 	for i := 0; i < h.rows; {
 		// Encode one name in the general way, and then as many known names as possible in bulk.
-		dst = seen.appendName(dst, nameNumber(h.metas[i*h.stride], bit), texts)
+		dst = dictionary.appendName(dst, nameNumber(h.metas[i*h.stride], bit), texts)
 		i++
 		if i < h.rows {
 			dst = slices.Grow(dst, h.rows-i)
-			n := seen.putKnown(dst[len(dst):len(dst)+h.rows-i], h.metas[i*h.stride:], h.stride, bit)
+			n := dictionary.putKnown(dst[len(dst):len(dst)+h.rows-i], h.metas[i*h.stride:], h.stride, bit)
 			dst = dst[:len(dst)+n]
 			i += n
 		}
@@ -127,12 +129,12 @@ func (h *headColumns) appendTexts(dst []byte, bit uint, texts []string) []byte {
 // nameNumber extracts the index of a report type or a period from a meta word.
 func nameNumber(meta uint64, bit uint) uint32 { return uint32(meta>>(bit&63)) & (1<<HeadNameBits - 1) }
 
-// nameDictionary remembers which names a column has sent, so that a repeated name is encoded as its
-// index in the dictionary. It identifies a name by its number, and finds small numbers without a
-// search.
+// nameDictionary remembers which names a column has sent. A name is sent as text the first time,
+// and afterwards as its index in the dictionary. The dictionary identifies a name by its number in
+// the packed heads (see nameNumber).
 type nameDictionary struct {
-	// places holds, for each small number, 1 plus its index in the dictionary, or 0 if it is not in
-	// the dictionary.
+	// places finds small numbers without a search. places[number] is 1 plus the name's index in the
+	// dictionary, or 0 if the name is not in the dictionary.
 	places [64]byte
 	// numbers[:n] holds the numbers of the names in the dictionary, in the order of their first
 	// use.

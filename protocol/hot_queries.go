@@ -7,8 +7,8 @@ import "math"
 // the fuzz tests check that these codecs agree with the tags.
 //
 // An encoder appends each field, and then tells a fieldWriter whether the field differs from its
-// default. finish removes the trailing defaults. A decoder calls next before each field, which
-// reports whether the field is present.
+// default. fieldWriter.finish removes the trailing defaults. A decoder calls the method next before
+// each field, to learn whether the field is present.
 
 // reset empties the view, and keeps the memory of its slices.
 func (v *View) reset() { *v = View{IDs: v.IDs[:0], ReportTypes: v.ReportTypes[:0]} }
@@ -128,7 +128,7 @@ func (s *Snapshot) AppendTo(dst []byte) []byte {
 	return w.finish(dst)
 }
 
-// Decode reads the message, which borrows from payload.
+// Decode reads the message, which then points into payload.
 func (s *Snapshot) Decode(payload []byte) error {
 	s.View.reset()
 	s.Ranking = Ranking{}
@@ -182,7 +182,7 @@ func (p *Period) AppendTo(dst []byte) []byte {
 	return w.finish(dst)
 }
 
-// Decode reads the message, which borrows from payload.
+// Decode reads the message, which then points into payload.
 func (p *Period) Decode(payload []byte) error {
 	p.View.reset()
 	*p = Period{View: p.View, Subjects: p.Subjects[:0]}
@@ -222,7 +222,7 @@ func (r *Recent) AppendTo(dst []byte) []byte {
 	return w.finish(dst)
 }
 
-// Decode reads the message, which borrows from payload.
+// Decode reads the message, which then points into payload.
 func (r *Recent) Decode(payload []byte) error {
 	r.View.reset()
 	*r = Recent{View: r.View, Subjects: r.Subjects[:0], Periods: r.Periods[:0]}

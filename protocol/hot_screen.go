@@ -39,13 +39,13 @@ func (s *ScreenResult) AppendTo(dst []byte) []byte {
 }
 
 // hasNoScreenDetails reports whether an encoded ScreenResult ends before its seventh field,
-// Unknown. Such a result needs no downgrade for any client, so a gateway does not have to decode
-// it.
+// Unknown. Such a result has no field that must be removed for an older client, so a gateway does
+// not have to decode it.
 func hasNoScreenDetails(payload []byte) bool {
 	return len(payload) > 0 && payload[0] >= markFixArray && payload[0] <= markFixArray|6
 }
 
-// Decode reads the message, which owns what it holds.
+// Decode reads the message. The message does not point into payload, which the caller may reuse.
 func (s *ScreenResult) Decode(payload []byte) error {
 	*s = ScreenResult{Rows: s.Rows[:0], Columns: s.Columns[:0]}
 	c := (&cursor{buf: payload, message: "ScreenResult"}).own()

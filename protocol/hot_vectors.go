@@ -17,9 +17,9 @@ const (
 	spareWords = 3
 )
 
-// transposeRows copies the reports from rows into columns: their heads to heads, and their encoded
-// values to values. In both outputs, each column begins columnLen rows after the previous column.
-// It returns the number of reports.
+// transposeRows rearranges the reports, which are stored row after row, into columns. It writes
+// their packed heads and their encoded values to separate buffers. In both outputs, each column
+// begins columnLen rows after the previous column. It returns the number of reports.
 func (p *PackedReports) transposeRows(values []byte, heads []uint64, columnLen int) (rows int) {
 	for from := 0; from < len(p.Words); from += p.Width {
 		words := p.Words[from:]
@@ -38,18 +38,18 @@ func (p *PackedReports) transposeRows(values []byte, heads []uint64, columnLen i
 	return rows
 }
 
-// markEachMissing fills the bitmap set with one bit for each encoded value, which is 1 if the value
-// is missing. It reports whether any value is missing. values must hold 8 values for each byte of
-// set.
-func markEachMissing(set, values []byte) (some bool) {
-	clear(set)
-	for i := range 8 * len(set) {
+// markEachMissing fills a bitmap with one bit for each encoded value, which is 1 if the value is
+// missing. It reports whether any value is missing. There must be 8 values for each byte of the
+// bitmap.
+func markEachMissing(bitmap, values []byte) (anyMissing bool) {
+	clear(bitmap)
+	for i := range 8 * len(bitmap) {
 		if binary.LittleEndian.Uint64(values[8*i:]) == MissingBits {
-			set[i/8] |= 1 << (i % 8)
-			some = true
+			bitmap[i/8] |= 1 << (i % 8)
+			anyMissing = true
 		}
 	}
-	return some
+	return anyMissing
 }
 
 // integerForm describes a range of integers that msgpack encodes with the same marker, and

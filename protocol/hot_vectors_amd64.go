@@ -5,12 +5,12 @@ import "golang.org/x/sys/cpu"
 // transpose does the same as transposeRows, in assembly if it can. The assembly checks no bounds,
 // so it runs only for at least two complete reports that have every column.
 func (p *PackedReports) transpose(values []byte, heads []uint64, columnLen int) (rows int) {
-	usual := p.Width >= HeadWords && len(p.Places) > 0
+	hasAllColumns := p.Width >= HeadWords && len(p.Places) > 0
 	for _, offset := range p.Places {
 		// The unsigned comparison tests that offset is in [1, p.Width).
-		usual = usual && uint(offset-1) < uint(p.Width-1)
+		hasAllColumns = hasAllColumns && uint(offset-1) < uint(p.Width-1)
 	}
-	if usual {
+	if hasAllColumns {
 		// A 64-bit division would be slower.
 		rows = int(uint32(len(p.Words)) / uint32(p.Width))
 	}
@@ -24,13 +24,13 @@ func (p *PackedReports) transpose(values []byte, heads []uint64, columnLen int) 
 }
 
 // markMissing does the same as markEachMissing, with AVX2 if the processor has it.
-func markMissing(set, values []byte) (some bool) {
-	if !cpu.X86.HasAVX2 || len(set) == 0 {
-		return markEachMissing(set, values)
+func markMissing(bitmap, values []byte) (anyMissing bool) {
+	if !cpu.X86.HasAVX2 || len(bitmap) == 0 {
+		return markEachMissing(bitmap, values)
 	}
 	// This read checks the bounds on behalf of the assembly.
-	_ = values[64*len(set)-1]
-	return markEights(&set[0], len(set), &values[0], MissingBits)
+	_ = values[64*len(bitmap)-1]
+	return markEights(&bitmap[0], len(bitmap), &values[0], MissingBits)
 }
 
 // put does the same as putEach, with AVX2 if the processor has it and the words are consecutive. n
@@ -45,7 +45,7 @@ func (i *integerForm) put(dst []byte, words []uint64, stride, n int) int {
 }
 
 // transposePairs implements transposeRows in assembly, for at least two reports that have every
-// column.
+// column. The argument apart is the columnLen of transposeRows.
 //
 //go:noescape
 func transposePairs(values *byte, heads *uint64, apart int, p *PackedReports, rows int)

@@ -9,7 +9,7 @@ func (p *PackedReports) transpose(values []byte, heads []uint64, columnLen int) 
 	return p.transposeRows(values, heads, columnLen)
 }
 
-func markMissing(set, values []byte) (some bool) { return markEachMissing(set, values) }
+func markMissing(bitmap, values []byte) (anyMissing bool) { return markEachMissing(bitmap, values) }
 
 func (i *integerForm) put(dst []byte, words []uint64, stride, n int) int {
 	return i.putEach(dst, words, stride, n)

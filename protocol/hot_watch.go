@@ -12,9 +12,9 @@ func (w *WatchEvent) AppendTo(dst []byte) []byte {
 	dst = appendUint(dst, uint64(w.Kind))
 	f.wrote(dst, w.Kind != 0)
 	// Data has its default if it is encoded as an empty array, which takes one byte.
-	empty := len(dst) + 1
+	lenIfEmpty := len(dst) + 1
 	dst = w.Data.AppendTo(dst)
-	f.wrote(dst, len(dst) > empty)
+	f.wrote(dst, len(dst) > lenIfEmpty)
 	dst = appendArray(dst, len(w.Changes))
 	for i := range w.Changes {
 		dst = w.Changes[i].appendTo(dst)
@@ -29,7 +29,7 @@ func (w *WatchEvent) AppendTo(dst []byte) []byte {
 	return f.finish(dst)
 }
 
-// Decode reads the message, which owns what it holds.
+// Decode reads the message. The message does not point into payload, which the caller may reuse.
 func (w *WatchEvent) Decode(payload []byte) error {
 	*w = WatchEvent{Data: ScreenResult{Rows: w.Data.Rows[:0], Columns: w.Data.Columns[:0]}, Changes: w.Changes[:0]}
 	c := (&cursor{buf: payload, message: "WatchEvent"}).own()
@@ -90,10 +90,10 @@ func boolBit(set bool) uint64 {
 
 func (r *RowChange) appendTo(dst []byte) []byte {
 	// The four flags are encoded as the bits of one integer.
-	is := boolBit(r.Entered) | boolBit(r.Left)<<1 | boolBit(r.Moved)<<2 | boolBit(r.Changed)<<3
+	flags := boolBit(r.Entered) | boolBit(r.Left)<<1 | boolBit(r.Moved)<<2 | boolBit(r.Changed)<<3
 	dst, f := beginFields(dst)
-	dst = append(dst, byte(is))
-	f.wrote(dst, is != 0)
+	dst = append(dst, byte(flags))
+	f.wrote(dst, flags != 0)
 	dst = appendString(dst, r.Subject)
 	f.wrote(dst, r.Subject != "")
 	dst = appendInt(dst, int64(r.From))

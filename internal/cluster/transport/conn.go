@@ -32,8 +32,8 @@ type conn struct {
 	node *node
 	// hedger is nil if the client has no other node.
 	hedger *hedger
-	// stall is how long the connection may be silent while requests are in flight. With 0, the
-	// longer limit of an idle connection applies.
+	// stall is how long the connection may be silent while requests are in flight. It is either
+	// Timeouts.Stall or 0. With 0, the longer limit of an idle connection applies.
 	stall time.Duration
 	// pooled is set if the connection belongs to a connSet, and not to watches or a panel.
 	pooled bool
@@ -46,7 +46,9 @@ type conn struct {
 	maxReply   int
 	// maxCalls limits the callers' requests in flight.
 	maxCalls int
-	// maxAge limits how long a call may wait for room. With 0, there is no limit.
+	// maxAge is the age, counted from call.began, beyond which a queued call is failed instead of
+	// sent. It is checked only when the call's turn comes, so it does not end the wait. With 0,
+	// there is no limit.
 	maxAge time.Duration
 	// maxInFlight limits all requests in flight. If the node allows it, maxCalls is lower, to leave
 	// room for a PING.
@@ -87,10 +89,13 @@ type conn struct {
 	mu sync.Mutex
 	// pending is the write buffer. It holds the request frames that the writer has not taken yet.
 	pending []byte
-	// appended, handed and written are offsets in the outgoing byte stream. They show whether a
-	// failed request can have reached the node. appended counts the bytes that ever entered
-	// pending. handed counts the bytes that the writer has taken, or after a failed write those
-	// that it sent. written counts the bytes that the operating system has accepted.
+	// These three counters follow the outgoing bytes on their way to the node. Comparing call.end
+	// with them shows whether a failed request can have reached the node.
+	//
+	//   - appended counts the bytes that were ever added to the write buffer.
+	//   - handed counts the bytes that the writer has taken from the buffer. After a failed write,
+	//     it counts only the bytes that were sent.
+	//   - written counts the bytes that the operating system has accepted.
 	appended uint64
 	handed   uint64
 	written  uint64
@@ -236,7 +241,7 @@ func (c *conn) accept(call *call, now time.Time) {
 	}
 }
 
-// unlockAndWake updates busy, closes drained if a drain is complete, and releases c.mu. It then
+// unlockAndWake updates c.busy, closes c.drained if a drain is complete, and releases c.mu. It then
 // wakes the writer if there is new data to write.
 func (c *conn) unlockAndWake() {
 	c.busy.Store(int32(c.table.queries() + c.waiting.length))
@@ -283,6 +288,8 @@ func (c *conn) send(call *call, now time.Time) {
 	h.Deadline = remainingMillis
 	h.Trace = call.trace
 	h.MinIndex = call.minIndex
+	// Only a node with an audit log needs the user's name. ForwardedUser is not a name, but marks a
+	// read that one node forwards to another, so it is always sent.
 	if call.user != "" && (c.audits || call.user == operation.ForwardedUser) && len(call.user) <= protocol.MaxUser {
 		h.Flags |= protocol.FlagUser
 		h.User = []byte(call.user)

@@ -14,9 +14,11 @@ import (
 type liveness struct {
 	// reads is the value of conn.reads at the last tick.
 	reads uint64
-	// silentSince is the last tick at which data had arrived, or at which busy had changed.
+	// silentSince is the tick from which the node's silence is measured. It is reset when data
+	// arrives, and when the connection changes between idle and busy.
 	silentSince time.Time
-	// busy is set if the connection had calls at that tick.
+	// busy is set if conn.busy was above 0 when the keeper last looked, so that the keeper notices
+	// such a change.
 	busy bool
 	// pinged is when the keeper sent a PING. It is zero if no PING is outstanding.
 	pinged time.Time
@@ -56,14 +58,22 @@ func (c *conn) keep(ctx context.Context, o *Options) error {
 			c.fail(context.Cause(ctx))
 		case now := <-t.C:
 			c.sweep(now, o)
+			// If an event loop has data left to write, let it try again.
 			c.nudge()
 			c.checkLiveness(now, o)
 		}
 	}
 }
 
-// sweep ends the calls that have passed a deadline which no context enforces, the reads that are no
-// longer wanted, and the attempts that should move to another node.
+// sweep fails three kinds of calls:
+//
+//   - Calls that are past their deadline. A caller notices the deadline of its own context, so this
+//     concerns only other deadlines, such as Timeouts.Request (call.sweptAtDeadline).
+//   - Reads that are no longer wanted.
+//   - Attempts that have exceeded Timeouts.Try, and should move to another node.
+//
+// It also tells the circuit breaker of hedged reads that got no response, and asks the node to
+// abort the abandoned reads.
 func (c *conn) sweep(now time.Time, o *Options) {
 	c.mu.Lock()
 	defer c.unlockAndWake()
@@ -93,30 +103,39 @@ type silenceLimits struct {
 	lost time.Duration
 }
 
-// currentSilenceLimits returns the limits for the connection's current state. A busy connection
-// without a stall limit, such as one to the client's only node, is closed as late as an idle
-// connection. It is marked as hanging earlier, so that its callers' timeouts name the cause.
+// currentSilenceLimits returns the limits for the connection's current state.
 func (c *conn) currentSilenceLimits(o *Options) silenceLimits {
 	idle := max(o.Timeouts.Idle, 0)
 	halfStall := o.Timeouts.Stall / 2
 	switch {
 	case c.busy.Load() == 0:
+		// The connection is idle. A PING gets as much time as a new connection would get.
 		return silenceLimits{ping: idle, hang: o.Timeouts.Dial, lost: o.Timeouts.Dial}
 	case c.stall > 0:
+		// The connection is busy, and c.stall equals Timeouts.Stall. Half of that time passes
+		// before the PING, and the other half is left for its response.
 		return silenceLimits{ping: halfStall, hang: halfStall, lost: halfStall}
 	case idle == 0:
+		// The connection has neither a stall limit nor an idle limit, so it is never pinged.
 		return silenceLimits{}
 	}
+	// The connection is busy but has no stall limit, as when it leads to the client's only node. It
+	// is pinged and marked as hanging early, so that its callers' timeouts name the cause. But it
+	// is closed only after the same total silence as an idle connection, Idle + Dial.
+	// silenceLimits.lost counts from the PING, so the time before the PING is subtracted.
 	ping := min(halfStall, idle)
 	return silenceLimits{ping: ping, hang: halfStall, lost: idle - ping + o.Timeouts.Dial}
 }
 
 var errHungNode = errors.New("the node responds on none of its connections, while other nodes do")
 
-// leadsToHungNode reports whether the node is silent on all its connections while another node is
-// current. This connection's calls, including writes, are then better retried there. The silence of
-// one connection does not prove a hang, because its PING may be queued behind a large write. The
-// rule covers idle connections too, since they would attract the next write.
+// leadsToHungNode reports whether the connection should be given up because its node hangs and
+// another node can take over. The node must have sent no response, on any connection, during the
+// last maxQuietProbes probes. Another node must be connected, responsive and not stale. The hanging
+// node must also deduplicate writes, so that the writes in flight are safe to retry.
+//
+// The silence of one connection does not prove a hang, because its PING may be queued behind a
+// large write. An idle connection is given up too, since the next write would otherwise choose it.
 func (c *conn) leadsToHungNode() bool {
 	return c.pooled && c.dedupesWrites && c.node.freshness.quiet.Load() >= maxQuietProbes && c.node.client.hasCurrent()
 }

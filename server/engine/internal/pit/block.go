@@ -27,7 +27,8 @@ import (
 // A block searches for the reports of its members once, and uses the result for all columns. After
 // the first read, the caller may therefore remove members, but must not add any.
 type Block struct {
-	// Chunk is the chunk whose subjects are the rows, or -1 if List names the subjects.
+	// Chunk is the number of the chunk whose subjects are the rows, or -1 if List names the
+	// subjects.
 	Chunk int
 	// List holds the subject number of each row if Chunk is -1.
 	List []uint32
@@ -98,10 +99,10 @@ func (b *Block) AppendNumbers(dst []uint32, rows expr.Bits) []uint32 {
 	if b.Chunk >= 0 {
 		return AppendRows(dst, b.Chunk, rows)
 	}
-	for word, left := range rows {
-		// Each iteration takes the lowest set bit of left, and clears that bit.
-		for ; left != 0; left &= left - 1 {
-			dst = append(dst, b.Number(word*64+bits.TrailingZeros64(left)))
+	for word, remaining := range rows {
+		// Each iteration takes the lowest remaining bit, and clears that bit.
+		for ; remaining != 0; remaining &= remaining - 1 {
+			dst = append(dst, b.Number(word*64+bits.TrailingZeros64(remaining)))
 		}
 	}
 	return dst
@@ -109,14 +110,15 @@ func (b *Block) AppendNumbers(dst []uint32, rows expr.Bits) []uint32 {
 
 // AppendRows appends the subject numbers of the given rows of a chunk.
 func AppendRows(dst []uint32, chunk int, rows expr.Bits) []uint32 {
-	for word, left := range rows {
-		n := bits.OnesCount64(left)
+	for word, remaining := range rows {
+		n := bits.OnesCount64(remaining)
 		first := uint32(chunk<<model.ChunkBits | word*64)
 		dst = slices.Grow(dst, n)[:len(dst)+n]
 		added := dst[len(dst)-n:]
 		for i := range added {
-			added[i] = first + uint32(bits.TrailingZeros64(left))
-			left &= left - 1
+			// Take the lowest remaining bit, and then clear it.
+			added[i] = first + uint32(bits.TrailingZeros64(remaining))
+			remaining &= remaining - 1
 		}
 	}
 	return dst

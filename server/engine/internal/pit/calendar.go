@@ -48,14 +48,14 @@ type calendarCache struct {
 	period datePeriod
 	// near is the position that findInPeriod found last. It is the hint for the next search.
 	near int
-	// labeledNear is the position of the last subject's newest labeled report. It is the hint for
-	// the next subject.
+	// labeledNear is the position at which yearEndFromLabels last found a subject's newest report
+	// with a period label. It is the hint for the next subject.
 	labeledNear int
 }
 
 // visibleReports identifies the reports that are visible in one series: those of the subject with
-// the given number, in the table with the given slot, under the limits from, to and known. The zero
-// value identifies nothing.
+// the given number, in the table with the given slot, under the limits in the last three fields.
+// The zero value identifies nothing.
 type visibleReports struct {
 	valid           bool
 	number          uint32
@@ -267,8 +267,8 @@ func (c *calendarCache) findInPeriod(
 		if !rules.OneSeries(found.Type(), r.Type()) {
 			continue
 		}
-		// Before a change of the fiscal year, quarters may have ended in other months. Such a
-		// report does not match.
+		// The subject may have changed its fiscal year since that report. The quarters of both
+		// calendars line up only if the end of the year has moved by whole quarters.
 		shift := c.calendarOf(table, cursor, number, found.Date).YearEnd - calendar.YearEnd
 		if shift%QuarterMonths == 0 {
 			return position

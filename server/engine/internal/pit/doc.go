@@ -1,5 +1,5 @@
-// Package pit reads stored data at a point in time. Given the limits at and known_at and the report
-// types of a query, it finds each subject's current report, steps back from that report, and
+// Package pit reads stored data at a point in time. Given the limits "at" and "known_at" and the
+// report types of a query, it finds each subject's current report, steps back from that report, and
 // adjusts the values for splits. docs/reference/semantics.md and docs/reference/expressions.md
 // define the results.
 //
@@ -20,8 +20,8 @@
 //     Position 0 is the newest report, so a greater position is further in the past.
 //   - A report has two dates. Its report date is the date that it describes, and its declare date
 //     is when it was published, or filed. A report without a declare date is known from its report
-//     date. The limits of a query are at, the latest report date, and known_at, the latest declare
-//     date. The code often calls these limits to and known.
+//     date. A query has two limits: "at" is the latest report date, and "known_at" is the
+//     latest declare date. The code often calls these limits "to" and "known".
 //   - A report is visible if it passes the limits of the query. A subject's current report is its
 //     newest visible report.
 //   - A regular series is plain daily data: it has one report type and at most one report per day,
@@ -35,9 +35,15 @@
 //   - A missing value is NaN, so x != x tests for it.
 //   - A step is a report that a function over time reads. Step 0 is the report from which the
 //     function counts, and a window is the steps of one row. A walk is the search for the steps.
+//     The length of a step is the distance from one step to the next, such as a year.
+//   - The outer rows of a walk are the rows for which it finds windows: subjects, or the steps of
+//     an enclosing function.
+//   - A view (stepView) holds the conditions under which a step is evaluated, mainly its limits.
+//     Two windows can share a step only if they read the same report under the same view. The
+//     interface Views is unrelated: it supplies snapshots of tables.
 //   - A cross-section is a function of the universe, such as a rank, inside a function over time.
-//   - A hint is a position at which a search begins. Fields and variables named near hold hints. A
-//     wrong hint costs time, but does not change the result.
+//   - A hint is a position at which a search begins. Fields and variables named "near" hold hints.
+//     A wrong hint costs time, but does not change the result.
 //   - A time is in seconds since 1970-01-01 UTC, and a day is in days since that date.
 //
 // # Invariants

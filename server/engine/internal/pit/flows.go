@@ -6,10 +6,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// This file computes one value of one report, in the reading that the expression asks for
-// (expr.Reading). A flow is an amount over a period, such as sales. If a report of the third
-// quarter states the sales of nine months, for example, then sq(sales) subtracts the sales of the
-// half-year report. Package expr has these formulas, and this file supplies the reports.
+// This file computes one value of one report, either as filed or converted to another span. An
+// expr.Reading selects the conversion. A flow is an amount over a period, such as sales. If a
+// report of the third quarter states the sales of nine months, for example, then sq(sales)
+// subtracts the sales of the half-year report. Package expr has these formulas, and this file
+// supplies the reports.
 
 // valueAt returns the value of an indicator at a position of a subject's series, adjusted for
 // splits. reading selects the value as filed, for the single quarter (sq), for the trailing year
@@ -38,16 +39,16 @@ func (r *Reader) valueAt(
 	// sq and ttm combine the filings of several quarters, which reading.Of requests by their
 	// distance from this report.
 	return reading.Of(kindOf(r.Root, table.Slot, column), func(quarters int) expr.Filing {
-		at := position
+		filingPosition := position
 		if quarters > 0 {
-			at = r.calendars.findEarlier(table, cursor, number, current, quarters*QuarterMonths)
-			if at < 0 {
+			filingPosition = r.calendars.findEarlier(table, cursor, number, current, quarters*QuarterMonths)
+			if filingPosition < 0 {
 				return expr.Filing{}
 			}
 		}
 		return expr.Filing{
-			Report: r.calendars.describePeriod(table, cursor, number, cursor.Report(at)),
-			Value:  r.valueAt(table, cursor, number, at, column, expr.AsFiled),
+			Report: r.calendars.describePeriod(table, cursor, number, cursor.Report(filingPosition)),
+			Value:  r.valueAt(table, cursor, number, filingPosition, column, expr.AsFiled),
 		}
 	})
 }

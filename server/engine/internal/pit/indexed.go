@@ -24,9 +24,9 @@ func (r *Reader) UseIndex(c *timeindex.Cache, budget timeindex.Budget) {
 // can find them. The index is used only if its cache has room.
 func (t *Table) Indexable() bool { return t.Past() && t.Covered() }
 
-// Covered reports whether the time index supports the table and its limits, even if the query reads
-// only the newest reports. Daily tables are excluded, because their index would be several times as
-// large as their encoded history.
+// Covered reports whether the time index supports the table and its limits. Unlike Indexable, it
+// does not ask whether a search is needed at all. Daily tables are excluded, because their index
+// would be several times as large as their encoded history.
 func (t *Table) Covered() bool {
 	supportsLimits := t.From == series.Earliest && !t.Empty && !t.Filter.Superseded
 	return supportsLimits && t.reader.index.Covers(t.Base) && !t.Rules().Daily
@@ -47,8 +47,8 @@ const (
 	onlyIfBuilt    = false
 )
 
-// minIndexedRun is the number of subjects of one chunk from which the time index is cheaper than
-// separate searches.
+// minIndexedRun is the minimum number of subjects of one chunk for which the time index is cheaper
+// than separate searches.
 const minIndexedRun = 8
 
 // appendIndexed implements AppendCurrent with the time index. It uses the index for each long run
@@ -109,11 +109,12 @@ func PerReport(in *expr.Inputs) bool {
 }
 
 // Recall looks up the results that the time index has cached for a PerReport column, and reports
-// whether the index can serve the column. function identifies the column, and inputs lists what the
-// column reads. timeindex.Section.Recall describes the other arguments.
+// whether the index can serve the column. The argument function identifies the column, and inputs
+// lists what the column reads. timeindex.Section.Recall describes the other arguments.
 //
-// Recall adds to function the splits on which the column depends. Unlike other reads, it also uses
-// the index if the current reports are the newest reports.
+// A cached result is valid only for the splits that adjusted it, so Recall adds the source and the
+// limits of the splits to the column's identity. Unlike other reads, it also uses the index if the
+// current reports are the newest reports.
 func (b *Block) Recall(
 	call *timeindex.Recall, function timeindex.Function, inputs *expr.Inputs, wanted expr.Bits, dst []float64,
 ) bool {

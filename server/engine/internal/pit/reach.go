@@ -11,15 +11,16 @@ import (
 // inward. For mean(ago(x, 1y), 4q), the outer walk turns the day of the current report into a range
 // of four reports, and the inner walk extends that range one year back.
 
-// Reached tells which reports some nested walks can read for a subject, without reading any values.
-// walks lists the outermost walk first. Reached returns the table of the innermost walk, limited to
-// the dates from the subject's oldest step to its newest step.
+// Reached tells which reports a nest of functions over time can read for a subject, without reading
+// any values. The walks must be ordered from the outermost to the innermost. Reached returns the
+// table of the innermost walk, limited to the dates from the subject's oldest step to its newest
+// step.
 //
 // For a query at many dates, firstDate is the first of these dates, and the reader's point is the
 // last date.
 func (r *Reader) Reached(number uint32, walks []expr.Walk, firstDate protocol.Instant) Table {
 	// A walk normally begins at the current report, which is the newest visible report up to the
-	// end of time. A walk with Last counts from the day of the query instead.
+	// end of time. A walk with expr.Walk.Last counts from the day of the query instead.
 	reached := reachedDays{first: DayOf(protocol.MaxTime), last: DayOf(protocol.MaxTime)}
 	if walks[0].Last.N > 0 {
 		reached.first, reached.last = r.Day, r.Day

@@ -40,7 +40,8 @@ type Point struct {
 	Types []string
 
 	// Period is set when the query computes a cross-section of a monthly or quarterly table (see
-	// periods.go). It then replaces At in the monthly or the quarterly tables, respectively.
+	// periods.go). A monthly period replaces At in the monthly tables, and a quarterly period
+	// replaces At in the quarterly tables.
 	Period model.Period
 
 	// Shares, if given, replaces Day and Known in the adjustment for splits. A value that was filed
@@ -64,7 +65,7 @@ type Sections interface {
 	Section(r *Reader, run *expr.SectionRun, t *Table, pieces []Piece, dst []float64) []float64
 }
 
-// Ends tells where the data of each table ends. The function ahead is missing beyond that day.
+// Ends tells where the data of each table ends. The value of ahead() is missing beyond that day.
 type Ends interface {
 	// LastDay returns the day of a table's newest report, of any subject, type and shard.
 	LastDay(r *Reader, slot int) int64

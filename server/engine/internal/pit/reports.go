@@ -15,8 +15,8 @@ import (
 // Reports holds one report for each subject of a block: the current report in a table, or the
 // report of an earlier period. An expr.Place says which.
 //
-// If shown is not nil, all reports are read from its chunks, and the fields below it are unused.
-// Otherwise each report comes from the time index or from a search in the subject's series.
+// If the field shown is not nil, all reports are read from its chunks, and the fields below it are
+// unused. Otherwise each report comes from the time index or from a search in the subject's series.
 type Reports struct {
 	place expr.Place
 	table *Table
@@ -25,17 +25,18 @@ type Reports struct {
 
 	// searchDone is true once searchMembers has run.
 	searchDone bool
-	// indexed is the set of rows whose reports are in section.
+	// indexed is the set of rows whose reports the time index has found.
 	indexed expr.Bits
 	// searched is the set of rows whose reports were found in their series.
 	searched expr.Bits
-	// unbatched is the subset of searched that batch could not take. These rows are read one at a
-	// time.
+	// unbatched holds the searched rows that could not be added to the batch. These rows are read
+	// one at a time.
 	unbatched expr.Bits
 
 	// section holds the reports that the time index has found.
 	section timeindex.Section
-	// positions and found hold the position and the report of each row in searched.
+	// For each searched row, positions holds the position of its report, and found holds the
+	// report.
 	positions [expr.BlockSize]int32
 	found     [expr.BlockSize]series.Report
 	// batch reads a column of the searched reports without opening their series again.
@@ -167,6 +168,7 @@ func (b *Block) searchMembers(reports *Reports) {
 	// The batched search runs at most once, and finds only current reports.
 	mayBatch := current == nil
 	rows := b.Members
+	// With the time index, only the rows for which it is out of date need a search.
 	if reports.section.Valid() {
 		rows = rows.And(reports.section.Changed)
 	}

@@ -77,8 +77,9 @@ type splitCache struct {
 	valueSlot           int
 	source              SplitSource
 
-	// list holds the splits that key identifies, newest first. It has all splits that are dated
-	// after completeAfterDay. Older splits are added on demand.
+	// list holds the splits of one subject, newest first, and key says which subject and limits
+	// they belong to. The list has all splits that are dated after completeAfterDay. Older splits
+	// are added on demand.
 	key              splitKey
 	completeAfterDay int64
 	list             []split
@@ -86,8 +87,8 @@ type splitCache struct {
 	ratios [64]float64
 }
 
-// splitKey identifies the splits of a subject that a query sees: those that are dated by day, and
-// declared by known. The zero value identifies nothing.
+// splitKey identifies the splits of a subject that a query sees: the field day limits their dates,
+// and the field known limits their declare dates. The zero value identifies nothing.
 type splitKey struct {
 	valid  bool
 	source SplitSource
@@ -96,8 +97,8 @@ type splitKey struct {
 	known  protocol.Instant
 }
 
-// split is one split of a subject. day is its ex-date, and factor is the product of its ratio and
-// the ratios of all later splits.
+// split is one split of a subject. day is the first day of the new shares, and factor is the
+// product of its ratio and the ratios of all later splits.
 type split struct {
 	day    int64
 	factor float64
@@ -206,24 +207,24 @@ func (s *splitCache) firstCopyTime(adjustment *Adjustment, number uint32) int64 
 	return at
 }
 
-// adjust converts the value x, which was filed at the time filed, to the shares of the query's day.
-// A missing value (NaN) stays missing.
-func (s *splitCache) adjust(adjustment *Adjustment, number uint32, filed int64, x float64) float64 {
+// adjust converts the value x from the shares at the time of its filing to the shares of the
+// query's day. A missing value (NaN) stays missing.
+func (s *splitCache) adjust(adjustment *Adjustment, number uint32, filedTime int64, x float64) float64 {
 	if x != x {
 		return x
 	}
 	// First undo any splits between the query's day and a later filing. These splits are already
 	// part of a first copy, whether or not the query knows of them, so no declare date limits them.
 	// With Point.Shares, only the splits that Shares.Known admits are undone.
-	if filed == model.FirstCopyDate {
-		filed = s.firstCopyTime(adjustment, number)
-		x = s.undoLaterSplits(adjustment, number, filed, anyDeclareDate, x)
+	if filedTime == model.FirstCopyDate {
+		filedTime = s.firstCopyTime(adjustment, number)
+		x = s.undoLaterSplits(adjustment, number, filedTime, anyDeclareDate, x)
 	} else if shares := &s.reader.Shares; shares.Given {
-		x = s.undoLaterSplits(adjustment, number, filed, shares.Known, x)
+		x = s.undoLaterSplits(adjustment, number, filedTime, shares.Known, x)
 	}
 	// Then apply the splits between the filing and the query's day. The factor of the oldest of
 	// these splits includes the ratios of all the others.
-	day := DayOf(filed)
+	day := DayOf(filedTime)
 	factor := 1.0
 	for _, later := range s.splitsAfter(adjustment.SplitSource, number, day) {
 		if later.day <= day {

@@ -20,11 +20,11 @@ type stepBlock struct {
 	len     int
 	members expr.Bits
 	pieces  []Piece
-	// spanned is the buffer of readScattered.
+	// spanned holds the values of a range that covers several pieces. See readScattered.
 	spanned []float64
 	// dates is the buffer of Values.
 	dates []int64
-	// first is true for the first block of the steps.
+	// first is true for the first block of the steps, which prefetches for the later blocks too.
 	first bool
 	// gaps is true if some rows have no report, and are therefore in no piece.
 	gaps bool
@@ -75,8 +75,9 @@ func (s *stepBlock) readPieces(dst []float64, fill func(p *Piece, cursor series.
 	return dst
 }
 
-// locate returns the position of the report that a place selects for a row, or noReport. The
-// argument position is the position of the row's own report.
+// locate returns the position of the report that a row reads, given the position of the row's own
+// report. The two differ only if at.Earlier asks for an earlier period. It returns noReport if that
+// period has no report.
 func (s *stepBlock) locate(at *expr.Place, p *Piece, cursor series.Cursor, position int) int {
 	if at.Earlier == 0 {
 		return position
@@ -84,8 +85,8 @@ func (s *stepBlock) locate(at *expr.Place, p *Piece, cursor series.Cursor, posit
 	return s.reader.calendars.findEarlier(s.tableOf(p), cursor, p.subject, cursor.Report(position), at.Earlier)
 }
 
-// tooOld reports whether the walk entered the table at a report that is older than maxAge allows.
-// See walk_enter.go.
+// tooOld reports whether a piece's step 0 is older than maxAge allows, as seen from the outer row.
+// See stepView.enteredDay.
 func (s *stepBlock) tooOld(p *Piece, maxAge expr.Span) bool {
 	v := &s.views[p.view]
 	return maxAge.N > 0 && v.enteredDay < maxAge.Start(v.askedDay)
@@ -110,7 +111,8 @@ func (s *stepBlock) Numbers(at expr.Place, column int, dst []float64) []float64 
 	adjusted := false
 	if readRanges {
 		_, adjusted = r.SplitsOf(s.table.Slot, column)
-		// adjustRange does not undo the later splits that a value in hindsight includes.
+		// A value from the future may refer to the shares after a later split. Only valueAt
+		// converts such a value back, and adjustRange does not.
 		readRanges = !s.hindsight || !adjusted
 	}
 	usedAsStored := readRanges && !adjusted && !at.SameSpan && at.Within.N == 0

@@ -33,8 +33,8 @@ type steps struct {
 	// therefore not stored. Package expr may expand these windows, so they count toward
 	// reservedBytes.
 	impliedWindows int
-	// hindsight is true for the steps of the function ahead, and for all steps that are reached
-	// from them.
+	// hindsight is true if the steps ignore the query's limits. That holds for the steps of
+	// ahead(), and for all steps that are reached from them.
 	hindsight bool
 
 	// current is set only if the rows are the subjects of a Block. It holds their current reports
@@ -93,13 +93,13 @@ type moment struct {
 type stepView struct {
 	// to and known limit the report dates and the declare dates in the steps' own table.
 	to, known int64
-	// If fixed is true, other tables are read as of moment. Otherwise they are read as of the row's
-	// report.
+	// If fixed is true, other tables are read as of stepView.moment. Otherwise they are read as of
+	// the date of the row's report. See momentOf.
 	fixed  bool
 	moment moment
-	// enteredDay is the day of the report at which the walk entered the table, and askedDay is the
-	// day of the moment at which it did so. The option within limits the distance between the two
-	// days.
+	// enteredDay and askedDay give the age of a report that a row reads from another table, which
+	// the option "within" limits. askedDay is the row's day, and enteredDay is the day of the
+	// newest report that the row sees in that table.
 	enteredDay, askedDay int64
 	// end is the day on which the window ends, for a walk with expr.Walk.Last.
 	end int64
@@ -282,6 +282,7 @@ func (s *steps) Block(i int) expr.Block {
 			b.pieces = append(b.pieces, p)
 		} else {
 			for k := row; k < row+p.length; k++ {
+				// Remove row k from the members.
 				members[k/64] &^= 1 << (k % 64)
 			}
 		}

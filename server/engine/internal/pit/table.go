@@ -18,9 +18,13 @@ type Table struct {
 	Slot int
 	// Base is the stored table, which holds the series.
 	Base *model.Table
-	// Shown is a table whose newest reports are the current reports, so that they can be read from
-	// its chunks. It is Base if the limits hide nothing, or else a snapshot from Views, or an empty
-	// table if no report is visible. If Shown is nil, the current reports must be searched for.
+	// Shown is a shortcut to the current reports, or nil if they must be searched for. The
+	// chunks of a model.Table hold each subject's newest report, and in Shown that report is the
+	// current report. Shown is one of these:
+	//
+	//   - Base, if the limits hide nothing.
+	//   - A snapshot of Base at the query's point in time, from Views.
+	//   - An empty table, if no report is visible.
 	Shown *model.Table
 	// Filter selects the report types, and holds the limit on declare dates.
 	Filter series.Filter
@@ -29,9 +33,10 @@ type Table struct {
 
 	reader *Reader
 	rules  Rules
-	// hindsight is true if the table ignores the query's at and known_at. See walk_ahead.go.
+	// hindsight is true if the table ignores the query's limits "at" and "known_at", and so sees
+	// the future. See walk_ahead.go.
 	hindsight bool
-	// unlimited caches the result of inHindsight.
+	// unlimited is the same table in hindsight. It is nil until inHindsight is first called.
 	unlimited *Table
 }
 
@@ -41,8 +46,8 @@ type Current struct {
 	series.Report
 }
 
-// Past reports whether at or known_at limits the table, and the current reports must therefore be
-// searched for.
+// Past reports whether the table is read at a past point in time and has no shortcut in Shown. Its
+// current reports must then be searched for, in the series or in the time index.
 func (t *Table) Past() bool { return t.Shown == nil && (t.To != series.Latest || t.Filter.HasKnown) }
 
 // open returns a cursor on a subject's series, which the caller must release. The cursor is empty
@@ -105,25 +110,27 @@ func (t *Table) Visible(cursor series.Cursor, yield func(series.Report) bool) {
 
 // withLimits returns the table with additional limits on the report date (to) and the declare date
 // (known). If both are series.Latest, it returns t. Otherwise it returns a copy, which it stores in
-// spare to avoid an allocation.
-func (t *Table) withLimits(to, known int64, spare *Table) *Table {
+// *dst to avoid an allocation.
+func (t *Table) withLimits(to, known int64, dst *Table) *Table {
 	if to == series.Latest && known == series.Latest {
 		return t
 	}
-	// Load the rules first, so that each copy does not load them again.
+	// Rules loads the rules into t at its first call, so that all copies inherit them.
 	t.Rules()
-	*spare = *t
-	spare.To = min(t.To, to)
-	spare.Newest = false
-	spare.Shown = nil
+	*dst = *t
+	dst.To = min(t.To, to)
+	// Under tighter limits, the current reports may be older, so the two shortcuts no longer hold:
+	// DateRange.Newest (the newest reports are current) and Shown.
+	dst.Newest = false
+	dst.Shown = nil
 	if known != series.Latest && (!t.Filter.HasKnown || known < t.Filter.Known) {
-		spare.Filter.HasKnown, spare.Filter.Known = true, known
+		dst.Filter.HasKnown, dst.Filter.Known = true, known
 	}
-	return spare
+	return dst
 }
 
-// inHindsight returns the table without the query's limits at and known_at. The filter on report
-// types remains.
+// inHindsight returns the table without the query's limits "at" and "known_at". The filter on
+// report types remains.
 func (t *Table) inHindsight() *Table {
 	if t.hindsight {
 		return t
@@ -142,9 +149,12 @@ func (t *Table) inHindsight() *Table {
 	return t.unlimited
 }
 
-// ReportDays returns the days between from and to on which any subject has a report, in no
-// particular order. It ignores hidden subjects. It stops once it has found more than limit days, so
-// the result may exceed the limit.
+// ReportDays returns the days in [from, to] on which any subject has a report, in no particular
+// order. It leaves out hidden subjects, but counts all stored reports, whatever t.Filter and
+// t.DateRange say.
+//
+// It stops after the first subject that brings the number of days above limit. A result that
+// exceeds the limit may therefore be incomplete.
 func (t *Table) ReportDays(from, to protocol.Instant, limit int) (days []int64) {
 	first, last := int64(protocol.MinTime), int64(protocol.MaxTime)
 	if from.Given {
@@ -162,9 +172,10 @@ func (t *Table) ReportDays(from, to protocol.Instant, limit int) (days []int64) 
 			break
 		}
 		t.WithSeries(n, func(cursor series.Cursor) {
-			newest := cursor.Search(last)
-			dates = buffers.Sized(dates, max(cursor.Search(first-1)-newest, 0))
-			cursor.Dates(dates, newest)
+			// The reports in the range lie at the positions [Search(last), Search(first-1)).
+			firstPosition := cursor.Search(last)
+			dates = buffers.Sized(dates, max(cursor.Search(first-1)-firstPosition, 0))
+			cursor.Dates(dates, firstPosition)
 			if t.reader.Failure() != nil {
 				return
 			}

@@ -103,8 +103,9 @@ func (t *Tile) Locate(r *Reader, track *Track) int {
 		track.MidDay = daily && t.endsMidDay(track)
 	}
 	if daily && !regular {
-		// A regular series cannot have restated reports. In any other series, look for a report
-		// that appears at or before the day of the report that was current until then.
+		// A regular series cannot have restated reports. In any other series, a restatement is a
+		// report that appears late: it is dated on or before the day of the report that was current
+		// until then.
 		track.Restated = t.appearances(track, cursor, func(k int) int64 {
 			if !track.hasReportAt(k) {
 				return series.Earliest
@@ -243,7 +244,8 @@ func (t *Tile) firstDateSeeing(track *Track, date, known int64) int {
 // at most bound(k-1).
 func (t *Tile) appearances(track *Track, cursor series.Cursor, bound func(k int) int64) (dates expr.Bits) {
 	// The versions of a report are its declarations, which have the same report date and adjacent
-	// positions. The loop is among the versions of reportDate, which begin at firstVersion.
+	// positions. reportDate is the date of the report that the loop has reached, and firstVersion
+	// is the position of that report's first version.
 	reportDate, firstVersion := int64(series.NoDate), 0
 	for i := cursor.Search(t.dates[len(t.dates)-1].At); i < cursor.Len(); i++ {
 		r := cursor.Report(i)
@@ -319,7 +321,8 @@ func (t *Tile) findSplits(track *Track, column int, cursor series.Cursor) (dates
 	for position := range cursor.SplitReports(column, cursor.Search(EndOfDay(lastDay))) {
 		r := cursor.Report(position)
 		// A split applies from the start of its day. The first call finds the date that reaches
-		// this day, and the second call finds the date that also knows of the report.
+		// this day, and the second call finds the date that also knows of the report. If nothing
+		// changes within the tile, they set bit 0, which has no meaning.
 		dates.Set(t.firstDateSeeing(track, protocol.DayStart(r.Date), series.Earliest))
 		dates.Set(t.firstDateSeeing(track, protocol.DayStart(r.Date), r.KnownFrom()))
 	}

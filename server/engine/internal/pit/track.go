@@ -39,7 +39,8 @@ type Track struct {
 	// splitColumn is the column of ratios for which splits was computed.
 	splitColumn int
 
-	// days caches the results of Tile.Days: the days of the reports from the position daysFrom on.
+	// days caches the results of Tile.Days: days[i] is the day of the report at the position
+	// daysFrom+i.
 	days     []int32
 	daysFrom int32
 }

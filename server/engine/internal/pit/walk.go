@@ -44,18 +44,19 @@ type walker struct {
 	// out receives the steps and the windows of the current batch.
 	out steps
 
-	// inheritsView is true if the view of a step depends only on the view of its outer row.
+	// inheritsView is true if the view of a step depends only on the view of its outer row, and not
+	// on that row's report date. Outer rows with one view then give steps with one view.
 	inheritsView bool
 	// lastViews caches the last result of inheritedView: the index of an outer row's view, and the
 	// index of the view of that row's steps. row is -1 if nothing is cached.
 	lastViews struct{ row, step int32 }
 
-	// subject and group are given to the steps that are being added.
+	// subject and group identify whose steps are being added. See stepRun.
 	subject uint32
 	group   int32
 	// cursor is the subject's series in out.table.
 	cursor series.Cursor
-	// searches counts the searches of onOrBefore in this series.
+	// searches counts the searches of onOrBefore in this series. See searchesBeforeCheck.
 	searches int
 	// regular is true if the whole series was checked, and is regular. See series.Cursor.Regular.
 	regular bool
@@ -208,10 +209,10 @@ func (w *walker) walkSingleSteps() {
 	}
 }
 
-// monthEnd returns the position of the last report in the month that the function eom asks for, or
-// noReport. It ignores reports that are newer than the given position.
+// monthEnd returns the position of the last report in the month that the function eom (end of
+// month) asks for, or noReport. It ignores reports that are newer than the given position.
 func (w *walker) monthEnd(view int32, position int) int {
-	// The months count back from the outer row's own day, which the view holds.
+	// The months count back from the outer row's own day, which stepView.end holds.
 	month, _ := expr.MonthAndDay(w.out.views[view].end)
 	month -= int64(w.spec.Last.Months())
 	from := expr.DayInMonth(month, 1) * protocol.SecondsPerDay
@@ -224,12 +225,12 @@ func (w *walker) monthEnd(view int32, position int) int {
 // ignores reports that are newer than the given position.
 func (w *walker) fiscalYear(table *Table, position int) int {
 	rules, stepZero := table.Rules(), w.cursor.Report(position)
-	yearEnd := func(date int64) int {
+	yearEndMonth := func(date int64) int {
 		return cmp.Or(int(w.reader.Root.SubjectAt(w.subject, date).FiscalYearEnd), December)
 	}
 	if rules.Daily {
-		lastYearEnd := expr.LastYearEnd(DayOf(stepZero.Date), yearEnd(stepZero.Date))
-		// max turns pastHistory into noReport.
+		lastYearEnd := expr.LastYearEnd(DayOf(stepZero.Date), yearEndMonth(stepZero.Date))
+		// pastHistory is less than noReport, so max maps both to noReport.
 		return max(w.onOrBefore(table, stepZero, lastYearEnd), noReport)
 	}
 	for ; position < w.cursor.Len(); position = w.cursor.NextVisible(position+1, w.cursor.Len(), &table.Filter) {
@@ -247,7 +248,7 @@ func (w *walker) fiscalYear(table *Table, position int) int {
 		}
 		// A monthly table has no quarters. Its period is a count of months, of which January is 0.
 		endsYear := calendar.Quarter(period) == lastQuarter ||
-			rules.Monthly && int(period%YearMonths)+1 == yearEnd(r.Date)
+			rules.Monthly && int(period%YearMonths)+1 == yearEndMonth(r.Date)
 		if endsYear {
 			return position
 		}
@@ -302,8 +303,9 @@ func (w *walker) addStart(row, position, view int32) {
 	if w.spec.Flows {
 		s.months = months
 	}
-	// A cell is the number of whole steps from a fixed origin to the report, negated, so that cells
-	// increase toward the past. The remainder of that division is the phase of the lane.
+	// Divide the time from a fixed origin to the report by the length of a step. The remainder is
+	// the phase of the lane. The quotient, negated so that it increases toward the past, is the
+	// cell.
 	stepMonths := int64(w.spec.Months)
 	day := DayOf(s.report.Date)
 	switch {
@@ -337,10 +339,10 @@ func (w *walker) addStart(row, position, view int32) {
 	}
 }
 
-// eachLane calls walk for each run of starts that have the same view and lane. If sortFirst is
-// true, it first sorts the starts, so that each lane is one run. Windows of a single step do not
-// need that.
-func (w *walker) eachLane(starts []windowStart, sortFirst bool, walk func([]windowStart)) {
+// eachLane calls visit for each range of adjacent starts that have the same view and lane. If
+// sortFirst is true, it first sorts the starts, so that each lane is visited once. Windows of a
+// single step have little to share, so they are not sorted.
+func (w *walker) eachLane(starts []windowStart, sortFirst bool, visit func([]windowStart)) {
 	if sortFirst && len(starts) > 1 {
 		w.sortStarts(starts)
 	}
@@ -349,12 +351,13 @@ func (w *walker) eachLane(starts []windowStart, sortFirst bool, walk func([]wind
 		for n < len(starts) && starts[n].view == starts[0].view && starts[n].lane == starts[0].lane {
 			n++
 		}
-		walk(starts[:n])
+		visit(starts[:n])
 		starts = starts[n:]
 	}
 }
 
-// pastHistory is the position of a step before a subject's first report.
+// pastHistory is the position of a step before a subject's first report. It ends a window, whereas
+// noReport is only a gap in the window.
 const pastHistory = -2
 
 // maxSteps limits the steps of a batch. It guards against data that gives more steps than the
@@ -395,7 +398,8 @@ func (w *walker) walkLane(starts []windowStart) {
 			cell := firstCell + int64(len(w.cells))
 			step := int(cell - s.cell)
 			if step > 0 && indexed && step*w.spec.Months <= maxMonths {
-				// This is a shortcut for findStep. In such a lane, variant is the day of the month.
+				// This is a shortcut for findStep. It recovers the step's month from the phase and
+				// the cell (see addStart). In such a lane, laneKey.variant is the day of the month.
 				month := s.lane.phase - cell*int64(w.spec.Months)
 				position = int32(w.lookUpDay(expr.DayInMonth(month, s.lane.variant)))
 			} else if step > 0 {
@@ -479,11 +483,11 @@ func (w *walker) findStep(table *Table, s *windowStart, step int) int {
 	if position := w.reader.calendars.findEarlier(table, w.cursor, w.subject, s.report, months); position != noReport {
 		return position
 	}
-	// The period has no report. Decide whether it is a gap or lies before the history. latest is an
-	// upper bound for a report date in the period: it counts 30 days a month, and allows three
-	// months for both reports' distance from the ends of their periods.
-	latest := s.report.Date - int64(months-3)*30*protocol.SecondsPerDay
-	if latest < max(w.cursor.Date(w.cursor.Len()-1), table.From) {
+	// The period has no report. Decide whether it is a gap or lies before the history. latestDate
+	// is an upper bound for a report date in the period: it counts 30 days a month, and allows
+	// three months for both reports' distance from the ends of their periods.
+	latestDate := s.report.Date - int64(months-3)*30*protocol.SecondsPerDay
+	if latestDate < max(w.cursor.Date(w.cursor.Len()-1), table.From) {
 		return pastHistory
 	}
 	return noReport

@@ -6,15 +6,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// This file implements the function ahead, which reads the future of a report: ahead(close, 5d) is
+// This file implements ahead(), which reads the future of a report: ahead(close, 5d) is
 // the fifth close after the current one. The walk finds step 0 as every function over time does.
-// From there on it reads in hindsight, which means without the query's limits at and known_at.
+// From there on it reads in hindsight, which means without the query's limits "at" and "known_at".
 // Walks that begin at its steps stay in hindsight.
 //
 // The result can therefore change with any later report of the subject, and with the last day of
 // the table (see Ends). A caller that caches the result must take both into account.
 
-// useHindsight makes the steps ignore the query's limits at and known_at.
+// useHindsight makes the steps ignore the query's limits "at" and "known_at".
 func (s *steps) useHindsight() {
 	s.hindsight = true
 	if s.table != nil {
@@ -62,6 +62,7 @@ func (w *walker) stepAhead(unlimited *Table, view int32, position int) int {
 	case w.spec.Reports > 0:
 		return w.stepAheadByReports(unlimited, stepZero, position)
 	case unlimited.Rules().Daily:
+		// Going back by -1 steps is going forward by one step.
 		day := w.spec.Back(DayOf(stepZero.Date), -1)
 		// The result is missing beyond the table's newest report. See rule 44 in
 		// docs/reference/semantics.md.
@@ -86,9 +87,9 @@ func (w *walker) stepAhead(unlimited *Table, view int32, position int) int {
 // one day count once.
 func (w *walker) stepAheadByReports(unlimited *Table, stepZero series.Report, position int) int {
 	target := position - w.spec.Reports
-	// In a regular range, each position is a day. The range includes the next newer report, because
-	// that report might be on the target's day and replace the target.
-	// A negative target lies beyond the newest report, and so means that there is no step.
+	// In a regular range, each position is a day, so target is the result. The range includes the
+	// next newer report, because that report might be on the target's day and replace the target. A
+	// negative target lies beyond the newest report, and so means that there is no step.
 	if target < 0 || w.cursor.Regular(max(target-1, 0), position+1) {
 		return target
 	}

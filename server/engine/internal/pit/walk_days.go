@@ -47,8 +47,9 @@ func (w *walker) onOrBefore(table *Table, stepZero series.Report, day int64) int
 	case w.cursor.Date(w.near) < max(from, table.From):
 		return noReport
 	}
-	// The filter need not be checked. Either the report was known before stepZero, which is
-	// visible, or the walk reads in hindsight.
+	// In a regular series, the report is visible without a check of the filter. It has the type of
+	// stepZero, and either it was known before stepZero, which is visible, or the walk reads in
+	// hindsight.
 	return w.near
 }
 
@@ -62,8 +63,8 @@ type dayIndex struct {
 	next int
 }
 
-// minIndexedStarts is the number of rows from which a walk by months visits most days, so that a
-// dayIndex pays off.
+// minIndexedStarts is the minimum number of rows for which a dayIndex pays off. With that many
+// rows, a walk by months visits most days.
 const minIndexedStarts = 20
 
 // usesDayIndex reports whether the steps of the current starts are looked up in the dayIndex.
@@ -160,7 +161,8 @@ func (w *walker) walkRegular() bool {
 	if dated {
 		end = w.cursor.Search(w.beforeWindow(w.cursor.Date(oldest)))
 	}
-	// If the rows lie far apart, most steps of a single run would be in no window.
+	// If the rows lie further apart on average than a window is long, most steps of a single run
+	// would be in no window.
 	stepsPerRow := max(end-oldest-skip+1, 2)
 	tooSparse := oldest-newest > rows*stepsPerRow
 	// The check includes the next older report, which might be on the same day as the last step.
@@ -172,7 +174,7 @@ func (w *walker) walkRegular() bool {
 		// The history is too short for any window.
 		return true
 	}
-	// Adding offset to a position gives the row of its step in out.
+	// The step of the report at position p will be row p+offset of w.out.
 	offset := int32(out.rows - newest - skip)
 	out.add(stepRun{
 		subject:  w.subject,
@@ -266,6 +268,8 @@ func (w *walker) walkAxis(starts []windowStart) {
 			// The axis must reach the last step of the window.
 			a.extendTo(index + (spec.Skip+spec.Count-1)*stride)
 		}
+		// With a stride of 5 reports, for example, every fifth report of the axis is in the same
+		// lane.
 		s.cell, s.lane.phase = int64(index/stride), int64(index%stride)
 		kept = append(kept, s)
 	}
@@ -280,7 +284,8 @@ type axisBuilder struct {
 	first series.Report
 	// ended is true once the axis has reached the end of the history.
 	ended bool
-	// wait is the number of reports to add one by one before the next check for a regular range.
+	// wait is the number of reports to add one by one before the next check for a regular range. It
+	// keeps a check that has failed from being repeated for every report.
 	wait int
 }
 

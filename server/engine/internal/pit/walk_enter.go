@@ -12,10 +12,11 @@ import (
 // This file finds step 0 of each outer row, from which the walk counts its steps.
 //
 // A row in the table of the walk is its own step 0. Any other row enters the table: its step 0 is
-// the newest report that is visible at the row's moment. In mean(close / ago(finance.eps, 1y),
-// 50d), for example, each of the 50 daily rows enters the table finance at the report that was the
-// newest on that row's day. Most of these rows enter at the same report. findEntry gives such rows
-// equal views, so that they share their steps.
+// the newest report that is visible at the row's moment, which is the time as of which the row
+// reads other tables. In mean(close / ago(finance.eps, 1y), 50d), for example, each of the 50 daily
+// rows enters the table finance at the report that was the newest on that row's day. Most of these
+// rows enter at the same report. findEntry gives such rows equal views, so that they share their
+// steps.
 //
 // The second half of the file implements of(), whose only step is a report of another subject.
 
@@ -23,9 +24,9 @@ import (
 // subject's newest report that is visible at a moment. Rows arrive newest first, so the next rows
 // can often reuse it.
 type tableEntry struct {
-	// moment is the moment for which the entry was found. The entry also holds for earlier moments
-	// whose limits are not before validFrom. validFrom is notReusable if the entry holds for no
-	// other moment.
+	// moment is the moment for which the entry was found. An earlier moment sees the same reports
+	// as long as both of its limits are at least validFrom. validFrom is notReusable if the entry
+	// holds for no other moment.
 	moment    moment
 	validFrom int64
 	// position and report describe step 0. position is noReport if the moment sees no report.
@@ -141,8 +142,8 @@ func (w *walker) eachMoment(runs []stepRun, row int32, visit func(row int32, v *
 // m is its moment.
 func (w *walker) enterTable(row int32, outer *stepView, m moment) {
 	e := &w.entry
-	// A query without at also sees reports with future dates, but a window with Last ends on the
-	// row's day.
+	// A query without the limit "at" also sees reports with future dates, but a window with
+	// expr.Walk.Last must end on the row's day.
 	if w.spec.Last.N > 0 {
 		m.to = min(m.to, EndOfDay(m.day))
 	}
@@ -152,8 +153,9 @@ func (w *walker) enterTable(row int32, outer *stepView, m moment) {
 	if e.position == noReport {
 		return
 	}
-	// With SameSpan, the report must have the same span as the report that step 0 of the enclosing
-	// walk sees in this table.
+	// With expr.Walk.SameSpan, the report must cover as many months as the report that the
+	// enclosing walk's step 0 sees in this table. That keeps a window from mixing quarters and
+	// years.
 	if w.spec.SameSpan && !w.sameSpan(e.report, w.outer.momentOf(outer, outer.origin)) {
 		return
 	}
@@ -356,13 +358,13 @@ func (w *walker) onDay(table *Table, date int64) int {
 // row is the report of w.subject on the row's day.
 func (w *walker) walkSameDays(r stepRun, row int32) {
 	out := &w.out
-	own := out.table.open(r.subject)
-	if !own.Exists() {
+	ownCursor := out.table.open(r.subject)
+	if !ownCursor.Exists() {
 		return
 	}
 	dates := buffers.Sized(w.dates[0], int(r.length))
-	own.Dates(dates, int(r.position))
-	own.Release()
+	ownCursor.Dates(dates, int(r.position))
+	ownCursor.Release()
 	w.dates[0] = dates
 	w.cursor = out.table.open(w.subject)
 	if !w.cursor.Exists() {

@@ -41,15 +41,15 @@ func (w *walker) walkToKeys(runs []stepRun, row int32) {
 				k.runs = k.runs[:0]
 			}
 			// Move the leading rows of the run that have this key to k.runs.
-			same := rest
-			same.length = 1
-			for same.length < rest.length && (rest.position == noReport || keys.At(int(row+same.length)) == key) {
-				same.length++
+			prefix := rest
+			prefix.length = 1
+			for prefix.length < rest.length && (rest.position == noReport || keys.At(int(row+prefix.length)) == key) {
+				prefix.length++
 			}
-			k.runs = append(k.runs, same)
-			row += same.length
-			rest.position += same.length
-			rest.length -= same.length
+			k.runs = append(k.runs, prefix)
+			row += prefix.length
+			rest.position += prefix.length
+			rest.length -= prefix.length
 		}
 	}
 	w.walkToKey(key, rangeStart)
@@ -65,8 +65,8 @@ func (w *walker) walkToKey(key string, row int32) {
 	}
 	out := &w.out
 	rowsBefore, windowsBefore := out.rows, len(out.windows)
-	// The number of steps so far serves as the number of the group, because no earlier group with
-	// steps has it.
+	// The new group needs a number that no earlier group of the batch has. The count of steps so
+	// far is such a number, because every group with steps increases it.
 	w.group = int32(rowsBefore)
 	w.walkToSubject(key, w.keyed.runs, row)
 	addedOneStep := out.rows == rowsBefore+1 && len(out.windows) == windowsBefore+1

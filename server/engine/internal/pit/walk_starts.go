@@ -7,34 +7,49 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// This file orders the outer rows of a walk, so that the rows which can share steps are adjacent.
-// Such rows have the same view and the same lane. A lane is a list of steps, such as the first
-// quarters of all years in a walk by years, and a cell is an index in a lane, such as the year.
+// This file sorts the windows of one subject before their steps are found, so that windows which
+// can share steps are adjacent. Each window is represented by its start, which is its step 0.
+//
+// Take a walk in steps of a year through quarterly reports. The windows that start at 2024 Q1 and
+// at 2023 Q1 both visit only first quarters, so they overlap. The window that starts at 2023 Q4 has
+// no report in common with them. The first quarters are one lane, and the fourth quarters are
+// another. A cell is a place in a lane, here a year. The sort puts the starts of each lane
+// together, newest first.
 
-// windowStart is step 0 of a row, with the row's lane and cell.
+// windowStart describes a window whose steps are yet to be found.
 type windowStart struct {
-	// row is the outer row, position is the position of its step 0, and view is the index of the
-	// view of its steps.
+	// row is the index of the row of walker.outer that needs the window. position locates step 0 in
+	// the subject's series. view is an index into walker.out.views, and applies to all steps of the
+	// window.
 	row, position, view int32
-	// count is the number of steps in the row's window.
+	// count is the number of steps that the window needs, and report is the report of step 0.
 	count  int32
 	report series.Report
-	// months becomes stepRun.months of the row's steps.
+	// months is the number of months that the flows of step 0 cover, such as 3 for a quarter. It is
+	// 0 if the expression does not compare the spans of flows.
 	months uint8
 	lane   laneKey
-	cell   int64
+	// cell is the place of step 0 in its lane. Step k is in cell+k, so cells increase toward the
+	// past.
+	cell int64
 }
 
 // laneKey identifies a lane among the lanes of one view. Only rows with equal keys can share steps.
 type laneKey struct {
 	// sequence is the report type, or joinedTypes.
 	sequence int64
-	// variant is the day of the month in a walk by months through a daily table. Otherwise it
-	// encodes the end of the fiscal year and the span of the flows, as far as the walk depends on
-	// them.
+	// variant separates starts that would reach different steps, or different values, although
+	// their sequence and phase are equal. What it holds depends on the kind of walk:
+	//
+	//   - By months in a daily table: the day of the month. A month before 15 May is 15 April,
+	//     which no window from 16 May visits.
+	//   - By fiscal periods: the month in which the fiscal year ends, and windowStart.months.
+	//   - From report to report: windowStart.months.
+	//   - By calendar days: always 0.
 	variant int64
-	// phase is the offset of step 0 within the length of a step, in the walk's unit: reports, days
-	// or months.
+	// phase tells apart the lanes that interleave. A walk that goes back 7 days at a time has 7
+	// phases, one for each weekday. In general, the phase is the number of step 0's day, month or
+	// report, modulo the length of a step in that unit.
 	phase int64
 }
 

@@ -43,9 +43,10 @@ func (s *stepBlock) readColumn(p *Piece, cursor series.Cursor, column int, dst [
 	s.reader.decodedRanges().Column(cursor, s.table.Slot, p.subject, dst, column, int(p.position))
 }
 
-// Stored implements expr.StoredSteps. It reports whether Borrow can read a column, and if so,
-// prefetches the column. Each window must cover exactly one run of reports, and the values must be
-// used as they are stored. The runs must also be long enough on average for borrowing to pay off.
+// Stored implements expr.StoredSteps. It reports whether Borrow can return the windows of a column
+// as they are stored, and if so, prefetches the column. Each window must cover exactly one run of
+// reports, and the values must be used as they are stored. The runs must also be long enough on
+// average for borrowing to pay off.
 func (s *steps) Stored(at expr.Place, column int) bool {
 	oneWindowPerRun := len(s.windows) == len(s.runs) && s.impliedWindows <= 0
 	longRuns := s.rows >= minPrefetched*len(s.runs)
@@ -119,6 +120,7 @@ func (s *steps) prefetchColumn(column int) {
 // nothing, if the block begins with too few pieces of one subject.
 func (s *stepBlock) readScattered(column int, dst []float64) bool {
 	// The spanning range is decoded only if it has at most maxSpread reports for each piece.
+	// Otherwise most of the decoded values would be wasted.
 	const minPieces, maxSpread = 16, 32
 	if len(s.pieces) < minPieces || s.pieces[0].subject != s.pieces[minPieces-1].subject {
 		return false
