@@ -94,7 +94,8 @@ func (t *treeBuilder) bindNode(parsed *syntax.Node) *node {
 		t.err = cmp.Or(t.err, err)
 	case n.op == opCall:
 		n.fn = implementations[parsed.Fn]
-		// eom always counts from the day of the query, as a window with "last" does.
+		// The function eom (end of month) always counts from the day of the query, as a window such
+		// as mean(x, last 1y) does.
 		n.last = parsed.Last || n.fn.id == fnEOM
 	}
 	switch n.op {

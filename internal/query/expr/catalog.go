@@ -101,8 +101,8 @@ const (
 	DeclareDate
 	Year
 	Topics
-	// At is the date of the query. Unlike the names of the other attributes, its name is not
-	// reserved.
+	// At is the date of the query. Unlike the other attributes, it yields to an indicator or a
+	// column with the same name, and so is not in the array attributes.
 	At
 )
 

@@ -8,7 +8,8 @@ import (
 )
 
 // This file defines the instructions of a program, and the lists that hold them. An instruction
-// computes one register, which holds a value for each row of a block. For example, pe < 30 becomes:
+// computes one register, which holds a value for each row of a block. For example, pe < 30 is
+// compiled as not (pe >= 30):
 //
 //	0: codeColumn    pe
 //	1: codeConstant  the first constant of the run
@@ -98,8 +99,8 @@ const (
 	codeLower
 	// codeFirstText takes the first text of a set in byte order.
 	codeFirstText
-	// codePack interns a text or a set as a number, and codeUnpack reverses that. The operand of
-	// codePack is the Type.
+	// codePack replaces a text or a set by a number that stands for it (see textInterner), and
+	// codeUnpack reverses that. The operand of codePack is the Type.
 	codePack
 	codeUnpack
 	// codeDate reads the texts of a set as dates, and takes the earliest.
@@ -153,7 +154,8 @@ type instruction struct {
 	// dst is the register of the result, and args are the registers of the arguments.
 	dst  int32
 	args []int32
-	// inputs holds the positions of the instructions that compute args. assignRegisters sets it.
+	// inputs holds, for each argument, the position in the list of the instruction that computes
+	// it. Registers are reused, so args alone does not tell. assignRegisters sets this field.
 	inputs []int32
 	// itemSet is the index into frame.itemSets for codeInList and codeInItems.
 	itemSet int32
@@ -196,7 +198,8 @@ const (
 	needBoth = needTrue | needFalse
 )
 
-// negated swaps needTrue and needFalse. It gives the need of x from the need of "not x".
+// negated swaps needTrue and needFalse. The true rows of "not x" are the false rows of x, and vice
+// versa.
 func (t truthNeed) negated() truthNeed { return t>>1 | t<<1&needBoth }
 
 // instructionList is a sequence of instructions that runs once for each block. While the list is
@@ -293,11 +296,10 @@ func (il *instructionList) bytes() int {
 // minAllocBytes is the size of the smallest heap allocation.
 const minAllocBytes = 8
 
-// slowAggregate is the number of slow instructions (see Program.Slow) that one uncached aggregate
-// counts as.
+// One uncached aggregate counts as slowAggregate slow instructions (see Program.Slow).
 const slowAggregate = 8
 
-// stepsPerSlow is the cost of a window that counts as one slow instruction.
+// A window counts as one slow instruction, plus one for every stepsPerSlow of its Walk.Cost.
 const stepsPerSlow = 8
 
 // textual reports whether an instruction processes texts row by row, which a cached TextColumn can

@@ -5,9 +5,10 @@ import "golang.org/x/sys/cpu"
 // Comparisons dominate the cost of a simple screen. Compiled Go compares one value at a time,
 // whereas AVX2 compares or divides four values at a time. See BenchmarkCompare.
 
-// atMostBatches sets the bits of the rows in which x <= y, for a number of whole batches (see
-// batchSize). xStep and yStep are the distances between consecutive batches, and each is batchSize
-// or repeatBatch. dst must be zero on entry.
+// atMostBatches sets the bits of the rows in which x <= y. It compares the given number of batches,
+// each of batchSize rows. xStep and yStep say how far each operand advances after a batch:
+// batchSize for a column of values, or repeatBatch (0) for a single number that fills one batch.
+// dst must be zero on entry.
 func atMostBatches(x, y []float64, xStep, yStep, batches int, dst *Bits) {
 	if cpu.X86.HasAVX2 {
 		atMostAVX2(x, y, xStep, yStep, batches, dst)

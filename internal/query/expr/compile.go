@@ -14,9 +14,9 @@ import (
 //     nodes.
 //   - finish assigns the registers, and estimates the time and memory of a run.
 //
-// A program has one pass, plus one for each level of nested functions of the universe. For pe <
-// median(pe), the first pass computes pe for all subjects, and the last pass compares each pe with
-// the median.
+// A program has one pass, plus one for each level of nested functions of the universe. For
+// pe < median(pe), the first pass computes pe for all subjects, and the last pass compares each pe
+// with the median.
 
 // maxNodes limits the number of nodes that are compiled, and therefore the memory of a program. The
 // nodes of a named column count once for each use, and the nodes inside yoy, qoq and cagr count
@@ -29,18 +29,20 @@ type Item struct {
 	// As is an optional name for the item. Later items, and all items without a name, can refer to
 	// it. It must differ from the names of the indicators and attributes.
 	As string
-	// Named is true if the item exists only for other items to refer to, and has no result. Such
-	// items must come last.
+	// Named is true if the item has no result, and exists only so that other items can refer to it.
+	// An item that has a result leaves Named false, even if As is set. Items with Named must come
+	// last.
 	Named bool
-	// Where is true if the expression must be a condition. The rows where it is false are computed
-	// only if Unknowns is set.
+	// Where is true if the expression selects subjects, and so must be a condition. The rows where
+	// it is false are computed only if Unknowns is set.
 	Where bool
 	// Unknowns is true if a condition must distinguish false from unknown.
 	Unknowns bool
 	// Grouped is true if the expression is evaluated for groups of subjects. Every name in it must
 	// then be inside a function of the universe.
 	Grouped bool
-	// Future allows calls to ahead. It is set only for output columns.
+	// Future allows the function ahead(), which reads reports after the date of the query. It is
+	// set only for output columns.
 	Future bool
 	// Key is true if the expression is a sort key. A set then stands for its first text.
 	Key bool
@@ -76,15 +78,15 @@ type Program struct {
 	// A run needs fixedBytes of working memory, plus rowBytes for each subject.
 	fixedBytes, rowBytes int
 
-	// A linked program has units instead of passes (link.go). The field conditions is the number of
-	// leading units that are conditions: the where condition if hasWhere is set, and then the
-	// filters.
+	// A linked program is assembled from separately compiled programs, its units, and has no passes
+	// (link.go). The field conditions counts the leading units that select subjects: the query's
+	// condition if hasWhere is set, and then the filters of the request (filter.go).
 	units      []Unit
 	conditions int
 	hasWhere   bool
 
-	// unitInputs is set only by CompileUnit. It records what the unit reads, so that a linked
-	// program need not analyze its units again.
+	// unitInputs records what this program reads if it comes from CompileUnit, and is nil
+	// otherwise. A linked program then need not analyze its units again.
 	unitInputs *phaseInputs
 }
 
@@ -101,8 +103,8 @@ func (p *Program) Cost(subjects, dates int) float64 {
 // function for each subject, which takes tens of times as long as a plain instruction.
 func (p *Program) Slow() int { return p.slow }
 
-// Texts returns the number of additional instructions that are slow unless a TextSource has cached
-// their columns.
+// Texts returns the number of instructions that process texts row by row. Slow does not count them,
+// because they are fast if a TextSource has cached their columns.
 func (p *Program) Texts() int { return p.texts }
 
 // Bytes estimates the memory of the program.
@@ -136,23 +138,23 @@ type compiler struct {
 	diagnosing bool
 	// subjectIsTypical is true if the diagnosed subject represents the whole universe. See standIn.
 	subjectIsTypical bool
-	// outside lists the formulas whose universe does not include the diagnosed subject.
+	// The field outside lists the formulas whose universe does not include the diagnosed subject.
 	outside []Column
 	// enclosingWalks holds the kinds of the walks around the node that is being compiled.
 	enclosingWalks []WalkKind
 
-	// countsColumns is true if a ColumnRef counts the nodes of its column, as it does in
-	// CompileUnit.
+	// countsColumns is true if a reference to a column by position (ColumnRef) counts towards
+	// maxNodes with all nodes of that column, instead of as one node. CompileUnit sets it.
 	countsColumns bool
 
-	// measures, typesOf and usesOf memoize measureItem, typeOf and uses.
+	// These maps memoize the methods measureItem, typeOf and uses.
 	measures map[int]measurement
 	typesOf  map[*node]Type
 	usesOf   map[*node]tableUses
 	// costs holds the cost of each outermost function over time, for one subject.
 	costs map[*node]float64
-	// gains holds the part of each such cost that sliding would save in a query at consecutive
-	// days, summed over all uses of the function.
+	// gains holds the share of Program.slidingGain that each such function contributes, summed over
+	// all uses of the function.
 	gains map[*node]float64
 }
 
@@ -286,8 +288,9 @@ const instructionsPerSlow = 64
 
 // finish assigns the registers, computes the estimates of time and memory, and returns the program.
 func (c *compiler) finish() *Program {
-	// An aggregate can be cached only if it has an id. A section reads the universes of other days,
-	// which an id cannot describe, so a program with sections gives its aggregates no ids.
+	// The result of an aggregate can be cached across queries only under an id, which describes
+	// what it is computed from. A section reads the universes of other days, which an id cannot
+	// describe, so a program with sections gives its aggregates no ids.
 	if len(c.program.sections) == 0 {
 		c.identifyAggregates()
 	}
@@ -439,6 +442,8 @@ func (c *compiler) measure(n *node) measurement {
 	if n.op == opCall {
 		switch n.fn.Family {
 		case syntax.OfPeriods:
+			// The arguments count once for each report that the function reads: twice for yoy, for
+			// example. A function over a window has no such number, and counts them once.
 			m.nodes *= float64(max(n.fn.steps, 1))
 			// A function of the universe in here becomes a Section, which has its own passes.
 			m.universeDepth = 0

@@ -22,7 +22,8 @@ func (c *compiler) compileName(n *node, ctx evalContext) (compiledValue, error) 
 		v, err := c.compileItem(i, ctx)
 		c.item = outerItem
 		if err == nil && n.filter && v.typ == Condition {
-			// A filter tests a condition as the number 1 or 0. See RangeFilter.
+			// A RangeFilter of the request compares numbers, so it sees a column that is a
+			// condition as 1 or 0.
 			v.typ, v.id = Number, c.oneOrZero(v.id, ctx)
 		}
 		return v, err
@@ -34,7 +35,8 @@ func (c *compiler) compileName(n *node, ctx evalContext) (compiledValue, error) 
 	if err != nil {
 		return compiledValue{}, err
 	}
-	// The enclosing function over time may restrict how a flow is read. See stepContext.
+	// The enclosing function over time may restrict how a flow is read: yoy must not compare a
+	// quarter with a whole year, and fy wants the whole year. See stepContext.
 	place.SameSpan = indicator.Kind == Flow && ctx.steps.sameSpan
 	if indicator.Kind == Flow && ctx.steps.yearEnds {
 		place.Flow = YearEnd
@@ -75,7 +77,9 @@ func (c *compiler) resolveIndicator(n *node) (Place, Indicator, error) {
 	if !ok {
 		return Place{}, Indicator{}, c.unknownNameError(n, table)
 	}
-	// The span of a name is the maximum age of its report, as in "eps within 1y".
+	// A row already has its current report in the query's table. It must look a report up
+	// (Place.Other) in any other table, or if the name limits the age of the report. n.span is that
+	// limit, as in "eps within 1y".
 	needsLookup := table.Slot != c.ownTable.Slot || n.span.N > 0
 	place := Place{Table: table.Slot, Within: n.span, Other: needsLookup}
 	return place, indicator, nil

@@ -8,8 +8,9 @@ import (
 
 // This file emits the instructions of functions over time, after planCall (clock.go) has decided
 // which reports they visit. A call becomes one codeWindow instruction, whose arguments form a
-// separate instruction list that runs on the steps. Two contexts therefore appear throughout: ctx
-// describes the rows of the call, and inner describes the steps.
+// separate instruction list that runs on the steps. Two contexts therefore appear throughout: the
+// parameter ctx describes the rows for which the call is evaluated, and the parameter inner
+// describes the steps that those rows visit.
 //
 // A pick is a window that takes the value at a single step, as ago(x, 1y) does. Several functions
 // are built from picks. For example, yoy(x) is (x - earlier) / abs(earlier), where earlier is the
@@ -66,9 +67,9 @@ func (c *compiler) compileOverTime(n *node, ctx evalContext) (compiledValue, err
 	return v, err
 }
 
-// firstError returns the first error in the arguments of a call, or else the error in its span.
-// Arguments take precedence because an unknown name in an argument can be the reason why the span
-// does not fit.
+// firstError returns the first error in the arguments of a call, or else spanErr, the error from
+// planCall. Arguments take precedence because they determine the clock: a misspelled name can be
+// the reason why a span such as 5d does not suit the clock.
 func (c *compiler) firstError(n *node, inner evalContext, spanErr error) error {
 	for _, arg := range n.args {
 		if _, err := c.compileNode(arg, inner); err != nil {
@@ -185,16 +186,19 @@ func (c *compiler) atStepZero(n *node, w *window, ctx evalContext) bool {
 	if c.measure(n).acrossUniverse {
 		return false
 	}
-	// If the walk finds no steps, a change is missing whatever its current value is, because it
-	// lacks its earlier value. cross could be false from its current value alone, so it must walk.
+	// Without a walk, a row that has no step 0 would still get a current value. That is harmless
+	// for a change, which is missing anyway for lack of its earlier value. But cross would become
+	// false instead of missing, so it must walk.
 	if n.fn.id == fnCross {
 		return false
 	}
-	// A window with "last" may end on a later day here than at step 0.
+	// A window such as mean(x, last 1y) counts back from the day of its row. The row of the call
+	// may have a later day than the report at step 0.
 	if c.uses(n).hasLast && !ctx.steps.sameSpan {
 		return false
 	}
-	// A step hides later reports of other tables, but of() does not.
+	// At step 0, the reports of other tables that are later than that step are invisible. Directly
+	// inside of() they are visible, so the two values may differ.
 	if ctx.steps.otherSubject && !c.readsOnly(n, w.walk.Table) {
 		return false
 	}
@@ -244,8 +248,9 @@ func (c *compiler) compileChange(n *node, w *window, ctx, inner evalContext) (no
 	if err != nil {
 		return now, err
 	}
-	// Usually the whole call is already a derived column, and derivePart only compiles the pick. In
-	// the program that runs after a tick, the pick alone is cached. See derive.
+	// Usually the whole call is already a derived column, and derivePart just compiles the pick.
+	// But in the program that runs after every tick, the pick becomes a derived column by itself,
+	// because a tick does not change the earlier value. See derive.
 	before, err := c.derivePart(n, ctx, func() (compiledValue, error) { return c.compilePick(w, ctx, inner, compileArg) })
 	if err != nil {
 		return before, err

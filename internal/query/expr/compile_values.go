@@ -104,7 +104,8 @@ func (c *compiler) compileDays(n *node, ctx evalContext) (compiledValue, error) 
 		id: c.emit(ctx, codeSubtract, Number, to.id, from.id)}, nil
 }
 
-// compileLower compiles lower(text). In a filter, the argument may also be a set.
+// compileLower compiles lower(text). The argument may be a set only in the call that a
+// SubstringFilter generates (filter.go).
 func (c *compiler) compileLower(n *node, ctx evalContext) (compiledValue, error) {
 	want := Text
 	if n.args[0].filter {

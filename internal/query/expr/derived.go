@@ -14,8 +14,8 @@ import (
 // function over time, and each formula, into a separate instruction list, called a derived column.
 // A DerivedSource caches the values of that list across queries.
 //
-// A cache needs two things from this package. The id of a column, which is a hash of its
-// instructions followed by the constants that they read, says which columns are equal. The Inputs
+// A cache needs two things from this package. The id of a column says which columns are equal. It
+// is a hash of the instructions, followed by the values of the constants that they read. The Inputs
 // of a column say which writes outdate it.
 //
 // The first part of this file compiles derived columns. The part from derivedState on reads them
@@ -55,8 +55,9 @@ type Inputs struct {
 	// Subjects lists the keys of other subjects whose reports in Tables the column may read, such
 	// as "us:QQQ" in of("us:QQQ", close).
 	Subjects []string
-	// Keys lists the sources of computed keys, as in of(tag("fund"), close), which name further
-	// subjects. Attributes is set if there are any such sources.
+	// Keys is for calls to of() that compute the key of the other subject, as
+	// of(tag("fund"), close) does. It lists where those keys come from. If it is not empty,
+	// Attributes is true.
 	Keys []KeySource
 	// Dated is true if the column depends on the day of the query.
 	Dated bool
@@ -71,8 +72,9 @@ type Inputs struct {
 	Newest []int
 	// Formula is true if the column is a formula. The functions over time inside a formula are
 	// separate derived columns, so the remaining work is small, and is worth caching only if the
-	// column is read often. Formula is also true for a call to of() with a computed key, so that a
-	// tick of a price does not cause another lookup of its exchange rate.
+	// column is read often. A call to of() with a computed key is cached by the same rules, and
+	// also sets Formula. If it looks up the exchange rate for a price, for example, a tick of the
+	// price then does not repeat the lookup.
 	Formula bool
 	// Attributes is true if the column reads attributes of the subject. This requires Formula.
 	Attributes bool
@@ -81,9 +83,9 @@ type Inputs struct {
 	Sections bool
 	// Slides is true if a Sweeper can compute the column for several dates at once.
 	Slides bool
-	// Summary is true if these are the inputs of a tickSummary, which covers all steps of a window
-	// except step 0. It reads the first table only on days before the subject's newest report, even
-	// for other subjects. See Block.Ticking.
+	// Summary is true if the column is not a value of the query, but a field of a tickSummary,
+	// which covers all steps of a window except step 0. Such a column reads Tables[0] only on days
+	// before the subject's newest report, even where it reads other subjects. See Block.Ticking.
 	Summary bool
 }
 
@@ -96,8 +98,8 @@ type DerivedSource interface {
 	// are three outcomes:
 	//
 	//   - If values is not nil, it holds the cached column.
-	//   - If computeFrom is not nil, the caller computes the column from that block, which has the
-	//     same rows but other members, and then calls StoreDerived.
+	//   - If computeFrom is not nil, the caller computes the column from that block, and then calls
+	//     StoreDerived. The block has the same rows, but its Members are the rows to compute.
 	//   - If both are nil, the caller computes the column from the current block, and stores
 	//     nothing.
 	Derived(id string, inputs *Inputs, dst []float64) (values []float64, computeFrom *Block)
@@ -109,8 +111,8 @@ type DerivedSource interface {
 // derive compiles a function over time, and makes it a derived column if possible. Screens that
 // differ only in constants outside the function then share its values.
 func (c *compiler) derive(n *node, ctx evalContext) (compiledValue, error) {
-	// In the program that runs after every tick, a cached change would be outdated at once.
-	// compileChange caches only its earlier value, which a tick does not affect.
+	// In the program that runs after every tick, a cached result of change() would be outdated at
+	// once. compileChange caches only its earlier value, which a tick does not affect.
 	if c.ticking && n.fn.id == fnChange {
 		return c.compileOverTime(n, ctx)
 	}
@@ -177,7 +179,8 @@ func (c *compiler) deriveFormula(tree *node, ctx evalContext) (v compiledValue, 
 		return v, err
 	}
 	d.addInputs(d.instructionList)
-	// The attributes may be those of a subject that of() names by a literal key.
+	// A cache does not track the attributes of a subject that of() names by a literal key, as in
+	// of("us:QQQ", category). Inputs does not say whose attributes are read, so assume the worst.
 	mayReadOthersAttributes := d.inputs.Attributes && len(d.inputs.Subjects) > 0 && len(d.inputs.Keys) == 0
 	d.uncached = d.uncached || mayReadOthersAttributes
 	for i := range d.instructions {
@@ -290,9 +293,9 @@ func appendNew[T comparable](list []T, more ...T) []T {
 	return list
 }
 
-// describe appends a description of an instruction list, from which an id is hashed. It replaces
-// the indexes that depend on the rest of the program, so that equal lists in different programs
-// have equal descriptions.
+// describe appends a description of an instruction list, from which an id is hashed. Equal lists in
+// different programs must have equal descriptions, so it replaces the indexes that depend on the
+// rest of the program. For example, it numbers the constants by their order in d.constants.
 func (d *derivedColumn) describe(text []byte, il *instructionList) []byte {
 	// Each iteration changes a copy of the instruction.
 	for _, in := range il.instructions {
@@ -322,8 +325,8 @@ func (d *derivedColumn) describe(text []byte, il *instructionList) []byte {
 type derivedState struct {
 	frame *frame
 	ids   *derivedIDs
-	// current runs the program resumption.current, which computes the arguments of the window at
-	// step 0 after a tick. It is nil until it is needed.
+	// The machine current runs the program resumption.current, which computes the arguments of the
+	// window at step 0 after a tick. It is nil until it is needed.
 	current *Machine
 	// run is the number of the run for which current.Begin was last called.
 	run uint64
@@ -397,7 +400,8 @@ func (m *Machine) readDerived(k, blockIndex int, b *Block, dst []float64) []floa
 			result := f.storage.numbers[d.result][:input.Len]
 			return input.Sweep.Sweep(SweptColumn{machine: m, index: k}, result)
 		case d.resumption != nil && input != b && input.Ticking:
-			// The block comes from the cache, which can also keep the summary of the older steps.
+			// A block other than b comes from the cache. The cache can then also keep the summary
+			// of the older steps, so that only step 0 needs to be read after a tick.
 			return m.resume(d, state, input)
 		}
 		return m.evaluate(d, state, blockIndex, input)

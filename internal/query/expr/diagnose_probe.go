@@ -9,8 +9,11 @@ import (
 // A diagnosis (diagnose.go) asks questions about one subject, such as "on which day does the
 // history of eps begin?". Each question becomes a probe: a program with a single numeric result,
 // which is compiled and run on the spot. This file runs probes, and has the building blocks of
-// their expressions. An expression is passed around as a compileFunc, so that it can be compiled at
-// the end of any route.
+// their expressions.
+//
+// A probe is evaluated at the end of a route, which leads from the subject's current report to the
+// report in question, such as the report of a year earlier (explain_steps.go). An expression is
+// therefore passed around as a compileFunc, which can be compiled for any report.
 
 // These constants limit the diagnosis of one subject.
 const (
@@ -88,8 +91,8 @@ func (p *prober) reportDateIn(t Table) compileFunc {
 	return func(ctx evalContext) (compiledValue, error) { return p.compileAttribute(ReportDate, t, ctx), nil }
 }
 
-// requiring returns an expression that equals the expression value where all expressions in
-// required have values, and is missing elsewhere.
+// requiring returns an expression with the same result as value, except that it is missing wherever
+// any of the required expressions is missing.
 func (p *prober) requiring(value compileFunc, required ...compileFunc) compileFunc {
 	return func(ctx evalContext) (compiledValue, error) {
 		v, err := value(ctx)
@@ -115,9 +118,9 @@ func (p *prober) absence(compile compileFunc) compileFunc {
 	}
 }
 
-// scan probes the window of a call with another function and another argument. For the call mean(x,
-// 20d), the function fnSum and the argument 1, it counts the reports among the 20 steps. The
-// function yields a result even if only one step has a value.
+// scan keeps the window of a call, but replaces its function by id and its argument by arg. For
+// example, scanning mean(x, 20d) with fnSum and the argument 1 counts the reports among the 20
+// steps. There is a result even if only one step has a value.
 func (p *prober) scan(call *node, r route, id functionID, arg compileFunc) float64 {
 	return p.probe(r, func(ctx evalContext) (compiledValue, error) {
 		w, inner, err := p.planCall(call, ctx)
@@ -133,9 +136,9 @@ func (p *prober) scan(call *node, r route, id functionID, arg compileFunc) float
 	})
 }
 
-// firstDay returns the day of the oldest report in which the expression required has a value, or
-// NaN if there is no such report. It searches the history up to the end of the route, in the table
-// that would be the clock of a function over n.
+// firstDay returns the day of the oldest report that has a value for required, or NaN if there is
+// no such report. It searches back from the end of the route, in the table that cumsum(n) would use
+// as its clock.
 func (p *prober) firstDay(n *node, r route, required compileFunc) float64 {
 	// cumsum only lends its window, which is the whole history.
 	history := wrapInCall(fnCumsum, n)
@@ -162,10 +165,10 @@ var probeFunctions = sync.OnceValue(func() map[functionID]*function {
 	return byID
 })
 
-// standIn compiles a placeholder for a function of the universe, because a diagnosis has only one
-// subject. The placeholder is missing where the subject's own arguments would make the function
-// missing. Its value is otherwise meaningless. If subjectIsTypical is set, missing arguments also
-// make a group result such as median missing.
+// standIn compiles a placeholder for a function of the universe, which cannot be computed from the
+// one subject of a diagnosis. All that matters is whether the placeholder is missing. rank(x) is
+// missing if the subject lacks x. median(x) is not, because other subjects supply it, unless
+// subjectIsTypical says to assume that they all lack x too.
 func (c *compiler) standIn(n *node, ctx evalContext) (compiledValue, error) {
 	v := compiledValue{typ: Number, id: c.immediate(1, ctx)}
 	needed := n.args
@@ -191,15 +194,15 @@ func (c *compiler) isOutside(n *node) bool {
 	return slices.Contains(c.outside, Column{n.formula.table.Slot, n.formula.Column})
 }
 
-// neutralizeOperand keeps the meaningless value of a placeholder (see standIn) from deciding n,
-// which is an "and" or an "or". The register id holds the operand, and the result is the register
-// to use instead. If the operand depends on the universe, then wherever it is known, it gets the
-// neutral value: true for "and", and false for "or".
-func (c *compiler) neutralizeOperand(n, operand *node, id int32, ctx evalContext) int32 {
+// neutralizeOperand returns the register to use for an operand of n, which is an "and" or an "or".
+// Outside a diagnosis, this is the given register. In a diagnosis, an operand such as rank(x) <= 10
+// is computed from a meaningless placeholder (see standIn), which must not decide n. Wherever such
+// an operand is known, it therefore becomes true for "and", and false for "or".
+func (c *compiler) neutralizeOperand(n, operand *node, register int32, ctx evalContext) int32 {
 	if !c.diagnosing || !c.measure(operand).acrossUniverse {
-		return id
+		return register
 	}
-	trueIfKnown := c.emitOr(id, c.emit(ctx, codeNot, Condition, id), ctx)
+	trueIfKnown := c.emitOr(register, c.emit(ctx, codeNot, Condition, register), ctx)
 	if n.op == opOr {
 		return c.emit(ctx, codeNot, Condition, trueIfKnown)
 	}

@@ -5,13 +5,17 @@ import (
 	"slices"
 )
 
-// This file adds the parts inside functions over time to an explanation (explain.go). For mean(eps,
-// 4q), it lists eps four times, once at each step.
+// An explanation (explain.go) lists the value of each part of an expression. This file adds the
+// parts inside functions over time. For mean(eps, 4q), it lists eps four times, once at each step.
 //
-// Such a part is not evaluated at the subject's current report, so it carries a route: the list of
-// moves that lead to its report. Each move picks one step of a window. In mean(yoy(eps), 4q), one
-// route goes to step 2 of the mean, and from there one year back. compileAlong compiles the part
-// inside one pick for each move, much like ago(ago(eps, 1y), 2q).
+// Such a part is not evaluated at the subject's current report, so it carries a route: the way to
+// its report. Each leg of a route picks one step of a window. In mean(yoy(eps), 4q), one route goes
+// to step 2 of the mean, and from there one year back. The part is then compiled much like
+// ago(ago(eps, 1y), 2q).
+//
+// A hidden result is a result of the program that is not shown, but describes a part: which report
+// it reads, or whether it is listed. A step is optional if it is listed only for some data, for
+// example only if the subject has a report for it.
 
 // A function can have thousands of steps. These constants limit how many steps an explanation
 // lists.
@@ -22,14 +26,14 @@ const (
 	listedStreak = 12
 )
 
-// routeLeg is one move of a route, from a row to one step of a window.
+// routeLeg is the part of a route that leads from a row to one step of a window.
 type routeLeg struct {
 	// window picks the step, and inner is the context at that step.
 	window *window
 	inner  evalContext
 }
 
-// route is the sequence of moves from the query's subject to the report at which a part is
+// route is the sequence of legs from the query's subject to the report at which a part is
 // evaluated.
 type route struct {
 	legs []routeLeg
@@ -42,7 +46,7 @@ type route struct {
 	keyed bool
 }
 
-// then returns the route continued by the step that a window picks.
+// then returns the route with one more leg, which leads to the step that w picks.
 func (r route) then(w *window, inner evalContext) route {
 	if w.walk.Kind == OtherSubject {
 		r.subject = w.walk.Subject
@@ -54,8 +58,8 @@ func (r route) then(w *window, inner evalContext) route {
 	return r
 }
 
-// asFiled returns a copy of a route inside fy. At the end of the copy, flows are read as AsFiled
-// instead of YearEnd.
+// asFiled returns a copy of the route at whose end flows are read as they were filed, instead of as
+// whole years (YearEnd). The route must lead into a call to fy.
 func (r route) asFiled() route {
 	r.legs = slices.Clone(r.legs)
 	r.ctx.steps.yearEnds = false
@@ -182,12 +186,12 @@ func (e *explainer) addStepIfReported(n *node, r route, depth int) error {
 	})
 }
 
-// addOptionalStep adds the arguments of a call at a step that is listed only if a hidden result has
-// a value. The callback addExists adds that result and returns its number. If knownSteps covers the
-// step, no hidden result is needed. A step that is known not to be listed is skipped, so that it
-// does not count towards maxParts.
+// addOptionalStep adds the arguments of a call at an optional step. Normally the callback addExists
+// adds a hidden result, which has a value if the step is to be listed, and returns its number. If
+// an earlier run has already decided the step (knownSteps), the step is instead listed or skipped
+// at once. A skipped step does not count towards maxParts.
 func (e *explainer) addOptionalStep(n *node, r route, depth int, addExists func() int) error {
-	// The kinds up to opDate are the literals that can be written in a text, which are not parts.
+	// Literals are not parts. They are the kinds up to opDate in the order of syntax.Op.
 	hasParts := slices.ContainsFunc(n.args, func(arg *node) bool { return arg.op > opDate })
 	switch {
 	case !hasParts || len(e.parts) == e.maxParts:

@@ -79,8 +79,9 @@ func (r Reading) reach(kind Kind) int {
 	return maxQuartersBack
 }
 
-// amount is a sum of reported values, together with the largest magnitude among its terms. The
-// magnitude tells a result that is only rounding noise from a small true result.
+// amount is a sum of reported values, together with the largest magnitude among its terms. That
+// magnitude distinguishes a small true result from rounding noise, such as the 6e-17 that
+// 0.1 + 0.2 - 0.3 leaves.
 type amount struct{ value, largest float64 }
 
 var noAmount = amount{value: missing}
@@ -91,15 +92,15 @@ func (a amount) isPresent() bool { return !math.IsNaN(a.value) }
 func (a amount) plus(b amount) amount  { return amount{a.value + b.value, max(a.largest, b.largest)} }
 func (a amount) minus(b amount) amount { return amount{a.value - b.value, max(a.largest, b.largest)} }
 
-// filingHistory loads the reports of a subject on demand. Its methods address a report by back, the
-// number of quarters before the current report.
+// filingHistory loads the reports of a subject on demand. Its methods address a report by the
+// parameter back, which is the number of quarters before the current report.
 //
 // A calculation that relies on the fiscal year checks the quarter of each report that it uses,
 // because the subject may have changed its fiscal year between the reports.
 type filingHistory struct {
 	kind Kind
 	load func(quarters int) Filing
-	// all holds the reports for which loaded is true. Both are indexed by back.
+	// all[back] holds a report once loaded[back] is true.
 	loaded [maxQuartersBack + 1]bool
 	all    [maxQuartersBack + 1]Filing
 }
@@ -236,6 +237,8 @@ func (f *filingHistory) withHalves() amount {
 		}
 		usesHalf = usesHalf || months == halfMonths
 	}
+	// This method is only for histories with a half-year report. The other methods decide all other
+	// histories.
 	if !usesHalf {
 		return noAmount
 	}

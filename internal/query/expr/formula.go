@@ -17,15 +17,16 @@ import (
 //
 // When an expression names a formula, the compiler substitutes a copy of the formula's tree for the
 // name, so that functions over time can step through it. Outside functions over time, the copy
-// becomes a derived column. A formula with functions of the universe is not copied. It has its own
-// universe, so the Source supplies its values (Place.Formula).
+// becomes a derived column. A formula with functions of the universe is not copied. Its ranks and
+// means are taken over its own universe instead of the query's, so the Source supplies its values
+// (Place.Formula).
 type Formula struct {
 	tree *Tree
 	// table is the name of the formula's table.
 	table string
 	// condition is true if the formula can be used as a condition.
 	condition bool
-	// needs says which release is required to compile the formula.
+	// The field needs says which release is required to compile the formula.
 	needs syntax.Needs
 	// names holds the indicators and formulas that the text names.
 	names []Column
@@ -283,8 +284,9 @@ func (c *compiler) compileFormula(n *node, ctx evalContext) (compiledValue, erro
 		}
 		v.id = body.id
 	case ctx.steps.active:
-		// Each step needs the formula in the universe of its own day. The limit on the age
-		// ("within") is left out here, and checked below.
+		// Inside a function over time, each step needs the formula in the universe of its own day,
+		// which a Section computes. The limit on the age ("within") is left out here, and checked
+		// below.
 		bare := *n
 		bare.span = Span{}
 		read, err := c.compileSection(&bare, ctx)

@@ -2,10 +2,10 @@ package expr
 
 import "math"
 
-// This file lists the implementations of the functions that package syntax declares. Each row is
-// matched with its signature by the example. The compiler, costs, notices, display formats, the
-// shell's completion and the console's lists all read this table. The type function in functions.go
-// explains the fields of a row.
+// This file lists the implementations of the functions that package syntax declares. The sample
+// call in the field example says which signature a row implements. The compiler, costs, notices,
+// display formats, the shell's completion and the console's lists all read this table. The type
+// function in functions.go explains the fields of a row.
 
 // valueFunctions returns the functions that compute a result from values of the same row.
 func valueFunctions() []*function {

@@ -2,9 +2,10 @@ package expr
 
 // Program.Inputs reports which tables, indicators and subjects a whole program reads. Its lists are
 // in order of first use, and shards must agree on that order even if one shard has compiled the
-// query and another has linked it from units (link.go). The inputs are therefore collected in three
-// phases. A linked program merges its units phase by phase, which reproduces the order of a
-// compiled program.
+// query and another has linked it from units (link.go). A compiled program reads for all of its
+// stages first, then for its last pass, and then for its derived columns. The inputs are therefore
+// collected separately for these three phases. A linked program lists the first phase of all its
+// units, then the second, and then the third, which gives the same order.
 
 // phaseInputs holds what a program reads in each of three phases: its stages, its last pass, and
 // its derived columns and sections. The elements are not real derived columns. They have that type

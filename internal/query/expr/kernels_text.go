@@ -103,8 +103,8 @@ func (t *Truth) set(i int, yes bool) {
 }
 
 // selectValues executes a select instruction, which takes the value of each row from one of two
-// registers: ifTrue where the condition is true, and otherwise elsewhere. Either register may be
-// missingRegister.
+// registers. The rows in which the condition is false or unknown both take the second. Either
+// register may be missingRegister.
 func (f *frame) selectValues(in *instruction, n int) {
 	condition := f.truths[in.args[0]].True
 	ifTrue, otherwise := in.args[1], in.args[2]
@@ -166,17 +166,18 @@ func (f *frame) numbersOf(register int32) []float64 {
 	return f.numbers[register]
 }
 
-// chooseNumbers stores ifTrue[i] in dst[i] where the condition is set, and otherwise[i] elsewhere.
+// chooseNumbers sets dst[i] to ifTrue[i] if bit i of the condition is set, and to otherwise[i] if
+// it is not.
 func chooseNumbers(dst []float64, condition *Bits, ifTrue, otherwise []float64) {
 	ifTrue, otherwise = ifTrue[:len(dst)], otherwise[:len(dst)]
 	for i := range dst {
 		// A choice between integers compiles to a conditional move, but a choice between floats
 		// needs a branch.
-		v, other := math.Float64bits(otherwise[i]), math.Float64bits(ifTrue[i])
+		chosen, trueBits := math.Float64bits(otherwise[i]), math.Float64bits(ifTrue[i])
 		if condition.Has(i) {
-			v = other
+			chosen = trueBits
 		}
-		dst[i] = math.Float64frombits(v)
+		dst[i] = math.Float64frombits(chosen)
 	}
 }
 

@@ -37,9 +37,10 @@ func CompileUnit(catalog Catalog, items []Item) (*Program, error) {
 // Nodes returns how many nodes count towards the limits of Compile.
 func (p *Program) Nodes() int { return p.nodes }
 
-// Link returns a program that runs the given units. No unit may have sections, and whereUnits holds
-// at most one unit. If there are any whereUnits or filterUnits, the first result of the program is
-// their combined condition, as Filtered defines it. One result for each of resultUnits follows.
+// Link returns a program that runs the given units. whereUnits holds the query's condition, if it
+// has one. filterUnits holds the filters of the request, which each test one column (filter.go). If
+// there are any of either, the first result of the program is their combined condition, as Filtered
+// defines it. One result for each of resultUnits follows. No unit may have sections.
 func Link(whereUnits, filterUnits, resultUnits []Unit) *Program {
 	p := &Program{
 		units:      slices.Concat(whereUnits, filterUnits, resultUnits),
@@ -53,7 +54,8 @@ func Link(whereUnits, filterUnits, resultUnits []Unit) *Program {
 	for _, u := range resultUnits {
 		p.types = append(p.types, u.Program.types[0])
 	}
-	// The units are shared, so the linked program owns only a Unit and its indexes for each.
+	// The programs of the units are shared, so only each Unit and its Constants count as memory of
+	// the linked program.
 	const unitBytes, positionBytes = 40, 8
 	for _, u := range p.units {
 		p.unitCost += u.Program.unitCost
@@ -75,10 +77,10 @@ func (p *Program) UnitsAcrossUniverse() (n int) {
 	return n
 }
 
-// loadUnits arranges that m.units[i] has loaded unit i of the program. For each unit, it chooses
-// among the machines that are not assigned yet, which are m.units[i:], and swaps the chosen machine
-// into place. It prefers a machine that has already loaded the unit. Otherwise it adds a new
-// machine or, at the limit, reuses the last machine.
+// loadUnits arranges that m.units[i] has loaded unit i of the program. It prefers a machine that
+// still has that unit from an earlier program, and swaps it into place. Otherwise it adds a new
+// machine or, at the limit, reuses the last machine. m.units[i:] are the machines that are not
+// assigned yet.
 func (m *Machine) loadUnits() {
 	limit := max(len(m.program.units), keptUnits)
 	for i, u := range m.program.units {
@@ -137,7 +139,7 @@ func (m *Machine) unit(i int) *Machine {
 	return m
 }
 
-// joinConditions combines the where condition and the filters of a linked program for the current
+// joinConditions combines the query's condition and the filters of a linked program for the current
 // block. See Filtered.
 func (m *Machine) joinConditions() Truth {
 	joined := Truth{True: FirstBits(BlockSize)}
@@ -154,6 +156,6 @@ func (m *Machine) joinConditions() Truth {
 		return joined
 	}
 	where := conditions[0].blockResults.Condition(0)
-	// The filters count only in the rows where the where condition is true.
+	// The filters count only in the rows in which the query's condition is true.
 	return Truth{True: where.True.And(joined.True), False: where.False.Or(where.True.And(joined.False))}
 }

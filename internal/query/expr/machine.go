@@ -21,8 +21,8 @@ type Machine struct {
 	// sweeps describes the derived columns that can be computed for many dates at once. It is nil
 	// until a block has a Sweeper.
 	sweeps *sweepPlan
-	// shared lets windows with equal arguments evaluate them only once. It is set only while
-	// SweptColumn.Compute runs, and may be nil even then.
+	// The field shared lets windows with equal arguments evaluate them only once. It is set only
+	// while SweptColumn.Compute runs, and may be nil even then.
 	shared *SharedArguments
 	// runCount is the number of runs begun so far. It also identifies the current run.
 	runCount uint64
@@ -33,7 +33,8 @@ type Machine struct {
 	resuming *resumeState
 	// values holds the arguments of the window that is being reduced, indexed by step.
 	values [2][]float64
-	// spare holds the unused buffers for the results of nested windows. See Machine.borrow.
+	// The field spare holds the unused buffers for the results of nested windows. See
+	// Machine.borrow.
 	spare [][]float64
 	// interner numbers the texts that pass through windows and groups.
 	interner textInterner
@@ -41,8 +42,8 @@ type Machine struct {
 	itemSets []*itemSet
 	// scratch is a reusable buffer for building ids and lists.
 	scratch []byte
-	// results holds, for each aggregate, the first argument of every subject. Compute replaces the
-	// arguments by results.
+	// results holds a number for each aggregate and subject. Collect stores the first argument
+	// there, such as the pe of rank(pe), and Compute overwrites it with the result.
 	results [][]float64
 	// sample is the working memory for computing one aggregate.
 	sample sampleState
@@ -58,11 +59,12 @@ type Machine struct {
 	groups [][]int32
 	// secondArgs holds, for each aggregate, the second argument of every subject.
 	secondArgs [][]float64
-	// keys holds, for each aggregate, the groups of "by = expression". It is valid only during
-	// Collect.
+	// keys numbers the groups of each aggregate that is grouped by an expression, as in
+	// rank(pe, by = pb > 1). It is valid only during Collect.
 	keys []valueGroups
 
-	// units starts with the machines that run the units of a linked program, in order.
+	// units holds the machines that run the units of a linked program, in order. Machines from
+	// earlier programs may follow.
 	units []*Machine
 	// unitConstants holds the constants of a machine that runs a unit.
 	unitConstants []Constant
@@ -87,7 +89,7 @@ type frame struct {
 	windows []windowState
 	// itemSets holds the hash set of each "in" instruction, indexed by instruction.itemSet.
 	itemSets []*itemSet
-	// folded holds the foldResult of each instruction.
+	// folded holds what the constants of the run alone tell about each instruction (fold.go).
 	folded []foldResult
 	// schedule holds the positions of the instructions that the current run executes for each
 	// block.
@@ -203,8 +205,8 @@ type Results struct {
 func (r *Results) register(item int) (*frame, int32) {
 	m := r.machine
 	if m.program.linked() {
-		// All conditions together make up item 0, so each condition after the first shifts the
-		// units of the later items by one. Each unit has a single result.
+		// Each unit has a single result. With three conditions, units 0 to 2 together make up item
+		// 0, and item 1 is unit 3.
 		extraConditions := max(m.program.conditions-1, 0)
 		m = m.units[item+extraConditions]
 		item = 0

@@ -16,8 +16,8 @@ import (
 // Params are the values of the parameters of a query. They are immutable.
 type Params []parameter
 
-// parameter is a named literal. Its op and its type belong to the Shape of the query. Its value is
-// a Constant, so queries that differ only in that value can share a Program.
+// parameter is a named literal. The fields op and typ belong to the Shape of the query. Its value
+// is a Constant, so queries that differ only in that value can share a Program.
 type parameter struct {
 	Constant
 	name string

@@ -7,14 +7,14 @@ import (
 )
 
 // Some notices depend on the days that a query reads, such as the notice that a window passes over
-// several reports of one day. This file lists the functions over time of a query, each with the
-// walks that lead to its steps, so that the engine can work out those days. For example,
-// ago(mean(close, 5d), 1y) has two reaches: the reach of ago has one walk, and the reach of mean
-// has the walk of ago followed by its own walk.
+// several reports of one day. This file describes each function over time of a query as a Reach:
+// the walks that lead to its steps. From these, the engine can work out the days. For example,
+// ago(mean(close, 5d), 1y) has two reaches. The reach of ago goes back one year. The reach of mean
+// goes back one year, and from there visits five days.
 
 // Reach describes which reports a function over time can visit.
 type Reach struct {
-	// Written is the call in canonical spelling.
+	// Written is the text of the call, as Tree.String would write it.
 	Written string
 	// Scope is the set of subjects for which the value of the call matters.
 	Scope Scope
@@ -54,6 +54,7 @@ func Reaches(catalog Catalog, items []Item, firstColumn int) []Reach {
 		case item.Grouped:
 			enclosing.Scope, f.universe = Matches, Matches
 		case i < firstColumn:
+			// The item is a sort key, which orders only the matches.
 			enclosing.Scope = Matches
 		}
 		f.visit(item.Tree.root, enclosing)
@@ -64,13 +65,14 @@ func Reaches(catalog Catalog, items []Item, firstColumn int) []Reach {
 // reachFinder collects the reaches of a query.
 type reachFinder struct {
 	formulaExpander
-	// universe is the scope of the functions of the universe in the current item.
+	// universe is the set of subjects that a function such as rank combines in the current item:
+	// only the matches in a grouped item, and otherwise the whole universe.
 	universe Scope
 	found    []Reach
 }
 
-// visit adds the reaches of a node and its descendants. enclosing describes the innermost function
-// around the node.
+// visit adds the reaches of a node and its descendants. The parameter enclosing is the reach of the
+// innermost function around the node.
 func (r *reachFinder) visit(n *node, enclosing Reach) {
 	switch {
 	case r.nodesLeft < 0:
@@ -90,7 +92,8 @@ func (r *reachFinder) visit(n *node, enclosing Reach) {
 	case n.op != opCall, n.fn.id == fnSQ, n.fn.id == fnTTM:
 		// These nodes have no walk. sq and ttm compile to a read of a column.
 	case n.fn.id == fnOf:
-		// The key reads the subject's own reports, not those of the other subject.
+		// The expression that computes the key reads the subject's own reports, not those of the
+		// other subject.
 		if key := n.computedKey(); key != nil {
 			r.visit(key, enclosing)
 			n = n.withoutKey()

@@ -6,7 +6,7 @@ import "math"
 // stdev, stdevp, cov, corr and beta, and the functions that relate the values to time, which are
 // slope, trend, rsquare and wma. For the second group, the second argument y is the negated step
 // number, so that y grows with time. A pair is the values of x and y at one step, if neither value
-// is missing.
+// is missing. A chain is a sequence of overlapping windows (reduce.go).
 //
 // There are two methods:
 //
@@ -23,9 +23,9 @@ import "math"
 type momentTotals struct{ n, x, y, xx, yy, xy float64 }
 
 const (
-	// maxCancellation is the maximum ratio of the sum of squares about the origin to the sum of
-	// squares about the mean. The relative rounding error of the sum about the mean grows by this
-	// ratio.
+	// The sum of squares about the mean is found by subtracting from the sum of squares about the
+	// origin. If the result is k times smaller, its relative rounding error is k times larger.
+	// maxCancellation is the largest k that is accepted.
 	maxCancellation = 1024
 	// minSquaredShare limits the cancellation in a result that is a difference of terms. The result
 	// has enough correct digits if (result / size of its terms)^2 is at least minSquaredShare.
@@ -54,8 +54,9 @@ func (w *window) deviation(n, total, squares float64) (result float64, ok bool) 
 	return math.Sqrt(centered / (n * w.divisor(n))), centered*maxCancellation-squares >= 0
 }
 
-// totalsResult computes the result of the window x from its totals. origin is the step of the
-// origin within x. ok is false if the result would be inaccurate.
+// totalsResult computes the result of one window from its totals. x holds the values of the window,
+// newest first, and x[origin] is the value from which the totals were measured. ok is false if the
+// result would be inaccurate.
 func (w *window) totalsResult(t *momentTotals, x []float64, origin int) (result float64, ok bool) {
 	n := t.n
 	if int(n) < w.minValues {
@@ -73,7 +74,8 @@ func (w *window) totalsResult(t *momentTotals, x []float64, origin int) (result 
 	switch {
 	case w.fn == fnWMA:
 		// wma is sum(weight * x) / sum(weight), where the weight of a step is fullLength minus the
-		// step. Measured from the origin, that weight is originWeight plus the distance in y.
+		// step. That equals originWeight plus the step's distance in y from the origin, so the
+		// numerator is originWeight*t.x + t.xy, and the denominator is originWeight*n + t.y.
 		originWeight := float64(w.fullLength(x) - origin)
 		result = x[origin] + (float64(originWeight*t.x)+t.xy)/(float64(originWeight*n)+t.y)
 		return finite(result), float64(result*result*n)-float64(minSquaredShare*t.xx) >= 0
@@ -166,26 +168,27 @@ func (r *reducerState) exactDeviation(w *window, x []float64) float64 {
 	if s.n < w.minValues {
 		return missing
 	}
-	// rest sums the distances from the rounded mean. It corrects for the rounding error of the
-	// mean, which matters if the values have a large common offset.
+	// meanDrift sums the distances from the rounded mean, and would be 0 for the exact mean. It
+	// corrects for the rounding of the mean, which matters if the values have a large common
+	// offset.
 	mean, n := s.mean(), float64(s.n)
-	rest := 0.0
+	meanDrift := 0.0
 	s.reset()
 	for _, v := range x {
 		if v == v {
 			s.addSquaredDistance(v, mean)
-			rest += v - mean
+			meanDrift += v - mean
 		}
 	}
-	return finite(math.Sqrt(max(s.total()-rest/n*rest, 0) / w.divisor(n)))
+	return finite(math.Sqrt(max(s.total()-meanDrift/n*meanDrift, 0) / w.divisor(n)))
 }
 
 // exactMoments computes a window of pairs in two passes. In a regression, x is the dependent
 // variable and y is the independent variable.
 func (r *reducerState) exactMoments(w *window, x, y []float64) float64 {
 	if w.function.reducer.timed {
-		// Count the time from the start of the window, so that the mean rounds alike wherever the
-		// window begins.
+		// The function relates x to time. Count the time from the newest step of this window, so
+		// that the mean of y rounds alike wherever the window lies in its chain.
 		y = r.times
 	}
 	xs, ys, products := &r.sums[0], &r.sums[1], &r.sums[2]
@@ -201,19 +204,19 @@ func (r *reducerState) exactMoments(w *window, x, y []float64) float64 {
 		return missing
 	}
 	n, meanX, meanY := float64(xs.n), xs.mean(), ys.mean()
-	// restX and restY correct for the rounding errors of the means, as rest does in exactDeviation.
-	var xx, yy, restX, restY float64
+	// driftX and driftY correct for the rounding of the means, as meanDrift does in exactDeviation.
+	var xx, yy, driftX, driftY float64
 	products.reset()
 	for i, a := range x {
 		if b := y[i]; a == a && b == b {
 			a, b = a-meanX, b-meanY
 			xx, yy = xx+float64(a*a), yy+float64(b*b)
-			restX, restY = restX+a, restY+b
+			driftX, driftY = driftX+a, driftY+b
 			products.add(float64(a * b))
 		}
 	}
-	xx, yy = finite(xx-restX/n*restX), finite(yy-restY/n*restY)
-	xy := products.total() - restX/n*restY
+	xx, yy = finite(xx-driftX/n*driftX), finite(yy-driftY/n*driftY)
+	xy := products.total() - driftX/n*driftY
 	switch w.fn {
 	case fnCov:
 		return finite(xy / (n - 1))
@@ -278,9 +281,9 @@ func (r *reducerState) deviations(w *window, x []float64, windows []Window, dst 
 	return n
 }
 
-// shortMoments computes a chain of short windows, each from its own values (see shortWindow). Where
-// windows of a daily clock form a run, in which each next row has the same window one step further
-// back, it lets vector code compute the run.
+// shortMoments computes a chain of short windows, each from its own values (see shortWindow). With
+// a daily clock, it hands regular sequences such as [0, 5), [1, 6), [2, 7) to vector code, which
+// calls such a sequence a run (slide_runs_amd64.go).
 func (r *reducerState) shortMoments(w *window, x, y []float64, chain []Window, dst []float64) {
 	for len(chain) > 0 {
 		run, rows := chain[0], int32(1)

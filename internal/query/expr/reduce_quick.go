@@ -21,29 +21,33 @@ const lanes = 4
 type splitSums struct {
 	// high and low are the sums of the upper and the lower parts of the values.
 	high, low float64
-	// above is the largest difference between the bits of a value and the bits of the smallest
-	// value that narrowSum accepts. Only the upper 32 bits of above are exact.
+	// The field above reveals any value outside the accepted range. Reading each value as an
+	// integer, it is the largest distance of a value above the smallest accepted value. Only its
+	// upper 32 bits are exact.
 	above uint64
 }
 
 // narrowSum is a faster form of quickSum for positive values of similar magnitude, such as prices.
 // It reports whether it has stored the sum of x in s, which must be empty.
 //
-// It splits each value at a fixed bit: adding and then subtracting a much larger number, the
-// splitter, rounds away the lower part of the value and leaves the upper part. Both the upper and
-// the lower parts then add up without rounding. This is the error-free extraction of Rump, Ogita
-// and Oishi.
+// It splits each value at a fixed bit, by adding and then subtracting a much larger number, the
+// splitter. With four decimal digits, (1000 + 3.142) - 1000 leaves the upper part 3, and the lower
+// part is 0.142. The upper parts have so few digits that they add up without rounding, and so do
+// the lower parts. This is the error-free extraction of Rump, Ogita and Oishi.
 func narrowSum(s *exactSum, x []float64) bool {
 	// The limits on x[0] keep the exponents that are computed below within the range of a float64.
 	if len(x) < longWindow || len(x) > 1<<narrowBits || !(x[0] > 1e-200 && x[0] < 1e200) {
 		return false
 	}
-	// Adding binade to the bits of a number doubles the number.
+	// binade is the lowest bit of the exponent. Adding it to the bits of a number doubles the
+	// number.
 	const binade = 1 << mantissaBits
 	// first is x[0] rounded down to a power of two, and least is the smallest accepted value. Both
 	// are held as bits.
 	first := math.Float64bits(x[0]) &^ (binade - 1)
 	least := first - narrowBits*binade
+	// The splitter exceeds any possible sum: narrowBits doublings cover the largest value, and
+	// another narrowBits cover the number of values.
 	splitter := math.Float64frombits(first + (2*narrowBits+1)*binade)
 	var v splitSums
 	n := len(x)

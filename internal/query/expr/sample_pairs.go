@@ -10,7 +10,9 @@ import "math"
 
 // pairSums accumulates the pairs of values (a, b) in one group.
 type pairSums struct {
-	// The meaning of these sums depends on the pass. See addWeighted, addValues and addDeviations.
+	// In the first pass, a and b sum the two arguments. In the second pass, they sum the squared
+	// deviations from meanA and meanB, and ab sums the products of the deviations. For a weighted
+	// mean, ab sums value times weight, and b sums the weights.
 	a, b, ab     exactSum
 	meanA, meanB float64
 	// errorA and errorB are the rounding errors of the means. They matter to a correlation if the
@@ -26,8 +28,9 @@ func (p *pairSums) reset() {
 }
 
 // pairStatistics computes a weighted mean, corr or residual, over the subjects that have both
-// arguments. residual replaces the values in a. The other functions store their results in
-// s.results.
+// arguments. groups holds the group of each subject, and is negative for a subject that takes no
+// part. The function residual overwrites the slice a with its results. The other functions store
+// one result for each group in s.results.
 func (s *sampleState) pairStatistics(agg *aggregate, a, b []float64, groups []int32, groupCount int) {
 	fn := agg.fn.id
 	s.results, s.pairs = resized(s.results, groupCount), resized(s.pairs, groupCount)

@@ -6,10 +6,14 @@ import (
 )
 
 // Ranking a universe means sorting thousands of numbers, which a radix sort does faster than a
-// comparison sort. Each number is mapped to a 64-bit key with the same order. A digit is digitBits
-// bits of a key. A full radix sort would need six passes, so Sorter sorts by only two digits: the
-// leading digits of the distance from the smallest key. It then repairs the few ranges in which
-// those two digits are equal.
+// comparison sort. Each number is mapped to a 64-bit key with the same order. A radix sort takes
+// one pass for each digit, which is digitBits bits of the key, so a whole key would take six
+// passes.
+//
+// Sorter takes only two. It subtracts the smallest key from all keys, and sorts by the two highest
+// digits that are then in use. In decimal, 5012, 5347 and 5341 would become 000, 335 and 329, and
+// be sorted as 00, 33 and 32. Entries that agree in both digits are rare, and are sorted
+// afterwards.
 
 // sortEntry is one value to be sorted.
 type sortEntry struct {
@@ -21,17 +25,20 @@ type sortEntry struct {
 	group int32
 }
 
-// entryKey maps a number to an unsigned integer that has the same sort order.
+// entryKey maps a number to an unsigned integer that has the same sort order. orderKey is signed,
+// so its top bit is flipped to put the negative numbers first.
 func entryKey(v float64) uint64 { return uint64(orderKey(v)) ^ 1<<63 }
 
 // Sorter sorts numbers, and keeps its memory for the next call. The zero value is ready to use.
 type Sorter struct {
 	// entries holds the entries to be sorted, and spare holds a copy of them during sortDigits.
 	entries, spare []sortEntry
-	// items is scratch space for sortDigits. Each item holds the two digits of an entry in its
-	// upper 32 bits, and the index of the entry in its lower 32 bits.
+	// items is scratch space for sortDigits, which sorts one word for each entry instead of the
+	// larger entry itself. The upper 32 bits of the word hold the two digits, and the lower 32 bits
+	// hold the index of the entry in spare.
 	items []uint64
-	// counts is the histogram of the low digit and of the high digit.
+	// counts[d] first counts the entries whose low or high digit is d. sortDigits then turns each
+	// count into the position at which the next such entry belongs.
 	counts [digitValues]struct{ low, high uint32 }
 }
 
@@ -76,8 +83,9 @@ func (s *Sorter) sort(entries []sortEntry) {
 		if entries[i].key >= entries[i-1].key {
 			continue
 		}
-		// Entry i is out of order. Find the whole range of entries that have its two digits, and
-		// sort that range.
+		// Entry i is out of order, so it has the same two digits as the entry before it. Widen
+		// [first, i) to all entries with those digits, and sort them. The outer loop continues
+		// after them.
 		first, digits := i-1, (entries[i].key-least)>>shift
 		for first > 0 && (entries[first-1].key-least)>>shift == digits {
 			first--
@@ -94,33 +102,37 @@ func (s *Sorter) sort(entries []sortEntry) {
 func (s *Sorter) sortDigits(entries []sortEntry, least uint64, shift uint) {
 	s.items = resized(s.items, 2*len(entries))
 	s.spare = append(s.spare[:0], entries...)
-	items, byLowDigit := s.items[:len(entries)], s.items[len(entries):]
-	spare, counts := s.spare, &s.counts
+	words, byLowDigit := s.items[:len(entries)], s.items[len(entries):]
+	unsorted, counts := s.spare, &s.counts
 	clear(counts[:])
 	for i := range entries {
 		digits := (entries[i].key - least) >> (shift % 64)
-		items[i] = digits<<32 | uint64(i)
+		words[i] = digits<<32 | uint64(i)
+		// The operators >> and % apply from left to right: shift a digit down, and then drop the
+		// bits above it.
 		counts[digits%digitValues].low++
 		counts[digits>>digitBits%digitValues].high++
 	}
-	// Convert the counts to start offsets. starts holds the running totals of both digits, in its
-	// two halves.
-	var starts uint64
+	// Replace each count by the total of the counts before it, which is the first position for its
+	// digit. The totals for the low and the high digit share one word, so that one addition
+	// advances both.
+	var packedTotals uint64
 	for i := range counts {
 		c := &counts[i]
-		both := uint64(c.low) | uint64(c.high)<<32
-		c.low, c.high = uint32(starts), uint32(starts>>32)
-		starts += both
+		packedCounts := uint64(c.low) | uint64(c.high)<<32
+		c.low, c.high = uint32(packedTotals), uint32(packedTotals>>32)
+		packedTotals += packedCounts
 	}
-	// Distribute the items by their low digit, and then the entries by their high digit. next
-	// points to the next free position for a digit.
-	for _, item := range items {
-		next := &counts[item>>32%digitValues].low
-		byLowDigit[*next], *next = item, *next+1
+	// Sort the words by their low digit. Each word goes to the next free position for its digit,
+	// and that position advances.
+	for _, word := range words {
+		next := &counts[word>>32%digitValues].low
+		byLowDigit[*next], *next = word, *next+1
 	}
-	for _, item := range byLowDigit {
-		next := &counts[item>>(32+digitBits)%digitValues].high
-		entries[*next], *next = spare[uint32(item)], *next+1
+	// Do the same for the high digit, but store the entry itself, whose index is uint32(word).
+	for _, word := range byLowDigit {
+		next := &counts[word>>(32+digitBits)%digitValues].high
+		entries[*next], *next = unsorted[uint32(word)], *next+1
 	}
 }
 

@@ -82,9 +82,9 @@ func (s *Shape) Add(text string) error {
 			// A fixed number or a span belongs to the key.
 			s.Key = append(binary.LittleEndian.AppendUint64(s.Key, math.Float64bits(t.Number)), t.Unit)
 		case t.Kind == lex.Param:
-			// The lexer turns a number or text parameter into a literal token. For any other
-			// parameter, the key holds what the compiler needs to know, and the value is a
-			// constant.
+			// The lexer turns a number or text parameter into a literal token, so this is a list, a
+			// date, a truth value or null. The key holds its kind, its type, and whether it has no
+			// text, as an empty list has none. The value is a constant.
 			s.Key = append(s.Key, byte(t.param.op), byte(t.param.typ), byte(bit(t.Text == "")))
 			if t.param.op != opMissing {
 				s.Constants = append(s.Constants, t.param.Constant)
@@ -93,7 +93,7 @@ func (s *Shape) Add(text string) error {
 			// This is a name, an operator or a fixed text.
 			s.Key = append(s.Key, t.Text...)
 		}
-		// A parameter is valid after "in", but a literal is not, so their keys must differ.
+		// "x in $p" parses even if p is a number, but "x in 5" does not, so their keys must differ.
 		if t.param != nil && tracker.last.Is("in") {
 			s.Key = append(s.Key, keyMark+byte(lex.Param), '$')
 		}
@@ -108,11 +108,13 @@ func (s *Shape) Add(text string) error {
 // fraction of quantile (see syntax.HasParam), and the minimum number of values of a window.
 type literalTracker struct {
 	lexer
-	// last is the previous token.
+	// The field last is the previous token.
 	last token
-	// called is the name of the function if the last token was its opening bracket.
+	// called is the name of the function if the previous token was its opening bracket, and is
+	// empty otherwise.
 	called string
-	// afterWindowSpan is true if the last token was the span of a window.
+	// afterWindowSpan is true if the previous token was the span of a window. A number that follows
+	// is the minimum number of values, as in mean(x, 8q, 6).
 	afterWindowSpan bool
 	// numberIsFixed is true if a number at this point belongs to the shape.
 	numberIsFixed bool

@@ -2,10 +2,11 @@ package expr
 
 import "math"
 
-// This file computes regular chains with vector instructions. Here a run is a sequence of windows
-// that belong to consecutive rows, have the same length, and begin at consecutive steps, such as
-// [0, 20), [1, 21), [2, 22). One Window with More > 0 describes a run. The inner mean of
-// max(mean(close, 20d), 250d) is an example: it has one window for each of 250 consecutive days.
+// This file uses vector instructions for overlapping windows that follow a regular pattern. A run
+// is here not an evaluation of a Program, but a sequence of windows that belong to consecutive
+// rows, have the same length, and begin at consecutive steps, such as [0, 20), [1, 21), [2, 22).
+// One Window with More > 0 describes a run. The inner mean of max(mean(close, 20d), 250d) is an
+// example: it has one window for each of 250 consecutive days.
 //
 // If a run has no missing value, vector instructions compute several rows at a time, one row in
 // each lane of a vector. The results have the same bits as the results of sliding (slide.go), which
@@ -17,14 +18,16 @@ type windowRun struct {
 	// y is empty if the function has no second argument.
 	x, y, dst []float64
 	length    int
-	// sizes is the range of the exponents of x.
+	// sizes is the range of the binary exponents in x. It reveals any missing value, and shows how
+	// much the values differ in magnitude.
 	sizes exponents
 }
 
 // complete reports whether no value is missing. NaN has a larger exponent than any finite number.
 func (e exponents) complete() bool { return e.top <= maxExponent }
 
-// reduceRuns computes leading windows for as long as each is a run that overlaps no other window.
+// reduceRuns computes windows from the start of the list. It stops at the first element that is not
+// a run of at least one vector of rows, that overlaps the next element, or that reduceRun declines.
 // It returns the remaining windows.
 func (r *reducerState) reduceRuns(w *window, x, y []float64, windows []Window, dst []float64) []Window {
 	for hasRunVectors && w.daily && len(windows) > 0 {
@@ -115,6 +118,9 @@ func (r *reducerState) runSums(w *window, run *windowRun) bool {
 	if !ok {
 		return false
 	}
+	// The splitter divides each value into an upper and a lower part, which both add up exactly
+	// (see narrowSum). high[i] and low[i] sum these parts of the first i values, so the sum of a
+	// window is the difference between the sums at its two ends.
 	r.values = resized(r.values, 2*(n+1))
 	high, low := r.values[:n+1], r.values[n+1:]
 	high[0], low[0] = 0, 0
@@ -231,9 +237,10 @@ func (r *reducerState) runMoments(w *window, run *windowRun) {
 	if exponentsOf(run.dst).complete() {
 		return
 	}
-	// Use scalar code for the rows that the vector code has left as NaN. origin follows the origins
-	// that fill has used: the newest step of each short window, or otherwise one shared step for
-	// every run.length rows.
+	// Use scalar code for the rows that the vector code has left as NaN. It needs the step from
+	// which t.fill has measured the totals of each row. A short window is measured from its own
+	// newest step. Longer windows come in groups of run.length rows, which share the oldest step of
+	// the group's first window.
 	for i, origin := 0, -1; i < rows; i++ {
 		if run.length <= shortWindow {
 			origin = i

@@ -4,8 +4,8 @@ import "github.com/kamaitachi/kamaitachi/internal/base/syntax"
 
 // This file holds spans, such as the 3y in mean(x, 3y), and the calendar arithmetic that they need.
 // The arithmetic runs for every step of a walk, so it uses integers instead of time.Time. A day is
-// a number of days since 1970-01-01, and a month is numbered as in Calendar.Period unless a comment
-// gives the range 1 to 12.
+// a number of days since 1970-01-01, and a month is numbered 12 * year + month - 1, as in
+// Calendar.Period, unless a comment gives the range 1 to 12.
 
 // maxMonths is the maximum length of a span, which is 100 years.
 const maxMonths = 1_200

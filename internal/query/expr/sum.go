@@ -5,10 +5,10 @@ import (
 	"math/bits"
 )
 
-// Floating-point addition rounds, so an ordinary sum depends on the order of its values: 1e16 + 1 -
-// 1e16 is 0, but 1e16 - 1e16 + 1 is 1. This file adds numbers exactly. An exactSum normally holds
-// its sum in two float64 values, and moves any value that does not fit into a wideSum, a
-// fixed-point number that is wide enough for every float64.
+// Floating-point addition rounds, so an ordinary sum depends on the order of its values:
+// 1e16 + 1 - 1e16 is 0, but 1e16 - 1e16 + 1 is 1. This file adds numbers exactly. An exactSum
+// normally holds its sum in two float64 values, and moves any value that does not fit into a
+// wideSum, a fixed-point number that is wide enough for every float64.
 
 // exactSum adds numbers without rounding, and rounds only the result. The result therefore does not
 // depend on the order of the values, which differs between nodes, and the mean of equal values is
@@ -168,8 +168,9 @@ func (w *wideSum) add(x float64) {
 	}
 	word := math.Float64bits(x)
 	mantissa := word & (1<<mantissaBits - 1)
-	// position starts as the biased exponent, and becomes the position of the lowest bit of the
-	// mantissa within the sum.
+	// The two shifts drop the sign and the mantissa, and leave the biased exponent. For a normal
+	// number, the lowest bit of the mantissa belongs one position below that in the sum. For a
+	// subnormal number, whose exponent is 0, it belongs at position 0.
 	position := word << 1 >> (mantissaBits + 1)
 	if position > 0 {
 		// A normal number has an implicit leading bit.

@@ -10,9 +10,9 @@ import (
 // another. This file lets the later windows reuse the values of high - low that the first window
 // has evaluated.
 //
-// Values can be reused if two things match. The windows must be in the same class, which means that
-// their arguments are equal. And the steps of the later window must lie within the stretch of
-// reports that the first window has evaluated.
+// Values can be reused if two things match. The windows must have equal arguments, in which case
+// they get the same number, called their class. And the steps of the later window must lie within
+// the stretch, or range of adjacent reports, that the first window has evaluated.
 
 // Stretch identifies a sequence of adjacent reports in a series by its first position.
 type Stretch struct {
@@ -37,8 +37,9 @@ type StretchSteps interface {
 }
 
 // SharedArguments caches the evaluated arguments of windows, for other windows that have the same
-// arguments. Between two calls to Reset, it may serve only one SweptColumn and its peers, in one
-// run and at one point in time. The zero value is an empty cache.
+// arguments. Between two calls to Reset, it may serve only the columns that one call to
+// SweptColumn.AppendPeers returns, in one run and at one point in time. The zero value is an empty
+// cache.
 type SharedArguments struct {
 	// kept holds the cache entries, whose slices point into values.
 	kept []keptArguments
@@ -125,7 +126,7 @@ type argumentList struct {
 
 // appendShareable appends the argumentList of a window, unless sharing the arguments could change a
 // result. That happens in two cases: a streak overwrites its arguments, and the rounding of a
-// nested window may depend on the step at which its chain begins.
+// nested window may depend on the step from which it began to slide.
 func appendShareable(dst []argumentList, w *window) []argumentList {
 	shareable := w.fn != fnStreak
 	w.args.eachInstruction(func(in *instruction) {
@@ -145,9 +146,11 @@ func appendShareable(dst []argumentList, w *window) []argumentList {
 }
 
 // classifyArguments assigns one class to all windows whose arguments are equal under the constants
-// of the current run.
+// of the current run. A window whose arguments equal no others gets no class.
 func (m *Machine) classifyArguments() {
 	s := m.sweeps
+	// The ids of the derived columns include their constants, so the classes stay valid as long as
+	// these ids do not change.
 	ids := make([]string, len(m.derivedStates))
 	for k := range ids {
 		ids[k] = m.derivedStates[k].ids.column

@@ -206,8 +206,8 @@ func (f *frame) executeCached(il *instructionList, position int, source TextSour
 // testCached is executeCached for a condition that compares a cached column with uniform texts,
 // which are the same for all rows.
 func (f *frame) testCached(il *instructionList, in *instruction) bool {
-	// other is the index of the argument that is not the column. The column must be the first
-	// argument, except in an equality, which is symmetric.
+	// The variable other is the index of the argument that is not the column. The column must be
+	// the first argument, except in an equality, which is symmetric.
 	column, other := f.columns[in.inputs[0]], 1
 	if column == nil && in.code == codeEqualText {
 		column, other = f.columns[in.inputs[1]], 0

@@ -10,17 +10,18 @@ import "slices"
 //     resumption.
 //   - Nothing stays valid, as for median(close, 200d). The column is computed again.
 
-// resumption describes how to update a derived column that consists of a single window after a tick
-// (ticks.go).
+// resumption describes how to update a derived column after a tick (ticks.go). The column must
+// consist of a single window. To resume it is to combine the cached summary of its older steps with
+// the new value at step 0.
 type resumption struct {
 	resumableReducer
 	// inputs describes what the summary is computed from.
 	inputs Inputs
-	// newest picks the arguments at step 0.
+	// newest is a window of one step, which reads the arguments at step 0.
 	newest *window
-	// current computes the same arguments directly for the subjects, without a walk. Each function
-	// over time in the arguments then becomes a derived column of its own, which can also keep its
-	// work after a tick. current may be nil.
+	// current is an optional alternative to the window newest. It is a program that computes the
+	// arguments directly for the subjects, without a walk. For mean(close / ago(close, 1d), 20d),
+	// the inner ago then becomes a derived column of its own, which also survives a tick.
 	current *Program
 }
 
@@ -28,11 +29,12 @@ type resumption struct {
 type nestedWindows struct {
 	// present is true if there is any such function.
 	present bool
-	// ahead is true if any nested function is ahead(), which can lead from an older step back to
-	// step 0.
+	// The field ahead is true if any nested function is ahead(), which can lead from an older step
+	// back to step 0.
 	ahead bool
-	// rounds is true if any nested function may round differently when it is computed only for step
-	// 0. The windows in smoothed do not count, because window.firstDirect prevents the difference.
+	// rounds is true if any nested function may give other bits when it is computed alone, as after
+	// a tick, than when it slides. The windows in the field smoothed do not count, because
+	// planTicks makes them compute step 0 alone in both cases (window.firstDirect).
 	rounds bool
 	// smoothed holds the directly nested exponential means that have the same clock.
 	smoothed []*window

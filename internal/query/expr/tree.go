@@ -61,8 +61,9 @@ type node struct {
 	// quoted is true if the name must not be looked up as an attribute, as for a name in
 	// backquotes. The name is then an indicator or, if column is set, another item.
 	quoted bool
-	// filter is true for the nodes that stand for the filters of a request (filter.go): a name that
-	// a filter tests, and the "and" that joins a condition and its filters.
+	// filter marks two kinds of nodes that Filtered generates for the filters of a request, such as
+	// a range of pe: the name of the tested column, and the "and" that joins the filters to the
+	// query's condition.
 	filter bool
 	// pos is the byte offset of the node in the text.
 	pos  int32
@@ -88,10 +89,11 @@ type node struct {
 	fn *function
 	// span is the span of a function over time or, for a name, the maximum age after "within".
 	span Span
-	// last is true for a window that is written with "last", and for eom. Both count from the day
-	// of the query instead of from step 0.
+	// The field last is true for a window such as mean(x, last 1y), and for the function eom. Both
+	// count from the day of the query instead of from step 0.
 	last bool
-	// every is the step of a window, if the text gives it.
+	// The field every is the distance between the steps of a window, if the text gives it, as in
+	// "every = 1q".
 	every Span
 	// count has two uses. For round, it is the number of decimals. For a window, it is the minimum
 	// number of values, or 0 if the text gives no minimum.
@@ -101,9 +103,11 @@ type node struct {
 	// param is the numeric parameter of a function, such as the fraction of quantile (see
 	// syntax.HasParam). For argmin and argmax, it is 1 if the call has "ties = first".
 	param float64
-	// by is the attribute or tag after "by =" in a function of the universe (see GroupKey).
+	// The field by is the attribute or tag after "by =" in a function of the universe (see
+	// GroupKey).
 	by *node
-	// keyed is true if the function is instead grouped by an expression, which is the last of args.
+	// keyed is true if "by =" is followed by any other expression. That expression is then the last
+	// of args, and the field by is nil.
 	keyed bool
 
 	// formula is set for opFormula. args then holds the expanded tree, or is empty if the formula

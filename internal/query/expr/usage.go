@@ -12,8 +12,9 @@ import (
 // each table. It reads no data.
 //
 // A flow is an indicator that measures an amount over a time, such as revenue. Its kind is Flow or
-// YTD. The span of a flow is the number of months that a report covers. To walk, in this file, is
-// to traverse a tree, and has nothing to do with the Walk of a function over time.
+// YTD. The span of a flow is the number of months that a report covers, whereas the field node.span
+// is a length of time that is written in the expression. To walk, in this file, is to traverse a
+// tree, and has nothing to do with the Walk of a function over time.
 //
 // traps.go, usage_keys.go, usage_universes.go and usage_ytd.go fill individual fields of Usage, and
 // usage_shared.go caches the result.
@@ -39,8 +40,8 @@ type Usage struct {
 	Table int
 	// Compared is the widest scope in which any indicator of the table is used.
 	Compared Scope
-	// Unbounded is the spelling of an indicator that is read without "within". It is empty if there
-	// is none.
+	// Unbounded is the spelling of an indicator that is read without a limit on its age ("within"),
+	// so that its value may be outdated. It is empty if there is none.
 	Unbounded string
 	// Months is roughly how far functions over time look back. It is 0 if no such function reads
 	// the table.
@@ -55,16 +56,17 @@ type Usage struct {
 	// Kind.
 	Spans []SpanUsage
 
-	// Each of the next four fields describes the first matching expression that reads the table,
-	// and is empty if there is no such expression. See traps.go.
+	// The next four fields describe calls that often do not mean what the user expects (traps.go).
+	// Each holds the first such call that reads the table, and is empty if there is none.
 
 	// Quarters is the spelling of a call to sq or ttm.
 	Quarters string
-	// LastFlow is a flow inside a window with "last".
+	// LastFlow is a flow inside a window such as sum(revenue, last 1y). That window visits every
+	// report, although an annual report overlaps the quarterly reports of its year.
 	LastFlow SpanUsage
 	// OneStep is a window of a single step.
 	OneStep Rewrite
-	// Window is a daily window that ends at the latest report.
+	// Window is a daily window that ends at the subject's latest report, however old that is.
 	Window Rewrite
 
 	// The remaining fields are set only for the query's own table.
@@ -76,7 +78,7 @@ type Usage struct {
 	// Current holds the slots of the tables whose current reports are read, as opposed to only
 	// earlier reports.
 	Current []int
-	// YearToDate is the first Mixture in the query.
+	// YearToDate is the first expression that combines overlapping year-to-date values.
 	YearToDate Mixture
 	// MayRank is true if a function of the universe may occur inside a function over time.
 	MayRank bool
@@ -182,9 +184,10 @@ type usageContext struct {
 	fromQueryDate bool
 	// inLastWindow is true inside a window with "last".
 	inLastWindow bool
-	// skipsCurrent is true inside a function that does not read step 0.
+	// skipsCurrent is true inside a function that does not read step 0, such as ago.
 	skipsCurrent bool
-	// equalSpans is true inside a function that gives flows the same span for all subjects.
+	// equalSpans is true inside a function that gives flows the same span for all subjects: fy, sq
+	// or ttm.
 	equalSpans bool
 }
 
@@ -377,7 +380,7 @@ func (uc *usageCollector) walkCall(n *node, ctx usageContext) dimension {
 			ctx.scope = Matches
 		}
 		d := uc.walkArgs(n, ctx)
-		// Every other function of the universe combines or compares the values of different
+		// Except for count, a function of the universe combines or compares the values of different
 		// subjects.
 		if name != "count" {
 			uc.noteComparison(d, ctx)
@@ -385,8 +388,8 @@ func (uc *usageCollector) walkCall(n *node, ctx usageContext) dimension {
 		return nil
 	case n.fn.Family == syntax.OfPeriods:
 		uc.tables[0].quotesLiterals = uc.tables[0].quotesLiterals || hasLiteral(n)
-		// noteTraps is deferred, because it needs the Usage of the clock, which walking the
-		// arguments adds.
+		// noteTraps writes to the Usage of the clock, which exists only after the arguments have
+		// been walked.
 		defer uc.noteTraps(n)
 		ctx.months += lookBack(n)
 		ctx.fromQueryDate = ctx.fromQueryDate || n.last

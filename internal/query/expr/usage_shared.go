@@ -2,10 +2,11 @@ package expr
 
 import "slices"
 
-// Usages needs parsed trees, but a query whose Program is cached otherwise needs no parsing. This
-// file lets such a query reuse the usages of an earlier query of the same Shape. For example,
-// "profit / equity > 0.1" and "profit / equity > 0.2" have the same usages. "profit / equity > 0"
-// has different usages, because a comparison with zero does not depend on the span of profit.
+// A query whose Program is cached needs no parsing, except that the function Usages takes parsed
+// trees. This file lets such a query reuse the usages of an earlier query of the same Shape. For
+// example, "profit / equity > 0.1" and "profit / equity > 0.2" have the same usages. "profit /
+// equity > 0" has different usages, because a comparison with zero does not depend on the span of
+// profit.
 
 // SharedUsages caches the result of Usages for the queries of one Shape. Usages depends on
 // constants only through which of them are zero, so the result serves all queries that have zeros
@@ -16,7 +17,8 @@ type SharedUsages struct {
 	zeros []bool
 }
 
-// maxSharedBytes limits the total memory of the key programs that one SharedUsages keeps.
+// maxSharedBytes limits the total memory of the key programs that one SharedUsages keeps. A key
+// program computes which subject a call to of() reads (see KeyUsage).
 const maxSharedBytes = 16 << 10
 
 // ShareUsages prepares the usages of one query for reuse by other queries. It returns nil if the
@@ -49,7 +51,7 @@ func (s *SharedUsages) With(constants []Constant) []Usage {
 	return withConstants(s.usages, constants)
 }
 
-// withConstants returns usages whose keys are computed with the given constants. It does not modify
+// withConstants returns usages whose key programs run with the given constants. It does not modify
 // its argument.
 func withConstants(usages []Usage, constants []Constant) []Usage {
 	if len(usages[0].Keys) == 0 {

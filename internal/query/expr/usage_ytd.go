@@ -7,6 +7,10 @@ import "slices"
 // counts some quarters several times, and qoq(revenue) may compare six months with three. This file
 // finds such expressions, and suggests a spelling with single quarters, such as ttm(revenue) or
 // qoq(sq(revenue)). Steps of whole years are correct, because they compare equal parts of the year.
+//
+// The span of a value is here the number of months that it covers. The dimension of an expression
+// (usage.go) lists the kinds of flows on whose spans its value depends. It has an entry of kind YTD
+// for 2 * revenue, but is empty for a balance, and for profit / revenue, in which the spans cancel.
 
 // Mixture describes an expression that combines year-to-date values from different periods of the
 // year. This is probably a mistake, because such values overlap and have different spans.
@@ -23,8 +27,8 @@ type Mixture struct {
 }
 
 // mixesPeriods reports whether a function over time combines values from steps that are not whole
-// years apart. It excludes windows with "last" and windows of a single step, which have their own
-// notices.
+// years apart. It excludes a window of a single step, and a window such as sum(x, last 1y), for
+// which n.step is zero. Both have their own notices.
 func mixesPeriods(n *node) bool {
 	switch n.fn.id {
 	case fnCumsum:
@@ -32,30 +36,35 @@ func mixesPeriods(n *node) bool {
 	case fnQoQ, fnChange, fnCAGR:
 		return hasPartialYearStep(n)
 	}
-	// last(x, w) picks one value of its window instead of combining the values.
+	// The function last(x, w) picks one value of its window instead of combining the values.
 	combinesWindow := n.fn.Window && n.fn.id != fnLast
+	// A window has several steps if its written length exceeds one step.
 	return combinesWindow && hasPartialYearStep(n) && n.span.Months() > n.step().Months()
 }
 
 // hasPartialYearStep reports whether the step of a function is not a whole number of years.
 func hasPartialYearStep(n *node) bool { return n.step().Months()%yearMonths != 0 }
 
-// walkMixture walks the arguments of a call for which mixesPeriods is true, and returns the
-// dimension of the call.
+// walkMixture is walkCall for a call for which mixesPeriods is true. It records a Mixture if the
+// arguments are year-to-date values, and returns the dimension of the call.
 func (uc *usageCollector) walkMixture(n *node, ctx usageContext) dimension {
-	hadEqualSpans := ctx.equalSpans
-	// An enclosing fy fixes the span only at step 0, and this call also reads other steps. Clear
-	// the flag so that walkArgs returns the dimension of the arguments. Also clear inLastWindow, so
-	// that doing this does not set Usage.LastFlow.
-	if hadEqualSpans && n.fn.id != fnCount && n.fn.id != fnSince {
+	inEqualSpans := ctx.equalSpans
+	// Inside fy, a flow normally covers a whole year and has no dimension. But fy(sum(revenue, 4q))
+	// also reads three steps that are not year ends, so here the flows keep their dimension. That
+	// serves only to find a mixture, and must not cause the notice about flows in a "last" window.
+	// count and since are exempt because their argument is a condition, which has no dimension and
+	// so is never a mixture.
+	if inEqualSpans && n.fn.id != fnCount && n.fn.id != fnSince {
 		ctx.equalSpans, ctx.inLastWindow = false, false
 	}
-	d := uc.walkArgs(n, ctx)
-	uc.noteMixture(n, uc.clockOf(n), d)
-	if hadEqualSpans || n.fn.spanless {
+	argsDimension := uc.walkArgs(n, ctx)
+	uc.noteMixture(n, uc.clockOf(n), argsDimension)
+	// Inside fy, the result covers the same part of the year for all subjects, so it has no
+	// dimension.
+	if inEqualSpans || n.fn.spanless {
 		return nil
 	}
-	return d
+	return argsDimension
 }
 
 // noteShiftedOperand detects a mixture that is written as a sum or a quotient, such as x + ago(x,
@@ -75,27 +84,29 @@ func (uc *usageCollector) noteShiftedOperand(n *node, left, right dimension) {
 	if other.op == opCall && other.fn.id == fnAgo {
 		other = other.args[0]
 	}
-	// Both operands must depend on spans, and must be the same expression apart from ago.
+	// Both operands must be the same expression apart from ago, and must depend on spans, which
+	// means that their dimensions are not empty.
 	if len(left) > 0 && len(right) > 0 && canonicalText(other) == canonicalText(shifted.args[0]) {
 		uc.noteMixture(n, uc.clockOf(shifted), left)
 	}
 }
 
-// noteMixture records a node that combines the steps of a clock, if their values are year-to-date
-// values. Only the first mixture of a query is recorded.
+// noteMixture records n as a Mixture if the values that it combines, whose dimension is d, depend
+// on a year-to-date indicator of the clock's table. Only the first mixture of a query is recorded.
 func (uc *usageCollector) noteMixture(n *node, clock Table, d dimension) {
-	i := d.find(spanPower{table: clock.Slot, kind: YTD})
-	found := &uc.tables[0].YearToDate
-	if i < 0 || clock.Daily || found.Written != "" {
+	ytdIndex := d.find(spanPower{table: clock.Slot, kind: YTD})
+	// Facts about the whole query are kept in tables[0], whichever table they concern.
+	mixture := &uc.tables[0].YearToDate
+	if ytdIndex < 0 || clock.Daily || mixture.Written != "" {
 		return
 	}
-	*found = Mixture{Written: canonicalText(n), Indicator: d[i].name, Monthly: clock.Monthly}
+	*mixture = Mixture{Written: canonicalText(n), Indicator: d[ytdIndex].name, Monthly: clock.Monthly}
 	switch {
 	case n.op != opCall || slices.ContainsFunc(n.args, func(arg *node) bool { return !uc.isFlow(arg) }):
 		// A rewrite is offered only for a call whose arguments are all plain flows.
 	case n.fn.id == fnSum && n.span.Months() == yearMonths && n.step().Months() == quarterMonths:
-		found.Rewritten = "ttm(" + canonicalText(n.args[0]) + ")"
+		mixture.Rewritten = "ttm(" + canonicalText(n.args[0]) + ")"
 	default:
-		found.Rewritten = canonicalText(uc.inQuarters(*n))
+		mixture.Rewritten = canonicalText(uc.inQuarters(*n))
 	}
 }

@@ -19,22 +19,22 @@ type WalkKind uint8
 // table, step 0 is the row's own report. Otherwise it is the latest report of the table that the
 // row can see.
 const (
-	// Counted visits Count steps, starting at step Skip. A step without a report becomes a row that
-	// is not a member of its block. A window ends early if the history ends.
+	// Counted visits Count steps, starting at step Skip. A step without a report still gets a row,
+	// but Block.Members does not include it. A window ends early if the history ends.
 	Counted WalkKind = iota
 	// Dated visits all reports of a daily table in the Walk.Months months or Walk.Days days that
 	// end at step 0. If Walk.Last is set, it instead visits the reports in that span, in a table of
 	// any cadence.
 	Dated
-	// Current visits step 0, even if it belongs to no period.
+	// Current visits only step 0, even if that report belongs to no period.
 	Current
 	// FiscalYear visits the last report that ends a fiscal year.
 	FiscalYear
 	// OtherSubject visits the report of Walk.Subject on the day of step 0. If Walk.Table is
 	// NoTable, it visits that subject at the row's own time, without a report.
 	OtherSubject
-	// Ahead visits the report one step after step 0. This walk, and every walk from its steps,
-	// ignores the query's at and known_at.
+	// Ahead visits the report one step after step 0. This walk, and every walk from its steps, sees
+	// beyond the dates that the query gives as "at" and "known_at".
 	Ahead
 	// MonthEnd goes back from the row's own day by the span Walk.Last, and visits the last report
 	// of that calendar month.
@@ -60,15 +60,17 @@ type Walk struct {
 	// Whole is true if the history must cover the whole window of a Dated walk. There must then be
 	// a report on or before the day that precedes the window.
 	Whole bool
-	// Last is the span of a walk that counts from the row's own day instead of from step 0.
+	// Last is set for a walk that counts back from the row's own day instead of from step 0. It is
+	// the 1y in mean(x, last 1y).
 	Last Span
 	// Subject is the key of the subject that an OtherSubject walk visits.
 	Subject string
 	// Keys replaces Subject if the key is computed.
 	Keys *RowKeys
-	// SameSpan applies to a Current walk from the steps of an outer function into another table.
-	// The walk then skips a report unless it spans as many months as the report that is visible
-	// from the outer step 0, so that a window does not mix quarters with years.
+	// SameSpan keeps a window from mixing quarters with years in a table other than its clock. It
+	// applies to the Current walk with which the steps of that window read the other table. The
+	// walk then skips a report unless it covers as many months as the report that step 0 of the
+	// window sees there.
 	SameSpan bool
 
 	// The next four fields describe the arguments of the function. The windows of two rows may
@@ -129,10 +131,10 @@ type StoredSteps interface {
 	Borrow(window, column int, spare []float64) []float64
 }
 
-// Window is the range [From, To) of the rows of a Steps that are reduced to the result of one outer
-// row, Row. The range runs from newest to oldest, and is never empty. The windows of a subject
-// overlap where possible, so that the arguments are evaluated once for each step, and statistics
-// can slide.
+// Window says that the steps with the indexes [From, To) in a Steps are reduced to one result. Row
+// is the index of the Walker's row that gets the result. The range runs from newest to oldest, and
+// is never empty. The windows of a subject overlap where possible, so that the arguments are
+// evaluated once for each step, and statistics can slide.
 type Window struct {
 	Row, From, To int32
 	// More is the number of following rows that have the same window, each shifted one step further
