@@ -18,8 +18,8 @@ func FirstBits(n int) (b Bits) {
 	return b
 }
 
-// Has reports whether the bit of row i is set. Here and in Set, the remainder by len(b) changes no
-// valid index, and lets the compiler omit the bounds check.
+// Has reports whether the bit of row i is set. Here and in Set, the operation % len(b) leaves every
+// valid index as it is. It only lets the Go compiler omit the bounds check.
 func (b *Bits) Has(i int) bool { return b[uint(i)/64%uint(len(b))]>>(uint(i)%64)&1 != 0 }
 
 // Set sets the bit of row i.

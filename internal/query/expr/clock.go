@@ -15,18 +15,19 @@ import "slices"
 type stepContext struct {
 	// active is true if the rows are the steps of a walk.
 	active bool
-	// table is the slot of the table whose reports are the steps, or NoTable.
+	// table is the slot of the table whose reports are the steps. It is NoTable inside a call to
+	// of() that needs no report of the other subject in the clock.
 	table int
 	// clock is the slot of the table that the innermost function over time steps through, or else
-	// of the query's table. It equals the field table, except inside a call to of() whose steps
-	// have NoTable.
+	// of the query's table. It equals the field table, unless that field is NoTable.
 	clock int
-	// sameSpan is true if a flow counts only in reports that span as many months as the report at
+	// sameSpan is true if a flow counts only in reports that cover as many months as the report at
 	// step 0. This keeps yoy(revenue) from comparing a quarter with a whole year.
 	sameSpan bool
 	// otherSubject is true if the innermost function is of().
 	otherSubject bool
-	// yearEnds is true if flows are read as YearEnd. See readsYearEnds.
+	// yearEnds is true if a flow stands for its whole fiscal year, as in fy(revenue). See
+	// readsYearEnds.
 	yearEnds bool
 }
 
@@ -73,15 +74,15 @@ func (c *compiler) uses(n *node) tableUses {
 	} else if n.op == opFormula {
 		u.add(tableUse{Table: n.formula.table, aged: n.span.N > 0})
 	}
-	// The result of sq or ttm always covers the same number of months, so the spans of the reports
-	// below it do not matter.
-	fixesSpan := n.callsSQOrTTM()
+	// The result of sq or ttm always covers the same number of months, so their argument does not
+	// count as a flow.
+	fixesMonths := n.callsSQOrTTM()
 	for _, arg := range n.args {
 		argUses := c.usesOfOperand(arg)
 		u.hasLast = u.hasLast || argUses.hasLast
 		u.otherSubjects = u.otherSubjects || argUses.otherSubjects || arg.callsFunction(fnOf)
 		for _, t := range argUses.tables {
-			t.flows = t.flows && !fixesSpan
+			t.flows = t.flows && !fixesMonths
 			u.add(t)
 		}
 	}
@@ -130,7 +131,8 @@ func (c *compiler) usesOfName(n *node) (u tableUses) {
 	return u
 }
 
-// fineness ranks the cadence of a table: 0 is quarterly, 1 is monthly, and 2 is daily.
+// fineness ranks the cadence of a table: 0 is quarterly, 1 is monthly, and 2 is daily. A daily
+// table has both flags set.
 func (t Table) fineness() uint64 { return bit(t.Monthly) + bit(t.Daily) }
 
 // clockOf returns the table through which a function over time steps. This is the table with the
@@ -217,9 +219,10 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 		if ctx.steps.active {
 			inner.steps.clock = ctx.steps.clock
 		}
+		// An argument that reads the enclosing clock takes the other subject's report of the same
+		// day.
 		if clock.Slot != inner.steps.clock {
-			// The argument follows another table, so the other subject needs no report in the
-			// enclosing clock.
+			// This argument has another clock, so no report of that day is needed.
 			w.walk.Table, inner.steps.table = NoTable, NoTable
 		}
 	case fnFY:
@@ -232,7 +235,8 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 	default:
 		inner.steps.sameSpan = !clock.Daily
 	}
-	// Describe what the arguments read, so that the Source knows which rows can share a step.
+	// When the windows of two rows visit the same report, the Source evaluates it only once if it
+	// can. Tell it in which ways the arguments may differ between the rows.
 	w.walk.Joins = uses.otherSubjects
 	for _, t := range uses.tables {
 		if t.Slot == w.walk.Table {
@@ -336,6 +340,7 @@ func (c *compiler) planDatedWindow(n *node, w *window, minValues int) error {
 	}
 	w.walk.Kind = Dated
 	w.walk.Months, w.walk.Days = n.span.Months(), n.span.weekDays()
+	// Without a written minimum, the history must reach back to the start of the range.
 	w.walk.Whole = minValues == 0
 	w.minValues = max(minValues, 1)
 	if n.last {
@@ -368,7 +373,8 @@ func (c *compiler) planCountedWindow(n *node, w *window, minValues int) error {
 		w.minValues = steps
 	}
 	if w.isExponentialMean() {
-		// The span only sets param, the weight of the newest value. Older values still count.
+		// An exponential mean also reads values from before its span. A span of n steps gives the
+		// newest value the conventional weight: 1/n for rma, and 2/(n+1) for ema.
 		w.walk.Count = emaSpans * steps
 		w.param = 1 / float64(steps)
 		if w.fn == fnEMA {

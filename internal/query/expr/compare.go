@@ -8,12 +8,14 @@ package expr
 // batchSize is the number of values that are compared or divided in one iteration.
 const batchSize = 16
 
-// repeatBatch, as the distance between the batches of an operand, makes a kernel read the same
-// batch every time. This compares many values with a single number.
+// A kernel advances through each operand by a given distance after every batch. With the distance
+// repeatBatch, it reads the same batch every time, and so compares many values with a single
+// number.
 const repeatBatch = 0
 
-// atLeast computes the condition a >= b. A row in which either value is missing gets neither bit.
-// dst must be zero on entry.
+// atLeast computes the condition a >= b. The condition is unknown in a row where either value is
+// missing. The parameter needs says whether to find the true rows, the false rows or both. dst must
+// be zero on entry.
 func atLeast(a, b []float64, dst *Truth, needs truthNeed) {
 	if needs&needTrue != 0 {
 		atMost(b, a, &dst.True)

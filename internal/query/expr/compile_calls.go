@@ -21,8 +21,8 @@ func (c *compiler) compileCall(n *node, ctx evalContext) (compiledValue, error) 
 	switch n.fn.Family {
 	case syntax.OfPeriods:
 		v, err := c.derive(n, ctx)
-		// A sum or a count over a window with "last" is 0 if there are no values, as when no
-		// dividend was paid.
+		// sum(dividend, last 1y) is 0 if no dividend was paid, and so is count. That does not apply
+		// if the call demands a minimum number of values (n.count).
 		zeroIfEmpty := n.last && n.count == 0 && (n.fn.id == fnSum || n.fn.id == fnCount)
 		if err == nil && zeroIfEmpty {
 			v.id = c.emitSelect(ctx, Number, c.emitIsMissing(v, ctx), c.immediate(0, ctx), v.id)
@@ -47,7 +47,8 @@ func (c *compiler) compileCall(n *node, ctx evalContext) (compiledValue, error) 
 	return n.fn.compile(c, n, ctx)
 }
 
-// unary returns the compile function for a function of one number that has its own opcode.
+// unary returns the compile function for a function of one number that has its own opcode, such as
+// abs.
 func unary(code opcode) func(*compiler, *node, evalContext) (compiledValue, error) {
 	return func(c *compiler, n *node, ctx evalContext) (compiledValue, error) {
 		// n.count is the number of decimals for round, and otherwise 0.

@@ -4,7 +4,7 @@ import "strings"
 
 // This file compiles literals and operators. compileNode is the entry point for every node. Each
 // compile method checks the types of its operands, emits instructions into the current pass, and
-// returns the register of the result.
+// returns a compiledValue, whose field id is the register of the result.
 
 // compileNode compiles a node and its descendants for the rows that ctx describes.
 func (c *compiler) compileNode(n *node, ctx evalContext) (compiledValue, error) {
@@ -13,8 +13,8 @@ func (c *compiler) compileNode(n *node, ctx evalContext) (compiledValue, error) 
 		return c.compileLiteral(n, ctx), nil
 	case opTruth:
 		// A boolean parameter arrives as a constant that is 1 for true.
-		id := c.emit(ctx, codeEqual, Condition, c.compileLiteral(n, ctx).id, c.immediate(1, ctx))
-		return compiledValue{typ: Condition, id: id}, nil
+		register := c.emit(ctx, codeEqual, Condition, c.compileLiteral(n, ctx).id, c.immediate(1, ctx))
+		return compiledValue{typ: Condition, id: register}, nil
 	case opList:
 		return compiledValue{}, c.fail(n, ErrType,
 			"found a list, expected a single value; a list is allowed in x in $%s", n.bound.name)
@@ -28,8 +28,8 @@ func (c *compiler) compileNode(n *node, ctx evalContext) (compiledValue, error) 
 		if err := c.checkTagKind(n); err != nil {
 			return compiledValue{}, err
 		}
-		id := c.emitInstruction(ctx, instruction{code: codeSet, bank: bankSets, text: strings.Clone(n.name)})
-		return compiledValue{typ: Set, varies: true, id: id}, nil
+		register := c.emitInstruction(ctx, instruction{code: codeSet, bank: bankSets, text: strings.Clone(n.name)})
+		return compiledValue{typ: Set, varies: true, id: register}, nil
 	case opCall:
 		return c.compileCall(n, ctx)
 	case opNegate, opAdd, opSubtract, opMultiply, opDivide, opPower:
@@ -42,9 +42,11 @@ func (c *compiler) compileNode(n *node, ctx evalContext) (compiledValue, error) 
 		if len(n.args) == 2 && n.args[1].op == opList {
 			return c.compileInList(n, ctx)
 		}
-		// A list that is written out is compiled as a comparison, below.
+		// A list that is written out, as in x in (1, 2), leaves the switch and is compiled as a
+		// comparison.
 	case opIsMissing:
-		// A list parameter is a text constant, which is missing if the list is empty.
+		// "$list is missing" tests for an empty list. A list parameter is encoded as one text (see
+		// packedList), and an empty list as the missing text.
 		if n.args[0].op == opList {
 			return compiledValue{typ: Condition, id: c.emitIsMissing(c.compileLiteral(n.args[0], ctx), ctx)}, nil
 		}
@@ -54,6 +56,7 @@ func (c *compiler) compileNode(n *node, ctx evalContext) (compiledValue, error) 
 		}
 		return compiledValue{typ: Condition, varies: v.varies, id: c.emitIsMissing(v, ctx)}, nil
 	}
+	// Only the comparisons remain: "=", "<", "between" and so on.
 	return c.compileComparison(n, ctx)
 }
 
@@ -137,16 +140,16 @@ var arithmeticCodes = map[op]opcode{
 // compileArithmetic compiles a negation or a binary operator on numbers.
 func (c *compiler) compileArithmetic(n *node, ctx evalContext) (compiledValue, error) {
 	v := compiledValue{typ: Number}
-	var ids []int32
+	var registers []int32
 	for _, arg := range n.args {
 		operand, err := c.compileOperand(arg, ctx, Number)
 		if err != nil {
 			return v, err
 		}
 		v.varies = v.varies || operand.varies
-		ids = append(ids, operand.id)
+		registers = append(registers, operand.id)
 	}
-	v.id = c.emit(ctx, arithmeticCodes[n.op], Number, ids...)
+	v.id = c.emit(ctx, arithmeticCodes[n.op], Number, registers...)
 	return v, nil
 }
 
@@ -164,12 +167,16 @@ func (c *compiler) compileLogic(n *node, ctx evalContext) (compiledValue, error)
 		return compiledValue{}, err
 	}
 	v := compiledValue{typ: Condition, varies: left.varies || right.varies}
-	// The next two calls have an effect only in a diagnosis.
+	// A diagnosis has only one subject, so a condition such as rank(pe) < 10 has a meaningless
+	// value there, which must not decide the result. Outside a diagnosis, the operands stay as they
+	// are.
 	left.id = c.neutralizeOperand(n, n.args[0], left.id, ctx)
 	right.id = c.neutralizeOperand(n, n.args[1], right.id, ctx)
 	switch {
 	case n.filter:
-		// The filters apply only where the condition is true. See Filtered.
+		// The left operand is the condition of a screen, and the right operand tests its columns
+		// (filter.go). The result is the right operand where the left is true, and otherwise the
+		// left. Filtered explains why this is not a plain "and".
 		v.id = c.emitSelect(ctx, Condition, left.id, right.id, left.id)
 	case n.op == opAnd:
 		v.id = c.emit(ctx, codeAnd, Condition, left.id, right.id)
@@ -225,11 +232,12 @@ func (c *compiler) compileComparison(n *node, ctx evalContext) (compiledValue, e
 	if err != nil {
 		return left, err
 	}
-	// Comparing a set with a text, as in tag("sector") = "Energy", tests membership. This is
-	// allowed only if the set is written as a name or a tag. The parser can then tell which release
-	// such a comparison needs (see Levels) without knowing types.
+	// Comparing a set with a text, as in tag("sector") = "Energy", tests membership. Older releases
+	// lack this feature, and Levels must detect its use from the text alone, without knowing types.
+	// The set must therefore be written as a name or a tag.
 	testsEquality := n.op == opEqual || n.op == opUnequal || n.op == opIn
 	testsMembership := testsEquality && (n.args[0].op == opTag || n.args[0].op == opName)
+	// No other comparison of a set is allowed, and no comparison of a condition.
 	if left.typ == Set && !testsMembership || left.typ == Condition {
 		hint := `"has" or "contains" after it`
 		if left.typ == Condition {
@@ -241,21 +249,22 @@ func (c *compiler) compileComparison(n *node, ctx evalContext) (compiledValue, e
 	if n.op == opIn && isLongList(n.args[1:]) {
 		return c.compileInItems(left, n.args[1:], ctx)
 	}
-	// "between" joins two comparisons with "and", and "in" joins one for each item with "or".
+	// Compare the left operand with each of the others. "x between a and b" becomes
+	// "x >= a and x <= b", and "x in (a, b)" becomes "x = a or x = b".
 	for i, arg := range n.args[1:] {
 		right, err := c.compileOperand(arg, ctx, left.typ.elementType())
 		if err != nil {
 			return v, err
 		}
 		v.varies = v.varies || right.varies
-		id := c.emitComparison(n.op, i, left, right, ctx)
+		comparison := c.emitComparison(n.op, i, left, right, ctx)
 		switch {
 		case i == 0:
-			v.id = id
+			v.id = comparison
 		case n.op == opBetween:
-			v.id = c.emit(ctx, codeAnd, Condition, v.id, id)
+			v.id = c.emit(ctx, codeAnd, Condition, v.id, comparison)
 		default:
-			v.id = c.emitOr(v.id, id, ctx)
+			v.id = c.emitOr(v.id, comparison, ctx)
 		}
 	}
 	return v, nil
@@ -296,9 +305,9 @@ func (c *compiler) emitComparison(op op, i int, left, right compiledValue, ctx e
 	if op == opEqual || op == opUnequal || op == opIn {
 		code = equal
 	}
-	id := c.emit(ctx, code, Condition, a, b)
+	register := c.emit(ctx, code, Condition, a, b)
 	if op == opUnequal || op == opLess || op == opGreater {
-		id = c.emit(ctx, codeNot, Condition, id)
+		register = c.emit(ctx, codeNot, Condition, register)
 	}
-	return id
+	return register
 }

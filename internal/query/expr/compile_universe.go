@@ -22,13 +22,13 @@ type aggregate struct {
 	// direction of a rank.
 	param     float64
 	ascending bool
-	// by divides the universe into groups, by an attribute or a tag.
+	// The field by names the attribute or the tag that divides the universe into groups.
 	by GroupKey
 	// key is the index of the output that holds the value of "by = expression", or
-	// noAggregateOutput. If there is such an output, its values form the groups, and the field by
-	// does not.
+	// noAggregateOutput. If there is such an output, subjects with equal values form a group.
 	key int32
-	// textKey is true if the values of that output are interned texts.
+	// textKey is true if the values of that output are numbers that stand for texts (see
+	// textInterner).
 	textKey bool
 	// id is the cache key. It is equal for equal functions of equal expressions in all programs of
 	// one catalog. It is empty if the pass reads constants, because constants differ between runs.
@@ -40,6 +40,8 @@ type aggregate struct {
 // compileAggregate compiles a function of the universe. It emits the arguments into an earlier
 // pass, and an instruction that reads the result into the current pass.
 func (c *compiler) compileAggregate(n *node, ctx evalContext) (compiledValue, error) {
+	// The pass follows from the nesting: in rank(x - mean(x)), mean uses pass 0 and rank uses pass
+	// 1.
 	a := aggregate{
 		pass:      c.measure(n).universeDepth - 1,
 		arg:       noAggregateOutput,
@@ -52,9 +54,9 @@ func (c *compiler) compileAggregate(n *node, ctx evalContext) (compiledValue, er
 	}
 	v := compiledValue{typ: Number, varies: n.fn.perSubject || n.grouping() != nil}
 	var err error
-	argFields := [...]*int32{&a.arg, &a.second}
+	argOutputs := [...]*int32{&a.arg, &a.second}
 	for i, arg := range n.operands() {
-		*argFields[i], err = c.compileAggregateArg(arg, &a)
+		*argOutputs[i], err = c.compileAggregateArg(arg, &a)
 		if err != nil {
 			return v, err
 		}

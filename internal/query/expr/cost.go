@@ -19,13 +19,14 @@ const (
 	dailyStreak, periodStreak = 256, 40
 	// cumsum reads the whole history, which counts as ten years.
 	historyReports = 10 * yearMonths * reportsPerMonth
-	// avedev cannot slide, so it rereads each window. distancesPerRow values of such a window cost
-	// as much as one row.
+	// avedev cannot slide, so it rereads each window. Rereading this many values costs as much as
+	// evaluating one row.
 	distancesPerRow = 2
 )
 
 // stepGrid models the rows of one subject for which a node is evaluated. The rows form sequences of
-// evenly spaced steps, and different sequences share no steps.
+// evenly spaced steps, and different sequences share no steps. For x in max(mean(x, 20d), 250d),
+// the grid is one sequence of 269 steps with the spacing 1.
 type stepGrid struct {
 	// copies is the number of sequences, and steps is the length of each sequence.
 	copies, steps float64
@@ -42,6 +43,7 @@ func (s stepGrid) rows() float64 { return s.copies * s.steps }
 // extent returns the distance between the first and the last step, in daily reports.
 func (s stepGrid) extent() float64 { return (s.steps - 1) * float64(s.spacing) }
 
+// monthDays is the approximate number of calendar days in a month.
 const monthDays = 30
 
 // spacing returns the distance between two reports of a table, in daily reports.
@@ -62,7 +64,7 @@ func (w *window) estimateSteps(clock Table) (distance, count int) {
 		distance = clock.spacing()
 		count = historyReports / distance
 	case w.walk.Last.N > 0 && !clock.Daily:
-		// Assume about one report a month.
+		// A window with "last" visits every report in its span. Assume about one report a month.
 		distance = reportsPerMonth
 		count = max(w.walk.Months, w.walk.Days/monthDays, w.walk.Last.N/monthDays, 1)
 	case w.walk.Last.Unit == 'd':
@@ -84,8 +86,8 @@ func (w *window) estimateSteps(clock Table) (distance, count int) {
 // itself is evaluated for the rows of s. The context outer describes the rows of s.
 func (s stepGrid) throughWindow(w *window, clock Table, outer stepContext) stepGrid {
 	distance, count := w.estimateSteps(clock)
-	// starts holds the steps 0 of the windows. Only windows that start in the same sequence can
-	// share steps.
+	// The grid starts has one row for each window, at its step 0. Only windows that start in the
+	// same sequence can share steps, so a row that shares nothing becomes a sequence of its own.
 	starts := s
 	switch {
 	case w.walk.Last.N > 0:
@@ -105,8 +107,9 @@ func (s stepGrid) throughWindow(w *window, clock Table, outer stepContext) stepG
 	if count == 1 {
 		return starts
 	}
-	// The windows of one sequence either overlap on a common grid, or lie apart. The smaller number
-	// of rows applies.
+	// There are two upper bounds on the rows of one sequence. If its windows overlap, they at most
+	// fill the range from the newest to the oldest step, at the greatest common divisor of the two
+	// spacings. If they lie apart, each window has its own steps. The smaller bound applies.
 	spacing := gcd(starts.spacing, distance)
 	rowsIfShared := (starts.extent()+float64((count-1)*distance))/float64(spacing) + 1
 	rowsIfApart := starts.steps * float64(count)
@@ -124,7 +127,8 @@ func gcd(a, b int) int {
 }
 
 // cost returns the cost of a node that is evaluated for the rows of a grid. For each outermost
-// function over time, it also fills in c.costs and c.gains.
+// function over time, it also records the cost in c.costs, and in c.gains how much of it a sweep
+// would save.
 func (c *compiler) cost(n *node, ctx evalContext, grid stepGrid) (total float64, err error) {
 	if n.op == opName {
 		if i := c.namedItem(n); i >= 0 {
@@ -167,7 +171,8 @@ func (c *compiler) cost(n *node, ctx evalContext, grid stepGrid) (total float64,
 	total *= float64(periods)
 	if outermost {
 		c.costs[n] = total
-		// With sliding, one date pays for its share of the window, plus one row for each node.
+		// In a sweep, slidingDates dates share the cost of the window, and each date adds one row
+		// for each node. The rest of the cost is saved.
 		c.gains[n] += max(total-total/slidingDates-c.measure(n).nodes, 0)
 	}
 	return total, nil

@@ -11,11 +11,11 @@ import (
 // 200d), it may find that the history of close is too short, and propose a mean that accepts fewer
 // values.
 //
-// The diagnosis descends from the root to the innermost missing part. On the way, it keeps a route
-// (explain_steps.go), which leads from the subject's current report to the report at which the part
-// is evaluated. For each decision, it compiles and runs a small program, called a probe
-// (diagnose_probe.go). It can therefore search a whole window, and then enter only the step that
-// matters. diagnose_time.go has the rules for the nodes that read reports.
+// The diagnosis descends from the root to the innermost missing part, or subexpression. On the way,
+// it keeps a route (explain_steps.go), which leads from the subject's current report to the report
+// at which the part is evaluated. For each decision, it compiles and runs a small program, called a
+// probe (diagnose_probe.go). One probe can search a whole window, so the diagnosis needs to enter
+// only the step that matters. diagnose_time.go has the rules for the nodes that read reports.
 //
 // A user may be allowed to read a formula, but not the tables from which it is computed. A table
 // counts as readable only if the query names it, and a cause reveals no details of other tables.
@@ -76,7 +76,8 @@ type Diagnosis struct {
 	// Events lists the indicators that most reports lack by design, such as a dividend in a table
 	// of daily prices. Their absence is never a cause.
 	Events []Column
-	// Outside lists the formulas whose universe does not include the subject.
+	// Outside lists the formulas that are computed over a universe of their own, and whose universe
+	// does not include the subject. They are missing without a cause.
 	Outside []Column
 }
 
@@ -157,9 +158,10 @@ func (d *Diagnosis) Run(u Universe) (Cause, error) {
 	for _, item := range d.Items {
 		f.addReadable(item.Tree.root)
 	}
-	// If the item has a value when placeholders stand in for its functions of the universe (see
-	// standIn), then one of those functions must be what is missing. Assume that the other subjects
-	// lack the same data as this subject.
+	// A probe sees only one subject, so it assumes at first that a function such as median(pe) gets
+	// a value from the other subjects (see standIn). If the item is then not missing, that
+	// assumption was wrong. Assume instead that the other subjects lack the same data as this
+	// subject.
 	root := c.items[d.Item].Tree.root
 	c.subjectIsTypical = c.measure(root).acrossUniverse && !f.isMissing(root, route{})
 	cause := f.diagnose(root, partSite{})
@@ -193,7 +195,7 @@ func (c *causeFinder) addReadable(n *node) {
 type partSite struct {
 	// route leads to the report at which the part is evaluated.
 	route
-	// now leads to the same subject as route does, but stays at the date of the query.
+	// The route now leads to the same subject, but stays at the date of the query.
 	now route
 	// past is true if the route leads to a report before the newest report.
 	past bool
@@ -203,20 +205,21 @@ type partSite struct {
 	private bool
 }
 
-// atStep returns the site of the step that a window picks, if that step is not earlier than p.
+// atStep returns the site of the one step that the window w reads. It leaves the field past as it
+// is, and so suits a step at the same time as p.
 func (p partSite) atStep(w *window, inner evalContext) partSite {
 	p.route = p.then(w, inner)
 	return p
 }
 
-// atEarlierStep is like atStep, for a step that lies before p.
+// atEarlierStep is like atStep, for a step that is older than the report at p.
 func (p partSite) atEarlierStep(w *window, inner evalContext) partSite {
 	p.past = true
 	return p.atStep(w, inner)
 }
 
-// diagnose returns the reason why a node is missing. The cases that do not return continue below
-// the switch, with the rule that the node needs all of its arguments.
+// diagnose returns the reason why a node is missing. Unless a case returns, the general rule below
+// the switch applies: the node needs all of its arguments.
 func (c *causeFinder) diagnose(n *node, s partSite) Cause {
 	switch {
 	case c.err != nil, n.op == opFormula && c.isOutside(n):
@@ -240,7 +243,7 @@ func (c *causeFinder) diagnose(n *node, s partSite) Cause {
 	}
 	cause := c.diagnoseAll(n.args, s)
 	if cause.Remedy.New != "" && comparesPeriods(n) {
-		// A remedy for only one of the compared periods would falsify the comparison.
+		// A remedy for only one of the compared periods would distort the comparison.
 		return c.withLastValue(cause, n, s)
 	}
 	return cause
@@ -332,7 +335,8 @@ func (c *causeFinder) diagnoseIf(n *node, s partSite) Cause {
 // cached diagnosis can ignore them.
 func (t *Tree) Thresholds() []int { return appendThresholds(nil, t.root, noLogicChain) }
 
-// noLogicChain is the chain of a node that is not inside any "and" or "or".
+// noLogicChain is the chainOp of a node that is not inside any "and" or "or". Any op other than
+// those two would serve.
 const noLogicChain = opMissing
 
 // appendThresholds appends the thresholds under a node. A chain is a series of operands that are

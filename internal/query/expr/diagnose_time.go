@@ -20,13 +20,14 @@ func (c *causeFinder) diagnoseIndicator(n *node, s partSite) Cause {
 	if err != nil || slices.Contains(c.events, Column{place.Table, indicator.Column}) {
 		return Cause{}
 	}
-	// stored reads the indicator without any limit on the age or the span of its report.
+	// The probe stored reads the indicator however old its report is, and however many months the
+	// report covers.
 	place.Within = Span{}
 	stored := func(ctx evalContext) (compiledValue, error) {
 		return compiledValue{typ: Number, id: c.emitColumn(place, indicator, ctx)}, nil
 	}
-	// If the value is stored, then the expression itself rejects the report for its age or its
-	// span.
+	// If the value is stored, then the expression itself rejects the report for one of those two
+	// reasons, and no data is absent.
 	if c.hasValue(s.route, stored) {
 		return Cause{}
 	}
@@ -34,7 +35,7 @@ func (c *causeFinder) diagnoseIndicator(n *node, s partSite) Cause {
 }
 
 // diagnoseAbsence diagnoses a node whose value is absent from a report, by looking at the history
-// of that value. The expression stored reads the value.
+// of that value. The callback stored compiles a read of the value.
 func (c *causeFinder) diagnoseAbsence(n *node, s partSite, stored compileFunc) Cause {
 	if math.IsNaN(c.firstDay(n, s.route, stored)) {
 		// No report up to the site has the value.
@@ -97,7 +98,7 @@ func (c *causeFinder) diagnoseOtherSubject(n *node, s partSite, w *window, inner
 	if key := n.computedKey(); key != nil && c.isMissing(key, s.route) {
 		return c.diagnose(key, s)
 	}
-	// reported has a value if the other subject has a report.
+	// The probe reported has a value if the other subject has a report.
 	reported := func(ctx evalContext) (compiledValue, error) {
 		w, inner, _ := c.planCall(n, ctx) // This cannot fail, because of() has no span.
 		return c.compilePick(w, ctx, inner, c.constantOne)
@@ -124,14 +125,16 @@ func (c *causeFinder) diagnoseQuarters(n *node, s partSite) Cause {
 	if !c.hasValue(s.route, stored) {
 		return c.diagnoseIndicator(x, s)
 	}
-	// months is how far back the function needs reports.
+	// months is how far back the function needs reports. A Flow needs up to three earlier quarters.
+	// A year-to-date value needs the previous quarter for sq, and the previous year for ttm.
 	months := yearMonths - quarterMonths
 	if indicator.Kind == YTD && n.fn.id == fnSQ {
 		months = quarterMonths
 	} else if indicator.Kind == YTD {
 		months = yearMonths
 	}
-	// From here on, stored ignores the age of a report, because it shares the variable place.
+	// The start of the history must be found among reports of any age. The closure stored captures
+	// the variable place, so this assignment lifts its limit.
 	place.Within = Span{}
 	return c.diagnoseAbsentReports(n, s, &Walk{Months: months}, 1, c.firstDay(x, s.route, stored))
 }
@@ -185,15 +188,17 @@ func (c *causeFinder) diagnoseWindow(n *node, s partSite, w *window, inner evalC
 	for _, arg := range n.args {
 		args = append(args, c.compileFuncOf(arg))
 	}
-	// complete is 1 at each step where all arguments have values, so its sum counts those steps.
+	// The probe complete is 1 at each step where all arguments have values, so its sum counts those
+	// steps.
 	complete := c.requiring(c.constantOne, args...)
-	values := 0
+	valueCount := 0
+	// The sum is NaN if no step is complete.
 	sum := c.scan(n, s.route, fnSum, complete)
 	if sum > 0 {
-		values = int(sum)
+		valueCount = int(sum)
 	}
-	remedy := c.proposeMinCount(n, s, w, values)
-	if values >= w.minValues && remedy.New == "" {
+	remedy := c.proposeMinCount(n, s, w, valueCount)
+	if valueCount >= w.minValues && remedy.New == "" {
 		// There are enough values. pct and midpct also need the current value. Any other function
 		// is undefined for these values, as the correlation with a constant is.
 		if w.function.reducer != byPercentile {
@@ -206,7 +211,7 @@ func (c *causeFinder) diagnoseWindow(n *node, s partSite, w *window, inner evalC
 	// none.
 	incompleteStep := c.scan(n, s.route, fnSince, c.absence(complete))
 	switch {
-	case values < w.minValues && !math.IsNaN(incompleteStep):
+	case valueCount < w.minValues && !math.IsNaN(incompleteStep):
 		site := s.atStep(w.pickStep(int(incompleteStep)), inner)
 		site.past = s.past || incompleteStep > 0
 		cause = c.diagnoseAll(n.args, site)
@@ -215,6 +220,7 @@ func (c *causeFinder) diagnoseWindow(n *node, s partSite, w *window, inner evalC
 		// One step of a Dated walk is as long as the whole window.
 		cause = c.diagnoseAbsentReports(n, s, &w.walk, 1, c.firstDay(n, s.route, c.constantOne))
 	default:
+		// Steps count from 0, so the history must reach back to step minValues - 1.
 		cause = c.diagnoseAbsentReports(n, s, &w.walk, w.minValues-1, c.firstDay(n, s.route, c.constantOne))
 	}
 	if remedy.New == "" || isTotal(n) {
@@ -242,21 +248,22 @@ func comparesPeriods(n *node) bool {
 }
 
 // proposeMinCount proposes a lower minimum number of values for a window, in which the diagnosed
-// subject has the given number of values. It leaves a margin of one fifth for subjects that have
-// fewer values.
-func (c *causeFinder) proposeMinCount(n *node, s partSite, w *window, values int) Replacement {
-	// Giving a minimum also lifts the rule that the history must cover the whole window.
-	minimumIsNoObstacle := values >= w.minValues && !w.walk.Whole
-	if values == 0 || minimumIsNoObstacle {
+// subject has the given number of values. It proposes four fifths of that number, so that the
+// remedy also helps subjects with somewhat fewer values.
+func (c *causeFinder) proposeMinCount(n *node, s partSite, w *window, valueCount int) Replacement {
+	// A window with enough values can still be missing because the history must cover all of it
+	// (Walk.Whole). A written minimum lifts that rule too.
+	minimumIsNoObstacle := valueCount >= w.minValues && !w.walk.Whole
+	if valueCount == 0 || minimumIsNoObstacle {
 		return Replacement{}
 	}
 	tolerant := *n
-	tolerant.count = values - values/5
+	tolerant.count = valueCount - valueCount/5
 	return c.replacement(n, &tolerant, s)
 }
 
 // withLastValue replaces the remedy of a cause inside a node that compares or adds periods. Using
-// an earlier value or a shorter window for only one of the periods would falsify the result. The
+// an earlier value or a shorter window for only one of the periods would distort the result. The
 // only safe proposal is therefore an earlier result of the whole node: last(yoy(eps), 4q), and not
 // yoy(last(eps, 4q)).
 func (c *causeFinder) withLastValue(cause Cause, n *node, s partSite) Cause {
@@ -284,8 +291,8 @@ func (c *causeFinder) proposeLastValue(n *node, s partSite) Replacement {
 	if r.New != "" || n.op != opName {
 		return r
 	}
-	// A window with the keyword "last", as in last(eps, last 1y), also reaches reports that belong
-	// to no period.
+	// The spans above step from period to period, and so miss a report that is far from the end of
+	// any period (period.go). The form last(eps, last 1y) visits every report.
 	call.last = true
 	return c.firstWorkingSpan(n, *call, []Span{{1, 'y'}, {10, 'y'}}, s)
 }

@@ -19,7 +19,8 @@
 //   - A constant is the value of a literal or a parameter, such as the 30 in pe < 30. A run is one
 //     evaluation of a Program, for one universe and one list of constants.
 //   - A formula is a column of a table that the catalog defines by an expression.
-//   - A flow is an amount over a period, such as revenue, as opposed to a balance at a date.
+//   - A flow is an amount over a period, such as revenue, as opposed to a balance at a date. A
+//     report says how many months its flows cover, such as 3 or 12.
 //   - A function of the universe, such as rank(x), combines the values of many subjects. It
 //     compiles to an aggregate.
 //   - A function over time, such as mean(x, 8q), combines reports of one subject. Its clock is the

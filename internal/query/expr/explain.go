@@ -36,9 +36,14 @@ type Part struct {
 	op op
 	// end is the index of the first part after the descendants of this part.
 	end int
-	// These are the indexes of the hidden results that Listed, Position and SubjectOf read, in this
-	// order. Hidden results follow the results of all parts, so 0 means that there is no such
-	// result. Until Explain returns, the fields hold the numbers that addHidden returned instead.
+	// These fields are indexes of hidden results, or 0 if the part has no such result:
+	//
+	//   - exists reports whether the part is shown (Listed).
+	//   - position identifies its report (Position).
+	//   - key is the computed key of its subject (SubjectOf).
+	//
+	// Hidden results follow the results of all parts, whose number is known only at the end. Until
+	// then, the fields count the hidden results from 1.
 	exists, position, key int
 }
 
@@ -46,9 +51,9 @@ type Part struct {
 // It lists at most maxParts parts.
 //
 // Some steps of a window are optional: they are shown only if the subject has a report for them,
-// which only a run can tell. An optional step that turns out to be absent would still use up parts.
-// The caller can therefore call Explain again, and pass as knownSteps what ListedSteps found in the
-// earlier run. It says whether to list each of the first optional steps.
+// which only a run can tell. An absent step would still count towards maxParts. To avoid that
+// waste, the caller can run the program, and call Explain again with the result of ListedSteps as
+// knownSteps. knownSteps[i] says whether to list optional step i.
 func Explain(catalog Catalog, items []Item, maxParts int, knownSteps []bool) (*Program, []Part, error) {
 	c, resultItems, err := prepareCompiler(catalog, items)
 	if err != nil {
@@ -156,7 +161,8 @@ func (e *explainer) addChildren(n *node, r route, depth int) error {
 	return e.addSteps(n, r, depth)
 }
 
-// alwaysListed is the Part.exists of a part that no hidden result can suppress.
+// alwaysListed is the value of Part.exists for a part that is shown whatever reports the subject
+// has.
 const alwaysListed = 0
 
 // addArguments adds the operands of a node. They are listed only if the hidden result with the
@@ -175,14 +181,14 @@ func (e *explainer) addArguments(n *node, r route, depth, existsResult int) erro
 	return nil
 }
 
-// Blame calls mark for each part that keeps the condition parts[i] from being true. It descends
-// through "and", "or" and "not", and marks the conditions below them. The callback truth reports
-// whether a part is true (yes), false (no) or unknown (neither) for the explained subject.
+// Blame calls the callback mark for each part that keeps the condition parts[i] from being true. It
+// descends through "and", "or" and "not", and marks the conditions below them. The callback truth
+// reports whether a part is true (yes), false (no) or unknown (neither) for the explained subject.
 func Blame(parts []Part, i int, truth func(part int) (yes, no bool), mark func(part int)) {
 	blame(parts, i, true, truth, mark)
 }
 
-// blame marks the parts that keep the condition parts[i] from having the value want.
+// blame marks the parts that keep the condition parts[i] from having the wanted truth value.
 func blame(parts []Part, i int, want bool, truth func(int) (yes, no bool), mark func(int)) {
 	isTrue, isFalse := truth(i)
 	if want && isTrue || !want && isFalse {

@@ -11,13 +11,14 @@ import (
 // passing through the parser. Their texts are therefore never interpreted as syntax, a column may
 // have any name, and the limits of one expression do not apply.
 
-// ColumnRef refers to an item by its position. The item does not count towards the limit on nodes
-// again, so the caller must first check that the columns compile by themselves.
+// ColumnRef refers to an item by its position. A reference does not add the item's nodes to the
+// count that maxNodes limits, so the caller must first check that the columns compile without the
+// references.
 type ColumnRef struct {
 	// Name is used only in messages.
 	Name string
-	// FromEnd is the position counted from the end, and is 1 for the last item. It is stable
-	// because every list of a query's items ends with the columns.
+	// FromEnd is the position counted from the end, and is 1 for the last item. A query may be
+	// compiled with different items before its columns, but the columns always come last.
 	FromEnd int
 }
 
@@ -90,8 +91,9 @@ func (f *Filter) constants() []Constant {
 	return f.operands[:1]
 }
 
-// AddFilter adds a filter on a column to the shape. Filters must be added directly after the
-// condition, because Filtered puts their constants in that position.
+// AddFilter adds a filter on a column to the shape, which is the key under which programs are
+// cached. Filters must be added directly after the condition, because Filtered puts their constants
+// in that position.
 func (s *Shape) AddFilter(column string, f *Filter) {
 	s.AddName(column)
 	s.Key = append(s.Key, byte(f.test), byte(f.literal))
@@ -130,6 +132,7 @@ var filterTexts = &parameter{name: "texts", op: opList, typ: Text}
 // addFilter appends the constants of a filter, and returns its comparison.
 func (t *Tree) addFilter(f *ColumnFilter) *node {
 	tested := f.Column.node()
+	// The mark lets a column that is a condition be compared as the number 1 or 0.
 	tested.filter = true
 	if f.test == opContains {
 		// SubstringFilter has already converted the substring to lower case.

@@ -20,12 +20,13 @@ const (
 
 // foldResult is what a run knows about an instruction before it reads any block.
 type foldResult struct {
-	// yes says in how many rows a condition is true, and no says in how many rows it is false. If
-	// no instruction reads the true rows or the false rows (see truthNeed), that field is noRows.
+	// The field yes says in how many rows a condition is true, and the field no says in how many
+	// rows it is false. A field whose rows nothing reads (see truthNeed) is noRows, so that it
+	// cannot keep the condition from being decided.
 	yes, no rowExtent
 	// absent is true if a value that is not a condition is missing in all rows.
 	absent bool
-	// live is true if the register is read in full, and so must be filled for all rows.
+	// live is true if the results depend on the register, which must then be filled for all rows.
 	live bool
 }
 
@@ -128,10 +129,10 @@ func (f *frame) foldUniform(in *instruction) foldResult {
 	return foldResult{absent: true}
 }
 
-// extentOfFirstRow returns the extent of one half of a uniform condition, in which the first row
-// stands for all rows.
-func extentOfFirstRow(half *Bits) rowExtent {
-	if half.Has(0) {
+// extentOfFirstRow returns the extent of the true rows or the false rows of a uniform condition.
+// Only its first row has been computed, and stands for all rows.
+func extentOfFirstRow(rows *Bits) rowExtent {
+	if rows.Has(0) {
 		return allRows
 	}
 	return noRows

@@ -71,22 +71,23 @@ type function struct {
 	example string
 	id      functionID
 
-	// At most one of scalar, compile, reducer and sample computes the function. A function that
-	// only reads its argument at other reports, such as ago or yoy, has none of them. See
-	// compileOverTime.
+	// At most one of the fields scalar, compile, reducer and sample is set, and computes the
+	// function. A function that only reads its argument at other reports, such as ago or yoy, has
+	// none of them. See compileOverTime.
 
 	// scalar computes a function of one number.
 	scalar func(float64) float64
-	// compile emits the instructions of any other function of plain values.
+	// compile emits the instructions of any other function whose arguments come from one row.
 	compile func(c *compiler, n *node, ctx evalContext) (compiledValue, error)
 	// reducer computes a function over a window.
 	reducer *windowReducer
 	// sample computes a function of the universe.
 	sample sampleReducer
-	// perSubject is true if sample has a result for each subject instead of for each group.
+	// perSubject is true if a function of the universe has a result for each subject, as rank does,
+	// instead of for each group, as mean does.
 	perSubject bool
 
-	// slow is true if scalar takes about as long as looking up a report.
+	// slow is true if the scalar function takes about as long as looking up a report.
 	slow bool
 	// steps is the number of reports that a function over time reads if it has no window: 1 for
 	// ago, 2 for yoy, and up to 7 for ttm. It multiplies the cost. It is 0 for a function with a

@@ -52,8 +52,8 @@ type valueGroups struct {
 	names []string
 }
 
-// groupOf returns the group of a key, or -1 if the key is missing. If the key is an interned text,
-// texts is its interner. Otherwise texts is nil.
+// groupOf returns the group of a key, or -1 if the key is missing. If the key is a number that
+// stands for a text, the parameter texts translates it back. Otherwise that parameter is nil.
 func (v *valueGroups) groupOf(key float64, texts *textInterner) int32 {
 	if math.IsNaN(key) {
 		return -1

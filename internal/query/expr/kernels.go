@@ -172,7 +172,7 @@ func (f *frame) logic(in *instruction, dst *Truth, n int) {
 }
 
 // equalNumbers computes the rows in which a == b is true, the rows in which it is false, or both,
-// as needs says. A row in which either value is missing gets neither bit.
+// as the parameter needs selects. A row in which either value is missing is neither true nor false.
 func equalNumbers(a, b []float64, dst *Truth, needs truthNeed) {
 	for word := 0; word*64 < len(a); word++ {
 		x := a[word*64 : min(word*64+64, len(a))]

@@ -135,8 +135,8 @@ func (c *compiler) keyText(n *node, ctx evalContext) (compiledValue, error) {
 }
 
 // addSources adds to key.sources every place from which the node can take its text. The node must
-// have compiled to a text or a set. The parameter source is a template that carries the flags Lower
-// and Foreign of the enclosing calls.
+// have compiled to a text or a set. The parameter source arrives with only the flags Lower and
+// Foreign, which the enclosing calls have set.
 func (c *compiler) addSources(key *computedKey, n *node, source KeySource) error {
 	switch {
 	case n.op == opCall:
@@ -181,7 +181,7 @@ func (c *compiler) addSources(key *computedKey, n *node, source KeySource) error
 
 // RowKeys holds the computed key of each row of a walk.
 type RowKeys struct {
-	// numbers holds the interned key of each row, and texts translates it back.
+	// numbers holds a number for the key of each row, and the field texts translates it back.
 	numbers []float64
 	texts   *textInterner
 }
@@ -221,7 +221,8 @@ func (m *Machine) windowOfBlock(w *window, state *windowState, blockIndex int, b
 	return m.computeWindow(w, state, b.Source, dst)
 }
 
-// windowOfSteps is like windowOfBlock, but its rows are all steps of an outer window.
+// windowOfSteps is like windowOfBlock, but computes the window for every step of an outer window at
+// once.
 func (m *Machine) windowOfSteps(w *window, state *windowState, steps Steps, dst []float64) []float64 {
 	if w.key == nil {
 		return m.computeWindow(w, state, steps, dst)
@@ -237,9 +238,9 @@ func (m *Machine) windowOfSteps(w *window, state *windowState, steps Steps, dst 
 	return dst
 }
 
-// keyVectors returns how many numbers for each step are needed to compute the keys of the list's
-// windows. See Walk.Vectors. A key needs one number for itself, and one for each window inside it.
-// The keys are computed one at a time, so the result is a maximum and not a sum.
+// keyVectors returns the working memory for computing the keys of the list's windows, in numbers
+// for each step (see Walk.Vectors). A key needs one number for itself, and one for each window
+// inside it. The keys are computed one at a time, so the result is a maximum and not a sum.
 func (il *instructionList) keyVectors() (most int) {
 	for _, w := range il.windows {
 		if w.key != nil {

@@ -50,7 +50,7 @@ type itemSet struct {
 	// list is the encoding from which the set was built.
 	list  packedList
 	items map[string]bool
-	// run is the number of the last run that used the set.
+	// run is the Machine.runCount of the last run that used the set.
 	run uint64
 }
 

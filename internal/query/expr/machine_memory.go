@@ -2,8 +2,8 @@ package expr
 
 // A machine is long-lived: its owner loads one program after another into it. Unloading a program
 // moves its frames, which hold the registers, and its inner machines to idle lists, from which the
-// next program takes them. A large number of programs therefore costs neither memory nor
-// allocations. This file also estimates the working memory of a run.
+// next program takes them. Switching between many programs therefore allocates little, and no
+// program needs working memory of its own. This file also estimates the working memory of a run.
 
 // maxKeptBytes is the maximum working memory that a machine keeps after Trim.
 const maxKeptBytes = 8 << 20
@@ -119,7 +119,7 @@ func (m *Machine) takeFrame(il *instructionList) *frame {
 	f.itemSets = zeroed(f.itemSets, int(il.itemSetCount))
 	f.folded = zeroed(f.folded, len(il.instructions))
 	f.columns = zeroed(f.columns, len(il.instructions))
-	f.run = 0 // No run has this number, so readyFrame computes the uniform registers again.
+	f.run = 0 // Runs count from 1, so readyFrame computes the uniform registers again.
 	f.onSteps = false
 	return f
 }

@@ -5,10 +5,11 @@ package expr
 // period that ends on 30 September, so that functions over time can step from period to period.
 //
 // A day is a number of days since 1970-01-01. Unless a comment gives the range 1 to 12, a month is
-// a running number: 12 * year + 0 for January, 12 * year + 1 for February, and so on.
+// a running number: 12*year for January, 12*year+1 for February, and so on.
 
 // These are the maximum distances, in days, between a report and the end of its period. Quarters
-// need four weeks, because the third of three 12-week quarters ends up to four weeks early.
+// need four weeks, because some fiscal years have quarters of 12, 12, 12 and 16 weeks. The third of
+// those ends up to four weeks before the end of its month.
 const (
 	quarterSlack = 28
 	monthSlack   = 10
@@ -54,6 +55,8 @@ func (c Calendar) Quarter(period int64) uint8 {
 	if c.Monthly {
 		return 0
 	}
+	// YearEnd counts from 1 and periods count from 0, so YearEnd is also the number of the first
+	// month of the fiscal year. The remainder is the month within that year, from 0 to 11.
 	return uint8((period-int64(c.YearEnd)+12)%12/quarterMonths + 1)
 }
 
@@ -88,9 +91,10 @@ func nearestMonth(day int64) int64 {
 }
 
 // CalendarPeriod finds the calendar month or, unless monthly is true, the calendar quarter whose
-// end is nearest to a day. end is the last day of that month or quarter. The days from first to
-// last are those that belong to the given number of periods, counted back from that month or
-// quarter. Unlike in a Calendar, every day belongs to a period.
+// end is nearest to a day. The result end is its last day. The results first and last bound the
+// days that belong to the given number of periods, ending with that period. Unlike in a Calendar,
+// every day belongs to a period. For example, one quarter that ends on 31 March has the days from
+// mid-February to mid-May.
 func CalendarPeriod(day int64, monthly bool, periods int64) (first, end, last int64) {
 	middleDayOf := func(month int64) int64 { return monthStart(month) + (monthStart(month+1)-monthStart(month))/2 }
 	month, periodMonths := nearestMonth(day), int64(1)

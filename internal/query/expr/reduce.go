@@ -27,16 +27,16 @@ type reducerState struct {
 	values []float64
 	// times[i] is -i. It is the second argument of the functions that fit a line over time.
 	times []float64
-	// rows holds the result of onePerRow.
+	// rows is the buffer for the expanded windows of onePerRow.
 	rows []Window
-	// summary belongs to the window that is being resumed after a tick.
+	// summary holds the cached summary of the row that Machine.resume is computing (ticks.go).
 	summary tickSummary
 	slideBuffers
 }
 
-// shortWindow is the length up to which a window is called short. A short window has the same
-// result, bit for bit, whether it is computed alone or in a chain. Short windows often have equal
-// results, and a rank must not separate equal results by rounding errors.
+// shortWindow is the length up to which a window is called short. Short windows of different
+// subjects often have equal results, which must get the same rank. A short window therefore has the
+// same result, bit for bit, whether it is computed alone or in a chain.
 const shortWindow = 12
 
 // isShort reports whether the first window of a chain has at most shortWindow steps.
@@ -83,7 +83,8 @@ func (r *reducerState) reduce(w *window, x, y []float64, windows []Window, dst [
 }
 
 // secondArgument returns the second argument for a reducer. This is y, unless the function has an
-// implicit second argument: x again for a standard deviation, or the time for a line.
+// implicit second argument: x again for a standard deviation, or the time of each step for a
+// function such as slope, which fits a line.
 func (r *reducerState) secondArgument(w *window, x, y []float64) []float64 {
 	if w.isDeviation() {
 		return x
@@ -104,8 +105,8 @@ func (r *reducerState) reduceEach(w *window, x, y []float64, windows []Window, d
 	}
 }
 
-// onePerRow expands each window that stands for several rows into one window for each row. See
-// Window.More.
+// onePerRow expands each window that stands for several rows into one window for each row. A Window
+// with More = 2 stands for three consecutive rows, each of which begins one step later in x.
 func (r *reducerState) onePerRow(windows []Window) []Window {
 	if !slices.ContainsFunc(windows, func(w Window) bool { return w.More > 0 }) {
 		return windows
@@ -131,8 +132,8 @@ func chainLength(windows []Window) int {
 	return len(windows)
 }
 
-// pickSteps takes the value at step nth of each window. A negative nth selects the oldest step,
-// provided that the window has more than -nth steps.
+// pickSteps takes the value at one step of each window: the step nth, counted from 0. A negative
+// nth selects the oldest step, provided that the window has more than -nth steps.
 func pickSteps(nth int, x []float64, windows []Window, dst []float64) {
 	for _, w := range windows {
 		step := int(w.From) + nth
@@ -257,7 +258,8 @@ func drawdownOf(x []float64) (p drawdownSummary) {
 	return p
 }
 
-// drawdownResult returns the drawdown of a window. It is missing unless all values are positive.
+// drawdownResult returns the drawdown of a window, its largest relative fall from an earlier value.
+// It is missing unless all values are positive.
 func (w *window) drawdownResult(p drawdownSummary) float64 {
 	if p.n < w.minValues || p.low <= 0 {
 		return missing
@@ -292,8 +294,8 @@ func (w *window) ifEnough(n int, result float64) float64 {
 	return finite(result)
 }
 
-// smoothBy computes the language's smooth(x, a, w), an exponential mean in which step i has the
-// weight weights[i]. The result is missing if a step with a value has an invalid weight.
+// smoothBy computes the function smooth(x, a, w) of expressions, an exponential mean in which step
+// i has the weight weights[i]. The result is missing if a step with a value has an invalid weight.
 func (w *window) smoothBy(x, weights []float64) float64 {
 	n, mean := 0, 0.0
 	for i, v := range slices.Backward(x) {

@@ -15,14 +15,15 @@ import (
 // key as zero.
 func orderKey(v float64) int64 {
 	// Adding 0 turns a negative zero into zero. The bits of negative numbers sort in reverse, so
-	// all their bits except the sign are flipped.
+	// all their bits except the sign are flipped. The two shifts give that mask for a negative
+	// number, and otherwise 0.
 	key := int64(math.Float64bits(v + 0))
 	return key ^ int64(uint64(key>>63)>>1)
 }
 
 // placing locates the current value within its window. n is the number of values that are not
-// missing. smaller and equal count the values that are smaller than the current value and equal to
-// it. equal includes the current value itself, so it is 0 only if the current value is missing.
+// missing. The fields smaller and equal count the values below the current value and those equal to
+// it. The current value equals itself, so the field equal is 0 only if that value is missing.
 type placing struct{ n, smaller, equal int }
 
 // percentile computes pct or midpct of one window.
@@ -45,7 +46,8 @@ func (w *window) placingResult(p placing) float64 {
 	case p.n < w.minValues || p.equal == 0:
 		return missing
 	case w.fn == fnMidPct:
-		// This is the mean rank of the equal values, divided by n.
+		// The equal values have the ranks from smaller+1 to smaller+equal. The result is the mean
+		// of those ranks, divided by n.
 		return float64(2*p.smaller+p.equal+1) / float64(2*p.n)
 	}
 	return float64(p.smaller) / float64(max(p.n-1, 1))
@@ -114,7 +116,7 @@ func (r *reducerState) slideOrder(w *window, x, _ []float64, chain []Window, dst
 	r.values = sorted
 }
 
-// replaceSorted removes the value leaving from a sorted list, and inserts the value entering. If
+// replaceSorted removes one value (leaving) from a sorted list, and inserts another (entering). If
 // one of the two values is missing, that half of the work is skipped.
 func replaceSorted(sorted []float64, leaving, entering float64) []float64 {
 	i, j := countBelow(sorted, leaving, entering)
@@ -127,9 +129,13 @@ func replaceSorted(sorted []float64, leaving, entering float64) []float64 {
 		return slices.Delete(sorted, i, i+1)
 	default:
 		// Close the gap at i and open a gap at j, by shifting the values between them by one
-		// position. A branch on the direction would be unpredictable, so the direction is computed.
-		// down is 1 if the values move down, and otherwise 0. -down is a mask of all ones or all
-		// zeros, so first is min(i, j), and i+j-first is max(i, j).
+		// position. The processor could not predict the direction, so the code does the following
+		// without a branch:
+		//
+		//	if j > i: j--, and copy(sorted[i:], sorted[i+1:j+1])
+		//	else:     copy(sorted[j+1:], sorted[j:i])
+		//
+		// -down is a mask of all ones or all zeros, which makes first the smaller of i and j.
 		down := int(bit(j > i))
 		j -= down
 		first := j + (i-j)&-down
@@ -154,6 +160,7 @@ func countBelow(sorted []float64, a, b float64) (i, j int) {
 // selectNth returns the value that sorting would put at index k, and reorders the values. It is
 // quickselect, which falls back to sorting if the pivots are poor.
 func selectNth(values []float64, k int) float64 {
+	// Good pivots halve the values in each round. Allow twice as many rounds as they would need.
 	for rounds := 2 * bits.Len(uint(len(values))); len(values) > shortWindow && rounds > 0; rounds-- {
 		a, b, c := values[0], values[len(values)/2], values[len(values)-1]
 		pivot := max(min(a, b), min(max(a, b), c)) // This is the median of the three values.

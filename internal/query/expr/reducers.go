@@ -12,12 +12,14 @@ type windowReducer struct {
 	direct func(r *reducerState, w *window, x, y []float64) float64
 	// slide computes a chain of overlapping windows faster (slide.go).
 	slide func(r *reducerState, w *window, x, y []float64, chain []Window, dst []float64)
-	// resumable completes a window after a tick (ticks.go). It is optional.
+	// resumable recomputes a window after a tick without reading its older steps (ticks.go). It is
+	// optional.
 	resumable *resumableReducer
-	// rounds is true if slide rounds differently from direct. Short windows then do not use slide.
+	// rounds is true if sliding has other rounding errors than the direct computation. Short
+	// windows then do not slide (see shortWindow).
 	rounds bool
-	// timed is true if the function has one argument, and the reducer receives the negated step
-	// numbers as y.
+	// timed is true if the function relates its one argument to time, as slope does. The reducer
+	// then receives the time of each step as y: 0, -1, -2 and so on.
 	timed bool
 }
 
@@ -31,7 +33,8 @@ var bySum = &windowReducer{
 // byOrder computes median and quantile.
 var byOrder = &windowReducer{direct: (*reducerState).orderStatistic, slide: (*reducerState).slideOrder}
 
-// byPercentile computes pct and midpct.
+// byPercentile computes pct and midpct, which find the place of the newest value in the sorted
+// window.
 var byPercentile = &windowReducer{
 	direct: func(_ *reducerState, w *window, x, _ []float64) float64 { return w.percentile(x) },
 	slide:  (*reducerState).slidePlace,
@@ -43,8 +46,8 @@ var byMoments = &windowReducer{direct: (*reducerState).moments, slide: (*reducer
 // byLine computes slope, trend, rsquare and wma, which relate the values to time.
 var byLine = &windowReducer{direct: (*reducerState).moments, slide: (*reducerState).slideMoments, timed: true}
 
-// byDistance computes avedev. The means can slide, but the distances must be summed for each
-// window.
+// byDistance computes avedev, the mean distance of the values from their mean. The means can slide,
+// but the distances must be summed for each window.
 var byDistance = &windowReducer{
 	direct: func(r *reducerState, w *window, x, _ []float64) float64 {
 		return meanDistance(x, w.sumResult(r.sum(x)))
@@ -64,7 +67,7 @@ var byExtreme = &windowReducer{
 	slide:     (*reducerState).slideExtreme,
 }
 
-// bySearch computes since and last.
+// bySearch computes the functions since(c, w) and last(x, w).
 var bySearch = &windowReducer{
 	resumable: resumableSearch,
 	direct:    func(_ *reducerState, w *window, x, _ []float64) float64 { return w.ifEnough(w.search(x)) },

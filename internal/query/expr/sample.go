@@ -14,8 +14,8 @@ import (
 // Some functions, such as mean, have one result for each group. Others, such as rank, have a result
 // for each subject (function.perSubject). In the end, both kinds of results replace the values.
 
-// sampleState is the working memory for computing functions of the universe. The slices from
-// tallies to others are indexed by group.
+// sampleState is the working memory for computing functions of the universe. All slices except the
+// field sorted are indexed by group.
 type sampleState struct {
 	Sorter
 	tallies []groupTally
@@ -26,17 +26,24 @@ type sampleState struct {
 	// others holds a second number for each group: the upper limit for winsorize, or the deviation
 	// for zscore.
 	others []float64
-	// sorted is filled by arrangeByGroup.
+	// sorted holds the values of one group after another, each in ascending order. See
+	// arrangeByGroup.
 	sorted []float64
 }
 
-// groupTally tracks the progress of one group during a scan of the sorted entries.
+// groupTally tracks the progress of one group during a scan of the entries, which are the values of
+// all groups in sorted order (see sortEntries).
 type groupTally struct {
 	// size is the number of values in the group, and seen is the number of those scanned so far.
 	size int32
 	seen int32
-	// first is the number of values that came before the current run of equal values.
-	// arrangeByGroup and the backward scan of rank reuse the field for other purposes.
+	// The meaning of first depends on the scan:
+	//
+	//   - In the forward scan of rank, it counts the values that rank strictly before the current
+	//     value.
+	//   - In the backward scan of rank, it is the highest rank among the values equal to the
+	//     current value.
+	//   - After arrangeByGroup, it is the index at which the group begins in sampleState.sorted.
 	first int32
 	// last is the sort key of the most recently scanned value.
 	last uint64
@@ -48,7 +55,7 @@ type groupTally struct {
 type sampleReducer func(s *sampleState, a *aggregate, values, seconds []float64, groups []int32, groupCount int)
 
 // compute replaces the value of each subject by the result of an aggregate. The result is missing
-// for a subject without a group. seconds holds the second argument, if there is any.
+// for a subject without a group. The slice seconds holds the second argument, if there is any.
 func (s *sampleState) compute(a *aggregate, values, seconds []float64, groups []int32) {
 	groupCount := int32(0)
 	for _, g := range groups {
@@ -90,8 +97,8 @@ func (s *sampleState) sortEntries(values []float64, groups []int32, groupCount i
 	s.sort(s.entries)
 }
 
-// rank replaces the values by their ranks, percentiles or buckets within their groups. Equal values
-// share the lowest of their ranks or, for midpct, the mean of their ranks.
+// rank replaces the values by their ranks, percentiles or ntile buckets within their groups. Equal
+// values share the lowest of their ranks or, for midpct, the mean of their ranks.
 func (s *sampleState) rank(a *aggregate, values, _ []float64, groups []int32, groupCount int) {
 	s.sortEntries(values, groups, groupCount)
 	fn, tallies := a.fn.id, s.tallies

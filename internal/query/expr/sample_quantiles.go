@@ -29,7 +29,8 @@ func quantileOf(n int, p float64, at func(int) float64) float64 {
 }
 
 // quantiles computes quantile or winsorize. It stores the quantile a.param of each group in
-// s.results, and the quantile 1 - a.param in s.others.
+// s.results. It stores the quantile 1 - a.param, which is the upper limit for winsorize, in
+// s.others.
 func (s *sampleState) quantiles(a *aggregate, values, _ []float64, groups []int32, groupCount int) {
 	s.sortEntries(values, groups, groupCount)
 	s.arrangeByGroup(values)
@@ -69,9 +70,9 @@ func (s *sampleState) arrangeByGroup(values []float64) {
 	}
 }
 
-// bucket returns the ntile, from 1 to n, of a value that has the given number of smaller values in
-// a group of the given size. It uses integers, because n times the percentile can fall just short
-// of a whole number.
+// bucket divides a group of the given size into n buckets by percentile, and returns the bucket of
+// one value, from 1 to n. The parameter smaller counts the values below that value. It uses
+// integers, because n times the percentile can fall just short of a whole number.
 func bucket(n int64, smaller, size int32) float64 {
 	return float64(min(n, 1+n*int64(smaller)/int64(max(size-1, 1))))
 }

@@ -27,7 +27,7 @@ type Section struct {
 	// Formula is true if the section is a formula, which has its own universe.
 	Formula bool
 
-	// id is equal for equal trees in all programs of one catalog.
+	// id is equal for equal expressions in all programs of one catalog.
 	id string
 	// constants holds the indexes of the constants that the section reads. Their values are
 	// appended to id in each run.
@@ -136,8 +136,9 @@ func (p *Program) HasSections() bool { return len(p.sections) > 0 }
 // Sections returns the sections of the loaded program. Their IDs are valid after Demand.
 func (m *Machine) Sections() []SectionRun { return m.sections }
 
-// Demand performs the walks of a run without evaluating anything. It tells the SectionSource of
-// each block of steps which sections the run will read there.
+// Demand finds the days on which a run will read each section. It performs the walks of the run
+// without evaluating anything, and announces each read by calling SectionSource.Section with a nil
+// dst.
 func (m *Machine) Demand(u Universe, constants []Constant) error {
 	m.Begin(constants)
 	for i := range u.Blocks() {
@@ -171,9 +172,11 @@ func (m *Machine) demand(list *instructionList, rows Walker, n int) {
 		w.args.eachInstruction(func(in *instruction) { readsSection = readsSection || in.code == codeSection })
 		walk := w.walk
 		if w.fn == fnStreak {
-			// The length of a streak depends on results that are not known yet.
+			// The length of a streak depends on results that are not known yet, so assume the
+			// maximum.
 			walk.Count = maxSteps
 		}
+		// A window that reads no section needs no walk.
 		for first := 0; readsSection && first < n; {
 			var steps Steps
 			steps, first = rows.Walk(&walk, first, nil)

@@ -5,8 +5,8 @@ import (
 	"math/bits"
 )
 
-// Sliding computes a chain of overlapping windows (see reduce.go), such as [0, 20), [1, 21), [2,
-// 22), without reading each value once for every window that contains it.
+// Sliding computes a chain of overlapping windows (see reduce.go), such as [0, 20), [1, 21),
+// [2, 22), without reading each value once for every window that contains it.
 //
 // The usual way to slide adds the entering value and subtracts the leaving value. With
 // floating-point numbers, a large value would then leave a rounding error behind in all later
@@ -40,17 +40,17 @@ type slideBuffers struct {
 // rangeSummary is the constraint for types that summarize a range of steps. The zero value
 // summarizes a range without values.
 type rangeSummary[T any] interface {
-	// then merges the summary with the summary of the adjacent older range.
+	// The method then merges the summary with the summary of the adjacent older range.
 	then(older T) T
 }
 
 // slideSummaries calls emit with the summary of each window of a chain. summarizeStep returns the
 // summary of a single step, and suffixes is scratch space.
 //
-// This is the two-stack algorithm. Each window is split at the step middle. For each step i of the
-// newer part, suffixes holds the summary of [i, middle). The summary of the older part, [middle,
-// end), grows as the window moves. When the start of the window passes the middle, the end of the
-// window becomes the new middle.
+// This is the two-stack algorithm. Each window is split at a step called middle. For each step i of
+// the newer part, suffixes holds the summary of [i, middle). The summary of the older part,
+// [middle, end), grows as the window moves. When the start of the window passes the middle, the end
+// of the window becomes the new middle.
 func slideSummaries[T rangeSummary[T]](suffixes *[]T, x []float64, chain []Window, summarizeStep func(step int) T, emit func(Window, T)) {
 	var older T
 	var first, middle, end int
@@ -103,36 +103,40 @@ type splitSum struct {
 	n         int
 }
 
-// exponents is the range of the biased binary exponents of some values, ignoring zeros.
+// exponents is the range of the binary exponents of some values, ignoring zeros. The exponents are
+// biased, as a float64 stores them.
 type exponents struct{ top, bottom int }
 
 // maxExponent is the largest biased exponent of a finite float64.
 const maxExponent = 2046
 
-// splitter returns a number that splits each of n values at a fixed bit: (splitter + v) - splitter
-// is the upper part of v, and the remainder is the lower part. Both the upper and the lower parts
-// can then be summed without rounding. ok is false if the values differ too much in magnitude, or
-// if their sum could overflow.
+// splitter returns a large number that splits each of n values at a fixed bit, by rounding:
+// (splitter + v) - splitter is the upper part of v, and the remainder is the lower part. Both the
+// upper and the lower parts can then be summed without rounding. ok is false if the values differ
+// too much in magnitude, or if their sum could overflow.
 func (e exponents) splitter(n int) (splitter float64, ok bool) {
-	// A sum of n values needs up to carry more bits than one value.
+	// The variable carry is how many more bits a sum of n values can need than one value. The split
+	// moves up by that many bits, to make room for the sum of the upper parts. The sum of the lower
+	// parts then needs top - bottom + 2*carry bits, which must fit into a float64.
 	top, carry := e.top+1, bits.Len(uint(n))
 	ok = top-e.bottom+2*carry <= mantissaBits && top+carry < maxExponent
 	// The factor 1.5 gives splitter + v the same exponent for positive and negative v.
 	return 1.5 * math.Float64frombits(uint64(top+carry+1)<<mantissaBits), ok
 }
 
-// runningSums returns the sums of all prefixes of x, or nil if the values differ too much in size.
+// runningSums returns the sums of all prefixes of x, or nil if the values differ too much in
+// magnitude.
 func (r *reducerState) runningSums(x []float64) []splitSum {
 	largest, smallest := uint64(0), uint64(math.MaxUint64)
 	for _, v := range x {
 		// The shift drops the sign bit, which leaves the exponent in the leading bits.
-		if size := math.Float64bits(v) << 1; v == v {
-			largest = max(largest, size)
-			smallest = min(smallest, size-1) // Zero wraps around to the maximum, and so is ignored.
+		if magnitude := math.Float64bits(v) << 1; v == v {
+			largest = max(largest, magnitude)
+			smallest = min(smallest, magnitude-1) // Zero wraps around to the maximum, and so is ignored.
 		}
 	}
-	sizes := exponents{top: int(largest >> (mantissaBits + 1)), bottom: int(smallest >> (mantissaBits + 1))}
-	splitter, ok := sizes.splitter(len(x))
+	exponentRange := exponents{top: int(largest >> (mantissaBits + 1)), bottom: int(smallest >> (mantissaBits + 1))}
+	splitter, ok := exponentRange.splitter(len(x))
 	if !ok {
 		return nil
 	}
@@ -165,6 +169,7 @@ func (r *reducerState) slideSum(w *window, x, _ []float64, chain []Window, dst [
 		case n < minValues:
 			dst[bounds.Row] = missing
 		case wantsMean:
+			// The division also takes the rounding error of the addition into account.
 			total, rest := twoSum(high, low)
 			dst[bounds.Row] = quotient(total, rest, float64(n))
 		default:
@@ -226,6 +231,7 @@ func (r *reducerState) slideExtreme(w *window, x, _ []float64, chain []Window, d
 			hasMissing = true
 		}
 	}
+	// Take the windows in groups that share a step: the oldest step of the group's first window.
 	for done := 0; done < len(chain); {
 		n := countContaining(chain[done:], chain[done].To-1)
 		findMaxima(keys, int64(bit(w.oldestWinsTies())), chain[done:done+n], steps[done:])
@@ -265,7 +271,7 @@ func findMaxima(keys []int64, olderBonus int64, windows []Window, dst []int32) {
 		}
 		dst[k] = int32(step)
 	}
-	// Scan the older part of each window, and keep the larger of the two maxima without a branch.
+	// Scan the older part of each window, and keep the larger of the two maxima.
 	best = math.MinInt64
 	for k, i := 0, int(windows[0].To); k < len(windows); k++ {
 		for to := int(windows[k].To); i < to; i++ {
@@ -276,8 +282,8 @@ func findMaxima(keys []int64, olderBonus int64, windows []Window, dst []int32) {
 			best = max(best, key)
 		}
 		newer := dst[k]
-		// The negated bit is a mask, which selects step if the older part wins, and otherwise
-		// newer.
+		// This is "dst[k] = step if the older part wins" without a branch. The negated bit is a
+		// mask of all ones or all zeros.
 		dst[k] = newer + (int32(step)-newer)&-int32(bit(best+olderBonus > keys[newer]))
 	}
 }
@@ -313,8 +319,8 @@ type smoothingSummary struct {
 }
 
 // slideSmoothing computes exponential means for a chain, with the algorithm of slideSummaries. For
-// the language's smooth(x, a, w), weights holds the weight of each step. ema and rma use the fixed
-// weight w.param.
+// the function smooth(x, a, w), the slice weights holds the weight of each step. ema and rma use
+// the fixed weight w.param.
 func (r *reducerState) slideSmoothing(w *window, x, weights []float64, chain []Window, dst []float64) {
 	if w.fn != fnSmooth {
 		weights = nil
@@ -343,7 +349,8 @@ func (r *reducerState) slideSmoothing(w *window, x, weights []float64, chain []W
 			}
 			s := &r.smoothed[k]
 			mean := s.sum + float64(s.decay*oldest)
-			// The mean of equal values must be exactly that value.
+			// If all values of the window are equal, the mean must be exactly that value, without a
+			// rounding error. A mean that is NaN comes from an invalid weight, and stays missing.
 			if equalFrom <= bounds.From && mean == mean {
 				mean = oldest
 			}
@@ -353,9 +360,11 @@ func (r *reducerState) slideSmoothing(w *window, x, weights []float64, chain []W
 }
 
 // addSmoothed stores the summary of each window in dst. All windows must contain the newest step of
-// the last window, which is the step middle. The weight of step i is weights[i], or alpha if
-// weights is nil. The first loop summarizes the steps that are newer than middle, and the second
-// loop merges those summaries with the remaining steps.
+// the last window, and are split at that step, called middle. The weight of step i is weights[i],
+// or alpha if weights is nil. The first loop summarizes the steps that are newer than middle, and
+// the second loop merges those summaries with the remaining steps. In both loops, a value v turns
+// the mean m into alpha*v + (1-alpha)*m. The first loop applies v after the steps in s, and the
+// second applies v before them.
 func addSmoothed(x, weights []float64, alpha float64, windows []Window, dst []smoothingSummary) {
 	dst = dst[:len(windows)]
 	s, middle := smoothingSummary{decay: 1}, int(windows[len(windows)-1].From)

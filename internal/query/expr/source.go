@@ -13,15 +13,15 @@ const BlockSize = 256
 type Place struct {
 	// Table is the slot of the table in the Catalog.
 	Table int
-	// Other is true if the rows are subjects of the query, and the table is either not the query's
-	// table or is limited by Within. The value then comes from the subject's latest visible report
-	// in the table.
+	// Other is true if the Source must look up the subject's latest visible report in the table,
+	// instead of using the row's own report. It is set for a table other than the query's table,
+	// and for a read with Within. The rows are then subjects.
 	Other bool
-	// SameSpan is true if the rows are steps, and a value is missing unless its report spans as
+	// SameSpan is true if the rows are steps, and a value is missing unless its report covers as
 	// many months as the report at step 0.
 	SameSpan bool
-	// Within is the maximum age of the report. If the rows are steps, it applies to the report at
-	// which the walk entered the table. The zero value allows any age.
+	// Within is the maximum age of the report. If the rows are steps, only the report at step 0 is
+	// tested, once for all steps. The zero value allows any age.
 	Within Span
 	// Earlier moves the read back from that report by this many months. Explanations use it for the
 	// inputs of sq and ttm.
@@ -37,16 +37,15 @@ type Place struct {
 	Exists bool
 }
 
-// Report holds the properties of a report that functions over periods need. The zero value means
-// that there is no report.
+// Report holds the properties of a report that functions over time need. The zero value means that
+// there is no report.
 type Report struct {
 	// Exists is true if the report exists, and the subject's current report has a fiscal period
 	// from which to count.
 	Exists bool
 	// Quarter is the quarter of the fiscal year, from 1 to 4. It is 0 in a monthly table.
 	Quarter uint8
-	// Months is the number of months that the flows of the report span, such as 3 or 12. A flow is
-	// an amount over a time, such as revenue.
+	// Months is the number of months that the flows of the report cover, such as 3 or 12.
 	Months uint8
 }
 
@@ -102,16 +101,18 @@ type Block struct {
 	Len int
 	// Members marks the rows that belong to the universe.
 	Members Bits
-	// Ticking is true if a derived column is being computed from the block, and ticks are likely to
-	// outdate the column, so that caching a summary of its older steps pays (ticks.go). The caller
-	// may set Ticking only if no row has a report of a later day than any subject in
-	// Inputs.Subjects. A tick of one of those subjects then cannot change a summary either.
+	// Ticking is true if ticks are likely to outdate the derived column that is being computed from
+	// the block. The machine then also caches a summary of the steps before the newest (ticks.go).
+	//
+	// No tick may change that summary. If the column reads other subjects (Inputs.Subjects), the
+	// caller may therefore set Ticking only if their newest reports are at least as recent as those
+	// of all rows.
 	Ticking bool
 	// Sweep computes functions over time for several dates at once (sweep.go). It is nil if they
 	// are computed only for the current date.
 	Sweep Sweeper
-	// Uncached is true if the derived columns with Inputs.Slides are taken directly from Sweep,
-	// without the cache of a DerivedSource.
+	// Uncached is true if the derived columns that Sweep can compute (Inputs.Slides) are taken
+	// directly from it, without the cache of a DerivedSource.
 	Uncached bool
 }
 

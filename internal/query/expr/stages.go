@@ -17,8 +17,8 @@ import "errors"
 //		if the stage is not cached: Collect, Compute, Store
 //	Finish
 //
-// A linked program (link.go) combines several compiled programs, its units. The caller runs
-// everything before Finish once for each unit (Machine.Unit).
+// A linked program (link.go) combines several compiled programs, its units. The caller runs Begin
+// and the stages once for each unit (Machine.Unit), and Finish once for the whole program.
 
 // Begin starts a run, and returns the number of its stages. The constants are kept until Finish.
 func (m *Machine) Begin(constants []Constant) (stages int) {
@@ -52,9 +52,9 @@ func (m *Machine) Stages(u Universe, constants []Constant) error {
 	return nil
 }
 
-// Restore begins a stage, and completes it from the universe's cache if it can. cacheable reports
-// whether the results of the stage can be cached at all, which does not depend on the data. cached
-// reports whether they were found.
+// Restore begins a stage, and completes it from the universe's cache if it can. The result
+// cacheable reports whether the stage can be cached at all, which does not depend on the data. The
+// result cached reports whether the cache had its values.
 func (m *Machine) Restore(u Universe, stage int) (cacheable, cached bool) {
 	m.stagesBegun = stage + 1
 	m.runUniform(m.frames[stage], m.program.passes[stage])

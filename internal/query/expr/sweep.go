@@ -24,8 +24,8 @@ type Sweeper interface {
 
 // SweptColumn is a derived column that a Sweeper computes. It is valid until the run ends.
 type SweptColumn struct {
-	// WalkOnly is true if Compute only performs the walks, and returns no values. See
-	// Machine.Demand.
+	// WalkOnly is true if the purpose is only to find the days on which sections are read
+	// (Machine.Demand). Compute then performs the walks, and returns no values.
 	WalkOnly bool
 
 	machine *Machine
@@ -41,7 +41,8 @@ func (s SweptColumn) Inputs() *Inputs { return &s.machine.program.derived[s.inde
 
 // Compute evaluates the column on a block. The rows of the block are subjects or, if Inputs.Slides
 // is set, the current reports of one subject at several dates. The result is valid until the next
-// call. shared must be nil unless the column comes from AppendPeers.
+// call. The parameter shared lets peers reuse each other's arguments, as mean(x, 20d) and
+// mean(x, 50d) can. It must be nil unless the column comes from AppendPeers.
 func (s SweptColumn) Compute(block *Block, shared *SharedArguments) []float64 {
 	m, d := s.machine, &s.machine.program.derived[s.index]
 	if s.WalkOnly {
@@ -125,27 +126,27 @@ func (p *Program) SweptColumns() int {
 }
 
 // slides reports whether a function over time can be computed for several dates at once. It must
-// have a daily clock, and may depend on the date of the query only through step 0 and the reports
-// that are visible from step 0.
+// have a daily clock. The rows of a sweep differ only in their report at step 0, so the function
+// must not use the date of the query in any other way, as "within", "last" and the name "at" do.
 func (d *derivedColumn) slides() bool {
 	clock := d.inputs.Tables[0]
-	ok, hasWindow := true, false
+	canSlide, hasWindow := true, false
 	for i := range d.instructions {
 		in := &d.instructions[i]
 		if w := in.window; w != nil {
 			countsFromStepZero := w.walk.Kind == Counted || w.walk.Kind == Dated || w.walk.Kind == Ahead || w.walk.Kind == FiscalYear
 			countsFromQuery := w.walk.Aged || w.walk.Last.N != 0
-			ok = ok && countsFromStepZero && w.daily && w.walk.Table == clock && !countsFromQuery
+			canSlide = canSlide && countsFromStepZero && w.daily && w.walk.Table == clock && !countsFromQuery
 			hasWindow = true
 		}
-		ok = ok && in.place.Within.N == 0
+		canSlide = canSlide && in.place.Within.N == 0
 	}
 	d.eachInstruction(func(in *instruction) {
 		readsQueryDate := in.code == codeValue && Attribute(in.operand) == At
 		hasOtherClock := in.code == codeSection && in.section.Table != clock
-		ok = ok && !readsQueryDate && !hasOtherClock
+		canSlide = canSlide && !readsQueryDate && !hasOtherClock
 	})
-	return ok && hasWindow
+	return canSlide && hasWindow
 }
 
 // rereads reports whether any reducer of the column reads each window in full, however much the

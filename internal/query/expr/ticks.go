@@ -19,8 +19,8 @@ import (
 // reducers, and the code that runs them.
 
 // tickSummary summarizes the steps of a window that are older than step 0. Field 0 is the number of
-// values, or one of two markers: a missing value if the row has no window, and unsummarized if the
-// reducer cannot summarize the values. Each reducer defines the other fields.
+// values. It is NaN if the row has no window, and the constant unsummarized if the reducer cannot
+// summarize the values. Each reducer defines the other fields.
 type tickSummary [8]float64
 
 // unsummarized marks a window that has no usable tickSummary. Such a window is computed directly.
@@ -43,8 +43,8 @@ type resumableReducer struct {
 	resume func(r *reducerState, w *window, s *tickSummary, newest []float64) float64
 }
 
-// resumableSum caches the count, and the high and low parts of an exactSum. A sum that needs its
-// wide part is not summarized.
+// resumableSum caches the count, and the high and low parts of an exactSum. A sum that does not fit
+// into those two numbers is not summarized.
 var resumableSum = &resumableReducer{
 	fields: 3,
 	summarize: func(r *reducerState, _ *window, older, _ []float64) tickSummary {
@@ -143,7 +143,8 @@ var resumableSearch = &resumableReducer{
 // needs.
 const deviationFields = 4
 
-// resumableMoments caches the origin and the momentTotals, in this order:
+// resumableMoments caches the momentTotals and their origin, which is the pair of values from which
+// they measure distances. The order is:
 //
 //	0: n
 //	1: origin of x   2: x   3: xx
@@ -153,6 +154,8 @@ const deviationFields = 4
 var resumableMoments = &resumableReducer{
 	fields: 8,
 	summarize: func(_ *reducerState, _ *window, x, y []float64) tickSummary {
+		// The origin is the newest step at which both arguments have a value. Short windows are
+		// always computed directly (see shortWindow).
 		origin := firstPair(x, y)
 		if len(x) < shortWindow || origin == len(x) {
 			return tickSummary{unsummarized}
@@ -178,8 +181,9 @@ var resumableMoments = &resumableReducer{
 
 // resumeState is the working memory of Machine.resume, whose calls do not nest.
 type resumeState struct {
-	// Both arrays have one column for each field of the summary. computed receives the output of
-	// summarize, and cached is the buffer into which the cache may copy its values.
+	// Both arrays have one column for each field of the summary. The field computed receives the
+	// output of Machine.summarize, and the field cached is the buffer into which the cache may copy
+	// its values.
 	computed, cached [len(tickSummary{})][BlockSize]float64
 	// newest holds each argument at step 0 for all rows, and row holds the arguments of the row
 	// that is being resumed.
@@ -198,7 +202,7 @@ func (m *Machine) resume(d *derivedColumn, state *derivedState, b *Block) []floa
 	w := d.windows[0]
 	memory := m.resuming
 	var fields [len(tickSummary{})][]float64
-	// Fetch each field from the cache, which calls the function for the rows that it lacks. It
+	// Fetch each field from the cache, which calls the closure below for the rows that it lacks. It
 	// usually lacks the same rows for all fields. summarizedRows remembers the rows of the last
 	// call, so that one walk then serves all fields.
 	var summarizedRows Bits
@@ -220,7 +224,8 @@ func (m *Machine) resume(d *derivedColumn, state *derivedState, b *Block) []floa
 	for i := range dst {
 		dst[i] = missing
 		direct[i] = b.Members.Has(i) && counts[i] == unsummarized
-		// Neither marker is >= 0, so this selects the rows that have a summary.
+		// The comparison is false for NaN and for unsummarized, so it selects the rows that have a
+		// summary.
 		if b.Members.Has(i) && counts[i] >= 0 {
 			for k := range d.resumption.fields {
 				s[k] = fields[k][i]
@@ -241,7 +246,7 @@ func (m *Machine) resume(d *derivedColumn, state *derivedState, b *Block) []floa
 }
 
 // newestArguments fills resumeState.newest with the arguments of a window at step 0. It uses the
-// cheapest of three methods: it reads a plain indicator, runs resumption.current, or walks to step
+// cheapest of three methods: it reads a plain indicator, runs a separate program, or walks to step
 // 0.
 func (m *Machine) newestArguments(d *derivedColumn, state *derivedState, b *Block) {
 	w, dst := d.resumption.newest, &m.resuming.newest
@@ -250,7 +255,7 @@ func (m *Machine) newestArguments(d *derivedColumn, state *derivedState, b *Bloc
 		copy(dst[0][:], b.Numbers(in.place, in.operand, dst[0][:b.Len]))
 		return
 	}
-	// A separate program computes the arguments for the subjects.
+	// The separate program computes the arguments at the current reports, without a walk.
 	if p := d.resumption.current; p != nil {
 		if state.current == nil {
 			state.current = m.takeMachine(p)

@@ -15,11 +15,10 @@ import (
 //     sum(revenue, 4q).
 //   - Window. A daily window such as mean(close, 20d) ends at the subject's latest report, however
 //     old that report is. mean(close, last 20d) ends at the date of the query instead.
-//   - Quarters. sq and ttm depend on how many months each report spans, which the table may not
+//   - Quarters. sq and ttm depend on how many months each report covers, which the table may not
 //     declare.
 //
-// A flow is an indicator that measures an amount over a time, such as revenue. The functions that
-// rewrite a call take its node by value, and so change only a copy.
+// The functions that rewrite a call take its node by value, and so change only a copy.
 
 // Rewrite describes a call that probably does not compute what the user meant, and suggests
 // alternatives. Each field is in canonical spelling. All fields are empty if the query has no such
@@ -114,14 +113,15 @@ func (uc *usageCollector) withMoreSteps(n node, clock Table) string {
 	return canonicalText(&n)
 }
 
-// readsFlowAsFiled reports whether a call has a flow that inQuarters would wrap in sq.
+// readsFlowAsFiled reports whether the arguments of a call read a flow directly, instead of through
+// a function over time such as sq. Those are the flows that inQuarters rewrites.
 func (uc *usageCollector) readsFlowAsFiled(n *node) bool {
 	return canonicalText(uc.inQuarters(*n)) != canonicalText(n)
 }
 
-// inQuarters copies an expression and wraps each flow in sq, because a report of a flow may span a
-// whole year. For example, mean(revenue, 4q) becomes mean(sq(revenue), 4q). It leaves nested
-// functions over time as they are.
+// inQuarters copies an expression and wraps each flow in sq, which gives its amount for a single
+// quarter. A report may otherwise cover a whole year. For example, mean(revenue, 4q) becomes
+// mean(sq(revenue), 4q). It leaves nested functions over time as they are.
 func (uc *usageCollector) inQuarters(n node) *node {
 	if uc.isFlow(&n) {
 		return &node{op: opCall, fn: functions["sq"][0], args: []*node{&n}}

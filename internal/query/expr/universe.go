@@ -132,10 +132,11 @@ func (m *Machine) collectBlock(k, blockIndex int, b *Block) {
 		copy(m.secondArgs[k][from:end], registers[outputs[a.second]])
 	}
 	copy(groups, b.Groups(a.by, groups))
-	// Visit the set bits of the rows that are not members, 64 rows at a time.
-	for word, left := range without(FirstBits(b.Len), b.Members) {
-		for ; left != 0; left &= left - 1 {
-			groups[word*64+bits.TrailingZeros64(left)] = -1
+	// Take the rows that are not members out of their groups. Each iteration of the inner loop
+	// handles the lowest set bit, and then clears it.
+	for word, nonMembers := range without(FirstBits(b.Len), b.Members) {
+		for ; nonMembers != 0; nonMembers &= nonMembers - 1 {
+			groups[word*64+bits.TrailingZeros64(nonMembers)] = -1
 		}
 	}
 	// For "by = expression", the value of the expression determines the group.

@@ -15,8 +15,8 @@ import (
 //
 // A key matters only for the subjects that reach the call. In if(category = "adr", of(tag("home"),
 // close), close), the key program therefore gives a missing key for subjects of other categories.
-// The path of a call is the list of enclosing calls that have such an effect, followed by the call
-// itself.
+// The path of a call to of() lists the enclosing calls to if() and of(), which decide for which
+// subjects it is evaluated, and ends with the call itself.
 
 // KeyUsage describes a call to of(), for notices about the subjects that it reads.
 type KeyUsage struct {
@@ -38,7 +38,7 @@ type KeyUsage struct {
 // KeyRead is an indicator that is read from the current report of another subject.
 type KeyRead struct {
 	Table int
-	// Bounded is true if the indicator has "within".
+	// Bounded is true if the indicator is read with "within", which limits the age of the report.
 	Bounded bool
 	Name    string
 }
@@ -96,9 +96,10 @@ type keyFinder struct {
 	*compiler
 	constants []Constant
 	found     []*KeyUsage
-	// byID holds the elements of found by the id of their path, so that each call is listed once.
+	// byID indexes the field found by the id of each call's path, so that each call is listed once.
 	byID map[string]*KeyUsage
-	// entered marks the formulas with their own universe that have been visited.
+	// entered marks the formulas that have been visited. It is needed only for formulas with their
+	// own universe, whose definitions are not part of the tree.
 	entered map[*Formula]bool
 }
 
@@ -106,7 +107,8 @@ type keyFinder struct {
 type keyContext struct {
 	scope Scope
 	path  []keyPathCall
-	// reads collects the reads of the innermost call to of(). If it is nil, reads are not recorded.
+	// reads points to the KeyUsage.Reads of the innermost call to of(). It is nil where no
+	// indicators are to be recorded.
 	reads *[]KeyRead
 }
 
@@ -129,7 +131,7 @@ func keyUsages(c *compiler, firstColumn int, constants []Constant) []*KeyUsage {
 		ctx := keyContext{scope: Returned}
 		switch {
 		case item.Named:
-			// A named item is walked at each place where another item uses its name.
+			// The item has no result of its own. It is walked wherever another item uses its name.
 			continue
 		case item.Where:
 			ctx.scope = WholeUniverse
@@ -155,8 +157,8 @@ func (k *keyFinder) walk(n *node, ctx keyContext) {
 			k.walk(expander.copyOf(f.tree.root, origin), keyContext{scope: WholeUniverse})
 		}
 	case n.op == opFormula && n.span.N > 0, n.last:
-		// A formula with "within", eom and a window with "last" limit the age of the reports that
-		// they read, so their reads cannot be outdated.
+		// The node is a formula with "within", a call to eom, or a window with "last". Each limits
+		// the age of the reports that it reads, so they cannot be outdated.
 		ctx.reads = nil
 	case n.op != opCall:
 		// An operator passes its context on to its operands.
@@ -217,8 +219,8 @@ func (k *keyFinder) walkOf(n *node, ctx keyContext) {
 	k.walk(n.args[len(n.args)-1], inner)
 	readsOtherTable := slices.ContainsFunc(use.Reads, func(r KeyRead) bool { return r.Table != k.ownTable.Slot })
 	if use.Literal && k.catalog.HasSubject(n.name) && !readsOtherTable {
-		// The call needs a report of the same day, which cannot be older than the subject's own
-		// report.
+		// The other subject exists, and is read only in the query's table. There, of() takes the
+		// report of the same day as the row's own report, so it is never the older of the two.
 		return
 	}
 	id := k.identifyPath(inner.path)

@@ -11,40 +11,47 @@ import (
 // within 1y) does not. This file finds the functions that set no limit on the age of reports, so
 // that the engine can warn if outdated subjects affect them.
 //
-// universeFinder finds the calls, and agedReads examines the arguments of each call.
+// Two types walk the tree. universeFinder finds the calls. For each call, agedReads walks the
+// arguments, and fills one agedRead record for each table that they read.
 
-// UniverseUsage reports that the functions of one universe count subjects regardless of the age of
-// their reports in a table. The engine uses it to warn about outdated subjects.
+// UniverseUsage describes the calls, such as rank(pe), that run over the same subjects and read the
+// same table without a limit on the age of its reports. The engine uses it to warn about outdated
+// subjects.
 type UniverseUsage struct {
-	// OfFormula is true if the universe belongs to Formula. Otherwise the universe is the Scope of
-	// the query.
+	// OfFormula is true if the calls are in the definition of Formula, and run over that formula's
+	// own universe. Otherwise they are in the query, and Scope is WholeUniverse.
 	OfFormula bool
 	Formula   Column
 	Scope     Scope
 	// Table is the slot of the table whose reports may be outdated.
 	Table int
-	// Function is the name of the first such function.
+	// Function is the name of the function in the first call, such as "rank".
 	Function string
-	// Name is the first indicator that the functions read in the table. It may be empty.
+	// Name is the first indicator that this call reads in the table, such as "pe". It is empty if
+	// there is none, as in count().
 	Name string
-	// Required has one element for each call. The element lists the columns of the table in which a
-	// subject must have a value in order to count in that call.
+	// Required lists, for each call, the columns that a subject must have in order to count. For
+	// rank(pe) and rank(eps / price), it is {{pe}, {eps, price}}.
 	Required [][]int
 }
 
 // universeFinder lists the functions of the universe in the items of a query, and in its formulas.
 type universeFinder struct {
 	*compiler
-	// entered marks the formulas with their own universe that have been visited.
+	// entered marks the formulas that have been visited. It is needed only for formulas with their
+	// own universe, whose definitions are not part of the tree.
 	entered map[*Formula]bool
 	found   []UniverseUsage
 }
 
 // universeUsages describes the functions of the universe in the compiler's items, whose formulas
-// must be expanded. It omits the functions in grouped items, because they count only the matches.
+// must be expanded. It omits the functions in grouped items. Those summarize the subjects that pass
+// the query's condition, and not the universe.
 func universeUsages(c *compiler) []UniverseUsage {
 	u := universeFinder{compiler: c, entered: map[*Formula]bool{}}
 	for i, item := range c.items {
+		// An item with Named set has no result of its own. It is walked wherever another item uses
+		// its name.
 		if !item.Named {
 			c.item = i
 			u.walk(item.Tree.root, UniverseUsage{Scope: WholeUniverse}, item.Grouped)
@@ -65,10 +72,11 @@ func (c *compiler) visitNamedItem(n *node, visit func(root *node)) bool {
 	return true
 }
 
-// walk records the functions of the universe in a node and its descendants. usage identifies their
-// universe. If exempt is true, only functions inside formulas with their own universe are recorded.
-func (u *universeFinder) walk(n *node, usage UniverseUsage, exempt bool) {
-	namesItem := u.visitNamedItem(n, func(root *node) { u.walk(root, usage, exempt) })
+// walk records the functions of the universe in a node and its descendants. The parameter usage
+// says whose universe they run over. needsNoWarning is true in a grouped item and inside a function
+// over time, where calls are not recorded.
+func (u *universeFinder) walk(n *node, usage UniverseUsage, needsNoWarning bool) {
+	namesItem := u.visitNamedItem(n, func(root *node) { u.walk(root, usage, needsNoWarning) })
 	switch {
 	case namesItem:
 		// visitNamedItem has already walked the item.
@@ -78,40 +86,42 @@ func (u *universeFinder) walk(n *node, usage UniverseUsage, exempt bool) {
 		own := UniverseUsage{OfFormula: true, Formula: Column{n.formula.table.Slot, n.formula.Column}}
 		expander := formulaExpander{u.compiler, maxFormulaNodes}
 		origin := &formulaOrigin{table: &n.formula.table, tableName: f.table, pos: n.pos}
-		// The formula has its own universe, so no exemption of the enclosing nodes applies to it.
+		// The formula has its own universe, so its calls are recorded wherever the formula is used.
 		u.walk(expander.copyOf(f.tree.root, origin), own, false)
 	case n.op != opCall:
-		// Only the operands of an operator can contain a call.
+		// There is nothing to record for this node. Its operands are walked below.
 	case n.fn.Family == syntax.OfPeriods:
 		// A function of the universe inside a function over time counts only the reports of the day
 		// or period of each step, so it counts no outdated subjects.
-		exempt = true
-	case n.fn.Family == syntax.OfUniverse && !exempt:
+		needsNoWarning = true
+	case n.fn.Family == syntax.OfUniverse && !needsNoWarning:
 		u.addCall(n, usage)
 	}
 	for _, arg := range n.args {
-		u.walk(arg, usage, exempt)
+		u.walk(arg, usage, needsNoWarning)
 	}
 }
 
 // addCall records each table that a function of the universe reads without a limit on the age of
 // reports.
 func (u *universeFinder) addCall(n *node, usage UniverseUsage) {
-	args := agedReads{compiler: u.compiler, tables: []agedRead{{Table: u.ownTableAt(n)}}}
+	argWalker := agedReads{compiler: u.compiler, tables: []agedRead{{Table: u.ownTableAt(n)}}}
 	for _, arg := range n.args {
 		const required = true
-		args.walk(arg, required)
+		argWalker.walk(arg, required)
 	}
-	for i, read := range args.tables {
-		// A table is safe if the arguments limit the age of its reports. The table of the universe
-		// is also safe if they limit the age in a table of the same or a finer cadence, which
-		// proves that the subject is still active.
-		isUniverseTable := i == 0
-		limited := slices.ContainsFunc(args.limited, func(t Table) bool {
-			return t.Slot == read.Slot || isUniverseTable && t.fineness() >= read.fineness()
+	for i, read := range argWalker.tables {
+		// A table needs no warning if the arguments limit the age of its reports. For the own
+		// table, from which the subjects come, a limit in any table with reports at least as
+		// frequent is enough. A recent price, for example, shows that a company with quarterly
+		// reports is still active.
+		isOwnTable := i == 0
+		limited := slices.ContainsFunc(argWalker.limited, func(t Table) bool {
+			return t.Slot == read.Slot || isOwnTable && t.fineness() >= read.fineness()
 		})
-		// A table is also safe if all its reads are indirect. A window with "last" reads no old
-		// reports, and a formula with its own universe is examined separately.
+		// Nor does a table need a warning if it is read only indirectly: through a window with
+		// "last", which reads no old reports, or through a formula with its own universe, which is
+		// examined separately. A direct read would have set read.name.
 		onlyIndirect := read.name == "" && read.indirect
 		if limited || onlyIndirect {
 			continue
@@ -129,17 +139,19 @@ func (u *universeFinder) addCall(n *node, usage UniverseUsage) {
 	}
 }
 
-// agedReads finds how the arguments of a function of the universe depend on the age of reports.
+// agedReads walks the arguments of one function of the universe. It finds the tables that they
+// read, and those in which they limit the age of reports.
 type agedReads struct {
 	*compiler
-	// tables describes the reads of each table. The table of the universe comes first.
+	// tables describes the reads of each table. The own table comes first, even if the arguments do
+	// not read it.
 	tables []agedRead
 	// limited lists the tables in which the arguments test the age of a report, with "within" or
 	// report_date.
 	limited []Table
 }
 
-// agedRead describes how the arguments read one table.
+// agedRead is the record that agedReads keeps for one table.
 type agedRead struct {
 	Table
 	// name is the first indicator that is read without a limit on its age.
@@ -162,8 +174,8 @@ func (a *agedReads) readOf(t Table) *agedRead {
 	return &a.tables[i]
 }
 
-// walk records the reads of a node and its descendants. required is true if the whole argument is
-// missing whenever the node is missing.
+// walk records the reads of a node and its descendants. The parameter required is true if the whole
+// argument is missing whenever the node is missing.
 func (a *agedReads) walk(n *node, required bool) {
 	namesItem := a.visitNamedItem(n, func(root *node) { a.walk(root, required) })
 	switch {

@@ -56,8 +56,8 @@ func placeVectors(x []float64, dst *placing) int {
 	return n
 }
 
-// maxCounted returns the window length up to which pct and midpct are faster if they count the
-// smaller values in each window than if they keep the window sorted. See slidePlace.
+// maxCounted returns the longest window for which pct and midpct count the smaller values in each
+// window anew. For longer windows, keeping the values sorted is faster. See slidePlace.
 func maxCounted() int32 {
 	if cpu.X86.HasAVX2 {
 		return 32 * shortWindow

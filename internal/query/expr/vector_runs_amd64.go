@@ -3,8 +3,10 @@ package expr
 import "golang.org/x/sys/cpu"
 
 // This file declares the assembly functions in vector_runs_amd64.s. slide_runs_amd64.go calls them
-// to compute a run, which is a sequence of windows of equal length that begin at consecutive steps.
-// The functions do not check bounds, and each needs enough values for at least one whole vector.
+// to compute a run of windows. Here a run is not an evaluation of a program, but a sequence of
+// windows of equal length that begin at consecutive steps, such as [0, 3), [1, 4), [2, 5). A lane
+// is one of the four positions in a vector. The functions do not check bounds, and each needs
+// enough values for at least one whole vector.
 
 // hasRunVectors is true if the processor supports the functions in this file.
 var hasRunVectors = cpu.X86.HasAVX2 && cpu.X86.HasFMA
@@ -22,8 +24,8 @@ func exponentsOf(x []float64) (e exponents)
 //go:noescape
 func prefixSums(high, low, x []float64, splitter float64)
 
-// windowSums stores the sum of each window, as the difference of two prefix sums that are length
-// steps apart.
+// windowSums stores the sum of each window, as the difference between the prefix sums at its two
+// ends. Each window has the given length.
 //
 //go:noescape
 func windowSums(dst, high, low []float64, length int)
@@ -66,9 +68,9 @@ func finishDeviations(dst []float64, t *runTotals, n, divisor float64, limits *a
 //go:noescape
 func finishCovariances(dst []float64, t *runTotals, n, divisor float64, limits *accuracyLimits)
 
-// finishCorrelations is like finishDeviations, but computes corr. It also stores NaN if the square
-// of a result exceeds the limit in the parameter most, unless the correlation is perfect. See
-// doubtfulSquare.
+// finishCorrelations is like finishDeviations, but computes corr. It also stores NaN for a result
+// that is close to 1 or -1 without being perfect, that is, whose square exceeds the parameter most.
+// See doubtfulSquare.
 //
 //go:noescape
 func finishCorrelations(dst []float64, t *runTotals, n, most float64, limits *accuracyLimits)

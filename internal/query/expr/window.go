@@ -33,12 +33,12 @@ type window struct {
 	// param is the fraction for quantile, the weight of the newest value for ema and rma, or 1 for
 	// "ties = first".
 	param float64
-	// nth is the step whose value fnAgo takes. A negative value -n selects the oldest step,
-	// provided that the window has more than n steps.
+	// nth is the step whose value fnAgo takes, counted from 0. A negative value selects the oldest
+	// step instead: with -3, the oldest step of a window that has more than 3 steps.
 	nth int
 	// firstDirect is true if the newest window of a chain of overlapping windows is computed
-	// directly instead of by sliding. It then has the same bits as after a tick, when it is
-	// computed alone.
+	// directly instead of by sliding. A tick recomputes that window alone, and both results must
+	// have the same rounding.
 	firstDirect bool
 
 	// key is the computed key in a call to of(). If it is nil, the key is Walk.Subject.
@@ -140,8 +140,9 @@ func fillMissing(dst []float64) {
 func (m *Machine) beginWalk(w *window, state *windowState) {
 	state.walk = w.walk
 	state.walk.Least = w.minValues
-	// For each step, the machine holds the results of nested windows, their computed keys, the
-	// arguments, and one number for the reducer.
+	// Tell the Walker how many numbers each step occupies, so that it can limit the size of a
+	// batch: the results of nested windows, their computed keys, the arguments, and one number for
+	// the reducer.
 	state.walk.Vectors = len(w.args.windows) + w.args.keyVectors() + len(m.values) + 1
 	if w.key != nil {
 		state.walk.Keys = &state.key.rows
@@ -177,16 +178,17 @@ func (w *window) soleColumn() *instruction {
 // reduceStored reduces the windows of a plain indicator directly from storage, without copying the
 // values. It reports whether it could.
 //
-// It declines two kinds of reducers. Standard deviations gain more from being computed several at a
-// time (reducerState.deviations). A reducer over a single step may get a Window that stands for
-// several rows (Window.More), which the loop below handles only for fnAgo.
+// It does not handle standard deviations, which gain more from being computed several at a time
+// (reducerState.deviations). Nor does it handle a reducer over a single step, as in mean(x, 1d).
+// One Window may then stand for several rows (Window.More), which the loop below supports only for
+// fnAgo.
 func (m *Machine) reduceStored(w *window, steps Steps, dst []float64) bool {
 	in := w.soleColumn()
 	source, canBorrow := steps.(StoredSteps)
 	picksNewest := w.fn == fnAgo && w.nth == 0
 	reducesSeveralSteps := w.function != nil && !w.isDeviation() && (w.walk.Count > 1 || w.walk.Kind == Dated)
-	suits := picksNewest || reducesSeveralSteps
-	if !canBorrow || in == nil || !suits || !source.Stored(in.place, in.operand) {
+	supported := picksNewest || reducesSeveralSteps
+	if !canBorrow || in == nil || !supported || !source.Stored(in.place, in.operand) {
 		return false
 	}
 	m.values[0] = resized(m.values[0], steps.Len())
@@ -258,9 +260,9 @@ func (m *Machine) giveBack(nested []windowState) {
 	}
 }
 
-// readyFrame returns the frame, which holds the registers, of a list that runs on demand. It
-// allocates the frame on first use and keeps it in *cached. It computes the uniform instructions
-// once for each run.
+// readyFrame returns the frame for an instruction list other than a pass, such as the arguments of
+// a window. It allocates the frame on first use and keeps it in *cached. It computes the uniform
+// instructions once for each run.
 func (m *Machine) readyFrame(cached **frame, il *instructionList) *frame {
 	if *cached == nil {
 		*cached = m.takeFrame(il)
