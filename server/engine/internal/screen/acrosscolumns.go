@@ -30,7 +30,8 @@ type acrossLookup struct {
 // acrossColumn is a formula with functions of the universe, at the moment of a query.
 type acrossColumn struct {
 	formula *model.Formula
-	moment  acrossMoment
+	// moment is the point in time for which the column was looked up.
+	moment acrossMoment
 	// key identifies the values, both in the cache and in a Share.
 	key derivedKey
 	// version is the universeVersion that cached values must have. A change to any one subject can
@@ -73,8 +74,8 @@ func (a *acrossLookup) column(f *model.Formula) *acrossColumn {
 	keyMoment := moment
 	dependsOnDay := f.Dated || rt.ZonedAttributes()
 	if !dependsOnDay {
-		// A ranking passes no day for such a formula, whereas the ranking's condition does. Without
-		// the day in the key, both find the same cached values.
+		// The values are the same on every day, so leave the day out of the key. A ranking, which
+		// passes no day, then shares cached values with its condition, which passes a day.
 		keyMoment.day = 0
 	}
 	key := derivedKey{
@@ -90,10 +91,11 @@ func (a *acrossLookup) column(f *model.Formula) *acrossColumn {
 	readsLaterReports := f.Err != nil || rt.Catalog().ReadsOf(f).Later
 	if a.reader.Shares.Given && rt.Catalog().Adjusts(f.Slot, f.Column) {
 		// The query adjusts its values for the stock splits up to a chosen day, which may be after
-		// the query's date. The key therefore includes the history of the tables. That history
-		// ignores ticks, because a tick changes no stock split. A shard cannot tell the ticks of
-		// other shards from their other writes, so for a split table every later report counts.
+		// the query's date. A write of such a stock split must invalidate the values, so the key
+		// includes the tables' historyState. That state ignores ticks, which change no stock split.
 		key.id += fmt.Sprint(a.reader.Shares, historyOf(rt, f.Reads))
+		// If the tables are spread over shards, this shard cannot tell the ticks of other shards
+		// from their other writes. Every write of a later report must then invalidate the values.
 		readsLaterReports = readsLaterReports || split
 	}
 	a.list = append(a.list, acrossColumn{
@@ -155,11 +157,11 @@ func (a *acrossLookup) stagedChunk(share *Share, c *acrossColumn, chunk int) []f
 }
 
 // holdFormulas copies references to the cached values of formulas into the Share, so that an
-// eviction from the cache cannot take the values from the query. It stops at the first formula
-// whose values are neither in the Share nor completely cached, and returns that formula's index. It
-// returns len(list) if the Share now has all formulas.
-func (a *acrossLookup) holdFormulas(share *Share, list []*model.Formula) int {
-	for i, f := range list {
+// eviction from the cache cannot take the values from the query. It goes through the formulas in
+// order, and stops at the first formula whose values are neither in the Share nor completely
+// cached, and returns that formula's index. It returns len(formulas) if the Share now has them all.
+func (a *acrossLookup) holdFormulas(share *Share, formulas []*model.Formula) int {
+	for i, f := range formulas {
 		c := a.column(f)
 		if share.formulas[c.key] != nil {
 			continue
@@ -173,7 +175,7 @@ func (a *acrossLookup) holdFormulas(share *Share, list []*model.Formula) int {
 		}
 		share.put(&c.key, chunks)
 	}
-	return len(list)
+	return len(formulas)
 }
 
 // holdComputed puts the values that a stage has computed for a formula into the Share and the

@@ -17,9 +17,10 @@ import (
 // can change the values of all subjects, so each view records the universeVersion at which it was
 // computed, and is valid only at that version.
 
-// universeVersion returns a number that changes whenever a subject changes, or a report that the
-// reader can see in the tables in slots. At a past date it ignores writes of later reports, unless
-// readsLaterReports is set (see model.Reads.Later) or the reader reads a whole period.
+// universeVersion returns a number that changes whenever a subject changes, or a visible report in
+// one of the given tables. At a past date it ignores writes of later reports, with two exceptions:
+// readsLaterReports is set (see model.Reads.Later), or the reader sees a whole month or quarter,
+// which may end after its date.
 func universeVersion(r *pit.Reader, slots []int, readsLaterReports bool) uint64 {
 	until := int64(series.Latest)
 	if r.At.Given && !readsLaterReports && !r.Period.Given {
@@ -47,7 +48,7 @@ func (u *universe) aggregateVersion(in *expr.Inputs) uint64 {
 //
 //   - No screen has opened the universe, as in the condition of a ranking.
 //   - The screen lists its subjects. Such a list rarely repeats.
-//   - The universe spans shards and has been narrowed, for example by fresh or among. No single
+//   - The universe spans shards and has been narrowed, for example by "fresh" or "among". No single
 //     shard then knows all members, so it cannot put them into a cache key.
 func (u *universe) cachesAggregates() bool {
 	if u.request == nil || len(u.request.Subjects) > 0 {

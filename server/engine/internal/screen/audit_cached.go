@@ -15,8 +15,8 @@ import (
 // one integer. From the highest bits to the lowest, these are the day of the report, its report
 // type, and one bit that says whether the report has a declare date.
 
-// auditColumn identifies the audit's derived column. It cannot collide with an expression, whose id
-// is longer.
+// auditColumn identifies the audit's derived column. The ids of expressions are longer than this
+// id, so they cannot collide with it.
 var auditColumn = derivedID{id: "audit"}
 
 // earliestReportDay is the earliest day that a report can have. Packed days are counted from it, so
@@ -32,8 +32,9 @@ func packReport(r series.Report) float64 {
 	return float64(dayAndType<<1 | boolToInt(hasDeclareDate))
 }
 
-// unpackReport decodes a value of packReport. The report is dated at the start of its day. If the
-// original had a declare date, the result's declare date equals its report date.
+// unpackReport decodes a value of packReport. Packing loses the time of day, so the report is dated
+// at the start of its day. It also loses the declare date, so the report date stands in for a
+// declare date that existed.
 func unpackReport(value float64) series.Report {
 	packed := int64(value)
 	hasDeclareDate := packed&1 != 0
@@ -56,8 +57,8 @@ func (u *universe) AppendCurrent(dst []pit.Current, table *pit.Table, numbers []
 	if u.derived.admission.bypassesCache(table) && table.Indexable() {
 		return table.AppendCurrent(dst, numbers)
 	}
-	// The screen has switched the universe to the list of the subjects on its page. Switch back to
-	// chunks, because a list creates no derived columns at a past date.
+	// To compute its output columns, the screen has made the universe a list of the subjects on its
+	// page. Switch back to chunks, because a list creates no derived columns at a past date.
 	u.members.chunked = true
 	var values []float64
 	for i, n := range numbers {
@@ -80,6 +81,7 @@ func (s *subjectBlock) packedReports(table *pit.Table) []float64 {
 	if pending == nil {
 		return values
 	}
+	// The block named pending has the subjects that are not cached yet. Find their reports.
 	dst := &s.derivation.values
 	current := pending.Current(table.Slot)
 	for i := range dst {

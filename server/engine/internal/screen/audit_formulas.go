@@ -13,8 +13,8 @@ import (
 // This file lets the audit inspect the universes of formulas.
 
 // formulaMembers implements notices.Formulas for the universe of a query. It opens a formula's
-// universe in the same way as the formula's evaluation does, so it finds the report days in the
-// same sweep or cache.
+// universe exactly as the evaluation of the formula does, and so reuses the report days that the
+// evaluation has cached or swept.
 type formulaMembers struct{ query *universe }
 
 // AppendOlder implements notices.Formulas. It appends the members of a formula's universe whose
@@ -24,7 +24,7 @@ func (f formulaMembers) AppendOlder(dst []notices.ReportDay, formula *model.Form
 	formulaUniverse := f.query.formulaUniverse(formula, f.query.Share)
 	defer formulaUniverse.service.release(formulaUniverse)
 	formulaUniverse.eachReportDay(slot, func(b *subjectBlock, days []float64) {
-		// older has a bit for each row, in words of 64 bits. Visit the bits that belong to members.
+		// Visit the rows that are both older and members, one word of 64 rows at a time.
 		older := expr.AtMost(days, float64(day-1))
 		for word := range older {
 			for remaining := older[word] & b.Members[word]; remaining != 0; remaining &= remaining - 1 {
@@ -37,13 +37,15 @@ func (f formulaMembers) AppendOlder(dst []notices.ReportDay, formula *model.Form
 	return dst
 }
 
-// shownUniverses returns the universes of the formulas that a ranking shows but does not sort by.
+// shownUniverses describes the universes of the formulas that a ranking returns as additional
+// columns. It leaves out the column by which the ranking sorts.
 func (r *Ranking) shownUniverses(rt *model.Root) (all []expr.UniverseUsage) {
-	c := rt.Catalog()
+	catalog := rt.Catalog()
 	for _, column := range r.Formulas {
-		if column != r.Column && c.UsesUniverse(r.Slot, []int{column}) {
-			items := []expr.Item{{Tree: expr.IndicatorTree(c.ColumnID(r.Slot, column))}}
-			// The formula is an output column, so the columns begin at item 0.
+		if column != r.Column && catalog.UsesUniverse(r.Slot, []int{column}) {
+			items := []expr.Item{{Tree: expr.IndicatorTree(catalog.ColumnID(r.Slot, column))}}
+			// Describe the formula as if it were the only output column of a screen. The first
+			// usage belongs to that screen's own table.
 			const firstColumn = 0
 			ownTable := expr.Usages(screenCatalog{rt, r.Slot}, items, firstColumn, nil)[0]
 			all = append(all, ownTable.Universes...)

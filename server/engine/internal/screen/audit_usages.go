@@ -16,8 +16,8 @@ import (
 // and is not parsed. This file caches the usages with the program, so that the audit need not parse
 // the request either.
 
-// firstColumnOfAmong is the index of the first column in the parsed option among. The option has
-// one condition and no sort keys.
+// firstColumnOfAmong is the index of the first column in the parsed expressions of the option
+// "among". Only its condition precedes the columns, because the option has no sort keys.
 const firstColumnOfAmong = 1
 
 // cachedUsages holds the usages of the last request that was parsed for one program.
@@ -31,8 +31,8 @@ func (c *cachedUsages) get(p *screenProgram, e *expressions, q *protocol.Screen,
 	compute func(*expressions, screenCatalog) []expr.Usage) ([]expr.Usage, error) {
 	isUnknown := func(key string) bool { return !names.HasSubject(key) }
 	if slices.ContainsFunc(p.reads().Subjects, isUnknown) {
-		// A formula names a subject that does not exist. The usages mention such a key only until
-		// the subject is created, so they must not be cached. Use a throwaway cache instead.
+		// A formula names a subject that does not exist. The usages will differ once the subject is
+		// created, so they must not be cached. Use a throwaway cache instead.
 		c = new(cachedUsages)
 	}
 	if usages := c.last.Load().With(e.shape.Constants); usages != nil {
@@ -74,11 +74,12 @@ func usagesOfScreen(e *expressions, names screenCatalog) []expr.Usage {
 	return expr.Usages(names, items, firstColumn, e.shape.Constants)
 }
 
-// usagesOfAmong returns how the parsed option among reads each table.
+// usagesOfAmong returns how the parsed option "among" reads each table.
 //
-// expr.Usages treats the option as a screen of its own, so its scopes must be translated. The
-// option's matches are the screen's whole universe, and the option's whole universe is
-// notices.BeforeAmong. Scopes are numbered from narrow to wide, so adding 1 translates both.
+// A scope is the set of subjects whose values an expression compares. expr.Usages treats the option
+// as a screen of its own, so each scope is one level too narrow for the real screen. The option's
+// matches are the screen's whole universe, and the option's whole universe is notices.BeforeAmong.
+// Scopes are numbered from narrow to wide, so adding 1 corrects both.
 func usagesOfAmong(e *expressions, names screenCatalog) []expr.Usage {
 	usages := expr.Usages(names, e.picks, firstColumnOfAmong, e.shape.Constants)
 	for i := range usages {

@@ -38,12 +38,12 @@ type derivedUse struct {
 	*derivedColumn
 	// tables lists the tables that the column reads, beginning with the table that it belongs to.
 	tables []inputTable
-	// subjects is the root whose attributes the column reads. It is nil if the column reads no
-	// attributes.
+	// subjects is the query's root if the column reads attributes of subjects, such as tags. It is
+	// nil otherwise.
 	subjects *model.Root
-	// live is set if the column is an expression that the query reads without a limit on dates, so
-	// that it follows the newest data. Many queries read the same rows of such a column, even
-	// queries of short lists of subjects, and writes keep changing these rows.
+	// live is set if the column is an expression that is read without a limit on dates, so that it
+	// follows the newest data. A live column is always worth caching, because many queries read the
+	// same rows, even queries of short lists of subjects.
 	live bool
 }
 
@@ -64,20 +64,20 @@ func (d *derivedUse) viewPointers(chunk int) []atomic.Pointer[columnView] {
 // column is computed from, and is nil if the column reads only its own table. The result is valid
 // until the next call.
 //
-// Past dates are numerous and rarely read twice, so two kinds of column are cached only if they are
-// live. One kind is a whole formula, whose functions over time are cached separately anyway. The
-// other kind is a column for a list of subjects, which would stay almost empty. A list does use
-// such a column if the column exists already.
+// Past dates are numerous and rarely read twice, so two restrictions apply to columns that are not
+// live. A whole formula is not cached, because its functions over time are cached separately
+// anyway. A list of subjects uses an existing column but creates none, because the column would
+// stay almost empty.
 func (cl *columnLookup) column(table *pit.Table, id derivedID, inputs *expr.Inputs) *derivedUse {
 	for i := range cl.used {
 		if use := &cl.used[i]; use.slot == table.Slot && use.derivedID == id {
 			return use
 		}
 	}
-	c := derivedUse{slot: table.Slot, derivedID: id}
-	shared := cl.resolveInputs(&c, table, inputs)
+	lookup := derivedUse{slot: table.Slot, derivedID: id}
+	shared := cl.resolveInputs(&lookup, table, inputs)
 	isFormula := inputs != nil && inputs.Formula
-	if c.live || !isFormula {
+	if lookup.live || !isFormula {
 		rt := cl.reader.Root
 		key := derivedKey{
 			epoch:     rt.Epoch(),
@@ -92,17 +92,17 @@ func (cl *columnLookup) column(table *pit.Table, id derivedID, inputs *expr.Inpu
 			manyDates: cl.dates.manyDates && id.isComputed(),
 			derivedID: id,
 		}
-		views := rt.ChunkCount()
-		if c.live {
-			views *= liveViewsPerChunk
+		viewCount := rt.ChunkCount()
+		if lookup.live {
+			viewCount *= liveViewsPerChunk
 		}
-		create := (cl.members.chunked || c.live) && cl.dates.caches()
-		c.derivedColumn = cl.cache.derivedColumn(&key, views, create)
+		create := (cl.members.chunked || lookup.live) && cl.dates.caches()
+		lookup.derivedColumn = cl.cache.derivedColumn(&key, viewCount, create)
 	}
-	if c.derivedColumn != nil && cl.readsMostChunks() {
-		c.prefetch()
+	if lookup.derivedColumn != nil && cl.readsMostChunks() {
+		lookup.prefetch()
 	}
-	cl.used = append(cl.used, c)
+	cl.used = append(cl.used, lookup)
 	return &cl.used[len(cl.used)-1]
 }
 
@@ -111,7 +111,8 @@ func (cl *columnLookup) readsMostChunks() bool {
 	return cl.members.chunked && 2*cl.members.blocks() >= cl.reader.Root.ChunkCount()
 }
 
-// forget drops the lookups and the admission decisions of the current date.
+// forget drops the lookups of the current date, and the decisions on whether that date is worth
+// caching.
 func (cl *columnLookup) forget() {
 	cl.admission.decisions = cl.admission.decisions[:0]
 	clear(cl.used)

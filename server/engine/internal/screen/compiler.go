@@ -14,8 +14,8 @@ import (
 // passed to the program when it runs. The compiler of a session finds the programs of a request,
 // and keeps the request's constants.
 //
-// A screen has programs for its own expressions, and one more for each of the options fresh and
-// among, which narrow the universe first (options.go). This file also answers questions about a
+// A screen has programs for its own expressions, and one more for each of the options "fresh" and
+// "among", which narrow the universe first (options.go). This file also answers questions about a
 // request that need its programs but no data: what it costs, and what it reads.
 
 // compiler turns the expressions of a request into programs, and holds their constants while the
@@ -40,19 +40,20 @@ func (c *compiler) end() {
 	c.executed = preparedExecution{}
 }
 
-// program returns the program of a screen, and leaves its constants in c.expressions.
+// program returns the program of a screen, and leaves the screen's constants in c.expressions.
 func (c *compiler) program(q *protocol.Screen, names screenCatalog) (*screenProgram, error) {
-	// An ordinary screen is scanned for its shape and constants. So is a prepared screen with
-	// parameters, because the types of the parameters may differ at each execution.
+	// An ordinary screen is scanned, that is, its text is split into a shape and constants without
+	// being parsed. So is a prepared screen with parameters, because the types of the parameters
+	// may differ at each execution.
 	if c.executed.Prepared == nil || q.Params != "" {
 		return c.programs.programFor(q, names, &c.expressions, kindOf(q))
 	}
 	// Other prepared screens keep the result of their scan, until their program becomes invalid.
-	p := c.executed.Prepared
+	prepared := c.executed.Prepared
 	e := &c.expressions
-	kept := p.shape.Load()
+	kept := prepared.shape.Load()
 	if kept == nil || !kept.program.validFor(names) {
-		program, err := c.programs.programFor(&p.Query, names, e, kindOf(&p.Query))
+		program, err := c.programs.programFor(&prepared.Query, names, e, kindOf(&prepared.Query))
 		if err != nil {
 			return nil, err
 		}
@@ -63,7 +64,7 @@ func (c *compiler) program(q *protocol.Screen, names screenCatalog) (*screenProg
 			columnsAt: e.columnsAt,
 			sorts:     slices.Clone(e.sorts),
 		}
-		p.shape.Store(kept)
+		prepared.shape.Store(kept)
 	}
 	// Restore what a scan would have left in e. The constants are copied, because compileOptions
 	// overwrites them with the constants of this execution.
@@ -72,12 +73,12 @@ func (c *compiler) program(q *protocol.Screen, names screenCatalog) (*screenProg
 	e.sortsAt = kept.sortsAt
 	e.columnsAt = kept.columnsAt
 	e.sorts = append(e.sorts[:0], kept.sorts...)
-	e.where = hasCondition(&p.Query)
+	e.where = hasCondition(&prepared.Query)
 	e.grouped = false
 	return kept.program, nil
 }
 
-// compileOptions compiles the options fresh and among. The screen's other expressions must be
+// compileOptions compiles the options "fresh" and "among". The screen's other expressions must be
 // compiled already. For a prepared screen, it then replaces the constants of all expressions with
 // the constants of this execution.
 func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limits *budgetTracker) (err error) {
@@ -92,8 +93,9 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 			return err
 		}
 	}
-	// The option among may refer to the screen's columns, so it is compiled together with them. Its
-	// constants are those of its condition, followed by its own copy of those of the columns.
+	// The option "among" may refer to the screen's columns, so it is compiled together with them.
+	// It therefore has two sets of constants: those of its condition, and a copy of the constants
+	// of the columns.
 	var amongConstants, columnConstantsInAmong []expr.Constant
 	if q.Among != "" {
 		condition := protocol.Screen{Where: q.Among, Params: q.Params, Notices: q.Notices}
@@ -145,10 +147,12 @@ func (c *compiler) costAlong(p *screenProgram, dates []int64) float64 {
 	}
 	costPerDay := p.picks.SlidingCost() + p.shows.SlidingCost() + c.narrowing.slidingCost()
 	daysPerDate := max((pit.DayOf(dates[n-1])-pit.DayOf(dates[0]))/int64(n-1), 1)
+	// Each date pays for its new days, and all dates share the cost of the first whole window.
 	return min(singleDateCost, costPerDay*float64(daysPerDate)+singleDateCost/float64(n))
 }
 
-// cost returns the cost of a screen for one subject and date.
+// cost returns the cost of a screen for one subject and date, in the unit that NewService
+// describes.
 func (c *compiler) cost(p *screenProgram) float64 {
 	const subjects, dates = 1, 1
 	return p.picks.Cost(subjects, dates) + p.shows.Cost(subjects, dates) + c.narrowing.cost(subjects, dates)
@@ -171,17 +175,17 @@ func (c *compiler) Independent(q *protocol.Screen) bool {
 
 // Reads returns the tables, columns, formulas and named subjects that a request reads. The request
 // is a screen, or contains a screen. If Reads fails, running the request fails too.
-func (c *compiler) Reads(asked protocol.Screening) (reads model.Reads, err error) {
-	q := asked.Question()
+func (c *compiler) Reads(request protocol.Screening) (reads model.Reads, err error) {
+	q := request.Question()
 	slot, err := c.root.Catalog().Slot(q.Table)
 	if err != nil {
 		return reads, err
 	}
 	reads.AddTables(slot)
 	names := screenCatalog{c.root, slot}
-	groups, grouped := asked.(*protocol.Groups)
-	// add compiles one screen and adds what it reads. After an error it does nothing, so err keeps
-	// the first error.
+	groups, grouped := request.(*protocol.Groups)
+	// The function add compiles one screen, and adds what the screen reads. After an error it does
+	// nothing, so err keeps the first error.
 	add := func(q *protocol.Screen, kind programKind) {
 		var p *screenProgram
 		if err == nil {

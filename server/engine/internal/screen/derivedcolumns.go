@@ -15,12 +15,14 @@ import (
 )
 
 // A derived column caches values that are expensive to compute or to find, such as a moving
-// average, or the price that was current at a past date. This file has three parts:
+// average, or the price that was current at a past date. Its values are stored in views (type
+// columnView), each of which has the 256 values of one chunk. The main parts of this file are:
 //
-//   - derivedColumn and derivedKey define a column and its identity.
-//   - derivedColumns is the directory in which queries find the columns. It has its own limit,
-//     because even a column without views needs a pointer for each chunk.
-//   - The methods of subjectBlock use derived columns to read stored values at past dates.
+//   - The type derivedColumn is a column, and derivedKey is its identity in the cache.
+//   - The type derivedColumns is the directory in which queries find the columns. It has its own
+//     memory limit, because even a column without views needs a pointer for each chunk.
+//   - The methods of subjectBlock read the current reports of a past date through derived columns.
+//     This use of derived columns is called the date cache.
 
 // derivedColumn caches one value for each subject of a table: a formula, a function over time, the
 // value that was current at a date, or a group. It consists of one view for each chunk, and queries
@@ -35,7 +37,7 @@ type derivedColumn struct {
 	// groups is set only for a column of group numbers.
 	groups *groupNumbers
 	key    derivedKey
-	// used is the value of derivedColumns.added when a query last found the column.
+	// used is the time at which a query last found the column, on the clock derivedColumns.added.
 	used atomic.Uint64
 }
 
@@ -52,8 +54,9 @@ func (d *derivedColumn) prefetch() {
 	runtime.KeepAlive(seen)
 }
 
-// derivedKey identifies a derived column by everything that it is computed from, except reports and
-// attributes. The views track the changes of those.
+// derivedKey identifies a derived column by everything that it is computed from, except the reports
+// and attributes of its subjects. A write to a subject therefore keeps the key, and outdates only
+// the view of that subject's chunk.
 type derivedKey struct {
 	// epoch is model.Root.Epoch, which changes when another store is loaded.
 	epoch uint64
@@ -105,7 +108,8 @@ type derivedColumns struct {
 	byKey sync.Map
 	// added counts the columns that were ever added. It serves as the clock for derivedColumn.used.
 	added atomic.Uint64
-	// size is the memory of all columns without their views, in pointers.
+	// size is the memory of all columns without their views. Its unit is the size of a pointer,
+	// because most of this memory is in the slices of pointers to views.
 	size int
 }
 
@@ -134,16 +138,17 @@ func (d *derivedColumns) byLastUse() (columns []*derivedColumn) {
 }
 
 const (
-	// derivedFixed is the size of a derived column without its slice of views, in pointers.
+	// derivedFixed estimates the memory of a derived column apart from its slice of views, in the
+	// unit of derivedColumns.size.
 	derivedFixed = 64
-	// pointersPerView limits derivedColumns.size to this many pointers for each view that fits into
-	// the cache. That is an eighth of the size of a view.
+	// pointersPerView sets the directory's limit to about an eighth of the cache's size. The limit
+	// is 32 pointers (256 bytes) for each view (2 KB) that the cache can hold.
 	pointersPerView = 32
 )
 
-// derivedColumn returns the column of a key, with room for at least minViews views. If there is no
-// such column, it creates the column if create is set, and otherwise returns nil. It always returns
-// nil if the cache is disabled.
+// derivedColumn finds the column of a key in the directory, with room for at least minViews views.
+// If there is no such column, it creates the column if create is set, and otherwise returns nil. It
+// always returns nil if the cache is disabled.
 func (c *columnCache) derivedColumn(key *derivedKey, minViews int, create bool) *derivedColumn {
 	if c.limit == 0 {
 		return nil
@@ -167,8 +172,8 @@ func (c *columnCache) derivedColumn(key *derivedKey, minViews int, create bool) 
 		c.drop(d)
 	}
 	// Round up to the next power of two, to leave room for more subjects.
-	views := 1 << bits.Len(uint(minViews))
-	d = &derivedColumn{key: *key, views: make([]atomic.Pointer[columnView], views)}
+	viewCount := 1 << bits.Len(uint(minViews))
+	d = &derivedColumn{key: *key, views: make([]atomic.Pointer[columnView], viewCount)}
 	// key.shared may point into a buffer that the caller reuses.
 	d.key.shared = strings.Clone(key.shared)
 	d.used.Store(directory.added.Add(1))
@@ -181,8 +186,9 @@ func (c *columnCache) derivedColumn(key *derivedKey, minViews int, create bool) 
 	return d
 }
 
-// makeRoom evicts columns if a new column of the given size, in pointers, does not fit. It frees an
-// extra eighth of the limit, so that the columns rarely have to be sorted. The caller holds mu.
+// makeRoom evicts columns if the directory has no room for a new column. size is in the unit of
+// derivedColumns.size. It frees an extra eighth of the limit, so that the columns rarely have to be
+// sorted. The caller holds mu.
 func (c *columnCache) makeRoom(size int) {
 	limit := c.limit * pointersPerView
 	if c.derived.size+size <= limit {
@@ -219,9 +225,10 @@ func (c *columnCache) drop(d *derivedColumn) {
 	}
 }
 
-// usesDateCache reports whether the block reads a table's values at a past date from derived
-// columns. That applies to a chunk whose current reports would have to be searched for, unless the
-// block is itself computing a derived column.
+// usesDateCache reports whether the block reads a table's current reports through derived columns.
+// That pays if the table has no snapshot of these reports (Shown is nil), as at a past date, so
+// that each series would have to be searched. The block must be a chunk, and must not itself be
+// computing a derived column.
 //
 // The alternative is an as-of view, which is a copy of the whole table as of one date. It takes 8
 // MB for 5,000 subjects and 200 indicators, and a backtest would need a copy for each date. A
@@ -230,21 +237,22 @@ func (s *subjectBlock) usesDateCache(table *pit.Table) bool {
 	return table.Shown == nil && s.Chunk >= 0 && !s.deriving && s.universe.dates.caches()
 }
 
-// cachedAt returns a stored column of the reports that are current at the query's date, through a
-// derived column. It returns nil if the column is not cached, if the chunk has no reports, or if a
-// quick screen has run out of budget.
+// cachedAt returns each subject's value of an indicator at the query's date, from the date cache.
+// It first reads and caches the values that are not there yet. It returns nil if the cache provides
+// no derived column for the indicator, if the chunk has no reports, or if a quick screen has run
+// out of budget.
 func (s *subjectBlock) cachedAt(table *pit.Table, column int, dst []float64) []float64 {
-	values, pending := s.lookupDerived(table, derivedID{column: column}, nil, dst)
-	if pending != nil {
-		values = s.StoreDerived(pending.Numbers(expr.Place{Table: table.Slot}, column, s.derivation.values[:s.Len]))
+	values, uncached := s.lookupDerived(table, derivedID{column: column}, nil, dst)
+	if uncached != nil {
+		values = s.StoreDerived(uncached.Numbers(expr.Place{Table: table.Slot}, column, s.derivation.values[:s.Len]))
 	}
 	return values
 }
 
-// dropOld applies the clause "within" of an expression to a column of the current reports: in the
-// result, a value is missing if its report is older than maxAge. A zero maxAge means no limit. If
-// values is nil, all values are missing. dropOld writes only to dst, because values may be a shared
-// view.
+// dropOld hides values that are too old, as the clause "within" of an expression requires. values
+// is a column of the current reports. In the result, a value is missing if its report is older than
+// maxAge. A zero maxAge means no limit. If values is nil, all values are missing. dropOld writes
+// only to dst, because values may be a shared view.
 func (s *subjectBlock) dropOld(table *pit.Table, values []float64, maxAge expr.Span, dst []float64) []float64 {
 	if values == nil {
 		return pit.AllMissing(dst)
@@ -263,23 +271,23 @@ func (s *subjectBlock) dropOld(table *pit.Table, values []float64, maxAge expr.S
 	return dst
 }
 
-// headsAt returns an attribute of the reports that are current at the query's date, such as their
-// report date. It caches the result of pit.Block.Heads in a derived column, and returns nil if the
-// chunk has no reports.
-func (s *subjectBlock) headsAt(table *pit.Table, a expr.Attribute) []float64 {
-	values, pending := s.lookupDerived(table, derivedID{column: attributeColumn(a)}, nil, nil)
-	if pending == nil {
+// headsAt is like cachedAt, but returns the reports' metadata (their heads), such as the report
+// date. The block must be a chunk. Most callers should use headsOf, which chooses between the date
+// cache and other sources.
+func (s *subjectBlock) headsAt(table *pit.Table, attribute expr.Attribute) []float64 {
+	values, uncached := s.lookupDerived(table, derivedID{column: attributeColumn(attribute)}, nil, nil)
+	if uncached == nil {
 		return values
 	}
-	return s.StoreDerived(pending.headsOf(table, a, s.derivation.values[:]))
+	return s.StoreDerived(uncached.headsOf(table, attribute, s.derivation.values[:]))
 }
 
 // keepOnlyRows sets the values of a chunk to missing, except in the given rows. It returns dst.
 func keepOnlyRows(rows *expr.Bits, dst []float64) []float64 {
 	for word, kept := range rows {
 		// Visit each bit that is not set in this word.
-		for left := ^kept; left != 0; left &= left - 1 {
-			dst[word*64+bits.TrailingZeros64(left)] = protocol.Missing
+		for dropped := ^kept; dropped != 0; dropped &= dropped - 1 {
+			dst[word*64+bits.TrailingZeros64(dropped)] = protocol.Missing
 		}
 	}
 	return dst
@@ -289,14 +297,14 @@ func keepOnlyRows(rows *expr.Bits, dst []float64) []float64 {
 // once. version is their universeVersion.
 func (c *columnCache) storeAll(d *derivedColumn, version uint64, values []float64) {
 	for block := range len(values) / expr.BlockSize {
-		slot := &d.views[block]
-		before := slot.Load()
-		if before != nil && before.version > version {
+		pointer := &d.views[block]
+		previous := pointer.Load()
+		if previous != nil && previous.version > version {
 			// A query of a newer root has already stored its values.
 			continue
 		}
-		v := &columnView{slot: slot, version: version}
+		v := &columnView{slot: pointer, version: version}
 		copy(v.values[:], values[block*expr.BlockSize:])
-		c.publish(v, before)
+		c.publish(v, previous)
 	}
 }

@@ -5,28 +5,37 @@
 // # Terms
 //
 //   - A root is an immutable snapshot of the engine's data. It divides the subjects into chunks of
-//     256 by their numbers, and identifies each table by an index, the table's slot.
+//     256 by their numbers, and identifies each table by an index, the table's slot. Its catalog
+//     defines the tables and their columns.
 //   - A universe is the set of subjects that a query evaluates. These subjects are its members.
 //     Programs run on one block of members at a time. In a universe of chunks, each block is a
 //     chunk. Otherwise each block is a piece of the list of members.
+//   - The options "fresh" and "among" narrow the universe before the screen runs: to the subjects
+//     with a recent report, and to the subjects that satisfy a preliminary condition.
+//   - A screen compiles to two programs, which an expr.Machine runs. The program "picks" evaluates
+//     the condition and the sort keys, and the program "shows" computes the output columns. The
+//     page is the part of the sorted matches that the request's offset and limit select.
+//   - A ranking is a query outside this package that sorts subjects by one indicator.
 //   - A moment is the point in time at which a query reads. It limits the report dates (at) and the
 //     declare dates (known_at) that are visible.
 //   - A subject's current report is its newest report that is visible at that moment. A tick is a
-//     write that only replaces values of a newest report.
+//     write that only replaces values of a newest report. An as-of view is a copy of a table as of
+//     a past date, whose newest reports are the current reports of that date.
 //   - A function of the universe, such as rank(pe), depends on all members. A function over time
 //     depends on a window of one subject's reports, which are called the function's steps. A
 //     cross-section is a function of the universe inside a function over time.
 //   - A formula is a named expression in the catalog, which queries read like an indicator.
 //   - A derived column caches one computed value for each subject. It is stored as one columnView
-//     for each chunk. The type View is unrelated: it gives a query access to the engine's data.
+//     for each chunk, called a view for short. As-of views are unrelated, and so is the type View,
+//     which gives a query access to the engine's data.
 //   - The time index (package timeindex) finds the current reports of a chunk at a past date
 //     without a search in each series. It can also cache the results of a function for each report.
 //   - A query at many dates divides its dates into tiles, which are runs of ascending dates. A
 //     sweep computes a column for all dates of a tile at once.
 //   - A quick screen runs on an event loop. It gives up if it has to compute many uncached values,
 //     and a worker then repeats it.
-//   - A notice is a warning that accompanies a result. The audit records what a query has read, so
-//     that package notices can find the notices that apply.
+//   - A notice is a warning that accompanies a result. The audit records what a query has read, and
+//     the rules of package notices then decide which notices apply.
 //   - A split table has its subjects spread over shards; it has nothing to do with stock splits. At
 //     a stage, the shards merge what they have computed. One shard, the coordinator, assembles the
 //     result. A Share holds the values that stages have computed for one shard.

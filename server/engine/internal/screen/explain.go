@@ -12,11 +12,13 @@ import (
 // parts are in preorder, so the parts nested in a part directly follow it.
 //
 // A function over time has parts for each of its steps, that is, for each report in its window. The
-// program is compiled before it is known which of these reports the subject has. A step is listed
-// if it turns out to belong in the explanation, and the other steps are removed afterwards.
+// program is compiled before it is known which of these reports the subject has, so it has parts
+// for steps that may turn out not to belong in the explanation. These steps are removed after the
+// run. The steps that stay are called listed.
 //
 // This file turns the results of one run of the program into parts. plan_explain.go compiles the
-// program, and runs it again if removed steps have left room for more parts.
+// program, and runs it again if removed steps have left room for more parts within
+// protocol.MaxParts.
 
 // explainState is the state that an explanation keeps between the runs of its program.
 type explainState struct {
@@ -65,8 +67,8 @@ func (e *explainState) progress() string {
 	return string(w)
 }
 
-// resume decodes the result of the owner's progress into e.listed, and returns how many parts the
-// owner's explanation has.
+// resume decodes into e.listed what the method progress has encoded on the subject's owner, and
+// returns how many parts the owner's explanation has.
 func (e *explainState) resume(progress string) (parts int, err error) {
 	in := partial.NewReader([]byte(progress))
 	parts = in.Count(protocol.MaxParts)
@@ -109,9 +111,9 @@ func (s *Session) showParts(r *protocol.Explanation, p *expr.Program, parts []ex
 }
 
 // showReport fills in the dates and the type of the report that supplied a part's value. position
-// is the report's position in its series. That series belongs to the explained subject, whose
-// number is given, unless the part is inside of(). otherKey is then the key of the subject that
-// of() names.
+// is the report's position in its series. That series belongs to the explained subject, which
+// number identifies. If the part is inside of(), the series instead belongs to the subject with the
+// key otherKey.
 func (s *Session) showReport(out *protocol.ExplainedPart, part *expr.Part, otherKey string, number uint32, position int) {
 	if otherKey != "" {
 		// The subject exists, because the part has read its report.
@@ -125,13 +127,14 @@ func (s *Session) showReport(out *protocol.ExplainedPart, part *expr.Part, other
 	})
 }
 
-// listedParts removes the steps that are not listed from all, together with the parts nested in
-// these steps. all and parts are parallel.
-func listedParts(all []protocol.ExplainedPart, parts []expr.Part, results *expr.Results, row int) []protocol.ExplainedPart {
-	kept := all[:0]
+// listedParts returns the explained parts without the steps that are not listed, and without the
+// parts nested in these steps. explained[k] is the outcome of parts[k]. The result overwrites
+// explained.
+func listedParts(explained []protocol.ExplainedPart, parts []expr.Part, results *expr.Results, row int) []protocol.ExplainedPart {
+	kept := explained[:0]
 	for k := 0; k < len(parts); k++ {
 		if parts[k].Listed(results, row) {
-			kept = append(kept, all[k])
+			kept = append(kept, explained[k])
 			continue
 		}
 		// Skip the nested parts, which follow directly and are deeper.

@@ -39,15 +39,15 @@ func filterError(f *protocol.ScreenFilter, problem any) error {
 	return publicError("filters: column %.80q: %v", f.Column, problem)
 }
 
-// CheckFilters rejects the fields filters and select in the kinds of request that do not support
-// them.
-func CheckFilters(asked protocol.Screening) error {
-	q := asked.Question()
-	switch asked.(type) {
+// CheckFilters rejects the fields "filters" and "select" in the kinds of request that do not
+// support them.
+func CheckFilters(request protocol.Screening) error {
+	q := request.Question()
+	switch request.(type) {
 	case *protocol.Screen, *protocol.Backtest:
 		return nil
 	case *protocol.Explain:
-		// An explanation supports filters, but not select.
+		// An explanation supports "filters", but not "select".
 	default:
 		if len(q.Filters) > 0 {
 			return validate.BadRequest("filters: allowed only in a screen, a watch or an explanation; write the condition in where")
@@ -59,7 +59,7 @@ func CheckFilters(asked protocol.Screening) error {
 	return nil
 }
 
-// hasCondition reports whether a screen has a condition, in where or in its filters.
+// hasCondition reports whether a screen has a condition, in the field "where" or in its filters.
 func hasCondition(q *protocol.Screen) bool { return q.Where != "" || len(q.Filters) > 0 }
 
 // filterTest validates the values of a filter, and returns the test that the filter applies to its
@@ -99,7 +99,8 @@ func filterTest(f *protocol.ScreenFilter) (expr.Filter, error) {
 	return expr.SetFilter(f.In), nil
 }
 
-// boundingDay returns a bound as days since 1970-01-01, or NaN if it is not given.
+// boundingDay parses one end of a filter's range of dates. It returns the day as days since
+// 1970-01-01, or NaN if it is not given.
 func boundingDay(field, text string) (float64, error) {
 	if text == "" {
 		return math.NaN(), nil
@@ -170,7 +171,7 @@ var fieldsFor = map[expr.Type]string{
 	expr.Condition: "min 1 for true or max 0 for false",
 }
 
-// checkReferences checks the columns that filters and the field select refer to: all columns must
+// checkReferences checks the columns that filters and the field "select" refer to: all columns must
 // compile, and each filter must suit its column's type. It does nothing for a screen without
 // filters or a selection.
 //
@@ -180,9 +181,11 @@ func (e *expressions) checkReferences(q *protocol.Screen, names screenCatalog) e
 	if len(q.Filters)+len(q.Select) == 0 {
 		return nil
 	}
-	// shows begins with references to the selected columns, and the columns themselves follow.
+	// e.shows begins with references to the selected columns. Skip them, to get the definitions of
+	// all columns.
 	definitions := e.shows[len(e.selected):]
-	// Compile each column as a result, so that the program has its type.
+	// An item that is marked Named only serves other items, and has no result. Give every column a
+	// result, so that the program knows the column's type.
 	columns := slices.Clone(definitions)
 	for i := range columns {
 		columns[i].Named = false

@@ -28,9 +28,9 @@ import (
 // as screens. dst receives the first formula's value for each subject, then the second formula's
 // values, and so on.
 //
-// The root may be a draft that a write has built but not yet published. Caching the draft's values
-// is safe even if that write fails: cached values are identified by the log index of the write, and
-// no other write reuses that index.
+// The root may be a draft, which a write has built but not yet published. Caching the draft's
+// values is safe even if that write fails: cached values are identified by the log index of the
+// write, and no other write reuses that index.
 func (s *Service) Evaluate(ctx context.Context, view View, e *model.Evaluation, subjects []uint32, dst []float64) error {
 	u, _ := s.openEvaluation(ctx, view, e)
 	defer s.release(u)
@@ -57,13 +57,15 @@ func (u *universe) evaluate(columns []int, subjects []uint32, dst []float64) err
 		case f.AcrossUniverse():
 			u.gatherAcross(f, subjects, values)
 		case u.members.chunked:
-			// Chunks yield the values in the order of the subject numbers, so reorder them.
+			// Chunks yield the values in the order of the subject numbers, so put them into the
+			// caller's order.
 			all := u.valuesByNumber(f)
 			for k, n := range subjects {
 				values[k] = all[n]
 			}
 		default:
-			// The blocks are consecutive pieces of subjects.
+			// The blocks are consecutive pieces of the caller's list, so the order is already
+			// right.
 			u.runFormula(f, func(row int, v float64) { values[u.block.first+row] = v })
 		}
 	}
@@ -107,14 +109,15 @@ func (fixedHost) AsOf(int, *series.Filter, *model.DateRange, int) (*model.Table,
 	return nil, nil
 }
 
-// openEvaluation returns an empty universe of a table at the moment of e, and reports whether any
-// report is visible at that moment. The view needs no Host. The caller must release the universe.
-func (s *Service) openEvaluation(ctx context.Context, view View, e *model.Evaluation) (u *universe, reported bool) {
+// openEvaluation returns a universe without members, for the table and the moment of e, and reports
+// whether any report is visible at that moment. The view needs no Host. The caller must release the
+// universe.
+func (s *Service) openEvaluation(ctx context.Context, view View, e *model.Evaluation) (u *universe, hasReports bool) {
 	u = s.idleUniverse()
 	view.Host = fixedHost(e.Today)
 	u.start(ctx, view)
-	reported = u.openAt(e)
-	return u, reported
+	hasReports = u.openAt(e)
+	return u, hasReports
 }
 
 // idleUniverse takes a universe from the pool, or creates a new universe.
@@ -139,13 +142,15 @@ func (u *universe) openAt(e *model.Evaluation) bool {
 	slot := e.Slot
 	at := e.At
 	filter := e.Filter
-	// A formula's universe is opened like that of a ranking's condition.
+	// openResolved takes the visible reports in the form of a ranking's Condition, so build one. It
+	// has no expression.
 	c := Condition{
 		At:     at,
 		Slot:   slot,
 		Filter: filter,
 		Known:  protocol.Instant{Seconds: filter.Known, Given: filter.HasKnown},
 	}
+	// In a cross-section of a month or a quarter, the period may change the limit on report dates.
 	limit := e.Period.Limit(u.Root.Catalog(), slot, at)
 	if err := u.Root.Table(slot).ResolveDates(&c.Dates, &c.Filter, limit, &protocol.Range{}); err != nil {
 		u.reader.Fail(err)
@@ -162,8 +167,9 @@ func (u *universe) openAt(e *model.Evaluation) bool {
 	return !c.Dates.Empty
 }
 
-// runFormula evaluates a formula for all members, and calls set as finishFormula does. The formula
-// must not need other shards. runFormula records errors in the reader.
+// runFormula evaluates a formula for all members, and passes the values to the callback set, as
+// finishFormula does. The formula must not need other shards. runFormula records errors in the
+// reader.
 func (u *universe) runFormula(f *model.Formula, set func(row int, v float64)) {
 	u.reader.Fail(f.WithMachine(func(m *expr.Machine) error {
 		if err := localFunctions(u, m); err != nil {
@@ -174,7 +180,8 @@ func (u *universe) runFormula(f *model.Formula, set func(row int, v float64)) {
 }
 
 // finishFormula computes the values of a formula whose functions of the universe have already been
-// computed. It calls set with each value that is not missing, and with the value's row in u.block.
+// computed. The callback set receives each value that is not missing, together with the value's row
+// in u.block.
 func (u *universe) finishFormula(m *expr.Machine, set func(row int, v float64)) error {
 	return m.Finish(u, func(_ int, r *expr.Results) error {
 		for row, v := range r.Numbers(0) {
@@ -262,8 +269,8 @@ func (u *universe) computeAcross(f *model.Formula) []float64 {
 // charges the formula's cost to u. If share is not nil, the universe has only this shard's
 // subjects. The caller must check the new universe's reader for an error, and release the universe.
 func (u *universe) openFormula(f *model.Formula, share *Share) *universe {
-	// Charge only for the functions over the formula's own universe, at one moment, and for no
-	// values beyond these.
+	// Charge only for computing the formula across its own universe, at one moment. No values of
+	// single subjects are charged on top of that.
 	const values, moments = 0, 1
 	u.budget.charge(u.Root.FormulaCost(f.Slot, []int{f.Column}, values, moments))
 	return u.formulaUniverse(f, share)
@@ -286,12 +293,12 @@ func (u *universe) formulaUniverse(f *model.Formula, share *Share) *universe {
 		// In the history of a formula, the formula's table has a later known_at than other tables.
 		e.OthersKnown = u.reader.Known
 	}
-	inner, reported := u.service.openEvaluation(u.ctx, View{Root: u.Root, History: u.History, Share: share}, &e)
+	inner, hasReports := u.service.openEvaluation(u.ctx, View{Root: u.Root, History: u.History, Share: share}, &e)
 	inner.dates.manyDates = u.dates.manyDates
 	inner.scope = universeScope{topic: f.Topic, formulaAge: f.Fresh}
-	// In a query at many dates, the formula gets its own sweep, unless the query first needs the
-	// formula so late in a tile that a sweep would not pay. A shard always uses the sweep, because
-	// all shards must keep the same cross-sections.
+	// In a query at many dates, the formula gets its own sweep. The exception is a formula that is
+	// first needed near the end of a tile, where a sweep would not pay. Shards make no exception,
+	// because the sweep also stores the cross-sections, and all shards must have the same ones.
 	if sw := u.dates.sweep; sw != nil && (share != nil || !sw.tooLateFor(f)) {
 		inner.dates.useSweep(sw.innerSweep(f, f.Slot))
 	}
@@ -302,7 +309,7 @@ func (u *universe) formulaUniverse(f *model.Formula, share *Share) *universe {
 	formulaBytes := valueBytes * u.Root.ChunkCount() * model.ChunkRows
 	inner.reader.Fail(u.reader.Query.Hold(running.Formulas, len(u.across.list)*formulaBytes))
 	var members []uint32
-	if reported {
+	if hasReports {
 		members = inner.reader.TopicMembers(f.Topic)
 	}
 	inner.members.partitionOwned(members, f.Topic)
@@ -310,7 +317,7 @@ func (u *universe) formulaUniverse(f *model.Formula, share *Share) *universe {
 	return inner
 }
 
-// keepFresh applies a formula's setting fresh to the formula's newly opened universe: it removes
+// keepFresh applies a formula's setting "fresh" to the formula's newly opened universe: it removes
 // the members whose current report is too old (rule 42 of docs/reference/semantics.md).
 func (u *universe) keepFresh() {
 	if u.scope.formulaAge == (expr.Span{}) {

@@ -15,7 +15,8 @@ import (
 // Comparing the names of groups would be slow, so this file gives each name a small number, and
 // caches each subject's number in a derived column.
 //
-// The groups of a request for groups are a separate mechanism; see groups.go.
+// The request protocol.Groups, which returns one row for each group, uses a separate mechanism; see
+// groups.go.
 
 // noGroupNumber is the group number of a subject that belongs to no group.
 const noGroupNumber = -1
@@ -57,8 +58,9 @@ func (g *groupNumbers) name(number int32) string {
 const spareGroups = 1024
 
 // isBloated reports whether the groups should be numbered afresh. A name keeps its number after its
-// last subject has left the group, so unused numbers accumulate. At most one number for each
-// subject is in use, and the numbering tolerates as many unused numbers again, plus spareGroups.
+// last subject has left the group, so unused numbers accumulate. The subjects can use at most one
+// number each, so a numbering with more than twice as many names, plus spareGroups, is mostly
+// unused.
 func (g *groupNumbers) isBloated(subjects int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -94,12 +96,12 @@ func (gl *groupLookup) byKey(key expr.GroupKey) *universeGroups {
 		}
 	}
 	g := universeGroups{key: key}
-	id := derivedKey{
+	cacheKey := derivedKey{
 		epoch:     gl.reader.Root.Epoch(),
 		slot:      groupSlot,
 		derivedID: derivedID{id: key.Kind, column: attributeColumn(key.By)},
 	}
-	g.column = gl.cache.groupColumn(&id, gl.reader.Root)
+	g.column = gl.cache.groupColumn(&cacheKey, gl.reader.Root)
 	if g.column != nil {
 		g.groupNumbers = g.column.groups
 	} else {
@@ -143,8 +145,8 @@ func groupName(key *expr.GroupKey, s *protocol.Subject) string {
 // Groups implements expr.Source. It returns the group number of each row of the block.
 func (s *subjectBlock) Groups(key expr.GroupKey, dst []int32) []int32 {
 	if key.All {
-		// The expression names no grouping. All members form group 0, except in a request for
-		// groups, where the members have already been assigned to the request's groups.
+		// The expression names no grouping. All members then form group 0. Only in a
+		// protocol.Groups request do they already have groups, which apply here too.
 		clear(dst)
 		if s.universe.members.groups != nil {
 			copy(dst, s.universe.members.groups[s.first:])
@@ -176,13 +178,13 @@ func (s *subjectBlock) Groups(key expr.GroupKey, dst []int32) []int32 {
 // groupsOfChunk returns the group number of each subject of the block's chunk. It recomputes the
 // numbers after each write that changes attributes in the chunk.
 func (s *subjectBlock) groupsOfChunk(g *universeGroups) []float64 {
-	slot := &g.column.views[s.Chunk]
+	pointer := &g.column.views[s.Chunk]
 	version := s.universe.Root.AttributeVersion(s.Chunk)
-	cached := slot.Load()
+	cached := pointer.Load()
 	if cached != nil && cached.version == version {
 		return cached.use()
 	}
-	v := &columnView{slot: slot, version: version}
+	v := &columnView{slot: pointer, version: version}
 	g.mu.Lock()
 	for i := range v.values {
 		v.values[i] = noGroupNumber

@@ -16,8 +16,8 @@ import (
 // after the other. Where possible, consecutive moments share a timeline (timeline.go), so that a
 // window slides from one moment to the next instead of being read again.
 
-// Rows describes the rows of a history that have the same moment. Each row belongs to one of the
-// subjects.
+// Rows describes the rows of a history that have the same moment. There is one row for each element
+// of Subjects.
 type Rows struct {
 	model.Evaluation
 	Subjects []uint32
@@ -51,12 +51,12 @@ func (s *Service) eachMoment(ctx context.Context, view View, moments []Rows, vis
 }
 
 // selectSameReportTypes reports whether two filters list the same report types, and agree on
-// whether the list is ranked.
+// whether the list is ranked, that is, in order of preference.
 func selectSameReportTypes(a, b *series.Filter) bool {
 	return a.Ranked == b.Ranked && slices.Equal(a.Types, b.Types)
 }
 
-// alongMoments visits moments with the same report types, on one timeline.
+// alongMoments does the work of eachMoment for moments with the same report types, on one timeline.
 func (s *Service) alongMoments(ctx context.Context, view View, moments []Rows, visit func(*universe, *Rows) error) error {
 	u, _ := s.openEvaluation(ctx, view, &moments[0].Evaluation)
 	defer s.release(u)
@@ -73,7 +73,8 @@ func (s *Service) alongMoments(ctx context.Context, view View, moments []Rows, v
 	}
 	t := u.dates.beginTimeline(dates, len(moments[0].Subjects))
 	// Only the moments of a daily table have work to share. Other tables have a new report at each
-	// moment, so each moment is computed on its own, as a single screen would compute it.
+	// moment, so their timeline is sparse: it computes each moment on its own, as a single screen
+	// would.
 	u.dates.manyDates = isDaily(u.Root, u.reader.Own)
 	t.sparse = !u.dates.manyDates
 	for i := range moments {
@@ -85,7 +86,7 @@ func (s *Service) alongMoments(ctx context.Context, view View, moments []Rows, v
 		}
 		// Forget the formula values of the previous moment.
 		u.across.list = nil
-		// The caller has already checked the total cost of all moments.
+		// The caller has already checked the total cost of all moments, so do not add it up again.
 		u.budget.charged = 0
 		if err := visit(u, e); err != nil {
 			return err
@@ -94,6 +95,7 @@ func (s *Service) alongMoments(ctx context.Context, view View, moments []Rows, v
 	return nil
 }
 
+// isDaily reports whether the table in a slot has daily reports.
 func isDaily(rt *model.Root, slot int) bool {
 	return rt.Catalog().Table(slot).Cadence == protocol.CadenceDay
 }

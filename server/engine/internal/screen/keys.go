@@ -19,15 +19,16 @@ import (
 // different subject in each row. This file limits the number of computed keys, tracks the subjects
 // that they name for the cache, and supports the notices about keys that name no subject.
 
-// KeyHolders returns the subjects whose computed keys count towards a screen's limit on keys. These
-// are the subjects that the screen lists, or else the subjects that belong to its topic on any day,
-// or else all visible subjects.
+// KeyHolders returns the subjects for which a screen may compute keys, so that the distinct keys
+// can be counted and limited. These are the subjects that the screen lists, or else the subjects
+// that belong to its topic on any day, or else all visible subjects.
 func KeyHolders(rt *model.Root, q *protocol.Screen) []uint32 {
 	if len(q.Subjects) > 0 {
 		return rt.DropHidden(rt.FindAll(new(model.Resolver), q.Subjects))
 	}
 	topic := cmp.Or(q.Topic, q.Selection.Topic)
 	inTopic := func(s *protocol.Subject) bool { return topic == "" || slices.Contains(s.Topics, topic) }
+	// A subject's timeline holds its attributes as they have been over time.
 	return slices.DeleteFunc(slices.Clone(rt.VisibleSubjects()), func(n uint32) bool {
 		return !slices.ContainsFunc(rt.Timeline(n).States(), inTopic)
 	})
@@ -38,35 +39,37 @@ func checkKeys(rt *model.Root, q *protocol.Screen, reads *model.Reads) error {
 	return reads.CheckKeys(rt, func() []uint32 { return KeyHolders(rt, q) })
 }
 
-// appendKeyed appends to a cache key a fingerprint of all subjects that computed keys can name. The
-// fingerprint covers their attributes and their series in the tables in slots. ok is false if there
-// are too many such subjects, and then nothing may be cached under the key.
-func appendKeyed(text []byte, rt *model.Root, sources []expr.KeySource, slots []int) (_ []byte, ok bool) {
-	text = binary.AppendUvarint(text, rt.SubjectsVersion())
+// appendKeyed extends cacheKey with a fingerprint of all subjects that of() can read by a computed
+// key. The fingerprint covers their attributes and their series in the given tables, so a write to
+// any of them leads to another cache key. ok is false if there are too many such subjects, and then
+// nothing may be cached.
+func appendKeyed(cacheKey []byte, rt *model.Root, sources []expr.KeySource, slots []int) (_ []byte, ok bool) {
+	cacheKey = binary.AppendUvarint(cacheKey, rt.SubjectsVersion())
 	// The series versions are appended only temporarily, and are then replaced by their hash.
-	start := len(text)
+	start := len(cacheKey)
 	for _, source := range sources {
 		subjects, ok := rt.KeyedSubjects(source)
 		if !ok {
-			return text, false
+			return cacheKey, false
 		}
 		for _, number := range subjects {
 			for _, slot := range slots {
-				text = binary.AppendUvarint(text, seriesVersion(rt, slot, number))
+				cacheKey = binary.AppendUvarint(cacheKey, seriesVersion(rt, slot, number))
 			}
 		}
 	}
-	return binary.LittleEndian.AppendUint64(text[:start], xxhash.Sum64(text[start:])), true
+	return binary.LittleEndian.AppendUint64(cacheKey[:start], xxhash.Sum64(cacheKey[start:])), true
 }
 
-// shownKeys returns the calls to of() in the formulas that a ranking shows but does not sort by.
+// shownKeys returns the calls to of() in the formulas that a ranking returns as additional columns.
+// It leaves out the column by which the ranking sorts.
 func (r *Ranking) shownKeys(rt *model.Root) (keys []*expr.KeyUsage) {
-	c := rt.Catalog()
+	catalog := rt.Catalog()
 	for _, column := range r.Formulas {
-		f := c.Formula(r.Slot, column)
+		f := catalog.Formula(r.Slot, column)
 		isSortColumn := column == r.Column
-		if !isSortColumn && f.Err == nil && c.ReadsOf(f).HasOthers() {
-			items := []expr.Item{{Tree: expr.IndicatorTree(c.ColumnID(r.Slot, column))}}
+		if !isSortColumn && f.Err == nil && catalog.ReadsOf(f).HasOthers() {
+			items := []expr.Item{{Tree: expr.IndicatorTree(catalog.ColumnID(r.Slot, column))}}
 			usages := expr.Usages(screenCatalog{rt, r.Slot}, items, 0, nil)
 			keys = append(keys, usages[0].Keys...)
 		}
@@ -74,9 +77,8 @@ func (r *Ranking) shownKeys(rt *model.Root) (keys []*expr.KeyUsage) {
 	return keys
 }
 
-// inspectKeysByDay runs the audit's rules about the keys of of() on each day of a ranking by day,
-// which has separate candidates for each day. It moves the universe to each day in turn, and does
-// not move it back.
+// inspectKeysByDay looks for notices about the keys of of() in a ranking that ranks each day
+// separately. It moves the universe to each day in turn, and does not move it back.
 func (a *auditRecord) inspectKeysByDay(u *universe, r *Ranking, usages []expr.Usage) error {
 	if !notices.HasKeys(usages) {
 		return nil
@@ -85,7 +87,8 @@ func (a *auditRecord) inspectKeysByDay(u *universe, r *Ranking, usages []expr.Us
 		at := protocol.At(pit.EndOfDay(pit.DayOf(candidates[0].Date)))
 		u.openAt(&model.Evaluation{Slot: r.Slot, At: at, Filter: r.Filter, OthersKnown: r.Known})
 		a.begin()
-		// The audit keeps one list of subjects for each expr.Scope. Here all lists are equal.
+		// The audit keeps one list of subjects for each expr.Scope, such as the matches or the
+		// whole universe. Here every list gets all candidates of the day.
 		for scope := range a.Subjects {
 			for _, c := range candidates {
 				a.Subjects[scope] = append(a.Subjects[scope], c.Number)

@@ -36,20 +36,22 @@ type LivePage struct {
 	// reads lists the tables and the other subjects that the screen reads.
 	reads model.Reads
 
-	// universe and matches hold the subjects that the result counts as Universe and as Total.
+	// universe holds the members that have a visible report, and matches holds the members that
+	// satisfy the condition. Their sizes are the result's Universe and Total.
 	universe, matches subjectBits
 	// leaders holds subject numbers in sort order, starting with the first match.
 	leaders []uint32
-	// reused is the buffer for the result of LiveScreen.
+	// reused has one entry for each row of the latest page: the row's position on the page before,
+	// or rowNotReused if the row is new or has changed. LiveScreen returns it.
 	reused []int32
 }
 
 // Journal tells which subjects recent writes have changed.
 type Journal interface {
-	// Changed calls each, possibly several times, with the subjects whose series in the tables in
-	// slots differ between two roots. from and to are the draft numbers of these roots. Changed
-	// returns false if the journal does not know which subjects differ.
-	Changed(from, to uint64, slots []int, each func(numbers []uint32)) bool
+	// Changed finds the subjects whose series in the given tables differ between two roots. from
+	// and to are the draft numbers of these roots. It passes the subjects to the callback, in one
+	// or more calls, and returns false if the journal does not know which subjects differ.
+	Changed(from, to uint64, tableSlots []int, visit func(numbers []uint32)) bool
 }
 
 // sharedInputs identifies the inputs that all rows of a screen depend on, apart from the subjects
@@ -63,6 +65,8 @@ type sharedInputs struct {
 }
 
 func sharedInputsOf(rt *model.Root, day int64) sharedInputs {
+	// Without tables, UniverseVersion ignores reports and its date, and is the version of the
+	// subjects alone.
 	return sharedInputs{rt.Epoch(), rt.Catalog().Version(), rt.UniverseVersion(nil, 0), rt.HiddenVersion(), day}
 }
 
@@ -74,6 +78,7 @@ func (l *LivePage) Bytes() int {
 	// readsBytes is an allowance for the slices in l.reads.
 	const readsBytes = 256
 	setBytes := (cap(l.universe) + cap(l.matches)) * int(unsafe.Sizeof(expr.Bits{}))
+	// An element of either list has 4 bytes.
 	listBytes := 4 * (cap(l.leaders) + cap(l.reused))
 	return int(unsafe.Sizeof(*l)) + readsBytes + setBytes + listBytes
 }
@@ -124,48 +129,53 @@ type liveWork struct {
 	changed subjectBits
 	// retest holds the changed members of the universe, and the leaders.
 	retest subjectBits
-	// list is a scratch buffer. It holds the subjects of retest during an update, and later the new
-	// leaders in takeLeaders.
+	// list is a scratch buffer for subject numbers. An update lists the subjects to retest in it,
+	// and takeLeaders later collects the new leaders in it.
 	list []uint32
-	// reusable holds the unchanged subjects of the previous page.
+	// reusable holds the unchanged subjects of the previous page. If such a subject is on the new
+	// page too, its columns need not be computed again.
 	reusable subjectBits
 }
 
 // rowNotReused is the entry of LivePage.reused for a row that is new or has changed.
 const rowNotReused = -1
 
-// takeLeaders makes the candidates in ranked.onPage the new leaders, and compares the new page with
-// the previous page. For each row of the new page, it records the previous position or rowNotReused
-// in LivePage.reused. It leaves only the rows that are not reused in ranked.onPage, so that only
-// their columns are computed.
+// takeLeaders remembers the new leaders, and finds the rows of the new page that the previous page
+// already had. It records these rows in LivePage.reused.
+//
+// On entry, ranked.onPage holds all new leaders, including those before and after the page. On
+// return, it holds only the page's new and changed rows, whose columns must be computed. Its
+// elements are indexes into ranked.list, the list of candidates.
 func (l *liveWork) takeLeaders(ranked *screenPage) {
-	live := l.page
-	previousPage := rank.Cut(ranked.cut, live.leaders)
+	watched := l.page
+	// Find the subjects of the previous page that have not changed.
+	previousPage := rank.Cut(ranked.cut, watched.leaders)
 	l.reusable = l.reusable.cleared(ranked.reader.Root)
 	if len(previousPage) > 0 {
 		l.reusable.addAll(previousPage)
 		l.reusable.remove(l.changed)
 	}
-	// The new leaders wait in l.list, because previousPage shares its memory with live.leaders.
+	// Collect the new leaders. They wait in l.list until the end, because previousPage shares
+	// its memory with watched.leaders.
 	l.list = l.list[:0]
-	for _, at := range ranked.onPage {
-		l.list = append(l.list, ranked.list[at].number)
+	for _, candidateIndex := range ranked.onPage {
+		l.list = append(l.list, ranked.list[candidateIndex].number)
 	}
 	newPage := rank.Cut(ranked.cut, ranked.onPage)
 	previousRow := 0
-	live.reused = live.reused[:0]
-	// The loop filters newPage in place.
+	watched.reused = watched.reused[:0]
+	// Compare the pages. The loop filters newPage in place, and keeps the rows to compute.
 	ranked.onPage = newPage[:0]
-	for _, at := range newPage {
-		number := ranked.list[at].number
+	for _, candidateIndex := range newPage {
+		number := ranked.list[candidateIndex].number
 		if l.reusable.has(number) {
 			// Unchanged rows keep their order, so the search continues from the last row found.
 			previousRow += slices.Index(previousPage[previousRow:], number)
-			live.reused = append(live.reused, int32(previousRow))
+			watched.reused = append(watched.reused, int32(previousRow))
 		} else {
-			live.reused = append(live.reused, rowNotReused)
-			ranked.onPage = append(ranked.onPage, at)
+			watched.reused = append(watched.reused, rowNotReused)
+			ranked.onPage = append(ranked.onPage, candidateIndex)
 		}
 	}
-	live.leaders = append(live.leaders[:0], l.list...)
+	watched.leaders = append(watched.leaders[:0], l.list...)
 }

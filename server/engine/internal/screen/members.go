@@ -25,13 +25,13 @@ type memberSet struct {
 	// owned caches which subjects this shard owns. It is nil if the query runs on this node alone.
 	owned *ownedSets
 
-	// list holds the subject numbers of the members. It is empty while unlisted is positive, so
-	// read it through the method numbers.
+	// list holds the subject numbers of the members. After restrictRows it is built only on demand,
+	// so read it through the method numbers.
 	list []uint32
-	// unlisted is the number of members if only masks holds them, as after restrictRows. It is 0
-	// otherwise.
+	// unlisted is the number of members while the field list has not been built, and only the masks
+	// say who the members are. It is 0 otherwise.
 	unlisted int
-	// listBuffer is the memory in which the method numbers builds list from masks.
+	// listBuffer is the memory in which the method numbers builds the list from the masks.
 	listBuffer []uint32
 	// groups holds the group of each member in a request for groups. It is nil otherwise.
 	groups []int32
@@ -39,7 +39,7 @@ type memberSet struct {
 	foreign int
 	// chunked is set if the blocks are chunks.
 	chunked bool
-	// narrowed is set once the universe has been restricted, for example by fresh or among.
+	// narrowed is set once the universe has been restricted, for example by "fresh" or "among".
 	narrowed bool
 	// paged is set if the members are the rows of a result's page, and were picked from a universe
 	// of chunks. Each member then has a visible report, and the columns that were read for the
@@ -48,8 +48,8 @@ type memberSet struct {
 	// masks is indexed by chunk, and has one bit for each member. In a universe of chunks, it is
 	// empty if all subjects are members.
 	masks []expr.Bits
-	// chunks lists the chunks that have members, so block i is chunk chunks[i]. It is used only
-	// with masks.
+	// chunks lists the chunks that have members, so block i is chunk chunks[i]. It is unused if
+	// there are no masks.
 	chunks []int32
 
 	// cacheKey identifies the members and their date in the keys of cached aggregates. It is empty
@@ -112,7 +112,7 @@ func (m *memberSet) partition(members []uint32) {
 // denseIn reports whether the members in m.list make up at least 1/chunkShare of a number of rows.
 func (m *memberSet) denseIn(rows int) bool { return len(m.list)*m.chunkShare >= rows }
 
-// partitionList sets the members, and makes consecutive pieces of the list the blocks.
+// partitionList sets the members, and uses consecutive pieces of their list as the blocks.
 func (m *memberSet) partitionList(members []uint32) {
 	m.setList(members)
 	m.chunked, m.paged = false, false
@@ -132,8 +132,8 @@ func (m *memberSet) placeOf(number uint32) (block, row int) {
 	chunk := int(number >> model.ChunkBits)
 	switch {
 	case !m.chunked:
-		at := slices.Index(m.list, number)
-		return at / expr.BlockSize, at % expr.BlockSize
+		index := slices.Index(m.list, number)
+		return index / expr.BlockSize, index % expr.BlockSize
 	case len(m.masks) > 0:
 		// Chunks without members are not blocks.
 		return slices.Index(m.chunks, int32(chunk)), int(number & model.ChunkMask)
@@ -164,7 +164,7 @@ func (m *memberSet) restrict(members []uint32) {
 }
 
 // restrictRows reduces a universe of chunks to the given rows, without building a list. The entries
-// of kept must ascend by chunk, and each entry must have at least one row.
+// of the argument must ascend by chunk, and each entry must have at least one row.
 func (m *memberSet) restrictRows(kept []notices.ChunkRows) {
 	// Start from empty masks.
 	m.restrict(nil)

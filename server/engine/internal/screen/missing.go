@@ -12,7 +12,7 @@ import (
 
 // A screen may return few rows only because data is absent. To warn about that, a screen that
 // requests notices records which subjects have no value for each of its clauses. The clauses are
-// the option among, the condition and the first sort key. plan_missing.go then diagnoses a few of
+// the option "among", the condition and the first sort key. plan_missing.go then diagnoses a few of
 // these subjects as examples, and builds the notice missing_data.
 
 // missingValues records, for each clause of a screen, which subjects have no value. It is filled
@@ -21,8 +21,8 @@ type missingValues [notices.Clauses]missingRows
 
 // missingRows records the subjects for which one clause has no value.
 type missingRows struct {
-	// seen counts the subjects for which the clause was evaluated, and missing counts those without
-	// a value. Both cover all shards once the counts have been merged.
+	// seen counts the subjects for which the clause was evaluated. The field missing counts how
+	// many of them have no value. Both cover all shards once the counts have been merged.
 	seen, missing int
 	// rows holds this node's subjects without a value. It is empty if there are none.
 	rows subjectBits
@@ -34,7 +34,8 @@ func (m *missingValues) reset() {
 	}
 }
 
-// counts merges the counts of all clauses across shards. It is a partial.Value.
+// counts adds up the counts of each clause across shards, when it is passed to a stage as a
+// partial.Value.
 func (m *missingValues) counts(f *partial.Fold) {
 	for i := range m {
 		f.Sum(&m[i].seen, &m[i].missing)
@@ -48,8 +49,8 @@ func (m *missingRows) addCondition(b *subjectBlock, rows expr.Bits, results *exp
 	m.add(b, rows, t.True.Or(t.False))
 }
 
-// add records that the clause was evaluated for some rows of a block, and that it has a value for
-// the rows in present.
+// add records a clause's outcome for one block. evaluated marks the rows for which the clause was
+// evaluated, and present marks the rows for which it has a value.
 func (m *missingRows) add(b *subjectBlock, evaluated, present expr.Bits) {
 	m.seen += countBits(&evaluated)
 	var absent expr.Bits

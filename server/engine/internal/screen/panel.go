@@ -20,10 +20,10 @@ import (
 // subject keys (docs/reference/queries.md#panels). Plan.Panel drives the local steps in this file.
 //
 // At each date, findMatches lists the matching subjects, and fillFrame computes the output columns
-// into the frame. The frame is a table with one row for each row of each block of the universe,
-// whether it matches or not. Other shards send their matching rows to the coordinator, which
-// appends them to its frame. addMatches then copies the matching rows into batches, the responses
-// of a panel (panel_batch.go).
+// into the frame. The frame is a scratch table with a row for every subject of the universe's
+// blocks, whether the subject matches or not. Other shards send their matching rows to the
+// coordinator, which appends them to its frame. addMatches then copies the matching rows into
+// batches, the responses of a panel (panel_batch.go).
 //
 // An as-of join is a panel that requests particular pairs of a subject and a time (panel_join.go).
 
@@ -38,7 +38,8 @@ type panelRun struct {
 	// largestChecked is the size of the largest universe whose cost has been checked.
 	largestChecked int
 
-	// ordinals maps a subject's number to its ordinal; see ordinalsOf.
+	// ordinals maps a subject's number to its ordinal, which is its position in the order of
+	// subject keys.
 	ordinals []uint32
 	// frame holds the output columns of the current date, for all blocks of the universe in order.
 	frame []protocol.ScreenValues
@@ -46,11 +47,13 @@ type panelRun struct {
 	length int
 	// matches lists the matches of the current date, with their rows in frame.
 	matches []matchEntry
-	// joined holds the rows that an as-of join requests at the current date, sorted by subject.
-	// Only their subjects can match. It is nil if the panel is not a join.
+	// joined lists the subjects that an as-of join requests at the current date, sorted by ordinal.
+	// Only these subjects can match. It is nil if the panel is not a join.
 	joined []matchEntry
+	// audits collects the notices of all dates.
 	audits panelAudit
-	out    batchWriter
+	// out collects the matching rows into batches.
+	out batchWriter
 }
 
 // matchEntry packs a subject's ordinal (high 32 bits) and its row in a frame (low 32 bits) into one
@@ -141,6 +144,7 @@ func (p *panelRun) prepare() error {
 		prepareColumn(&p.frame[i], columnName(&p.dated.Columns[i]), p.program.shows.Type(i), 0)
 	}
 	p.out.begin(s.universe.Root, p.frame)
+	// A batch can grow beyond batchBytes before it is sent, so leave a margin.
 	return s.universe.reader.Query.Hold(running.Response, 2*batchBytes)
 }
 
@@ -162,9 +166,9 @@ func (p *panelRun) openDate(i int) error {
 	return err
 }
 
-// checkUniverse rejects the panel if the open universe would cost too much at all dates. The
-// universe may differ from date to date, so the check is repeated whenever it is larger than
-// before.
+// checkUniverse rejects the panel if evaluating the current universe at every date would cost too
+// much. The universe may differ from date to date, so the check is repeated whenever it is larger
+// than before.
 func (p *panelRun) checkUniverse(dates []int64) error {
 	s := p.session
 	if s.universe.members.size() <= p.largestChecked {
@@ -228,9 +232,9 @@ func (p *panelRun) findMatches() error {
 			passed = results.Passed(0)
 		}
 		// Visit each set bit of passed.
-		for word, left := range passed {
-			for ; left != 0; left &= left - 1 {
-				bit := bits.TrailingZeros64(left)
+		for word, remaining := range passed {
+			for ; remaining != 0; remaining &= remaining - 1 {
+				bit := bits.TrailingZeros64(remaining)
 				i := word*64 + bit
 				ordinal := p.ordinals[s.universe.block.Number(i)]
 				if p.joined == nil || hasMatch(p.joined, ordinal) {
@@ -278,8 +282,8 @@ func (p *panelRun) fillFrame() error {
 	})
 }
 
-// fillBlock copies the values of one expression, the item, from a block's results to that block's
-// rows in a column of a frame.
+// fillBlock copies one expression's results for a block into that block's rows of a frame's column.
+// item is the index of the expression among the results.
 func fillBlock(c *protocol.ScreenValues, block int, results *expr.Results, item int) {
 	if c.Type == protocol.ValueNumber || c.Type == protocol.ValueDate {
 		copy(c.Numbers[block*expr.BlockSize:], results.Numbers(item))
@@ -307,8 +311,8 @@ func (p *panelRun) encodeMatches() []byte {
 }
 
 // decodeMatches appends the matches of another shard to p.matches, and their values to the frame.
-func (p *panelRun) decodeMatches(part []byte) error {
-	in := partial.NewReader(part)
+func (p *panelRun) decodeMatches(encoded []byte) error {
+	in := partial.NewReader(encoded)
 	subjects := len(p.session.universe.Root.AllSubjects())
 	first := p.length
 	// Count reads a number, and fails the reader unless the number is below its argument.
@@ -336,14 +340,15 @@ func (p *panelRun) addMatches(at int64, dateIndex int) error {
 		b.addSubjects(added, at)
 		first += len(added)
 	}
-	// Only the first date of an attempt can have rows that were already delivered.
+	// b.skip counts the rows that were delivered before a restart. Only the first date after the
+	// restart can have such rows.
 	b.skip = 0
 	return b.makeRoom(Progress{Done: dateIndex + 1})
 }
 
-// beginNotices starts the audit of the panel. found collects the notices of all dates, and already
-// holds some if the panel has restarted. The notices about delayed tables go into the first batch,
-// because an HTTP response needs them for a header.
+// beginNotices starts the audit of the panel. The argument found collects the notices of all dates,
+// and already holds some if the panel has restarted. The notices about delayed tables go into the
+// first batch, because an HTTP response needs them for a header.
 func (p *panelRun) beginNotices(q *protocol.Panel, found *notices.Panel) {
 	s := p.session
 	found.Root = s.universe.Root

@@ -38,7 +38,8 @@ const (
 // batchWriter collects the rows of a panel into batches, and sends them.
 type batchWriter struct {
 	batch *protocol.PanelBatch
-	// each sends batch to the client. The writer reuses batch after each has returned.
+	// each is the callback that sends the batch to the client. The writer reuses the batch once the
+	// callback has returned.
 	each func() error
 	// delivered is the progress of the client as of the last batch that was sent.
 	delivered Progress
@@ -48,12 +49,12 @@ type batchWriter struct {
 	silent bool
 
 	root *model.Root
-	// indexes maps a subject's ordinal (see ordinalsOf) to the index of its key in batch.Keys, plus
-	// 1. Zero means that the batch lacks the key.
+	// indexes maps a subject's ordinal (see ordinalsOf) to 1 + the index of its key in batch.Keys.
+	// Zero means that the batch lacks the key.
 	indexes []uint32
-	// unknown does the same for the keys of a join that name no subject.
+	// unknown is like indexes, for the keys in a join that name no subject.
 	unknown map[string]uint32
-	// bytes estimates the size of the current batch, and begun is when the batch was started.
+	// bytes estimates the size of the current batch. The field begun is when the batch was started.
 	bytes int
 	begun time.Time
 }
@@ -69,18 +70,18 @@ func (b *batchWriter) begin(rt *model.Root, columns []protocol.ScreenValues) {
 	b.begun = time.Now()
 }
 
-// makeRoom sends the batch if it is full or old enough. reached is the client's progress once it
-// has received the batch. The last batch is left for the caller to flush, because the notices of
+// makeRoom sends the batch if it is full or old enough. progress is what the client will have once
+// it has received the batch. The last batch is left for the caller to flush, because the notices of
 // the panel must be added first.
-func (b *batchWriter) makeRoom(reached Progress) error {
+func (b *batchWriter) makeRoom(progress Progress) error {
 	full := b.bytes >= batchBytes || len(b.batch.Times) == protocol.MaxBatchRows
 	due := full || time.Since(b.begun) >= batchAge
-	isLast := reached.Done == b.batch.Total
+	isLast := progress.Done == b.batch.Total
 	if !due || isLast {
 		return nil
 	}
-	b.delivered.Done = reached.Done
-	b.delivered.Rows = reached.Rows
+	b.delivered.Done = progress.Done
+	b.delivered.Rows = progress.Rows
 	return b.flush(true)
 }
 
@@ -173,7 +174,7 @@ func appendRows(dst, values []float64, rows []matchEntry) []float64 {
 	for i, m := range rows {
 		v := values[m.row()]
 		if v != v {
-			// Responses use only one bit pattern for NaN.
+			// v is NaN, for which responses use only one bit pattern.
 			v = protocol.Missing
 		}
 		dst[first+i] = v
@@ -206,7 +207,8 @@ func (b *batchWriter) addUnknown(key string, at int64) {
 	b.batch.Times = append(b.batch.Times, at)
 }
 
-// addKey adds a key to the batch, and returns its index plus 1.
+// addKey adds a key to the batch, and returns 1 + its index, the form that batchWriter.indexes
+// stores.
 func (b *batchWriter) addKey(key string) uint32 {
 	b.batch.Keys = append(b.batch.Keys, key)
 	b.bytes += len(key)

@@ -16,9 +16,9 @@ import (
 // A formula is evaluated at a moment: a point in time, together with the report types and the
 // declare dates that are visible. This file also encodes moments, so that shards can agree on them.
 
-// Share holds one shard's share of the values that all shards have computed together for a query.
-// Unlike the values in the cache, they cannot be evicted while the query runs. A View has a Share
-// only if the query runs on several shards.
+// Share holds the values that all shards have computed together for a query, as far as they belong
+// to this shard's subjects. Unlike the values in the cache, they cannot be evicted while the query
+// runs. A View has a Share only if the query runs on several shards.
 //
 // The type is unrelated to the method Plan.share, which merges a value across shards, and to
 // model.ShareBasis, which concerns stock splits.
@@ -36,12 +36,12 @@ func (s *Share) put(key *derivedKey, chunks [][]float64) {
 	s.formulas[*key] = chunks
 }
 
-// holdRows copies into the session's Share the formula values that rows.Subjects need at the moment
-// of rows. It does so for each formula in reads that needs other shards, and copies only the chunks
-// that contain these subjects.
+// holdRows prepares one moment of a formula's history (history.go). For each formula in reads that
+// needs other shards, it copies the values at that moment into the session's Share. It copies only
+// the chunks that contain rows.Subjects.
 //
-// The values come from source, to which holdRows first adds the values that are in the cache. It
-// reports whether all formulas were available, and otherwise copies nothing.
+// The values come from the Share source or, if they are not there, from the cache. holdRows reports
+// whether all formulas were available, and otherwise copies nothing.
 func (s *Session) holdRows(rows *Rows, source *Share, reads *model.Reads) bool {
 	service := s.universe.service
 	view := View{Root: s.universe.Root, History: s.universe.History, Share: source}

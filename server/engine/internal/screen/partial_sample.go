@@ -12,8 +12,8 @@ import (
 // (computeSample), and each shard receives the results for its own subjects (acceptResults).
 //
 // An encoded sample consists of the names of its groups, a flag for a second argument, the number
-// of members, and each member's group and arguments. A subject with a negative group does not count
-// as a member, and is left out.
+// of members, and each member's group and arguments. A subject with a negative group number does
+// not take part in the function, and is left out.
 
 // encodeSample encodes a shard's sample. Each node numbers the groups differently, so the message
 // includes their names, in the order of this node's numbers.
@@ -31,8 +31,9 @@ func (gl *groupLookup) encodeSample(s *expr.Sample) []byte {
 	// perMember estimates the encoded size of one member, in bytes.
 	const perMember = 18
 	w := make(partial.Writer, 0, perMember*members)
-	// The groups of "by = expression" already have names in the sample. The groups of an attribute,
-	// such as a tag, are named here.
+	// by.All means that the call names no attribute to group by. The sample then has its own names
+	// for the groups of "by = expression", or needs no names. The groups of an attribute, such as a
+	// tag, are named here.
 	names := s.Names
 	if !by.All {
 		for g := range groupCount {
@@ -56,23 +57,24 @@ func (gl *groupLookup) encodeSample(s *expr.Sample) []byte {
 }
 
 // computeSample joins the encoded samples of all shards, computes the function over them, and
-// returns the encoded results for each shard. joined is a copy of the coordinator's sample, which
-// identifies the function. Its arguments are replaced with those of all shards.
+// returns the encoded results for each shard. The parameter joined starts as a copy of the
+// coordinator's sample, which identifies the function, and then receives the arguments of all
+// shards.
 //
 // Named groups are matched by name. A sample without names has group numbers that mean the same on
 // all shards, and they must be below groupLimit.
-func computeSample(parts [][]byte, groupLimit int, m *expr.Machine, joined expr.Sample) ([][]byte, error) {
+func computeSample(encodedSamples [][]byte, groupLimit int, m *expr.Machine, joined expr.Sample) ([][]byte, error) {
 	var values, secondArgs []float64
 	var groups []int32
-	numbers := newGroupNumbers()
+	numbering := newGroupNumbers()
 	// The members of shard i end at index ends[i] in values.
-	ends := make([]int, len(parts))
-	for i, part := range parts {
-		r := partial.NewReader(part)
+	ends := make([]int, len(encodedSamples))
+	for i, encodedSample := range encodedSamples {
+		r := partial.NewReader(encodedSample)
 		// renumbered maps this shard's group numbers to the numbers in the joined sample.
 		var renumbered []int32
 		for _, name := range r.Strings() {
-			renumbered = append(renumbered, numbers.number(name))
+			renumbered = append(renumbered, numbering.number(name))
 		}
 		hasSecondArg := r.Bool()
 		for range r.Len() {
@@ -104,7 +106,7 @@ func computeSample(parts [][]byte, groupLimit int, m *expr.Machine, joined expr.
 	for _, v := range values {
 		encoded.Float(v)
 	}
-	results := make([][]byte, len(parts))
+	results := make([][]byte, len(encodedSamples))
 	start := 0
 	for i, end := range ends {
 		results[i] = encoded[valueBytes*start : valueBytes*end]

@@ -18,11 +18,12 @@ import (
 
 // HoldRows declares that the rows of the following Backtest become the holdings of a portfolio,
 // which changes the notices of the backtest. It gives the audit a memo, in which the dates share
-// their findings. Having a memo is also what marks an audit as simulated.
+// their findings. The audit has no separate flag for a portfolio: other code tests whether the memo
+// exists.
 func (p Plan) HoldRows() { p.Session.audit.memo = new(notices.Memo) }
 
 // cutNotice returns the notice arbitrary_cut if a limit cuts between tied matches, and otherwise
-// the zero Notice. group is the key of top_per, or nil.
+// the zero Notice. group is the key by which top_per groups the matches, or nil without top_per.
 //
 // It ranks the candidates with each limit raised by one, to see the first candidate that is cut
 // off. That overwrites page.onPage, so cutNotice must run before the page itself is ranked.
@@ -36,7 +37,8 @@ func (p Plan) cutNotice(q *protocol.Screen, group *expr.GroupKey) (_ protocol.No
 	requestedPage := page.cut
 	localFirstPage := p.Shards == nil && group == nil && requestedPage.Offset == 0
 	if localFirstPage && page.contenders() <= requestedPage.Limit {
-		// Every candidate that ties with the last holding is on the page too.
+		// All candidates that are at least as good as the last holding fit on the page, so no tie
+		// is cut.
 		return protocol.Notice{}, nil
 	}
 	limits := notices.Cut{Offset: requestedPage.Offset, Limit: requestedPage.Limit, Sorted: len(page.sortKeys) > 0}
@@ -56,8 +58,8 @@ func (p Plan) cutNotice(q *protocol.Screen, group *expr.GroupKey) (_ protocol.No
 
 	ranked := page.shardCandidates(&widenedTopPer, group, new(protocol.ScreenResult))
 	if p.Shards == nil {
-		// Only a merge fills in ranked.Rows, so a single node merges its candidates as the only
-		// part.
+		// Only a merge fills in ranked.Rows, so a single node merges its own candidates as if it
+		// were the only shard.
 		err = ranked.Merge([][]byte{ranked.Encode()})
 	} else {
 		err = p.Shards.MergePage(&ranked)

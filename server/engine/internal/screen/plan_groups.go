@@ -39,10 +39,10 @@ func (p Plan) Groups(q *protocol.Groups, r *protocol.GroupList) error {
 		return validate.BadRequest("columns: found %d at each of %d dates, expected at most %d in total",
 			len(q.Columns), len(q.Dates), maxDateColumns)
 	}
-	dates := s.beginDates(&dated)
+	timeline := s.beginDates(&dated)
 	rows := 0
 	for i, date := range q.Dates {
-		dates.moveTo(i)
+		timeline.moveTo(i)
 		var atDate protocol.GroupList
 		if err := p.groupsAt(&protocol.Groups{Screen: dated.Single(i), By: q.By}, len(q.Dates), &atDate); err != nil {
 			return err
@@ -88,8 +88,8 @@ func (p Plan) groupsAt(q *protocol.Groups, dateCount int, r *protocol.GroupList)
 	if err := u.budget.checkCost(cost, u.members.size(), dateCount, u.budget.countReporting); err != nil {
 		return err
 	}
-	m := s.machines.load(program)
-	groups, err := p.groupMatches(program, m.picks, grouping, r)
+	machines := s.machines.load(program)
+	groups, err := p.groupMatches(program, machines.picks, grouping, r)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (p Plan) groupsAt(q *protocol.Groups, dateCount int, r *protocol.GroupList)
 	if err := u.budget.checkCost(s.compiler.cost(program), groups.total, dateCount, countMembers); err != nil {
 		return err
 	}
-	err = p.groupColumns(m.shows, program.shows, q, groups, r)
+	err = p.groupColumns(machines.shows, program.shows, q, groups, r)
 	if err == nil && q.Notices {
 		s.audit.grouping = grouping.usages
 		s.audit.by = grouping.items
@@ -136,8 +136,8 @@ func (p Plan) groupMatches(program *screenProgram, m *expr.Machine, grouping *gr
 	}
 	err = p.share("groups", func(f *partial.Fold) {
 		f.Sum(&r.Universe, &r.Total, &r.Ungrouped, &groups.total)
-		// Merge only the keys of the map, which are the names of the groups. groups.order assigns
-		// their numbers afterwards.
+		// The shards need only the union of the groups' names, which are the keys of the map, so
+		// the callback for the values does nothing. groups.order numbers the groups afterwards.
 		partial.Map(f, &groups.byName, func(*int32) {})
 	})
 	namesAreNumbers := grouping.program.Type(0) == expr.Number
@@ -146,8 +146,9 @@ func (p Plan) groupMatches(program *screenProgram, m *expr.Machine, grouping *gr
 	return groups, cmp.Or(err, s.universe.budget.checkSize(groups.total, 0))
 }
 
-// groupColumns evaluates the sort keys and the columns of all groups, and fills in the page. These
-// values are equal for all members of a group, so any shard that has a member can supply them.
+// groupColumns evaluates the sort keys and the columns of all groups, and fills in the page. An
+// aggregate gives every member of a group the same value, so any shard that has a member can supply
+// the group's row.
 func (p Plan) groupColumns(m *expr.Machine, shows *expr.Program, q *protocol.Groups, groups *groupMembers,
 	r *protocol.GroupList) error {
 	s := p.Session

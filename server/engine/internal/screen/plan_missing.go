@@ -8,7 +8,7 @@ import (
 )
 
 // This file builds the notice missing_data, which says that a clause of a screen has no value for
-// most subjects. The clauses are the option among, the condition and the first sort key, and
+// most subjects. The clauses are the option "among", the condition and the first sort key, and
 // missing.go counts their missing values.
 //
 // A value can also be missing for reasons other than absent data. A few of the affected subjects
@@ -49,8 +49,8 @@ func (p Plan) missingNotice(q *protocol.Screen, program *screenProgram) (protoco
 }
 
 // diagnose returns the examples for one clause, which are the same on all shards. If the clause
-// reads no indicator, absent data cannot be the cause. It then returns no examples, and the shards
-// exchange no messages.
+// reads no indicator, absent data cannot be the cause. diagnose then returns no examples, and the
+// shards exchange no messages.
 func (p Plan) diagnose(d *diagnoser, rows *missingRows) ([]notices.Example, error) {
 	if err := d.findSuspects(); err != nil {
 		return nil, err

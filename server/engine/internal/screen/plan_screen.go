@@ -13,10 +13,10 @@ import (
 // This file runs screens: at one date (Screen), at many dates (Backtest), and in prepared form
 // (Execute). All three end in Plan.run, which produces the result of one date.
 //
-// A screen compiles to two programs. The program picks evaluates the condition and the sort keys
+// A screen compiles to two programs. The program "picks" evaluates the condition and the sort keys
 // for all members, and the matches become candidates for the page (rank.go). The page is the part
-// of the sorted matches that the request's offset and limit select. The program shows then computes
-// the output columns, usually for the page alone.
+// of the sorted matches that the request's offset and limit select. The program "shows" then
+// computes the output columns, usually for the page alone.
 
 // Screen runs a screen at one date, and stores the result in r.
 func (p Plan) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
@@ -29,7 +29,8 @@ func (p Plan) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
 
 // prepareScreen resets r, opens the universe of a screen, and compiles the screen. It returns:
 //
-//   - The screen to run. This is q, unless q has the field Only (rowfilter.go).
+//   - The screen to run. This is q, unless q has the field Only, which is translated into ordinary
+//     fields (rowfilter.go).
 //   - The key by which top_per groups the matches, or nil without top_per.
 //   - The compiled program.
 func (p Plan) prepareScreen(q *protocol.Screen, r *protocol.ScreenResult) (
@@ -53,7 +54,7 @@ func (p Plan) prepareScreen(q *protocol.Screen, r *protocol.ScreenResult) (
 	return q, group, program, err
 }
 
-// checkBacktest rejects a screen at many dates that has the field at, or that lacks its dates or
+// checkBacktest rejects a screen at many dates that has the field "at", or that lacks its dates or
 // known_at.
 func checkBacktest(q *protocol.Backtest) error {
 	switch {
@@ -66,8 +67,8 @@ func checkBacktest(q *protocol.Backtest) error {
 }
 
 // checkKnowledge rejects a screen at many dates whose known_at is absent or out of range. known_at
-// limits the declare dates of the reports that each date sees. q.Known holds its form, and q.Lag
-// holds the number of days in a form such as "at+30d".
+// limits the declare dates of the reports that each date sees. q.Known says which kind of limit the
+// request gives, and q.Lag holds the number of days in a limit such as "at+30d".
 func checkKnowledge(q *protocol.Backtest) error {
 	lacksDay := q.Known == protocol.KnownByDay && !q.KnownAt.Given
 	invalidForm := q.Known > protocol.KnownLatest
@@ -83,8 +84,9 @@ func checkKnowledge(q *protocol.Backtest) error {
 }
 
 // ListMatches asks the next call of Backtest for an additional output. At each date, Backtest then
-// fills batch with one row for every match, on the page or not, whose only column is the first sort
-// key. The backtest must have a sort key. batch.Keys is kept from one date to the next.
+// fills batch with one row for every match, on the page or not. The only column of these rows is
+// the first sort key. The backtest must have a sort key. batch.Keys is kept from one date to the
+// next.
 //
 // On shards, batch stays untouched, because shards exchange only the candidates for the page.
 func (p Plan) ListMatches(batch *protocol.PanelBatch) {
@@ -149,9 +151,9 @@ func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult
 	return nil
 }
 
-// Execute runs a prepared screen with the constants, the dates and the page that change supplies.
-// If change has dates, Execute runs a Backtest, to which it passes done and send. Otherwise it runs
-// a Screen.
+// Execute runs a prepared screen with the constants, the dates and the page of one execution, which
+// are in the argument change. If that has dates, Execute runs a Backtest, which uses the arguments
+// done and send. Otherwise it runs a Screen.
 func (p Plan) Execute(prepared *Prepared, change *protocol.ScreenChange, done *int, r *protocol.ScreenResult,
 	send func() error) error {
 	s := p.Session
@@ -173,9 +175,10 @@ func (p Plan) Execute(prepared *Prepared, change *protocol.ScreenChange, done *i
 	return p.Screen(&execution.single, r)
 }
 
-// run produces the result of a screen at the current date. It applies the options fresh and among,
-// finds and sorts the matches, and computes the page's columns and the notices. The universe must
-// be open, and the machines must have loaded the program. group is nil without top_per.
+// run produces the result of a screen at the current date. It applies the options "fresh" and
+// "among", finds and sorts the matches, and computes the page's columns and the notices. The
+// universe must be open, and the machines must have loaded the program. group is nil without
+// top_per.
 func (p Plan) run(q *protocol.Screen, program *screenProgram, machines *screenMachines, group *expr.GroupKey,
 	r *protocol.ScreenResult) (err error) {
 	s := p.Session
@@ -199,8 +202,8 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, machines *screenMa
 		return err
 	}
 	// If the rows become the holdings of a portfolio, a notice says when a tie decides which
-	// matches make the page. Finding out ranks the candidates too, so it must come before the page
-	// is ranked.
+	// matches make the page. cutNotice ranks the candidates in its own way, so it must run before
+	// the page is ranked.
 	cutNotice, err := p.cutNotice(q, group)
 	if err != nil {
 		return err
@@ -224,7 +227,7 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, machines *screenMa
 }
 
 // computeColumns computes the output columns for this node's rows of the page, and stores them in
-// r.Columns. The machine m must have loaded the program shows.
+// r.Columns. The machine m must have loaded the program "shows".
 func (p Plan) computeColumns(q *protocol.Screen, shows *expr.Program, m *expr.Machine, r *protocol.ScreenResult) error {
 	s := p.Session
 	if err := s.universe.budget.checkSize(len(s.page.onPage), resultWidth(q)); err != nil {
@@ -258,11 +261,12 @@ func (p Plan) mergePage(q *protocol.Screen, shows *expr.Program, m *expr.Machine
 	if err := s.universe.budget.checkSize(len(page.Rows), resultWidth(q)); err != nil {
 		return err
 	}
-	// For a short page, each shard computes the columns of all its candidates, which saves the
-	// round trip that would tell it which candidates are on the page.
-	// Notices need the exact rows, however, and with top_per the number of candidates is unbounded.
-	endsEarly := s.page.cut.Offset <= partial.MaxShortPage-s.page.cut.Limit
-	isShort := endsEarly && s.universe.service.checkSize(partial.MaxShortPage, resultWidth(q)) == nil
+	// Normally a shard asks which of its candidates are on the merged page, and computes only their
+	// columns. For a short page, it saves that round trip, and computes the columns of all its
+	// candidates. That shortcut is not taken with notices, which need the exact rows, nor with
+	// top_per, where the number of candidates is unbounded.
+	fewCandidates := s.page.cut.Offset <= partial.MaxShortPage-s.page.cut.Limit
+	isShort := fewCandidates && s.universe.service.checkSize(partial.MaxShortPage, resultWidth(q)) == nil
 	if !isShort || q.Notices || group != nil {
 		// Keep only this shard's candidates that are on the merged page.
 		chosen, err := p.Shards.OnPage(&page)

@@ -20,12 +20,12 @@ import (
 //   3. Each shard receives the results for its own members.
 //
 // Functions that use each other's results, as in rank(close - mean(close)), take one such round
-// each. Package expr calls a round a stage of the machine.
+// each. Package expr calls a round a stage, and so does computeUnit. Such a stage of the machine
+// takes several stages of the plan, which are single exchanges between the shards.
 //
 // A formula is a column that the catalog defines by an expression. If a formula needs other shards,
 // a local step cannot compute it on demand. The plan therefore evaluates the formula in advance,
-// and keeps the values in the query's Share, where the local steps find them. The moment of a
-// formula is the point in time at which it is evaluated.
+// and keeps the values in the query's Share, where the local steps find them.
 
 // computeFunctions computes, over the members of u, the functions of the universe in the program
 // that m has loaded. The caller must then call m.Finish, which evaluates the rest of the program.
@@ -95,7 +95,8 @@ func (p Plan) computeSamples(u *universe, m *expr.Machine, samples []expr.Sample
 		parts, err := p.Shards.Gather("sample", u.groups.encodeSample(&samples[i]))
 		// Only the coordinator gets parts.
 		if parts != nil {
-			// This bound on the numbers of groups guards against a malformed message.
+			// No valid message has a group number this high, even if every subject has the maximum
+			// number of tags, and each tag forms its own group.
 			groupLimit := (1 + int(u.Root.SubjectLimit())) * protocol.MaxTags
 			results[i], err = computeSample(parts, groupLimit, m, samples[i])
 		}
@@ -202,8 +203,8 @@ func (p Plan) Formulas(e *model.Evaluation, reads *model.Reads) error {
 // every moment that any shard lacks, but each shard keeps only the values that its own rows need.
 func (p Plan) FormulasOfRows(slot int, shareBasis model.ShareBasis, ownRows []Rows, reads *model.Reads) error {
 	s := p.Session
-	// Both maps are keyed by the encoded moment. lacking is a set, in the form of counts because
-	// shards can merge counts.
+	// Both maps are keyed by the encoded moment. The map named lacking is the set of moments whose
+	// values are not cached. Its values are counts only because shards can merge counts.
 	lacking := map[string]int{}
 	subjects := map[string][]uint32{}
 	for i := range ownRows {

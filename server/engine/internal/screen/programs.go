@@ -24,7 +24,8 @@ import (
 type screenProgram struct {
 	// catalog is the catalog with which the programs were compiled.
 	catalog *model.Catalog
-	// picks evaluates the condition and the sort keys, and shows computes the output columns.
+	// The program "picks" evaluates the condition and the sort keys, and the program "shows"
+	// computes the output columns.
 	picks *expr.Program
 	shows *expr.Program
 	// formats holds the display formats of the columns; see protocol.ScreenResult.
@@ -38,24 +39,27 @@ type screenProgram struct {
 	// reads returns the tables, formulas and other subjects that the programs read.
 	reads func() *model.Reads
 
-	// units lists the units from which picks and shows are linked. It is empty if they are not
-	// linked. A unit is itself a screenProgram, which has its program in picks and has no shows.
+	// units lists the separately compiled parts from which both programs are linked. It is empty if
+	// they are not linked. A unit is itself a screenProgram, which uses only the field picks, and
+	// leaves the field shows nil.
 	units []*screenProgram
 	// keptBytes is the memory that the cache counts for the program. screenPrograms.mu guards it.
 	keptBytes int
-	// holders is a reference count. The cache's map counts as one holder, and so does each use of
-	// this unit by a program that has holders. screenPrograms.mu guards holders.
+	// holders is a reference count, and the cache counts the program's memory while it is positive.
+	// The entry in the cache's map is one reference. A unit has one more for each use by a linked
+	// program that is itself referenced. screenPrograms.mu guards the count.
 	holders int
 
-	// usages caches how the expressions use their data, which the audit needs for notices. The same
-	// shape may also occur as the option among, where it has other usages, amongUsages.
+	// usages caches how the expressions use their data, which the audit needs for notices. A screen
+	// and an option "among" can have the same shape but different usages, so amongUsages caches
+	// those of the option.
 	usages, amongUsages cachedUsages
 
 	// thresholds and suspects cache what the diagnosis of a screen finds in the program's
 	// expressions (diagnosis.go). thresholds holds the result of diagnoser.thresholds.
 	thresholds atomic.Pointer[[]int]
-	// suspects holds the results of diagnoser.findSuspects, indexed by the item of picks that was
-	// examined.
+	// suspects holds the results of diagnoser.findSuspects, indexed by the expression of the
+	// program "picks" that was examined.
 	suspects [2]atomic.Pointer[expr.Suspects]
 }
 
@@ -65,7 +69,7 @@ type programKind uint8
 const (
 	// screenKind compiles all expressions together.
 	screenKind programKind = iota
-	// groupsKind moves the sort keys to the program shows, for a request for groups.
+	// groupsKind moves the sort keys to the program "shows", for a request for groups.
 	groupsKind
 	// linkedKind links the programs from units, if possible (link.go).
 	linkedKind
@@ -73,9 +77,9 @@ const (
 	unitKind
 )
 
-// kindOf returns how a screen and its option among are compiled. Filters, the field select and sort
-// keys can combine a screen's columns in too many ways to compile each combination, so a screen
-// that combines its columns in one of these ways is linked.
+// kindOf returns how a screen and its option "among" are compiled. Filters, the field "select" and
+// sort keys can combine a screen's columns in too many ways to compile each combination, so a
+// screen that combines its columns in one of these ways is linked.
 func kindOf(q *protocol.Screen) programKind {
 	combinesColumns := len(q.Filters) > 0 || len(q.Select) > 0 || len(q.Sort) > 1
 	if len(q.Columns) > 0 && combinesColumns {
@@ -109,8 +113,9 @@ type screenPrograms struct {
 // compiles the screen only if no program is cached for its shape.
 func (s *screenPrograms) programFor(q *protocol.Screen, names screenCatalog, e *expressions,
 	kind programKind) (*screenProgram, error) {
-	// Scanning yields the shape and the constants, and is much cheaper than parsing. If it fails,
-	// parsing and compiling still run, and their errors take precedence.
+	// Scanning yields the shape and the constants, and is much cheaper than parsing. If the scan
+	// fails, the screen is still parsed and compiled, and the scan's error is returned only if
+	// these steps find none.
 	scanErr := e.scan(q, names, kind)
 	if scanErr == nil {
 		if p := s.find(names, e.shape.Key); p != nil {
@@ -214,8 +219,8 @@ func (s *screenPrograms) adjustHolders(p *screenProgram, delta int) {
 	}
 }
 
-// typeOfKey returns the type of sort key i. The sort keys are in shows for groups, and otherwise in
-// picks.
+// typeOfKey returns the type of sort key i. The sort keys are in the program "shows" in a request
+// for groups, and otherwise in the program "picks".
 func (s *screenProgram) typeOfKey(e *expressions, i int) expr.Type {
 	if e.grouped {
 		return s.shows.Type(i)

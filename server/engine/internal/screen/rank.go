@@ -17,21 +17,21 @@ import (
 // earlier in the result, whether the order is ascending or descending. A missing value has the
 // largest key, rank.Last.
 //
-// Most screens request a short page of many matches. For the top 20, say, the set tracks the 20
-// best first sort keys so far. The worst of these is the threshold, and a match that is worse than
-// the threshold is dropped at once. A match that ties with the threshold is kept, because later
-// sort keys may decide in its favor.
+// Most screens request a short page of many matches. For the top 20, say, the candidateSet tracks
+// the 20 best first sort keys so far. The worst of these is the threshold, and a match that is
+// worse than the threshold is dropped at once. A match that ties with the threshold is kept,
+// because later sort keys may decide in its favor.
 
 // candidateSet collects the subjects that satisfy the condition of a screen, and sorts them.
 type candidateSet struct {
 	list []candidate
 	// keys holds the encoded sort keys. Sort key k of candidate i is at i*len(sortKeys)+k.
 	keys []uint64
-	// texts has the same layout as keys, and holds the sort keys that are texts. rankTexts encodes
-	// them into keys.
+	// texts holds the sort values that are texts, in the same layout as the field keys. rankTexts
+	// encodes them into that field.
 	texts    []string
 	sortKeys []candidateKey
-	// order holds indexes into list, in sort order.
+	// order holds indexes into the list of candidates, in sort order.
 	order []int32
 
 	// need is the number of best candidates that the page requires, or keepAllCandidates.
@@ -118,9 +118,9 @@ func (c *candidateSet) add(blockIndex int, passed *expr.Bits, block *subjectBloc
 		contenders := c.filterContenders(passed, results.Numbers(c.sortKeys[0].item))
 		passed = &contenders
 	}
-	for word, left := range passed {
-		for ; left != 0; left &= left - 1 {
-			i := word*64 + bits.TrailingZeros64(left)
+	for word, bitsLeft := range passed {
+		for ; bitsLeft != 0; bitsLeft &= bitsLeft - 1 {
+			i := word*64 + bits.TrailingZeros64(bitsLeft)
 			place := int32(blockIndex*expr.BlockSize + i)
 			c.list = append(c.list, candidate{number: block.Number(i), place: place, group: ungroupedCandidate})
 		}
@@ -136,9 +136,9 @@ func (c *candidateSet) add(blockIndex int, passed *expr.Bits, block *subjectBloc
 	c.addKeys(added, results)
 }
 
-// filterContenders returns the rows of passed that may still reach the page, and adds their first
-// sort keys to c.best. values holds the first sort value of each row. A row cannot reach the page
-// if c.need other rows have a better first sort key.
+// filterContenders returns the matching rows that may still reach the page, and adds their first
+// sort keys to c.best. passed marks the block's matches, and values holds the first sort value of
+// each row. A row cannot reach the page if c.need other rows have a better first sort key.
 //
 // Once there is a threshold, the whole block is compared with it before any value is encoded as a
 // key. Only about a hundred of 5,000 subjects then have to be encoded.
@@ -202,7 +202,7 @@ func (c *candidateSet) addKeys(added []candidate, results *expr.Results) {
 	c.keys = buffers.Grown(c.keys, stride*len(added))
 	for k, key := range c.sortKeys {
 		if key.typ == expr.Text {
-			// Grow texts to the length of keys. A screen without text keys leaves texts empty.
+			// Grow c.texts to the length of c.keys. A screen without text keys leaves it empty.
 			c.texts = buffers.Grown(c.texts, start+stride*len(added)-len(c.texts))
 			texts := results.Texts(key.item)
 			for i := range added {
@@ -230,7 +230,7 @@ func (c *candidateSet) rankTexts() {
 			items = append(items, rank.Item{Place: uint32(i)})
 			texts = append(texts, c.texts[i*len(c.sortKeys)+k])
 		}
-		// Texts sets the Key of each item, such that the keys sort as the texts do.
+		// Direction.Texts sets the Key of each item, such that the keys sort as the texts do.
 		key.direction.Texts(items, texts)
 		for i := range items {
 			c.keys[i*len(c.sortKeys)+k] = items[i].Key
@@ -284,10 +284,10 @@ func (c *candidateSet) firstByOneKey(n int, rt *model.Root) []int32 {
 	return c.order
 }
 
-// firstOfGroups applies top_per to ordered, which holds indexes into c.list in sort order. It keeps
-// the first limit candidates of each group, and drops candidates without a group. The result
-// overwrites ordered.
-func (c *candidateSet) firstOfGroups(ordered []int32, limit int) []int32 {
+// firstOfGroups applies top_per to the candidates, which are given as indexes into c.list in sort
+// order. It keeps at most perGroup candidates from the start of each group, and drops candidates
+// without a group. The result overwrites the argument.
+func (c *candidateSet) firstOfGroups(ordered []int32, perGroup int) []int32 {
 	c.taken = c.taken[:0]
 	kept := ordered[:0]
 	for _, index := range ordered {
@@ -299,7 +299,7 @@ func (c *candidateSet) firstOfGroups(ordered []int32, limit int) []int32 {
 			c.taken = buffers.Grown(c.taken, group+1-len(c.taken))
 		}
 		c.taken[group]++
-		if int(c.taken[group]) <= limit {
+		if int(c.taken[group]) <= perGroup {
 			kept = append(kept, index)
 		}
 	}

@@ -25,9 +25,9 @@ type Condition struct {
 	// At is the latest report date that the condition sees in tables other than the ranking's
 	// table.
 	At protocol.Instant
-	// Known is the query's known_at, the latest declare date that the condition sees. Other tables
-	// need it separately from Filter, which omits the limit if it hides no report of the ranking's
-	// table.
+	// Known is the query's known_at, the latest declare date that the condition sees. Filter has
+	// the same limit, but omits it if it hides no report of the ranking's table. Other tables
+	// therefore take the limit from this field.
 	Known protocol.Instant
 	// Slot identifies the ranking's table.
 	Slot int
@@ -50,7 +50,8 @@ func (s *Session) openCondition(c *Condition, program *screenProgram) error {
 	if !c.Subjects.Distinct {
 		numbers = u.Root.Distinct(&u.resolver, numbers)
 	}
-	// The cost counts the subjects of all shards, and cross-sections start from all of them too.
+	// Before the list is reduced to this shard, keep the subjects of all shards: their number for
+	// the cost, and the list for cross-sections.
 	totalSubjects := len(numbers)
 	u.scope = universeScope{ranked: numbers, ofRanking: true}
 	if c.Dates.Empty {
@@ -61,8 +62,8 @@ func (s *Session) openCondition(c *Condition, program *screenProgram) error {
 		numbers = u.Root.AppendOwned(nil, numbers)
 	}
 	u.openRanking(c, numbers)
-	// openRanking has made the blocks pieces of the list. Switch to chunks if the members are dense
-	// enough, so that the condition shares the cached columns of screens.
+	// openRanking has divided the list itself into blocks. Switch to chunks if the members are
+	// dense enough, so that the condition shares the cached columns of screens.
 	u.members.partition(numbers)
 	// Estimate how many subjects of all shards have a report, from the fraction on this shard.
 	countReporting := func() int { return u.budget.countReporting() * totalSubjects / max(len(numbers), 1) }

@@ -17,7 +17,8 @@ type sweepSchedule struct {
 	service *Service
 	reader  *pit.Reader
 
-	// timeline is nil unless this universe has begun the timeline.
+	// timeline is set only in the universe that has called beginTimeline. Other universes reach the
+	// timeline through their sweep.
 	timeline *timeline
 	// sweep is nil in a query at a single date without cross-sections.
 	sweep *sweep
@@ -36,6 +37,7 @@ func (s *sweepSchedule) beginTimeline(dates []pit.Date, subjects int) *timeline 
 	t := &timeline{dates: dates, memory: memory}
 	t.root = &sweep{timeline: t, ownSlot: s.reader.Own}
 	chunks := subjects/model.ChunkRows + 1
+	// No column has been swept yet, so estimate the memory that one date will need.
 	t.dateBytes = assumedColumns * chunks * chunkDateBytes
 	s.timeline = t
 	s.manyDates = len(dates) > 1

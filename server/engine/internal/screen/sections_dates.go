@@ -7,9 +7,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// This file defines the dates at which cross-sections (sections.go) are computed, and the kinds by
-// which cross-sections are grouped. All shards compute the same cross-sections at the same dates,
-// so both have a fixed order, and dates have an encoding.
+// A cross-section is a function of the universe inside a function over time (sections.go). It must
+// be computed for each step of the enclosing window. This file defines the dates of these
+// computations, and the kinds by which cross-sections are grouped. All shards must do the same
+// computations in the same order, so dates and kinds have a fixed order, and dates have an
+// encoding.
 
 // sectionKind classifies cross-sections. Cross-sections of the same kind are computed together, in
 // one screen at many dates.

@@ -102,8 +102,8 @@ func (s *Service) TimeIndex() *timeindex.Cache { return s.columns.index }
 func (s *Service) AlwaysAdmitResults() { s.columns.seen.admitResults = true }
 
 // CacheCounts describes the column cache. views is the number of columnViews that queries can find,
-// and derived is the number of derived columns. unowned counts the resident views that belong to
-// none of these derived columns, such as the views of stored columns.
+// and derived is the number of derived columns. unowned counts the views in the cache that belong
+// to no derived column of the directory, such as the copies of stored columns.
 func (s *Service) CacheCounts() (views, unowned, derived int) {
 	c := &s.columns
 	c.mu.Lock()
@@ -117,7 +117,8 @@ func (s *Service) CacheCounts() (views, unowned, derived int) {
 		}
 	}
 	for _, v := range c.resident {
-		// A view that has been replaced may still be resident, but its pointer has moved on.
+		// A view that has been replaced may still take memory, but queries no longer find it
+		// through its pointer, v.slot.
 		if v.slot.Load() == v {
 			views++
 		}
@@ -160,10 +161,10 @@ type Host interface {
 	Staleness() protocol.Staleness
 	// LateTables returns the tables that lack data which a calendar expects.
 	LateTables() []protocol.TableDelay
-	// AsOf returns an as-of view of the table in a slot: a table whose newest reports are the
-	// reports that filter and dates select, so that a past date can be read like the present.
-	// subjects is the number of subjects that the query will read. AsOf returns nil if no such view
-	// exists and building one is not worthwhile for so few subjects.
+	// AsOf returns an as-of view of the table in a slot. The view's newest reports are the current
+	// reports under the given filter and range of dates, so that a past date can be read like the
+	// present. subjects is the number of subjects that the query will read. AsOf returns nil if no
+	// such view exists and building one is not worthwhile for so few subjects.
 	AsOf(slot int, filter *series.Filter, dates *model.DateRange, subjects int) (*model.Table, error)
 	// DisableBuilds stops AsOf from building tables for the rest of the query.
 	DisableBuilds()

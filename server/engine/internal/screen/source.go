@@ -11,9 +11,9 @@ import (
 // subject's series for its current report always works, and the embedded pit.Block does that, but
 // it is the slowest way. The methods here choose a faster source where one applies:
 //
-//   - The table's chunks, if the current reports are the newest reports of the table or of an as-of
-//     view. pit.Table.Shown is that table, and is nil otherwise. The column cache keeps contiguous
-//     copies of a chunk's columns (columnviews.go).
+//   - The chunks of pit.Table.Shown. That is a snapshot whose newest reports are the current
+//     reports: the table itself, or an as-of view. It is nil if there is no such snapshot. The
+//     column cache keeps contiguous copies of a chunk's columns (columnviews.go).
 //   - A derived column, which caches the values of a chunk at one date (derivation.go).
 //   - The time index, which finds the reports of a chunk at any past date. It serves the dates that
 //     are not worth caching (admission.go).
@@ -31,13 +31,13 @@ type subjectBlock struct {
 	// deriving is set if the block computes values for a derived column or for the sweep, on behalf
 	// of another block.
 	deriving bool
-	// live is set if that derived column is an expression of the newest reports, which writes keep
-	// changing; see derivedUse.
+	// live is set if the block computes a derived column that follows the newest data; see
+	// derivedUse.live.
 	live bool
 
 	// derivation is nil until the block reads a derived column.
 	derivation *derivation
-	// dates is the buffer that days returns.
+	// dates is the buffer that the method days returns.
 	dates []float64
 }
 
@@ -90,8 +90,8 @@ func (s *subjectBlock) tryDirectRead(table *pit.Table) bool {
 }
 
 // dropUnreported removes the members that have no visible report in the query's table. It uses the
-// source that the block's columns will use too. A cache or a sweep shows such members by a missing
-// report date.
+// same source as the block's columns will, so that nothing is searched twice. In a cache or a
+// sweep, such members have a missing report date.
 func (s *subjectBlock) dropUnreported() {
 	table := s.universe.reader.OwnTable()
 	if s.tryDirectRead(table) {
@@ -131,22 +131,24 @@ func (s *subjectBlock) keepReportedInChunk(t *model.Table) {
 }
 
 // Numbers implements expr.Source. It returns a column's value for each row, from the report that
-// place selects. It tries the sources in this order: a direct read, the sweep, a derived column,
-// the table's chunk, and the series. The result is either dst or shared memory, which the caller
-// must not modify.
+// the argument place selects. It tries the sources in this order: a direct read, the sweep, a
+// derived column, the table's chunk, and the series. The result is either dst or shared memory,
+// which the caller must not modify.
 func (s *subjectBlock) Numbers(place expr.Place, column int, dst []float64) []float64 {
 	if place.Formula {
 		return s.formulaNumbers(place.Table, column, dst)
 	}
 	if place.Flow != expr.AsFiled {
-		// A reading such as sq or ttm combines several reports, so it needs the series.
+		// A single quarter (sq) or a trailing year (ttm) combines several reports, so it needs the
+		// series.
 		return s.Block.Numbers(place, column, dst)
 	}
 	table := s.universe.reader.Table(place.Table)
 	// adjusted is set if the column's values must be adjusted for stock splits.
 	_, adjusted := s.universe.reader.SplitsOf(place.Table, column)
 	readsCurrent := place.Earlier == 0
-	// The time index has only unadjusted values, but a daily table is read from its series.
+	// A direct read normally uses the time index, which has only unadjusted values. A daily table
+	// is read from its series instead, which works for adjusted values too.
 	mayReadDirectly := readsCurrent && (!adjusted || table.Rules().Daily)
 	if mayReadDirectly && s.tryDirectRead(table) {
 		if table.Rules().Daily {
@@ -173,7 +175,8 @@ func (s *subjectBlock) Numbers(place expr.Place, column int, dst []float64) []fl
 		return s.dropOld(table, s.cachedAt(table, column, dst), place.Within, dst)
 	case table.Shown != nil && s.readsChunk():
 		values := s.chunkColumn(table.Shown.Chunk(s.Chunk), column, dst)
-		// In the query's own table, every member has a report, and no maximum age applies.
+		// place.Other is false if the column is in the query's own table, and has no maximum age.
+		// Every member then has a report that counts.
 		if !place.Other {
 			return values
 		}
@@ -218,8 +221,9 @@ const adjustedID = "per share"
 // adjustedNumbers returns a column that is adjusted for stock splits. The adjusted values of the
 // current reports are cached, because finding the splits takes a scan for each subject.
 func (s *subjectBlock) adjustedNumbers(place expr.Place, column int, dst []float64) []float64 {
-	// Only current reports are cached. A block that computes another derived column uses this cache
-	// only if that column is live, and so is recomputed often.
+	// Read without the cache in two cases. An earlier report is never cached. A block that is
+	// computing another derived column needs the values only once, unless that column is live, and
+	// so is recomputed after writes.
 	if place.Earlier != 0 || s.deriving && !s.live {
 		return s.Block.Numbers(place, column, dst)
 	}
@@ -271,8 +275,8 @@ func (s *subjectBlock) chunkColumn(c *model.Chunk, column int, dst []float64) []
 	return dst
 }
 
-// headsOf returns an attribute of the current reports, such as their report date. It gives the same
-// result as pit.Block.Heads, but uses a cache or the sweep if possible.
+// headsOf returns one item of the current reports' metadata, such as their report date. It gives
+// the same result as pit.Block.Heads, but uses a cache or the sweep if possible.
 func (s *subjectBlock) headsOf(table *pit.Table, attribute expr.Attribute, dst []float64) []float64 {
 	if s.tryDirectRead(table) {
 		return s.Heads(table.Slot, attribute, dst)
@@ -331,8 +335,8 @@ func (s *subjectBlock) Texts(a expr.Attribute, dst []string) []string {
 	return pit.Labels(s.universe.Root, a, s.Values(a, numbers[:len(dst)]), dst)
 }
 
-// costPerSpare is the cost of functions over time that counts as one uncached value in the
-// allowance of a quick screen (quick.go).
+// costPerSpare converts the cost of functions over time into the allowance of a quick screen, which
+// is counted in uncached values (quick.go). This much cost counts as one value.
 const costPerSpare = 512
 
 // Walk implements expr.Walker. It finds the reports that a function over time reads, for a batch of

@@ -40,20 +40,20 @@ type sweep struct {
 	// noOwnSweepSlot in the sweep of a formula of another table.
 	ownSlot int
 	columns map[sweptKey]*sweptColumn
-	// tracks says which reports each date sees (sweep_tracks.go). It is indexed by table slot, and
-	// then by row.
+	// tracks holds a pit.Track for each series, which says which of its reports is current at each
+	// date (sweep_tracks.go). It is indexed by table slot, and then by row.
 	tracks map[int][]*pit.Track
 	// sections holds the results of cross-sections by their id.
 	sections map[string]*sectionResults
-	// inner holds the sweeps of other universes at the same dates. The key is the *model.Formula or
-	// the *optionCondition of among to which the universe belongs.
+	// inner holds the sweeps of other universes at the same dates. The key is the owner of that
+	// universe: a *model.Formula, or the *optionCondition of the option "among".
 	inner map[any]*sweep
 	// rows maps subject numbers to consecutive rows, so that a short list of scattered subjects
-	// needs few chunks. It is used if the first block of the tile was a list. If rows is nil, a
+	// needs few chunks. It is used if the first block of the tile was a list. If the map is nil, a
 	// subject's row is its number.
 	rows map[uint32]uint32
-	// rowsChosen is set once the tile has chosen whether to use rows. The choice then stays fixed
-	// until the tile ends.
+	// rowsChosen is set once the sweep has decided whether to use the map in the field rows. The
+	// choice then stays fixed until the tile ends.
 	rowsChosen bool
 	// bytes is the memory that the sweep has reserved for the current tile.
 	bytes int
@@ -71,9 +71,9 @@ const noOwnSweepSlot = -1
 type sweptKey struct {
 	slot int
 	derivedID
-	// walkOnly is set in the pass that only visits the steps of a function over time, to find the
-	// days at which its cross-sections are needed (sections.go). Such a column stores no values,
-	// and only records which rows have been visited.
+	// walkOnly is set for a dry run of a function over time. The dry run visits the function's
+	// steps only to learn on which days its cross-sections are needed (sections.go). Such a column
+	// stores no values, and only records which rows have been visited.
 	walkOnly bool
 }
 
@@ -94,10 +94,11 @@ type sweptColumn struct {
 	// function computes the column. It is set only for a function over time.
 	function expr.SweptColumn
 	inputs   *expr.Inputs
-	// splits lists the sources of the split ratios that adjust the column's inputs.
+	// splits lists the sources of the stock splits that adjust the column's inputs.
 	splits []pit.SplitSource
-	// repeatable is set if a value stays valid until another report or split becomes visible. The
-	// column must then read no daily table, and depend on nothing else that changes with the date.
+	// repeatable is set if a value stays valid until another report or stock split becomes visible.
+	// The column must then read no daily table, and depend on nothing else that changes with the
+	// date.
 	repeatable bool
 	// chunks is indexed by row/256. An entry is nil until one of its rows is needed.
 	chunks []*sweptChunk
@@ -105,8 +106,7 @@ type sweptColumn struct {
 
 // sweptChunk holds the values of 256 rows of a column, at the dates of a tile.
 type sweptChunk struct {
-	// filledUntil holds, for each row, the date at which the row's computed values end,
-	// exclusively.
+	// filledUntil holds, for each row, the first date after the row's computed values.
 	filledUntil [model.ChunkRows]uint16
 	// complete marks the rows that sliding has filled to the end of the tile, so that a block can
 	// skip them without looking at filledUntil.
@@ -155,8 +155,8 @@ func (s *sweep) innerSweep(key any, slot int) *sweep {
 
 // tooLateFor reports whether a formula is first computed so late in a tile that it should not be
 // swept. That happens when the cache had the formula's values for the earlier dates, and a new
-// price has invalidated only the last dates. A sweep would locate all subjects at all dates of the
-// tile, whereas a single date finds the unchanged subjects in the cache.
+// price has invalidated only the last dates. A sweep would find the current reports of all subjects
+// at all dates of the tile, whereas a single date finds the unchanged subjects in the cache.
 func (s *sweep) tooLateFor(f *model.Formula) bool {
 	// The last trading days of exchanges may differ by up to a week.
 	const lastDates = 5
@@ -231,7 +231,7 @@ func (s *sweep) reserve(r *pit.Reader, bytes int) {
 // result's page are swept only if they are a large part of the table. Otherwise the next date
 // probably has other subjects on its page, and the values computed ahead would be wasted.
 func (u *universe) sweeping() bool {
-	// A page is swept if it has at least 1/maxTableToPage of the table's subjects.
+	// A page is swept if it has at least an eighth of the table's subjects.
 	const maxTableToPage = 8
 	return u.dates.tiled() &&
 		(!u.members.paged || u.members.count()*maxTableToPage >= u.Root.Table(u.reader.Own).SeriesCount())
@@ -294,8 +294,8 @@ func (s *subjectBlock) sweptColumn(key sweptKey, inputs *expr.Inputs) *sweptColu
 	if c := sw.columns[key]; c != nil {
 		return c
 	}
-	// A universe that is a list gets consecutive rows. A page does not, because it was picked from
-	// chunks, and the next date reads chunks again.
+	// A universe that is a list gets consecutive rows. The list of a result's page does not,
+	// because it was picked from chunks, and the next date reads chunks again.
 	if !sw.rowsChosen && !s.readsChunk() && !u.members.paged {
 		sw.rows = map[uint32]uint32{}
 	}
@@ -354,8 +354,8 @@ func (s *sweep) chunkOf(r *pit.Reader, c *sweptColumn, row uint32) *sweptChunk {
 	if c.walkOnly {
 		return c.chunks[k]
 	}
-	// Count the chunk even if it gets no pages, so that the next tile is short enough to have room
-	// for it.
+	// dateBytes measures the memory that one date needs, and so determines the length of the next
+	// tile. Count the chunk even if it gets no pages, so that the next tile has room for it.
 	s.dateBytes += chunkDateBytes
 	pages := (s.tile.Len() + pageDates - 1) / pageDates
 	bytes := pages * pageDates * chunkDateBytes
@@ -378,10 +378,10 @@ func (s *subjectBlock) fillSwept(c *sweptColumn) bool {
 	if sw.alignsWith(s) && !s.hasNoMembers() {
 		complete = sw.chunkOf(r, c, s.Number(0)).complete
 	}
-	// Sort the members without a value by the way in which their values are computed.
+	// Divide the members that have no value yet into those that slide and those that repeat.
 	for word, members := range s.Members {
-		for left := members &^ complete[word]; left != 0 && r.Err() == nil; left &= left - 1 {
-			i := word*64 + bits.TrailingZeros64(left)
+		for remaining := members &^ complete[word]; remaining != 0 && r.Err() == nil; remaining &= remaining - 1 {
+			i := word*64 + bits.TrailingZeros64(remaining)
 			row := sw.rowOf(s.Number(i))
 			chunk := sw.chunkOf(r, c, row)
 			switch {
@@ -425,7 +425,7 @@ func (s *subjectBlock) computeAndRepeat(c *sweptColumn, members expr.Bits) {
 		row := sw.rowOf(s.Number(i))
 		end := currentDate + 1
 		if c.repeatable {
-			// The value ends at the next date that sees a new split or a new report.
+			// The value holds until the next date that sees a new stock split or a new report.
 			changes := sw.splitDates(r, c, s.Number(i))
 			for _, slot := range c.inputs.Tables {
 				changes = union(changes, sw.tile.Filings(r, sw.trackOf(slot, s.Number(i))))

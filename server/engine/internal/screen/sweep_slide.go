@@ -21,8 +21,9 @@ import (
 // therefore cut into segments at each such change, and each segment is one block.
 //
 // Sliding produces the values of one subject at all dates, but the sweep stores the values of all
-// subjects at one date together. To write each CPU cache line only once, 8 adjacent rows, a band,
-// are computed into separate buffers, their lanes, and then stored together.
+// subjects at one date together. Storing each subject separately would write every CPU cache line 8
+// times. Sliding therefore works on a band, which is 8 subjects with adjacent rows in the sweep. It
+// computes each subject into its own buffer, called a lane, and then stores all lanes together.
 
 // slider is the working memory for sliding.
 type slider struct {
@@ -43,10 +44,10 @@ const bandRows = 8
 type laneBuffer struct {
 	// results holds the row's values, newest first: index 0 is the last date of the tile.
 	results [pit.MaxTile]float64
-	// shared caches the arguments that several windows have in common, such as close in mean(close,
-	// 20d) and mean(close, 60d).
+	// shared caches the arguments that several windows have in common. For example, the means of
+	// close over 20 days and over 60 days both need the values of close.
 	shared expr.SharedArguments
-	// sharedEnd is the end of the segment for which shared is valid, or 0 if there is no such
+	// sharedEnd is the end of the segment to which these arguments belong, or 0 if there is no such
 	// segment.
 	sharedEnd int
 }
@@ -139,8 +140,8 @@ func (s *subjectBlock) slide(c *sweptColumn, members expr.Bits) {
 // sharesArguments is set if the column has peers.
 //
 // If the column stores values but has no room for them, slideBand does nothing. A walkOnly column
-// stores no values. It is evaluated all the same, because that demands the days of its
-// cross-sections.
+// stores no values. It is evaluated all the same, because the evaluation records on which days its
+// cross-sections are needed.
 func (s *sweep) slideBand(r *pit.Reader, c *sweptColumn, numbers []uint32, sharesArguments bool) {
 	slider := s.sliderOf(r, c)
 	chunk := s.chunkOf(r, c, s.rowOf(numbers[0]))
@@ -169,7 +170,7 @@ func (s *sweep) slideBand(r *pit.Reader, c *sweptColumn, numbers []uint32, share
 			values := slider.compute(c, segment, shared)
 			r.Fail(slider.reports.Err())
 			if !c.walkOnly {
-				// results runs backwards, so the segment begins after the dates that follow it.
+				// lane.results is newest first, so skip the tile's dates after the segment.
 				spread(lane.results[s.tile.Len()-end:], values, track.Current[first:end])
 			}
 			first = end
@@ -214,25 +215,29 @@ func (l *laneBuffer) argumentsOfSegment(end int) *expr.SharedArguments {
 }
 
 // compute evaluates a column on the block of a segment, and returns one value for each of its
-// reports, newest first. rows is nil if the segment has no reports, and then the result is nil too.
-func (s *slider) compute(c *sweptColumn, rows *expr.Block, shared *expr.SharedArguments) []float64 {
+// reports, newest first. The block is nil if the segment has no reports, and then the result is nil
+// too.
+func (s *slider) compute(c *sweptColumn, block *expr.Block, shared *expr.SharedArguments) []float64 {
 	switch {
-	case rows == nil:
+	case block == nil:
 		return nil
 	case c.isFunctionOverTime():
-		return c.function.Compute(rows, shared)
+		return c.function.Compute(block, shared)
 	case c.isReportAttribute():
-		return rows.Values(c.reportAttribute(), s.values[:rows.Len])
+		return block.Values(c.reportAttribute(), s.values[:block.Len])
 	}
-	return rows.Numbers(expr.Place{Table: c.slot}, c.column, s.values[:rows.Len])
+	return block.Numbers(expr.Place{Table: c.slot}, c.column, s.values[:block.Len])
 }
 
 // spread gives each date of a segment the value of its current report. Several dates may have the
 // same current report, as the days of a weekend do.
 //
 // values has one value for each report, and dst receives one value for each date, both newest
-// first. current has one entry for each date, oldest first: the index of the date's report among
-// all reports of the tile; see pit.Track.Current.
+// first. current has one entry for each date, oldest first, which identifies the date's report; see
+// pit.Track.Current.
+//
+// For example, take a Thursday, a Friday and a Saturday, with current = [1, 0, 0]. If values has
+// the reports of [Friday, Thursday], then dst receives the values of [Friday, Friday, Thursday].
 func spread(dst, values []float64, current []uint8) {
 	// If each date has its own report, the values need no mapping.
 	if len(values) == len(current) {
@@ -242,8 +247,9 @@ func spread(dst, values []float64, current []uint8) {
 	last := len(current) - 1
 	for date, report := range current {
 		dst[last-date] = protocol.Missing
-		// values begins with the report of the last date. A date without a report has an index
-		// beyond values.
+		// The entries of current count from the newest report of the whole tile, whereas values
+		// begins with the report of the segment's last date, so subtract that report's index. For a
+		// date without a report, the result is out of range.
 		if i := int(report - current[last]); i < len(values) {
 			dst[last-date] = values[i]
 		}
@@ -264,6 +270,7 @@ func (s *sweptChunk) store(rows []uint32, lanes *[bandRows]laneBuffer, first, en
 	}
 	// The band is full, so write the 8 values of each date together. The loop over the lanes is
 	// unrolled for speed.
+	// Round the row down to the start of its band.
 	firstRow := rows[0] & model.ChunkMask &^ (bandRows - 1)
 	for i := range lanes[0].results[:end-first] {
 		line := (*[bandRows]float64)(s.at(end - 1 - i)[firstRow:])

@@ -31,9 +31,9 @@ type textUse struct {
 	column *derivedColumn
 }
 
-// Texts are cached only if the cache has room for viewsPerText views for each chunk. Building the
-// index of a view costs as much as several plain reads, so the view must not be evicted before its
-// next use.
+// viewsPerText keeps texts out of a small cache: they are cached only if the cache has room for
+// this many views for each chunk. Building a view of texts costs as much as several plain reads,
+// which pays only if the view is not evicted before its next use.
 const viewsPerText = 48
 
 // textViewSpare is the charge to a quick screen for building the view of one chunk. The screen's
@@ -45,7 +45,7 @@ func (t *textLookup) end() {
 	t.used = t.used[:0]
 }
 
-// column returns the derived column for the texts that key identifies, and creates the column if
+// column returns the derived column for the texts with the given key, and creates the column if
 // necessary. It returns nil if the cache is too small.
 func (t *textLookup) column(key expr.TextKey) *derivedColumn {
 	for i := range t.used {
@@ -88,6 +88,7 @@ func (t *textLookup) chunkTexts(chunk int, key expr.TextKey) *expr.TextColumn {
 	version := rt.AttributeVersion(chunk)
 	cached := pointer.Load()
 	if cached != nil && cached.version == version {
+		// Mark the view as used. Its numbers, which the method returns, are not needed.
 		cached.use()
 		return cached.texts
 	}

@@ -17,7 +17,8 @@ import (
 //   1. init connects its parts, once.
 //   2. start binds it to a query.
 //   3. open moves it to a point in time, and resolves its members. A query at many dates calls open
-//      again for each date. Rankings, formulas and cross-sections have their own variants of open.
+//      again for each date. Rankings, formulas and cross-sections have their own variants of this
+//      step.
 //   4. A machine runs a program by calling Block for each block of members.
 //   5. end releases the query's data, so that the universe can be started again.
 
@@ -40,7 +41,7 @@ type universe struct {
 	derived columnLookup
 	// across finds the values of formulas that contain functions of the universe.
 	across acrossLookup
-	// groups finds the group of each subject, and texts finds the cached columns of texts.
+	// groups finds the group of each subject. The field texts finds the cached columns of texts.
 	groups groupLookup
 	texts  textLookup
 	// block is the current block, which each call of Block overwrites.
@@ -57,8 +58,9 @@ type universe struct {
 	// another day.
 	scope universeScope
 	// clock is nil except while a cross-section is computed. It is then the table whose reports are
-	// the steps of the enclosing function over time. Block removes the members that have no report
-	// of the cross-section's day or period in this table.
+	// the steps of the enclosing function over time. A member counts only if it has a report in
+	// this table on the cross-section's day or in its period, and the method Block removes the
+	// other members.
 	clock *pit.Table
 	// freshMembers is the buffer of keepFresh.
 	freshMembers []uint32
@@ -103,9 +105,9 @@ func (u *universe) start(ctx context.Context, view View) {
 	}
 }
 
-// pointAt returns the point in time of a query on the table in a slot. at and knownAt are the
-// query's optional limits on report dates and on declare dates. The query's day comes from at, or
-// else from knownAt, or else is today.
+// pointAt returns the point in time of a query on the table in a slot. "at" and "knownAt" are the
+// query's optional limits on report dates and on declare dates. The query's day is the day of the
+// first of these that is given, or else today.
 func pointAt(slot int, at, knownAt protocol.Instant, host Host) pit.Point {
 	p := pit.Point{Own: slot, At: at, Known: knownAt, OwnKnown: knownAt}
 	switch {
@@ -129,8 +131,8 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	if err != nil {
 		return names, err
 	}
-	// Plan.Screen removes the field Only before it opens the universe, so this is another kind of
-	// request.
+	// Plan.Screen removes the field Only before it opens the universe. If the field is still set,
+	// the request is of another kind, which does not support it.
 	if len(q.Only) > 0 {
 		return names, validate.BadRequest("only: allowed only in a screen at one date")
 	}
@@ -164,7 +166,7 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 }
 
 // AsOf implements pit.Views. It returns an as-of view, which is a table whose newest reports are
-// the current reports of t, or nil. A universe of chunks gets no such view if there is a column
+// the current reports of t, or nil. A universe of chunks gets no as-of view if there is a column
 // cache, because cached columns take far less memory; see subjectBlock.usesDateCache.
 func (u *universe) AsOf(t *pit.Table) (*model.Table, error) {
 	if u.members.chunked && u.service.columns.limit > 0 {
@@ -197,9 +199,9 @@ func (u *universe) end() {
 	u.ctx, u.View = nil, View{}
 }
 
-// resolveDay stores in selection the day as of which a query sees the attributes of subjects, such
-// as their topics and tags, which can change over time. slot is the query's table, and at and
-// knownAt are the query's optional limits.
+// resolveDay finds the day as of which a query sees the attributes of subjects, and stores it in
+// the given selection. Attributes such as topics and tags can change over time. The other arguments
+// are as for pointAt.
 func (u *universe) resolveDay(selection *model.Selection, slot int, at, knownAt protocol.Instant) {
 	// With time zones, which day is today depends on the table.
 	if u.Root.ZonedAttributes() && !at.Given && !knownAt.Given {
@@ -251,8 +253,8 @@ func (u *universe) Block(i int) (expr.Block, error) {
 		return expr.Block{}, u.reader.Err()
 	}
 	block := &u.block
-	// The members are either some rows of some chunks, which masks marks, or all rows of all
-	// chunks, or a list.
+	// There are three kinds of block: a chunk with a mask of its members, a chunk whose rows are
+	// all members, and a piece of the list of members.
 	masked := u.members.chunked && len(u.members.masks) > 0
 	if masked {
 		block.begin(u, int(u.members.chunks[i]), nil)
@@ -266,9 +268,9 @@ func (u *universe) Block(i int) (expr.Block, error) {
 		block.first = first
 		block.Members = expr.FirstBits(block.Len)
 	}
-	// In two cases, an earlier pass has already removed the members without a report: if the
-	// members are a page that was picked from chunks, and if the option fresh or among has narrowed
-	// a swept universe of chunks.
+	// Do not look for members without a report if an earlier pass has removed them. That is so for
+	// a page that was picked from chunks. It is also so after the option "fresh" or "among" has
+	// narrowed a universe of chunks that is being swept.
 	checkedByOption := u.members.narrowed && masked && u.sweeping()
 	if !u.members.paged && !checkedByOption {
 		block.dropUnreported()
