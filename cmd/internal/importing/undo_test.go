@@ -22,7 +22,9 @@ func (c *crowdedTarget) Put(ctx context.Context, w *protocol.Put) error {
 	err := c.undoWatcher.Put(ctx, w)
 	c.once.Do(func() {
 		for n := 1; n <= c.others && err == nil; n++ {
-			other := protocol.Put{Table: w.Table, IDs: w.IDs, Reports: w.Reports[:1], Import: protocol.ImportID{byte(n)}, Undoable: true}
+			report := w.Reports[0]
+			report.Subject = fmt.Sprint("other", n)
+			other := protocol.Put{Table: w.Table, IDs: w.IDs, Reports: []protocol.Report{report}, Import: protocol.ImportID{byte(n)}, Undoable: true}
 			err = c.undoWatcher.Put(ctx, &other)
 		}
 	})
