@@ -20,6 +20,8 @@ type Field struct {
 	Value any
 	// Check validates a text other than "" and protocol.NoSetting. It may be nil.
 	Check func(text string) error
+	// Clearable marks a setting that a write clears with protocol.NoSetting.
+	Clearable bool
 	// Always makes JSON show the field even if it has its zero value.
 	Always bool
 	// Group names the JSON object that contains the field. In YAML the field is not nested.
@@ -49,6 +51,8 @@ func (f Field) Text() string {
 		return *v
 	case *[]string:
 		return strings.Join(*v, ",")
+	case *protocol.Params:
+		return string(*v)
 	case *bool:
 		return textIf(*v, "true")
 	case *int:
@@ -85,7 +89,7 @@ func (f Field) Parse(text string) (err error) {
 		*v, err = Choose(text, map[string]bool{"true": true, "false": false})
 	case *int:
 		if *v, err = strconv.Atoi(text); err != nil {
-			return errNotInteger
+			return errors.New("expected an integer")
 		}
 	case Flag:
 		err = Field{Value: v.Set}.Parse(text)
@@ -111,8 +115,6 @@ func (f Field) Validate() error {
 	}
 	return f.Check(f.Text())
 }
-
-var errNotInteger = errors.New("expected an integer")
 
 // Choose returns the value that a word stands for, in any case.
 func Choose[T any](word string, choices map[string]T) (T, error) {

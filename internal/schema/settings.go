@@ -1,7 +1,6 @@
 package schema
 
 import (
-	"cmp"
 	"reflect"
 	"slices"
 	"strings"
@@ -100,9 +99,19 @@ func checkWith[T any](parse func(string) (T, error)) func(string) error {
 	}
 }
 
+// Find returns the setting with a key, or the zero Setting if there is none.
+func Find(key string) Setting {
+	for _, s := range Settings {
+		if s.Key == key {
+			return s
+		}
+	}
+	return Setting{}
+}
+
 // Of returns the setting as a field of a table.
 func (s Setting) Of(t *protocol.Table) Field {
-	return Field{Key: s.Key, Value: s.value(t), Check: s.check}
+	return Field{Key: s.Key, Value: s.value(t), Check: s.check, Clearable: len(s.Choices) == 0}
 }
 
 // IsSet reports whether a stored table has the setting, or a write changes it.
@@ -157,19 +166,14 @@ func INIKeys() (keys []string) {
 // ParseINI reads one of INIKeys. The table is new, so protocol.NoSetting has nothing to clear, and
 // is dropped.
 func ParseINI(t *protocol.Table, key, text string) error {
-	s := Settings[slices.IndexFunc(Settings, func(s Setting) bool { return s.Key == key })]
-	if len(s.Choices) == 0 && cmp.Or(text, protocol.NoSetting) == protocol.NoSetting {
+	f := Find(key).Of(t)
+	if f.Clearable && (text == "" || text == protocol.NoSetting) {
 		return nil
 	}
-	if err := s.Of(t).Parse(text); err != nil {
+	if err := f.Parse(text); err != nil {
 		return err
 	}
 	series, err := protocol.ParseSeries(t.Series)
 	t.Series = series.String() // Callers compare it with the form that a node stores.
 	return err
-}
-
-// NamesTable reports whether a key is that of a setting which refers to a table.
-func NamesTable(key string) bool {
-	return slices.ContainsFunc(Settings, func(s Setting) bool { return s.Key == key && s.NamesTable })
 }

@@ -98,9 +98,9 @@ def word(what: str, given: Optional[str], words: Sequence[str]) -> int:
     return words.index(given or "")
 
 
-def flag(indicator: Mapping[str, Any], name: str) -> int:
-    """Returns the field per_share or shares of an indicator that is written."""
-    given = indicator.get(name)
+def flag(written: Mapping[str, Any], name: str) -> int:
+    """Returns a flag of a table or an indicator on the wire: 0 leaves it unchanged, 1 sets it and 2 clears it."""
+    given = written.get(name)
     if given not in (None, True, False):
         raise ValueError(f"{name} {given!r}: want True or False")
     return 0 if given is None else 1 if given else 2

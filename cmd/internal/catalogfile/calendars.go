@@ -40,31 +40,15 @@ func (r *reader) tag(n *yaml.Node, tag *protocol.Tag) error {
 	}
 	return r.entries(n, func(kind, value *yaml.Node) error {
 		tag.Kind = kind.Value
-		return cmp.Or(r.value(value, &tag.Text), protocol.CheckName(tag.Kind))
+		return cmp.Or(r.value(value, field{Value: &tag.Text}), protocol.CheckName(tag.Kind))
 	})
 }
 
 func (r *reader) shortDays(n *yaml.Node, days *[]protocol.ShortDay) error {
 	return r.entries(n, func(day, hours *yaml.Node) error {
 		*days = append(*days, protocol.ShortDay{Day: day.Value})
-		return r.value(hours, &(*days)[len(*days)-1].Hours)
+		return r.value(hours, field{Value: &(*days)[len(*days)-1].Hours})
 	})
-}
-
-func calendarsNode(t *protocol.Table) *yaml.Node {
-	n := mapping(nil, 0)
-	for i := range t.Calendars {
-		add(n, t.Calendars[i].Name, mapping(schema.CalendarFields(&t.Calendars[i]), 0))
-	}
-	return unlessEmpty(n)
-}
-
-func shortDaysNode(days []protocol.ShortDay) *yaml.Node {
-	n := mapping(nil, 0)
-	for _, short := range days {
-		add(n, short.Day, text(short.Hours))
-	}
-	return unlessEmpty(n)
 }
 
 // fitCalendars is fit for the calendars of a table.

@@ -75,7 +75,10 @@ func canonical(catalog []*protocol.Table) []*protocol.Table {
 }
 
 func tableNode(t *protocol.Table) *yaml.Node {
-	indicators, formulas, screens := mapping(nil, 0), mapping(nil, 0), mapping(nil, 0)
+	calendars, indicators, formulas, screens := mapping(nil, 0), mapping(nil, 0), mapping(nil, 0), mapping(nil, 0)
+	for i := range t.Calendars {
+		add(calendars, t.Calendars[i].Name, mapping(schema.CalendarFields(&t.Calendars[i]), 0))
+	}
 	for in := range destination.Indicators(t) {
 		add(indicators, in.ID, mapping(indicatorFields(in), yaml.FlowStyle))
 	}
@@ -90,7 +93,7 @@ func tableNode(t *protocol.Table) *yaml.Node {
 		add(screens, t.Screens[i].Name, mapping(screenoption.SavedFields(&t.Screens[i]), 0))
 	}
 	n := mapping(tableFields(t), 0)
-	add(n, "calendars", calendarsNode(t))
+	add(n, "calendars", unlessEmpty(calendars))
 	add(n, "indicators", unlessEmpty(indicators))
 	add(n, "formulas", unlessEmpty(formulas))
 	add(n, "screens", unlessEmpty(screens))

@@ -10,17 +10,8 @@ import (
 // field is a key of the file. Reading, dumping and comparing all use the same lists of fields.
 type field = schema.Field
 
-// setting is the value of a text setting, which protocol.NoSetting clears.
-type setting struct{ field }
-
 func tableFields(t *protocol.Table) []field {
-	fields := schema.TableFields(t)
-	for i, f := range fields {
-		if _, isText := f.Value.(*string); isText && f.Value != &t.DefaultReportType {
-			fields[i].Value = setting{f}
-		}
-	}
-	return beginWith(fields, "default_report_type", "cadence", "series", "market_zone", "local_midnights", "rows_table")
+	return beginWith(schema.TableFields(t), "default_report_type", "cadence", "series", "market_zone", "local_midnights", "rows_table")
 }
 
 func indicatorFields(in *protocol.Indicator) []field {

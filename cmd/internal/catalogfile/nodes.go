@@ -15,8 +15,6 @@ import (
 // nodeOf returns the value of a field as YAML, or nil if it is the default.
 func nodeOf(value any) *yaml.Node {
 	switch v := value.(type) {
-	case setting:
-		return nodeOf(v.Value)
 	case schema.Flag:
 		return nodeOf(v.Set)
 	case *bool:
@@ -28,7 +26,11 @@ func nodeOf(value any) *yaml.Node {
 	case *protocol.Tag:
 		return nodeOf([]field{{Key: v.Kind, Value: &v.Text}})
 	case *[]protocol.ShortDay:
-		return shortDaysNode(*v)
+		days := mapping(nil, 0)
+		for _, short := range *v {
+			add(days, short.Day, text(short.Hours))
+		}
+		return unlessEmpty(days)
 	case []field:
 		return unlessEmpty(mapping(v, yaml.FlowStyle))
 	case *[]string:
@@ -47,7 +49,7 @@ func nodeOf(value any) *yaml.Node {
 
 // columnNode uses the form of the flag -columns, unless that would be read as another column.
 func columnNode(c protocol.ScreenColumn) *yaml.Node {
-	if short := strings.TrimPrefix(c.As+" = "+c.Of, " = "); screenoption.Column(short) == c {
+	if short := screenoption.ColumnsText(c); screenoption.Column(short) == c {
 		return text(short)
 	}
 	return nodeOf(screenoption.ColumnFields(&c))
@@ -55,7 +57,7 @@ func columnNode(c protocol.ScreenColumn) *yaml.Node {
 
 // sortNode uses the form of the flag -sort, unless that would be read as another key.
 func sortNode(k protocol.ScreenKey) *yaml.Node {
-	if short := k.Of + " " + screenoption.Order(k.Order).String(); screenoption.SortKey(short) == k {
+	if short := screenoption.SortText(k); screenoption.SortKey(short) == k {
 		return text(short)
 	}
 	return nodeOf(screenoption.SortFields(&k))

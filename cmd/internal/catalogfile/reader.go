@@ -9,6 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 )
 
 // reader walks the nodes of a document. It takes scalars as they are written, so that the format
@@ -84,12 +85,9 @@ func (r *reader) entries(n *yaml.Node, read entryReader) error {
 // fields reads a mapping whose keys are known.
 func (r *reader) fields(n *yaml.Node, fields []field) error {
 	return r.entries(n, func(key, value *yaml.Node) error {
-		var keys []string
-		for _, f := range fields {
-			if f.Key == key.Value {
-				return r.value(value, f.Value)
-			}
-			keys = append(keys, f.Key)
+		keys := schema.Keys(fields)
+		if at := slices.Index(keys, key.Value); at >= 0 {
+			return r.value(value, fields[at])
 		}
 		hint := suggest.Hint(key.Value, slices.Values(keys))
 		if n.Style&yaml.FlowStyle != 0 && isEmpty(value) {
@@ -112,7 +110,7 @@ func readList[T any](r *reader, n *yaml.Node, list *[]T) (err error) {
 		if n.Style&yaml.FlowStyle != 0 && item.Style == 0 && strings.Count(item.Value, "(") > strings.Count(item.Value, ")") {
 			return errorAt(item, "%.80q lacks a closing parenthesis; between [ and ], put an expression with a comma in quotes", item.Value)
 		}
-		if err := r.value(item, &(*list)[i]); err != nil {
+		if err := r.value(item, field{Value: &(*list)[i]}); err != nil {
 			return err
 		}
 	}

@@ -13,8 +13,8 @@ import (
 )
 
 // value reads a node into the value of a field.
-func (r *reader) value(n *yaml.Node, into any) error {
-	switch v := into.(type) {
+func (r *reader) value(n *yaml.Node, f field) error {
+	switch v := f.Value.(type) {
 	case entryReader:
 		return r.entries(n, v)
 	case []field:
@@ -55,18 +55,14 @@ func (r *reader) value(n *yaml.Node, into any) error {
 	if !isText(n) {
 		return errors.New("expected a single value")
 	}
-	return parseScalar(n.Value, into)
+	if n.Value == "" && f.Clearable {
+		return errors.New("the value is empty; write none to clear the setting")
+	}
+	return parseScalar(n.Value, f)
 }
 
-func parseScalar(text string, into any) (err error) {
-	switch v := into.(type) {
-	case setting:
-		if text == "" {
-			return errors.New("the value is empty; write none to clear the setting")
-		}
-		if err := v.Parse(text); err != nil {
-			return fmt.Errorf("%.80q: %w", text, err)
-		}
+func parseScalar(text string, f field) (err error) {
+	switch v := f.Value.(type) {
 	case *protocol.ScreenColumn:
 		*v = screenoption.Column(text)
 	case *protocol.ScreenKey:
@@ -74,9 +70,11 @@ func parseScalar(text string, into any) (err error) {
 	case *int64:
 		*v, err = times.Upper(text)
 	case screenoption.At, screenoption.KnownAt: // The errors of dates quote the text.
-		err = field{Value: v}.Parse(text)
+		err = f.Parse(text)
 	default:
-		if err := (field{Value: v}).Parse(text); err != nil {
+		if err := f.Parse(text); err != nil && f.Clearable {
+			return fmt.Errorf("%.80q: %w", text, err)
+		} else if err != nil {
 			return fmt.Errorf("found %.40q, %w", text, err)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/catalogfile"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
@@ -189,7 +190,7 @@ func (c *catalogChange) warnOfUnusedTypes(ctx context.Context, to *client.Client
 
 // change returns what the arguments and flags say, without the name of the table.
 func (c *catalogChange) change(args []string) (t protocol.Table, err error) {
-	if len(args) == 0 && c.display.texts.Set != 0 {
+	if len(args) == 0 && len(c.display.given) > 0 {
 		return t, usageError("name the indicators or formulas that get this title, unit or format")
 	}
 	if len(args) == 0 && c.fresh.given {
@@ -209,7 +210,7 @@ func (c *catalogChange) change(args []string) (t protocol.Table, err error) {
 	}
 	for _, arg := range args {
 		at := strings.LastIndexByte(arg, '=')
-		if at < 0 && (c.display.texts.Set != 0 || c.fresh.given) {
+		if at < 0 && (len(c.display.given) > 0 || c.fresh.given) {
 			t.Indicators = append(t.Indicators, protocol.Indicator{ID: arg})
 			continue
 		}
@@ -264,10 +265,8 @@ func printDescription(w io.Writer, t, change *protocol.Table) {
 				continue
 			}
 			text := cmp.Or(in.Kind, protocol.MeasureNone).String()
-			if in.PerShare {
-				text += ", per_share"
-			} else if in.Shares {
-				text += ", shares"
+			if flag := dataset.FlagOf(*in); flag != "" {
+				text += ", " + string(flag)
 			}
 			if one.Set != 0 {
 				text += displayText(in.Title, in.Unit, in.Format)
@@ -317,15 +316,12 @@ func askSettings(*pflag.FlagSet, *asked) asker {
 
 // listedSettings returns the cells of a table in catalog list, by their columns.
 func listedSettings(t *protocol.Table) map[string]string {
-	var perShare, shares []string
-	for in := range destination.Indicators(t) {
-		if in.PerShare {
-			perShare = append(perShare, in.ID)
-		} else if in.Shares {
-			shares = append(shares, in.ID)
+	texts := map[string]string{"name": t.Name}
+	for _, in := range t.Indicators {
+		if flag := string(dataset.FlagOf(in)); flag != "" { // Each flag has a column of its name.
+			texts[flag] = strings.TrimPrefix(texts[flag]+","+in.ID, ",")
 		}
 	}
-	texts := map[string]string{"name": t.Name, "per_share": strings.Join(perShare, ","), "shares": strings.Join(shares, ",")}
 	for _, s := range schema.Settings {
 		texts[s.Key] = s.Of(t).Text()
 		if len(s.Choices) > 0 {

@@ -11,6 +11,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/internal/term/termtext"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -37,35 +38,31 @@ var catalogDeleteText = command.Text{
 
 // displayFlags are -title, -unit and -format.
 type displayFlags struct {
-	texts protocol.Indicator // Set names the flags that were given
+	given map[string]string // The names of the flags are the keys of their fields.
 }
 
 func (d *displayFlags) define(f *pflag.FlagSet, of string) {
-	text := func(name, usage string, dst *string, field protocol.IndicatorField) {
-		f.Func(name, usage+" of the "+of+`; "" = none`, func(v string) error {
-			*dst = v
-			d.texts.Set |= field
+	d.given = map[string]string{}
+	for name, usage := range map[string]string{"title": "`title`", "unit": "`unit`", "format": "display `format` (0.00, #,##0, 0.0% or #,##0.0M)"} {
+		f.Func(name, usage+" of the "+of+`; "" = none`, func(text string) error {
+			d.given[name] = text
 			return nil
 		})
 	}
-	text("title", "`title`", &d.texts.Title, protocol.SetTitle)
-	text("unit", "`unit`", &d.texts.Unit, protocol.SetUnit)
-	text("format", "display `format` (0.00, #,##0, 0.0% or #,##0.0M)", &d.texts.Format, protocol.SetFormat)
 }
 
-// describe gives a formula the texts of the flags that were given.
-func (d *displayFlags) describe(f *protocol.Formula) {
-	for field, text := range map[protocol.IndicatorField][2]*string{protocol.SetTitle: {&f.Title, &d.texts.Title},
-		protocol.SetUnit: {&f.Unit, &d.texts.Unit}, protocol.SetFormat: {&f.Format, &d.texts.Format}} {
-		if d.texts.Set&field != 0 {
-			*text[0] = *text[1]
+// describe gives an indicator or a formula the texts of the flags that were given.
+func (d *displayFlags) describe(fields []schema.Field) {
+	for _, f := range fields {
+		if text, isGiven := d.given[f.Key]; isGiven {
+			_ = f.Parse(text) // These fields accept any text.
 		}
 	}
 }
 
 // addTo completes the write of `catalog set` to a table. Its names may also be those of formulas.
 func (d *displayFlags) addTo(change, t *protocol.Table) {
-	if d.texts.Set == 0 {
+	if len(d.given) == 0 {
 		return
 	}
 	named := change.Indicators
@@ -73,10 +70,10 @@ func (d *displayFlags) addTo(change, t *protocol.Table) {
 	for _, in := range named {
 		if f := t.Formula(in.ID); f != nil && in == (protocol.Indicator{ID: in.ID}) {
 			change.Formulas = append(change.Formulas, *f)
-			d.describe(&change.Formulas[len(change.Formulas)-1])
+			d.describe(schema.FormulaFields(&change.Formulas[len(change.Formulas)-1]))
 			continue
 		}
-		in.Title, in.Unit, in.Format, in.Set = d.texts.Title, d.texts.Unit, d.texts.Format, d.texts.Set
+		d.describe(schema.IndicatorFields(&in))
 		change.Indicators = append(change.Indicators, in)
 	}
 }
@@ -135,7 +132,8 @@ func defineFlags(f *pflag.FlagSet, l link) command.Run {
 				if old := tables[at].Formula(own.ID); old != nil {
 					own.Title, own.Unit, own.Format, own.Topic, own.Fresh, did = old.Title, old.Unit, old.Format, old.Topic, old.Fresh, "redefined"
 				}
-				if display.describe(own); f.Changed("topic") {
+				display.describe(schema.FormulaFields(own))
+				if f.Changed("topic") {
 					own.Topic = *topic
 				}
 				fresh.apply(own, l.Err)

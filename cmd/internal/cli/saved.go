@@ -116,7 +116,7 @@ func askScreens(*pflag.FlagSet, *asked) asker {
 		for _, t := range catalog.Tables {
 			for i := range t.Screens {
 				s := &t.Screens[i]
-				g.rows = append(g.rows, textCells(s.Name, t.Name, s.Title, s.Screen.Where, sortText(&s.Screen)))
+				g.rows = append(g.rows, textCells(s.Name, t.Name, s.Title, s.Screen.Where, screenoption.SortText(s.Screen.Sort...)))
 			}
 		}
 		return g, err
@@ -148,13 +148,6 @@ func showFlags(f *pflag.FlagSet, l link) command.Run {
 // savedGrid returns the fields that a saved screen has, as the flags of `catalog save` give them.
 func savedGrid(t *protocol.Table, s *protocol.SavedScreen) *grid {
 	q := &s.Screen
-	var columns []string
-	for _, c := range q.Columns {
-		if c.As != "" {
-			c.Of = c.As + " = " + c.Of
-		}
-		columns = append(columns, c.Of)
-	}
 	selection := ""
 	if by := q.Selection; by != (protocol.Selection{}) {
 		selection = fmt.Sprintf("topic %q, tag %q, keyword %q, exact %t, subject %q", by.Topic, by.Kind, by.Keyword, by.Match == protocol.MatchExact, by.Subject)
@@ -167,7 +160,8 @@ func savedGrid(t *protocol.Table, s *protocol.SavedScreen) *grid {
 		fields = append(fields, [2]string{o.Flag(), o.Text(q)})
 	}
 	for _, field := range slices.Concat(fields, [][2]string{{"universe-now", strings.TrimPrefix(strconv.FormatBool(q.Today), "false")},
-		{"columns", strings.Join(columns, ", ")}, {"sort", sortText(q)}, {"top-per", number(q.TopPer.Limit)}, {"by", q.TopPer.By},
+		{"columns", screenoption.ColumnsText(q.Columns...)}, {"sort", screenoption.SortText(q.Sort...)},
+		{"top-per", number(q.TopPer.Limit)}, {"by", q.TopPer.By},
 		{"at", screenoption.At{SavedScreen: s}.String()}, {"known-at", screenoption.KnownAt{SavedScreen: s}.String()},
 		{"offset", number(q.Offset)}, {"limit", number(q.Limit)}}) {
 		if field[1] != "" {
@@ -175,13 +169,4 @@ func savedGrid(t *protocol.Table, s *protocol.SavedScreen) *grid {
 		}
 	}
 	return g
-}
-
-// sortText returns the sort keys of a screen as -sort gives them.
-func sortText(q *protocol.Screen) string {
-	var keys []string
-	for _, key := range q.Sort {
-		keys = append(keys, key.Of+" "+screenoption.Order(key.Order).String())
-	}
-	return strings.Join(keys, ", ")
 }

@@ -12,6 +12,7 @@ import (
 // SavedFields returns the fields of a saved screen in catalogs and exports, except its name.
 func SavedFields(s *protocol.SavedScreen) []schema.Field {
 	q, by := &s.Screen, &s.Screen.Selection
+	matches := map[string]protocol.Match{"exact": protocol.MatchExact, "contains": protocol.MatchContains}
 	fields := []schema.Field{
 		{Key: "title", Value: &s.Title},
 		{Key: "where", Value: &q.Where},
@@ -22,9 +23,9 @@ func SavedFields(s *protocol.SavedScreen) []schema.Field {
 			{Key: "topic", Value: &by.Topic, Always: true},
 			{Key: "subject", Value: &by.Subject},
 			{Key: "keyword", Value: &by.Keyword},
-			{Key: "match", Value: word[protocol.Match]{&by.Match, map[string]protocol.Match{"exact": protocol.MatchExact, "contains": protocol.MatchContains}}},
+			{Key: "match", Value: word[protocol.Match]{value: &by.Match, choices: matches, implied: "contains"}},
 		}},
-		{Key: "universe_at", Value: word[bool]{&q.Today, map[string]bool{"now": true}}},
+		{Key: "universe_at", Value: word[bool]{value: &q.Today, choices: map[string]bool{"now": true}}},
 	}
 	for _, o := range All {
 		fields = append(fields, schema.Field{Key: o.Name, Value: o.Field(q)})
@@ -47,19 +48,23 @@ func ColumnFields(c *protocol.ScreenColumn) []schema.Field {
 
 // SortFields returns the fields of a sort key.
 func SortFields(k *protocol.ScreenKey) []schema.Field {
-	return []schema.Field{{Key: "of", Value: &k.Of, Always: true}, {Key: "order", Value: (*Order)(&k.Order)}}
+	return []schema.Field{{Key: "of", Value: &k.Of, Always: true}, {Key: "order", Value: orderOf(k)}}
 }
 
-// word is a value that is written as one of a few words. The zero value is omitted.
+func orderOf(k *protocol.ScreenKey) schema.Scalar {
+	return word[protocol.Order]{value: &k.Order, choices: map[string]protocol.Order{"asc": protocol.Ascending, "desc": protocol.Descending}}
+}
+
+// word is a value that is written as one of a few words.
 type word[T comparable] struct {
 	value   *T
 	choices map[string]T
+	implied string // This word is accepted, but never written.
 }
 
 func (w word[T]) String() string {
-	var zero T
 	for text, value := range w.choices {
-		if value == *w.value && value != zero {
+		if value == *w.value && text != w.implied {
 			return text
 		}
 	}
@@ -68,22 +73,6 @@ func (w word[T]) String() string {
 
 func (w word[T]) UnmarshalText(text []byte) (err error) {
 	*w.value, err = schema.Choose(string(text), w.choices)
-	return err
-}
-
-// Order is the order of a sort key, as the text asc or desc.
-type Order protocol.Order
-
-func (o Order) String() string {
-	if protocol.Order(o) == protocol.Ascending {
-		return "asc"
-	}
-	return "desc"
-}
-
-// UnmarshalText implements schema.Scalar.
-func (o *Order) UnmarshalText(text []byte) (err error) {
-	*o, err = schema.Choose(string(text), map[string]Order{"asc": Order(protocol.Ascending), "desc": Order(protocol.Descending)})
 	return err
 }
 

@@ -40,12 +40,7 @@ var All = []Option{
 func (o *Option) Flag() string { return strings.ReplaceAll(o.Name, "_", "-") }
 
 // Text returns the option's value as its flag takes it; "" = it is not set.
-func (o *Option) Text(q *protocol.Screen) string {
-	if params, ok := o.Field(q).(*protocol.Params); ok {
-		return string(*params)
-	}
-	return schema.Field{Value: o.Field(q)}.Text()
-}
+func (o *Option) Text(q *protocol.Screen) string { return schema.Field{Value: o.Field(q)}.Text() }
 
 // Expression returns the option of a name or flag if it is an expression, and otherwise nil.
 func Expression(name string) *Option {
@@ -80,6 +75,24 @@ func SortKey(text string) protocol.ScreenKey {
 		return protocol.ScreenKey{Of: of}
 	}
 	return protocol.ScreenKey{Of: text}
+}
+
+// SortText returns sort keys as the flag -sort takes them.
+func SortText(keys ...protocol.ScreenKey) string {
+	texts := make([]string, len(keys))
+	for i, key := range keys {
+		texts[i] = key.Of + " " + orderOf(&key).String()
+	}
+	return strings.Join(texts, ", ")
+}
+
+// ColumnsText returns columns as the flag -columns takes them.
+func ColumnsText(columns ...protocol.ScreenColumn) string {
+	texts := make([]string, len(columns))
+	for i, c := range columns {
+		texts[i] = strings.TrimPrefix(c.As+" = "+c.Of, " = ")
+	}
+	return strings.Join(texts, ", ")
 }
 
 // Column reads a column: a name, an expression, or NAME = EXPRESSION.

@@ -2,10 +2,12 @@ package tablejson_test
 
 import (
 	"bytes"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/jsonscan"
 	"github.com/kamaitachi/kamaitachi/internal/data/tablejson"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -20,6 +22,31 @@ func TestDescriptionOfATableIsReadBack(t *testing.T) {
 	}
 	if diff := cmp.Diff(table, got); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestADescriptionClearsNoSetting(t *testing.T) {
+	got, err := tablejson.ReadDescription([]byte(`{"cadence":"quarter","keep":"none","report_types":[],"local_midnights":false,"calendars":[]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(&protocol.Table{Cadence: protocol.CadenceQuarter}, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestAnUpdateNamesABadValue(t *testing.T) {
+	for update, want := range map[string]string{
+		`{"name":"a","cadence":"week"}`:                       `"week" is not known; expected`,
+		`{"name":"a","indicators":[{"id":"x","kind":"odd"}]}`: `"odd" is not known; expected`,
+		`{"name":"a","rows_table":1.5}`:                       "rows_table",
+	} {
+		var s jsonscan.Scanner
+		s.Reset([]byte(update))
+		tablejson.ReadUpdate(&s, nil)
+		if err := s.End(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", update, err, want)
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package tablejson
 import (
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
@@ -82,7 +83,7 @@ func ReadDescription(data []byte) (*protocol.Table, error) {
 	t := &protocol.Table{}
 	r.object(append(describedFields(t), r.contents(t, readIndicator, readFormula, readScreen)...))
 	for _, s := range schema.Settings { // The description is of a stored table, so it clears nothing.
-		if _, isFlag := s.Of(t).Value.(schema.Flag); isFlag && s.Of(t).Text() == s.Default() {
+		if _, isWord := s.Of(t).Value.(schema.Scalar); !isWord && s.Of(t).Text() == s.Default() {
 			s.Omit(t)
 		}
 	}
@@ -172,7 +173,8 @@ func (r reader) value(f field) {
 	case []field:
 		r.object(v)
 	case *string, schema.Description:
-		r.parse(f, r.text(f))
+		text := r.text(f)
+		r.check(text, f.Parse(text))
 	case *[]string:
 		r.texts(f, v)
 	case *bool:
@@ -231,17 +233,17 @@ func (r reader) value(f field) {
 // text reads a string. A field that names a table or a date may also be given as an integer.
 func (r reader) text(f field) string {
 	_, isDate := f.Value.(screenoption.At)
-	if r.AtNumber() && (isDate || schema.NamesTable(f.Key)) {
-		return r.Number()
+	if r.AtNumber() && (isDate || schema.Find(f.Key).NamesTable) {
+		return strconv.FormatInt(r.Int(), 10)
 	}
 	return r.Text()
 }
 
-// texts reads a list. An empty list clears a setting, which is a field with a check.
+// texts reads a list. An empty list clears a setting.
 func (r reader) texts(f field, list *[]string) {
 	isList := r.Peek() == '['
 	*list = r.List(nil)
-	if isList && len(*list) == 0 && f.Check != nil {
+	if isList && len(*list) == 0 && f.Clearable {
 		*list = []string{protocol.NoSetting}
 	}
 	r.check(f.Text(), f.Validate())
@@ -249,12 +251,14 @@ func (r reader) texts(f field, list *[]string) {
 
 // scalar reads a schema.Scalar, which a blank text leaves unchanged.
 func (r reader) scalar(f field) {
-	if text := strings.TrimSpace(r.text(f)); text != "" {
-		r.parse(f, text)
+	text := strings.TrimSpace(r.text(f))
+	if text == "" {
+		return
+	}
+	if err := f.Parse(text); err != nil {
+		r.Fail("%.40q is not known; %v", text, err)
 	}
 }
-
-func (r reader) parse(f field, text string) { r.check(text, f.Parse(text)) }
 
 func (r reader) check(text string, err error) {
 	if err != nil {

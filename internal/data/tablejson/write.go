@@ -42,7 +42,7 @@ func Describe(t *protocol.Table) []byte {
 // describedFields returns the name and the settings that an export has.
 func describedFields(t *protocol.Table) []field {
 	fields := append([]field{{Key: "name", Value: &t.Name}}, schema.TableFields(t)...)
-	return slices.DeleteFunc(fields, func(f field) bool { return schema.NamesTable(f.Key) })
+	return slices.DeleteFunc(fields, func(f field) bool { return schema.Find(f.Key).NamesTable })
 }
 
 func contents(t *protocol.Table, indicators []any) []field {
@@ -132,13 +132,11 @@ func valueOf(f field) (value any, given bool) {
 		if len(v.Dates) > 0 {
 			return v.Texts(), true
 		}
-	case *protocol.Params:
-		return v, *v != ""
 	case *uint32:
 		return v, *v != 0
 	case schema.Flag:
 		return v.Set, f.Text() != ""
-	case *[]string, *bool, *int:
+	case *[]string, *bool, *int, *protocol.Params:
 		return v, f.Text() != ""
 	}
 	return f.Text(), f.Text() != ""

@@ -93,22 +93,14 @@ func day(seconds int64) string { return string(protocol.AppendDay(nil, seconds))
 
 // request describes what was tested.
 func (p *page) request(q *protocol.Returns) {
-	var columns, keys []string
-	for _, c := range q.Columns {
-		if c.As != "" {
-			columns = append(columns, c.As+" = "+c.Of)
-		}
-	}
-	for _, k := range q.Sort {
-		keys = append(keys, k.Of+map[protocol.Order]string{protocol.Ascending: " asc", protocol.Descending: " desc"}[k.Order])
-	}
+	named := slices.DeleteFunc(slices.Clone(q.Columns), func(c protocol.ScreenColumn) bool { return c.As == "" })
 	p.add("<dl>")
 	items := [][2]string{{"Table", q.Table}, {"Topic", q.Topic}, {"Subjects", strings.Join(q.Subjects, ", ")}}
 	for _, o := range screenoption.All {
 		items = append(items, [2]string{strings.ToUpper(o.Name[:1]) + strings.ReplaceAll(o.Name[1:], "_", " "), o.Text(&q.Screen)})
 	}
-	for _, item := range slices.Concat(items, [][2]string{{"Columns", strings.Join(columns, ", ")},
-		{"Condition", q.Where}, {"Sort", strings.Join(keys, ", ")}, {"Holdings", holdings(q)}, {"Known at", knownAt(q)}, {"Trades", trades(q)},
+	for _, item := range slices.Concat(items, [][2]string{{"Columns", screenoption.ColumnsText(named...)},
+		{"Condition", q.Where}, {"Sort", screenoption.SortText(q.Sort...)}, {"Holdings", holdings(q)}, {"Known at", knownAt(q)}, {"Trades", trades(q)},
 	}) {
 		if item[1] != "" {
 			p.add("<dt>%s</dt><dd>%s</dd>", item[0], item[1])
