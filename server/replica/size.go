@@ -1,9 +1,6 @@
 package replica
 
-import (
-	"github.com/kamaitachi/kamaitachi/internal/schema"
-	"github.com/kamaitachi/kamaitachi/protocol"
-)
+import "github.com/kamaitachi/kamaitachi/protocol"
 
 // Memory of the parts of a write besides the bytes of their texts and values: their structs,
 // rounded.
@@ -12,6 +9,7 @@ const (
 	sizeReport  = 128
 	sizeSubject = 160
 	sizeTable   = 88
+	sizeItem    = 96 // An item is an indicator, a formula, a calendar or a saved screen.
 	sizeString  = 16
 	sizeValue   = 8
 )
@@ -36,9 +34,7 @@ func size(w *protocol.Write) int {
 		}
 	}
 	if w.Tables != nil {
-		for i := range w.Tables.Tables {
-			n += tableSize(&w.Tables.Tables[i])
-		}
+		n += tablesSize(w.Tables)
 	}
 	if w.Remove != nil {
 		n += len(w.Remove.Table) + len(w.Remove.Indicator) + texts(w.Remove.Subjects) + texts(w.Remove.Types)
@@ -85,29 +81,13 @@ func subjectSize(s *protocol.Subject) int {
 	return n
 }
 
-func tableSize(t *protocol.Table) int {
-	n := sizeTable + len(t.Name) + len(t.DefaultReportType) + texts(t.ReportTypes)
-	for _, s := range schema.Settings {
-		if text, ok := s.Of(t).Value.(*string); ok {
-			n += len(*text)
-		}
-	}
-	for i := range t.Indicators {
-		ind := &t.Indicators[i]
-		n += 4*sizeString + len(ind.ID) + len(ind.Code) + len(ind.Title) + len(ind.Unit) + len(ind.Format)
-	}
-	for _, f := range t.Formulas {
-		n += texts([]string{f.ID, f.Expression, f.Title, f.Unit, f.Format, f.Topic, f.Fresh})
-	}
-	for i := range t.Calendars {
-		c := &t.Calendars[i]
-		n += texts([]string{c.Name, c.Tag.Kind, c.Tag.Text, c.Zone, c.Weekdays, c.Hours, c.Due, c.Every}) + texts(c.Closed)
-		for _, short := range c.Short {
-			n += texts([]string{short.Day, short.Hours})
-		}
-	}
-	for i := range t.Screens {
-		n += len(t.Screens[i].AppendTo(nil))
+// tablesSize measures the texts by their encoding, which includes every field. Such writes are
+// rare.
+func tablesSize(p *protocol.PutTables) int {
+	n := len(p.AppendTo(nil))
+	for i := range p.Tables {
+		t := &p.Tables[i]
+		n += sizeTable + sizeItem*(len(t.Indicators)+len(t.Formulas)+len(t.Calendars)+len(t.Screens))
 	}
 	return n
 }
