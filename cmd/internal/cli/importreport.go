@@ -80,7 +80,11 @@ func (i *importReport) Summary(path string, t *protocol.Table, sum *importer.Sum
 	}
 	i.warn(i.Err, path, sum, err)
 	for _, text := range sum.Unset {
-		fmt.Fprintf(i.Err, "%s: warning: set this later with kamaitachi catalog set: %s\n", path, text)
+		remedy := "catalog set"
+		if strings.HasPrefix(text, "calendars:") { // Only a catalog file can set them.
+			remedy = "catalog apply"
+		}
+		fmt.Fprintf(i.Err, "%s: warning: set this later with kamaitachi %s: %s\n", path, remedy, text)
 	}
 	if err == nil {
 		warnOfHidden(i.Err, path, t, sum)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -22,10 +23,10 @@ func (l Layout) With(m *dataset.Mapping) Layout {
 
 // Apply gives a new table the settings, and checks that an existing table has them.
 func (l Layout) Apply(t *protocol.Table) error {
-	return cmp.Or(l.applyCadence(t), l.applyPlacement(t), l.applyMarketZone(t))
+	return cmp.Or(applyChoice(t, "cadence", l.Cadence), applyChoice(t, "placement", l.Placement), l.applyMarketZone(t))
 }
 
-// applyMarketZone is applyCadence for -market-zone.
+// applyMarketZone is applyChoice for -market-zone.
 func (l Layout) applyMarketZone(t *protocol.Table) error {
 	if _, err := marketzone.Load(l.MarketZone); err != nil {
 		return command.UsageError("-market-zone: %v", err)
@@ -41,42 +42,24 @@ func (l Layout) applyMarketZone(t *protocol.Table) error {
 	return nil
 }
 
-// applyCadence gives a new table the cadence of -cadence, which takes precedence over a mapping's.
-// An existing table must have it already.
-func (l Layout) applyCadence(t *protocol.Table) error {
-	if l.Cadence == "" {
+// applyChoice gives a new table the setting of a flag, which takes precedence over a mapping's. An
+// existing table must have it already.
+func applyChoice(t *protocol.Table, key, choice string) error {
+	if choice == "" {
 		return nil
 	}
-	cadence, err := protocol.ParseCadence(l.Cadence)
-	if err != nil {
-		return command.UsageError("-cadence: %v", err)
+	s, chosen := schema.Find(key), &protocol.Table{}
+	if err := s.Of(chosen).Parse(choice); err != nil {
+		return command.UsageError("-%s: %v", s.Flag(), err)
+	}
+	if chosen.Placement == protocol.PlacementEverywhere {
+		chosen.Placement = protocol.PlacementUnknown // The default needs no support by the cluster.
 	}
 	if t.Number == 0 {
-		t.Cadence = cadence
-	} else if has := cmp.Or(t.Cadence, protocol.CadenceQuarter); has != cadence {
-		return fmt.Errorf("table %q has the cadence %s; -cadence applies to a new table, and kamaitachi catalog set -cadence %s changes an "+
-			"existing one", t.Name, has, cadence)
-	}
-	return nil
-}
-
-// applyPlacement is applyCadence for -placement.
-func (l Layout) applyPlacement(t *protocol.Table) error {
-	if l.Placement == "" {
-		return nil
-	}
-	placement, err := protocol.ParsePlacement(l.Placement)
-	switch has := cmp.Or(t.Placement, protocol.PlacementEverywhere); {
-	case err != nil:
-		return command.UsageError("-placement: %v", err)
-	case has == placement:
-	case t.Number == 0 && placement == protocol.PlacementSplit:
-		t.Placement = placement
-	case t.Number == 0: // the default needs no support by the cluster
-		t.Placement = protocol.PlacementUnknown
-	default:
-		return fmt.Errorf("table %q has the placement %s; -placement applies to a new table, and kamaitachi catalog set -placement %s "+
-			"changes an existing one", t.Name, has, placement)
+		s.Copy(t, chosen)
+	} else if has := cmp.Or(s.Of(t).Text(), s.Default()); has != choice {
+		return fmt.Errorf("table %q has the %s %s; -%s applies to a new table, and kamaitachi catalog set -%[4]s %[5]s changes an existing one",
+			t.Name, key, has, s.Flag(), choice)
 	}
 	return nil
 }

@@ -5,9 +5,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/internal/schema"
@@ -34,34 +34,43 @@ func (f *fileDefinitions) describe(ctx context.Context, d destination.Target, o 
 	return err
 }
 
-// setting is one setting of a table or of an indicator, as catalog set names it.
-type setting struct {
-	name, value string
-	unset       bool
-	write       protocol.Table // that gives a table this value
+// difference is a setting in which a table differs from its description in a file.
+type difference struct {
+	write   protocol.Table // It gives the table the described value.
+	isUnset bool           // The table has no value of its own.
+
+	change, problem, remedy string // These are the words of the messages.
 }
 
-func settingsOf(t *protocol.Table) (all []setting) {
-	add := func(name, value, absent string, write protocol.Table) {
-		all = append(all, setting{name, cmp.Or(value, absent), value == "", write})
+// differences compares the settings, the kinds of indicators and the calendars of a table with
+// their description.
+func differences(described, t *protocol.Table) (all []difference) {
+	compare := func(name, want, have, absent string, write protocol.Table) {
+		isUnset := have == ""
+		want, have = cmp.Or(want, absent), cmp.Or(have, absent)
+		if want != have {
+			all = append(all, difference{write: write, isUnset: isUnset, change: fmt.Sprintf("%s to %q", name, want),
+				problem: fmt.Sprintf("%s is %q in the file, but %q in table %s", name, want, have, t.Name), remedy: "see kamaitachi catalog set"})
+		}
 	}
-	add("default report type", t.DefaultReportType, protocol.DefaultReportType, protocol.Table{})
+	compare("default report type", described.DefaultReportType, t.DefaultReportType, protocol.DefaultReportType, protocol.Table{})
 	for _, s := range schema.Settings {
 		if !s.NamesTable {
 			var write protocol.Table
-			s.Copy(&write, t)
-			add("-"+s.Flag(), s.Of(t).Text(), s.Default(), write)
+			s.Copy(&write, described)
+			compare("-"+s.Flag(), s.Of(described).Text(), s.Of(t).Text(), s.Default(), write)
 		}
 	}
-	for in := range destination.Indicators(t) {
-		kind := in.Kind.String()
-		if in.PerShare {
-			kind += ",per_share"
-		} else if in.Shares {
-			kind += ",shares"
+	for _, in := range described.Indicators {
+		if at := slices.IndexFunc(t.Indicators, func(have protocol.Indicator) bool { return have.ID == in.ID && !have.Retired }); at >= 0 {
+			write := protocol.Table{Indicators: []protocol.Indicator{{ID: in.ID, Kind: in.Kind, PerShare: in.PerShare, Shares: in.Shares}}}
+			compare("the kind of "+in.ID, dataset.KindText(in), dataset.KindText(t.Indicators[at]), "none", write)
 		}
-		add("the kind of "+in.ID, strings.TrimPrefix(kind, ","), "none",
-			protocol.Table{Indicators: []protocol.Indicator{{ID: in.ID, Kind: in.Kind, PerShare: in.PerShare, Shares: in.Shares}}})
+	}
+	isMissing := func(c protocol.Calendar) bool { return !slices.ContainsFunc(t.Calendars, c.Equal) }
+	if slices.ContainsFunc(described.Calendars, isMissing) {
+		all = append(all, difference{write: protocol.Table{Calendars: described.Calendars}, isUnset: len(t.Calendars) == 0, change: "its calendars",
+			problem: "the calendars in the file differ from those of table " + t.Name, remedy: "copy them with kamaitachi catalog dump and apply"})
 	}
 	return all
 }
@@ -73,56 +82,27 @@ func (f *fileDefinitions) settle(ctx context.Context, report Messages, d Definer
 		return tables, nil
 	}
 	warnOfKeptTexts(report, path, f.described, tables[at])
-	name, have := tables[at].Name, settingsOf(tables[at])
 	described := *f.described
 	described.Splits = byname.StoredSplits(tables, described.Splits)
-	for _, want := range settingsOf(&described) {
-		i := slices.IndexFunc(have, func(h setting) bool { return h.name == want.name })
-		if i < 0 || have[i].value == want.value {
-			continue
-		}
-		reason := ""
-		if want.write.Name = name; f.wasEmpty && have[i].unset {
-			w := &protocol.PutTables{Tables: []protocol.Table{want.write}}
+	for _, diff := range differences(&described, tables[at]) {
+		if f.wasEmpty && diff.isUnset {
+			diff.write.Name = tables[at].Name
+			w := &protocol.PutTables{Tables: []protocol.Table{diff.write}}
 			grown, err := destination.GrowTables(tables, w)
 			if err == nil {
 				err = d.PutTables(ctx, w)
 			}
 			if err == nil {
 				tables = grown
-				report.Infof(path, "table %s: set %s to %q", name, want.name, want.value)
+				report.Infof(path, "table %s: set %s", diff.write.Name, diff.change)
 				continue
 			}
 			if !isRejection(err) {
 				return nil, fmt.Errorf("the rows are imported, but not the table's settings: %w", err)
 			}
-			reason = fmt.Sprintf(" (%v)", err)
+			diff.problem += fmt.Sprintf(" (%v)", err)
 		}
-		report.Warnf(path, "%s is %q in the file, but %q in table %s%s; see kamaitachi catalog set", want.name, want.value,
-			have[i].value, name, reason)
+		report.Warnf(path, "%s; %s", diff.problem, diff.remedy)
 	}
-	return tables, f.settleCalendars(ctx, report, d, path, tables[at])
-}
-
-// settleCalendars is settle for the calendars of a table.
-func (f *fileDefinitions) settleCalendars(ctx context.Context, report Messages, d Definer, path string, t *protocol.Table) error {
-	want := f.described.Calendars
-	isMissing := func(c protocol.Calendar) bool { return !slices.ContainsFunc(t.Calendars, c.Equal) }
-	if !slices.ContainsFunc(want, isMissing) {
-		return nil
-	}
-	reason := ""
-	if f.wasEmpty && len(t.Calendars) == 0 {
-		err := d.PutTables(ctx, &protocol.PutTables{Tables: []protocol.Table{{Name: t.Name, Calendars: want}}})
-		if err == nil {
-			report.Infof(path, "table %s: set its calendars", t.Name)
-			return nil
-		}
-		if !isRejection(err) {
-			return fmt.Errorf("the rows are imported, but not the table's calendars: %w", err)
-		}
-		reason = fmt.Sprintf(" (%v)", err)
-	}
-	report.Warnf(path, "the calendars in the file differ from those of table %s%s; copy them with kamaitachi catalog dump and apply", t.Name, reason)
-	return nil
+	return tables, nil
 }

@@ -16,26 +16,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// splitFlag says how splits adjust a column.
-type splitFlag string
-
-const (
-	flagPerShare splitFlag = "per_share"
-	flagShares   splitFlag = "shares"
-)
-
-func flagOf(in *protocol.Indicator) splitFlag {
-	switch {
-	case in.PerShare:
-		return flagPerShare
-	case in.Shares:
-		return flagShares
-	}
-	return ""
-}
-
 // isPrice reports whether the rule adjusted of check can judge the role's column.
-func (r *role) isPrice() bool { return r.In == inPrices && r.Flag == flagPerShare && !r.Erratic }
+func (r *role) isPrice() bool {
+	return r.In == inPrices && r.Flag == dataset.FlagPerShare && !r.Erratic
+}
 
 // flagInference compares the columns that splits change with the ratios.
 type flagInference struct {
@@ -173,7 +157,7 @@ func (f *flagInference) measure(ctx context.Context, r *role, ratios string) (ba
 		return claims.BasisUnknown, err
 	}
 	c := f.layout.found[r]
-	q := claims.Quantity{ID: c.indicator.ID, PerShare: r.Flag == flagPerShare, Erratic: r.Erratic}
+	q := claims.Quantity{ID: c.indicator.ID, PerShare: r.Flag == dataset.FlagPerShare, Erratic: r.Erratic}
 	if total := f.layout.found[findRole(r.Total)]; total != nil && total.table == c.table {
 		q.Total = total.indicator.ID
 	}
@@ -212,7 +196,7 @@ func (f *flagInference) settle() {
 	var adjusted []string
 	for _, r := range f.flagged {
 		c := f.layout.found[r]
-		basis, flagged := f.bases[r], flagOf(c.indicator) != ""
+		basis, flagged := f.bases[r], dataset.FlagOf(*c.indicator) != ""
 		vendorsClose := c.table == f.layout.prices && f.layout.found[findRole("close")].name.Adjusted
 		into := &unknown
 		switch {
@@ -237,7 +221,7 @@ func (f *flagInference) settle() {
 		}
 		if !flagged {
 			in := into.indicator(c)
-			in.PerShare, in.Shares = r.Flag == flagPerShare, r.Flag == flagShares
+			in.PerShare, in.Shares = r.Flag == dataset.FlagPerShare, r.Flag == dataset.FlagShares
 		}
 	}
 	f.nameRatiosOfAdjustedPrices()
@@ -255,7 +239,7 @@ func (f *flagInference) settle() {
 func (f *flagInference) contradicted(t *protocol.Table) bool {
 	return t.Splits == "" && slices.ContainsFunc(f.flagged, func(r *role) bool {
 		c := f.layout.found[r]
-		return c.table == t && flagOf(c.indicator) != "" && (f.bases[r] == claims.BasisAdjusted || f.bases[r] == claims.BasisUnclear)
+		return c.table == t && dataset.FlagOf(*c.indicator) != "" && (f.bases[r] == claims.BasisAdjusted || f.bases[r] == claims.BasisUnclear)
 	})
 }
 

@@ -16,6 +16,7 @@ import (
 
 	data "github.com/kamaitachi/kamaitachi/conf/library"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 )
 
 // All selects every set.
@@ -39,7 +40,7 @@ type role struct {
 	Names        []columnName
 
 	Stock, Erratic bool
-	Flag           splitFlag
+	Flag           dataset.Flag
 	Like, Total    string
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/claims"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -52,8 +53,7 @@ func arguments(t *protocol.Table) string {
 		words = append(words, "-splits", shellword.Quote(t.Splits))
 	}
 	for _, in := range t.Indicators {
-		parts := slices.DeleteFunc([]string{in.Kind.String(), string(flagOf(&in))}, func(part string) bool { return part == "" })
-		indicators = append(indicators, shellword.Quote(in.ID)+"="+strings.Join(parts, ","))
+		indicators = append(indicators, shellword.Quote(in.ID)+"="+dataset.KindText(in))
 	}
 	if slices.ContainsFunc(t.Indicators, func(in protocol.Indicator) bool { return strings.HasPrefix(in.ID, "-") }) {
 		words = append(words, "--")

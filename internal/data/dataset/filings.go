@@ -34,6 +34,12 @@ func FlagOf(in protocol.Indicator) Flag {
 	return ""
 }
 
+// KindText returns the kind and the flag of an indicator as catalog set takes them, such as
+// flow,per_share.
+func KindText(in protocol.Indicator) string {
+	return strings.Trim(in.Kind.String()+","+string(FlagOf(in)), ",")
+}
+
 // HasFlags reports whether any indicator of a table has a flag.
 func HasFlags(t *protocol.Table) bool {
 	return slices.ContainsFunc(t.Indicators, func(in protocol.Indicator) bool { return FlagOf(in) != "" })

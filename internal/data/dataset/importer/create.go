@@ -73,19 +73,18 @@ func (i *importer) createIndicators() error {
 		}
 	}
 	i.put = len(created)
-	var formatted protocol.Table // written separately: not every cluster supports formats
-	for n := range t.Indicators {
-		if in := &t.Indicators[n]; in.Format != "" {
-			formatted.Indicators, in.Format = append(formatted.Indicators, protocol.Indicator{ID: in.ID, Format: in.Format}), ""
-		}
-	}
-	var flagged, counts protocol.Table // written separately: not every cluster supports the flags
+	// Not every cluster supports the flags and formats, so each key has its own write.
+	later := map[string][]protocol.Indicator{}
 	for n := range t.Indicators {
 		in := &t.Indicators[n]
+		if in.Format != "" {
+			later["format"] = append(later["format"], protocol.Indicator{ID: in.ID, Format: in.Format})
+			in.Format = ""
+		}
 		if in.Shares {
-			counts.Indicators = append(counts.Indicators, *in)
+			later["shares"] = append(later["shares"], *in)
 		} else if in.PerShare && !in.UnitIsPerShare() || in.NotPerShare && in.UnitIsPerShare() {
-			flagged.Indicators = append(flagged.Indicators, *in)
+			later["per_share"] = append(later["per_share"], *in)
 		}
 		in.PerShare, in.NotPerShare, in.Shares = false, false, false
 	}
@@ -94,8 +93,11 @@ func (i *importer) createIndicators() error {
 	} else if err != nil {
 		return fmt.Errorf("create %d indicators: %w", len(t.Indicators), err)
 	}
-	for _, settings := range []protocol.Table{flagged, counts, formatted} {
-		if _, err := i.trySettings(settings); err != nil {
+	for _, key := range []string{"per_share", "shares", "format"} {
+		if len(later[key]) == 0 {
+			continue
+		}
+		if _, err := i.trySetting(key, protocol.Table{Indicators: later[key]}); err != nil {
 			return err
 		}
 	}

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -48,12 +46,12 @@ func (i *importer) configure() error {
 			due = !i.typed && (i.sum.Listed > 0 || i.o.Survey != nil && i.o.Survey.listed)
 			i.typed = i.typed || due
 		}
-		if !due {
+		if !due || !s.IsSet(want) {
 			continue
 		}
 		var change protocol.Table
 		s.Copy(&change, want)
-		set, err := i.trySettings(change)
+		set, err := i.trySetting(s.Key, change)
 		if err != nil {
 			return err
 		}
@@ -61,44 +59,26 @@ func (i *importer) configure() error {
 			s.Copy(have, want)
 		}
 	}
-	if !isFirstCall {
+	if !isFirstCall || len(want.Calendars) == 0 {
 		return nil
 	}
-	_, err := i.trySettings(protocol.Table{Calendars: want.Calendars})
+	_, err := i.trySetting("calendars", protocol.Table{Calendars: want.Calendars})
 	return err
 }
 
-// trySettings writes settings of the table, if there are any. The rows are worth importing without
-// them, so a cluster that is too old for them, or lacks what they refer to, is only noted.
-func (i *importer) trySettings(t protocol.Table) (set bool, err error) {
-	if settingNames(&t) == "" || i.o.DryRun {
+// trySetting writes the setting with a key. The rows are worth importing without it, so a cluster
+// that is too old for it, or lacks what it refers to, is only noted.
+func (i *importer) trySetting(key string, t protocol.Table) (set bool, err error) {
+	if i.o.DryRun {
 		return true, nil
 	}
 	err = i.putTable(t)
 	if errors.Is(err, protocol.ErrUnsupported) || errors.Is(err, protocol.ErrNotFound) || errors.Is(err, protocol.ErrUnknownIndicator) {
-		i.sum.Unset = append(i.sum.Unset, fmt.Sprintf("%s: %v", settingNames(&t), err))
+		i.sum.Unset = append(i.sum.Unset, fmt.Sprintf("%s: %v", key, err))
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("set %s: %w", settingNames(&t), err)
+		return false, fmt.Errorf("set %s: %w", key, err)
 	}
 	return true, nil
-}
-
-// settingNames names the settings of a write.
-func settingNames(t *protocol.Table) string {
-	var names []string
-	for _, s := range schema.Settings {
-		if s.IsSet(t) {
-			names = append(names, s.Key)
-		}
-	}
-	for name, set := range map[string]bool{"calendars": len(t.Calendars) > 0, "shares": t.SetsShares(), "format": t.Defines(),
-		"per_share": len(t.Indicators) > 0 && !t.Defines() && !t.SetsShares()} {
-		if set {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return strings.Join(names, " and ")
 }
