@@ -39,6 +39,7 @@ func TestAnUpdateNamesABadValue(t *testing.T) {
 	for update, want := range map[string]string{
 		`{"name":"a","cadence":"week"}`:                       `"week" is not known; expected`,
 		`{"name":"a","indicators":[{"id":"x","kind":"odd"}]}`: `"odd" is not known; expected`,
+		`{"name":"a","report_types":["q","q"]}`:               `"report_types": report type "q" is listed twice`,
 		`{"name":"a","rows_table":1.5}`:                       "rows_table",
 	} {
 		var s jsonscan.Scanner

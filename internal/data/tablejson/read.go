@@ -246,7 +246,9 @@ func (r reader) texts(f field, list *[]string) {
 	if isList && len(*list) == 0 && f.Clearable {
 		*list = []string{protocol.NoSetting}
 	}
-	r.check(f.Text(), f.Validate())
+	if err := f.Validate(); err != nil {
+		r.Fail("%v", err)
+	}
 }
 
 // scalar reads a schema.Scalar, which a blank text leaves unchanged.
