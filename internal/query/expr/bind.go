@@ -69,24 +69,24 @@ func (t *treeBuilder) bindNode(parsed *syntax.Node) *node {
 	t.free = t.free[1:]
 	n := &storage.node
 	*n = node{
-		op:        parsed.Op,
-		quoted:    parsed.Quoted,
-		pos:       parsed.Pos,
-		name:      parsed.Name,
-		table:     parsed.Table,
-		value:     parsed.Value,
-		span:      Span(parsed.Span),
-		every:     Span(parsed.Every),
-		count:     parsed.Count,
-		ascending: parsed.Order,
-		param:     parsed.Param,
-		keyed:     parsed.Keyed,
+		op:           parsed.Op,
+		notAttribute: parsed.Quoted,
+		pos:          parsed.Pos,
+		name:         parsed.Name,
+		table:        parsed.Table,
+		value:        parsed.Value,
+		span:         Span(parsed.Span),
+		every:        Span(parsed.Every),
+		count:        parsed.Count,
+		ascending:    parsed.Order,
+		param:        parsed.Param,
+		keyed:        parsed.Keyed,
 	}
 	switch {
 	case parsed.Bound != "":
 		// The node is a parameter, and Bound is its name. The value decides the kind of literal.
-		n.bound = t.params.find(parsed.Bound)
-		n.op = n.bound.op
+		n.fromParameter = t.params.find(parsed.Bound)
+		n.op = n.fromParameter.op
 	case n.op == opDate:
 		// The parser leaves the date as a text. Replace the text by the number of the day.
 		day, err := dayOf(t.tree.text, int(n.pos), n.name)
@@ -101,7 +101,7 @@ func (t *treeBuilder) bindNode(parsed *syntax.Node) *node {
 	switch n.op {
 	case opNumber, opDate, opText, opTruth, opList:
 		n.constant = len(t.tree.constants)
-		t.tree.constants = append(t.tree.constants, Constant{Number: n.value, Text: n.name, Bound: n.bound != nil})
+		t.tree.constants = append(t.tree.constants, Constant{Number: n.value, Text: n.name, Bound: n.fromParameter != nil})
 	}
 	args := storage.args[:0]
 	for _, arg := range parsed.Args {

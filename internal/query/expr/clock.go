@@ -108,7 +108,7 @@ func (c *compiler) usesOfOperand(n *node) tableUses {
 
 // usesOfName returns what the name of an attribute, a column or an indicator reads.
 func (c *compiler) usesOfName(n *node) (u tableUses) {
-	if a, ok := attributeOf(n.name); ok && !n.quoted && n.table == "" {
+	if a, ok := attributeOf(n.name); ok && !n.notAttribute && n.table == "" {
 		if a.OfReport() {
 			u.add(tableUse{Table: c.ownTableAt(n)})
 		}

@@ -128,16 +128,17 @@ type compiler struct {
 	// are relative to this item, so code that follows a name into a named column sets item to that
 	// column, and restores it afterwards.
 	item int
-	// deriving is true while the compiler must not start a derived column: because it is already
-	// inside a derived function over time, or because it compiles for a diagnosis.
-	deriving bool
-	// ticking is true while the compiler emits into resumption.current, which runs after every
-	// tick.
+	// noDerivedColumns is true while the compiler must not start a derived column: because it is
+	// already inside a derived function over time, or because it compiles for a diagnosis.
+	noDerivedColumns bool
+	// ticking is true while the compiler emits into resumption.argumentProgram, which runs after
+	// every tick.
 	ticking bool
 	// diagnosing is true if the program diagnoses a single subject. See standIn.
 	diagnosing bool
-	// subjectIsTypical is true if the diagnosed subject represents the whole universe. See standIn.
-	subjectIsTypical bool
+	// othersLackSameData is true if a diagnosis assumes that all other subjects lack the same data
+	// as the diagnosed subject. See standIn.
+	othersLackSameData bool
 	// The field outside lists the formulas whose universe does not include the diagnosed subject.
 	outside []Column
 	// enclosingWalks holds the kinds of the walks around the node that is being compiled.
@@ -382,7 +383,7 @@ func (c *compiler) namedItem(n *node) int {
 		return len(c.items) - n.column
 	}
 	// A quoted or qualified name is always an indicator, and a formula cannot see the query.
-	if n.quoted || n.table != "" || n.formulaTable != nil {
+	if n.notAttribute || n.table != "" || n.formulaTable != nil {
 		return -1
 	}
 	return slices.IndexFunc(c.visibleItems(), func(item Item) bool { return item.As == n.name })

@@ -13,7 +13,7 @@ import (
 // compileName compiles the name of an attribute, a column of the query, the date of the query, or
 // an indicator, in this order of precedence.
 func (c *compiler) compileName(n *node, ctx evalContext) (compiledValue, error) {
-	if a, ok := attributeOf(n.name); ok && !n.quoted && n.table == "" {
+	if a, ok := attributeOf(n.name); ok && !n.notAttribute && n.table == "" {
 		return c.compileAttribute(a, c.ownTableAt(n), ctx), nil
 	}
 	if i := c.namedItem(n); i >= 0 {
@@ -90,7 +90,7 @@ func (c *compiler) resolveIndicator(n *node) (Place, Indicator, error) {
 func (c *compiler) unknownNameError(n *node, table Table) error {
 	names := slices.Collect(c.catalog.Indicators(table.Slot))
 	expected := "an indicator"
-	if n.table == "" && !n.quoted {
+	if n.table == "" && !n.notAttribute {
 		expected = "an indicator, an attribute or a column"
 		for _, a := range attributes {
 			names = append(names, a.name)

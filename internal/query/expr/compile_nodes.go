@@ -17,7 +17,7 @@ func (c *compiler) compileNode(n *node, ctx evalContext) (compiledValue, error) 
 		return compiledValue{typ: Condition, id: register}, nil
 	case opList:
 		return compiledValue{}, c.fail(n, ErrType,
-			"found a list, expected a single value; a list is allowed in x in $%s", n.bound.name)
+			"found a list, expected a single value; a list is allowed in x in $%s", n.fromParameter.name)
 	case opMissing:
 		return c.missingValue(Number, ctx), nil
 	case opName:

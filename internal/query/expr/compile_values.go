@@ -12,7 +12,7 @@ const atName = "at"
 
 // isQueryDate reports whether a node refers to the date of the query.
 func (c *compiler) isQueryDate(n *node) bool {
-	if n.op != opName || n.name != atName || n.quoted || n.table != "" || c.namedItem(n) >= 0 {
+	if n.op != opName || n.name != atName || n.notAttribute || n.table != "" || c.namedItem(n) >= 0 {
 		return false
 	}
 	_, isIndicator := c.catalog.Indicator(c.ownTableAt(n).Slot, atName)

@@ -123,7 +123,7 @@ func (c *compiler) derive(n *node, ctx evalContext) (compiledValue, error) {
 // call n. These may be the whole call or a part of it. Inside another function over time, the
 // instructions are emitted in place instead.
 func (c *compiler) derivePart(n *node, ctx evalContext, compile func() (compiledValue, error)) (v compiledValue, err error) {
-	if c.deriving || ctx.steps.active {
+	if c.noDerivedColumns || ctx.steps.active {
 		return compile()
 	}
 	d := derivedColumn{instructionList: new(instructionList), inputs: Inputs{Tables: []int{c.clockOf(n).Slot}}}
@@ -131,8 +131,8 @@ func (c *compiler) derivePart(n *node, ctx evalContext, compile func() (compiled
 		// The subject itself needs no report in the table that of() reads.
 		d.inputs.Tables[0] = c.ownTable.Slot
 	}
-	c.deriving = true
-	defer func() { c.deriving = false }()
+	c.noDerivedColumns = true
+	defer func() { c.noDerivedColumns = false }()
 	c.emitInto(d.instructionList, ctx.pass, func() { v, err = compile() })
 	if err != nil {
 		return v, err
@@ -169,7 +169,7 @@ func (c *compiler) deriveFormula(tree *node, ctx evalContext) (v compiledValue, 
 			v.id = c.asNumber(v, ctx)
 		}
 	}
-	if c.deriving || ctx.steps.active || c.measure(tree).universeDepth > 0 {
+	if c.noDerivedColumns || ctx.steps.active || c.measure(tree).universeDepth > 0 {
 		compile()
 		return v, err
 	}
@@ -325,10 +325,10 @@ func (d *derivedColumn) describe(text []byte, il *instructionList) []byte {
 type derivedState struct {
 	frame *frame
 	ids   *derivedIDs
-	// The machine current runs the program resumption.current, which computes the arguments of the
-	// window at step 0 after a tick. It is nil until it is needed.
-	current *Machine
-	// run is the number of the run for which current.Begin was last called.
+	// argumentMachine runs resumption.argumentProgram, which computes the arguments of the window
+	// at step 0 after a tick. It is nil until it is needed.
+	argumentMachine *Machine
+	// run is the number of the run for which argumentMachine.Begin was last called.
 	run uint64
 }
 
@@ -402,7 +402,7 @@ func (m *Machine) readDerived(k, blockIndex int, b *Block, dst []float64) []floa
 		case d.resumption != nil && input != b && input.Ticking:
 			// A block other than b comes from the cache. The cache can then also keep the summary
 			// of the older steps, so that only step 0 needs to be read after a tick.
-			return m.resume(d, state, input)
+			return m.resumeBlock(d, state, input)
 		}
 		return m.evaluate(d, state, blockIndex, input)
 	}

@@ -43,7 +43,7 @@ type Cause struct {
 	Part string
 	// Call is the text of the function over time around Part, if there is any.
 	Call string
-	// Other is the text of the call to of() around Part, if there is any.
+	// Other is the text of the call to of() around Part, if Part is read from another subject.
 	Other string
 	// Day is the day of the report that lacks Part, or the first day of a short history. It is
 	// valid only if Dated is true.
@@ -109,12 +109,12 @@ func (d *Diagnosis) Suspects() (s Suspects, err error) {
 		if n.op != opName {
 			return
 		}
-		column := c.namedItem(n)
-		if column < 0 {
+		referenced := c.namedItem(n)
+		if referenced < 0 {
 			s.Indicators = c.appendNames(s.Indicators, n)
-		} else if !visited[column] {
-			visited[column] = true
-			visit(c.items[column].Tree.root, column)
+		} else if !visited[referenced] {
+			visited[referenced] = true
+			visit(c.items[referenced].Tree.root, referenced)
 		}
 	}
 	visit(c.items[d.Item].Tree.root, d.Item)
@@ -128,7 +128,7 @@ func (d *Diagnosis) compiler() (*compiler, error) {
 	c.diagnosing = true
 	c.outside = d.Outside
 	// Probes run only once, so they must not fill the cache of derived columns.
-	c.deriving = true
+	c.noDerivedColumns = true
 	_, err := c.prepare()
 	c.item = d.Item
 	return c, err
@@ -158,12 +158,12 @@ func (d *Diagnosis) Run(u Universe) (Cause, error) {
 	for _, item := range d.Items {
 		f.addReadable(item.Tree.root)
 	}
-	// A probe sees only one subject, so it assumes at first that a function such as median(pe) gets
-	// a value from the other subjects (see standIn). If the item is then not missing, that
-	// assumption was wrong. Assume instead that the other subjects lack the same data as this
-	// subject.
+	// A probe sees only one subject, so it must guess whether a function such as median(pe) gets a
+	// value from the other subjects (see standIn). The first guess is that it does. The item is
+	// known to be missing, so if a probe finds a value with this guess, the guess is wrong. The
+	// diagnosis then assumes that the other subjects lack the same data as this subject.
 	root := c.items[d.Item].Tree.root
-	c.subjectIsTypical = c.measure(root).acrossUniverse && !f.isMissing(root, route{})
+	c.othersLackSameData = c.measure(root).acrossUniverse && !f.isMissing(root, route{})
 	cause := f.diagnose(root, partSite{})
 	if p.err != nil {
 		return Cause{}, dropProbeError(p.err)
@@ -171,7 +171,9 @@ func (d *Diagnosis) Run(u Universe) (Cause, error) {
 	return cause, nil
 }
 
-// causeFinder holds the rules of a diagnosis.
+// causeFinder holds the rules of a diagnosis. It embeds a prober, which runs probes and holds err.
+// The prober in turn embeds an explainer and its compiler, which holds the catalog, the items and
+// the index of the current item.
 type causeFinder struct {
 	*prober
 	// events is Diagnosis.Events.
@@ -195,8 +197,8 @@ func (c *causeFinder) addReadable(n *node) {
 type partSite struct {
 	// route leads to the report at which the part is evaluated.
 	route
-	// The route now leads to the same subject, but stays at the date of the query.
-	now route
+	// atQueryDate leads to the same subject as route does, but stays at the date of the query.
+	atQueryDate route
 	// past is true if the route leads to a report before the newest report.
 	past bool
 	// formula is the innermost enclosing formula whose table is readable.
@@ -205,8 +207,8 @@ type partSite struct {
 	private bool
 }
 
-// atStep returns the site of the one step that the window w reads. It leaves the field past as it
-// is, and so suits a step at the same time as p.
+// atStep returns the site of the one step that the window w reads. It is for a step that is not
+// older than the report at p, so it does not change p.past.
 func (p partSite) atStep(w *window, inner evalContext) partSite {
 	p.route = p.then(w, inner)
 	return p
@@ -262,9 +264,9 @@ func (c *causeFinder) diagnoseName(n *node, s partSite) Cause {
 	return c.conceal(c.diagnoseIndicator(n, s), n, s)
 }
 
-// conceal removes the details from the cause of node n if the user may have no access to them. Of
-// the tables that n reads, it checks only the clock, because details that come from the arguments
-// of n have already been checked.
+// conceal removes the details from the cause of node n if the user may have no access to them, and
+// names only the formula that hides them. Details that come from the arguments of n have already
+// been checked, so the only table left to check is the clock of n.
 func (c *causeFinder) conceal(cause Cause, n *node, s partSite) Cause {
 	switch {
 	case cause.Lack == NoLack:
@@ -272,7 +274,8 @@ func (c *causeFinder) conceal(cause Cause, n *node, s partSite) Cause {
 	case cause.Formula != "":
 		return Cause{Lack: cause.Lack, Formula: cause.Formula}
 	case s.private || !slices.Contains(c.readable, c.clockOf(n).Slot):
-		// If no formula encloses n, then n is a function over time that reads such a formula.
+		// Without an enclosing formula, n is a function over time that gets its unreadable clock
+		// from a formula in its arguments. Name the whole call then.
 		if s.formula == "" {
 			s.formula = canonicalText(n)
 		}
@@ -365,11 +368,14 @@ func appendThresholds(dst []int, n *node, chainOp op) []int {
 		fixed := slices.DeleteFunc(slices.Clone(n.args), func(arg *node) bool {
 			return !isConstantExpr(arg) || arg.op == opMissing
 		})
-		// The constants do not matter if the comparison is unknown exactly where its one variable
-		// operand is missing. That is not so in "5 between x and 9", where the 9 can decide alone.
+		// The constants are thresholds only if they cannot change whether the comparison is
+		// unknown. That holds if exactly one operand is variable, with one exception: in "5 between
+		// x and 9", the variable is not the tested value, and the constants can decide the result
+		// without it. "is missing" is never unknown, so it needs no such check.
 		oneVariable := !isConstantExpr(n) && len(fixed) == len(n.args)-1
-		variableBound := (n.op == opBetween || n.op == opIn) && isConstantExpr(n.args[0])
-		if n.op != opIsMissing && (!oneVariable || variableBound) {
+		testsConstant := (n.op == opBetween || n.op == opIn) && isConstantExpr(n.args[0])
+		constantsMayDecide := !oneVariable || testsConstant
+		if n.op != opIsMissing && constantsMayDecide {
 			return dst
 		}
 		for _, arg := range fixed {

@@ -91,9 +91,9 @@ func (p *prober) reportDateIn(t Table) compileFunc {
 	return func(ctx evalContext) (compiledValue, error) { return p.compileAttribute(ReportDate, t, ctx), nil }
 }
 
-// requiring returns an expression with the same result as value, except that it is missing wherever
-// any of the required expressions is missing.
-func (p *prober) requiring(value compileFunc, required ...compileFunc) compileFunc {
+// onlyWherePresent returns an expression with the same result as value, except that it is missing
+// wherever any of the required expressions is missing.
+func (p *prober) onlyWherePresent(value compileFunc, required ...compileFunc) compileFunc {
 	return func(ctx evalContext) (compiledValue, error) {
 		v, err := value(ctx)
 		for i := 0; err == nil && i < len(required); i++ {
@@ -107,8 +107,8 @@ func (p *prober) requiring(value compileFunc, required ...compileFunc) compileFu
 	}
 }
 
-// absence returns the condition that a value is missing.
-func (p *prober) absence(compile compileFunc) compileFunc {
+// isMissingFunc returns an expression for the condition that a value is missing.
+func (p *prober) isMissingFunc(compile compileFunc) compileFunc {
 	return func(ctx evalContext) (compiledValue, error) {
 		v, err := compile(ctx)
 		if err == nil {
@@ -118,16 +118,18 @@ func (p *prober) absence(compile compileFunc) compileFunc {
 	}
 }
 
-// scan keeps the window of a call, but replaces its function by id and its argument by arg. For
-// example, scanning mean(x, 20d) with fnSum and the argument 1 counts the reports among the 20
-// steps. There is a result even if only one step has a value.
-func (p *prober) scan(call *node, r route, id functionID, arg compileFunc) float64 {
+// reduceOverWindow applies the function fn to the expression arg, over the window of the given
+// call. For example, with the call mean(x, 20d), fnSum and the expression 1, it counts the reports
+// among the 20 steps.
+func (p *prober) reduceOverWindow(call *node, r route, fn functionID, arg compileFunc) float64 {
 	return p.probe(r, func(ctx evalContext) (compiledValue, error) {
 		w, inner, err := p.planCall(call, ctx)
 		if err != nil {
 			return compiledValue{}, err
 		}
-		w.fn, w.function = id, probeFunctions()[id]
+		w.fn, w.function = fn, probeFunctions()[fn]
+		// Drop the options of the original function, so that there is a result even if only one
+		// step has a value, or the history does not cover the window.
 		w.minValues = 1
 		w.param = 0
 		w.walk.Whole = false
@@ -136,13 +138,14 @@ func (p *prober) scan(call *node, r route, id functionID, arg compileFunc) float
 	})
 }
 
-// firstDay returns the day of the oldest report that has a value for required, or NaN if there is
-// no such report. It searches back from the end of the route, in the table that cumsum(n) would use
-// as its clock.
+// firstDay returns the day of the oldest report at which the expression required has a value, or
+// NaN if there is no such report. It searches back from the end of the route, in the table that
+// cumsum(n) would use as its clock.
 func (p *prober) firstDay(n *node, r route, required compileFunc) float64 {
-	// cumsum only lends its window, which is the whole history.
+	// The window of cumsum is the whole history. The probe takes the minimum over that window of
+	// the report dates, and skips the reports at which the expression is missing.
 	history := wrapInCall(fnCumsum, n)
-	return p.scan(history, r, fnMin, p.requiring(p.reportDateIn(p.clockOf(history)), required))
+	return p.reduceOverWindow(history, r, fnMin, p.onlyWherePresent(p.reportDateIn(p.clockOf(history)), required))
 }
 
 // wrapInCall returns a call of the given function with n as its argument. The function must be one
@@ -168,14 +171,16 @@ var probeFunctions = sync.OnceValue(func() map[functionID]*function {
 // standIn compiles a placeholder for a function of the universe, which cannot be computed from the
 // one subject of a diagnosis. All that matters is whether the placeholder is missing. rank(x) is
 // missing if the subject lacks x. median(x) is not, because other subjects supply it, unless
-// subjectIsTypical says to assume that they all lack x too.
+// othersLackSameData says to assume that they all lack x too.
 func (c *compiler) standIn(n *node, ctx evalContext) (compiledValue, error) {
 	v := compiledValue{typ: Number, id: c.immediate(1, ctx)}
 	needed := n.args
-	// count has a result even if all subjects lack its argument.
-	groupNeedsArguments := c.subjectIsTypical && n.fn.id != fnCount
-	if !n.fn.perSubject && !groupNeedsArguments {
-		// Other subjects supply the result, so only the expression after "by =" is needed.
+	// If the other subjects lack the same data, the result for the group is missing too. The
+	// exception is count, which has a result even if all subjects lack its argument.
+	groupHasResult := !c.othersLackSameData || n.fn.id == fnCount
+	if !n.fn.perSubject && groupHasResult {
+		// The subject needs only to belong to a group. Keep only the expression after "by =", which
+		// follows the operands if there is such an expression.
 		needed = n.args[len(n.operands()):]
 	}
 	for _, arg := range needed {
@@ -202,6 +207,7 @@ func (c *compiler) neutralizeOperand(n, operand *node, register int32, ctx evalC
 	if !c.diagnosing || !c.measure(operand).acrossUniverse {
 		return register
 	}
+	// "x or not x" is true where x is known, and unknown where x is unknown.
 	trueIfKnown := c.emitOr(register, c.emit(ctx, codeNot, Condition, register), ctx)
 	if n.op == opOr {
 		return c.emit(ctx, codeNot, Condition, trueIfKnown)

@@ -43,7 +43,7 @@ func (c *causeFinder) diagnoseAbsence(n *node, s partSite, stored compileFunc) C
 			// The subject has never reported the value, which is not a lack.
 			return Cause{}
 		}
-		return datedCause(ShortHistory, n, c.firstDay(n, s.now, stored))
+		return datedCause(ShortHistory, n, c.firstDay(n, s.atQueryDate, stored))
 	}
 	lack := NewestLacks
 	if s.past {
@@ -108,8 +108,8 @@ func (c *causeFinder) diagnoseOtherSubject(n *node, s partSite, w *window, inner
 	}
 	// Both routes of the site move to the other subject.
 	s = s.atStep(w, inner)
-	nowWindow, nowInner, _ := c.planCall(n, s.now.ctx)
-	s.now = s.now.then(nowWindow, nowInner)
+	nowWindow, nowInner, _ := c.planCall(n, s.atQueryDate.ctx)
+	s.atQueryDate = s.atQueryDate.then(nowWindow, nowInner)
 	cause := c.diagnoseAll(n.withoutKey().args, s)
 	cause.Other = cmp.Or(cause.Other, canonicalText(n))
 	return cause
@@ -190,10 +190,10 @@ func (c *causeFinder) diagnoseWindow(n *node, s partSite, w *window, inner evalC
 	}
 	// The probe complete is 1 at each step where all arguments have values, so its sum counts those
 	// steps.
-	complete := c.requiring(c.constantOne, args...)
+	complete := c.onlyWherePresent(c.constantOne, args...)
 	valueCount := 0
 	// The sum is NaN if no step is complete.
-	sum := c.scan(n, s.route, fnSum, complete)
+	sum := c.reduceOverWindow(n, s.route, fnSum, complete)
 	if sum > 0 {
 		valueCount = int(sum)
 	}
@@ -209,7 +209,7 @@ func (c *causeFinder) diagnoseWindow(n *node, s partSite, w *window, inner evalC
 	var cause Cause
 	// incompleteStep is the newest step that has a report but lacks a value, or NaN if there is
 	// none.
-	incompleteStep := c.scan(n, s.route, fnSince, c.absence(complete))
+	incompleteStep := c.reduceOverWindow(n, s.route, fnSince, c.isMissingFunc(complete))
 	switch {
 	case valueCount < w.minValues && !math.IsNaN(incompleteStep):
 		site := s.atStep(w.pickStep(int(incompleteStep)), inner)

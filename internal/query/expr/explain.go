@@ -136,7 +136,7 @@ func (e *explainer) reportOf(n *node) (_ Place, ok bool) {
 	if n.op != opName || e.namedItem(n) >= 0 {
 		return Place{}, false
 	}
-	if a, isAttribute := attributeOf(n.name); isAttribute && !n.quoted && n.table == "" {
+	if a, isAttribute := attributeOf(n.name); isAttribute && !n.notAttribute && n.table == "" {
 		return Place{Table: e.ownTableAt(n).Slot}, a.OfReport()
 	}
 	place, _, err := e.resolveIndicator(n)

@@ -24,7 +24,7 @@ type ColumnRef struct {
 
 // node returns a name that refers to the column by its position.
 func (c ColumnRef) node() *node {
-	return &node{op: opName, quoted: true, name: strings.Clone(c.Name), column: c.FromEnd}
+	return &node{op: opName, notAttribute: true, name: strings.Clone(c.Name), column: c.FromEnd}
 }
 
 // Tree returns an expression that evaluates to the column.
@@ -143,7 +143,7 @@ func (t *Tree) addFilter(f *ColumnFilter) *node {
 		c.Text = strings.Clone(c.Text) // The tree may outlive the request.
 		literal := &node{op: f.literal, name: c.Text, value: c.Number, constant: len(t.constants)}
 		if f.literal == opList {
-			literal.bound = filterTexts
+			literal.fromParameter = filterTexts
 		}
 		n.args = append(n.args, literal)
 		t.constants = append(t.constants, c)

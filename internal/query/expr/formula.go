@@ -201,7 +201,7 @@ func (c *compiler) formulaOf(n *node) *formulaUse {
 // never does.
 func isAttribute(n *node) bool {
 	_, ok := attributeOf(n.name)
-	return ok && !n.quoted && n.table == ""
+	return ok && !n.notAttribute && n.table == ""
 }
 
 // formulaExpander copies trees and expands the formulas in them.
@@ -252,7 +252,7 @@ func (fe *formulaExpander) adopt(n *node, origin *formulaOrigin) {
 	}
 	unqualified := n.op == opName && n.table == ""
 	if unqualified && origin.table.Slot != fe.ownTable.Slot && !isAttribute(n) && !fe.isQueryDate(n) {
-		n.table, n.quoted = origin.tableName, false
+		n.table, n.notAttribute = origin.tableName, false
 	}
 }
 

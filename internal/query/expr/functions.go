@@ -96,10 +96,10 @@ type function struct {
 
 	// display says how the results are shown.
 	display displayRule
-	// spanless is true if the result does not scale with the arguments, as a growth rate does not.
+	// scaleFree is true if the result does not scale with the arguments, as a growth rate does not.
 	// It then does not matter whether an argument covers 3 or 12 months, so no notice warns about
 	// that.
-	spanless bool
+	scaleFree bool
 }
 
 var (
@@ -112,7 +112,7 @@ var (
 // init matches the rows of functions_table.go with their signatures. The rows and the compiler
 // refer to each other, so a variable initializer would form an initialization cycle.
 func init() {
-	rows := slices.Concat(valueFunctions(), universeFunctions(), periodFunctions())
+	rows := slices.Concat(valueFunctions(), universeFunctions(), overTimeFunctions())
 	for _, signature := range syntax.Functions() {
 		i := slices.IndexFunc(rows, func(f *function) bool { return f.example == signature.Example })
 		if i < 0 {

@@ -141,16 +141,16 @@ func (c *compiler) compileInList(n *node, ctx evalContext) (compiledValue, error
 	list := n.args[1]
 	left, err := c.compileNode(n.args[0], ctx)
 	if n.args[0].op == opMissing {
-		left = c.missingValue(list.bound.typ, ctx)
+		left = c.missingValue(list.fromParameter.typ, ctx)
 	}
 	if err != nil {
 		return left, err
 	}
 	// The name of the node holds the packedList. An empty list fits a value of any type.
 	hasItems := list.name != ""
-	if left.typ == Condition || hasItems && list.bound.typ != left.typ.elementType() {
+	if left.typ == Condition || hasItems && list.fromParameter.typ != left.typ.elementType() {
 		return left, c.fail(list, ErrType,
-			"found %s in the list $%s, expected %s", list.bound.typ, list.bound.name, left.typ.elementType())
+			"found %s in the list $%s, expected %s", list.fromParameter.typ, list.fromParameter.name, left.typ.elementType())
 	}
 	in := instruction{
 		code:    codeInList,

@@ -26,6 +26,9 @@ type Machine struct {
 	shared *SharedArguments
 	// runCount is the number of runs begun so far. It also identifies the current run.
 	runCount uint64
+
+	// The next fields serve functions over time.
+
 	// reducer is the working memory for reducing windows.
 	reducer reducerState
 	// resuming is the working memory for updating a window after a tick. It is nil until it is
@@ -36,15 +39,21 @@ type Machine struct {
 	// The field spare holds the unused buffers for the results of nested windows. See
 	// Machine.borrow.
 	spare [][]float64
+
+	// The next fields serve texts and lists.
+
 	// interner numbers the texts that pass through windows and groups.
 	interner textInterner
 	// itemSets caches the hash sets of the lists after "in".
 	itemSets []*itemSet
 	// scratch is a reusable buffer for building ids and lists.
 	scratch []byte
-	// results holds a number for each aggregate and subject. Collect stores the first argument
-	// there, such as the pe of rank(pe), and Compute overwrites it with the result.
-	results [][]float64
+
+	// The next fields serve the stages of a run, and their aggregates.
+
+	// aggregateValues holds a number for each aggregate and subject. Collect stores the first
+	// argument there, such as the pe of rank(pe), and Compute overwrites it with the result.
+	aggregateValues [][]float64
 	// sample is the working memory for computing one aggregate.
 	sample sampleState
 	// samples holds the arguments of the aggregates of the current stage, as Collect returned them.
@@ -63,8 +72,9 @@ type Machine struct {
 	// rank(pe, by = pb > 1). It is valid only during Collect.
 	keys []valueGroups
 
-	// units holds the machines that run the units of a linked program, in order. Machines from
-	// earlier programs may follow.
+	// A linked program consists of separately compiled programs, its units (link.go). units holds a
+	// machine for each unit, in order. The slice may have further elements, which are left over
+	// from earlier programs.
 	units []*Machine
 	// unitConstants holds the constants of a machine that runs a unit.
 	unitConstants []Constant
@@ -89,7 +99,8 @@ type frame struct {
 	windows []windowState
 	// itemSets holds the hash set of each "in" instruction, indexed by instruction.itemSet.
 	itemSets []*itemSet
-	// folded holds what the constants of the run alone tell about each instruction (fold.go).
+	// folded holds the result of constant folding for each instruction, with the constants of the
+	// current run (fold.go).
 	folded []foldResult
 	// schedule holds the positions of the instructions that the current run executes for each
 	// block.
@@ -100,8 +111,8 @@ type frame struct {
 	// textsHandled counts the texts that were processed one by one. See TextSource.SpendTexts.
 	textsHandled int
 
-	// The remaining fields are used only by the lists of derived columns and windows, which are not
-	// passes and run only when they are needed. See readyFrame.
+	// The remaining fields are used only by the instruction lists of derived columns and windows,
+	// which are not passes and run only when they are needed. See readyFrame.
 
 	// run is the number of the run for which the uniform registers were computed.
 	run uint64
@@ -120,9 +131,11 @@ func (m *Machine) execute(f *frame, in *instruction, blockIndex int, b *Block, n
 	case in.code.loadsRegister():
 		m.load(f, in, blockIndex, b, n)
 	case in.code <= codeMax:
+		// codeMax, the opcode of max(), is the last of the arithmetic opcodes.
 		f.numbers[in.dst] = f.storage.numbers[in.dst][:n]
 		f.arithmetic(in, f.numbers[in.dst])
 	case in.code < codeSelect:
+		// The opcodes between codeMax and codeSelect compute conditions.
 		f.truths[in.dst] = Truth{}
 		f.condition(in, &f.truths[in.dst], n)
 	case in.code == codeDate:
@@ -174,7 +187,7 @@ func (m *Machine) load(f *frame, in *instruction, blockIndex int, b *Block, n in
 			f.numbers[in.dst] = m.windowOfBlock(in.window, state, blockIndex, b, f.storage.numbers[in.dst][:n])
 		}
 	case codeUniverse:
-		f.numbers[in.dst] = m.results[in.operand][blockIndex*BlockSize:][:n]
+		f.numbers[in.dst] = m.aggregateValues[in.operand][blockIndex*BlockSize:][:n]
 	case codeSection:
 		f.numbers[in.dst] = b.Source.(SectionSource).Section(&m.sections[in.operand], f.storage.numbers[in.dst][:n])
 	case codeDerived:
@@ -197,7 +210,8 @@ func (f *frame) fill(dst int32, number float64) {
 type Results struct {
 	*Block
 	machine *Machine
-	// joined is the first result of a linked program that has conditions.
+	// joined holds item 0 of a linked program that selects subjects. The query's condition and each
+	// filter are separate units there, and Machine.joinConditions combines their results.
 	joined Truth
 }
 
@@ -205,10 +219,10 @@ type Results struct {
 func (r *Results) register(item int) (*frame, int32) {
 	m := r.machine
 	if m.program.linked() {
-		// Each unit has a single result. With three conditions, units 0 to 2 together make up item
-		// 0, and item 1 is unit 3.
-		extraConditions := max(m.program.conditions-1, 0)
-		m = m.units[item+extraConditions]
+		// Each unit has a single result, but all conditions together make up item 0. With three
+		// conditions, for example, item 0 takes units 0 to 2, and item 1 is unit 3.
+		conditionsAfterFirst := max(m.program.conditions-1, 0)
+		m = m.units[item+conditionsAfterFirst]
 		item = 0
 	}
 	last := len(m.frames) - 1

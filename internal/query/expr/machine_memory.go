@@ -19,7 +19,7 @@ func (m *Machine) Load(p *Program) *Machine {
 	m.unload()
 	m.program = p
 	m.derivedStates = zeroed(m.derivedStates, len(p.derived))
-	m.results = resized(m.results, len(p.aggregates))
+	m.aggregateValues = resized(m.aggregateValues, len(p.aggregates))
 	m.groups = resized(m.groups, len(p.aggregates))
 	m.secondArgs = zeroed(m.secondArgs, len(p.aggregates))
 	for _, pass := range p.passes {
@@ -37,8 +37,8 @@ func (m *Machine) unload() {
 	for i := range m.derivedStates {
 		state := &m.derivedStates[i]
 		m.releaseFrame(state.frame)
-		if state.current != nil {
-			m.idleMachines = append(m.idleMachines, state.current)
+		if state.argumentMachine != nil {
+			m.idleMachines = append(m.idleMachines, state.argumentMachine)
 		}
 	}
 	for _, f := range m.frames {
@@ -71,8 +71,8 @@ func (p *Program) measureMemory() {
 	}
 	for i := range p.derived {
 		p.fixedBytes += p.derived[i].registerBytes()
-		if r := p.derived[i].resumption; r != nil && r.current != nil {
-			p.fixedBytes += r.current.fixedBytes
+		if r := p.derived[i].resumption; r != nil && r.argumentProgram != nil {
+			p.fixedBytes += r.argumentProgram.fixedBytes
 		}
 	}
 	// For each subject, an aggregate holds its arguments (float64) and its group (int32).

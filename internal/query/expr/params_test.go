@@ -43,8 +43,8 @@ func TestWhatPeopleType(t *testing.T) {
 
 // structure spells a tree without the values and types of its parameters.
 func structure(n *node) string {
-	if n.bound != nil {
-		return "$" + n.bound.name
+	if n.fromParameter != nil {
+		return "$" + n.fromParameter.name
 	}
 	var args []string
 	for _, arg := range n.args {

@@ -136,7 +136,7 @@ func equal(a, b *node) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	same := a.op == b.op && a.quoted == b.quoted && a.name == b.name && a.table == b.table && a.value == b.value && a.fn == b.fn &&
+	same := a.op == b.op && a.notAttribute == b.notAttribute && a.name == b.name && a.table == b.table && a.value == b.value && a.fn == b.fn &&
 		a.span == b.span && a.count == b.count && a.ascending == b.ascending && a.param == b.param && equal(a.by, b.by) &&
 		a.keyed == b.keyed && len(a.args) == len(b.args)
 	for i := 0; same && i < len(a.args); i++ {

@@ -56,7 +56,7 @@ func (w *window) placingResult(p placing) float64 {
 // slidePlace computes pct or midpct for a chain. It counts in each window separately, unless the
 // windows are so long that keeping the values sorted is faster.
 func (r *reducerState) slidePlace(w *window, x, _ []float64, chain []Window, dst []float64) {
-	if chain[0].To-chain[0].From > maxCounted() {
+	if chain[0].To-chain[0].From > maxCountingWindow() {
 		r.slideOrder(w, x, nil, chain, dst)
 		return
 	}

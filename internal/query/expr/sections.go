@@ -78,7 +78,7 @@ func (c *compiler) compileSection(n *node, ctx evalContext) (compiledValue, erro
 func (c *compiler) compileAlone(n *node) (_ *Program, err error) {
 	inner := *c
 	inner.program = &Program{constants: c.program.constants}
-	inner.deriving = false
+	inner.noDerivedColumns = false
 	inner.enclosingWalks = nil
 	inner.gains = map[*node]float64{}
 	// Each level of nested functions of the universe needs a pass, and the last pass gives the
@@ -119,7 +119,7 @@ func (c *compiler) describeTree(text []byte, n *node, s *Section) []byte {
 	bare := *n
 	bare.pos, bare.constant = 0, 0
 	bare.args, bare.by = nil, nil
-	bare.bound, bare.formula, bare.formulaTable = nil, nil, nil
+	bare.fromParameter, bare.formula, bare.formulaTable = nil, nil, nil
 	text = fmt.Appendf(text, "%#v %d(", bare, c.ownTableAt(n).Slot)
 	for _, arg := range n.args {
 		text = c.describeTree(text, arg, s)

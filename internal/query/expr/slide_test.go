@@ -59,7 +59,7 @@ func TestSlidingMatchesRecomputation(t *testing.T) {
 				checkSliding(t, name, windowOf(fn, []int{20, 1}[i/3], param), x, y, long)
 			}
 			if fn == "pct" || fn == "midpct" {
-				checkSliding(t, name, windowOf(fn, 20, 0), slices.Repeat(x, 2), nil, chainOf(600, maxCounted()+1, uneven))
+				checkSliding(t, name, windowOf(fn, 20, 0), slices.Repeat(x, 2), nil, chainOf(600, maxCountingWindow()+1, uneven))
 			}
 		}
 	}

@@ -65,7 +65,7 @@ func (m *Machine) Restore(u Universe, stage int) (cacheable, cached bool) {
 		if a.pass != stage {
 			continue
 		}
-		m.results[k], m.groups[k] = resized(m.results[k], size), resized(m.groups[k], size)
+		m.aggregateValues[k], m.groups[k] = resized(m.aggregateValues[k], size), resized(m.groups[k], size)
 		if a.second >= 0 {
 			m.secondArgs[k] = resized(m.secondArgs[k], size)
 		}
@@ -118,7 +118,7 @@ func (m *Machine) Collect(u Universe, stage int) ([]Sample, error) {
 		if a := &m.program.aggregates[k]; a.pass == stage {
 			m.samples = append(m.samples, Sample{
 				By:       a.by,
-				Values:   m.results[k],
+				Values:   m.aggregateValues[k],
 				Seconds:  m.secondArgs[k],
 				Groups:   m.groups[k],
 				Names:    m.keys[k].names,
@@ -138,7 +138,7 @@ func (m *Machine) Store(u Universe, stage int) {
 	cache, caches := u.(CachingUniverse)
 	for k := range m.program.aggregates {
 		if a := &m.program.aggregates[k]; caches && a.pass == stage && a.id != "" {
-			cache.StoreAggregate(a.id, a.inputs, m.results[k])
+			cache.StoreAggregate(a.id, a.inputs, m.aggregateValues[k])
 		}
 	}
 }

@@ -35,10 +35,9 @@ var unresumed = math.Inf(1)
 type resumableReducer struct {
 	// fields is the number of fields of tickSummary that the reducer uses.
 	fields int
-	// summarize summarizes the older steps. The slices older and second hold the first and the
-	// second argument at those steps. For a function of one argument, both slices hold that
-	// argument.
-	summarize func(r *reducerState, w *window, older, second []float64) tickSummary
+	// summarize summarizes the older steps. x and y hold the first and the second argument at those
+	// steps. For a function of one argument, both slices hold that argument.
+	summarize func(r *reducerState, w *window, x, y []float64) tickSummary
 	// resume computes the result from a summary. newest holds the value of each argument at step 0.
 	resume func(r *reducerState, w *window, s *tickSummary, newest []float64) float64
 }
@@ -65,8 +64,9 @@ var resumableSum = &resumableReducer{
 	},
 }
 
-// resumableExtreme caches the count, the extreme, and the step of the extreme. It adds 1 to that
-// step, because the older values begin at step 1.
+// resumableExtreme caches the count, the extreme, and the step of the extreme. For min and argmin,
+// extremeOf negates the values, so the cached extreme is negated too, and the larger number always
+// wins. The cached step is increased by 1, because the older values begin at step 1.
 var resumableExtreme = &resumableReducer{
 	fields: 3,
 	summarize: func(_ *reducerState, w *window, older, _ []float64) tickSummary {
@@ -122,16 +122,19 @@ var resumableProduct = &resumableReducer{
 	},
 }
 
-// resumableSearch caches the count, and the result that applies unless step 0 ends the search.
+// resumableSearch serves since and last, which search for the newest matching step. It caches the
+// count, and the result of searching the older steps. That result applies if step 0 does not match.
 var resumableSearch = &resumableReducer{
 	fields: 2,
 	summarize: func(_ *reducerState, w *window, older, _ []float64) tickSummary {
 		n, result := w.search(older)
-		// since(c, w) counts from step 0, but the older values begin at step 1.
+		// Add 1 for since(c, w), which counts from step 0, although the older values begin at step
+		// 1. The result of last(x, w) is a value, and needs no correction.
 		return tickSummary{float64(n), result + float64(bit(w.fn == fnSince))}
 	},
 	resume: func(_ *reducerState, w *window, s *tickSummary, newest []float64) float64 {
 		n, result := w.search(newest)
+		// A missing result means that step 0 does not match.
 		if result != result {
 			result = s[1]
 		}
@@ -166,12 +169,16 @@ var resumableMoments = &resumableReducer{
 	},
 	resume: func(_ *reducerState, w *window, s *tickSummary, newest []float64) float64 {
 		if w.isDeviation() {
-			// The second argument equals the first, so its fields were not cached.
+			// y equals x, so its fields were not cached. Copy the origin and the total of x, and
+			// use xx for both yy and xy.
 			s[4], s[5], s[6], s[7] = s[1], s[2], s[3], s[3]
 		}
 		t := momentTotals{n: s[0], x: s[2], xx: s[3], y: s[5], yy: s[6], xy: s[7]}
 		originX, originY := s[1], s[4]
+		// The last argument is y. For a function of one argument, it is x again.
 		t.add(newest[:1], newest[len(newest)-1:], originX, originY)
+		// totalsResult needs the values of the window only for functions that are never resumed,
+		// such as wma.
 		if result, ok := w.totalsResult(&t, nil, 0); ok {
 			return result
 		}
@@ -179,11 +186,11 @@ var resumableMoments = &resumableReducer{
 	},
 }
 
-// resumeState is the working memory of Machine.resume, whose calls do not nest.
+// resumeState is the working memory of Machine.resumeBlock, whose calls do not nest.
 type resumeState struct {
 	// Both arrays have one column for each field of the summary. The field computed receives the
-	// output of Machine.summarize, and the field cached is the buffer into which the cache may copy
-	// its values.
+	// output of Machine.summarizeBlock, and the field cached is the buffer into which the cache may
+	// copy its values.
 	computed, cached [len(tickSummary{})][BlockSize]float64
 	// newest holds each argument at step 0 for all rows, and row holds the arguments of the row
 	// that is being resumed.
@@ -193,8 +200,9 @@ type resumeState struct {
 	direct [BlockSize]bool
 }
 
-// resume computes the window of a derived column from its cached summary and the values at step 0.
-func (m *Machine) resume(d *derivedColumn, state *derivedState, b *Block) []float64 {
+// resumeBlock computes the window of a derived column from its cached summary and the values at
+// step 0.
+func (m *Machine) resumeBlock(d *derivedColumn, state *derivedState, b *Block) []float64 {
 	if m.resuming == nil {
 		m.resuming = new(resumeState)
 	}
@@ -211,7 +219,7 @@ func (m *Machine) resume(d *derivedColumn, state *derivedState, b *Block) []floa
 		fields[k] = throughCache(b, id, &d.resumption.inputs, buffer, func(uncachedRows *Block) []float64 {
 			if uncachedRows.Members != summarizedRows {
 				summarizedRows = uncachedRows.Members
-				m.summarize(w, &f.windows[0], uncachedRows)
+				m.summarizeBlock(w, &f.windows[0], uncachedRows)
 			}
 			return memory.computed[k][:uncachedRows.Len]
 		})
@@ -219,7 +227,7 @@ func (m *Machine) resume(d *derivedColumn, state *derivedState, b *Block) []floa
 	m.newestArguments(d, state, b)
 	dst := f.storage.numbers[d.result][:b.Len]
 	direct := memory.direct[:b.Len]
-	s := &m.reducer.summary
+	summary := &m.reducer.summary
 	counts := fields[0]
 	for i := range dst {
 		dst[i] = missing
@@ -228,10 +236,10 @@ func (m *Machine) resume(d *derivedColumn, state *derivedState, b *Block) []floa
 		// summary.
 		if b.Members.Has(i) && counts[i] >= 0 {
 			for k := range d.resumption.fields {
-				s[k] = fields[k][i]
+				summary[k] = fields[k][i]
 			}
 			memory.row = [...]float64{memory.newest[0][i], memory.newest[1][i]}
-			dst[i] = d.resumption.resume(&m.reducer, w, s, memory.row[:len(w.args.outputs)])
+			dst[i] = d.resumption.resume(&m.reducer, w, summary, memory.row[:len(w.args.outputs)])
 			if dst[i] == unresumed {
 				dst[i] = missing
 				direct[i] = true
@@ -249,18 +257,18 @@ func (m *Machine) resume(d *derivedColumn, state *derivedState, b *Block) []floa
 // cheapest of three methods: it reads a plain indicator, runs a separate program, or walks to step
 // 0.
 func (m *Machine) newestArguments(d *derivedColumn, state *derivedState, b *Block) {
-	w, dst := d.resumption.newest, &m.resuming.newest
+	stepZero, dst := d.resumption.argumentWindow, &m.resuming.newest
 	// The argument is a plain indicator of the clock, so read it from the current reports.
-	if in := w.soleColumn(); in != nil && in.place == (Place{Table: w.walk.Table}) {
+	if in := stepZero.soleColumn(); in != nil && in.place == (Place{Table: stepZero.walk.Table}) {
 		copy(dst[0][:], b.Numbers(in.place, in.operand, dst[0][:b.Len]))
 		return
 	}
 	// The separate program computes the arguments at the current reports, without a walk.
-	if p := d.resumption.current; p != nil {
-		if state.current == nil {
-			state.current = m.takeMachine(p)
+	if p := d.resumption.argumentProgram; p != nil {
+		if state.argumentMachine == nil {
+			state.argumentMachine = m.takeMachine(p)
 		}
-		inner, list := state.current, p.passes[0]
+		inner, list := state.argumentMachine, p.passes[0]
 		if state.run != m.runCount {
 			state.run = m.runCount
 			inner.Begin(m.constants)
@@ -275,21 +283,21 @@ func (m *Machine) newestArguments(d *derivedColumn, state *derivedState, b *Bloc
 	// Walk to step 0, and evaluate the arguments there.
 	walking := &state.frame.windows[0]
 	dst[0], dst[1] = allMissing, allMissing
-	m.beginWalk(w, walking)
+	m.beginWalk(stepZero, walking)
 	for first := 0; first < b.Len; {
 		var steps Steps
 		steps, first = b.Walk(&walking.walk, first, nil)
 		if len(steps.Windows()) > 0 {
-			m.evaluateArguments(w, walking, steps)
-			for i := range w.args.outputs {
+			m.evaluateArguments(stepZero, walking, steps)
+			for i := range stepZero.args.outputs {
 				pickSteps(0, m.values[i], steps.Windows(), dst[i][:b.Len])
 			}
 		}
 	}
 }
 
-// summarize fills resumeState.computed for the members of a block.
-func (m *Machine) summarize(w *window, state *windowState, b *Block) {
+// summarizeBlock fills resumeState.computed for the members of a block.
+func (m *Machine) summarizeBlock(w *window, state *windowState, b *Block) {
 	dst := &m.resuming.computed
 	copy(dst[0][:], allMissing[:])
 	m.beginWalk(w, state)
@@ -301,9 +309,10 @@ func (m *Machine) summarize(w *window, state *windowState, b *Block) {
 		}
 		m.evaluateArguments(w, state, steps)
 		for _, bounds := range m.reducer.onePerRow(steps.Windows()) {
-			older := m.values[0][bounds.From+1 : bounds.To]
-			second := m.values[len(w.args.outputs)-1][bounds.From+1 : bounds.To]
-			for k, field := range w.function.reducer.resumable.summarize(&m.reducer, w, older, second) {
+			// The step at bounds.From is step 0, which the summary omits.
+			x := m.values[0][bounds.From+1 : bounds.To]
+			y := m.values[len(w.args.outputs)-1][bounds.From+1 : bounds.To]
+			for k, field := range w.function.reducer.resumable.summarize(&m.reducer, w, x, y) {
 				dst[k][bounds.Row] = field
 			}
 		}

@@ -58,12 +58,13 @@ const (
 // depends on op.
 type node struct {
 	op op
-	// quoted is true if the name must not be looked up as an attribute, as for a name in
-	// backquotes. The name is then an indicator or, if column is set, another item.
-	quoted bool
-	// filter marks two kinds of nodes that Filtered generates for the filters of a request, such as
-	// a range of pe: the name of the tested column, and the "and" that joins the filters to the
-	// query's condition.
+	// notAttribute is true if the name must not be looked up as an attribute. A name in backquotes
+	// sets it, and is an indicator. A reference to a column by its position sets it too.
+	notAttribute bool
+	// filter marks a node that Filtered generates for the filters of a request, such as a range of
+	// pe. On the name of the tested column, it lets a condition count as 1 or 0, and lets lower()
+	// take a set. On the "and" that joins the filters to the query's condition, it makes the
+	// filters count only where that condition is true.
 	filter bool
 	// pos is the byte offset of the node in the text.
 	pos  int32
@@ -76,12 +77,12 @@ type node struct {
 	// value holds a number or date literal.
 	value float64
 
-	// column is ColumnRef.FromEnd for a name that refers to an item by position. It is 0 if the
-	// name must be looked up.
+	// column is the position of the item that the name refers to, counted from the end, with 1 for
+	// the last item. It is 0 if the name must be looked up. See ColumnRef.
 	column int
 
-	// bound is set if a literal comes from a parameter.
-	bound *parameter
+	// fromParameter is the parameter that supplies a literal. It is nil for a literal in the text.
+	fromParameter *parameter
 	// constant is the index of a literal in Tree.constants.
 	constant int
 
@@ -103,8 +104,8 @@ type node struct {
 	// param is the numeric parameter of a function, such as the fraction of quantile (see
 	// syntax.HasParam). For argmin and argmax, it is 1 if the call has "ties = first".
 	param float64
-	// The field by is the attribute or tag after "by =" in a function of the universe (see
-	// GroupKey).
+	// A function of the universe stores its "by =" in one of two ways, which the method grouping
+	// hides. If "by =" names an attribute or a tag, the field by holds that node (see GroupKey).
 	by *node
 	// keyed is true if "by =" is followed by any other expression. That expression is then the last
 	// of args, and the field by is nil.
@@ -151,7 +152,7 @@ type Tree struct {
 // IndicatorTree returns an expression that consists of one indicator. The id or code may contain
 // any characters.
 func IndicatorTree(name string) *Tree {
-	return &Tree{text: name, root: &node{op: opName, name: name, quoted: true}, nodes: 1}
+	return &Tree{text: name, root: &node{op: opName, name: name, notAttribute: true}, nodes: 1}
 }
 
 // Text returns the source text of the expression.
@@ -230,8 +231,8 @@ func (t *treeWriter) node(n *node, prec int) {
 		t.add("(")
 		defer t.add(")")
 	}
-	if n.bound != nil {
-		t.add("$" + n.bound.name)
+	if n.fromParameter != nil {
+		t.add("$" + n.fromParameter.name)
 		return
 	}
 	switch n.op {
@@ -244,7 +245,9 @@ func (t *treeWriter) node(n *node, prec int) {
 			t.name(n.table, false)
 			t.add(".")
 		}
-		t.name(n.name, n.quoted && n.column == 0)
+		// A reference by position also has notAttribute, but was not written in backquotes.
+		backquoted := n.notAttribute && n.column == 0
+		t.name(n.name, backquoted)
 		if n.span.N > 0 {
 			t.add(" within " + n.span.String())
 		}
@@ -269,10 +272,11 @@ func (t *treeWriter) node(n *node, prec int) {
 		const negated = false
 		t.condition(n, negated)
 	default:
-		b := n.op.Infix()
-		t.node(n.args[0], b.Left)
-		t.add(" " + b.Text + " ")
-		t.node(n.args[1], b.Right)
+		// Left and Right are the precedences that the operands need to do without brackets.
+		infix := n.op.Infix()
+		t.node(n.args[0], infix.Left)
+		t.add(" " + infix.Text + " ")
+		t.node(n.args[1], infix.Right)
 	}
 }
 
@@ -314,7 +318,7 @@ func (t *treeWriter) condition(n *node, negated bool) {
 		if n.args[1].op == opList {
 			// An opList always comes from a parameter. A written list has one argument for each
 			// item.
-			t.add("in $" + n.args[1].bound.name)
+			t.add("in $" + n.args[1].fromParameter.name)
 			return
 		}
 		t.add("in (")
@@ -331,6 +335,7 @@ func (t *treeWriter) condition(n *node, negated bool) {
 // call adds a function with its arguments.
 func (t *treeWriter) call(n *node) {
 	t.add(n.fn.Name + "(")
+	// The literal subject of of() is not among the arguments, so write it first.
 	if n.fn.id == fnOf && n.computedKey() == nil {
 		t.quote(n.name, `"`)
 		t.add(", ")

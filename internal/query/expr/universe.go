@@ -104,7 +104,7 @@ func (m *Machine) restoreAggregates(u CachingUniverse, pass int) bool {
 		if a.pass != pass {
 			continue
 		}
-		restored := u.Aggregate(a.id, a.inputs, m.results[k])
+		restored := u.Aggregate(a.id, a.inputs, m.aggregateValues[k])
 		if !restored {
 			return false
 		}
@@ -119,7 +119,7 @@ func (m *Machine) collectBlock(k, blockIndex int, b *Block) {
 	registers := m.frames[a.pass].numbers
 	outputs := m.program.passes[a.pass].outputs
 	from, end := blockIndex*BlockSize, blockIndex*BlockSize+b.Len
-	values, groups := m.results[k][from:end], m.groups[k][from:end]
+	values, groups := m.aggregateValues[k][from:end], m.groups[k][from:end]
 	if a.arg >= 0 {
 		copy(values, registers[outputs[a.arg]])
 	} else {

@@ -144,7 +144,7 @@ func Usages(catalog Catalog, items []Item, firstColumn int, constants []Constant
 
 // namesPeriod reports whether an expression tests the type or the period of reports.
 func namesPeriod(n *node) bool {
-	if a, ok := attributeOf(n.name); ok && n.op == opName && n.table == "" && !n.quoted {
+	if a, ok := attributeOf(n.name); ok && n.op == opName && n.table == "" && !n.notAttribute {
 		return a == ReportType || a == Period
 	}
 	return slices.ContainsFunc(n.args, namesPeriod)
@@ -321,7 +321,7 @@ func (uc *usageCollector) isZero(n *node) bool {
 
 // walkName is walk for the name of an attribute, a column or an indicator.
 func (uc *usageCollector) walkName(n *node, ctx usageContext) dimension {
-	if _, ok := attributeOf(n.name); ok && !n.quoted && n.table == "" {
+	if _, ok := attributeOf(n.name); ok && !n.notAttribute && n.table == "" {
 		return nil
 	}
 	if i := uc.namedItem(n); i >= 0 {
@@ -403,7 +403,7 @@ func (uc *usageCollector) walkCall(n *node, ctx usageContext) dimension {
 		}
 	}
 	d := uc.walkArgs(n, ctx)
-	if n.fn.spanless {
+	if n.fn.scaleFree {
 		// The result does not scale with the arguments, so it has no dimension.
 		return nil
 	}

@@ -70,6 +70,6 @@ func withConstants(usages []Usage, constants []Constant) []Usage {
 // that its spelling may differ between queries of one Shape. The literals of a formula do not
 // count, because they are the same in all queries.
 func hasLiteral(n *node) bool {
-	isLiteral := n.bound != nil || n.op == opNumber || n.op == opText || n.op == opDate
+	isLiteral := n.fromParameter != nil || n.op == opNumber || n.op == opText || n.op == opDate
 	return n.formulaTable == nil && isLiteral || slices.ContainsFunc(n.args, hasLiteral)
 }

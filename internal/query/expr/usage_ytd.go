@@ -61,7 +61,7 @@ func (uc *usageCollector) walkMixture(n *node, ctx usageContext) dimension {
 	uc.noteMixture(n, uc.clockOf(n), argsDimension)
 	// Inside fy, the result covers the same part of the year for all subjects, so it has no
 	// dimension.
-	if inEqualSpans || n.fn.spanless {
+	if inEqualSpans || n.fn.scaleFree {
 		return nil
 	}
 	return argsDimension

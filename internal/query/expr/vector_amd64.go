@@ -2,9 +2,9 @@ package expr
 
 import "golang.org/x/sys/cpu"
 
-// Each function in this file runs the first part of a loop with AVX2, and returns the number of
-// values that it has processed. The caller's scalar loop processes the remaining values. Both loops
-// give the same bits.
+// Each function whose name ends in Vectors runs the first part of a loop with AVX2, and returns the
+// number of values that it has processed. The caller's scalar loop processes the remaining values.
+// Both loops give the same bits.
 
 // arithmeticVectors is the vector loop of frame.arithmetic, for addition, subtraction and
 // multiplication.
@@ -25,7 +25,9 @@ func arithmeticVectors(in *instruction, dst, a, b []float64) int {
 	return n
 }
 
-// splitVectors is the vector loop of narrowSum.
+// splitVectors is the vector loop of narrowSum. It splits each value into an upper and a lower
+// part, by adding and subtracting the much larger number splitter, and stores the sums of both
+// parts in dst. least holds the bits of the smallest value that narrowSum accepts.
 func splitVectors(x []float64, least uint64, splitter float64, dst *splitSums) int {
 	n := len(x) &^ 7 // The loop takes 8 values at a time.
 	if !cpu.X86.HasAVX2 || n == 0 {
@@ -35,8 +37,9 @@ func splitVectors(x []float64, least uint64, splitter float64, dst *splitSums) i
 	return n
 }
 
-// squareVectors is the vector loop of reducerState.deviations. All windows must have the same
-// length.
+// squareVectors is the vector loop of reducerState.deviations. x holds one window for each lane,
+// and all windows must have the same length. For each window, it sums the distances of the values
+// from the first value in total, and the squares of these distances in squares.
 func squareVectors(x *[lanes][]float64, total, squares *[lanes]float64) int {
 	n := len(x[0]) &^ 1 // The loop takes 2 values of each window at a time.
 	if !cpu.X86.HasAVX2 || n == 0 {
@@ -46,7 +49,8 @@ func squareVectors(x *[lanes][]float64, total, squares *[lanes]float64) int {
 	return n
 }
 
-// placeVectors is the vector loop of window.percentile.
+// placeVectors is the vector loop of window.percentile, which computes pct and midpct. It counts in
+// dst the values that are not missing, that are smaller than x[0], and that are equal to x[0].
 func placeVectors(x []float64, dst *placing) int {
 	n := len(x) &^ 3 // Round down to whole vectors of 4 values.
 	if !cpu.X86.HasAVX2 || n == 0 {
@@ -56,9 +60,10 @@ func placeVectors(x []float64, dst *placing) int {
 	return n
 }
 
-// maxCounted returns the longest window for which pct and midpct count the smaller values in each
-// window anew. For longer windows, keeping the values sorted is faster. See slidePlace.
-func maxCounted() int32 {
+// maxCountingWindow returns the length of the longest window for which pct and midpct compare the
+// current value with every value of the window. For longer windows, keeping the values sorted is
+// faster. See slidePlace.
+func maxCountingWindow() int32 {
 	if cpu.X86.HasAVX2 {
 		return 32 * shortWindow
 	}

@@ -22,4 +22,4 @@ func (*reducerState) shortRunMoments(_ *window, _, _ []float64, _ Window, _ []fl
 
 func placeVectors([]float64, *placing) int { return 0 }
 
-func maxCounted() int32 { return shortWindow }
+func maxCountingWindow() int32 { return shortWindow }
