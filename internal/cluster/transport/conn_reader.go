@@ -14,7 +14,7 @@ const (
 	readChunk  = 64 << 10 // bytes of a connection's read buffer
 	growChunk  = 1 << 20  // bytes by which the memory of a greater reply grows, as they come
 	replyBatch = 128      // replies that are looked up under one lock
-	headerMost = 32       // bytes that hold the longest header of a reply, and more
+	maxHeader  = 32       // bytes that hold the longest header of a reply, and more
 
 	// readMost is how many bytes are read at a time. Until a system call ends, nobody else can have
 	// the processor.
@@ -74,7 +74,7 @@ func (c *codec) next(in []byte) (frame []byte, need int, err error) {
 		return nil, 0, malformed(err)
 	}
 	if size > c.conn.maxReply {
-		size = headerMost
+		size = maxHeader
 	}
 	if need = protocol.FramePrefix + size; len(in) < need {
 		return nil, need, nil

@@ -232,7 +232,7 @@ func (a *AsyncCall) pickConn(loop any) *conn {
 		}
 	}
 	history.node, history.conn = n, conn
-	history.nodes[0] = n
+	history.recentNodes[0] = n
 	history.repeatable = a.req.setOrigin(conn)
 	c.limitAttempt(call, history)
 	a.breakerEpoch = n.health.breakers.of(call.op).Enter()

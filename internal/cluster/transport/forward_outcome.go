@@ -92,7 +92,7 @@ func (a *AsyncCall) isFinalOverload(code protocol.Code) bool {
 		a.client.overBudget.Add(1)
 		return true
 	}
-	return !a.client.hasUnaskedNode(&a.call, &a.history)
+	return !a.client.hasConnectedAlternative(&a.call, &a.history)
 }
 
 // isFinal reports whether a response with this code is never a reason for another attempt.

@@ -25,14 +25,14 @@ type attemptHistory struct {
 	notMaster *protocol.Error
 	// shardUnavailable is the latest "shard unavailable" rejection, or nil.
 	shardUnavailable *protocol.Error
-	// nodes holds the nodes of the latest attempts, which routing avoids.
-	nodes [maxAvoided]*node
+	// recentNodes holds the nodes of the latest attempts, which routing avoids.
+	recentNodes [maxAvoided]*node
 	// unavailable lists every node that a read has found unavailable.
 	unavailable []*node
 	// node is the last attempt's node, or nil if none was chosen.
 	node *node
-	// next is the master to which the last attempt was redirected, or nil.
-	next *node
+	// redirectTarget is the master to which the last attempt was redirected, or nil.
+	redirectTarget *node
 	// conn is the last attempt's connection, or nil if it got none.
 	conn *conn
 	// uncertainWrite is the error of an earlier attempt of a write that may have been applied. Once
@@ -88,6 +88,8 @@ const maxLostHandles = 8
 //
 // The first matching case decides. A case that does not return allows an ordinary retry, which
 // counts against Retry.Max and, if the request may have been sent, against the retry budget.
+//
+// A call whose field via is set is pinned to the node with that address, and never goes elsewhere.
 func (c *Client) decideRetry(call *call, fault *Error, history *attemptHistory) (pause time.Duration, ok bool) {
 	// rejection stays nil unless the node responded with an error.
 	var rejection *protocol.Error
@@ -99,8 +101,13 @@ func (c *Client) decideRetry(call *call, fault *Error, history *attemptHistory) 
 	}
 	pauses := backoff{c.opts.Retry.Backoff, c.opts.Retry.MaxBackoff}
 	hasAlternative := c.hasAlternative(call, history)
+	// This also records the node in the history, whichever case applies below.
 	newlyUnavailable := history.markUnavailable(call, fault, rejection)
 	isStream := call.op == protocol.OpWatch || call.op == protocol.OpPanel
+	retriesUsedUp := history.retries >= c.opts.Retry.Max
+	// The history remembers only maxAvoided nodes. After more attempts, a node that was already
+	// tried could look like a new alternative.
+	remembersAllNodes := history.attempts < maxAvoided
 	switch {
 	case call.parts != nil && call.parts.delivered:
 		return 0, false // The caller has already received a part of the result.
@@ -116,20 +123,24 @@ func (c *Client) decideRetry(call *call, fault *Error, history *attemptHistory) 
 	case history.resendWithKeys:
 		history.resendWithKeys = false
 		return 0, true
-	case isStream && lacksFeature(fault) && history.attempts < maxAvoided && c.hasUnaskedNode(call, history):
+	case isStream && lacksFeature(fault) && remembersAllNodes && c.hasConnectedAlternative(call, history):
 		return 0, true // During a rolling upgrade, another node may have the feature.
 	case waitsForMaster(call, fault, rejection, hasAlternative):
 		return c.pauseForElection(call, history)
-	case rejection != nil && rejection.Code == protocol.CodeOverloaded && !c.hasUnaskedNode(call, history):
+	case rejection != nil && rejection.Code == protocol.CodeOverloaded && !c.hasConnectedAlternative(call, history):
 		return c.pauseForOverload(fault, rejection, pauses, history)
-	case newlyUnavailable && c.opts.Retry.Max > 0 && history.retries >= c.opts.Retry.Max && c.routesToUntriedNode(call, history):
-		// Continue beyond Retry.Max, because more nodes than that may restart at the same time.
-	case history.retries >= c.opts.Retry.Max || (call.op.Writes() && uncertain(fault) && !history.repeatable):
+	case newlyUnavailable && c.opts.Retry.Max > 0 && retriesUsedUp && c.routesToUntriedNode(call, history):
+		// Retry although Retry.Max is used up, because more than Retry.Max nodes may restart at the
+		// same time.
+	case retriesUsedUp:
 		return 0, false
+	case call.op.Writes() && uncertain(fault) && !history.repeatable:
+		return 0, false // The write may have been applied, and a retry could apply it twice.
 	case rejection != nil && rejection.Detail == protocol.ShardUnavailable && !c.budget.halfFull():
 		return 0, false // Keep the rest of the budget for requests that another node can serve.
 	case errors.Is(fault.Err, ErrConnLost) && fault.Stage != StageDial:
-		// The connection broke. Pause only before a repeated retry at the only node.
+		// The connection broke. Retry immediately, unless the call has been retried before and has
+		// no other node to go to.
 		if history.retries > 0 && !hasAlternative {
 			pause = pauses.pause(history.retries - 1)
 		}
@@ -153,9 +164,10 @@ func (c *Client) decideRetry(call *call, fault *Error, history *attemptHistory) 
 }
 
 // pauseForOverload decides the retry of a call that was rejected as overloaded and has no other
-// node to go to. The pause includes the time for which the node expects to stay busy. If the node
-// gives no such time, it has hit a limit that waiting does not lift, and the call is not retried.
-// An overloaded node has executed nothing, so writes can be retried too.
+// node to go to. The pause is the usual backoff plus the time for which the node expects to stay
+// busy, of which at most Retry.MaxBackoff counts. If the node gives no such time, it has hit a
+// limit that waiting does not lift, and the call is not retried. An overloaded node has executed
+// nothing, so writes can be retried too.
 func (c *Client) pauseForOverload(fault *Error, rejection *protocol.Error, pauses backoff, history *attemptHistory) (pause time.Duration, ok bool) {
 	busyFor, err := time.ParseDuration(rejection.Detail)
 	if err != nil || c.opts.PassOverload || history.retries >= c.opts.Retry.Max || !c.takeRetryToken(fault) {
@@ -177,11 +189,11 @@ func (c *Client) takeRetryToken(fault *Error) bool {
 	return false
 }
 
-// hasUnaskedNode reports whether the call could go to a connected node that none of its latest
-// attempts used.
-func (c *Client) hasUnaskedNode(call *call, history *attemptHistory) bool {
+// hasConnectedAlternative reports whether the call could go to a connected node that none of its
+// latest attempts used.
+func (c *Client) hasConnectedAlternative(call *call, history *attemptHistory) bool {
 	return call.anyNode() && slices.ContainsFunc(c.topology.Load().nodes, func(n *node) bool {
-		return n.ready() && !slices.Contains(history.nodes[:], n)
+		return n.ready() && !slices.Contains(history.recentNodes[:], n)
 	})
 }
 
@@ -191,8 +203,10 @@ func (c *call) anyNode() bool {
 }
 
 // routesToUntriedNode reports whether routing would choose a node that the call has not tried.
-// Unlike hasUnaskedNode, it excludes the nodes that other calls have just found unavailable.
+// Unlike hasConnectedAlternative, it excludes the nodes that other calls have just found
+// unavailable.
 func (c *Client) routesToUntriedNode(call *call, history *attemptHistory) bool {
+	// Grades are ordered from best to worst. Every grade before tried means a usable, untried node.
 	return slices.ContainsFunc(c.topology.Load().nodes, func(n *node) bool { return n.grade(call, history) < tried })
 }
 
@@ -253,7 +267,8 @@ func (a *attemptHistory) finalError(fault *Error) *Error {
 	if a.notMaster != nil && !errors.Is(fault.Err, protocol.ErrNotMaster) {
 		fault.Err = fmt.Errorf("%w; before that: %w", fault.Err, a.notMaster)
 	}
-	// The last attempt may have gone to the unavailable shard's own node, and so got no response.
+	// The last attempt may have gone to a node of the unavailable shard, and so got no response.
+	// The earlier rejection is then the only error that mentions the shard.
 	if a.shardUnavailable != nil && fault.Stage != StageNode {
 		fault.Err = fmt.Errorf("%w; before that: %w", fault.Err, a.shardUnavailable)
 	}
@@ -283,11 +298,13 @@ func (c *Client) redirect(call *call, rejection *protocol.Error, history *attemp
 		c.log.Warn("master "+history.node.addr, "a node reported a master with an unusable address", "addr", history.node.addr, "error", err)
 		return 0, false
 	}
+	// The named master is unreachable if its last connection for writes failed, and it is not
+	// connected now.
 	if _, _, connErr := n.sets[classWrite].outcome(); connErr != nil && !n.ready() {
 		return c.pauseForElection(call, history)
 	}
 	c.master.Store(n)
-	history.next = n
+	history.redirectTarget = n
 	history.redirects++
 	if history.redirects > 1 { // During an election, nodes may name each other for a while.
 		return c.pauseForElection(call, history)
@@ -296,7 +313,8 @@ func (c *Client) redirect(call *call, rejection *protocol.Error, history *attemp
 }
 
 const (
-	// electionPause is the maximum pause between attempts while a call waits for a master.
+	// electionPause is the maximum pause between attempts while a call waits for a master. If
+	// Retry.Backoff is longer, it is the maximum instead.
 	electionPause = 250 * time.Millisecond
 	// maxElections limits those attempts for a call without a deadline.
 	maxElections = 64

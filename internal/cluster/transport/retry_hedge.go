@@ -294,7 +294,7 @@ func (h *hedge) run() {
 	hedgeCall.class = h.req.class
 	hedgeCall.applyOptions(&h.req.opts, &h.raw)
 	c.setDeadline(context.Background(), hedgeCall, &h.req)
-	history := attemptHistory{attempts: 1, nodes: [maxAvoided]*node{h.originalConn.node}}
+	history := attemptHistory{attempts: 1, recentNodes: [maxAvoided]*node{h.originalConn.node}}
 	n, err := c.route(hedgeCall, &h.req, &history)
 	if err != nil || n == nil || n == h.originalConn.node {
 		return

@@ -24,7 +24,7 @@ func (c *Client) chooseNode(ctx context.Context, call *call, req *request, histo
 	}
 	history.node = n
 	if n != nil {
-		history.nodes[history.attempts%maxAvoided] = n
+		history.recentNodes[history.attempts%maxAvoided] = n
 	}
 	return err
 }
@@ -70,8 +70,8 @@ func (c *Client) route(call *call, req *request, history *attemptHistory) (n *no
 	if call.via != "" {
 		return t.pinned(call.via)
 	}
-	n = history.next
-	history.next = nil
+	n = history.redirectTarget
+	history.redirectTarget = nil
 	if n != nil && !n.gone() {
 		return n, nil
 	}
@@ -211,5 +211,5 @@ func (t *topology) nth(call *call, history *attemptHistory, g grade, i int) *nod
 
 // hasTried reports whether a recent attempt used the node, or any attempt found it unavailable.
 func (a *attemptHistory) hasTried(n *node) bool {
-	return a.attempts > 0 && (slices.Contains(a.nodes[:], n) || slices.Contains(a.unavailable, n))
+	return a.attempts > 0 && (slices.Contains(a.recentNodes[:], n) || slices.Contains(a.unavailable, n))
 }

@@ -66,7 +66,7 @@ func (l *lastRoute) reuse(a *AsyncCall) *conn {
 	l.usesLeft--
 	history := &a.history
 	history.node, history.conn = l.conn.node, l.conn
-	history.nodes[0] = l.conn.node
+	history.recentNodes[0] = l.conn.node
 	history.repeatable = true
 	a.call.needsNumbers = a.req.needsNumbers
 	a.call.attemptDeadline = l.attemptDeadline

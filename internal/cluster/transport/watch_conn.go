@@ -25,15 +25,15 @@ type watchConns struct {
 }
 
 // watchConn is a connection that carries only watches. It uses the socket, limits and writer of a
-// conn, but not its call table, because a watch has any number of responses and does not count as
-// in flight.
+// conn, but not its call table, because a watch has any number of responses.
 type watchConn struct {
 	*conn
 	// event is the reader's reusable buffer for decoding.
 	event protocol.WatchEvent
 
-	// The lock of the node's watchConns guards the remaining fields. subs has the subscriptions by
-	// request ID.
+	// The lock of the node's watchConns guards the remaining fields.
+
+	// subs holds the subscriptions by request ID.
 	subs map[uint64]*subscription
 	// limit is the number of subscriptions at which the connection accepts no more.
 	limit  int
@@ -64,10 +64,11 @@ func (n *node) placeSubscription(ctx context.Context, sub *subscription) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	// A watch counts as in flight until its first page, and all watches may wait for that page at
-	// the same time. The limit of calls in flight therefore limits the subscriptions too.
+	// The node counts a watch as a request in flight until it has sent the first page, and all
+	// watches may wait for that page at the same time. The limit of calls in flight therefore
+	// limits the subscriptions too.
 	w := &watchConn{conn: c, subs: map[uint64]*subscription{}, limit: c.maxCalls, lastID: helloID}
-	set.tryAdd(sub, w)
+	set.tryAdd(sub, w) // This always succeeds with a new connection.
 	started := n.client.spawn(w.serve)
 	if !started {
 		c.fail(ErrClosed)
@@ -125,6 +126,7 @@ func (w *watchConn) markFull() {
 	set := &w.node.watches
 	set.mu.Lock()
 	defer set.mu.Unlock()
+	// w.subs still includes the rejected subscription, which must not count.
 	w.limit = min(w.limit, len(w.subs)-1)
 }
 
@@ -195,6 +197,7 @@ func (w *watchConn) readEvents() error {
 			return malformed(err)
 		}
 		if h.ID == 0 {
+			// No request has the ID 0. The node uses it to say why it closes the connection.
 			return unasked(&arrival{header: h, payload: payload})
 		}
 		w.node.watches.mu.Lock()
@@ -230,13 +233,15 @@ func (w *watchConn) readFrame(in *bufio.Reader, body *bytes.Buffer) (size int, e
 	_, _ = in.Discard(protocol.FramePrefix) // This cannot fail, because Peek has buffered the bytes.
 	keep := size
 	if size > w.maxReply {
-		keep = headerMost
+		keep = maxHeader
 	}
 	_, err = io.CopyN(body, in, int64(keep))
 	if err == nil {
 		_, err = in.Discard(size - keep)
 	}
 	if err != nil {
+		// The second argument is the number of bytes known to have arrived. It is positive, so an
+		// end of the stream is reported as a truncated response.
 		return 0, readFault(err, protocol.FramePrefix)
 	}
 	return size, nil
