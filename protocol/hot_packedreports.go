@@ -72,8 +72,8 @@ func (h *headColumns) appendTo(dst []byte, types, periods []string) []byte {
 	// The five columns are the report dates, the declare dates, the types, the periods and the
 	// years.
 	dst = appendArray(dst, 5)
-	dst = h.appendIntegers(dst, h.dates, &recentDates, false)
-	dst = h.appendIntegers(dst, h.declared, &recentDates, true)
+	dst = h.appendIntegers(dst, h.dates, &uint32Dates, false)
+	dst = h.appendIntegers(dst, h.declared, &uint32Dates, true)
 	dst = h.appendTexts(dst, HeadYearBits+HeadNameBits, types)
 	dst = h.appendTexts(dst, HeadYearBits, periods)
 	return h.appendIntegers(dst, h.metas, &usualYears, false)

@@ -17,15 +17,20 @@ const (
 	spareWords = 3
 )
 
-// transposeRows rearranges the reports, which are stored row after row, into columns. It writes
-// their packed heads and their encoded values to separate buffers. In both outputs, each column
-// begins columnLen rows after the previous column. It returns the number of reports.
+// transposeRows rearranges the reports, which are stored row after row, into columns, and returns
+// the number of reports. Each report begins with a packed head of three words: the report date, the
+// declare date, and the meta word (see HeadWords). These become three columns in heads, and the
+// encoded values become columns in values. Each column has room for columnLen rows, so row r of
+// column c is element c*columnLen + r.
 func (p *PackedReports) transposeRows(values []byte, heads []uint64, columnLen int) (rows int) {
 	for from := 0; from < len(p.Words); from += p.Width {
+		// rows counts the finished reports, and so is the index of this report.
 		words := p.Words[from:]
 		at := rows
 		heads[rows], heads[rows+columnLen], heads[rows+2*columnLen] = words[0], words[1], words[2]
 		for _, offset := range p.Places {
+			// offset is the index of the column's word in the report, or 0 if the report lacks the
+			// column.
 			word := uint64(MissingBits)
 			if offset > 0 {
 				word = words[offset]
@@ -38,10 +43,10 @@ func (p *PackedReports) transposeRows(values []byte, heads []uint64, columnLen i
 	return rows
 }
 
-// markEachMissing fills a bitmap with one bit for each encoded value, which is 1 if the value is
-// missing. It reports whether any value is missing. There must be 8 values for each byte of the
+// markMissingPortable fills a bitmap with one bit for each encoded value, which is 1 if the value
+// is missing. It reports whether any value is missing. There must be 8 values for each byte of the
 // bitmap.
-func markEachMissing(bitmap, values []byte) (anyMissing bool) {
+func markMissingPortable(bitmap, values []byte) (anyMissing bool) {
 	clear(bitmap)
 	for i := range 8 * len(bitmap) {
 		if binary.LittleEndian.Uint64(values[8*i:]) == MissingBits {
@@ -57,7 +62,7 @@ func markEachMissing(bitmap, values []byte) (anyMissing bool) {
 type integerForm struct {
 	// mask selects the bits of the integer in a word.
 	mask uint64
-	// above and below are the exclusive bounds of the range.
+	// The range holds the integers that are greater than above and less than below.
 	above, below int64
 	// size is the length of an encoded integer in bytes, including the marker.
 	size int
@@ -69,8 +74,8 @@ type integerForm struct {
 }
 
 var (
-	// recentDates is the form of 32-bit integers, which covers the times from 1970 to 2106.
-	recentDates = integerForm{
+	// uint32Dates is the form of 32-bit integers, which covers the times from 1970 to 2106.
+	uint32Dates = integerForm{
 		mask:    math.MaxUint64,
 		above:   math.MaxUint16,
 		below:   math.MaxUint32 + 1,
@@ -78,7 +83,8 @@ var (
 		shuffle: [16]byte{0x80, 3, 2, 1, 0, 0x80, 11, 10, 9, 8},
 		markers: [16]byte{0: markUint32, 5: markUint32},
 	}
-	// usualYears is the form of 16-bit integers, which covers the years from 256 on.
+	// usualYears is the form of 16-bit integers, which covers the years from 256 on. The year
+	// shares the meta word with the period and the report type, which the mask removes.
 	usualYears = integerForm{
 		mask:    1<<HeadYearBits - 1,
 		above:   math.MaxUint8,
@@ -91,10 +97,10 @@ var (
 
 func (i *integerForm) fits(v int64) bool { return i.above < v && v < i.below }
 
-// putEach encodes up to n integers, which lie stride words apart, into dst. It stops at the first
-// integer that does not fit the form, and returns the number that it encoded. It may overwrite up
-// to spareBytes bytes after them.
-func (i *integerForm) putEach(dst []byte, words []uint64, stride, n int) int {
+// putPortable encodes up to n integers, which lie stride words apart, into dst. It stops at the
+// first integer that does not fit the form, and returns the number that it encoded. It may
+// overwrite up to spareBytes bytes after them.
+func (i *integerForm) putPortable(dst []byte, words []uint64, stride, n int) int {
 	form, at := *i, 0
 	// Each integer is written as one 8-byte word, with the marker in the top byte and the value
 	// directly below it.

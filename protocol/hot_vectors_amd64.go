@@ -23,21 +23,21 @@ func (p *PackedReports) transpose(values []byte, heads []uint64, columnLen int) 
 	return rows
 }
 
-// markMissing does the same as markEachMissing, with AVX2 if the processor has it.
+// markMissing does the same as markMissingPortable, with AVX2 if the processor has it.
 func markMissing(bitmap, values []byte) (anyMissing bool) {
 	if !cpu.X86.HasAVX2 || len(bitmap) == 0 {
-		return markEachMissing(bitmap, values)
+		return markMissingPortable(bitmap, values)
 	}
 	// This read checks the bounds on behalf of the assembly.
 	_ = values[64*len(bitmap)-1]
 	return markEights(&bitmap[0], len(bitmap), &values[0], MissingBits)
 }
 
-// put does the same as putEach, with AVX2 if the processor has it and the words are consecutive. n
-// must be at least 1.
+// put does the same as putPortable, with AVX2 if the processor has it and the words are
+// consecutive. n must be at least 1.
 func (i *integerForm) put(dst []byte, words []uint64, stride, n int) int {
 	if !cpu.X86.HasAVX2 || stride != 1 || len(words) < n+spareWords {
-		return i.putEach(dst, words, stride, n)
+		return i.putPortable(dst, words, stride, n)
 	}
 	// This read checks the bounds on behalf of the assembly.
 	_ = dst[n*i.size+spareBytes-1]
@@ -50,13 +50,14 @@ func (i *integerForm) put(dst []byte, words []uint64, stride, n int) int {
 //go:noescape
 func transposePairs(values *byte, heads *uint64, apart int, p *PackedReports, rows int)
 
-// markEights implements markEachMissing in assembly, for a bitmap of n bytes. n must be at least 1.
+// markEights implements markMissingPortable in assembly, for a bitmap of n bytes. n must be at
+// least 1.
 //
 //go:noescape
 func markEights(set *byte, n int, values *byte, missing uint64) (some bool)
 
-// putFours implements putEach in assembly, for consecutive words. It rounds n up to a multiple of
-// 4.
+// putFours implements putPortable in assembly, for consecutive words. It rounds n up to a multiple
+// of 4.
 //
 //go:noescape
 func putFours(f *integerForm, dst *byte, words *uint64, n int) int

@@ -9,8 +9,8 @@ func (p *PackedReports) transpose(values []byte, heads []uint64, columnLen int) 
 	return p.transposeRows(values, heads, columnLen)
 }
 
-func markMissing(bitmap, values []byte) (anyMissing bool) { return markEachMissing(bitmap, values) }
+func markMissing(bitmap, values []byte) (anyMissing bool) { return markMissingPortable(bitmap, values) }
 
 func (i *integerForm) put(dst []byte, words []uint64, stride, n int) int {
-	return i.putEach(dst, words, stride, n)
+	return i.putPortable(dst, words, stride, n)
 }

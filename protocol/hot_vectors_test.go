@@ -49,14 +49,14 @@ func TestVectorLoopsEqualThePortableOnes(t *testing.T) {
 			values = binary.LittleEndian.AppendUint64(values, word)
 		}
 		got, want = bytes.Repeat([]byte{0xff}, rows), bytes.Repeat([]byte{0xff}, rows)
-		if markMissing(got, values) != markEachMissing(want, values) || !bytes.Equal(got, want) {
+		if markMissing(got, values) != markMissingPortable(want, values) || !bytes.Equal(got, want) {
 			t.Fatalf("missing among %x: got %x, want %x", values, got, want)
 		}
 
 		words := usualWords(rnd, rows+rnd.IntN(spareWords+3))
-		for _, f := range []*integerForm{&recentDates, &usualYears} {
+		for _, f := range []*integerForm{&uint32Dates, &usualYears} {
 			got, want = make([]byte, rows*f.size+spareBytes), make([]byte, rows*f.size+spareBytes)
-			n, m := f.put(got, words, 1, rows), f.putEach(want, words, 1, rows)
+			n, m := f.put(got, words, 1, rows), f.putPortable(want, words, 1, rows)
 			if n != m || !bytes.Equal(got[:n*f.size], want[:n*f.size]) {
 				t.Fatalf("%d of %x: got %d, %x, want %d, %x", rows, words, n, got, m, want)
 			}

@@ -17,29 +17,31 @@ type ExecuteScreen struct {
 //
 // Numbers and Texts replace the literals of the expressions in their order of appearance: first in
 // the condition, then in the sort keys, the columns, and Among. A literal keeps its prepared value
-// if its element is Missing or "", or if the list is too short. Arguments that are part of a
-// function, such as the span 8q, the decimals of round or the kind of a tag, do not count as
-// literals.
+// if its element is Missing or "", or if the list is too short. Arguments that configure a
+// function instead of giving it a value do not count as literals. Examples are the span 8q, the
+// decimals of round and the kind of a tag.
 type ScreenChange struct {
 	// In Numbers, 10% is 0.1, and a date is its number of days since 1970-01-01.
 	Numbers []float64 `wire:"numbers,max=MaxConstants"`
 	Texts   []string  `wire:"texts,max=MaxConstants"`
 	At      Instant   `wire:"at"`
 	KnownAt Instant   `wire:"known_at"`
-	// Whose selects the day whose attributes of subjects apply.
+	// Whose overrides Screen.Today: it chooses whether subjects have the attributes that they had
+	// on the day of At, or the attributes that they have today.
 	Whose  Universe      `wire:"universe_at"`
 	Offset Optional[int] `wire:"offset"`
 	Limit  Optional[int] `wire:"limit"`
 	// Dates replaces At, and makes the execution a backtest.
 	Dates []int64 `wire:"dates,max=MaxBacktestDates"`
-	// Known and Lag apply with Dates, as in a Backtest.
+	// Known selects which declarations the backtest sees at each date. It applies only with Dates.
 	Known Knowledge `wire:"known"`
-	Lag   int       `wire:"lag"`
+	// Lag is the number of days that KnownAtDate adds to each date. It applies only with Dates.
+	Lag int `wire:"lag"`
 	// Params replaces the parameters that it names. The other parameters stay as prepared.
 	Params Params `wire:"params,feature=params"`
 }
 
-// Universe selects the day whose attributes, topics and tags of subjects an execution uses.
+// Universe chooses the day from which an execution takes the subjects' attributes, topics and tags.
 type Universe uint8
 
 // These are the values of Universe.
@@ -78,7 +80,8 @@ func (s *ScreenChange) Screen(q Screen) Screen {
 // Numbers and Texts.
 func (s *ScreenChange) Backtest(q Screen) Backtest {
 	b := Backtest{Screen: s.Screen(q), Dates: s.Dates, Known: s.Known, Lag: s.Lag}
-	// Dates replaces the prepared At, so only an At of the change itself remains.
+	// A backtest must leave At unset, so drop the prepared At. If the change itself gives both At
+	// and Dates, its At is kept, and makes the backtest invalid.
 	b.At = s.At
 	return b
 }

@@ -40,10 +40,10 @@ func (n Numbers) Epoch() uint64 {
 	return binary.LittleEndian.Uint64(n)
 }
 
-// Len returns the number of subjects.
+// Len returns how many subjects the list holds.
 func (n Numbers) Len() int { return max(len(n)-epochBytes, 0) / numberBytes }
 
-// At returns the number of subject i.
+// At returns the subject number at index i.
 func (n Numbers) At(i int) uint32 {
 	at := epochBytes + numberBytes*i
 	return binary.LittleEndian.Uint32(n[at : at+numberBytes])
@@ -102,6 +102,7 @@ func ParseEpoch(text string) uint64 {
 // release without numbers applies it as a write that changes nothing, and can therefore stay in the
 // cluster.
 func Renumbering() *PutSubjects {
+	// Renumbers recognizes the write by Tell together with the empty list of subjects.
 	p := &PutSubjects{Tell: true, Origin: Origin{Sequence: 1}}
 	// rand.Read never returns an error. It ends the process instead.
 	rand.Read(p.Origin.Client[:])
