@@ -156,11 +156,11 @@ func (a *acrossLookup) stagedChunk(share *Share, c *acrossColumn, chunk int) []f
 	return c.staged[chunk]
 }
 
-// holdFormulas copies references to the cached values of formulas into the Share, so that an
+// copyCachedFormulas copies references to the cached values of formulas into the Share, so that an
 // eviction from the cache cannot take the values from the query. It goes through the formulas in
 // order, and stops at the first formula whose values are neither in the Share nor completely
 // cached, and returns that formula's index. It returns len(formulas) if the Share now has them all.
-func (a *acrossLookup) holdFormulas(share *Share, formulas []*model.Formula) int {
+func (a *acrossLookup) copyCachedFormulas(share *Share, formulas []*model.Formula) int {
 	for i, f := range formulas {
 		c := a.column(f)
 		if share.formulas[c.key] != nil {
@@ -178,9 +178,9 @@ func (a *acrossLookup) holdFormulas(share *Share, formulas []*model.Formula) int
 	return len(formulas)
 }
 
-// holdComputed puts the values that a stage has computed for a formula into the Share and the
+// storeComputed puts the values that a stage has computed for a formula into the Share and the
 // cache. values is indexed by subject number.
-func (a *acrossLookup) holdComputed(share *Share, f *model.Formula, values []float64) {
+func (a *acrossLookup) storeComputed(share *Share, f *model.Formula, values []float64) {
 	c := a.column(f)
 	share.put(&c.key, slices.Collect(slices.Chunk(values, model.ChunkRows)))
 	if c.cached != nil {

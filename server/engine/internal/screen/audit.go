@@ -320,7 +320,7 @@ func (r *Ranking) items(rt *model.Root) ([]expr.Item, error) {
 	if r.Where != "" && r.Days == nil {
 		tree, err := expr.Parse(r.Where)
 		if err != nil {
-			return nil, atExpression("where", err)
+			return nil, expressionError("where", err)
 		}
 		items = append(items, expr.Item{Tree: tree, Where: true})
 	}

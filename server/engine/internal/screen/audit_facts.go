@@ -15,14 +15,15 @@ import (
 // chunkFacts implements notices.Chunks for a universe of chunks that uses the column cache.
 type chunkFacts struct{ universe *universe }
 
-// HasFact implements notices.Chunks. It reports whether a fact of a table can be cached. At the
-// first use of a past date the table bypasses the column cache (admission.go), so only the time
-// index can cache the fact.
+// HasFact implements notices.Chunks. It reports whether Fact can supply a fact of a table, which
+// requires a cache for it. That is usually the column cache. A query at a past date bypasses the
+// column cache when that date is first used (admission.go), which leaves only the time index.
 func (c chunkFacts) HasFact(t *pit.Table, f *notices.Fact) bool {
 	if t.Empty {
 		return false
 	}
 	if c.universe.derived.admission.bypassesCache(t) {
+		// The fact must belong in the time index, and the index must serve the table at this date.
 		return f.Indexed(t) && t.Indexable()
 	}
 	return true
@@ -32,27 +33,31 @@ func (c chunkFacts) HasFact(t *pit.Table, f *notices.Fact) bool {
 // values that are not cached yet. It overwrites the universe's current block.
 func (c chunkFacts) Fact(t *pit.Table, f *notices.Fact, rows notices.ChunkRows) []float64 {
 	u, b := c.universe, &c.universe.block
-	// The screen has switched the universe to the list of the subjects on its page. Switch back to
-	// chunks, because a list creates no derived columns at a past date.
+	// The screen has switched the universe to the list of the subjects on its page. Switch it back
+	// to whole chunks, because at a past date only chunks create derived columns. Fact does not
+	// restore the list afterwards.
 	u.members.chunked = true
 	u.members.paged = false
 	b.begin(u, rows.Chunk, nil)
 	b.Members = rows.Rows
 	inputs := &expr.Inputs{Tables: []int{t.Slot}}
+	// The query looks at the past if it limits the report date or the declare date.
 	atPastDate := t.To != series.Latest || t.Filter.HasKnown
 	if atPastDate && !f.Indexed(t) {
-		// The time index must not cache this fact. Passing no inputs keeps lookupDerived from using
-		// the index.
+		// Only costly facts that depend on nothing but visible reports belong in the time index.
+		// Without inputs, lookupDerived does not use the index.
 		inputs = nil
 	}
+	// b.days() serves only as a buffer for the values. pending is a block whose members are the
+	// rows that the cache lacks, or nil if there is nothing to compute.
 	values, pending := b.lookupDerived(t, derivedID{id: f.Name}, inputs, b.days())
 	if pending == nil || !u.reader.Proceed() {
 		return values
 	}
 	dst := pit.AllMissing(b.derivation.values[:])
-	current := pending.Current(t.Slot)
+	currentReports := pending.Current(t.Slot)
 	for row := range pending.Members.Rows {
-		if r, ok := current.Report(&pending.Block, row); ok {
+		if r, ok := currentReports.Report(&pending.Block, row); ok {
 			dst[row] = f.Of(t, pit.Current{Number: pending.Number(row), Report: r})
 		}
 	}

@@ -120,7 +120,7 @@ func (e *expressions) scanCondition(q *protocol.Screen) error {
 	e.shape.AddNumber(len(q.Filters)<<1 | int(boolToInt(q.Where != "")))
 	if q.Where != "" {
 		if err := e.shape.Add(q.Where); err != nil {
-			return atExpression("where", err)
+			return expressionError("where", err)
 		}
 	}
 	for i := range q.Filters {
@@ -137,7 +137,7 @@ func (e *expressions) scanCondition(q *protocol.Screen) error {
 func parseCondition(q *protocol.Screen, params expr.Params) (where *expr.Tree, err error) {
 	if q.Where != "" {
 		if where, err = expr.Bind(q.Where, params); err != nil {
-			return nil, atExpression("where", err)
+			return nil, expressionError("where", err)
 		}
 	}
 	filters, err := parseFilters(q)

@@ -249,8 +249,7 @@ func (u *universe) acrossChunk(c *acrossColumn, chunk int) []float64 {
 func (u *universe) computeAcross(f *model.Formula) []float64 {
 	// Computing a whole universe is too slow for an event loop. This charge exceeds the whole
 	// budget of a quick screen, and has no effect on other queries.
-	const moreThanQuickBudget = quickSpare + 1
-	affordable := u.budget.Spend(moreThanQuickBudget)
+	affordable := u.budget.Spend(exceedsQuickSpare)
 	if !affordable || u.reader.Err() != nil {
 		return noValues(u.Root)
 	}

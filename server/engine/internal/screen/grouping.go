@@ -39,12 +39,12 @@ func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*gr
 	}
 	tree, err := expr.Bind(q.By, params)
 	if err != nil {
-		return nil, atExpression("by", err)
+		return nil, expressionError("by", err)
 	}
 	items := []expr.Item{{Tree: tree}}
 	g := &groupingProgram{items: items, constants: expr.AppendConstants(nil, items)}
 	if g.program, err = expr.Compile(names, items); err != nil {
-		return nil, atExpression("by", err)
+		return nil, expressionError("by", err)
 	}
 	// The expression is evaluated only for the subjects that match the condition, so its functions
 	// of the universe compare only these subjects. Marking the item after it has been compiled

@@ -28,6 +28,16 @@ import (
 // expressions holds the expressions of a screen, which compile to two programs. The program "picks"
 // decides which subjects are returned and in what order, and runs over the whole universe. The
 // program "shows" computes the output columns, usually only for the page.
+//
+// The fields picks and shows hold the items from which these programs are compiled, in this order:
+//
+//	request      picks                              shows
+//	plain        condition, sort keys, definitions  columns
+//	with select  condition, sort keys, definitions  references to selected columns, definitions
+//	for groups   condition                          sort keys, columns
+//
+// A definition is a column that other items can refer to, but that yields no result itself. It has
+// the flag expr.Item.Named, even if it has no name.
 type expressions struct {
 	parsedParams
 	// shape.Constants holds the constants of the condition with its filters, the sort keys and the
@@ -45,11 +55,9 @@ type expressions struct {
 	// the sort keys followed by the columns.
 	grouped bool
 
-	// picks holds the syntax trees of the program "picks": the condition, the sort keys, and the
-	// columns that these may refer to. This field and the next two are set by the method parse.
+	// picks and shows hold the items of the two programs, as listed above. The method parse sets
+	// them, and also sets selected.
 	picks []expr.Item
-	// shows holds the syntax trees of the program "shows": a reference to each selected column,
-	// followed by all columns.
 	shows []expr.Item
 
 	// selected holds the indexes of the columns that the request lists in its field "select". It is
@@ -84,7 +92,7 @@ func (e *expressions) showConstants() []expr.Constant {
 
 // scan computes the shape and the constants of a screen's expressions, without parsing them. If
 // scan fails, parse or compile usually has a better error message.
-func (e *expressions) scan(q *protocol.Screen, names screenCatalog, kind programKind) (err error) {
+func (e *expressions) scan(q *protocol.Screen, catalog screenCatalog, kind programKind) (err error) {
 	e.where = hasCondition(q)
 	e.sorts = e.sorts[:0]
 	e.grouped = kind == groupsKind
@@ -102,7 +110,7 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, kind program
 	}
 	// Everything that affects the programs, except the constants, must be part of the shape.
 	s.AddNumber(int(kind))
-	s.AddNumber(names.own)
+	s.AddNumber(catalog.own)
 	// A condition compiles differently with notices; see expr.Item.Unknowns.
 	s.AddNumber(int(boolToInt(q.Notices)))
 	s.AddNumber(len(q.Select))
@@ -116,26 +124,26 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, kind program
 	s.AddNumber(len(q.Sort))
 	for i := range q.Sort {
 		if err := s.Add(q.Sort[i].Of); err != nil {
-			return atExpression(nameOfKey(i), err)
+			return expressionError(nameOfSortKey(i), err)
 		}
 	}
 	e.columnsAt = len(s.Constants)
 	for i := range q.Columns {
-		if err := scanColumn(s, &q.Columns[i], names); err != nil {
-			return atExpression(nameOfColumn(&q.Columns[i]), err)
+		if err := scanColumn(s, &q.Columns[i], catalog); err != nil {
+			return expressionError(nameOfColumn(&q.Columns[i]), err)
 		}
 	}
 	return nil
 }
 
 // scanColumn adds a column to a shape.
-func scanColumn(s *expr.Shape, c *protocol.ScreenColumn, names screenCatalog) error {
+func scanColumn(s *expr.Shape, c *protocol.ScreenColumn, catalog screenCatalog) error {
 	s.AddName(c.As)
 	if c.As == "" {
 		// The column is named after its exact text, constants included.
 		s.AddName(c.Of)
 		// An indicator's ID, such as 10k, must not be scanned as a constant.
-		if _, isID := names.Indicator(names.own, c.Of); isID {
+		if _, isID := catalog.Indicator(catalog.own, c.Of); isID {
 			return nil
 		}
 	}
@@ -143,7 +151,7 @@ func scanColumn(s *expr.Shape, c *protocol.ScreenColumn, names screenCatalog) er
 }
 
 // parse parses all expressions of a screen that was scanned.
-func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
+func (e *expressions) parse(q *protocol.Screen, catalog screenCatalog) error {
 	e.picks = e.picks[:0]
 	e.shows = e.shows[:0]
 	e.selected = e.selected[:0]
@@ -161,19 +169,18 @@ func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
 	for i := range q.Sort {
 		tree, err := expr.Bind(q.Sort[i].Of, params)
 		if err != nil {
-			return atExpression(nameOfKey(i), err)
+			return expressionError(nameOfSortKey(i), err)
 		}
 		e.picks = append(e.picks, expr.Item{Tree: tree, Key: true})
 	}
 	for i := range q.Columns {
-		item, err := parseColumn(&q.Columns[i], names, params)
+		item, err := parseColumn(&q.Columns[i], catalog, params)
 		if err != nil {
-			return atExpression(nameOfColumn(&q.Columns[i]), err)
+			return expressionError(nameOfColumn(&q.Columns[i]), err)
 		}
 		e.shows = append(e.shows, item)
-		// The condition and the sort keys may refer to a column by name, and a filter to any
-		// column. The flag Named makes the column a mere definition: they can refer to it, but it
-		// yields no result in e.picks.
+		// The condition and the sort keys may refer to a column that has a name, and a filter may
+		// refer to any column. Add such a column to e.picks as a definition.
 		if item.As != "" || len(q.Filters) > 0 {
 			item.Named = true
 			e.picks = append(e.picks, item)
@@ -190,12 +197,14 @@ func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
 	return nil
 }
 
-// parseColumn parses a column. If the request gives the column no name, its text may be the ID of
-// an indicator, such as 10k, which need not be a valid expression. Otherwise an unnamed column such
-// as close * 2 gets its text as its name, unless that text is itself a single name.
-func parseColumn(c *protocol.ScreenColumn, names screenCatalog, params expr.Params) (expr.Item, error) {
+// parseColumn parses a column. There are three cases for a column that the request does not name:
+//
+//   - The ID of an indicator, such as 10k, is not parsed. It need not be a valid expression.
+//   - A single name, such as close, gives an item without a name of its own.
+//   - Any other expression, such as close * 2, gets its text as its name.
+func parseColumn(c *protocol.ScreenColumn, catalog screenCatalog, params expr.Params) (expr.Item, error) {
 	if c.As == "" {
-		if _, ok := names.Indicator(names.own, c.Of); ok {
+		if _, ok := catalog.Indicator(catalog.own, c.Of); ok {
 			return expr.Item{Tree: expr.IndicatorTree(c.Of)}, nil
 		}
 	}
@@ -238,18 +247,19 @@ func columnName(c *protocol.ScreenColumn) string {
 	return c.Of
 }
 
-// nameOfKey returns the name that messages use for sort key i.
-func nameOfKey(i int) string { return fmt.Sprintf("sort key %d", i+1) }
+// nameOfSortKey returns the name that messages use for sort key i.
+func nameOfSortKey(i int) string { return fmt.Sprintf("sort key %d", i+1) }
 
 // nameOfColumn returns the name that messages use for a column.
 func nameOfColumn(c *protocol.ScreenColumn) string { return fmt.Sprintf("column %.80q", columnName(c)) }
 
-// atExpression returns a bad-request error that prefixes err with the place of its expression in
+// expressionError returns a bad-request error that prefixes err with the place of its expression in
 // the request, such as "where" or "sort key 1".
-func atExpression(place string, err error) error { return validate.BadRequest("%s: %v", place, err) }
+func expressionError(place string, err error) error { return validate.BadRequest("%s: %v", place, err) }
 
-// groupOf validates top_per and returns the key that it groups by, or nil if top_per is not given.
-func (e *expressions) groupOf(top *protocol.TopPer, names screenCatalog) (*expr.GroupKey, error) {
+// parseTopPer validates top_per and returns the key that it groups by, or nil if top_per is not
+// given.
+func (e *expressions) parseTopPer(top *protocol.TopPer, catalog screenCatalog) (*expr.GroupKey, error) {
 	switch {
 	case top.By == "" && top.Limit == 0:
 		return nil, nil
@@ -258,9 +268,9 @@ func (e *expressions) groupOf(top *protocol.TopPer, names screenCatalog) (*expr.
 	case top.Limit < 1 || top.Limit > protocol.MaxLimit:
 		return nil, validate.BadRequest("top_per.limit: found %d, expected 1 to %d", top.Limit, protocol.MaxLimit)
 	}
-	key, err := expr.ParseGroup(names, top.By, e.shape.Params)
+	key, err := expr.ParseGroup(catalog, top.By, e.shape.Params)
 	if err != nil {
-		return nil, atExpression("top_per.by", err)
+		return nil, expressionError("top_per.by", err)
 	}
 	return &key, nil
 }
@@ -273,18 +283,20 @@ func (e *expressions) locateError(items []expr.Item, err error) error {
 		return err
 	}
 	item := &items[exprErr.Item]
+	// The two lists never share memory, so the address of the first item tells which was compiled.
 	itemsAreShows := len(e.shows) > 0 && &items[0] == &e.shows[0]
 	switch {
 	case item.Where:
-		return atExpression("where", err)
+		return expressionError("where", err)
 	case e.grouped && exprErr.Item < len(e.sorts):
 		// In a request for groups, the sort keys are at the front of e.shows.
-		return atExpression(nameOfKey(exprErr.Item), err)
+		return expressionError(nameOfSortKey(exprErr.Item), err)
 	case item.As != "" || item.Named || itemsAreShows:
-		return atExpression(nameOfColumn(&protocol.ScreenColumn{As: item.As, Of: item.Tree.Text()}), err)
+		// The item is a column: a definition in e.picks, or any remaining item of e.shows.
+		return expressionError(nameOfColumn(&protocol.ScreenColumn{As: item.As, Of: item.Tree.Text()}), err)
 	}
 	// Any other item is a sort key in e.picks.
-	return atExpression(nameOfKey(exprErr.Item-e.firstKey()), err)
+	return expressionError(nameOfSortKey(exprErr.Item-e.firstKey()), err)
 }
 
 // screenCatalog implements expr.Catalog: it resolves the names in expressions against a root. own
@@ -375,17 +387,17 @@ func addName(list *[]string, name string) {
 }
 
 // compile compiles the parsed expressions as a whole, without linking.
-func (e *expressions) compile(q *protocol.Screen, names screenCatalog) (*screenProgram, error) {
-	p := &screenProgram{catalog: names.root.Catalog()}
-	catalog := recordingCatalog{names, &p.kinds, &p.subjects}
-	err := e.checkReferences(q, names)
+func (e *expressions) compile(q *protocol.Screen, catalog screenCatalog) (*screenProgram, error) {
+	p := &screenProgram{catalog: catalog.root.Catalog()}
+	recording := recordingCatalog{catalog, &p.kinds, &p.subjects}
+	err := e.checkReferences(q, catalog)
 	if err != nil {
 		return nil, err
 	}
-	if p.picks, err = expr.Compile(catalog, e.picks); err != nil {
+	if p.picks, err = expr.Compile(recording, e.picks); err != nil {
 		return nil, e.locateError(e.picks, err)
 	}
-	if p.shows, err = expr.Compile(catalog, e.shows); err != nil {
+	if p.shows, err = expr.Compile(recording, e.shows); err != nil {
 		return nil, e.locateError(e.shows, err)
 	}
 	return p, nil
@@ -393,13 +405,13 @@ func (e *expressions) compile(q *protocol.Screen, names screenCatalog) (*screenP
 
 // complete finishes a compiled or linked program. It rejects a sort key that is a condition, and
 // sets the program's size, the formats of its columns, and the function that lists what it reads.
-func (e *expressions) complete(p *screenProgram, names screenCatalog) error {
+func (e *expressions) complete(p *screenProgram, catalog screenCatalog) error {
 	p.bytes = p.picks.Bytes() + p.shows.Bytes()
-	p.formats = e.resultFormats(names)
+	p.formats = e.resultFormats(catalog)
 	for i := range e.sorts {
 		typ := p.typeOfKey(e, i)
 		if typ == expr.Condition {
-			return validate.BadRequest("%s: found %s, expected a number, a text or a date", nameOfKey(i), typ)
+			return validate.BadRequest("%s: found %s, expected a number, a text or a date", nameOfSortKey(i), typ)
 		}
 	}
 	p.reads = sync.OnceValue(func() *model.Reads {
@@ -419,7 +431,7 @@ func (e *expressions) nameOfItem(i int) string {
 	case i < first:
 		return "where"
 	case i < first+len(e.sorts):
-		return nameOfKey(i - first)
+		return nameOfSortKey(i - first)
 	default:
 		item := &e.shows[i-first-len(e.sorts)]
 		return nameOfColumn(&protocol.ScreenColumn{As: item.As, Of: item.Tree.Text()})

@@ -11,7 +11,7 @@ import (
 // A formula with a function of the universe, such as rank(pe), needs the subjects of all shards if
 // it reads a split table. A shard cannot compute such a formula when an expression asks for its
 // value, because only a Plan talks to other shards. The plan therefore evaluates the formula
-// beforehand (see stageFormulas), and leaves the values in a Share.
+// beforehand (see prepareFormulas), and leaves the values in a Share.
 //
 // A formula is evaluated at a moment: a point in time, together with the report types and the
 // declare dates that are visible. This file also encodes moments, so that shards can agree on them.
@@ -20,7 +20,7 @@ import (
 // to this shard's subjects. Unlike the values in the cache, they cannot be evicted while the query
 // runs. A View has a Share only if the query runs on several shards.
 //
-// The type is unrelated to the method Plan.share, which merges a value across shards, and to
+// The type is unrelated to the method Exchange.Share, which merges a value across shards, and to
 // model.ShareBasis, which concerns stock splits.
 type Share struct {
 	// formulas maps the cache key of a formula at a moment to its values, indexed by chunk and then
@@ -36,13 +36,13 @@ func (s *Share) put(key *derivedKey, chunks [][]float64) {
 	s.formulas[*key] = chunks
 }
 
-// holdRows prepares one moment of a formula's history (history.go). For each formula in reads that
-// needs other shards, it copies the values at that moment into the session's Share. It copies only
-// the chunks that contain rows.Subjects.
+// copyRowValues prepares one moment of a formula's history (history.go). For each formula in reads
+// that needs other shards, it copies the values at that moment into the session's Share. It copies
+// only the chunks that contain rows.Subjects.
 //
-// The values come from the Share source or, if they are not there, from the cache. holdRows reports
-// whether all formulas were available, and otherwise copies nothing.
-func (s *Session) holdRows(rows *Rows, source *Share, reads *model.Reads) bool {
+// The values come from the Share source or, if they are not there, from the cache. copyRowValues
+// reports whether all formulas were available, and otherwise copies nothing.
+func (s *Session) copyRowValues(rows *Rows, source *Share, reads *model.Reads) bool {
 	service := s.universe.service
 	view := View{Root: s.universe.Root, History: s.universe.History, Share: source}
 	// This universe serves only to compute the cache keys at the moment, and needs no members.
@@ -57,7 +57,7 @@ func (s *Session) holdRows(rows *Rows, source *Share, reads *model.Reads) bool {
 		// The caller goes on to evaluate the formulas, which reports the error.
 		return false
 	}
-	available := u.across.holdFormulas(u.Share, formulas)
+	available := u.across.copyCachedFormulas(u.Share, formulas)
 	if available < len(formulas) {
 		return false
 	}

@@ -38,16 +38,17 @@ type Plan struct {
 	Shards *exchange.Exchange
 }
 
-// share is a stage that merges a value across shards, and gives the result to all shards. If a
-// local step has recorded an error in the universe's reader, share returns that error instead.
-func (p Plan) share(stage exchange.Step, v partial.Value) error {
+// mergeAcrossShards is a stage that merges a value across shards, and gives the result to all
+// shards. If a local step has recorded an error in the universe's reader, it returns that error
+// instead.
+func (p Plan) mergeAcrossShards(stage exchange.Step, v partial.Value) error {
 	if err := p.Session.universe.reader.Failure(); err != nil {
 		return err
 	}
 	return p.Shards.Share(stage, v)
 }
 
-// collect is like Plan.share, but only the coordinator receives the merged value.
+// collect is like Plan.mergeAcrossShards, but only the coordinator receives the merged value.
 func (p Plan) collect(stage exchange.Step, v partial.Value) error {
 	if err := p.Session.universe.reader.Failure(); err != nil {
 		return err
@@ -65,7 +66,7 @@ func (p Plan) narrow(program *screenProgram) error {
 	if err := p.applyOptions(); err != nil {
 		return err
 	}
-	return p.stageProgramFormulas(program)
+	return p.prepareProgramFormulas(program)
 }
 
 // applyOptions restricts the universe by the option "fresh", and then by the option "among". It
@@ -112,7 +113,7 @@ func (p Plan) applyOptions() error {
 // applyOption restricts the universe to the subjects that satisfy an option's condition.
 func (p Plan) applyOption(o *optionCondition) error {
 	m := o.machine.Load(o.program.picks)
-	if err := p.stageProgramFormulas(o.program); err != nil {
+	if err := p.prepareProgramFormulas(o.program); err != nil {
 		return err
 	}
 	if err := p.computeFunctions(&p.Session.universe, m, o.pickConstants()); err != nil {
@@ -140,7 +141,7 @@ func (p Plan) Satisfy(dst []uint32, c *Condition) ([]uint32, error) {
 		return dst, err
 	}
 	m := s.machines.load(program)
-	if err := p.stageProgramFormulas(program); err != nil {
+	if err := p.prepareProgramFormulas(program); err != nil {
 		return dst, err
 	}
 	if err := p.computeFunctions(&s.universe, m.picks, s.compiler.pickConstants()); err != nil {
@@ -193,7 +194,7 @@ func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, onPage [
 func (p Plan) gatherNotices(rows int) ([]protocol.Notice, error) {
 	s := p.Session
 	s.audit.Inspect(rows)
-	err := p.share("findings", func(f *partial.Fold) {
+	err := p.mergeAcrossShards("findings", func(f *partial.Fold) {
 		s.audit.FirstRound(f)
 		s.missing.counts(f)
 	})

@@ -78,7 +78,7 @@ func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	stillMember := slices.Contains(u.members.numbers(), number)
 	reachedAmong := reached(&s.compiler.narrowing.among)
 	reachedFresh := reached(&s.compiler.narrowing.fresh)
-	err = p.share("standing", func(f *partial.Fold) { f.Any(&e.Member, &stillMember, &reachedAmong, &reachedFresh) })
+	err = p.mergeAcrossShards("standing", func(f *partial.Fold) { f.Any(&e.Member, &stillMember, &reachedAmong, &reachedFresh) })
 	if err != nil {
 		return err
 	}
@@ -173,7 +173,7 @@ func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explainSt
 		if e.Reported && compilerStoppedEarly && len(e.Parts) < protocol.MaxParts {
 			progress = e.progress()
 		}
-		err = p.share("progress", textOfOneShard(&progress))
+		err = p.mergeAcrossShards("progress", textOfOneShard(&progress))
 		if err != nil || progress == "" {
 			e.Parts = e.Parts[:min(len(e.Parts), protocol.MaxParts)]
 			return err

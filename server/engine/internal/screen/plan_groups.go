@@ -117,7 +117,7 @@ func (p Plan) groupMatches(program *screenProgram, m *expr.Machine, grouping *gr
 	if err := p.narrow(program); err != nil {
 		return nil, err
 	}
-	if err := p.stageFormulas(&s.universe, &grouping.reads); err != nil {
+	if err := p.prepareFormulas(&s.universe, &grouping.reads); err != nil {
 		return nil, err
 	}
 	if err := p.computeFunctions(&s.universe, m, s.compiler.pickConstants()); err != nil {
@@ -134,7 +134,7 @@ func (p Plan) groupMatches(program *screenProgram, m *expr.Machine, grouping *gr
 	if err != nil {
 		return nil, err
 	}
-	err = p.share("groups", func(f *partial.Fold) {
+	err = p.mergeAcrossShards("groups", func(f *partial.Fold) {
 		f.Sum(&r.Universe, &r.Total, &r.Ungrouped, &groups.total)
 		// The shards need only the union of the groups' names, which are the keys of the map, so
 		// the callback for the values does nothing. groups.order numbers the groups afterwards.

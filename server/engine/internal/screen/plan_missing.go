@@ -62,7 +62,7 @@ func (p Plan) diagnose(d *diagnoser, rows *missingRows) ([]notices.Example, erro
 	// subjects. Fold.Counts adds up the numbers of equal keys, but no key comes from two shards, so
 	// the merge is simply the union of the proposals.
 	positions := rows.sampleKeys(p.Session.universe.Root)
-	if err := p.share("examples", func(f *partial.Fold) { f.Counts(&positions) }); err != nil {
+	if err := p.mergeAcrossShards("examples", func(f *partial.Fold) { f.Counts(&positions) }); err != nil {
 		return nil, err
 	}
 	// Then each shard diagnoses the chosen subjects that it owns, and leaves the other examples
@@ -71,7 +71,7 @@ func (p Plan) diagnose(d *diagnoser, rows *missingRows) ([]notices.Example, erro
 	if err != nil {
 		return nil, err
 	}
-	err = p.share("causes", func(f *partial.Fold) {
+	err = p.mergeAcrossShards("causes", func(f *partial.Fold) {
 		for i := range examples {
 			f.Least(&examples[i].Part)
 			f.Least(&examples[i].Text)

@@ -69,7 +69,7 @@ func (p Plan) addDays(run *panelRun, q *protocol.Panel) error {
 	dates := q.Dates
 	if len(dates) == 0 {
 		days := reportDays(p.Session.universe.reader.OwnTable(), q.From, q.To)
-		err := p.share("report days", func(f *partial.Fold) { f.Counts(&days) })
+		err := p.mergeAcrossShards("report days", func(f *partial.Fold) { f.Counts(&days) })
 		if err == nil {
 			dates, err = endsOfDays(days)
 		}
@@ -109,7 +109,7 @@ func (p Plan) shareNewestDays(audit *panelAudit) error {
 	for _, slot := range slots {
 		audit.newest[slot] = audit.Cache.NewestDay(slot)
 	}
-	return p.share("newest days", func(f *partial.Fold) {
+	return p.mergeAcrossShards("newest days", func(f *partial.Fold) {
 		for _, slot := range slots {
 			day := audit.newest[slot]
 			f.Max(&day)

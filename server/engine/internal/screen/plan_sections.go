@@ -17,7 +17,8 @@ import (
 // days that the program will read and that any shard lacks. All shards then compute those days
 // together.
 func (p Plan) computeSections(u *universe, m *expr.Machine, constants []expr.Constant) error {
-	// Cross-sections are always too expensive for an event loop.
+	// Cross-sections are always too expensive for an event loop. Charge more than a quick screen
+	// can pay, so that a quick screen stops here.
 	if !u.budget.Spend(exceedsQuickSpare) {
 		return u.reader.Err()
 	}
@@ -27,25 +28,30 @@ func (p Plan) computeSections(u *universe, m *expr.Machine, constants []expr.Con
 	if err := cmp.Or(m.Demand(u, constants), u.reader.Failure()); err != nil {
 		return err
 	}
+	// runs has one element for each cross-section of the program.
 	runs := m.Sections()
+	// Merge the sets of lacking days, so that every shard gets their union. The sets are maps of
+	// counts, which is a form that shards can merge.
 	err := p.Shards.Share("days", func(f *partial.Fold) {
 		for i := range runs {
 			section := u.dates.sweep.sectionOf(runs[i].ID)
 			f.Counts(&section.lacking)
 		}
 	})
+	// Cross-sections in formulas are computed apart from those of the query, and daily ones apart
+	// from monthly or quarterly ones.
 	for _, kind := range sectionKinds {
 		if err == nil {
-			err = p.sectionScreens(u, runs, kind, constants)
+			err = p.computeSectionsOfKind(u, runs, kind, constants)
 		}
 	}
 	return err
 }
 
-// sectionScreens computes the cross-sections of one kind on the days that have no results yet. It
-// does so as a screen at many dates. That screen runs in a separate session, so that u keeps its
-// members and its date.
-func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, kind sectionKind, constants []expr.Constant) error {
+// computeSectionsOfKind computes the cross-sections of one kind on the days that have no results
+// yet. It does so as a screen at many dates. That screen runs in a separate session, so that u
+// keeps its members and its date.
+func (p Plan) computeSectionsOfKind(u *universe, runs []expr.SectionRun, kind sectionKind, constants []expr.Constant) error {
 	dates, tasksByDate, err := u.takeLacking(runs, kind)
 	if len(dates) == 0 || err != nil {
 		return err
@@ -84,19 +90,20 @@ func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, kind sectionKi
 }
 
 // computeSection computes one cross-section at the current date, and stores the results in
-// task.day.
+// task.results.
 func (p Plan) computeSection(task sectionTask, constants []expr.Constant) error {
 	s := p.Session
 	u := &s.universe
-	if err := p.stageFormulas(u, task.reads); err != nil {
+	if err := p.prepareFormulas(u, task.reads); err != nil {
 		return err
 	}
 	// The clock is the table whose reports are the steps of the function over time. Only members
-	// with a report of this date in the clock take part in the cross-section.
+	// with a report of this date in the clock take part in the cross-section. Setting u.clock makes
+	// the blocks check that.
 	u.clock = u.reader.Table(task.Table)
-	options, reader := &s.compiler.narrowing, &u.reader
-	freshLimitsClock := task.Table == reader.Own && options.fresh.program != nil
-	if freshLimitsClock && options.firstFreshDay(reader) == reader.Day {
+	narrowing, reader := &s.compiler.narrowing, &u.reader
+	freshAppliesToClock := task.Table == reader.Own && narrowing.fresh.program != nil
+	if freshAppliesToClock && narrowing.firstFreshDay(reader) == reader.Day {
 		// The option "fresh" has already removed every member without a report of this day, so the
 		// blocks need not check again.
 		u.clock = nil
@@ -104,9 +111,10 @@ func (p Plan) computeSection(task sectionTask, constants []expr.Constant) error 
 	if err := p.computeFunctions(u, task.Machine, constants); err != nil {
 		return err
 	}
-	return u.storeSection(task.Machine, task.day)
+	return u.storeSection(task.Machine, task.results)
 }
 
 // localFunctions does the work of Plan.computeFunctions for a formula that reads no split table. It
-// talks to no other shard, so a local step may call it.
+// talks to no other shard, so the local phases of a plan may call it. The zero Plan suffices: its
+// nil Shards makes computeUnit run on this node alone.
 func localFunctions(u *universe, m *expr.Machine) error { return Plan{}.computeFunctions(u, m, nil) }

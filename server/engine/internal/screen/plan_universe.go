@@ -12,20 +12,20 @@ import (
 )
 
 // This file computes functions of the universe, such as rank(close), and the formulas that contain
-// such functions. Their results depend on all members, so on shards they take three steps:
+// such functions. Their results depend on all members, so on shards they need a round of three
+// parts:
 //
 //   1. Each shard evaluates the function's arguments for its own members. These values are the
 //      shard's sample.
 //   2. The coordinator gathers the samples, and computes the function over all of them.
 //   3. Each shard receives the results for its own members.
 //
-// Functions that use each other's results, as in rank(close - mean(close)), take one such round
-// each. Package expr calls a round a stage, and so does computeUnit. Such a stage of the machine
-// takes several stages of the plan, which are single exchanges between the shards.
+// Functions that use each other's results, as in rank(close - mean(close)), take one round each. In
+// computeUnit, the variable stage numbers these rounds, as package expr does.
 //
 // A formula is a column that the catalog defines by an expression. If a formula needs other shards,
-// a local step cannot compute it on demand. The plan therefore evaluates the formula in advance,
-// and keeps the values in the query's Share, where the local steps find them.
+// a shard cannot compute it on demand while it reads its own data. The plan therefore evaluates the
+// formula in advance, and keeps the values in the query's Share, which is a store for such values.
 
 // computeFunctions computes, over the members of u, the functions of the universe in the program
 // that m has loaded. The caller must then call m.Finish, which evaluates the rest of the program.
@@ -62,7 +62,7 @@ func (p Plan) computeUnit(u *universe, m *expr.Machine, constants []expr.Constan
 		cacheable, cached := m.Restore(u, stage)
 		if cacheable && u.cachesAggregates() {
 			anyShardLacks := !cached
-			if err := p.share("cached functions", func(f *partial.Fold) { f.Any(&anyShardLacks) }); err != nil {
+			if err := p.mergeAcrossShards("cached functions", func(f *partial.Fold) { f.Any(&anyShardLacks) }); err != nil {
 				return err
 			}
 			if !anyShardLacks {
@@ -83,8 +83,8 @@ func (p Plan) computeUnit(u *universe, m *expr.Machine, constants []expr.Constan
 }
 
 // computeSamples sends this shard's samples to the coordinator, which computes the functions over
-// the samples of all shards. It replaces the values of the samples with the results. All samples
-// share one round trip.
+// the samples of all shards. It replaces the values of the samples with the results. A shard sends
+// all of its samples before it waits for any result, so they take only one round trip together.
 func (p Plan) computeSamples(u *universe, m *expr.Machine, samples []expr.Sample) error {
 	// On the coordinator, results[i][k] holds the encoded results of sample i for shard k.
 	results := make([][][]byte, len(samples))
@@ -95,8 +95,9 @@ func (p Plan) computeSamples(u *universe, m *expr.Machine, samples []expr.Sample
 		parts, err := p.Shards.Gather("sample", u.groups.encodeSample(&samples[i]))
 		// Only the coordinator gets parts.
 		if parts != nil {
-			// No valid message has a group number this high, even if every subject has the maximum
-			// number of tags, and each tag forms its own group.
+			// A sample assigns its values to numbered groups, and computeSample rejects numbers
+			// beyond groupLimit. No valid sample reaches this limit, even if every subject has the
+			// maximum number of tags, and each tag forms its own group.
 			groupLimit := (1 + int(u.Root.SubjectLimit())) * protocol.MaxTags
 			results[i], err = computeSample(parts, groupLimit, m, samples[i])
 		}
@@ -116,27 +117,27 @@ func (p Plan) computeSamples(u *universe, m *expr.Machine, samples []expr.Sample
 	return nil
 }
 
-// stageProgramFormulas calls stageFormulas for the formulas that a program reads in the session's
-// universe. It does nothing on a single node.
-func (p Plan) stageProgramFormulas(program *screenProgram) error {
+// prepareProgramFormulas calls prepareFormulas for the formulas that a program reads in the
+// session's universe. It does nothing on a single node.
+func (p Plan) prepareProgramFormulas(program *screenProgram) error {
 	if p.Shards == nil {
 		return nil
 	}
-	return p.stageFormulas(&p.Session.universe, program.reads())
+	return p.prepareFormulas(&p.Session.universe, program.reads())
 }
 
-// stageFormulas makes sure that u.Share has the values of every formula in reads that needs other
+// prepareFormulas makes sure that u.Share has the values of every formula in reads that needs other
 // shards.
 //
 // The shards' caches may differ, but all shards must evaluate the same formulas. They therefore
 // agree on the first formula that any shard lacks, evaluate it together, and repeat this with the
 // rest of the list. The formulas that a formula reads are evaluated first and stay in u.Share, so
 // no formula is evaluated twice, whatever the caches contain.
-func (p Plan) stageFormulas(u *universe, reads *model.Reads) error {
+func (p Plan) prepareFormulas(u *universe, reads *model.Reads) error {
 	for remaining := u.Root.SplitFormulas(reads); len(remaining) > 0; {
 		// Copy cached formulas into u.Share, up to the first formula that this shard lacks.
-		firstLacking := int64(u.across.holdFormulas(u.Share, remaining))
-		if err := p.share("cached formulas", func(f *partial.Fold) { f.Min(&firstLacking) }); err != nil {
+		firstLacking := int64(u.across.copyCachedFormulas(u.Share, remaining))
+		if err := p.mergeAcrossShards("cached formulas", func(f *partial.Fold) { f.Min(&firstLacking) }); err != nil {
 			return err
 		}
 		if firstLacking == int64(len(remaining)) {
@@ -163,7 +164,7 @@ func (p Plan) evaluateFormula(u *universe, f *model.Formula) error {
 	if err := inner.reader.Failure(); err != nil {
 		return err
 	}
-	if err := p.stageFormulas(inner, u.Root.Catalog().ReadsOf(f)); err != nil {
+	if err := p.prepareFormulas(inner, u.Root.Catalog().ReadsOf(f)); err != nil {
 		return err
 	}
 	return f.WithMachine(func(m *expr.Machine) error {
@@ -174,7 +175,7 @@ func (p Plan) evaluateFormula(u *universe, f *model.Formula) error {
 		err := inner.finishFormula(m, func(i int, v float64) { values[inner.block.Number(i)] = v })
 		err = cmp.Or(err, inner.reader.Failure())
 		if err == nil {
-			u.across.holdComputed(u.Share, f, values)
+			u.across.storeComputed(u.Share, f, values)
 		}
 		return err
 	})
@@ -191,17 +192,17 @@ func (p Plan) Formulas(e *model.Evaluation, reads *model.Reads) error {
 	if err := u.reader.Failure(); err != nil {
 		return err
 	}
-	return p.stageFormulas(u, reads)
+	return p.prepareFormulas(u, reads)
 }
 
 // FormulasOfRows is like Formulas, but prepares for Service.EvaluateRows, which computes the
-// history of formulas in the table in a slot. Each element of ownRows names a moment, and this
-// shard's subjects that need values at that moment. shareBasis says how values are adjusted for
-// stock splits.
+// history of the formulas of one table. slot identifies that table. Each element of ownRows names a
+// moment, and this shard's subjects that need values at that moment. splitAdjustment says how
+// values are adjusted for stock splits.
 //
 // The moments come from the subjects' reports, so they differ between shards. All shards evaluate
 // every moment that any shard lacks, but each shard keeps only the values that its own rows need.
-func (p Plan) FormulasOfRows(slot int, shareBasis model.ShareBasis, ownRows []Rows, reads *model.Reads) error {
+func (p Plan) FormulasOfRows(slot int, splitAdjustment model.ShareBasis, ownRows []Rows, reads *model.Reads) error {
 	s := p.Session
 	// Both maps are keyed by the encoded moment. The map named lacking is the set of moments whose
 	// values are not cached. Its values are counts only because shards can merge counts.
@@ -210,13 +211,14 @@ func (p Plan) FormulasOfRows(slot int, shareBasis model.ShareBasis, ownRows []Ro
 	for i := range ownRows {
 		key := encodeMoment(s.universe.Root, &ownRows[i].Evaluation)
 		subjects[key] = append(subjects[key], ownRows[i].Subjects...)
-		// With an empty Share as its source, holdRows can copy the values only from the cache.
-		cached := s.holdRows(&ownRows[i], new(Share), reads)
+		// Try to copy the values from the cache into the session's Share. The source Share is
+		// empty, so this succeeds only if they are cached.
+		cached := s.copyRowValues(&ownRows[i], new(Share), reads)
 		if !cached {
 			lacking[key] = 1
 		}
 	}
-	if err := p.share("moments", func(f *partial.Fold) { f.Counts(&lacking) }); err != nil {
+	if err := p.mergeAcrossShards("moments", func(f *partial.Fold) { f.Counts(&lacking) }); err != nil {
 		return err
 	}
 	var moments []Rows
@@ -225,7 +227,7 @@ func (p Plan) FormulasOfRows(slot int, shareBasis model.ShareBasis, ownRows []Ro
 		if err != nil {
 			return err
 		}
-		e.Shares = shareBasis
+		e.Shares = splitAdjustment
 		moments = append(moments, Rows{Evaluation: e, Subjects: subjects[key]})
 	}
 	// eachMoment needs ascending moments. Ties stay in the order of their keys, so that all shards
@@ -235,8 +237,8 @@ func (p Plan) FormulasOfRows(slot int, shareBasis model.ShareBasis, ownRows []Ro
 		// Evaluate into a temporary Share, and copy only the values of this shard's rows from there
 		// into the session's Share.
 		u.Share = new(Share)
-		err := p.stageFormulas(u, reads)
-		s.holdRows(rows, u.Share, reads)
+		err := p.prepareFormulas(u, reads)
+		s.copyRowValues(rows, u.Share, reads)
 		return err
 	})
 }

@@ -34,6 +34,6 @@ func CheckSaved(rt *model.Root, slot int, q *protocol.Screen) error {
 	if err := s.compiler.compileOptions(q, names, &s.universe.budget); err != nil {
 		return err
 	}
-	_, err = s.compiler.groupOf(&q.TopPer, names)
+	_, err = s.compiler.parseTopPer(&q.TopPer, names)
 	return err
 }

@@ -148,8 +148,8 @@ type sectionTask struct {
 	// reads lists what the cross-section reads, including the formulas that must be evaluated
 	// first.
 	reads *model.Reads
-	// day receives the results.
-	day *sectionDay
+	// results receives the values of the cross-section.
+	results *sectionDay
 }
 
 // takeLacking creates a task for each date that a cross-section of the given kind lacks, and clears
@@ -170,7 +170,7 @@ func (u *universe) takeLacking(runs []expr.SectionRun,
 			in := partial.NewReader([]byte(key))
 			date := decodeSectionDate(in)
 			// A date that only another shard has demanded has no entry here yet.
-			task := sectionTask{SectionRun: &runs[i], reads: reads, day: section.demand(date)}
+			task := sectionTask{SectionRun: &runs[i], reads: reads, results: section.demand(date)}
 			putInMap(&tasksByDate, date, append(tasksByDate[date], task))
 			err = cmp.Or(err, in.Close())
 		}

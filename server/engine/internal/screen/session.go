@@ -140,7 +140,7 @@ func (s *Session) compile(q *protocol.Screen, names screenCatalog,
 	if err != nil {
 		return nil, nil, err
 	}
-	group, err := s.compiler.groupOf(&q.TopPer, names)
+	group, err := s.compiler.parseTopPer(&q.TopPer, names)
 	if err != nil {
 		return nil, nil, err
 	}

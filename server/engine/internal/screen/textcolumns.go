@@ -31,22 +31,23 @@ type textUse struct {
 	column *derivedColumn
 }
 
-// viewsPerText keeps texts out of a small cache: they are cached only if the cache has room for
-// this many views for each chunk. Building a view of texts costs as much as several plain reads,
-// which pays only if the view is not evicted before its next use.
-const viewsPerText = 48
+// minCacheViewsPerChunk keeps texts out of a small cache: they are cached only if the cache has
+// room for this many views for each chunk. Building a view of texts costs as much as several plain
+// reads, which pays only if the view is not evicted before its next use.
+const minCacheViewsPerChunk = 48
 
-// textViewSpare is the charge to a quick screen for building the view of one chunk. The screen's
+// textViewCharge is the charge to a quick screen for building the view of one chunk. The screen's
 // allowance covers two views.
-const textViewSpare = quickSpare / 2
+const textViewCharge = quickSpare / 2
 
 func (t *textLookup) end() {
 	clear(t.used)
 	t.used = t.used[:0]
 }
 
-// column returns the derived column for the texts with the given key, and creates the column if
-// necessary. It returns nil if the cache is too small.
+// column returns the cache entry for the texts with the given key, which is a derivedColumn with
+// one view for each chunk. It creates the entry if necessary, and returns nil if the cache is too
+// small.
 func (t *textLookup) column(key expr.TextKey) *derivedColumn {
 	for i := range t.used {
 		if t.used[i].key == key {
@@ -55,7 +56,7 @@ func (t *textLookup) column(key expr.TextKey) *derivedColumn {
 	}
 	rt := t.reader.Root
 	use := textUse{key: key}
-	if rt.ChunkCount()*viewsPerText <= t.cache.limit {
+	if rt.ChunkCount()*minCacheViewsPerChunk <= t.cache.limit {
 		// A derivedID has only a text and a number, so pack the key's attribute and its three flags
 		// into the number.
 		variant := boolToInt(key.Days)<<2 | boolToInt(key.First)<<1 | boolToInt(key.Lower)
@@ -73,11 +74,12 @@ func (t *textLookup) column(key expr.TextKey) *derivedColumn {
 func (t *textLookup) chunkTexts(chunk int, key expr.TextKey) *expr.TextColumn {
 	rt := t.reader.Root
 	if chunk < 0 {
-		// The block is a list, but only whole chunks are cached.
+		// A negative chunk stands for a list of subjects, but only whole chunks are cached.
 		return nil
 	}
 	if t.reader.PastAttributes() && rt.HasTimelines(chunk) {
-		// The cache has today's attributes, and this chunk may have had others on the query's day.
+		// The cache has today's attributes. HasTimelines says that a subject of this chunk may have
+		// dated versions of its attributes, so they may have been different on the query's day.
 		return nil
 	}
 	column := t.column(key)
@@ -88,7 +90,7 @@ func (t *textLookup) chunkTexts(chunk int, key expr.TextKey) *expr.TextColumn {
 	version := rt.AttributeVersion(chunk)
 	cached := pointer.Load()
 	if cached != nil && cached.version == version {
-		// Mark the view as used. Its numbers, which the method returns, are not needed.
+		// Mark the view as used. The result of use is for views of numbers, and is ignored here.
 		cached.use()
 		return cached.texts
 	}
@@ -96,7 +98,7 @@ func (t *textLookup) chunkTexts(chunk int, key expr.TextKey) *expr.TextColumn {
 		// The view belongs to a newer root, and must not be replaced by older texts.
 		return nil
 	}
-	if !t.budget.Spend(textViewSpare) {
+	if !t.budget.Spend(textViewCharge) {
 		return nil
 	}
 	view := &columnView{slot: pointer, version: version, texts: t.read(chunk, key)}
