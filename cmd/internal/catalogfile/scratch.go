@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -32,12 +33,22 @@ func openScratch(catalog []*protocol.Table) (*scratch, error) {
 		w.Tables = append(w.Tables, *t)
 	}
 	if s.engine, err = engine.Open(st, engine.Options{NoSync: true}); err == nil {
-		err = s.apply(&protocol.Write{Tables: w})
+		err = explainIncomplete(s.apply(&protocol.Write{Tables: w}))
 	}
 	if err != nil {
 		return nil, errors.Join(err, s.close())
 	}
 	return s, nil
+}
+
+// explainIncomplete explains why the copy of a catalog is rejected. A node has accepted the whole
+// catalog, but shows a restricted user only the formulas of the permitted tables.
+func explainIncomplete(err error) error {
+	if !errors.Is(err, protocol.ErrBadRequest) {
+		return err
+	}
+	return fmt.Errorf("changing it needs the role admin; a user without it who is restricted to some tables cannot even see "+
+		"the formulas of the others: %w", err)
 }
 
 func (s *scratch) close() error { return s.store.Close() }
