@@ -13,18 +13,23 @@
 #   sample_if     the sample that follows a write has this check only if this name exists
 
 terms:
-  other_count: ["coalesce({diluted_count}, {implied_count})", "{implied_count}", "{diluted_count}"]
+  # The checks judge the count that market_cap really uses. An applied formula may have another factor than this run's -role.
+  valued_count: coalesce({market_cap} / {price}, {used_count})
+  off_diluted: "{valued_count} / {diluted_count} not between 0.2 and 5"
+  off_implied: "{valued_count} / {implied_count} not between 0.2 and 5"
   contradicted:
-    - coalesce({against_diluted}, {against_implied}) and coalesce({against_implied}, {against_diluted})
-    - "{against_implied}"
-    - "{against_diluted}"
-  # An applied market_cap that agrees with the witnesses has been corrected, for example with a factor in -role.
-  uncorrected: if({market_cap} / {price} / {other_count} between 0.2 and 5, 0, 1) = 1
+    - coalesce({off_diluted}, {off_implied}) and coalesce({off_implied}, {off_diluted})
+    - "{off_implied}"
+    - "{off_diluted}"
+  usual_volume: median({volume}, 63d, 40)
+  shares_traded: "{usual_volume} / {valued_count}"
 
   # Real news brings trading, and a split that is missing or wrong does not. After a halt, a larger move is ordinary.
   jump_limit: if(days(ago(report_date, 1d), report_date) > 5, 0.6, 0.25)
+  # A price that is too high would inflate the turnover, so the volume is valued at the lower of the two prices.
+  day_turnover: "{close} * {volume} / max({day_return} + 1, 1)"
   quiet_jump:
-    - abs(ln({day_return} + 1)) > {jump_limit} and {close} * {volume} < 2 * ago(median({close} * {volume}, 20d, 1), 1d)
+    - abs(ln({day_return} + 1)) > {jump_limit} and {day_turnover} < 2 * ago(median({close} * {volume}, 20d, 1), 1d)
     - abs(ln({day_return} + 1)) > 0.6
   previous_price: "{close} / ({day_return} + 1)"
   # Until something adjusts the prices, every split is a jump. The library says that once, so that each import need not.
@@ -49,12 +54,29 @@ checks:
 
   - name: shares
     sets: [valuation]
-    where: "{contradicted} and {uncorrected}"
-    show: [{as: shares, is: "{used_count}"}, {as: diluted, is: "{diluted_count}"}, {as: net income / EPS, is: "{implied_count}"}]
+    where: "{contradicted}"
+    show: [{as: shares, is: "{valued_count}"}, {as: diluted, is: "{diluted_count}"}, {as: net income / EPS, is: "{implied_count}"}]
     says: the share count contradicts the filing
-    causes: the count is that of one class of shares, a placeholder, or in another unit
-    remedy: Correct the count, or give catalog library its column and unit with -role shares=TABLE.COLUMN*FACTOR.
+    causes: >-
+      net income or EPS has another unit, as in statements in thousands; or the count has another unit, is that of one class of shares,
+      or is a placeholder
+    remedy: >-
+      Compare the values with the company's true count. Correct the wrong one, or run catalog library with -replace and its unit:
+      -role 'amounts=TABLE*FACTOR' for all amounts of a statement, -role 'eps=TABLE.COLUMN*FACTOR' or -role 'shares=TABLE.COLUMN*FACTOR'.
     guards: [{if: outvoted, where: "{outvoted}", formula: market_cap, text: not between 0.2 and 5}]
+
+  # A count in thousands agrees with statements in thousands, so only the volume shows it. A single stock may trade that
+  # heavily, but not most of a market.
+  - name: turnover
+    sets: [valuation]
+    where: "{shares_traded} > 20 or {shares_traded} > 1 and median({shares_traded}) > 1"
+    show: [{as: shares, is: "{valued_count}"}, {as: median daily volume, is: "{usual_volume}"}]
+    says: more shares trade on a usual day than the company has
+    causes: the share count is in thousands or millions, or the volume is an amount of money
+    remedy: >-
+      Run catalog library with -replace and the count's unit, -role 'shares=TABLE.COLUMN*FACTOR'. If the statements have that unit too,
+      add -role 'amounts=TABLE*FACTOR'.
+    explained_by: [shares]
 
   - name: market-value
     sets: [valuation]
@@ -62,7 +84,7 @@ checks:
     show: [{as: price * shares, is: "{own_cap}"}, {as: the vendor's, is: "{daily_market_cap}"}]
     says: the market cap differs from the vendor's
     causes: the prices are adjusted, or a price, a share count or the vendor's value has another unit
-    remedy: Import the prices as traded, or give catalog library the unit with -role ROLE=TABLE.COLUMN*FACTOR.
+    remedy: Import the prices as traded, or run catalog library with -replace and the unit, -role 'ROLE=TABLE.COLUMN*FACTOR'.
     explained_by: [traded, shares]
 
   - name: vendor-pe
@@ -89,7 +111,9 @@ checks:
     show: [{as: market_cap, is: "{market_cap}"}, {as: equity, is: "{equity}"}, {as: revenue, is: "{revenue_ttm}"}]
     says: the market cap is out of proportion to both equity and revenue
     causes: the price, the share count or the statements have another unit or currency
-    remedy: Import them in one unit, or give catalog library the unit with -role ROLE=TABLE.COLUMN*FACTOR.
+    remedy: >-
+      Import them in one unit, or run catalog library with -replace and the unit: -role 'amounts=TABLE*FACTOR' for all amounts of a
+      statement, or -role 'ROLE=TABLE.COLUMN*FACTOR' for one column.
     explained_by: [traded, shares, market-value]
 
   - name: yield
@@ -98,7 +122,7 @@ checks:
     show: [{as: dividends of a year, is: "{dividend_yield} * {price}"}, {as: price, is: "{price}"}]
     says: the dividend yield is over 25 %
     causes: the dividends are in cents or another currency, or are totals; a special dividend is no error
-    remedy: Import dividends per share in the currency of the price, or give catalog library -role dividend=TABLE.COLUMN*FACTOR.
+    remedy: Import dividends per share in the currency of the price, or run catalog library with -replace -role 'dividend=TABLE.COLUMN*FACTOR'.
 
   - name: margin
     sets: [margins]
@@ -106,7 +130,7 @@ checks:
     show: [{as: net income, is: "{earnings_ttm}"}, {as: revenue, is: "{revenue_ttm}"}]
     says: the net income of the trailing year exceeds its revenue
     causes: the revenue is only one of its lines, as is common for banks; a one-off gain is no error
-    remedy: Import the total revenue, or give catalog library its column with -role revenue=TABLE.COLUMN.
+    remedy: Import the total revenue, or run catalog library with -replace -role revenue=TABLE.COLUMN.
     guards: [{if: net_margin, formula: net_margin, text: " <= "}]
 
   - name: unseen-split
@@ -135,7 +159,7 @@ checks:
     on_a_day: "{quiet_jump}"
     show: [{as: close, is: "{close}"}, {as: adjusted previous close, is: "{previous_price}"}]
     says: the adjusted price jumps without heavy trading
-    causes: a split is missing, wrong or applied twice, or an update is adjusted for a split and the older bars are not; a real move is no error
+    causes: a split is missing, wrong or applied twice, an update is adjusted for a split and the older bars are not, or a close is wrong; a real move is no error
     remedy: Record or correct the split (docs/guides/markets.md#splits), or import the stock's whole history again.
     explained_by: [unseen-split, change]
     sample_if: returns_in_use

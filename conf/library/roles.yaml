@@ -23,11 +23,11 @@
     - name: close # Yahoo
       beside: [adj_close, dividends, splits]
       adjusted: true
-      note: These are Yahoo's columns, so the prices count as adjusted for splits; -adjusted=false says otherwise.
+      note: These are Yahoo's columns, so the prices count as adjusted for splits; -adjusted=false -replace says otherwise.
     - name: close # Sharadar
       beside: [closeunadj]
       adjusted: true
-      note: These are Sharadar's columns, so the prices count as adjusted for splits; -adjusted=false says otherwise.
+      note: These are Sharadar's columns, so the prices count as adjusted for splits; -adjusted=false -replace says otherwise.
     - close
     - s_dq_close
     - 收盘

@@ -12,6 +12,7 @@
 #
 # A definition is an expression, or a list of alternatives of which the first that has all its columns applies. The long form of an
 # alternative has: is (the expression), if and unless (names that must or must not be available), and a note or a warning.
+# A flow is the whole argument of ttm or sq, so that the factor of its unit can follow the call.
 # A term is written out wherever it is used, and a factor of 1 is dropped. A formula is stored, and used by its name.
 
 terms:
@@ -31,7 +32,7 @@ terms:
     - is: "{adj_close} / {close}"
       note: &reads_adj_close >-
         Returns and technical formulas read {adj_close}, so they include dividends.
-        If {close} is adjusted for splits, -adjusted makes them read that.
+        If {close} is adjusted for splits, -adjusted -replace makes them read that.
     - if: found_restated
       is: "1"
       note: The data shows that the vendor has adjusted {close}, so returns and technical formulas read it as it is.
@@ -39,11 +40,13 @@ terms:
       is: "1"
       warning: >-
         Nothing adjusts {close} for splits, so a split distorts averages, ranges, bands, MACD, ATR, ADX and KDJ. Returns and RSI read
-        {previous_close} instead. Import adjustment factors for the others. If the prices are adjusted already, add -adjusted.
+        {previous_close} instead. Import adjustment factors for the others, and run the library again with -replace.
+        If the prices are adjusted already, add -adjusted -replace.
     - is: "1"
       warning: >-
         Nothing adjusts {close} for splits, so a split looks like a price move. Import adjustment factors, or set -splits and
-        per_share (docs/guides/markets.md#splits). If the prices are adjusted already, add -adjusted.
+        per_share (docs/guides/markets.md#splits), and run the library again with -replace.
+        If the prices are adjusted already, add -adjusted -replace.
   bar_adjustment: [{if: adj_close, unless: adj_factor, is: "{bar_adj_close} / {close}", note: *reads_adj_close}, "{adjustment}"]
   scale:
     - {if: adjusted close, is: "1"}
@@ -128,14 +131,18 @@ terms:
     - {unless: adjusted close, is: "of({benchmark}, coalesce({total_price}, {bar_close}))"}
     - of({benchmark}, {bar_close})
 
-  share_count:
-    - coalesce({adjusted shares}, {adjusted shares_diluted})
+  share_count: # The diluted count fills gaps only if it has the same basis.
+    - {if: restated shares, is: "coalesce({shares}, {restated shares_diluted})"}
+    - {unless: any_restated_count, is: "coalesce({adjusted shares}, {adjusted shares_diluted})"}
     - "{adjusted shares}"
     - is: "{shares}"
       warning: >-
         Nothing adjusts {shares} for splits, so market_cap and its ratios are wrong from a split until the next report.
         Set -splits and the flag shares on its table (docs/guides/markets.md#splits), or import daily share counts.
+        Then run the library again with -replace.
     - "{adjusted shares_diluted}"
+  any_restated_count: ["{restated shares}", "{restated shares_diluted}"]
+  restated_count: ["{restated shares}", {unless: shares, is: "{restated shares_diluted}"}]
   # A foreign company reports in its own currency and counts ordinary shares, whereas its price is that of a depositary receipt.
   fx: ["coalesce({fx_rate}, 1)", "1"]
   per_receipt: ["coalesce({share_factor}, 1)", "1"]
@@ -153,11 +160,33 @@ terms:
       is: "1"
       warning: >-
         If the vendor has adjusted {close} for later splits, as Yahoo does, market_cap and the price ratios are wrong at dates before a split.
-        Import Yahoo's files with the column Stock Splits (actions=True) into a new table. If the closes are as traded, add -adjusted=false.
+        Import Yahoo's files with the column Stock Splits (actions=True) into a new table.
+        If the closes are as traded, add -adjusted=false -replace.
     - "1"
-  count_basis: [{if: restated shares, is: "1"}, "{hindsight}"]
-  eps_basis: [{if: restated eps, is: "1"}, "{hindsight}"]
+  # A query of a past date cannot see the later splits, so no formula can bring a price as traded to the basis of restated reports.
+  restated_prices: ["{restated close}", "{found_restated}"]
+  restated_reports:
+    - {if: restated_prices, is: "1"}
+    - if: found_as_traded
+      is: "1"
+      warning: >-
+        The vendor has adjusted share counts or figures per share for later splits, but {close} is as traded. So the valuations that
+        read them are wrong at dates before a split, by its ratio, and after a new split until you import them again.
+        For past valuations, import them as filed, and run the library again with -apply -replace.
+    - {if: adj_close, is: "1"}
+    - is: "1"
+      warning: >-
+        The vendor has adjusted share counts or figures per share for later splits. If {close} is as traded, the valuations that read
+        them are wrong at dates before a split: import them as filed, and run the library again with -apply -replace.
+        If the prices are adjusted too, add -adjusted -replace.
+  count_basis: [{if: restated_count, is: "{restated_reports}"}, "{hindsight}"]
+  eps_basis: [{if: restated eps, is: "{restated_reports}"}, "{hindsight}"]
+  dividend_basis: [{if: restated dividends_per_share, is: "{restated_reports}"}, "1"]
+  # Where only the EPS is restated, the market cap and net income give the right P/E at all dates.
+  basis_of_restated_eps: ["{restated_prices}", "{restated_count}"]
+  only_eps_restated: [{if: restated eps, unless: basis_of_restated_eps, is: "1"}]
   daily_count_basis:
+    - {if: restated daily_shares, is: "{restated_reports}"}
     - if: split_close
       unless: adjusted daily_shares
       is: "1"
@@ -184,7 +213,7 @@ terms:
   # The diluted count, and net income per EPS, are two witnesses of the share count. One is no proof, since it may be the wrong value.
   used_count: ["{daily_shares}", {unless: daily_market_cap, is: "{share_count} * {per_receipt}"}]
   diluted_count: "{shares_diluted} * {per_receipt}"
-  implied_count: if(abs(ttm({eps})) >= 0.1, abs(ttm({net_income}) / ttm({eps})), missing)
+  implied_count: if(abs(ttm({eps})) >= 0.1, abs({earnings_ttm} / ttm({eps})), missing)
   against_diluted: "{used_count} / {diluted_count} not between 0.2 and 5"
   against_implied: "{used_count} / {implied_count} not between 0.2 and 5"
   outvoted: "{against_diluted} and {against_implied}"
@@ -228,13 +257,14 @@ sets:
         title: P/E
         format: "0.0"
         is:
+          - {if: only_eps_restated, is: "{pe_of_earnings}"}
           - if(ttm({adjusted eps}) is missing, {pe_of_earnings}, {pe_of_eps})
           - "{pe_of_eps}"
           - "{pe_of_earnings}"
           - is: if(ttm({eps}) > 0, {quote} * {fx} * {eps_basis} / ttm({eps}), missing)
             warning: >-
               Nothing adjusts {eps} for splits, so pe is wrong for a year after a split.
-              Set -splits and the flag per_share on its table (docs/guides/markets.md#splits).
+              Set -splits and the flag per_share on its table (docs/guides/markets.md#splits), and run the library again with -replace.
       - {name: ps, title: P/S, format: "0.00", is: "if({revenue_ttm} > 0, {market_cap} * {fx} / {revenue_ttm}, missing)"}
       - {name: pb, title: P/B, format: "0.00", is: "if({equity} > 0, {market_cap} * {fx} / {equity}, missing)"}
       - {name: price_to_fcf, title: price to free cash flow, format: "0.0", is: "if({fcf_ttm} > 0, {market_cap} * {fx} / {fcf_ttm}, missing)"}
@@ -251,7 +281,7 @@ sets:
           - {if: zeroed dividend, is: "if({dividends_known}, {paid} / {price}, missing)"}
           - "{paid} / {price}"
           - "{daily_dividend_yield}"
-          - ttm({adjusted dividends_per_share}) / {quote}
+          - ttm({adjusted dividends_per_share}) * {dividend_basis} / {quote}
 
   - name: margins
     title: trailing figures, margins and returns on capital
@@ -305,8 +335,8 @@ sets:
           - {if: exchange_gain, is: "if({close} > 0, {exchange_gain} - 1, 0)"}
           - if: same_day adj_factor
             unless: adjusted close
-            is: if(since({close} > 0, 5d) = since({c} > 0, 5d), {latest} / {previous} - 1, missing)
-          - "{latest} / {previous} - 1"
+            is: if(since({close} > 0, 5d) = since({c} > 0, 5d), {latest} / ago({latest}, 1d) - 1, missing)
+          - "{latest} / ago({latest}, 1d) - 1"
       - name: return_1w
         title: return, 1 week
         format: 0.0%

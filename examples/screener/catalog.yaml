@@ -115,7 +115,7 @@ tables:
         title: dividend yield, trailing year
         format: 0.00%
       return_1d:
-        expression: last(if(close > 0, close, missing), 5d) / coalesce(ago(if(close > 0, close, missing), 1d), ago(if(close > 0, close, missing), 2d)) - 1
+        expression: last(if(close > 0, close, missing), 5d) / ago(last(if(close > 0, close, missing), 5d), 1d) - 1
         title: return, 1 day
         format: 0.00%
       return_1m:

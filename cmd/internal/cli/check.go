@@ -80,7 +80,8 @@ func (c *checker) run(ctx context.Context, format string) error {
 	}
 	wrong, warnings, err := c.checkClaims(ctx, conn)
 	figures := c.checkFigures(ctx, conn)
-	out.batch = slices.Concat(out.batch, wrong, c.listedStocks(figures))
+	doubtful := c.listedStocks(figures)
+	out.batch = slices.Concat(out.batch, wrong, doubtful)
 	if err := errors.Join(err, ctx.Err(), out.finish()); err != nil {
 		return err
 	}
@@ -101,6 +102,8 @@ func (c *checker) run(ctx context.Context, format string) error {
 		return fmt.Errorf("%w: findings %d, of which %d contradict the catalog", errSuspicious, sum.Findings+len(wrong), len(wrong))
 	case sum.Findings > 0:
 		return fmt.Errorf("%w: findings %d, subjects %d", errSuspicious, sum.Findings, sum.Flagged)
+	case len(doubtful) > 0:
+		fmt.Fprintf(c.Err, "findings of the library's checks: %d; they do not change the exit status\n", len(doubtful))
 	case len(warnings) > 0:
 		fmt.Fprintln(c.Err, "no findings besides the warnings")
 	default:

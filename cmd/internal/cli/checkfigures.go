@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -14,14 +15,26 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// warnOfFigures runs the library's checks that concern some sets, and prints their warnings.
-func warnOfFigures(ctx context.Context, w io.Writer, c *client.Client, catalog []*protocol.Table, sets []library.Set, o library.Options) {
-	checks := library.ChecksOf(sets)
-	if len(checks) == 0 {
+// warnOfFigures runs the library's checks that a scope names, and prints their warnings.
+func warnOfFigures(ctx context.Context, w io.Writer, c *client.Client, catalog []*protocol.Table, o library.Options, scope library.Scope) {
+	if len(scope.Checks) == 0 {
 		return
 	}
-	outcome := library.Check(ctx, destination.SourceOf(c, client.Linearizable()), catalog, o, library.Scope{Checks: checks})
+	outcome := library.Check(ctx, destination.SourceOf(c, client.Linearizable()), catalog, o, scope)
 	warnOfCatalog(w, outcome.Warnings())
+}
+
+// warnOfFourthQuarters prints the warning of the rule year about a table of quarters alone, since
+// a wrong fourth quarter is part of every trailing figure. statements may be nil.
+func warnOfFourthQuarters(ctx context.Context, w io.Writer, c *client.Client, statements *protocol.Table) {
+	if statements == nil {
+		return
+	}
+	warnings, err := check.FourthQuarters(ctx, sdkReader{c}, statements)
+	if err != nil && !errors.Is(err, protocol.ErrForbidden) { // The library's checks have named the tables that the user may not read.
+		warnings = append(warnings, fmt.Sprintf("rule %s did not run: %v", check.RuleYear, err))
+	}
+	warnOfCatalog(w, warnings)
 }
 
 // checkFigures runs the library's checks that read the table and that -rules selects.

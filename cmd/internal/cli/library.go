@@ -13,6 +13,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/library"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 var catalogLibraryText = command.Text{
@@ -42,7 +43,8 @@ func catalogLibraryFlags(f *pflag.FlagSet, l link) command.Run {
 	l.flags(f)
 	var o library.Options
 	listVar(f, &o.Tables, "tables", "search only these `tables` for columns, comma separated (default all)")
-	listVar(f, &o.Roles, "role", "choose `columns`, comma separated: ROLE=TABLE.COLUMN, ROLE=TABLE.COLUMN*FACTOR for another unit, or ROLE=none")
+	listVar(f, &o.Roles, "role", "choose `columns`, comma separated: ROLE=TABLE.COLUMN, ROLE=TABLE.COLUMN*FACTOR for another unit, "+
+		"amounts=TABLE*FACTOR for the unit of a statement, or ROLE=none")
 	f.StringVar(&o.Benchmark, "benchmark", "", "`subject` against which beta is measured, such as an index")
 	adjusted := f.Bool("adjusted", false, "the vendor has adjusted prices and volumes for splits; without the flag, only Yahoo's and Sharadar's count as adjusted")
 	f.StringVar(&o.Prefix, "prefix", "", "`text` before the name of each formula and screen")
@@ -78,6 +80,15 @@ func listLibrary(l *link) error {
 	return g.print(l.Out, cmp.Or(l.format, "table"))
 }
 
+// proposeFormulas returns the sets without any setting. It records in o what the data shows.
+func proposeFormulas(ctx context.Context, r *destination.Remote, catalog []*protocol.Table, count library.Count, sets []library.Set,
+	o *library.Options) (*library.Proposal, error) {
+	if err := o.FindRestated(ctx, r.Source(), catalog, count, sets); err != nil {
+		return nil, err
+	}
+	return library.Propose(catalog, count, sets, *o)
+}
+
 func runLibrary(ctx context.Context, l *link, sets []library.Set, o library.Options, mode libraryMode) error {
 	c, done, err := l.connect(ctx)
 	if err != nil {
@@ -94,7 +105,7 @@ func runLibrary(ctx context.Context, l *link, sets []library.Set, o library.Opti
 	if mode.apply || mode.settings {
 		p, err = proposeWithSettings(ctx, remote, catalog, count, sets, o)
 	} else {
-		p, err = library.Propose(catalog, count, sets, o)
+		p, err = proposeFormulas(ctx, remote, catalog, count, sets, &o)
 	}
 	if err != nil {
 		return err
@@ -113,7 +124,8 @@ func runLibrary(ctx context.Context, l *link, sets []library.Set, o library.Opti
 	if mode.settings && p.HasSettings() {
 		fmt.Fprintln(l.Err, "the checks of the figures need the file's settings: after you apply it, run this command again")
 	} else {
-		warnOfFigures(ctx, l.Err, c, catalog, sets, o)
+		warnOfFigures(ctx, l.Err, c, catalog, o, library.Scope{Checks: library.ChecksOf(sets), Applied: mode.apply})
+		warnOfFourthQuarters(ctx, l.Err, c, p.Statements)
 	}
 	if names := p.LeftOut(); len(names) > 0 && !mode.apply {
 		fmt.Fprintf(l.Err, "left out, for the reasons at the top of the file: %s\n", strings.Join(names, ", "))

@@ -81,20 +81,24 @@ func printFigures(ctx context.Context, l *link, r *destination.Remote, p *librar
 	}
 }
 
-// describeApplied counts the new definitions, and names those that were replaced. after is nil if
+// describeApplied counts the new definitions, and names those that were replaced. It prints the old
+// expression of a formula that the user wrote, since nothing else can restore it. after is nil if
 // nothing has changed.
 func describeApplied(before, after []*protocol.Table, p *library.Proposal) string {
 	if after == nil {
 		return "no changes"
 	}
 	var formulas, screens int
-	var replaced []string
+	var lines, replaced []string
 	for _, t := range p.Tables {
 		for _, f := range t.Formulas {
 			if old := byname.Find(before, t.Name).Formula(f.ID); old == nil {
 				formulas++
 			} else if old.Expression != f.Expression {
-				replaced = append(replaced, fmt.Sprintf("replaced formula %s.%s, which was: %s", t.Name, f.ID, old.Expression))
+				replaced = append(replaced, t.Name+"."+f.ID)
+				if old.Title != f.Title {
+					lines = append(lines, fmt.Sprintf("replaced formula %s.%s, which was: %s", t.Name, f.ID, old.Expression))
+				}
 			}
 		}
 		for i := range t.Screens {
@@ -103,9 +107,13 @@ func describeApplied(before, after []*protocol.Table, p *library.Proposal) strin
 			if old == nil {
 				screens++
 			} else if !reflect.DeepEqual(old, now) {
-				replaced = append(replaced, "replaced saved screen "+old.Name)
+				replaced = append(replaced, "saved screen "+old.Name)
 			}
 		}
 	}
-	return strings.Join(append(replaced, fmt.Sprintf("applied: %d new formulas, %d new saved screens", formulas, screens)), "\n")
+	summary := fmt.Sprintf("applied: %d new formulas, %d new saved screens", formulas, screens)
+	if len(replaced) > 0 {
+		summary += fmt.Sprintf(", %d replaced (%s)", len(replaced), strings.Join(replaced, ", "))
+	}
+	return strings.Join(append(lines, summary), "\n")
 }

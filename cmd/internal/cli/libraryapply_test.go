@@ -82,6 +82,7 @@ func TestOneCommandGivesTheTrueFigures(t *testing.T) {
 type plainMarket struct {
 	ratio                           float64 // It replaces the recorded ratio, unless it is 0.
 	adjustedPrices, restatedFilings bool
+	restatedEPS                     bool // The EPS is restated, but the share count is not.
 	cumulative                      bool // The column split has a factor on every day.
 	factor                          bool // There is a column adj_factor.
 	quarters                        int  // The filings have only this many, unless it is 0.
@@ -117,7 +118,7 @@ func (p plainMarket) load(t *testing.T) importTarget {
 			}
 			n := 100 * shares(subject, filed, p.restatedFilings)
 			filings += fmt.Sprintf("%s,%s,%s,%v,%v,%v,%v\n", subject, end.Format(time.DateOnly), filed.Format(time.DateOnly), revenue*sofar, 125*sofar,
-				125*sofar/n, n)
+				125*sofar/(100*shares(subject, filed, p.restatedFilings || p.restatedEPS)), n)
 		}
 	}
 	target, _ := nodeTarget(t, server.Options{})
@@ -173,7 +174,8 @@ func TestTheLibrarySetsOnlyWhatTheDataConfirms(t *testing.T) {
 		"-adjusted": {flags: " -adjusted", want: []string{filedSettings, "!px: "}},
 		"restated filings": {market: plainMarket{restatedFilings: true},
 			want: []string{barSettings, "f: revenue=ytd net_income=ytd eps=ytd shares=stock\n", "must have no flag: f.eps, f.shares"}},
-		"inverted ratios":      {market: plainMarket{ratio: 0.25}, want: []string{"do not change by the ratios in px.split", "!: -splits"}},
+		"inverted ratios":      {market: plainMarket{ratio: 0.25}, want: []string{"ratios in px.split look inverted", "!-splits px.split"}},
+		"other ratios":         {market: plainMarket{ratio: 2}, want: []string{"do not change by the ratios in px.split", "!: -splits"}},
 		"cumulative factors":   {market: plainMarket{cumulative: true}, want: []string{"-role 'adj_factor=px.split'", "!-splits px.split"}},
 		"prices with a factor": {market: plainMarket{factor: true}, want: []string{filedSettings, "!close=per_share"}},
 		"no ratios":            {flags: " -role split=none", want: []string{"f: revenue=ytd", "!-splits px.split"}},
@@ -215,4 +217,29 @@ func TestTheLibraryNamesTheFormulasThatItKeepsOrReplaces(t *testing.T) {
 	target.says(splitDay+"pe", ",50\n")
 	target.says(applyAll+" -replace", "replaced formula px.pe, which was: close*2")
 	target.says(splitDay+"pe", ",20\n")
+	target.says(applyAll+" -replace -role amounts=f*1", "no changes")
+	target.says(applyAll+" -replace -role revenue=f.revenue*1.1", "0 new saved screens, 2 replaced (f.revenue_ttm, f.revenue_growth_q)", "!which was")
+}
+
+func TestRestatedReportsBesidePricesAsTraded(t *testing.T) {
+	const beforeSplit = "screen -table px -subjects A -at 2023-06-09 -known-at at -o csv -columns "
+	t.Run("counts and EPS", func(t *testing.T) {
+		target := plainMarket{restatedFilings: true}.load(t)
+		for _, line := range []string{applyAll, "catalog library all"} {
+			target.says(line, "wrong at dates before a split", "!Nothing adjusts", "!Not set", "!needs f.eps", "!stay as they are")
+		}
+		target.says(splitDay+"pe,market_cap", ",20,10000\n")
+	})
+	t.Run("only EPS", func(t *testing.T) {
+		target := plainMarket{restatedEPS: true}.load(t)
+		for _, line := range []string{applyAll, "catalog library all"} {
+			target.says(line, "eps_growth", "!before a split", "!Not set", "!needs f.eps", "!stay as they are")
+		}
+		target.says(beforeSplit+"pe,market_cap,f.eps_ttm", ",20,10000,1.25\n")
+	})
+	t.Run("prices too", func(t *testing.T) {
+		target := plainMarket{restatedFilings: true, adjustedPrices: true}.load(t)
+		target.says(applyAll+" -adjusted", "!before a split", "!Nothing adjusts")
+		target.says(beforeSplit+"pe,market_cap", ",20,10000\n")
+	})
 }

@@ -20,6 +20,7 @@ func CountIn(ctx context.Context, source Screener) Count {
 // If the screen costs more than the node allows, as years of bars of a large market do, it runs on
 // each half of its subjects. The rows of the first half then precede those of the second. That
 // rejection has no code of its own; any other bad request ends at the first single subject.
+// A median of the universe is then that of each half, which suffices for a check.
 func screenInBatches(ctx context.Context, source Screener, q protocol.Screen, result *protocol.ScreenResult) error {
 	err := source.Screen(ctx, &q, result)
 	if !errors.Is(err, protocol.ErrBadRequest) {

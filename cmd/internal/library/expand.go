@@ -63,6 +63,7 @@ type written struct {
 	protocol.Formula
 	table *protocol.Table
 	taken string // what has its name already; "" = nothing
+	kept  bool   // The name belongs to a different version of this formula, which stays applied.
 }
 
 // expander fills the templates of the library with the columns of a layout.
@@ -100,6 +101,8 @@ func (e *expander) resolve(name string) (out *expression, err error) {
 	switch r, term := findRole(roleName), load().Terms[name]; {
 	case qualifier == "any", qualifier == "many":
 		out, err = e.probes.test(qualifier, roleName)
+	case qualifier == "ttm", qualifier == "sq":
+		out, err = e.callOnFlow(qualifier, roleName)
 	case qualifier == "applied":
 		out, err = e.applied(load().formulas[roleName])
 	case r != nil:
@@ -179,6 +182,19 @@ func (e *expander) role(r *role, qualifier string) (*expression, error) {
 	if c.name.Note != "" {
 		out.notes = []string{c.name.Note}
 	}
+	return out, nil
+}
+
+// callOnFlow applies ttm or sq to a role. These functions take only the name of an indicator, so
+// the factor of its unit follows the call.
+func (e *expander) callOnFlow(function, name string) (*expression, error) {
+	flow, err := e.resolve(name)
+	if err != nil {
+		return nil, err
+	}
+	column, scale := flow.pieces[0], flow.pieces[1:]
+	out := &expression{pieces: append([]piece{{text: function + "("}, column, {text: ")"}}, scale...), compound: flow.compound}
+	out.depend(flow)
 	return out, nil
 }
 
@@ -265,6 +281,7 @@ func (e *expander) remark(list []string, template string) ([]string, error) {
 var (
 	placeholder = regexp.MustCompile(`\{[a-z0-9_ ]+\}`)
 	factor      = regexp.MustCompile(` [*/] ` + placeholder.String())
+	flowCall    = regexp.MustCompile(`\b(ttm|sq)\(\{([a-z0-9_ ]+)\}\)`)
 	// An argument, or a whole expression, needs no brackets.
 	beforeArgument = regexp.MustCompile(`(^|\(|, )$`)
 	afterArgument  = regexp.MustCompile(`^($|\)|,)`)
@@ -273,6 +290,7 @@ var (
 // fill replaces the placeholders of a template.
 func (e *expander) fill(template string) (*expression, error) {
 	out, done := &expression{}, 0
+	template = flowCall.ReplaceAllString(template, "{$1 $2}")
 	template = factor.ReplaceAllStringFunc(template, func(text string) string {
 		part, err := e.resolve(strings.Trim(text, " */{}"))
 		if err != nil || part.text(nil) != "1" {
@@ -343,7 +361,7 @@ func (e *expander) formula(f formula) (*expression, error) {
 	case stored.Expression == w.Expression:
 		w.Formula = *stored // keep the user's title and format
 	case !e.o.Replace:
-		w.taken = "another formula"
+		w.taken, w.kept = "another formula", stored.Title == f.Title
 	}
 	if e.formulas[f.Name] = w; w.taken != "" {
 		return body, nil
@@ -357,7 +375,7 @@ func (e *expander) formula(f formula) (*expression, error) {
 // inQuery returns how a query reads a formula that has this body.
 func (e *expander) inQuery(f formula, body *expression) *expression {
 	table := e.home(body)
-	stored := f.storedIn(table)
+	stored := f.storedIn(table, e.o.Prefix)
 	if stored == nil || e.naming == noNames {
 		return body
 	}
@@ -368,15 +386,19 @@ func (e *expander) inQuery(f formula, body *expression) *expression {
 
 // applied returns a lack unless the catalog has a formula of the library.
 func (e *expander) applied(f formula) (*expression, error) {
-	if !slices.ContainsFunc(e.tables, func(t *protocol.Table) bool { return f.storedIn(t) != nil }) {
+	if !slices.ContainsFunc(e.tables, func(t *protocol.Table) bool { return f.storedIn(t, e.o.Prefix) != nil }) {
 		return nil, lack{"the formula " + f.Name}
 	}
 	return literal("1"), nil
 }
 
-// storedIn returns the formula of a table that the library has written, with any prefix, or nil.
-// The title tells it from a formula of the user's that only has the same name.
-func (f formula) storedIn(t *protocol.Table) *protocol.Formula {
+// storedIn returns the formula of a table that the library has written, or nil. It prefers the
+// given prefix to any other. The title tells it from a formula of the user's that only has the same
+// name.
+func (f formula) storedIn(t *protocol.Table, prefix string) *protocol.Formula {
+	if stored := t.Formula(prefix + f.Name); stored != nil && stored.Title == f.Title {
+		return stored
+	}
 	for i := range t.Formulas {
 		if stored := &t.Formulas[i]; stored.Title == f.Title && strings.HasSuffix(stored.ID, f.Name) {
 			return stored

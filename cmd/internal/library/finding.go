@@ -2,6 +2,7 @@ package library
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,11 +48,25 @@ func describeValues(labels []string, columns []protocol.ScreenValues, row int) s
 	var texts []string
 	for i, label := range labels {
 		if v := columns[i].Numbers[row]; !protocol.IsMissing(v) {
-			rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'g', 5, 64), 64) // Every formatted float parses.
-			texts = append(texts, label+" "+strconv.FormatFloat(rounded, 'f', -1, 64))
+			texts = append(texts, label+" "+describeNumber(v))
 		}
 	}
 	return strings.Join(texts, ", ")
+}
+
+// describeNumber prints a whole number or a short decimal as it is, so that the user finds it in
+// the source. It rounds any other number, and says so.
+func describeNumber(v float64) string {
+	exact := roundToDigits(v, 14) // This drops the noise of floating-point arithmetic.
+	if exact == math.Trunc(exact) || exact == roundToDigits(v, 8) {
+		return strconv.FormatFloat(exact, 'f', -1, 64)
+	}
+	return "about " + strconv.FormatFloat(roundToDigits(v, 5), 'f', -1, 64)
+}
+
+func roundToDigits(v float64, digits int) float64 {
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'g', digits, 64), 64) // Every formatted float parses.
+	return rounded
 }
 
 // explainedBy reports whether the findings of more specific checks have named all its stocks.

@@ -21,6 +21,12 @@ func (r *role) isPrice() bool {
 	return r.In == inPrices && r.Flag == dataset.FlagPerShare && !r.Erratic
 }
 
+// mayBeRestated reports whether the data decides that the vendor has adjusted the role's column.
+// For prices, volumes and their dividends, the close decides.
+func (r *role) mayBeRestated() bool {
+	return r.In == inReports && r.Flag != "" || r.In == inDaily && r.Flag == flagShares
+}
+
 // flagInference compares the columns that splits change with the ratios.
 type flagInference struct {
 	*inference
@@ -53,11 +59,42 @@ func (i *inference) inferFlags(ctx context.Context, vendorAdjusted bool) error {
 		f.trusted = f.trusted || basis == claims.BasisOwnDay && !r.Erratic
 		f.measured[r] = basis
 	}
+	inverted, err := f.followsInverse(ctx)
+	if err != nil {
+		return err
+	}
+	if inverted != nil {
+		f.Open = append(f.Open, fmt.Sprintf("The ratios in %s look inverted, because %s changes by their inverse. Import them as the new shares "+
+			"for each old share, such as 2 for a 2-for-1 split.", f.ratios, inverted))
+		return nil
+	}
 	for _, r := range f.flagged {
 		f.bases[r] = f.basisOf(r)
 	}
 	f.settle()
 	return nil
+}
+
+// followsInverse returns a column that follows the inverse of the ratios, provided that no column
+// follows the ratios themselves. Otherwise it returns nil.
+func (f *flagInference) followsInverse(ctx context.Context) (*column, error) {
+	splits := f.samples[f.ratios]
+	if splits == nil || slices.ContainsFunc(f.flagged, func(r *role) bool { return !r.Erratic && f.measured[r] == claims.BasisOwnDay }) {
+		return nil, nil
+	}
+	for _, r := range f.flagged {
+		if r.Erratic || f.measured[r] != claims.BasisUnclear {
+			continue
+		}
+		basis, err := f.compare(ctx, r, splits.Inverse(), f.ratios)
+		if err != nil {
+			return nil, err
+		}
+		if basis == claims.BasisOwnDay {
+			return f.layout.found[r], nil
+		}
+	}
+	return nil, nil
 }
 
 // chooseRoles keeps the roles that may get a flag. Prices with a cumulative factor get none: the
@@ -151,11 +188,16 @@ func (f *flagInference) sample(ctx context.Context, ratios string) (*claims.Spli
 }
 
 // measure returns what the column of a role does at the splits.
-func (f *flagInference) measure(ctx context.Context, r *role, ratios string) (basis claims.Basis, err error) {
+func (f *flagInference) measure(ctx context.Context, r *role, ratios string) (claims.Basis, error) {
 	splits, err := f.sample(ctx, ratios)
 	if splits == nil {
 		return claims.BasisUnknown, err
 	}
+	return f.compare(ctx, r, splits, ratios)
+}
+
+// compare is measure for a given sample. ratios names the sample's column in errors.
+func (f *flagInference) compare(ctx context.Context, r *role, splits *claims.Splits, ratios string) (basis claims.Basis, err error) {
 	c := f.layout.found[r]
 	q := claims.Quantity{ID: c.indicator.ID, PerShare: r.Flag == dataset.FlagPerShare, Erratic: r.Erratic}
 	if total := f.layout.found[findRole(r.Total)]; total != nil && total.table == c.table {
@@ -206,6 +248,9 @@ func (f *flagInference) settle() {
 			if !vendorsClose {
 				adjusted = append(adjusted, c.String())
 			}
+			if r.mayBeRestated() {
+				f.restated = append(f.restated, c.String())
+			}
 			continue
 		case basis == claims.BasisUnclear:
 			into = &unclear
@@ -229,7 +274,8 @@ func (f *flagInference) settle() {
 	f.leaveOpen("These values do not change by the ratios in "+f.ratios+", which must be the new shares for each old share, on the ex-date. "+
 		"Correct the ratios or the values, or else run", unclear)
 	if len(adjusted) > 0 {
-		f.Open = append(f.Open, fmt.Sprintf("These columns stay level at the splits in %s, so their source has adjusted them, and they must have no flag: %s",
+		f.notes = append(f.notes, fmt.Sprintf("These columns stay level at the splits in %s, so their source has adjusted them, and they must have no flag: %s. "+
+			"After a stock's next split, its figures on them are wrong until you import its whole history again.",
 			f.ratios, strings.Join(adjusted, ", ")))
 	}
 }

@@ -40,13 +40,15 @@ type layout struct {
 	warnings  []string
 	preferred *protocol.Table   // Its columns come first. It is nil unless one table is being checked.
 	forbidden []*protocol.Table // The user may not read these tables.
+
+	units    map[*protocol.Table]float64 // It has the factor of all amounts of a table, from -role.
+	restated []string                    // The data shows that the vendor has adjusted these columns.
 }
 
 func newLayout(catalog []*protocol.Table, count Count, o *Options) (*layout, error) {
 	l := &layout{catalog: catalog, count: count, found: map[*role]*column{}, lacking: map[*role]lack{}, skipping: map[*protocol.Table]bool{}}
-	l.preferred = o.preferred
-	var err error
-	if l.overrides, err = parseOverrides(catalog, o.Roles); err != nil {
+	l.preferred, l.restated = o.preferred, o.restated
+	if err := l.parseOverrides(o.Roles); err != nil {
 		return nil, err
 	}
 	if err := l.chooseTables(o.Tables); err != nil {
@@ -107,6 +109,9 @@ func (l *layout) column(r *role) (*column, error) {
 		var reasons lack
 		if err != nil && !errors.As(err, &reasons) {
 			return nil, err
+		}
+		if c != nil && r.isAmount() {
+			c.name.Scale = cmp.Or(c.name.Scale, l.units[c.table])
 		}
 		l.found[r], l.lacking[r] = c, reasons
 	}
@@ -300,6 +305,9 @@ func (r *role) unfit(c *column) string {
 
 // adjusted reports whether the node or the vendor adjusts a column for splits.
 func (l *layout) adjusted(c *column) bool {
+	if slices.Contains(l.restated, c.String()) {
+		return true
+	}
 	if c.table == l.prices {
 		return c.adjustedByNode() || l.found[findRole("close")].name.Adjusted
 	}

@@ -123,11 +123,17 @@ func TestLayouts(t *testing.T) {
 		"closes as traded":                 {tables: []string{bars + " adj_close", "f: shares"}, o: Options{Adjusted: new(false)}, want: []string{"!before a split"}},
 		"a daily count beside adjusted closes": {tables: []string{"px day splits: close/per_share", "n day: shares_outstanding"},
 			want: []string{"Splits adjust px.close but not n.shares_outstanding"}},
-		"no column":        {tables: []string{bars}, o: Options{Roles: []string{"high=none"}}, want: []string{"!px.atr =", "high_52w = max(close, 52w, 1)"}},
-		"an unknown role":  {tables: []string{bars}, o: Options{Roles: []string{"clsoe=px.close"}}, want: []string{`did you mean "close"`}},
-		"an unknown name":  {tables: []string{bars}, o: Options{Roles: []string{"close=px.clos"}}, want: []string{`did you mean "px.close"`}},
-		"a scaled flow":    {tables: []string{"f: x/flow"}, o: Options{Roles: []string{"revenue=f.x*10"}}, want: []string{"a flow cannot"}},
-		"a quoted subject": {tables: []string{bars}, o: Options{Benchmark: `a"b`}, want: []string{`of("a""b", close)`}},
+		"no column":       {tables: []string{bars}, o: Options{Roles: []string{"high=none"}}, want: []string{"!px.atr =", "high_52w = max(close, 52w, 1)"}},
+		"an unknown role": {tables: []string{bars}, o: Options{Roles: []string{"clsoe=px.close"}}, want: []string{`did you mean "close"`}},
+		"an unknown name": {tables: []string{bars}, o: Options{Roles: []string{"close=px.clos"}}, want: []string{`did you mean "px.close"`}},
+		"a scaled flow":   {tables: []string{"f: x/flow"}, o: Options{Roles: []string{"revenue=f.x*10"}}, want: []string{"revenue_ttm = ttm(x) * 10\n", "yoy(sq(x) * 10)"}},
+		"scaled amounts": {tables: []string{bars, "f: revenue/flow profit/flow eps/flow shares equity"},
+			o:    Options{Roles: []string{"amounts=f*1000", "revenue=f.revenue*10"}},
+			want: []string{"ttm(revenue) * 10\n", "ttm(profit) * 1000\n", "/ (f.equity * 1000)", "* f.shares\n", "!eps) * 1000"}},
+		"amounts without a factor": {tables: []string{"f: revenue/flow"}, o: Options{Roles: []string{"amounts=f"}}, want: []string{"expected amounts=TABLE*FACTOR"}},
+		"amounts of bars":          {tables: []string{bars}, o: Options{Roles: []string{"amounts=px*10"}}, want: []string{"px has no statements"}},
+		"a negative factor":        {tables: []string{"f: revenue/flow"}, o: Options{Roles: []string{"amounts=f*-1"}}, want: []string{"must be a positive number"}},
+		"a quoted subject":         {tables: []string{bars}, o: Options{Benchmark: `a"b`}, want: []string{`of("a""b", close)`}},
 	} {
 		t.Run(name, func(t *testing.T) { expect(t, outcome(catalogOf(t, c.tables...), filled, c.o), c.want...) })
 	}
@@ -252,6 +258,14 @@ func TestAFailedProbeIsAWarning(t *testing.T) {
 		return filled(table, where)
 	}
 	expect(t, outcome(catalogOf(t, "f: revenue/flow profit/flow"), count, Options{}), "f.net_margin =", "the file may lack a guard")
+}
+
+func TestARoundedValueSaysSo(t *testing.T) {
+	for v, want := range map[float64]string{890234567: "890234567", 890234567.25: "about 890230000", 1234.56: "1234.56", 2.0 / 3: "about 0.66667"} {
+		if got := describeNumber(v); got != want {
+			t.Errorf("%v is printed as %s, want %s", v, got, want)
+		}
+	}
 }
 
 func TestHintsNameSets(t *testing.T) {

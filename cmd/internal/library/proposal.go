@@ -12,7 +12,7 @@ import (
 // Options are the flags of `catalog library`.
 type Options struct {
 	Tables    []string // to search; empty = all
-	Roles     []string // ROLE=TABLE.COLUMN, with an optional *FACTOR, or ROLE=none
+	Roles     []string // ROLE=TABLE.COLUMN, with an optional *FACTOR; ROLE=none; or amounts=TABLE*FACTOR
 	Benchmark string   // the key of a subject
 	Adjusted  *bool    // whether the vendor has adjusted the prices for splits; nil = as the columns say
 	Prefix    string   // of the names of all formulas and screens
@@ -20,12 +20,16 @@ type Options struct {
 
 	pending   *pendingSettings // It is nil unless the catalog has settings that the node lacks.
 	preferred *protocol.Table  // The checks of one table prefer its columns.
+	restated  []string         // The data shows that the vendor has adjusted these columns for splits.
 }
 
 // Proposal is some sets of the library, written for a catalog.
 type Proposal struct {
 	Tables   []*protocol.Table // with only their names, formulas, screens and new settings
 	Warnings []string          // about choices and results that may be wrong
+
+	// Statements is the table of the revenue, if the formulas read a flow. Otherwise it is nil.
+	Statements *protocol.Table
 
 	sets     []string
 	columns  [][2]string // each role that is used, and its column
@@ -71,8 +75,28 @@ func Propose(catalog []*protocol.Table, count Count, sets []Set, o Options) (*Pr
 			p.columns = append(p.columns, [2]string{r.Role, describe(e.found[r])})
 		}
 	}
-	p.notes, p.Warnings = used.notes, union(e.warnings, used.warnings)
+	if slices.ContainsFunc(used.roles, func(r *role) bool { return r.Flow }) && e.found[findRole("revenue")] != nil {
+		p.Statements = e.found[findRole("revenue")].table
+	}
+	p.notes, p.Warnings = used.notes, slices.Concat(e.keptWarning(), union(e.warnings, used.warnings))
 	return p, nil
+}
+
+// keptWarning names the applied formulas of the library that differ from those of this run.
+// Without it, a flag that corrects a figure would seem to have worked.
+func (e *expander) keptWarning() []string {
+	var names []string
+	for _, w := range e.formulas {
+		if w.kept {
+			names = append(names, w.table.Name+"."+w.ID)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	slices.Sort(names)
+	return []string{fmt.Sprintf("These applied formulas differ from what your flags and data now give, and stay as they are: %s. "+
+		"To replace them, add -replace, and repeat any -role or -adjusted that they still need.", strings.Join(names, ", "))}
 }
 
 // keepApplied adds the formulas that an earlier run has written differently, as they are stored. A
@@ -252,7 +276,7 @@ func (p *Proposal) explain(warnings []string) (lines []string) {
 	section("Columns; -role ROLE=TABLE.COLUMN chooses another:", columns)
 	if p.settings != nil {
 		section("Settings that the data confirms:", p.settings.Confirmed())
-		section("Not set; after any of these commands, run the library again with -replace:", p.settings.Open)
+		section("Not set; after any of these remedies, run the library again with -replace:", p.settings.Open)
 	}
 	section("Warnings:", warnings)
 	section("Notes:", p.notes)

@@ -35,6 +35,8 @@ type Scope struct {
 	// indicators of it. With a table, the checks read the library's formulas as they were applied.
 	Table string
 	IDs   []string
+	// Applied makes the checks read the applied formulas without a Table too.
+	Applied bool
 
 	Subjects []string
 	Topic    string
@@ -84,6 +86,9 @@ func Check(ctx context.Context, source Screener, catalog []*protocol.Table, o Op
 
 func (r *runner) run(ctx context.Context, catalog []*protocol.Table, o Options) error {
 	names := noNames
+	if r.Applied {
+		names = appliedNames
+	}
 	if r.Table != "" {
 		at := slices.IndexFunc(catalog, func(t *protocol.Table) bool { return t.Name == r.Table })
 		if at < 0 || !hasRole(catalog[at]) && !holdsRatios(catalog, catalog[at]) {
@@ -266,7 +271,7 @@ func (r *runner) rerunAdvice(ctx context.Context, c *expandedCheck) (string, err
 	}
 	g := c.Guards[at]
 	f := load().formulas[g.Formula]
-	stored := f.storedIn(c.table)
+	stored := f.storedIn(c.table, r.queries.o.Prefix)
 	if stored == nil || strings.Contains(stored.Expression, g.Text) {
 		return "", nil
 	}

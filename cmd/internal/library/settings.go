@@ -25,6 +25,8 @@ type Settings struct {
 
 	stored    []*protocol.Table
 	confirmed changes
+	restated  []string // The vendor has adjusted these share counts and figures of reports.
+	notes     []string // These results need no remedy.
 }
 
 // changes are settings by table, in the form of a write.
@@ -88,10 +90,8 @@ type inference struct {
 	roles  []*role // These have a column, and concern the selected sets.
 }
 
-// InferSettings finds the settings that the columns of some sets need, and tests them on the data.
-// It changes nothing.
-func InferSettings(ctx context.Context, source claims.Source, catalog []*protocol.Table, count Count, sets []Set, o Options) (*Settings, error) {
-	l, err := newLayout(withKinds(catalog), count, &o)
+func newInference(source claims.Source, catalog []*protocol.Table, count Count, sets []Set, o *Options) (*inference, error) {
+	l, err := newLayout(withKinds(catalog), count, o)
 	if err != nil {
 		return nil, err
 	}
@@ -106,6 +106,31 @@ func InferSettings(ctx context.Context, source claims.Source, catalog []*protoco
 		case !errors.As(err, new(lack)):
 			return nil, err
 		}
+	}
+	return i, nil
+}
+
+// FindRestated records which share counts and figures of reports their vendor has adjusted for
+// splits, so that a proposal without settings has the same formulas as one with settings.
+func (o *Options) FindRestated(ctx context.Context, source claims.Source, catalog []*protocol.Table, count Count, sets []Set) error {
+	i, err := newInference(source, catalog, count, sets, o)
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(i.roles, func(r *role) bool { return r.mayBeRestated() && !i.layout.adjusted(i.layout.found[r]) }) {
+		return nil
+	}
+	err = i.inferFlags(ctx, o.Adjusted != nil && *o.Adjusted)
+	o.restated = i.restated
+	return err
+}
+
+// InferSettings finds the settings that the columns of some sets need, and tests them on the data.
+// It changes nothing.
+func InferSettings(ctx context.Context, source claims.Source, catalog []*protocol.Table, count Count, sets []Set, o Options) (*Settings, error) {
+	i, err := newInference(source, catalog, count, sets, &o)
+	if err != nil {
+		return nil, err
 	}
 	if err := i.inferKinds(ctx); err != nil {
 		return nil, err
@@ -252,6 +277,7 @@ func (i *inference) likelyKind(t *protocol.Table, shown map[string][]protocol.Me
 // the proposal. The node does not have them yet, so trial runs the tests that depend on them.
 func (s *Settings) Propose(count Count, trial Trial, sets []Set, o Options) (*Proposal, error) {
 	o.pending = &pendingSettings{Settings: s, trial: trial}
+	o.restated = s.restated
 	p, err := Propose(s.Catalog, count, sets, o)
 	if err != nil {
 		return nil, errors.Join(err, s.openError())
@@ -260,7 +286,7 @@ func (s *Settings) Propose(count Count, trial Trial, sets []Set, o Options) (*Pr
 		t := p.table(change)
 		t.Splits, t.Indicators = change.Splits, change.Indicators
 	}
-	p.settings = s
+	p.settings, p.notes = s, slices.Concat(s.notes, p.notes)
 	return p, nil
 }
 

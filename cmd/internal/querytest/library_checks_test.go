@@ -80,8 +80,11 @@ func (n nodes) load(t *testing.T, m *marketFiles) (said string) {
 
 // faults has one fault for each check, by the name of the check.
 var faults = map[string]func(*stock){
-	"traded":       func(s *stock) { s.close = 70 },
-	"shares":       func(s *stock) { s.shares = 1e5 },
+	"traded": func(s *stock) { s.close = 70 },
+	"shares": func(s *stock) { s.shares = 1e5 },
+	"turnover": func(s *stock) {
+		s.shares, s.diluted, s.income, s.revenue, s.equity, s.cap = 40, 40, 40, 400, 400, 800
+	},
 	"market-value": func(s *stock) { s.cap = 6e9 },
 	"vendor-pe":    func(s *stock) { s.ratio = 80 },
 	"pe":           func(s *stock) { s.eps, s.income, s.revenue, s.ratio = 100, 1e10, 1e11, 0.2 },
@@ -158,15 +161,88 @@ func TestGuardsComeWithTheDataThatNeedsThem(t *testing.T) {
 }
 
 func TestAFactorInARoleEndsTheFinding(t *testing.T) {
+	for role, plant := range map[string]func(*stock){
+		"shares=f.shares*1000": func(s *stock) { s.shares /= 1000 },
+		"shares=f.shares*1e6":  func(s *stock) { s.shares, s.diluted = 100, math.NaN() },
+		"amounts=f*1000":       func(s *stock) { s.revenue, s.income, s.equity, s.diluted = 1e6, 1e5, 1e6, math.NaN() },
+	} {
+		t.Run(role, func(t *testing.T) {
+			n := nodes{open(t, server.Options{})}
+			n.command(t, witnessCatalog, "catalog", "apply", "-")
+			s := soundStock()
+			plant(&s)
+			files := witnessFiles(map[string]stock{"A": s})
+			files.tables["f"] = strings.ReplaceAll(files.tables["f"], "NaN", "")
+			delete(files.tables, "basic")
+			expectSaid(t, n.load(t, files), "warning: check shares")
+			apply := func(flags ...string) string {
+				_, messages := n.command(t, "", append([]string{"catalog", "library", "all", "-apply"}, flags...)...)
+				return messages
+			}
+			expectSaid(t, apply(), "warning: check shares", "with -replace", "!stay as they are")
+			kept := apply("-role", role)
+			expectSaid(t, kept, "stay as they are: ", "px.ps", "add -replace")
+			if math.IsNaN(s.diluted) { // With a second witness, the applied market cap is missing, and not wrong.
+				expectSaid(t, kept, "warning: check shares")
+			}
+			expectSaid(t, apply("-role", role, "-replace"), "!warning")
+			n.expectFigures(t, "px", "A", map[string]float64{"market_cap": 2e9, "pe": 20, "ps": 2, "pb": 2, "f.earnings_ttm": 1e8})
+			expectSaid(t, n.load(t, files), "!warning")
+		})
+	}
+}
+
+func TestOnlyTheVolumeShowsThatAllStatementsAreInThousands(t *testing.T) {
+	small := soundStock() // It trades twice its share count each day.
+	small.shares, small.diluted, small.income, small.revenue, small.equity = 500, 500, 500, 5000, 5000
+	load := func(stocks map[string]stock) (nodes, string) {
+		n := nodes{open(t, server.Options{})}
+		n.command(t, witnessCatalog, "catalog", "apply", "-")
+		files := witnessFiles(stocks)
+		delete(files.tables, "basic")
+		return n, n.load(t, files)
+	}
+	_, said := load(map[string]stock{"A": small, "B": soundStock(), "C": soundStock()})
+	expectSaid(t, said, "!warning")
+	n, said := load(map[string]stock{"A": small, "B": small})
+	expectSaid(t, said, "warning: check turnover")
+	expectSaid(t, n.applyLibrary(t, "valuation", "-role", "shares=f.shares*1000,shares_diluted=f.shares_diluted*1000,amounts=f*1000"), "!warning")
+}
+
+func TestAWrongCloseDoesNotPassForHeavyTrading(t *testing.T) {
+	m := &marketFiles{tables: map[string]string{"px": "subject,report_date,close,volume\n"}}
+	days := generator.TradingDays(30)
+	for _, day := range days[:29] {
+		m.add("px", "TYPO", dayText(day), 10, 1000)
+		m.add("px", "NEWS", dayText(day), 10, 1000)
+	}
+	m.add("px", "TYPO", dayText(days[29]), 100, 1000)
+	m.add("px", "NEWS", dayText(days[29]), 20, 5000)
 	n := nodes{open(t, server.Options{})}
-	n.command(t, witnessCatalog, "catalog", "apply", "-")
-	s := soundStock()
-	s.shares /= 1000
-	files := witnessFiles(map[string]stock{"A": s})
-	delete(files.tables, "basic")
-	expectSaid(t, n.load(t, files), "warning: check shares")
-	expectSaid(t, n.applyLibrary(t, "valuation", "-role", "shares=f.shares*1000"), "!warning")
-	expectSaid(t, n.load(t, files), "!warning")
+	n.importDaily(t, m)
+	rows, messages := n.command(t, "", "check", "-table", "px", "-rules", "jump")
+	expectSaid(t, rows+messages, "TYPO", "!NEWS", "findings of the library's checks: 1;", "!no findings")
+}
+
+func TestADaysReturnSpansAHaltWithPricesOfZero(t *testing.T) {
+	m := &marketFiles{tables: map[string]string{"px": "subject,report_date,close\n"}}
+	for i, day := range generator.TradingDays(7) {
+		m.add("px", "A", dayText(day), []int{90, 90, 90, 100, 0, 0, 104}[i])
+	}
+	n := nodes{open(t, server.Options{})}
+	n.importDaily(t, m)
+	n.applyLibrary(t, "returns")
+	n.expectFigures(t, "px", "A", map[string]float64{"return_1d": 0.04})
+}
+
+func TestTheLibraryTellsOfAFourthQuarterThatHoldsTheYear(t *testing.T) {
+	n := nodes{open(t, server.Options{})}
+	n.command(t, "tables: {f: {indicators: {revenue: flow}}}", "catalog", "apply", "-")
+	const header = "subject,report_date,revenue\n"
+	n.command(t, header+"A,2023-03-31,10\nA,2023-06-30,10\nA,2023-09-30,10\nA,2023-12-31,40\n", "import", "-", "-table", "f")
+	expectSaid(t, n.applyLibrary(t, "margins"), "may be the whole year", "run: kamaitachi check -table f -nonnegative revenue")
+	n.command(t, header+"A,2023-12-31,10\n", "import", "-", "-table", "f")
+	expectSaid(t, n.applyLibrary(t, "margins"), "!warning")
 }
 
 func TestAnImportReportsOnlyItsOwnDays(t *testing.T) {

@@ -42,7 +42,9 @@ type Checker struct {
 	series        protocol.Series
 	flows, prices []int // columns for RuleYear and RuleSplit
 	splits        int   // the column of split ratios, or -1
+	previousClose int   // It is the column of the exchange's previous close, or -1.
 	found         []Finding
+	unread        error // It is set once the user was not allowed to read the split ratios.
 
 	// State of the current subject.
 	pending []Report                // the latest declaration of each type at the current date
@@ -64,6 +66,10 @@ func New(t *protocol.Table, o Options) (*Checker, error) {
 	}
 	c := &Checker{o: o, indicators: t.Indicators, series: series, recent: map[string][]Report{}, last: map[track][]observation{}}
 	c.splits = tableref.RatiosColumn(t, t.Splits)
+	c.previousClose = -1
+	if t.Splits == "" { // A table with ratios relies on them, so it must have every split.
+		c.previousClose = slices.IndexFunc(t.Indicators, func(in protocol.Indicator) bool { return previousCloseID.MatchString(in.ID) })
+	}
 	if c.flows, err = flowColumns(t, series, o.NonNegative); err != nil {
 		return nil, err
 	}

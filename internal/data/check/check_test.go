@@ -20,7 +20,8 @@ import (
 // reader queries the oracle. It rejects responses of more than two rows, so histories span pages.
 type reader struct {
 	*oracle.Model
-	failing string // queries of this table fail
+	failing   string // queries of this table fail
+	forbidden string // The user may not read this table.
 }
 
 func (r reader) Subjects(_ context.Context, q *protocol.ListSubjects, l *protocol.SubjectList) error {
@@ -30,6 +31,9 @@ func (r reader) Subjects(_ context.Context, q *protocol.ListSubjects, l *protoco
 func (r reader) Query(_ context.Context, q protocol.Query, result *protocol.Result) error {
 	if q.Asked().Table == r.failing {
 		return fmt.Errorf("connection lost: %w", io.EOF)
+	}
+	if q.Asked().Table == r.forbidden {
+		return protocol.ErrForbidden
 	}
 	err := r.Model.Query(q, result)
 	if err == nil && result.Rows() > 2 {
@@ -163,6 +167,42 @@ func TestATableOfQuartersAloneGetsAWarning(t *testing.T) {
 				t.Errorf("a fourth quarter of %s gives %q, %+v, %v", fourth, got, sum, err)
 			}
 			expect(t, r, scope, check.Options{NonNegative: []string{"revenue"}}, want)
+		}
+	}
+}
+
+func TestForbiddenRatiosDoNotStopTheOtherRules(t *testing.T) {
+	r, scope := load(t, "close", "2020-01-02 d 100; 2020-01-03 d 50; 2020-01-06 d 50 2020-01-01")
+	r.forbidden = "actions"
+	expect(t, r, scope, check.Options{}, "early")
+	sum, err := check.Table(t.Context(), r, scope, check.Options{}, func(*check.Finding) error { return nil })
+	if got := strings.Join(sum.Warnings(), ""); err != nil || !strings.Contains(got, "permission to read the split ratios in actions.ratio") {
+		t.Errorf("got %q, %v", got, err)
+	}
+	if _, err := check.Table(t.Context(), r, scope, check.Options{Rules: []string{check.RuleSplit}}, nil); !errors.Is(err, protocol.ErrForbidden) {
+		t.Errorf("a rule that the user has named gives %v", err)
+	}
+}
+
+func TestThePreviousCloseOfTheExchangeRecordsASplit(t *testing.T) {
+	for name, c := range map[string]struct {
+		previous float64
+		splits   string
+		findings int
+	}{
+		"it allows for the split": {previous: 50},
+		"it repeats the close":    {previous: 100, findings: 1},
+		"it is missing":           {previous: protocol.Missing, findings: 1},
+		"the table has ratios":    {previous: 50, splits: "actions.ratio", findings: 1},
+	} {
+		checker, err := check.New(&protocol.Table{Splits: c.splits, Indicators: []protocol.Indicator{{ID: "close"}, {ID: "pre_close"}}}, check.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = errors.Join(checker.Add(check.Report{Head: protocol.Head{ReportDate: date(t, "2020-01-02")}, Values: []float64{100, 100}}),
+			checker.Add(check.Report{Head: protocol.Head{ReportDate: date(t, "2020-01-03")}, Values: []float64{51, c.previous}}), checker.Flush())
+		if found := checker.Take(); err != nil || len(found) != c.findings {
+			t.Errorf("%s: got %+v, %v", name, found, err)
 		}
 	}
 }

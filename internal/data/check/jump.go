@@ -1,6 +1,7 @@
 package check
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -16,6 +17,8 @@ const (
 	splitTolerance = 1.05
 	// Real moves of a third or a half are more common than larger ones.
 	threeForTwoTolerance = 1.02
+	// The widest daily price limit of the exchanges of China is 30 %.
+	maxDayMove = 1 / 0.7
 )
 
 // track identifies the reports of a subject whose values are comparable.
@@ -71,7 +74,8 @@ func (c *Checker) checkJump(r *Report, column int, before, now *observation) err
 	price, recorded := slices.Contains(c.prices, column), 1.0
 	if in := &c.indicators[column]; c.o.Recorded != nil && (price && splitOf(ratio) != "" || (in.PerShare || in.Shares) && powerOf(ratio) != 0) {
 		var err error
-		if recorded, err = c.o.Recorded(r.Subject, before.date, now.date); err != nil {
+		recorded, err = c.recorded(r.Subject, before.date, now.date)
+		if err != nil || c.unread != nil {
 			return err
 		}
 		if in.Shares {
@@ -86,7 +90,7 @@ func (c *Checker) checkJump(r *Report, column int, before, now *observation) err
 			now.power = power
 			c.flag(r, column, RuleScale, scaleReason(power, before, now))
 		}
-	case price && c.o.Applies(RuleSplit) && splitOf(ratio) != "":
+	case price && c.o.Applies(RuleSplit) && splitOf(ratio) != "" && !c.exchangeExplains(r, before, now):
 		reason := fmt.Sprintf("moved from %s on %s, like an unrecorded %s split", number(before.value), times.Format(before.date), splitOf(ratio))
 		if recorded != 1 {
 			reason += " besides the recorded ratio " + number(recorded)
@@ -94,6 +98,30 @@ func (c *Checker) checkJump(r *Report, column int, before, now *observation) err
 		c.flag(r, column, RuleSplit, reason)
 	}
 	return nil
+}
+
+// recorded calls Options.Recorded. If the user may not read the ratios, it sets c.unread, so that
+// the other rules can finish. That is an error only if the user has named the rules.
+func (c *Checker) recorded(subject string, from, to int64) (float64, error) {
+	if c.unread != nil {
+		return 1, nil
+	}
+	ratio, err := c.o.Recorded(subject, from, to)
+	if errors.Is(err, protocol.ErrForbidden) && len(c.o.Rules) == 0 {
+		c.unread = err
+		return 1, nil
+	}
+	return ratio, err
+}
+
+// exchangeExplains reports whether the previous close of a bar allows for a split since the last
+// price. The exchanges of China record splits in this way.
+func (c *Checker) exchangeExplains(r *Report, before, now *observation) bool {
+	if c.previousClose < 0 {
+		return false
+	}
+	previous := r.Values[c.previousClose]
+	return previous > 0 && !near(previous, before.value, splitTolerance) && near(now.value, previous, maxDayMove)
 }
 
 func scaleReason(power int, before, now *observation) string {

@@ -64,6 +64,8 @@ func (o *Options) Applies(rule string) bool {
 var (
 	revenueID = regexp.MustCompile(`(?i)^((total|net|operating)[_ ]?)*(revenues?|sales|operate_income)$|^营业总?收入$`)
 	priceID   = regexp.MustCompile(`(?i)^(adj(usted)?[_ ]?)?(close|price|close[_ ]?price)$|^收盘价?$`)
+
+	previousCloseID = regexp.MustCompile(`(?i)^(s_dq_)?pre[_ ]?close$|^前收盘价?$`)
 )
 
 func isPrice(in *protocol.Indicator) bool { return priceID.MatchString(in.ID) }

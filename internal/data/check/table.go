@@ -24,6 +24,8 @@ type Summary struct {
 	Findings, Flagged int      // the findings, and the subjects that have any
 	Flows, Prices     []string // the indicators for RuleYear and RuleSplit
 
+	table    string
+	unread   error     // It says why some moves were not compared with the split ratios.
 	advised  int       // It counts the subjects with an advisory finding.
 	examples []Finding // It has the first advisory finding of the first such subjects.
 	last     string    // It is the subject of the latest advisory finding.
@@ -44,18 +46,37 @@ func (s *Summary) advise(f *Finding) {
 	}
 }
 
-// Warnings returns the warning about the advisory findings, if there are any.
-func (s *Summary) Warnings() []string {
+// Warnings returns the warnings about moves that were not judged, and about the advisory findings.
+func (s *Summary) Warnings() (warnings []string) {
+	if s.unread != nil {
+		warnings = append(warnings, fmt.Sprintf("moves that a split may explain were not checked; ask for the permission to %v", s.unread))
+	}
 	if s.advised == 0 {
-		return nil
+		return warnings
 	}
 	var examples []string
 	for _, f := range s.examples {
 		examples = append(examples, fmt.Sprintf("%s on %s: %s %s, %s", f.Subject, times.Format(f.ReportDate), f.Indicator, number(f.Value), f.Reason))
 	}
-	return []string{fmt.Sprintf("rule %s: a fourth quarter contradicts the other three, for %d of %d subjects (%s). Unless the business is seasonal, "+
-		"import that quarter's own value. To list all, add -nonnegative %s",
-		RuleYear, s.advised, s.Subjects, strings.Join(examples, " | "), shellword.Quote(strings.Join(s.Flows, ",")))}
+	return append(warnings, fmt.Sprintf("rule %s: a fourth quarter contradicts the other three, for %d of %d subjects (%s). Unless the business is seasonal, "+
+		"import that quarter's own value. To list all, run: kamaitachi check -table %s -nonnegative %s",
+		RuleYear, s.advised, s.Subjects, strings.Join(examples, " | "), shellword.Quote(s.table), shellword.Quote(strings.Join(s.Flows, ","))))
+}
+
+// FourthQuarters returns the warning of RuleYear about a table of quarters alone. It reads only the
+// flows of that rule, and nothing of a table with annual reports.
+func FourthQuarters(ctx context.Context, r export.Reader, t *protocol.Table) ([]string, error) {
+	o := Options{Rules: []string{RuleYear}}
+	c, err := New(t, o)
+	if err != nil || spans(c.series, 12) {
+		return nil, err
+	}
+	flows := slices.DeleteFunc(c.flows, func(column int) bool { return t.Indicators[column].Kind != protocol.MeasureFlow })
+	if len(flows) == 0 {
+		return nil, nil
+	}
+	sum, err := Table(ctx, r, export.Options{Table: *t, As: t.Name, IDs: c.ids(flows)}, o, func(*Finding) error { return nil })
+	return sum.Warnings(), err
 }
 
 // Table checks the reports that scope selects, and calls found for each finding, ordered by subject
@@ -106,6 +127,7 @@ func Table(ctx context.Context, r export.Reader, scope export.Options, o Options
 			}
 		}
 	}
+	sum.table, sum.unread = scope.Table.Name, c.unread
 	sum.Reports, sum.Subjects, sum.Flows, sum.Prices = x.Reports, x.Subjects, c.ids(c.flows), c.ids(c.prices)
 	return sum, nil
 }

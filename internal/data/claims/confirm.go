@@ -109,6 +109,17 @@ func SampleSplits(ctx context.Context, source Source, catalog []*protocol.Table,
 	return s, err
 }
 
+// Inverse returns the sample with the inverse of each ratio.
+func (s *Splits) Inverse() *Splits {
+	inverse := &Splits{source: s.source, subjects: s.subjects, bySubject: map[string][]split{}}
+	for subject, splits := range s.bySubject {
+		for _, one := range splits {
+			inverse.bySubject[subject] = append(inverse.bySubject[subject], split{one.day, 1 / one.ratio})
+		}
+	}
+	return inverse
+}
+
 // confirmingSubjects exceeds splitSubjects, because a table may lack the dates of many splits.
 const confirmingSubjects = 2 * splitSubjects
 
