@@ -165,7 +165,7 @@ func (j *Job) reportUndo(ctx context.Context, failed bool) {
 	if i.support.rejected != nil {
 		state = protocol.UndoNotRecorded
 	} else if !failed || j.undoLimit.budget.Exceeded() {
-		list, err := j.target.Imports(ctx)
+		list, err := j.listImports(ctx)
 		if at := slices.IndexFunc(list, func(m protocol.Import) bool { return m.ID == i.id }); at >= 0 {
 			state = list[at].Undo
 			if sent := int(i.reports.Load()); list[at].Reports < sent {

@@ -3,6 +3,7 @@ package importing
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -14,10 +15,29 @@ type undoLimit struct {
 	own    int // The bytes that a shard keeps for one import.
 	total  int // The bytes that it keeps for all imports.
 
-	shards   int  // The number of shards that share the records; 0 until the first file.
-	limit    int  // The bytes that the other imports leave to this import on each shard.
-	used     int  // The bytes of the earlier files on the fullest shard.
-	unlisted bool // The destination has failed to list its imports, and is not asked again.
+	shards int // The number of shards that share the records; 0 until the first file.
+	limit  int // The bytes that the other imports leave to this import on each shard.
+	used   int // The bytes of the earlier files on the fullest shard.
+
+	// listErr is why the destination did not list its imports, at the time listFailed. The forecast
+	// does not ask again.
+	listErr    error
+	listFailed time.Time
+}
+
+// relistAfter is the time after a failed list of imports at which the end of the import asks again.
+// Each attempt waits for a shard that is down, which would double the time of a short import.
+const relistAfter = 30 * time.Second
+
+// listImports returns the destination's imports, or the error of a recent attempt.
+func (j *Job) listImports(ctx context.Context) ([]protocol.Import, error) {
+	u := &j.undoLimit
+	if u.listErr != nil && time.Since(u.listFailed) < relistAfter {
+		return nil, u.listErr
+	}
+	list, err := j.target.Imports(ctx)
+	u.listErr, u.listFailed = err, time.Now()
+	return list, err
 }
 
 // budgetUndo returns the budget for the undo records of the file, or nil if the import is already
@@ -54,12 +74,11 @@ func hasNoReports(ctx context.Context, subjects importer.Lister, table string) b
 // list imports, and nobody can while a shard is down; the estimates then remain.
 func (f *file) readUndoUse(ctx context.Context) {
 	u := &f.undoLimit
-	if u.unlisted {
+	if u.listErr != nil {
 		return
 	}
-	list, err := f.target.Imports(ctx)
+	list, err := f.listImports(ctx)
 	if err != nil {
-		u.unlisted = true
 		return
 	}
 	left := u.total
