@@ -24,7 +24,7 @@ func (r *role) isPrice() bool {
 // mayBeRestated reports whether the data decides that the vendor has adjusted the role's column.
 // For prices, volumes and their dividends, the close decides.
 func (r *role) mayBeRestated() bool {
-	return r.In == inReports && r.Flag != "" || r.In == inDaily && r.Flag == flagShares
+	return r.In == inReports && r.Flag != "" || r.In == inDaily && r.Flag == dataset.FlagShares
 }
 
 // flagInference compares the columns that splits change with the ratios.
