@@ -25,6 +25,38 @@ func (t *Table) ChooseDate() {
 	} else if rivals := t.Matching(t.isRival); len(rivals) > 0 {
 		t.ask("", "%s is read as the date of a report. If %s says when it was published, make that the declare-date. "+
 			"If it ends the period, make it the date.", t.Date.Name, rivals[0].Name)
+	} else if t.Date.Kind == colkind.Year {
+		t.joinDateParts()
+	}
+}
+
+// joinDateParts completes a column of years with the quarters, or with the months and days.
+func (t *Table) joinDateParts() {
+	part := func(role colkind.Role, letters string, most int) *Column {
+		c := t.Named(role, colkind.Number, colkind.Text, colkind.Year, colkind.Code)
+		if c == nil || !colkind.AllWithin(c.Values, letters, 1, most) {
+			return nil
+		}
+		return c
+	}
+	month, day := part(colkind.Names("month"), "", 12), part(colkind.Names("day"), "", 31)
+	quarter, period := part(colkind.Names("quarter-of-year"), "Qq", 4), part(colkind.Names("period-of-year"), "Qq", 4)
+	switch {
+	case month != nil && day != nil:
+		t.DateParts, t.Date.Layouts = []*Column{t.Date, month, day}, []string{"YYYY M D"}
+	case month != nil:
+		t.DateParts, t.Date.Layouts = []*Column{t.Date, month}, []string{"YYYY M"}
+	case quarter != nil || period != nil && period.Kind == colkind.Text: // Period 1 may be a month.
+		t.DateParts, t.Date.Layouts = []*Column{t.Date, cmp.Or(quarter, period)}, []string{"YYYY Q"}
+	default:
+		return
+	}
+	t.Date.Kind = colkind.Date
+	for _, c := range t.DateParts {
+		c.Used = true
+	}
+	if name := Join(t.DateParts, " + ", NameOf); strings.Contains(colkind.Plain(name), "fiscal") {
+		t.ask("", "%s is correct only if fiscal years end in December.", name)
 	}
 }
 
@@ -38,6 +70,11 @@ func (t *Table) reportDates() []*Column {
 	if !slices.ContainsFunc(dates, func(c *Column) bool { return !c.IsDeclared() && c.MayDisplace() }) {
 		dates = append(dates, t.Matching((*Column).labelsPeriods)...)
 	}
+	if len(dates) == 0 { // The only date of a file may be that of a cancellation.
+		dates = Keep(t.Of(colkind.Date), func(c *Column) bool {
+			return !c.Typed && colkind.Words("no-report").In(c.Name) && !colkind.Words("audit").In(c.Name)
+		})
+	}
 	dates = Prefer(dates, func(c *Column) bool { return c.Keyed || c.Kind != colkind.Empty },
 		func(c *Column) bool { return !c.IsDeclared() },
 		func(c *Column) bool { return c.Kind != colkind.Text || !colkind.Names("period-type").Has(c.Name) },
@@ -50,7 +87,7 @@ func (t *Table) reportDates() []*Column {
 	}
 	// Beside the end of a period, report_date is often the day of publication.
 	plain := slices.ContainsFunc(dates, func(c *Column) bool { return c.NamesItsDay() && !colkind.Words("report").In(c.Name) })
-	dates = Prefer(dates, isKeyed, func(c *Column) bool { return c.isExDate() && t.hasActions() },
+	dates = Prefer(dates, isKeyed, t.datesActions,
 		func(c *Column) bool { return c.namesPeriodEnd() || c.EndsPeriod() && !plain }, (*Column).NamesItsDay, (*Column).isExDate)
 	if named := t.best(dates, colkind.Names("report-date")); named != nil {
 		return []*Column{named}
@@ -58,10 +95,13 @@ func (t *Table) reportDates() []*Column {
 	return Prefer(dates, isTyped)
 }
 
-// hasActions reports whether the name or the numbers of a table are those of corporate actions.
-func (t *Table) hasActions() bool {
-	return colkind.Words("event").In(t.Noun) ||
-		!slices.ContainsFunc(t.Of(colkind.Number), func(c *Column) bool { return !colkind.Words("action-number").In(c.Name) })
+// datesActions reports whether a column has the ex-dates in a table of corporate actions. A daily
+// table may also have a dividend, but its ex-date precedes the day of the row.
+func (t *Table) datesActions(c *Column) bool {
+	isOtherNumber := func(number *Column) bool { return !colkind.Words("action-number").In(number.Name) }
+	isLaterDay := func(day *Column) bool { return day.NamesItsDay() && !day.EndsPeriod() && t.order(day, c).isReversed() }
+	return c.isExDate() && (colkind.Words("event").In(t.Noun) ||
+		!slices.ContainsFunc(t.Of(colkind.Number), isOtherNumber) && len(t.Matching(isLaterDay)) == 0)
 }
 
 // periodBefore returns the column with the period that a row describes, if the supposed report date
@@ -75,9 +115,11 @@ func (t *Table) periodBefore(date *Column) *Column {
 			return false
 		}
 		o, own := t.order(c, date), t.order(date, date)
-		looksLikePeriods := o.monthEnds == o.rows && o.periods > o.subjects && 2*own.monthEnds <= own.rows
-		// A daily or monthly table that repeats the latest quarter has many rows for each period.
-		return o.alwaysHolds() && o.rows == own.rows && 2*o.periods >= o.rows && (c.EndsPeriod() || looksLikePeriods)
+		looksLikePeriods := c.EndsPeriod() || o.monthEnds == o.rows && 2*own.monthEnds <= own.rows
+		// A snapshot has one period for each subject. A daily or monthly table that repeats the
+		// latest quarter has many rows for each period.
+		isHistory := (o.periods > o.subjects || date.Keyed && c.EndsPeriod()) && 2*o.periods >= o.rows
+		return looksLikePeriods && isHistory && o.alwaysHolds() && o.rows == own.rows
 	})
 	if len(periods) == 0 {
 		return nil
@@ -96,7 +138,7 @@ func (t *Table) isRival(c *Column) bool {
 // isPublication reports whether a column has the day of publication. A name such as report_date can
 // also mean the end of the period, so such a column must be later than that in every sampled row.
 func (t *Table) isPublication(c *Column) bool {
-	return c.IsEventDate() && (c.IsDeclared() || c == t.displaced || t.Date != nil && t.Date.EndsPeriod() && !c.EndsPeriod() &&
+	return c.IsEventDate() && (c.IsDeclared() || c == t.displaced || t.isDatedByPeriods() && !c.EndsPeriod() &&
 		colkind.Words("report").In(c.Name) && !colkind.Words("future").In(c.Name) && t.order(t.Date, c).alwaysHolds())
 }
 

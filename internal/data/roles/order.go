@@ -15,6 +15,7 @@ type order struct {
 	before    int // rows in which the later column is earlier
 	after     int // rows in which it is later
 	periods   int // distinct pairs of a subject and the earlier day
+	months    int // distinct pairs of a subject and the month of the earlier day
 	subjects  int // distinct subjects
 	monthEnds int // rows in which the earlier day is the last of its month
 }
@@ -24,7 +25,7 @@ func (t *Table) order(earlier, later *Column) (o order) {
 	if earlier == nil || earlier.Kind != colkind.Date || later.Kind != colkind.Date || len(earlier.Layouts) > 1 || len(later.Layouts) > 1 {
 		return o
 	}
-	subjects, periods := map[string]bool{}, map[[2]string]bool{}
+	subjects, periods, months := map[string]bool{}, map[[2]string]bool{}, map[[2]string]bool{}
 	for _, row := range t.Pairs(earlier, later) {
 		first, errFirst := colkind.Day(row[1], earlier.Layouts...)
 		second, errSecond := colkind.Day(row[2], later.Layouts...)
@@ -33,6 +34,7 @@ func (t *Table) order(earlier, later *Column) (o order) {
 		}
 		o.rows++
 		subjects[row[0]], periods[[2]string(row)] = true, true
+		months[[2]string{row[0], cells.Day(first)[:len("2024-01")]}] = true
 		if second < first {
 			o.before++
 		} else if second > first {
@@ -42,9 +44,32 @@ func (t *Table) order(earlier, later *Column) (o order) {
 			o.monthEnds++
 		}
 	}
-	o.subjects, o.periods = len(subjects), len(periods)
+	o.subjects, o.periods, o.months = len(subjects), len(periods), len(months)
 	return o
 }
+
+// repeatsDates reports whether some sampled rows share their subject and report date.
+func (t *Table) repeatsDates() bool {
+	if t.Date == nil {
+		return false
+	}
+	var keys []string
+	for _, row := range t.Pairs(t.Date, t.Date) {
+		if row[1] != "" {
+			keys = append(keys, strings.Join(row, "\n"))
+		}
+	}
+	return Distinct(keys) < len(keys)
+}
+
+// isDaily reports whether the rows describe days: they are prices, or a subject has several dates
+// in a month.
+func (t *Table) isDaily() bool {
+	o := t.order(t.Date, t.Date)
+	return !t.isDatedByPeriods() && (t.hasPrices() || o.rows > 0 && 2*o.months <= o.periods)
+}
+
+func (t *Table) isDatedByPeriods() bool { return t.Date != nil && t.Date.EndsPeriod() }
 
 // isReversed reports whether half of the rows contradict the order. A few may be typing errors.
 func (o order) isReversed() bool { return o.rows > 0 && 2*o.before >= o.rows }

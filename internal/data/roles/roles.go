@@ -37,6 +37,7 @@ type Table struct {
 	Subject    *Column   // The subjects, or the best guess if there are candidates.
 	Candidates []*Column // The user must choose the subjects among these.
 	Date       *Column   // The report date, or the best guess if a question says so.
+	DateParts  []*Column // Date and its quarter, or its month and day, if Date only has years.
 	Declared   []*Column // The publication, and its fallbacks.
 	Questions  []Question
 
@@ -83,6 +84,9 @@ func isKeyed(c *Column) bool { return c.Keyed }
 
 // NameOf returns the name of a column.
 func NameOf(c *Column) string { return c.Name }
+
+// Distinct returns the number of different texts.
+func Distinct(texts []string) int { return len(slices.Compact(slices.Sorted(slices.Values(texts)))) }
 
 // Join joins a text of each column by a separator.
 func Join[C any](columns []C, separator string, textOf func(C) string) string {

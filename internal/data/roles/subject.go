@@ -12,7 +12,8 @@ import (
 func (t *Table) ChooseSubject() {
 	role := colkind.Names("any-subject")
 	named := t.Matching(func(c *Column) bool {
-		return (c.isCode() || c.Kind == colkind.Number && !c.HasDates()) && t.best([]*Column{c}, role) != nil
+		isNumbered := c.Kind == colkind.Number && colkind.Names("subject").Has(c.Name) && !c.HasDates()
+		return isNumbered || c.isCode() && t.best([]*Column{c}, role) != nil
 	})
 	hinted := t.Matching(func(c *Column) bool { return c.isCode() && c.NamesSubjects() })
 	if keys := slices.DeleteFunc(slices.Clone(named), (*Column).IsClass); len(keys) > 0 || slices.ContainsFunc(hinted, (*Column).isTicker) {
@@ -27,8 +28,12 @@ func (t *Table) ChooseSubject() {
 	t.Subject = t.first(likely, role)
 	// Beside a usual name, a row ID or another spelling of the ticker raises no doubt.
 	rivals := Keep(likely, func(c *Column) bool { return len(named) == 0 || colkind.Names("subject-code").Has(c.Name) })
-	if len(rivals) > 1 && !t.Subject.Keyed {
+	switch {
+	case len(rivals) == 0 || t.Subject.Keyed:
+	case len(rivals) > 1:
 		t.Candidates = rivals
+	case len(rivals[0].Values) > 0 && Distinct(rivals[0].Values) >= Distinct(t.Subject.Values):
+		t.Subject = rivals[0] // A rarer name, such as ric beside isin, must tell more subjects apart.
 	}
 }
 

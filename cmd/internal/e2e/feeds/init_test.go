@@ -51,6 +51,9 @@ var commonProposals = map[string]proposalCase{
 		INSERT INTO t VALUES ('A', '2024-01-02 10:00', 1), ('A', '2024-01-02 10:01', 2)`, []string{asked, "one report a day"}},
 	"a year and a quarter": {"CREATE TABLE t (ticker varchar(9), fiscal_year int, quarter int, v int, PRIMARY KEY (ticker, fiscal_year, quarter))",
 		[]string{asked, "On which day"}},
+	"a year and a quarter with rows": {`CREATE TABLE t (ticker varchar(9), fiscal_year int, quarter int, v int, PRIMARY KEY (ticker, fiscal_year, quarter));
+		INSERT INTO t VALUES ('A', 2023, 1, 1), ('A', 2023, 2, 2)`,
+		[]string{fed, "dates: 2023-03-31 to 2023-06-30", "CHECK: fiscal_year + quarter is correct only if", "cadence = quarter", "!No rows share"}},
 	"two dates":        {"CREATE TABLE t (ticker varchar(9), d1 date, d2 date, v int)", []string{asked, "d1 or d2"}},
 	"matching values":  {twoCompanies + keyedBars + "INSERT INTO t VALUES ('A', '2024-01-02', 1)", []string{fed, "\n[feed companies]"}},
 	"different values": {twoCompanies + keyedBars + "INSERT INTO t VALUES ('Z', '2024-01-02', 1)", []string{"0 of 1 values", "![feed companies]"}},

@@ -26,25 +26,19 @@ func (g *guess) readColumns() {
 		seen[name] = true
 		g.Columns = append(g.Columns, &column{Column: colkind.Column{Header: g.header[i]}, Name: name, Index: i})
 	}
-	notes, commas := false, false
 	for _, r := range g.rows {
-		if g.CSV && len(r.Fields) > len(g.header) {
-			commas = commas || len(filled(r.Fields[len(g.header):])) == 0
+		if g.CSV && len(r.Fields) > len(g.header) && len(filled(r.Fields[len(g.header):])) == 0 {
+			g.skip = append(g.skip, "commas")
 		}
 		if len(r.Fields) < len(g.header) && g.CSV || len(filled(r.Fields)) == 1 && len(g.header) > 2 {
-			notes = true
+			g.skip = append(g.skip, "notes")
 			continue
 		}
 		for i, c := range g.Columns {
 			c.Add(r.field(i), cells.TypeAt(r.Types, i))
 		}
 	}
-	for what, found := range map[string]bool{"notes": notes, "commas": commas} {
-		if found {
-			g.skip = append(g.skip, what)
-		}
-	}
-	slices.Sort(g.skip)
+	g.skip = slices.Compact(slices.Sorted(slices.Values(g.skip)))
 	for _, c := range g.Columns {
 		c.Classify()
 		findDates(c)

@@ -20,6 +20,9 @@ func (g *guess) useGiven() {
 				if word == "date" {
 					g.reported, g.Date = c, c
 				}
+				if word == "date" && c.Name != g.Words[word] {
+					g.DateParts = append(g.DateParts, c)
+				}
 			}
 		}
 	}
@@ -59,48 +62,14 @@ func (g *guess) askZone() {
 func (g *guess) pairs(a, b *column) (rows [][]string) {
 	for _, r := range g.rows {
 		text := func(c *column) string {
-			if c == g.Date && g.dateParts != nil {
-				return roles.Join(g.dateParts, " ", func(part *column) string { return r.field(part.Index) })
+			if c == g.Date && g.DateParts != nil {
+				return roles.Join(g.DateParts, " ", func(part *column) string { return r.field(part.Index) })
 			}
 			return r.field(c.Index)
 		}
 		rows = append(rows, []string{g.subjectIn(r), text(a), text(b)})
 	}
 	return rows
-}
-
-// yearAndPeriod proposes a column of years together with one of quarters or months as the date.
-func (g *guess) yearAndPeriod(year *column) bool {
-	inRange := func(c *column, prefix string, most int) bool {
-		return c != nil && colkind.AllWithin(c.Values, prefix, 1, most)
-	}
-	parts, layout := []*column{year}, ""
-	quarter, period := g.Named(colkind.Names("quarter-of-year"), colkind.Number, colkind.Text), g.Named(colkind.Names("period-of-year"), colkind.Text)
-	month, day := g.Named(colkind.Names("month"), colkind.Number), g.Named(colkind.Names("day"), colkind.Number)
-	switch {
-	case inRange(month, "", 12) && inRange(day, "", 31):
-		parts, layout = append(parts, month, day), "YYYY M D"
-	case inRange(month, "", 12):
-		parts, layout = append(parts, month), "YYYY M"
-	case inRange(quarter, "Qq", 4):
-		parts, layout = append(parts, quarter), "YYYY Q"
-	case inRange(period, "Qq", 4):
-		parts, layout = append(parts, period), "YYYY Q"
-	default:
-		return false
-	}
-	for _, c := range parts {
-		c.Used = true
-	}
-	g.reported, g.dateParts = year, parts
-	year.Kind, year.Layouts = colkind.Date, []string{layout}
-	date, comment := roles.Join(parts, " + ", roles.NameOf), ""
-	if strings.Contains(colkind.Plain(date), "fiscal") {
-		comment = "correct only if fiscal years end in December"
-	}
-	g.say("date", date, comment)
-	g.say("date-layout", layout, "")
-	return true
 }
 
 // value returns the value of an option, as the user gave it or as it was detected.

@@ -85,12 +85,11 @@ type Mapping struct {
 type guess struct {
 	Sample
 	roles.Table
-	header    []string
-	skip      []string
-	rows      []Row // the reports
-	lines     []vendors.Option
-	reported  *column   // the report dates, or their years; nil = unknown
-	dateParts []*column // the year, the quarter or others that together are the report date
+	header   []string
+	skip     []string
+	rows     []Row // the reports
+	lines    []vendors.Option
+	reported *column // the report dates, or their years; nil = unknown
 	// canonical says that the columns have the names of a canonical file.
 	canonical bool
 	// pivoted says that the columns, or the rows, name something else than indicators.
@@ -175,7 +174,8 @@ func (g *guess) findHeader() bool {
 		}
 	}
 	at := slices.IndexFunc(g.Rows, func(r Row) bool {
-		return distinct(r.Fields) >= max(2, width*2/3) && !strings.HasPrefix(r.Fields[0], "sep=")
+		// The title of a sheet is repeated in all of its merged cells.
+		return roles.Distinct(filled(r.Fields)) >= max(2, width*2/3) && !strings.HasPrefix(r.Fields[0], "sep=")
 	})
 	if at < 0 {
 		return false
@@ -275,12 +275,6 @@ func (g *guess) twoRows() bool {
 // filled returns the fields that are not empty.
 func filled(fields []string) []string {
 	return roles.Keep(fields, func(f string) bool { return f != "" })
-}
-
-// distinct returns the number of different texts: the title over a sheet stands in all of its
-// merged cells.
-func distinct(fields []string) int {
-	return len(slices.Compact(slices.Sorted(slices.Values(filled(fields)))))
 }
 
 // isUnits reports whether a row says the units of the columns: it has no digits where the next one

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 )
 
 // findDates finds the dates that Classify takes for text or numbers: those beside placeholders such
@@ -94,7 +95,7 @@ func hasAmounts(c *column) bool {
 	if c.IsClass() {
 		labelDigits = len("45102010") // of an industry
 	}
-	return 2*distinct(numbers) > len(numbers) && slices.ContainsFunc(numbers, func(text string) bool { return len(text) > labelDigits }) &&
+	return 2*roles.Distinct(numbers) > len(numbers) && slices.ContainsFunc(numbers, func(text string) bool { return len(text) > labelDigits }) &&
 		!slices.ContainsFunc(numbers, func(text string) bool { return len(text) > 1 && text[0] == '0' })
 }
 

@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -25,7 +26,7 @@ func (g *guess) isList() bool {
 		if !c.Used && !isKey && c.Kind == colkind.Number && !colkind.Pattern("list-number").MatchString(name) {
 			return false
 		}
-		identifies = identifies || c.Kind != colkind.Date && 2*distinct(c.Values) > len(g.rows)
+		identifies = identifies || c.Kind != colkind.Date && 2*roles.Distinct(c.Values) > len(g.rows)
 		describes = describes || c.Kind == colkind.Text &&
 			(slices.Contains(colkind.Names("list-name"), name) || colkind.Pattern("class").MatchString(name))
 	}
@@ -54,7 +55,7 @@ func (g *guess) findAttributes() {
 
 // repeats reports whether some subjects share the texts of a column, as they share classes.
 func repeats(c *column, subjects int) bool {
-	return 2*distinct(c.Values) <= subjects && !colkind.Pattern("text").MatchString(colkind.Plain(c.Name))
+	return 2*roles.Distinct(c.Values) <= subjects && !colkind.Pattern("text").MatchString(colkind.Plain(c.Name))
 }
 
 func isShort(c *column) bool {

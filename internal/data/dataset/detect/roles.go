@@ -1,14 +1,17 @@
 package detect
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/internal/data/roles"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // assign gives a column to an option, unless the column is nil or the user has set the option.
@@ -40,11 +43,39 @@ func (g *guess) chooseRoles() {
 	case spread:
 		g.say("indicator", question, "the indicator of the values: =ID, such as =close, or the column that names it")
 	}
-	if types := g.ReportType(); types != nil && g.Words["report-type"] == "" {
-		g.assign("report-type", types)
-		g.series, _ = roles.Series(types.Values)
+	if g.Words["report-type"] == "" {
+		g.findTypes()
 	}
 	g.saySubject(spread)
+}
+
+// findTypes proposes the report types and their series. Numbers and flags are not translated, since
+// the import would then reject a value that the sample lacks.
+func (g *guess) findTypes() {
+	types, span, quarter := g.ReportType(), g.Span(), g.Quarter()
+	chosen := cmp.Or(types, span, quarter)
+	g.assign("report-type", chosen)
+	switch {
+	case types != nil:
+		g.series, _ = roles.Series(types.Values)
+	case span != nil && span.IsAnnualFlag():
+		for _, text := range slices.Compact(slices.Sorted(slices.Values(span.Values))) {
+			if annual, err := strconv.ParseBool(text); err == nil {
+				g.series = append(g.series, protocol.Span{Type: text, Months: map[bool]int{false: 3, true: 12}[annual]})
+			}
+		}
+	case span != nil:
+		for _, months := range []int{3, 6, 9, 12} {
+			g.series = append(g.series, protocol.Span{Type: strconv.Itoa(months), Months: months})
+		}
+	case quarter != nil:
+		g.series = g.QuarterSeries(quarter, "")
+	}
+	isOutside := func(r Row) bool { return len(g.series) > 0 && g.isReport(r) && !g.series.Has(r.field(chosen.Index)) }
+	if at := slices.IndexFunc(g.rows, isOutside); at >= 0 {
+		g.warnings = append(g.warnings, fmt.Sprintf("line %d has the report type %.40q, which is not part of the series; if it should be, add "+
+			"it there, or move %s to [ignore] and delete report-type and series", g.rows[at].Line, g.rows[at].field(chosen.Index), chosen.Name))
+	}
 }
 
 // spread reports whether the columns are named by dates.
@@ -85,13 +116,13 @@ func (g *guess) layout(layouts []string, example string) {
 func (g *guess) date() {
 	g.ChooseDate()
 	found, certain := g.Date, g.Date != nil && g.Questions == nil
-	if certain && found.Kind == colkind.Year && g.yearAndPeriod(found) {
+	if g.DateParts != nil {
+		g.reported = found
+		g.say("date", roles.Join(g.DateParts, " + ", roles.NameOf), "")
+		g.layout(found.Layouts, "")
 		return
 	}
-	// Beside several types such as Q1 and FY, a year is only a part of a period's name.
-	types := g.ReportType()
-	annual := types == nil || distinct(types.Values) == 1 || colkind.Names("report-type").Has(types.Name)
-	if !certain || found.Kind != colkind.Date && (found.Kind != colkind.Year || !annual) {
+	if !certain || found.Kind != colkind.Date && (found.Kind != colkind.Year || g.HasPartsOfYears()) {
 		g.say("date", question, "the column with the end of the period, or =2023-12-31 for all rows"+among(g.Of(colkind.Date, colkind.Year)))
 		return
 	}

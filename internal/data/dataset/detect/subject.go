@@ -24,7 +24,7 @@ func (g *guess) chooseSubject() {
 func (g *guess) saySubject(spread bool) {
 	if g.Subject == nil && g.Words["subject"] == "" {
 		g.Candidates = slices.DeleteFunc(g.Of(colkind.Code, colkind.Text), func(c *column) bool {
-			return c.HasDates() || c.IsClass() && distinct(c.Values) == 1 || colkind.Pattern("index").MatchString(c.Header) && c.Kind == colkind.Code
+			return c.HasDates() || c.IsClass() && roles.Distinct(c.Values) == 1 || colkind.Pattern("index").MatchString(c.Header) && c.Kind == colkind.Code
 		})
 		g.Subject = cmp.Or(g.Candidates...)
 	}

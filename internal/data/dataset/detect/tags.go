@@ -8,6 +8,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/vendors"
+	"github.com/kamaitachi/kamaitachi/internal/data/roles"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -42,7 +43,7 @@ func (g *guess) findTags() (comments []string) {
 			continue
 		}
 		subjects, constant := g.perSubject(c)
-		shared := distinct(c.Values) > 1 && repeats(c, subjects) && !hasAmounts(c)
+		shared := roles.Distinct(c.Values) > 1 && repeats(c, subjects) && !hasAmounts(c)
 		switch {
 		case isTag || constant && (c.IsClass() || shared):
 			g.use(attribute, c)

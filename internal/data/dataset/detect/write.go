@@ -159,11 +159,11 @@ func (g *guess) writeIndicators(b *strings.Builder) {
 		return
 	}
 	for _, c := range numbers {
-		text := key(c.Name) + " = " + g.indicatorOf(c)
+		comment := ""
 		if c.Kind == colkind.Empty {
-			text = fmt.Sprintf("%-31s ; no value in the first rows; move it to [ignore] if it has text", text)
+			comment = "no value in the first rows; move it to [ignore] if it has text"
 		}
-		b.WriteString(text + "\n")
+		b.WriteString(commented(key(c.Name)+" = "+g.indicatorOf(c), comment))
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 
 // prove comments the section out unless every row has a date, and no two rows share an identity.
 func (r *reports) prove() {
-	if colkind.Names("period-part").Has(r.date.name) && r.date.Class == schema.Integer && (r.get("report-type") != "" ||
+	if colkind.Names("period-part").Has(r.date.name) && r.date.Class == schema.Integer && (r.get("report-type") != "" && !r.annual ||
 		len(r.matching(func(f field) bool { return colkind.Names("period-part").Has(f.name) })) > 0) {
 		r.ask("%s is only a part of a period's name. On which day does each period end?", r.date.name)
 	}

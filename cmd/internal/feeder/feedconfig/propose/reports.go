@@ -7,6 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/probe"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
@@ -20,6 +21,7 @@ type reports struct {
 	*roles.Table
 	date     field
 	declared *field // nil = none
+	annual   bool   // Every report type spans a year.
 }
 
 // addReports completes the section of a table whose report date was chosen.
@@ -30,7 +32,11 @@ func addReports(of *rows, chosen *roles.Table) {
 		r.ask("%s", r.Questions[0].Text)
 		r.Questions = nil
 	}
-	r.identify("date", r.date)
+	if r.DateParts == nil {
+		r.identify("date", r.date)
+	} else {
+		r.addJoinedDate()
+	}
 	r.withdraws = true
 	for _, source := range slices.Compact([]*query.Source{r.q.Base, cmp.Or(r.header, r.q.Base)}) {
 		r.filter(source)
@@ -49,6 +55,9 @@ func addReports(of *rows, chosen *roles.Table) {
 		r.askForOneLayout(r.date, *r.declared)
 	}
 	series := r.addType()
+	for _, q := range r.Questions {
+		r.check("%s", q.Text)
+	}
 	if r.rate != nil {
 		r.addRate()
 	} else if !r.addIndicator() {
@@ -66,6 +75,20 @@ func addReports(of *rows, chosen *roles.Table) {
 	}
 }
 
+// addJoinedDate selects the parts of the date as one text, which takes the place of the year.
+func (r *reports) addJoinedDate() {
+	var parts []query.Expr
+	for _, c := range r.DateParts {
+		parts = append(parts, query.Format("' '"), r.fields[c.Index].Expr)
+		r.identity = append(r.identity, r.fields[c.Index].Expr)
+	}
+	r.date.Expr, r.date.name = r.q.Concat(parts[1:]...), roles.Join(r.DateParts, "_", roles.NameOf)
+	r.date.Class = schema.Date
+	r.date.Column = &schema.Column{Class: schema.Date, Dates: &colkind.Dates{Form: colkind.Written, Layouts: r.Date.Layouts}}
+	r.fields[r.Date.Index] = r.date
+	r.set("date", r.outputAs(r.date.Expr, r.date.name), "")
+}
+
 // addType selects the report type, if there is one, and returns its series.
 func (r *reports) addType() protocol.Series {
 	c := r.ReportType()
@@ -79,6 +102,7 @@ func (r *reports) addType() protocol.Series {
 		types = r.probes.Values(r.q, f.Expr)
 	}
 	r.identify("report-type", f)
+	r.annual = types.Complete && roles.AreAnnual(types.Texts)
 	series, unknown := roles.Series(types.Texts)
 	// An enum lists all types that can occur.
 	series = roles.Keep(series, func(s protocol.Span) bool { return f.Column.Labels == nil || slices.Contains(f.Column.Labels, s.Type) })
@@ -92,26 +116,39 @@ func (r *reports) addType() protocol.Series {
 
 // addSpan derives the report type from a number of months or a flag, and returns its series.
 func (r *reports) addSpan() protocol.Series {
-	spans := r.matching(func(f field) bool { return isSpan(f.Column) })
-	if len(spans) == 0 {
-		if series := r.addQuarter(); series != nil {
-			return series
-		}
-		if hints := r.matching(func(f field) bool {
-			return colkind.Names("period-part").Has(f.name) || f.isDate() && colkind.Words("start").In(f.name)
-		}); len(hints) > 0 {
-			r.check("no column names a report type, so all rows count as equally long periods. If years and quarters are mixed, select a report-type.")
-		}
-		return nil
+	c := r.Span()
+	if c == nil {
+		return r.addQuarter()
 	}
-	e := r.q.Concat(spans[0].Expr, query.Format("'m'"))
-	if isAnnual(spans[0].Column) {
-		e = query.Format("CASE WHEN %s IN ('1', 'true') THEN '12m' ELSE '3m' END", r.q.Concat(r.q.Text(spans[0].Expr)))
+	f := r.fields[c.Index]
+	e := r.q.Concat(f.Expr, query.Format("'m'"))
+	if c.IsAnnualFlag() {
+		e = query.Format("CASE WHEN %s IN ('1', 'true') THEN '12m' ELSE '3m' END", r.q.Concat(r.q.Text(f.Expr)))
 	}
 	r.set("report-type", r.outputAs(e, "span"), "")
-	r.identity = append(r.identity, spans[0].Expr)
+	r.identity = append(r.identity, f.Expr)
 	series, _ := roles.Series(strings.Fields("3m 6m 9m 12m"))
 	return series
+}
+
+// addQuarter derives the report type from the number of a quarter, if every row has one, and
+// returns its series. Otherwise it warns if periods may differ in length.
+func (r *reports) addQuarter() protocol.Series {
+	if c := r.Quarter(); c != nil {
+		f := r.fields[c.Index]
+		if r.probes.Nulls(r.q, query.Format("CASE WHEN %s BETWEEN 1 AND 4 THEN 1 END", f.Expr)).RuledOut() {
+			r.set("report-type", r.outputAs(r.q.Concat(query.Format("'Q'"), f.Expr), "fiscal_period"), "")
+			r.identity = append(r.identity, f.Expr)
+			return r.QuarterSeries(c, "Q")
+		}
+	}
+	hints := r.matching(func(f field) bool {
+		return colkind.Names("period-part").Has(f.name) || f.isDate() && colkind.Words("start").In(f.name)
+	})
+	if len(hints) > 0 && r.DateParts == nil {
+		r.check("no column names a report type, so all rows count as equally long periods. If years and quarters are mixed, select a report-type.")
+	}
+	return nil
 }
 
 // addIndicator selects the name and the value of a table in long format, if it is one.
@@ -163,31 +200,11 @@ func (r *reports) addCadence(hasSeries bool) {
 	}
 }
 
-// addDeclared selects the date of publication, and marks the doubts about the dates.
+// addDeclared selects the date of publication, if there is one.
 func (r *reports) addDeclared() {
 	r.ChooseDeclared()
 	if c := r.FirstDeclared(); c != nil {
 		r.declared = &r.fields[c.Index]
 		r.identify("declare-date", *r.declared)
 	}
-	for _, q := range r.Questions {
-		r.check("%s", q.Text)
-	}
-}
-
-// addQuarter derives the report type from the number of a quarter, and returns its series. It
-// returns nil unless every row has a number from 1 to 4, since others often stand for a year.
-func (r *reports) addQuarter() protocol.Series {
-	number := r.Named(colkind.Names("quarter"), colkind.Year)
-	if number == nil || !r.Date.EndsPeriod() {
-		return nil
-	}
-	f := r.fields[number.Index]
-	if !r.probes.Nulls(r.q, query.Format("CASE WHEN %s BETWEEN 1 AND 4 THEN 1 END", f.Expr)).RuledOut() {
-		return nil
-	}
-	r.set("report-type", r.outputAs(r.q.Concat(query.Format("'Q'"), f.Expr), "fiscal_period"), "")
-	r.identity = append(r.identity, f.Expr)
-	r.check("each %s counts as three months. If the fourth has the totals of the year, write Q4:12m.", f.name)
-	return protocol.Series{{Type: "Q1", Months: 3}, {Type: "Q2", Months: 3}, {Type: "Q3", Months: 3}, {Type: "Q4", Months: 3}}
 }

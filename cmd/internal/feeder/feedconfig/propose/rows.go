@@ -81,7 +81,8 @@ func (r *rows) attachByName(f *family) bool {
 	for _, c := range t.Columns {
 		// An ID without a foreign key may refer to anything.
 		if canBeKey(c) && (!colkind.Words("id").Ends(c.Name) || colkind.Names("subject-key").Has(c.Name)) {
-			own = append(own, field{Expr: r.q.Base.Column(c), name: c.Name, via: c, keyed: t.InKey(c)})
+			keyed := t.InKey(c) || f.table != nil && c == tickerOf(t) // The table of subjects is keyed by tickers.
+			own = append(own, field{Expr: r.q.Base.Column(c), name: c.Name, via: c, keyed: keyed})
 		}
 	}
 	chosen := r.chooser(own)

@@ -101,11 +101,8 @@ func isRevision(c *schema.Column) bool {
 
 // isSpan reports whether a column says how long the period of a report is.
 func isSpan(c *schema.Column) bool {
-	return isNumber(c) && (colkind.Words("span").Has(colkind.Fold(c.Name)) || isAnnual(c))
-}
-
-func isAnnual(c *schema.Column) bool {
-	return colkind.Fold(c.Name) == "isannual" || colkind.Fold(c.Name) == "annual" && c.Class == schema.Boolean
+	name := colkind.Fold(c.Name)
+	return colkind.Words("span").Has(name) || name == "isannual" || name == "annual" && c.Class == schema.Boolean
 }
 
 // valuesOf returns the columns with numbers that measure something.
