@@ -59,78 +59,59 @@ func readNumber(n cells.Numbers, text string) (float64, bool) {
 
 // numbers finds out how the numbers of the file are written.
 func (g *guess) numbers() {
-	manners := cells.Manners()
-	fits := make([]bool, len(manners))
-	differ := ""
-	read := func(i int, text string) (float64, bool) { return readNumber(manners[i].Numbers, text) }
-	var texts []string
+	var texts, words []string
 	percent := ""
 	for _, c := range roles.Keep(g.Columns, func(c *column) bool { return c.Kind == colkind.Number }) {
 		for _, text := range c.Texts {
 			if c.Words[text] == 0 {
 				texts = append(texts, text)
+			} else if !strings.Contains(text, ",") {
+				words = append(words, text)
 			}
 			if strings.ContainsAny(text, "%％") {
 				percent = text
 			}
 		}
 	}
-	for i := range manners {
-		fits[i] = !slices.ContainsFunc(texts, func(text string) bool { _, ok := read(i, text); return !ok })
-	}
-	first := slices.Index(fits, true)
-	for i := first + 1; first >= 0 && i < len(manners) && differ == ""; i++ {
-		for _, text := range texts {
-			a, _ := read(first, text)
-			if b, ok := read(i, text); fits[i] && ok && a != b && !math.IsNaN(a) && !math.IsNaN(b) {
-				differ = fmt.Sprintf("%s is %v with %s, and %v with %s", text, a, manners[first].Options, b, manners[i].Options)
-				break
-			}
-		}
-	}
-	switch {
+	manners := roles.Keep(cells.Manners(), func(m cells.Manner) bool {
+		return !slices.ContainsFunc(texts, func(text string) bool { _, ok := readNumber(m.Numbers, text); return !ok })
+	})
+	switch differ := firstDifference(manners, texts); {
 	case differ != "" && g.Words["decimal"] == "" && g.Words["thousands"] == "":
 		g.say("decimal", question, differ)
-	case first < 0:
+	case len(manners) == 0:
 		g.say("decimal", question, "the numbers are written in several ways")
-	case first > 0:
-		n := manners[first].Numbers
+	default:
+		n := manners[0].Numbers
 		if n.Decimal == ',' {
 			g.say("decimal", ",", "")
 		}
-		if n.Thousands != 0 {
-			g.say("thousands", map[byte]string{' ': "space", '\'': "apostrophe"}[n.Thousands]+strings.Trim(string(n.Thousands), " '"), "")
-		}
+		g.say("thousands", map[byte]string{' ': "space", '\'': "apostrophe", ',': ",", '.': "."}[n.Thousands], "")
 	}
 	if percent != "" {
 		g.say("percent", question, fmt.Sprintf("fraction divides %s by 100, number keeps it unchanged", percent))
 	}
-	g.missing()
+	g.say("missing", quoted(strings.Join(slices.Compact(slices.Sorted(slices.Values(words))), ",")), "these appear among numbers")
+	for _, c := range g.Columns {
+		if sentinel := sentinel(c); sentinel != "" {
+			g.say("missing", question, fmt.Sprintf("column %s has %s, far from its other numbers: if it means no value, write it here; "+
+				"otherwise delete this line", c.Name, sentinel))
+		}
+	}
 }
 
-// missing names words that stand in columns of numbers, and numbers that may mean no value.
-func (g *guess) missing() {
-	var words []string
-	for _, c := range roles.Keep(g.Columns, func(c *column) bool { return c.Kind == colkind.Number }) {
-		for word := range c.Words {
-			if !slices.Contains(words, word) && !strings.Contains(word, ",") {
-				words = append(words, word)
+// firstDifference describes a text that the first manner reads unlike another, or returns "".
+func firstDifference(manners []cells.Manner, texts []string) string {
+	for i := 1; i < len(manners); i++ {
+		for _, text := range texts {
+			a, _ := readNumber(manners[0].Numbers, text)
+			b, _ := readNumber(manners[i].Numbers, text)
+			if a != b && !math.IsNaN(a) && !math.IsNaN(b) {
+				return fmt.Sprintf("%s is %v with %s, and %v with %s", text, a, manners[0].Options, b, manners[i].Options)
 			}
 		}
 	}
-	slices.Sort(words)
-	if len(words) > 0 {
-		g.say("missing", quoted(strings.Join(words, ",")), "these appear among numbers")
-		return
-	}
-	for i := range g.Columns {
-		if sentinel := sentinel(g.Columns[i]); sentinel != "" {
-			g.say("missing", question, fmt.Sprintf("column %s has %s, far from its other numbers: if it means no value, write it here; "+
-				"otherwise delete this line",
-				g.Columns[i].Name, sentinel))
-			return
-		}
-	}
+	return ""
 }
 
 // sentinels are numbers that often mean no value.

@@ -101,11 +101,11 @@ func (g *guess) writeVendor(v *vendors.Vendor) (*Mapping, error) {
 // strangers returns the columns that the vendor's mapping does not know and cannot import, and
 // those that the user ignores.
 func (g *guess) strangers(v *vendors.Vendor) (ignored []string, err error) {
-	words := maps.Clone(g.Words)
-	if _, given := words["subject"]; v.NeedsSubject && !given {
-		words = map[string]string{"subject": "=subject"}
-		maps.Copy(words, g.Words)
+	words := map[string]string{}
+	if v.NeedsSubject {
+		words["subject"] = "=subject"
 	}
+	maps.Copy(words, g.Words)
 	known, err := dataset.ReadBuiltInMapping(v.Name, words)
 	if err != nil {
 		return nil, err
