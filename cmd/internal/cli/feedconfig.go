@@ -24,7 +24,8 @@ import (
 var feedInitText = command.Text{
 	Name: "init", Args: "URL", Short: "print a configuration for all tables of a database",
 	Long: "Reads keys, types and some rows, and prints a file for feed -config, with the SQL that the source still needs.\n" +
-		"Comments with CHECK mark what it cannot decide. It changes nothing. See docs/guides/feed-a-database.md.",
+		"Comments with CHECK mark what it cannot decide. It changes nothing, and only copies the connection flags\n" +
+		"into the commands that it prints. See docs/guides/feed-a-database.md.",
 	Examples: `
   # These need a database:
   kamaitachi feed init postgres://app@db/market > feeds.ini
@@ -34,8 +35,7 @@ var feedInitText = command.Text{
 func feedInitCommand(s Streams) *cobra.Command {
 	return command.New(feedInitText, command.Any, func(set *pflag.FlagSet) command.Run {
 		var addr string
-		addrFlag(set, s, &addr) // scripts pass it to all commands of feed
-		set.Lookup("addr").Hidden = true
+		addrFlag(set, s, &addr)
 		subjects := set.String("subjects", "", "`table` whose rows are the subjects (default: the table that prices refer to)")
 		return func(ctx context.Context, args []string) error {
 			if len(args) != 1 {
@@ -49,7 +49,7 @@ func feedInitCommand(s Streams) *cobra.Command {
 			if set.Changed("addr") {
 				flags = []string{"-addr", shownAddress(addr)}
 			}
-			return propose.Write(ctx, db, *subjects, s.Out, s.Err, flags...)
+			return propose.Write(ctx, db, *subjects, s.Out, s.Err, append(flags, accessArguments(set)...)...)
 		}
 	})
 }

@@ -53,6 +53,42 @@ func addrFlag(f *pflag.FlagSet, s Streams, dst *string) {
 func accessFlags(f *pflag.FlagSet) {
 	tokenFlag(f)
 	tlsFlags(f)
+	for _, name := range accessFlagNames {
+		flag := f.Lookup(name)
+		flag.Value = &recordedValue{Value: flag.Value}
+	}
+}
+
+var accessFlagNames = []string{"token-file", "ca", "cert", "key", "insecure-skip-verify"}
+
+// recordedValue keeps the text of a flag whose own value only has an effect.
+type recordedValue struct {
+	pflag.Value
+	text string
+}
+
+func (r *recordedValue) Set(text string) error {
+	r.text = text
+	return r.Value.Set(text)
+}
+
+// accessArguments returns the flags of accessFlags that the user gave, for a suggested command.
+// They are not quoted yet. They name files, so they contain no secret.
+func accessArguments(f *pflag.FlagSet) (arguments []string) {
+	for _, name := range accessFlagNames {
+		flag := f.Lookup(name)
+		value, isRecorded := flag.Value.(*recordedValue)
+		switch {
+		case !isRecorded || !flag.Changed:
+		case flag.NoOptDefVal == "":
+			arguments = append(arguments, "-"+name, value.text)
+		case flag.NoOptDefVal == value.text:
+			arguments = append(arguments, "-"+name)
+		default:
+			arguments = append(arguments, "-"+name+"="+value.text)
+		}
+	}
+	return arguments
 }
 
 // tlsFlags defines the flags of TLS. They set the environment variables of this process in which
@@ -71,11 +107,16 @@ func tlsFlags(f *pflag.FlagSet) {
 	})
 }
 
-// shownAddress returns a list of addresses without their credentials.
+// shownAddress returns a list of addresses without their credentials. It keeps the scheme that
+// selects TLS, so that a suggested command reaches the same nodes.
 func shownAddress(list string) string {
 	addresses := credentials.List(list)
 	for i, a := range addresses {
+		const secure = "kamas://"
 		addresses[i] = a[strings.LastIndexByte(a, '@')+1:]
+		if strings.HasPrefix(a, secure) && addresses[i] != a {
+			addresses[i] = secure + addresses[i]
+		}
 	}
 	return strings.Join(addresses, ",")
 }

@@ -4,6 +4,8 @@ package feeds_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -125,14 +127,18 @@ func TestMariaDBInitFeedsSplitsOnTheMarketsDay(t *testing.T) { checkSplitsOfInit
 
 func TestInitEndsWithTheLibrary(t *testing.T) {
 	w := postgres(t, keyedBars)
+	token := filepath.Join(t.TempDir(), "token")
+	if err := os.WriteFile(token, []byte("kt_"+strings.Repeat("A", 43)), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	var file, notes strings.Builder
 	c := w.command("feed", "init", w.url)
-	c.Args = append(c.Args, "-addr", "kama://ann:secret@[::1]:7080")
+	c.Args = append(c.Args, "-addr", "kamas://ann:secret@[::1]:7080", "-ca", "my ca.pem", "-token-file", token, "-insecure-skip-verify")
 	c.Stdout, c.Stderr = &file, &notes
 	if err := c.Run(); err != nil {
 		t.Fatal(err, &notes)
 	}
-	const command = "kamaitachi catalog library all -apply -addr '[::1]:7080'\n"
+	command := "kamaitachi catalog library all -apply -addr 'kamas://[::1]:7080' -token-file '" + token + "' -ca 'my ca.pem' -insecure-skip-verify\n"
 	if !strings.HasSuffix(file.String(), "\n; "+command) || !strings.HasSuffix(notes.String(), command) {
 		t.Errorf("want %q at the end of\n%s\nand of\n%s", command, &file, &notes)
 	}
