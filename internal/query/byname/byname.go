@@ -27,6 +27,24 @@ func Portable(catalog []*protocol.Table) []*protocol.Table {
 	return copies
 }
 
+// Renamed returns the description of a table under another name. Its references to itself follow
+// it. The exception is a setting splits whose indicator the description lacks, as in an export of
+// some columns: only the original table has those ratios. t may be nil, and is not modified.
+func Renamed(t *protocol.Table, name string) *protocol.Table {
+	if t == nil || t.Name == "" || t.Name == name {
+		return t
+	}
+	renamed := *t
+	renamed.Name = name
+	r := renames{moved: map[string]string{t.Name: name}}
+	r.apply(&renamed)
+	id, isOwn := strings.CutPrefix(t.Splits, t.Name+".")
+	if isOwn && slices.Contains(t.IDs(), id) {
+		renamed.Splits = name + "." + id
+	}
+	return &renamed
+}
+
 // Adopt returns the tables of a write, changed to fit a catalog. An existing table or indicator
 // keeps its number or code. A new table whose number is taken gets the next free one, and a new
 // indicator whose numeric code is taken gets none. References keep the meaning that they have in

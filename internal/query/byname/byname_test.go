@@ -36,3 +36,28 @@ func TestPortableLeavesTheCatalogUnchanged(t *testing.T) {
 		t.Errorf("got %v from %v", got.Formulas, stored.Formulas)
 	}
 }
+
+func TestRenamedMovesOnlyTheReferencesToTheTableItself(t *testing.T) {
+	describe := func(name, splits, expression string) *protocol.Table {
+		screen := protocol.Screen{Where: expression, Among: expression, Columns: []protocol.ScreenColumn{{Of: expression}},
+			Sort: []protocol.ScreenKey{{Of: expression}}}
+		return &protocol.Table{Name: name, Splits: splits, Indicators: []protocol.Indicator{{ID: "r"}},
+			Formulas: []protocol.Formula{{Expression: expression}}, Screens: []protocol.SavedScreen{{Screen: screen}}}
+	}
+	const others = "a + b.a + ab.x + A.x > 1.5 and name = \"a.x\""
+	for _, c := range []struct{ name, splits, expression, wantSplits, wantExpression string }{
+		{"a", "a.r", "a.x + `a` . r", "n.r", "n.x + `n` . r"},
+		{"a.b", "a.b.r", "`a.b`.x + a.b", "n.r", "`n`.x + a.b"},
+		{"a", "a.b.r", others, "a.b.r", others},
+		{"a", "a.absent", "x", "a.absent", "x"},
+		{"a", "b.r", "x", "b.r", "x"},
+	} {
+		given := describe(c.name, c.splits, c.expression)
+		if diff := cmp.Diff(describe("n", c.wantSplits, c.wantExpression), Renamed(given, "n")); diff != "" {
+			t.Error(diff)
+		}
+		if diff := cmp.Diff(describe(c.name, c.splits, c.expression), given); diff != "" {
+			t.Errorf("the original has changed: %s", diff)
+		}
+	}
+}

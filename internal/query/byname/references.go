@@ -14,6 +14,8 @@ type renames struct {
 	indicators map[[2]string]string // ids by the table's name and the code
 	// names has the name of every numbered table, including those whose number may stay.
 	names map[string]string
+	// moved has the new names of tables by their old names. It applies only to expressions.
+	moved map[string]string
 }
 
 // apply rewrites the references of a table. It replaces the table's lists and does not modify them.
@@ -62,7 +64,8 @@ func (r *renames) column(table string, c protocol.ScreenColumn) string {
 	return r.expression(table, c.Of)
 }
 
-// expression rewrites the numbers in backquotes. It leaves a syntax error for the node to report.
+// expression rewrites the numbers in backquotes and the names of moved tables. It leaves a syntax
+// error for the node to report.
 func (r *renames) expression(own, text string) string {
 	var tokens []lex.Token
 	for l := lex.New(text); len(tokens) == 0 || tokens[len(tokens)-1].Kind != lex.End; {
@@ -77,21 +80,30 @@ func (r *renames) expression(own, text string) string {
 	for i, t := range tokens {
 		var name string
 		switch {
+		case t.Kind == lex.Name && tokens[i+1].Is("."):
+			name = lookUp(r.moved, t.Text)
 		case t.Kind != lex.Quoted:
 			continue
 		case tokens[i+1].Is("."):
-			name = lookUp(r.tables, t.Text)
+			name = lookUp(r.moved, lookUp(r.tables, t.Text))
 		case i >= 2 && tokens[i-1].Is("."):
 			name = r.indicator(tokens[i-2].Text, t.Text)
 		default:
 			name = r.indicator(own, t.Text)
 		}
 		if name != t.Text {
-			out.WriteString(text[copied:t.Pos] + quote(name))
+			out.WriteString(text[copied:t.Pos] + spell(name, t.Kind == lex.Quoted))
 			copied = t.End
 		}
 	}
 	return out.String() + text[copied:]
 }
 
-func quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
+// spell returns a name as an expression writes it. It has backquotes if the name that it replaces
+// had them, or if it needs them.
+func spell(name string, quoted bool) string {
+	if !quoted && lex.NameLength(name) == len(name) && !lex.IsReserved(name) {
+		return name
+	}
+	return "`" + strings.ReplaceAll(name, "`", "``") + "`"
+}
