@@ -172,7 +172,10 @@ func TestSettingsSurviveExportAndOfflineImports(t *testing.T) {
 	if got, err := os.ReadFile(again); err != nil || !bytes.Equal(got, want) || !bytes.Contains(got, []byte("per_share")) {
 		t.Errorf("the copy is described as %s, %v; want %s", got, err, want)
 	}
-	s.ok("import "+rows+" -db "+filepath.Join(dir, "other")+" -create -table copy -catalog "+about, "keep 15d", `set this later with kamaitachi catalog set: splits:`)
+	load := "import " + rows + " -db " + filepath.Join(dir, "other") + " -create -table "
+	s.ok(load+"copy -catalog "+about, "keep 15d", "splits copy.close", "!warning")
+	foreign := tempFile(t, "foreign.json", strings.Replace(string(want), "px.close", "absent.close", 1))
+	s.ok(load+"dependent -catalog "+foreign, "keep 15d", `set this later with kamaitachi catalog set: splits:`)
 }
 
 func TestSharesAreSetByMappingsExportsAndCatalogSet(t *testing.T) {

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// describe prints a mapping for each file, and says which questions it has.
+// describe prints a mapping for each argument, and says which questions it has.
 func (i *importFlags) describe(ctx context.Context, s Streams, paths []string) error {
 	if i.options.Map != "" {
 		return usageError("-detect writes a mapping and cannot be combined with -map")
 	}
 	for _, path := range paths {
-		m, err := i.sources.Detect(ctx, s.In, path, i.options.Words)
+		m, err := i.sources.Detect(ctx, s.In, &importReport{Streams: s}, path, i.options.Words)
 		if err != nil {
 			return err
 		}

@@ -89,6 +89,9 @@ func (i *importFlags) run(ctx context.Context, args []string, s Streams) error {
 	}
 	i.options.Words = i.words.given()
 	i.options.Destination = "-addr " + shellword.Quote(shownAddress(i.addr))
+	for _, word := range accessArguments(i.words.flags) {
+		i.options.Destination += " " + shellword.Quote(word)
+	}
 	if i.db != "" {
 		i.options.Destination = "-db " + shellword.Quote(i.db)
 	}
@@ -125,16 +128,16 @@ func (i *importFlags) run(ctx context.Context, args []string, s Streams) error {
 	return errors.Join(err, bad.close(), d.Close())
 }
 
-// files replaces each directory among the arguments by its files. They share one mapping, so
-// -detect needs only the first.
+// files replaces each directory among the arguments by its files. With -detect it stays, because
+// its files share one mapping.
 func (i *importFlags) files(args []string) (paths []string, err error) {
+	if i.detect {
+		return args, nil
+	}
 	for _, arg := range args {
 		found, err := importing.FilesOf(arg)
 		if err != nil {
 			return nil, err
-		}
-		if i.detect {
-			found = found[:1]
 		}
 		paths = append(paths, found...)
 	}

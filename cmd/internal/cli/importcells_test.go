@@ -128,9 +128,28 @@ func TestAnExportKeepsOrNamesEverySetting(t *testing.T) {
 	s.ok("delete -table empty -all -yes")
 	for _, table := range []string{"new", "empty"} {
 		s.ok("import "+path+" -create -table "+table, "!in the file, but")
-		s.ok("catalog list -o csv", table+",0408:12m,month,9y,0408,merge,t.split,eps,split")
+		s.ok("catalog list -o csv", table+",0408:12m,month,9y,0408,merge,"+table+".split,eps,split")
 	}
-	s.ok("import "+path+" -create -table used", `warning: -splits is "t.split" in the file, but "none"`, "-amendments is", "-keep is",
+	s.ok("import "+path+" -create -table used", `warning: -splits is "used.split" in the file, but "none"`, "-amendments is", "-keep is",
 		"-report-types is", "-series is", "-cadence is", "-placement is", "the kind of eps is")
 	s.ok("catalog list -o csv", "used,,quarter,,,replace,,,everywhere")
+}
+
+func TestACopyOfATableReadsItself(t *testing.T) {
+	s, dir := newScript(t), t.TempDir()
+	s.pipe("subject,report_date,close,split\nA,2024-01-02,100,\n", 0, "import - -create -cadence day -table px")
+	s.pipe(`tables: {px: {splits: px.split, indicators: {close: {per_share: true}}, formulas: {twice: px.close * 2},
+  screens: {cheap: {where: px.close < 60}}}}`, 0, "catalog apply -")
+	parquet, csv, catalog := filepath.Join(dir, "px.parquet"), filepath.Join(dir, "px.csv"), filepath.Join(dir, "px.json")
+	s.ok("export -table px " + parquet)
+	s.ok("export -table px " + csv + " -catalog " + catalog)
+	s.ok("catalog delete -table px -screen cheap") // The names of saved screens are unique among all tables.
+	for _, c := range [][2]string{{"one", parquet}, {"text", csv + " -catalog " + catalog}, {"two", parquet + " " + parquet}, {"a.b", parquet}} {
+		table := " -table " + c[0]
+		s.ok("import -create "+c[1]+table, "!warning")
+		s.pipe("subject,report_date,close,split\nA,2024-01-03,55,2\n", 0, "import -"+table)
+		s.ok("screen -o csv -columns twice,ago(close,1d)"+table, ",110,50\n")
+		s.ok("screen -o csv -saved cheap", "\nA")
+		s.ok("catalog delete -screen cheap" + table)
+	}
 }

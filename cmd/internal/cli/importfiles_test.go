@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"bytes"
+	"compress/gzip"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -113,4 +115,82 @@ func TestANewTableTakesItsSettingsFromAllFiles(t *testing.T) {
 	s.ok("catalog set -table t0 -market-zone Asia/Tokyo x=flow")
 	s.ok("export -table t0 " + export)
 	s.ok("import "+tempFile(t, "b.csv", header+"B,2024-01-02,1\n")+" "+export+" -create -table copy", "market zone Asia/Tokyo", `kind of x to "flow"`, "!warning")
+}
+
+// namedFiles writes a directory with texts by the names of their files.
+func namedFiles(t *testing.T, texts map[string]string) string {
+	dir := t.TempDir()
+	for name, text := range texts {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+func TestAnEmptyFileAmongSeveralIsSkipped(t *testing.T) {
+	const rows, skipped = "subject,report_date,x\nA,2024-01-02,1\nA,2024-01-03,1\n", ": warning: the file is empty and is skipped"
+	var packed bytes.Buffer
+	if err := gzip.NewWriter(&packed).Close(); err != nil {
+		t.Fatal(err)
+	}
+	s := newScript(t)
+	for n, empty := range []string{"", "\ufeff\r\n", "\"\"\n", packed.String()} {
+		dir := directoryOf(t, empty, rows, empty, rows)
+		s.ok(fmt.Sprintf("import %s -create -table t%d", dir, n), "T00.csv"+skipped, "T02.csv"+skipped, "\n2 files: import ", "cadence day")
+		s.ok("import -detect "+dir, "T00.csv"+skipped, "reports per subject: 2")
+	}
+	s.ok("import -members "+directoryOf(t, "", "subject,topic\nA,a\n"), "T00.csv"+skipped, "1 memberships")
+	s.pipe("", 1, "import -table t0 "+directoryOf(t, "", ""), "the file is empty", "!skipped")
+}
+
+func TestAFailedFileDoesNotDenyTheFilesBeforeIt(t *testing.T) {
+	const header = "subject,report_date,x\n"
+	const good, bad = header + "A,2024-01-02,1\n", header + "B,2024-01-02,1\nB,never,1\n"
+	s := newScript(t)
+	load := "import -create -cadence day -table t "
+	s.pipe("", 1, load+directoryOf(t, bad, good), "nothing was written", "!-undo")
+	s.pipe("", 1, load+directoryOf(t, good, bad, good), "nothing of this file was written", "!nothing was written", "\n1 of 3 files: import ")
+	s.pipe("", 1, load+"-partial "+directoryOf(t, good, bad, good), "the import of this file stopped", " of 3 files: import ")
+	s.pipe("", 1, "import -members "+directoryOf(t, "subject,topic,from\nA,a,\n", "subject,topic,from\nA,a,never\n"),
+		"nothing of this file was written", "\n1 of 2 files: import ")
+}
+
+func TestANewTableGetsNoSettingsFromAPartOfItsFiles(t *testing.T) {
+	dir := directoryOf(t, "s,d,x\nA,2024-01-02,1\n", "s,d,x,y\nB,2024-01-02,1,1\nB,2024-01-03,1,1\n")
+	const mapping = "[file]\nsubject = s\ndate = d\n[indicators]\nx = x\n"
+	s, load := newScript(t), "import "+dir+" -create -table t -map "
+	s.pipe("", 1, load+tempFile(t, "m.ini", mapping), "T01.csv", "unknown column", "nothing was written", "!imported")
+	s.pipe("", 1, load+tempFile(t, "m.ini", mapping+"y = y\n"), "T00.csv", "no column y", "add the line * = * under [indicators]")
+	s.ok(load+tempFile(t, "m.ini", mapping+"y = y\n* = *\n"), "cadence day")
+}
+
+func TestDetectWritesOneMappingForADirectory(t *testing.T) {
+	const short = "Symbol,Date,Close\nA,2024-01-02,1.5\n"
+	const long = short + "A,2024-01-03,1.5\nA,2024-01-04,1.5\nA,2024-01-05,1.5\n"
+	const wide = "Symbol,Date,Close,Split\nB,2024-01-02,1.5,2\nB,2024-01-03,1.5,1\n"
+	const unnamed = "Date,Close,Volume\n2024-01-02,1.5,7\n2024-01-03,2.5,8\n"
+	s := newScript(t)
+	for n, c := range []struct {
+		dir, stored string
+	}{
+		{directoryOf(t, short, wide), "Split"},
+		{directoryOf(t, long, wide, long), "Split"},
+		{directoryOf(t, wide, strings.ReplaceAll(strings.Replace(wide, "Split", "Yield", 1), "B,", "C,")), "Split,Yield"},
+		{namedFiles(t, map[string]string{"AAPL.csv": unnamed, "BRK-B.csv": unnamed}), "\nBRK-B,"},
+		{namedFiles(t, map[string]string{"600519.csv": unnamed, "7203.T.csv": unnamed}), "\n7203.T,"},
+	} {
+		status, mapping, warnings := run(t, nil, "import", "-detect", c.dir)
+		if status != 0 || warnings != "" || !strings.HasPrefix(mapping, "; kamaitachi import -map THIS-FILE "+c.dir+"\n") {
+			t.Fatalf("status %d: %s\n%s", status, warnings, mapping)
+		}
+		table := fmt.Sprint(" -table t", n)
+		s.ok("import -create -map "+tempFile(t, "m.ini", mapping)+" "+c.dir+table, "cadence day", "!warning")
+		s.ok("export"+table, c.stored)
+	}
+	for _, names := range [][2]string{{"2023.csv", "2024.csv"}, {"202401.csv", "202402.csv"}, {"close.csv", "open.csv"}, {"1.csv", "2.csv"}} {
+		s.ok("import -detect "+namedFiles(t, map[string]string{names[0]: unnamed, names[1]: unnamed}), "subject = ?")
+	}
+	s.ok("import -detect "+directoryOf(t, long, "Symbol,Day,Close\nB,2024-01-02,1\n"), "does not fit 1 of the 2 files", "T01.csv", "Day")
+	s.ok("import -detect "+directoryOf(t, long, "Symbol,Date,Close,Note\nB,2024-01-02,1,halted\n"), "does not fit 1 of the 2 files", "Note")
 }

@@ -188,7 +188,7 @@ func TestKindsByPattern(t *testing.T) {
 	env, catalog := []string{addrVariable + "=" + n.Addr().String()}, filepath.Join(t.TempDir(), "c.json")
 	outputOf(t, env, "import", path, "-create", "-table", "t", "-map", mapping)
 	outputOf(t, env, "export", "-table", "t", "-catalog", catalog)
-	table, err := (&importing.Options{Catalog: catalog, Create: true}).About()
+	table, err := (&importing.Options{Catalog: catalog, Create: true}).About("t")
 	if err != nil {
 		t.Fatal(err)
 	}

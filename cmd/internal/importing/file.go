@@ -14,6 +14,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/generator"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
+	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -64,7 +65,7 @@ func (j *Job) readsTwice(m *dataset.Mapping) bool {
 // loadInto imports the file into a table, which may be new.
 func (f *file) loadInto(ctx context.Context, table protocol.Table, layout Layout, o dataset.SourceOptions) (err error) {
 	pass := importer.Options{MaxErrors: f.o.MaxErrors, Replace: f.o.Replace, InFlight: InFlight,
-		Stored: f.target.Stored, Instants: f.target.Stored, OnReject: f.report.Reject}
+		Stored: f.target.Stored, Instants: f.target.Stored, OnReject: f.report.Reject, AfterOthers: f.followsWrites()}
 	if o.Mapping != nil {
 		f.definitions.offered = o.Mapping.Formulas()
 		o.Mapping.Describe(&table)
@@ -82,7 +83,7 @@ func (f *file) loadInto(ctx context.Context, table protocol.Table, layout Layout
 		table, pass.Survey = f.created.settings(table), &f.created.survey
 	}
 	o.Table, pass.Table = table, table
-	if pass.About, err = f.o.About(); err != nil {
+	if pass.About, err = f.o.About(table.Name); err != nil {
 		return err
 	}
 	o.Expect(pass.About)
@@ -200,7 +201,7 @@ func (f *file) pass(ctx context.Context, to destination.Target, what string, o d
 	o.OnWarning = func(text string) { f.report.Warnf(f.path, "%s", text) }
 	pass.OnWarning = o.OnWarning
 	if f.o.Create && pass.About == nil {
-		o.OnAbout = func(t *protocol.Table) { pass.About = t }
+		o.OnAbout = func(t *protocol.Table) { pass.About = byname.Renamed(t, pass.Table.Name) }
 	}
 	label := f.path
 	if what != "" {

@@ -18,6 +18,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/data/tablejson"
+	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/internal/term/progress"
@@ -118,8 +119,7 @@ type Job struct {
 // New returns a job for some files, databases or streams. The caller closes the target.
 func New(o Options, paths []string, sources *Sources, target destination.Target, report Reporter) *Job {
 	return &Job{o: o, paths: paths, sources: sources, target: target, report: report, said: map[string]bool{},
-		spools: map[string]*files.Spool{}, identity: newImportIdentity(paths),
-		undoLimit: undoLimit{own: protocol.MaxUndoBytes, total: protocol.MaxTotalUndoBytes}}
+		spools: map[string]*files.Spool{}, undoLimit: undoLimit{own: protocol.MaxUndoBytes, total: protocol.MaxTotalUndoBytes}}
 }
 
 // WouldLose returns the sample definitions that would give way to the files of a dry run.
@@ -145,23 +145,32 @@ func (j *Job) CheckClaims(ctx context.Context) {
 // that can be read twice is checked in full before its first row is written.
 func (j *Job) Load(ctx context.Context, stdin io.Reader) error {
 	reserveHeap()
+	j.paths = withoutEmptyFiles(j.paths, j.report)
+	j.identity = newImportIdentity(j.paths)
 	err := j.surveyFiles(ctx, stdin)
 	for err == nil && j.done < len(j.paths) {
 		path := j.paths[j.done]
 		err = errors.Join(j.loadFile(ctx, path, stdin), j.closeSpool(path))
 		if err == nil {
 			j.done++
+			j.identity.current = nil
 		}
 	}
 	for path := range j.spools {
 		err = errors.Join(err, j.closeSpool(path))
 	}
 	j.reportUndo(ctx, err != nil)
-	if err != nil && j.done > 0 && j.done < len(j.paths) && !j.o.DryRun {
+	if errors.Is(err, dataset.ErrNoColumn) && len(j.paths) > 1 && !j.o.Members && !dataset.IsBuiltInMapping(j.o.Map, ".") {
+		err = fmt.Errorf("%w\nif only some files have the column of an indicator, add the line * = * under [indicators]", err)
+	}
+	if err != nil && j.followsWrites() && j.done < len(j.paths) {
 		return fmt.Errorf("%w\nthe import ended at %s, after %d of %d files; those stay imported", err, j.paths[j.done], j.done, len(j.paths))
 	}
 	return err
 }
+
+// followsWrites reports whether files before the current file are imported.
+func (j *Job) followsWrites() bool { return j.done > 0 && !j.o.DryRun }
 
 // continues reports whether further files follow the current file.
 func (j *Job) continues() bool { return j.done+1 < len(j.paths) }
@@ -187,8 +196,9 @@ func (j *Job) rekeying(ctx context.Context, m *dataset.Mapping) (edit func([]str
 	return j.keys.rekey, nil
 }
 
-// About returns what the file of Catalog says of the table; nil = there is none.
-func (o *Options) About() (*protocol.Table, error) {
+// About returns what the file of Catalog says of the table, which has a name of its own in the
+// destination. It returns nil if there is no such file.
+func (o *Options) About(table string) (*protocol.Table, error) {
 	if o.Catalog == "" {
 		return nil, nil
 	}
@@ -203,5 +213,5 @@ func (o *Options) About() (*protocol.Table, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", o.Catalog, err)
 	}
-	return t, nil
+	return byname.Renamed(t, table), nil
 }

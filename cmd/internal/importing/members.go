@@ -8,6 +8,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/members"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -81,7 +82,7 @@ func (m membersFile) read(ctx context.Context) (*members.List, error) {
 	list, err := members.Read(ctx, src.Unwrap().(*dataset.MemberRows), m.o.MaxErrors, m.report.Reject)
 	m.report.EndRejects(m.path)
 	if err != nil {
-		return nil, fmt.Errorf("the check stopped, nothing was written: %w", err)
+		return nil, fmt.Errorf("the check stopped, %s: %w", importer.NothingWritten(m.followsWrites()), err)
 	}
 	return list, nil
 }

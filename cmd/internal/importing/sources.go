@@ -84,8 +84,15 @@ func (s *Sources) open(ctx context.Context, stdin io.Reader, report Messages, pa
 	return files.OpenTable(rows, rows.Close, o)
 }
 
-// Detect writes the mapping of an argument: a database or a file.
-func (s *Sources) Detect(ctx context.Context, stdin io.Reader, path string, words map[string]string) (*detect.Mapping, error) {
+// Detect writes the mapping of an argument: a database, a directory or a file.
+func (s *Sources) Detect(ctx context.Context, stdin io.Reader, report Messages, path string, words map[string]string) (*detect.Mapping, error) {
+	if isDirectory(path) {
+		paths, err := FilesOf(path)
+		if err != nil {
+			return nil, err
+		}
+		return files.DetectDirectory(ctx, detect.Directory{Path: path, Files: withoutEmptyFiles(paths, report)}, words)
+	}
 	db := s.byName[path]
 	if db == nil {
 		return files.Detect(ctx, path, stdin, words)

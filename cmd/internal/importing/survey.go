@@ -1,14 +1,17 @@
 package importing
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
+	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -29,8 +32,9 @@ func (n *newTable) settings(t protocol.Table) protocol.Table {
 }
 
 // surveyFiles reads ahead in the files of a job that creates its table. A file that cannot be read
-// is skipped here, so that it fails in its turn, after the files before it are imported. So is a
-// stream that the import does not copy, because it may never end.
+// is an error only if the other files leave a setting open, since the table would keep a wrong
+// guess. Otherwise it fails in its turn, after the files before it are imported. A stream that the
+// import does not copy is skipped, because it may never end.
 func (j *Job) surveyFiles(ctx context.Context, stdin io.Reader) error {
 	if len(j.paths) < 2 || !j.o.Create {
 		return nil
@@ -49,7 +53,7 @@ func (j *Job) surveyFiles(ctx context.Context, stdin io.Reader) error {
 	if err := j.o.Layout.With(o.Mapping).Apply(&table); err != nil {
 		return err
 	}
-	about, err := j.o.About()
+	about, err := j.o.About(table.Name)
 	if err != nil {
 		return err
 	}
@@ -58,8 +62,9 @@ func (j *Job) surveyFiles(ctx context.Context, stdin io.Reader) error {
 		n.survey.Wanted = adjusted.Splits
 	}
 	if about == nil {
-		o.OnAbout = n.describe
+		o.OnAbout = func(t *protocol.Table) { n.describe(byname.Renamed(t, table.Name)) }
 	}
+	var unreadable error
 	for _, path := range j.paths {
 		o.Table = n.settings(importer.Planned(table, about))
 		isStream := !readableTwice(path)
@@ -73,9 +78,13 @@ func (j *Job) surveyFiles(ctx context.Context, stdin io.Reader) error {
 		if err != nil {
 			return err
 		}
-		if err := j.surveyFile(ctx, n, path, input, o); err != nil && ctx.Err() != nil {
+		unreadable = cmp.Or(unreadable, j.surveyFile(ctx, n, path, input, o))
+		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+	}
+	if unreadable != nil && !n.survey.Decides(new(n.settings(o.Table))) {
+		return fmt.Errorf("%w\nnothing was written, because the new table %s needs this file for its settings", unreadable, table.Name)
 	}
 	j.created = n
 	return nil

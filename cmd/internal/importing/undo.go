@@ -24,6 +24,7 @@ type importIdentity struct {
 	id      protocol.ImportID
 	source  string
 	written atomic.Bool  // A write of any file succeeded, or may have.
+	current *importSink  // It is nil until the current file begins to write.
 	reports atomic.Int64 // This many reports were in the writes that succeeded.
 	support undoSupport
 }
@@ -42,7 +43,8 @@ type importSink struct {
 }
 
 func (i *importIdentity) sink(d destination.Target) *importSink {
-	return &importSink{Target: d, importIdentity: i}
+	i.current = &importSink{Target: d, importIdentity: i}
+	return i.current
 }
 
 func (i *importSink) noteWritten() {
@@ -143,14 +145,27 @@ func (i *importSink) PutSubjects(ctx context.Context, w *protocol.PutSubjects) e
 	})
 }
 
+// importedFiles names the files that the ID of the import covers. A file that has failed counts if
+// a part of it was written.
+func (j *Job) importedFiles() string {
+	if len(j.paths) == 1 {
+		return j.paths[0]
+	}
+	n := j.done
+	if sink := j.identity.current; sink != nil && sink.wrote.Load() {
+		n++
+	}
+	if n < len(j.paths) {
+		return fmt.Sprintf("%d of %d files", n, len(j.paths))
+	}
+	return countFiles(n)
+}
+
 // reportUndo gives the id of an import that wrote something, and how to undo it or why that is not
 // possible. After a failure it asks the destination, which may be unreachable, only if the undo has
 // probably exceeded its limit.
 func (j *Job) reportUndo(ctx context.Context, failed bool) {
-	i, report, path := j.identity, j.report, j.paths[0]
-	if len(j.paths) > 1 {
-		path = countFiles(len(j.paths))
-	}
+	i, report, path := j.identity, j.report, j.importedFiles()
 	if rejected := i.support.rejected; rejected != nil {
 		reason := rejected.Error()
 		if e, ok := errors.AsType[*protocol.Error](rejected); ok {

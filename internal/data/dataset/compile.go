@@ -250,7 +250,7 @@ func (c *compilation) checkSpread() (err error) {
 // lacking returns the error about columns that the file does not have.
 func (c *compilation) lacking(missing, header []string) error {
 	if c.name != "" {
-		return fmt.Errorf("%w %s: the file has no column %s", ErrMapping, c.name, strings.Join(missing, ", "))
+		return fmt.Errorf("%w %s: %w %s", ErrMapping, c.name, ErrNoColumn, strings.Join(missing, ", "))
 	}
 	const most = 8
 	more := ""

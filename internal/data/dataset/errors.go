@@ -17,6 +17,8 @@ var (
 	ErrUnknownColumn = errors.New("unknown column")
 	// ErrUnknownColumns: several are. It is ErrUnknownColumn too.
 	ErrUnknownColumns = fmt.Errorf("%ws", ErrUnknownColumn)
+	// ErrNoColumn says that a file lacks a column that its mapping file names.
+	ErrNoColumn = errors.New("the file has no column")
 	// ErrFormat: the format is unknown, or is not the one that the name says.
 	ErrFormat = errors.New("bad format")
 	// ErrMapping: a mapping file is invalid, or does not fit the file that it is used on.

@@ -15,9 +15,9 @@ const FileSubject = "{file}"
 // packings are the extensions that may follow the extension of a file's format.
 var packings = []string{".gz", ".zst", ".zstd", ".bz2", ".xz", ".zip"}
 
-// stem returns the name of a file without its directory and extensions. The rest keeps its dots, as
+// Stem returns the name of a file without its directory and extensions. The rest keeps its dots, as
 // in 7203.T.csv.gz.
-func stem(path string) string {
+func Stem(path string) string {
 	name := filepath.Base(path)
 	if extension := filepath.Ext(name); slices.Contains(packings, strings.ToLower(extension)) {
 		name = strings.TrimSuffix(name, extension)
@@ -62,7 +62,7 @@ func (m *Mapping) constantSubject(header []string, path string) (string, error) 
 	if path == "" {
 		return "", fmt.Errorf("%w: the subject is the name of the file, but this source is not a regular file; specify it: -subject =KEY", ErrMapping)
 	}
-	key = strings.ReplaceAll(key, FileSubject, PadCode(stem(path), m.form.pad))
+	key = strings.ReplaceAll(key, FileSubject, PadCode(Stem(path), m.form.pad))
 	if err := protocol.CheckName(key); err != nil {
 		return "", fmt.Errorf("%w: the name of the file gives the invalid subject %q: %w", ErrMapping, key, err)
 	}

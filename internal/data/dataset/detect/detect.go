@@ -31,6 +31,8 @@ type Sample struct {
 	Keys      Keys
 	// IsFile says that the rows are those of a regular file, whose name can be their subject.
 	IsFile bool
+	// Directory is set if the mapping is for all files of a directory.
+	Directory *Directory
 	// Cut says that the file continues, although the sample may have fewer than MaxRows rows.
 	Cut bool
 	// Open reads the sample as an import would, with the mapping and the table of the options.
@@ -79,6 +81,9 @@ type Mapping struct {
 	// IgnoredDates are the columns of dates that the mapping does not use.
 	IgnoredDates []string
 	Warnings     []string
+	// Provisional is Text with its questions answered by stand-ins or deleted, so that it can be
+	// tried on other files.
+	Provisional string
 }
 
 // guess is what a file is taken for.

@@ -59,6 +59,7 @@ func newPreview(s *Sample, m *Mapping) *preview {
 		}
 		return word + " = " + answer
 	})
+	m.Provisional = text
 	if p.blocked == nil {
 		p.err = p.read(s, text)
 	}

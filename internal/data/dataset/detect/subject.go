@@ -40,6 +40,7 @@ func (g *guess) saySubject(spread bool) {
 	case spread || g.list:
 		g.say("subject", question, "the subject of all rows: =ID")
 	default:
+		g.proposeFileSubject()
 		g.say("subject", question, "the subject of all rows: =ID, or ={file} for the name of the file. If the column names are subjects, "+
 			"delete this line and add: columns = subjects and indicator = =close")
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/vendors"
-	"github.com/kamaitachi/kamaitachi/internal/term/termtext"
 )
 
 // vendor returns the vendor that has written the file; nil = it is unknown, or the user's options
@@ -69,6 +68,7 @@ func (g *guess) askAbsentRoles(v *vendors.Vendor) {
 				g.say("subject", question, "the rows do not name their subject: write =KEY")
 			}
 		case role.Option == "subject" && !strings.Contains(role.Column, " + "):
+			g.proposeFileSubject()
 			g.say("subject", question, fmt.Sprintf("the file has no column %s: write =KEY, or =%s for the name of the file", role.Column,
 				dataset.FileSubject))
 		}
@@ -82,6 +82,7 @@ func (g *guess) writeVendor(v *vendors.Vendor) (*Mapping, error) {
 	g.lines = slices.DeleteFunc(g.lines, func(l vendors.Option) bool { return strings.Contains(v.Text, "\n"+l.Key+" = ") })
 	g.say("skip", strings.Join(g.skip, ","), "")
 	if v.NeedsSubject {
+		g.proposeFileSubject()
 		g.say("subject", question, "the rows do not name their subject: write =KEY")
 	}
 	g.askAbsentRoles(v)
@@ -94,7 +95,7 @@ func (g *guess) writeVendor(v *vendors.Vendor) (*Mapping, error) {
 		options = append(options, vendors.Option{Key: "ignore", Value: strings.Join(ignored, ", "), Comment: "further columns of this file"})
 	}
 	text := fmt.Sprintf("; kamaitachi import -map THIS-FILE %s\n;\n; The columns are those of %s, so this is the built-in mapping %s.\n%s",
-		termtext.Escape(g.Name), v.Title, v.Name, v.With(options))
+		g.argument(), v.Title, v.Name, v.With(options))
 	return &Mapping{Text: text}, nil
 }
 

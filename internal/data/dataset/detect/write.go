@@ -21,7 +21,7 @@ var inMapping = map[string]string{";": "semicolon", "\t": "tab"}
 func (g *guess) write() *Mapping {
 	var b strings.Builder
 	m := &Mapping{}
-	fmt.Fprintf(&b, "; kamaitachi import -map THIS-FILE %s\n;\n", oneLine(g.Name))
+	fmt.Fprintf(&b, "; kamaitachi import -map THIS-FILE %s\n;\n", g.argument())
 	fmt.Fprintf(&b, "; Detected from the first rows (%d were read). Review it, replace each question mark, and import with -dry-run "+
 		"first.\n\n[file]\n", len(g.rows))
 	g.say("skip", strings.Join(g.skip, ","), "")
@@ -164,6 +164,9 @@ func (g *guess) writeIndicators(b *strings.Builder) {
 			comment = "no value in the first rows; move it to [ignore] if it has text"
 		}
 		b.WriteString(commented(key(c.Name)+" = "+g.indicatorOf(c), comment))
+	}
+	if g.Directory != nil && g.Directory.ColumnsVary {
+		b.WriteString(commented("* = *", "the files differ: those above are optional, and further columns keep their names"))
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"path/filepath"
+	"strconv"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
@@ -17,6 +19,11 @@ const maxSample = 4 << 20
 // Detect looks at the first rows of a file and writes the mapping by which it can be imported.
 // words is what the user says of it.
 func Detect(ctx context.Context, path string, stdin io.Reader, words map[string]string) (*detect.Mapping, error) {
+	return detectFile(ctx, path, stdin, words, nil)
+}
+
+// detectFile is Detect for a file that may stand for a directory.
+func detectFile(ctx context.Context, path string, stdin io.Reader, words map[string]string, dir *detect.Directory) (*detect.Mapping, error) {
 	opening := maps.Clone(words)
 	for _, word := range []string{"columns", "indicator", "value"} { // valid only together, and detection completes them
 		delete(opening, word)
@@ -39,6 +46,10 @@ func Detect(ctx context.Context, path string, stdin io.Reader, words map[string]
 	warning, err := f.readSample(ctx, &s, kind, m)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	if dir != nil {
+		s.Directory = dir
+		s.Scope += " (" + strconv.Quote(filepath.Base(path)) + ")"
 	}
 	open := s.Open
 	s.Open = func(o dataset.SourceOptions) (dataset.Source, error) {

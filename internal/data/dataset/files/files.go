@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 	_ "time/tzdata" // zones of -time-zone and of files, on systems without a zone database
@@ -215,6 +216,26 @@ func MayDescribeTable(path string, m *dataset.Mapping) bool {
 	}
 	kind, err := f.find(new(m.Form()))
 	return errors.Join(err, f.close()) == nil && kind == dataset.FormatParquet
+}
+
+// IsEmpty reports whether a regular file has no content after unpacking, apart from white space, a
+// byte order mark, and the quotes that pandas writes for a table without columns.
+func IsEmpty(path string) bool {
+	const maxSize = 1 << 10 // This leaves room for the headers of an archive.
+	info, err := os.Stat(path)
+	if path == dataset.Stdin || err != nil || !info.Mode().IsRegular() || info.Size() > maxSize {
+		return false
+	}
+	f, err := open(path, nil)
+	if err != nil {
+		return false
+	}
+	var text []byte
+	_, err = f.find(&dataset.Form{Format: dataset.FormatCSV})
+	if err == nil {
+		text, err = io.ReadAll(io.LimitReader(f.r, maxSize))
+	}
+	return errors.Join(err, f.close()) == nil && len(text) < maxSize && strings.Trim(string(text), "\ufeff \t\r\n\"") == ""
 }
 
 // workbook opens a sheet of a workbook.

@@ -52,6 +52,9 @@ type Options struct {
 	MaxErrors int
 	// DryRun checks every row and writes nothing; the sink may be nil.
 	DryRun bool
+	// AfterOthers says that the command has imported other files, so that an error must not claim
+	// that nothing at all was written.
+	AfterOthers bool
 	// Keep gets what a dry run reads, for an import that need not read it again. May be nil.
 	Keep *Kept
 	// Limits makes a dry run check the limits of the destination. Set it only with DryRun.
@@ -193,7 +196,7 @@ func run(ctx context.Context, src dataset.Source, sink Sink, o Options, hand fun
 	s := im.summary()
 	s.Elapsed = time.Since(start)
 	if err != nil {
-		return s, fmt.Errorf("%s: %w", s.broken(o.DryRun, err), err)
+		return s, fmt.Errorf("%s: %w", s.broken(&o, err), err)
 	}
 	if o.DryRun && o.Keep != nil {
 		o.Keep.finish(im, &s)

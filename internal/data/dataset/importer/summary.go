@@ -77,12 +77,24 @@ type Summary struct {
 	Elapsed          time.Duration
 }
 
-// broken says how far an import came before an error: what is written, and what may be.
-func (s *Summary) broken(dry bool, err error) string {
-	if dry {
-		return fmt.Sprintf("the check stopped after %d rows, nothing was written", s.Rows)
+// NothingWritten says that a failed file has changed nothing. See Options.AfterOthers.
+func NothingWritten(afterOthers bool) string {
+	if afterOthers {
+		return "nothing of this file was written"
 	}
-	text := fmt.Sprintf("the import stopped after %d rows: ", s.Rows)
+	return ErrNotWritten.Error()
+}
+
+// broken says how far an import came before an error: what is written, and what may be.
+func (s *Summary) broken(o *Options, err error) string {
+	if o.DryRun {
+		return fmt.Sprintf("the check stopped after %d rows, %s", s.Rows, NothingWritten(o.AfterOthers))
+	}
+	subject := "the import"
+	if o.AfterOthers {
+		subject = "the import of this file"
+	}
+	text := fmt.Sprintf("%s stopped after %d rows: ", subject, s.Rows)
 	if s.Prefix.Rows > 0 {
 		text += fmt.Sprintf("the first %d (to line %d) are stored, ", s.Prefix.Rows, s.Prefix.Line)
 	}

@@ -34,6 +34,13 @@ func (s *Survey) Found() bool { return s != nil && s.found }
 // Complete reports whether further rows cannot change the settings of a table.
 func (s *Survey) Complete(t *protocol.Table) bool { return !s.needsRows(t) && !s.needsColumn() }
 
+// Decides reports whether the files that were read give a table each setting that it has left open.
+// Unlike Complete, it accepts a cadence from a small sample.
+func (s *Survey) Decides(t *protocol.Table) bool {
+	hasCadence := cmp.Or(t.Cadence, s.cadence(t)) != protocol.CadenceUnknown
+	return hasCadence && !s.needsColumn() && (len(t.ReportTypes) == 0 || s.listed)
+}
+
 func (s *Survey) needsColumn() bool { return s.Wanted != "" && !s.found }
 
 func (s *Survey) needsRows(t *protocol.Table) bool {
