@@ -3,6 +3,7 @@ package catalog_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
@@ -106,6 +107,37 @@ func TestApplyThroughAGatewayToShards(t *testing.T) {
 	for _, n := range c.Nodes {
 		operator{t, n.Native}.has(before)
 	}
+	importDirectory(o)
+}
+
+// importDirectory gives a table on several shards the library's figures, and undoes the import of
+// a directory into it.
+func importDirectory(o operator) {
+	const stocks = 12
+	directory := func(rows string) string {
+		dir := o.t.TempDir()
+		for n := range stocks {
+			if err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("S%02d.csv", n)), []byte("date,close\n"+rows), 0o600); err != nil {
+				o.t.Fatal(err)
+			}
+		}
+		return dir
+	}
+	const load = "import -create -table bars -placement split -subject ={file} -date date "
+	o.run(load+directory("2024-01-02,8\n2024-01-03,10\n"), "", 0, "12 files: import ")
+	o.run("catalog library all -apply -adjusted -role close=bars.close", "", 0, "applied")
+	hasReturn := func(want string) {
+		o.t.Helper()
+		if out := o.run("screen -table bars -o csv -limit 100 -columns return_1d", "", 0, ""); strings.Count(out, ","+want+"\n") != stocks {
+			o.t.Fatalf("want the return %s for %d stocks:\n%s", want, stocks, out)
+		}
+	}
+	hasReturn("0.25")
+	out := o.run(load+directory("2024-01-03,16\n2024-01-04,24\n"), "", 0, "12 files: import ")
+	hasReturn("0.5")
+	_, id, _ := strings.Cut(out, "-undo ")
+	o.run("import -yes -undo "+strings.Fields(id)[0], "", 0, "left 0 reports")
+	hasReturn("0.25")
 }
 
 func deploy(o operator) {
