@@ -58,6 +58,7 @@ type Conn struct {
 		waiting int      // bytes of pending and large
 		unsent  int      // bytes that gnet holds, as last seen by the loop
 		writing int      // bytes of a large reply that a worker writes
+		torn    bool     // The peer has only a part of a worker's reply, so the rest must be written first.
 		hangup  bool     // the connection closes after these replies
 		slow    bool     // too many replies waited and were discarded; the connection is to close
 		quiet   bool     // the loop has written everything before the reply; Ordered: and has no further input

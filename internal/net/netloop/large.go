@@ -25,13 +25,13 @@ func (c *Conn) lend() {
 	c.mu.quiet = c.lent
 }
 
-// reclaim takes back a connection that the loop has lent, and reports whether it could. While a
-// worker writes it cannot: out then waits behind that reply, and if over is set the connection
-// closes after out.
+// reclaim takes back a connection that the loop has lent, and reports whether it could. It cannot
+// while a worker writes, or has left the rest of a reply that the loop has not taken yet. Then out
+// waits behind that reply, and if over is set the connection closes after out.
 func (c *Conn) reclaim(out []byte, over bool) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.mu.writing == 0 {
+	if c.mu.writing == 0 && !c.mu.torn {
 		c.lent, c.mu.quiet = false, false
 		return true
 	}
@@ -96,6 +96,7 @@ func (c *Conn) wroteLarge(rest []byte) (next []byte, wake bool) {
 	defer c.mu.Unlock()
 	defer c.count()
 	c.mu.writing = 0
+	c.mu.torn = len(rest) > 0
 	switch {
 	case c.gone || c.mu.slow:
 		return nil, c.mu.slow && !c.gone && !c.woken.Swap(true)

@@ -78,6 +78,22 @@ func TestLoopHasTheRestOfWhatAWorkerWrites(t *testing.T) {
 	}
 }
 
+// The loop may have produced a response while the worker wrote. If the worker then stops in the
+// middle of a frame, that response must wait behind the rest of the frame.
+func TestLoopDoesNotWriteIntoAPartlyWrittenResponse(t *testing.T) {
+	large, short := make([]byte, 16<<20), []byte{1}
+	c, fd, _ := borrowed(t, len(large))
+	if kept, wake := c.writeLarge(fd, large); !kept || !wake {
+		t.Fatalf("kept %v, wake %v; want the loop to have the rest", kept, wake)
+	}
+	if c.reclaim(short, false) {
+		t.Fatal("the loop may write before the rest of the large response")
+	}
+	if !bytes.Equal(c.mu.pending, short) || c.mu.waiting != len(c.mu.large[0])+len(short) {
+		t.Errorf("%v is pending, and %d bytes wait", c.mu.pending, c.mu.waiting)
+	}
+}
+
 // An idle connection must not keep the memory of the replies that it had.
 func TestConnectionForgetsWhatAWorkerHasWritten(t *testing.T) {
 	first := make([]byte, maxCopied+1)

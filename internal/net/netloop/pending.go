@@ -174,6 +174,7 @@ func (c *Conn) take() pending {
 	c.mu.unsent = unsent + c.mu.waiting
 	c.mu.waiting = 0
 	c.mu.large = nil
+	c.mu.torn = false
 	if len(p.replies) > 0 {
 		c.mu.pending, c.mu.spare = c.mu.spare[:0], nil
 		if size := cap(p.replies); size <= maxKeptByStream || size <= maxKept && c.streams.Load() == 0 {
