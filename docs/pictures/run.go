@@ -70,8 +70,11 @@ func describeRun(r *compare.Report) string {
 		peers = append(peers, p.Name+" "+p.Version)
 	}
 	slices.Sort(peers)
-	return fmt.Sprintf("- **Version:** %s, measured on %s.\n- **Machine:** %s.\n- **Peers:** %s.\n",
-		r.Version, r.When.Format(time.DateOnly), describeMachine(&r.Machine), strings.Join(slices.Compact(peers), ", "))
+	text := fmt.Sprintf("- **Version:** %s, measured on %s.\n- **Machine:** %s.\n", r.Version, r.When.Format(time.DateOnly), describeMachine(&r.Machine))
+	if len(peers) > 0 {
+		text += fmt.Sprintf("- **Peers:** %s.\n", strings.Join(slices.Compact(peers), ", "))
+	}
+	return text
 }
 
 func describeMachine(m *compare.Machine) string {
