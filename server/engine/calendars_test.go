@@ -37,6 +37,12 @@ func rigTime(days int, clock string) int64 {
 }
 
 func openRigOfCalendars(t *testing.T, now int64, o engine.Options) *rigOfCalendars {
+	r := openEmptyRigOfCalendars(t, now, o)
+	r.define(protocol.Table{Name: "px", Cadence: protocol.CadenceDay, Indicators: []protocol.Indicator{{ID: "close"}, {ID: "volume"}, {ID: "quoted_at"}}})
+	return r
+}
+
+func openEmptyRigOfCalendars(t *testing.T, now int64, o engine.Options) *rigOfCalendars {
 	r := &rigOfCalendars{t: t, now: now, o: o}
 	var err error
 	if r.store, err = store.Open("data", store.Options{FS: vfs.NewMem()}); err != nil {
@@ -44,7 +50,6 @@ func openRigOfCalendars(t *testing.T, now int64, o engine.Options) *rigOfCalenda
 	}
 	t.Cleanup(func() { r.store.Close() })
 	r.restart()
-	r.define(protocol.Table{Name: "px", Cadence: protocol.CadenceDay, Indicators: []protocol.Indicator{{ID: "close"}, {ID: "volume"}, {ID: "quoted_at"}}})
 	return r
 }
 

@@ -43,15 +43,32 @@ func (e *Engine) stalenessOf(tables []string) protocol.Staleness {
 // the list. It is for the node.
 func (e *Engine) LateTables() []protocol.TableDelay { return e.calendars.Verdicts().Late }
 
-// tableDelays returns the verdict on each table of a root.
+// tableDelays returns the verdict on each table of a root. An unused table is never delayed.
 func (e *Engine) tableDelays(rt *derived.Root) (all []protocol.TableDelay) {
 	for slot := range rt.Slots() {
 		if t := rt.Catalog().Table(slot); t != model.DeletedTable {
-			all = append(all, protocol.TableDelay{Number: t.Number, Table: t.Name, Stale: e.stalenessOf([]string{t.Name})})
+			delay := protocol.TableDelay{Number: t.Number, Table: t.Name}
+			if !isUnusedBuiltIn(rt, slot) {
+				delay.Stale = e.stalenessOf([]string{t.Name})
+			}
+			all = append(all, delay)
 		}
 	}
 	slices.SortFunc(all, func(a, b protocol.TableDelay) int { return cmp.Compare(a.Number, b.Number) })
 	return all
+}
+
+// builtInTables has the names of the tables in conf/catalog.ini, by their numbers.
+var builtInTables = map[uint32]string{1: "finance", 2: "table2", 3: "table3"}
+
+// isUnusedBuiltIn reports whether a table exists only because each new node has it. A calendar or a
+// feed shows that somebody expects reports, and other shards may have those of a split table.
+func isUnusedBuiltIn(rt *derived.Root, slot int) bool {
+	t := rt.Catalog().Table(slot)
+	if builtInTables[t.Number] != t.Name || rt.Table(slot).ReportCount() > 0 || len(t.Calendars) > 0 || rt.Partial(slot) {
+		return false
+	}
+	return !slices.ContainsFunc(rt.Feeds(), func(f protocol.Feed) bool { return f.Table == t.Name })
 }
 
 // Delayed reports whether a feed has stopped or a table is late. It is for the node.

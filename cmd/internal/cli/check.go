@@ -104,6 +104,9 @@ func (c *checker) run(ctx context.Context, format string) error {
 		return fmt.Errorf("%w: findings %d, subjects %d", errSuspicious, sum.Findings, sum.Flagged)
 	case len(doubtful) > 0:
 		fmt.Fprintf(c.Err, "findings of the library's checks: %d; they do not change the exit status\n", len(doubtful))
+	case sum.Reports == 0:
+		fmt.Fprintln(c.Err, "nothing was checked: the table has no reports, or none that the flags select; "+
+			"name another table with -table (kamaitachi catalog list shows them)")
 	case len(warnings) > 0:
 		fmt.Fprintln(c.Err, "no findings besides the warnings")
 	default:

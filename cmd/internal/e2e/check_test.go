@@ -32,6 +32,7 @@ func TestCheckFindsTheKnownErrorsForARestrictedReader(t *testing.T) {
 		status     int
 	}{
 		{"-subjects us:AAPL", "no findings", 0}, {"-table table2", "alice", 1}, {"-table nothing", "unknown table", 1},
+		{"-from 1980 -to 1981", "nothing was checked", 0},
 		{"-rules years", "unknown rule", 2}, {"-o xml", "want table", 2}, {"-from 2017 -to 2016", "ends before", 2},
 	} {
 		if status, out, errs := run(t, append(check, strings.Fields(c.args)...)...); status != c.status || out != "" || !strings.Contains(errs, c.want) {
