@@ -175,8 +175,12 @@ func TestBuiltInMappingsSetKindsAndSeries(t *testing.T) {
 		if !slices.ContainsFunc(m.Roles(), func(r dataset.Role) bool { return r.Option == "declare-date" }) && table.Series == "" {
 			continue // bars and lists of stocks have no periods
 		}
-		if fromFile := m.Form().Format == dataset.FormatFacts; table.Series == "" || len(m.Kinds()) == 0 && !fromFile {
-			t.Errorf("%s: series %q, %d kinds", name, table.Series, len(m.Kinds()))
+		text, _ := maps.Text(name)
+		hasKinds := slices.ContainsFunc(strings.Fields(strings.ReplaceAll(string(text), ",", " ")), func(id string) bool {
+			return m.Indicator(id).Kind != protocol.MeasureUnknown
+		})
+		if fromFile := m.Form().Format == dataset.FormatFacts; table.Series == "" || !hasKinds && !fromFile {
+			t.Errorf("%s: series %q, has kinds: %t", name, table.Series, hasKinds)
 		}
 	}
 }

@@ -65,12 +65,11 @@ func (j *Job) readsTwice(m *dataset.Mapping) bool {
 // loadInto imports the file into a table, which may be new.
 func (f *file) loadInto(ctx context.Context, table protocol.Table, layout Layout, o dataset.SourceOptions) (err error) {
 	pass := importer.Options{MaxErrors: f.o.MaxErrors, Replace: f.o.Replace, InFlight: InFlight,
+		Mapping: o.Mapping, Indicators: map[string]protocol.Indicator{},
 		Stored: f.target.Stored, Instants: f.target.Stored, OnReject: f.report.Reject, AfterOthers: f.followsWrites()}
 	if o.Mapping != nil {
 		f.definitions.offered = o.Mapping.Formulas()
 		o.Mapping.Describe(&table)
-		pass.Kinds, pass.PerShare, pass.Shares = o.Mapping.Kinds(), o.Mapping.PerShare(), o.Mapping.Shares()
-		pass.Units, pass.Flags = o.Mapping.Units(), map[string]dataset.Flag{}
 	}
 	if err := layout.Apply(&table); err != nil {
 		return err
@@ -197,7 +196,7 @@ func (j *Job) reading() (*dataset.Mapping, error) {
 // pass reads a file once. It also returns the columns of its values.
 func (f *file) pass(ctx context.Context, to destination.Target, what string, o dataset.SourceOptions,
 	pass importer.Options) (sum importer.Summary, columns []string, err error) {
-	o.Kinds, o.Flags = pass.Kinds, pass.Flags
+	o.Indicators = pass.Indicators
 	o.OnWarning = func(text string) { f.report.Warnf(f.path, "%s", text) }
 	pass.OnWarning = o.OnWarning
 	if f.o.Create && pass.About == nil {

@@ -56,7 +56,11 @@ func (f *file) restoreAsTraded(ctx context.Context, o *dataset.SourceOptions, pa
 	}
 	if t.Splits != "" {
 		a.chooseFlags(adjusted, t)
-		maps.Copy(pass.Flags, a.flags)
+		for id, flag := range a.flags {
+			in := o.Mapping.Indicator(id)
+			in.PerShare, in.Shares = flag == dataset.FlagPerShare, flag == dataset.FlagShares
+			pass.Indicators[id] = in
+		}
 	} else if subject, day := a.firstSplit(); subject != "" {
 		f.warnOnce("adjusted", "table %s has no split ratios, so the prices stay adjusted for later splits, such as that of %s on %s, "+
 			"and a P/E or market value before a split is wrong; to store prices as traded, import into a new table", t.Name, subject, dayText(day))

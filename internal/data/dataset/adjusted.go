@@ -43,7 +43,7 @@ func (m *mappingParser) readAdjusted(s section) error {
 				return fmt.Errorf("%s = %s: [indicators] has no such indicator", flag, id)
 			case id == a.Splits || a.Flags[id] != "":
 				return fmt.Errorf("%s is given twice", id)
-			case MatchesAny(m.perShare, id) || MatchesAny(m.shares, id):
+			case FlagOf(m.Indicator(id)) != "":
 				return fmt.Errorf("%s has a flag in [kinds], which is for values that are not adjusted", id)
 			}
 			a.Flags[id] = flag

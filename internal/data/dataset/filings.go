@@ -48,9 +48,8 @@ func HasFlags(t *protocol.Table) bool {
 // Filings is a Table with one value in each row, which assembles declarations from filings and
 // knows what its indicators measure.
 type Filings interface {
-	// Kinds and Flags describe the indicators, by the names in the rows.
-	Kinds() map[string]protocol.Measure
-	Flags() map[string]Flag
+	// Indicators returns their kinds and flags, by the names in the rows.
+	Indicators() map[string]protocol.Indicator
 	// OmitUnchanged empties the values that a declaration can inherit. It precedes the first row.
 	OmitUnchanged()
 	// Choose adds the values of indicators that have alternatives, and drops the concepts that keep
@@ -67,7 +66,7 @@ func (m *mappingParser) warnedForms(s section) error {
 	return nil
 }
 
-// prepareFilings adapts filings to the destination, and adds their kinds and flags to the options.
+// prepareFilings adapts filings to the destination, and adds their indicators to the options.
 // The mapping takes precedence.
 func prepareFilings(f Filings, o *SourceOptions) {
 	m := o.Mapping
@@ -80,19 +79,16 @@ func prepareFilings(f Filings, o *SourceOptions) {
 	if form := f.ShareForm(); m.formWarnings[form] != "" && o.OnWarning != nil {
 		o.OnWarning("the company files form " + form + ": " + m.formWarnings[form])
 	}
-	kinds, flags := map[string]protocol.Measure{}, map[string]Flag{}
-	implied, stated := f.Flags(), slices.Concat(m.perShare, m.shares, m.unflagged)
-	for name, kind := range f.Kinds() {
-		id := cmp.Or(m.indicators[name], name)
-		kinds[id] = cmp.Or(KindOf(m.kinds, id), kind)
-		if !MatchesAny(stated, id) {
-			flags[id] = implied[name]
+	implied, stated := map[string]protocol.Indicator{}, slices.Concat(m.perShare, m.shares, m.unflagged)
+	for name, filed := range f.Indicators() {
+		in := m.Indicator(cmp.Or(m.indicators[name], name))
+		in.Kind = cmp.Or(in.Kind, filed.Kind)
+		if !matchesAny(stated, in.ID) {
+			in.PerShare, in.Shares = filed.PerShare, filed.Shares
+			implied[in.ID] = in
 		}
-		if o.Kinds != nil {
-			o.Kinds[id] = kinds[id]
-		}
-		if o.Flags != nil {
-			o.Flags[id] = flags[id]
+		if o.Indicators != nil {
+			o.Indicators[in.ID] = in
 		}
 	}
 	if o.Table.Amendments == protocol.AmendmentsMerge {
@@ -100,7 +96,7 @@ func prepareFilings(f Filings, o *SourceOptions) {
 	} else {
 		warnOfCopies(o)
 	}
-	warnOfFlags(o, kinds, flags)
+	warnOfFlags(o, implied)
 }
 
 // prepareChanges reports whether a mapping with changes_only leaves unchanged values to the
@@ -122,12 +118,12 @@ func warnOfCopies(o *SourceOptions) {
 }
 
 // warnOfFlags names the indicators of the destination that lack the flag of their unit.
-func warnOfFlags(o *SourceOptions, kinds map[string]protocol.Measure, flags map[string]Flag) {
+func warnOfFlags(o *SourceOptions, implied map[string]protocol.Indicator) {
 	const shown = 5
 	var changes []string
 	for _, in := range o.Table.Indicators {
-		if flag := flags[in.ID]; flag != "" && !in.Retired && flag != FlagOf(in) {
-			changes = append(changes, fmt.Sprintf("%s=%s,%s", in.ID, kinds[in.ID], flag))
+		if flag := FlagOf(implied[in.ID]); flag != "" && !in.Retired && flag != FlagOf(in) {
+			changes = append(changes, in.ID+"="+KindText(implied[in.ID]))
 		}
 	}
 	if len(changes) > 0 && o.OnWarning != nil {

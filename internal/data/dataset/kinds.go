@@ -9,22 +9,18 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Kinds returns a copy of the kinds that the mapping gives to indicators. A key is a name, or a
-// pattern in which * matches any text.
-func (m *Mapping) Kinds() map[string]protocol.Measure {
-	kinds := map[string]protocol.Measure{} // never nil, since a file may add to it
-	maps.Copy(kinds, m.kinds)
-	return kinds
+// Indicator returns a new indicator with the kind, the unit and the flag that the mapping gives it.
+// The mapping lists names, and patterns in which * matches any text. m may be nil.
+func (m *Mapping) Indicator(id string) protocol.Indicator {
+	if m == nil {
+		return protocol.Indicator{ID: id}
+	}
+	return protocol.Indicator{ID: id, Kind: lookUp(m.kinds, id), Unit: lookUp(m.units, id),
+		PerShare: matchesAny(m.perShare, id), Shares: matchesAny(m.shares, id)}
 }
 
-// PerShare returns the names and patterns of the indicators that the mapping marks as per share.
-func (m *Mapping) PerShare() []string { return slices.Clone(m.perShare) }
-
-// Shares returns the names and patterns of the indicators that it marks as numbers of shares.
-func (m *Mapping) Shares() []string { return slices.Clone(m.shares) }
-
-// MatchesAny reports whether an indicator has one of some names or patterns.
-func MatchesAny(patterns []string, id string) bool {
+// matchesAny reports whether an indicator has one of some names or patterns.
+func matchesAny(patterns []string, id string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool { return matches(pattern, id) })
 }
 
@@ -52,7 +48,7 @@ func (m *mappingParser) describe(s section) error {
 			} else if said.NotPerShare || said.NotShares {
 				m.unflagged = append(m.unflagged, id)
 			}
-			if MatchesAny(m.perShare, id) && MatchesAny(m.shares, id) {
+			if matchesAny(m.perShare, id) && matchesAny(m.shares, id) {
 				return fmt.Errorf("%s is both per_share and shares", id)
 			}
 			if said.Kind == protocol.MeasureUnknown {
@@ -67,10 +63,21 @@ func (m *mappingParser) describe(s section) error {
 	return nil
 }
 
-// KindOf returns the kind of an indicator: that of its name, or else of the longest pattern that
-// matches it. It is unknown if patterns of that length disagree.
-func KindOf(kinds map[string]protocol.Measure, id string) protocol.Measure {
-	return lookUp(kinds, id)
+func (m *mappingParser) readUnits(s section) error {
+	m.units = map[string]string{}
+	for _, key := range s.order {
+		unit := s.values[key]
+		if err := protocol.CheckText(unit); err != nil {
+			return fmt.Errorf("%s = %s: %w", key, unit, err)
+		}
+		for _, id := range list(key) {
+			if old, ok := m.units[id]; ok && old != unit {
+				return fmt.Errorf("%s is in both %s and %s", id, old, unit)
+			}
+			m.units[id] = unit
+		}
+	}
+	return nil
 }
 
 // lookUp returns the value of a name, or else of the longest pattern that matches it. It is zero if

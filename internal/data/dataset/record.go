@@ -111,11 +111,9 @@ type SourceOptions struct {
 	Create bool
 	// Mapping translates a foreign CSV; nil = canonical.
 	Mapping *Mapping
-	// Kinds receives the kinds that the file itself gives to its indicators when it is opened; pass
-	// importer.Options.Kinds. May be nil.
-	Kinds map[string]protocol.Measure
-	// Flags receives their flags likewise; pass importer.Options.Flags. May be nil.
-	Flags map[string]Flag
+	// Indicators receives the indicators that the file itself describes when it is opened; pass
+	// importer.Options.Indicators. May be nil.
+	Indicators map[string]protocol.Indicator
 	// Names opens the file of names of a mapping, by the name in the mapping. Default: none, and a
 	// mapping that needs one is an error.
 	Names func(name string) (Input, error)

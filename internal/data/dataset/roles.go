@@ -71,7 +71,7 @@ func (m *Mapping) UseOf(column string) Use {
 		return UseIgnored
 	case !m.ownNames || m.IsLong():
 		return UseNone
-	case KindOf(m.kinds, id) != 0 || UnitOf(m.units, id) != "":
+	case lookUp(m.kinds, id) != 0 || lookUp(m.units, id) != "":
 		return UseValue
 	}
 	return UseOwnName

@@ -25,10 +25,7 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 			rejected++
 			f.Rejects.Log(bad)
 		},
-		Stored: f.Record.Reports, OnBatch: f.OnBatch}
-	if m := f.Mapping; m != nil {
-		o.Kinds, o.PerShare, o.Shares, o.Units = m.Kinds(), m.PerShare(), m.Shares(), m.Units()
-	}
+		Stored: f.Record.Reports, OnBatch: f.OnBatch, Mapping: f.Mapping}
 	m := importer.MirrorOptions{Yes: yes, MovesOn: f.WaitForRows, Subjects: f.Record.Subjects, Parts: r.IsLong()}
 	r.restrict(&m)
 	m.OnExcess = func(e importer.Excess) error {

@@ -96,7 +96,7 @@ func (b *Batch) wholeReports(ctx context.Context, cells []Change) (changes []Cha
 
 // createIndicators adds the indicators that rows have named, and the table if it has had no rows.
 func (b *Batch) createIndicators(ctx context.Context) (err error) {
-	names, m := b.plan.Created()[b.created:], b.feed.Mapping
+	names := b.plan.Created()[b.created:]
 	if len(names) == 0 {
 		return nil
 	}
@@ -105,8 +105,7 @@ func (b *Batch) createIndicators(ctx context.Context) (err error) {
 		t = protocol.Table{Name: t.Name, DefaultReportType: t.DefaultReportType}
 	}
 	for _, id := range names {
-		t.Indicators = append(t.Indicators, protocol.Indicator{ID: id, Kind: dataset.KindOf(m.Kinds(), id), Unit: dataset.UnitOf(m.Units(), id),
-			PerShare: dataset.MatchesAny(m.PerShare(), id), Shares: dataset.MatchesAny(m.Shares(), id)})
+		t.Indicators = append(t.Indicators, b.feed.Mapping.Indicator(id))
 	}
 	if err := b.session.PutTables(ctx, &protocol.PutTables{Tables: []protocol.Table{t}}); err != nil {
 		return err

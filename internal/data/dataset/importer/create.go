@@ -67,9 +67,7 @@ func (i *importer) createIndicators() error {
 	i.describe(&t)
 	for _, id := range ids {
 		if !named(t.Indicators, id) {
-			t.Indicators = append(t.Indicators, protocol.Indicator{ID: id, Kind: dataset.KindOf(i.o.Kinds, id), Unit: dataset.UnitOf(i.o.Units, id),
-				PerShare: dataset.MatchesAny(i.o.PerShare, id) || i.o.Flags[id] == dataset.FlagPerShare,
-				Shares:   dataset.MatchesAny(i.o.Shares, id) || i.o.Flags[id] == dataset.FlagShares})
+			t.Indicators = append(t.Indicators, cmp.Or(i.o.Indicators[id], i.o.Mapping.Indicator(id)))
 		}
 	}
 	i.put = len(created)

@@ -32,17 +32,10 @@ type Options struct {
 	// Table is the table of the reports: the one that the source was opened with. It must have a
 	// name.
 	Table protocol.Table
-	// Kinds are those of the indicators that the import creates, by name or pattern
-	// (Mapping.Kinds).
-	Kinds map[string]protocol.Measure
-	// PerShare are the names or patterns of those that are per share (Mapping.PerShare).
-	PerShare []string
-	// Shares are those that are numbers of shares (Mapping.Shares).
-	Shares []string
-	// Units are their units, by name or pattern (Mapping.Units).
-	Units map[string]string
-	// Flags are the flags of further indicators, by name (dataset.SourceOptions.Flags).
-	Flags map[string]dataset.Flag
+	// Mapping describes the indicators that the import creates. May be nil.
+	Mapping *dataset.Mapping
+	// Indicators take precedence over Mapping, by ID (dataset.SourceOptions.Indicators).
+	Indicators map[string]protocol.Indicator
 	// About is what is known of the table and of the indicators that the import creates: those of
 	// them that the table lacks are created with the first write, described so and in this order.
 	// nil = nothing is known.

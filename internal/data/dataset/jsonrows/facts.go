@@ -206,26 +206,13 @@ func (f *Facts) nextUnplaced() error {
 	return err
 }
 
-// Kinds returns the kind of each concept.
-func (f *Facts) Kinds() map[string]protocol.Measure {
-	kinds := map[string]protocol.Measure{}
+// Indicators returns the kind of each concept, and the flag that its unit implies.
+func (f *Facts) Indicators() map[string]protocol.Indicator {
+	indicators := map[string]protocol.Indicator{}
 	for name, v := range f.typical() {
-		kinds[name] = v.kind()
+		indicators[name] = protocol.Indicator{Kind: v.kind(), PerShare: v.perShare(), Shares: v.unit == unitShares}
 	}
-	return kinds
-}
-
-// Flags returns the flags that the units of the concepts imply.
-func (f *Facts) Flags() map[string]dataset.Flag {
-	flags := map[string]dataset.Flag{}
-	for name, v := range f.typical() {
-		if v.perShare() {
-			flags[name] = dataset.FlagPerShare
-		} else if v.unit == unitShares {
-			flags[name] = dataset.FlagShares
-		}
-	}
-	return flags
+	return indicators
 }
 
 // ShareForm implements dataset.Filings.

@@ -191,7 +191,11 @@ Assets 2023-03-31 1
 Shares 2023-04-20 1`)
 	want := map[string]protocol.Measure{"Sales": protocol.MeasureFlow, "EPS": protocol.MeasureFlow, "AverageDebt": protocol.MeasureRatio,
 		"Assets": protocol.MeasureStock, "Shares": protocol.MeasureStock}
-	if diff := cmp.Diff(want, f.Kinds()); diff != "" {
+	got := map[string]protocol.Measure{}
+	for name, in := range f.Indicators() {
+		got[name] = in.Kind
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
 }
