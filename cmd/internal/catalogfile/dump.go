@@ -19,15 +19,10 @@ import (
 
 // Dump writes a catalog as a file that Read accepts.
 func Dump(w io.Writer, catalog []*protocol.Table) error {
-	tables := mapping(nil, 0)
-	for _, t := range canonical(catalog) {
-		add(tables, t.Name, tableNode(t))
-	}
 	root, exact := mapping(nil, 0), literal(true)
 	exact.LineComment = "omitted settings of these tables and indicators are reset to their defaults"
 	add(root, "exact", exact)
-	add(root, "tables", tables)
-	return encode(w, root)
+	return encode(w, root, canonical(catalog))
 }
 
 // WriteDefinitions writes tables as a file that leaves all else unchanged, below the lines of a
@@ -44,15 +39,16 @@ func WriteDefinitions(w io.Writer, comment []string, definitions []*protocol.Tab
 			return err
 		}
 	}
-	root, tables := mapping(nil, 0), mapping(nil, 0)
-	for _, t := range definitions {
-		add(tables, t.Name, tableNode(t))
-	}
-	add(root, "tables", tables)
-	return encode(w, root)
+	return encode(w, mapping(nil, 0), definitions)
 }
 
-func encode(w io.Writer, root *yaml.Node) error {
+// encode writes a file with the keys of root, and then the tables.
+func encode(w io.Writer, root *yaml.Node, tables []*protocol.Table) error {
+	byName := mapping(nil, 0)
+	for _, t := range tables {
+		add(byName, t.Name, tableNode(t))
+	}
+	add(root, "tables", byName)
 	encoder := yaml.NewEncoder(w)
 	encoder.SetIndent(2)
 	return cmp.Or(encoder.Encode(root), encoder.Close())

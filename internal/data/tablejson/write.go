@@ -4,9 +4,9 @@
 package tablejson
 
 import (
-	"bytes"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/schema"
@@ -22,7 +22,7 @@ func Append(dst []byte, t *protocol.Table) []byte {
 		in.NotPerShare = in.UnitIsPerShare() && !in.PerShare // Without the key, a copy would follow the unit.
 		return append(indicatorFields(in), field{Key: "retired", Value: &in.Retired})
 	})
-	return appendObject(dst, slices.Concat(head, schema.TableFields(t), contents(t, indicators)))
+	return append(dst, encode(slices.Concat(head, schema.TableFields(t), contents(t, indicators)))...)
 }
 
 // Describe returns the description of a table in an export. It lacks what only holds in the table's
@@ -36,7 +36,7 @@ func Describe(t *protocol.Table) []byte {
 		in.PerShare = in.PerShare && !implied
 		return optional(indicatorFields(in))
 	})
-	return appendObject(nil, append(optional(describedFields(t)), contents(t, indicators)...))
+	return []byte(encode(append(optional(describedFields(t)), contents(t, indicators)...)))
 }
 
 // describedFields returns the name and the settings that an export has.
@@ -142,42 +142,28 @@ func valueOf(f field) (value any, given bool) {
 	return f.Text(), f.Text() != ""
 }
 
-func appendObject(dst []byte, fields []field) []byte {
-	dst = append(dst, '{')
-	empty := len(dst)
-	for _, f := range fields {
-		value, given := valueOf(f)
-		if !given && !f.Always {
-			continue
-		}
-		if len(dst) > empty {
-			dst = append(dst, ',')
-		}
-		dst = append(appendValue(dst, f.Key), ':')
-		dst = appendValue(dst, value)
-	}
-	return append(dst, '}')
-}
-
-func appendValue(dst []byte, value any) []byte {
+// encode returns a result of valueOf as JSON. The keys of an object keep their order.
+func encode(value any) string {
+	var parts []string
 	switch v := value.(type) {
 	case []field:
-		return appendObject(dst, v)
-	case []any:
-		dst = append(dst, '[')
-		for i, item := range v {
-			if i > 0 {
-				dst = append(dst, ',')
+		for _, f := range v {
+			if value, given := valueOf(f); given || f.Always {
+				parts = append(parts, encode(f.Key)+":"+encode(value))
 			}
-			dst = appendValue(dst, item)
 		}
-		return append(dst, ']')
+		return "{" + strings.Join(parts, ",") + "}"
+	case []any:
+		for _, item := range v {
+			parts = append(parts, encode(item))
+		}
+		return "[" + strings.Join(parts, ",") + "]"
 	}
-	text := bytes.NewBuffer(dst)
-	encoder := json.NewEncoder(text)
+	var text strings.Builder
+	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false) // The operators < and > stay readable.
 	if err := encoder.Encode(value); err != nil {
 		panic("BUG: cannot encode a field of a table as JSON: " + err.Error())
 	}
-	return bytes.TrimSuffix(text.Bytes(), []byte("\n"))
+	return strings.TrimSuffix(text.String(), "\n")
 }
