@@ -48,8 +48,7 @@ func catalogCommand(l link) *cobra.Command {
 type catalogChange struct {
 	link     link
 	ask      confirmation
-	display  displayFlags
-	fresh    freshFlag
+	fields   fieldFlags
 	table    string
 	settings map[string]*string // by the keys of schema.Settings
 
@@ -68,8 +67,7 @@ func (c *catalogChange) flags(f *pflag.FlagSet) {
 			choices(f, s.Flag(), s.Choices...)
 		}
 	}
-	c.display.define(f, "named indicators and formulas")
-	c.fresh.define(f)
+	c.fields = newFieldFlags(f, "named indicators and formulas")
 	f.BoolVar(&c.ask.dry, "dry-run", false, "show the result and count what -keep would drop; change nothing")
 	f.BoolVar(&c.ask.yes, "yes", false, "do not ask before -keep drops reports; required in the shell, and if standard input is not a terminal")
 }
@@ -123,8 +121,7 @@ func (c *catalogChange) preview(ctx context.Context, r *destination.Remote, w *p
 	change := &w.Tables[0]
 	change.Name = tables[at].Name
 	change.Splits = byname.StoredSplits(tables, change.Splits)
-	c.display.addTo(change, tables[at])
-	if err := c.fresh.addTo(change, tables[at], c.link.Err); err != nil {
+	if err := c.fields.addTo(change, tables[at], c.link.Err); err != nil {
 		return nil, err
 	}
 	for i := range change.Indicators { // nothing is created by a misspelt name
@@ -190,11 +187,11 @@ func (c *catalogChange) warnOfUnusedTypes(ctx context.Context, to *client.Client
 
 // change returns what the arguments and flags say, without the name of the table.
 func (c *catalogChange) change(args []string) (t protocol.Table, err error) {
-	if len(args) == 0 && len(c.display.given) > 0 {
-		return t, usageError("name the indicators or formulas that get this title, unit or format")
-	}
-	if len(args) == 0 && c.fresh.given {
+	if _, hasFresh := c.fields["fresh"]; len(args) == 0 && hasFresh && len(c.fields) == 1 {
 		return t, usageError("name the formulas that get -fresh")
+	}
+	if len(args) == 0 && len(c.fields) > 0 {
+		return t, usageError("name the indicators or formulas that get this title, unit or format")
 	}
 	for _, s := range schema.Settings {
 		text := *c.settings[s.Key]
@@ -210,7 +207,7 @@ func (c *catalogChange) change(args []string) (t protocol.Table, err error) {
 	}
 	for _, arg := range args {
 		at := strings.LastIndexByte(arg, '=')
-		if at < 0 && (len(c.display.given) > 0 || c.fresh.given) {
+		if at < 0 && len(c.fields) > 0 {
 			t.Indicators = append(t.Indicators, protocol.Indicator{ID: arg})
 			continue
 		}
@@ -269,7 +266,7 @@ func printDescription(w io.Writer, t, change *protocol.Table) {
 				text += ", " + string(flag)
 			}
 			if one.Set != 0 {
-				text += displayText(in.Title, in.Unit, in.Format)
+				text += fieldsText(schema.IndicatorFields(in))
 			}
 			fmt.Fprintf(w, "%s: %s\n", in.ID, text)
 		}

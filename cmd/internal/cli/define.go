@@ -36,53 +36,12 @@ var catalogDeleteText = command.Text{
   kamaitachi catalog delete -table finance -formula current_ratio -screen cash_generators
 `}
 
-// displayFlags are -title, -unit and -format.
-type displayFlags struct {
-	given map[string]string // The names of the flags are the keys of their fields.
-}
-
-func (d *displayFlags) define(f *pflag.FlagSet, of string) {
-	d.given = map[string]string{}
-	for name, usage := range map[string]string{"title": "`title`", "unit": "`unit`", "format": "display `format` (0.00, #,##0, 0.0% or #,##0.0M)"} {
-		f.Func(name, usage+" of the "+of+`; "" = none`, func(text string) error {
-			d.given[name] = text
-			return nil
-		})
-	}
-}
-
-// describe gives an indicator or a formula the texts of the flags that were given.
-func (d *displayFlags) describe(fields []schema.Field) {
+// fieldsText returns the texts of an indicator or a formula that are not empty, each after a comma.
+func fieldsText(fields []schema.Field) (text string) {
+	layouts := map[string]string{"title": ", %s %q", "unit": ", %s %q", "format": ", %s %q", "topic": ", %s %s", "fresh": ", %s %s"}
 	for _, f := range fields {
-		if text, isGiven := d.given[f.Key]; isGiven {
-			_ = f.Parse(text) // These fields accept any text.
-		}
-	}
-}
-
-// addTo completes the write of `catalog set` to a table. Its names may also be those of formulas.
-func (d *displayFlags) addTo(change, t *protocol.Table) {
-	if len(d.given) == 0 {
-		return
-	}
-	named := change.Indicators
-	change.Indicators = nil
-	for _, in := range named {
-		if f := t.Formula(in.ID); f != nil && in == (protocol.Indicator{ID: in.ID}) {
-			change.Formulas = append(change.Formulas, *f)
-			d.describe(schema.FormulaFields(&change.Formulas[len(change.Formulas)-1]))
-			continue
-		}
-		d.describe(schema.IndicatorFields(&in))
-		change.Indicators = append(change.Indicators, in)
-	}
-}
-
-// displayText returns those of the texts that are not empty, each after a comma.
-func displayText(title, unit, format string) (text string) {
-	for _, one := range [][2]string{{"title", title}, {"unit", unit}, {"format", format}} {
-		if one[1] != "" {
-			text += fmt.Sprintf(", %s %q", one[0], one[1])
+		if layouts[f.Key] != "" && f.Text() != "" {
+			text += fmt.Sprintf(layouts[f.Key], f.Key, f.Text())
 		}
 	}
 	return text
@@ -111,11 +70,8 @@ func (l *link) changeCatalog(ctx context.Context, plan func(tables []*protocol.T
 func defineFlags(f *pflag.FlagSet, l link) command.Run {
 	l.flags(f)
 	table := f.String("table", "1", "`table` by name or number")
-	topic := f.String("topic", "", "`topic` whose subjects are the universe of functions such as pct and median; \"\" = all subjects")
-	var display displayFlags
-	display.define(f, "formulas")
-	var fresh freshFlag
-	fresh.define(f)
+	given := newFieldFlags(f, "formulas")
+	given.define(f, "topic", "`topic` whose subjects are the universe of functions such as pct and median; \"\" = all subjects")
 	return func(ctx context.Context, args []string) error {
 		formulas, err := parseFormulas(args)
 		if err != nil {
@@ -130,13 +86,11 @@ func defineFlags(f *pflag.FlagSet, l link) command.Run {
 			for i := range formulas {
 				own, did := &formulas[i], "defined"
 				if old := tables[at].Formula(own.ID); old != nil {
-					own.Title, own.Unit, own.Format, own.Topic, own.Fresh, did = old.Title, old.Unit, old.Format, old.Topic, old.Fresh, "redefined"
+					kept := *old
+					kept.Expression = own.Expression
+					*own, did = kept, "redefined"
 				}
-				display.describe(schema.FormulaFields(own))
-				if f.Changed("topic") {
-					own.Topic = *topic
-				}
-				fresh.apply(own, l.Err)
+				given.applyToFormula(own, l.Err)
 				report = append(report, fmt.Sprintf("%s %s.%s", did, tables[at].Name, formulaText(own)))
 			}
 			return []protocol.Table{{Name: tables[at].Name, Formulas: formulas}}, nil
@@ -150,14 +104,7 @@ func defineFlags(f *pflag.FlagSet, l link) command.Run {
 
 // formulaText returns a formula with its texts, on one line.
 func formulaText(f *protocol.Formula) string {
-	text := f.ID + " = " + termtext.Escape(f.Expression) + displayText(f.Title, f.Unit, f.Format)
-	if f.Topic != "" {
-		text += ", topic " + f.Topic
-	}
-	if f.Fresh != "" {
-		text += ", fresh " + f.Fresh
-	}
-	return text
+	return f.ID + " = " + termtext.Escape(f.Expression) + fieldsText(schema.FormulaFields(f))
 }
 
 // parseFormulas parses arguments of the form NAME = EXPRESSION.
@@ -234,6 +181,10 @@ func askFormulas(*pflag.FlagSet, *asked) asker {
 		}
 		return g, err
 	}
+}
+
+func hasFreshFormula(t *protocol.Table) bool {
+	return slices.ContainsFunc(t.Formulas, func(f protocol.Formula) bool { return f.Fresh != "" })
 }
 
 func textCells(texts ...string) (row []cell) {
