@@ -12,6 +12,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/importing"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
+	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 )
 
@@ -33,9 +34,9 @@ const fromUsage = "`table` or view of a PostgreSQL or MySQL database to read, as
 // layoutFlags defines the flags of a command that may create a table.
 func layoutFlags(f *pflag.FlagSet, l *importing.Layout) {
 	f.StringVar(&l.Cadence, "cadence", "", "with -create: `cadence` of a new table: quarter, month or day")
-	choices(f, "cadence", "quarter", "month", "day")
+	choices(f, "cadence", schema.Find("cadence").Choices...)
 	f.StringVar(&l.Placement, "placement", "", "with -create: `where` the reports of a new table are: everywhere, or split over the shards")
-	choices(f, "placement", "everywhere", "split")
+	choices(f, "placement", schema.Find("placement").Choices...)
 	f.StringVar(&l.MarketZone, "market-zone", "", "with -create: the `zone` whose calendar days a new table has, such as America/New_York")
 }
 

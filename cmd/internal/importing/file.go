@@ -79,7 +79,7 @@ func (f *file) loadInto(ctx context.Context, table protocol.Table, layout Layout
 	}
 	f.definitions.isNew = f.created != nil && table.Number != 0
 	if f.created != nil && table.Number == 0 {
-		table, pass.Survey = f.created.settings(table), &f.created.survey
+		table, pass.Survey = importer.Planned(table, &f.created.described), &f.created.survey
 	}
 	o.Table, pass.Table = table, table
 	if pass.About, err = f.o.About(table.Name); err != nil {

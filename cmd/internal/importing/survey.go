@@ -18,17 +18,7 @@ import (
 // newTable is what all files of a job say of the table that the job creates.
 type newTable struct {
 	survey    importer.Survey
-	described []*protocol.Table // These are the descriptions that exports contain, in the order of the files.
-}
-
-// settings returns a table with the described settings that it has left open. n may be nil.
-func (n *newTable) settings(t protocol.Table) protocol.Table {
-	if n != nil {
-		for _, about := range n.described {
-			t = importer.Planned(t, about)
-		}
-	}
-	return t
+	described protocol.Table // It has each setting from the first export that describes it.
 }
 
 // surveyFiles reads ahead in the files of a job that creates its table. A file that cannot be read
@@ -62,11 +52,11 @@ func (j *Job) surveyFiles(ctx context.Context, stdin io.Reader) error {
 		n.survey.Wanted = adjusted.Splits
 	}
 	if about == nil {
-		o.OnAbout = func(t *protocol.Table) { n.describe(byname.Renamed(t, table.Name)) }
+		o.OnAbout = func(t *protocol.Table) { n.described = importer.Planned(n.described, byname.Renamed(t, table.Name)) }
 	}
 	var unreadable error
 	for _, path := range j.paths {
-		o.Table = n.settings(importer.Planned(table, about))
+		o.Table = importer.Planned(table, cmp.Or(about, &n.described))
 		isStream := !readableTwice(path)
 		if isStream && !j.readsTwice(o.Mapping) {
 			continue
@@ -83,17 +73,11 @@ func (j *Job) surveyFiles(ctx context.Context, stdin io.Reader) error {
 			return ctx.Err()
 		}
 	}
-	if unreadable != nil && !n.survey.Decides(new(n.settings(o.Table))) {
+	if unreadable != nil && !n.survey.Decides(new(importer.Planned(o.Table, &n.described))) {
 		return fmt.Errorf("%w\nnothing was written, because the new table %s needs this file for its settings", unreadable, table.Name)
 	}
 	j.created = n
 	return nil
-}
-
-func (n *newTable) describe(about *protocol.Table) {
-	if about != nil {
-		n.described = append(n.described, about)
-	}
 }
 
 func (j *Job) surveyFile(ctx context.Context, n *newTable, path string, stdin io.Reader, o dataset.SourceOptions) error {
@@ -101,7 +85,7 @@ func (j *Job) surveyFile(ctx context.Context, n *newTable, path string, stdin io
 	if err != nil {
 		return err
 	}
-	return errors.Join(n.survey.Read(ctx, src, new(n.settings(o.Table))), src.Close())
+	return errors.Join(n.survey.Read(ctx, src, new(importer.Planned(o.Table, &n.described))), src.Close())
 }
 
 // rereadable returns the standard input with which a path can be opened any number of times. It

@@ -21,7 +21,9 @@ func Planned(t protocol.Table, about *protocol.Table) protocol.Table {
 			s.Copy(&t, about)
 		}
 	}
-	t.Calendars = about.Calendars
+	if len(t.Calendars) == 0 {
+		t.Calendars = about.Calendars
+	}
 	return t
 }
 
