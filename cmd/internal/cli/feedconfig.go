@@ -13,6 +13,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/propose"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
@@ -153,6 +154,9 @@ func (f *feedFlags) defineQuoteKeys(set *pflag.FlagSet) {
 	for name, value := range f.options.Quotes.Keys() {
 		set.StringVar(value, name, "", "")
 	}
+	for name, value := range f.options.QuoteHours.Keys() {
+		set.StringVar(value, name, "", "")
+	}
 	set.DurationVar(&f.options.QuotePoll, "quote-poll", 0, "")
 }
 
@@ -175,6 +179,8 @@ func (f *feedFlags) checkAmong(all []*feedFlags) error {
 		return errors.New("a quote-query cannot be replicated; set poll, such as poll = 30s")
 	case o.QuotePoll < 0 || o.QuotePoll > 0 && (o.Poll == 0 || o.Quotes.From == ""):
 		return errors.New("quote-poll must be positive, and applies to a polled feed with quotes")
+	case o.Quotes.From == "" && o.QuoteHours != quotes.Hours{}:
+		return errors.New("quote-hours and quote-after-close apply to quotes that complete bars; move them to the section that has the key quotes")
 	case o.Quotes.From != "" && o.Layout.Cadence != "day":
 		return errors.New("quotes complete daily bars, and need cadence = day")
 	case o.References == "":

@@ -164,6 +164,7 @@ func feedVerifyCommand(s Streams) *cobra.Command {
 			o := feeder.Options{TableName: cmp.Or(stored.Table, noTable),
 				Options: pipeline.Options{Name: stored.Name, Definition: *definition, Create: stored.Table == "", Yes: true}}
 			o.MaxErrors = -1 // count them all
+			o.QuoteHours = record.QuoteHoursOf(stored)
 			c, err := feeder.Connect(l.addr)
 			if err != nil {
 				return err

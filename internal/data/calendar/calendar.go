@@ -163,12 +163,8 @@ func (s Set) IsClosedAt(tags []protocol.Tag, instant int64) bool {
 }
 
 func (s Set) allClosed(tags []protocol.Tag, dayOf func(*Calendar) int64) bool {
-	tagged := slices.ContainsFunc(s, func(c *Calendar) bool { return c.isTagged() && c.Covers(tags) })
 	closed := false
-	for _, c := range s {
-		if c.isTagged() != tagged || !c.Covers(tags) {
-			continue
-		}
+	for c := range s.deciding(tags) {
 		if closed = c.IsClosed(dayOf(c)); !closed {
 			break
 		}

@@ -129,3 +129,31 @@ func TestInvalidCalendars(t *testing.T) {
 		t.Error("a name may be used twice")
 	}
 }
+
+// New York changes its clocks on Sunday, 14 March 2027, at 02:00.
+func TestMomentsFollowTheLocalClock(t *testing.T) {
+	day := Set{load(t, protocol.Calendar{Zone: "America/New_York", Hours: "09:30-16:00"})}
+	night := Set{load(t, protocol.Calendar{Zone: "America/New_York", Weekdays: "sat", Hours: "21:00-04:00"})}
+	always := Set{load(t, protocol.Calendar{Zone: "UTC"})}
+	for _, c := range []struct {
+		set              Set
+		instant, dayTime string
+		margin           int64
+		phase            Phase
+	}{
+		{day, "2027-03-12 13:30", "2027-03-12 13:30", 0, BeforeHours},
+		{day, "2027-03-15 13:30", "2027-03-15 13:30", 0, InHours},
+		{day, "2027-03-15 20:30", "2027-03-15 19:59:59", 0, AfterHours},
+		{day, "2027-03-16 04:00", "2027-03-16 04:00", 0, BeforeHours},
+		{day, "2027-03-16 04:00", "2027-03-15 19:59:59", 8 * 60 * 60, InHours},
+		{night, "2027-03-14 08:00", "2027-03-14 04:59:59", 0, InHours},
+		{night, "2027-03-14 08:30", "2027-03-14 04:59:59", 0, AfterHours},
+		{always, "2027-03-16 00:00:30", "2027-03-16 00:00:30", 60, InHours},
+		{always, "2027-03-13 00:30", "2027-03-13 00:30", 0, BeforeHours},
+		{nil, "2027-03-13 00:30", "2027-03-13 00:30", 0, InHours},
+	} {
+		if got, want := c.set.MomentOf(nil, at(t, c.instant), c.margin), (Moment{c.phase, at(t, c.dayTime)}); got != want {
+			t.Errorf("%s with a margin of %d s: got %+v, want %+v", c.instant, c.margin, got, want)
+		}
+	}
+}

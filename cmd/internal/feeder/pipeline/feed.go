@@ -15,6 +15,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/hiding"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/policy"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/subjects"
@@ -42,6 +43,8 @@ type Options struct {
 	Heartbeat time.Duration // between status writes, and between checks of the source's catalog
 
 	DefaultPoll bool // the user has not chosen Poll
+
+	QuoteHours quotes.Hours
 
 	Create         bool
 	Yes            bool // a copy may remove more than half of the table

@@ -42,7 +42,7 @@ func (s *Session) Claim(ctx context.Context, p *Plan) error {
 		return err
 	}
 	if f.Stage != nil {
-		f.Record.QuoteTime = f.Stage.Marker()
+		f.Record.QuoteTime, f.Record.QuoteHours = f.Stage.Marker(), f.QuoteHours
 	}
 	w, err := f.Record.Claim(ctx, table, f.Tolerance.found)
 	if err != nil {

@@ -129,6 +129,7 @@ func (b *Book) review(ctx context.Context, news func(*quoteLedger) []pipeline.Ch
 			if l.zones.settled() || time.Since(b.reported) > pipeline.SubjectsWait {
 				b.faults.Store(new(l.faults()))
 				b.reported = time.Now()
+				l.warnOfHours()
 			}
 			return b.session.WriteChanges(ctx, b.Columns(), changes)
 		})

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
-	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/internal/data/calendar"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -36,17 +34,5 @@ func (c *closedDays) note(subject *protocol.Subject) {
 			key := strings.Clone(subject.Key)
 			c.tags[key] = append(c.tags[key], one.Tag)
 		}
-	}
-}
-
-// of returns the test for the quotes of a subject, whose days are those of a zone. A calendar may
-// have another zone, so it judges the time of a quote, unless that is a mere date: a midnight.
-func (c *closedDays) of(key string, zone marketzone.Zone) (isClosed func(quotes.Quote) bool) {
-	return func(q quotes.Quote) bool {
-		at := int64(q.Values[0])
-		if len(c.set) > 0 && zone.Day(at-1) != zone.Day(at) {
-			return c.set.IsClosed(c.tags[key], q.Day)
-		}
-		return c.set.IsClosedAt(c.tags[key], at)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
+	"github.com/kamaitachi/kamaitachi/internal/data/calendar"
 )
 
 // quoteLedger turns changes of bars and of the source's quotes into changes of reports. The caller
@@ -28,6 +29,10 @@ type quoteLedger struct {
 	outdated  bool              // the rows must all be applied again
 	now       int64
 
+	// opening is the next time at which a row without a time of day begins to count.
+	opening int64
+	advice  hoursAdvice
+
 	waiting map[string]quotes.Waiting // by ID
 
 	// Only a source that is not behind can retract stored quotes that are newer than its own.
@@ -36,7 +41,7 @@ type quoteLedger struct {
 }
 
 func newQuoteLedger(p *Plan) *quoteLedger {
-	return &quoteLedger{plan: p, rows: Rows{}, ids: map[string]string{}, skipped: map[string]error{}, moves: -1,
+	return &quoteLedger{plan: p, rows: Rows{}, ids: map[string]string{}, skipped: map[string]error{}, moves: -1, opening: calendar.Never,
 		waiting: map[string]quotes.Waiting{}, zones: subjectZones{feed: p.feed}, disputed: map[string]bool{},
 		stored: storedTails{stage: p.stage, table: p.bars.Target().Name, tails: map[string]*quotes.Tail{}}}
 }
@@ -70,8 +75,8 @@ func (q *quoteLedger) prepare(ctx context.Context) error {
 func (q *quoteLedger) takeDoubtful(fresh []pipeline.Change) (changes []pipeline.Change) {
 	doubtful := map[string]bool{}
 	ids := maps.Keys(q.skipped)
-	if q.outdated {
-		ids, q.outdated = maps.Keys(q.rows), false
+	if q.outdated || q.now >= q.opening {
+		ids, q.outdated, q.opening = maps.Keys(q.rows), false, calendar.Never
 	}
 	for id := range ids {
 		doubtful[id] = true
@@ -176,12 +181,16 @@ func (q *quoteLedger) applyRow(out []pipeline.Change, id string, retracts bool) 
 		}
 		clock.Zone = zone
 	}
-	// A stored quote may be older than the calendar that closes its day.
-	tail, isClosed := q.stored.tails[key], q.zones.closed.of(key, clock.Zone)
-	out = q.appendWrites(out, key, tail.RemoveQuotes(isClosed))
+	hours := subjectHours{rule: q.plan.stage.rule, calendars: q.zones.closed.set, tags: q.zones.closed.tags[key], zone: clock.Zone, now: q.now}
+	if hours.rule.Applies {
+		clock.DayTime = hours.dayTime
+	}
+	// A stored quote may be older than the calendar or the key that rules it out.
+	tail := q.stored.tails[key]
+	out = q.appendWrites(out, key, tail.RemoveQuotes(hours.isPremature))
 	for _, earlier := range q.waiting[id] {
-		if quote, err := clock.Date(earlier); err == nil && !isClosed(quote) { // only the current row can be a fault
-			out = q.appendWrites(out, key, tail.PutQuote(quote, &clock))
+		if quote, err := clock.Date(earlier); err == nil { // only the current row can be a fault
+			out = q.appendWrites(out, key, applyQuote(tail, quote, hours.effectOf(quote), &clock))
 		}
 	}
 	delete(q.waiting, id)
@@ -190,23 +199,42 @@ func (q *quoteLedger) applyRow(out []pipeline.Change, id string, retracts bool) 
 		q.skipped[id] = err
 		return out
 	}
-	if isClosed(quote) {
+	allowed := hours.effectOf(quote)
+	q.advice.note(row, quote, &hours, allowed)
+	switch allowed {
+	case onClosedDay:
 		return out
+	case tooEarly:
+		q.opening = min(q.opening, hours.countsFrom(quote))
 	}
-	if err := clock.CheckDay(quote); err != nil {
-		q.skipped[id] = err
+	out = q.appendWrites(out, key, applyQuote(tail, quote, allowed, &clock))
+	futureDay := clock.CheckDay(quote)
+	if futureDay != nil && (allowed == startsDay || tail.HasQuote(quote.Day)) {
+		q.skipped[id] = futureDay
 	} else if clock.IsAhead(quote) {
 		f.Warn.Once("a quote in " + f.Quotes.From + " has a time in the future; check the clocks and quote-time-zone")
 	}
-	out = q.appendWrites(out, key, tail.PutQuote(quote, &clock))
 	switch {
-	case q.skipped[id] != nil || !tail.Disputes(quote):
+	case futureDay != nil || !tail.Disputes(quote):
 	case retracts:
 		out = q.appendWrites(out, key, tail.RemoveQuotes(func(stored quotes.Quote) bool { return stored.Day > quote.Day }))
 	default:
 		q.disputed[id] = true
 	}
 	return out
+}
+
+// applyQuote returns the writes of a quote with an effect.
+func applyQuote(tail *quotes.Tail, quote quotes.Quote, allowed effect, clock *quotes.Clock) []quotes.Quote {
+	switch allowed {
+	case onClosedDay:
+		return nil
+	case startsDay:
+		return tail.PutQuote(quote, clock)
+	case updatesDay:
+		return tail.UpdateQuote(quote, clock)
+	}
+	return tail.SkipQuote(quote, clock)
 }
 
 func (q *quoteLedger) appendWrites(out []pipeline.Change, key string, writes []quotes.Quote) []pipeline.Change {

@@ -7,6 +7,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
@@ -25,6 +26,9 @@ type Stage struct {
 	columns []quotes.Column // the time, and then the values
 	poll    time.Duration
 	skipped skippedQuotes // as of the last Book.Report
+
+	rule         quotes.HoursRule
+	hoursWarning atomic.Value // This is the text of the last warnOfHours, or "".
 }
 
 // skippedQuotes are the quotes that degrade a feed.
@@ -39,8 +43,12 @@ func Attach(f *pipeline.Feed, poll time.Duration) error {
 		return nil
 	}
 	columns, err := f.Quotes.Parse()
+	if err != nil {
+		return err
+	}
+	rule, err := f.QuoteHours.Parse()
 	if err == nil {
-		f.Stage = &Stage{feed: f, columns: columns, poll: cmp.Or(poll, min(f.Poll, defaultPoll))}
+		f.Stage = &Stage{feed: f, columns: columns, poll: cmp.Or(poll, min(f.Poll, defaultPoll)), rule: rule}
 	}
 	return err
 }

@@ -28,6 +28,7 @@ type quoteComparison struct {
 
 	differences map[string]quoteDifference // by ID
 	faults      []string
+	advised     bool // The warnings about all rows are logged.
 }
 
 type quoteDifference struct {
@@ -125,6 +126,10 @@ func (q *quoteComparison) compare(ctx context.Context, rows Rows) error {
 		}
 	}
 	q.faults = l.faults()
+	if !q.advised {
+		q.advised = true
+		l.warnOfHours()
+	}
 	return nil
 }
 

@@ -49,10 +49,10 @@ func (s *subjectZones) due() bool {
 	return age > zoneHeartbeats*s.feed.Heartbeat || other.Record.Status.SubjectUpdates() != s.updates
 }
 
-// settled reports whether a missing zone is a fault. A new subject gets its key before its tags.
+// settled reports whether a missing tag is a fault. A new subject gets its key before its tags.
 func (s *subjectZones) settled() bool {
 	other := s.feed.Keys.Referenced
-	return other == nil || s.feed.Quotes.Zone == "" || !other.Health.IsBusy() && other.Record.Status.SubjectUpdates() == s.updates
+	return other == nil || !s.readsTags() || !other.Health.IsBusy() && other.Record.Status.SubjectUpdates() == s.updates
 }
 
 // load reads today's tags, and reports whether they have changed.
@@ -86,10 +86,10 @@ func (s *subjectZones) note(subject *protocol.Subject) {
 	}
 }
 
-// preview adds the zones that the feed of subjects would write, for a dry run.
+// preview adds the tags that the feed of subjects would write, for a dry run.
 func (s *subjectZones) preview(ctx context.Context) error {
 	switch {
-	case s.feed.References == "" || s.feed.Quotes.Zone == "":
+	case s.feed.References == "" || !s.readsTags():
 		return nil
 	case s.feed.Keys.Referenced == nil:
 		return s.readHiding(ctx)
@@ -107,8 +107,11 @@ func (s *subjectZones) preview(ctx context.Context) error {
 		case bad: // its own feed reports it
 		case err != nil:
 			return err
-		case r.Provides(protocol.TagPrefix+s.feed.Quotes.Zone) || s.names[rec.Attributes.Key] == "":
-			s.note(&rec.Attributes.Subject)
+		default:
+			s.closed.note(&rec.Attributes.Subject)
+			if r.Provides(protocol.TagPrefix+s.feed.Quotes.Zone) || s.names[rec.Attributes.Key] == "" {
+				s.note(&rec.Attributes.Subject)
+			}
 		}
 	}
 }

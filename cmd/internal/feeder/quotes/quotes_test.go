@@ -93,7 +93,7 @@ func TestTimes(t *testing.T) {
 	} {
 		c.clock.Zone, c.clock.Now = york, 9*day
 		q, err := c.clock.Date(ReadRow(make([]Column, 1), [][]byte{[]byte(c.text)}, []cells.Type{c.typ}))
-		if err != nil || q.time() != c.time || q.Day != c.day {
+		if err != nil || q.Time() != c.time || q.Day != c.day {
 			t.Errorf("%s: %v, %v", c.text, q, err)
 		}
 	}

@@ -23,6 +23,9 @@ type Row struct {
 // Equal reports whether two rows have the same content.
 func (r Row) Equal(other Row) bool { return r.Bad == other.Bad && sameValues(r.Values, other.Values) }
 
+// IsAtMidnight reports whether the time of a row is a midnight, on its own clock or in UTC.
+func (r Row) IsAtMidnight() bool { return int64(r.Values[0])%protocol.SecondsPerDay == 0 }
+
 func sameValues(a, b []float64) bool {
 	return slices.EqualFunc(a, b, func(x, y float64) bool { return x == y || protocol.IsMissing(x) && protocol.IsMissing(y) })
 }
@@ -85,6 +88,17 @@ type Clock struct {
 	Local bool            // the source's times are on the clock of Zone
 	Now   int64
 	Lead  int64 // by which a time may follow Now
+
+	// DayTime returns the instant whose day in Zone is the trading day of a time. If it is nil,
+	// that instant is the time itself.
+	DayTime func(int64) int64
+}
+
+func (c *Clock) dayOf(at int64) int64 {
+	if c.DayTime != nil {
+		at = c.DayTime(at)
+	}
+	return c.Zone.Day(at)
 }
 
 // Date returns the report of a row that has values.
@@ -94,19 +108,19 @@ func (c *Clock) Date(r Row) (Quote, error) {
 		wall = c.Zone
 	}
 	if wall.Given() {
-		t := time.Unix(q.time(), 0).UTC()
+		t := time.Unix(q.Time(), 0).UTC()
 		q.Values = slices.Clone(r.Values)
 		q.Values[0] = float64(time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, wall.Location()).Unix())
 	}
-	if q.time() > c.Now+max(c.Lead, clockSkew) {
-		return Quote{}, fmt.Errorf("its time, %s UTC, is in the future", protocol.AppendTime(nil, q.time()))
+	if q.Time() > c.Now+max(c.Lead, clockSkew) {
+		return Quote{}, fmt.Errorf("its time, %s UTC, is in the future", protocol.AppendTime(nil, q.Time()))
 	}
-	q.Day = c.Zone.Day(q.time())
+	q.Day = c.dayOf(q.Time())
 	return q, nil
 }
 
 // IsAhead reports whether the time of a quote has not come yet.
-func (c *Clock) IsAhead(q Quote) bool { return q.time() > c.Now+clockSkew }
+func (c *Clock) IsAhead(q Quote) bool { return q.Time() > c.Now+clockSkew }
 
 // CheckDay returns an error if the day of a quote has not begun.
 func (c *Clock) CheckDay(q Quote) error {
@@ -114,7 +128,7 @@ func (c *Clock) CheckDay(q Quote) error {
 		return nil
 	}
 	return fmt.Errorf("its time, %s UTC, is on a day that has not begun, so it is stored for that day and not for today; "+
-		"check the clocks and quote-time-zone", protocol.AppendTime(nil, q.time()))
+		"check the clocks and quote-time-zone", protocol.AppendTime(nil, q.Time()))
 }
 
 // Waiting has the rows of a subject whose zone is not known yet. It keeps the last row of each

@@ -12,7 +12,8 @@ type Quote struct {
 	Values []float64 // the time in Unix seconds, and then the other columns
 }
 
-func (q Quote) time() int64 { return int64(q.Values[0]) }
+// Time returns the time of the quote in Unix seconds.
+func (q Quote) Time() int64 { return int64(q.Values[0]) }
 
 // Tail is the end of a subject's stored reports: its newest bars, and the quotes after them. Its
 // methods return the writes that keep the table equal to it, in which a Quote without values is a
@@ -101,12 +102,36 @@ func (t *Tail) RemoveBar(date int64) {
 // PutQuote applies the source's current quote. It also moves the stored quotes whose day a new zone
 // has changed, and removes those from the future that the source has corrected.
 func (t *Tail) PutQuote(current Quote, c *Clock) (writes []Quote) {
+	return t.put(t.align(current, c), current)
+}
+
+// UpdateQuote is PutQuote for a quote that may not be the first of its day.
+func (t *Tail) UpdateQuote(current Quote, c *Clock) (writes []Quote) {
+	writes = t.align(current, c)
+	if !t.HasQuote(current.Day) {
+		return writes
+	}
+	return t.put(writes, current)
+}
+
+// SkipQuote is PutQuote for a quote that is not stored. It cannot replace a corrected quote from
+// the future on its own day, so it removes that too.
+func (t *Tail) SkipQuote(current Quote, c *Clock) (writes []Quote) {
+	writes = t.align(current, c)
+	if c.IsAhead(current) {
+		return writes
+	}
+	return append(writes, t.RemoveQuotes(c.IsAhead)...)
+}
+
+// align makes the moves and removals of PutQuote.
+func (t *Tail) align(current Quote, c *Clock) (writes []Quote) {
 	var moved []Quote
 	t.quotes = slices.DeleteFunc(t.quotes, func(q Quote) bool {
 		switch {
-		case q.Day > current.Day && q.time() > current.time() && c.IsAhead(q):
-		case !c.Local && c.Zone.Day(q.time()) != q.Day:
-			moved = append(moved, Quote{c.Zone.Day(q.time()), q.Values})
+		case q.Day > current.Day && q.Time() > current.Time() && c.IsAhead(q):
+		case !c.Local && c.dayOf(q.Time()) != q.Day:
+			moved = append(moved, Quote{c.dayOf(q.Time()), q.Values})
 		default:
 			return false
 		}
@@ -114,11 +139,11 @@ func (t *Tail) PutQuote(current Quote, c *Clock) (writes []Quote) {
 		return true
 	})
 	for _, q := range moved {
-		if at := t.find(q.Day); at < 0 || t.quotes[at].time() < q.time() {
+		if at := t.find(q.Day); at < 0 || t.quotes[at].Time() < q.Time() {
 			writes = t.put(writes, q)
 		}
 	}
-	return t.put(writes, current)
+	return writes
 }
 
 // Disputes reports whether the source's current quote shows that stored quotes of later days were

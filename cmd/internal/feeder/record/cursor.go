@@ -6,6 +6,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -64,6 +65,9 @@ type Cursor struct {
 	Timeline int32  `json:"timeline,omitempty"` // of the source at the last copy
 	Storage  string `json:"storage,omitempty"`  // a digest of the partitions' files
 
+	// QuoteHours are the keys of the owner. An owner of an earlier release drops them.
+	QuoteHours quotes.Hours `json:"quote_hours,omitzero"`
+
 	Upgraded  bool       `json:"upgraded,omitempty"` // release 0.2.0 set up the feed, and Tolerated is final
 	Tolerated Conditions `json:"tolerated,omitempty"`
 	feedstate.Findings
@@ -72,6 +76,15 @@ type Cursor struct {
 func (c *Cursor) String() string {
 	text, _ := json.Marshal(c) // every field has a JSON form
 	return string(text)
+}
+
+// QuoteHoursOf returns Cursor.QuoteHours of a stored feed.
+func QuoteHoursOf(f *protocol.Feed) quotes.Hours {
+	var c Cursor
+	if json.Unmarshal([]byte(f.Cursor), &c) != nil {
+		return quotes.Hours{} // Another program may store any text.
+	}
+	return c.QuoteHours
 }
 
 // SkippedRows returns Skipped without the vanished columns, the repeated rows, HidingWaits and

@@ -46,7 +46,7 @@ func (r *Record) Claim(ctx context.Context, table string, tolerated []string) (w
 		next.Session = max(next.Session, r.session) + 1
 		next.Upgraded = next.Upgraded || next.AwaitsUpgrade()
 		next.Tolerated = newConditions(tolerated)
-		next.QuoteTime = r.QuoteTime
+		next.QuoteTime, next.QuoteHours = r.QuoteTime, r.QuoteHours
 		err := w.move(ctx, &protocol.FeedWrite{Source: d.String()}, next)
 		if err == nil {
 			r.session = next.Session

@@ -16,6 +16,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/policy"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -58,6 +59,8 @@ type Record struct {
 	Policy *policy.Policy
 	// QuoteTime is stored with each claim, so that nodes can tell quotes from bars.
 	QuoteTime string
+	// QuoteHours is stored with each claim, so that feed verify judges quotes as their feeder does.
+	QuoteHours quotes.Hours
 
 	o       Options
 	owner   string // the ID of this feeder

@@ -119,9 +119,11 @@ func completeBars(bars *section, r *rows, when field, values []string, zoneTag s
 	}
 	bars.set("quote-time", stamp, "")
 	if colkind.Words("audit").In(when.name) {
-		bars.check("is %s of %s the time of a trade? If not, a quote that is saved again on a closed day becomes that day's report.", when.name, r.table().Name)
-		bars.note("Then give the table %s a calendar in the catalog file, and the feed ignores such quotes: docs/reference/catalog.md#calendars", bars.name)
+		bars.check("is %s of %s the time of a trade? If not, a quote that is saved again overnight or on a closed day becomes that day's report.",
+			when.name, r.table().Name)
 	}
+	bars.note("A quote starts its day at any hour. To ignore those before the opening and on closed days, add quote-hours = calendar,")
+	bars.note("and give the table %s a calendar with hours in the catalog file: docs/reference/feeds.md#trading-hours", bars.name)
 	last, price := lastOf(r.table()), closeOf(bars.table())
 	free := slices.DeleteFunc(valuesOf(bars.table()), func(c *schema.Column) bool { return c == price })
 	for i, name := range values {
