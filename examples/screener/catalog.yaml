@@ -49,6 +49,10 @@ tables:
       close: {per_share: true}
       volume: {shares: true}
       dividend: {per_share: true}
+    calendars: # for quote-hours in feeds.ini; with real prices, add the holidays, every and due
+      new_york: {tag: {exchange: XNYS}, zone: America/New_York, hours: 09:30-16:00}
+      frankfurt: {tag: {exchange: XETR}, zone: Europe/Berlin, hours: 09:00-17:35}
+      shanghai: {tag: {exchange: XSHG}, zone: Asia/Shanghai, hours: "09:30-11:30, 13:00-15:00"}
     screens:
       screener: # also a stock's peers
         among: status != "delisted"

@@ -82,12 +82,14 @@ func (l *layout) awaitFeeds(count int) {
 	})
 }
 
-// applyCalendars gives each exchange its closed days, and an every unless that is 0. Nodes judge
-// every by the real clock, so the days around the real date are open at all hours.
+// applyCalendars gives each exchange its hours and closed days, and an every unless that is 0.
+// Nodes judge every by the real clock, so the days around the real date are open at all hours.
 func (l *layout) applyCalendars(every time.Duration) {
 	text := "tables:\n daily_bar:\n  calendars:\n"
-	for _, row := range l.db.Exec("SELECT mic, timezone FROM exchange") {
-		text += fmt.Sprintf("   %s:\n    tag: {exchange: %s}\n    zone: %s\n", strings.ToLower(row[0]), row[0], row[1])
+	const exchanges = `SELECT mic, timezone, string_agg(opens || '-' || closes, ', ' ORDER BY opens)
+		FROM exchange JOIN trading_hours USING (mic) GROUP BY mic, timezone ORDER BY mic`
+	for _, row := range l.db.Exec(exchanges) {
+		text += fmt.Sprintf("   %s:\n    tag: {exchange: %s}\n    zone: %s\n    hours: %s\n", strings.ToLower(row[0]), row[0], row[1], row[2])
 		if row[0] == "XNYS" {
 			text += "    closed: [" + thanksgiving + "]\n"
 		}

@@ -34,7 +34,7 @@ func TestTwoWeeksOfTheExample(t *testing.T) {
 		events []func()
 	}{
 		{"2023-11-13", []func(){a.openDay, a.misprice, a.halt, a.closeDay}},
-		{"2023-11-14", []func(){a.openDay, a.moveRates, a.closeDay}},
+		{"2023-11-14", []func(){a.passNight, a.openDay, a.moveRates, a.closeDay}},
 		{"2023-11-15", []func(){a.openDay, a.resume, a.closeDay}},
 		{"2023-11-16", []func(){a.split, a.openDay, a.closeDay, a.correctBar}},
 		{"2023-11-17", []func(){a.openDay, a.rename, a.restate, a.closeDay}},
@@ -85,6 +85,10 @@ func (a *application) closeDay() {
 
 func (a *application) weekend() {
 	a.event("quotes are saved again on a weekend", "", change{sql: a.trade()})
+}
+
+func (a *application) passNight() {
+	a.event("quotes are saved again overnight, and some trade before the opening", "", change{sql: "CALL pass_night('" + a.today + "')"})
 }
 
 // misprice writes a price in cents. Its time is ahead, so that no tick repairs it.

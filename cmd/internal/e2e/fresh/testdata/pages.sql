@@ -14,7 +14,7 @@ SELECT listing_id AS id, day AS report_date, close / splits_after(listing_id, da
 FROM (SELECT listing_id, trade_date AS day, close, volume, dividend FROM daily_bar
       UNION ALL
       SELECT listing_id, day, last, volume, NULL FROM quote q
-      WHERE is_open(mic, day) AND NOT EXISTS (SELECT FROM daily_bar WHERE listing_id = q.listing_id AND trade_date >= day)) AS traded;
+      WHERE is_open(mic, day) AND in_hours AND NOT EXISTS (SELECT FROM daily_bar WHERE listing_id = q.listing_id AND trade_date >= day)) AS traded;
 
 -- The latest filing of each quarter, as single quarters and as trailing years. No issuer skips a quarter.
 CREATE VIEW statement AS
