@@ -33,7 +33,7 @@ func StartMariaDB(t testing.TB) *Server {
 	}
 	s := newServer(t, "mysql")
 	users := s.WriteFile(t, "users.sql", "CREATE USER IF NOT EXISTS admin@'127.0.0.1' IDENTIFIED BY '"+Password+"';\n"+
-		"GRANT ALL ON *.* TO admin@'127.0.0.1';\n")
+		"GRANT ALL ON *.* TO admin@'127.0.0.1' WITH GRANT OPTION;\n")
 	// A starting server deletes the temporary tables that it finds.
 	own = append(own, "--datadir="+filepath.Join(s.dir, "data"), "--tmpdir="+s.dir)
 	s.run(t, append(install, own...)...)

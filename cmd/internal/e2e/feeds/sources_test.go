@@ -50,13 +50,7 @@ func TestMariaDBStoppedReplicaLags(t *testing.T) {
 	primary.Start(t, "--log-bin=log", "--server-id=7")
 	w := newWorld(t, replica.MariaDBDatabase(t), oneNode)
 	w.db.Exec(unmarkedTable)
-	change := "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = %s, SOURCE_USER = 'admin', SOURCE_PASSWORD = '%s'"
-	if strings.Contains(w.db.Exec("SELECT version()")[0][0], "MariaDB") {
-		change = strings.NewReplacer("REPLICATION SOURCE", "MASTER", "SOURCE", "MASTER").Replace(change)
-	} else {
-		change += ", GET_SOURCE_PUBLIC_KEY = 1"
-	}
-	w.db.Exec(fmt.Sprintf(change, primary.Port, dbtest.Password) + "; START REPLICA")
+	follow(w.db, primary.Port, "")
 	f := w.start(words(pollReports)...)
 	w.shows("fin", protocol.FeedOK)
 

@@ -68,6 +68,8 @@ type Cursor struct {
 	// QuoteHours are the keys of the owner. An owner of an earlier release drops them.
 	QuoteHours quotes.Hours `json:"quote_hours,omitzero"`
 
+	Outage Outage `json:"outage,omitzero"` // of a polled replica
+
 	Upgraded  bool       `json:"upgraded,omitempty"` // release 0.2.0 set up the feed, and Tolerated is final
 	Tolerated Conditions `json:"tolerated,omitempty"`
 	feedstate.Findings
@@ -106,6 +108,12 @@ func (c *Cursor) Inherited(cluster string) bool { return c.Cluster != "" && c.Cl
 // AwaitsUpgrade reports whether release 0.2.0 has completed a copy, and no later release has
 // followed the source since.
 func (c *Cursor) AwaitsUpgrade() bool { return c.Compared != 0 && c.Definition == "" && !c.Upgraded }
+
+// Outage describes a replica that has lost its primary, so that a restart does not end its lag.
+type Outage struct {
+	Since int64  `json:"since"` // the Unix time of the last contact
+	Link  string `json:"link"`  // a digest of what the replica had received by then
+}
 
 // Commit identifies a transaction, even among different histories of one database.
 type Commit struct {

@@ -98,6 +98,7 @@ func (r *Record) StepDown() {
 	r.session = 0
 	r.Status.SetBehind(nil)
 	r.Status.SetSourceLag(0)
+	r.Status.SetSourceStop(nil)
 	r.Status.Resume()
 }
 

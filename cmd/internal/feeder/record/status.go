@@ -16,6 +16,7 @@ type Status struct {
 	behind      atomic.Pointer[horizon]   // nil = no change is missing
 	stageDue    atomic.Pointer[time.Time] // nil = no stage polls a second table
 	sourceLag   atomic.Int64              // nanoseconds by which the source is behind its own primary
+	sourceStop  atomic.Pointer[time.Time] // from when it has not followed that primary; nil = it does
 	slotBytes   atomic.Int64
 	lastSuccess atomic.Int64 // Unix seconds
 
@@ -58,6 +59,9 @@ func (s *Status) ReportChanges() (puts, removals int64) { return s.puts.Load(), 
 // SetSourceLag notes the lag of a source that is a replica, which adds to the feed's own.
 func (s *Status) SetSourceLag(lag time.Duration) { s.sourceLag.Store(int64(lag)) }
 
+// SetSourceStop notes from when a replica has not followed its primary; nil = it follows.
+func (s *Status) SetSourceStop(since *time.Time) { s.sourceStop.Store(since) }
+
 // SetStageDue notes from when the polled table of a stage is late, however current the feed's is.
 func (s *Status) SetStageDue(due time.Time) { s.stageDue.Store(&due) }
 
@@ -98,7 +102,11 @@ func (s *Status) Lag() (lag time.Duration) {
 	if due := s.stageDue.Load(); due != nil {
 		lag = max(lag, time.Since(*due))
 	}
-	return lag + time.Duration(s.sourceLag.Load())
+	lag += time.Duration(s.sourceLag.Load())
+	if since := s.sourceStop.Load(); since != nil {
+		lag = max(lag, time.Since(*since))
+	}
+	return lag
 }
 
 func (s *Status) report(heartbeat time.Duration) protocol.FeedStatus {

@@ -21,9 +21,9 @@ type Source interface {
 	Equality(context.Context, Relation, sqldb.Column) (sqldb.Equality, error)
 	// Clock reads the clock of the source. It returns nil if the source does not disclose it.
 	Clock(context.Context) (*Clock, error)
-	// OldestTransaction returns the Unix time at which the oldest open transaction of another
-	// client has begun; 0 if none is visible. It ignores those that are older than a limit.
-	OldestTransaction(ctx context.Context, limit time.Duration) (int64, error)
+	// Transactions describes the open transactions of other clients. It ignores those that are
+	// older than a limit.
+	Transactions(ctx context.Context, limit time.Duration) (Transactions, error)
 	// Replica describes how the source follows its primary. It returns nil if it is no replica.
 	Replica(context.Context) (*Replica, error)
 	// Reach fails if the route to the source is broken.
@@ -96,16 +96,45 @@ type Clock struct {
 	Uptime int64
 }
 
+// Transactions is what a user can see of the open transactions.
+type Transactions struct {
+	Oldest int64 // the Unix time at which the oldest has begun; 0 = none is visible
+
+	// Hidden says that the user cannot see those of other users. Grant then has the statements that
+	// show them. If no privilege would help, Failure has the server's reason instead.
+	Hidden         bool
+	Grant, Failure string
+}
+
 // Replica is the state of a read replica. A server gives either positions or Lag.
 type Replica struct {
 	Stopped        bool          // it does not receive its primary's log, or does not apply it
 	Known, Applied uint64        // the end of that log as far as it knows, and its own position
 	Age            time.Duration // of the last applied transaction; 0 = unknown
 	Lag            time.Duration // by its own account
+	Links          []Link
 
 	Unknown bool   // the user may see none of the above
 	Warning string // says what the user may not see; "" = the user sees all
+	Grant   string // the statements that end the warning; "" = none are known
 }
+
+// Link is the connection of a replica to one of its primaries. A duration of 0 is unknown.
+type Link struct {
+	Name string
+	Down bool // the replica is known to receive nothing
+
+	// Progress changes when the replica receives a part of the log. If Heartbeat is set, an idle
+	// primary also changes it at that interval.
+	Progress  string
+	Heartbeat time.Duration
+
+	Silence time.Duration // the age of a message that the replica has received
+	Timeout time.Duration // the silence after which the replica gives up the connection
+}
+
+// HeartbeatGrace is how late the heartbeat of a primary may be before its link counts as lost.
+const HeartbeatGrace = 3 * time.Second
 
 // IsCurrent reports whether a source is known to have all changes. nil is a primary.
 func (r *Replica) IsCurrent() bool {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/replication"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/sqlsource"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
 
@@ -75,4 +76,13 @@ func advise(ctx context.Context, db *sqldb.Database, sections []*section) (*repl
 			return advice, err
 		}
 	}
+}
+
+// adviseOnReplica adds the grant without which the feeds of a read replica would warn.
+func adviseOnReplica(ctx context.Context, db *sqldb.Database, advice *replication.Advice) error {
+	replica, err := sqlsource.New(db).Replica(ctx)
+	if err == nil && replica != nil && replica.Grant != "" {
+		advice.Statements = append(advice.Statements, oneLine(replica.Grant)+" -- on the primary")
+	}
+	return err
 }

@@ -48,6 +48,9 @@ func Write(ctx context.Context, db *sqldb.Database, subjects string, out, notes 
 			return err
 		}
 	}
+	if err := adviseOnReplica(ctx, db, f.advice); err != nil {
+		return err
+	}
 	f.flags = flags
 	return f.write(out, notes)
 }

@@ -114,8 +114,10 @@ func (c *connection) Clock(ctx context.Context) (*source.Clock, error) {
 	return &source.Clock{Now: time.Now().Unix(), Uptime: int64(time.Since(c.db.started).Seconds())}, c.route(ctx)
 }
 
-// OldestTransaction implements source.Source. All changes are committed at once.
-func (c *connection) OldestTransaction(context.Context, time.Duration) (int64, error) { return 0, nil }
+// Transactions implements source.Source. All changes are committed at once.
+func (c *connection) Transactions(context.Context, time.Duration) (source.Transactions, error) {
+	return source.Transactions{}, nil
+}
 
 // Replica implements source.Source.
 func (c *connection) Replica(ctx context.Context) (*source.Replica, error) {

@@ -43,6 +43,11 @@ func (m *Method) Check(ctx context.Context) error {
 		if err != nil {
 			return f.Named(err)
 		}
+		replica, err := f.Origin.Replica(ctx)
+		if err != nil {
+			return f.Named(err)
+		}
+		warnOfPrivileges(f, replica)
 	}
 	return nil
 }

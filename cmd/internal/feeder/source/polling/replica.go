@@ -8,13 +8,15 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // A poll of a read replica proves only that the table equals the replica. The age of the replica's
 // last transaction is no measure of its lag, since the primary may be idle. So the lag is the time
-// for which the replica has been seen to lack a position of the log.
+// for which the replica has been seen to lack a position of the log, or the time since its last
+// contact with a primary that it has lost.
 
 const (
 	maxAwaited = 1024
@@ -38,6 +40,11 @@ type replicaLag struct {
 	lag     time.Duration   // at that reading
 	awaited []awaited       // oldest first
 	counted time.Duration   // the largest lag since the start of the last poll
+
+	contacts contacts
+	lost     *contact  // at the last reading; nil = no link was lost
+	stopped  bool      // the replica did not follow its primary at that reading
+	since    time.Time // from when it was late at that reading
 }
 
 // measure updates lag, at most about once per heartbeat.
@@ -45,30 +52,50 @@ func (r *replicaLag) measure(ctx context.Context) error {
 	if time.Since(r.readAt) < r.feed.Heartbeat/2 {
 		return nil
 	}
+	began := time.Now()
 	state, err := r.feed.Origin.Replica(ctx)
 	if err != nil {
 		return fmt.Errorf("read the lag of the source: %w", err)
 	}
-	r.lag = r.note(state).Truncate(time.Second)
+	lag := r.note(state, began)
+	r.lag, r.since = lag.Truncate(time.Second), time.Now().Add(-lag)
 	r.last, r.readAt = state, time.Now()
 	return nil
 }
 
-// note adds a reading, and returns the lag.
-func (r *replicaLag) note(state *source.Replica) time.Duration {
+// warnOfPrivileges warns of what the user cannot see of a replica.
+func warnOfPrivileges(f *pipeline.Feed, state *source.Replica) {
+	switch {
+	case state == nil || state.Warning == "":
+	case state.Grant == "":
+		f.Warn.Once(state.Warning)
+	default:
+		f.Warn.Once(state.Warning + "; on the primary, run: " + state.Grant)
+	}
+}
+
+// note adds a reading that began at some time, and returns the lag.
+func (r *replicaLag) note(state *source.Replica, began time.Time) time.Duration {
 	if state == nil {
-		r.awaited = nil
+		r.awaited, r.contacts, r.lost, r.stopped = nil, contacts{}, nil, false
 		return 0
 	}
-	if state.Warning != "" {
-		r.feed.Warn.Once(state.Warning)
-	}
+	warnOfPrivileges(r.feed, state)
+	inherited := r.feed.Record.Status.Lag()
+	r.lost = r.contacts.note(state.Links, began, r.feed.Record.Known().Outage, inherited)
+	r.stopped = state.Stopped || r.lost != nil
 	next := awaited{state.Known, time.Now()}
-	if state.Stopped {
+	if r.stopped {
 		next.position = unknownPosition
 	}
-	if r.readAt.IsZero() { // a new session must not lower the lag
-		next.since = next.since.Add(-max(state.Age, r.feed.Record.Status.Lag()))
+	switch {
+	case r.readAt.IsZero(): // a new session must not lower the lag
+		next.since = next.since.Add(-max(state.Age, inherited))
+	case r.stopped && r.last != nil: // it may have stopped right after the last reading
+		next.since = r.since
+	}
+	if r.lost != nil && r.lost.earliest.Before(next.since) {
+		next.since = r.lost.earliest
 	}
 	n := len(r.awaited)
 	switch {
@@ -81,6 +108,9 @@ func (r *replicaLag) note(state *source.Replica) time.Duration {
 	if len(r.awaited) == 0 {
 		return state.Lag
 	}
+	if r.stopped && next.since.Before(r.awaited[0].since) {
+		r.awaited[0].since = next.since
+	}
 	lag := time.Since(r.awaited[0].since)
 	if state.Age > 0 {
 		lag = min(lag, state.Age)
@@ -92,23 +122,41 @@ func (r *replicaLag) note(state *source.Replica) time.Duration {
 func (r *replicaLag) count(ctx context.Context, s *pipeline.Session, lag time.Duration) error {
 	r.counted = lag
 	r.feed.Record.Status.SetSourceLag(lag)
+	r.noteStop()
 	var reason string
 	switch {
 	case lag <= lateHeartbeats*r.feed.Heartbeat:
-	case r.last != nil && r.last.Stopped:
+	case r.stopped:
 		reason = "the source is a replica that does not follow its primary; start its replication, or feed from the primary"
 	default:
 		reason = "the source is a replica that is behind its primary; check its replication, or feed from the primary"
 	}
-	if reason == s.SourceDelay {
-		return nil
+	next, isNews := s.Cursor, reason != s.SourceDelay
+	if reason == "" || r.lost == nil {
+		next.Outage = record.Outage{}
+	} else if next.Outage.Since == 0 {
+		next.Outage = r.lost.outage()
 	}
-	if s.SourceDelay = reason; reason == "" {
+	s.SourceDelay = reason
+	switch {
+	case isNews && reason == "":
 		r.feed.Log.Info("the source has caught up with its primary")
+	case isNews:
+		r.feed.Log.Warn(reason, "lag", lag)
+	}
+	if next.Outage == s.Cursor.Outage && (!isNews || reason == "") {
 		return nil
 	}
-	r.feed.Log.Warn(reason, "lag", lag)
-	return s.Advance(ctx, &protocol.FeedWrite{}, s.Cursor)
+	return s.Advance(ctx, &protocol.FeedWrite{}, next)
+}
+
+// noteStop lets the feed's lag grow between two readings while the replica is stopped.
+func (r *replicaLag) noteStop() {
+	if r.stopped {
+		r.feed.Record.Status.SetSourceStop(new(r.since.Add(-time.Second))) // nodes round a lag down to seconds
+	} else {
+		r.feed.Record.Status.SetSourceStop(nil)
+	}
 }
 
 // watch follows a replica between two polls. Only a poll lowers the feed's lag, so it reports
@@ -123,5 +171,6 @@ func (r *replicaLag) watch(ctx context.Context, s *pipeline.Session) (recovered 
 	if r.lag > r.counted {
 		return false, r.count(ctx, s, r.lag)
 	}
+	r.noteStop()
 	return s.SourceDelay != "" && r.lag <= r.feed.Heartbeat, nil
 }

@@ -40,11 +40,12 @@ type watermark struct {
 	// An open transaction may commit rows with any time since its start.
 	ceiling  int64         // the last value before that start
 	patience time.Duration // for which a transaction holds the watermark back
+	judged   bool          // warnOfHidden has decided
 }
 
 func newWatermark(f *pipeline.Feed, p *pipeline.Plan) (*watermark, error) {
 	w := &watermark{name: f.Watermark, zone: f.Mapping.Form().Zone(), now: math.MaxInt64, warn: f.Warn.Once,
-		ceiling: math.MaxInt64, patience: f.Compare}
+		ceiling: math.MaxInt64, patience: f.Compare, judged: f.Compare <= f.Poll}
 	if w.field = slices.IndexFunc(p.Fields, func(c sqldb.Column) bool { return c.Name == w.name }); w.field < 0 {
 		return nil, fault.Stopf("-watermark %s: the source has no such column; a query must select it", w.name)
 	}
@@ -146,11 +147,39 @@ func (w *watermark) readCeiling(ctx context.Context, origin source.Source, clock
 	if w.kind == sqldb.Decimal {
 		return nil
 	}
-	began, err := origin.OldestTransaction(ctx, w.patience)
-	if w.ceiling = math.MaxInt64; began != 0 {
-		w.ceiling = w.now - (clock.Now - began) - 1
+	open, err := origin.Transactions(ctx, w.patience)
+	if err != nil {
+		return err
 	}
-	return err
+	if w.ceiling = math.MaxInt64; open.Oldest != 0 {
+		w.ceiling = w.now - (clock.Now - open.Oldest) - 1
+	}
+	if !open.Hidden || w.judged {
+		return nil
+	}
+	return w.warnOfHidden(ctx, origin, open)
+}
+
+// warnOfHidden warns that the feed cannot see the transactions of other users, unless that makes no
+// difference: the overlap may cover all that it would wait for, and no privilege shows the
+// transactions of a replica's primary.
+func (w *watermark) warnOfHidden(ctx context.Context, origin source.Source, open source.Transactions) error {
+	replica, err := origin.Replica(ctx)
+	if err != nil {
+		return err
+	}
+	w.judged = true
+	if replica != nil || time.Duration(w.overlap)*time.Second >= w.patience {
+		return nil
+	}
+	const problem = "this user cannot see the transactions of other users, so the rows of a transaction that outlasts the overlap " +
+		"arrive only with the next comparison; "
+	if open.Grant == "" {
+		w.warn(problem + "raise the overlap to the interval of comparisons, or remove the cause: " + open.Failure)
+	} else {
+		w.warn(problem + "run: " + open.Grant)
+	}
+	return nil
 }
 
 func (w *watermark) offsetAt(seconds int64) int64 {

@@ -20,11 +20,11 @@ func (busySource) Clock(context.Context) (*source.Clock, error) {
 	return &source.Clock{Now: oneOClock.Unix()}, nil
 }
 
-func (busySource) OldestTransaction(_ context.Context, limit time.Duration) (int64, error) {
+func (busySource) Transactions(_ context.Context, limit time.Duration) (source.Transactions, error) {
 	if limit < 2*time.Hour {
-		return 0, nil
+		return source.Transactions{}, nil
 	}
-	return oneOClock.Add(-2 * time.Hour).Unix(), nil
+	return source.Transactions{Oldest: oneOClock.Add(-2 * time.Hour).Unix()}, nil
 }
 
 func TestAWatermarkStaysBeforeAnOpenTransaction(t *testing.T) {

@@ -3,7 +3,6 @@ package sqlsource
 // dialect has the SQL that differs between servers, beyond what package sqldb hides.
 type dialect struct {
 	clock      []string // queries whose numbers are the fields of source.Clock
-	oldest     string   // a format for the limit of OldestTransaction in seconds; "" = there is none
 	utc        string   // follows the constant of an instant
 	sumOfTimes string   // a format for the name of a column
 }
@@ -11,10 +10,7 @@ type dialect struct {
 const sumOfNumbers = "sum(%s + 0)"
 
 var postgres = dialect{
-	clock: []string{"SELECT extract(epoch FROM now()), extract(timezone FROM now()), extract(epoch FROM now() - pg_postmaster_start_time())"},
-	oldest: "SELECT floor(extract(epoch FROM min(xact_start)))::bigint FROM pg_stat_activity WHERE datname = current_database() " +
-		"AND backend_type = 'client backend' AND pid <> pg_backend_pid() AND application_name <> 'kamaitachi' " +
-		"AND xact_start > now() - interval '%.3f s'",
+	clock:      []string{"SELECT extract(epoch FROM now()), extract(timezone FROM now()), extract(epoch FROM now() - pg_postmaster_start_time())"},
 	utc:        "+00",
 	sumOfTimes: "sum(extract(epoch FROM %s)::numeric) FILTER (WHERE isfinite(%[1]s))",
 }

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"time"
+	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
@@ -15,7 +15,8 @@ import (
 type server struct {
 	db *sqldb.Database
 	dialect
-	channels channelReader
+	channels     channelReader
+	processGrant atomic.Pointer[string] // nil until MySQL or MariaDB has denied its transactions
 }
 
 // New returns the source of a database. It opens no connection.
@@ -95,21 +96,6 @@ func (s *server) Clock(ctx context.Context) (*source.Clock, error) {
 		return nil, nil
 	}
 	return &source.Clock{Now: seconds[0], Offset: seconds[1], Uptime: seconds[2]}, nil
-}
-
-// OldestTransaction implements source.Source.
-func (s *server) OldestTransaction(ctx context.Context, limit time.Duration) (int64, error) {
-	if s.oldest == "" {
-		return 0, nil
-	}
-	rows, err := s.db.Texts(ctx, fmt.Sprintf(s.oldest, limit.Seconds()))
-	switch {
-	case sqldb.IsRejection(err), err == nil && rows[0][0] == "": // no transaction is visible
-		return 0, nil
-	case err != nil:
-		return 0, err
-	}
-	return strconv.ParseInt(rows[0][0], 10, 64)
 }
 
 // Reach implements source.Source.

@@ -1,0 +1,117 @@
+//go:build unix
+
+package feeds_test
+
+import (
+	"fmt"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
+	"github.com/kamaitachi/kamaitachi/internal/test/relay"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// follow makes a server of MySQL or MariaDB the replica of a port. options has MySQL's terms.
+func follow(replica *dbtest.Database, port, options string) {
+	change := "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = %s, SOURCE_USER = 'admin', SOURCE_PASSWORD = '%s'" + options
+	if strings.Contains(replica.Exec("SELECT version()")[0][0], "MariaDB") {
+		change = strings.NewReplacer("REPLICATION SOURCE", "MASTER", "SOURCE", "MASTER").Replace(change)
+	} else {
+		change += ", GET_SOURCE_PUBLIC_KEY = 1"
+	}
+	replica.Exec(fmt.Sprintf(change, port, dbtest.Password) + "; START REPLICA")
+}
+
+// linkTo returns a link to a server, and the port at which it starts.
+func linkTo(t *testing.T, s *dbtest.Server) (_ *relay.Link, port string) {
+	link := new(relay.Link)
+	address := relay.Start(t, "127.0.0.1:0", "127.0.0.1:"+s.Port, func(net.Conn) *relay.Link { return link })
+	return link, strings.TrimPrefix(address, "127.0.0.1:")
+}
+
+// isLateSince waits for the notice of the table, which must cover a missing change.
+func (w *world) isLateSince(change time.Time) {
+	w.Helper()
+	w.shows("fin", protocol.FeedLagging, "does not follow its primary")
+	delay, err := w.sdk.Delay(w.Context(), w.table)
+	if err != nil || delay.Code != protocol.NoticeFeedStopped || delay.Since > change.Unix() {
+		w.Fatalf("a change of %d is missing, and the delay is %+v: %v", change.Unix(), delay, err)
+	}
+}
+
+// checkLostPrimary feeds from a replica of w.db, as a user who starts without its privileges.
+func checkLostPrimary(w *world, link *relay.Link, isConnected func() bool) {
+	dryRun := words("feed " + w.url + " -dry-run -table fin -create -poll 1s -from reports -ignore id")
+	grant := printedGrant(w.T, w.run(0, dryRun, "replica"))
+	w.run(0, words("feed init "+w.url), grant)
+	w.db.Exec(grant)
+	w.cluster.Within("the grant ends the warning", func() bool { return !strings.Contains(w.run(0, dryRun), "cannot see") })
+	f := w.start(words(pollReports)...)
+	w.change("UPDATE reports SET v = 5")
+	w.shows("fin", protocol.FeedOK)
+
+	link.Set(relay.Frozen)
+	w.db.Exec("UPDATE reports SET v = 6")
+	changed := time.Now()
+	w.isLateSince(changed)
+	if !isConnected() {
+		w.Error("only the replica's timeout has shown the silence")
+	}
+	f.stop()
+	f = w.start(words(pollReports)...)
+	f.polls("fin")
+	w.isLateSince(changed)
+	link.Set(relay.Up)
+	w.shows("fin", protocol.FeedOK)
+	w.eventually(w.difference)
+
+	link.Set(relay.Frozen)
+	w.db.Exec("UPDATE reports SET v = 7")
+	changed = time.Now()
+	time.Sleep(3 * time.Second) // so that the end of the link is later than the change
+	link.Set(relay.Cut)
+	w.isLateSince(changed)
+	if strings.Contains(f.log(), "cannot see") {
+		w.Error("a user with the printed grant is warned")
+	}
+}
+
+func TestAStandbyIsLateFromItsLastContact(t *testing.T) {
+	long(t).Parallel()
+	primary := dbtest.StartPostgres(t)
+	w := newWorld(t, primary.PostgresDatabase(t), oneNode)
+	w.db.Exec(unmarkedTable)
+	w.db.Exec("ALTER SYSTEM SET wal_receiver_timeout = '30s'")
+	w.url = w.oddUser("")
+	link, port := linkTo(t, primary)
+	standby := primary.Standby(t, &dbtest.Database{Name: w.db.Name, URL: strings.Replace(w.db.URL, ":"+primary.Port, ":"+port, 1)})
+	_, address, _ := strings.Cut(standby.Address, "@")
+	login, _, _ := strings.Cut(w.url, "@")
+	w.url = login + "@" + address
+	isConnected := func() bool { return len(standby.Exec("SELECT 1 FROM pg_stat_wal_receiver WHERE status = 'streaming'")) > 0 }
+	w.cluster.Within("the standby streams", isConnected)
+	checkLostPrimary(w, link, isConnected)
+}
+
+func TestMariaDBReplicaIsLateFromItsLastContact(t *testing.T) {
+	long(t).Parallel()
+	primary, server := dbtest.StartMariaDB(t), dbtest.StartMariaDB(t)
+	primary.Kill()
+	primary.Start(t, "--log-bin=log", "--server-id=7")
+	w := newWorld(t, primary.MariaDBDatabase(t), oneNode)
+	w.db.Exec(unmarkedTable)
+	w.url = strings.Replace(w.oddUser(""), ":"+primary.Port, ":"+server.Port, 1)
+	link, port := linkTo(t, primary)
+	replica := server.MariaDBDatabase(t)
+	replica.Exec("SET GLOBAL read_only = ON")
+	follow(replica, port, ", SOURCE_HEARTBEAT_PERIOD = 2")
+	w.db.Exec("CREATE TABLE marker (n int)")
+	w.eventually(func() error {
+		_, err := replica.Try("SELECT * FROM " + w.db.Name + ".marker")
+		return err
+	})
+	checkLostPrimary(w, link, func() bool { return strings.HasPrefix(replica.Exec("SHOW REPLICA STATUS")[0][0], "Waiting for") })
+}
