@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 )
 
 // Auth is [auth]. The tokens are keys of older files: a value is refused, so that nobody takes a
@@ -123,7 +125,7 @@ func (c *Config) validateAccess() error {
 	switch {
 	case a.UsersFile != "" && a.TokenFile == "" && passesOn:
 		return &Error{Section: "auth", Key: "token_file", Err: fmt.Errorf("%w: nodes with users_file also require a token from a %s; "+
-			"create one with `kamaitachi user add -role peer -token-file FILE %s %s`", ErrConflict, s.Mode, a.UsersFile, s.Mode)}
+			"create one with `kamaitachi user add -role peer -token-file FILE %s %s`", ErrConflict, s.Mode, shellword.Quote(a.UsersFile), shellword.Quote(string(s.Mode)))}
 	case s.Loopback() || s.Insecure:
 		return nil
 	case a.UsersFile == "":

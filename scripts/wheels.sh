@@ -26,7 +26,7 @@ platform_of() {
 has_tools() { "$1" -c 'import pip, setuptools, sys, wheel; sys.exit(int(setuptools.__version__.split(".")[0]) < 77)' 2>/dev/null; }
 python=${PYTHON:-python3}
 if ! has_tools "$python"; then
-	command -v micromamba >/dev/null || { echo "$0: install the build tools: $python -m pip install -U 'setuptools>=77' wheel" >&2; exit 1; }
+	command -v micromamba >/dev/null || { echo "$0: install the build tools: $(printf %q "$python") -m pip install -U 'setuptools>=77' wheel" >&2; exit 1; }
 	tools=${XDG_CACHE_HOME:-$HOME/.cache}/kamaitachi/wheels
 	python=$tools/bin/python
 	has_tools "$python" || micromamba create -qy -p "$tools" -c conda-forge python=3.13 pip 'setuptools>=77' wheel

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/backupset"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/internal/term/progress"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -67,8 +68,8 @@ func backupTo(ctx context.Context, from *backupOrigin, location string, s Stream
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(s.Out, "%s: backup of cluster %s at index %d in %.1f s; kamaitachi verify %[1]s checks it\n", location, m.Cluster, m.Applied,
-		time.Since(began).Seconds())
+	fmt.Fprintf(s.Out, "%s: backup of cluster %s at index %d in %.1f s; kamaitachi verify %s checks it\n", location, m.Cluster, m.Applied,
+		time.Since(began).Seconds(), shellword.Operands(location))
 	return nil
 }
 

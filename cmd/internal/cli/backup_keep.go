@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/backupset"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/server/backup"
 )
 
@@ -123,6 +124,6 @@ func warnOfLostCluster(ctx context.Context, set *backupset.Set, empty backupset.
 	histories, _ := set.Histories(ctx) // pruning lists the backups too, and reports a failure
 	if i := slices.IndexFunc(histories, func(h backupset.History) bool { return !h.Of(empty.Cluster) }); i >= 0 {
 		fmt.Fprintf(w, "warning: this backup is empty; if the cluster has lost its data and was cluster %s before, use "+
-			"kamaitachi restore -addr NODE -latest DIR -cluster %[1]s\n", histories[i].Cluster)
+			"kamaitachi restore -addr NODE -latest DIR -cluster %s\n", histories[i].Cluster, shellword.Quote(histories[i].Cluster))
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/catalogfile"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
@@ -35,7 +36,7 @@ func catalogCommand(l link) *cobra.Command {
 		return command.New(t, args, func(f *pflag.FlagSet) command.Run { return flags(f, l) })
 	}
 	list := func(kind, short string, ask func(*pflag.FlagSet, *asked) asker) *cobra.Command {
-		return queryKindCommand(l, query{kind, short, ask, "\n  kamaitachi catalog " + kind})
+		return queryKindCommand(l, query{kind, short, ask, "\n  kamaitachi catalog " + shellword.Quote(kind)})
 	}
 	return command.Group(catalogText, set, list("list", "list the tables with their settings", askSettings),
 		with(catalogDefineText, command.Any, defineFlags), list("formulas", "list the formulas", askFormulas),

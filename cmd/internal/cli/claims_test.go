@@ -39,7 +39,7 @@ func TestClaimsAtTheirBoundaries(t *testing.T) {
 		{"one payment a year", "quarter", "x", "5 5 5 5 6 6 6 6", "x=ytd", ""},
 		{"annual reports", "quarter", "x,report_type", "1,q 1,q 1,q 4,y 1,q 1,q 1,q 4,y", spans + "x=ytd", "x=flow"},
 		{"growing spans", "quarter", "x,report_type", "1,q 2,h 3,n 4,y 1,q 2,h 3,n 4,y", spans + "x=flow", ""},
-		{"a quoted name", "quarter", "$(x)", "1 2 3 4 1 2 3 4", "$(x)=flow", "'$(x)'=ytd"},
+		{"a quoted name", "quarter", "$(x)", "1 2 3 4 1 2 3 4", "$(x)=flow", "'$(x)=ytd'"},
 		{"3 for 2", "day", "close,s", "50, 51,1.5", flagged, "close=not_per_share"},
 		{"2 for 3", "day", "close,s", "50, 51,0.6667", flagged, "close=not_per_share"},
 		{"a small ratio", "day", "close,s", "50, 51,1.4", flagged, ""},

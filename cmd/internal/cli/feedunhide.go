@@ -13,6 +13,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/hiding"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -82,7 +83,7 @@ func noteStillHidden(ctx context.Context, c *client.Client, dropped *protocol.Fe
 	}
 	updates, err := releaseOf(ctx, c, dropped.Name)
 	if err == nil && len(updates) > 0 {
-		_, err = fmt.Fprintf(out, "subjects that stay hidden: %d; kamaitachi feed unhide %s shows them\n", len(updates), dropped.Name)
+		_, err = fmt.Fprintf(out, "subjects that stay hidden: %d; kamaitachi feed unhide %s shows them\n", len(updates), shellword.Quote(dropped.Name))
 	}
 	return err
 }

@@ -176,7 +176,7 @@ func TestTheLibrarySetsOnlyWhatTheDataConfirms(t *testing.T) {
 			want: []string{barSettings, "f: revenue=ytd net_income=ytd eps=ytd shares=stock\n", "must have no flag: f.eps, f.shares"}},
 		"inverted ratios":      {market: plainMarket{ratio: 0.25}, want: []string{"ratios in px.split look inverted", "!-splits px.split"}},
 		"other ratios":         {market: plainMarket{ratio: 2}, want: []string{"do not change by the ratios in px.split", "!: -splits"}},
-		"cumulative factors":   {market: plainMarket{cumulative: true}, want: []string{"-role 'adj_factor=px.split'", "!-splits px.split"}},
+		"cumulative factors":   {market: plainMarket{cumulative: true}, want: []string{"-role adj_factor=px.split", "!-splits px.split"}},
 		"prices with a factor": {market: plainMarket{factor: true}, want: []string{filedSettings, "!close=per_share"}},
 		"no ratios":            {flags: " -role split=none", want: []string{"f: revenue=ytd", "!-splits px.split"}},
 		"a kind that exists":   {first: "catalog set -table f revenue=flow shares=ratio", want: []string{"f: -splits px.split net_income=ytd eps=ytd,per_share shares=shares\n"}},

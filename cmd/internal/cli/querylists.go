@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -56,7 +57,7 @@ func oneMore(f *pflag.FlagSet, limit *int) bool {
 
 // noteCut notes that a list goes on behind its last row.
 func (a *asked) noteCut(last string) {
-	a.note = fmt.Sprintf("these are the first %d; -limit -1 shows all, and -after %q the next ones", protocol.DefaultSearchLimit, last)
+	a.note = fmt.Sprintf("these are the first %d; -limit -1 shows all, and -after %s the next ones", protocol.DefaultSearchLimit, shellword.Quote(last))
 }
 
 func askTopics(f *pflag.FlagSet, a *asked) asker {

@@ -22,7 +22,7 @@ func TestAnOlderTushareTableGetsTheCommandThatShowsOriginals(t *testing.T) {
 	withoutOriginal := strings.Replace(correctedStatement, "A,20240325,20240325,20231231,5,900\n", "", 1)
 	s.pipe(withoutOriginal, 0, "import - -table t -map tushare", "!warning")
 	for _, flags := range []string{"", " -mirror"} {
-		s.pipe(correctedStatement, 0, "import - -table t -map tushare"+flags, "run: kamaitachi "+strings.Replace(remedy, types, "'"+types+"'", 1)+"'ytd:3m, ytd_adjusted:3m, ytd_before_adjustment:3m'")
+		s.pipe(correctedStatement, 0, "import - -table t -map tushare"+flags, "run: kamaitachi "+remedy+"'ytd:3m, ytd_adjusted:3m, ytd_before_adjustment:3m'")
 	}
 	s.ok(remedy + "ytd:3m,ytd_adjusted:3m,ytd_before_adjustment:3m")
 	s.ok(april, ",900\n")

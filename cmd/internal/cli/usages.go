@@ -1,6 +1,9 @@
 package cli
 
-import "github.com/kamaitachi/kamaitachi/internal/term/command"
+import (
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
+	"github.com/kamaitachi/kamaitachi/internal/term/command"
+)
 
 // The texts of help and man pages.
 
@@ -62,7 +65,7 @@ var compareText = command.Text{
 
 // peerText returns the text for a peer.
 func peerText(name, short string) command.Text {
-	return command.Text{Name: name, Args: "[flags]", Short: short, Examples: "\n  kamaitachi bench " + name +
+	return command.Text{Name: name, Args: "[flags]", Short: short, Examples: "\n  kamaitachi bench " + shellword.Quote(name) +
 		" -addr 127.0.0.1:9000 -bytes 4096\n"}
 }
 

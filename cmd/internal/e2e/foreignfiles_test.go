@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	_ "github.com/kamaitachi/kamaitachi/internal/data/dataset/sqlitedb" // links the driver "sqlite"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 )
 
 // referenceFile makes a database as the reference keeps its data in.
@@ -46,7 +48,7 @@ func TestNodeRefusesTheDatabaseOfTheReferenceAsDataDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	fresh := filepath.Join(dir, "master")
-	doImport := "kamaitachi import -db '" + fresh + "' -format sqlite '" + file + "'"
+	doImport := "kamaitachi import -db " + shellword.Quote(fresh) + " -format sqlite " + shellword.Quote(file)
 	node := []string{"node", "-set", "server.port=0", "-set", "server.native_port=0"}
 	for _, c := range []struct {
 		args []string
@@ -54,7 +56,7 @@ func TestNodeRefusesTheDatabaseOfTheReferenceAsDataDirectory(t *testing.T) {
 	}{
 		{append(node, "-db", file), doImport}, {append(node, "-set", "server.data_dir="+file), doImport},
 		{[]string{"verify", "-db", file}, doImport}, {[]string{"import", "-db", file, dump}, doImport},
-		{append(node, "-db", dump), "it is an SQL dump; load it into a database (sqlite3 finance.db < '" + dump + "')"},
+		{append(node, "-db", dump), "it is an SQL dump; load it into a database (sqlite3 finance.db < " + shellword.Quote(dump) + ")"},
 		{[]string{"import", "-db", fresh, dump}, "it is SQL, not CSV; load the dump into a database"},
 		{[]string{"import", "-db", fresh, "-format", "sqlite", dump}, "it is SQL; load the dump into a database"},
 		{[]string{"import", "-db", fresh, "-format", "csv", file}, "it is a SQLite database, not CSV"},

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
@@ -37,7 +38,8 @@ func (l Layout) applyMarketZone(t *protocol.Table) error {
 		t.MarketZone = l.MarketZone
 	default:
 		return fmt.Errorf("the market zone of table %q is %s, not %s; -market-zone and a mapping's market_zone apply to a new table, and "+
-			"kamaitachi catalog set -market-zone %[3]s changes an existing one", t.Name, cmp.Or(t.MarketZone, protocol.NoSetting), l.MarketZone)
+			"kamaitachi catalog set -market-zone %s changes an existing one", t.Name, cmp.Or(t.MarketZone, protocol.NoSetting), l.MarketZone,
+			shellword.Quote(l.MarketZone))
 	}
 	return nil
 }
@@ -59,7 +61,7 @@ func applyChoice(t *protocol.Table, key, choice string) error {
 		s.Copy(t, chosen)
 	} else if has := cmp.Or(s.Of(t).Text(), s.Default()); has != choice {
 		return fmt.Errorf("table %q has the %s %s; -%s applies to a new table, and kamaitachi catalog set -%[4]s %[5]s changes an existing one",
-			t.Name, key, has, s.Flag(), choice)
+			t.Name, key, has, s.Flag(), shellword.Quote(choice))
 	}
 	return nil
 }

@@ -67,11 +67,12 @@ func (l *legacyKinds) settle(ctx context.Context, report Messages, d destination
 	if l.ids == nil {
 		return
 	}
-	change, command := protocol.Table{Name: l.table}, "kamaitachi catalog set -table "+shellword.Quote(l.table)
+	change, kinds := protocol.Table{Name: l.table}, []string{}
 	for _, id := range l.ids {
 		change.Indicators = append(change.Indicators, protocol.Indicator{ID: id, Kind: protocol.MeasureYTD})
-		command += " " + id + "=ytd"
+		kinds = append(kinds, id+"=ytd")
 	}
+	command := "kamaitachi catalog set -table " + shellword.Quote(l.table) + " " + shellword.Operands(kinds...)
 	verb := "would become"
 	if l.obstacle == "" && !dryRun {
 		verb = "is now"

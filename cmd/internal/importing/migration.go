@@ -260,5 +260,6 @@ func (m *migration) adviseRepair(zone, reason string) {
 	to, table := m.o.Destination, shellword.Quote(m.table.Name)
 	m.report.Warnf(m.path, "every report_date is a midnight in %s, but table %s stores them as instants, because %s. Responses may show the "+
 		"wrong end_date, and a plain day in a file adds a second report. To repair the table, stop its writers and run as an admin: "+
-		"kamaitachi backup %s before-repair.kama && kamaitachi repair-dates %[4]s -table %s -market-zone %[1]s", zone, m.table.Name, reason, to, table)
+		"kamaitachi backup %s before-repair.kama && kamaitachi repair-dates %[4]s -table %s -market-zone %s", zone, m.table.Name, reason, to, table,
+		shellword.Quote(zone))
 }

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
@@ -192,9 +193,9 @@ func (j *Job) reportUndo(ctx context.Context, failed bool) {
 		}
 	}
 	if state == protocol.UndoAvailable {
-		report.Infof(path, "import %s; kamaitachi import -undo %[1]s undoes it", i.id)
+		report.Infof(path, "import %s; kamaitachi import -undo %s undoes it", i.id, shellword.Quote(i.id.String()))
 		return
 	}
-	report.Infof(path, "import %s; it cannot be undone: %s; kamaitachi delete -import %[1]s deletes only the reports that it created",
-		i.id, state.Reason())
+	report.Infof(path, "import %s; it cannot be undone: %s; kamaitachi delete -import %s deletes only the reports that it created",
+		i.id, state.Reason(), shellword.Quote(i.id.String()))
 }

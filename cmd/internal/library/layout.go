@@ -296,9 +296,9 @@ func (r *role) unfit(c *column) string {
 	set := "kamaitachi catalog set -table " + shellword.Quote(c.table.Name)
 	switch kind := c.indicator.Kind; {
 	case cadenceOf(c.table) != r.cadence():
-		return fmt.Sprintf("%s is not in a table of the cadence %s: %s -cadence %[2]s", c, r.cadence(), set)
+		return fmt.Sprintf("%s is not in a table of the cadence %s: %s -cadence %s", c, r.cadence(), set, shellword.Quote(r.cadence().String()))
 	case r.Flow && kind != protocol.MeasureFlow && kind != protocol.MeasureYTD:
-		return fmt.Sprintf("%s needs the kind flow or ytd: %s %s", c, set, shellword.Quote(c.indicator.ID+"=KIND"))
+		return fmt.Sprintf("%s needs the kind flow or ytd: %s %s", c, set, shellword.Operands(c.indicator.ID+"=KIND"))
 	}
 	return ""
 }

@@ -290,5 +290,5 @@ func (r *runner) rerunAdvice(ctx context.Context, c *expandedCheck) (string, err
 		flags += " -prefix " + shellword.Quote(prefix)
 	}
 	return fmt.Sprintf("Until then, %s is wrong for them. To make it missing, run the library again with your other flags: "+
-		"kamaitachi catalog library %s %s -apply", stored.ID, c.Sets[0], flags), nil
+		"kamaitachi catalog library %s %s -apply", stored.ID, shellword.Quote(c.Sets[0]), flags), nil
 }

@@ -55,12 +55,12 @@ func arguments(t *protocol.Table) string {
 		words = append(words, "-splits", shellword.Quote(t.Splits))
 	}
 	for _, in := range t.Indicators {
-		indicators = append(indicators, shellword.Quote(in.ID)+"="+dataset.KindText(in))
+		indicators = append(indicators, in.ID+"="+dataset.KindText(in))
 	}
-	if slices.ContainsFunc(t.Indicators, func(in protocol.Indicator) bool { return strings.HasPrefix(in.ID, "-") }) {
-		words = append(words, "--")
+	if len(indicators) > 0 {
+		words = append(words, shellword.Operands(indicators...))
 	}
-	return strings.Join(append(words, indicators...), " ")
+	return strings.Join(words, " ")
 }
 
 // leaveOpen adds the commands that make some changes, after the words that introduce them.

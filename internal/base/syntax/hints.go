@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 )
 
@@ -76,7 +77,7 @@ func functionHint(name string) string {
 	lower := strings.ToLower(name)
 	key := strings.TrimPrefix(strings.ReplaceAll(lower, "_", ""), "ts")
 	if set := LibrarySets[key]; set != "" {
-		return "; use a formula of the library, which `kamaitachi catalog library " + set + "` prints for your tables"
+		return "; use a formula of the library, which `kamaitachi catalog library " + shellword.Quote(set) + "` prints for your tables"
 	}
 	spelling := Spellings[key]
 	nearest := suggest.Hint(name, slices.Values(callNames))

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -147,9 +146,5 @@ func command(name string, table *protocol.Table, arguments string) string {
 
 // setKind returns the command that gives an indicator a kind or a flag.
 func setKind(table *protocol.Table, id, kind string) string {
-	argument := shellword.Quote(id) + "=" + kind
-	if strings.HasPrefix(id, "-") {
-		argument = "-- " + argument
-	}
-	return command("catalog set", table, argument)
+	return command("catalog set", table, shellword.Operands(id+"="+kind))
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -112,8 +113,8 @@ func prepareChanges(m *Mapping, o *SourceOptions) (inherits bool) {
 func warnOfCopies(o *SourceOptions) {
 	if o.OnWarning != nil {
 		o.OnWarning(fmt.Sprintf("table %s does not merge amendments, so later declarations get copies of unchanged values, and copied "+
-			"per-share values and share counts are not adjusted for the splits in between; run kamaitachi catalog set -table %[1]s "+
-			"-amendments merge, and import all its files again", o.Table.Name))
+			"per-share values and share counts are not adjusted for the splits in between; run kamaitachi catalog set -table %s "+
+			"-amendments merge, and import all its files again", o.Table.Name, shellword.Quote(o.Table.Name)))
 	}
 }
 
@@ -128,7 +129,7 @@ func warnOfFlags(o *SourceOptions, implied map[string]protocol.Indicator) {
 	}
 	if len(changes) > 0 && o.OnWarning != nil {
 		o.OnWarning(fmt.Sprintf("%d indicators of table %s lack the flag of their unit, and so are wrong after a split; import into a "+
-			"new table, or set each flag, as in kamaitachi catalog set -table %[2]s %s",
-			len(changes), o.Table.Name, strings.Join(changes[:min(len(changes), shown)], " ")))
+			"new table, or set each flag, as in kamaitachi catalog set -table %s %s",
+			len(changes), o.Table.Name, shellword.Quote(o.Table.Name), shellword.Operands(changes[:min(len(changes), shown)]...)))
 	}
 }

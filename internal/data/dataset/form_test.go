@@ -116,7 +116,7 @@ func TestWordsThatDoNotFit(t *testing.T) {
 		{"a,b\n", "subject=c", `there is no column "c" among "a", "b"; write a constant for all rows with =, such as =c`},
 		{"subject,2022\n", "columns=dates", "-columns dates: specify the indicator of the values: -indicator =ID"},
 		{"subject,report_date,a,b\n", "indicator=a", "-indicator a: specify the value column: -value COLUMN"},
-		{"subject,report_date,a,b,c\n", "indicator=a value=b", `"c": each row has a single value, in another column; ignore these: -ignore "c"`},
+		{"subject,report_date,a,b,c\n", "indicator=a value=b", `"c": each row has a single value, in another column; ignore these: -ignore c`},
 		{"subject,2022,x\n", "columns=dates indicator==income", `"x": not a date; ignore such columns (-ignore)`},
 		{"subject\n", "decimal=;", "-decimal ;: expected one of . ,"},
 		{"subject\n", "thousands=x", "-thousands x: expected one of . , space '"},

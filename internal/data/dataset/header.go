@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -50,14 +51,14 @@ func headerOf(fields [][]byte, m *Mapping) (header []string, err error) {
 		switch {
 		case m != nil && (m.ignores(name) || name == "" && m.ignoresAll), name == "" && i >= named && named > 0:
 		case name == "":
-			return nil, fmt.Errorf("%w: column %d has no name; name it, or ignore it: -ignore '%s' (pandas: to_csv(..., "+
+			return nil, fmt.Errorf("%w: column %d has no name; name it, or ignore it: -ignore %s (pandas: to_csv(..., "+
 				"index=False))", ErrHeader, i+1,
-				placeOf(i))
+				shellword.Quote(placeOf(i)))
 		case !utf8.ValidString(name):
 			return nil, fmt.Errorf("%w: column %d, %q, is not UTF-8; %s", ErrHeader, i+1, shown(name), toUTF8)
 		case seen[name]:
-			return nil, fmt.Errorf("%w: column %q appears twice; rename one of them, or ignore it by position: -ignore '%s'", ErrHeader,
-				shown(name), placeOf(i))
+			return nil, fmt.Errorf("%w: column %q appears twice; rename one of them, or ignore it by position: -ignore %s", ErrHeader,
+				shown(name), shellword.Quote(placeOf(i)))
 		}
 		seen[name] = true
 		header = append(header, name)
@@ -67,14 +68,14 @@ func headerOf(fields [][]byte, m *Mapping) (header []string, err error) {
 
 // otherSeparators are what files separate columns with instead of commas, how a message calls it,
 // and how the option does.
-var otherSeparators = []struct{ char, name, word string }{{";", "semicolons", "';'"}, {"\t", "tabs", "tab"}, {"|", "vertical bars", "'|'"}}
+var otherSeparators = []struct{ char, name, word string }{{";", "semicolons", ";"}, {"\t", "tabs", "tab"}, {"|", "vertical bars", "|"}}
 
 // checkSeparator refuses a header whose columns are not separated as they should be. first is its
 // first field.
 func checkSeparator(first string, fields int) error {
 	for _, s := range otherSeparators {
 		if fields == 1 && strings.Contains(first, s.char) {
-			return fmt.Errorf("%w: the first line, %q, has %s and no comma: -delimiter %s reads it", ErrHeader, shown(first), s.name, s.word)
+			return fmt.Errorf("%w: the first line, %q, has %s and no comma: -delimiter %s reads it", ErrHeader, shown(first), s.name, shellword.Quote(s.word))
 		}
 	}
 	return nil
@@ -113,7 +114,7 @@ func checkLong(created []string) error {
 	}
 	for _, name := range labels {
 		if slices.Contains(created, name) {
-			return fmt.Errorf("%w: with %q and \"value\" each row is one value: -indicator %s -value value reads it", ErrHeader, name, name)
+			return fmt.Errorf("%w: with %q and \"value\" each row is one value: -indicator %s -value value reads it", ErrHeader, name, shellword.Quote(name))
 		}
 	}
 	return nil

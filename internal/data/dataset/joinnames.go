@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -20,8 +21,8 @@ func (m *Mapping) unmentioned(names []string) error {
 			"(-date-layout)", ErrUnknownColumns, quoted(names))
 	case m.name == "":
 		return fmt.Errorf("%w: %s: each row has a single value, in another column; ignore "+
-			"these: -ignore %q", ErrUnknownColumns, quoted(names),
-			strings.Join(names, ","))
+			"these: -ignore %s", ErrUnknownColumns, quoted(names),
+			shellword.Quote(strings.Join(names, ",")))
 	case len(names) == 1:
 		return fmt.Errorf("%w %q: mapping %s does not mention it; list it under [indicators] or [ignore]%s",
 			ErrUnknownColumn, names[0], m.name, m.unlike(names))

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 )
 
@@ -88,7 +89,7 @@ func joinedLayout(name string) string {
 func datePartsIn(header []string) string {
 	parts := slices.DeleteFunc(slices.Clone(header), func(name string) bool { return dateParts[folded(name)] == "" })
 	if name := strings.Join(parts, " + "); len(parts) > 1 && joinedLayout(name) != "" {
-		return "; -date '" + name + "' joins these columns"
+		return "; -date " + shellword.Quote(name) + " joins these columns"
 	}
 	return ""
 }

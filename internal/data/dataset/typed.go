@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -110,7 +111,7 @@ func (r *Row) asNames(m *Mapping) error {
 		}
 		name, err := t.Text(borrow(field))
 		if err != nil && (m == nil || !m.mentions(placeOf(i))) {
-			return fmt.Errorf("%w: the name of column %d: %w; correct it, or ignore the column: -ignore '%s'", ErrHeader, i+1, err, placeOf(i))
+			return fmt.Errorf("%w: the name of column %d: %w; correct it, or ignore the column: -ignore %s", ErrHeader, i+1, err, shellword.Quote(placeOf(i)))
 		}
 		r.Fields[i] = []byte(name)
 	}

@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 )
 
 const (
@@ -36,12 +38,12 @@ func Secret(file string, create bool) ([]byte, error) {
 	switch text = bytes.TrimSpace(text); {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("%w: %w; copy it from another node, or create one for all nodes: (umask 077; openssl rand "+
-			"-hex 32 > %s)", ErrSecret, err, file)
+			"-hex 32 > %s)", ErrSecret, err, shellword.Quote(file))
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrSecret, err)
 	case len(text) < minSecret:
 		return nil, fmt.Errorf("%w: %s has %d bytes, at least %d are needed: (umask 077; openssl rand -hex 32 > %s)", ErrSecret, file, len(text),
-			minSecret, file)
+			minSecret, shellword.Quote(file))
 	}
 	return text, nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/crypto/argon2"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
 )
 
@@ -133,7 +134,7 @@ func ReadPrivate(file string, most int64) ([]byte, error) {
 		return nil, fmt.Errorf("%s is not a regular file", file)
 	}
 	if open := info.Mode().Perm() & othersMay; open != 0 {
-		return nil, fmt.Errorf("%s: permissions %04o allow access by other users; chmod 600 %s", file, info.Mode().Perm(), file)
+		return nil, fmt.Errorf("%s: permissions %04o allow access by other users; chmod 600 %s", file, info.Mode().Perm(), shellword.Quote(file))
 	}
 	if info.Size() > most {
 		return nil, fmt.Errorf("%s has %d bytes, the maximum is %d", file, info.Size(), most)

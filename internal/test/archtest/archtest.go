@@ -112,8 +112,9 @@ func parse(fsys fs.FS, name string) (*Source, error) {
 }
 
 // Exception excuses one place from a rule: the use of the wall clock in a file
-// ("server/engine/plan.go"), or the wording of a package ("server/engine"), or of a package and
-// those directly inside it ("server/engine/...").
+// ("server/engine/plan.go"), a value in a printed command ("conf/access.go: s.Mode"), or the
+// wording of a package ("server/engine"), or of a package and those directly inside it
+// ("server/engine/...").
 type Exception struct {
 	Name   string
 	Reason string
@@ -139,6 +140,7 @@ func Check(sources []*Source, exceptions []Exception) (faults []Fault, unused []
 		faults = append(faults, comments(s)...)
 		faults = append(faults, errorTexts(s)...)
 		faults = append(faults, clocks(s, excuse)...)
+		faults = append(faults, commands(s, excuse)...)
 		faults = append(faults, boundary(s)...)
 		faults = append(faults, panics(s)...)
 		faults = append(faults, wording(s, excuse)...)

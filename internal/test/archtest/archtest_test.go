@@ -2,6 +2,7 @@ package archtest
 
 import (
 	"os"
+	"slices"
 	"testing"
 )
 
@@ -13,7 +14,7 @@ func TestModuleKeepsTheHouseRules(t *testing.T) {
 	if len(sources) < 10 {
 		t.Fatalf("read %d files: this is not the module", len(sources))
 	}
-	faults, unused := Check(sources, wallClocks)
+	faults, unused := Check(sources, slices.Concat(wallClocks, quotedElsewhere))
 	for _, f := range append(faults, Unplaced(sources)...) {
 		t.Error(f)
 	}

@@ -225,6 +225,27 @@ func TestWordingRules(t *testing.T) {
 	}
 }
 
+func TestCommandRule(t *testing.T) {
+	for statement, unquoted := range map[string]bool{
+		`return "run kamaitachi feed drop " + name`:                                  true,
+		`return fmt.Sprintf("%s: run kamaitachi verify -db %[1]s", name)`:            true,
+		`return fmt.Sprintf("kamaitachi check -table %q", shellword.Quote(name))`:    true,
+		`return fmt.Errorf("wrong; chmod 600 '%s'", name)`:                           true,
+		`return "ignore it with -ignore " + name`:                                    true,
+		`c := "kamaitachi catalog set -title a.b"; c += " " + name; return c`:        true,
+		`return "run kamaitachi feed drop " + shellword.Quote(name)`:                 false,
+		`word := shellword.Quote(name); return "kamaitachi verify " + word`:          false,
+		`return fmt.Sprintf("kamaitachi cluster up -nodes %d", len(name))`:           false,
+		`return fmt.Sprintf("kamaitachi feed status lists the feeds; not %s", name)`: false,
+		`return fmt.Errorf("-format %q: expected csv", name)`:                        false,
+	} {
+		faults, _ := check(t, map[string]string{"p/a.go": fixture("func f(name string) any {\n\t" + statement + "\n}")})
+		if got := strings.Contains(strings.Join(faults, "\n"), "p/a.go:5: "); got != unquoted {
+			t.Errorf("%s: %q", statement, faults)
+		}
+	}
+}
+
 func TestExceptionExcusesTheWordingOfOnePackage(t *testing.T) {
 	wrong := fixture("// f tells " + "whether.\nfunc (q *lineQueue) f() {}")
 	faults, unused := check(t, map[string]string{"p/a.go": wrong, "p/q/a.go": wrong, "r/a.go": fixture(""), "s/q/a.go": wrong},

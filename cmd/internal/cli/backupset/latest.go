@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 )
 
 // Errors of Latest.
@@ -57,7 +59,7 @@ func (s *Set) Latest(ctx context.Context, id string) (History, error) {
 		if h.Of(id) {
 			matches = append(matches, h)
 		}
-		fmt.Fprintf(&choices, "\n  -cluster %s   newest %s   backups %d", h.Cluster, h.Time.Format(time.RFC3339), h.Count)
+		fmt.Fprintf(&choices, "\n  -cluster %s   newest %s   backups %d", shellword.Quote(h.Cluster), h.Time.Format(time.RFC3339), h.Count)
 	}
 	switch {
 	case len(all) == 0:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/server/backup"
 )
 
@@ -65,7 +66,7 @@ func (s Schedule) firstWait(ctx context.Context) (time.Duration, error) {
 		fmt.Fprintf(s.Err, "warning: %v; a backup is taken now; delete %s, and check its storage\n", err, h.Newest)
 		return 0, nil
 	} else if err != nil && ctx.Err() == nil {
-		fmt.Fprintf(s.Err, "warning: cannot read the newest backup: %v; try kamaitachi verify %s\n", err, h.Newest)
+		fmt.Fprintf(s.Err, "warning: cannot read the newest backup: %v; try kamaitachi verify %s\n", err, shellword.Quote(h.Newest))
 	}
 	wait := s.Every - max(time.Since(h.Time), 0)
 	fmt.Fprintf(s.Out, "%s is the newest backup; the next is due at %s\n", h.Newest, time.Now().Add(wait).UTC().Format(time.RFC3339))

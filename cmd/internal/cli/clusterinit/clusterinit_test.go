@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/test/need"
 )
 
@@ -50,7 +51,7 @@ func TestEachHostGetsOnlyItsSecrets(t *testing.T) {
 	var printed strings.Builder
 	check(t, o.Validate())
 	check(t, Write(o, &printed))
-	if text := printed.String(); strings.Contains(text, "hidden") || !strings.Contains(text, `"[2001:db8::1]:"kamaitachi-setup`) {
+	if text := printed.String(); strings.Contains(text, "hidden") || !strings.Contains(text, "'[2001:db8::1]:'kamaitachi-setup") {
 		t.Errorf("printed:\n%s", text)
 	}
 	for line, want := range map[string]string{
@@ -106,7 +107,9 @@ func TestInstallEnablesTheServicesOfAHost(t *testing.T) {
 	check(t, Write(other, io.Discard))
 	for host, unit := range map[string]string{o.Hosts[1]: "kamaitachi-feeder.service", o.Hosts[2]: "kamaitachi-backup.timer"} {
 		root := t.TempDir()
-		install := func(dir string) string { return "DESTDIR=$PWD sh " + quote(filepath.Join(dir, host, "install.sh")) }
+		install := func(dir string) string {
+			return "DESTDIR=$PWD sh " + shellword.Quote(filepath.Join(dir, host, "install.sh"))
+		}
 		sh(t, root, "install -D /bin/true usr/bin/kamaitachi && "+install(o.Dir)+" && echo edit >>etc/kamaitachi/users && "+install(o.Dir))
 		sh(t, root, "! "+install(other.Dir))
 		for line, want := range map[string]string{

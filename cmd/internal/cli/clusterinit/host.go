@@ -121,13 +121,14 @@ func assignments(prefix string, variables []string) string {
 	var text strings.Builder
 	for _, variable := range variables {
 		name, value, _ := strings.Cut(variable, "=")
-		fmt.Fprintf(&text, "%s%s=%s\n", prefix, name, quote(value))
+		fmt.Fprintf(&text, "%s%s=%s\n", prefix, name, variableValue(value))
 	}
 	return text.String()
 }
 
-// quote returns text as one word that both sh and systemd's EnvironmentFile read literally.
-func quote(text string) string {
+// variableValue returns text as a value that both sh and systemd's EnvironmentFile read literally.
+// It is not for commands, because an interactive shell expands ! inside double quotes.
+func variableValue(text string) string {
 	if strings.Trim(strings.ToLower(text), "abcdefghijklmnopqrstuvwxyz0123456789_-+.,:/") == "" {
 		return text
 	}

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/test/need"
 	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 )
@@ -62,7 +63,7 @@ func startProxyTo(t *testing.T, o Options, certsDir string, node *httptest.Serve
 	if !found {
 		t.Fatalf("no nginx command in:\n%s", &printed)
 	}
-	nginx := exec.CommandContext(t.Context(), "sh", "-c", "exec "+quote(program)+" "+args)
+	nginx := exec.CommandContext(t.Context(), "sh", "-c", "exec "+shellword.Quote(program)+" "+args)
 	nginx.Stderr = t.Output()
 	nginx.Cancel = func() error { return nginx.Process.Signal(syscall.SIGTERM) } // ends its workers too
 	check(t, nginx.Start())

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 )
 
 // remoteInstall removes the copied secrets even if install.sh fails, and returns its status.
@@ -22,7 +24,7 @@ func (c *cluster) steps() string {
 	if c.Feeds == "" {
 		fmt.Fprintf(&b, "No feeder runs until %s and %s have a feeds.ini (kamaitachi feed init).\n", c.path(c.feeders()[0]), c.path(c.feeders()[1]))
 	}
-	backup := "ssh -t " + c.backupHost() + " sudo systemctl start kamaitachi-backup"
+	backup := "ssh -t " + shellword.Quote(c.backupHost()) + " sudo systemctl start kamaitachi-backup"
 	if c.local() {
 		c.startHere(&b)
 		backup = c.with(c.backupHost(), "backup.env", `backup -keep "$KEEP" "$DESTINATION"`)
@@ -34,7 +36,7 @@ func (c *cluster) steps() string {
 		c.path("app.env"), c.path("monitor.token"), c.path("ca.pem"), address(c.Hosts[0], c.Port))
 	fmt.Fprintf(&b, "\n4. For browsers, your application at %s signs tokens with %s. nginx serves it and the end users' routes\n"+
 		"   at https://%s/ (see docs/start/production.md): nginx -p %s -c nginx.conf -e stderr\n",
-		c.App, c.path("jwt.secret"), c.Proxy, quote(filepath.Join(c.root, proxyDir)))
+		c.App, c.path("jwt.secret"), c.Proxy, shellword.Quote(filepath.Join(c.root, proxyDir)))
 	return b.String()
 }
 
@@ -43,7 +45,7 @@ func (c *cluster) install(b *strings.Builder) {
 		c.ReplicationPort, c.NativePort, c.Port)
 	for _, host := range c.Hosts {
 		target := strings.TrimSuffix(address(host, 0), "0") // with brackets around an IPv6 address
-		fmt.Fprintf(b, "     scp -rp %s %skamaitachi-setup && ssh -t %s '%s'\n", c.path(host), quote(target), host, remoteInstall)
+		fmt.Fprintf(b, "     scp -rp %s %skamaitachi-setup && ssh -t %s %s\n", c.path(host), shellword.Quote(target), shellword.Quote(host), shellword.Quote(remoteInstall))
 	}
 }
 
@@ -67,5 +69,5 @@ func (c *cluster) with(host, variables, args string) string {
 
 // path returns the path of a written file as a shell word.
 func (c *cluster) path(parts ...string) string {
-	return quote(filepath.Join(c.Dir, filepath.Join(parts...)))
+	return shellword.Quote(filepath.Join(c.Dir, filepath.Join(parts...)))
 }

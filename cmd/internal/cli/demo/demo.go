@@ -14,6 +14,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/bench"
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/bundled"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 )
@@ -195,8 +196,8 @@ func (d *demo) printCommands() {
 	fmt.Fprintf(d.Out, "\nEverything keeps running, with data and logs in %s. Try, in another terminal:\n\n", d.dir)
 	curl := "curl"
 	if d.TLS {
-		curl += " --cacert " + os.Getenv(certs.CAVariable)
-		fmt.Fprintf(d.Out, "  export %s=%s\n", certs.CAVariable, os.Getenv(certs.CAVariable))
+		curl += " --cacert " + shellword.Quote(os.Getenv(certs.CAVariable))
+		fmt.Fprintf(d.Out, "  export %s=%s\n", certs.CAVariable, shellword.Quote(os.Getenv(certs.CAVariable)))
 	}
 	for _, line := range []string{
 		"query snapshot -addr ADDR -topic us_listed -ids assets,equity -field assets",
@@ -207,11 +208,11 @@ func (d *demo) printCommands() {
 		"query stats -addr ADDR",
 		"bench -addr ADDR -scenario 3 -duration 5s",
 	} {
-		fmt.Fprintf(d.Out, "  %s %s\n", d.Name, strings.Replace(line, "ADDR", addr, 1))
+		fmt.Fprintf(d.Out, "  %s %s\n", shellword.Quote(d.Name), strings.Replace(line, "ADDR", shellword.Quote(addr), 1))
 	}
 	fmt.Fprintf(d.Out, "\nor over JSON:\n\n  %s -X POST %s/kamaitachi/api/data/v1/snapshot -d \\\n"+
 		"    '{\"ids\":\"assets,equity\",\"topic\":\"us_listed\",\"field\":\"assets\",\"limit\":3}'\n"+
-		"  %s %s/stats\n", curl, http, curl, http)
+		"  %s %s/stats\n", curl, shellword.Quote(http.String()), curl, shellword.Quote(http.String()))
 	for i, n := range d.nodes {
 		fmt.Fprintf(d.Out, "\n%-7s %s  %s  process %d", d.name(i), bench.AddressOf(n, "kama"), bench.AddressOf(n, "http"), n.PID())
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/bench"
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/generator"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 	"github.com/kamaitachi/kamaitachi/internal/term/child"
@@ -98,7 +99,7 @@ func (d *demo) printLiveCommands() {
 	d.printConsole()
 	fmt.Fprint(d.Out, "\nOr, in another terminal:\n\n")
 	if d.TLS {
-		fmt.Fprintf(d.Out, "  export %s=%s\n", certs.CAVariable, os.Getenv(certs.CAVariable))
+		fmt.Fprintf(d.Out, "  export %s=%s\n", certs.CAVariable, shellword.Quote(os.Getenv(certs.CAVariable)))
 	}
 	year := time.Now().Year()
 	for _, command := range []string{
@@ -106,7 +107,7 @@ func (d *demo) printLiveCommands() {
 		`screen 'pe < 15 and tag("sector") = "Energy"' -columns price,change,pe -sort market_cap`,
 		fmt.Sprintf("backtest -saved value -price close -at %d-11..%d-11 -known-at at", year-3, year-1),
 	} {
-		fmt.Fprintf(d.Out, "  %s %s -addr %s\n", d.Name, command, bench.AddressOf(d.front(), "kama"))
+		fmt.Fprintf(d.Out, "  %s %s -addr %s\n", shellword.Quote(d.Name), command, shellword.Quote(bench.AddressOf(d.front(), "kama").String()))
 	}
 	fmt.Fprintf(d.Out, "\nPrices keep moving. Press Ctrl-C to stop and remove %s.\n", d.dir)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/term/termtext"
 )
 
@@ -32,7 +33,7 @@ var examples = []struct {
 // showExamples prints each example's command and its result.
 func (d *demo) showExamples(ctx context.Context) error {
 	for _, e := range examples {
-		fmt.Fprintf(d.Out, "\n%s:\n$ %s %s\n", e.title, d.Name, commandLine(e.args))
+		fmt.Fprintf(d.Out, "\n%s:\n$ %s %s\n", e.title, shellword.Quote(d.Name), shellword.Join(e.args...))
 		q := exec.CommandContext(ctx, d.Program, slices.Concat(e.args, []string{"-addr", native(d.front())})...)
 		q.Env, q.Stdout, q.Stderr = d.Env, termtext.Raw(d.Out), termtext.Raw(d.Err)
 		if err := q.Run(); err != nil {
@@ -40,15 +41,4 @@ func (d *demo) showExamples(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// commandLine returns the arguments of an example as they are typed in a shell.
-func commandLine(args []string) string {
-	words := make([]string, len(args))
-	for i, a := range args {
-		if words[i] = a; strings.Contains(a, " ") {
-			words[i] = "'" + a + "'"
-		}
-	}
-	return strings.Join(words, " ")
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/localnats"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/term/child"
 	"github.com/kamaitachi/kamaitachi/internal/term/table"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -221,6 +222,7 @@ func (d *demo) destroyShard(ctx context.Context, c *client.Client, want *protoco
 // printShardCommands prints commands to try while everything keeps running.
 func (d *demo) printShardCommands() {
 	fmt.Fprintf(d.Out, "\nEverything keeps running, with data and logs in %s. Try, in another terminal:\n\n"+
-		"  %s status -set etcd.endpoints=%s\n  %s screen '%s' -addr %s -table %s -columns close\n\nPress Ctrl-C to stop it and remove its data.\n",
-		d.dir, d.Name, d.etcd.Addrs["etcd"], d.Name, trend, native(d.gateway), child.PricesTable)
+		"  %s status -set etcd.endpoints=%s\n  %s screen %s -addr %s -table %s -columns close\n\nPress Ctrl-C to stop it and remove its data.\n",
+		d.dir, shellword.Quote(d.Name), shellword.Quote(d.etcd.Addrs["etcd"]), shellword.Quote(d.Name), shellword.Quote(trend),
+		shellword.Quote(native(d.gateway)), shellword.Quote(child.PricesTable))
 }

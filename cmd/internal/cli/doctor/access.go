@@ -10,6 +10,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/daemon"
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
@@ -36,7 +37,7 @@ func (p *program) access() {
 		}
 	}
 	if _, err := daemon.Token(p.conf); err != nil {
-		p.fault("users", err, "create a new token: kamaitachi user password -token -token-file "+a.TokenFile+" "+a.UsersFile+" NAME")
+		p.fault("users", err, "create a new token: kamaitachi user password -token -token-file "+shellword.Join(a.TokenFile, a.UsersFile)+" NAME")
 	}
 	p.secret()
 	if p.conf.Encrypted() {

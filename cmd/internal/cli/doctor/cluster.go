@@ -12,6 +12,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/clusterview"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/daemon"
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 )
 
 // maxSkew is how far a clock may be from that of this machine. Answers show theirs in whole
@@ -79,7 +80,7 @@ func (s subject) nodes(nodes []clusterview.Node) {
 	for _, n := range nodes {
 		name := cmp.Or(n.Name, n.Native, n.ID)
 		if n.State == clusterview.Unreachable && n.Vote != "none" {
-			s.problem("nodes", "check that it is running, and read the end of its log; if it is lost for good: kamaitachi member remove "+n.ID,
+			s.problem("nodes", "check that it is running, and read the end of its log; if it is lost for good: kamaitachi member remove "+shellword.Quote(n.ID),
 				"%s does not respond at %s", name, cmp.Or(n.Native, n.Replication))
 		}
 		for _, warning := range n.Warnings {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/daemon/noded"
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/server"
 	"github.com/kamaitachi/kamaitachi/server/disk"
 	"github.com/kamaitachi/kamaitachi/server/store"
@@ -36,13 +37,13 @@ func (p *program) data() {
 		p.problem("data", "run doctor as the node's user, or as root", "%s cannot be read: %v", dir, err)
 		return
 	case foreign != "":
-		p.problem("data", "change its owner to the node's user: chown -R USER "+dir, "%s has a different owner than %s, so the node may be unable to write to it", foreign, dir)
+		p.problem("data", "change its owner to the node's user: chown -R USER "+shellword.Quote(dir), "%s has a different owner than %s, so the node may be unable to write to it", foreign, dir)
 	}
 	switch {
 	case p.runs:
 		p.ok("data", "%s, %s, in use by %s", dir, size(bytes), process(p.pid))
 	case bytes > maxRead:
-		p.ok("data", "%s, %s, was not verified because of its size: run `kamaitachi verify -db %s`", dir, size(bytes), dir)
+		p.ok("data", "%s, %s, was not verified because of its size: run `kamaitachi verify -db %s`", dir, size(bytes), shellword.Quote(dir))
 	default:
 		p.verify(dir, bytes)
 	}
@@ -73,8 +74,8 @@ func (p *program) verify(dir string, bytes int64) {
 		if len(v.Problems) > 0 {
 			found = v.Problems[0]
 		}
-		p.problem("data", "`kamaitachi verify -db "+dir+"` lists all damage; first save what is readable with "+
-			"`kamaitachi backup -db "+dir+" FILE`; then"+cure, "%s is damaged: %s", dir, found)
+		p.problem("data", "`kamaitachi verify -db "+shellword.Quote(dir)+"` lists all damage; first save what is readable with "+
+			"`kamaitachi backup -db "+shellword.Quote(dir)+" FILE`; then"+cure, "%s is damaged: %s", dir, found)
 	case err != nil:
 		p.fault("data", err, "set [server] data_dir to the node's directory")
 	default:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/clusterview"
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/server"
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
@@ -27,7 +28,7 @@ func (p *program) storedShard() {
 	st, err := store.Open(dir, store.Options{ReadOnly: true, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		if p.conf.OnJetStream() {
-			p.warn("shards", "run `kamaitachi verify -db "+dir+"`", "cannot read which shard the data belong to: %v", err)
+			p.warn("shards", "run `kamaitachi verify -db "+shellword.Quote(dir)+"`", "cannot read which shard the data belong to: %v", err)
 		}
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
@@ -20,5 +21,5 @@ func damageHint(err error, c *conf.Config) error {
 		do = "move the directory away and restart the node, which then copies its data from the others"
 	}
 	return fmt.Errorf("%w; kamaitachi verify -db %s lists what is damaged; %s; see docs/operate/recovery.md, Damage",
-		err, c.Server.DataDir, do)
+		err, shellword.Quote(c.Server.DataDir), do)
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
 )
 
@@ -138,7 +139,7 @@ func TestInitEndsWithTheLibrary(t *testing.T) {
 	if err := c.Run(); err != nil {
 		t.Fatal(err, &notes)
 	}
-	command := "kamaitachi catalog library all -apply -addr 'kamas://[::1]:7080' -token-file '" + token + "' -ca 'my ca.pem' -insecure-skip-verify\n"
+	command := "kamaitachi catalog library all -apply -addr 'kamas://[::1]:7080' -token-file " + shellword.Quote(token) + " -ca 'my ca.pem' -insecure-skip-verify\n"
 	if !strings.HasSuffix(file.String(), "\n; "+command) || !strings.HasSuffix(notes.String(), command) {
 		t.Errorf("want %q at the end of\n%s\nand of\n%s", command, &file, &notes)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -201,7 +202,7 @@ func (s *Session) noteCopied(c *record.Cursor, r *Reader, sum *importer.MirrorSu
 }
 
 func (f *Feed) emptiedText() string {
-	return "the table was emptied; load the rows at the source again, or accept that with kamaitachi feed resume " + f.Name + " -yes"
+	return "the table was emptied; load the rows at the source again, or accept that with kamaitachi feed resume " + shellword.Quote(f.Name) + " -yes"
 }
 
 // awaitRows returns the error of a copy that would remove most of the table. It has no hold, so the
@@ -218,5 +219,5 @@ func (s *Session) awaitRows(ctx context.Context, sum *importer.MirrorSummary) er
 	return s.RequireCopy(ctx, fmt.Errorf("the source lacks %d of the %d stored %s, which is more than half, so nothing was written; "+
 		"the feed continues when the rows are back; if they are gone for good, run kamaitachi feed resume %s -yes; "+
 		"if that is normal for this source, set %s",
-		sum.Lost(), sum.Stored, what, s.Feed.Name, off))
+		sum.Lost(), sum.Stored, what, shellword.Quote(s.Feed.Name), off))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/hiding"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -88,7 +89,7 @@ func (s *Session) withHiding(ctx context.Context, rows hiding.Rows, settle func(
 	if errors.Is(err, hiding.ErrMost) {
 		f.yesSpent, s.Cursor.HidesMost = true, true
 		return s.RequireCopy(ctx, fmt.Errorf("%w; the feed continues when the rows are back; if they are gone for good, run "+
-			"kamaitachi feed resume %s -yes", err, f.Name))
+			"kamaitachi feed resume %s -yes", err, shellword.Quote(f.Name)))
 	}
 	f.yesSpent = f.yesSpent || err == nil
 	return err

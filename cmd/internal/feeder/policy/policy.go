@@ -2,6 +2,8 @@
 // configuration file. Other packages ask for a behavior, never for where a feed was defined.
 package policy
 
+import "github.com/kamaitachi/kamaitachi/internal/base/shellword"
+
 // Policy is how a feed behaves, and how its messages name remedies.
 type Policy struct {
 	// Leases makes a second feeder stand by while the owner is live. Otherwise the newer feeder
@@ -56,7 +58,7 @@ func For(source, feed string) *Policy {
 
 func flagRemedies() Remedies {
 	return Remedies{
-		Option:        func(name, value string) string { return "-" + name + " " + value },
+		Option:        func(name, value string) string { return "-" + name + " " + shellword.Quote(value) },
 		Restart:       "start the feeder again",
 		AfterTruncate: "start the feed again to copy the source, or use -on-truncate copy; add -yes if the source now lacks more than half of the rows",
 		AfterBadRow:   "correct the row and start the feed again, or skip bad rows with -max-errors",
@@ -65,7 +67,7 @@ func flagRemedies() Remedies {
 
 func fileRemedies(feed string) Remedies {
 	const restart = "start the feeder and any standby again" // a standby would take over with the old options
-	section, resume := " under [feed "+feed+"]", "kamaitachi feed resume "+feed
+	section, resume := " under [feed "+feed+"]", "kamaitachi feed resume "+shellword.Quote(feed)
 	return Remedies{
 		Option:  func(name, value string) string { return name + " = " + value + section },
 		Section: section,

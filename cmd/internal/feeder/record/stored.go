@@ -2,6 +2,7 @@ package record
 
 import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -26,10 +27,10 @@ func (s *Stored) admits(table, slot string) error {
 	}
 	const remedy = "choose another -name, or run kamaitachi feed drop"
 	if s.Table != table {
-		return fault.Stopf("the feed %s exists and fills %s; %s %[1]s", s.Name, destinationName(s.Table), remedy)
+		return fault.Stopf("the feed %s exists and fills %s; %s %s", s.Name, destinationName(s.Table), remedy, shellword.Quote(s.Name))
 	}
 	if old := s.Slot(); old != "" && old != slot && !s.State.Inherited(s.Cluster) {
-		return fault.Stopf("the feed %s exists and has the replication slot %s, which would be left behind; %s %[1]s", s.Name, old, remedy)
+		return fault.Stopf("the feed %s exists and has the replication slot %s, which would be left behind; %s %s", s.Name, old, remedy, shellword.Quote(s.Name))
 	}
 	return nil
 }

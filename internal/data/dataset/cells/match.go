@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -199,7 +200,7 @@ func suggestedLayouts(text string) (list []string) {
 	for _, date := range Layouts(day) {
 		for _, clock := range []string{" h:mm:ss", " h:mm", " h:mm:ssZ", " h:mmZ"} {
 			if reads(date+clock, text) {
-				list = append(list, "'"+date+clock+"'")
+				list = append(list, date+clock)
 				break
 			}
 		}
@@ -217,10 +218,14 @@ func reads(layout, text string) bool {
 
 // options says by which layouts a text is read.
 func options(layouts []string) string {
-	if len(layouts) == 1 {
-		return "-date-layout " + layouts[0] + " reads it"
+	words := make([]string, len(layouts))
+	for i, layout := range layouts {
+		words[i] = shellword.Quote(layout)
 	}
-	return "it can be read as " + strings.Join(layouts, " and ") + ": choose one with -date-layout"
+	if len(words) == 1 {
+		return "-date-layout " + words[0] + " reads it"
+	}
+	return "it can be read as " + strings.Join(words, " and ") + ": choose one with -date-layout"
 }
 
 // Day is a UTC day as ISO 8601 writes it.

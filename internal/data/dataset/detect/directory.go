@@ -1,10 +1,9 @@
 package detect
 
 import (
-	"regexp"
-
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"regexp"
 )
 
 // Directory is a directory whose files share one mapping.
@@ -51,11 +50,5 @@ func (s *Sample) argument() string {
 	if s.Directory != nil {
 		path = s.Directory.Path
 	}
-	if plainPath.MatchString(path) {
-		return path
-	}
 	return oneLine(shellword.Quote(path))
 }
-
-// plainPath matches a path that a shell needs no quotes for.
-var plainPath = regexp.MustCompile(`^[\w./-]+$`)

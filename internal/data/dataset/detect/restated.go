@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
@@ -27,7 +28,7 @@ func (g *guess) restatementWarnings() (warnings []string) {
 		later := c.Kind == colkind.Date && (len(g.Declared) == 0 || g.MayFollow(g.Declared[0], c))
 		if colkind.Pattern("restated").MatchString(colkind.Plain(c.Name)) && (later || g.isPartial()) {
 			warnings = append(warnings, fmt.Sprintf("column %q dates restatements. If the file has the restated values, backtests see them "+
-				"too early (look-ahead): repeat -detect with -declare-date %q, or import the values as first reported", c.Name, c.Name))
+				"too early (look-ahead): repeat -detect with -declare-date %s, or import the values as first reported", c.Name, shellword.Quote(c.Name)))
 		}
 	}
 	return warnings

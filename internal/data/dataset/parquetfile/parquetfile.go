@@ -23,6 +23,7 @@ import (
 
 	"github.com/parquet-go/parquet-go/format"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
@@ -113,7 +114,7 @@ func skipsIndex(f field, h hint, fields []field, m *dataset.Mapping) bool {
 // prepare makes c read a field of the schema.
 func (t *Table) prepare(c *column, f field, h hint) (err error) {
 	if f.nested {
-		return fmt.Errorf("%w: column %s; ignore it (-ignore %s), or flatten it first (pandas: explode, json_normalize)", ErrNested, f.Name, f.Name)
+		return fmt.Errorf("%w: column %s; ignore it (-ignore %s), or flatten it first (pandas: explode, json_normalize)", ErrNested, f.Name, shellword.Quote(f.Name))
 	}
 	for i := range t.footer.Groups {
 		chunk := &t.footer.Groups[i].Chunks[f.chunk]

@@ -168,9 +168,9 @@ func (a *ageCheck) describe(query *Audit, stale int) string {
 		what = "the formula " + id
 		if a.empties {
 			return fmt.Sprintf("%s has no value on %s, since all its reports are older than its fresh of %s; use a day with reports, "+
-				"or widen it (kamaitachi catalog set -table %s -fresh SPAN %s)", what, pit.DayText(a.day), a.age, shellword.Quote(table), shellword.Quote(id))
+				"or widen it (kamaitachi catalog set -table %s -fresh SPAN %s)", what, pit.DayText(a.day), a.age, shellword.Quote(table), shellword.Operands(id))
 		}
-		remedy = fmt.Sprintf("give it a fresh of its own (kamaitachi catalog set -table %s -fresh %s %s)", shellword.Quote(table), a.age, shellword.Quote(id))
+		remedy = fmt.Sprintf("give it a fresh of its own (kamaitachi catalog set -table %s -fresh %s %s)", shellword.Quote(table), shellword.Quote(a.age.String()), shellword.Operands(id))
 	}
 	switch {
 	case !a.own, query.Ranking && a.formula == nil && a.Name != "":

@@ -165,12 +165,12 @@ func (d *draft) checkUnmoved(change zoneChange, hasLeads bool) (err error) {
 func (z zoneChange) rejection(table, subject, field string, date int64) error {
 	if z.midnights {
 		return validate.BadRequest("table %q has dates that local midnights in %s would move, such as the %s %s of %q; nothing was changed. "+
-			"Take a backup, and then move them: kamaitachi repair-dates -table %s -market-zone %[2]s",
-			table, z.to.Zone, field, times.Format(date), subject, shellword.Quote(table))
+			"Take a backup, and then move them: kamaitachi repair-dates -table %s -market-zone %s",
+			table, z.to.Zone, field, times.Format(date), subject, shellword.Quote(table), shellword.Quote(z.to.Zone))
 	}
 	return validate.BadRequest("table %[1]q has dates that the market zone %[2]s would move, such as the %[3]s %[4]s of %[5]q; nothing was "+
-		"changed. Import them again: save a copy (kamaitachi export -table %[1]q copy.csv), delete the reports (kamaitachi delete -table "+
-		"%[1]q -all), repeat this change, and import the original files. Without them, import the copy (kamaitachi import -table %[1]q "+
+		"changed. Import them again: save a copy (kamaitachi export -table %[6]s copy.csv), delete the reports (kamaitachi delete -table "+
+		"%[6]s -all), repeat this change, and import the original files. Without them, import the copy (kamaitachi import -table %[6]s "+
 		"copy.csv), but a time of exactly 00:00:00Z, such as 19:00 in New York in winter, then stays on its UTC day",
-		table, z.to.Zone, field, times.Format(date), subject)
+		table, z.to.Zone, field, times.Format(date), subject, shellword.Quote(table))
 }

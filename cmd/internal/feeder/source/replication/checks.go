@@ -12,6 +12,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 )
 
 // What replication requires of a server and of a table. Once a table is published, PostgreSQL
@@ -204,7 +205,7 @@ func (r *replicator) checkSlot(ctx context.Context, stored *record.Stored) error
 		} else if record.IsLive(&other, stored.Now) {
 			return fault.Stopf("the running feed %s has the replication slot %s; stop it, or give this source another name or slot", other.Name, r.slot)
 		}
-		r.lead.Warn.Once("the feed " + other.Name + " is no longer configured; run kamaitachi feed drop " + other.Name)
+		r.lead.Warn.Once("the feed " + other.Name + " is no longer configured; run kamaitachi feed drop " + shellword.Quote(other.Name))
 	}
 	if r.server.keepsAllLog {
 		r.lead.Warn.Once("the source keeps its log without limit while the feed is stopped; set max_slot_wal_keep_size")
