@@ -8,13 +8,14 @@ import (
 	"github.com/prometheus/common/expfmt"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
 )
 
 // Metrics returns the handler of the feeders' Prometheus metrics. Unlike those of the nodes, they
 // are current while the cluster is unreachable.
 func Metrics(feeds []*pipeline.Feed) http.Handler {
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	registry.MustRegister(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), metric.NewClock())
 	for _, f := range feeds {
 		f.Record.Register(registry)
 	}

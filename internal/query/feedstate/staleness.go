@@ -17,19 +17,24 @@ func Staleness(feeds []protocol.Feed, tables []string, now int64) (s protocol.St
 		if problem == "" || f.Table != "" && !slices.Contains(tables, f.Table) {
 			continue
 		}
-		since := f.CurrentAt()
-		if f.LastSuccess > 0 {
-			since = min(since, f.LastSuccess)
-		}
-		if emptied := EmptiedAt(f); emptied > 0 {
-			since = min(since, emptied)
-		}
-		if !s.IsStale() || since < s.Since {
+		if since := stoppedSince(f); !s.IsStale() || since < s.Since {
 			s = protocol.Staleness{Code: protocol.NoticeFeedStopped, Since: since,
 				Message: publicName(f, tables[0]) + " " + problem + "; kamaitachi feed status shows why"}
 		}
 	}
 	return s
+}
+
+// stoppedSince returns the time from which the table of a stopped feed may lack changes.
+func stoppedSince(f *protocol.Feed) int64 {
+	since := f.CurrentAt()
+	if f.LastSuccess > 0 {
+		since = min(since, f.LastSuccess)
+	}
+	if emptied := EmptiedAt(f); emptied > 0 {
+		since = min(since, emptied)
+	}
+	return since
 }
 
 // AnyStopped reports whether Staleness finds a feed for some query.
@@ -40,6 +45,11 @@ func AnyStopped(feeds []protocol.Feed, now int64) bool {
 		}
 	}
 	return false
+}
+
+// TableStopped reports whether a feed that writes the named table has stopped.
+func TableStopped(feeds []protocol.Feed, table string, now int64) bool {
+	return slices.ContainsFunc(feeds, func(f protocol.Feed) bool { return f.Table == table && problemOf(&f, now) != "" })
 }
 
 // AppendProblems appends a key that is equal for two times only if Staleness judges them alike.

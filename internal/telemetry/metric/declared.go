@@ -36,6 +36,8 @@ var declared = []Metric{
 	// tables
 	{Stat: "table_delayed_*", Name: "table_delayed", Label: "table", Help: "1 if queries of a table's newest data are delayed: the node is " +
 		"behind, a feed has stopped, or data is late by a calendar."},
+	{Stat: "table_late_*", Name: "table_late", Label: "table", Help: "1 if data is late by a calendar although no feed of the table " +
+		"has stopped; absent without a calendar."},
 	{Stat: "table_newest_report_*", Name: "table_newest_report_timestamp_seconds", Label: "table", Help: "Newest report date of a table, or " +
 		"of this shard's share; absent without reports."},
 	{Stat: "table_last_change_*", Name: "table_last_change_timestamp_seconds", Label: "table", Help: "Time at which a value of a table, or " +
@@ -54,6 +56,8 @@ var declared = []Metric{
 	{Stat: "feed_last_error_*", Name: "feed_last_error_timestamp_seconds", Label: "feed", Help: "Time of a feed's last error; 0 = never."},
 	{Stat: "feed_failing_*", Name: "feed_failing", Label: "feed", Help: "1 if the last write of a feed reported an error."},
 	{Stat: "feed_silent_*", Name: "feed_silent", Label: "feed", Help: "1 if a feeder has missed three heartbeats."},
+	{Stat: "feed_outage_size_*", Name: "feed_outage_size", Label: "feed", Help: "Feeds that have stopped or fallen behind together. One of " +
+		"them has the number; the others, and working feeds, have 0."},
 
 	// log and cluster
 	{Stat: "log_entries", Name: "log_entries_total", Kind: Counter, Help: "Entries that this node appended to the log."},
@@ -66,7 +70,7 @@ var declared = []Metric{
 	{Stat: "snapshot_index", Name: "raft_snapshot_index", Help: "Last index included in the newest snapshot."},
 	{Stat: "lag", Name: "raft_lag_entries", Help: "Log entries by which the node lags behind the master."},
 	{Stat: "members", Name: "raft_members", Help: "Nodes in the cluster."},
-	{Stat: "members_heard", Name: "raft_members_heard", Help: "Nodes in the cluster that this node has heard from recently."},
+	{Stat: "members_heard", Name: "raft_members_heard", Help: "Nodes in the cluster that the master has heard from recently; 1 on a slave."},
 	{Stat: "voters", Name: "raft_voters", Help: "Voting nodes."},
 	{Stat: "rows_compared", Name: "rows_compared_total", Kind: Counter, Help: "Row ranges that this node, as master, has compared " +
 		"across all nodes."},

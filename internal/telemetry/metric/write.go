@@ -41,7 +41,7 @@ var process = func() *prometheus.Registry {
 	r := prometheus.NewRegistry()
 	// The default figures of the heap include garbage, which hides a leak.
 	live := collectors.WithGoCollectorRuntimeMetrics(collectors.GoRuntimeMetricsRule{Matcher: regexp.MustCompile(`^/gc/heap/live:bytes$`)})
-	r.MustRegister(collectors.NewGoCollector(live), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), newPauses())
+	r.MustRegister(collectors.NewGoCollector(live), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), newPauses(), NewClock())
 	return r
 }()
 
