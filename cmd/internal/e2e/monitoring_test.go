@@ -61,8 +61,8 @@ func TestAlertsAndDashboardUseMetricsThatExist(t *testing.T) {
 	}
 	names := regexp.MustCompile(`\b(?:kamaitachi|process|go)_[a-z_]+\b`).FindAllString(all, -1)
 	slices.Sort(names)
-	// The tests in jetstream/ and TestNodeAndGatewaySpeakTLS look for these.
-	elsewhere := regexp.MustCompile(`^kamaitachi_(stream|shard|checkpoint|certificate)_`)
+	// The tests in jetstream/ and fresh/, and TestNodeAndGatewaySpeakTLS, look for these.
+	elsewhere := regexp.MustCompile(`^kamaitachi_(stream_|shard|checkpoint_|certificate_|feeder_|table_late$)`)
 	for _, name := range slices.Compact(names) {
 		if p.count(name) == 0 && !elsewhere.MatchString(name) {
 			t.Errorf("alerts or dashboard ask for %s, which neither a node nor a gateway has", name)
