@@ -56,7 +56,7 @@ export PATH := $(SERVERS):$(PATH):$(SEAWEED)/bin
 
 .DEFAULT_GOAL := help
 .PHONY: help build program man test docs-test python-test python-frames console console-test console-pictures slowest race invariants \
-	histories torture freshness replay soak upgrade torture-mutants simulation simulation-mutants fuzz lint lint-python lint-console vulncheck \
+	histories torture freshness replay alerts soak upgrade torture-mutants simulation simulation-mutants fuzz lint lint-python lint-console vulncheck \
 	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-trading bench-research bench-past bench-all bench-application bench-day bench-library bench-steady bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
 	race-concurrent lint-workflows demo-live demo-sharded nats-server seaweedfs windows-test arm-test
 
@@ -194,6 +194,9 @@ freshness: ## check that watchers are current or told while each process and lin
 
 replay: ## replay two weeks of examples/screener behind nginx, and compare every page with SQL
 	scripts/leftovers.sh $(VERBOSE) -vet=off ./cmd/internal/e2e/fresh -timeout 30m -run TwoWeeks -replay
+
+alerts: ## check the shipped alerts and the dashboard in Prometheus, on two clusters with faults
+	scripts/leftovers.sh $(VERBOSE) -vet=off ./cmd/internal/e2e/fresh -timeout 30m -run OneAlert -alerts
 
 soak: ## run a cluster under mixed load and report leaks and growing latencies (MINUTES=1)
 	go test ./internal/test/torture -run TestSoak$$ -v -timeout 0 -soak $(MINUTES)m

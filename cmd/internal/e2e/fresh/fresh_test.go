@@ -1,8 +1,8 @@
 //go:build linux
 
 // Package fresh_test checks that a client sees current data, or is told within 30 seconds that it
-// does not. On the layout of docs/start/production.md, make freshness injects faults, and make
-// replay runs two weeks in the life of examples/screener.
+// does not. On the layout of docs/start/production.md, make freshness injects faults, make replay
+// runs two weeks in the life of examples/screener, and make alerts checks what an operator is told.
 package fresh_test
 
 import (

@@ -84,8 +84,13 @@ func eventually(t *testing.T, within time.Duration, what string, check func() er
 
 // newLayout starts PostgreSQL, and runs a file of SQL in its database.
 func newLayout(t *testing.T, schema string) *layout {
-	l := &layout{t: t, dir: t.ArtifactDir(), server: dbtest.StartPostgres(t), network: newNetwork(), processes: map[string]*process{}}
-	must(t, os.Symlink(clustertest.Program(t), filepath.Join(l.dir, "kamaitachi")))
+	return newLayoutIn(t, t.ArtifactDir(), clustertest.Program(t), schema)
+}
+
+// newLayoutIn is newLayout with a directory and a program of its own.
+func newLayoutIn(t *testing.T, dir, program, schema string) *layout {
+	l := &layout{t: t, dir: dir, server: dbtest.StartPostgres(t), network: newNetwork(), processes: map[string]*process{}}
+	must(t, os.Symlink(program, filepath.Join(l.dir, "kamaitachi")))
 	l.db = l.server.PostgresDatabase(t)
 	l.db.Exec(readFile(t, schema))
 	return l
@@ -143,16 +148,21 @@ func deployWithRelays(t *testing.T) *layout {
 			p.line = l.processes[name].line + " -set server.bind=" + bind
 			addresses = append(addresses, p.native)
 		} else {
-			l.run("kamaitachi cert -dir cluster -hosts " + host + " " + name)
-			p.line = strings.Join([]string{"kamaitachi gateway", "server.bind=" + bind, "server.port=" + web, "server.native_port=" + native,
-				"gateway.nodes=" + strings.Join(addresses, ","), "auth.users_file=cluster/users", "auth.token_file=cluster/127.0.81.1/peer.token",
-				"tls.ca_file=cluster/ca.pem", "tls.cert_file=cluster/" + name + ".pem", "tls.key_file=cluster/" + name + ".key"}, " -set ")
+			p.line = l.gatewayLine(name, host, bind, web, native, addresses)
 		}
 		l.processes[name] = p
 	}
 	l.startAll(slices.Concat(nodes, gateways, feeders))
 	l.run(". cluster/admin.env; kamaitachi catalog define -table filings 'price = prices.close'")
 	return l
+}
+
+// gatewayLine issues the certificate of a gateway, and returns the line that starts it.
+func (l *layout) gatewayLine(name, host, bind, web, native string, nodeAddresses []string) string {
+	l.run("kamaitachi cert -dir cluster -hosts " + host + " " + name)
+	return strings.Join([]string{"kamaitachi gateway", "server.bind=" + bind, "server.port=" + web, "server.native_port=" + native,
+		"gateway.nodes=" + strings.Join(nodeAddresses, ","), "auth.users_file=cluster/users", "auth.token_file=cluster/127.0.81.1/peer.token",
+		"tls.ca_file=cluster/ca.pem", "tls.cert_file=cluster/" + name + ".pem", "tls.key_file=cluster/" + name + ".key"}, " -set ")
 }
 
 // launch starts a line of the shell. The program replaces the shell, so that it has its process ID.
