@@ -12,12 +12,15 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/logkeys"
 	"github.com/kamaitachi/kamaitachi/internal/base/throttle"
 )
 
 // hclogger returns a logger for the raft library. The library's info level becomes debug, except
 // that this node leads from now on, and in which term.
 func hclogger(log *slog.Logger) hclog.Logger {
+	// The library has a key "time", and a program that embeds a node brings its own handler.
+	log = logkeys.NewLogger(log.Handler())
 	l := hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: "raft", Level: hclog.Trace, Output: io.Discard})
 	l.RegisterSink(slogSink{log, throttle.New(log)})
 	return l

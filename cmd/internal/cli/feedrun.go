@@ -16,6 +16,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/internal/base/logkeys"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -36,7 +37,7 @@ func (f *feedFlags) run(ctx context.Context, set *pflag.FlagSet, args []string, 
 	}
 	defer c.Close()
 	s.Err = &lockedWriter{w: s.Err}
-	log, feeds := slog.New(slog.NewTextHandler(s.Err, nil)), make([]*pipeline.Feed, len(all))
+	log, feeds := logkeys.NewLogger(slog.NewTextHandler(s.Err, nil)), make([]*pipeline.Feed, len(all))
 	if f.config != "" && f.options.Name != "" {
 		log = log.With("process", f.options.Name)
 	}

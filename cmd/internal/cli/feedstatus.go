@@ -18,6 +18,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/replication"
+	"github.com/kamaitachi/kamaitachi/internal/base/logkeys"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
@@ -170,7 +171,7 @@ func feedVerifyCommand(s Streams) *cobra.Command {
 				return err
 			}
 			defer c.Close()
-			feed, err := feeder.Open(o, c, slog.New(slog.NewTextHandler(s.Err, nil)), &importReport{Streams: s})
+			feed, err := feeder.Open(o, c, logkeys.NewLogger(slog.NewTextHandler(s.Err, nil)), &importReport{Streams: s})
 			if err != nil {
 				return err
 			}

@@ -13,6 +13,7 @@ import (
 	"gopkg.in/natefinch/lumberjack.v2"
 
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/internal/base/logkeys"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/internal/term/progress"
 )
@@ -52,7 +53,7 @@ func openLog(c *conf.Log, s command.Streams) (*programLog, error) {
 		return notice("dropped log lines because standard error is not being read", dropped)
 	})
 	l.lines = &repeats{w: l, notice: func(n int) []byte { return notice("the previous line was repeated", n) }}
-	l.Logger = slog.New(handler(l.lines))
+	l.Logger = logkeys.NewLogger(handler(l.lines))
 	if err := l.change(c); err != nil {
 		l.close()
 		return nil, err

@@ -21,6 +21,20 @@ func openTestLog(t *testing.T, format conf.LogFormat) (*programLog, *testlog.Log
 	return l, &out
 }
 
+func TestALineKeepsItsTimestampAndEveryValue(t *testing.T) {
+	for format, want := range map[conf.LogFormat]string{
+		conf.LogText: " node=a time_2=500ms node_2=b\n",
+		conf.LogJSON: `,"node":"a","time_2":"500ms","node_2":"b"}`,
+	} {
+		l, out := openTestLog(t, format)
+		l.With("node", "a").Warn("failed to contact", "time", 500*time.Millisecond, "node", "b")
+		l.close()
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("%s: want %s in %s", format, want, out)
+		}
+	}
+}
+
 func TestLinesThatComeAgainAreCounted(t *testing.T) {
 	for _, format := range []conf.LogFormat{conf.LogText, conf.LogJSON} {
 		synctest.Test(t, func(t *testing.T) {
