@@ -31,20 +31,26 @@ func (c *cluster) writeProxy() error {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
-	var servers []string
-	for _, parameters := range []string{"max_fails=1 fail_timeout=30s", "max_fails=0 backup"} {
-		for _, host := range c.Hosts {
-			servers = append(servers, "server "+address(host, c.Port)+" "+parameters+";")
-		}
-	}
 	for _, a := range []netip.AddrPort{c.Proxy, c.App} {
 		if c.takenByNode(a) {
 			c.notes = append(c.notes, fmt.Sprintf("To do: a node listens on %s; choose another port in %s.", a, c.path(proxyDir, "kamaitachi.conf")))
 		}
 	}
-	site := strings.NewReplacer("@SERVERS@", strings.Join(servers, "\n    "), "@PROXY@", c.Proxy.String(), "@APP@", c.App.String())
+	site := strings.NewReplacer("@SERVERS@", c.servers("max_fails=1 fail_timeout=30s", "max_fails=0 backup"),
+		"@RETRY_SERVERS@", c.servers("max_fails=0"), "@PROXY@", c.Proxy.String(), "@APP@", c.App.String())
 	own := files{"nginx.conf": nginxConfig, "kamaitachi.conf": site.Replace(siteConfig), "kamaitachi-ca.pem": c.shared[certs.AuthorityCert]}
 	return errors.Join(own.write(dir), c.authority.Issue(dir, "kamaitachi-site", loopbackNames, certs.StartEarly(), c.expires))
+}
+
+// servers returns the lines of an upstream block that list all nodes with each set of parameters.
+func (o *Options) servers(parameters ...string) string {
+	var lines []string
+	for _, p := range parameters {
+		for _, host := range o.Hosts {
+			lines = append(lines, "server "+address(host, o.Port)+" "+p+";")
+		}
+	}
+	return strings.Join(lines, "\n    ")
 }
 
 // takenByNode reports whether a node listens on an address. That is not an error, because the

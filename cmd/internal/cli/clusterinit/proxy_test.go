@@ -25,6 +25,7 @@ import (
 
 const (
 	bearerJWT = "Bearer e30.e-_0.c2ln"
+	bodyBytes = 50_000
 	fromNode  = http.StatusAccepted
 	fromApp   = http.StatusTeapot
 )
@@ -46,7 +47,6 @@ func startProxy(t *testing.T, o Options, certsDir string) func(request, authoriz
 }
 
 func startProxyTo(t *testing.T, o Options, certsDir string, node *httptest.Server) func(request, authorization string) int {
-	program := need.Program(t, "nginx")
 	app := httptest.NewServer(respondWith(fromApp))
 	t.Cleanup(app.Close)
 	t.Cleanup(node.Close)
@@ -63,32 +63,37 @@ func startProxyTo(t *testing.T, o Options, certsDir string, node *httptest.Serve
 	if !found {
 		t.Fatalf("no nginx command in:\n%s", &printed)
 	}
-	nginx := exec.CommandContext(t.Context(), "sh", "-c", "exec "+shellword.Quote(program)+" "+args)
-	nginx.Stderr = t.Output()
-	nginx.Cancel = func() error { return nginx.Process.Signal(syscall.SIGTERM) } // ends its workers too
-	check(t, nginx.Start())
-	t.Cleanup(func() { nginx.Wait() })
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
-		if conn, err := net.Dial("tcp", o.Proxy.String()); err == nil {
-			conn.Close()
-			break
-		} else if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
-	}
+	runNginx(t, args, o.Proxy.String())
 
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(sh(t, o.Dir, "cat ca.pem")))
 	browser := http.Client{Timeout: time.Minute, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
 	return func(request, authorization string) int {
 		method, path, _ := strings.Cut(request, " ")
-		r, err := http.NewRequestWithContext(t.Context(), method, "https://"+o.Proxy.String()+path, strings.NewReader(strings.Repeat(" ", 50_000)))
+		r, err := http.NewRequestWithContext(t.Context(), method, "https://"+o.Proxy.String()+path, strings.NewReader(strings.Repeat(" ", bodyBytes)))
 		check(t, err)
 		r.Header.Set("Authorization", authorization)
 		response, err := browser.Do(r)
 		check(t, err)
 		defer response.Body.Close()
 		return response.StatusCode
+	}
+}
+
+// runNginx starts nginx with the arguments of a shell command, and waits until it listens.
+func runNginx(t *testing.T, args, address string) {
+	nginx := exec.CommandContext(t.Context(), "sh", "-c", "exec "+shellword.Quote(need.Program(t, "nginx"))+" "+args)
+	nginx.Stderr = t.Output()
+	nginx.Cancel = func() error { return nginx.Process.Signal(syscall.SIGTERM) } // ends its workers too
+	check(t, nginx.Start())
+	t.Cleanup(func() { nginx.Wait() })
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		if conn, err := net.Dial("tcp", address); err == nil {
+			conn.Close()
+			break
+		} else if time.Now().After(deadline) {
+			t.Fatal(err)
+		}
 	}
 }
 
@@ -117,8 +122,11 @@ func TestNginxPassesOnlyEndUsers(t *testing.T) {
 }
 
 func TestNginxLeavesOutASilentNodeButNeverAllNodes(t *testing.T) {
-	var failing atomic.Bool
+	var failing, broken atomic.Bool
 	node := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if broken.Load() {
+			panic(http.ErrAbortHandler)
+		}
 		w.WriteHeader(map[bool]int{false: fromNode, true: http.StatusServiceUnavailable}[failing.Load()])
 	}))
 	silent, err := net.Listen("tcp", strings.Replace(node.Listener.Addr().String(), "127.0.0.1", "127.0.0.2", 1))
@@ -146,12 +154,22 @@ func TestNginxLeavesOutASilentNodeButNeverAllNodes(t *testing.T) {
 	if n := attempts.Load(); n != 1 {
 		t.Errorf("%d requests waited for the silent node, want 1", n)
 	}
-	silent.Close()
 	failing.Store(true)
-	if got := send("POST /api/v2/screen", bearerJWT); got < http.StatusInternalServerError {
-		t.Errorf("status %d while all nodes fail", got)
+	if got := send("POST /api/v2/screen", bearerJWT); got != http.StatusServiceUnavailable {
+		t.Errorf("status %d while the only node sheds load", got)
 	}
 	failing.Store(false)
+	before := attempts.Load()
+	wantServed()
+	if n := attempts.Load() - before; n != 0 {
+		t.Errorf("%d requests waited for the silent node after another node had shed load", n)
+	}
+	silent.Close()
+	broken.Store(true)
+	if got := send("POST /api/v2/screen", bearerJWT); got != http.StatusBadGateway {
+		t.Errorf("status %d while all nodes fail", got)
+	}
+	broken.Store(false)
 	wantServed()
 }
 
