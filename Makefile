@@ -259,6 +259,10 @@ release: ## archives, packages and wheels of all systems, with checksums and bil
 	PYTHON='$(PYTHON)' scripts/wheels.sh bin/release bin/release/kamaitachi_*/kamaitachi*
 	cd bin/release && shasum -a 256 *.whl >>SHA256SUMS
 
+.PHONY: image-test
+image-test: ## build the container image without an engine, and let it serve, back up and restore the sample; installs buildah on Debian
+	scripts/image-test.sh
+
 .PHONY: wheels wheels-test
 wheels: ## Python wheels of the client, and of the program for this platform, in bin/wheels
 	rm -rf bin/wheels

@@ -46,7 +46,7 @@ part() {
 	freshness | replay | alerts) make "$1" ;;
 	simulation) make simulation MINUTES=10 ;;
 	python) make -k python-frames wheels-test ;;
-	release) make -k release vet-others ;;
+	release) make -k image-test release vet-others ;;
 	*-mutants) make "$1" ;;
 	windows | arm) make "$1-test" ;;
 	fuzz) make fuzz FUZZTIME="${FUZZTIME:-1m}" BUDGET=$((budget - 120)) ;; # the rest is for the last target
