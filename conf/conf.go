@@ -63,6 +63,7 @@ type origin struct {
 	source  string // for errors: "conf/master.ini"
 	shown   string // for Print: "file conf/master.ini"
 	builtin bool   // from a built-in file
+	zero    bool   // the value was 0, which stands for the default
 }
 
 // LoadOptions say which values override those of the file. The zero value overrides none.
@@ -199,7 +200,7 @@ func (l *loader) file(data []byte, source string) {
 			l.fault(&Error{Source: source, Section: s.name, NoValue: true, Err: l.unknownSection(s.name)})
 		default:
 			for _, v := range s.values {
-				l.assign(s.name, v.key, v.text, origin{source, "file " + source, l.c.File == ""})
+				l.assign(s.name, v.key, v.text, origin{source: source, shown: "file " + source, builtin: l.c.File == ""})
 			}
 		}
 	}
@@ -238,6 +239,7 @@ func (l *loader) assign(section, name, text string, from origin) {
 	}
 	if k.ZeroIsDefault && k.isZero() {
 		k.set(k.Default)
+		from.zero = true
 		l.c.Warnings = append(l.c.Warnings, fmt.Sprintf("%s: [%s] %s = %q means the default, %s", from.source, section, name, text, k.Default))
 	}
 	l.c.origins[k.id()] = from

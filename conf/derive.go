@@ -33,6 +33,7 @@ func (c *Config) derive() {
 	c.deriveDataDir()
 	c.deriveExpect()
 	c.deriveLongQueries()
+	c.deriveCaches()
 }
 
 // deriveLongQueries removes the default of max_long_queries if max_queue_age is 0, which means

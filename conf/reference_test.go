@@ -21,7 +21,8 @@ A node or gateway reads one ini file, ` + "`-config FILE`" + `. Each key takes i
 4. the default.
 
 ` + "`-print-config`" + ` prints a loadable file with every value and its source; secrets are masked.
-` + "`-check-config`" + ` validates the configuration and exits.
+` + "`-check-config`" + ` makes the checks of a start and exits: of the keys, the memory limit, and the files and directories that the keys name.
+It contacts no server and reads no data. [doctor](../operate/cluster.md#diagnose-problems) also checks the ports, the limits of the process and the data.
 
 An unknown section or key, a duplicate key or an invalid value is an error that names the file, section and key.
 A ` + "`KAMAITACHI_...`" + ` variable that matches no key causes a warning. ` + "`KAMAITACHI_ADDR`" + ` and ` + "`KAMAITACHI_TOKEN`" + ` are not

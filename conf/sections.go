@@ -13,12 +13,13 @@ type Cache struct {
 func (c *Cache) keys() []Key {
 	return []Key{
 		{Name: "max_bytes", Default: "256MiB", ZeroIsDefault: true,
-			Doc:     "Total off-heap memory for series blocks and encoded responses; `0` means the default, with a warning.",
+			Doc: "Total off-heap memory for series blocks and encoded responses; `0` means the default, with a warning. Under a " +
+				"`memory.limit` below 768 MiB, the default is [smaller](../operate/sizing.md#fixed-costs).",
 			setting: sizeSetting{&c.MaxBytes, 32 << 20, 1 << 40}},
 		{Name: "reply_bytes", Default: "128MiB", Doc: "Part of `max_bytes` available for encoded responses; a response is cached the " +
 			"second time the same request arrives. At least 32 MiB are used; `0` disables this cache. If it leaves nothing for " +
 			"series blocks although `[memory]` bounds the history, the node warns and halves `max_bytes` between the two; " +
-			"below 64 MiB, blocks get all of it.",
+			"below 64 MiB, blocks get all of it. If `memory.limit` lowers the default of `max_bytes`, this default is half of that.",
 			setting: sizeSetting{&c.ReplyBytes, 0, 1 << 40}},
 		{Name: "snapshot_path", Default: "", Doc: "File from which a restarted node warms its caches, if it was last written by a node " +
 			"with the same data. It is only a hint and may be deleted. With `-db DIR` it is `DIR_snapshot.dat` unless `-set` overrides " +
@@ -43,7 +44,8 @@ type Memory struct {
 func (m *Memory) keys() []Key {
 	return []Key{
 		{Name: "limit", Default: "0", Doc: "Memory limit of the whole node, including `cache.max_bytes`, or of a gateway; `0` = no " +
-			"limit. Subjects and newest values must fit, or the node does not start; as much history as fits is kept in memory, and the " +
+			"limit. A node needs at least 176 MiB, and a gateway 192 MiB. " +
+			"Subjects and newest values must fit, or the node does not start; as much history as fits is kept in memory, and the " +
 			"rest is read from the cache or from disk. It also sets GOMEMLIMIT, unless the environment does, and lowers the `max_` " +
 			"limits of `[limits]` that apply across all connections until unread responses, requests and prepared queries fit.",
 			setting: sizeSetting{&m.Limit, 0, 1 << 44}},

@@ -13,6 +13,6 @@ import (
 )
 
 func main() {
-	r := daemon.Role{Name: "gateway", Builtin: conf.GatewayFile, Mode: conf.Gateway, Serve: gatewayd.Serve}
+	r := daemon.Role{Name: "gateway", Builtin: conf.GatewayFile, Mode: conf.Gateway, Serve: gatewayd.Serve, Check: gatewayd.Check}
 	os.Exit(r.Main(os.Args[1:], command.System(version.String())))
 }

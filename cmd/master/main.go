@@ -12,6 +12,6 @@ import (
 )
 
 func main() {
-	r := daemon.Role{Name: "master", Builtin: conf.MasterFile, Mode: conf.Master, Serve: noded.Serve}
+	r := daemon.Role{Name: "master", Builtin: conf.MasterFile, Mode: conf.Master, Serve: noded.Serve, Check: noded.Check}
 	os.Exit(r.Main(os.Args[1:], command.System(version.String())))
 }

@@ -90,7 +90,8 @@ func check(t *testing.T, what string, env, args []string) {
 	t.Helper()
 	c := exec.Command(program(t), append(args, "-check-config")...)
 	c.Env = append(env, "PATH=")
-	if out, err := c.CombinedOutput(); err != nil || strings.TrimSpace(string(out)) != "the configuration is valid" {
+	// A user other than root is first warned that the directories of the service are not writable.
+	if out, err := c.CombinedOutput(); err != nil || !strings.HasSuffix(string(out), "the configuration is valid\n") {
 		t.Errorf("%s: %v: %v\n%s", what, args, err, out)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
@@ -29,6 +28,9 @@ func (f *feedFlags) run(ctx context.Context, set *pflag.FlagSet, args []string, 
 		all, err = f.readConfig(set, args)
 	}
 	if err != nil {
+		return err
+	}
+	if err := checkMetricsAddress(ctx, f.metrics); err != nil {
 		return err
 	}
 	c, err := feeder.Connect(f.addr)
@@ -73,10 +75,22 @@ func (l *lockedWriter) Write(p []byte) (int, error) {
 	return l.w.Write(p)
 }
 
-func serveFeedMetrics(ctx context.Context, address string, feeds []*pipeline.Feed, log *slog.Logger) (stop func(), err error) {
-	if !strings.Contains(address, ":") {
-		return nil, usageError("-metrics %s: expected HOST:PORT", address)
+// checkMetricsAddress rejects a malformed -metrics, also in a dry run, which does not listen.
+func checkMetricsAddress(ctx context.Context, address string) error {
+	if address == "" {
+		return nil
 	}
+	_, port, err := net.SplitHostPort(address)
+	if err == nil {
+		_, err = net.DefaultResolver.LookupPort(ctx, "tcp", port)
+	}
+	if err != nil {
+		return usageError("-metrics %s: expected HOST:PORT", address)
+	}
+	return nil
+}
+
+func serveFeedMetrics(ctx context.Context, address string, feeds []*pipeline.Feed, log *slog.Logger) (stop func(), err error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 	if err != nil {
 		return nil, fmt.Errorf("-metrics: %w", err)

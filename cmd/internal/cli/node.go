@@ -23,7 +23,8 @@ func nodeCommand(s Streams) *cobra.Command {
 				return runSample(ctx, s, p, *db)
 			}
 			p.KeepIn(*db)
-			return p.Run(ctx, s, []conf.Mode{conf.Standalone, conf.Master, conf.Slave}, completingSample(offeringSample(noded.Serve)))
+			node := daemon.Service{Serve: completingSample(offeringSample(noded.Serve)), Check: noded.Check}
+			return p.Run(ctx, s, []conf.Mode{conf.Standalone, conf.Master, conf.Slave}, node)
 		}
 	})
 }
@@ -32,7 +33,7 @@ func gatewayCommand(s Streams) *cobra.Command {
 	return command.New(gatewayText, 0, func(f *pflag.FlagSet) command.Run {
 		p := daemon.NewProgram(f, conf.GatewayFile)
 		return func(ctx context.Context, args []string) error {
-			return p.Run(ctx, s, []conf.Mode{conf.Gateway}, offeringSample(gatewayd.Serve))
+			return p.Run(ctx, s, []conf.Mode{conf.Gateway}, daemon.Service{Serve: offeringSample(gatewayd.Serve), Check: gatewayd.Check})
 		}
 	})
 }

@@ -38,13 +38,14 @@ func runSample(ctx context.Context, s Streams, p *daemon.Program, dir string) er
 		dir = filepath.Join(temp, "data")
 	}
 	p.KeepIn(dir)
-	return p.Run(ctx, s, []conf.Mode{conf.Standalone}, func(ctx context.Context, r *daemon.Running, s Streams) error {
+	serve := func(ctx context.Context, r *daemon.Running, s Streams) error {
 		if err := importSample(ctx, dir, s.Err); err != nil {
 			return err
 		}
 		r.Ready = func(f *daemon.Fronts) { printSampleLinks(s.Out, r.Conf(), f.Address("http")) }
 		return offeringSample(noded.Serve)(ctx, r, s)
-	})
+	}
+	return p.Run(ctx, s, []conf.Mode{conf.Standalone}, daemon.Service{Serve: serve, Check: noded.Check})
 }
 
 // completingSample makes a standalone node finish an interrupted load of the sample before it

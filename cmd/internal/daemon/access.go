@@ -83,35 +83,6 @@ func tlsOptions(c *conf.Config) *certs.Options {
 	return o
 }
 
-// checkAccess checks the files of [auth], [tls] and [jetstream].
-func checkAccess(c *conf.Config) error {
-	if o := tlsOptions(c); o != nil {
-		if _, err := certs.Open(*o); err != nil {
-			return fmt.Errorf("[tls]: %w", err)
-		}
-	}
-	if c.Auth.UsersFile != "" {
-		if _, err := auth.List(c.Auth.UsersFile); err != nil {
-			return err
-		}
-	}
-	if c.Auth.JWTSecretFile != "" {
-		if _, err := enduser.ReadSecrets(c.Auth.JWTSecretFile); err != nil {
-			return err
-		}
-	}
-	if c.OnJetStream() {
-		if _, err := NATSToken(&c.JetStream); err != nil {
-			return err
-		}
-		if _, _, err := NATSAccess(&c.JetStream); err != nil {
-			return err
-		}
-	}
-	_, err := Token(c)
-	return err
-}
-
 // browsers returns what pages in browsers may do.
 func browsers(c *conf.Config) *httpcompat.Browsers {
 	b := &httpcompat.Browsers{Hosts: append([]string{c.Server.Host()}, c.HTTP.AllowedHosts...), Origins: c.HTTP.AllowedOrigins}

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 
 	"github.com/spf13/pflag"
@@ -47,7 +46,7 @@ func (p *Program) KeepIn(dir string) {
 
 // Run loads the configuration, whose mode must be one of modes, and serves it, or only prints or
 // checks it if a flag says so.
-func (p *Program) Run(ctx context.Context, s command.Streams, modes []conf.Mode, serve Serve) error {
+func (p *Program) Run(ctx context.Context, s command.Streams, modes []conf.Mode, service Service) error {
 	hangups := CatchSignals()
 	load := func() (*conf.Config, error) {
 		return conf.Load(p.path, conf.LoadOptions{Env: s.Env, Set: p.set, Modes: modes, Builtin: p.builtin})
@@ -60,18 +59,14 @@ func (p *Program) Run(ctx context.Context, s command.Streams, modes []conf.Mode,
 	case p.print:
 		return c.Print(termtext.Data(s.Out))
 	case p.check:
-		if err := checkAccess(c); err != nil {
-			return err
-		}
-		_, err := fmt.Fprintln(s.Out, "the configuration is valid")
-		return err
+		return service.Check(c).report(s)
 	}
 	if p.child {
 		var cancel context.CancelFunc
 		ctx, cancel = UntilInputEnds(ctx, s.In)
 		defer cancel()
 	}
-	return Supervise(ctx, c, load, hangups, s, serve)
+	return Supervise(ctx, c, load, hangups, s, service.Serve)
 }
 
 // SnapshotBeside returns the path of the warm-start file of a data directory that -db names.

@@ -19,6 +19,7 @@ type Role struct {
 	Builtin string // shipped configuration that is used without -config
 	Mode    conf.Mode
 	Serve   Serve
+	Check   func(*conf.Config) Faults // see Service
 }
 
 // Main runs the program and returns the exit status. Without -config it uses the file of the role
@@ -45,7 +46,7 @@ func (r Role) command(s command.Streams) *cobra.Command {
 					p.path = file
 				}
 			}
-			return p.Run(ctx, s, []conf.Mode{r.Mode}, r.Serve)
+			return p.Run(ctx, s, []conf.Mode{r.Mode}, Service{r.Serve, r.Check})
 		}
 	})
 	command.ShowVersion(c, r.Name+" "+s.Version)

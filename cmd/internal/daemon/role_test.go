@@ -12,7 +12,7 @@ import (
 
 func TestRoleAcceptsTheFlagsOfTheManual(t *testing.T) {
 	served := 0
-	role := Role{Name: "master", Builtin: conf.MasterFile, Mode: conf.Master,
+	role := Role{Name: "master", Builtin: conf.MasterFile, Mode: conf.Master, Check: CheckShared,
 		Serve: func(_ context.Context, r *Running, _ command.Streams) error {
 			if served++; r.Conf().Server.DataDir != "/tmp/elsewhere" {
 				t.Errorf("the data directory is %q", r.Conf().Server.DataDir)

@@ -17,6 +17,15 @@ import (
 // Open returns the etcd of the configuration, without waiting for it. The caller closes it, after
 // whatever uses it.
 func Open(c *conf.Config, log *slog.Logger) (*registry.Registry, error) {
+	o, err := Options(c, log)
+	if err != nil {
+		return nil, err
+	}
+	return registry.Open(o)
+}
+
+// Options returns the validated options of [etcd]. It reads the files that the section names.
+func Options(c *conf.Config, log *slog.Logger) (registry.Options, error) {
 	o := registry.Options{
 		Endpoints: c.Etcd.Endpoints, Prefix: c.Etcd.Prefix, Cluster: c.Cluster.Name, TTL: c.Etcd.TTL,
 		CallTimeout: c.Etcd.Timeout, LastKnown: c.Etcd.LastKnown, Logger: log,
@@ -24,17 +33,17 @@ func Open(c *conf.Config, log *slog.Logger) (*registry.Registry, error) {
 	if c.Etcd.Encrypted() {
 		config, err := certs.Client(certs.Files{Cert: c.Etcd.CertFile, Key: c.Etcd.KeyFile, CA: c.Etcd.CAFile})
 		if err != nil {
-			return nil, fmt.Errorf("[etcd]: %w", err)
+			return o, fmt.Errorf("[etcd]: %w", err)
 		}
 		o.TLS = config
 	}
 	if c.Etcd.User != "" {
 		o.User, o.Password = c.Etcd.User, passwordOf(c.Etcd)
 		if _, err := o.Password(); err != nil {
-			return nil, err
+			return o, err
 		}
 	}
-	return registry.Open(o)
+	return o, o.Validate()
 }
 
 // passwordOf returns the source of the password. A file is read at each login, so that the password

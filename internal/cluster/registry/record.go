@@ -42,6 +42,12 @@ func (r Record) Validate() error {
 	return nil
 }
 
+// Check returns why Register would reject the record: it is invalid, or too large.
+func (r Record) Check() error {
+	_, err := r.encode()
+	return err
+}
+
 // encode returns the record as JSON.
 func (r Record) encode() (string, error) {
 	if err := r.Validate(); err != nil {

@@ -142,6 +142,7 @@ func (p *program) examine(ctx context.Context, timeout time.Duration) {
 	if p.runs && p.conf.Server.Mode == conf.Standalone {
 		p.ownFeeds(ctx, timeout)
 	}
+	p.start()
 }
 
 // descriptors holds the limits of the process, or those of this one if it does not run, against
@@ -165,15 +166,15 @@ func (p *program) descriptors() {
 		p.fault("limits", err, cure)
 		return
 	}
-	if few := ports.Few(); few != nil {
-		p.warn("limits", cure, "the file descriptor limit %s is %d, enough for only %d connections to the %s port", where, limit, few.Serve, few.Name)
-		return
-	}
-	if !p.runs {
+	if !p.runs && p.conf.Server.Mode != conf.Gateway {
 		if err := noded.RaiseFileSize(slog.New(slog.DiscardHandler)); err != nil {
 			p.fault("limits", err, "")
 			return
 		}
+	}
+	if few := ports.Few(); few != nil {
+		p.warn("limits", cure, "the file descriptor limit %s is %d, enough for only %d connections to the %s port", where, limit, few.Serve, few.Name)
+		return
 	}
 	p.ok("limits", "the file descriptor limit %s is %d", where, limit)
 }

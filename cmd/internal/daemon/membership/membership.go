@@ -73,23 +73,26 @@ func Open(c *conf.Config, version string, tls *certs.Store, log *slog.Logger) (*
 
 // Options returns the cluster options of the node. Opening the node ends with ctx.
 func (m *Membership) Options(ctx context.Context) (*server.Cluster, error) {
-	s, l, host := &m.c.Server, &m.c.Cluster.Log, m.c.Server.Host()
-	secret, err := auth.Secret(m.c.SecretFile(), s.Loopback())
+	secret, err := auth.Secret(m.c.SecretFile(), m.c.Server.Loopback())
 	if err != nil {
 		return nil, err
 	}
-	o := &server.Cluster{
-		RaftOptions: replica.RaftOptions{
-			Listen: s.ReplicationPort.Addr(s.Bind), Advertise: cmp.Or(s.ReplicationAddr, s.ReplicationPort.Addr(host)),
-			Native: s.NativePort.Addr(host), Expect: s.Expect, Learner: !s.Voter, Prefer: s.Mode == conf.Master,
-			SnapshotBytes: l.SnapshotBytes, SnapshotEntries: uint64(l.SnapshotEntries),
-			TrailingBytes: l.TrailingBytes, TrailingLogs: uint64(l.TrailingEntries),
-			CompareEvery: m.c.Cluster.CompareEvery,
-			Secret:       secret, AcceptUnproven: m.c.Cluster.AcceptUnproven,
-		},
-	}
+	o := &server.Cluster{RaftOptions: raftOptions(m.c, secret)}
 	m.directory.configure(ctx, o)
 	return o, nil
+}
+
+// raftOptions returns the options of the built-in log that the configuration decides.
+func raftOptions(c *conf.Config, secret []byte) replica.RaftOptions {
+	s, l, host := &c.Server, &c.Cluster.Log, c.Server.Host()
+	return replica.RaftOptions{
+		Listen: s.ReplicationPort.Addr(s.Bind), Advertise: cmp.Or(s.ReplicationAddr, s.ReplicationPort.Addr(host)),
+		Native: s.NativePort.Addr(host), Expect: s.Expect, Learner: !s.Voter, Prefer: s.Mode == conf.Master,
+		SnapshotBytes: l.SnapshotBytes, SnapshotEntries: uint64(l.SnapshotEntries),
+		TrailingBytes: l.TrailingBytes, TrailingLogs: uint64(l.TrailingEntries),
+		CompareEvery: c.Cluster.CompareEvery,
+		Secret:       secret, AcceptUnproven: c.Cluster.AcceptUnproven,
+	}
 }
 
 // Waits returns what the node waits for before it can open; nil: nothing. A nil Membership waits

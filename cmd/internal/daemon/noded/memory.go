@@ -32,13 +32,14 @@ func memoryOptions(o *server.Options, c *conf.Config, log *slog.Logger) {
 			"max_bytes", c.Cache.MaxBytes, "reply_bytes", replies, "block_bytes", c.Cache.MaxBytes-replies)
 	}
 	o.ReplyBytes, o.BlockBytes = daemon.OrNone(replies), daemon.OrNone(c.Cache.MaxBytes-replies)
+	fitStore(o)
 }
 
 // limitHeap sets the memory limit of the Go runtime to what memory.limit leaves for it, and bounds
 // what clients can make grow. It excludes the caches off the heap, which the runtime does not
 // count.
-func limitHeap(o *server.Options, env []string, log *slog.Logger) error {
-	m, err := o.Memory()
+func limitHeap(o *server.Options, c *conf.Config, env []string, log *slog.Logger) error {
+	m, err := Memory(c)
 	if err != nil || o.MemoryBytes == 0 {
 		return err
 	}
@@ -51,7 +52,7 @@ func limitHeap(o *server.Options, env []string, log *slog.Logger) error {
 
 // memoryHint adds the keys that bound memory to an error about too little of it.
 func memoryHint(err error, c *conf.Config) error {
-	if c.Memory.Limit > 0 && (errors.Is(err, engine.ErrHeapBytes) || errors.Is(err, server.ErrMemory)) {
+	if c.Memory.Limit > 0 && errors.Is(err, engine.ErrHeapBytes) {
 		return fmt.Errorf("%w: raise memory.limit (%d) or lower cache.max_bytes (%d)", err, c.Memory.Limit, c.Cache.MaxBytes)
 	}
 	return err

@@ -44,8 +44,8 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 		return err
 	}
 	defer endUsers.Close()
-	if err := limitHeap(&o, s.Env, log); err != nil {
-		return memoryHint(err, c)
+	if err := limitHeap(&o, c, s.Env, log); err != nil {
+		return err
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)

@@ -1,0 +1,64 @@
+package noded
+
+import (
+	"fmt"
+	"log/slog"
+
+	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/server"
+	"github.com/kamaitachi/kamaitachi/server/store"
+)
+
+// How the store and the data share what the caches and the working memory leave of a limit.
+const (
+	mib = 1 << 20
+
+	dataShare     = 3         // the store shrinks until the data has a third of the limit,
+	ampleData     = 320 * mib // or this many bytes
+	leastStore    = 48 * mib  // bytes of its cache and memtables
+	memTableShare = 6         // a memtable has a sixth of the store, as in the default
+	leastData     = 32 * mib  // bytes; a limit that leaves fewer is rejected
+)
+
+// fitStore shrinks the store's cache and memtables if memory.limit is small. The data thus gets at
+// least what it would get beside a store of the default size, and never less from a higher limit:
+// when the default caches grow by a step, the store gives up the memory.
+func fitStore(o *server.Options) {
+	if o.MemoryBytes == 0 {
+		return
+	}
+	m, _ := o.Memory() // it has the division even if nothing is left
+	lacking := min(o.MemoryBytes/dataShare, ampleData) - m.Engine
+	if lacking <= 0 {
+		return
+	}
+	size := max(m.Store-lacking, leastStore)
+	o.Store.MemTableBytes = size / memTableShare
+	memTables := store.Options{CacheBytes: 1, MemTableBytes: o.Store.MemTableBytes}.MemoryBytes() - 1
+	o.Store.CacheBytes = size - memTables
+}
+
+// Memory returns how a node divides memory.limit. If the limit is too low, the error wraps
+// server.ErrMemory.
+func Memory(c *conf.Config) (server.Memory, error) {
+	m, ok := divideMemory(c)
+	if ok {
+		return m, nil
+	}
+	// The default caches are at their minimum for all limits that are too low.
+	higher := *c
+	for higher.Memory.Limit = c.Memory.Limit / mib * mib; !ok; _, ok = divideMemory(&higher) {
+		higher.Memory.Limit += mib
+	}
+	return m, fmt.Errorf("%w: memory.limit is %d MiB, but the caches take %d MiB, the store %d MiB and working memory %d MiB, and the "+
+		"data needs at least %d MiB; raise memory.limit to at least %dMiB, or lower cache.max_bytes and cache.reply_bytes",
+		server.ErrMemory, c.Memory.Limit/mib, m.OffHeap/mib, m.Store/mib, m.Working/mib, leastData/mib, higher.Memory.Limit/mib)
+}
+
+// divideMemory reports whether the data gets enough memory.
+func divideMemory(c *conf.Config) (m server.Memory, ok bool) {
+	var o server.Options
+	memoryOptions(&o, c, slog.New(slog.DiscardHandler))
+	m, err := o.Memory()
+	return m, err == nil && (o.MemoryBytes == 0 || m.Engine >= leastData)
+}
