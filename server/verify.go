@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/shards"
 	"github.com/kamaitachi/kamaitachi/server/backup"
 	"github.com/kamaitachi/kamaitachi/server/cache"
@@ -44,7 +45,9 @@ func Verify(dir, snapshot string) (Verified, error) {
 		return v, err
 	}
 	v.Problems, v.Count, v.Notes = v.Store.Problems, v.Store.ProblemCount, v.Store.Notes
-	if err := v.log(dir); err != nil {
+	if err := v.log(dir); errors.Is(err, newer.Err) && v.Count > 0 {
+		v.Notes = append(v.Notes, err.Error())
+	} else if err != nil {
 		return v, err
 	}
 	if err := cache.CheckSnapshot(snapshot); errors.Is(err, cache.ErrSnapshot) {

@@ -22,6 +22,8 @@ import (
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 )
 
 // ErrDamaged is wrapped by every error about the bytes of an archive, as opposed to errors of the
@@ -31,6 +33,9 @@ var ErrDamaged = errors.New("the archive is damaged")
 const (
 	magic   = "KAMASNAP"
 	version = 1
+	// lastVersion is the highest version that a release may use. No checksum covers the version, so
+	// any other value counts as damage.
+	lastVersion = 15
 
 	// Limits of an archive.
 	maxFiles = 1 << 20
@@ -185,8 +190,11 @@ func NewReader(r io.Reader) (*Reader, error) {
 	if err := full(in, head); err != nil {
 		return nil, err
 	}
-	if string(head[:len(magic)]) != magic || head[len(magic)] != version {
-		return nil, fmt.Errorf("%w: it begins with %q: it was written by another program or a newer version", ErrDamaged, head)
+	switch got := head[len(magic)]; {
+	case Is(head) && got > version && got <= lastVersion:
+		return nil, newer.Errorf("the archive has version %d, and this program reads %d", got, version)
+	case !Is(head) || got != version:
+		return nil, fmt.Errorf("%w: it begins with %q: it was changed, or written by another program", ErrDamaged, head)
 	}
 	return &Reader{in: in}, nil
 }

@@ -25,6 +25,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 )
 
 // Errors of the package.
@@ -76,12 +78,13 @@ func readMeta(dir string) (Meta, error) {
 	if err != nil {
 		return m, err
 	}
-	if err := json.Unmarshal(text, &m); err != nil {
+	switch err := json.Unmarshal(text, &m); {
+	case m.Format > format: // its other fields may have other types
+		return m, fmt.Errorf("%w: %w", ErrFormat, newer.Errorf("format %d, written by version %s, and this program supports %d", m.Format, m.Program, format))
+	case err != nil:
 		return m, fmt.Errorf("%w: file %s: %w", ErrDamaged, metaName, err)
-	}
-	if m.Format != format {
-		return m, fmt.Errorf("%w: %d, written by version %s; this program supports %d: use that version, or a newer one",
-			ErrFormat, m.Format, m.Program, format)
+	case m.Format != format:
+		return m, fmt.Errorf("%w: no release has format %d", ErrFormat, m.Format)
 	}
 	return m, nil
 }

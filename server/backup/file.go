@@ -17,6 +17,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 	"github.com/kamaitachi/kamaitachi/internal/sys/durable"
 	"github.com/kamaitachi/kamaitachi/server/archive"
 	"github.com/kamaitachi/kamaitachi/server/store"
@@ -95,8 +96,12 @@ func Write(path string, r io.Reader) (Meta, error) {
 	return m, durable.Rename(vfs.Default, part, path)
 }
 
-// damaged makes an error about the archive wrap ErrDamaged.
+// damaged makes an error about the archive wrap ErrDamaged, or ErrFormat if it is of a later
+// release.
 func damaged(err error) error {
+	if errors.Is(err, newer.Err) && !errors.Is(err, ErrFormat) {
+		return fmt.Errorf("%w: %w", ErrFormat, err)
+	}
 	if errors.Is(err, archive.ErrDamaged) {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/archive"
 	"github.com/kamaitachi/kamaitachi/server/store"
@@ -87,7 +88,8 @@ func (r *Receiver) Take(ctx context.Context, q *protocol.Restore) (session, appl
 	default:
 		err = protocol.Errorf(protocol.CodeBadRequest, "step %d: want 0 (write), 1 (commit) or 2 (cancel)", q.Step)
 	}
-	if errors.Is(err, archive.ErrDamaged) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrFormat) || errors.Is(err, ErrShare) {
+	if errors.Is(err, archive.ErrDamaged) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrFormat) || errors.Is(err, ErrShare) ||
+		errors.Is(err, newer.Err) {
 		err = protocol.Errorf(protocol.CodeBadRequest, "the backup is rejected, nothing has changed: %v", err)
 	}
 	return now.session, applied, err
@@ -178,7 +180,7 @@ func check(dir string) (Meta, store.Report, error) {
 	report, err := store.Verify(dir)
 	switch {
 	case errors.Is(err, store.ErrFormat):
-		return m, report, fmt.Errorf("%w: %w", ErrFormat, err)
+		return m, report, fmt.Errorf("%w: made by version %s: %w", ErrFormat, m.Program, err)
 	case err != nil:
 		return m, report, fmt.Errorf("%w: %w", ErrDamaged, err)
 	case report.Applied != m.Applied:

@@ -22,7 +22,9 @@ func Save(path, program string, source Source, scratch string) (m Meta, err erro
 		return m, err
 	}
 	report, err := store.Verify(scratch)
-	if err != nil {
+	if errors.Is(err, store.ErrFormat) {
+		return m, err
+	} else if err != nil {
 		return m, fmt.Errorf("a backup of these data could not be restored: %w", err)
 	}
 	if err := checkWhole(&report); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 	"github.com/kamaitachi/kamaitachi/server/replica/raftfiles"
 )
@@ -32,5 +33,8 @@ func TestLogOfNewerFormatIsRefused(t *testing.T) {
 	_, err = openNode(t, n.dir, options())
 	if !errors.Is(err, replica.ErrFormat) || !strings.Contains(err.Error(), "use the version that wrote it, or a newer one") {
 		t.Errorf("error is %v", err)
+	}
+	if _, err := replica.Verify(dir); !errors.Is(err, newer.Err) || errors.Is(err, raftfiles.ErrDamaged) {
+		t.Errorf("the error of Verify is %v", err)
 	}
 }

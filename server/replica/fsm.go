@@ -121,7 +121,7 @@ func (f *fsm) decode(e *protocol.Entry, l *raft.Log) error {
 	switch l.Type {
 	case raft.LogCommand:
 		if err := e.Decode(l.Data); err != nil {
-			return err
+			return entryError(err)
 		}
 	case raft.LogConfiguration:
 		c := raft.DecodeConfiguration(l.Data)

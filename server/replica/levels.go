@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -60,8 +61,7 @@ func checkLevel(required uint64, kinds []writeKind) error {
 	if required <= uint64(len(kinds)) {
 		return nil
 	}
-	return fmt.Errorf("%w: the cluster uses write level %d, this program supports up to %d: use the version that wrote it, or a newer one",
-		ErrFormat, required, len(kinds))
+	return fmt.Errorf("%w: %w", ErrFormat, newer.Errorf("the cluster uses write level %d, this program supports up to %d", required, len(kinds)))
 }
 
 // loadLevels reads the stored levels, and rejects a directory that requires a newer program.

@@ -82,9 +82,8 @@ func (r *Raft) examine() (*onDisk, error) {
 	if d.state, err = raftfiles.ReadState(fsys, dir); err != nil {
 		return nil, err
 	}
-	if format := d.state.Uint64(string(keyFormat)); format > logFormat {
-		return nil, fmt.Errorf("%w: it is %d, this program supports up to %d: use the version that wrote it, "+
-			"or a newer one", ErrFormat, format, logFormat)
+	if err := checkFormat(d.state.Uint64(string(keyFormat))); err != nil {
+		return nil, err
 	}
 	if err := r.loadLevels(d.state); err != nil {
 		return nil, err
@@ -233,5 +232,10 @@ func (r *Raft) openEntries(d *onDisk) (err error) {
 }
 
 // Verify reads all files of the log in dir, which no node may have open. It changes nothing. See
-// raftfiles.Verify.
-func Verify(dir string) (raftfiles.Report, error) { return raftfiles.Verify(vfs.Default, dir) }
+// raftfiles.Verify and CheckFormat.
+func Verify(dir string) (raftfiles.Report, error) {
+	if err := CheckFormat(dir); err != nil {
+		return raftfiles.Report{}, fmt.Errorf("verify %s: %w", dir, err)
+	}
+	return raftfiles.Verify(vfs.Default, dir)
+}

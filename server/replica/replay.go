@@ -61,9 +61,8 @@ func Replay(ctx context.Context, dir string, m Machine, scratch string) (Replaye
 		return Replayed{}, err
 	}
 	r := &replay{log: log, machine: m}
-	if format := r.number(keyFormat); format > logFormat {
-		return Replayed{}, fmt.Errorf("%w: it is %d, this program supports up to %d: use the version that wrote it, "+
-			"or a newer one", ErrFormat, format, logFormat)
+	if err := checkFormat(r.number(keyFormat)); err != nil {
+		return Replayed{}, err
 	}
 	if err := checkLevel(r.number(keyRequired), writeKinds); err != nil {
 		return Replayed{}, err

@@ -2,7 +2,6 @@ package store
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -77,8 +76,7 @@ func decodeScreens(r *reader, t *protocol.Table) {
 	for len(r.b) > 0 && len(t.Screens) < protocol.MaxSavedScreens {
 		var s protocol.SavedScreen
 		if err := s.Decode(r.view()); err != nil {
-			cause := errors.New(err.Error()) // without the protocol's code, which would blame a client
-			r.fail(fmt.Errorf("saved screen %d: %w", len(t.Screens)+1, cause))
+			r.fail(fmt.Errorf("saved screen %d: %w", len(t.Screens)+1, messageError(err)))
 			return
 		}
 		t.Screens = append(t.Screens, s)

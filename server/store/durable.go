@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 	"github.com/kamaitachi/kamaitachi/internal/sys/durable"
 )
 
@@ -63,6 +65,9 @@ func appendMark(dst []byte, m mark) []byte {
 	return append(append(dst, lines...), sumLine(lines)...)
 }
 
+// markWords begin the lines between the format and the checksum.
+var markWords = []string{"cluster", "node", "applied", "manifest", "synced", "options"}
+
 // parseMark parses the text of appendMark and nothing else. The error is ErrFormat for another
 // version with a right checksum.
 func parseMark(text string) (mark, error) {
@@ -74,6 +79,11 @@ func parseMark(text string) (mark, error) {
 	format, rest, _ := strings.Cut(text[:end], "\n")
 	if err := checkFormat([]byte(format)); err != nil {
 		return m, err
+	}
+	for line := range strings.Lines(rest) {
+		if word, _, _ := strings.Cut(line, " "); !slices.Contains(markWords, word) {
+			return m, fmt.Errorf("%w: %w", ErrFormat, newer.Errorf("it has the unknown line %.80q", line))
+		}
 	}
 	if at := strings.LastIndex(rest, "\n"+optionsLine); at >= 0 {
 		m.options = strings.TrimSuffix(rest[at+1+len(optionsLine):], "\n")

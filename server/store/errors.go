@@ -54,9 +54,9 @@ func damagedFile(file, format string, args ...any) *Damage {
 	return &Damage{File: file, Reason: err.Error(), cause: errors.Unwrap(err)}
 }
 
-// damagedKey wraps ErrDamaged for the record at key.
+// damagedKey wraps ErrDamaged for the record at key, or ErrFormat if the cause is a later release.
 func damagedKey(key []byte, format string, args ...any) error {
-	return fmt.Errorf("%w: record %s: %w", ErrDamaged, describeKey(key), fmt.Errorf(format, args...))
+	return undecodable("record "+describeKey(key), fmt.Errorf(format, args...))
 }
 
 // readError classifies an error of Pebble's while reading.

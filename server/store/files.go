@@ -10,6 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/atomicfs"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 )
 
 // Markers of Pebble: empty files with the value in their name.
@@ -72,7 +74,9 @@ func checkPebbleFormat(fsys vfs.FS, dir string) error {
 	if err != nil {
 		return damagedFile("marker."+markerFormat+".*", "it names version %q", text)
 	}
-	if v := pebble.FormatMajorVersion(version); v < pebble.FormatMinSupported || v > pebble.FormatNewest {
+	if v := pebble.FormatMajorVersion(version); v > pebble.FormatNewest {
+		return fmt.Errorf("%w: %w", ErrFormat, newer.Errorf("Pebble format %d, this program supports up to %d", v, pebble.FormatNewest))
+	} else if v < pebble.FormatMinSupported {
 		return fmt.Errorf("%w: Pebble format %d, this program supports %d to %d: use the version that wrote it, or a newer one",
 			ErrFormat, v, pebble.FormatMinSupported, pebble.FormatNewest)
 	}

@@ -184,7 +184,7 @@ func decodeImport(key, value []byte) (m protocol.Import, err error) {
 	}
 	if m.Source = r.text(); version == undoVersion {
 		m.Removed = int(r.small("removed reports", math.MaxInt64))
-		m.Undo = protocol.UndoState(r.small("undo state", uint64(protocol.UndoTooLarge)))
+		m.Undo = protocol.UndoState(r.choice("undo state", uint64(protocol.UndoTooLarge)))
 		m.UndoBytes = int(r.small("undo bytes", protocol.MaxUndoBytes))
 		if importVersionOf(&m) != version {
 			r.fail(errors.New("its format version requires undo fields, but it has none"))
@@ -222,10 +222,7 @@ func decodeCreated(key, value []byte) ([]Created, error) {
 			typ = string(text)
 		}
 		c.Type = typ
-		flags := r.uvarint()
-		if flags&^(createdDeclared|createdOther) != 0 {
-			r.fail(fmt.Errorf("invalid flags %d", flags))
-		}
+		flags := r.choice("flags", createdDeclared|createdOther)
 		c.Other = flags&createdOther != 0
 		if flags&createdDeclared != 0 {
 			c.DeclareDate = protocol.At(r.varint())

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -170,14 +171,18 @@ func readIndex(db pebble.Reader, key []byte) (uint64, error) {
 // checkFormat returns an error for a format that this program does not know.
 func checkFormat(format []byte) error {
 	text, ours := bytes.CutPrefix(format, []byte(formatName))
+	text, flags, flagged := bytes.Cut(text, []byte(" "))
 	version, err := strconv.ParseUint(string(text), 10, 32)
 	switch {
 	case !ours || err != nil:
 		return fmt.Errorf("%w: its format is %q, not %s%d: it belongs to another program",
 			ErrFormat, format, formatName, FormatVersion)
+	case flagged:
+		return fmt.Errorf("%w: %w", ErrFormat, newer.Errorf("its format %s%d has the unknown flag %q", formatName, version, flags))
+	case version > FormatVersion:
+		return fmt.Errorf("%w: %w", ErrFormat, newer.Errorf("its format is %s%d, which this program does not know", formatName, version))
 	case version != FormatVersion:
-		return fmt.Errorf("%w: its format is %s%d, this program supports %s%d: use the version that wrote it, or a newer one",
-			ErrFormat, formatName, version, formatName, FormatVersion)
+		return fmt.Errorf("%w: its format is %s%d, which no release has", ErrFormat, formatName, version)
 	}
 	return nil
 }

@@ -83,6 +83,7 @@ func open(dir string, o Options) (_ *Store, err error) {
 		if err := sumActive(o.FS, root); err != nil {
 			return nil, err
 		}
+		s.warnOfNewer()
 		s.startKeeper()
 	}
 	return s, nil

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 )
 
 // problem records a problem. If the error is about a file, the file is recorded once.
@@ -21,6 +24,10 @@ func (v *verifier) problem(format string, args ...any) {
 	var damage *Damage
 	if errors.As(err, &damage) {
 		v.file("", damage)
+		return
+	}
+	if errors.Is(err, newer.Err) {
+		v.later = cmp.Or(v.later, err)
 		return
 	}
 	v.report.ProblemCount++
@@ -53,6 +60,7 @@ func (v *verifier) file(name string, err error) {
 	v.named[name] = true
 	v.report.ProblemCount++
 	v.report.Problems = append(v.report.Problems, name+": "+reason)
+	v.ofFiles = append(v.ofFiles, name+": "+reason)
 }
 
 // enterDir makes dir the directory of names without a path.

@@ -40,7 +40,7 @@ func (r *reader) version(want byte) {
 		return
 	}
 	if r.b[0] != want {
-		r.fail(fmt.Errorf("its version is %d, not %d", r.b[0], want))
+		r.fail(versionError(r.b[0], want))
 		return
 	}
 	r.b = r.b[1:]
@@ -49,8 +49,8 @@ func (r *reader) version(want byte) {
 // versions reads the first byte, which must be from oldest to newest, and returns it.
 func (r *reader) versions(oldest, newest byte) byte {
 	version := oldest
-	if len(r.b) > 0 && r.b[0] > oldest && r.b[0] <= newest {
-		version = r.b[0]
+	if len(r.b) > 0 && r.b[0] > oldest {
+		version = min(r.b[0], newest)
 	}
 	r.version(version)
 	return version

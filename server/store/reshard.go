@@ -31,6 +31,9 @@ func openSource(dir string, o Options) (*source, error) {
 		return nil, err
 	}
 	tables, err := s.Tables()
+	if err == nil {
+		err = s.checkKeys() // an unknown record may belong to one shard or to all
+	}
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}

@@ -49,11 +49,11 @@ func appendRow(dst []byte, r *protocol.Report) []byte {
 // only to grow values, which protocol.MaxIndicators bounds.
 func decodeRow(b []byte, values []float64) (rowHead, []float64, error) {
 	var head rowHead
+	if len(b) > 0 && b[0] != rowVersion {
+		return head, values, versionError(b[0], rowVersion)
+	}
 	if len(b) < 2 {
 		return head, values, errCut
-	}
-	if b[0] != rowVersion {
-		return head, values, fmt.Errorf("its version is %d, not %d", b[0], rowVersion)
 	}
 	n := int(b[1])
 	b = b[2:]

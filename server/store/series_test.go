@@ -78,7 +78,7 @@ func TestSeriesOfUnknownSubjectIsEmpty(t *testing.T) {
 func TestUndecodableRecordIsNamed(t *testing.T) {
 	row := protocol.Report{Subject: "33:00000001", Type: "0408", ReportDate: 1}
 	cases := map[string]struct{ key, value []byte }{
-		`subject "33:00000001"`:        {appendSubjectKey(nil, "33:00000001"), []byte{9}},
+		`subject "33:00000001"`:        {appendSubjectKey(nil, "33:00000001"), []byte{0}},
 		`table 1`:                      {appendTableKey(nil, 1), nil},
 		`stamp of table 1`:             {appendStampKey(nil, 1, "33:00000001"), []byte{stampVersion}},
 		`report_date 1, report_type "`: {appendRowKey(nil, 1, &row), []byte{rowVersion, 200}},

@@ -37,7 +37,7 @@ func readShare(db pebble.Reader) (*protocol.Share, error) {
 	}
 	share := new(protocol.Share)
 	if err := share.Decode(value); err != nil {
-		return nil, damagedKey(keyShare, "%w", err)
+		return nil, damagedKey(keyShare, "%w", messageError(err))
 	}
 	return share, nil
 }
@@ -166,6 +166,9 @@ func (b *Batch) PutType(name string) {
 func parseType(key, value []byte) (string, error) {
 	if name := string(key[len(prefixType):]); validName(name) && len(value) == 1 && value[0] == typeVersion {
 		return name, nil
+	}
+	if len(value) > 0 && value[0] > typeVersion {
+		return "", damagedKey(key, "%w", versionError(value[0], typeVersion))
 	}
 	return "", damagedKey(key, "invalid report type")
 }

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -134,9 +133,6 @@ func (s *Store) Tables() ([]protocol.Table, error) {
 			return damagedKey(key, "malformed table key")
 		}
 		t, err := decodeTable(number, value)
-		if errors.Is(err, errUnknownPart) {
-			return fmt.Errorf("%w: table %d: %w", ErrFormat, number, err)
-		}
 		if err != nil {
 			return damagedKey(key, "%w", err)
 		}

@@ -107,7 +107,7 @@ func (r *reader) versionList(a *subjectInterner) []protocol.SubjectVersion {
 
 // versionOf reads what a version sets.
 func (r *reader) versionOf(v *protocol.SubjectVersion, a *subjectInterner) {
-	set := r.small("fields of a version", uint64(protocol.AllSubjectFields))
+	set := r.choice("fields of a version", uint64(protocol.AllSubjectFields))
 	if v.Set = protocol.SubjectField(set); v.Set == 0 || v.Set&^protocol.DatedFields != 0 {
 		r.fail(fmt.Errorf("a version with invalid fields %#x", set))
 		return

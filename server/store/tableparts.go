@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -38,9 +39,6 @@ var tableParts = []tablePart{
 	{15, func(t *protocol.Table) []byte { return optionalText(t.RowsTable) }, func(r *reader, t *protocol.Table) { t.RowsTable = r.text() }},
 }
 
-// errUnknownPart means that a newer program wrote the record.
-var errUnknownPart = errors.New("it has a part that this program does not know")
-
 // hasParts reports whether a table needs any optional part.
 func hasParts(t *protocol.Table) bool {
 	return slices.ContainsFunc(tableParts, func(p tablePart) bool { return len(p.encode(t)) > 0 })
@@ -66,7 +64,7 @@ func (r *reader) parts(t *protocol.Table) {
 		case tag <= last:
 			r.fail(fmt.Errorf("its part %d follows part %d", tag, last))
 		case at < 0:
-			r.fail(fmt.Errorf("%w (%d): use the version that wrote it, or a newer one", errUnknownPart, tag))
+			r.fail(newer.Errorf("it has a part that this program does not know (%d)", tag))
 		default:
 			part := reader{b: data}
 			tableParts[at].decode(&part, t)
@@ -115,7 +113,7 @@ func encodeAmendments(t *protocol.Table) []byte {
 }
 
 func decodeAmendments(r *reader, t *protocol.Table) {
-	t.Amendments = protocol.Amendments(r.small("amendments", uint64(protocol.AmendmentsMerge)))
+	t.Amendments = protocol.Amendments(r.choice("amendments", uint64(protocol.AmendmentsMerge)))
 }
 
 func encodePlacement(t *protocol.Table) []byte {
@@ -126,7 +124,7 @@ func encodePlacement(t *protocol.Table) []byte {
 }
 
 func decodePlacement(r *reader, t *protocol.Table) {
-	t.Placement = protocol.Placement(r.small("placement", uint64(protocol.PlacementSplit)))
+	t.Placement = protocol.Placement(r.choice("placement", uint64(protocol.PlacementSplit)))
 }
 
 func encodeLocalMidnights(t *protocol.Table) []byte {
@@ -137,7 +135,7 @@ func encodeLocalMidnights(t *protocol.Table) []byte {
 }
 
 func decodeLocalMidnights(r *reader, t *protocol.Table) {
-	t.LocalMidnights = r.small("local midnights", 1) == 1
+	t.LocalMidnights = r.choice("local midnights", 1) == 1
 }
 
 // encodePerShare lists the positions of the indicators whose flag differs from what their unit

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -44,7 +45,7 @@ func TestTablePartsAreReadStrictly(t *testing.T) {
 		"7f 01 00": "does not know (127)", "03": "",
 	} {
 		_, err := decodeTable(1, unhex(t, "04 0166 0171 00 00 01 0161 00 00 00 00"+parts))
-		if err == nil || !strings.Contains(err.Error(), want) || errors.Is(err, errUnknownPart) != strings.HasPrefix(parts, "7f") {
+		if err == nil || !strings.Contains(err.Error(), want) || errors.Is(err, newer.Err) != strings.HasPrefix(parts, "7f") {
 			t.Errorf("parts %q: %v, want %q", parts, err, want)
 		}
 	}

@@ -74,7 +74,7 @@ func decodeTable(number uint32, b []byte) (protocol.Table, error) {
 	t := protocol.Table{Number: number, Name: r.text(), DefaultReportType: r.text()}
 	if version >= seriesVersion {
 		t.Series = r.text()
-		t.Cadence = protocol.Cadence(r.small("cadence", uint64(protocol.CadenceDay)))
+		t.Cadence = protocol.Cadence(r.choice("cadence", uint64(protocol.CadenceDay)))
 	}
 	if n := r.count(protocol.MaxIndicators, 4); n > 0 {
 		t.Indicators = make([]protocol.Indicator, n)
@@ -86,7 +86,7 @@ func decodeTable(number uint32, b []byte) (protocol.Table, error) {
 	for i := range t.Indicators {
 		in := protocol.Indicator{ID: r.text(), Code: r.text(), Title: r.text(), Unit: r.text()}
 		if version >= retiredVersion {
-			flags := r.small("flags", greatest)
+			flags := r.choice("flags", greatest)
 			in.Retired, in.Kind = flags&retiredFlag != 0, protocol.Measure(flags>>1)
 		}
 		in.PerShare = in.UnitIsPerShare()

@@ -54,7 +54,7 @@ func prefixLength(dst []byte, start int) []byte {
 func DecodeReportSteps(list []ReportStep, subject string, steps []byte) ([]ReportStep, error) {
 	r := reader{b: steps}
 	for len(r.b) > 0 {
-		flags := r.small("flags", stepDeclared|stepRemoved)
+		flags := r.choice("flags", stepDeclared|stepRemoved)
 		id := protocol.Report{Subject: subject, ReportDate: r.varint(), Type: r.text()}
 		if flags&stepDeclared != 0 {
 			id.DeclareDate = protocol.At(r.varint())
@@ -85,7 +85,7 @@ func damagedJournal(subject string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: an undo record of subject %q: %w", ErrDamaged, subject, err)
+	return undecodable(fmt.Sprintf("an undo record of subject %q", subject), err)
 }
 
 // Attributes are the initial attributes of a subject and its dated versions, or some of them.
@@ -120,7 +120,7 @@ func AppendSubjectStep(dst []byte, subject string, s *SubjectStep) []byte {
 func DecodeSubjectSteps(list []SubjectStep, subject string, steps []byte) ([]SubjectStep, error) {
 	r := reader{b: steps}
 	for len(r.b) > 0 {
-		switch flags := r.small("flags", allSubjectStep); {
+		switch flags := r.choice("flags", allSubjectStep); {
 		case flags == stepCreated:
 			list = append(list, SubjectStep{Created: true})
 		case flags&stepCreated != 0:

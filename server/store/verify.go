@@ -40,8 +40,8 @@ type Report struct {
 //
 // If there are problems the error wraps ErrDamaged, and the report lists them. If the store cannot
 // be opened every file is checked by itself. Other errors of Open are returned with an empty
-// report. The store must not be in use. others are the names of other files that a node keeps in
-// dir.
+// report. So is ErrFormat if a later release wrote a record, and no file is damaged. The store
+// must not be in use. others are the names of other files that a node keeps in dir.
 func Verify(dir string, others ...string) (Report, error) { return verify(dir, Options{}, others...) }
 
 func verify(dir string, o Options, others ...string) (Report, error) {
@@ -56,6 +56,13 @@ func verify(dir string, o Options, others ...string) (Report, error) {
 	v := verifier{root: root}
 	if err := v.verify(dir, o, others); err != nil {
 		return Report{}, err
+	}
+	if v.later != nil { // this program cannot judge the records, but the checksums of files still count
+		if len(v.ofFiles) == 0 {
+			return Report{}, fmt.Errorf("verify the store %s: %w", dir, v.later)
+		}
+		v.report.Problems, v.report.ProblemCount = v.ofFiles, len(v.ofFiles)
+		v.report.Notes = append(v.report.Notes, v.later.Error())
 	}
 	if n := v.report.ProblemCount; n > 0 {
 		return v.report, fmt.Errorf("verify the store %s: %w: %d problems, the first: %s",
@@ -117,6 +124,8 @@ type verifier struct {
 	below    string
 	named    map[string]bool // files with a recorded problem
 	records  int             // number of problems with records
+	ofFiles  []string        // the problems with files
+	later    error           // about the first record of a later release; nil: none
 	holes    bool            // some records cannot be read
 	partial  bool            // the open database lacks damaged logs
 	store    *Store
@@ -155,34 +164,21 @@ func (v *verifier) files() {
 	}
 }
 
-// unknownRecords looks for records of unknown kinds.
+// unknownRecords looks for records of unknown kinds, and checks the meta records that Open does not
+// read.
 func (v *verifier) unknownRecords() {
-	known := [][]byte{keyApplied, keyCatalog, keyCluster, keyFormat, keyKept, keyLog, keyMark, keyMember, keyNode, keyTime}
+	if err := v.store.checkKeys(); err != nil {
+		v.problem("%w", err)
+	}
 	v.each([]byte{prefixMeta}, []byte{prefixMeta + 1}, func(key, value []byte) {
-		for _, k := range known {
-			if bytes.Equal(k, key) {
-				return
-			}
-		}
 		if bytes.HasPrefix(key, prefixRepeat) {
 			if _, _, err := parseRepeat(key, value); err != nil {
 				v.problem("%w", err)
 			}
-			return
-		}
-		if !v.numbers(key, value) && !v.imports(key, value) && !v.shareRecord(key, value) {
-			v.problem("unknown record: %s", describeKey(key))
+		} else if !v.numbers(key, value) && !v.imports(key, value) {
+			v.shareRecord(key, value)
 		}
 	})
-	var from []byte
-	for _, prefix := range []byte{prefixMeta, prefixRow, prefixSubject, prefixTable, prefixStamp, 0} {
-		var to []byte
-		if prefix != 0 {
-			to = []byte{prefix}
-		}
-		v.each(from, to, func(key, _ []byte) { v.problem("unknown record: %s", describeKey(key)) })
-		from = []byte{prefix + 1}
-	}
 }
 
 // imports checks a record of an import or a feed, and reports whether it is one.
@@ -225,6 +221,7 @@ func (v *verifier) catalog() {
 			v.problem("%w", damagedKey(key, "%w", err))
 		}
 		v.tables[number] = len(t.Indicators)
+		v.report.Notes = append(v.report.Notes, laterFormulas(&t)...)
 		if v.share.Split() && t.Placement == protocol.PlacementSplit {
 			v.share.split[number] = true
 		}

@@ -67,11 +67,7 @@ func mismatches() []mismatch {
 		{"a row key that is none", raw(appendTableBytes('r', "33:00000001"), nil), []string{"malformed row key"}},
 		{"a subject that is none", raw(appendSubjectKey(nil, "33:00000001"), nil), []string{`subject "33:00000001": it is truncated`}},
 		{"a table that is none", raw([]byte{prefixTable, 1}, nil), []string{"malformed table key"}},
-		{"a stamp that is none", raw(appendStampKey(nil, 1, "33:00000001"), []byte{3}), []string{"its version is 3"}},
-		{"a meta record that is none", raw([]byte("mnew"), nil), []string{`unknown record: meta "new"`}},
-		{"a record before all", raw([]byte("a"), nil), []string{"unknown record: with key 0x61"}},
-		{"a record after all", raw([]byte("z"), nil), []string{"unknown record: with key 0x7a"}},
-		{"a record in between", raw([]byte("n"), nil), []string{"unknown record: with key 0x6e"}},
+		{"a stamp that is none", raw(appendStampKey(nil, 1, "33:00000001"), []byte{0}), []string{"its version is 0"}},
 	}
 }
 

@@ -14,6 +14,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 )
 
 // Record is one element of a stream. Indexes begin at 1 and have no gaps.
@@ -107,7 +109,7 @@ var (
 	// ErrDamaged: a record or a checkpoint is corrupt.
 	ErrDamaged = errors.New("the data is damaged")
 	// ErrNewer: a newer version of the program wrote a record or a checkpoint.
-	ErrNewer = errors.New("a newer version wrote the data")
+	ErrNewer = newer.Err
 	// ErrUnsafe: the settings of the stream can lose acknowledged writes, or limit their size.
 	ErrUnsafe = errors.New("the settings of the stream are unsafe")
 	// ErrShards: the configured shard or number of shards is not that of the log or the data.

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -171,7 +172,9 @@ func (l *Log) verify(at position, r Record) (s step, err error) {
 	}
 	s.at, s.entry.Index = at.next(&s.envelope), r.Index
 	if s.Kind == kindEntry {
-		if err := s.entry.Decode(s.payload); err != nil {
+		if err := s.entry.Decode(s.payload); newer.IsExtension(err) {
+			return s, fmt.Errorf("%w: record %d: %w; %s", ErrNewer, r.Index, err, adviceUpgrade)
+		} else if err != nil {
 			return s, fmt.Errorf("%w: record %d cannot be decoded: %w", ErrDamaged, r.Index, err)
 		}
 	}

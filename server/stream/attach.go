@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 )
@@ -116,7 +117,9 @@ func (l *Log) join(ctx context.Context) error {
 func (l *Log) adopt(cluster string, e *envelope) error {
 	share := protocol.NewShare(l.o.Shard, l.o.Shards)
 	if e.Kind == kindGenesis {
-		if err := share.Decode(e.payload); err != nil {
+		if err := share.Decode(e.payload); newer.IsExtension(err) {
+			return fmt.Errorf("%w: record 1: %w; %s", ErrNewer, err, adviceUpgrade)
+		} else if err != nil {
 			return fmt.Errorf("%w: record 1: %w", ErrDamaged, err)
 		}
 		share.Shard = l.o.Shard

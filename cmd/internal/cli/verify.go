@@ -82,6 +82,9 @@ func verifyBackup(path string, s Streams) error {
 	}
 	fmt.Fprintf(s.Out, "backup    made %s by version %s\n", m.Time.Format(time.RFC3339), m.Program)
 	printVerified(s.Out, &report)
+	for _, note := range report.Notes {
+		fmt.Fprintf(s.Out, "note      %s\n", note)
+	}
 	fmt.Fprintln(s.Out, "problems  0")
 	return nil
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 )
 
 // Found is the result of Scan. It holds no open files.
@@ -75,7 +77,8 @@ type link struct {
 }
 
 // Scan reads the whole log in dir, checks it against its checksums and the marks, and changes
-// nothing. Its error is that of the file system; damage is in Found.
+// nothing. Its error is that of the file system, or says that a later release wrote a record.
+// Damage is in Found.
 func Scan(fsys vfs.FS, dir string) (*Found, error) {
 	f := &Found{fs: fsys, dir: dir}
 	numbers, err := segmentNumbers(fsys, dir)
@@ -167,6 +170,8 @@ func (f *Found) link(numbers []uint64) error {
 			return err
 		}
 		switch {
+		case !ok && isLaterRecord(b, 0, number):
+			return fmt.Errorf("file %s: %w", path, newer.Errorf("its header has an unknown form"))
 		case f.MarkLost && errors.Is(err, fs.ErrNotExist):
 			number = 0 // removed when the beginning of the log was deleted
 			continue
@@ -271,6 +276,9 @@ func (f *Found) replaySegment(now *stretch, l link, newest bool) (*Damage, error
 	f.Segments++
 	for newest || must < 0 || now.end < must {
 		size, reason := f.replayRecord(now, b[now.end:])
+		if reason != "" && isLaterRecord(b, now.end, l.number) {
+			return nil, fmt.Errorf("file %s: byte %d: %w", path, now.end, newer.Errorf("%s", reason))
+		}
 		if reason != "" && now.end < must {
 			return &Damage{File: path, Offset: now.end, Reason: reason}, nil
 		}
@@ -289,6 +297,17 @@ func (f *Found) replaySegment(now *stretch, l link, newest bool) (*Damage, error
 		return &Damage{File: path, Offset: now.end, Reason: "it does not read back as it was written, and was synced"}, nil
 	}
 	return nil, nil
+}
+
+// isLaterRecord reports whether the record at an offset of a segment has valid checksums, but a
+// kind or a header that only a later release writes.
+func isLaterRecord(segment []byte, offset int64, number uint64) bool {
+	payload, _, ok := readRecord(segment[offset:], offset, uint32(number))
+	if !ok {
+		return false
+	}
+	text, ok := unsealed(payload)
+	return ok && (text[0] > recordBegin || text[0] == recordHead && !bytes.HasPrefix(text[1:], []byte(headMagic)))
 }
 
 // rest records unexpected bytes behind the end of a segment, where there should be zeros.

@@ -19,6 +19,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 	"github.com/kamaitachi/kamaitachi/internal/sys/durable"
 )
 
@@ -156,7 +157,9 @@ func readMeta(fsys vfs.FS, path string) (found *meta, wrong []*Damage, err error
 		case err != nil:
 			return nil, nil, err
 		}
-		if m := parseMeta(b); m == nil || !fits(m, fsys.PathBase(path)) {
+		if m := parseMeta(b); m != nil && m.Version > raft.SnapshotVersionMax {
+			return nil, nil, fmt.Errorf("file %s: %w", file, newer.Errorf("the snapshot has version %d", m.Version))
+		} else if m == nil || !fits(m, fsys.PathBase(path)) {
 			wrong = append(wrong, whole(file, "its content or checksum is wrong"))
 		} else {
 			found = m

@@ -262,6 +262,9 @@ func TestANewerFormatIsNotDamage(t *testing.T) {
 	a := newNode(t, newBucket(t), 0, 1).saveAt(2)
 	write(t, a.bucket, a.stored()[0].objects[0], []byte(`{"format": 3, "files": {}}`))
 	wantError(t, a.Recover(t.Context(), cluster, 0), stream.ErrNewer, "format 3")
+	if err := a.Recover(t.Context(), cluster, 0); strings.Contains(err.Error(), "restore") {
+		t.Errorf("the advice is destructive: %v", err)
+	}
 	if a.stored()[0].damaged {
 		t.Error("it was marked as damaged")
 	}

@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,7 +24,7 @@ func (k *Keeper) Recover(ctx context.Context, cluster string, atLeast uint64) er
 	if err != nil {
 		return err
 	}
-	var rejected error
+	var rejected, later error
 	for _, e := range entriesOf(names, folder) {
 		if !e.complete || e.index < atLeast {
 			continue
@@ -39,7 +40,9 @@ func (k *Keeper) Recover(ctx context.Context, cluster string, atLeast uint64) er
 			if err := k.markDamaged(ctx, e, err); err != nil {
 				k.o.Logger.Warn("cannot mark a checkpoint as damaged", "index", e.index, "error", err)
 			}
-		case !errors.Is(err, stream.ErrNewer):
+		case errors.Is(err, stream.ErrNewer):
+			later = cmp.Or(later, fmt.Errorf("checkpoint %d of shard %d: %w", e.index, k.shard, err))
+		default:
 			return fmt.Errorf("checkpoint %d: %w", e.index, err)
 		}
 		k.o.Logger.Error("skipping an unusable checkpoint", "index", e.index, "error", err)
@@ -47,6 +50,9 @@ func (k *Keeper) Recover(ctx context.Context, cluster string, atLeast uint64) er
 			err = fmt.Errorf("%w; %w", rejected, err)
 		}
 		rejected = err
+	}
+	if later != nil { // a newer program can load it, whatever is wrong with the others
+		return later
 	}
 	if rejected != nil {
 		return fmt.Errorf("no checkpoint of shard %d can be loaded: %w; start this node again after another node of the shard has saved "+
@@ -104,6 +110,8 @@ func (k *Keeper) load(ctx context.Context, cluster, name string, want, renumber 
 		err = k.state.Restore(dir, renumber)
 	}
 	switch {
+	case errors.Is(err, stream.ErrNewer):
+		return fmt.Errorf("the files of %s: %w", k.address(name), err)
 	case errors.Is(err, store.ErrFormat):
 		return fmt.Errorf("%w: the files of %s: %w", stream.ErrNewer, k.address(name), err)
 	case errors.Is(err, store.ErrDamaged), errors.Is(err, store.ErrNotStore):

@@ -2,6 +2,7 @@ package backupset
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -31,7 +32,9 @@ func prepare(ctx context.Context, parent string, take Take, store func(path stri
 			return err
 		}
 		_, report, err := backup.Verify(path)
-		if err != nil {
+		if errors.Is(err, backup.ErrFormat) {
+			return fmt.Errorf("no backup was added or removed, because this program is too old to verify the backup of node %s: %w", m.Node, err)
+		} else if err != nil {
 			return fmt.Errorf("verify the backup of node %s: %w", m.Node, err)
 		}
 		if err := ctx.Err(); err != nil {

@@ -1,19 +1,23 @@
 package doctor
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/daemon/noded"
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/server"
 	"github.com/kamaitachi/kamaitachi/server/disk"
+	"github.com/kamaitachi/kamaitachi/server/replica"
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
@@ -43,6 +47,10 @@ func (p *program) data() {
 	case p.runs:
 		p.ok("data", "%s, %s, in use by %s", dir, size(bytes), process(p.pid))
 	case bytes > maxRead:
+		if err := checkFormats(dir); errors.Is(err, newer.Err) {
+			p.fault("data", err, newer.Advice)
+			return
+		}
 		p.ok("data", "%s, %s, was not verified because of its size: run `kamaitachi verify -db %s`", dir, size(bytes), shellword.Quote(dir))
 	default:
 		p.verify(dir, bytes)
@@ -81,6 +89,21 @@ func (p *program) verify(dir string, bytes int64) {
 	default:
 		p.ok("data", "%s, %s, is intact: %d reports of %d subjects", dir, size(bytes), v.Store.Reports, v.Store.Subjects)
 	}
+	for _, note := range v.Notes {
+		if strings.Contains(note, newer.Err.Error()) {
+			p.warn("data", newer.Advice, "%s", strings.TrimSuffix(note, "; "+newer.Advice))
+		}
+	}
+}
+
+// checkFormats reads the formats and the catalog of a data directory, which may have any size.
+func checkFormats(dir string) error {
+	st, err := store.Open(dir, store.Options{ReadOnly: true, Logger: slog.New(slog.DiscardHandler)})
+	if err == nil {
+		_, err = st.Tables()
+		err = errors.Join(err, st.Close())
+	}
+	return cmp.Or(err, replica.CheckFormat(filepath.Join(dir, server.LogDir)))
 }
 
 // sizeOf returns how many bytes the files in a directory have, and one that belongs to another user

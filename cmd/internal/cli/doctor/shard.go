@@ -1,12 +1,14 @@
 package doctor
 
 import (
+	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/clusterview"
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/internal/base/newer"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/server"
 	"github.com/kamaitachi/kamaitachi/server/store"
@@ -27,7 +29,7 @@ func (p *program) storedShard() {
 	dir := p.conf.Server.DataDir
 	st, err := store.Open(dir, store.Options{ReadOnly: true, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
-		if p.conf.OnJetStream() {
+		if p.conf.OnJetStream() && !errors.Is(err, newer.Err) { // the check of the data reports that
 			p.warn("shards", "run `kamaitachi verify -db "+shellword.Quote(dir)+"`", "cannot read which shard the data belong to: %v", err)
 		}
 		return
