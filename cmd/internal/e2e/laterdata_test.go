@@ -113,6 +113,13 @@ func TestCommandsNameALaterRelease(t *testing.T) {
 				saysNewer(t, "verify", file)
 				saysNewer(t, "restore", "-db", filepath.Join(t.TempDir(), "restored"), file)
 			}
+			if name == "format" || name == "table" { // doctor reads only these of a large directory
+				large := filepath.Join(dir, "large")
+				if err := errors.Join(os.WriteFile(large, nil, 0o600), os.Truncate(large, 2<<30)); err != nil {
+					t.Fatal(err)
+				}
+				saysNewer(t, append([]string{"doctor"}, ports...)...)
+			}
 			// A program that can read the record finds everything.
 			editRecord(t, dir, c.prefix, func([]byte) []byte { return original })
 			if out := must(t, "verify", "-db", dir); !strings.Contains(out, "reports   1\n") {
