@@ -90,8 +90,8 @@ func (p *program) verify(dir string, bytes int64) {
 		p.ok("data", "%s, %s, is intact: %d reports of %d subjects", dir, size(bytes), v.Store.Reports, v.Store.Subjects)
 	}
 	for _, note := range v.Notes {
-		if strings.Contains(note, newer.Err.Error()) {
-			p.warn("data", newer.Advice, "%s", strings.TrimSuffix(note, "; "+newer.Advice))
+		if found, later := strings.CutSuffix(note, "; "+newer.Advice); later {
+			p.warn("data", newer.Advice, "%s", found)
 		}
 	}
 }
