@@ -327,11 +327,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} has internal errors; see its log"}
-      # Writes, transfers and streams are left out.
+      # Writes, transfers, streams and the scrapes themselves are left out.
       - alert: KamaitachiRequestsSlow
         expr: |-
           histogram_quantile(0.99, sum by (job, instance, le) (rate(kamaitachi_request_duration_seconds_bucket{
-            operation!~"put.*|save|feed|delete|remove.*|rename|undo_import|backup|restore|export|watch"
+            operation!~"put.*|save|feed|delete|remove.*|rename|undo_import|backup|restore|export|watch|metrics"
           }[5m]))) * on (job, instance) group_left (cluster, cluster_id) kamaitachi:target > 0.25
         for: 10m
         labels: {severity: warning}

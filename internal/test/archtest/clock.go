@@ -42,6 +42,7 @@ var wallClocks = []Exception{
 	{"server/backup/send.go", "the time of a backup, for people"},
 	{"server/stream/checkpoint/stage.go", "the name of a staged backup, which other nodes read"},
 	{"cmd/internal/cli/backupset/schedule.go", "the age of a backup that another process made"},
+	{"internal/telemetry/metric/clock.go", "the clock itself, for monitoring"},
 	{"server/backuptime.go", "the time of a backup, for monitoring"},
 	{"cmd/internal/cli/statusbackup.go", "the time of a backup, for people"},
 	{"server/backup/file.go", "the name of a directory, for people"},

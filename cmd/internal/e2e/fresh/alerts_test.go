@@ -197,8 +197,8 @@ func (m *monitored) active(t *testing.T) []alert {
 	})
 }
 
-// expectCritical waits until the consequences of a fault have shown, the wanted alerts fire, and no other
-// critical alert is even pending.
+// expectCritical waits until the consequences of a fault have shown, the wanted alerts fire, and
+// no other critical alert is even pending.
 func (m *monitored) expectCritical(t *testing.T, want ...critical) {
 	t.Helper()
 	time.Sleep(consequencesWithin)
@@ -219,8 +219,9 @@ func (m *monitored) expectCritical(t *testing.T, want ...critical) {
 	})
 }
 
-// expectRecovery waits until no alert is pending or firing. It then checks that each expected alert has fired
-// since the last check, with one set of labels, and nothing else except the named warnings.
+// expectRecovery waits until no alert is pending or firing. It then checks that each expected
+// alert has fired since the last check, with one set of labels, and nothing else except the named
+// warnings.
 func (m *monitored) expectRecovery(t *testing.T, expected []critical, warnings ...string) {
 	t.Helper()
 	eventually(t, alertWithin, "all alerts resolve", func() error {

@@ -106,7 +106,7 @@ func (m *monitored) instances(names []string) (all []string) {
 }
 
 // scrapeJobs returns the jobs of the layout, whose targets get a label cluster unless that is "".
-// Each layout needs jobs of its own for its credentials, but all targets have the shipped label job.
+// Each layout needs its own jobs for its credentials, but all targets have the shipped label job.
 func (m *monitored) scrapeJobs(cluster string) string {
 	return fmt.Sprintf(`  - job_name: servers-%[1]s
     scheme: https
