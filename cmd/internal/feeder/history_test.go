@@ -20,6 +20,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotebook"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
@@ -57,8 +58,11 @@ func TestRandomHistories(t *testing.T) {
 // history is a source, a cluster and two hosts for feeders, in simulated time.
 type history struct {
 	*market
-	t       *testing.T
-	log     *slog.Logger
+	t   *testing.T
+	log *slog.Logger
+
+	wrapSource func(source.Source) source.Source // for the feeds of later starts; may be nil
+
 	cluster *engineCluster
 	feeds   []pipeline.Options
 	empties bool // see skipsEmpty
@@ -165,6 +169,9 @@ func (h *history) open(o pipeline.Options, p *process) *pipeline.Feed {
 	o.Mapping, err = o.ReadMapping()
 	must(h.t, err)
 	o.Origin, o.From, o.Create, o.Yes = h.db.Connect(p.respond), o.Name, true, !o.WaitForRows
+	if h.wrapSource != nil {
+		o.Origin = h.wrapSource(o.Origin)
+	}
 	o.Poll, o.Heartbeat, o.Compare = cmp.Or(o.Poll, pollInterval), pollInterval, cmp.Or(o.Compare, time.Hour)
 	o.Table = func(ctx context.Context) (protocol.Table, error) { return p.table(ctx, o.Name) }
 	f, err := pipeline.New(o, record.Cluster{Client: p, Retry: func(_ context.Context, call func() error) error { return call() }})

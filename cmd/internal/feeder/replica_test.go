@@ -25,25 +25,25 @@ type idleReplica struct {
 	contact         time.Time
 }
 
-func (r *idleReplica) report(down bool) {
+func (i *idleReplica) report(down bool) {
 	link := source.Link{Down: down, Timeout: replicaTimeout}
-	if r.showsHeartbeats {
-		link.Progress, link.Heartbeat = fmt.Sprint(r.heartbeats), primaryHeartbeat
+	if i.showsHeartbeats {
+		link.Progress, link.Heartbeat = fmt.Sprint(i.heartbeats), primaryHeartbeat
 	}
-	r.db.Replica.Store(&source.Replica{Stopped: down, Links: []source.Link{link}})
+	i.db.Replica.Store(&source.Replica{Stopped: down, Links: []source.Link{link}})
 }
 
-func (r *idleReplica) beat() {
-	r.heartbeats, r.contact = r.heartbeats+1, time.Now()
-	r.report(false)
+func (i *idleReplica) beat() {
+	i.heartbeats, i.contact = i.heartbeats+1, time.Now()
+	i.report(false)
 }
 
 // isLate checks that queries have a notice, which dates from the last contact or a little earlier.
-func (r *idleReplica) isLate() {
-	r.t.Helper()
-	s := feedstate.Staleness([]protocol.Feed{*r.record()}, []string{r.feed}, time.Now().Unix())
-	if early := r.contact.Unix() - s.Since; !s.IsStale() || early < 0 || early > 90 {
-		r.t.Fatalf("the last contact was at %d, and the notice is %+v", r.contact.Unix(), s)
+func (i *idleReplica) isLate() {
+	i.t.Helper()
+	s := feedstate.Staleness([]protocol.Feed{*i.record()}, []string{i.feed}, time.Now().Unix())
+	if early := i.contact.Unix() - s.Since; !s.IsStale() || early < 0 || early > 90 {
+		i.t.Fatalf("the last contact was at %d, and the notice is %+v", i.contact.Unix(), s)
 	}
 }
 

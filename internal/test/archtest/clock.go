@@ -65,6 +65,8 @@ var wallClocks = []Exception{
 	{"cmd/internal/feeder/pipeline/audit.go", "the time of the last comparison, which outlives the process"},
 	{"cmd/internal/feeder/pipeline/copy.go", "the time of the last comparison, which outlives the process"},
 	{"cmd/internal/feeder/source/polling/poll.go", "the time of the last comparison, which outlives the process"},
+	{"cmd/internal/feeder/source/polling/backfill.go", "when a source got new columns, which outlives the process"},
+	{"cmd/internal/feeder/source/polling/contact.go", "the last contact of a replica, which outlives the process"},
 	{"cmd/internal/feeder/source/replication/audit.go", "the time of the last comparison, which outlives the process"},
 	{"cmd/internal/feeder/source/replication/evidence.go", "compares times of the source with each other"},
 	{"cmd/internal/feeder/source/sqlsource/statements.go", "watermarks, which are data"},

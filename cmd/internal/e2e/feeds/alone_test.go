@@ -310,7 +310,7 @@ func TestARowBeyondTheLimitIsABadRow(t *testing.T) {
 			w.db.Exec("UPDATE reports SET v = 7, n = 4 WHERE n = 2")
 			newest("z,z,7")
 			f.stop()
-			w.db.Exec("UPDATE reports SET v = 8 WHERE n = 4; ALTER TABLE reports ADD extra int")
+			w.db.Exec("UPDATE reports SET v = 8 WHERE n = 4; ALTER TABLE reports ADD extra int DEFAULT 1")
 			w.both(keys).says("the table equals the source")
 			newest("z,z,8")
 			w.shows("fin", "degraded")

@@ -81,7 +81,9 @@ func checkHiddenTransactions(w *world, attributes string) {
 		INSERT INTO reports VALUES ('a', '2024-01-01', NULL, 1, 1, now()), ('b', '2024-01-01', NULL, 1, 1, now())`)
 	w.url = w.oddUser(attributes)
 	const marked = " -from reports -watermark changed -ignore version -overlap 0s"
-	dryRun := func(flags string) string { return w.run(0, words("feed "+w.url+" -dry-run -table fin -create -poll 1s"+flags)) }
+	dryRun := func(flags string) string {
+		return w.run(0, words("feed "+w.url+" -dry-run -table fin -create -poll 1s"+flags))
+	}
 	for _, flags := range []string{" -from reports -ignore changed,version", " -from reports -ignore changed -watermark version",
 		marked + " -overlap 1h", marked + " -compare 1s"} {
 		if out := dryRun(flags); strings.Contains(out, "cannot see") {

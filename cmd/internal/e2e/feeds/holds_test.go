@@ -42,7 +42,7 @@ func TestAMigrationHidesNoTruncate(t *testing.T) {
 	w := postgres(long(t), twoTables)
 	config := w.only("on-truncate = stop")
 	w.launch("-config", config).says("streaming").stop()
-	w.db.Exec("ALTER TABLE reports ADD harmless int")
+	w.db.Exec("ALTER TABLE reports ADD harmless int DEFAULT 1")
 	w.launch("-config", config).says("streaming").stop()
 
 	// The slot cannot decode changes from a time without its publication.
@@ -51,7 +51,7 @@ func TestAMigrationHidesNoTruncate(t *testing.T) {
 	w.db.Exec("UPDATE reports SET n = 2")
 	w.launch("-config", config).says("streaming").stop()
 
-	w.db.Exec("TRUNCATE reports; ALTER TABLE reports ADD extra int")
+	w.db.Exec("TRUNCATE reports; ALTER TABLE reports ADD extra int DEFAULT 1, ALTER v TYPE float8")
 	w.launch("-config", config, "-yes").ends(1, "was truncated")
 	w.keeps()
 }

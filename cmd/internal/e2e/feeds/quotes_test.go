@@ -101,7 +101,13 @@ func checkQuotes(w *world) {
 	w.run(1, verify, "differs: the quote of a on 2024-01-09", "0 rows rejected")
 	f = w.launch("-config", config)
 	w.hasReports("a5=10 a8~15 a9~17 b9~16")
-	w.db.Exec("ALTER TABLE bar ADD high int")
+	w.db.Exec("ALTER TABLE quote ADD ask int; ALTER TABLE bar ADD low int")
+	f.says(followsColumns)
+	w.commits("UPDATE quote SET price = 13 WHERE listing_id = 2", "a5=10 a8~15 a9~17 b9~13")
+	if f.copies() > 0 {
+		w.Error("an empty column has caused a copy")
+	}
+	w.db.Exec("ALTER TABLE quote DROP ask; ALTER TABLE bar DROP low, ADD high int DEFAULT 1")
 	f.says("copying the source")
 	// The listing 4 has had no zone so far. The quotes of b show what the feeder has read.
 	w.commits("UPDATE quote SET price = 14 WHERE listing_id = 2", "a5=10 a8~15 a9~17 b9~14")

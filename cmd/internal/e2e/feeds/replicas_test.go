@@ -91,7 +91,9 @@ func TestAStandbyIsLateFromItsLastContact(t *testing.T) {
 	_, address, _ := strings.Cut(standby.Address, "@")
 	login, _, _ := strings.Cut(w.url, "@")
 	w.url = login + "@" + address
-	isConnected := func() bool { return len(standby.Exec("SELECT 1 FROM pg_stat_wal_receiver WHERE status = 'streaming'")) > 0 }
+	isConnected := func() bool {
+		return len(standby.Exec("SELECT 1 FROM pg_stat_wal_receiver WHERE status = 'streaming'")) > 0
+	}
 	w.cluster.Within("the standby streams", isConnected)
 	checkLostPrimary(w, link, isConnected)
 }

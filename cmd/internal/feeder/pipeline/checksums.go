@@ -44,6 +44,8 @@ type target interface {
 	copy(ctx context.Context, why string) (*Plan, error)
 	// update compares some groups, and what other writers have changed.
 	update(ctx context.Context, p *Plan, changed []string) error
+	// resume continues in another session, with rows that have other fields.
+	resume(s *Session, finish func(*record.Cursor), fields []sqldb.Column)
 }
 
 // NewChecksums returns checksums that know no rows. finish is as for Session.Copy.
@@ -69,6 +71,20 @@ func (c *Checksums) Copy(ctx context.Context, p *Plan, why string) (err error) {
 	}
 	c.shape = p.shape()
 	return nil
+}
+
+// Resume continues in the feed's next session, after the columns of the source have changed. The
+// plan before must use the columns of the last Poll, and the plan after also some added fields. If
+// the result is false, the checksums are of no use.
+func (c *Checksums) Resume(s *Session, finish func(*record.Cursor), before, after *Plan, added []int) bool {
+	if c.shape != before.shape() {
+		return false
+	}
+	c.target.resume(s, finish, after.Fields)
+	c.session, c.finish, c.shape = s, finish, after.shape()
+	g := c.groups
+	g.fields, g.adjacent, g.checksum.Added = after.Fields, after.adjacent(), slices.Concat(g.checksum.Added, after.columnsAt(added))
+	return true
 }
 
 // Poll applies the changes since the last Copy or Poll, with a current plan.
@@ -126,7 +142,7 @@ func noChecksums(err error) error { return fmt.Errorf("%w: %w", ErrNoChecksums, 
 // changed returns the groups that differ at the source. An idle source is asked only for its total.
 func (g *groupReader) changed(ctx context.Context) (groups []string, err error) {
 	if g.probed == nil {
-		total, err := g.feed.Origin.Sums(ctx, g.feed.Relation(), source.Checksum{Values: g.checksum.Values})
+		total, err := g.feed.Origin.Sums(ctx, g.feed.Relation(), source.Checksum{Values: g.checksum.Values, Added: g.checksum.Added})
 		if err != nil {
 			return nil, noChecksums(err)
 		}

@@ -39,6 +39,19 @@ func (a *attributeTarget) copy(ctx context.Context, why string) (*Plan, error) {
 	return a.mirror(ctx, why, false)
 }
 
+func (a *attributeTarget) resume(s *Session, finish func(*record.Cursor), fields []sqldb.Column) {
+	a.session, a.finish, a.agreed = s, finish, 0
+	for n, row := range a.rows {
+		values := make([]string, len(fields))
+		for i, column := range fields {
+			if at := slices.Index(a.groups.fields, column); at >= 0 {
+				values[i] = row.values[at]
+			}
+		}
+		a.rows[n].values = values
+	}
+}
+
 func (a *attributeTarget) update(ctx context.Context, _ *Plan, changed []string) error {
 	if len(changed) > 0 {
 		if err := a.fetch(ctx, selection{groups: changed}); err != nil {

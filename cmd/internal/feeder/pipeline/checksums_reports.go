@@ -9,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
 
 // errOtherSpelling means that a new group belongs to a subject whose other groups were not read.
@@ -29,6 +30,10 @@ type reportTarget struct {
 
 func (r *reportTarget) copy(ctx context.Context, why string) (*Plan, error) {
 	return r.mirror(ctx, why, &scope{target: r})
+}
+
+func (r *reportTarget) resume(s *Session, finish func(*record.Cursor), _ []sqldb.Column) {
+	r.session, r.finish = s, finish
 }
 
 func (r *reportTarget) update(ctx context.Context, p *Plan, changed []string) error {

@@ -100,19 +100,27 @@ func (b *Batch) createIndicators(ctx context.Context) (err error) {
 	if len(names) == 0 {
 		return nil
 	}
-	t := b.plan.table
-	if t.Number != 0 {
-		t = protocol.Table{Name: t.Name, DefaultReportType: t.DefaultReportType}
-	}
-	for _, id := range names {
-		t.Indicators = append(t.Indicators, b.feed.Mapping.Indicator(id))
-	}
-	if err := b.session.PutTables(ctx, &protocol.PutTables{Tables: []protocol.Table{t}}); err != nil {
+	if err := b.session.createIndicators(ctx, b.plan, names); err != nil {
 		return err
 	}
 	b.created += len(names)
 	b.plan.table, err = b.feed.Table(ctx)
 	return err
+}
+
+// createIndicators adds indicators to the table of a plan, and creates the table if it is missing.
+func (s *Session) createIndicators(ctx context.Context, p *Plan, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	t := p.table
+	if t.Number != 0 {
+		t = protocol.Table{Name: t.Name, DefaultReportType: t.DefaultReportType}
+	}
+	for _, id := range names {
+		t.Indicators = append(t.Indicators, s.Feed.Mapping.Indicator(id))
+	}
+	return s.PutTables(ctx, &protocol.PutTables{Tables: []protocol.Table{t}})
 }
 
 // storedSubjects is the number of subjects whose reports are read with one query.

@@ -68,7 +68,10 @@ type Cursor struct {
 	// QuoteHours are the keys of the owner. An owner of an earlier release drops them.
 	QuoteHours quotes.Hours `json:"quote_hours,omitzero"`
 
-	Outage Outage `json:"outage,omitzero"` // of a polled replica
+	// Outage is set while a polled replica has lost its primary.
+	Outage Outage `json:"outage,omitzero"`
+	// Backfill is set for some time after a feed with a watermark has got new columns.
+	Backfill *Backfill `json:"backfill,omitempty"`
 
 	Upgraded  bool       `json:"upgraded,omitempty"` // release 0.2.0 set up the feed, and Tolerated is final
 	Tolerated Conditions `json:"tolerated,omitempty"`
@@ -113,6 +116,13 @@ func (c *Cursor) AwaitsUpgrade() bool { return c.Compared != 0 && c.Definition =
 type Outage struct {
 	Since int64  `json:"since"` // the Unix time of the last contact
 	Link  string `json:"link"`  // a digest of what the replica had received by then
+}
+
+// Backfill describes new columns that a migration may still fill without changing the watermark.
+type Backfill struct {
+	Since   int64 `json:"since"`   // the Unix time at which they had no values
+	Mark    int64 `json:"mark"`    // the watermark at that time
+	Columns []int `json:"columns"` // their places among the columns that the feed uses
 }
 
 // Commit identifies a transaction, even among different histories of one database.

@@ -17,6 +17,8 @@ type Source interface {
 	Sums(context.Context, Relation, Checksum) (map[string]sqldb.Sum, error)
 	// Summarize describes the watermarks from Mark.From on.
 	Summarize(context.Context, Relation, Mark) (Summary, error)
+	// CountFilled counts the rows that have a value in any of some columns.
+	CountFilled(context.Context, Relation, Filled) (int64, error)
 	// Equality returns how a column compares its values.
 	Equality(context.Context, Relation, sqldb.Column) (sqldb.Equality, error)
 	// Clock reads the clock of the source. It returns nil if the source does not disclose it.
@@ -73,6 +75,15 @@ type Mark struct {
 	OnlyNull bool
 }
 
+// Filled selects the rows in which any of some columns is not NULL.
+type Filled struct {
+	Columns []string
+	AnyRow  bool  // the count may stop at 1
+	Except  *Mark // the rows of this mark do not count; may be nil
+
+	Unfiltered bool // as in sqldb.Query
+}
+
 // Summary describes some watermarks.
 type Summary struct {
 	Newest string // as a cell; "" = there is none
@@ -80,7 +91,11 @@ type Summary struct {
 }
 
 // Checksum says which columns are hashed. A group is the rows whose keys have the same bytes.
-type Checksum struct{ Keys, Values []sqldb.Column }
+type Checksum struct {
+	Keys, Values []sqldb.Column
+	// Added are further values. A row in which all are NULL has the hash that it has without them.
+	Added []sqldb.Column
+}
 
 // Tally selects groups, and adds to each row the two columns that sqldb.Rows.Tally removes.
 type Tally struct {

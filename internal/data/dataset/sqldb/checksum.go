@@ -9,6 +9,7 @@ import (
 	"math"
 	"math/big"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -41,8 +42,16 @@ var (
 func IsPlain(text string) bool { return plainText.MatchString(text) }
 
 // NewChecksummer returns the checksummer of some columns of a table or, without one, of a query.
-func (d *Database) NewChecksummer(table, query string, keys, values []Column) (c *Checksummer, err error) {
+// added are further values. A row in which all are NULL has the hash that it has without them.
+func (d *Database) NewChecksummer(table, query string, keys, values []Column, added ...Column) (c *Checksummer, err error) {
 	c = &Checksummer{db: d, group: d.groupName(keys), hash: d.rowHash(values)}
+	if len(added) > 0 {
+		var tests []string
+		for _, column := range added {
+			tests = append(tests, d.Quote(column.Name)+" IS NOT NULL")
+		}
+		c.hash = fmt.Sprintf("CASE WHEN %s THEN %s ELSE %s END", strings.Join(tests, " OR "), d.rowHash(slices.Concat(values, added)), c.hash)
+	}
 	if len(keys) == 1 && keys[0].Kind <= Decimal {
 		c.indexed = d.Quote(keys[0].Name)
 	}

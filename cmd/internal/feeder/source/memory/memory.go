@@ -87,7 +87,7 @@ func (c *connection) Sums(ctx context.Context, r source.Relation, of source.Chec
 	sums := map[string]sqldb.Sum{}
 	for _, row := range t.rows {
 		group := t.text(row, of.Keys)
-		sums[group] = sums[group].Plus(sqldb.Sum{Rows: 1, Hash: t.hash(row, of.Values)})
+		sums[group] = sums[group].Plus(sqldb.Sum{Rows: 1, Hash: t.hash(row, of)})
 	}
 	return sums, err
 }
@@ -102,6 +102,20 @@ func (c *connection) Summarize(ctx context.Context, r source.Relation, m source.
 		}
 	}
 	return s, err
+}
+
+// CountFilled implements source.Source.
+func (c *connection) CountFilled(ctx context.Context, r source.Relation, f source.Filled) (int64, error) {
+	t, err := c.snapshot(ctx, r)
+	t.keep(func(row []string) bool {
+		return slices.ContainsFunc(f.Columns, func(name string) bool { return row[t.field(name)] != "" })
+	})
+	filled := len(t.rows)
+	if f.Except != nil {
+		t.keepMarked(f.Except)
+		filled -= len(t.rows)
+	}
+	return int64(filled), err
 }
 
 // Equality implements source.Source. Only equal bytes are equal values.

@@ -53,8 +53,12 @@ func (t *table) text(row []string, columns []sqldb.Column) (text string) {
 	return text
 }
 
-func (t *table) hash(row []string, columns []sqldb.Column) uint64 {
-	return maphash.String(seed, t.text(row, columns))
+func (t *table) hash(row []string, of source.Checksum) uint64 {
+	text := t.text(row, of.Values)
+	if slices.ContainsFunc(of.Added, func(c sqldb.Column) bool { return row[t.field(c.Name)] != "" }) {
+		text += t.text(row, of.Added)
+	}
+	return maphash.String(seed, text)
 }
 
 func (t *table) keep(test func(row []string) bool) {
@@ -83,7 +87,7 @@ func (t *table) keepMarked(m *source.Mark) {
 func (t *table) tally(of *source.Tally) {
 	t.keep(func(row []string) bool { return of.All || slices.Contains(of.Groups, t.text(row, of.Keys)) })
 	for i, row := range t.rows {
-		t.rows[i] = append(row, t.text(row, of.Keys), strconv.FormatInt(int64(t.hash(row, of.Values)), 10))
+		t.rows[i] = append(row, t.text(row, of.Keys), strconv.FormatInt(int64(t.hash(row, of.Checksum)), 10))
 	}
 	t.columns = append(t.columns, sqldb.Column{Name: "group"}, sqldb.Column{Name: "hash", Kind: sqldb.Decimal})
 }

@@ -18,6 +18,27 @@ type checksumState struct {
 	backoff int                 // plain after the next failure
 }
 
+// keptChecksums are those of an attempt that new columns have ended between two polls.
+type keptChecksums struct {
+	known   *pipeline.Checksums
+	session int64 // of the feed's record
+}
+
+func (k *keptChecksums) keep(p *poller, end error) {
+	if errors.Is(end, errColumns) {
+		*k = keptChecksums{p.checksums.known, p.feed.Record.Session()}
+	}
+}
+
+// take returns the checksums once; nil if another feeder may have had the feed since.
+func (k *keptChecksums) take(f *pipeline.Feed) *pipeline.Checksums {
+	kept := *k
+	if *k = (keptChecksums{}); f.Record.Session() > kept.session+1 {
+		return nil
+	}
+	return kept.known
+}
+
 // pollUnmarked polls a source without a watermark: by checksums, or else by comparing all rows. why
 // is as for compare.
 func (p *poller) pollUnmarked(ctx context.Context, why string) error {

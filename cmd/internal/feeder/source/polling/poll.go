@@ -25,10 +25,13 @@ const maxRemembered = 1 << 18
 var errColumns = fmt.Errorf("%w: the columns of the source have changed", fault.ErrRestart)
 
 // Method polls feeds that share their subjects.
-type Method struct{ feeds []*pipeline.Feed }
+type Method struct {
+	feeds []*pipeline.Feed
+	kept  []keptChecksums // by feed
+}
 
 // New returns the method for some feeds, each after the feed that it references.
-func New(feeds []*pipeline.Feed) *Method { return &Method{feeds} }
+func New(feeds []*pipeline.Feed) *Method { return &Method{feeds, make([]keptChecksums, len(feeds))} }
 
 // Check implements follow.Method.
 func (m *Method) Check(ctx context.Context) error {
@@ -65,7 +68,11 @@ type poller struct {
 	replica   replicaLag
 	recovered chan struct{} // asks for a poll once the replica has caught up
 
+	addition *pipeline.Addition // that the first poll has to check; nil = there is none
+	backfill backfill
+
 	checksums checksumState
+	inherited *pipeline.Checksums // from the previous attempt; may be nil
 	quotes    *quotePoller
 
 	seen    map[uint64]bool // the rows of the previous poll
@@ -83,15 +90,24 @@ func newPoller(ctx context.Context, f *pipeline.Feed) (p *poller, err error) {
 	if p.quotes, err = newQuotePoller(ctx, f, p.plan); err != nil {
 		return nil, err
 	}
-	if p.setup = f.Mapper.Fingerprint(p.plan, f.Database.String(), f.Watermark); f.Watermark == "" {
-		return p, nil
+	if f.Watermark != "" {
+		if p.mark, err = newWatermark(f, p.plan); err != nil {
+			return nil, err
+		}
+		_, err = p.mark.readClock(ctx, f.Origin)
 	}
-	if p.mark, err = newWatermark(f, p.plan); err != nil {
-		return nil, err
-	}
-	p.setup = f.Mapper.Fingerprint(p.plan, p.setup, fmt.Sprint(p.mark.kind))
-	_, err = p.mark.readClock(ctx, f.Origin)
+	p.setup = p.fingerprint(p.plan)
 	return p, err
+}
+
+// fingerprint returns the setup of a cursor for a plan.
+func (p *poller) fingerprint(plan *pipeline.Plan) string {
+	f := p.feed
+	setup := f.Mapper.Fingerprint(plan, f.Database.String(), f.Watermark)
+	if p.mark == nil {
+		return setup
+	}
+	return f.Mapper.Fingerprint(plan, setup, fmt.Sprint(p.mark.kind))
 }
 
 // Follow implements follow.Method.
@@ -120,8 +136,12 @@ func (m *Method) Follow(ctx context.Context, group follow.Group) error {
 						return err
 					}
 				}
-				p.session, checked = s, false
-				return p.quotes.runBeside(ctx, p)
+				p.session, p.inherited, checked = s, m.kept[i].take(s.Feed), false
+				if err = p.widen(ctx); err == nil {
+					err = p.quotes.runBeside(ctx, p)
+				}
+				m.kept[i].keep(p, err)
+				return err
 			})
 		}
 		<-ctx.Done()
@@ -140,6 +160,9 @@ func blame(ctx context.Context, f *pipeline.Feed, err error) error {
 
 // run polls until an error.
 func (p *poller) run(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer p.backfill.counting.Wait()
+	defer cancel()
 	for {
 		if err := p.idle(ctx, p.pace.await); err != nil {
 			return err
@@ -190,7 +213,13 @@ func (p *poller) run(ctx context.Context) error {
 
 // poll reads the changes, or all rows if the watermark cannot be trusted.
 func (p *poller) poll(ctx context.Context) error {
+	if p.addition != nil {
+		if err := p.adoptColumns(ctx); err != nil {
+			return err
+		}
+	}
 	if why := p.session.Staleness(p.plan, p.setup); p.due.IsZero() && why != "" {
+		p.session.Cursor.Backfill, p.checksums.known = nil, nil
 		p.feed.Log.Info("copying the source", "reason", why)
 		if err := p.session.BeginCopy(ctx, p.plan); err != nil {
 			return err
@@ -220,6 +249,9 @@ func (p *poller) poll(ctx context.Context) error {
 		return p.compare(ctx, "")
 	}
 	recent := w.recent()
+	if p.backfill.isComplete(ctx, p.session, p.plan, recent.Column) {
+		return p.compare(ctx, "")
+	}
 	found, err := p.feed.Origin.Summarize(ctx, p.feed.Relation(), recent)
 	if err != nil {
 		return err

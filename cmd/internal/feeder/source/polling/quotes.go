@@ -45,7 +45,7 @@ func (q *quotePoller) runBeside(ctx context.Context, p *poller) error {
 	}
 	q.session, q.book = p.session, quotebook.Open(p.session, q.plan)
 	p.feed.Record.Status.AwaitStage()
-	if p.session.Staleness(p.plan, p.setup) == "" {
+	if p.addition != nil || p.session.Staleness(p.plan, p.setup) == "" {
 		close(q.copied)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)

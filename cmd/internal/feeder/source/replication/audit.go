@@ -57,7 +57,7 @@ func (f *feedStream) needsAudit() bool {
 		interval = cmp.Or(interval, toleratedCompare)
 	}
 	due := interval > 0 && time.Since(time.UnixMilli(f.session.Cursor.Compared)).Abs() >= interval
-	return (due || f.rewritten() || f.feed.MustFindBadRows() || f.unlogged.needsAudit()) && time.Since(f.failedAt) > time.Minute
+	return !f.added.isOpen() && (due || f.rewritten() || f.feed.MustFindBadRows() || f.unlogged.needsAudit()) && time.Since(f.failedAt) > time.Minute
 }
 
 // tendAudit acts on an audit that has ended, and starts the one that has been due longest.

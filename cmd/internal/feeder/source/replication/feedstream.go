@@ -35,6 +35,9 @@ type feedStream struct {
 func newFeedStream(m *mappedTable) *feedStream {
 	f := &feedStream{mappedTable: m, batch: m.session.NewBatch(m.plan), last: m.session.Cursor.Last,
 		left: make(chan struct{}), altered: make(chan struct{}, 1)}
+	if m.added != nil { // the batch has noted its plan in the cursor
+		m.session.Postpone(m.added.Addition)
+	}
 	for _, t := range m.tables() {
 		in := &input{mappedTable: t, table: numberOf(t.catalog.table().oid), rows: f.batch, unique: t.catalog.isUnique(t.plan, true), altered: f.altered}
 		if t != m {

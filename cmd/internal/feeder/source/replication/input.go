@@ -45,7 +45,8 @@ type tuple struct {
 
 // fieldsIn returns, for each column of the plan, its position in a relation's tuples, or -1. ok is
 // false if the tuples lack a column that is used, or their old versions one of the identity.
-func fieldsIn(p *pipeline.Plan, m *pglogrepl.RelationMessage) (fields []int, ok bool) {
+// Only added columns may be missing.
+func fieldsIn(p *pipeline.Plan, added *addition, m *pglogrepl.RelationMessage) (fields []int, ok bool) {
 	const inIdentity = 1
 	ok = true
 	for i, c := range p.Fields {
@@ -53,6 +54,7 @@ func fieldsIn(p *pipeline.Plan, m *pglogrepl.RelationMessage) (fields []int, ok 
 		switch {
 		case !slices.Contains(p.Mapped, i):
 			at = -1
+		case at < 0 && added.has(i):
 		case at < 0, slices.Contains(p.Key, i) && m.Columns[at].Flags&inIdentity == 0:
 			ok = false
 		}
@@ -89,7 +91,7 @@ func (i *input) checkLayout(ctx context.Context, c *control) error {
 
 // setLayout notes the layout of the tuples that follow, and reports whether the plan can use it.
 func (i *input) setLayout(m *pglogrepl.RelationMessage, cat *catalog) (ok bool) {
-	i.fields, ok = fieldsIn(i.plan, m)
+	i.fields, ok = fieldsIn(i.plan, i.added, m)
 	i.distinct, i.unique = nil, cat.isUnique(i.plan, true)
 	if batch, ok := i.rows.(*pipeline.Batch); ok {
 		batch.Unique = cat.isUnique(i.plan, false)
@@ -112,16 +114,24 @@ func (i *input) version(row, old *pglogrepl.TupleData) (hash uint64) {
 		if c.DataType == pglogrepl.TupleDataTypeToast && old != nil {
 			c = old.Columns[at]
 		}
-		hash = i.feed.Hash.Mix(hash, c.Data)
+		// A row keeps its version if its transaction adds a column.
+		if c.DataType != pglogrepl.TupleDataTypeNull || i.added == nil || !i.added.has(slices.Index(i.fields, at)) {
+			hash = i.feed.Hash.Mix(hash, c.Data)
+		}
 	}
 	return hash
 }
 
 // apply adds a row that was inserted (before is nil), deleted (after is nil) or updated. A row that
 // becomes bad and is skipped loses its report, as it would in a copy.
-func (i *input) apply(ctx context.Context, c *control, xid uint32, before, after *pglogrepl.TupleData) error {
+func (i *input) apply(ctx context.Context, c *control, xid uint32, commit pglogrepl.LSN, before, after *pglogrepl.TupleData) error {
 	if i.fields == nil {
 		if err := i.checkLayout(ctx, c); err != nil {
+			return err
+		}
+	}
+	if i.added != nil && after != nil {
+		if err := i.checkAdded(commit, after); err != nil {
 			return err
 		}
 	}

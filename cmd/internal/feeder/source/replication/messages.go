@@ -141,7 +141,7 @@ func (a *applier) handleTruncate(ctx context.Context, tables []uint32) error {
 func (a *applier) handleRow(ctx context.Context, table uint32, before, after *pglogrepl.TupleData) error {
 	return a.change(ctx, table, func(f *feedStream) error {
 		f.changed = true
-		err := f.inputOf(table).apply(ctx, a.queries, f.xid, before, after)
+		err := f.inputOf(table).apply(ctx, a.queries, f.xid, a.current.LSN, before, after)
 		switch {
 		case errors.Is(err, errInvisible): // the standby that it waits for may be this stream
 			f.feed.Log.Warn("the table will be copied", "reason", err)
@@ -262,8 +262,13 @@ func (a *applier) remove(ctx context.Context, f *feedStream, reason error) error
 	if !f.feed.Policy.FailsAlone && !errors.Is(reason, errInvisible) { // its process has nothing else to do
 		return reason
 	}
+	a.detach(f, reason)
+	return nil
+}
+
+// detach makes a feed leave the stream, and keeps its cursor.
+func (a *applier) detach(f *feedStream, reason error) {
 	a.attached = slices.DeleteFunc(slices.Clone(a.attached), func(other *feedStream) bool { return other == f })
 	f.reason = reason
 	close(f.left)
-	return nil
 }

@@ -61,15 +61,24 @@ func (s *session) attempt(ctx context.Context) error {
 		}
 	}
 	s.Feed.Health.SetBusy(false)
-	if f := s.joined; f.stage != nil {
-		s.stream.group.Go(func() error { return s.tendStage(ctx, f, !continues) })
+	err := s.tend(ctx, s.joined, !continues)
+	for errors.Is(err, errWidened) {
+		err = s.tend(ctx, s.joined, false)
 	}
-	err := s.watch(ctx, s.joined)
 	s.why = missedChanges
 	if errors.Is(err, fault.ErrRestart) {
 		s.why = strings.TrimPrefix(err.Error(), fault.ErrRestart.Error()+": ")
 	}
 	return err
+}
+
+// tend does the work beside the stream, until a feed has left it. copied says that the feed has
+// joined after a copy.
+func (s *session) tend(ctx context.Context, f *feedStream, copied bool) error {
+	if f.stage != nil {
+		s.stream.group.Go(func() error { return s.tendStage(ctx, f, copied) })
+	}
+	return s.watch(ctx, f)
 }
 
 // attach makes a feed that has everything up to the stream's position follow it.
@@ -82,6 +91,9 @@ func (s *session) attach(ctx context.Context, f *feedStream) {
 	})
 	s.stream.attached = attached
 	s.Feed.Record.Status.Resume()
+	if xid := f.xid; f.added != nil {
+		s.stream.group.Go(func() error { return s.proveAddition(ctx, f, xid) })
+	}
 	if len(f.catalog.unloggedPartitions()) > 0 {
 		s.stream.group.Go(func() error { return f.countUnlogged(ctx) })
 	}
@@ -110,6 +122,11 @@ func (s *session) watch(ctx context.Context, f *feedStream) error {
 		}
 		if errors.Is(problem, errAltered) {
 			now, problem = s.inspectAltered(ctx)
+		}
+		if now != nil && len(now.plan.Mapped) > len(f.plan.Mapped) {
+			if now, problem = nil, s.followAddition(ctx, f, now); errors.Is(problem, errWidened) {
+				return problem
+			}
 		}
 		err := s.stream.exclusively(func() error {
 			if f.reason != nil {
@@ -147,15 +164,26 @@ func (s *session) inspectAltered(ctx context.Context) (*mappedTable, error) {
 
 // adopt continues with a new inspection, unless the change needs a copy.
 func (s *session) adopt(f *feedStream, now *mappedTable) error {
-	switch system := s.stream.system; {
-	case now.setup(system) != f.setup(system) || len(now.plan.Created()) > 0 || slices.ContainsFunc(now.tables(), s.stream.lacksGenerated):
+	if system := s.stream.system; now.setup(system) != f.setup(system) || len(now.plan.Created()) > 0 {
 		return errAltered
-	case s.Feed.CopyOnTruncate && now.catalog.storage() != f.catalog.storage():
-		return fmt.Errorf("%w: a partition was truncated or rewritten", fault.ErrRestart)
+	}
+	if err := s.checkStorage(f, now); err != nil {
+		return err
 	}
 	for i, t := range now.tables() {
 		in := f.inputs[i]
 		in.catalog, in.checked, in.fields = t.catalog, t.checked, nil
+	}
+	return nil
+}
+
+// checkStorage returns why a new inspection needs a copy, whatever columns the feed uses.
+func (s *session) checkStorage(f *feedStream, now *mappedTable) error {
+	switch {
+	case slices.ContainsFunc(now.tables(), s.stream.lacksGenerated):
+		return errAltered
+	case s.Feed.CopyOnTruncate && now.catalog.storage() != f.catalog.storage():
+		return fmt.Errorf("%w: a partition was truncated or rewritten", fault.ErrRestart)
 	}
 	return nil
 }

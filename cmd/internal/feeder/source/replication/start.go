@@ -74,6 +74,11 @@ func (s *stream) addSession(ctx context.Context, one *pipeline.Session, slot *sl
 			one.Unsent = one.Cursor.SkippedRows()
 		}
 		st.why = st.first.whyCopy(slot, s.system)
+		if st.why != "" {
+			if err := st.widenFirst(ctx, slot); err != nil {
+				return err
+			}
+		}
 		st.copying = st.why != ""
 	}
 	if st.continues() || !one.Claimed() {

@@ -25,6 +25,7 @@ type mappedTable struct {
 	checked   *catalog // without the conditions that the feed tolerates
 	published string   // the table's version in the publication; "" = it is not published
 	plan      *pipeline.Plan
+	added     *addition // the columns that the feed follows without a copy; may be nil
 
 	stage *stageTable // nil = the feed has no stage
 }

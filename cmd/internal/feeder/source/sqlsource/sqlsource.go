@@ -69,6 +69,20 @@ func (s *server) Summarize(ctx context.Context, r source.Relation, m source.Mark
 	return source.Summary{Newest: rows[0][0], Digest: fmt.Sprint(rows)}, nil
 }
 
+// CountFilled implements source.Source.
+func (s *server) CountFilled(ctx context.Context, r source.Relation, f source.Filled) (int64, error) {
+	all, err := s.selectAll(r)
+	if err != nil {
+		return 0, err
+	}
+	sql := "SELECT count(*) FROM (" + selectFrom("1 AS one", all) + s.filled(f) + ") AS filled"
+	rows, err := s.db.TextsOf(ctx, sqldb.Query{SQL: sql, Unfiltered: f.Unfiltered})
+	if err != nil {
+		return 0, err
+	}
+	return strconv.ParseInt(rows[0][0], 10, 64)
+}
+
 // Equality implements source.Source.
 func (s *server) Equality(ctx context.Context, r source.Relation, c sqldb.Column) (sqldb.Equality, error) {
 	all, err := s.selectAll(r)

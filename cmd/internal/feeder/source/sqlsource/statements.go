@@ -75,6 +75,21 @@ func (s *server) filtered(f *source.Filter) string {
 	return fmt.Sprintf("%s AND %s IN ('%s')", clause, s.db.Quote(f.KeyColumn), strings.Join(f.Keys, "', '"))
 }
 
+func (s *server) filled(f source.Filled) string {
+	var tests []string
+	for _, name := range f.Columns {
+		tests = append(tests, s.db.Quote(name)+" IS NOT NULL")
+	}
+	clause := " WHERE (" + strings.Join(tests, " OR ") + ")"
+	if f.Except != nil {
+		clause += " AND NOT (" + s.recent(f.Except) + ")"
+	}
+	if f.AnyRow {
+		clause += " LIMIT 1"
+	}
+	return clause
+}
+
 func (s *server) marked(m *source.Mark) string {
 	name := s.db.Quote(m.Column.Name)
 	clause := " WHERE " + name + " IS NULL"
@@ -98,13 +113,13 @@ func (s *server) recent(m *source.Mark) string {
 
 func (s *server) checksummer(r source.Relation, of source.Checksum) (*sqldb.Checksummer, error) {
 	if r.Query == "" && r.Columns == nil {
-		return s.db.NewChecksummer(r.Table, "", of.Keys, of.Values)
+		return s.db.NewChecksummer(r.Table, "", of.Keys, of.Values, of.Added...)
 	}
 	all, err := s.selectAll(r)
 	if err != nil {
 		return nil, err
 	}
-	return s.db.NewChecksummer("", all, of.Keys, of.Values)
+	return s.db.NewChecksummer("", all, of.Keys, of.Values, of.Added...)
 }
 
 func (s *server) tallied(r source.Relation, t *source.Tally) (string, error) {

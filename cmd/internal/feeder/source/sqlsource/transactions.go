@@ -94,24 +94,24 @@ type innoDBList struct {
 }
 
 // read returns the rows of a reading that has begun after the call.
-func (l *innoDBList) read(ctx context.Context, db *sqldb.Database) ([][]string, error) {
+func (i *innoDBList) read(ctx context.Context, db *sqldb.Database) ([][]string, error) {
 	called := time.Now()
 	select {
-	case l.turn <- struct{}{}:
-		defer func() { <-l.turn }()
+	case i.turn <- struct{}{}:
+		defer func() { <-i.turn }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	if l.began.After(called) {
-		return l.rows, nil
+	if i.began.After(called) {
+		return i.rows, nil
 	}
-	if err := pause.For(ctx, max(0, innoDBRest-time.Since(l.ended))); err != nil {
+	if err := pause.For(ctx, max(0, innoDBRest-time.Since(i.ended))); err != nil {
 		return nil, err
 	}
 	began := time.Now()
 	rows, err := db.Texts(ctx, innoDBQuery)
 	if err == nil {
-		l.rows, l.began, l.ended = rows, began, time.Now()
+		i.rows, i.began, i.ended = rows, began, time.Now()
 	}
 	return rows, err
 }
