@@ -71,11 +71,14 @@ func defineFlags(f *pflag.FlagSet, l link) command.Run {
 	l.flags(f)
 	table := f.String("table", "1", "`table` by name or number")
 	given := newFieldFlags(f, "formulas")
-	given.define(f, "topic", "`topic` whose subjects are the universe of functions such as pct and median; \"\" = all subjects")
+	topic := f.String("topic", "", "`topic` whose subjects are the universe of functions such as pct and median; \"\" = all subjects")
 	return func(ctx context.Context, args []string) error {
 		formulas, err := parseFormulas(args)
 		if err != nil {
 			return err
+		}
+		if f.Changed("topic") {
+			given["topic"] = *topic
 		}
 		var report []string
 		err = l.changeCatalog(ctx, func(tables []*protocol.Table) ([]protocol.Table, error) {
