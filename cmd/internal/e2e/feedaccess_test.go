@@ -58,6 +58,12 @@ func TestFeedsShowOnlyWhatTheUserMayRead(t *testing.T) {
 	if _, out, _ := run(t, "status", "-addr", address(node, "-role monitor")); !strings.Contains(out, "feed one: (hidden)") {
 		t.Errorf("status: %s", out)
 	}
+	for flags := range sees { // some of these users may not read the statistics
+		out := must(t, "status", "-addr", address(node, flags))
+		if !strings.Contains(out, "table two is delayed") || !strings.Contains(out, "skew     relative to") {
+			t.Errorf("status of %s lacks the delay or the skew: %s", flags, out)
+		}
+	}
 	// Dropping the record would leave a slot that nothing shows.
 	if status, _, errs := run(t, "feed", "drop", "one", "-addr", address(node, "-role write -tables one")); status != 1 ||
 		!strings.Contains(errs, "requires the role read") {

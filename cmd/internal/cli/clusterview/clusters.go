@@ -1,7 +1,6 @@
 package clusterview
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -32,7 +31,7 @@ func (v *View) noteClusters(all []reply, records []registry.Record) {
 		if cluster == "" {
 			continue
 		}
-		names[cluster] = append(names[cluster], cmp.Or(n.Name, n.Native, n.ID))
+		names[cluster] = append(names[cluster], n.label())
 		if v.ClusterID != "" && cluster != v.ClusterID {
 			n.Warnings = append(n.Warnings, "it belongs to another cluster, "+cluster)
 		}

@@ -3,8 +3,6 @@ package clusterview
 import (
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
@@ -53,35 +51,19 @@ func (f *Feed) Ago(seconds int64) string {
 	return (time.Duration(max(f.Now-seconds, 0)) * time.Second).String() + " ago"
 }
 
-// Delay describes a table whose newest data is delayed, as its watches do.
-type Delay struct {
-	Table   string `json:"table"`
-	Code    string `json:"code"`
-	Since   int64  `json:"since"` // UTC seconds
-	Message string `json:"message"`
-}
-
-func delaysOf(l *protocol.FeedList) (delayed []Delay) {
-	for _, d := range l.Delays {
-		if d.Stale.IsStale() {
-			delayed = append(delayed, Delay{Table: d.Table, Code: d.Stale.Code, Since: d.Stale.Since, Message: d.Stale.Message})
-		}
+// askFeeds asks a node that is ready for its feeds, its delays and its time. The reply stays without
+// them if the node is too old, or the user may not list feeds.
+func (r *reply) askFeeds(ctx context.Context, c *client.Client) {
+	if !r.status.Ready {
+		return
 	}
-	return delayed
-}
-
-func (d Delay) String() string {
-	return fmt.Sprintf("table %s is delayed since %s UTC (%s): %s", d.Table, protocol.AppendTime(nil, d.Since), d.Code, d.Message)
-}
-
-// askFeeds lists the feeds and delays of a node whose statistics show that it has some. A node that
-// is not ready lists none.
-func askFeeds(ctx context.Context, c *client.Client, figures protocol.StatList) (l protocol.FeedList) {
-	isListed := func(s protocol.Stat) bool {
-		return strings.HasPrefix(s.Name, "feed_") || strings.HasPrefix(s.Name, "table_delayed_") && s.Number > 0
+	var l protocol.FeedList
+	began := time.Now()
+	if c.Feeds(ctx, &l) != nil {
+		return
 	}
-	if !slices.ContainsFunc(figures, isListed) || c.Feeds(ctx, &l) != nil {
-		return protocol.FeedList{}
+	r.feeds = l
+	if !r.gateway { // which does not say whose time it is
+		r.clock = offsetOf(l.Now, began, time.Now())
 	}
-	return l
 }

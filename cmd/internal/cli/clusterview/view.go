@@ -34,6 +34,8 @@ type View struct {
 	Nodes     []Node  `json:"nodes"`
 	Feeds     []Feed  `json:"feeds,omitempty"`
 	Delayed   []Delay `json:"delayed,omitempty"`
+	// Clocks is nil if no node has told its time.
+	Clocks *Clocks `json:"clocks,omitempty"`
 	// Stream is nil on the built-in log. With it, Master is any node that accepts writes, and
 	// Quorum reports whether there is one.
 	Stream *Stream `json:"stream,omitempty"`
@@ -76,10 +78,17 @@ type Node struct {
 	HoldRelease string `json:"hold_release,omitempty"`
 	// Warnings are what the node reports about a full disk or a damaged log.
 	Warnings []string `json:"warnings,omitempty"`
+	// SkewSeconds is how far the node's clock is ahead of Clocks.Reference; nil = it is not known.
+	SkewSeconds *int64 `json:"skew_seconds,omitempty"`
 
 	Figures protocol.StatList `json:"-"` // of STATS; nil = it did not answer
 	Heard   bool              `json:"-"` // Applied and Lag are known
+
+	clock *offset // nil = it has not told its time
 }
+
+// label returns the name by which messages refer to the node.
+func (n *Node) label() string { return cmp.Or(n.Name, n.Native, n.ID) }
 
 // States of a Node.
 const (
@@ -107,7 +116,9 @@ type reply struct {
 	addr    string
 	status  *protocol.ClusterStatus
 	figures protocol.StatList // nil = it did not answer this request
-	feeds   protocol.FeedList
+	feeds   protocol.FeedList // Now is 0 if it did not answer this request
+	clock   *offset           // nil = it is not known
+	gateway bool              // addr is a gateway, which has passed each request on to any of its nodes
 }
 
 // View queries every node that etcd, the configuration or another node names. It fails only if ctx
@@ -157,6 +168,8 @@ func (a *Asker) View(ctx context.Context) (*View, error) {
 		return nil, err
 	}
 	v.notePeers()
+	v.mergeDelays(all)
+	v.compareClocks()
 	return v, ctx.Err()
 }
 
@@ -204,7 +217,8 @@ func (a *Asker) askOne(ctx context.Context, addr string) (reply, error) {
 	if r.figures, err = c.Stats(ctx); err != nil {
 		r.figures = nil // the status is shown without them
 	}
-	r.feeds = askFeeds(ctx, c, r.figures)
+	r.gateway = slices.ContainsFunc(c.Nodes(), func(n client.NodeStatus) bool { return n.Member.Role == roleGateway })
+	r.askFeeds(ctx, c)
 	return r, nil
 }
 
@@ -214,7 +228,7 @@ func (v *View) take(all []reply, records []registry.Record) {
 	var best *protocol.ClusterStatus
 	for _, a := range all {
 		if best == nil || better(a.status, best) {
-			best, v.Feeds, v.Delayed = a.status, FeedsOf(&a.feeds), delaysOf(&a.feeds)
+			best, v.Feeds = a.status, FeedsOf(&a.feeds)
 		}
 	}
 	if best != nil {
@@ -230,8 +244,12 @@ func (v *View) take(all []reply, records []registry.Record) {
 			n.State = CatchingUp // it lists its addresses for clients only when it is ready
 		}
 	}
-	for _, a := range all {
-		v.self(a)
+	for _, gateway := range []bool{true, false} { // a node's own word replaces that of a gateway
+		for _, a := range all {
+			if a.gateway == gateway {
+				v.self(a)
+			}
+		}
 	}
 	if best != nil && best.Log != "" {
 		v.takeStream(best, all, records)
@@ -290,13 +308,16 @@ func (v *View) members(view *protocol.ClusterStatus) {
 	}
 }
 
-const roleSlave = "slave"
+const (
+	roleSlave   = "slave"
+	roleGateway = "gateway"
+)
 
 // self adds what a node says about itself.
 func (v *View) self(a reply) {
 	n := v.Node(a.status.Node)
 	n.Role, n.Native = a.status.Role, cmp.Or(n.Native, a.addr)
-	n.Figures = a.figures
+	n.Figures, n.clock = a.figures, cmp.Or(a.clock, n.clock)
 	for _, f := range a.figures {
 		if f.Name == upgradehold.StatActive {
 			n.HoldRelease = f.Text

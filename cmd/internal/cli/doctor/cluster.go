@@ -15,10 +15,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 )
 
-// maxSkew is how far a clock may be from that of this machine. Answers show theirs in whole
-// seconds.
-const maxSkew = 2 * time.Second
-
 // examineCluster looks at the cluster of the first program that belongs to one, from outside.
 func examineCluster(ctx context.Context, s subject, all []*program, o *Options) {
 	i := slices.IndexFunc(all, func(p *program) bool { return p.conf.Server.Mode != conf.Standalone })
@@ -61,7 +57,7 @@ func examineCluster(ctx context.Context, s subject, all []*program, o *Options) 
 	s.feeds(v.Feeds)
 	s.lateData(v.Delayed)
 	s.versions(v.Nodes, o.Version)
-	s.clocks(ctx, v.Nodes, p.web, o.Timeout)
+	s.clocks(v.Clocks)
 }
 
 // etcd reports that etcd is away, which a cluster that is stopped as a whole has in common with its
@@ -112,45 +108,15 @@ func (s subject) versions(nodes []clusterview.Node, own string) {
 	}
 }
 
-// clocks compares the clocks of the nodes with that of this machine. Queries about now, and
-// certificates, go by them.
-func (s subject) clocks(ctx context.Context, nodes []clusterview.Node, w *web, timeout time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	compared := 0
-	for _, n := range nodes {
-		if n.HTTP == "" || n.State == clusterview.Unreachable {
-			continue
-		}
-		began := time.Now()
-		_, clock, err := w.get(ctx, n.HTTP, "/livez")
-		if err != nil || clock.IsZero() {
-			continue // nodes says so if it is silent
-		}
-		compared++
-		if ahead := skew(clock, began, time.Now()); ahead != 0 {
-			name, where := cmp.Or(n.Name, n.Native, n.ID), "ahead of"
-			if ahead < 0 {
-				where = "behind"
-			}
-			s.problem("clocks", "run chrony or systemd-timesyncd on every machine", "the clock of this machine is %s %s that of %s",
-				ahead.Abs().Round(time.Second), where, name)
-			compared = -len(nodes) // not all are right
-		}
+// clocks reports the clocks that are wrong. Delays, queries about now, and certificates go by them.
+func (s subject) clocks(c *clusterview.Clocks) {
+	if c == nil {
+		return // nodes says so if all are silent
 	}
-	if compared > 0 {
-		s.ok("clocks", "the clocks of %d nodes are within %s of this machine's", compared, maxSkew)
+	for _, warning := range c.Warnings {
+		s.problem("clocks", clusterview.ClockRemedy, "%s", warning)
 	}
-}
-
-// skew returns how far this clock is ahead of one that was read between two moments and shows whole
-// seconds; 0 = by less than maxSkew.
-func skew(clock, began, ended time.Time) time.Duration {
-	switch least, most := began.Sub(clock.Add(time.Second)), ended.Sub(clock); {
-	case least > maxSkew:
-		return least
-	case most < -maxSkew:
-		return most
+	if len(c.Warnings) == 0 {
+		s.ok("clocks", "the clocks of the nodes and of this machine agree within %s", clusterview.MaxSkew)
 	}
-	return 0
 }

@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 )
@@ -45,8 +44,8 @@ func newWeb(p *program) *web {
 // maxAnswer bounds how much of an answer is read, in bytes.
 const maxAnswer = 64 << 10
 
-// get returns the answer at a path, and what the clock there says.
-func (w *web) get(ctx context.Context, addr, path string) (text string, clock time.Time, err error) {
+// get returns the answer at a path.
+func (w *web) get(ctx context.Context, addr, path string) (text string, err error) {
 	var config *tls.Config
 	if w.store != nil {
 		config = w.store.Client(addr)
@@ -54,22 +53,21 @@ func (w *web) get(ctx context.Context, addr, path string) (text string, clock ti
 	by := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: config}}
 	q, err := http.NewRequestWithContext(ctx, http.MethodGet, w.scheme+"://"+addr+path, nil)
 	if err != nil {
-		return "", clock, err
+		return "", err
 	}
 	answer, err := by.Do(q)
 	if err != nil {
-		return "", clock, err
+		return "", err
 	}
 	defer answer.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
 	if err != nil {
-		return "", clock, err
+		return "", err
 	}
-	clock, _ = http.ParseTime(answer.Header.Get("Date")) // zero = it does not say
 	if answer.StatusCode != http.StatusOK && answer.StatusCode != http.StatusServiceUnavailable {
-		return "", clock, fmt.Errorf("%s responded with %s", addr, answer.Status)
+		return "", fmt.Errorf("%s responded with %s", addr, answer.Status)
 	}
-	return string(body), clock, nil
+	return string(body), nil
 }
 
 // isGateway reports whether a gateway answers at the port of the program.
@@ -77,13 +75,13 @@ func (w *web) isGateway(ctx context.Context) bool {
 	if w.addr == "" {
 		return false
 	}
-	text, _, err := w.get(ctx, w.addr, "/health")
+	text, err := w.get(ctx, w.addr, "/health")
 	return err == nil && strings.Contains(text, `"nodes"`)
 }
 
 // ready asks a program that runs whether it answers queries, and what it warns of.
 func (p *program) ready(ctx context.Context) {
-	text, _, err := p.web.get(ctx, p.web.addr, "/readyz?verbose")
+	text, err := p.web.get(ctx, p.web.addr, "/readyz?verbose")
 	if err != nil {
 		p.problem("ready", "read the end of its log", "no response on its HTTP port: %v", err)
 		return
