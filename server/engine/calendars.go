@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -12,7 +13,7 @@ import (
 
 func (e *Engine) newCalendarMonitor() *lateness.Monitor {
 	return lateness.New(lateness.Source{
-		Root: func() *model.Root { return &e.current().Root }, LastChange: e.writer.Changes.Last, Pager: e.pager,
+		Root: func() *model.Root { return &e.current().Root }, Times: e.writer.Changes.Of, Pager: e.pager,
 	})
 }
 
@@ -20,6 +21,30 @@ func (e *Engine) newCalendarMonitor() *lateness.Monitor {
 // other shards only if its own share lacks expected data. After an error, the tables that it could
 // not judge keep their verdicts.
 func (e *Engine) JudgeCalendars(ctx context.Context) error {
+	return errors.Join(e.judgeCalendars(ctx), e.saveVerdicts())
+}
+
+// saveVerdicts stores what the next start could not derive from the store. That is rarely anything,
+// and otherwise it does not touch the lock of writes.
+func (e *Engine) saveVerdicts() error {
+	lateSince := map[uint32]int64{}
+	for _, late := range e.LateTables() {
+		if e.Partial(late.Table) {
+			lateSince[late.Number] = late.Stale.Since
+		}
+	}
+	if !e.writer.Changes.NeedsSaving(lateSince) {
+		return nil
+	}
+	e.applying.Lock()
+	defer e.done()
+	if err := e.writer.SaveChangeTimes(lateSince); err != nil {
+		return fmt.Errorf("store the verdicts: %w", err)
+	}
+	return nil
+}
+
+func (e *Engine) judgeCalendars(ctx context.Context) error {
 	now := e.calendarTime()
 	undecided, err := e.calendars.Judge(now, nil)
 	if !undecided {
@@ -103,7 +128,7 @@ func (e *Engine) TableStats() (s protocol.StatList) {
 		if date, ok := rt.Table(slot).NewestDate(e.now() + greatestZoneLead); ok {
 			s = append(s, protocol.Stat{Name: "table_newest_report_" + info.Name, Number: float64(date)})
 		}
-		if at := e.writer.Changes.Last(slot, protocol.Tag{}); at != 0 {
+		if at := e.writer.Changes.Of(info.Number, protocol.Tag{}).Changed; at != 0 {
 			s = append(s, protocol.Stat{Name: "table_last_change_" + info.Name, Number: float64(at)})
 		}
 	}

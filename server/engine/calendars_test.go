@@ -185,7 +185,7 @@ func TestOnlyANewValueIsAChange(t *testing.T) {
 					t.Errorf("%s: a change is %t", step.what, !step.changes)
 				}
 			}
-			if r.restart(); r.gauge("last_change") != 0 || r.gauge("newest_report") != monday {
+			if r.restart(); r.gauge("last_change") != r.now || r.gauge("newest_report") != monday {
 				t.Errorf("after a start: %v", r.TableStats())
 			}
 		})
@@ -251,7 +251,7 @@ func TestGaugeOfTheNewestReportIgnoresDaysThatHaveNotBegun(t *testing.T) {
 	}
 }
 
-func TestEveryWaitsAnewAtAnOpeningAndAStart(t *testing.T) {
+func TestEveryWaitsAnewAtAnOpeningButNotAtAStart(t *testing.T) {
 	r := openRigOfCalendars(t, rigTime(0, "8h"), engine.Options{})
 	hours := protocol.Calendar{Name: "x", Zone: "UTC", Hours: "09:00-16:00", Every: "5m"}
 	r.expect(hours)
@@ -267,14 +267,17 @@ func TestEveryWaitsAnewAtAnOpeningAndAStart(t *testing.T) {
 	r.lateSince("after another change of the calendar", r.verdict(), changed)
 
 	r.restart()
+	r.lateSince("at a start", r.judged(r.now), changed)
+	r.put(rigBar("a", rigMonday, 2))
 	started := r.now
-	r.lateSince("at a start", r.judged(started), 0)
+	r.restart()
+	r.lateSince("at a start after a change", r.judged(started), 0)
 	r.SetStaleness(func(time.Time) protocol.Staleness {
 		return protocol.Staleness{Code: protocol.NoticeNodeBehind, Since: started}
 	})
 	r.lateSince("on a node that is behind", r.judged(started+301), 0)
 	r.SetStaleness(nil)
-	r.lateSince("one wait after the start", r.judged(started+301), started)
+	r.lateSince("one wait after that change", r.judged(started+301), started)
 }
 
 // The board of the HTTP header does not run a query, so it must agree with the notices.

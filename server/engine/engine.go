@@ -192,6 +192,15 @@ func Open(st *store.Store, o Options) (*Engine, error) {
 // next. Queries under way finish on the old one. When Swap returns nil the engine no longer uses
 // the old store, and the caller may close it; after an error nothing has changed.
 func (e *Engine) Swap(st *store.Store) error {
+	err := e.load(st)
+	if err == nil {
+		e.calendars.TryJudge(e.calendarTime())
+	}
+	return err
+}
+
+// load is Swap without the new verdicts on calendars.
+func (e *Engine) load(st *store.Store) error {
 	e.applying.Lock()
 	defer e.done()
 	old := e.store

@@ -170,10 +170,12 @@ func (e *Engine) assignImports(w *protocol.Write, log logstep.Log) (err error) {
 }
 
 // applyRun commits entries up to the first one with a step. A step is a small record for much work,
-// so a node that catches up would otherwise build one batch of many.
+// so a node that catches up would otherwise build one batch of many. It also ends a commit whose
+// reports would span too long a time.
 func (e *Engine) applyRun(entries []protocol.Entry) (outcomes [][]error, err error) {
 	e.applying.Lock()
 	defer e.done()
+	entries = entries[:write.CommitLength(entries)]
 	var last []*protocol.Write
 	if i := slices.IndexFunc(entries, func(entry protocol.Entry) bool { return slices.ContainsFunc(entry.Writes, logstep.Is) }); i >= 0 {
 		if entries = entries[:i+1]; entries[i].Index > e.Applied() {

@@ -23,7 +23,8 @@ func (e *Engine) Apply(index uint64, writes []*protocol.Write) (outcomes []error
 
 // ApplyAll is Apply of several log entries, in the order of their indexes, by one commit: what the
 // last of them leaves becomes durable and visible at once. outcomes[i] are those of entry i.
-// Only an entry with a step of Divide or NextPurge ends a commit early.
+// A commit ends early only after an entry with a step of Divide or NextPurge, and before reports
+// that are seconds newer than its first reports.
 func (e *Engine) ApplyAll(entries []protocol.Entry) (outcomes [][]error, err error) {
 	before := e.root.Load().Catalog()
 	outcomes, err = e.applyRun(entries)

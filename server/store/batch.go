@@ -33,6 +33,7 @@ type Batch struct {
 	created, parts bool
 	deletes        bool   // it deletes a range of keys
 	format         uint32 // that its records need; 0: any
+	times          []byte // of PutChangeTimes; empty: the stored times stay
 }
 
 // NewBatch returns an empty batch.
@@ -273,6 +274,11 @@ func (b *Batch) noteCommitted() {
 func (b *Batch) setIndex(applied uint64) error {
 	if err := b.putFormat(); err != nil {
 		return err
+	}
+	if len(b.times) > 0 {
+		if err := (&markRecord{b.store.meta.mark, b.times}).put(b.b); err != nil {
+			return err
+		}
 	}
 	var index [8]byte
 	if b.catalog {

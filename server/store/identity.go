@@ -116,7 +116,7 @@ func (s *Store) renumber(to Origin) error {
 		return err
 	}
 	behind := append(bytes.Clone(prefixRepeat[:len(prefixRepeat)-1]), prefixRepeat[len(prefixRepeat)-1]+1)
-	err := errors.Join(b.Delete(keyMember, nil), b.Delete(keyMark, nil), b.Delete(keyKept, nil), b.Delete(keyLog, nil),
+	err := errors.Join(b.Delete(keyMember, nil), s.renumberMark(b, to), b.Delete(keyKept, nil), b.Delete(keyLog, nil),
 		b.DeleteRange(prefixRepeat, behind, nil))
 	if err != nil {
 		return err
@@ -160,33 +160,25 @@ func (s *Store) Mark() (string, error) {
 		return "", err
 	}
 	defer s.done()
-	raw, err := get(s.db, keyMark)
-	if errors.Is(err, pebble.ErrNotFound) {
-		return "", nil
+	m, err := readMarkRecord(s.db)
+	if err != nil || m.mark == [markBytes]byte{} {
+		return "", err
 	}
-	return hex.EncodeToString(raw), err
+	return hex.EncodeToString(m.mark[:]), nil
 }
 
 // SetMark replaces the mark of the store, 32 hexadecimal digits. A mark distinguishes files that
 // were derived from this store from those that were derived from a copy of it. The change is
 // durable on return.
 func (s *Store) SetMark(mark string) error {
-	if s.readOnly {
-		return fmt.Errorf("write to %s: %w", s.dir, ErrReadOnly)
-	}
-	raw, err := hex.DecodeString(mark)
-	if err != nil || len(raw) != markBytes {
-		return fmt.Errorf("%w: the mark %q must have %d hexadecimal digits", ErrInvalid, mark, 2*markBytes)
-	}
-	if err := s.use(); err != nil {
-		return err
-	}
-	defer s.done()
-	if err := s.set(keyMark, raw); err != nil {
-		return fmt.Errorf("write to %s: %w", s.dir, err)
-	}
-	s.dirty.Store(true)
-	return nil
+	return s.editMarkRecord(func(m *markRecord) error {
+		raw, err := hex.DecodeString(mark)
+		if err != nil || len(raw) != markBytes {
+			return fmt.Errorf("%w: the mark %q must have %d hexadecimal digits", ErrInvalid, mark, 2*markBytes)
+		}
+		m.mark = [markBytes]byte(raw)
+		return nil
+	})
 }
 
 // Checkpoint copies the store to dir, which must not exist, as of the beginning of the call. On the

@@ -97,6 +97,7 @@ type meta struct {
 	parts         bool   // the format has partsFlag
 
 	share *protocol.Share // nil = there is no record; guarded by Store.mu
+	mark  [markBytes]byte // see markRecord; guarded by Store.committing
 }
 
 // readMeta reads the meta records. ok is false if there are none. A newer or unknown format is an
@@ -143,6 +144,11 @@ func readMeta(db pebble.Reader) (m meta, ok bool, err error) {
 	if m.share, err = readShare(db); err != nil {
 		return m, false, err
 	}
+	marked, err := readMarkRecord(db)
+	if err != nil {
+		return m, false, err
+	}
+	m.mark = marked.mark
 	kept, err := readOptional(db, keyKept)
 	m.kept = kept != 0
 	return m, err == nil, err

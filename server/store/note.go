@@ -55,6 +55,11 @@ func (s *Store) putNote(b *pebble.Batch, applied uint64) error {
 func (s *Store) write(b *pebble.Batch) error {
 	s.committing.Lock()
 	defer s.committing.Unlock()
+	return s.writeLocked(b)
+}
+
+// writeLocked is write for a caller that holds committing.
+func (s *Store) writeLocked(b *pebble.Batch) error {
 	applied := s.applied.Load()
 	if err := s.putNote(b, applied); err != nil {
 		return err

@@ -108,6 +108,7 @@ func (v *verifier) read(s *Store, opens bool) {
 	v.tails(s, opens)
 	v.files()
 	v.unknownRecords()
+	v.changeTimes()
 	v.catalog()
 	v.listSubjects()
 	v.series()

@@ -41,7 +41,7 @@ var declared = []Metric{
 	{Stat: "table_newest_report_*", Name: "table_newest_report_timestamp_seconds", Label: "table", Help: "Newest report date of a table, or " +
 		"of this shard's share; absent without reports."},
 	{Stat: "table_last_change_*", Name: "table_last_change_timestamp_seconds", Label: "table", Help: "Time at which a value of a table, or " +
-		"of this shard's share, last changed; absent until the node has seen a change."},
+		"of this shard's share, last changed; absent until the first change, also after a restore."},
 
 	// feeds
 	{Stat: "feed_lag_seconds_*", Name: "feed_lag_seconds", Label: "feed", Help: "How far a feed is behind its source. It grows while " +

@@ -13,7 +13,7 @@ import (
 // Finding is what has arrived for the subjects of one calendar.
 type Finding struct {
 	Table, Calendar string
-	Changed         int64 // when a value last changed; 0 = none has
+	Changed         int64 // when a value last changed, or when the wait for a change began if that is later
 	// Reported is the day of their newest report. If that is the due day or later, it may be any
 	// such day.
 	Reported int64
@@ -35,7 +35,7 @@ func (f *Finding) merge(others [][]Finding) bool {
 // expectation is a calendar with due or every, and what is known of its data.
 type expectation struct {
 	*calendar.Calendar
-	waitsFrom int64 // the last known change on any shard, or when this node began to watch
+	waitsFrom int64 // the latest Finding.Changed that is known of any shard
 	deadline  int64 // for a change after waitsFrom; 0 = not computed yet
 	reports   reportSearch
 }

@@ -4,6 +4,7 @@
 package lateness
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
 // Verdicts lists the late tables. It is immutable.
@@ -24,9 +26,9 @@ type Verdicts struct {
 
 // Source connects a monitor to its engine.
 type Source struct {
-	Root       func() *model.Root // the newest one
-	LastChange func(slot int, tag protocol.Tag) int64
-	Pager      *series.Pager
+	Root  func() *model.Root // the newest one
+	Times func(table uint32, tag protocol.Tag) store.ChangeTime
+	Pager *series.Pager
 }
 
 // Monitor judges the calendars of one engine. It is safe for concurrent use.
@@ -47,6 +49,7 @@ type table struct {
 	expectations []*expectation
 	err          error // this node cannot interpret the calendars
 	verdict      protocol.TableDelay
+	judged       bool // the verdict is from after the start
 }
 
 // New returns a monitor that has found nothing late yet.
@@ -88,9 +91,10 @@ func (m *Monitor) judge(now int64, others [][]Finding) (undecided bool, err erro
 		case fault != nil:
 			err = fmt.Errorf("table %q: %w", t.verdict.Table, fault)
 		case decided:
-			t.verdict.Stale = s
+			t.verdict.Stale, t.judged = s, true
 		default:
 			undecided = true
+			m.resume(t, s)
 		}
 		if t.verdict.Stale.IsStale() {
 			late = append(late, t.verdict)
@@ -102,7 +106,17 @@ func (m *Monitor) judge(now int64, others [][]Finding) (undecided bool, err erro
 	return undecided, err
 }
 
-// judgeTable returns the failed expectation of a table that is the oldest.
+// resume gives a split table the verdict from before the start, until the other shards respond. own
+// is the failure of this shard's share.
+func (m *Monitor) resume(t *table, own protocol.Staleness) {
+	if since := m.source.Times(t.verdict.Number, protocol.Tag{}).Late; since != 0 && !t.judged {
+		own.Since = since
+		t.verdict.Stale = own
+	}
+}
+
+// judgeTable returns the failed expectation of a table that is the oldest. If that is not decided,
+// it returns a failure of this shard's share.
 func (m *Monitor) judgeTable(rt *model.Root, t *table, now int64, others [][]Finding) (oldest protocol.Staleness, decided bool, _ error) {
 	if t.err != nil {
 		return t.verdict.Stale, true, nil
@@ -115,7 +129,7 @@ func (m *Monitor) judgeTable(rt *model.Root, t *table, now int64, others [][]Fin
 		s := x.judge(&found, now)
 		if s.IsStale() && rt.Partial(t.slot) {
 			if !found.merge(others) {
-				return oldest, false, nil
+				return s, false, nil
 			}
 			s = x.judge(&found, now)
 		}
@@ -148,7 +162,10 @@ func (m *Monitor) Findings(now int64) (all []Finding, _ error) {
 }
 
 func (m *Monitor) inspect(rt *model.Root, t *table, x *expectation, now int64) (Finding, error) {
-	found := Finding{Table: t.verdict.Table, Calendar: x.Name, Changed: m.source.LastChange(t.slot, x.Tag), Reported: noDay}
+	times := m.source.Times(t.verdict.Number, x.Tag)
+	// A write that removes the calendar may have dropped its times since rt.
+	changed := cmp.Or(max(times.Changed, times.Watched), now)
+	found := Finding{Table: t.verdict.Table, Calendar: x.Name, Changed: changed, Reported: noDay}
 	if !x.ExpectsReports() {
 		return found, nil
 	}
@@ -161,7 +178,7 @@ func (m *Monitor) inspect(rt *model.Root, t *table, x *expectation, now int64) (
 // follow returns the newest root, and makes tables describe its catalog.
 func (m *Monitor) follow(now int64) *model.Root {
 	rt := m.source.Root()
-	if m.epoch != rt.Epoch() { // the times of changes are reset, as at a start
+	if m.epoch != rt.Epoch() { // a backup has replaced the data
 		m.epoch, m.catalog, m.tables = rt.Epoch(), nil, nil
 	}
 	if m.catalog == rt.Catalog() {
@@ -171,7 +188,7 @@ func (m *Monitor) follow(now int64) *model.Root {
 	m.catalog, m.tables = rt.Catalog(), nil
 	for slot := range rt.Slots() {
 		t := newTable(slot, m.catalog.Table(slot), now)
-		if i := slices.IndexFunc(before, func(old *table) bool { return old.slot == slot }); i >= 0 {
+		if i := slices.IndexFunc(before, func(old *table) bool { return old.verdict.Number == t.verdict.Number }); i >= 0 {
 			t.inherit(before[i])
 		}
 		if len(t.expectations) > 0 || t.err != nil {
@@ -190,17 +207,17 @@ func newTable(slot int, info *protocol.Table, now int64) *table {
 	}
 	for _, c := range set {
 		if c.Every > 0 || c.ExpectsReports() {
-			t.expectations = append(t.expectations, &expectation{Calendar: c, waitsFrom: now, reports: reportSearch{day: noDay}})
+			t.expectations = append(t.expectations, &expectation{Calendar: c, reports: reportSearch{day: noDay}})
 		}
 	}
 	return t
 }
 
-// inherit continues the waits of a table from before a change of the catalog. Only the wait for
-// subjects that no calendar has watched yet begins now.
+// inherit keeps the verdict on a table, and what the other shards have said about its changes, from
+// before a change of the catalog.
 func (t *table) inherit(old *table) {
 	if t.err == nil {
-		t.verdict.Stale = old.verdict.Stale
+		t.verdict.Stale, t.judged = old.verdict.Stale, old.judged
 	}
 	for _, x := range t.expectations {
 		for _, earlier := range old.expectations {

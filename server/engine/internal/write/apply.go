@@ -35,6 +35,8 @@ func (w *Writer) Apply(entries []protocol.Entry) (outcomes [][]error, err error)
 	if base.Applied() == 0 {
 		d.build.ResetNumbers(w.store.FirstEpoch())
 	}
+	first := slices.IndexFunc(entries, func(entry protocol.Entry) bool { return entry.Index > base.Applied() })
+	d.beginTimes(&entries[first])
 	for i := range entries {
 		if entries[i].Index > base.Applied() {
 			d.apply(&entries[i], outcomes[i])
@@ -48,6 +50,7 @@ func (w *Writer) Apply(entries []protocol.Entry) (outcomes [][]error, err error)
 		return outcomes, w.failed
 	}
 	batch.PutTime(w.time)
+	d.putTimes()
 	batch.PutLogMark(entries[len(entries)-1].Mark)
 	d.putNumbering()
 	crashpoint.At(crashpoint.StoreCommitting)
@@ -58,7 +61,7 @@ func (w *Writer) Apply(entries []protocol.Entry) (outcomes [][]error, err error)
 	crashpoint.At(crashpoint.StoreCommitted)
 	w.store.NoteLongest(w.lengths.total())
 	w.Headroom.setLongest(w.lengths.total())
-	w.noteChanges(d)
+	d.publishTimes()
 	changed := d.changes()
 	changed.publish(w.Versions, next.Applied())
 	w.Derived.Move(base, next, &d.change)
@@ -94,6 +97,7 @@ type draft struct {
 	preview bool             // it only counts, and is never committed
 	expired protocol.Removed // by retention, in the entry that is being applied
 	share   shareDraft
+	times   timesDraft
 
 	ownImports   map[protocol.ImportID]*protocol.Import // records that are copies
 	freshImports map[protocol.ImportID]bool             // those that began in this draft
@@ -133,6 +137,7 @@ func (d *draft) apply(entry *protocol.Entry, outcomes []error) {
 	d.settleRows(entry)
 	for i, w := range entry.Writes {
 		outcomes[i] = d.once(w)
+		d.followCatalog()
 	}
 }
 
@@ -226,6 +231,9 @@ func (d *draft) stageReports(p *protocol.Put, plan *putPlan, time int64) (err er
 	keep := newColumnMerger(d, plan, p, width)
 	defer keep.close()
 	finder := newChangeFinder(d, &keep, edit)
+	if len(p.Reports) > 0 {
+		d.times.putAt = d.entryTime()
+	}
 	notes := d.importing(p, plan.slot, time)
 	if d.next.Partial(plan.slot) {
 		p = d.ownPart(p, info, &notes)

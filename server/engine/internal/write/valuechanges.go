@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"sync"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -16,40 +15,11 @@ type scope struct {
 	tag  protocol.Tag // zero = the whole table
 }
 
-// ChangeTimes has the time at which a write last changed a value: for each table, and for the tag
-// of each calendar with the setting every. It is not stored, and is reset when a store is
-// loaded. It is safe for concurrent use.
+// changeFinder finds the scopes in which a Put changes a value. It compares reports only until each
+// scope has a change, so a tick pays for a few subjects.
 //
 // A removal is no change, nor is a report that repeats the stored one, nor a new report without any
 // value. The time of a quote does not count as a value.
-type ChangeTimes struct {
-	mu   sync.Mutex
-	last map[scope]int64
-}
-
-// Last returns the time of the last change in UTC seconds, or 0 if there was none.
-func (c *ChangeTimes) Last(slot int, tag protocol.Tag) int64 {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.last[scope{slot, tag}]
-}
-
-func (c *ChangeTimes) clear() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.last = map[scope]int64{}
-}
-
-func (c *ChangeTimes) note(changed []scope, at int64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, s := range changed {
-		c.last[s] = at
-	}
-}
-
-// changeFinder finds the scopes in which a Put changes a value. It compares reports only until each
-// scope has a change, so a tick pays for a few subjects.
 type changeFinder struct {
 	d         *draft
 	keep      *columnMerger
@@ -219,17 +189,4 @@ func (c *changeFinder) open(stored series.Summary) (err error) {
 		}
 	}
 	return err
-}
-
-// noteChanges records the changes of a committed draft. They have the time of their log entry, so
-// that a node which catches up does not take old changes for new.
-func (w *Writer) noteChanges(d *draft) {
-	if len(d.changed) == 0 {
-		return
-	}
-	at := w.Now()
-	if w.time > 0 {
-		at = min(at, w.time)
-	}
-	w.Changes.note(d.changed, at)
 }

@@ -119,6 +119,10 @@ func (w *Writer) Load(st *store.Store) error {
 	if err != nil {
 		return fmt.Errorf("load the tables of imports: %w", err)
 	}
+	changeTimes, err := st.ChangeTimes()
+	if err != nil {
+		return fmt.Errorf("load the times of the last changes: %w", err)
+	}
 	l, err := w.load(st)
 	if err != nil {
 		return fmt.Errorf("load the columns: %w", err)
@@ -128,7 +132,7 @@ func (w *Writer) Load(st *store.Store) error {
 	}
 	w.store, w.time, w.created, w.failed = st, st.Time(), newCreatedPlaces(), nil
 	w.long.clear()
-	w.Changes.clear()
+	w.loadChangeTimes(changeTimes, l.rt)
 	w.lengths = lengths{unloaded, longestIn(l.rt)}
 	st.NoteLongest(w.lengths.total())
 	w.repeats.Replace(remembered)
