@@ -73,6 +73,9 @@ type bundling struct {
 }
 
 func (b *bundling) reply(h protocol.RequestHeader, payload []byte) []byte {
+	if h.Op == protocol.OpFeeds { // a gateway asks for the delays when it starts
+		return echo(h, new(protocol.FeedList).AppendTo(nil))
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var queries protocol.Bundle

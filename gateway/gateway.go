@@ -70,7 +70,7 @@ func Open(o Options) (*Gateway, error) {
 	connected := make(chan struct{})
 	g.wg.Go(func() {
 		defer close(connected)
-		g.link.connect(ctx, g.log)
+		g.link.connect(ctx, g.log, g.learnDelays)
 	})
 	g.wg.Go(func() { g.probe(ctx, connected) })
 	if g.front != nil && o.Guard != nil {

@@ -27,10 +27,14 @@ func (l *link) open(o transport.Options) (err error) {
 	return err
 }
 
-// connect returns when a node has answered or ctx has ended. It logs why it waits.
-func (l *link) connect(ctx context.Context, log *throttle.Log) {
+// connect returns when a node has answered and prepare has succeeded, or ctx has ended. It logs why
+// it waits.
+func (l *link) connect(ctx context.Context, log *throttle.Log, prepare func(context.Context) error) {
 	for {
 		err := l.client.Connect(ctx)
+		if err == nil {
+			err = prepare(ctx)
+		}
 		if err == nil {
 			l.connected.Store(true)
 			log.Ended("link", "a node is responding")

@@ -39,16 +39,18 @@ func (rw *responseWriter) markDelayed(text string) {
 
 // judgeQuery marks the response of an endpoint of queryEndpoints in advance. The reply cache and a
 // gateway do not decode its body otherwise, so this does only while something is delayed.
-func (e *exchange) judgeQuery() {
+func (e *exchange) judgeQuery() error {
 	r, board := &e.request, e.h.delays()
-	if board == nil {
-		return
-	}
-	if r.decodeQuery() != nil {
+	switch {
+	case board == nil:
+	case board.Err() != nil:
+		return board.Err()
+	case r.decodeQuery() != nil:
 		r.forget() // the endpoint reports the error
-		return
+	default:
+		e.writer.markDelayed(delayText(board.Judge(r.asked)))
 	}
-	e.writer.markDelayed(delayText(board.Judge(r.asked)))
+	return nil
 }
 
 // judgeRead marks the response of any other endpoint that has read data. That includes the error

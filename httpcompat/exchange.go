@@ -266,7 +266,9 @@ func (e *exchange) prepare() (cached bool, err error) {
 	}
 	e.writer.writeIgnored(r.ignored) // A response that a node has rendered does not pass settle.
 	if e.endpoint.query != nil {
-		e.judgeQuery()
+		if err := e.judgeQuery(); err != nil {
+			return false, err
+		}
 	}
 	if e.replies == nil || e.missed || e.endpoint.query == nil || r.form != formJSON || !e.unchecked() {
 		return false, nil

@@ -47,6 +47,7 @@ if git merge-base --is-ancestor $release "$from"; then
 	git grep -q FeatureMarketZone "$from" -- protocol || tests+='|MarketZoneWaitsForTheUpgrade'
 	git grep -q FeatureFreshFormulas "$from" -- protocol || tests+='|FreshFormulaWaitsForTheUpgrade'
 	git grep -q FeatureCalendars "$from" -- protocol || tests+='|CalendarsWaitForTheUpgrade'
+	! git grep -q FeatureCalendars "$from" -- protocol || git grep -q PutChangeTimes "$from" -- server/store || tests+='|ChangeTimesKeepTheWayBack'
 	git grep -q FeatureLocalMidnights "$from" -- protocol || tests+='|MigrationWaitsForTheUpgrade'
 	git grep -q FeatureFilters "$from" -- protocol || tests+='|OlderNodesRejectAdjustedFiltersAndTagDates'
 	if git merge-base --is-ancestor $sharded "$from"; then

@@ -12,13 +12,19 @@ import (
 )
 
 const (
-	judgeEvery   = time.Second
-	judgeTimeout = 10 * time.Second // of asking the other shards
+	judgeEvery        = time.Second
+	judgeTimeout      = 10 * time.Second // of asking the other shards
+	firstJudgeTimeout = time.Second      // the same for a node that is about to become ready
 )
 
 // Delays returns which requests see a stopped feed or late data, or nil if none does. It is for the
 // HTTP endpoints, and does not wait.
-func (n *Node) Delays() *delays.Board { return n.engine.Delays() }
+func (n *Node) Delays() *delays.Board {
+	if n.unready.Load() {
+		return delays.Unknown(ErrStarting)
+	}
+	return n.engine.Delays()
+}
 
 // judgeCalendars keeps the verdicts on calendars up to date until ctx ends, and logs their changes.
 func (n *Node) judgeCalendars(ctx context.Context) {
@@ -39,6 +45,17 @@ func (n *Node) judgeCalendars(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// setReady starts or stops serving queries. The node first judges its calendars, so that its first
+// response already shows a delay. It does not insist on the other shards, which may be starting too.
+func (n *Node) setReady(ctx context.Context, ready bool) {
+	if ready && n.unready.Load() {
+		ctx, cancel := context.WithTimeout(ctx, firstJudgeTimeout)
+		defer cancel()
+		_ = n.engine.JudgeCalendars(ctx) // judgeCalendars tries again, and logs an error that lasts
+	}
+	n.unready.Store(!ready)
 }
 
 // logLateTables logs how the late tables differ from an earlier list, and returns them.

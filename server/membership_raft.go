@@ -34,12 +34,12 @@ func (r *raftMember) settle(ctx context.Context) {
 		}
 	}
 	r.held.active() // a node that joins learns only now which levels are in use
-	r.unready.Store(false)
+	r.setReady(ctx, true)
 	r.o.Logger.Info("the node is ready", "role", r.Role(), "applied", r.Applied())
 	tick.Reset(numberEvery)
 	for {
 		changed := r.raft.Changed()
-		r.unready.Store(r.raft.Differs() != "" || !r.raft.Ready())
+		r.setReady(ctx, r.raft.Differs() == "" && r.raft.Ready())
 		select {
 		case <-changed:
 			continue

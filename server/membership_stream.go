@@ -33,7 +33,7 @@ func (s *streamMember) settle(ctx context.Context) {
 			continue
 		}
 		ready = ready && (served || !s.bare())
-		if s.unready.Store(!ready); ready && !served {
+		if s.setReady(ctx, ready); ready && !served {
 			s.held.active() // a node that joins learns only now which levels are in use
 			served = true
 			s.o.Logger.Info("the node is ready", "role", s.Role(), "applied", s.Applied())

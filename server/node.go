@@ -124,7 +124,8 @@ func Open(o Options) (_ *Node, err error) {
 	if err := n.fillAlone(); err != nil {
 		return nil, err
 	}
-	n.unready.Store(n.Clustered())
+	n.unready.Store(true)
+	n.setReady(context.Background(), !n.Clustered())
 	n.monitorFreshness(st)
 	if err := n.listen(); err != nil {
 		return nil, err

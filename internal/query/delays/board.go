@@ -19,7 +19,16 @@ type Board struct {
 	verdicts map[string]protocol.Staleness // of the delayed tables, by name
 	subjects protocol.Staleness            // of the feeds of subjects, which count for every request
 	now      int64
+	err      error
 }
+
+// Unknown returns the board of a node or gateway that has no verdicts yet, and rejects reads with
+// err.
+func Unknown(err error) *Board { return &Board{err: err} }
+
+// Err returns the error of Unknown, or nil. A request that is judged before it is executed must
+// fail with it, since the backend may become ready in between.
+func (b *Board) Err() error { return b.err }
 
 // NewBoard returns the board of a catalog and a list of feeds, or nil if nothing is delayed.
 func NewBoard(tables []*protocol.Table, l *protocol.FeedList) *Board {
