@@ -48,7 +48,7 @@ func (n *Node) judgeCalendars(ctx context.Context) {
 }
 
 // setReady starts or stops serving queries. The node first judges its calendars, so that its first
-// response already shows a delay. It does not insist on the other shards, which may be starting too.
+// response already shows a delay. It does not insist on other shards, which may be starting too.
 func (n *Node) setReady(ctx context.Context, ready bool) {
 	if ready && n.unready.Load() {
 		ctx, cancel := context.WithTimeout(ctx, firstJudgeTimeout)

@@ -22,6 +22,7 @@ var wallClocks = []Exception{
 	{"server/membership_stream.go", "the time of a checkpoint, which outlives the process"},
 	{"internal/security/certs/expiry.go", "the expiry of a certificate, which is a date"},
 	{"cmd/internal/cli/doctor/stream.go", "the age of a checkpoint that another process saved"},
+	{"cmd/internal/cli/clusterview/clocks.go", "the clocks of the nodes, which it compares"},
 	{"protocol/value.go", "dates of reports, which are data"},
 	{"protocol/msg_backtest.go", "dates of reports, which are data"},
 	{"protocol/msg_words.go", "dates of reports, which are data"},

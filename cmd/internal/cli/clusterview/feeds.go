@@ -51,7 +51,7 @@ func (f *Feed) Ago(seconds int64) string {
 	return (time.Duration(max(f.Now-seconds, 0)) * time.Second).String() + " ago"
 }
 
-// askFeeds asks a node that is ready for its feeds, its delays and its time. The reply stays without
+// askFeeds asks a ready node for its feeds, its delays and its time. The reply stays without
 // them if the node is too old, or the user may not list feeds.
 func (r *reply) askFeeds(ctx context.Context, c *client.Client) {
 	if !r.status.Ready {
