@@ -28,7 +28,7 @@ func composeProject(t *testing.T) *types.Project {
 // TestComposeFileHoldsUp has the program check the configuration of each of its services.
 func TestComposeFileHoldsUp(t *testing.T) {
 	p := composeProject(t)
-	ours := 0
+	ours, secrets := 0, t.TempDir()
 	for name, s := range p.Services {
 		if s.Image != "kamaitachi" {
 			if !strings.Contains(s.Image, ":") {
@@ -42,7 +42,12 @@ func TestComposeFileHoldsUp(t *testing.T) {
 		ours++
 		var env []string
 		for key, value := range s.Environment {
-			env = append(env, key+"="+*value)
+			env = append(env, key+"="+strings.Replace(*value, "/run/secrets", secrets, 1))
+		}
+		for _, secret := range s.Secrets { // Compose would mount it
+			if err := os.WriteFile(secrets+"/"+secret.Target, []byte(strings.Repeat("0", 64)), 0o600); err != nil {
+				t.Fatal(err)
+			}
 		}
 		check(t, name, env, s.Command)
 	}
