@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -187,4 +188,27 @@ func TestAnEmptyPartOfTheIdentityNeedsNoCopy(t *testing.T) {
 			w.Errorf("%d copies", f.copies())
 		}
 	})
+}
+
+// Each column gets its only value a little later after its ALTER, and so before, during or after
+// the feed's query. The stream is never idle meanwhile.
+func TestValuesOfNewColumnsWinEveryRace(t *testing.T) {
+	w := postgres(long(t), `CREATE TABLE reports (subject text, report_date date, v int, version int, PRIMARY KEY (subject, report_date));
+		INSERT INTO reports VALUES ('a', '2024-01-01', 1, 1), ('b', '2024-01-01', 2, 2)`)
+	m := &migration{world: w, keys: "compare = 0"}
+	m.start()
+	w.shows("fin", protocol.FeedOK)
+	for round := range 12 {
+		stop := w.repeat(func() { w.db.Try("UPDATE reports SET v = v + 1 WHERE subject = 'b'") })
+		name := fmt.Sprint("c", round)
+		m.add(name, "int")
+		time.Sleep(time.Duration(round*round) * 10 * time.Millisecond)
+		w.db.Exec(m.update("a", name+" = 1"))
+		if round%4 == 3 {
+			m.f.stop()
+			m.start()
+		}
+		stop()
+		w.eventually(w.difference)
+	}
 }
