@@ -182,5 +182,8 @@ func secrets(t *testing.T) (dir string) {
 	} {
 		run(t, program(t), args...)
 	}
+	if err := os.WriteFile(dir+"/cluster.secret", []byte(strings.Repeat("0", 64)), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	return dir
 }
