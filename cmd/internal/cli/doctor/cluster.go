@@ -57,7 +57,7 @@ func examineCluster(ctx context.Context, s subject, all []*program, o *Options) 
 	s.feeds(v.Feeds)
 	s.lateData(v.Delayed)
 	s.versions(v.Nodes, o.Version)
-	s.clocks(v.Clocks)
+	s.clocks(v.Clocks, v.Nodes)
 }
 
 // etcd reports that etcd is away, which a cluster that is stopped as a whole has in common with its
@@ -109,7 +109,7 @@ func (s subject) versions(nodes []clusterview.Node, own string) {
 }
 
 // clocks reports the clocks that are wrong. Delays, queries about now, and certificates go by them.
-func (s subject) clocks(c *clusterview.Clocks) {
+func (s subject) clocks(c *clusterview.Clocks, nodes []clusterview.Node) {
 	if c == nil {
 		return // nodes says so if all are silent
 	}
@@ -117,6 +117,7 @@ func (s subject) clocks(c *clusterview.Clocks) {
 		s.problem("clocks", clusterview.ClockRemedy, "%s", warning)
 	}
 	if len(c.Warnings) == 0 {
-		s.ok("clocks", "the clocks of the nodes and of this machine agree within %s", clusterview.MaxSkew)
+		compared := slices.DeleteFunc(slices.Clone(nodes), func(n clusterview.Node) bool { return n.SkewSeconds == nil })
+		s.ok("clocks", "the clocks of %d nodes and of this machine agree within %s", len(compared), clusterview.MaxSkew)
 	}
 }

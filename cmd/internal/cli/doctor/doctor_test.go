@@ -13,7 +13,7 @@ import (
 func TestEachWrongClockIsAProblem(t *testing.T) {
 	for _, warnings := range [][]string{nil, {"the clock of a is wrong", "the clock of b is wrong"}} {
 		var r Report
-		subject{&r, "cluster"}.clocks(&clusterview.Clocks{Warnings: warnings})
+		subject{&r, "cluster"}.clocks(&clusterview.Clocks{Warnings: warnings}, nil)
 		if len(r.Findings) != max(len(warnings), 1) || r.Problems != len(warnings) {
 			t.Fatalf("%q: %+v", warnings, r)
 		}
