@@ -43,8 +43,8 @@ func (e *exchange) judgeQuery() error {
 	r, board := &e.request, e.h.delays()
 	switch {
 	case board == nil:
-	case board.Err() != nil:
-		return board.Err()
+	case delays.ErrorOf(board) != nil:
+		return delays.ErrorOf(board)
 	case r.decodeQuery() != nil:
 		r.forget() // the endpoint reports the error
 	default:

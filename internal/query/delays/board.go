@@ -26,9 +26,9 @@ type Board struct {
 // err.
 func Unknown(err error) *Board { return &Board{err: err} }
 
-// Err returns the error of Unknown, or nil. A request that is judged before it is executed must
+// ErrorOf returns the error of Unknown, or nil. A request that is judged before it is executed must
 // fail with it, since the backend may become ready in between.
-func (b *Board) Err() error { return b.err }
+func ErrorOf(b *Board) error { return b.err }
 
 // NewBoard returns the board of a catalog and a list of feeds, or nil if nothing is delayed.
 func NewBoard(tables []*protocol.Table, l *protocol.FeedList) *Board {
