@@ -23,7 +23,6 @@ func (n *Node) Feeds(ctx context.Context, l *protocol.FeedList) error {
 func (n *Node) appendFeeds(s protocol.StatList) protocol.StatList {
 	flag := map[bool]int{true: 1}
 	l := n.engine.Feeds()
-	outages := feedstate.Outages(l.Feeds, l.Now)
 	for i := range l.Feeds {
 		f := &l.Feeds[i]
 		if !feedstate.Overdue(f, l.Now) { // only a feeder can measure it
@@ -38,7 +37,6 @@ func (n *Node) appendFeeds(s protocol.StatList) protocol.StatList {
 			stat("feed_last_error_"+f.Name, f.LastErrorAt),
 			stat("feed_failing_"+f.Name, flag[f.Failing]),
 			stat("feed_silent_"+f.Name, flag[f.Silent(l.Now)]),
-			stat("feed_outage_size_"+f.Name, outages[i]),
 		)
 	}
 	return s

@@ -203,7 +203,7 @@ groups:
             or min by (cluster_id) (kamaitachi:disk_low and on (job, instance) kamaitachi:info{role!="slave"}) == 1
           )
       # A master, or a standalone node, puts its time on each write. If its clock is wrong, the other nodes
-      # misjudge the age of heartbeats and changes.
+      # misjudge the age of changes.
       - record: kamaitachi:writer_with_wrong_clock
         expr: kamaitachi:clock_error_seconds and on (job, instance) kamaitachi:info{role=~"master|standalone"}
       # What the current nodes say of each feed. They also see a feeder that has died. A node before
@@ -214,19 +214,11 @@ groups:
             kamaitachi_feed_outage_size or clamp_max(kamaitachi_feed_failing + kamaitachi_feed_silent, 1)
           ) * on (job, instance) group_left (cluster, cluster_id) kamaitachi:target
           unless on (job, instance) kamaitachi_current == 0
-      # A slave with a wrong clock is ignored. While a master's clock is wrong, a feed works if its heartbeats keep
-      # arriving and a master finds nothing wrong with it. A feed may fail because it needs a shard that is down.
+      # A wrong clock does not affect that metric. A feed may fail because it needs a shard that is down.
       - alert: KamaitachiFeedStopped
         expr: |-
-          max by (cluster, cluster_id, feed) (
-            kamaitachi:feed_outage_size unless on (job, instance) (kamaitachi:clock_error_seconds unless kamaitachi:writer_with_wrong_clock)
-          ) > 0
+          max by (cluster, cluster_id, feed) (kamaitachi:feed_outage_size) > 0
           unless on (cluster_id) kamaitachi:rejects_writes
-          unless on (cluster_id, feed) (
-            (kamaitachi:feed_outage_size == 0 and on (job, instance) kamaitachi:info{role="master"})
-            and on (job, instance, feed) changes(kamaitachi_feed_last_success_timestamp_seconds[2m]) > 0
-            and on (cluster_id) kamaitachi:writer_with_wrong_clock
-          )
           unless on (cluster_id, feed) (
             (kamaitachi_feed_failing == 1) * on (job, instance) group_left (cluster, cluster_id) kamaitachi:target
             and on (cluster_id) ALERTS{alertname="KamaitachiShardUnserved", alertstate="firing"}
@@ -253,11 +245,11 @@ groups:
             (kamaitachi:table_late unless on (job, instance) kamaitachi:clock_error_seconds)
             or time() - kamaitachi:table_late_since > on (job, instance) group_left kamaitachi:writer_with_wrong_clock
             or (kamaitachi:table_late and on (job, instance) kamaitachi:writer_with_wrong_clock
-              and on (job, instance, table) changes(kamaitachi_table_last_change_timestamp_seconds[1h]) > 2)
+              and on (job, instance, table) changes(kamaitachi_table_updates_total[1h]) > 2)
           )
           unless on (cluster_id) kamaitachi:rejects_writes
           unless on (cluster_id, table) (
-            (changes(kamaitachi_table_last_change_timestamp_seconds[5m]) > 0) * on (job, instance) group_left (cluster, cluster_id) kamaitachi:target
+            (changes(kamaitachi_table_updates_total[5m]) > 0) * on (job, instance) group_left (cluster, cluster_id) kamaitachi:target
             and on (cluster_id) kamaitachi:writer_with_wrong_clock
           )
         for: 1m

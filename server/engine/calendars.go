@@ -119,7 +119,7 @@ func (e *Engine) TableStats() (s protocol.StatList) {
 		}
 		s = append(s, delayed)
 	}
-	s = e.appendLateStats(s, rt)
+	s = e.appendCauseStats(s, rt)
 	for slot := range rt.Slots() {
 		info := rt.Catalog().Table(slot)
 		if info == model.DeletedTable {

@@ -140,6 +140,7 @@ type Engine struct {
 	tracker     tracker
 	calendars   *lateness.Monitor
 	board       atomic.Pointer[cachedBoard]
+	heartbeats  heartbeatArrivals
 
 	maxValues    int
 	historyBytes int64

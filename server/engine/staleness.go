@@ -58,23 +58,6 @@ func (e *Engine) tableDelays(rt *derived.Root) (all []protocol.TableDelay) {
 	return all
 }
 
-// appendLateStats appends for each table with a calendar whether its data is late although its own
-// feeds work. Unlike the table's verdict, a stopped feed of subjects does not hide that.
-func (e *Engine) appendLateStats(s protocol.StatList, rt *derived.Root) protocol.StatList {
-	for slot := range rt.Slots() {
-		t := rt.Catalog().Table(slot)
-		if len(t.Calendars) == 0 {
-			continue
-		}
-		late := protocol.Stat{Name: "table_late_" + t.Name}
-		if delays.Late(e.LateTables(), []string{t.Name}).IsStale() && !feedstate.TableStopped(rt.Feeds(), t.Name, e.now()) {
-			late.Number = 1
-		}
-		s = append(s, late)
-	}
-	return s
-}
-
 // builtInTables has the names of the tables in conf/catalog.ini, by their numbers.
 var builtInTables = map[uint32]string{1: "finance", 2: "table2", 3: "table3"}
 

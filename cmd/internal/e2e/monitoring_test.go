@@ -62,7 +62,7 @@ func TestAlertsAndDashboardUseMetricsThatExist(t *testing.T) {
 	names := regexp.MustCompile(`\b(?:kamaitachi|process|go)_[a-z_]+\b`).FindAllString(all, -1)
 	slices.Sort(names)
 	// The tests in jetstream/ and fresh/, and TestNodeAndGatewaySpeakTLS, look for these.
-	elsewhere := regexp.MustCompile(`^kamaitachi_(stream_|shard|checkpoint_|certificate_|feeder_|table_late$)`)
+	elsewhere := regexp.MustCompile(`^kamaitachi_(stream_|shard|checkpoint_|certificate_|feeder_|table_late$|table_updates_)`)
 	for _, name := range slices.Compact(names) {
 		if p.count(name) == 0 && !elsewhere.MatchString(name) {
 			t.Errorf("alerts or dashboard ask for %s, which neither a node nor a gateway has", name)

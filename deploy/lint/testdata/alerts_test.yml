@@ -390,7 +390,7 @@ tests:
           - {labels: '{alertname="KamaitachiFeedStopped",cluster="main",feed="companies"}', value: 1}
           - {labels: '{alertname="KamaitachiFeedStopped",cluster="main",feed="fx"}', value: 1}
           - {labels: '{alertname="KamaitachiTableDelayed",cluster="main",table="rates"}', value: 1}
-  # The clock of Prometheus is an hour behind. It shares a host with the node c, which finds its feed stopped.
+  # The clock of Prometheus is an hour behind. It shares a host with the node c, which finds a table late.
   - interval: 1m
     input_series:
       - {series: 'up{instance="a:80"}', values: 1x20}
@@ -405,7 +405,7 @@ tests:
       - {series: 'kamaitachi_info{instance="c:80",cluster="main",role="slave"}', values: 1x20}
       - {series: 'kamaitachi_time_seconds{instance="c:80"}', values: 0+60x20}
       - {series: 'scrape_duration_seconds{instance="c:80"}', values: 0x20}
-      - {series: 'kamaitachi_feed_outage_size{instance="c:80",feed="px"}', values: 1x20}
+      - {series: 'kamaitachi_table_late{instance="c:80",table="px"}', values: 1x20}
     promql_expr_test:
       - expr: *critical
         eval_time: 20m

@@ -31,7 +31,7 @@ func Outages(feeds []protocol.Feed, now int64) []int {
 	sizes := make([]int, len(feeds))
 	var representatives []int
 	for _, i := range stopped {
-		group := slices.IndexFunc(representatives, func(r int) bool { return stoppedTogether(&feeds[r], &feeds[i]) })
+		group := slices.IndexFunc(representatives, func(r int) bool { return stoppedTogether(&feeds[r], &feeds[i], now) })
 		if group < 0 {
 			group = len(representatives)
 			representatives = append(representatives, i)
@@ -41,12 +41,15 @@ func Outages(feeds []protocol.Feed, now int64) []int {
 	return sizes
 }
 
-func stoppedTogether(a, b *protocol.Feed) bool {
+func stoppedTogether(a, b *protocol.Feed, now int64) bool {
 	window := max(intervalOf(a), intervalOf(b)) + heartbeatSlack
 	if Failing(a) && Failing(b) && databaseOf(a) == databaseOf(b) {
 		window = max(window, noticeWithin)
 	}
 	apart := stoppedSince(a) - stoppedSince(b)
+	if Overdue(a, now) && Overdue(b, now) {
+		apart = a.Heartbeat - b.Heartbeat // one of them may have been lagging or failing before
+	}
 	return max(apart, -apart) <= window
 }
 

@@ -23,6 +23,7 @@ func TestFeedsThatStopTogetherAreOneOutage(t *testing.T) {
 		"working feeds":          {[]protocol.Feed{beat(now, 5), beat(now-4, 5)}, []int{0, 0}},
 		"a dead feeder":          {[]protocol.Feed{beat(now, 5), beat(904, 5), beat(900, 5), beat(902, 5)}, []int{0, 3, 0, 0}},
 		"a second feeder dies":   {[]protocol.Feed{beat(930, 5), beat(900, 5), beat(902, 5)}, []int{1, 2, 0}},
+		"it was lagging before":  {[]protocol.Feed{beat(900, 5), {Heartbeat: 900, LagMillis: 60_000, Interval: 5}}, []int{2, 0}},
 		"two intervals":          {[]protocol.Feed{beat(750, 60), beat(800, 5)}, []int{0, 2}},
 		"a silent source":        {[]protocol.Feed{lagging, lagging}, []int{2, 0}},
 		"a dead database":        {[]protocol.Feed{failing("pg://a -from x", 900), failing("pg://a -from y", 960)}, []int{2, 0}},

@@ -38,6 +38,8 @@ var declared = []Metric{
 		"behind, a feed has stopped, or data is late by a calendar."},
 	{Stat: "table_late_*", Name: "table_late", Label: "table", Help: "1 if data is late by a calendar although no feed of the table " +
 		"has stopped; absent without a calendar."},
+	{Stat: "table_updates_*", Name: "table_updates_total", Kind: Counter, Label: "table", Help: "Updates of a subject's reports since " +
+		"the node loaded the table; absent without a calendar."},
 	{Stat: "table_newest_report_*", Name: "table_newest_report_timestamp_seconds", Label: "table", Help: "Newest report date of a table, or " +
 		"of this shard's share; absent without reports."},
 	{Stat: "table_last_change_*", Name: "table_last_change_timestamp_seconds", Label: "table", Help: "Time at which a value of a table, or " +

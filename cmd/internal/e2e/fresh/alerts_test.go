@@ -155,6 +155,7 @@ func (m *monitored) setSlaveAhead(t *testing.T) {
 func (m *monitored) setMasterBehind(t *testing.T) {
 	host := hostOfNode(m.awaitRoles(t)["master"][0])
 	m.setClock(host, -clockError)
+	time.Sleep(consequencesWithin) // a false alert must have the time to fire
 	m.expectCritical(t, wrongClock(host))
 	each(feeders, m.kill)
 	m.expectCritical(t, wrongClock(host), deadFeeder)
