@@ -118,7 +118,7 @@ func printView(v *clusterview.View, w io.Writer, format string) error {
 		fmt.Fprintf(w, "etcd     %s %s\n", strings.Join(v.Etcd.Endpoints, ","), answers)
 	}
 	printLastBackup(w, v)
-	printSkewReference(w, v)
+	printSkews(w, v)
 	fmt.Fprintln(w)
 	if err := viewGrid(v).printTable(w); err != nil {
 		return err
@@ -160,7 +160,7 @@ func viewGrid(v *clusterview.View) *grid {
 	if v.Stream != nil {
 		return streamGrid(v)
 	}
-	g := &grid{columns: []string{"NAME", "ROLE", "VOTE", "STATE", "APPLIED", "LAG", "NATIVE", "HTTP", "REPLICATION", "ZONE", "SKEW", "ID"}}
+	g := &grid{columns: []string{"NAME", "ROLE", "VOTE", "STATE", "APPLIED", "LAG", "NATIVE", "HTTP", "REPLICATION", "ZONE", "ID"}}
 	orNone := func(text string) cell { return cell{text: text, none: text == ""} }
 	for _, n := range v.Nodes {
 		applied, lag := cell{none: true}, cell{none: true}
@@ -168,7 +168,7 @@ func viewGrid(v *clusterview.View) *grid {
 			applied, lag = intCell(int64(n.Applied)), intCell(int64(n.Lag))
 		}
 		g.rows = append(g.rows, []cell{orNone(n.Name), orNone(n.Role), orNone(n.Vote), orNone(n.State), applied, lag,
-			orNone(n.Native), orNone(n.HTTP), orNone(n.Replication), orNone(n.Zone), skewCell(&n), orNone(n.ID)})
+			orNone(n.Native), orNone(n.HTTP), orNone(n.Replication), orNone(n.Zone), orNone(n.ID)})
 	}
 	return g
 }

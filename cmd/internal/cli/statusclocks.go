@@ -1,15 +1,18 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/clusterview"
 )
 
-// printSkewReference prints the line of status that says what the column SKEW is relative to.
-func printSkewReference(w io.Writer, v *clusterview.View) {
+// printSkews prints how far the clock of each node is ahead. The skews have a line of their own,
+// because scripts read the columns of the table by position.
+func printSkews(w io.Writer, v *clusterview.View) {
 	if v.Clocks == nil {
 		return
 	}
@@ -17,19 +20,22 @@ func printSkewReference(w io.Writer, v *clusterview.View) {
 	if v.Clocks.Reference == clusterview.ReferenceNodes {
 		reference = "the median time of the nodes"
 	}
-	fmt.Fprintf(w, "skew     relative to %s\n", reference)
+	var skews []string
+	for _, n := range v.Nodes {
+		skews = append(skews, cmp.Or(n.Name, n.Native, n.ID)+" "+skewText(n.SkewSeconds))
+	}
+	fmt.Fprintf(w, "skew     relative to %s: %s\n", reference, strings.Join(skews, ", "))
 }
 
-// skewCell returns how far the clock of a node is ahead.
-func skewCell(n *clusterview.Node) cell {
-	if n.SkewSeconds == nil {
-		return cell{none: true}
+func skewText(seconds *int64) string {
+	if seconds == nil {
+		return "unknown"
 	}
-	skew := time.Duration(*n.SkewSeconds) * time.Second
+	skew := time.Duration(*seconds) * time.Second
 	if skew > 0 {
-		return textCell("+" + skew.String())
+		return "+" + skew.String()
 	}
-	return textCell(skew.String())
+	return skew.String()
 }
 
 // printClockWarnings prints a line for each clock that is wrong.

@@ -21,7 +21,7 @@ func printStream(w io.Writer, v *clusterview.View) {
 
 // streamGrid returns a row for each node of a cluster on an external log.
 func streamGrid(v *clusterview.View) *grid {
-	g := &grid{columns: []string{"NAME", "SHARD", "STATE", "APPLIED", "LAG", "CHECKPOINT", "REPORTS", "NATIVE", "HTTP", "ZONE", "SKEW", "ID"}}
+	g := &grid{columns: []string{"NAME", "SHARD", "STATE", "APPLIED", "LAG", "CHECKPOINT", "REPORTS", "NATIVE", "HTTP", "ZONE", "ID"}}
 	text := func(text string) cell { return cell{text: text, none: text == ""} }
 	number := func(value int64, known bool) cell {
 		if !known {
@@ -36,7 +36,7 @@ func streamGrid(v *clusterview.View) *grid {
 		}
 		g.rows = append(g.rows, []cell{text(n.Name), shard, text(n.State), number(int64(n.Applied), n.Heard), number(int64(n.Lag), n.Heard),
 			number(int64(checkpoint), checkpoint > 0), number(int64(n.Stat("reports").Number), n.Figures != nil),
-			text(n.Native), text(n.HTTP), text(n.Zone), skewCell(&n), text(n.ID)})
+			text(n.Native), text(n.HTTP), text(n.Zone), text(n.ID)})
 	}
 	return g
 }

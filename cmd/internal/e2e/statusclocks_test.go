@@ -33,7 +33,7 @@ func TestStatusNamesTheNodeWithAWrongClock(t *testing.T) {
 	calendar := "tables:\n  px:\n    calendars:\n      always: {zone: UTC, weekdays: mon-sun, every: 30m}\n"
 	must(t, "catalog", "apply", write("catalog.yaml", calendar), "-addr", master)
 	c.Level()
-	if out := must(t, "status", "-addr", master); strings.Contains(out, "clock") || strings.Contains(out, "delayed") || !strings.Contains(out, "SKEW") {
+	if out := must(t, "status", "-addr", master); strings.Contains(out, "clock") || strings.Contains(out, "delayed") || !strings.Contains(out, "skew     relative to") {
 		t.Errorf("a healthy cluster:\n%s", out)
 	}
 
@@ -54,7 +54,8 @@ func TestStatusNamesTheNodeWithAWrongClock(t *testing.T) {
 			}
 		}
 		out := must(t, "status", "-addr", addr)
-		for _, want := range []string{"on " + name + " (data_late)", "the clock of " + name + " is", "ahead of the clocks of most nodes; run chrony"} {
+		wants := []string{"on " + name + " (data_late)", name + " +", "the clock of " + name + " is", "ahead of the clocks of most nodes; run chrony"}
+		for _, want := range wants {
 			if !strings.Contains(out, want) {
 				t.Errorf("through %s: want %q in:\n%s", addr, want, out)
 			}
