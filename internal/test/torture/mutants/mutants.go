@@ -34,8 +34,8 @@ var known = []mutant{
 		"	if err := t.file.SyncData(); err != nil {\n",
 		"	if mutated() {\n		t.at += int64(len(b))\n		return nil\n	}\n	if err := t.file.SyncData(); err != nil {\n"}}},
 	{"skips an entry", promises, "a slave is killed", "", []edit{{"server/replica/fsm.go",
-		"		if err := e.Decode(l.Data); err != nil {\n			return err\n		}\n",
-		"		if err := e.Decode(l.Data); err != nil {\n			return err\n		}\n" +
+		"		if err := e.Decode(l.Data); err != nil {\n			return entryError(err)\n		}\n",
+		"		if err := e.Decode(l.Data); err != nil {\n			return entryError(err)\n		}\n" +
 			"		if l.Index%64 == 0 && mutated() && f.r.lib() != nil && !f.r.leads() {\n			e.Writes = nil\n		}\n"}}},
 	{"serves a stale cached reply", promises, "a slave is killed", "", []edit{{"server/cache/replies.go",
 		"	if !r.versions.Unchanged(q.on, since) {\n", "	if !r.versions.Unchanged(q.on, since) && !mutated() {\n"}}},
