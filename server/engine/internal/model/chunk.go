@@ -26,10 +26,13 @@ type Chunk struct {
 }
 
 // bytes returns the memory that a chunk takes.
-func (c *Chunk) bytes() int {
-	n := int(unsafe.Sizeof(*c)+recordsBytes) + ChunkRows*c.shape.RowStride()*8
-	if c.pieces != nil {
-		n += int(unsafe.Sizeof(*c.pieces))
+func (c *Chunk) bytes() int { return chunkBytes(c.shape) }
+
+// chunkBytes returns the memory that a chunk of a shape takes.
+func chunkBytes(shape *series.Shape) int {
+	n := int(unsafe.Sizeof(Chunk{})+recordsBytes) + ChunkRows*shape.RowStride()*8
+	if shape.RowStride() > maxWhole {
+		n += int(unsafe.Sizeof(pieces{}))
 	}
 	return n
 }

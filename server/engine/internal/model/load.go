@@ -16,7 +16,8 @@ import (
 const minKeySlots = 1024
 
 // OpenStore returns a builder with the catalog, subjects and imports of a store, and empty tables.
-func OpenStore(st *store.Store, shared *Dictionaries, now int64, draft uint64) (*Builder, error) {
+// It stops if fits returns an error for the bytes of the subjects so far.
+func OpenStore(st *store.Store, shared *Dictionaries, now int64, draft uint64, fits func(bytes int64) error) (*Builder, error) {
 	rt := EmptyRoot(shared)
 	rt.store, rt.applied, rt.today = st, st.Applied(), now
 	stored, err := st.Tables()
@@ -34,7 +35,10 @@ func OpenStore(st *store.Store, shared *Dictionaries, now int64, draft uint64) (
 	}
 	own := map[int]bool{}
 	err = st.EachSubject(func(s *protocol.Subject, versions []protocol.SubjectVersion) error {
-		return rt.loadSubject(s, versions, own)
+		if err := rt.loadSubject(s, versions, own); err != nil {
+			return err
+		}
+		return fits(int64(rt.subjectBytes))
 	})
 	if err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
 // clock is the state of eviction. Old blocks go first, equally from all series; whole series go
@@ -179,4 +180,24 @@ func (w *Writer) fits(columns int64) error {
 		return nil
 	}
 	return fmt.Errorf("%w: at least %d bytes, and HeapBytes is %d", ErrHeapBytes, columns, w.HeapBytes)
+}
+
+// excessError is an ErrHeapBytes that knows the size of all columns.
+type excessError struct {
+	error
+	needed int64
+}
+
+func (e excessError) Unwrap() error { return e.error }
+
+// NeededBytes returns the lowest HeapBytes with which the store loads.
+func (e excessError) NeededBytes() int64 { return e.needed }
+
+// measureExcess replaces the error of a load that stopped at the limit with an excessError.
+func (w *Writer) measureExcess(st *store.Store, stopped error) error {
+	needed, err := model.MeasureColumns(st, w.Now())
+	if err != nil {
+		return fmt.Errorf("%w; measure them: %w", stopped, err)
+	}
+	return excessError{fmt.Errorf("%w: they take %d bytes, and HeapBytes is %d", ErrHeapBytes, needed, w.HeapBytes), needed}
 }

@@ -79,3 +79,25 @@ func TestSplitPartsFindRowsWithoutASubject(t *testing.T) {
 		}
 	}
 }
+
+func TestMeasuredColumnsEqualTheLoadedOnes(t *testing.T) {
+	rows := map[string]int{}
+	for i := range 5 * model.ChunkRows {
+		rows[fmt.Sprintf("s%04d", i)] = 0
+	}
+	for _, i := range []int{0, model.ChunkRows - 1, model.ChunkRows, 3*model.ChunkRows + 7} {
+		rows[fmt.Sprintf("s%04d", i)] = 2
+	}
+	st := storeWithRows(t, rows, "")
+	needed, err := model.MeasureColumns(st, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l, err := loadOnFourProcessors(st, Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if loaded := int64(l.rt.ColumnBytes()); needed != loaded {
+		t.Errorf("%d bytes were measured, but %d loaded", needed, loaded)
+	}
+}

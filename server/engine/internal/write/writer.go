@@ -88,7 +88,7 @@ func (w *Writer) load(st *store.Store) (*loader, error) {
 		return nil, err
 	}
 	defer release()
-	b, err := model.OpenStore(st, w.Dictionaries, w.Now(), w.drafts+1)
+	b, err := model.OpenStore(st, w.Dictionaries, w.Now(), w.drafts+1, w.fits)
 	if err != nil {
 		return nil, err
 	}
@@ -124,6 +124,9 @@ func (w *Writer) Load(st *store.Store) error {
 		return fmt.Errorf("load the times of the last changes: %w", err)
 	}
 	l, err := w.load(st)
+	if errors.Is(err, ErrHeapBytes) {
+		err = w.measureExcess(st, err)
+	}
 	if err != nil {
 		return fmt.Errorf("load the columns: %w", err)
 	}
