@@ -44,7 +44,7 @@ type Memory struct {
 func (m *Memory) keys() []Key {
 	return []Key{
 		{Name: "limit", Default: "0", Doc: "Memory limit of the whole node, including `cache.max_bytes`, or of a gateway; `0` = no " +
-			"limit. A node needs at least 176 MiB, and a gateway 192 MiB. " +
+			"limit. With the default caches a node needs at least 176 MiB, and a gateway 192 MiB. " +
 			"Subjects and newest values must fit, or the node does not start; as much history as fits is kept in memory, and the " +
 			"rest is read from the cache or from disk. It also sets GOMEMLIMIT, unless the environment does, and lowers the `max_` " +
 			"limits of `[limits]` that apply across all connections until unread responses, requests and prepared queries fit.",

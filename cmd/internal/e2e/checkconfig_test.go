@@ -1,8 +1,10 @@
 package e2e_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -100,5 +102,49 @@ func TestNodesWorkWithALimitOf512MiB(t *testing.T) {
 				t.Errorf("caches of %v bytes within %v", stats["cache_max_bytes"], stats["memory_max_bytes"])
 			}
 		})
+	}
+}
+
+func TestDoctorReportsStoredDataThatExceedsTheLimit(t *testing.T) {
+	t.Parallel()
+	// A wide report widens the rows of its neighbours, so this small file takes about 60 MiB of memory.
+	const indicators = 1000
+	var csv strings.Builder
+	csv.WriteString("subject,report_date")
+	for i := range indicators {
+		fmt.Fprintf(&csv, ",i%d", i)
+	}
+	for i := range 30 * 256 {
+		others := ","
+		if i%128 == 0 {
+			others = ",2"
+		}
+		fmt.Fprintf(&csv, "\ns%05d,2023-12-31,1%s", i, strings.Repeat(others, indicators-1))
+	}
+	dir := t.TempDir()
+	file, data, config := filepath.Join(dir, "wide.csv"), filepath.Join(dir, "data"), filepath.Join(dir, "node.ini")
+	for name, text := range map[string]string{file: csv.String(), config: "[server]\nport = 0\nnative_port = 0\ndata_dir = " + data + "\n"} {
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	must(t, "import", file, "-db", data, "-create", "-table", "wide")
+
+	advice := regexp.MustCompile(`raise\s+memory.limit\s+to\s+at\s+least\s+(\d+MiB)`)
+	var limits []string
+	for _, command := range []string{"doctor", "node"} {
+		status, out, errs := run(t, command, "-config", config, "-set", "memory.limit=176MiB")
+		found := advice.FindStringSubmatch(out + errs)
+		if status == 0 || found == nil {
+			t.Fatalf("%s: status %d, want a limit that is enough in:\n%s%s", command, status, out, errs)
+		}
+		limits = append(limits, found[1])
+	}
+	if limits[0] != limits[1] {
+		t.Errorf("doctor advises %s, but the node %s", limits[0], limits[1])
+	}
+	_, out, _ := run(t, "doctor", "-config", config, "-set", "memory.limit="+limits[0])
+	if advice.MatchString(out) || !strings.Contains(out, "limit leaves") {
+		t.Errorf("doctor does not accept the limit that it advised:\n%s", out)
 	}
 }

@@ -87,6 +87,7 @@ func (p *program) verify(dir string, bytes int64) {
 	case err != nil:
 		p.fault("data", err, "set [server] data_dir to the node's directory")
 	default:
+		p.intact = true
 		p.ok("data", "%s, %s, is intact: %d reports of %d subjects", dir, size(bytes), v.Store.Reports, v.Store.Subjects)
 	}
 	for _, note := range v.Notes {

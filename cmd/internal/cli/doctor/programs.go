@@ -23,7 +23,8 @@ type program struct {
 	pid  int // 0 = it does not run, or the system does not say
 	web  *web
 
-	empty bool // it has applied no write, so its data belong to no shard yet
+	intact bool // it does not run, and all of its data was read without a problem
+	empty  bool // it has applied no write, so its data belong to no shard yet
 }
 
 // programs loads the configurations, and reports those that cannot be used.

@@ -25,10 +25,25 @@ func (p *program) start() {
 			p.fault(fault.About, fault.Err, "correct the configuration; docs/reference/configuration.md lists every key")
 		}
 	}
-	if p.conf.Server.Mode == conf.Gateway || p.conf.Memory.Limit == 0 {
-		return
+	if p.conf.Server.Mode != conf.Gateway && p.conf.Memory.Limit > 0 {
+		p.memory()
 	}
-	if m, err := noded.Memory(p.conf); err == nil {
-		p.ok("memory", "[memory] limit leaves %s for the data", size(m.Engine))
+}
+
+// memory reports what a node's limit leaves for the data, or that the stored data needs more.
+func (p *program) memory() {
+	m, err := noded.Memory(p.conf)
+	if err != nil {
+		return // start has reported it
 	}
+	unchecked := ""
+	if p.intact {
+		if err := noded.CheckStoredData(p.conf); err != nil {
+			p.fault("memory", err, "")
+			return
+		}
+	} else if !p.runs && !p.isNew() {
+		unchecked = "; whether the stored data fits was not checked"
+	}
+	p.ok("memory", "[memory] limit leaves %s for the data%s", size(m.Engine), unchecked)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server"
 	"github.com/kamaitachi/kamaitachi/server/cache"
 	"github.com/kamaitachi/kamaitachi/server/engine"
+	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
 // memoryOptions sets the options for [memory], [cache] and [disk].
@@ -50,10 +51,43 @@ func limitHeap(o *server.Options, c *conf.Config, env []string, log *slog.Logger
 	return nil
 }
 
-// memoryHint adds the keys that bound memory to an error about too little of it.
-func memoryHint(err error, c *conf.Config) error {
-	if c.Memory.Limit > 0 && errors.Is(err, engine.ErrHeapBytes) {
-		return fmt.Errorf("%w: raise memory.limit (%d) or lower cache.max_bytes (%d)", err, c.Memory.Limit, c.Cache.MaxBytes)
+// An advised limit has room for 1/spareShare more than the stored data takes, because a node
+// applies further entries after its start.
+const spareShare = 16
+
+// neededBytes returns what subjects and latest values take, if err says that they do not fit.
+func neededBytes(err error) (int64, bool) {
+	var excess interface{ NeededBytes() int64 }
+	if !errors.As(err, &excess) {
+		return 0, false
 	}
-	return err
+	return excess.NeededBytes(), true
+}
+
+// memoryHint restates an error about data that does not fit in terms of the configuration.
+func memoryHint(err error, c *conf.Config) error {
+	needed, ok := neededBytes(err)
+	if !ok || c.Memory.Limit == 0 {
+		return err
+	}
+	m, _ := divideMemory(c)
+	return fmt.Errorf("%w: the subjects and latest values in %s take %d MiB, but a memory.limit of %d MiB leaves %d MiB for the data; %s",
+		engine.ErrHeapBytes, c.Server.DataDir, (needed+mib-1)/mib, c.Memory.Limit/mib, m.Engine/mib, memoryRemedy(c, needed+needed/spareShare))
+}
+
+// CheckStoredData returns the error of a start if the data of a stopped node does not fit
+// memory.limit, which must be set. It reads all reports and changes nothing.
+func CheckStoredData(c *conf.Config) error {
+	st, err := store.Open(c.Server.DataDir, store.Options{ReadOnly: true, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		return err
+	}
+	defer st.Close()
+	// An engine without any room measures the data and loads none of it.
+	_, err = engine.Open(st, engine.Options{HeapBytes: 1})
+	m, _ := divideMemory(c)
+	if needed, ok := neededBytes(err); ok && needed <= m.Engine {
+		return nil
+	}
+	return memoryHint(err, c)
 }

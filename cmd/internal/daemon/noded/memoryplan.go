@@ -3,9 +3,11 @@ package noded
 import (
 	"fmt"
 	"log/slog"
+	"sort"
 
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/server"
+	"github.com/kamaitachi/kamaitachi/server/cache"
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
@@ -18,6 +20,7 @@ const (
 	leastStore    = 48 * mib  // bytes of its cache and memtables
 	memTableShare = 6         // a memtable has a sixth of the store, as in the default
 	leastData     = 32 * mib  // bytes; a limit that leaves fewer is rejected
+	maxLimit      = 16 << 40  // bytes; the maximum of memory.limit
 )
 
 // fitStore shrinks the store's cache and memtables if memory.limit is small. The data thus gets at
@@ -45,14 +48,29 @@ func Memory(c *conf.Config) (server.Memory, error) {
 	if ok {
 		return m, nil
 	}
-	// The default caches are at their minimum for all limits that are too low.
-	higher := *c
-	for higher.Memory.Limit = c.Memory.Limit / mib * mib; !ok; _, ok = divideMemory(&higher) {
-		higher.Memory.Limit += mib
-	}
 	return m, fmt.Errorf("%w: memory.limit is %d MiB, but the caches take %d MiB, the store %d MiB and working memory %d MiB, and the "+
-		"data needs at least %d MiB; raise memory.limit to at least %dMiB, or lower cache.max_bytes and cache.reply_bytes",
-		server.ErrMemory, c.Memory.Limit/mib, m.OffHeap/mib, m.Store/mib, m.Working/mib, leastData/mib, higher.Memory.Limit/mib)
+		"data needs at least %d MiB; %s",
+		server.ErrMemory, c.Memory.Limit/mib, m.OffHeap/mib, m.Store/mib, m.Working/mib, leastData/mib, memoryRemedy(c, leastData))
+}
+
+// memoryRemedy says how the data gets a number of bytes. It mentions the caches only if smaller
+// ones would be enough.
+func memoryRemedy(c *conf.Config, data int64) string {
+	enough := func(limit int64, caches conf.Cache) bool {
+		other := *c
+		other.Memory.Limit, other.Cache = limit, caches
+		m, ok := divideMemory(&other)
+		return ok && m.Engine >= data
+	}
+	lowest := sort.Search(maxLimit/mib, func(n int) bool {
+		limit := int64(n) * mib
+		return limit > c.Memory.Limit && enough(limit, c.CacheAt(limit))
+	})
+	remedy := fmt.Sprintf("raise memory.limit to at least %dMiB", lowest)
+	if enough(c.Memory.Limit, conf.Cache{MaxBytes: cache.MinBytes}) {
+		remedy += ", or lower cache.max_bytes and cache.reply_bytes"
+	}
+	return remedy
 }
 
 // divideMemory reports whether the data gets enough memory.

@@ -5,12 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
+	"github.com/kamaitachi/kamaitachi/server/engine"
+	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
 func load(t *testing.T, set ...string) *conf.Config {
@@ -115,5 +120,87 @@ func TestLimitThatIsTooLowNamesTheLowestThatWorks(t *testing.T) {
 		if _, err := Memory(enough); err == nil {
 			t.Errorf("%q: less than %s MiB works too", set, least[1])
 		}
+	}
+}
+
+func TestSmallerCachesAreAdvisedOnlyIfTheyHelp(t *testing.T) {
+	for _, c := range []struct {
+		set     []string
+		advised bool
+	}{
+		{[]string{"memory.limit=100MiB", "cache.max_bytes=32MiB", "cache.reply_bytes=0"}, false},
+		{[]string{"memory.limit=100MiB"}, false},
+		{[]string{"memory.limit=175MiB"}, true},
+	} {
+		if _, err := Memory(load(t, c.set...)); err == nil || strings.Contains(err.Error(), "lower cache") != c.advised {
+			t.Errorf("%q: %v", c.set, err)
+		}
+	}
+}
+
+// advisedLimit returns the setting that a message advises.
+func advisedLimit(t *testing.T, message string) string {
+	t.Helper()
+	found := regexp.MustCompile(`raise memory.limit to at least (\d+MiB)`).FindStringSubmatch(message)
+	if found == nil {
+		t.Fatalf("no limit is advised: %s", message)
+	}
+	return "memory.limit=" + found[1]
+}
+
+func TestAdvisedLimitAllowsForCachesThatGrowWithIt(t *testing.T) {
+	for _, caches := range [][]string{nil, {"cache.max_bytes=0"}, {"cache.max_bytes=64MiB"}, {"cache.reply_bytes=0"}, {"cache.reply_bytes=128MiB"}} {
+		low := load(t, append(caches, "memory.limit=176MiB")...)
+		for data := int64(70 * mib); data < 1000*mib; data += 23 * mib {
+			advised := load(t, append(caches, advisedLimit(t, memoryRemedy(low, data)))...)
+			if m, err := Memory(advised); err != nil || m.Engine < data || m.Engine > data+mib {
+				t.Fatalf("%q: %d bytes are needed, but the advised limit leaves %d: %v", caches, data, m.Engine, err)
+			}
+		}
+	}
+}
+
+func TestNodeStartsWithTheLimitThatItsErrorNames(t *testing.T) {
+	dir, quiet := filepath.Join(t.TempDir(), "data"), slog.New(slog.DiscardHandler)
+	st, err := store.Open(dir, store.Options{Logger: quiet})
+	if err != nil {
+		t.Fatal(err)
+	}
+	// One report widens its whole chunk, so little data on disk takes about 60 MiB of memory.
+	table, values := protocol.Table{Number: 1, Name: "wide"}, make([]float64, 1000)
+	for i := range values {
+		table.Indicators = append(table.Indicators, protocol.Indicator{ID: fmt.Sprint("i", i)})
+	}
+	b := st.NewBatch()
+	b.PutTable(&table)
+	for i := range 30 * 256 {
+		subject := protocol.NewSubject(fmt.Sprintf("s%05d", i))
+		if b.PutSubject(&subject); i%256 == 0 {
+			b.PutRow(1, &protocol.Report{Subject: subject.Key, Type: "t", Values: values})
+		}
+	}
+	if err := errors.Join(b.Commit(1, true), b.Close(), st.Close()); err != nil {
+		t.Fatal(err)
+	}
+	start := func(limit string) error {
+		c := load(t, "server.data_dir="+dir, limit)
+		checked := CheckStoredData(c)
+		o := server.Options{Dir: dir, Logger: quiet}
+		memoryOptions(&o, c, quiet)
+		n, err := server.Open(o)
+		if err == nil {
+			err = n.Close()
+		}
+		if err = memoryHint(err, c); fmt.Sprint(checked) != fmt.Sprint(err) {
+			t.Errorf("%s: the check returns %v, but the start %v", limit, checked, err)
+		}
+		return err
+	}
+	err = start("memory.limit=176MiB")
+	if !errors.Is(err, engine.ErrHeapBytes) {
+		t.Fatalf("the error is %v, want ErrHeapBytes", err)
+	}
+	if err := start(advisedLimit(t, err.Error())); err != nil {
+		t.Errorf("the remedy fails: %v", err)
 	}
 }
