@@ -199,8 +199,9 @@ func (c *conn) failOnPanic() {
 	}
 }
 
-// submit hands the call over to the connection. Whatever the outcome, call.done is signaled exactly
-// once, unless abandon takes the call back first.
+// submit hands the call over to the connection. The outcome is delivered exactly once, unless
+// abandon takes the call back first. It goes to call.async if that is set, and otherwise call.done
+// is signaled.
 func (c *conn) submit(call *call) {
 	now := time.Now()
 	c.mu.Lock()

@@ -43,7 +43,7 @@ const (
 // of an AsyncCall. All attempts of a request reuse the same call.
 type call struct {
 	// done has capacity 1. The goroutine that takes the call off its connection signals it, once
-	// for each submit.
+	// for each submit, unless async is set.
 	done chan struct{}
 
 	// The caller sets the fields of this group before submit.

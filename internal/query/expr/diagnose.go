@@ -52,7 +52,8 @@ type Cause struct {
 	// Remedy is an edit that would give the part a value.
 	Remedy Replacement
 	// Formula is set if the cause lies in a table that the query reads only through this formula.
-	// The user may have no access to that table, so all other fields except Lack are then empty.
+	// The user may have no access to that table, so all other fields except Lack are then empty. If
+	// a function over time gets its clock from such a formula, Formula is the text of that call.
 	Formula string
 }
 

@@ -40,8 +40,8 @@ type screenProgram struct {
 	reads func() *model.Reads
 
 	// units lists the separately compiled parts from which both programs are linked. It is empty if
-	// they are not linked. A unit is itself a screenProgram, which uses only the field picks, and
-	// leaves the field shows nil.
+	// they are not linked. A unit is itself a screenProgram. Its instructions are in the field
+	// picks, and its field shows is nil.
 	units []*screenProgram
 	// keptBytes is the memory that the cache counts for the program. screenPrograms.mu guards it.
 	keptBytes int
