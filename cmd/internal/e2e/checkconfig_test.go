@@ -107,7 +107,8 @@ func TestNodesWorkWithALimitOf512MiB(t *testing.T) {
 
 func TestDoctorReportsStoredDataThatExceedsTheLimit(t *testing.T) {
 	t.Parallel()
-	// A wide report widens the rows of its neighbours, so this small file takes about 60 MiB of memory.
+	// A wide report widens the rows of its neighbours, so this small file takes about 60 MiB of
+	// memory.
 	const indicators = 1000
 	var csv strings.Builder
 	csv.WriteString("subject,report_date")
