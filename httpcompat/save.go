@@ -46,30 +46,39 @@ func save(ctx context.Context, a *access, w *protocol.Put) (applied uint64, err 
 	if err := a.privileged().Catalog(ctx, &c); err != nil {
 		return 0, err
 	}
-	more := missingColumns(tableref.Find(c.Tables, w.Table), w.Reports)
-	if more == nil {
+	table := tableref.Find(c.Tables, w.Table)
+	if table == nil || hasNamedColumns(table) {
 		return 0, err
 	}
-	if _, err := a.privileged().PutTables(ctx, more); err != nil {
-		return 0, err
+	if more := missingColumns(table, w.Reports); more != nil {
+		if _, err := a.privileged().PutTables(ctx, more); err != nil {
+			return 0, err
+		}
 	}
+	// The write is repeated even if no column is missing now, because a concurrent save may have
+	// added the columns since the rejection.
 	return a.Put(ctx, w)
 }
 
+// hasNamedColumns reports whether a table has a column whose id is not from a save.
+func hasNamedColumns(t *protocol.Table) bool {
+	for i, indicator := range t.Indicators {
+		if indicator.ID != unnamedColumn(i) {
+			return true
+		}
+	}
+	return false
+}
+
 // missingColumns returns the write that adds the columns which reports need. It returns nil if the
-// table is nil, is wide enough, or has named columns.
+// table is wide enough.
 func missingColumns(t *protocol.Table, reports []protocol.Report) *protocol.PutTables {
 	width := 0
 	for i := range reports {
 		width = max(width, len(reports[i].Values))
 	}
-	if t == nil || width <= len(t.Indicators) {
+	if width <= len(t.Indicators) {
 		return nil
-	}
-	for i, indicator := range t.Indicators {
-		if indicator.ID != unnamedColumn(i) {
-			return nil
-		}
 	}
 	more := protocol.Table{Name: t.Name}
 	for i := len(t.Indicators); i < width; i++ {
