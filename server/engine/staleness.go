@@ -27,8 +27,7 @@ func (e *Engine) nodeStaleness() protocol.Staleness {
 
 // stalenessOf judges the newest data of the named tables, and returns the first cause of a delay. A
 // node that is behind cannot judge their feeds.
-func (e *Engine) stalenessOf(tables []string) protocol.Staleness {
-	feeds := e.root.Load().Feeds()
+func (e *Engine) stalenessOf(feeds []protocol.Feed, tables []string) protocol.Staleness {
 	node := e.nodeStaleness()
 	if !node.IsStale() {
 		return cmp.Or(feedstate.Staleness(feeds, tables, e.now()), delays.Late(e.LateTables(), tables))
@@ -49,7 +48,7 @@ func (e *Engine) tableDelays(rt *derived.Root) (all []protocol.TableDelay) {
 		if t := rt.Catalog().Table(slot); t != model.DeletedTable {
 			delay := protocol.TableDelay{Number: t.Number, Table: t.Name}
 			if !isUnusedBuiltIn(rt, slot) {
-				delay.Stale = e.stalenessOf([]string{t.Name})
+				delay.Stale = e.stalenessOf(rt.Feeds(), []string{t.Name})
 			}
 			all = append(all, delay)
 		}

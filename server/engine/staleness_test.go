@@ -171,3 +171,27 @@ func TestStalenessMayBeSetDuringWrites(t *testing.T) {
 	<-set
 	r.write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: "after"}}}})
 }
+
+func TestTheVerdictsOfAListAgreeWithItsFeeds(t *testing.T) {
+	now := int64(2)
+	e := openFed(t, &now)
+	failure := &protocol.FeedWrite{Name: "px", Expected: "1", Cursor: "2", Put: protocol.Put{Table: "px"},
+		Status: protocol.FeedStatus{Interval: 5, Error: "connection refused"}}
+	written := false
+	// The engine reads the clock after the feeds, so the failure arrives during the first list.
+	e.SetClock(func() time.Time {
+		if !written {
+			written = true
+			apply(t, e.Engine, &protocol.Write{Feed: failure})
+		}
+		return time.Unix(now, 0)
+	})
+	for _, wantStopped := range []bool{false, true} {
+		list := e.Feeds()
+		px := slices.IndexFunc(list.Delays, func(d protocol.TableDelay) bool { return d.Table == "px" })
+		feed, verdict := list.Feeds[0], list.Delays[px].Stale
+		if feed.Failing != wantStopped || verdict.IsStale() != wantStopped {
+			t.Errorf("the feed is %+v and its verdict is %+v, want stopped = %v", feed, verdict, wantStopped)
+		}
+	}
+}

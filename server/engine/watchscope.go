@@ -50,7 +50,7 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 	scope.Separable = q.TopPer == protocol.TopPer{} && (independent || filtered)
 	scope.Covers = t.covers(catalog.Zone(slot), q.Topic, q.Subjects)
 	tables := rt.TableNames(slot, reads.Tables)
-	scope.Staleness = func() protocol.Staleness { return t.e.stalenessOf(tables) }
+	scope.Staleness = func() protocol.Staleness { return t.e.stalenessOf(t.e.root.Load().Feeds(), tables) }
 	return scope, nil
 }
 
