@@ -38,8 +38,15 @@ func (w *world) both(keys string, flags ...string) *feeder {
 // shows waits until a feed has a state, and some texts in its last error.
 func (w *world) shows(name, state string, texts ...string) (lastError string) {
 	w.Helper()
+	_, lastError = w.listShowing(name, state, texts...)
+	return lastError
+}
+
+// listShowing is like shows, and also returns the response that has ended the wait.
+func (w *world) listShowing(name, state string, texts ...string) (list protocol.FeedList, lastError string) {
+	w.Helper()
 	w.eventually(func() error {
-		var list protocol.FeedList
+		list = protocol.FeedList{}
 		err := w.sdk.Feeds(w.Context(), &list)
 		for _, f := range list.Feeds {
 			lastError = f.LastError
@@ -51,7 +58,7 @@ func (w *world) shows(name, state string, texts ...string) (lastError string) {
 		}
 		return errors.Join(err, fmt.Errorf("%s is not %s with %q: %+v", name, state, texts, list.Feeds))
 	})
-	return lastError
+	return list, lastError
 }
 
 // quotesFlow checks that a change of the other table arrives.

@@ -5,6 +5,7 @@ package feeds_test
 import (
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -32,13 +33,16 @@ func linkTo(t *testing.T, s *dbtest.Server) (_ *relay.Link, port string) {
 	return link, strings.TrimPrefix(address, "127.0.0.1:")
 }
 
-// isLateSince waits for the notice of the table, which must cover a missing change.
+// isLateSince waits until the feed lags. The same response must have a verdict on the table that
+// covers a missing change. Lags count in whole seconds, so two responses can differ at the limit.
 func (w *world) isLateSince(change time.Time) {
 	w.Helper()
-	w.shows("fin", protocol.FeedLagging, "does not follow its primary")
-	delay, err := w.sdk.Delay(w.Context(), w.table)
-	if err != nil || delay.Code != protocol.NoticeFeedStopped || delay.Since > change.Unix() {
-		w.Fatalf("a change of %d is missing, and the delay is %+v: %v", change.Unix(), delay, err)
+	list, _ := w.listShowing("fin", protocol.FeedLagging, "does not follow its primary")
+	coversChange := func(d protocol.TableDelay) bool {
+		return d.Table == w.table && d.Stale.Code == protocol.NoticeFeedStopped && d.Stale.Since <= change.Unix()
+	}
+	if !slices.ContainsFunc(list.Delays, coversChange) {
+		w.Fatalf("a change of %d is missing, and the delays are %+v", change.Unix(), list.Delays)
 	}
 }
 
