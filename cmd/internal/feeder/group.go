@@ -106,10 +106,7 @@ func (g *group) run(ctx context.Context) {
 		switch err := g.follow(ctx); {
 		case ctx.Err() != nil:
 		case errors.Is(err, fault.ErrTakenOver) && g.lead.Policy.Leases:
-			if len(g.related) > 0 { // the group may have claimed its feeds before it lost the related feeds
-				g.release(ctx)
-			}
-			g.stepDown()
+			g.standBy(ctx)
 		case errors.Is(err, fault.ErrFenced):
 			g.dismiss(ctx, err)
 		case errors.Is(err, fault.ErrRestart):

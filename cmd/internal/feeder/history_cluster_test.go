@@ -24,6 +24,9 @@ type engineCluster struct {
 	t       *testing.T
 	mutex   sync.Mutex
 	delayed sync.WaitGroup
+	// frozenAt is the time of all writes and the master's present, once its clock has stepped back.
+	// It is 0 while that clock is right.
+	frozenAt atomic.Int64
 }
 
 func must(t *testing.T, err error) {
@@ -50,7 +53,7 @@ func openEngine(t *testing.T) *engineCluster {
 func (e *engineCluster) commit(w *protocol.Write) error {
 	e.mutex.Lock()
 	defer e.mutex.Unlock()
-	w.Time = time.Now().Unix()
+	w.Time = cmp.Or(e.frozenAt.Load(), time.Now().Unix())
 	if err := e.Check(w); err != nil {
 		return err
 	}
@@ -86,6 +89,7 @@ type clusterLink struct {
 	cut, killed atomic.Bool
 	fuse        atomic.Int32 // counts down the writes of data until the fault
 	fault       atomic.Int32 // a writeFault
+	slaveReads  atomic.Int32 // counts down the lists of feeds that a slave gives, with the right time
 }
 
 func (c *clusterLink) kill() {
@@ -144,7 +148,11 @@ func (c *clusterLink) PutTables(ctx context.Context, req *protocol.PutTables, _ 
 }
 
 func (c *clusterLink) Feeds(ctx context.Context, list *protocol.FeedList, _ ...client.CallOption) error {
-	return c.transfer(ctx, c.cluster.Feeds(), list)
+	feeds := c.cluster.Feeds()
+	if c.slaveReads.Add(-1) < 0 {
+		feeds.Now = cmp.Or(c.cluster.frozenAt.Load(), feeds.Now)
+	}
+	return c.transfer(ctx, feeds, list)
 }
 
 func (c *clusterLink) Catalog(ctx context.Context, catalog *protocol.Catalog, _ ...client.CallOption) error {

@@ -30,7 +30,7 @@ func (g *group) awaitTurn(ctx context.Context) error {
 		}
 		if !waits {
 			g.log.Info("standing by: another feeder is running")
-			g.stepDown()
+			g.standBy(ctx)
 			g.standbys++
 		}
 		at, waits = 0, true
@@ -39,6 +39,13 @@ func (g *group) awaitTurn(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// standBy gives up the feeds that the group still owns. Otherwise two feeders that own some feeds
+// each would wait for each other's leases, which do not expire while the master's clock is behind.
+func (g *group) standBy(ctx context.Context) {
+	g.release(ctx)
+	g.stepDown()
 }
 
 // stepDown forgets what the feeders knew as owners.
