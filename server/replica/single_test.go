@@ -45,18 +45,21 @@ func TestQueueCombinesWaitingWrites(t *testing.T) {
 }
 
 func TestGatherWaitsForAnsweredWriters(t *testing.T) {
-	s := open(t, &machine{}, Options{gatherTime: time.Hour})
-	s.expect(2)
-	first := start(t, s, write("first"))
-	select {
-	case got := <-first:
-		t.Fatalf("the first was not held: %v", got)
-	case <-time.After(10 * time.Millisecond):
-	}
-	second := start(t, s, write("second"))
-	if a, b := <-first, <-second; a != (outcome{1, nil}) || b != a {
-		t.Errorf("the first write: %v, the second: %v, want both in entry 1", a, b)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := open(t, &machine{}, Options{gatherTime: time.Hour})
+		synctest.Wait() // a log that is still starting may take a write without gathering
+		s.expect(2)
+		first := start(t, s, write("first"))
+		select {
+		case got := <-first:
+			t.Fatalf("the first was not held: %v", got)
+		case <-time.After(10 * time.Millisecond):
+		}
+		second := start(t, s, write("second"))
+		if a, b := <-first, <-second; a != (outcome{1, nil}) || b != a {
+			t.Errorf("the first write: %v, the second: %v, want both in entry 1", a, b)
+		}
+	})
 }
 
 func TestGatherWaitIsBounded(t *testing.T) {
@@ -73,6 +76,7 @@ func TestGatherWaitsOnceForAMissingWriter(t *testing.T) {
 	for _, writes := range []int{1, 15, 63} {
 		synctest.Test(t, func(t *testing.T) {
 			s := open(t, &machine{}, Options{gatherTime: time.Hour})
+			synctest.Wait() // a log that is still starting may take a write without gathering
 			s.expect(writes + 1)
 			began := time.Now()
 			var all []<-chan outcome
