@@ -32,7 +32,8 @@ if os.fork() == 0:
 os.wait()
 try:
     print(client.address, flush=True)
-    time.sleep(600)
+    for _ in range(6000):  # a signal just before a sleep is handled only after it
+        time.sleep(0.1)
 except KeyboardInterrupt:
     time.sleep(0.3)
     client.put([{"subject": "A", "report_date": "2024", "v": 3}], table="t", create=True)
