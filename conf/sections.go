@@ -98,8 +98,8 @@ type Rate struct {
 	Burst     int // requests at once; 0 = as many as PerSecond
 }
 
-// RateLimit is [ratelimit]: a rate limit for each group of operations (docs/reference/semantics.md,
-// rule 25).
+// RateLimit is [ratelimit]: a rate limit for each group of operations
+// (docs/internals/spec/semantics.md, rule 25).
 type RateLimit struct {
 	Default, Snapshot, Period, Recent, Selection, Rows, Query Rate
 }

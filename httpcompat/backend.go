@@ -166,9 +166,9 @@ type Check struct {
 	Minor bool
 }
 
-// StatNames are the figures that Stats must have (http-monitoring.md; docs/reference/semantics.md,
-// rule 24). It may have others. /kamaitachi/api/data/v1/stats shows the first ones under other
-// names too.
+// StatNames are the figures that Stats must have (http-monitoring.md;
+// docs/internals/spec/semantics.md, rule 24). It may have others. /kamaitachi/api/data/v1/stats
+// shows the first ones under other names too.
 var StatNames = []string{
 	statSubjects, statReports, statHitRate, statHits, statMisses, statEntries, statMaxBytes,
 	"cache_bytes", "total_requests", "uptime_seconds", "role", "applied_index",
@@ -188,7 +188,7 @@ const (
 )
 
 // HitRate returns the percentage of queries that read nothing from disk; 100 before the first query
-// (docs/reference/semantics.md, rule 24).
+// (docs/internals/spec/semantics.md, rule 24).
 func HitRate(hits, misses uint64) float64 {
 	if hits+misses == 0 {
 		return 100

@@ -72,7 +72,7 @@ func (e envelope) appendError(dst []byte, code int, message string) []byte {
 }
 
 // httpStatus returns the HTTP status for the code of a failed operation: envelope A answers 200
-// where clients of the reference read its status_code (docs/reference/semantics.md, rule 23).
+// where clients of the reference read its status_code (docs/internals/spec/semantics.md, rule 23).
 func (e envelope) httpStatus(code int) int {
 	if e.isA() && (code == 400 || code == 404 || code == 500) {
 		return 200

@@ -333,10 +333,10 @@ func (e *exchange) tellBreaker(outcome breaker.Outcome) {
 	}
 }
 
-// judge returns the outcome for the breaker (docs/reference/semantics.md, rule 23). Faults of the
-// client, full disks, missing shards and overload do not count: a breaker would refuse what could
-// be answered. Neither does "unavailable" while the process is not ready: the breaker would refuse
-// requests after it has become ready.
+// judge returns the outcome for the breaker (docs/internals/spec/semantics.md, rule 23). Faults of
+// the client, full disks, missing shards and overload do not count: a breaker would refuse what
+// could be answered. Neither does "unavailable" while the process is not ready: the breaker would
+// refuse requests after it has become ready.
 func (e *exchange) judge() breaker.Outcome {
 	if e.writer.code == statusDiskFull || e.excused {
 		return breaker.Nothing

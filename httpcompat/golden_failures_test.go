@@ -22,8 +22,8 @@ type failure struct {
 	with   func(*modelBackend)
 }
 
-// failures are the outcomes of docs/reference/semantics.md, rule 23, and what a client can do wrong
-// anywhere.
+// failures are the outcomes of docs/internals/spec/semantics.md, rule 23, and what a client can do
+// wrong anywhere.
 func failures() []failure {
 	list := []failure{
 		{name: "another method", method: "PATCH"}, {name: "over the rate", rate: true},

@@ -201,7 +201,7 @@ func operationGoldens() []goldenCase {
 	}
 }
 
-// failureGoldens are the outcomes of docs/reference/semantics.md, rule 23 in each envelope.
+// failureGoldens are the outcomes of docs/internals/spec/semantics.md, rule 23 in each envelope.
 func failureGoldens() []goldenCase {
 	query := `{"ids":"1001","subjects":"33:00000009"}`
 	selection := `{"ids":"1001","selection":{"id":"concept","topic":"stock_a_listing_pool"}}`

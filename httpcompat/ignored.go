@@ -8,7 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
 )
 
-// Headers of answers (docs/reference/semantics.md, rule 10).
+// Headers of answers (docs/internals/spec/semantics.md, rule 10).
 var (
 	headerIgnored    = []byte("Kamaitachi-Ignored")
 	headerDidYouMean = []byte("Kamaitachi-Did-You-Mean")
@@ -35,7 +35,7 @@ func (i ignoredNames) with(names, suggestions []string) ignoredNames {
 }
 
 // writeIgnored sets a header with the ignored names, and another one with suggestions as FIELD=NAME
-// (docs/reference/semantics.md, rule 10).
+// (docs/internals/spec/semantics.md, rule 10).
 func (rw *responseWriter) writeIgnored(all ignoredNames) {
 	ignored, suggestions := all.names, all.suggestions
 	if len(ignored) == 0 {

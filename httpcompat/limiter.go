@@ -8,7 +8,8 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// group is a group of operations with a common rate limit (docs/reference/semantics.md, rule 25).
+// group is a group of operations with a common rate limit (docs/internals/spec/semantics.md, rule
+// 25).
 type group uint8
 
 const (

@@ -20,7 +20,8 @@ import (
 type Options struct {
 	// Prefix under which all paths are served too, "/data" on a gateway. Default none.
 	Prefix string
-	// Rates are the rate limits of the groups of operations (docs/reference/semantics.md, rule 25).
+	// Rates are the rate limits of the groups of operations (docs/internals/spec/semantics.md, rule
+	// 25).
 	Rates Rates
 	// Breaker configures the breakers of operations, which count answers with 500 and 503. Default
 	// nil: they never open, since the Backend has breakers of its own.

@@ -11,7 +11,7 @@ import (
 )
 
 // tableParameters are the query parameters that name the table of a row request
-// (docs/reference/semantics.md, rule 21).
+// (docs/internals/spec/semantics.md, rule 21).
 var tableParameters = []string{"tableId", "table", "id"}
 
 // queryParameters has the query parameters of each operation on the paths that refuse unknown ones.
@@ -28,7 +28,7 @@ var queryParameters = map[string][]string{
 }
 
 // strictPrefixes begin the paths on which an unknown query parameter is an error
-// (docs/reference/semantics.md, rule 10).
+// (docs/internals/spec/semantics.md, rule 10).
 var strictPrefixes = []string{"/data/v1/", "/api/v1/", "/kamaitachi/", v2Prefix}
 
 // strict reports whether the route refuses query parameters that it does not know.
@@ -80,7 +80,7 @@ func unknownParameter(name string, known []string) error {
 }
 
 // queryTable returns the table in any of tableParameters; "" = there is none. Different tables are
-// an error (docs/reference/semantics.md, rule 10).
+// an error (docs/internals/spec/semantics.md, rule 10).
 func queryTable(args *fasthttp.Args) (string, error) {
 	table, as := "", ""
 	for _, name := range tableParameters {
@@ -99,8 +99,8 @@ func queryTable(args *fasthttp.Args) (string, error) {
 	return table, nil
 }
 
-// writtenTable is queryTable for a write, which must name its table (docs/reference/semantics.md,
-// rule 21).
+// writtenTable is queryTable for a write, which must name its table
+// (docs/internals/spec/semantics.md, rule 21).
 func writtenTable(args *fasthttp.Args) (string, error) {
 	table, err := queryTable(args)
 	if err == nil && table == "" {

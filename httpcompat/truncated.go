@@ -8,8 +8,8 @@ import (
 )
 
 // headerTruncated is set when a request with the limit -1 gets only the first rows. Its value is
-// the limit that applied (docs/reference/semantics.md, rule 11). The reply cache stores no headers,
-// so a truncated response is never cached.
+// the limit that applied (docs/internals/spec/semantics.md, rule 11). The reply cache stores no
+// headers, so a truncated response is never cached.
 var headerTruncated = []byte("Kamaitachi-Truncated")
 
 // truncatedResult returns the limit that cut the result of a query for all rows, or 0.

@@ -1,6 +1,7 @@
 package protocol
 
-// Defaults of a subject that is written without attributes (docs/reference/semantics.md, rule 22).
+// Defaults of a subject that is written without attributes (docs/internals/spec/semantics.md, rule
+// 22).
 const (
 	DefaultStatus   = "213001"
 	DefaultCategory = "stock"
@@ -12,7 +13,7 @@ const OperatingIncome = "operating_income"
 
 // What a row says of its report and subject besides values, as a query names it: all of them are
 // fields to sort by, and all but SubjectKeyField may stand among its ids
-// (docs/reference/semantics.md, rule 11a).
+// (docs/internals/spec/semantics.md, rule 11a).
 const (
 	ReportDateField  = "report_date"
 	EndDateField     = "end_date" // the same as ReportDateField; where it is shown, its UTC day
@@ -142,8 +143,8 @@ type Tag struct {
 	Text string `wire:"text"`
 }
 
-// Subject is what is measured, with its attributes on a day (docs/reference/semantics.md, rule 5).
-// A published Subject is immutable.
+// Subject is what is measured, with its attributes on a day (docs/internals/spec/semantics.md, rule
+// 5). A published Subject is immutable.
 type Subject struct {
 	Key         string   `wire:"key"` // "market:code"
 	Name        string   `wire:"name"`
@@ -157,7 +158,7 @@ type Subject struct {
 }
 
 // NewSubject returns the subject that exists by being written without attributes
-// (docs/reference/semantics.md, rule 22).
+// (docs/internals/spec/semantics.md, rule 22).
 func NewSubject(key string) Subject {
 	return Subject{Key: key, Name: key, Status: DefaultStatus, Category: DefaultCategory}
 }

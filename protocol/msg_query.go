@@ -40,13 +40,13 @@ func NamesTables(q Query) bool { return namesTable(Condition(q)) }
 // Order is the direction of a ranking. The zero value is descending.
 type Order int8
 
-// The two orders (docs/reference/semantics.md, rule 11).
+// The two orders (docs/internals/spec/semantics.md, rule 11).
 const (
 	Descending Order = iota
 	Ascending
 )
 
-// Limits of queries (docs/reference/semantics.md, rules 11, 18, 21).
+// Limits of queries (docs/internals/spec/semantics.md, rules 11, 18, 21).
 const (
 	DefaultLimit       = 10     // rows of a ranking
 	MaxLimit           = 10_000 // rows of a ranking
@@ -56,7 +56,7 @@ const (
 )
 
 // All is the limit of as many as a query may answer, and the offset of none skipped
-// (docs/reference/semantics.md, rule 11).
+// (docs/internals/spec/semantics.md, rule 11).
 const All = -1
 
 // PageLimit returns how many a limit lets through: usual for 0, most for All, itself otherwise.
@@ -100,16 +100,16 @@ const AskWith = WithSubjects | WithReports | WithSuperseded | WithMore | WithNum
 // View is what every query says about the reports it looks at and the values it wants.
 type View struct {
 	Table       string   `wire:"table"`                    // name or number; "" = table 1
-	IDs         []string `wire:"ids,max=maxList"`          // indicator ids or codes, or fields that RowField knows; at least one. Repetitions count once (docs/reference/semantics.md, rule 7)
+	IDs         []string `wire:"ids,max=maxList"`          // indicator ids or codes, or fields that RowField knows; at least one. Repetitions count once (docs/internals/spec/semantics.md, rule 7)
 	ReportTypes []string `wire:"report_types,max=maxList"` // only these; empty = all
-	KnownAt     Instant  `wire:"known_at"`                 // only what had been declared by then (docs/reference/semantics.md, rules 2, 4)
+	KnownAt     Instant  `wire:"known_at"`                 // only what had been declared by then (docs/internals/spec/semantics.md, rules 2, 4)
 	With        With     `wire:"with"`
 	Numbers     Numbers  `wire:"numbers"` // in place of the query's Subjects
 }
 
-// Ranking is how rows are sorted and paged (docs/reference/semantics.md, rules 11 to 13).
+// Ranking is how rows are sorted and paged (docs/internals/spec/semantics.md, rules 11 to 13).
 type Ranking struct {
-	Field  string `wire:"field"` // indicator id or code, or a field that IsSortField knows; "" = docs/reference/semantics.md, rule 12
+	Field  string `wire:"field"` // indicator id or code, or a field that IsSortField knows; "" = docs/internals/spec/semantics.md, rule 12
 	Order  Order  `wire:"order"`
 	Offset int    `wire:"offset"` // >= 0, or All = 0
 	Limit  int    `wire:"limit"`  // 0 = DefaultLimit; at most MaxLimit; All = MaxLimit
@@ -145,7 +145,7 @@ type Period struct {
 	Range    Range    `wire:"range"`
 	// OmitInherited makes per-share values and share counts missing in the declarations that
 	// inherit them, so that each appears under the date from which it is adjusted for splits
-	// (docs/reference/semantics.md, rule 29).
+	// (docs/internals/spec/semantics.md, rule 29).
 	OmitInherited bool `wire:"omit_inherited,feature=omit_inherited"`
 	// Adjusted gives stored values and formulas in the shares of the query's last day, so that a
 	// split is no jump.
@@ -186,8 +186,8 @@ func (r *Recent) Asked() *View { return &r.View }
 // Scope returns the subjects.
 func (r *Recent) Scope() (topic string, subjects []string) { return "", r.Subjects }
 
-// Selection picks subjects by criterion (docs/reference/semantics.md, rule 19): those of Topic that
-// carry a tag of Kind whose text contains Keyword, and that are Subject when it is given.
+// Selection picks subjects by criterion (docs/internals/spec/semantics.md, rule 19): those of Topic
+// that carry a tag of Kind whose text contains Keyword, and that are Subject when it is given.
 type Selection struct {
 	Kind    string `wire:"kind"`  // required
 	Topic   string `wire:"topic"` // required
@@ -227,7 +227,7 @@ func (s *SelectSnapshot) Scope() (topic string, subjects []string) { return s.Se
 
 // SelectPeriod asks for the reports within Range of the selected subjects, one group per UTC day,
 // days descending; within a day one row per subject, ranked and then paged
-// (docs/reference/semantics.md, rule 19).
+// (docs/internals/spec/semantics.md, rule 19).
 type SelectPeriod struct {
 	Selection `wire:"selection,always"`
 	View      `wire:"view,always"`
@@ -247,7 +247,7 @@ func (s *SelectPeriod) Asked() *View { return &s.View }
 func (s *SelectPeriod) Scope() (topic string, subjects []string) { return s.Selection.Topic, nil }
 
 // Get asks for all reports of one subject in a table, in full table width: of each report_date the
-// newest declaration (docs/reference/semantics.md, rule 20). A subject without reports is
+// newest declaration (docs/internals/spec/semantics.md, rule 20). A subject without reports is
 // ErrNotFound.
 type Get struct {
 	Table   string `wire:"table"`
@@ -271,8 +271,8 @@ func (g *Get) Asked() *View { return nil }
 // Scope returns the subject, without allocating.
 func (g *Get) Scope() (topic string, subjects []string) { return "", unsafe.Slice(&g.Subject, 1) }
 
-// Search asks for rows of several subjects in key order, cut to Range (docs/reference/semantics.md,
-// rule 21).
+// Search asks for rows of several subjects in key order, cut to Range
+// (docs/internals/spec/semantics.md, rule 21).
 type Search struct {
 	Table    string   `wire:"table"`
 	Subjects []string `wire:"subjects,max=maxList"` // empty = all
@@ -315,8 +315,8 @@ type ListSubjects struct {
 	MinReports int    `wire:"min_reports,feature=counts"`
 	Table      string `wire:"table,feature=counts"`
 	// Query keeps only subjects whose key, name or pinyin initials match this text, and orders them
-	// by how well they do (docs/reference/semantics.md, rule 36). It has at most MaxKeyLen bytes,
-	// and excludes After.
+	// by how well they do (docs/internals/spec/semantics.md, rule 36). It has at most MaxKeyLen
+	// bytes, and excludes After.
 	Query string `wire:"q,feature=search"`
 }
 

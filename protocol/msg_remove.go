@@ -69,7 +69,7 @@ type Rename struct {
 	To     string `wire:"to"`
 	Dry    bool   `wire:"dry"` // asks what would be moved, and moves nothing
 	Origin Origin `wire:",inline"`
-	// Join merges From into the existing subject To (docs/reference/semantics.md, rule 27). It
+	// Join merges From into the existing subject To (docs/internals/spec/semantics.md, rule 27). It
 	// fails if both have a report of the same identity.
 	Join  bool  `wire:"join,feature=join"`
 	Fence Fence `wire:"fence,feature=fence"` // a dry run ignores it

@@ -50,8 +50,8 @@ type Result struct {
 	Total int
 	// Notices are those of a ranking that requests them. They may be kept.
 	Notices []Notice
-	// Disk reports that the answer took rows from disk (docs/reference/semantics.md, rule 24). It
-	// is not encoded.
+	// Disk reports that the answer took rows from disk (docs/internals/spec/semantics.md, rule 24).
+	// It is not encoded.
 	Disk bool
 	// EncodeOnly is set by a caller that only counts the rows and appends the message. Subjects and
 	// Heads may then be in a form that costs less to fill in and to encode, and that nothing else

@@ -27,7 +27,7 @@ type Screen struct {
 	// At makes the screen read the newest reports with report_date <= At.
 	At Instant `wire:"at"`
 	// KnownAt hides what was declared after this time. See rules 2 and 4 in
-	// docs/reference/semantics.md.
+	// docs/internals/spec/semantics.md.
 	KnownAt Instant `wire:"known_at"`
 	TopPer  TopPer  `wire:"top_per"`
 	// Offset is the number of rows to skip. It must not be negative, except that All means 0.

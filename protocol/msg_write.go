@@ -27,7 +27,7 @@ type WriteMessage interface {
 
 // Report is one row: the values of one subject at one report date as declared at one time. Its
 // identity is (table, Subject, ReportDate, Type, DeclareDate); writing that again replaces it
-// whole, or what Put.Keep does not keep (docs/reference/semantics.md, rule 3).
+// whole, or what Put.Keep does not keep (docs/internals/spec/semantics.md, rule 3).
 type Report struct {
 	Subject     string  `wire:"subject"`
 	ReportDate  int64   `wire:"report_date"`  // UTC seconds, end of the period

@@ -88,7 +88,7 @@ type Columns uint8
 // The sources.
 const (
 	ColumnsNone    Columns = iota // the answer has none
-	ColumnsAsked                  // the query: View.IDs (docs/reference/semantics.md, rule 7)
+	ColumnsAsked                  // the query: View.IDs (docs/internals/spec/semantics.md, rule 7)
 	ColumnsOfTable                // the answer, which has all columns of the table (WithIDs)
 )
 

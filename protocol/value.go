@@ -6,8 +6,8 @@ import (
 )
 
 // MissingBits are the bits of Missing, the only NaN that is stored: writes with another are refused
-// (docs/reference/semantics.md, rule 13). So v != v is a quick test for a missing value where v was
-// stored, and IsMissing tests any number.
+// (docs/internals/spec/semantics.md, rule 13). So v != v is a quick test for a missing value where
+// v was stored, and IsMissing tests any number.
 const MissingBits = 0x7ff8_0000_4b4d_4d56
 
 // Missing is "no value": it is not zero, it is left out of answers and it sorts last in either
@@ -41,8 +41,8 @@ type Instant struct {
 // At returns the given instant of seconds (UTC).
 func At(seconds int64) Instant { return Instant{Seconds: seconds, Given: true} }
 
-// Before orders declare dates: an absent one sorts before every date (docs/reference/semantics.md,
-// rule 2).
+// Before orders declare dates: an absent one sorts before every date
+// (docs/internals/spec/semantics.md, rule 2).
 func (i Instant) Before(o Instant) bool {
 	if i.Given != o.Given {
 		return o.Given

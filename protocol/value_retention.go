@@ -7,7 +7,7 @@ import (
 )
 
 // Retention is how long a table keeps reports, measured back from its newest report
-// (docs/reference/semantics.md, rule 30). The zero value keeps all reports.
+// (docs/internals/spec/semantics.md, rule 30). The zero value keeps all reports.
 type Retention struct {
 	// N is the number of units.
 	N int

@@ -31,7 +31,7 @@ const NoSetting = "none"
 const MaxReportTypes = 8
 
 // Amendments is how a later declaration of a report relates to the earlier ones
-// (docs/reference/semantics.md, rule 29).
+// (docs/internals/spec/semantics.md, rule 29).
 type Amendments uint8
 
 // These are the ways to treat amendments. In a response, a table with the default has

@@ -8,9 +8,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/cache"
 )
 
-// hits counts the queries of a node for the figures of its caches (docs/reference/semantics.md,
-// rule 24). The engine counts the misses, queries that read the store, where they read it; all
-// others are hits, so that these cost nothing.
+// hits counts the queries of a node for the figures of its caches
+// (docs/internals/spec/semantics.md, rule 24). The engine counts the misses, queries that read the
+// store, where they read it; all others are hits, so that these cost nothing.
 type hits struct {
 	direct atomic.Uint64 // queries that came through the methods of Node
 

@@ -7,8 +7,8 @@
 //	write -> check -> draft -> store batch with the applied index -> new root (internal/write)
 //	query -> plan (resolve.go) -> candidates (pick.go) -> page (package rank) -> result (fill.go)
 //
-// Results follow docs/reference/semantics.md. internal/test/oracle implements the same rules as a
-// plain scan, and the tests compare the two.
+// Results follow docs/internals/spec/semantics.md. internal/test/oracle implements the same rules
+// as a plain scan, and the tests compare the two.
 package engine
 
 import (

@@ -20,8 +20,8 @@ type formulaRow struct {
 	rowMoment
 }
 
-// rowMoment describes a screen whose current report is that of a row (docs/reference/semantics.md,
-// rule 33).
+// rowMoment describes a screen whose current report is that of a row
+// (docs/internals/spec/semantics.md, rule 33).
 type rowMoment struct {
 	at    int64
 	known int64 // series.Latest = that of the query

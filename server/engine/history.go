@@ -30,7 +30,7 @@ type HistoryStats struct {
 	BlockHits   uint64 // blocks and series that were found in Options.Blocks
 	BlockMisses uint64 // those that were not
 	Reads       uint64 // blocks and series read from the store, by queries and writes
-	Misses      uint64 // queries that read the store (docs/reference/semantics.md, rule 24)
+	Misses      uint64 // queries that read the store (docs/internals/spec/semantics.md, rule 24)
 }
 
 // HistoryStats returns the counts of this moment.

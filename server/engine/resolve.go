@@ -104,8 +104,8 @@ const retiredColumn = model.DateColumn - 1
 const noColumn = math.MinInt
 
 // resolveIDs resolves ids into p.columns, and fills r.IDs with those that name an indicator, each
-// once and in the order of its first place (docs/reference/semantics.md, rule 7). What the others
-// name is added to r.With (docs/reference/semantics.md, rule 11a).
+// once and in the order of its first place (docs/internals/spec/semantics.md, rule 7). What the
+// others name is added to r.With (docs/internals/spec/semantics.md, rule 11a).
 func (p *plan) resolveIDs(ids []string, sc *scratch, r *protocol.Result) error {
 	var ok bool
 	if sc.columns, ok = p.Root.Catalog().Readable(p.Slot).DistinctColumns(sc.columns, ids); !ok {
@@ -222,7 +222,7 @@ func (p *plan) resolveValues(q protocol.Query, c *protocol.Change, sc *scratch) 
 		return p.resolveSeries(q, &q.View, q.Subjects, sc)
 	case *protocol.Recent:
 		p.From, p.To, p.most = series.Earliest, series.Latest, math.MaxInt
-		if len(q.Periods) == 0 { // a limit does not count beside them (docs/reference/semantics.md, rule 18)
+		if len(q.Periods) == 0 { // a limit does not count beside them (docs/internals/spec/semantics.md, rule 18)
 			_, p.most, err = validate.Page(0, c.Limit.Or(q.Limit), protocol.DefaultRecentLimit, protocol.MaxRecentLimit)
 			if err != nil {
 				return err
@@ -272,7 +272,8 @@ func (p *plan) resolveRanking(k *protocol.Ranking, c *protocol.Change, timestamp
 	return p.resolveDates(c.When(timestamp), span)
 }
 
-// resolvePage resolves how rows are ranked and paged (docs/reference/semantics.md, rules 11, 12).
+// resolvePage resolves how rows are ranked and paged (docs/internals/spec/semantics.md, rules 11,
+// 12).
 func (p *plan) resolvePage(k *protocol.Ranking, c *protocol.Change) (err error) {
 	if err = p.resolveCut(k, c); err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
-// Columns that stand for what a row says besides its values (docs/reference/semantics.md, rule
+// Columns that stand for what a row says besides its values (docs/internals/spec/semantics.md, rule
 // 11a). byReportDate is the first of them; there are sorted indexes of it alone, the others are
 // ranked anew each time.
 const (

@@ -71,7 +71,8 @@ func (p *plan) answerRows(sc *scratch, r *protocol.Result) error {
 }
 
 // appendRows appends, oldest first, the newest declaration of each report date within from and to.
-// Of several report types it prefers the table's defaults (docs/reference/semantics.md, rule 28).
+// Of several report types it prefers the table's defaults (docs/internals/spec/semantics.md, rule
+// 28).
 func (p *plan) appendRows(refs []series.Ref, s series.Cursor, from, to int64, number uint32) []series.Ref {
 	var defaults, latest series.Filter
 	p.Root.DefaultTypes(p.Slot, &defaults)

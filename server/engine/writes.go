@@ -88,8 +88,8 @@ func (e *Engine) Check(w *protocol.Write) error {
 }
 
 // Localize returns a checked write as it must enter the log: w itself, or a copy that is prepared
-// for the market zone of its table (docs/reference/semantics.md, rule 38). If a write needs that
-// and lacks it, or the zone has changed since, its outcome is ErrStaleSurvey.
+// for the market zone of its table (docs/internals/spec/semantics.md, rule 38). If a write needs
+// that and lacks it, or the zone has changed since, its outcome is ErrStaleSurvey.
 func (e *Engine) Localize(w *protocol.Write) (*protocol.Write, error) {
 	local, err := write.Localize(e.root.Load().Catalog(), w)
 	if err == nil && local != w && w.Tables != nil {

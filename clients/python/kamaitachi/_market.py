@@ -1,4 +1,4 @@
-"""The market zone of a table, and how it converts dates and the bounds of ranges (docs/reference/semantics.md, rule 38)."""
+"""The market zone of a table, and how it converts dates and the bounds of ranges (docs/internals/spec/semantics.md, rule 38)."""
 
 from __future__ import annotations
 

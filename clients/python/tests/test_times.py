@@ -1,4 +1,4 @@
-"""Times mean in Python what docs/reference/semantics.md, rule 0, says of texts."""
+"""Times mean in Python what docs/internals/spec/semantics.md, rule 0, says of texts."""
 
 import datetime as dt
 import unittest

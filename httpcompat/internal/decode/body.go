@@ -168,7 +168,7 @@ func (b *body) readMethod(r *reader) {
 }
 
 // readOrder reads a whole number, whose sign counts, or "asc" or "desc"
-// (docs/reference/semantics.md, rules 10, 11).
+// (docs/internals/spec/semantics.md, rules 10, 11).
 func readOrder(r *reader) protocol.Order {
 	what := ""
 	if r.AtNumber() {
@@ -280,8 +280,8 @@ func (b *body) askedSubjects() ([]string, error) {
 }
 
 // span returns the range of a snapshot, from from and to or from start_date and end_date. If an end
-// is given in both spellings they must agree (docs/reference/semantics.md, rule 10). 0 means "not
-// given", as for timestamp, since some clients send every field.
+// is given in both spellings they must agree (docs/internals/spec/semantics.md, rule 10). 0 means
+// "not given", as for timestamp, since some clients send every field.
 func (b *body) span() (span protocol.Range, err error) {
 	if span.From, err = agreedTime("start_date", b.startDate, "from", b.from); err != nil {
 		return span, err
@@ -321,7 +321,7 @@ func readMatch(r *reader) protocol.Match {
 }
 
 // agreed returns the list of two spellings of one field. If both are given they must have the same
-// items (docs/reference/semantics.md, rule 10).
+// items (docs/internals/spec/semantics.md, rule 10).
 func agreed(nameA string, a []string, nameB string, b []string) ([]string, error) {
 	switch {
 	case len(b) == 0:

@@ -10,7 +10,7 @@
 //     (Decoder.Ignored). Screens, tables, deletes and renames reject unknown fields.
 //   - null is the same as omitting the field. Of a repeated field the last one counts.
 //   - A list is a JSON array of strings or one string; either is split at commas
-//     (docs/reference/semantics.md, rule 7).
+//     (docs/internals/spec/semantics.md, rule 7).
 //   - Two spellings of one field, such as ids and indicators, must agree.
 //   - Invalid UTF-8 and unpaired surrogates become U+FFFD in Decoder.Query, and are errors
 //     elsewhere.

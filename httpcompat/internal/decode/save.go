@@ -90,7 +90,7 @@ func (s *saveBody) readData(r *reader) {
 }
 
 // checkKeys refuses two spellings of one date, of which only one report would stay
-// (docs/reference/semantics.md, rule 10). Of a key that is repeated as it stands the last one
+// (docs/internals/spec/semantics.md, rule 10). Of a key that is repeated as it stands the last one
 // counts, as in any JSON.
 func (s *saveBody) checkKeys(r *reader) {
 	if len(s.reports) < 2 || r.Failed() {

@@ -10,7 +10,8 @@ import (
 )
 
 // TestBodyTimes holds every field that is a time to every form, with what it means there
-// (docs/reference/semantics.md, rule 0): a bound is the first or last second, a date the last day.
+// (docs/internals/spec/semantics.md, rule 0): a bound is the first or last second, a date the last
+// day.
 func TestBodyTimes(t *testing.T) {
 	forms := map[string][3]string{ // JSON -> lower bound, upper bound, date
 		`"2023-12-31"`:                {"2023-12-31 00:00:00", "2023-12-31 23:59:59", "2023-12-31 00:00:00"},

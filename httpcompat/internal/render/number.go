@@ -6,7 +6,7 @@ import (
 )
 
 // AppendNumber appends a finite number exactly as encoding/json prints a float64
-// (docs/reference/semantics.md, rule 16).
+// (docs/internals/spec/semantics.md, rule 16).
 func AppendNumber(dst []byte, f float64) []byte {
 	const exact = 1 << 53 // smaller whole numbers print like integers, which is faster
 	abs := math.Abs(f)

@@ -9,7 +9,7 @@ import (
 )
 
 // labelPart is the label of a column or row field, in an answer whose query names row fields among
-// its ids (docs/reference/semantics.md, rule 11a).
+// its ids (docs/internals/spec/semantics.md, rule 11a).
 type labelPart struct {
 	end    int // of the label in Labels.text
 	column int // -1 = a field
@@ -24,8 +24,9 @@ func hasRowField(ids []string) bool {
 	})
 }
 
-// mix sets the labels in the order of the requested ids (docs/reference/semantics.md, rule 16).
-// columns are those of the result, in the same order. fixed are the fields that every entry has.
+// mix sets the labels in the order of the requested ids (docs/internals/spec/semantics.md, rule
+// 16). columns are those of the result, in the same order. fixed are the fields that every entry
+// has.
 func (l *Labels) mix(asked, columns []string, fixed ...string) {
 	l.text, l.parts = l.text[:0], l.parts[:0]
 	column := 0

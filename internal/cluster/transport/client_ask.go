@@ -177,8 +177,8 @@ func nameColumns(r *protocol.Result, ids []string) error {
 }
 
 // appendColumns appends the column names of the response to a query with the given IDs. Each name
-// appears once, in order of first occurrence (docs/reference/semantics.md, rule 7). IDs that name a
-// field of the row have no column (docs/reference/semantics.md, rule 11a).
+// appears once, in order of first occurrence (docs/internals/spec/semantics.md, rule 7). IDs that
+// name a field of the row have no column (docs/internals/spec/semantics.md, rule 11a).
 func appendColumns(dst, ids []string) []string {
 	// A short list is searched linearly, which saves allocating the map.
 	var seen map[string]struct{}

@@ -1,6 +1,6 @@
 // Package dates turns the times of an HTTP request or a command into the dates that its table
-// stores (docs/reference/semantics.md, rule 38). Only the text of a time shows whether it is a day
-// or an instant, so a node cannot do this later.
+// stores (docs/internals/spec/semantics.md, rule 38). Only the text of a time shows whether it is a
+// day or an instant, so a node cannot do this later.
 package dates
 
 import (

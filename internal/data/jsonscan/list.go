@@ -100,7 +100,7 @@ func (s *Scanner) item() string {
 }
 
 // split appends the items of a text: split at commas and trimmed, without empty ones
-// (docs/reference/semantics.md, rule 7). The backend removes repetitions.
+// (docs/internals/spec/semantics.md, rule 7). The backend removes repetitions.
 func (s *Scanner) split(dst []string, text string) []string {
 	for text != "" && s.err == nil {
 		item := text

@@ -9,8 +9,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Market converts dates for one table (docs/reference/semantics.md, rule 38). The zero value stands
-// for a table without a market zone, and changes nothing.
+// Market converts dates for one table (docs/internals/spec/semantics.md, rule 38). The zero value
+// stands for a table without a market zone, and changes nothing.
 type Market struct {
 	Zone  marketzone.Zone
 	Daily bool // the table has a zone, and is daily or has local midnights, so all its report dates are days

@@ -22,7 +22,8 @@ func at(t *testing.T, text string) int64 {
 	return moment.Unix()
 }
 
-// TestForms holds every form to its meaning in every use (docs/reference/semantics.md, rule 0).
+// TestForms holds every form to its meaning in every use (docs/internals/spec/semantics.md, rule
+// 0).
 func TestForms(t *testing.T) {
 	for _, c := range []struct{ text, lower, upper, date string }{
 		{"2023-12-31", "2023-12-31 00:00:00", "2023-12-31 23:59:59", "2023-12-31 00:00:00"},
@@ -180,8 +181,8 @@ func TestAllocations(t *testing.T) {
 	}
 }
 
-// FuzzParse holds any text to what docs/reference/semantics.md, rule 0 promises: an accepted one
-// lies within the calendar, its bounds enclose its date, its date prints so that it reads back
+// FuzzParse holds any text to what docs/internals/spec/semantics.md, rule 0 promises: an accepted
+// one lies within the calendar, its bounds enclose its date, its date prints so that it reads back
 // equal, and no digits become a time in 1970 but a midnight or nine digits.
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{"2023-12-31", "20231231", "2023/12/31", "2023-12", "2023Q4", "2023", "1703980800", "45291",

@@ -1,4 +1,4 @@
-// Package hidden defines the tag that hides a subject (docs/reference/semantics.md, rule 41).
+// Package hidden defines the tag that hides a subject (docs/internals/spec/semantics.md, rule 41).
 //
 // A tag is listed, exported, backed up, renamed and undone like any other, and only a write that
 // names its kind changes it. So hiding needs no field in any message.

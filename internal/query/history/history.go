@@ -135,7 +135,7 @@ func (r *Result) fill(ctx context.Context, backend operation.Handler, q *protoco
 }
 
 // visibleRows returns the first row of each report date. That is the report which a screen uses;
-// the others have other report types (docs/reference/semantics.md, rules 4, 17).
+// the others have other report types (docs/internals/spec/semantics.md, rules 4, 17).
 func visibleRows(heads []protocol.Head) (rows []int) {
 	for i := range heads {
 		if i == 0 || heads[i].ReportDate != heads[i-1].ReportDate {

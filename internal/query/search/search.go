@@ -1,5 +1,5 @@
 // Package search matches typed text against the keys and names of subjects, and ranks the matches
-// (docs/reference/semantics.md, rule 36).
+// (docs/internals/spec/semantics.md, rule 36).
 //
 // There is no inverted index. A subject's Entry has its folded text and a 64-bit set of its
 // characters, which excludes most subjects with one test; the others are compared directly.

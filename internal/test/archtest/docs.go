@@ -9,7 +9,7 @@ import (
 )
 
 // rulesPage has the numbered rules that code and documents cite.
-const rulesPage = "docs/reference/semantics.md"
+const rulesPage = "docs/internals/spec/semantics.md"
 
 // Text is a file for readers: a document, a configuration file, a script, or the comments of a
 // source.
@@ -25,9 +25,9 @@ var named = regexp.MustCompile(`[A-Za-z0-9_*{},./-]*[A-Za-z0-9_*}]\.(?:go|md|ini
 // span matches code spans and the targets of links, the parts of a document that can name a file.
 var span = regexp.MustCompile("`[^`]+`" + `|\]\([^)#]+`)
 
-// cited matches citations of rules: "docs/reference/semantics.md, rule 4", "rules 3 and 20", "rules
-// 11 to 13".
-var cited = regexp.MustCompile(`docs/reference/semantics\.md, rules? ((?:\d+[a-z]?)(?:(?:, | and | to |, and )\d+[a-z]?)*)`)
+// cited matches citations of rules: "docs/internals/spec/semantics.md, rule 4", "rules 3 and 20",
+// "rules 11 to 13".
+var cited = regexp.MustCompile(`docs/internals/spec/semantics\.md, rules? ((?:\d+[a-z]?)(?:(?:, | and | to |, and )\d+[a-z]?)*)`)
 
 // uncited matches citations in other forms, which would not be checked.
 var uncited = regexp.MustCompile(`\bsemantics(?:\.md)? \d`)
@@ -98,8 +98,8 @@ func commentsOnly(lines []string) []string {
 	return kept
 }
 
-// CheckTexts returns a fault for each file, and each rule of docs/reference/semantics.md, that a
-// text names and that does not exist.
+// CheckTexts returns a fault for each file, and each rule of docs/internals/spec/semantics.md, that
+// a text names and that does not exist.
 func CheckTexts(texts []*Text, files []string) []Fault {
 	rules := map[string]bool{}
 	for _, t := range texts {

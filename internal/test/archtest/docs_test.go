@@ -37,11 +37,11 @@ func TestCheckTextsFindsMissingFilesAndRules(t *testing.T) {
 		{"server/a.go", "// See there.go.", ""},
 		{"a.md", "See `other.go`.", "a.md:1: names other.go, which does not exist"},
 		{"a.md", "See [this](docs/other.md).", "a.md:1: names docs/other.md, which does not exist"},
-		{"docs/a.md", "See [this](reference/semantics.md#rows) and [that](../here.go).", ""},
-		{"a.go", "// It pages (docs/reference/semantics.md, rule 2).", "a.go:1: cites rule 2, which docs/reference/semantics.md does not have"},
-		{"a.go", "// It pages (docs/reference/semantics.md, rules 1 and 2a).", "a.go:1: cites rule 2a, which docs/reference/semantics.md does not have"},
-		{"a.go", "// It pages (docs/reference/semantics.md, rules 1 and 1a).", ""},
-		{"a.go", "// It pages (semantics " + "1).", `a.go:1: cites "semantics 1"; write docs/reference/semantics.md, rule N`},
+		{"docs/a.md", "See [this](internals/spec/semantics.md#rows) and [that](../here.go).", ""},
+		{"a.go", "// It pages (docs/internals/spec/semantics.md, rule 2).", "a.go:1: cites rule 2, which docs/internals/spec/semantics.md does not have"},
+		{"a.go", "// It pages (docs/internals/spec/semantics.md, rules 1 and 2a).", "a.go:1: cites rule 2a, which docs/internals/spec/semantics.md does not have"},
+		{"a.go", "// It pages (docs/internals/spec/semantics.md, rules 1 and 1a).", ""},
+		{"a.go", "// It pages (semantics " + "1).", `a.go:1: cites "semantics 1"; write docs/internals/spec/semantics.md, rule N`},
 	} {
 		files := fstest.MapFS{"here.go": {}, "server/there.go": {}, rulesPage: {Data: []byte("0. Zero.\n1. One.\n1a. One more.\n")}}
 		files[test.file] = &fstest.MapFile{Data: []byte(test.text)}

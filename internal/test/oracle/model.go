@@ -17,8 +17,8 @@ type Model struct {
 	// Now is the time of queries that name none; not given = that of the machine.
 	Now      protocol.Instant
 	rounding *Rounding
-	// OfRows makes a screen with at compute the formulas of rows (docs/reference/semantics.md, rule
-	// 33).
+	// OfRows makes a screen with at compute the formulas of rows (docs/internals/spec/semantics.md,
+	// rule 33).
 	OfRows bool
 	// Shares makes those rows adjusted; it may be nil.
 	Shares *Shares

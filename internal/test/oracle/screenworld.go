@@ -135,8 +135,8 @@ func describeSubject(s *protocol.Subject) *screen.Subject {
 	return of
 }
 
-// visible returns the reports of a subject that count (docs/reference/semantics.md, rule 4), newest
-// first.
+// visible returns the reports of a subject that count (docs/internals/spec/semantics.md, rule 4),
+// newest first.
 func (s *screened) visible(t *protocol.Table, key string, knownAt protocol.Instant) []*protocol.Report {
 	reports := s.model.counting(t, key, nil, knownAt)
 	if t.Number == s.table.Number {

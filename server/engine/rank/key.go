@@ -1,5 +1,5 @@
 // Package rank puts subjects into the order of an answer. It alone knows how values sort, where a
-// missing one comes and what settles ties (docs/reference/semantics.md, rule 13).
+// missing one comes and what settles ties (docs/internals/spec/semantics.md, rule 13).
 //
 // A value becomes a sort key, an unsigned integer: ascending sort keys are the order that was asked
 // for, and Last ends it in either direction. Subjects with equal sort keys come in the order of

@@ -134,7 +134,7 @@ func sink(heap []Item, i int) {
 }
 
 // Texts gives items the sort keys of texts, of which each has one: the place of its text among all
-// of them, compared as bytes (docs/reference/semantics.md, rule 9). An empty text is missing.
+// of them, compared as bytes (docs/internals/spec/semantics.md, rule 9). An empty text is missing.
 func (d Direction) Texts(items []Item, texts []string) {
 	order := make([]int32, len(items))
 	for i := range order {

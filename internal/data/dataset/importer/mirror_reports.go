@@ -225,8 +225,8 @@ func sameContent(a, b *protocol.Report) bool {
 // amends reports whether two reports are declarations of one date and type.
 func amends(a, b *protocol.Report) bool { return a.ReportDate == b.ReportDate && a.Type == b.Type }
 
-// inherit gives sorted rows the values of earlier declarations (docs/reference/semantics.md, rule
-// 29).
+// inherit gives sorted rows the values of earlier declarations (docs/internals/spec/semantics.md,
+// rule 29).
 func inherit(rows []sourceRow) {
 	for i := range rows {
 		r := &rows[i]

@@ -1,4 +1,5 @@
-// Package members imports memberships in topics and tags (docs/reference/semantics.md, rule 40).
+// Package members imports memberships in topics and tags (docs/internals/spec/semantics.md, rule
+// 40).
 //
 // A node stores all topics of a subject as one list for each dated version, and likewise the tags
 // of a kind. So the import reads each subject, computes the days of the memberships that the file

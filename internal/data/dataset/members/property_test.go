@@ -33,7 +33,7 @@ type modelRow struct {
 	from, to int
 }
 
-// apply follows docs/reference/semantics.md, rule 40, day by day.
+// apply follows docs/internals/spec/semantics.md, rule 40, day by day.
 func (m model) apply(rows []modelRow, o Options) {
 	for p, stored := range m {
 		var in [modelDays]bool

@@ -159,7 +159,7 @@ func (t *table) finish(direct *protocol.Result, rest []fieldsJSON, asked []strin
 	return nil
 }
 
-// fixedFields returns the fixed fields of a report (docs/reference/semantics.md, rule 19,
+// fixedFields returns the fixed fields of a report (docs/internals/spec/semantics.md, rule 19,
 // http-api.md).
 func fixedFields(withType bool) func(string, *protocol.Head) fieldsJSON {
 	return func(key string, h *protocol.Head) fieldsJSON {

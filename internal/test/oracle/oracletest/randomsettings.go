@@ -31,7 +31,8 @@ func settingsUpdate(t *rapid.T) protocol.Table {
 }
 
 // CheckSettings is Check with a history in which default report types and amendments change often,
-// and most reports share their date with others (docs/reference/semantics.md, rules 28 and 29).
+// and most reports share their date with others (docs/internals/spec/semantics.md, rules 28 and
+// 29).
 func CheckSettings(t *rapid.T, open func() Target) {
 	target := open()
 	closeAfter(t, target)

@@ -16,7 +16,7 @@ type Previewer interface {
 
 // CheckRetention runs one random history in which the report dates of table 1 advance under
 // changing retentions, with late reports, mistaken dates, deletes and renames
-// (docs/reference/semantics.md, rule 30). The target must use the times of the writes, and its
+// (docs/internals/spec/semantics.md, rule 30). The target must use the times of the writes, and its
 // clock must be after them.
 func CheckRetention(t *rapid.T, open func() Target) {
 	target := open()

@@ -62,7 +62,7 @@ func densePut(t *rapid.T, keys []string) *protocol.Put {
 }
 
 // CheckUndo is Check with a history of imports, later writes and undos in any order
-// (docs/reference/semantics.md, rule 35). At the end it undoes the remaining imports.
+// (docs/internals/spec/semantics.md, rule 35). At the end it undoes the remaining imports.
 func CheckUndo(t *rapid.T, open func() Target) {
 	target := open()
 	closeAfter(t, target)

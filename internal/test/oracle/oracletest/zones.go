@@ -26,8 +26,8 @@ type zoneHistory struct {
 }
 
 // CheckZones is Check with a history in which market zones change, most dates have a time of day,
-// and the clock passes the midnights of several zones (docs/reference/semantics.md, rules 38 and
-// 39).
+// and the clock passes the midnights of several zones (docs/internals/spec/semantics.md, rules 38
+// and 39).
 func CheckZones(t *rapid.T, open func(*Clock) Target) {
 	z := &zoneHistory{first: day(pick(t, "day", []string{"2024-03-09", "2024-03-30", "2024-04-06", "2024-10-26", "2024-11-02"}))}
 	z.now.Store(z.first)

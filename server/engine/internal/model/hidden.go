@@ -8,7 +8,7 @@ import (
 )
 
 // hiddenSet divides the subjects of a root into hidden and visible ones
-// (docs/reference/semantics.md, rule 41). It is immutable; nil = no subject is hidden.
+// (docs/internals/spec/semantics.md, rule 41). It is immutable; nil = no subject is hidden.
 type hiddenSet struct {
 	bits    []uint64 // by subject number, for all numbers of the root
 	members Members

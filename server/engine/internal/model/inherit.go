@@ -6,9 +6,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// In a table that merges amendments (docs/reference/semantics.md, rule 29), the series in memory
-// have the inherited values, so that reading them takes no search. Origins tells them from the
-// filed values. The store has the reports as filed.
+// In a table that merges amendments (docs/internals/spec/semantics.md, rule 29), the series in
+// memory have the inherited values, so that reading them takes no search. Origins tells them from
+// the filed values. The store has the reports as filed.
 
 // Inheritance carries values through the declarations of one report date and type, oldest first.
 // The zero value is ready.

@@ -48,7 +48,7 @@ func (b *Builder) finishDefaultTypes() {
 }
 
 // DefaultTypes gives a filter that names no report types those of the table, if it has any
-// (docs/reference/semantics.md, rule 28).
+// (docs/internals/spec/semantics.md, rule 28).
 func (r *Root) DefaultTypes(slot int, f *series.Filter) {
 	if all := r.defaults.bySlot; slot < len(all) && all[slot] != nil && f.Types == nil && !f.NoTypes {
 		f.Types, f.Ranked = all[slot], true

@@ -3,7 +3,8 @@ package model
 import "github.com/kamaitachi/kamaitachi/protocol"
 
 // ShareBasis fixes the shares in which values are counted, whatever date they are read at
-// (docs/reference/semantics.md#adjusted-history). The zero value gives each date its own shares.
+// (docs/internals/spec/semantics.md#adjusted-history). The zero value gives each date its own
+// shares.
 type ShareBasis struct {
 	Given bool
 	Day   int64            // since 1970-01-01

@@ -114,7 +114,7 @@ func (r *Root) SubjectIn(p *Selection, number uint32) *protocol.Subject {
 }
 
 // ResolveSelection makes p one of a selection: of a set or, where it names a subject, of
-// that if it is in the set (docs/reference/semantics.md, rule 19).
+// that if it is in the set (docs/internals/spec/semantics.md, rule 19).
 func (r *Root) ResolveSelection(p *Selection, s *protocol.Selection, sc *Resolver) error {
 	switch {
 	case s.Kind == "":
@@ -137,7 +137,7 @@ func (r *Root) ResolveSelection(p *Selection, s *protocol.Selection, sc *Resolve
 }
 
 // FindAll returns the subjects of keys that exist, in the order of keys and as often as they are
-// listed (docs/reference/semantics.md, rule 8).
+// listed (docs/internals/spec/semantics.md, rule 8).
 func (r *Root) FindAll(s *Resolver, keys []string) []uint32 {
 	if cap(s.numbers) < len(keys) {
 		s.numbers = make([]uint32, len(keys)+len(keys)/4)
@@ -151,7 +151,7 @@ func (r *Root) FindAll(s *Resolver, keys []string) []uint32 {
 }
 
 // Distinct removes repetitions from numbers; the first of each stays in its place
-// (docs/reference/semantics.md, rule 7).
+// (docs/internals/spec/semantics.md, rule 7).
 func (r *Root) Distinct(s *Resolver, numbers []uint32) []uint32 {
 	if need := int(r.count>>6) + 1; len(s.seen) < need {
 		s.seen = make([]uint64, need+need/4)

@@ -9,7 +9,7 @@ import (
 )
 
 // Timeline is the attributes of a subject that has dated versions of them
-// (docs/reference/semantics.md, rule 5). It is immutable.
+// (docs/internals/spec/semantics.md, rule 5). It is immutable.
 type Timeline struct {
 	versions []protocol.SubjectVersion // by day
 	states   []*protocol.Subject       // the first counts from the beginning, the others each from a version on

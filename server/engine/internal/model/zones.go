@@ -75,8 +75,8 @@ func (z *zones) ZoneDays(now int64) (days []int64) {
 	return days
 }
 
-// Today returns the start of a table's day at a time (docs/reference/semantics.md, rule 39). fixed
-// is the ZoneDays of the node that has received the query, or nil.
+// Today returns the start of a table's day at a time (docs/internals/spec/semantics.md, rule 39).
+// fixed is the ZoneDays of the node that has received the query, or nil.
 func (z *zones) Today(slot int, now int64, fixed []int64) int64 {
 	if z.bySlot != nil {
 		if place := z.bySlot[slot].place; place >= 0 && place < len(fixed) {

@@ -16,7 +16,7 @@ import (
 
 // PeriodStep describes a step in a monthly or quarterly table. It holds everything that determines
 // which calendar period a cross-section compares at that step. See rule 43 in
-// docs/reference/semantics.md.
+// docs/internals/spec/semantics.md.
 type PeriodStep struct {
 	// Day is the day of the step's report, in days since 1970-01-01.
 	Day int32

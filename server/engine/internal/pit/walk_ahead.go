@@ -65,7 +65,7 @@ func (w *walker) stepAhead(unlimited *Table, view int32, position int) int {
 		// Going back by -1 steps is going forward by one step.
 		day := w.spec.Back(DayOf(stepZero.Date), -1)
 		// The result is missing beyond the table's newest report. See rule 44 in
-		// docs/reference/semantics.md.
+		// docs/internals/spec/semantics.md.
 		if day > w.lastDay {
 			return noReport
 		}

@@ -317,7 +317,7 @@ func (u *universe) formulaUniverse(f *model.Formula, share *Share) *universe {
 }
 
 // keepFresh applies a formula's setting "fresh" to the formula's newly opened universe: it removes
-// the members whose current report is too old (rule 42 of docs/reference/semantics.md).
+// the members whose current report is too old (rule 42 of docs/internals/spec/semantics.md).
 func (u *universe) keepFresh() {
 	if u.scope.formulaAge == (expr.Span{}) {
 		return

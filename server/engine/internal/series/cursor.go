@@ -186,7 +186,7 @@ func (c Cursor) NewestFrom(first int, f *Filter, from int64) int {
 }
 
 // NextVisible returns the first position in [i, end) whose report passes f and is not superseded
-// (docs/reference/semantics.md, rule 4), or a position >= end if there is none.
+// (docs/internals/spec/semantics.md, rule 4), or a position >= end if there is none.
 func (c Cursor) NextVisible(i, end int, f *Filter) int {
 	for ; i < end; i = c.After(i, f) {
 		if r := c.Report(i); f.Passes(r) && !c.superseded(i, r, f) {

@@ -3,7 +3,7 @@ package series
 import "slices"
 
 // With Filter.Ranked, one report counts for each date: the latest declaration of the most preferred
-// type that passes (docs/reference/semantics.md, rule 28).
+// type that passes (docs/internals/spec/semantics.md, rule 28).
 
 // rank returns the position of a report's type in the order of preference. The report must pass.
 func (f *Filter) rank(r Report) int { return slices.Index(f.Types, r.Type()) }

@@ -13,7 +13,7 @@ const (
 	Latest   = math.MaxInt64
 )
 
-// NoDate is an absent date. It sorts before every date (docs/reference/semantics.md, rule 2).
+// NoDate is an absent date. It sorts before every date (docs/internals/spec/semantics.md, rule 2).
 const NoDate = protocol.NoDate
 
 // Report is the metadata of one report: everything except its values.
@@ -61,8 +61,8 @@ func (r Report) Period() uint32 { return uint32(r.meta>>yearBits) & MaxNames }
 // Year returns the year that was written, or that of the report date.
 func (r Report) Year() int32 { return int32(r.meta & (1<<yearBits - 1)) }
 
-// KnownFrom returns the time from which the report counts as declared (docs/reference/semantics.md,
-// rule 2).
+// KnownFrom returns the time from which the report counts as declared
+// (docs/internals/spec/semantics.md, rule 2).
 func (r Report) KnownFrom() int64 {
 	if r.Declare == NoDate {
 		return r.Date
@@ -95,8 +95,8 @@ func (i ID) Report() Report {
 	return Report{i.Date, i.Declare, uint64(i.Type) << (nameBits + yearBits)}
 }
 
-// Filter selects reports by type and by when they were known (docs/reference/semantics.md, rule 4).
-// The zero value selects the latest declaration of every report.
+// Filter selects reports by type and by when they were known (docs/internals/spec/semantics.md,
+// rule 4). The zero value selects the latest declaration of every report.
 type Filter struct {
 	Types      []uint32 // nil = all
 	NoTypes    bool     // none of the requested types exists, so nothing passes

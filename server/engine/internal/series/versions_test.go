@@ -9,7 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// visible applies rules 4 and 28 of docs/reference/semantics.md to the list of reports.
+// visible applies rules 4 and 28 of docs/internals/spec/semantics.md to the list of reports.
 func (m *model) visible(f *Filter) (all []int) {
 	for i, r := range m.want {
 		hidden := !f.Passes(r.Report)

@@ -34,7 +34,7 @@ func Range(r *protocol.Range) (from, to int64, err error) {
 	return from, to, nil
 }
 
-// Page returns the offset and limit to use (docs/reference/semantics.md, rule 11).
+// Page returns the offset and limit to use (docs/internals/spec/semantics.md, rule 11).
 func Page(offset, limit, def, most int) (skip, n int, err error) {
 	switch {
 	case offset < 0 && offset != protocol.All:

@@ -12,8 +12,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
-// joinPlan is a checked join (docs/reference/semantics.md, rule 27): all that the remaining subject
-// has afterwards.
+// joinPlan is a checked join (docs/internals/spec/semantics.md, rule 27): all that the remaining
+// subject has afterwards.
 type joinPlan struct {
 	from, to uint32
 	subject  protocol.Subject

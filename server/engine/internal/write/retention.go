@@ -10,10 +10,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// A table with a retention drops the reports before its cutoff (docs/reference/semantics.md, rule
-// 30) in the write that moves the cutoff. One log entry drops a bounded batch, taking subjects in
-// key order so that all nodes take the same. The master appends entries of RemoveExpired until none
-// is left.
+// A table with a retention drops the reports before its cutoff (docs/internals/spec/semantics.md,
+// rule 30) in the write that moves the cutoff. One log entry drops a bounded batch, taking subjects
+// in key order so that all nodes take the same. The master appends entries of RemoveExpired until
+// none is left.
 const (
 	maxExpiringSubjects = 1_024   // of one log entry
 	maxExpiringReports  = 1 << 18 // of one log entry, which still finishes its last subject

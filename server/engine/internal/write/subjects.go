@@ -11,7 +11,7 @@ import (
 )
 
 // subjectNumber returns the number of a subject, which comes to exist if it does not
-// (docs/reference/semantics.md, rule 22).
+// (docs/internals/spec/semantics.md, rule 22).
 func (d *draft) subjectNumber(key string) uint32 {
 	if n, ok := d.next.Find(key); ok {
 		return n

@@ -21,8 +21,8 @@ func CheckUndo(m *protocol.Import) error {
 		m.ID, m.Undo.Reason(), m.Created, m.Changed, m.Removed)
 }
 
-// undoImport undoes an import and forgets it (docs/reference/semantics.md, "Undoing an import").
-// The outcome for a subject depends only on that subject's data.
+// undoImport undoes an import and forgets it (docs/internals/spec/semantics.md, "Undoing an
+// import"). The outcome for a subject depends only on that subject's data.
 func (d *draft) undoImport(id protocol.ImportID, done *protocol.Removed) error {
 	u, err := d.undoAllReports(id, done)
 	if err != nil {

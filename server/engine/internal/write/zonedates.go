@@ -8,7 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 )
 
-// Localize returns a write as it must enter the log (docs/reference/semantics.md, rule 38): w
+// Localize returns a write as it must enter the log (docs/internals/spec/semantics.md, rule 38): w
 // itself, or a copy with converted dates and a ZoneNote.
 func Localize(c *model.Catalog, w *protocol.Write) (*protocol.Write, error) {
 	if w.Tables != nil {
