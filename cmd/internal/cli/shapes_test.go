@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,7 +12,7 @@ import (
 )
 
 // TestShapesOfTheDocumentation runs the imports of docs/reference/import-options.md that read files
-// of docs/testdata, each into a data directory of its own, and pins what is stored.
+// directly in docs/testdata, each into a data directory of its own, and pins what is stored.
 func TestShapesOfTheDocumentation(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/import-options.md")
 	if err != nil {
@@ -41,11 +42,41 @@ func TestShapesOfTheDocumentation(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, e := range entries {
-		if !used[e.Name()] {
+		if e.IsDir() {
+			checkExamplesAreUsed(t, e.Name())
+		} else if !used[e.Name()] {
 			t.Errorf("no command of docs/reference/import-options.md imports docs/testdata/%s", e.Name())
 		}
 	}
 	isGolden(t, "testdata/shapes.txt", got.String())
+}
+
+// checkExamplesAreUsed checks that a guide or a reference page names each file in a directory of
+// docs/testdata. The test of the docs runs the commands that read these files.
+func checkExamplesAreUsed(t *testing.T, dir string) {
+	t.Helper()
+	docs := os.DirFS("../../../docs")
+	pages, err := fs.Glob(docs, "*/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all strings.Builder
+	for _, page := range pages {
+		text, err := fs.ReadFile(docs, page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all.Write(text)
+	}
+	files, err := fs.Glob(docs, "testdata/"+dir+"/*")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range files {
+		if !strings.Contains(all.String(), "docs/"+file) {
+			t.Errorf("no page uses docs/%s", file)
+		}
+	}
 }
 
 // shellWords splits a command at spaces outside of single quotation marks.
@@ -70,13 +101,17 @@ func TestMappingsDocumentEveryWord(t *testing.T) {
 	_, options, _ := strings.Cut(string(page), "\n### File options\n")
 	options, _, _ = strings.Cut(options, "\n#")
 	_, help, _ := run(t, nil, "help", "import")
-	for _, m := range regexp.MustCompile("(?m)^\\| `([a-z-]+)` \\| ").FindAllStringSubmatch(options, -1) {
-		if !strings.Contains(help, "\n  -"+m[1]+" ") && !strings.Contains(help, "\n  -"+m[1]+"\n") {
-			t.Errorf("the import command has no flag -%s", m[1])
+	listed := map[string]bool{}
+	for _, item := range regexp.MustCompile(`(?m)^- .*$`).FindAllString(options, -1) {
+		for _, m := range regexp.MustCompile("`([a-z-]+)`").FindAllStringSubmatch(item, -1) {
+			listed[m[1]] = true
+			if !strings.Contains(help, "\n  -"+m[1]+" ") && !strings.Contains(help, "\n  -"+m[1]+"\n") {
+				t.Errorf("the import command has no flag -%s", m[1])
+			}
 		}
 	}
 	for _, w := range documentedWords() {
-		if !strings.Contains(options, "\n| `"+w+"` | ") {
+		if !listed[w] {
 			t.Errorf("docs/reference/import-options.md does not have the file option %s", w)
 		}
 	}

@@ -42,7 +42,6 @@ var rule = regexp.MustCompile(`(?m)^(\d+[a-z]?)\. `)
 // other projects.
 var foreignNames = map[string]string{
 	"FILE.ini":             "a user's mapping",
-	"foreign.ini":          "made by a command of docs/reference/import-options.md",
 	"long.ini":             "made by a command of docs/reference/import-options.md",
 	"record/log_writer.go": "Pebble's",
 }
