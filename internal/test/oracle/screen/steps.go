@@ -1,6 +1,7 @@
 package screen
 
-// The limit of docs/reference/expressions.md, and the counts of docs/reference/queries.md, Cost.
+// The limit of docs/internals/spec/expressions.md, and the counts of
+// docs/internals/spec/queries.md, Cost.
 const (
 	maxSteps    = 1 << 20
 	monthSteps  = 21
