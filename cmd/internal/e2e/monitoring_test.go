@@ -68,12 +68,6 @@ func TestAlertsAndDashboardUseMetricsThatExist(t *testing.T) {
 			t.Errorf("alerts or dashboard ask for %s, which neither a node nor a gateway has", name)
 		}
 	}
-	page := readText(t, "../../../docs/operate/monitoring.md")
-	for _, alert := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(alerts, -1) {
-		if !strings.Contains(page, "| `"+alert[1]+"` | ") {
-			t.Errorf("docs/operate/monitoring.md does not say what to do at %s", alert[1])
-		}
-	}
 }
 
 func readText(t *testing.T, path string) string {

@@ -1,5 +1,5 @@
 # Unit tests for promtool that span days, and therefore evaluate the rules less often.
-rule_files: [../../prometheus/alerts.yml]
+rule_files: [alerts.yml] # the copy that alerts_test.go makes
 evaluation_interval: 30m
 tests:
   # No backup for 30 hours, and then one, which node b misses.

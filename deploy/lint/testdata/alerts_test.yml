@@ -1,5 +1,5 @@
 # Unit tests for promtool: the text of every alert that prints a value, and the faults that make alerts does not inject.
-rule_files: [../../prometheus/alerts.yml]
+rule_files: [alerts.yml] # the copy that alerts_test.go makes
 evaluation_interval: 1m
 tests:
   - interval: 1m
