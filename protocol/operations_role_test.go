@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// TestTheSecurityPageSaysWhoMayAskEachOperation compares the table of docs/operate/security.md with
-// that of the operations.
-func TestTheSecurityPageSaysWhoMayAskEachOperation(t *testing.T) {
-	page, err := os.ReadFile("../docs/operate/security.md")
+// TestTheSpecificationSaysWhoMayAskEachOperation compares the table of SPEC.md, section 2.2, with
+// the roles of the operations.
+func TestTheSpecificationSaysWhoMayAskEachOperation(t *testing.T) {
+	page, err := os.ReadFile(specFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +38,7 @@ func TestTheSecurityPageSaysWhoMayAskEachOperation(t *testing.T) {
 			}
 		}
 		if told[o.Name] != takes.String() {
-			t.Errorf("docs/operate/security.md says of %s %q, the table of operations %q", o.Name, told[o.Name], takes)
+			t.Errorf("%s says of %s %q, the table of operations %q", specFile, o.Name, told[o.Name], takes)
 		}
 	}
 }
