@@ -67,7 +67,7 @@ func TestCheckTextsFindsMissingFilesAndRules(t *testing.T) {
 var glossaryName = regexp.MustCompile("(?m)^\\|.*\\| `([A-Za-z]+)` \\|$")
 
 func TestGlossaryNamesExistInTheCode(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/start/concepts.md")
+	page, err := os.ReadFile("../../../docs/internals/spec/glossary.md")
 	if err != nil {
 		t.Fatal(err)
 	}
