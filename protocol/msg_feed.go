@@ -140,7 +140,7 @@ const (
 	FeedOK = "ok"
 	// FeedFailing means that the feeder has reported an error.
 	FeedFailing = "failing"
-	// FeedSilent means that the feeder has not written for three intervals.
+	// FeedSilent means that the feeder has not written for three intervals plus 30 seconds.
 	FeedSilent = "silent"
 	// FeedLagging means that the table may lack recent changes of the source.
 	FeedLagging = "lagging"

@@ -13,8 +13,8 @@ from .table import Table
 def feeds() -> Request[Table]:
     """Lists the feeds by name, with their lag in milliseconds, slot size, last success and last error.
 
-    The state is "ok", "degraded" if the feeder cannot follow some rows, "failing" if it reports an error, "silent" if it has missed
-    three heartbeats, or "lagging" if the table is not known to have the recent changes of its source.
+    The state is "ok", "degraded" if the feeder cannot follow some rows, "failing" if it reports an error, "silent" if it has not reported
+    for three heartbeats plus 30 s, or "lagging" if the table is not known to have the recent changes of its source.
     """
     return Request("FEEDS", None, feed_table)
 

@@ -57,7 +57,7 @@ var declared = []Metric{
 		"without an error; 0 = never."},
 	{Stat: "feed_last_error_*", Name: "feed_last_error_timestamp_seconds", Label: "feed", Help: "Time of a feed's last error; 0 = never."},
 	{Stat: "feed_failing_*", Name: "feed_failing", Label: "feed", Help: "1 if the last write of a feed reported an error."},
-	{Stat: "feed_silent_*", Name: "feed_silent", Label: "feed", Help: "1 if a feeder has missed three heartbeats."},
+	{Stat: "feed_silent_*", Name: "feed_silent", Label: "feed", Help: "1 if a feeder has not reported for three heartbeats plus 30 s."},
 	{Stat: "feed_outage_size_*", Name: "feed_outage_size", Label: "feed", Help: "Feeds that have stopped or fallen behind together. One of " +
 		"them has the number; the others, and working feeds, have 0."},
 
