@@ -81,6 +81,8 @@ func runPage(t *testing.T, c *checkout, page string) (ran int) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	production := &hosts{c: c}
+	defer production.stop(t)
 	for _, block := range manualBlock.FindAllStringSubmatch(string(text), -1) {
 		how, commands, each, want := strings.TrimSpace(block[1]), manualCommands(block[2]), block[3] != "", block[4]
 		if elsewhere(how) {
@@ -105,7 +107,10 @@ func runPage(t *testing.T, c *checkout, page string) (ran int) {
 		case "":
 			c.runAll(t, commands, each, want)
 		default:
-			t.Fatalf("no way to run a block of %q", how)
+			if machinesOf[how] == nil {
+				t.Fatalf("no way to run a block of %q", how)
+			}
+			production.runBlock(t, machinesOf[how], commands, each, want)
 		}
 	}
 	return ran
