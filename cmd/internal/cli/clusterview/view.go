@@ -20,7 +20,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// View describes a cluster. Its JSON form is documented in docs/operate/cluster.md.
+// View describes a cluster. Its JSON form is documented in docs/internals/spec/cluster.md.
 type View struct {
 	Name      string  `json:"name"`       // cluster.name; "" = only addresses were given
 	ClusterID string  `json:"cluster_id"` // "" = no node answers
