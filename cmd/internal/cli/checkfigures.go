@@ -75,7 +75,7 @@ func (c *checker) printFigureCoverage(outcome *library.Outcome) {
 	}
 	for _, name := range c.o.Rules {
 		if slices.Contains(c.o.Others, name) && !slices.Contains(outcome.Ran, name) {
-			fmt.Fprintf(c.Err, "rule %s: skipped; docs/guides/library.md#checks has the columns that it needs\n", name)
+			fmt.Fprintf(c.Err, "rule %s: skipped; docs/internals/spec/library.md#checks has the columns that it needs\n", name)
 		}
 	}
 }

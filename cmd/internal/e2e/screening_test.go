@@ -27,9 +27,11 @@ var loadingCommands = regexp.MustCompile("(?s)```sh\n(.*?)```")
 func TestWorkedScreensGiveTheirAnswers(t *testing.T) {
 	t.Parallel()
 	node := start(t, t.TempDir(), "-sample")
+	work := t.TempDir() // The commands write the files of a market here.
 	shell := func(command string) []byte {
 		var stderr strings.Builder
 		c := exec.Command("sh", "-ec", command)
+		c.Dir = work
 		c.Stderr, c.Env = &stderr, append(os.Environ(), "KAMAITACHI_ADDR="+node.addrs["native"],
 			"PATH="+filepath.Dir(kamaitachi(t))+string(filepath.ListSeparator)+os.Getenv("PATH"))
 		out, err := c.Output()

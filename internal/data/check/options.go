@@ -36,7 +36,7 @@ type Options struct {
 	NonNegative []string
 	// Prices are the indicators for RuleSplit. Default those named like a closing price.
 	Prices []string
-	// Years are the thresholds of RuleYear. Default those of docs/guides/check.md.
+	// Years are the thresholds of RuleYear. Default those of docs/internals/spec/checks.md.
 	Years YearLimits
 	// Recorded returns the product of a subject's split ratios on the days after that of from, up
 	// to that of to (UTC seconds). Default: no split is recorded.

@@ -10,7 +10,7 @@ import (
 )
 
 // The source often has one line of an income statement in place of the total revenue. These rules
-// find such values by the company's other figures. docs/guides/check.md states them.
+// find such values by the company's other figures. README.md states them.
 const (
 	steadyReports = 4   // at least so many reports, and over half of all, make a company steady
 	steadyRatio   = 1.5 // if their revenue per quarter is within this factor of the median

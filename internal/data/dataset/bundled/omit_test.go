@@ -42,7 +42,7 @@ func TestSampleOmitsOnlyContradictoryRevenue(t *testing.T) {
 		}
 	}
 	if values != 2_481 || len(companies) != 499 {
-		t.Errorf("omitted %d values of %d companies; NOTICE and docs/guides/check.md state other counts", values, len(companies))
+		t.Errorf("omitted %d values of %d companies; NOTICE and README.md state other counts", values, len(companies))
 	}
 	for symbol := range strings.FieldsSeq("LPNT NEE FDP LUK FNF INCY JNJ UTHR XNCR CYH AHL PBF MTOR ABBV JPM QEP ZBH SCG NNI") {
 		if !companies["us:"+symbol] {

@@ -22,8 +22,8 @@ import (
 //go:embed realistic_catalog.yaml
 var realisticCatalog string
 
-// realisticFiles are the files of a market, which docs/guides/markets.md#a-realistic-sample-market
-// describes.
+// realisticFiles are the files of a market, which
+// docs/internals/spec/markets.md#the-realistic-market describes.
 var realisticFiles = map[string]func(*Realistic, *rowWriter){
 	"catalog.yaml":  func(_ *Realistic, w *rowWriter) { w.text(strings.TrimSpace(realisticCatalog)).end() },
 	"companies.csv": (*Realistic).writeCompanies,
