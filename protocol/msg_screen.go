@@ -74,7 +74,7 @@ type Screen struct {
 	EndUserRows int `wire:"end_user_rows,feature=end_users"`
 	// Filters are further conditions on the screen's columns, all of which must hold. Like Only,
 	// they apply after the functions of the universe. A request may add them to a saved screen
-	// (docs/reference/filters.md).
+	// (docs/reference/end-users.md#filters).
 	Filters []ScreenFilter `wire:"filters,max=MaxFilters,feature=filters"`
 	// Select names the columns to return, in this order. An empty list returns all columns.
 	// Resolving a saved screen drops the other columns, unless an expression or a filter uses them.

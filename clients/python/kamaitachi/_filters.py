@@ -1,4 +1,4 @@
-"""Filters on the columns of a saved screen (docs/reference/filters.md)."""
+"""Filters on the columns of a saved screen (docs/reference/end-users.md#filters)."""
 
 from __future__ import annotations
 

@@ -140,7 +140,7 @@ def run_saved(
     """Runs a saved screen. The arguments that are given override its own; ``limit=-1`` is all rows.
 
     With ``dates``, given or saved, the result is that of backtest, and otherwise that of screen.
-    ``filters`` are further conditions on its columns, such as ``[{"column": "pe", "max": 20}]`` (docs/reference/filters.md).
+    ``filters`` are further conditions on its columns, such as ``[{"column": "pe", "max": 20}]`` (docs/reference/end-users.md#filters).
     ``select`` names the columns to return.
     """
     fields, many = yield from _resolve(name, at, _dates(dates, every), known_at, overrides(params, sort, topic, subjects, filters, select))

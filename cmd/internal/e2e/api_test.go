@@ -1,14 +1,15 @@
 package e2e_test
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json"
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strconv"
@@ -17,32 +18,71 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
 	"github.com/kamaitachi/kamaitachi/internal/test/misleading"
 )
 
-var update = flag.Bool("update", false, "write the answers of docs/reference/http-api.md anew")
+var update = flag.Bool("update", false, "rewrite the documented responses that differ")
 
-var apiDocs = []string{"../../../docs/reference/http-api.md", "../../../docs/legacy/http-compatibility.md", "../../../docs/reference/http-monitoring.md"}
+const monitoringPage = "../../../docs/reference/http-monitoring.md"
 
-// documented finds each request with the answer behind it: method and target, body, kind, status,
-// answer.
+// apiDocs are the pages with examples, in the order in which they are sent to one node.
+var apiDocs = []string{
+	"../../../docs/reference/http-api.md", "../../../docs/reference/end-users.md", "../../../docs/guides/applications.md",
+	"../../../docs/internals/spec/http.md", "../../../docs/legacy/http-compatibility.md", monitoringPage, "testdata/monitoring.md",
+}
+
+// documented finds each request with its response: method and target, body, kind, status and
+// response. The kind selects the comparison. "json" and "text" compare everything but applied
+// indexes, "json shape" the field names, "text shape" the given lines without their numbers, and
+// "text starts" the first line. The status is given if it is not 200.
 var documented = regexp.MustCompile("(?s)```http\n([A-Z]+ [^\n]+)\n(.*?)```\n\n```(json|json shape|text|text shape|text starts)( \\d+)?\n(.*?)\n?```\n")
 
-// TestDocumentedAnswersAreGiven sends every request of docs/reference/http-api.md to a node with
-// the generated market.
+// TestDocumentedAnswersAreGiven sends every request of apiDocs to a node with the sample.
 func TestDocumentedAnswersAreGiven(t *testing.T) {
 	// The list of the tables counts as a large reply.
 	node := start(t, t.TempDir(), "-set", "ratelimit.default=0", "-set", "log.large_log=3500")
-	csv := must(t, "generate")
-	load := exec.Command(kamaitachi(t), "import", "-addr", node.addrs["native"], "-")
-	load.Stdin = strings.NewReader(csv)
-	if out, err := load.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	loadSample(t, node.addrs["http"])
 	for _, page := range apiDocs {
 		checkDocumented(t, node.addrs["http"], page)
 	}
+	checkMonitoringFields(t, node.addrs["http"])
 }
+
+// loadSample loads the data of the examples through a node or a gateway.
+func loadSample(t *testing.T, host string) {
+	t.Helper()
+	if status, answer := ask(t, host, "POST /api/v2/sample", ""); status != "" {
+		t.Fatalf("load the sample:%s %s", status, answer)
+	}
+}
+
+// checkMonitoringFields checks that the monitoring page has each field of a circuit breaker, and
+// each statistic that is not a metric.
+func checkMonitoringFields(t *testing.T, host string) {
+	var fields map[string]any
+	var breakers map[string]map[string]any
+	for request, into := range map[string]any{"GET /stats": &fields, "GET /metrics/circuit_breaker": &breakers} {
+		_, answer := ask(t, host, request, "")
+		if err := json.Unmarshal([]byte(answer), into); err != nil {
+			t.Fatalf("%s: %v", request, err)
+		}
+	}
+	maps.DeleteFunc(fields, func(name string, _ any) bool {
+		_, _, isMetric := metric.Find(name)
+		return isMetric
+	})
+	maps.Copy(fields, breakers["default"])
+	page := string(read(t, monitoringPage))
+	for name := range fields {
+		if !strings.Contains(page, "`"+name+"`") {
+			t.Errorf("%s lacks the field %s", monitoringPage, name)
+		}
+	}
+}
+
+// maxLine is the length above which -update writes each object of a JSON list on its own line.
+const maxLine = 140
 
 func checkDocumented(t *testing.T, host, page string) {
 	text, err := os.ReadFile(page)
@@ -65,6 +105,12 @@ func checkDocumented(t *testing.T, host, page string) {
 			t.Run(request, func(t *testing.T) { compareAnswers(t, kind, part[4]+"\n"+part[5], status+"\n"+answer) })
 			return block
 		}
+		if part[5] != "" && difference(t, kind, part[4]+"\n"+part[5], status+"\n"+answer) == "" {
+			return block
+		}
+		if strings.HasPrefix(kind, "json") && len(answer) > maxLine {
+			answer = strings.NewReplacer("[{", "[\n {", "},{", "},\n {").Replace(answer)
+		}
 		return fmt.Sprintf("```http\n%s\n%s```\n\n```%s%s\n%s\n```\n", request, part[2], kind, status, answer)
 	})
 	if found == 0 || found != strings.Count(string(text), "```http\n") {
@@ -77,7 +123,7 @@ func checkDocumented(t *testing.T, host, page string) {
 	}
 }
 
-// documentedRequests returns the parts of each request of docs/reference/http-api.md.
+// documentedRequests returns the parts of each request of apiDocs.
 func documentedRequests(t *testing.T) (all [][]string) {
 	t.Helper()
 	for _, page := range apiDocs {
@@ -90,7 +136,8 @@ func documentedRequests(t *testing.T) (all [][]string) {
 	return all
 }
 
-// ask sends a request and returns its status, "" for 200, and the answer.
+// ask sends a request and returns its status, "" for 200, and the answer. Of a stream of events, it
+// returns the first event.
 func ask(t *testing.T, host, request, body string) (status, answer string) {
 	t.Helper()
 	method, target, _ := strings.Cut(request, " ")
@@ -104,7 +151,12 @@ func ask(t *testing.T, host, request, body string) (status, answer string) {
 	}
 	defer resp.Body.Close()
 	var b bytes.Buffer
-	if _, err := io.Copy(&b, resp.Body); err != nil {
+	if strings.HasPrefix(resp.Header.Get("Content-Type"), "text/event-stream") {
+		err = copyFirstEvent(&b, resp.Body)
+	} else {
+		_, err = io.Copy(&b, resp.Body)
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	misleading.Check(t, request+" "+body, resp.Header.Get("Kamaitachi-Notices")+"\n"+b.String())
@@ -115,6 +167,18 @@ func ask(t *testing.T, host, request, body string) (status, answer string) {
 		status = fmt.Sprint(" ", resp.StatusCode)
 	}
 	return status, strings.TrimSpace(b.String())
+}
+
+// copyFirstEvent copies the lines of a stream up to the first line of data.
+func copyFirstEvent(to *bytes.Buffer, stream io.Reader) error {
+	lines := bufio.NewReader(stream)
+	for {
+		line, err := lines.ReadString('\n')
+		to.WriteString(line)
+		if err != nil || strings.HasPrefix(line, "data:") {
+			return err
+		}
+	}
 }
 
 // sameLines returns the lines of an answer in the text format of Prometheus that have the
@@ -155,17 +219,27 @@ func lineNames(text string) (all []string) {
 // compareAnswers compares the whole answer, or of a shape the names in it.
 func compareAnswers(t *testing.T, kind, want, got string) {
 	t.Helper()
-	diff := ""
+	if diff := difference(t, kind, want, got); diff != "" {
+		t.Errorf("%s: documented -, given +:\n%s", kind, diff)
+	}
+}
+
+// varying matches what may differ between equal answers: an applied index, also as the ID of an
+// event, and the line breaks that -update inserts.
+var varying = regexp.MustCompile(`"applied_index":\d+|\nid: \d+|\n `)
+
+// difference returns "" if two answers, each after a line with its status, are equal by their kind.
+func difference(t *testing.T, kind, want, got string) string {
+	t.Helper()
 	switch kind {
 	case "json shape":
-		diff = cmp.Diff(names(t, want), names(t, got))
+		wantStatus, _, _ := strings.Cut(want, "\n")
+		gotStatus, _, _ := strings.Cut(got, "\n")
+		return cmp.Diff(wantStatus, gotStatus) + cmp.Diff(names(t, want), names(t, got))
 	case "text shape":
-		diff = cmp.Diff(lineNames(want), lineNames(got))
+		return cmp.Diff(lineNames(want), lineNames(got))
 	default:
-		diff = cmp.Diff(want, got)
-	}
-	if diff != "" {
-		t.Errorf("%s: documented -, given +:\n%s", kind, diff)
+		return cmp.Diff(varying.ReplaceAllString(want, ""), varying.ReplaceAllString(got, ""))
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -110,21 +109,11 @@ func TestGatewayScreensAreThoseOfTheOracle(t *testing.T) {
 func TestGatewayGivesTheDocumentedAnswers(t *testing.T) {
 	t.Parallel()
 	node := start(t, t.TempDir())
-	loadMarket(t, node.addrs["native"])
+	loadSample(t, node.addrs["http"])
 	g := startGateway(t, []string{node.addrs["native"]}, "-set", "ratelimit.default=0")
 	givesDocumentedAnswers(t, g.addrs["http"], "/data")
 	if status := g.stop(t); status != 0 {
 		t.Errorf("a drained gateway ends with status %d", status)
-	}
-}
-
-// loadMarket loads the generated market, of which the documentation speaks, through a node.
-func loadMarket(t *testing.T, native string) {
-	t.Helper()
-	load := exec.Command(kamaitachi(t), "import", "-addr", native, "-")
-	load.Stdin = strings.NewReader(must(t, "generate"))
-	if out, err := load.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
 	}
 }
 

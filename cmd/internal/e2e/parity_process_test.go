@@ -197,7 +197,11 @@ func TestParityOfACluster(t *testing.T) {
 	if got := look(); got.Data.Aggregate.Hits+got.Data.Aggregate.Misses != 12 || got.Data.Aggregate.TotalRecords != 1 || got.Data.Aggregate.StockCount != 1 {
 		t.Errorf("after twelve rankings: %+v", got)
 	}
-	loadMarket(t, g.addrs["native"])
+	// The sample loads only into a cluster without subjects.
+	if status, answer := ask(t, g.addrs["http"], "POST /api/v2/delete", `{"what":"subjects","subjects":"33:300033"}`); status != "" {
+		t.Fatalf("delete the saved subject:%s %s", status, answer)
+	}
+	loadSample(t, g.addrs["http"])
 	c.Level()
 	givesDocumentedAnswers(t, g.addrs["http"], "/data")
 	f.showsWhatItSaves(t)

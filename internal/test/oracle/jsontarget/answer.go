@@ -160,7 +160,7 @@ func (t *table) finish(direct *protocol.Result, rest []fieldsJSON, asked []strin
 }
 
 // fixedFields returns the fixed fields of a report (docs/internals/spec/semantics.md, rule 19,
-// http-api.md).
+// docs/reference/http-fields.md#report).
 func fixedFields(withType bool) func(string, *protocol.Head) fieldsJSON {
 	return func(key string, h *protocol.Head) fieldsJSON {
 		f := fieldsJSON{
