@@ -34,9 +34,25 @@ func (c *canvas) text(x, y, size int, color, anchor, text string) {
 	fmt.Fprintf(c, `<text x="%d" y="%d" font-size="%d" fill="%s" text-anchor="%s">%s</text>`+"\n", x, y, size, color, anchor, html.EscapeString(text))
 }
 
+// border is the style of the outline of a box, as attributes of SVG.
+type border string
+
+const (
+	dashed       border = ` stroke-dasharray="6 4"`
+	plain        border = `stroke="` + faint + `"`
+	requiredNode border = `stroke="` + ours + `"`
+	optional            = plain + dashed
+	optionalNode        = requiredNode + dashed
+)
+
+// frame draws a line around a group of boxes.
+func (c *canvas) frame(x, y, width, height int) {
+	fmt.Fprintf(c, `<rect x="%d" y="%d" width="%d" height="%d" rx="10" fill="none" stroke="%s"/>`+"\n", x, y, width, height, line)
+}
+
 // box draws a box with a heading and lines below it.
-func (c *canvas) box(x, y, width, height int, color, heading string, lines ...string) {
-	fmt.Fprintf(c, `<rect x="%d" y="%d" width="%d" height="%d" rx="6" fill="%s" stroke="%s" stroke-width="1.5"/>`+"\n", x, y, width, height, fill, color)
+func (c *canvas) box(x, y, width, height int, style border, heading string, lines ...string) {
+	fmt.Fprintf(c, `<rect x="%d" y="%d" width="%d" height="%d" rx="6" fill="%s" %s stroke-width="1.5"/>`+"\n", x, y, width, height, fill, style)
 	c.text(x+width/2, y+22, 14, ink, "middle", heading)
 	for i, text := range lines {
 		c.text(x+width/2, y+42+18*i, 12, faint, "middle", text)

@@ -1,48 +1,40 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/kamaitachi/kamaitachi/bench/compare"
-	"github.com/kamaitachi/kamaitachi/internal/term/benchfmt"
 )
 
-type bar struct{ id, label string }
+// worstLosses is the number of losses that the chart shows beside the table of speed.
+const worstLosses = 3
 
-// bars are the ratios that the chart shows.
-var bars = []bar{
-	{"screen-past/best", "Screen at one past date, cached"},
-	{"screen-past-new/best", "Screen at a new date each time"},
-	{"screen-newest/best", "Screen of the newest values, cached"},
-	{"screen-newest/numpy", "Newest screen, against ready arrays"},
-	{"screen-past-new/numpy", "Past screen, against ready arrays"},
-	{"app-screener/polars", "Application's screener over HTTP"},
-	{"app-screener/numpy", "The same, against ready arrays"},
-	{"app-past/polars", "Screen by past P/E over HTTP"},
-	{"windows-newest/best", "Windows, cached"},
-	{"windows-past/best", "Windows at a new date each time"},
-	{"ranking-computed/best", "Ranking, computed by both"},
-	{"writes/etcd", "Durable writes"},
-	{"import-cluster/sqlite", "Import into three nodes"},
-	{"gateway-native/haproxy", "Gateway"},
-	{"ranking/get", "Ranking, precomputed by the peer"},
-	{"period/get", "Period, precomputed by the peer"},
+// chartBars returns the ratios of the table of speed and the largest other losses, the best first.
+func chartBars(run *compare.Report, losses []comparison) ([]comparison, error) {
+	bars := slices.Clone(losses[:min(len(losses), worstLosses)])
+	for _, h := range headlines {
+		b, ratios, err := h.ratios(run)
+		if err != nil {
+			return nil, err
+		}
+		for _, l := range ratios {
+			bars = append(bars, comparison{b, l})
+		}
+	}
+	slices.SortStableFunc(bars, func(a, b comparison) int { return cmp.Compare(advantage(b.ratio), advantage(a.ratio)) })
+	return bars, nil
 }
 
 // speed draws each ratio as a bar on a logarithmic scale: wins to the right, losses to the left.
-func speed(r results) (string, error) {
-	const title = "Kamaitachi against the best peer: times better or worse (logarithmic scale)"
-	const top, step, height, left, width = 42, 22, 15, 490, 280
-	var ratios []*compare.LineResult
+func speed(bars []comparison) string {
+	const title = "Kamaitachi against its peers: times better or worse (logarithmic scale)"
+	const top, step, height, left, width = 42, 22, 15, 420, 340
 	low, high := 0.0, 0.1
 	for _, bar := range bars {
-		_, l, err := r.find(bar.id)
-		if err != nil {
-			return "", err
-		}
-		ratios = append(ratios, l)
-		v := math.Log10(advantage(l))
+		v := math.Log10(advantage(bar.ratio))
 		low, high = min(low, v), max(high, v)
 	}
 	scale := width / (high - low)
@@ -51,20 +43,20 @@ func speed(r results) (string, error) {
 	c := newCanvas(860, bottom+8, title)
 	c.text(20, 26, 15, ink, "start", title)
 	for i, bar := range bars {
-		l, y := ratios[i], top+step*i
+		l, y := bar.ratio, top+step*i
 		length := math.Abs(math.Log10(advantage(l))) * scale
-		x, color, anchor, textX, text := zero, ours, "start", zero+length+6, benchfmt.Rounded(advantage(l))+"× better"
+		x, color, anchor, textX := zero, ours, "start", zero+length+6
 		if advantage(l) < 1 {
-			x, color, anchor, textX, text = zero-length, loss, "end", zero-length-6, benchfmt.Rounded(1/advantage(l))+"× worse"
+			x, color, anchor, textX = zero-length, loss, "end", zero-length-6
 		}
 		if aboutEqual(l) {
-			color, text = faint, "about equal"
+			color = faint
 		}
-		c.text(20, y+12, 13, ink, "start", bar.label)
-		c.text(265, y+12, 12, faint, "start", l.Peer+", "+l.Metric)
+		c.text(20, y+12, 13, ink, "start", bar.benchmark.ID)
+		c.text(175, y+12, 12, faint, "start", l.Peer+", "+l.Metric)
 		fmt.Fprintf(c, `<rect x="%.1f" y="%d" width="%.1f" height="%d" fill="%s"/>`+"\n", x, y, max(length, 1), height, color)
-		c.text(int(textX), y+12, 12, ink, anchor, text)
+		c.text(int(textX), y+12, 12, ink, anchor, verdict(l, english))
 	}
 	fmt.Fprintf(c, `<path d="M%.1f %dV%d" stroke="%s"/>`+"\n", zero, top-4, bottom-3, faint)
-	return c.end(), nil
+	return c.end()
 }

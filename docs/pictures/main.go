@@ -1,6 +1,6 @@
-// Pictures generates the cluster diagram, and everything in the documents that comes from
-// the reports in docs/benchmarks: the chart and tables of docs/benchmarks.md,
-// the headlines of the READMEs, and the figures of docs/operate/sizing.md.
+// Pictures generates the cluster diagram, and everything in the documents that comes from the
+// reports in docs/benchmarks: the tables of bench/RESULTS.md, the chart and the tables of
+// docs/benchmarks.md and the READMEs, and the figures of docs/operate/sizing.md.
 //
 //	go run ./docs/pictures	(or make pictures; make bench-all does it too)
 package main
@@ -16,7 +16,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/bench/compare"
 )
 
-const benchmarksPage = "docs/benchmarks.md"
+const (
+	benchmarksPage = "docs/benchmarks.md"
+	resultsPage    = "bench/RESULTS.md"
+	sizingPage     = "docs/operate/sizing.md"
+)
 
 func main() {
 	files, err := generate(os.DirFS("."))
@@ -36,37 +40,21 @@ func generate(repository fs.FS) (files map[string]string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	day, err := loadOwnRun(repository, dayReport)
+	losses, err := otherLosses(run)
 	if err != nil {
 		return nil, err
 	}
-	run.Contests = append(run.Contests, day.Contests...)
-	all := results(run.Contests)
-	files = map[string]string{}
-	for suffix, words := range languages {
-		files["docs/pictures/cluster"+suffix+".svg"] = cluster(words)
-	}
-	if files["docs/pictures/speed.svg"], err = speed(all); err != nil {
+	bars, err := chartBars(run, losses)
+	if err != nil {
 		return nil, err
 	}
-	pages := map[string]sections{sizingPage: {}}
-	if pages[benchmarksPage], err = benchmarkSections(run); err != nil {
-		return nil, err
+	files = map[string]string{"docs/pictures/speed.svg": speed(bars)}
+	for lang, suffix := range fileSuffixes {
+		files["docs/pictures/cluster"+suffix+".svg"] = cluster(language(lang))
 	}
-	if pages[benchmarksPage]["day"], pages[sizingPage]["screeners"], err = daySections(day); err != nil {
+	pages, err := pageSections(run, losses)
+	if err != nil {
 		return nil, err
-	}
-	if pages[benchmarksPage]["library"], err = librarySection(repository); err != nil {
-		return nil, err
-	}
-	for path, lang := range map[string]language{"README.md": english, "README.zh.md": chinese} {
-		table, tableErr := headlineTable(run, lang)
-		rates, ratesErr := scenarioTable(all, lang)
-		list, listErr := losses(all, lang)
-		if err := errors.Join(tableErr, ratesErr, listErr); err != nil {
-			return nil, err
-		}
-		pages[path] = sections{"headlines": table + dayMachineNote(run, day, lang) + list, "scenarios": rates}
 	}
 	for path, generated := range pages {
 		page, err := fs.ReadFile(repository, path)
@@ -97,16 +85,31 @@ func (s sections) splice(page string) (string, error) {
 	return page, nil
 }
 
-// benchmarkSections returns the tables of benchmarksPage.
-func benchmarkSections(run *compare.Report) (sections, error) {
+// pageSections returns the generated sections of each page, by its path.
+func pageSections(run *compare.Report, losses []comparison) (map[string]sections, error) {
 	errs := []error{checkPeersAreShown(run)}
 	check := func(text string, err error) string {
 		errs = append(errs, err)
 		return text
 	}
-	s := sections{"run": describeRun(run), "databases": check(databaseTable(run.Contests)), "events": eventTable(run.Contests)}
-	for name, table := range pageTables {
-		s[name] = check(resultTable(run.Contests, table))
+	pages := map[string]sections{
+		sizingPage:  {"screeners": check(screenerTable(run))},
+		resultsPage: {"events": eventTable(run.Contests)},
+		benchmarksPage: {
+			"run":       describeRun(run),
+			"headlines": check(headlineTable(run, english)),
+			"losses":    lossTable(losses),
+			"databases": check(databaseTable(run.Contests)),
+		},
 	}
-	return s, errors.Join(errs...)
+	for name, table := range pageTables {
+		pages[resultsPage][name] = check(resultTable(run.Contests, table))
+	}
+	for _, lang := range []language{english, chinese} {
+		pages["README"+fileSuffixes[lang]+".md"] = sections{
+			"headlines": check(headlineTable(run, lang)) + lossSentence(losses, lang),
+			"scenarios": check(scenarioTable(run.Contests, lang)),
+		}
+	}
+	return pages, errors.Join(errs...)
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/xml"
+	"errors"
 	"io/fs"
 	"os"
 	"strconv"
@@ -31,19 +32,30 @@ func TestGeneratedFilesMatchTheBenchmarks(t *testing.T) {
 	}
 }
 
-const head = `{"when": "2024-01-01T00:00:00Z", "version": "y", "machine": {"cpu": "x"}, "contests": [`
+const head = `{"when": "2024-01-01T00:00:00Z", "version": "y", "machine": {"cpu": "x"}, "subjects": 5000, "scale": 1, "contests": [`
 
-func TestMissingMeasurementsAreNamed(t *testing.T) {
+func TestIncompleteReportsAreRejected(t *testing.T) {
+	const screen = head + `{"id": "screen-past", "lines": [`
 	for text, want := range map[string]string{
 		"{}": "no date",
-		`{"when": "2024-01-01T00:00:00Z", "contests": [{}]}`:                                                           "no version or CPU",
-		head + `{"lines": [{"id": "screen-past/best", "figure": {"rounds": 5}}, {"id": "screen-past/best/duckdb"}]}]}`: "of screen-past/best/duckdb",
-		head + `{"lines": [{"id": "screen-past/best", "verdict": "not measured"}]}]}`:                                  "of screen-past/best",
-		head + `{"lines": [{"id": "screen-past/best", "verdict": "FAILED", "figure": {"rounds": 5}}]}]}`:               "of screen-past/best",
-		head + `{"lines": [{"id": "screen-past/best", "figure": {"median": 2, "rounds": 5}}]}]}`:                       "of screen-past-new/best",
+		`{"when": "2024-01-01T00:00:00Z", "contests": [{}]}`:                                                  "no version or CPU",
+		screen + `{"id": "screen-past/best", "figure": {"rounds": 5}}, {"id": "screen-past/best/duckdb"}]}]}`: "of screen-past/best/duckdb",
+		screen + `{"id": "screen-past/best", "verdict": "not measured"}]}]}`:                                  "of screen-past/best",
+		screen + `{"id": "screen-past/best", "verdict": "FAILED", "figure": {"rounds": 5}}]}]}`:               "of screen-past/best",
+		screen + `{"id": "screen-past/best", "figure": {"median": 2, "rounds": 5}}]}]}`:                       "of screen-newest",
 	} {
 		if _, err := generate(reportFiles(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestMissingBenchmarksAreNamed(t *testing.T) {
+	for _, name := range []string{"day-mix", "day-live", "day-screeners", "library-rsi"} {
+		run := load(t, os.DirFS("../.."))
+		*results(run.Contests).benchmark(name) = compare.ContestResult{}
+		if _, err := pageSections(run, nil); err == nil || !strings.Contains(err.Error(), name) {
+			t.Errorf("without %s: %v", name, err)
 		}
 	}
 }
@@ -71,7 +83,8 @@ func TestReportsMustBeOneRunOfACleanCommit(t *testing.T) {
 		t.Errorf("got %d benchmarks", len(r.Contests))
 	}
 	for _, c := range [][3]string{{`"y"`, `"z"`, "another run"}, {`"x"`, `"z"`, "another run"}, {"T00", "T02", "another run"},
-		{`"id"`, `"remeasured"`, "another run"}, {`"y"`, `"y-dirty"`, "uncommitted"}} {
+		{`"id"`, `"remeasured"`, "another run"}, {`"y"`, `"y-dirty"`, "uncommitted"},
+		{`"scale": 1`, `"scale": 0.1`, "-scale"}, {"5000", "500", "-subjects"}} {
 		if _, err := loadRun(reportFiles(first, strings.Replace(first, c[0], c[1], 1))); err == nil || !strings.Contains(err.Error(), c[2]) {
 			t.Errorf("%v: got %v", c, err)
 		}
@@ -92,10 +105,10 @@ func TestTableShowsLossesAndTiesButNoTargetsOrOlderBuilds(t *testing.T) {
 			{"id": "c/get", "metric": "CPU", "peer": "P", "at_most": true, "figure": {"median": 1.5, "min": 1, "max": 2, "rounds": 5}}]},
 		{"id": "d", "what": "no peer", `+sides+`, "lines": [`+older+`]},
 		{"id": "absent", "lines": [{"id": "absent/x", "metric": "throughput", "peer": "R"}]}]}`))
-	want := "| `a`: loses | HTTP | all |  |  | CPU ↓ | 3.00 µs | P: 2.00 µs | **1.50** | 1.10–2.00 |\n" +
-		"| `b`: wins | HTTP |  |  |  | CPU ↓ | 3.00 µs | Q: 60.0 µs | 0.0500 | 0.0250–0.100 |\n" +
-		"| `c`: ties | native |  |  |  | CPU ↓ | 3.00 µs | P: 2.00 µs | about equal (1.50) | 1.00–2.00 |\n" +
-		"| `d`: no peer | native |  |  |  | CPU ↓ | 3.00 µs |  |  |  |\n"
+	want := "| `a`: loses | HTTP | all |  |  | CPU | 3.00 µs | P: 2.00 µs | **1.50× worse** | 2.00× worse to 1.10× worse |\n" +
+		"| `b`: wins | HTTP |  |  |  | CPU | 3.00 µs | Q: 60.0 µs | 20.0× better | 10.0× better to 40.0× better |\n" +
+		"| `c`: ties | native |  |  |  | CPU | 3.00 µs | P: 2.00 µs | about equal | 2.00× worse to 1.00× better |\n" +
+		"| `d`: no peer | native |  |  |  | CPU | 3.00 µs |  |  |  |\n"
 	if got, err := resultTable(r.Contests, []rows{{"HTTP", "a b"}, {"native", "c d"}}); err != nil || !strings.HasSuffix(got, want) {
 		t.Errorf("got %v\n%s\nwant the rows\n%s", err, got, want)
 	}
@@ -116,49 +129,65 @@ func TestSpliceNeedsItsMarkers(t *testing.T) {
 	}
 }
 
-func TestHeadlinesAreRatesAgainstThePeerOfThePage(t *testing.T) {
-	r := load(t, os.DirFS("../.."))
-	b, l, err := results(r.Contests).find("screen-past-new/best")
+// setAdvantage makes Kamaitachi so many times better than the peer of a ratio, give or take 0.2.
+func setAdvantage(t *testing.T, run *compare.Report, id string, advantage float64) (*compare.ContestResult, *compare.LineResult) {
+	t.Helper()
+	b, l, err := results(run.Contests).find(id)
 	if err != nil {
 		t.Fatal(err)
 	}
-	side(b, subject).ServerCPU.Median = 250
-	side(b, l.Peer).ServerCPU.Median = 125
-	for _, lang := range []language{english, chinese} {
-		if got, err := headlineTable(r, lang); err != nil || !strings.Contains(got, "| 4,000 | "+l.Peer+": 8,000 |") {
-			t.Errorf("%v\n%s", err, got)
+	l.AtMost = false
+	l.Figure = bench.Spread{Median: advantage, Min: advantage - 0.2, Max: advantage + 0.2, Rounds: 5}
+	l.Verdict, l.Why = compare.Failed, "misses the floor by 50.0 %"
+	return b, l
+}
+
+func TestAHeadlineShowsEachLossWithItsSize(t *testing.T) {
+	run := load(t, os.DirFS("../.."))
+	b, _ := setAdvantage(t, run, "app-past/polars", 2)
+	setAdvantage(t, run, "app-past/numpy", 0.25)
+	for label, microseconds := range map[string]float64{subject: 1_000, "polars": 2_000, "NumPy": 250} {
+		side(b, label).ServerCPU.Median = microseconds
+	}
+	for lang, verdicts := range (translated{"2.00× better<br>**4.00× worse**", "领先 2.00 倍<br>**落后 4.00 倍**"}) {
+		want := "| 1,000 | polars: 2,000<br>NumPy: 250 | " + verdicts + " |"
+		if got, err := headlineTable(run, language(lang)); err != nil || !strings.Contains(got, want) {
+			t.Errorf("want %q: %v\n%s", want, err, got)
 		}
 	}
 }
 
-func TestLossesFollowTheReports(t *testing.T) {
-	all := results(load(t, os.DirFS("../..")).Contests)
-	_, l, err := all.find("screen-past-new/best")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for peerOverOurs, listed := range map[float64]bool{0.5: true, 0.9: false, 2: false} {
-		l.Figure = bench.Spread{Median: peerOverOurs, Min: peerOverOurs - 0.2, Max: peerOverOurs + 0.2, Rounds: 5}
-		l.Verdict, l.Why = compare.Failed, "misses the floor by 50.0 %"
-		if got, err := losses(all, english); err != nil || strings.Contains(got, "screen at a new past date") != listed {
-			t.Errorf("the peer takes %v times our CPU: %v\n%s", peerOverOurs, err, got)
+func TestOtherLossesFollowTheReports(t *testing.T) {
+	for advantage, listed := range map[float64]bool{0.001: true, 0.9: false, 2: false} {
+		run := load(t, os.DirFS("../.."))
+		setAdvantage(t, run, "writes/etcd", advantage)
+		losses, err := otherLosses(run)
+		if err != nil {
+			t.Fatal(err)
+		}
+		bars, err := chartBars(run, losses)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for text, loss := range map[string]string{
+			lossTable(losses): "`writes`", lossSentence(losses, english): " to 1,000 times worse", speed(bars): "1,000× worse",
+		} {
+			if strings.Contains(text, loss) != listed {
+				t.Errorf("at an advantage of %v, the presence of %q must be %v:\n%s", advantage, loss, listed, text)
+			}
 		}
 	}
 }
 
-func TestLossesAgainstNumPyAreListed(t *testing.T) {
-	lost := func(id, peer string) *compare.LineResult {
-		return &compare.LineResult{ID: id, Peer: peer, AtMost: true, Figure: bench.Spread{Median: 2, Rounds: 5}}
-	}
-	lines := []*compare.LineResult{lost("screen-newest/numpy", "NumPy"), lost("app-screener/polars", "polars"), lost("app-screener/numpy", "NumPy")}
-	all := append(results{{Lines: lines}}, load(t, os.DirFS("../..")).Contests...)
-	for _, want := range []string{"A screen takes more CPU than in NumPy", "screener over HTTP takes more CPU than in polars or NumPy."} {
-		if got, err := losses(all, english); err != nil || strings.Count(got, want) != 1 {
-			t.Errorf("want %q once: %v\n%s", want, err, got)
+func TestAPeerThatDidNotRunCannotHideALoss(t *testing.T) {
+	for _, id := range []string{"app-past/numpy", "screen-groups/numpy"} {
+		run := load(t, os.DirFS("../.."))
+		_, l := setAdvantage(t, run, id, 0.5)
+		l.Figure, l.Verdict = bench.Spread{}, compare.NotMeasured
+		_, tableErr := headlineTable(run, english)
+		_, lossesErr := otherLosses(run)
+		if err := errors.Join(tableErr, lossesErr); err == nil || !strings.Contains(err.Error(), id) {
+			t.Errorf("without %s: %v", id, err)
 		}
-	}
-	lines[0].Figure, lines[0].Verdict = bench.Spread{}, compare.NotMeasured
-	if _, err := losses(all, english); err == nil {
-		t.Error("a run without NumPy hides its loss")
 	}
 }

@@ -20,11 +20,17 @@ func valid(l *compare.LineResult) bool {
 // results are benchmarks of one or more reports.
 type results []*compare.ContestResult
 
-// find returns the ratio with an ID or its successor, and its benchmark. The ratio must be valid,
-// and so must the ratios against each of its peers, because the documents claim to show the best
-// peer.
+// benchmark returns the benchmark with a name, or nil.
+func (r results) benchmark(name string) *compare.ContestResult {
+	if i := slices.IndexFunc(r, func(b *compare.ContestResult) bool { return b.ID == name }); i >= 0 {
+		return r[i]
+	}
+	return nil
+}
+
+// find returns the ratio with an ID, and its benchmark. The ratio must be valid, and so must the
+// ratios against each of its peers, because the documents claim to show the best peer.
 func (r results) find(id string) (*compare.ContestResult, *compare.LineResult, error) {
-	id = r.current(id)
 	for _, b := range r {
 		i := slices.IndexFunc(b.Lines, func(l *compare.LineResult) bool { return l.ID == id })
 		if i < 0 {
@@ -58,15 +64,26 @@ func median(s *compare.SideResult, figure string) float64 {
 	return bench.SpreadOf(s.Rounds[figure]).Median
 }
 
-// advantage returns how many times better Kamaitachi is than the peer. Below 1, it loses.
-func advantage(l *compare.LineResult) float64 {
-	if l.AtMost {
-		return 1 / l.Figure.Median
-	}
-	return l.Figure.Median
+// isPeer reports whether the other side of a ratio is another system. Otherwise it is an older
+// build, Kamaitachi under another condition, or a transport that does no work.
+func isPeer(run *compare.Report, l *compare.LineResult) bool {
+	return slices.ContainsFunc(run.Programs, func(p compare.Program) bool { return strings.HasPrefix(l.Peer, p.Name) })
 }
 
-// aboutEqual reports whether each side has won or tied in some round.
-func aboutEqual(l *compare.LineResult) bool { return l.Figure.Min <= 1 && 1 <= l.Figure.Max }
-
-func loses(l *compare.LineResult) bool { return advantage(l) < 1 && !aboutEqual(l) }
+// peerRatios returns the ratios of a benchmark against the best other systems. Each ratio that
+// resultsPage shows must be valid, because a peer that did not run is not among the programs.
+func peerRatios(run *compare.Report, b *compare.ContestResult) ([]*compare.LineResult, error) {
+	if !isPublished(b) {
+		return nil, nil
+	}
+	var ratios []*compare.LineResult
+	for _, l := range shownRatios(b) {
+		if _, _, err := (results{b}).find(l.ID); err != nil {
+			return nil, err
+		}
+		if isPeer(run, l) {
+			ratios = append(ratios, l)
+		}
+	}
+	return ratios, nil
+}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -24,23 +23,30 @@ const (
 	noRequests = "none"
 )
 
-// pageTables are the rows of benchmarksPage, by the marker of their table. The other benchmarks
-// only guard against regressions.
+// pageTables are the rows of resultsPage, by the marker of their table. The other benchmarks only
+// guard against regressions.
 var pageTables = map[string][]rows{
 	"scenarios": {
 		{pipelined, "period recent ranking as-of ranking-computed ranking-pinned ranking-latency"},
 		{native, "ranking-connections"},
 		{plainHTTP, "period-http recent-http ranking-http as-of-http"},
 	},
+	"day": {
+		{plainHTTP, "day-screener day-mix-quiet day-mix day-mix-busy day-latency day-period day-gateway"},
+		{httpPush, "day-live day-live-busy"},
+		{noRequests, "day-memory"},
+	},
+	"library": {{plainHTTP, "library-pe library-return library-rsi"}},
 	"application": {
 		{plainHTTP, "app-screener app-sectors app-filters app-repeated app-past app-adjusted app-chart"},
 		{plainHTTP, "app-tick-rsi app-tick-macd app-tick-volatility app-tick-beta"},
 		{httpPush, "app-watch"},
 	},
-	"screens": {{sharedSDK, "screen-newest screen-periods screen-groups screen-past windows-newest"}},
+	"screens": {{sharedSDK, "screen-newest screen-periods screen-groups screen-past"}},
 	"past": {
 		{sharedSDK, "screen-past-new screen-past-periods screen-past-daily"},
 		{native, "screen-past-first windows-past"},
+		{sharedSDK, "windows-newest"},
 	},
 	"gateways": {{pipelined, "gateway-native"}, {plainHTTP, "gateway-http app-gateway-watchlist app-gateway-chart"}},
 	"trading": {
@@ -53,19 +59,24 @@ var pageTables = map[string][]rows{
 	"shards":   {{batches, "split-history"}, {sharedSDK, "split-window split-screen split-screen-universe"}},
 }
 
-// checkPeersAreShown keeps a loss from leaving the page.
-func checkPeersAreShown(r *compare.Report) error {
-	var shown []string
-	for _, table := range append(slices.Collect(maps.Values(pageTables)), dayTable) {
+// isPublished reports whether resultsPage has a row for a benchmark.
+func isPublished(b *compare.ContestResult) bool {
+	for _, table := range pageTables {
 		for _, some := range table {
-			shown = append(shown, strings.Fields(some.names)...)
+			if slices.Contains(strings.Fields(some.names), b.ID) {
+				return true
+			}
 		}
 	}
-	for _, b := range r.Contests {
-		for _, p := range r.Programs {
-			isPeer := func(l *compare.LineResult) bool { return strings.HasPrefix(l.Peer, p.Name) }
-			if slices.ContainsFunc(b.Lines, isPeer) && !slices.Contains(shown, b.ID) {
-				return fmt.Errorf("%s is measured against %s, so pageTables must list it", b.ID, p.Name)
+	return false
+}
+
+// checkPeersAreShown keeps a loss from leaving the page.
+func checkPeersAreShown(run *compare.Report) error {
+	for _, b := range run.Contests {
+		for _, l := range b.Lines {
+			if isPeer(run, l) && !isPublished(b) {
+				return fmt.Errorf("%s is measured against %s, so pageTables must list it", b.ID, l.Peer)
 			}
 		}
 	}

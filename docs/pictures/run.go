@@ -17,11 +17,10 @@ const (
 	maxRun = 90 * time.Minute
 )
 
-// loadRun joins the reports of `make bench-all`, except dayReport and libraryReport. They must be
-// one run of one clean commit.
+// loadRun joins the reports of `make bench-all`. They must be one run of one clean commit.
 func loadRun(repository fs.FS) (run *compare.Report, _ error) {
 	paths, _ := fs.Glob(repository, reportPattern) // the pattern is valid
-	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return path == dayReport || path == libraryReport }) {
+	for _, path := range paths {
 		r, err := loadReport(repository, path)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
@@ -59,6 +58,8 @@ func loadReport(repository fs.FS, path string) (*compare.Report, error) {
 		return nil, fmt.Errorf("the report has no version or CPU")
 	case strings.Contains(r.Version, "dirty"):
 		return nil, fmt.Errorf("version %s has uncommitted changes", r.Version)
+	case r.Subjects != headlineSubjects || r.Scale != 1:
+		return nil, fmt.Errorf("the documents describe the default -subjects and -scale, but the report has %d and %v", r.Subjects, r.Scale)
 	}
 	return r, nil
 }

@@ -27,12 +27,9 @@ func title(b *compare.ContestResult) string { return "`" + b.ID + "`: " + b.What
 // resultTable returns the values and ratios of some benchmarks.
 func resultTable(all results, table []rows) (string, error) {
 	t := benchfmt.NewTable(benchfmt.Left("Benchmark", "Protocol", "Cached"), benchfmt.Right("Rate", "p99"), benchfmt.Left("Measure"), benchfmt.Right("Ours"),
-		benchfmt.Left("Against"), benchfmt.Right("Ratio"), benchfmt.Left("Range"))
+		benchfmt.Left("Against", "Result", "Range"))
 	for _, some := range table {
 		for name := range strings.FieldsSeq(some.names) {
-			if all.current(name) != name {
-				continue
-			}
 			b := all.benchmark(name)
 			if b == nil {
 				return "", fmt.Errorf("the reports have no measurement of %s", name)
@@ -60,11 +57,11 @@ func addResults(t *benchfmt.Table, b *compare.ContestResult, protocol string) er
 		case value == nil:
 			return fmt.Errorf("%s has the unknown metric %q", l.ID, l.Metric)
 		case isOtherBuild(l.Peer):
-			t.Row(append(head, measure(l), value(own))...)
+			t.Row(append(head, l.Metric, value(own))...)
 		default:
-			ratio, extremes := ratioTexts(l)
-			if t.Row(append(head, measure(l), value(own), l.Peer+": "+value(side(b, l.Peer)), ratio, extremes)...); loses(l) {
-				t.Emphasize("Ratio")
+			t.Row(append(head, l.Metric, value(own), l.Peer+": "+value(side(b, l.Peer)), verdict(l, english), roundRange(l))...)
+			if loses(l) {
+				t.Emphasize("Result")
 			}
 		}
 		clear(head)
@@ -83,27 +80,6 @@ func shownRatios(b *compare.ContestResult) []*compare.LineResult {
 		return b.Lines[len(b.Lines)-1:]
 	}
 	return slices.CompactFunc(shown, func(a, b *compare.LineResult) bool { return a.Metric == b.Metric && a.Peer == b.Peer })
-}
-
-// measure names the metric, with an arrow in the better direction.
-func measure(l *compare.LineResult) string {
-	if l.AtMost != l.Inverse {
-		return l.Metric + " ↓"
-	}
-	return l.Metric + " ↑"
-}
-
-// ratioTexts returns the median and the range of a ratio, always with our side as the numerator.
-func ratioTexts(l *compare.LineResult) (ratio, extremes string) {
-	middle, low, high := l.Figure.Median, l.Figure.Min, l.Figure.Max
-	if l.Inverse {
-		middle, low, high = 1/middle, 1/high, 1/low
-	}
-	ratio = benchfmt.Rounded(middle)
-	if aboutEqual(l) {
-		ratio = "about equal (" + ratio + ")"
-	}
-	return ratio, benchfmt.Rounded(low) + "–" + benchfmt.Rounded(high)
 }
 
 // screenRatios are the screens that also run in databases.
