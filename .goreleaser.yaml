@@ -4,7 +4,7 @@ project_name: kamaitachi
 dist: bin/release
 
 before:
-  hooks: [scripts/licenses.sh bin/THIRD_PARTY_LICENSES]
+  hooks: [scripts/licenses.sh bin/THIRD_PARTY_LICENSES, scripts/manual.sh bin/manual]
 
 builds:
   - id: kamaitachi # everything in one program
@@ -32,7 +32,7 @@ archives:
     formats: [tar.gz]
     format_overrides: [{goos: windows, formats: [zip]}]
     wrap_in_directory: true
-    files: [LICENSE, NOTICE, {src: bin/THIRD_PARTY_LICENSES, strip_parent: true}, README.md, CHANGELOG.md,
+    files: [LICENSE, NOTICE, {src: bin/THIRD_PARTY_LICENSES, strip_parent: true}, {src: "bin/manual/**/*", dst: .},
       conf/*.ini, deploy/prometheus/*, deploy/grafana/*]
 
 nfpms:
@@ -53,7 +53,7 @@ nfpms:
       - {src: deploy/package/sysusers.conf, dst: /usr/lib/sysusers.d/kamaitachi.conf, file_info: {mode: 0644}}
       - {src: deploy/package/node.ini, dst: /etc/kamaitachi/node.ini, type: config|noreplace, file_info: {mode: 0644}}
       - {src: deploy/package/gateway.ini, dst: /etc/kamaitachi/gateway.ini, type: config|noreplace, file_info: {mode: 0644}}
-      - {src: README.md, dst: /usr/share/doc/kamaitachi/README.md, file_info: {mode: 0644}}
+      - {src: bin/manual, dst: /usr/share/doc/kamaitachi, type: tree}
       - {src: LICENSE, dst: /usr/share/doc/kamaitachi/copyright, file_info: {mode: 0644}}
       - {src: NOTICE, dst: /usr/share/doc/kamaitachi/NOTICE, file_info: {mode: 0644}}
       - {src: bin/THIRD_PARTY_LICENSES, dst: /usr/share/doc/kamaitachi/THIRD_PARTY_LICENSES, file_info: {mode: 0644}}

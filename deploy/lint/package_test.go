@@ -78,6 +78,7 @@ func packages(t *testing.T) map[string]string {
 func TestPackageInstallsAndStarts(t *testing.T) {
 	all := packages(t)
 	checkPackagedLicenses(t, all)
+	checkPackagedManual(t, all)
 	deb := all["deb"]
 	for line := range strings.Lines(run(t, "dpkg-deb", "--contents", deb)) {
 		words := strings.Fields(line)

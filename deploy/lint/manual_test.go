@@ -1,0 +1,44 @@
+package lint
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// citedPage matches the path of a page in the text of a program, where strings have no separator.
+var citedPage = regexp.MustCompile(`docs/(?:[a-z]+/)*[a-z-]+(?:\.zh)?\.md|protocol/SPEC\.md|deploy/README\.md`)
+
+// checkPackagedManual checks that the packages contain each page that the program cites.
+func checkPackagedManual(t *testing.T, packages map[string]string) {
+	t.Helper()
+	root, rpm := t.TempDir(), readText(t, packages["rpm"])
+	run(t, "dpkg-deb", "--extract", packages["deb"], root)
+	cited := citedPage.FindAllString(readText(t, root, "usr/bin/kamaitachi"), -1)
+	slices.Sort(cited)
+	cited = slices.Compact(cited)
+	if len(cited) < 10 {
+		t.Errorf("the program cites only %q", cited)
+	}
+	for _, page := range append(cited, "README.md", "CHANGELOG.md", "docs/pictures/cluster.svg") {
+		if _, err := os.Stat(filepath.Join(root, "usr/share/doc/kamaitachi", page)); err != nil {
+			t.Errorf("the Debian package lacks %s: %v", page, err)
+		}
+		if !strings.Contains(rpm, "\x00"+filepath.Base(page)+"\x00") {
+			t.Errorf("the RPM lacks %s", page)
+		}
+	}
+}
+
+// Only goreleaser can build an archive, so this test reads the recipe.
+func TestArchivesContainTheManualOfThePackages(t *testing.T) {
+	for _, archive := range readRelease(t).Archives {
+		if !strings.Contains(fmt.Sprint(archive.Files), "map[dst:. src:bin/manual/**/*]") {
+			t.Errorf("an archive has only %v", archive.Files)
+		}
+	}
+}
