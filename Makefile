@@ -52,6 +52,7 @@ CACHE    ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/kamaitachi
 SERVERS  ?= $(CACHE)/servers
 SEAWEED  ?= $(CACHE)/seaweedfs
 FRAMES   ?= $(CACHE)/frames
+MKDOCS   ?= $(CACHE)/mkdocs
 export PATH := $(SERVERS):$(PATH):$(SEAWEED)/bin
 
 .DEFAULT_GOAL := help
@@ -113,6 +114,10 @@ test-slow: ## what make test-all runs and make test does not
 
 docs-test: ## run the commands of the README and the docs in a fresh copy of the source
 	$(SUM) --packages ./cmd/internal/e2e/manual -- $(TESTFLAGS)
+
+.PHONY: site
+site: ## the manual as a searchable site, in bin/site; micromamba installs MkDocs Material into MKDOCS
+	scripts/site.sh '$(MKDOCS)'
 
 python-test: program ## test the Python client against real nodes; needs pandas (PYTHON=python3)
 	scripts/leftovers.sh env PYTHONDONTWRITEBYTECODE=1 $(PYTHON) -m unittest discover -t clients/python -s clients/python/tests
@@ -284,7 +289,7 @@ COMPARE    = $(if $(AGAINST),other=$$(scripts/other-build.sh '$(AGAINST)') &&) $
 bench-peers: ## install the peers of the benchmarks, from Debian and conda-forge
 	scripts/bench-peers.sh '$(PEERS)'
 
-bench-all: program nats-server ## every benchmark and floor, within 100 minutes; rewrites docs/benchmarks.md and the READMEs' tables
+bench-all: program nats-server ## every benchmark and floor, within 100 minutes; rewrites the published results
 	$(WITH_PEERS) scripts/bench-all.sh $(ARGS)
 
 bench: program ## this build against its peers, in about 12 minutes (AGAINST=42ef8975 judges the floors)
