@@ -146,7 +146,7 @@ func (c *checkout) shell(script string) *exec.Cmd {
 	cmd.Dir = c.dir
 	cmd.Env = append(os.Environ(), "CLUSTER_UNTIL_INPUT_ENDS=1", "GOFLAGS=-trimpath -buildvcs=false -ldflags=-w", "CGO_ENABLED=0",
 		"PATH="+filepath.Join(c.dir, "bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
-	if addr := c.words(defaultAddress); addr != defaultAddress && asksDefault.MatchString(script) {
+	if addr := c.words(defaultAddress); addr != defaultAddress && !asksEtcd.MatchString(script) {
 		cmd.Env = append(cmd.Env, "KAMAITACHI_ADDR="+addr)
 	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -154,11 +154,13 @@ func (c *checkout) shell(script string) *exec.Cmd {
 	return cmd
 }
 
-// defaultAddress is what commands ask without -addr, and asksDefault matches those of them that do
-// not ask etcd first.
+// defaultAddress is where commands connect without -addr. If the checkout uses other ports, it may
+// be a developer's own node, which no command of the docs must reach.
 const defaultAddress = "127.0.0.1:7080"
 
-var asksDefault = regexp.MustCompile(`kamaitachi (?:catalog|explain|export|import|panel|query|screen|shell) `)
+// asksEtcd matches the commands that find a cluster through the configuration in conf/, whose
+// ports are those of the checkout.
+var asksEtcd = regexp.MustCompile(`kamaitachi (?:cancel|member|status|top)\b`)
 
 // clear stops all that runs, and deletes its data.
 func (c *checkout) clear(t *testing.T) {
