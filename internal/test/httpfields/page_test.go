@@ -245,11 +245,11 @@ func (p *page) table(heading string, fields []field, inRequest bool) {
 	}
 	var lines, brief []string
 	for _, row := range rows {
-		lines = append(lines, fmt.Sprintf("|%s|%s|%s|", row.name, row.typeText, row.description))
+		lines = append(lines, fmt.Sprintf("| %s | %s | %s |", row.name, row.typeText, row.description))
 		brief = append(brief, fmt.Sprintf("%s (%s)", row.name, row.typeText))
 	}
 	if slices.ContainsFunc(rows, func(row field) bool { return row.description != "" }) {
-		p.paragraph("|" + heading + "|Type|Description|\n|---|---|---|\n" + strings.Join(lines, "\n"))
+		p.paragraph("| " + heading + " | Type | Description |\n| --- | --- | --- |\n" + strings.Join(lines, "\n"))
 	} else if len(rows) > 0 {
 		p.paragraph("Fields: " + strings.Join(brief, "; ") + ".")
 	}

@@ -25,17 +25,39 @@ type page struct {
 // has left, unless it is fresh.
 var pages = []page{
 	{"README.md", 4, true},
-	{"docs/guides/command-line.md", 16, true}, {"docs/reference/http-api.md", 2, false}, {"docs/operate/security.md", 3, false},
 	{"docs/start/quickstart.md", 14, true}, {"docs/legacy/migration.md", 2, false},
-	{"clients/python/README.md", 2, true}, {"docs/guides/formulas.md", 17, true}, {"docs/guides/check.md", 2, true},
-	{"docs/reference/queries.md", 2, false}, {"docs/start/concepts.md", 3, false}, {"docs/guides/markets.md", 27, true},
-	{"docs/guides/library.md", 9, true},
-	{"docs/legacy/manual.md", 37, true}, {"docs/operate/cluster.md", 8, true}, {"docs/operate/sizing.md", 1, true},
-	{"docs/operate/backup.md", 15, true}, {"docs/guides/deleting.md", 10, true}, {"docs/operate/recovery.md", 27, true},
-	{"docs/guides/importing.md", 21, true}, {"docs/reference/import-options.md", 23, true}, {"docs/guides/exporting.md", 9, true},
-	{"docs/guides/applications.md", 3, true}, {"docs/reference/dates.md", 5, true},
-	{"docs/guides/us-stocks.md", 8, true},
+	{"clients/python/README.md", 2, true},
+
 	{"docs/guides/a-shares.zh.md", 14, true},
+	{"docs/guides/applications.md", 3, true},
+	{"docs/guides/check.md", 3, true},
+	{"docs/reference/notices.md", 1, false}, {"docs/reference/watches.md", 1, false}, {"docs/start/concepts.md", 3, false},
+	{"docs/guides/command-line.md", 5, true},
+	{"docs/guides/deleting.md", 8, true},
+	{"docs/guides/exporting.md", 8, true},
+	{"docs/guides/formulas.md", 18, true},
+	{"docs/guides/importing.md", 22, true},
+	{"docs/guides/library.md", 9, true},
+	{"docs/guides/markets.md", 31, true},
+	{"docs/guides/us-stocks.md", 8, true},
+
+	{"docs/reference/dates.md", 5, true},
+	{"docs/reference/expressions.md", 1, true},
+	{"docs/reference/http-api.md", 3, true}, {"docs/operate/security.md", 4, false},
+	{"docs/reference/import-options.md", 22, true},
+	{"docs/reference/queries.md", 13, true},
+
+	{"docs/legacy/manual.md", 37, true},
+	{"docs/operate/backup.md", 16, true},
+	{"docs/operate/cluster.md", 5, true},
+	{"docs/operate/recovery.md", 35, true},
+	{"docs/operate/sizing.md", 1, true},
+
+	{"docs/internals/spec/backup.md", 15, true},
+	{"docs/internals/spec/checks.md", 6, true},
+	{"docs/internals/spec/cluster.md", 8, true},
+	{"docs/internals/spec/command-line.md", 11, true},
+	{"docs/internals/spec/recovery.md", 27, true},
 }
 
 // only has some pages run while they are written.
