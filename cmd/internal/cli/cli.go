@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/functionhelp"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/daemon"
 	"github.com/kamaitachi/kamaitachi/internal/sys/shutdown"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
@@ -34,7 +35,9 @@ PostgreSQL or MySQL, computes each result on request, and pushes changes as pric
 kamaitachi help COMMAND, or COMMAND -h, shows examples and flags. Commands that query a node take
 its address from the environment variable ` + addrVariable + ` unless -addr is given.
 The examples of a command run in order on kamaitachi node -sample, unless they start servers or say
-what else they need.`,
+what else they need.
+
+kamaitachi help functions lists the functions of expressions, and help FUNCTION explains one.`,
 	Examples: `
   kamaitachi demo -live     # a fictional market with moving prices, and a web console
   kamaitachi node -sample   # a node with real SEC filings; then, in a second terminal:
@@ -53,6 +56,7 @@ func Root(s Streams, more ...*cobra.Command) *cobra.Command {
 		return command.ErrUsage
 	}
 	command.ShowVersion(root, "kamaitachi "+s.Version)
+	command.AddGlossary(root, functionhelp.Glossary())
 	l := link{Streams: s}
 	command.AddSection(root, serverSection, demoCommand(s), nodeCommand(s), gatewayCommand(s), clusterCommand(s))
 	command.AddSection(root, "load and manage data", feedCommand(s), importCommand(s), exportCommand(s), checkCommand(l), catalogCommand(l),

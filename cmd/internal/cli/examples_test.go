@@ -55,15 +55,20 @@ func TestHelpExamplesParse(t *testing.T) {
 			t.Errorf("%s has no example", page.CommandPath())
 		}
 		for _, call := range calls {
-			var args []string
-			for _, word := range exampleWord.FindAllStringSubmatch(call[1], -1) {
-				args = append(args, strings.Join(word[1:], ""))
-			}
+			args := exampleArgs(call[1])
 			if _, err := command.Execute(t.Context(), inertRoot(), args, Streams{Out: io.Discard, Err: io.Discard}); err != nil {
 				t.Errorf("kamaitachi %s: %v", call[1], err)
 			}
 		}
 	}
+}
+
+// exampleArgs splits the arguments of an example as a shell does.
+func exampleArgs(text string) (args []string) {
+	for _, word := range exampleWord.FindAllStringSubmatch(text, -1) {
+		args = append(args, strings.Join(word[1:], ""))
+	}
+	return args
 }
 
 // inertRoot returns a command line that checks commands, flags and arguments, and does nothing.

@@ -29,7 +29,10 @@ stats -h
 \quit
 not reached`, `
 \help
-help groups`, `
+help groups
+help TTM()
+\help functions cagr
+help zscroe`, `
 topics -o csv
 screen 'profit > 0 and revenu > 1'
 tables`, `-keep-going

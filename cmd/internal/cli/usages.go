@@ -199,7 +199,8 @@ const catalogExamples = `
 var screenText = command.Text{
 	Name: "screen", Args: "[CONDITION] [flags]", Short: "find the subjects that satisfy a condition, ranked, with computed columns",
 	Long: "Finds the subjects that satisfy a condition at a point in time. docs/reference/expressions.md describes the language of conditions " +
-		"and columns.\nNotices, which warn of a result that is probably not what was meant, go to standard error.",
+		"and columns.\nkamaitachi help functions lists the functions of that language.\n" +
+		"Notices, which warn of a result that is probably not what was meant, go to standard error.",
 	FlagGroups: queryGroups,
 	Examples: `
   kamaitachi screen 'yoy(operating_revenue) > 20% and net_margin > 10%' -topic us_listed -columns revenue_ttm -sort revenue_ttm -limit 20

@@ -32,7 +32,7 @@ func TestEveryFunctionHasAValidExampleAndIsDocumented(t *testing.T) {
 	}
 	for name, rows := range functions {
 		if !regexp.MustCompile("`" + name + "[(`]").Match(manual) {
-			t.Errorf("docs/reference/expressions.md lacks %s", name)
+			t.Errorf("docs/reference/expressions.md lacks %s: see cmd/internal/cli/functionhelp", name)
 		}
 		for _, f := range rows {
 			if tree, err := Parse(strings.Replace(f.example, ", ...", "", 1)); err != nil || tree.root.fn != f {

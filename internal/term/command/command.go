@@ -128,7 +128,9 @@ func Main(ctx context.Context, root *cobra.Command, args []string, s Streams) in
 func Execute(ctx context.Context, root *cobra.Command, args []string, s Streams) (*cobra.Command, error) {
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.CompletionOptions.DisableDefaultCmd = true
-	root.SetHelpCommand(helpCommand())
+	if root.Annotations[ownHelp] == "" {
+		root.SetHelpCommand(helpCommand())
+	}
 	root.SetHelpFunc(printHelp)
 	root.SetFlagErrorFunc(flagError)
 	if s.In != nil {

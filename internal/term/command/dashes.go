@@ -68,9 +68,14 @@ func checkArgs(c *cobra.Command, most int, args []string) error {
 	}
 	hint := suggest.Hint(args[0], namesOf(subs))
 	if !c.HasParent() {
-		return UsageError("unknown command %q%s; %s help lists the commands", args[0], hint, c.Name())
+		return unknownCommand(c, args[0], hint)
 	}
 	return UsageError("unknown %s %q: want one of %s%s", c.Name(), args[0], names(subs), hint)
+}
+
+// unknownCommand returns the error for a name that is no command of root. hint may be empty.
+func unknownCommand(root *cobra.Command, name, hint string) error {
+	return UsageError("unknown command %q%s; %s help lists the commands", name, hint, root.Name())
 }
 
 // available returns the subcommands that help shows.

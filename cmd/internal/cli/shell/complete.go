@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/functionhelp"
 	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
@@ -85,10 +86,13 @@ func (c *completion) ofOwn(ctx context.Context, args []string) (from int, found 
 	case args[0] == `timing` && at == 1:
 		return c.plain([]string{"on", "off"})
 	case args[0] == `help` && at == 1:
+		found = functionhelp.Glossary().Completions(nil, c.text)
 		for _, sub := range c.root.Commands() {
 			found = append(found, sub.Name())
 		}
 		return c.plain(found)
+	case args[0] == `help` && at > 1:
+		return c.plain(functionhelp.Glossary().Completions(args[1:at], c.text))
 	case (args[0] == `explain` || args[0] == `spark`) && at == 1:
 		return c.plain(c.names.subjects(ctx, c.text))
 	case args[0] == `spark` && at == 2:

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/functionhelp"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -47,7 +48,7 @@ func ownCommands() []ownCommand {
 		{"numbers", "[STYLE]", "show the numbers of tables as " + strings.Join(NumberStyles, ", "), 1, (*shell).setNumbers},
 		{"output", "[FILE]", "write the next result to a file, in the format of its extension", 1, (*shell).setOutput},
 		{"timing", "[on|off]", "show how long each query takes", 1, (*shell).setTiming},
-		{"help", "[COMMAND]", "show the commands, or one with its flags", 1, func(s *shell, ctx context.Context, args []string) error { return s.help(ctx, args) }},
+		{"help", "[COMMAND|FUNCTION]", `explain a command or a function; \help functions lists the functions`, 2, (*shell).help},
 		{"quit", "", "exit the shell, as Ctrl-D does", 0, func(*shell, context.Context, []string) error { return errQuit }},
 	}
 }
@@ -84,14 +85,18 @@ func (s *shell) own(ctx context.Context, line string) error {
 	return all[i].run(s, ctx, args)
 }
 
-// help lists the commands, or shows the flags of one.
+// help lists the commands or the functions, or explains one of them.
 func (s *shell) help(ctx context.Context, args []string) error {
 	root, out := s.root(s.o.Streams, s.format), s.o.Streams.Out
 	if len(args) > 0 && !strings.HasPrefix(args[0], `\`) {
-		if err := known(root, args[0]); err != nil {
-			return err
+		functions := functionhelp.Glossary()
+		if !functions.Has(args[0]) {
+			if err := known(root, args[0], functions.Words()...); err != nil {
+				return err
+			}
 		}
-		_, err := command.Execute(ctx, root, []string{args[0], "-h"}, s.o.Streams)
+		command.AddGlossary(root, functions)
+		_, err := command.Execute(ctx, root, append([]string{"help"}, args...), s.o.Streams)
 		return err
 	}
 	fmt.Fprintln(out, `Queries, which take the flags of the kamaitachi commands of the same name (\help COMMAND):`)

@@ -203,8 +203,9 @@ func (s *shell) root(streams command.Streams, format string) *cobra.Command {
 	return root
 }
 
-// known returns an error unless root has a command of this name.
-func known(root *cobra.Command, name string) error {
+// known returns an error unless root has a command of this name. The error suggests a similar name
+// among the commands and the others.
+func known(root *cobra.Command, name string, others ...string) error {
 	var all []string
 	for _, c := range root.Commands() {
 		all = append(all, c.Name())
@@ -212,7 +213,7 @@ func known(root *cobra.Command, name string) error {
 	if slices.Contains(all, name) {
 		return nil
 	}
-	return command.UsageError(`unknown command %q%s; \help lists the commands`, name, suggest.Hint(name, slices.Values(all)))
+	return command.UsageError(`unknown command %q%s; \help lists the commands`, name, suggest.Hint(name, slices.Values(append(all, others...))))
 }
 
 // described is an error with more text than its own.

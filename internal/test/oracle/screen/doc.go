@@ -1,6 +1,7 @@
 // Package screen is the reference for the expressions of screens: a parser and an evaluator of its
-// own, written from docs/reference/expressions.md alone. It recomputes every window at every step,
-// subject by subject, so that each line can be checked against the sentence that it follows.
+// own, written only from docs/internals/spec/expressions.md and docs/reference/expressions.md. It
+// recomputes every window at every step, subject by subject, so that each line can be checked
+// against the sentence that it follows.
 //
 // Results that the specification defines only up to rounding are of type Near, which carries the
 // allowed error through later operations.

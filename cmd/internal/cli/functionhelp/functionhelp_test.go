@@ -1,0 +1,142 @@
+package functionhelp
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
+)
+
+var update = flag.Bool("update", false, "write the tables of functions into the docs")
+
+const (
+	repository = "../../../../"
+	specPage   = "docs/internals/spec/expressions.md"
+
+	// tableStart and tableEnd enclose the table of a group in a page.
+	tableStart = "<!-- %s: go test ./cmd/internal/cli/functionhelp -update -->\n\n"
+	tableEnd   = "\n<!-- end -->\n"
+
+	tagSignature  = `tag("kind")`
+	dateSignature = "date(tag)"
+)
+
+func TestEveryFunctionIsDescribedOnce(t *testing.T) {
+	described := map[string]int{}
+	for _, g := range groups {
+		for _, f := range g.functions {
+			described[f.signature]++
+			if f.summary == "" || strings.HasSuffix(f.summary, ".") || f.details != "" && !strings.HasSuffix(f.details, ".") {
+				t.Errorf("%s needs a summary without a period, and details with one", f.signature)
+			}
+		}
+	}
+	delete(described, tagSignature)
+	for _, f := range syntax.Functions() {
+		if described[f.Example] != 1 {
+			t.Errorf("%s is described %d times", f.Example, described[f.Example])
+		}
+		delete(described, f.Example)
+	}
+	for signature := range described {
+		t.Errorf("%s is described, but is not a function", signature)
+	}
+}
+
+// calls reports whether an expression calls the function of a signature.
+func calls(n *syntax.Node, signature string) bool {
+	if n.Fn != nil && n.Fn.Example == signature {
+		return true
+	}
+	return slices.ContainsFunc(n.Args, func(arg *syntax.Node) bool { return calls(arg, signature) })
+}
+
+// A test of package cli runs the examples on a node.
+func TestEveryExampleCallsItsFunction(t *testing.T) {
+	for _, g := range groups {
+		for _, f := range g.functions {
+			if len(f.example.columns) == 0 {
+				t.Fatalf("%s has no example", f.signature)
+			}
+			text := f.example.columns[len(f.example.columns)-1]
+			tree, err := syntax.Parse(text, nil)
+			if err != nil {
+				t.Fatalf("%s: %v", text, err)
+			}
+			// The parser has no call for a tag or a literal date, and no data set has dates in tags.
+			isValue := f.signature == tagSignature || f.signature == dateSignature
+			if !strings.Contains(text, f.name()+"(") || !isValue && !calls(tree.Root, f.signature) {
+				t.Errorf("%s does not call %s", text, f.signature)
+			}
+		}
+	}
+}
+
+func readPage(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(repository + name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestCitedSectionsExist(t *testing.T) {
+	text := readPage(t, page)
+	for _, g := range groups {
+		for _, f := range g.functions {
+			section := cmp.Or(f.section, g.section)
+			if !regexp.MustCompile(`(?im)^#+ ` + strings.ReplaceAll(section, "-", " ") + `$`).MatchString(text) {
+				t.Errorf("%s: %s has no section #%s", f.signature, page, section)
+			}
+		}
+	}
+}
+
+func TestTheReferenceHasTheSummaries(t *testing.T) {
+	checkTables(t, page, func(f function) string {
+		if f.section != "" {
+			return fmt.Sprintf("| [`%s`](#%s) | %s |\n", f.signature, f.section, f.summary)
+		}
+		return fmt.Sprintf("| `%s` | %s |\n", f.signature, f.summary)
+	})
+}
+
+func TestTheSpecificationHasTheDetails(t *testing.T) {
+	checkTables(t, specPage, func(f function) string {
+		return fmt.Sprintf("| `%s` | %s |\n", f.signature, strings.TrimSpace(f.summary+". "+f.details))
+	})
+}
+
+// checkTables checks, or with -update writes, the table of each group in a page.
+func checkTables(t *testing.T, name string, row func(function) string) {
+	t.Helper()
+	got := readPage(t, name)
+	want := got
+	for _, g := range groups {
+		start := fmt.Sprintf(tableStart, g.section)
+		before, rest, _ := strings.Cut(want, start)
+		_, after, found := strings.Cut(rest, tableEnd)
+		if !found {
+			t.Fatalf("%s lacks %q, followed by %q", name, start, tableEnd)
+		}
+		table := "| Function | Result |\n| --- | --- |\n"
+		for _, f := range g.functions {
+			table += row(f)
+		}
+		want = before + start + table + tableEnd + after
+	}
+	if *update {
+		if err := os.WriteFile(repository+name, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	} else if got != want {
+		t.Errorf("%s is out of date: run go test ./cmd/internal/cli/functionhelp -update", name)
+	}
+}
