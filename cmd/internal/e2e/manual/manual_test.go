@@ -42,7 +42,7 @@ var pages = []page{
 	{"docs/guides/us-stocks.md", 8, true},
 
 	{"docs/reference/dates.md", 5, true},
-	{"docs/reference/expressions.md", 1, true},
+	{"docs/reference/expressions.md", 2, true},
 	{"docs/reference/http-api.md", 3, true}, {"docs/operate/security.md", 4, false},
 	{"docs/reference/import-options.md", 22, true},
 	{"docs/reference/queries.md", 13, true},
