@@ -5,7 +5,7 @@ set -euo pipefail
 out=${1:?usage: $0 DIR}
 top=$(cd "$(dirname "$0")/.." && pwd)
 
-if [[ -e $out && (! -e $out/docs/README.md || -e $out/go.mod) ]]; then
+if [[ -e $out && (! -d $out/docs/reference || -e $out/go.mod) ]]; then
 	echo "$0: $out exists, and is not a copy of the manual" >&2
 	exit 1
 fi

@@ -102,7 +102,7 @@ func TestTableShowsLossesAndTiesButNoTargetsOrOlderBuilds(t *testing.T) {
 		{"id": "b", "what": "wins", `+sides+`, "lines": [
 			{"id": "b/best", "metric": "CPU", "peer": "Q", "inverse": true, "figure": {"median": 20, "min": 9.999, "max": 40, "rounds": 5}}]},
 		{"id": "c", "what": "ties", `+sides+`, "lines": [
-			{"id": "c/get", "metric": "CPU", "peer": "P", "at_most": true, "figure": {"median": 1.5, "min": 1, "max": 2, "rounds": 5}}]},
+			{"id": "c/get", "metric": "CPU", "peer": "P", "at_most": true, "figure": {"median": 1.05, "min": 1, "max": 2, "rounds": 5}}]},
 		{"id": "d", "what": "no peer", `+sides+`, "lines": [`+older+`]},
 		{"id": "absent", "lines": [{"id": "absent/x", "metric": "throughput", "peer": "R"}]}]}`))
 	want := "| `a`: loses | HTTP | all |  |  | CPU | 3.00 µs | P: 2.00 µs | **1.50× worse** | 2.00× worse to 1.10× worse |\n" +
@@ -157,8 +157,17 @@ func TestAHeadlineShowsEachLossWithItsSize(t *testing.T) {
 	}
 }
 
+func TestALuckyRoundHidesNoLoss(t *testing.T) {
+	for advantage, want := range map[float64]string{0.85: "1.18× worse", 0.95: "about equal", 1.15: "about equal", 1.25: "1.25× better"} {
+		_, l := setAdvantage(t, load(t, os.DirFS("../..")), "ranking/get", advantage)
+		if got := verdict(l, english); got != want {
+			t.Errorf("at an advantage of %v: got %q, want %q", advantage, got, want)
+		}
+	}
+}
+
 func TestOtherLossesFollowTheReports(t *testing.T) {
-	for advantage, listed := range map[float64]bool{0.001: true, 0.9: false, 2: false} {
+	for advantage, listed := range map[float64]bool{0.001: true, 0.95: false, 2: false} {
 		run := load(t, os.DirFS("../.."))
 		setAdvantage(t, run, "writes/etcd", advantage)
 		losses, err := otherLosses(run)

@@ -25,8 +25,14 @@ func advantageAt(l *compare.LineResult, ratio float64) float64 {
 // advantage returns the advantage in the median round.
 func advantage(l *compare.LineResult) float64 { return advantageAt(l, l.Figure.Median) }
 
-// aboutEqual reports whether each side has won or tied in some round.
-func aboutEqual(l *compare.LineResult) bool { return l.Figure.Min <= 1 && 1 <= l.Figure.Max }
+// clearLoss is the factor from which a loss in the median round counts, whatever other rounds show.
+const clearLoss = 1.1
+
+// aboutEqual reports whether each side has won or tied in some round. One lucky round does not hide
+// a clear loss.
+func aboutEqual(l *compare.LineResult) bool {
+	return l.Figure.Min <= 1 && 1 <= l.Figure.Max && advantage(l) > 1/clearLoss
+}
 
 func loses(l *compare.LineResult) bool { return advantage(l) < 1 && !aboutEqual(l) }
 

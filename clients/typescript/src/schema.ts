@@ -198,7 +198,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** This description */
+        /** The OpenAPI description */
         get: operations["openapi"];
         put?: never;
         post?: never;
@@ -370,7 +370,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** The reports of the subjects that match a criterion, ranked by date */
+        /** Ranks the subjects that have a tag, once for each report date */
         post: operations["select_period"];
         delete?: never;
         options?: never;
@@ -387,7 +387,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** A snapshot of the subjects that match a criterion */
+        /** A snapshot of the subjects that have a tag */
         post: operations["select_snapshot"];
         delete?: never;
         options?: never;
@@ -457,7 +457,7 @@ export interface paths {
         /** The tables with their indicators */
         get: operations["tables"];
         put?: never;
-        /** Creates tables, appends indicators, and sets kinds, series and cadence, atomically */
+        /** Creates and changes tables with their indicators, formulas and saved screens, atomically */
         post: operations["put_tables"];
         delete?: never;
         options?: never;
@@ -527,34 +527,34 @@ export interface components {
             data: components["schemas"]["ReturnsRow"][];
             /** @description The daily equity; absent if a node of release 0.2.0 computed the result */
             days?: components["schemas"]["ReturnsRow"][];
-            /** @description Those that lacked a price, or all */
+            /** @description The holdings that lacked a price, or all with `all_holdings` */
             holdings: components["schemas"]["ReturnsRow"][];
-            /** @description If requested */
+            /** @description Warnings about the result, if notices are on */
             notices?: components["schemas"]["Notice"][];
             /** @description The portfolio, the benchmark and each quantile */
             summary: components["schemas"]["ReturnsRow"][];
         };
-        /** @description When the subjects of a table trade, and when their data is expected (docs/reference/catalog.md#calendars) */
+        /** @description When a table's subjects trade, and when their data is expected. See docs/reference/catalog.md#calendars */
         Calendar: {
-            /** @description Days such as 2027-01-01, and ranges such as 2027-02-05..2027-02-12 */
+            /** @description Holidays: days such as `2027-01-01`, and ranges such as `2027-02-05..2027-02-12` */
             closed?: string[];
-            /** @description The time by which some subject has the report of an open day, such as 18:30 */
+            /** @description The time of an open day by which at least one subject must have that day's report, such as `18:30` */
             due?: string;
-            /** @description The longest time without a changed value during the hours, such as 5m */
+            /** @description The longest expected time without a changed value during trading hours, such as `5m` */
             every?: string;
-            /** @description The hours of an open day, such as 09:30-11:30, 13:00-15:00; absent = the whole day */
+            /** @description The trading hours, such as `09:30-11:30, 13:00-15:00`; by default the whole day */
             hours?: string;
-            /** @description Unique in its table */
+            /** @description A name that is unique in the table */
             name: string;
-            /** @description The hours of short days, by day */
+            /** @description The trading hours of each short day, under its date */
             short?: {
                 [key: string]: string;
             };
-            /** @description One kind of tag with one value, which selects the subjects; absent = the whole table */
+            /** @description The tag of the subjects that follow this calendar, such as `{"exchange":"New York"}`; by default the whole table */
             tag?: {
                 [key: string]: string;
             };
-            /** @description The open days of a week, such as mon-thu, sun; absent = mon-fri */
+            /** @description The open days, such as `mon-thu, sun`; default `mon-fri` */
             weekdays?: string;
             /** @description The IANA time zone of its days and times */
             zone: string;
@@ -582,10 +582,12 @@ export interface components {
         Count: {
             /** Format: int64 */
             count: number;
-            /** @description Present after a write of rows if the table has no market zone, and a row counts on another day than its local one */
+            /** @description A warning about the write, such as a row that counts on another day than its local day because the table has no market zone */
             warning?: string;
         };
+        /** @description A date as the value of a parameter */
         Day: {
+            /** @description The day, such as `2023-12-31` */
             date: string;
         };
         DayEntry: {
@@ -593,21 +595,21 @@ export interface components {
             subject: components["schemas"]["Subject"];
         };
         ErrorEvent: {
-            /** @description Of the expression, in characters from 1 */
+            /** @description The position of the error in the expression, in characters from 1 */
             column?: number;
             detail: string;
-            /** @description Of the request, such as where, sort[0], columns.NAME or params.NAME */
+            /** @description The invalid field of the request, such as `where`, `sort[0]`, `columns.NAME` or `params.NAME` */
             field?: string;
             status: number;
             title: string;
             type: string;
             watch: string;
         };
-        /** @description Unknown fields are errors. Expressions are described in docs/reference/expressions.md */
+        /** @description Unknown fields are errors. See docs/reference/queries.md and docs/reference/expressions.md */
         ExplainQuery: {
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
-            /** @description The newest reports at this date: any form of a date, or UTC seconds */
+            /** @description Use the latest reports dated up to this time */
             at?: string | number;
             /** @description Names of indicators and attributes, and named expressions */
             columns?: (string | components["schemas"]["ScreenColumn"])[];
@@ -615,37 +617,40 @@ export interface components {
             filters?: components["schemas"]["ScreenFilter"][];
             /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
             fresh?: string;
-            /** @description Only data declared by this time. May also be at, at+30d, at-1d or latest */
+            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
             known_at?: string | number;
             /**
              * Format: int64
-             * @description Maximum number of rows: 0 = 10, at most 10,000; -1 = 10,000
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
              */
             limit?: number;
             /**
              * Format: int64
-             * @description Rows to skip; -1 = 0
+             * @description Rows to skip; default 0, which -1 also selects
              */
             offset?: number;
             /** @description The values of the parameters ($name) in the expressions, as a JSON object */
             params?: components["schemas"]["Params"];
             /** @description Only these report types */
             report_types?: string | string[];
-            /** @description The name of a saved screen to run; other fields may override its dates, page, sort, universe and params */
+            /** @description The saved screen to run. Other fields may override its dates, page, sort, universe and parameters */
             saved?: string;
+            /** @description Up to 16 sort keys; missing values sort last */
             sort?: components["schemas"]["SortKey"][];
-            /** @description Subject key */
+            /** @description The subject's key */
             subject: string;
-            /** @description Name or number; default 1 */
+            /** @description The table's name or number; default 1 */
             table?: string | number;
+            /** @description Keep only the first subjects of each group */
             top_per?: components["schemas"]["TopPer"];
+            /** @description The subjects to screen; by default all */
             universe?: components["schemas"]["Universe"];
             /**
-             * @description Use today's names, topics and tags of subjects instead of those on the date in at
+             * @description Use today's names, topics and tags instead of those on the date `at`
              * @enum {string}
              */
             universe_at?: "now";
-            /** @description A condition; without one every subject passes */
+            /** @description The condition; by default every subject passes */
             where?: string;
         };
         ExplainResponse: {
@@ -653,11 +658,11 @@ export interface components {
             applied_index: number;
             data: components["schemas"]["ExplainedPart"][];
             /**
-             * @description The option that removed the subject from the universe; data then explains its condition
+             * @description The option that removed the subject from the universe; `data` then explains that option's condition
              * @enum {string}
              */
             excluded_by?: "fresh" | "among";
-            /** @description With top_per */
+            /** @description The row's group under `top_per` */
             group?: string;
             in_universe: boolean;
             /** @description The subject satisfies the condition */
@@ -676,33 +681,33 @@ export interface components {
             declare_date?: string;
             /**
              * Format: int64
-             * @description 0 = the whole expression
+             * @description The nesting level; 0 for the whole expression
              */
             depth: number;
             expression: string;
-            /** @description A reason why the condition is not satisfied */
+            /** @description This part made the condition fail */
             failed?: boolean;
-            /** @description The location of its expression: where, sort key 1, column "margin" */
+            /** @description Where the expression stands: `where`, `sort key 1` or `column "margin"` */
             in: string;
-            /** @description Like the following fields, describes the report that supplies a name's value */
+            /** @description With `declare_date` and `report_type`, identifies the report that supplied the value */
             report_date?: string;
             report_type?: string;
             value: (number | string | boolean | null) | string[];
         };
         Feed: {
-            /** @description Its position in the source */
+            /** @description The feed's position in the source */
             cursor: string;
             /**
              * Format: int64
-             * @description UTC seconds of its last write
+             * @description UTC seconds of the feed's last write
              */
             heartbeat: number;
             /**
              * Format: int64
-             * @description How far it is behind its source, as last reported
+             * @description How far the feed is behind its source, as last reported
              */
             lag_ms: number;
-            /** @description Stays after a success */
+            /** @description The last error; kept after a later success */
             last_error: string;
             /**
              * Format: int64
@@ -717,13 +722,13 @@ export interface components {
             name: string;
             /**
              * Format: int64
-             * @description Log that the source retains for it
+             * @description The size of the log that the source retains for the feed
              */
             slot_bytes: number;
-            /** @description Without secrets */
+            /** @description The source, without secrets */
             source: string;
             /**
-             * @description degraded: it skips bad rows, or an unlogged partition has rows; failing: the feeder reported an error; silent: it missed three heartbeats; lagging: its table may lack recent changes
+             * @description `degraded`: the feed skips bad rows, or an unlogged partition has rows. `failing`: the feeder reported an error. `silent`: it has not written for three heartbeats plus 30 seconds. `lagging`: the table may lack recent changes
              * @enum {string}
              */
             state: "ok" | "failing" | "silent" | "degraded" | "lagging";
@@ -733,22 +738,25 @@ export interface components {
         FeedsResponse: {
             data: components["schemas"]["Feed"][];
         };
-        /** @description The statistics of /stats. A node also has up: 1, or 0 with error if it does not respond */
+        /** @description The statistics of `/stats`. A node also has `up`: 1, or 0 with an `error` if it does not respond */
         Figures: Record<string, unknown>;
-        /** @description A named expression that queries use like an indicator of its table (docs/guides/formulas.md) */
+        /** @description A named expression that queries use like an indicator. See docs/guides/formulas.md */
         Formula: {
-            /** @description In a write, with the id alone: delete it */
+            /** @description Delete the formula; give only its `id` */
             delete?: boolean;
-            /** @description Required, unless it is deleted */
+            /** @description The definition; required unless `delete` is set */
             expression?: string;
-            /** @description Display format: 0, 0.00, #,##0, 0.0% or #,##0.0M */
+            /** @description Display format, such as `0.00`, `#,##0`, `0.0%` or `#,##0.0M` */
             format?: string;
-            /** @description Leave out of that universe the subjects whose current report is older than this span, such as 10d or 6m */
+            /** @description Exclude from the formula's universe the subjects whose current report is older than this span, such as `10d` */
             fresh?: string;
+            /** @description The name that queries use */
             id: string;
+            /** @description The display name */
             title?: string;
-            /** @description The universe of its functions across the universe; absent = all subjects */
+            /** @description The universe of functions such as `rank`; by default all subjects */
             topic?: string;
+            /** @description The unit, such as `USD` */
             unit?: string;
         };
         FullSubject: {
@@ -766,11 +774,11 @@ export interface components {
                 [key: string]: string[];
             };
             topics: string[];
-            /** @description With history=true; none = no version is dated */
+            /** @description With `history=true`, the dated versions, if there are any */
             versions?: components["schemas"]["SubjectVersion"][];
         };
         GroupRow: {
-            /** @description Each column under its name; null = missing or unknown */
+            /** @description The value of each column under its name; null if missing */
             data: {
                 [key: string]: (number | string | boolean | null) | string[];
             };
@@ -787,7 +795,7 @@ export interface components {
             data: components["schemas"]["GroupRow"][];
             /** Format: int64 */
             groups: number;
-            /** @description If requested */
+            /** @description Warnings about the result, if notices are on */
             notices?: components["schemas"]["Notice"][];
             /** Format: int64 */
             total: number;
@@ -796,56 +804,58 @@ export interface components {
             /** Format: int64 */
             universe: number;
         };
-        /** @description Unknown fields are errors. Expressions are described in docs/reference/expressions.md */
+        /** @description Unknown fields are errors. See docs/reference/queries.md and docs/reference/expressions.md */
         GroupsQuery: {
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
-            /** @description The newest reports at this date: any form of a date, or UTC seconds. A list of up to 5,000 dates, or a range such as 2016-01..2016-12, gives the groups of each date */
+            /** @description Use the latest reports dated up to this time. For many dates, give a list of up to 5,000 or a range such as `2016-01..2016-12` */
             at?: (string | number) | (string | number)[];
-            /** @description An expression, such as tag("industry") or ntile(pe, 5); a subject counts in the group of each of its tags */
+            /** @description The expression that forms the groups, such as `tag("industry")` or `ntile(pe, 5)`. A subject with several tags counts in each group */
             by: string;
-            /** @description Named aggregates such as median(pe) or count() */
+            /** @description Aggregates such as `median(pe)` or `count()` */
             columns?: (string | components["schemas"]["ScreenColumn"])[];
-            /** @description true for the first of stable pages, then the value of next */
+            /** @description For stable pages: `true` for the first page, then the previous response's `next` */
             cursor?: boolean | string;
             /**
-             * @description The step of a range of dates in at; weeks end on Sunday
+             * @description The step of a range in `at`; default `month`. Weeks end on Sunday
              * @enum {string}
              */
             every?: "day" | "week" | "month";
             /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
             fresh?: string;
-            /** @description Only data declared by this time. May also be at, at+30d, at-1d or latest */
+            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
             known_at?: string | number;
             /**
              * Format: int64
-             * @description Maximum number of groups: 0 = 10, at most 10,000; -1 = 10,000
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
              */
             limit?: number;
             /**
-             * @description Return the notices of the result; in CSV, NDJSON and Arrow as the Kamaitachi-Notices header
+             * @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices`
              * @default true
              */
             notices?: boolean;
             /**
              * Format: int64
-             * @description Groups to skip; -1 = 0
+             * @description Rows to skip; default 0, which -1 also selects
              */
             offset?: number;
             /** @description The values of the parameters ($name) in the expressions, as a JSON object */
             params?: components["schemas"]["Params"];
             /** @description Only these report types */
             report_types?: string | string[];
+            /** @description Sort keys, which are aggregates or names of columns */
             sort?: components["schemas"]["SortKey"][];
-            /** @description Name or number; default 1 */
+            /** @description The table's name or number; default 1 */
             table?: string | number;
+            /** @description The subjects to screen; by default all */
             universe?: components["schemas"]["Universe"];
             /**
-             * @description Use today's names, topics and tags of subjects instead of those on the date in at
+             * @description Use today's names, topics and tags instead of those on the date `at`
              * @enum {string}
              */
             universe_at?: "now";
-            /** @description A condition; without one every subject passes */
+            /** @description The condition; by default every subject passes */
             where?: string;
         };
         GroupsResponse: {
@@ -854,12 +864,12 @@ export interface components {
             data: components["schemas"]["GroupRow"][];
             /**
              * Format: int64
-             * @description Before offset and limit
+             * @description The number of groups, before `offset` and `limit`
              */
             groups: number;
-            /** @description The cursor of the next page; absent on the last one */
+            /** @description The cursor of the next page; absent on the last page */
             next?: string;
-            /** @description If requested */
+            /** @description Warnings about the result, if notices are on */
             notices?: components["schemas"]["Notice"][];
             /**
              * Format: int64
@@ -873,25 +883,26 @@ export interface components {
             ungrouped: number;
             /**
              * Format: int64
-             * @description Subjects that have an eligible report
+             * @description Subjects that were tested: those with an eligible report
              */
             universe: number;
         };
         HistoryQuery: {
-            /** @description Adjust for splits, as in a period query */
+            /** @description Return split-adjusted values, as of the query's last day */
             adjusted?: boolean;
-            /** @description The first day, month, quarter or year */
+            /** @description The first report date: a day, month, quarter or year */
             from?: string;
-            /** @description How many of the newest rows in the range; by default and at most 5,000 */
+            /** @description The number of newest rows to return; the default and maximum are 5,000 */
             limit?: number;
+            /** @description The values of the screen's parameters */
             params?: components["schemas"]["Params"];
-            /** @description The saved screen. An end user's token must name it in the claim history */
+            /** @description The saved screen. An end user's token must name it in the claim `history` */
             saved: string;
-            /** @description Columns that are the plain name of an indicator or formula, all of one table; by default those of the screen's table */
+            /** @description Columns that are the plain name of an indicator or formula, all of one table. Default: all such columns of the screen's table */
             select?: string[];
-            /** @description A key that the screen returns; any other is not found */
+            /** @description A subject that the screen returns; any other key gets 404 */
             subject: string;
-            /** @description The last day, month, quarter or year */
+            /** @description The last report date: a day, month, quarter or year */
             to?: string;
         };
         HistoryResponse: {
@@ -902,7 +913,7 @@ export interface components {
         };
         HistoryRow: {
             report_date: string;
-            /** @description By column; null = missing */
+            /** @description The value of each column under its name; null if missing */
             values: {
                 [key: string]: number | null;
             };
@@ -975,39 +986,50 @@ export interface components {
             title: string;
             unit: string;
         };
-        /** @description An indicator, appended if none has this id; an existing one keeps its title and unit unless update is true */
+        /** @description An indicator, which is appended if its ID is new */
         IndicatorUpdate: {
+            /** @description A second name, such as `1001`; fixed at creation */
             code?: string;
-            /** @description Display format: 0, 0.00, #,##0, 0.0% or #,##0.0M */
+            /** @description Display format, such as `0.00`, `#,##0`, `0.0%` or `#,##0.0M` */
             format?: string;
+            /** @description The name that queries use */
             id: string;
             /**
-             * @description none removes it
+             * @description What the values measure: a level at a date (`stock`), a year-to-date sum, a flow over the period, or a ratio. `none` clears it
              * @enum {string}
              */
             kind?: "stock" | "ytd" | "flow" | "ratio" | "none";
-            /** @description Default for a new indicator: whether its unit ends in /share */
+            /** @description The values are per share, and so adjusted for splits. Default for a new indicator: whether its unit ends in `/share` */
             per_share?: boolean;
+            /** @description Marks the position of a deleted indicator when tables are copied. It deletes nothing */
             retired?: boolean;
-            /** @description Its values are numbers of shares. Setting one of shares and per_share clears the other */
+            /** @description The values are numbers of shares, and so adjusted for splits. Setting one of `shares` and `per_share` clears the other */
             shares?: boolean;
+            /** @description The display name */
             title?: string;
+            /** @description The unit, such as `USD` or `USD/share` */
             unit?: string;
-            /** @description Replace the title, unit and format of an existing indicator by those that are present */
+            /** @description Replace the `title`, `unit` and `format` of an existing indicator with the given values */
             update?: boolean;
         };
-        /** @description Each other field is a number or null, under the id or code of its indicator */
+        /** @description Each further field is a value, or null to clear it, under the ID or code of its indicator */
         NamedRow: {
+            /** @description When the report was published */
             declare_date?: string | number;
+            /** @description A label that is returned with the report */
             period?: string;
+            /** @description The end of the period */
             report_date: string | number;
+            /** @description Default: the table's `default_report_type` */
             report_type?: string;
+            /** @description The subject's key */
             subject: string;
+            /** @description A label; by default the year of the report date */
             year?: number;
         } & {
             [key: string]: number | string | null;
         };
-        /** @description A slow request, or one with a large response. Identical requests from one user are merged */
+        /** @description A request that exceeded `[log] slow_log` or `large_log`. Identical requests of a user are merged. Each process keeps the last 64 in memory, and the newest comes first */
         NotedRequest: {
             /** @description host:port */
             client: string;
@@ -1045,13 +1067,13 @@ export interface components {
             /** @description The user; empty if authentication is off */
             user: string;
         };
-        /** @description The result is valid, but probably not what was meant; see docs/reference/notices.md */
+        /** @description A warning that a valid result is probably not what was meant. See docs/reference/notices.md */
         Notice: {
             /** @description arbitrary_cut, assumed_fiscal_year, data_late, feed_stopped, intraday, late_ranks, look_ahead, missing_data, mixed_spans, mixed_types, moved_midnight, node_behind, old_window, one_step, same_day, stale, stale_universe, truncated, unadjusted_price, unknown_key, unknown_subjects, warm_up, year_to_date or zero_price; later versions may add codes */
             code: string;
             /**
              * Format: int64
-             * @description Affected subjects, or omitted rows
+             * @description The number of affected subjects or omitted rows
              */
             count: number;
             /** @description One sentence with the remedy */
@@ -1061,6 +1083,7 @@ export interface components {
             applied_index: number;
             columns: string[];
             data: components["schemas"]["ScreenRow"][];
+            /** @description The longest time between events */
             heartbeat_ms: number;
             kept: number;
             stale?: components["schemas"]["Staleness"];
@@ -1073,10 +1096,10 @@ export interface components {
             among?: string;
             /** @description Names of indicators and attributes, and named expressions */
             columns?: (string | components["schemas"]["ScreenColumn"])[];
-            /** @description Ascending dates, or a range such as 2015-01..2024-12, instead of the table's days */
+            /** @description Ascending dates, or a range such as `2015-01..2024-12`. Default: the days on which the table has reports */
             dates?: string | (string | number)[];
             /**
-             * @description The end of each such step between from and to, or of the range in dates
+             * @description Return only the end of each such step, between `from` and `to` or within the range in `dates`
              * @enum {string}
              */
             every?: "day" | "week" | "month";
@@ -1084,9 +1107,9 @@ export interface components {
             fresh?: string;
             /** @description The first day; by default the table's first */
             from?: string | number;
-            /** @description at (the default), at-1d, at+30d, latest or a day */
+            /** @description Use only data declared by this time: `at` (each row's day; the default), `at-1d`, `at+30d`, `latest` or a day */
             known_at?: string | number;
-            /** @description true computes the whole panel first, so that the header has all notices. By default those of a long panel are in the trailer. false omits them */
+            /** @description `true` buffers the whole panel, so that all notices are in the header and not in a trailer. `false` omits them */
             notices?: boolean;
             /** @description The values of the parameters ($name) in the expressions, as a JSON object */
             params?: components["schemas"]["Params"];
@@ -1094,40 +1117,43 @@ export interface components {
             report_types?: string | string[];
             /** @description An as-of join: the response has exactly these rows, in their order */
             rows?: {
-                /** @description As at of a screen */
+                /** @description The time as of which to read, like `at` in a screen */
                 date: string | number;
+                /** @description The subject's key */
                 subject: string;
             }[];
             /** @description The saved screen that gives the table, columns, universe and condition */
             saved?: string;
-            /** @description Name or number; default 1 */
+            /** @description The table's name or number; default 1 */
             table?: string | number;
             /** @description The last day; by default the table's last */
             to?: string | number;
+            /** @description The subjects to screen; by default all */
             universe?: components["schemas"]["Universe"];
             /**
-             * @description Use today's names, topics and tags of subjects instead of those on the date in at
+             * @description Use today's names, topics and tags instead of those on the date `at`
              * @enum {string}
              */
             universe_at?: "now";
-            /** @description A condition; without one every subject passes */
+            /** @description The condition; by default every subject passes */
             where?: string;
         };
+        /** @description The value of each parameter under its name. See docs/reference/queries.md#parameters */
         Params: {
             [key: string]: (number | string | boolean | null) | components["schemas"]["Day"] | ((number | string) | components["schemas"]["Day"])[];
         };
         PeriodQuery: {
-            /** @description Give stored values and formulas in the shares of the query's last day, so that a split is no jump */
+            /** @description Return split-adjusted values, as of the query's last day */
             adjusted?: boolean;
-            /** @description Date or UTC seconds; inclusive; a day, month, quarter or year means its first second. Absent = open */
+            /** @description The first report date; a month, quarter or year means its start */
             from?: string | number;
-            /** @description Comma-separated indicator ids or codes, which may include report_date, end_date, declare_date, report_type, period, year and name. If this, indicators and indicator_codes are all absent: operating_income and parent_holder_net_profit, if the table has both */
+            /** @description Indicator IDs or codes, or `report_date`, `end_date`, `declare_date`, `report_type`, `period`, `year` and `name`. Default: `operating_income` and `parent_holder_net_profit`, if the table has both */
             ids?: string | string[];
             /** @description Alias of ids */
             indicator_codes?: string | string[];
             /** @description Alias of ids */
             indicators?: string | string[];
-            /** @description Date or UTC seconds; only data declared by this time; a day, month, quarter or year means its last second. 0 = no restriction */
+            /** @description Use only data declared by this time; a day, month, quarter or year means its end, and 0 any time */
             known_at?: string | number;
             /**
              * @description The format of subject keys
@@ -1140,24 +1166,24 @@ export interface components {
             report_types?: string | string[];
             /** @description Alias of subjects */
             subject_keys?: string | string[];
-            /** @description Comma-separated subject keys; duplicates count once, unknown keys are omitted */
+            /** @description Subject keys. Duplicates count once, and unknown keys are omitted */
             subjects?: string | string[];
-            /** @description Show every declaration, including those superseded by a later one with the same report date and type */
+            /** @description Also return the versions that were later restated */
             superseded?: boolean;
-            /** @description Name or number of the table that has the indicators; default 1 */
+            /** @description The table's name or number; default 1 */
             table?: string | number;
-            /** @description Date or UTC seconds; inclusive; a day, month, quarter or year means its last second. Absent = open */
+            /** @description The last report date; a day, month, quarter or year means its end */
             to?: string | number;
         };
         PeriodResponse: {
             data: components["schemas"]["SeriesEntry"][];
         };
-        /** @description An error by RFC 9457 */
+        /** @description An error, as defined by RFC 9457 */
         Problem: {
-            /** @description Of the expression, in characters from 1 */
+            /** @description The position of the error in the expression, in characters from 1 */
             column?: number;
             detail: string;
-            /** @description Of the request, such as where, sort[0], columns.NAME or params.NAME */
+            /** @description The invalid field of the request, such as `where`, `sort[0]`, `columns.NAME` or `params.NAME` */
             field?: string;
             status: number;
             title: string;
@@ -1174,19 +1200,19 @@ export interface components {
             data: components["schemas"]["Count"];
         };
         RecentQuery: {
-            /** @description Adjust for splits, as in a period query */
+            /** @description Return split-adjusted values, as of the query's last day */
             adjusted?: boolean;
-            /** @description Comma-separated indicator ids or codes, which may include report_date, end_date, declare_date, report_type, period, year and name. Required, here or as indicators or indicator_codes */
+            /** @description Required, under this name or an alias. Indicator IDs, codes or fields of the report, as in a snapshot */
             ids?: string | string[];
             /** @description Alias of ids */
             indicator_codes?: string | string[];
             /** @description Alias of ids */
             indicators?: string | string[];
-            /** @description Date or UTC seconds; only data declared by this time; a day, month, quarter or year means its last second. 0 = no restriction */
+            /** @description Use only data declared by this time; a day, month, quarter or year means its end, and 0 any time */
             known_at?: string | number;
             /**
              * Format: int64
-             * @description Reports per subject; 0 = 8, -1 = 1000. Ignored with periods
+             * @description Reports per subject; default 8, at most 1,000, which -1 also selects. Ignored with `periods`
              */
             limit?: number;
             /**
@@ -1194,7 +1220,7 @@ export interface components {
              * @enum {string}
              */
             method?: "" | "market:code";
-            /** @description Period ends as dates (20231231, 2023Q4, 2023); only exact matches are returned */
+            /** @description Return only the reports with these period ends, such as `20231231` or `2023Q4` */
             periods?: string | string[];
             /** @description Only this report type */
             report_type?: string;
@@ -1202,18 +1228,18 @@ export interface components {
             report_types?: string | string[];
             /** @description Alias of subjects */
             subject_keys?: string | string[];
-            /** @description Comma-separated subject keys; duplicates count once, unknown keys are omitted */
+            /** @description Subject keys. Duplicates count once, and unknown keys are omitted */
             subjects?: string | string[];
-            /** @description Show every declaration, including those superseded by a later one with the same report date and type; each counts towards limit */
+            /** @description Also return the versions that were later restated; each counts towards `limit` */
             superseded?: boolean;
-            /** @description Name or number of the table that has the indicators; default 1 */
+            /** @description The table's name or number; default 1 */
             table?: string | number;
         };
         RecentResponse: {
             data: components["schemas"]["TypedSeriesEntry"][];
         };
         RemoveRequest: {
-            /** @description Every report of the table; required for reports without a condition */
+            /** @description Delete every report of the table; required for `reports` without a condition */
             all?: boolean;
             /** @description Only reports declared from this day on */
             declared_from?: number | string;
@@ -1223,42 +1249,46 @@ export interface components {
             dry_run?: boolean;
             /** @description Only reports from this day on */
             from?: number | string;
-            /** @description Id of an import: 32 hexadecimal digits */
+            /** @description The import's ID */
             import?: string;
-            /** @description Id or code */
+            /** @description The indicator's ID or code */
             indicator?: string;
-            /** @description For expired, with dry_run: the retention to assume; absent = that of the table */
+            /** @description For a dry run of `expired`: the retention to assume; by default the table's */
             keep?: string;
             /** @description Only these report types */
             report_types?: string | string[];
-            /** @description The subjects to delete, or whose reports to delete; for reports, absent = all */
+            /** @description The subjects to delete, or whose reports to delete. For `reports`, the default is all */
             subjects?: string | string[];
-            /** @description Name or number; required for reports, indicator, table and expired */
+            /** @description The table's name or number; required for `reports`, `indicator`, `table` and `expired` */
             table?: string | number;
             /** @description Only reports up to this day */
             to?: number | string;
             /** @description Only reports without a declare date */
             undeclared?: boolean;
-            /** @enum {string} */
+            /**
+             * @description What to delete. See docs/reference/http-api.md#deletes
+             * @enum {string}
+             */
             what: "reports" | "subjects" | "indicator" | "table" | "import" | "expired";
         };
         RemoveResponse: {
             data: components["schemas"]["Removed"];
         };
+        /** @description The numbers of items that were deleted or moved */
         Removed: {
-            /** @description For expired: the first day that is kept */
+            /** @description For `expired`: the first day that is kept */
             cutoff?: string;
             dry_run: boolean;
             /** Format: int64 */
             indicators: number;
             /**
              * Format: int64
-             * @description Reports of an import that are not deleted
+             * @description Reports of the import that were kept
              */
             left: number;
-            /** @description For expired: the day of the table's newest report */
+            /** @description For `expired`: the day of the table's newest report */
             newest?: string;
-            /** @description The write was already applied; its counts are unknown */
+            /** @description This retry found the write already applied, so the counts are unknown */
             repeated: boolean;
             /** Format: int64 */
             reports: number;
@@ -1270,19 +1300,24 @@ export interface components {
             values: number;
         };
         RenameRequest: {
+            /** @description Only count what would be moved */
             dry_run?: boolean;
+            /** @description The current key */
             from: string;
-            /** @description Merges from into the existing subject to; fails if both have a report of the same identity */
+            /** @description Merge into the existing subject `to`. Fails if both subjects have the same report */
             join?: boolean;
+            /** @description The new key */
             to: string;
         };
         RenameResponse: {
             data: components["schemas"]["Removed"];
         };
-        /** @description The fixed fields, then the requested ids that have a value */
+        /** @description A report. The requested values follow these fields, under their IDs or codes */
         Report: {
+            /** @description The text `SUBJECT:YEAR_PERIOD` */
             combine: string;
             declare_date: string;
+            /** @description The report date */
             end_date: string;
             period: string;
             year: string;
@@ -1292,52 +1327,52 @@ export interface components {
         RequestsResponse: {
             data: components["schemas"]["NotedRequest"][];
         };
-        /** @description Unknown fields are errors. The rules are in docs/reference/queries.md#backtests */
+        /** @description Unknown fields are errors. See docs/reference/queries.md#backtests */
         ReturnsQuery: {
             /** @description Return every holding, and not only those that lacked a price */
             all_holdings?: boolean;
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
-            /** @description 2 to 5,000 ascending dates, or a range such as 2016-01..2016-12 */
+            /** @description 2 to 5,000 ascending dates, or a range such as `2016-01..2016-12` */
             at?: (string | number) | (string | number)[];
-            /** @description The key of a subject with prices */
+            /** @description The key of a subject to compare with, such as an index */
             benchmark?: string;
             /** @description Names of indicators and attributes, and named expressions */
             columns?: (string | components["schemas"]["ScreenColumn"])[];
-            /** @description Of each purchase and sale, as a fraction of its value */
+            /** @description The cost of each purchase and sale, as a fraction of its value */
             cost?: number;
             /**
              * Format: int64
-             * @description Trade on this trading day after each date; 0 = the last one up to the date; default 1
+             * @description Trade this many trading days after each date; default 1. With 0, trade on the last trading day up to the date
              */
             delay?: number;
             /**
-             * @description The step of a range of dates in at; weeks end on Sunday
+             * @description The step of a range in `at`; default `month`. Weeks end on Sunday
              * @enum {string}
              */
             every?: "day" | "week" | "month" | "trading-day";
             /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
             fresh?: string;
-            /** @description Only data declared by this time. May also be at, at+30d, at-1d or latest. Many dates require it */
+            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
             known_at?: string | number;
             /**
              * Format: int64
-             * @description Maximum number of rows: 0 = 10, at most 10,000; -1 = 10,000
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
              */
             limit?: number;
             /**
-             * @description Return the notices of the result; in CSV, NDJSON and Arrow as the Kamaitachi-Notices header
+             * @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices`
              * @default true
              */
             notices?: boolean;
             /**
              * Format: int64
-             * @description Rows to skip; -1 = 0
+             * @description Rows to skip; default 0, which -1 also selects
              */
             offset?: number;
             /** @description The values of the parameters ($name) in the expressions, as a JSON object */
             params?: components["schemas"]["Params"];
-            /** @description TABLE.INDICATOR, or an indicator of the table. The table's splits adjust it; dividends count only if it includes them */
+            /** @description The price, as `TABLE.INDICATOR` or an indicator of the table. It is adjusted for splits, but not for dividends */
             price: string;
             /**
              * Format: int64
@@ -1346,43 +1381,51 @@ export interface components {
             quantiles?: number;
             /** @description Only these report types */
             report_types?: string | string[];
-            /** @description The name of a saved screen to run; other fields of a screen may override its dates, page, sort, universe and params */
+            /** @description The saved screen to run. Other fields may override its dates, page, sort, universe and parameters */
             saved?: string;
+            /** @description Up to 16 sort keys; missing values sort last */
             sort?: components["schemas"]["SortKey"][];
-            /** @description Name or number; default 1 */
+            /** @description The table's name or number; default 1 */
             table?: string | number;
+            /** @description Keep only the first subjects of each group */
             top_per?: components["schemas"]["TopPer"];
+            /** @description The subjects to screen; by default all */
             universe?: components["schemas"]["Universe"];
             /**
-             * @description Use today's names, topics and tags of subjects instead of those on the date in at
+             * @description Use today's names, topics and tags instead of those on the date `at`
              * @enum {string}
              */
             universe_at?: "now";
             /** @description An expression to which the weights of the holdings are proportional; default equal weights */
             weight?: string;
-            /** @description A condition; without one every subject passes */
+            /** @description The condition; by default every subject passes */
             where?: string;
-            /** @description Count a holding whose prices end with 0 as a total loss; otherwise 0 is no price */
+            /** @description Count a holding whose last price is 0 as a total loss; by default 0 counts as a missing price */
             zero_is_loss?: boolean;
         };
-        /** @description The columns that docs/reference/queries.md#backtests lists; null = missing */
+        /** @description A row of a backtest; missing values are null. See docs/reference/queries.md#backtests */
         ReturnsRow: {
             [key: string]: number | string | null;
         };
-        /** @description Without from the row has entered, and without to it has left */
+        /** @description The change of one row */
         RowChange: {
-            /** @description The positions of values among the columns of the page; absent = all */
+            /** @description The positions of the changed columns; absent if all changed */
             columns?: number[];
+            /** @description The row's old position, from 0; absent if it entered the page */
             from?: number;
+            /** @description The whole row, if it entered or its subject has new attributes */
             row?: components["schemas"]["ScreenRow"];
+            /** @description The row's new position, from 0; absent if it left the page */
             to?: number;
-            /** @description The values that changed; null = missing or unknown */
+            /** @description The changed values; null if missing */
             values?: ((number | string | boolean | null) | string[])[];
         };
         RowsRequest: {
-            /** @description Replace stored reports whole. Otherwise their other values stay, and all rows must name the same indicators */
+            /** @description Replace whole reports. By default their other values are kept, and all rows must name the same indicators */
             replace?: boolean;
+            /** @description The reports to write */
             rows: components["schemas"]["NamedRow"][];
+            /** @description The table's name or number */
             table: string | number;
         };
         SampleResponse: {
@@ -1391,51 +1434,55 @@ export interface components {
                 reports: number;
             };
         };
-        /** @description A screen about the table that holds it, which requests name in saved (docs/guides/formulas.md) */
+        /** @description A screen that requests name in `saved`. See docs/guides/formulas.md#saved-screens */
         SavedScreen: {
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
-            /** @description The newest reports at this date: any form of a date, or UTC seconds. A list of up to 5,000 dates, or a range such as 2016-01..2016-12, selects many dates */
+            /** @description Use the latest reports dated up to this time. For many dates, give a list of up to 5,000 or a range such as `2016-01..2016-12` */
             at?: (string | number) | (string | number)[];
             /** @description Names of indicators and attributes, and named expressions */
             columns?: (string | components["schemas"]["ScreenColumn"])[];
-            /** @description In a write, with the name alone: delete it */
+            /** @description Delete the screen; give only its `name` */
             delete?: boolean;
             /**
-             * @description The step of a range of dates in at; weeks end on Sunday
+             * @description The step of a range in `at`; default `month`. Weeks end on Sunday
              * @enum {string}
              */
             every?: "day" | "week" | "month";
             /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
             fresh?: string;
-            /** @description Only data declared by this time. May also be at, at+30d, at-1d or latest. Many dates require it */
+            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
             known_at?: string | number;
             /**
              * Format: int64
-             * @description Maximum number of rows: 0 = 10, at most 10,000; -1 = 10,000
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
              */
             limit?: number;
             /** @description Unique among the saved screens of all tables */
             name: string;
             /**
              * Format: int64
-             * @description Rows to skip; -1 = 0
+             * @description Rows to skip; default 0, which -1 also selects
              */
             offset?: number;
             /** @description The values of the parameters ($name) in the expressions, as a JSON object */
             params?: components["schemas"]["Params"];
             /** @description Only these report types */
             report_types?: string | string[];
+            /** @description Up to 16 sort keys; missing values sort last */
             sort?: components["schemas"]["SortKey"][];
+            /** @description The display name */
             title?: string;
+            /** @description Keep only the first subjects of each group */
             top_per?: components["schemas"]["TopPer"];
+            /** @description The subjects to screen; by default all */
             universe?: components["schemas"]["Universe"];
             /**
-             * @description Use today's names, topics and tags of subjects instead of those on the date in at
+             * @description Use today's names, topics and tags instead of those on the date `at`
              * @enum {string}
              */
             universe_at?: "now";
-            /** @description A condition; without one every subject passes */
+            /** @description The condition; by default every subject passes */
             where?: string;
         };
         ScreenColumn: {
@@ -1444,26 +1491,27 @@ export interface components {
             /** @description An expression */
             of: string;
         };
-        /** @description With error, the stream failed and data is incomplete */
+        /** @description One result per date */
         ScreenDatesResponse: {
             data: components["schemas"]["ScreenOfDate"][];
+            /** @description Present if the stream failed, so that `data` is incomplete */
             error?: components["schemas"]["Problem"];
         };
-        /** @description Bounds are inclusive, and a missing value passes no filter */
+        /** @description One kind of test on a column. Bounds are inclusive. See docs/reference/end-users.md#filters */
         ScreenFilter: {
             /** @description The name of a column of the saved screen */
             column: string;
-            /** @description A substring of a text, in upper or lower case */
+            /** @description A substring that the text must contain, ignoring case */
             contains?: string;
-            /** @description The first day of a date, as YYYY-MM-DD */
+            /** @description The earliest date, as YYYY-MM-DD */
             from?: string;
-            /** @description The texts that pass */
+            /** @description The accepted texts */
             in?: string[];
-            /** @description The maximum of a number */
+            /** @description The maximum number */
             max?: number | null;
-            /** @description The minimum of a number */
+            /** @description The minimum number */
             min?: number | null;
-            /** @description The last day of a date */
+            /** @description The latest date, as YYYY-MM-DD */
             to?: string;
         };
         ScreenOfDate: {
@@ -1473,7 +1521,7 @@ export interface components {
             data: components["schemas"]["ScreenRow"][];
             /** Format: int64 */
             kept: number;
-            /** @description If requested */
+            /** @description Warnings about the result, if notices are on */
             notices?: components["schemas"]["Notice"][];
             /** Format: int64 */
             total: number;
@@ -1481,22 +1529,22 @@ export interface components {
             universe: number;
             /**
              * Format: int64
-             * @description Subjects of the universe that lack the data to decide the condition. Counted only with notices, and omitted if 0
+             * @description Subjects that lack the data to decide the condition. Counted only with notices, and omitted if 0
              */
             unknown?: number;
         };
-        /** @description Unknown fields are errors. Expressions are described in docs/reference/expressions.md */
+        /** @description Unknown fields are errors. See docs/reference/queries.md and docs/reference/expressions.md */
         ScreenQuery: {
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
-            /** @description The newest reports at this date: any form of a date, or UTC seconds. A list of up to 5,000 dates, or a range such as 2016-01..2016-12, selects many dates */
+            /** @description Use the latest reports dated up to this time. For many dates, give a list of up to 5,000 or a range such as `2016-01..2016-12` */
             at?: (string | number) | (string | number)[];
             /** @description Names of indicators and attributes, and named expressions */
             columns?: (string | components["schemas"]["ScreenColumn"])[];
-            /** @description true for the first of stable pages, then the value of next */
+            /** @description For stable pages: `true` for the first page, then the previous response's `next` */
             cursor?: boolean | string;
             /**
-             * @description The step of a range of dates in at; weeks end on Sunday
+             * @description The step of a range in `at`; default `month`. Weeks end on Sunday
              * @enum {string}
              */
             every?: "day" | "week" | "month";
@@ -1504,42 +1552,45 @@ export interface components {
             filters?: components["schemas"]["ScreenFilter"][];
             /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
             fresh?: string;
-            /** @description Only data declared by this time. May also be at, at+30d, at-1d or latest. Many dates require it */
+            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
             known_at?: string | number;
             /**
              * Format: int64
-             * @description Maximum number of rows: 0 = 10, at most 10,000; -1 = 10,000
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
              */
             limit?: number;
             /**
-             * @description Return the notices of the result; in CSV, NDJSON and Arrow as the Kamaitachi-Notices header
+             * @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices`
              * @default true
              */
             notices?: boolean;
             /**
              * Format: int64
-             * @description Rows to skip; -1 = 0
+             * @description Rows to skip; default 0, which -1 also selects
              */
             offset?: number;
             /** @description The values of the parameters ($name) in the expressions, as a JSON object */
             params?: components["schemas"]["Params"];
             /** @description Only these report types */
             report_types?: string | string[];
-            /** @description The name of a saved screen to run; other fields may override its dates, page, sort, universe and params */
+            /** @description The saved screen to run. Other fields may override its dates, page, sort, universe and parameters */
             saved?: string;
             /** @description The columns of the saved screen to return, in this order; by default all */
             select?: string[];
+            /** @description Up to 16 sort keys; missing values sort last */
             sort?: components["schemas"]["SortKey"][];
-            /** @description Name or number; default 1 */
+            /** @description The table's name or number; default 1 */
             table?: string | number;
+            /** @description Keep only the first subjects of each group */
             top_per?: components["schemas"]["TopPer"];
+            /** @description The subjects to screen; by default all */
             universe?: components["schemas"]["Universe"];
             /**
-             * @description Use today's names, topics and tags of subjects instead of those on the date in at
+             * @description Use today's names, topics and tags instead of those on the date `at`
              * @enum {string}
              */
             universe_at?: "now";
-            /** @description A condition; without one every subject passes */
+            /** @description The condition; by default every subject passes */
             where?: string;
         };
         ScreenResponse: {
@@ -1548,12 +1599,12 @@ export interface components {
             data: components["schemas"]["ScreenRow"][];
             /**
              * Format: int64
-             * @description Matching subjects that remain after top_per
+             * @description Matching subjects that remain after `top_per`
              */
             kept: number;
-            /** @description The cursor of the next page; absent on the last one */
+            /** @description The cursor of the next page; absent on the last page */
             next?: string;
-            /** @description If requested */
+            /** @description Warnings about the result, if notices are on */
             notices?: components["schemas"]["Notice"][];
             /**
              * Format: int64
@@ -1562,42 +1613,42 @@ export interface components {
             total: number;
             /**
              * Format: int64
-             * @description Subjects that have an eligible report
+             * @description Subjects that were tested: those with an eligible report
              */
             universe: number;
             /**
              * Format: int64
-             * @description Subjects of the universe that lack the data to decide the condition. Counted only with notices, and omitted if 0
+             * @description Subjects that lack the data to decide the condition. Counted only with notices, and omitted if 0
              */
             unknown?: number;
         };
         ScreenRow: {
-            /** @description Each column under its name; null = missing or unknown */
+            /** @description The value of each column under its name; null if missing */
             data: {
                 [key: string]: (number | string | boolean | null) | string[];
             };
-            /** @description With top_per */
+            /** @description The row's group under `top_per` */
             group?: string;
             subject: components["schemas"]["Subject"];
         };
         SelectPeriodQuery: {
-            /** @description true for the first of stable pages, then the value of next */
+            /** @description For stable pages: `true` for the first page, then the previous response's `next` */
             cursor?: boolean | string;
-            /** @description Sort by this indicator, or by report_date, end_date, declare_date, report_type, period, year, name, subject; default operating_income where the table has it, else the first id */
+            /** @description The sort key: anything valid in `ids`, or `subject`. Default: `operating_income` if the table has it, else the first ID */
             field?: string;
-            /** @description Date or UTC seconds; inclusive; a day, month, quarter or year means its first second. Absent = open */
+            /** @description The first report date; a month, quarter or year means its start */
             from?: string | number;
-            /** @description Comma-separated indicator ids or codes, which may include report_date, end_date, declare_date, report_type, period, year and name. Required, here or as indicators or indicator_codes */
+            /** @description Required, under this name or an alias. Indicator IDs, codes or fields of the report, as in a snapshot */
             ids?: string | string[];
             /** @description Alias of ids */
             indicator_codes?: string | string[];
             /** @description Alias of ids */
             indicators?: string | string[];
-            /** @description Date or UTC seconds; only data declared by this time; a day, month, quarter or year means its last second. 0 = no restriction */
+            /** @description Use only data declared by this time; a day, month, quarter or year means its end, and 0 any time */
             known_at?: string | number;
             /**
              * Format: int64
-             * @description Maximum number of rows; 0 = 10, -1 = 10000
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
              */
             limit?: number;
             /**
@@ -1605,14 +1656,14 @@ export interface components {
              * @enum {string}
              */
             method?: "" | "market:code";
-            /** @description Return the notices of the result; in CSV, NDJSON and Arrow as the Kamaitachi-Notices header */
+            /** @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices` */
             notices?: boolean;
             /**
              * Format: int64
-             * @description Rows to skip; -1 = 0
+             * @description Rows to skip; default 0, which -1 also selects
              */
             offset?: number;
-            /** @description An integer (above 0 = ascending, otherwise descending), asc, or desc (default) */
+            /** @description `desc` (default) or `asc`. A positive integer also means ascending, and any other integer descending */
             order?: number | string;
             /** @description Alias of field */
             order_by?: string;
@@ -1622,11 +1673,11 @@ export interface components {
             report_types?: string | string[];
             /** @description Selects the subjects */
             selection: components["schemas"]["Selection"];
-            /** @description Name or number of the table that has the indicators; default 1 */
+            /** @description The table's name or number; default 1 */
             table?: string | number;
-            /** @description Date or UTC seconds; inclusive; a day, month, quarter or year means its last second. Absent = open */
+            /** @description The last report date; a day, month, quarter or year means its end */
             to?: string | number;
-            /** @description Only subjects whose newest eligible report satisfies this condition (docs/reference/expressions.md) */
+            /** @description A condition that the subject's report must satisfy. See docs/reference/expressions.md */
             where?: string;
         };
         SelectPeriodResponse: {
@@ -1634,30 +1685,30 @@ export interface components {
                 at: string;
                 data: components["schemas"]["DayEntry"][];
             }[];
-            /** @description The cursor of the next page; absent on the last one */
+            /** @description The cursor of the next page; absent on the last page */
             next?: string;
             notices?: components["schemas"]["Notice"][];
         };
         SelectSnapshotQuery: {
-            /** @description true for the first of stable pages, then the value of next */
+            /** @description For stable pages: `true` for the first page, then the previous response's `next` */
             cursor?: boolean | string;
-            /** @description Date or UTC seconds: last report_date; that day is included, and a month, quarter or year means its last day */
+            /** @description Alias of to */
             end_date?: string | number;
-            /** @description Sort by this indicator, or by report_date, end_date, declare_date, report_type, period, year, name, subject; default operating_income where the table has it, else the first id */
+            /** @description The sort key: anything valid in `ids`, or `subject`. Default: `operating_income` if the table has it, else the first ID */
             field?: string;
-            /** @description Date or UTC seconds; inclusive; a day, month, quarter or year means its first second. Absent = open */
+            /** @description The first report date; a month, quarter or year means its start */
             from?: string | number;
-            /** @description Comma-separated indicator ids or codes, which may include report_date, end_date, declare_date, report_type, period, year and name. Required, here or as indicators or indicator_codes */
+            /** @description Required, under this name or an alias. Indicator IDs, codes or fields of the report, as in a snapshot */
             ids?: string | string[];
             /** @description Alias of ids */
             indicator_codes?: string | string[];
             /** @description Alias of ids */
             indicators?: string | string[];
-            /** @description Date or UTC seconds; only data declared by this time; a day, month, quarter or year means its last second. 0 = no restriction */
+            /** @description Use only data declared by this time; a day, month, quarter or year means its end, and 0 any time */
             known_at?: string | number;
             /**
              * Format: int64
-             * @description Maximum number of rows; 0 = 10, -1 = 10000
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
              */
             limit?: number;
             /**
@@ -1665,14 +1716,14 @@ export interface components {
              * @enum {string}
              */
             method?: "" | "market:code";
-            /** @description Return the notices of the result; in CSV, NDJSON and Arrow as the Kamaitachi-Notices header */
+            /** @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices` */
             notices?: boolean;
             /**
              * Format: int64
-             * @description Rows to skip; -1 = 0
+             * @description Rows to skip; default 0, which -1 also selects
              */
             offset?: number;
-            /** @description An integer (above 0 = ascending, otherwise descending), asc, or desc (default) */
+            /** @description `desc` (default) or `asc`. A positive integer also means ascending, and any other integer descending */
             order?: number | string;
             /** @description Alias of field */
             order_by?: string;
@@ -1682,37 +1733,37 @@ export interface components {
             report_types?: string | string[];
             /** @description Selects the subjects */
             selection: components["schemas"]["Selection"];
-            /** @description Date or UTC seconds: first report_date; a month, quarter or year means its first day */
+            /** @description Alias of from */
             start_date?: string | number;
-            /** @description Name or number of the table that has the indicators; default 1 */
+            /** @description The table's name or number; default 1 */
             table?: string | number;
-            /** @description Date or UTC seconds; the newest report with report_date <= timestamp; a day, month, quarter or year means its last second. 0 = the newest */
+            /** @description Use the latest report dated up to this time; a day, month, quarter or year means its end, and 0 the newest */
             timestamp?: string | number;
-            /** @description Date or UTC seconds; inclusive; a day, month, quarter or year means its last second. Absent = open */
+            /** @description The last report date; a day, month, quarter or year means its end */
             to?: string | number;
-            /** @description Only subjects whose newest eligible report satisfies this condition (docs/reference/expressions.md) */
+            /** @description A condition that the subject's report must satisfy. See docs/reference/expressions.md */
             where?: string;
         };
         SelectSnapshotResponse: {
             data: components["schemas"]["SnapshotEntry"][];
-            /** @description The cursor of the next page; absent on the last one */
+            /** @description The cursor of the next page; absent on the last page */
             next?: string;
-            /** @description If requested */
+            /** @description Warnings about the result, if notices are on */
             notices?: components["schemas"]["Notice"][];
         };
         Selection: {
-            /** @description Tag kind. Required */
+            /** @description The kind of tag, such as `sector` */
             id: string;
-            /** @description Part of the tag's text; empty = any */
+            /** @description The text to find in the tag; if empty, any tag of that kind matches */
             keyword?: string;
             /**
-             * @description contains (default): the tag's text contains the keyword; exact: it equals the keyword
+             * @description Whether the tag must contain the keyword (default) or equal it
              * @enum {string}
              */
             match?: "" | "contains" | "exact";
             /** @description Only this subject */
             subject?: string;
-            /** @description Pool. Required */
+            /** @description The topic to select from */
             topic: string;
         };
         SeriesEntry: {
@@ -1727,25 +1778,25 @@ export interface components {
             subject: components["schemas"]["Subject"];
         };
         SnapshotQuery: {
-            /** @description true for the first of stable pages, then the value of next */
+            /** @description For stable pages: `true` for the first page, then the previous response's `next` */
             cursor?: boolean | string;
-            /** @description Date or UTC seconds: last report_date; that day is included, and a month, quarter or year means its last day */
+            /** @description Alias of to */
             end_date?: string | number;
-            /** @description Sort by this indicator, or by report_date, end_date, declare_date, report_type, period, year, name, subject; default operating_income where the table has it, else the first id */
+            /** @description The sort key: anything valid in `ids`, or `subject`. Default: `operating_income` if the table has it, else the first ID */
             field?: string;
-            /** @description Date or UTC seconds; inclusive; a day, month, quarter or year means its first second. Absent = open */
+            /** @description The first report date; a month, quarter or year means its start */
             from?: string | number;
-            /** @description Comma-separated indicator ids or codes, which may include report_date, end_date, declare_date, report_type, period, year and name. If this, indicators and indicator_codes are all absent: operating_income and parent_holder_net_profit, if the table has both */
+            /** @description Indicator IDs or codes, or `report_date`, `end_date`, `declare_date`, `report_type`, `period`, `year` and `name`. Default: `operating_income` and `parent_holder_net_profit`, if the table has both */
             ids?: string | string[];
             /** @description Alias of ids */
             indicator_codes?: string | string[];
             /** @description Alias of ids */
             indicators?: string | string[];
-            /** @description Date or UTC seconds; only data declared by this time; a day, month, quarter or year means its last second. 0 = no restriction */
+            /** @description Use only data declared by this time; a day, month, quarter or year means its end, and 0 any time */
             known_at?: string | number;
             /**
              * Format: int64
-             * @description Maximum number of rows; 0 = 10, -1 = 10000
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
              */
             limit?: number;
             /**
@@ -1753,14 +1804,14 @@ export interface components {
              * @enum {string}
              */
             method?: "" | "market:code";
-            /** @description Return the notices of the result; in CSV, NDJSON and Arrow as the Kamaitachi-Notices header */
+            /** @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices` */
             notices?: boolean;
             /**
              * Format: int64
-             * @description Rows to skip; -1 = 0
+             * @description Rows to skip; default 0, which -1 also selects
              */
             offset?: number;
-            /** @description An integer (above 0 = ascending, otherwise descending), asc, or desc (default) */
+            /** @description `desc` (default) or `asc`. A positive integer also means ascending, and any other integer descending */
             order?: number | string;
             /** @description Alias of field */
             order_by?: string;
@@ -1768,37 +1819,37 @@ export interface components {
             report_type?: string;
             /** @description Only these report types */
             report_types?: string | string[];
-            /** @description Date or UTC seconds: first report_date; a month, quarter or year means its first day */
+            /** @description Alias of from */
             start_date?: string | number;
             /** @description Alias of subjects */
             subject_keys?: string | string[];
-            /** @description Comma-separated subject keys; duplicates count once, unknown keys are omitted */
+            /** @description Subject keys. Duplicates count once, and unknown keys are omitted */
             subjects?: string | string[];
-            /** @description Name or number of the table that has the indicators; default 1 */
+            /** @description The table's name or number; default 1 */
             table?: string | number;
-            /** @description Date or UTC seconds; the newest report with report_date <= timestamp; a day, month, quarter or year means its last second. 0 = the newest */
+            /** @description Use the latest report dated up to this time; a day, month, quarter or year means its end, and 0 the newest */
             timestamp?: string | number;
-            /** @description Date or UTC seconds; inclusive; a day, month, quarter or year means its last second. Absent = open */
+            /** @description The last report date; a day, month, quarter or year means its end */
             to?: string | number;
-            /** @description Instead of subjects: all subjects in this pool */
+            /** @description Instead of `subjects`: all subjects in this topic */
             topic?: string;
-            /** @description Only subjects whose newest eligible report satisfies this condition (docs/reference/expressions.md) */
+            /** @description A condition that the subject's report must satisfy. See docs/reference/expressions.md */
             where?: string;
         };
         SnapshotResponse: {
             data: components["schemas"]["SnapshotEntry"][];
-            /** @description The cursor of the next page; absent on the last one */
+            /** @description The cursor of the next page; absent on the last page */
             next?: string;
-            /** @description If requested */
+            /** @description Warnings about the result, if notices are on */
             notices?: components["schemas"]["Notice"][];
         };
         SortKey: {
-            /** @description An expression: a number, a text or a date */
+            /** @description An expression or the name of a column */
             of: string;
-            /** @description desc (default) or asc */
+            /** @description `desc` (default) or `asc` */
             order?: string | number;
         };
-        /** @description Why a page may be out of date. A page or change without it is current */
+        /** @description Why a watch is delayed. An event without this field is current */
         Staleness: {
             /** @description node_behind, feed_stopped, data_late, watch_delayed or disconnected; later versions may add codes */
             code: string;
@@ -1815,20 +1866,24 @@ export interface components {
         };
         /** @description Omitted and null fields are unchanged */
         SubjectUpdate: {
+            /** @description Default: `stock` */
             category?: string;
-            /** @description The day on which name, status, category, topics and tags take effect; absent = from the beginning */
+            /** @description The day from which name, status, category, topics and tags apply; by default from the beginning */
             effective?: number | string;
             /**
              * Format: int64
              * @description The month in which the fiscal year ends, 1 to 12; 0 removes it
              */
             fiscal_year_end?: number;
+            /** @description The day of the listing */
             listing_date?: string;
+            /** @description The display name; by default the key */
             name?: string;
+            /** @description Default: `213001`, which means listed */
             status?: string;
-            /** @description Key. Required */
+            /** @description The subject's key */
             subject: string;
-            /** @description Maps a kind to a text or texts; replaces the tags of the listed kinds; no texts = removes the kind */
+            /** @description A text or a list of texts for each kind of tag. Replaces only the given kinds; an empty list removes a kind */
             tags?: {
                 [key: string]: string | string[];
             };
@@ -1860,6 +1915,7 @@ export interface components {
             /** @description Subjects for which a dated version currently overrides the undated values written */
             shadowed?: string[];
         };
+        /** @description A stored table. Settings with their default value, and empty lists of definitions, are absent */
         Table: {
             /**
              * @description Rule for a later declaration: merge inherits the values that it lacks, replace does not; absent = replace
@@ -1902,7 +1958,7 @@ export interface components {
             /** @description Indicator with the split ratios that adjust per-share values and share counts, such as px.split; absent = no adjustment */
             splits?: string;
         };
-        /** @description A table, created if none has this name; omitted fields are unchanged */
+        /** @description A table, which is created if its name is new. Omitted fields are unchanged. See docs/reference/catalog.md */
         TableUpdate: {
             /**
              * @description Rule for a later declaration: merge inherits the values that it lacks, replace does not
@@ -1914,12 +1970,13 @@ export interface components {
              * @enum {string}
              */
             cadence?: "quarter" | "month" | "day";
-            /** @description They replace all calendars of the table; an empty list removes them */
+            /** @description Replaces all calendars of the table; an empty list removes them */
             calendars?: components["schemas"]["Calendar"][];
-            /** @description For a new table */
+            /** @description The type of reports that are written without a type; fixed at creation */
             default_report_type?: string;
-            /** @description Each is created, replaced whole or deleted; the others are kept */
+            /** @description Each listed entry is created, replaced whole or deleted; unlisted entries are kept */
             formulas?: components["schemas"]["Formula"][];
+            /** @description The indicators to append or change */
             indicators?: components["schemas"]["IndicatorUpdate"][];
             /** @description Drop reports that are older than this span before the newest one, now and later: 90d, 18m, 8q, 10y; none = keep all */
             keep?: string;
@@ -1927,10 +1984,11 @@ export interface components {
             local_midnights?: boolean;
             /** @description IANA time zone whose calendar days are the table's days, such as America/New_York; none = the days of UTC */
             market_zone?: string;
+            /** @description The table's name */
             name: string;
             /**
              * Format: int64
-             * @description For a new table; 0 = the next free number
+             * @description The number of a new table; by default the next free number
              */
             number?: number;
             /**
@@ -1942,7 +2000,7 @@ export interface components {
             report_types?: string | string[];
             /** @description For table 1: another table that the routes of /data/v1 use for the number 1; none = table 1 itself */
             rows_table?: string;
-            /** @description Each is created, replaced whole or deleted; the others are kept */
+            /** @description Each listed entry is created, replaced whole or deleted; unlisted entries are kept */
             screens?: components["schemas"]["SavedScreen"][];
             /** @description Report types that form one series, and the months that their flows span: "quarter:3m, annual:12m"; none = each type is its own series */
             series?: string;
@@ -1954,7 +2012,7 @@ export interface components {
         };
         /** @description Keeps only the first subjects of each group */
         TopPer: {
-            /** @description tag("industry"), category or status */
+            /** @description What forms the groups: `tag("industry")`, `category` or `status` */
             by: string;
             /**
              * Format: int64
@@ -1981,20 +2039,21 @@ export interface components {
             data: components["schemas"]["Undone"];
         };
         UndoRequest: {
+            /** @description Only count what would be undone */
             dry_run?: boolean;
-            /** @description 32 hexadecimal digits */
+            /** @description The import's ID */
             import: string;
         };
         Undone: {
             dry_run: boolean;
             /**
              * Format: int64
-             * @description Reports that later writes kept from being undone, wholly or in part
+             * @description Reports that were not fully undone, because later writes changed them
              */
             left: number;
             /**
              * Format: int64
-             * @description Subjects that later writes kept from being undone, wholly or in part
+             * @description Subjects that were not fully undone, because later writes changed them
              */
             left_subjects: number;
             /**
@@ -2007,7 +2066,7 @@ export interface components {
              * @description Subjects that the import had created
              */
             removed_subjects: number;
-            /** @description The write was already applied; its counts are unknown */
+            /** @description This retry found the write already applied, so the counts are unknown */
             repeated: boolean;
             /**
              * Format: int64
@@ -2020,10 +2079,13 @@ export interface components {
              */
             restored_subjects: number;
         };
-        /** @description One of these; without a universe, a screen covers all subjects */
+        /** @description Give one of these fields */
         Universe: {
+            /** @description The subjects that have a tag */
             selection?: components["schemas"]["Selection"];
+            /** @description Subject keys */
             subjects?: string | string[];
+            /** @description The subjects in this topic */
             topic?: string;
         };
         ValueCount: {
@@ -2038,15 +2100,21 @@ export interface components {
         ValuesResponse: {
             data: components["schemas"]["ValueCount"][];
         };
-        /** @description It has exactly one query, without a date */
+        /** @description A watch has exactly one query, without a date */
         Watch: {
+            /** @description A unique name of up to 128 bytes, which events return in `watch` */
             id: string;
+            /** @description The screen to watch */
             screen?: components["schemas"]["ScreenQuery"];
+            /** @description The selection to watch */
             select_snapshot?: components["schemas"]["SelectSnapshotQuery"];
+            /** @description The snapshot to watch */
             snapshot?: components["schemas"]["SnapshotQuery"];
         };
         WatchRequest: {
+            /** @description The lowest applied index that the first pages may have */
             min_index?: number;
+            /** @description 1 to 256 watches */
             watches: components["schemas"]["Watch"][];
         };
         WhoamiResponse: {
@@ -2207,13 +2275,13 @@ export interface operations {
     export: {
         parameters: {
             query?: {
-                /** @description Name or number; absent = 1 */
+                /** @description The table's name or number; default 1 */
                 table?: string;
                 /** @description Comma-separated indicator ids or codes; absent = all */
                 ids?: string;
                 /** @description Comma-separated subject keys; absent = all */
                 subjects?: string;
-                /** @description Only subjects in this pool */
+                /** @description Only subjects in this topic */
                 topic?: string;
                 /** @description Report dates from this time on */
                 from?: string;
@@ -2223,11 +2291,11 @@ export interface operations {
                 known_at?: string;
                 /** @description Comma-separated report types; absent = all */
                 report_type?: string;
-                /** @description false omits superseded declarations */
+                /** @description `false` omits versions that were later restated */
                 superseded?: boolean;
-                /** @description true writes per-share values and share counts only in the declaration that filed them; otherwise the header Kamaitachi-Notices has inherited_values if a row inherits such a value */
+                /** @description `true` omits the per-share values and share counts that an amendment inherits. See docs/guides/exporting.md#amendments-and-splits */
                 omit_inherited?: boolean;
-                /** @description Overrides Accept */
+                /** @description Overrides the header `Accept` */
                 format?: "csv" | "ndjson" | "arrow";
             };
             header?: never;
@@ -2500,7 +2568,7 @@ export interface operations {
     panel: {
         parameters: {
             query?: {
-                /** @description Overrides Accept */
+                /** @description Overrides the header `Accept` */
                 format?: "csv" | "ndjson" | "arrow";
             };
             header?: never;
@@ -2678,7 +2746,7 @@ export interface operations {
     sample: {
         parameters: {
             query?: {
-                /** @description Only check that it can be loaded */
+                /** @description Only check that the sample can be loaded */
                 dry_run?: boolean;
             };
             header?: never;
@@ -2781,27 +2849,27 @@ export interface operations {
     saved_screen: {
         parameters: {
             query?: {
-                /** @description Overrides Accept */
+                /** @description Overrides the header `Accept` */
                 format?: "json" | "csv" | "ndjson" | "arrow";
-                /** @description Replaces what is saved */
+                /** @description Replaces the saved value */
                 at?: string;
-                /** @description Replaces what is saved */
+                /** @description Replaces the saved value */
                 known_at?: string;
-                /** @description Replaces what is saved */
+                /** @description Replaces the saved value */
                 offset?: number;
-                /** @description Replaces what is saved */
+                /** @description Replaces the saved value */
                 limit?: number;
-                /** @description Replaces what is saved */
+                /** @description Replaces the saved sort keys; repeat it for several, such as `sort=pe+asc` */
                 sort?: string[];
-                /** @description Replaces what is saved */
+                /** @description Replaces the saved value */
                 topic?: string;
-                /** @description Replaces what is saved */
+                /** @description Replaces the saved value */
                 subjects?: string[];
                 /** @description A JSON list of filters */
                 filters?: string;
                 /** @description The columns to return */
                 select?: string[];
-                /** @description Each other name, and each with a $, is a parameter of the screen. A list repeats the name */
+                /** @description Stands for the screen's parameters: write each as `NAME=VALUE` or `$NAME=VALUE`, and repeat the name for a list */
                 params?: {
                     [key: string]: unknown;
                 };
@@ -2811,7 +2879,7 @@ export interface operations {
                 "If-None-Match"?: string;
             };
             path: {
-                /** @description Of the saved screen */
+                /** @description The name of the saved screen */
                 name: string;
             };
             cookie?: never;
@@ -2963,15 +3031,15 @@ export interface operations {
     subjects: {
         parameters: {
             query?: {
-                /** @description Search codes, names and pinyin initials, ignoring case; the best match comes first. Excludes after */
+                /** @description Search codes, names and pinyin initials, ignoring case; the best match comes first. Not allowed with `after` */
                 q?: string;
-                /** @description Only subjects in this pool */
+                /** @description Only subjects in this topic */
                 topic?: string;
-                /** @description Only subjects with this tag of that kind, for example tag.concept=internet; empty = any text */
+                /** @description Only subjects with this tag, such as `tag.sector=Energy`; an empty value matches any text */
                 "tag.{kind}"?: string;
                 /** @description Only keys greater than this */
                 after?: string;
-                /** @description Maximum number of subjects; 0 = 100 */
+                /** @description Maximum number of subjects; default 100 */
                 limit?: number;
                 /** @description Use the attributes, topics and tags of this day; absent = today */
                 at?: string;
@@ -3144,13 +3212,13 @@ export interface operations {
     values: {
         parameters: {
             query: {
-                /** @description topic, or tag. followed by a kind, for example tag.concept */
+                /** @description `topic`, or `tag.` followed by a kind, such as `tag.sector` */
                 of: string;
-                /** @description Counts only subjects in this pool */
+                /** @description Counts only subjects in this topic */
                 topic?: string;
                 /** @description Only values greater than this */
                 after?: string;
-                /** @description Maximum number of values; 0 = 100 */
+                /** @description Maximum number of values; default 100 */
                 limit?: number;
                 /** @description Use the topics and tags of this day; absent = today */
                 at?: string;
@@ -3188,7 +3256,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The id of the last event of an earlier stream */
+                /** @description To resume a stream: the `id` of its last event */
                 "Last-Event-ID"?: string;
             };
             path?: never;

@@ -69,7 +69,8 @@ func TestEveryExampleCallsItsFunction(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%s: %v", text, err)
 			}
-			// The parser has no call for a tag or a literal date, and no data set has dates in tags.
+			// The parser has no call for a tag or a literal date, and no data set has dates in
+			// tags.
 			isValue := f.signature == tagSignature || f.signature == dateSignature
 			if !strings.Contains(text, f.name()+"(") || !isValue && !calls(tree.Root, f.signature) {
 				t.Errorf("%s does not call %s", text, f.signature)
