@@ -83,7 +83,7 @@ func headlineTable(run *compare.Report, lang language) (string, error) {
 		if len(ratios) == 0 {
 			peers = []string{noPeer[lang]}
 		}
-		table += markdownRow(h.text[lang], microseconds(b, subject), strings.Join(peers, "<br>"), strings.Join(verdicts, "<br>"))
+		table += markdownRow(h.text[lang], microseconds(b, subject), cellLines(peers), cellLines(verdicts))
 	}
 	return fmt.Sprintf(headlineCaption[lang], run.Machine.CPU, run.Machine.Cores) + table, nil
 }
@@ -91,6 +91,13 @@ func headlineTable(run *compare.Report, lang language) (string, error) {
 // microseconds returns the server's CPU time per request of a side.
 func microseconds(b *compare.ContestResult, label string) string {
 	return benchfmt.Rounded(side(b, label).ServerCPU.Median)
+}
+
+// cellLines returns a cell of several lines. They do not wrap, so that each peer stays beside its
+// verdict in the next cell.
+func cellLines(lines []string) string {
+	const noBreakSpace = "\u00a0"
+	return strings.ReplaceAll(strings.Join(lines, "<br>"), " ", noBreakSpace)
 }
 
 // markdownRow returns a row of a table whose cells are Markdown already.

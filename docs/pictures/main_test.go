@@ -151,7 +151,8 @@ func TestAHeadlineShowsEachLossWithItsSize(t *testing.T) {
 	}
 	for lang, verdicts := range (translated{"2.00× better<br>**4.00× worse**", "领先 2.00 倍<br>**落后 4.00 倍**"}) {
 		want := "| 1,000 | polars: 2,000<br>NumPy: 250 | " + verdicts + " |"
-		if got, err := headlineTable(run, language(lang)); err != nil || !strings.Contains(got, want) {
+		got, err := headlineTable(run, language(lang))
+		if err != nil || !strings.Contains(strings.ReplaceAll(got, "\u00a0", " "), want) {
 			t.Errorf("want %q: %v\n%s", want, err, got)
 		}
 	}

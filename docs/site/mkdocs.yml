@@ -7,6 +7,7 @@ edit_uri: edit/main/
 docs_dir: ../../bin/manual
 site_dir: ../../bin/site
 hooks: [hooks.py]
+extra_css: [wide.css]
 
 strict: true
 validation:
@@ -19,6 +20,7 @@ validation:
 
 theme:
   name: material
+  custom_dir: theme
   font: false # the reader's own fonts, so that the site loads none from another host
   icon:
     logo: material/chart-line
