@@ -76,10 +76,13 @@ func (c *crowd) nativeEvent(some []follower, size int, h protocol.ReplyHeader, p
 		if err := e.Decode(payload); err != nil || e.Kind == protocol.WatchHeartbeat {
 			return err
 		}
-		if f.page, err = e.Apply(f.page); err != nil {
-			return err
+		// A change can be short too, such as the end of a delay. Only a decoded list has a page.
+		if f.decoded {
+			if f.page, err = e.Apply(f.page); err != nil {
+				return err
+			}
+			f.seen.Store(new(pageCells(f.page)))
 		}
-		f.seen.Store(new(pageCells(f.page)))
 	}
 	c.count(f, h.Applied, size)
 	return nil
