@@ -39,6 +39,7 @@ plugins:
       separator: '[\s\u200b\-,:!=\[\]()"`/]+|\.(?!\d)'
 
 markdown_extensions:
+  - sane_lists # a numbered rule keeps its number
   - tables
   - pymdownx.highlight
   - pymdownx.superfences
