@@ -71,6 +71,16 @@ func Introduce(feeds []*Feed) {
 	}
 }
 
+// PolledNeighbor returns the warnings of the polled feed of this process that has a name, or nil.
+func (f *Feed) PolledNeighbor(name string) *Warnings {
+	for _, other := range f.sharing.feeds {
+		if other.o.Name == name && other.o.Poll > 0 {
+			return other.mapper.warn
+		}
+	}
+	return nil
+}
+
 // probeTime limits how long a neighbor's locked table delays the first copy of a feed.
 const probeTime = 2 * time.Second
 

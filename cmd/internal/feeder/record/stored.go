@@ -30,9 +30,18 @@ func (s *Stored) admits(table, slot string) error {
 		return fault.Stopf("the feed %s exists and fills %s; %s %s", s.Name, destinationName(s.Table), remedy, shellword.Quote(s.Name))
 	}
 	if old := s.Slot(); old != "" && old != slot && !s.State.Inherited(s.Cluster) {
+		if slot == "" {
+			return fault.Stopf("%s", MovesToPolling(s.Name))
+		}
 		return fault.Stopf("the feed %s exists and has the replication slot %s, which would be left behind; %s %s", s.Name, old, remedy, shellword.Quote(s.Name))
 	}
 	return nil
+}
+
+// MovesToPolling says what to do about a feed that has a slot in its record, and is set to poll.
+func MovesToPolling(name string) string {
+	return "the feed " + name + " moves from replication to polling; run kamaitachi feed drop " + shellword.Quote(name) +
+		", which keeps its data and lets it start as a polled feed, and start the feeder if it has exited"
 }
 
 // Slot returns the replication slot of the stored feed; "" if it has none.

@@ -204,6 +204,9 @@ func (r *replicator) checkSlot(ctx context.Context, stored *record.Stored) error
 			continue
 		} else if record.IsLive(&other, stored.Now) {
 			return fault.Stopf("the running feed %s has the replication slot %s; stop it, or give this source another name or slot", other.Name, r.slot)
+		} else if warn := r.lead.PolledNeighbor(other.Name); warn != nil {
+			warn.Once(record.MovesToPolling(other.Name))
+			continue
 		}
 		r.lead.Warn.Once("the feed " + other.Name + " is no longer configured; run kamaitachi feed drop " + shellword.Quote(other.Name))
 	}
