@@ -67,7 +67,7 @@ func (r *reports) combineEvents(kinds []field) {
 	if !hasRatio {
 		ratio, hasRatio = take(colkind.Words("ratio"))
 	} else if old, found := take(colkind.Words("old-share")); found {
-		ratio = query.Format("1e0 * %s / nullif(%s, 0)", ratio, old)
+		ratio = splitRatio(ratio, old)
 	}
 	if cash, found := take(colkind.Words("cash")); found {
 		if !hasRatio && strings.Contains(labels, "split") { // one column has both

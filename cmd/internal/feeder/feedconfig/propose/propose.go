@@ -90,7 +90,11 @@ func (p *proposal) decide(found *schema.Schema, subjects string) (f *file, err e
 			s.set("subject", feedconfig.Undecided, "")
 			p.sections = append(p.sections, s)
 		case !slices.ContainsFunc(p.sections[:fed], func(s *section) bool { return s.reaches(t) }):
-			f.omitted = append(f.omitted, t.Name+" is not fed: it lacks a subject, a date or numbers.")
+			text := t.Name + " is not fed: it lacks a subject, a date or numbers."
+			if namesSplits(t) && len(valuesOf(t)) == 0 {
+				text += " " + selectRatio
+			}
+			f.omitted = append(f.omitted, text)
 		}
 	}
 	addPreviews(p.sections)

@@ -48,6 +48,7 @@ func addReports(of *rows, chosen *roles.Table) {
 	r.checkRetired(r.table())
 	if r.hasEvents() {
 		r.addEvents()
+		r.addSplitRatio()
 		return
 	}
 	r.addDeclared()
@@ -63,6 +64,7 @@ func addReports(of *rows, chosen *roles.Table) {
 		r.addRate()
 	} else if !r.addIndicator() {
 		r.addValues(valuesOf(r.table()))
+		r.addSplitRatio()
 	}
 	r.prove()
 	r.addCadence(len(series) > 0)
