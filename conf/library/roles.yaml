@@ -10,11 +10,15 @@
 #   sparse  most reports have no value
 #   spare   if two columns fit equally well, the role has none, and the command does not fail
 #   names   the preferred name first. Case, spaces and punctuation are ignored. The long form of a name has:
+#     exact     only case is ignored, also in beside, since the vendor's spelling is the evidence
 #     beside    columns that the same table must have
 #     tables    the name of the table must contain one of these texts
 #     scale     the factor from the vendor's unit to shares, units of currency or a fraction
 #     adjusted  the vendor has adjusted the values for splits; for the close, this covers its whole table
 #     note      a remark for the generated file
+#
+# A column also has a name of the short form if it has the same words, two or more, in any order.
+# The abbreviations at the end of this file are written out first, so px_close is close_price.
 
 - role: close
   in: prices
@@ -113,14 +117,14 @@
   flag: per_share
   total: net_income
   like: shares
-  names: [eps_diluted, {name: epsdil, adjusted: true}, eps, eps_basic, basic_eps, s_fa_eps_basic, 基本每股收益, diluted_eps]
+  names: [eps_diluted, {name: epsdil, exact: true, adjusted: true}, eps_dil, eps, eps_basic, basic_eps, s_fa_eps_basic, 基本每股收益, diluted_eps]
 - role: dividends_per_share
   in: reports
   flow: true
   flag: per_share
   erratic: true
   like: eps
-  names: [dividends_per_share, {name: dps, beside: [sharesbas], adjusted: true}, dps, dividend]
+  names: [dividends_per_share, {name: dps, exact: true, beside: [sharesbas], adjusted: true}, dps, dividend]
 - {role: depreciation, in: reports, flow: true, names: [depreciation, depamor]}
 - role: operating_cash_flow
   in: reports
@@ -139,13 +143,18 @@
     - shares_outstanding
     - shares
     - shares_out
-    - {name: sharesbas, adjusted: true}
+    - {name: sharesbas, exact: true, adjusted: true}
+    - shares_bas
     - total_share
     - tot_shr
     - name: share_capital # East Money
       beside: [total_parent_equity]
       note: The share capital counts as the number of shares, which is wrong for the few stocks whose par value is not 1 yuan.
-- {role: shares_diluted, in: reports, flag: shares, like: shares, names: [shares_diluted, {name: shareswadil, adjusted: true}]}
+- role: shares_diluted
+  in: reports
+  flag: shares
+  like: shares
+  names: [shares_diluted, {name: shareswadil, exact: true, adjusted: true}, shares_wa_dil, weighted_average_diluted_shares]
 - role: equity # that of the parent's shareholders first
   in: reports
   stock: true
@@ -158,3 +167,16 @@
 - {role: cash, in: reports, stock: true, names: [cash, cashneq, money_cap, monetary_cap, monetaryfunds, 货币资金]}
 - {role: fx_rate, in: reports, spare: true, names: [fxusd]} # units of the statement's currency per unit of the price's currency
 - {role: share_factor, in: reports, spare: true, names: [sharefactor]} # listed shares, such as ADRs, per share of the statement
+
+---
+# These are the abbreviations in the names of columns. A word with two usual meanings, such as vol
+# or qty, does not belong here.
+avg: average
+dil: diluted
+px: price
+rev: revenue
+shrs: shares
+shs: shares
+tot: total
+wavg: weighted average
+wtd: weighted

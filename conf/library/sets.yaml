@@ -173,6 +173,7 @@ terms:
         The vendor has adjusted share counts or figures per share for later splits, but {close} is as traded. So the valuations that
         read them are wrong at dates before a split, by its ratio, and after a new split until you import them again.
         For past valuations, import them as filed, and run the library again with -apply -replace.
+        If they are as filed already, set -splits and their flags first (docs/guides/markets.md#splits).
     - {if: adj_close, is: "1"}
     - is: "1"
       warning: >-

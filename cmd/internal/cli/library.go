@@ -130,5 +130,8 @@ func runLibrary(ctx context.Context, l *link, sets []library.Set, o library.Opti
 	if names := p.LeftOut(); len(names) > 0 && !mode.apply {
 		fmt.Fprintf(l.Err, "left out, for the reasons at the top of the file: %s\n", strings.Join(names, ", "))
 	}
+	if p.Advice != "" {
+		fmt.Fprintln(l.Err, p.Advice)
+	}
 	return nil
 }

@@ -221,6 +221,89 @@ func TestTheLibraryNamesTheFormulasThatItKeepsOrReplaces(t *testing.T) {
 	target.says(applyAll+" -replace -role revenue=f.revenue*1.1", "0 new saved screens, 2 replaced (f.revenue_ttm, f.revenue_growth_q)", "!which was")
 }
 
+// ownSchema loads tables without any setting. Only A splits, 2 for 1 on 2023-09-18. The
+// filings have the given columns for net income, shares and EPS. counts has A's share count in each
+// quarter since the start of 2021. The true P/E is 20 for all stocks.
+func ownSchema(t *testing.T, closeColumn, columns string, counts ...float64) importTarget {
+	split := time.Date(2023, 9, 18, 0, 0, 0, 0, time.UTC)
+	bars, filings := "subject,report_date,qty,"+closeColumn+"\n", "subject,report_date,declare_date,total_rev,"+columns+"\n"
+	for _, subject := range []string{"A", "B", "C"} {
+		for day := split.AddDate(0, 0, -10); day.Before(split.AddDate(0, 0, 60)); day = day.AddDate(0, 0, 1) {
+			price := 100
+			if subject == "A" && !day.Before(split) {
+				price = 50
+			}
+			bars += fmt.Sprintf("%s,%s,1000,%d\n", subject, day.Format(time.DateOnly), price)
+		}
+		for quarter, n := range counts {
+			end, delay := time.Date(2021, time.Month(4+3*quarter), 0, 0, 0, 0, 0, time.UTC), 30
+			if subject != "A" {
+				n = 100
+			}
+			if quarter == 9 && len(counts) == 10 {
+				delay = 85 // The last filing follows the split, but its period does not.
+			}
+			filings += fmt.Sprintf("%s,%s,%s,1000,125,%v,%v\n", subject, end.Format(time.DateOnly), end.AddDate(0, 0, delay).Format(time.DateOnly), n, 125/n)
+		}
+	}
+	target, _ := nodeTarget(t, server.Options{})
+	target.output(bars, 0, "", "import", "-", "-create", "-table", "px")
+	target.output(filings, 0, "", "import", "-", "-create", "-table", "f")
+	target.output("subject,report_date,ratio\nA,2023-09-18,2\n", 0, "", "import", "-", "-create", "-table", "share_split")
+	target.says("catalog set -table share_split -cadence day")
+	return target
+}
+
+func TestReportsAsFiledDoNotCountAsRestated(t *testing.T) {
+	const usual, flagged = "net_profit,wavg_dil_shs,eps_dil", "eps_dil=per_share"
+	const command = "run: kamaitachi catalog set -table f -splits share_split.ratio eps_dil=per_share"
+	old := slices.Repeat([]float64{100}, 10)
+	followed := slices.Concat(old, []float64{200})
+	for name, c := range map[string]struct {
+		columns string
+		counts  []float64
+		want    string
+	}{
+		"one report after the split":  {usual, followed, flagged + " wavg_dil_shs=shares\n"},
+		"no share count":              {"net_profit,x,eps_dil", followed, flagged + "\n"},
+		"Sharadar's spelling":         {"net_profit,x,epsdil", followed, "epsdil=per_share\n"},
+		"only the EPS":                {"y,x,eps_dil", followed, command + "\n"},
+		"no report after the split":   {usual, old[:9], command + " wavg_dil_shs=shares\n"},
+		"a late report in old shares": {usual, old, command + " wavg_dil_shs=shares\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			target := ownSchema(t, "px_close", c.columns, c.counts...)
+			target.says("catalog set -table f " + c.columns[strings.LastIndex(c.columns, ",")+1:] + "=flow")
+			target.says("catalog library valuation", "!vendor has adjusted", "Nothing adjusts f.eps")
+			out := target.says(applyAll, c.want, "!vendor has adjusted", "!stay level", "!no P/E")
+			if remedy := regexp.MustCompile(`run: kamaitachi (.* -table f -splits .*)`).FindStringSubmatch(out); remedy != nil {
+				target.says(remedy[1])
+				target.says(applyAll+" -replace", "!Nothing adjusts")
+			}
+			if !strings.Contains(name, "late") {
+				target.says("screen -table px -subjects A -o csv -columns pe", ",20\n")
+			}
+		})
+	}
+}
+
+func TestTheLibraryEndsWithTheColumnThatThePELacks(t *testing.T) {
+	target := ownSchema(t, "settle", "result,n,per_unit", slices.Repeat([]float64{100}, 9)...)
+	target.says("catalog set -table f total_rev=flow per_unit=flow")
+	for flags, want := range map[string]string{
+		"":                       "the closing price: add -role close=TABLE.COLUMN (candidates: px.qty, px.settle).\n",
+		" -role close=px.settle": "the earnings per share: add -role eps=TABLE.COLUMN (candidates: f.result, f.n, f.per_unit).\n",
+	} {
+		status, _, errs := run(t, nil, append(strings.Fields(applyAll+flags), target.flags...)...)
+		if status != 0 || !strings.HasSuffix(errs, want) {
+			t.Errorf("status %d; want %q at the end of:\n%s", status, want, errs)
+		}
+	}
+	target.says(applyAll+" -role close=px.settle,eps=f.per_unit", "!no P/E")
+	target.says(applyAll+" -tables f,share_split -role split=none", "!no P/E")
+	target.says("catalog library growth -apply", "!no P/E")
+}
+
 func TestRestatedReportsBesidePricesAsTraded(t *testing.T) {
 	const beforeSplit = "screen -table px -subjects A -at 2023-06-09 -known-at at -o csv -columns "
 	t.Run("counts and EPS", func(t *testing.T) {

@@ -111,7 +111,9 @@ func (f *flagInference) chooseRoles(vendorAdjusted bool) error {
 	}
 	for _, r := range f.roles {
 		c := l.found[r]
-		declared := c.table == l.prices && vendorAdjusted || c.table != l.prices && c.name.Adjusted
+		// Beside other prices than the vendor's, a name is weak evidence, and the data tests it.
+		declared := c.table == l.prices && vendorAdjusted ||
+			c.table != l.prices && c.name.Adjusted && (l.prices == nil || l.found[findRole("close")].name.Adjusted)
 		if r.Flag != "" && !declared && (r.In == inReports || !hasFactor) {
 			f.flagged = append(f.flagged, r)
 		}
@@ -240,6 +242,12 @@ func (f *flagInference) settle() {
 		c := f.layout.found[r]
 		basis, flagged := f.bases[r], dataset.FlagOf(*c.indicator) != ""
 		vendorsClose := c.table == f.layout.prices && f.layout.found[findRole("close")].name.Adjusted
+		if c.table != f.layout.prices && c.name.Adjusted {
+			if f.measured[r] != claims.BasisOwnDay {
+				continue
+			}
+			f.restated[c.String()] = false
+		}
 		into := &unknown
 		switch {
 		case flagged && c.table.Splits != "":
@@ -249,7 +257,7 @@ func (f *flagInference) settle() {
 				adjusted = append(adjusted, c.String())
 			}
 			if r.mayBeRestated() {
-				f.restated = append(f.restated, c.String())
+				f.restated[c.String()] = true
 			}
 			continue
 		case basis == claims.BasisUnclear:

@@ -42,7 +42,7 @@ type layout struct {
 	forbidden []*protocol.Table // The user may not read these tables.
 
 	units    map[*protocol.Table]float64 // It has the factor of all amounts of a table, from -role.
-	restated []string                    // The data shows that the vendor has adjusted these columns.
+	restated map[string]bool             // It is that of the options.
 }
 
 func newLayout(catalog []*protocol.Table, count Count, o *Options) (*layout, error) {
@@ -149,6 +149,10 @@ func (l *layout) search(r *role) (*column, error) {
 			return -1
 		case l.prefers(r, b, a):
 			return 1
+		case a.reworded && !b.reworded:
+			return 1
+		case b.reworded && !a.reworded:
+			return -1
 		case a.skipsDays && !b.skipsDays:
 			return 1
 		case b.skipsDays && !a.skipsDays:
@@ -305,8 +309,8 @@ func (r *role) unfit(c *column) string {
 
 // adjusted reports whether the node or the vendor adjusts a column for splits.
 func (l *layout) adjusted(c *column) bool {
-	if slices.Contains(l.restated, c.String()) {
-		return true
+	if restated, shown := l.restated[c.String()]; shown {
+		return restated || c.adjustedByNode()
 	}
 	if c.table == l.prices {
 		return c.adjustedByNode() || l.found[findRole("close")].name.Adjusted

@@ -47,15 +47,19 @@ type role struct {
 // columnName is a name under which a vendor delivers a role.
 type columnName struct {
 	Name     string
+	Exact    bool
 	Beside   []string
 	Tables   []string
 	Scale    float64
 	Adjusted bool
 	Note     string
+
+	words string // It is the result of sortedWords for a name of the short form.
 }
 
 func (c *columnName) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
+		c.words = sortedWords(n.Value, nil)
 		return n.Decode(&c.Name)
 	}
 	type fields columnName
@@ -122,17 +126,24 @@ type contents struct {
 
 	roles    []*role
 	formulas map[string]formula // of the sets, and the helpers
+
+	abbreviations map[string]string
 }
 
 var load = sync.OnceValue(func() *contents {
 	c := &contents{formulas: map[string]formula{}}
-	decode := func(text []byte, into any) error {
+	decode := func(text []byte, documents ...any) error {
 		d := yaml.NewDecoder(bytes.NewReader(text))
 		d.KnownFields(true)
-		return d.Decode(into)
+		for _, into := range documents {
+			if err := d.Decode(into); err != nil {
+				return err
+			}
+		}
+		return nil
 	}
 	var checks contents
-	if err := cmp.Or(decode(data.Roles, &c.roles), decode(data.Sets, c), decode(data.Checks, &checks)); err != nil {
+	if err := cmp.Or(decode(data.Roles, &c.roles, &c.abbreviations), decode(data.Sets, c), decode(data.Checks, &checks)); err != nil {
 		panic("BUG: the embedded library is invalid: " + err.Error())
 	}
 	c.Checks = checks.Checks

@@ -139,6 +139,27 @@ func TestLayouts(t *testing.T) {
 	}
 }
 
+func TestAbbreviatedNames(t *testing.T) {
+	for role, c := range map[string]struct{ matching, other string }{
+		"close":          {"px_close close_px price_close PxClose PX_CLOSE", "px px_prev_close px_adj_close px_close_52w"},
+		"high":           {"price_high high_px", "px_high_52w"},
+		"volume":         {"px_volume", "qty price_volume px_vol"},
+		"revenue":        {"total_rev tot_rev TotalRev", "rev deferred_rev rev_growth"},
+		"eps":            {"eps_dil dil_eps", "eps_dil_est"},
+		"shares":         {"shs_out shs_outstanding shares_bas", "new_shs wavg_dil_shs"},
+		"shares_diluted": {"wavg_dil_shs dil_shs shares_wa_dil wtd_avg_shs_dil", "wavg_shs"},
+	} {
+		for id := range strings.FieldsSeq(c.matching + " " + c.other) {
+			found := findRole(role).matches(catalogOf(t, "t: "+id)[0])
+			if want := slices.Contains(strings.Fields(c.matching), id); (len(found) > 0) != want || want && found[0].name.Adjusted {
+				t.Errorf("%s as %s: want %v, and not adjusted; got %v", id, role, want, found)
+			}
+		}
+	}
+	// A listed name wins, so that no catalog gets a new tie.
+	expect(t, outcome(catalogOf(t, "a day: px_close", "b day: close", "f: total_rev/flow sales/flow"), filled, Options{}), "b.rsi =", "ttm(sales)")
+}
+
 func TestTheUsersFormulasStay(t *testing.T) {
 	catalog := catalogOf(t, "px day: close")
 	catalog[0].Formulas = []protocol.Formula{{ID: "macd", Expression: "close"}, {ID: "sma_20", Expression: "mean(if(close > 0, close, missing), 20d, 16)", Title: "mine"}}

@@ -1,6 +1,8 @@
 package library
 
 import (
+	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -17,6 +19,7 @@ type column struct {
 	indicator *protocol.Indicator
 	name      columnName // by which it was found
 	rank      int        // of that name among the names of the role
+	reworded  bool       // It has only the words of that name.
 	others    []string   // columns that could serve too
 }
 
@@ -33,24 +36,55 @@ func (c *column) adjustedByNode() bool {
 
 // matches returns the indicators of a table that have a name of the role, the preferred one first.
 func (r *role) matches(t *protocol.Table) (found []*column) {
-	byName := map[string][]*protocol.Indicator{}
+	byName, byWords := map[string][]*protocol.Indicator{}, map[string][]*protocol.Indicator{}
 	for in := range destination.Indicators(t) {
 		byName[fold(in.ID)] = append(byName[fold(in.ID)], in)
+		if words := sortedWords(in.ID, load().abbreviations); words != "" {
+			byWords[words] = append(byWords[words], in)
+		}
+	}
+	add := func(indicators []*protocol.Indicator, rank int, reworded bool) {
+		for _, in := range indicators {
+			if !slices.ContainsFunc(found, func(c *column) bool { return c.indicator == in }) {
+				found = append(found, &column{table: t, indicator: in, name: r.Names[rank], rank: rank, reworded: reworded})
+			}
+		}
 	}
 	for rank, name := range r.Names {
-		if slices.ContainsFunc(name.Beside, func(other string) bool { return byName[fold(other)] == nil }) {
+		called := func(id string) []*protocol.Indicator {
+			return slices.DeleteFunc(slices.Clone(byName[fold(id)]), func(in *protocol.Indicator) bool { return name.Exact && !strings.EqualFold(in.ID, id) })
+		}
+		if slices.ContainsFunc(name.Beside, func(other string) bool { return len(called(other)) == 0 }) {
 			continue
 		}
 		if name.Tables != nil && !slices.ContainsFunc(name.Tables, func(part string) bool { return strings.Contains(fold(t.Name), part) }) {
 			continue
 		}
-		for _, in := range byName[fold(name.Name)] {
-			if !slices.ContainsFunc(found, func(c *column) bool { return c.indicator == in }) {
-				found = append(found, &column{table: t, indicator: in, name: name, rank: rank})
-			}
-		}
+		add(called(name.Name), rank, false)
+	}
+	for rank, name := range r.Names {
+		add(byWords[name.words], rank, true)
 	}
 	return found
+}
+
+// word matches one word of a name in snake case, in camel case or with spaces.
+var word = regexp.MustCompile(`\p{Lu}+[\p{Ll}\pN]*|[\p{Ll}\p{Lo}\pN]+`)
+
+// sortedWords returns the words of a name in alphabetical order, with abbreviations written out. It
+// returns "" for a single word, which says too little: rev may be a revision.
+func sortedWords(name string, abbreviations map[string]string) string {
+	parts := word.FindAllString(name, -1)
+	if len(parts) < 2 {
+		return ""
+	}
+	var words []string
+	for _, part := range parts {
+		part = strings.ToLower(part)
+		words = append(words, strings.Fields(cmp.Or(abbreviations[part], part))...)
+	}
+	slices.Sort(words)
+	return strings.Join(words, " ")
 }
 
 // cadence returns the cadence that the table of the role's column must have.

@@ -20,13 +20,16 @@ type Options struct {
 
 	pending   *pendingSettings // It is nil unless the catalog has settings that the node lacks.
 	preferred *protocol.Table  // The checks of one table prefer its columns.
-	restated  []string         // The data shows that the vendor has adjusted these columns for splits.
+	restated  map[string]bool  // It says which columns the data shows to be restated, or as filed.
 }
 
 // Proposal is some sets of the library, written for a catalog.
 type Proposal struct {
 	Tables   []*protocol.Table // with only their names, formulas, screens and new settings
 	Warnings []string          // about choices and results that may be wrong
+
+	// Advice is a sentence that says which column the P/E lacks, and how to name it. It may be empty.
+	Advice string
 
 	// Statements is the table of the revenue, if the formulas read a flow. Otherwise it is nil.
 	Statements *protocol.Table
@@ -64,11 +67,16 @@ func Propose(catalog []*protocol.Table, count Count, sets []Set, o Options) (*Pr
 		t := p.table(w.table)
 		t.Formulas = append(t.Formulas, w.Formula)
 	}
+	if slices.Contains(p.LeftOut(), "pe") && e.formulas["pe"] == nil {
+		if p.Advice, err = e.adviseOnPE(); err != nil {
+			return nil, err
+		}
+	}
 	if len(p.Tables) == 0 {
 		p.keepApplied(e, sets)
 	}
 	if len(p.Tables) == 0 {
-		return nil, fmt.Errorf("nothing can be defined:\n  %s", strings.Join(p.omissions(), "\n  "))
+		return nil, errors.New(strings.TrimSpace("nothing can be defined:\n  " + strings.Join(p.omissions(), "\n  ") + "\n" + p.Advice))
 	}
 	for _, r := range load().roles {
 		if slices.Contains(used.roles, r) {

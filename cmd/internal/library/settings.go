@@ -25,8 +25,8 @@ type Settings struct {
 
 	stored    []*protocol.Table
 	confirmed changes
-	restated  []string // The vendor has adjusted these share counts and figures of reports.
-	notes     []string // These results need no remedy.
+	restated  map[string]bool // It becomes that of the options.
+	notes     []string        // These results need no remedy.
 }
 
 // changes are settings by table, in the form of a write.
@@ -95,7 +95,7 @@ func newInference(source claims.Source, catalog []*protocol.Table, count Count, 
 	if err != nil {
 		return nil, err
 	}
-	i := &inference{Settings: &Settings{stored: catalog}, source: source, layout: l}
+	i := &inference{Settings: &Settings{stored: catalog, restated: map[string]bool{}}, source: source, layout: l}
 	for _, r := range rolesOf(sets) {
 		_, err := l.column(r)
 		switch {
@@ -117,7 +117,10 @@ func (o *Options) FindRestated(ctx context.Context, source claims.Source, catalo
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(i.roles, func(r *role) bool { return r.mayBeRestated() && !i.layout.adjusted(i.layout.found[r]) }) {
+	if !slices.ContainsFunc(i.roles, func(r *role) bool {
+		c := i.layout.found[r]
+		return r.mayBeRestated() && (c.name.Adjusted || !i.layout.adjusted(c))
+	}) {
 		return nil
 	}
 	err = i.inferFlags(ctx, o.Adjusted != nil && *o.Adjusted)

@@ -195,7 +195,8 @@ func (s *Splits) Quantity(ctx context.Context, table *protocol.Table, q Quantity
 }
 
 // moveAt returns the change of the level at a split, with the sign that it has for a price. It
-// returns false if the split is small, or lacks values on one side.
+// returns false if the split is small, or lacks values on one side. A level value shows nothing
+// until a period ends after the split, since a late filing of an earlier one may count old shares.
 func (q *Quantity) moveAt(h *history, splits []split, at int) (move, bool) {
 	one := splits[at]
 	if !isLarge(one.ratio) {
@@ -209,6 +210,7 @@ func (q *Quantity) moveAt(h *history, splits []split, at int) (move, bool) {
 		end = min(end, splits[at+1].day)
 	}
 	var before, after []float64
+	hasLaterPeriod := false
 	for row := range h.len {
 		switch day, v := h.basisDay(row), q.perShare(h, row); {
 		case math.IsNaN(v) || math.IsInf(v, 0) || day < first || day >= end:
@@ -216,6 +218,7 @@ func (q *Quantity) moveAt(h *history, splits []split, at int) (move, bool) {
 			before = append(before, v)
 		default:
 			after = append(after, v)
+			hasLaterPeriod = hasLaterPeriod || h.day(row) >= one.day
 		}
 	}
 	if len(before) == 0 || len(after) == 0 {
@@ -225,7 +228,8 @@ func (q *Quantity) moveAt(h *history, splits []split, at int) (move, bool) {
 	if q.Erratic {
 		n = erraticValues
 	}
-	return move{size: median(after[:min(n, len(after))]) - median(before[max(len(before)-n, 0):])}, true
+	m := move{size: median(after[:min(n, len(after))]) - median(before[max(len(before)-n, 0):])}
+	return m, hasLaterPeriod || !m.ignores(one.ratio)
 }
 
 // perShare returns the logarithm of a row's value as a quantity per share. It is not finite if the
