@@ -4,6 +4,7 @@ package manual_test
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"fmt"
 	"math/rand/v2"
@@ -29,7 +30,8 @@ import (
 type checkout struct {
 	dir     string
 	life    [2]*os.File       // the pipe: what is started reads [0] and ends when [1] is closed
-	ports   *strings.Replacer // from those of the manual to those that are used
+	ports   map[string]string // from those of the manual to those that are used
+	phrases *strings.Replacer // It gives explicit ports to the commands that name none.
 	running []*running        // what keeps running, in the order of its start
 }
 
@@ -89,16 +91,14 @@ func (c *checkout) settlePorts(t *testing.T) {
 		asWritten = asWritten && clustertest.PortIsFree(p)
 	}
 	if asWritten {
-		c.ports = strings.NewReplacer()
+		c.phrases = strings.NewReplacer()
 		return
 	}
-	var pairs []string
 	others := map[string]string{}
 	for i, p := range freePorts(t, len(manualPorts)) {
 		others[manualPorts[i]] = p
-		pairs = append(pairs, manualPorts[i], p)
 	}
-	ports := strings.NewReplacer(pairs...)
+	c.ports = others
 	files, err := filepath.Glob(filepath.Join(c.dir, "conf", "*.ini"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no conf/*.ini: %v", err)
@@ -106,20 +106,29 @@ func (c *checkout) settlePorts(t *testing.T) {
 	for _, name := range files {
 		text, err := os.ReadFile(name)
 		if err == nil {
-			err = os.WriteFile(name, []byte(ports.Replace(string(text))), 0o644)
+			err = os.WriteFile(name, []byte(c.replacePorts(string(text))), 0o644)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	c.ports = strings.NewReplacer(append(pairs, "-nodes 3", fmt.Sprintf("-nodesAddr http://localhost:%s,http://localhost:%s,http://localhost:%s",
-		others["8080"], others["8081"], others["8082"]), "kamaitachi etcd", "kamaitachi etcd -listen 127.0.0.1:"+others["2379"],
+	c.phrases = strings.NewReplacer(
+		"-nodes 3", fmt.Sprintf("-nodesAddr http://localhost:%s,http://localhost:%s,http://localhost:%s", others["8080"], others["8081"], others["8082"]),
+		"-nodes 1 -repeat", "-nodesAddr http://localhost:"+others["8080"]+" -repeat",
+		"kamaitachi etcd", "kamaitachi etcd -listen 127.0.0.1:"+others["2379"],
 		// This file says no ports: the node takes those of the manual.
-		"node -config secure.ini", "node -config secure.ini -set server.port="+others["8080"]+" -set server.native_port="+others["7080"])...)
+		"node -config secure.ini", "node -config secure.ini -set server.port="+others["8080"]+" -set server.native_port="+others["7080"])
 }
 
 // words returns text as it is on the ports of this checkout.
-func (c *checkout) words(text string) string { return c.ports.Replace(text) }
+func (c *checkout) words(text string) string { return c.phrases.Replace(c.replacePorts(text)) }
+
+var wholeNumber = regexp.MustCompile(`\d+`)
+
+// replacePorts replaces the ports of the manual, but not the same digits inside a longer number.
+func (c *checkout) replacePorts(text string) string {
+	return wholeNumber.ReplaceAllStringFunc(text, func(number string) string { return cmp.Or(c.ports[number], number) })
+}
 
 // freePorts returns n free ports, sorted, that no outgoing connection will get in the meantime:
 // below those that systems give away.
