@@ -10,6 +10,8 @@ export const screenerWords = {
   "Filters": "筛选条件", "Filter": "筛选条件", "Add filter": "添加条件", "Remove": "移除", "Among": "范围", "Top per group": "每组保留", "Apply": "应用", "Change": "更换",
   "Operator": "运算符", "Value": "数值", "Upper value": "上限", "such as 2.5 or 10B": "如 2.5 或 100亿", "between": "介于", "is": "为", "contains": "包含",
   "starts with": "开头为", "is missing": "缺失", "has a value": "有数值", "Top 10 %": "最高 10 %", "Top 25 %": "最高 25 %", "Bottom 25 %": "最低 25 %",
+  "{0} subject has a value.": "{0} 个标的有数值。", "{0} subject has a value: {1}": "{0} 个标的有数值：{1}", "The first row": "第一行",
+  "{0} period": "{0} 期", "{0} holding lacked a price": "{0} 个持仓缺少价格",
   "No subject has a value.": "没有标的有此数值。", "{0} subjects have a value; the median is {1}": "{0} 个标的有数值，中位数为 {1}",
   "Search, or type an expression": "搜索，或输入表达式", "Use the expression {0}": "使用表达式 {0}", "Columns of this screen": "本筛选的列", "Formulas": "公式",
   "{0}, twelve months": "{0}，近十二个月", "log scale": "对数刻度", "Attributes": "属性", "Category": "类别", "Listed": "上市日",

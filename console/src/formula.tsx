@@ -42,7 +42,7 @@ export function FormulaForm({ table, formula, save, close }: { table: Table; for
     </div>
     <Field name="Expression"><textarea {...bind("expression")} rows={2} required spellcheck={false} placeholder="cash / assets" aria-invalid={!!preview.error} /></Field>
     <Trouble error={error ?? preview.error} />
-    {preview.value && <p class="dim" data-figure="preview">{fill(t("{0} subjects have a value."), display(preview.value.total))}{" "}
+    {preview.value && <p class="dim" data-figure="preview">{fill(preview.value.total === 1 ? t("{0} subject has a value.") : t("{0} subjects have a value."), display(preview.value.total))}{" "}
       {preview.value.data.map(row => `${row.subject.name || row.subject.subject}: ${display(row.data.previewed, f)}`).join(" · ")}</p>}
     <Help />
     <div class="bar">

@@ -77,7 +77,8 @@ export function Histogram({ of, op, values, field, pick }: Props & { field: Fiel
     if (event.buttons) pick(edges[Math.min(edges.length - 1, Math.max(0, Math.round((event.clientX - box.left) / box.width * counts.length) - 1))])
   }
   const range = (i: number) => i === 0 ? `< ${brief(edges[0], field)}` : i === edges.length ? `≥ ${brief(edges[i - 1], field)}` : `${brief(edges[i - 1], field)} – ${brief(edges[i], field)}`
-  const summary = fill(t("{0} subjects have a value; the median is {1}"), display(of.total), display(of.quantiles[2], field))
+  const summary = fill(of.total === 1 ? t("{0} subject has a value: {1}") : t("{0} subjects have a value; the median is {1}"),
+    display(of.total), display(of.quantiles[2], field))
   return <figure class="histogram">
     <div class="columns" role="img" aria-label={summary} onPointerDown={point} onPointerMove={point}>
       {counts.map((count, i) => <div key={i} title={`${range(i)}: ${display(count)}`} data-count={count}>

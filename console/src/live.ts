@@ -1,9 +1,13 @@
 // Screens that follow writes.
-import type { Staleness } from "kamaitachi"
+import type { Schemas, Staleness } from "kamaitachi"
 import { useEffect, useState } from "preact/hooks"
-import { client } from "./api.js"
+import { client, get } from "./api.js"
 import { rowsOf, screenOf, toHash } from "./query.js"
 import type { Answer, Notice, Query, Row } from "./types.ts"
+
+// fedTables returns the tables that feeds write to. They only decide whether a screen starts live, so a failure does not keep it from opening.
+export const fedTables = (signal?: AbortSignal): Promise<string[]> =>
+  get("api/v2/feeds", { signal }).then(({ data }) => data.map((feed: Schemas["Feed"]) => feed.table), () => [])
 
 // ticksOf compares a row with its previous version, if it had one.
 function ticksOf(row: Row, old?: Row): Row["ticks"] {

@@ -107,12 +107,12 @@ export function Performance({ returns: { summary, data, days, holdings }, theme 
       <Quantiles buckets={summary.filter(s => /^q\d+$/.test(s.series))} />
     </div>
     <p class="dim">{t("Each date uses only what was known then. This checks a screen; it does not simulate trading.")}</p>
-    <details><summary>{fill(t("{0} periods"), data.length)}</summary>
+    <details><summary>{fill(data.length === 1 ? t("{0} period") : t("{0} periods"), data.length)}</summary>
       <Sheet name={t("Periods")} text={2} columns={[t("From"), t("To"), t("Holdings"), t("Turnover"), t("Return"), t("Equity"), t("Drawdown"), t("Rank IC"), t("Top minus bottom quantile"), ...benchmark ? [t("Excess return")] : []]}
         rows={data.map(p => [p.from, p.to, display(p.held), share(p.turnover), <Marked value={p.return} style={gain} />, growth(p.equity), share(p.drawdown),
           display(p.rank_ic, correlation), share(p.top_minus_bottom), ...benchmark ? [<Marked value={p.excess_return} style={gain} />] : []])} />
     </details>
-    {holdings.length > 0 && <details><summary>{fill(t("{0} holdings lacked a price"), holdings.length)}</summary>
+    {holdings.length > 0 && <details><summary>{fill(holdings.length === 1 ? t("{0} holding lacked a price") : t("{0} holdings lacked a price"), holdings.length)}</summary>
       <Sheet name={t("Holdings")} columns={[t("From"), t("Subject"), t("Name"), t("State")]} rows={holdings.map(x => [x.from, x.subject, x.name, notes.get(x.note) ?? x.note])} />
     </details>}
   </>

@@ -3,7 +3,7 @@ import { get } from "./api.js"
 import { indicatorsOf, readable, returnField, returnName, tableOf, type Field, type Scope } from "./fields.ts"
 import { periodOf, reportsOf, type Report } from "./history.ts"
 import { columnsOf, empty, nameOf, valuesOf } from "./query.js"
-import { followsSplits, indicatorNamed } from "./splits.ts"
+import { followsSplits, indicatorNamed, withoutRatios } from "./splits.ts"
 import { entryOf } from "./styles.ts"
 import type { Indicator, Query, Style, Table, Value } from "./types.ts"
 import { t } from "./words.js"
@@ -20,18 +20,24 @@ export interface Market {
 // marketsOf returns the tables of prices that the user may read, daily ones first.
 export function marketsOf(catalog: Table[]): Market[] {
   return ["day", "month"].flatMap(cadence => readable(catalog).filter(table => table.cadence === cadence)).flatMap(table => {
-    const find = (ids: string) => indicatorsOf(table).find(i => new RegExp(`^(${ids})(_?price|价)?$`, "i").test(i.id))
+    const find = (ids: string) => indicatorsOf(table).find(i => new RegExp(`^(px_?)?(${ids})(_?price|价)?$`, "i").test(i.id))
     const close = find("close|收盘") ?? find("price|last"), adjusted = find("adj.*close"), volume = find("volume|vol|成交量")
     if (close) return [{ table, close, volume, open: find("open|开盘"), high: find("high|最高"), low: find("low|最低") }]
     return adjusted ? [{ table, close: adjusted, volume }] : [] // it would not fit into unadjusted candles
   })
 }
 
-// pricesFirst returns the tables that a page may open on: those of prices, the largest first, and then the others.
+// pricesFirst returns the tables that a page may open on, best first. Prices lead, and a daily table with formulas may hold them under
+// any name. Rare events and exchange rates have few subjects and few fields, so among equals the larger table wins.
 export function pricesFirst(catalog: Table[]): Table[] {
-  const used = readable(catalog).filter(table => !table.unused)
-  const markets = marketsOf([...used].sort((a, b) => (b.subjects ?? 0) - (a.subjects ?? 0)))
-  return [...new Set([...markets.map(market => market.table), ...used])]
+  const used = readable(catalog).filter(table => !table.unused), markets = marketsOf(used).map(market => market.table), plain = withoutRatios(catalog)
+  const merits = (table: Table) => {
+    const { subjects = 0, formulas = [] } = table, daily = table.cadence === "day"
+    if (markets.includes(table)) return [daily ? 3 : 2, 2 * subjects, 1] // it yields only to more than twice its subjects
+    if (daily && formulas.length > 0) return [3, subjects, 0]
+    return [plain.includes(table) ? 1 : 0, subjects, formulas.length + indicatorsOf(table).length]
+  }
+  return used.sort((a, b) => merits(b).map((merit, i) => merit - merits(a)[i]).find(Boolean) ?? 0)
 }
 
 const stepOf = ({ table }: Market) => table.cadence === "day" ? "1d" : "1m"

@@ -8,10 +8,10 @@ import { Chips } from "./chips.tsx"
 import { Counts, useRecount } from "./counts.tsx"
 import { tablesRead } from "./dates.ts"
 import { Export, Same } from "./export.tsx"
-import { display, indicatorsOf, know, offered, readable, tableOf, type Scope } from "./fields.ts"
+import { display, indicatorsOf, isCalled, know, offered, readable, tableOf, type Scope } from "./fields.ts"
 import { Expressions, Input } from "./form.jsx"
 import { useAction, useLoaded } from "./hooks.ts"
-import { liveNotices, useLive, type Live } from "./live.ts"
+import { fedTables, liveNotices, useLive, type Live } from "./live.ts"
 import { stateName } from "./marks.tsx"
 import { firstOpening, openingOf, topicsOf } from "./opening.ts"
 import { Choice, Tabs, Trouble } from "./parts.jsx"
@@ -35,41 +35,47 @@ let left: { user: User; hash: string } | null = null
 export function Screener({ user, theme, hash }: PageProps) {
   const link = hash.includes("?") ? hash : left?.user === user ? left.hash : ""
   const { value, error, reload } = useLoaded(async signal => {
-    const known = await know(user, signal)
-    return { known, q: known.empty ? null : link ? { ...fromHash(link) as Query, kind: "screen" } : await firstOpening(pricesFirst(known.catalog), known) }
+    const [known, fed] = await Promise.all([know(user, signal), fedTables(signal)])
+    return { known, fed, q: known.empty ? null : link ? { ...fromHash(link) as Query, kind: "screen" } : await firstOpening(pricesFirst(known.catalog), known) }
   }, [])
   if (!value) return <Trouble error={error} />
   if (!value.q) return <Welcome user={user} filled={reload} />
-  return <Workspace first={value.q} link={link} known={value.known} user={user} theme={theme} />
+  return <Workspace first={value.q} link={link} known={value.known} fed={value.fed} user={user} theme={theme} />
 }
 
 interface Props {
   first: Query
   link: string
   known: Known
+  fed: string[] // the tables that feeds write to
   user: User
   theme: string
 }
 
-function Workspace({ first, link, user, theme, ...props }: Props) {
+const isPast = (q: Query) => !!(q.at || q.known)
+
+function Workspace({ first, link, fed, user, theme, ...props }: Props) {
   const given = new URLSearchParams(link.split("?")[1])
   const [known, setKnown] = useState(props.known)
   const [q, setQ] = useState(first)
   const [asked, setAsked] = useState(first) // q, after a pause in typing
   const [tab, setTab] = useState(given.get("tab") === "backtest" ? "backtest" : "results")
   const [test, setTest] = useState<Test>(() => testFromHash(given))
-  const [live, setLive] = useState(link ? given.has("live") && !first.at && !first.known : marketsOf(tablesRead(first, known.catalog)).length > 0)
+  // While the switch is neither "yes" nor "no", a screen is live if it reads a table that has a feed.
+  const [switched, setSwitched] = useState(link ? given.get("live") : marketsOf(tablesRead(first, known.catalog)).length > 0 ? "yes" : null)
+  const isFed = tablesRead(asked, known.catalog).some(table => fed.some(ref => isCalled(table, ref)))
+  const live = !isPast(q) && !isPast(asked) && (switched === null ? isFed : switched !== "no")
   const [written, setWritten] = useState(false)
   const { act, error } = useAction(), typing = useRef<ReturnType<typeof setTimeout> | undefined>(undefined)
   const open = (next: Query, pause = 0) => {
     setQ(next)
-    if (next.at || next.known) setLive(false)
+    if (isPast(next) && switched !== "no") setSwitched(null)
     clearTimeout(typing.current)
     if (pause) typing.current = setTimeout(() => setAsked(next), pause)
     else setAsked(next)
   }
   const change: Change = part => open({ ...q, ...part })
-  const hash = toHash({ ...q, ...live && { live: "yes" }, ...tab === "backtest" && { tab, ...test } }, "screener")
+  const hash = toHash({ ...q, ...live && { live: "yes" }, ...switched === "no" && { live: "no" }, ...tab === "backtest" && { tab, ...test } }, "screener")
   useEffect(() => {
     left = { user, hash }
     if (!location.hash.startsWith("#/") || location.hash.startsWith("#/screener")) history.replaceState(null, "", hash)
@@ -79,7 +85,7 @@ function Workspace({ first, link, user, theme, ...props }: Props) {
   const tabs = <Tabs label={t("View")} value={tab} change={setTab} options={[["results", t("Results")], ["backtest", t("Backtest")]]} />
   const goLive = (on: boolean) => {
     if (on) change({ at: "", known: "" })
-    setLive(on)
+    setSwitched(on ? "yes" : "no")
   }
   return <div class="screener">
     <h1 class="unseen">{t("Screener")}</h1>
@@ -160,7 +166,7 @@ function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash }
     {shown && <div class={answer?.error ? "answer outdated" : "answer"} inert={!!answer?.error}>
       <Result answer={shown} asked={asked} move={change} theme={theme} catalog={scope.catalog} keepOrder />
     </div>}
-    {more && <div class="bar dim">{fill(t("The first {0} rows"), display(shown.rows.length))}
+    {more && <div class="bar dim">{shown.rows.length === 1 ? t("The first row") : fill(t("The first {0} rows"), display(shown.rows.length))}
       <button type="button" onClick={() => change({ limit: String(Math.min(maxRows, 10 * shown.rows.length)) })}>{t("More rows")}</button></div>}
   </section>
 }
