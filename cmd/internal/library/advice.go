@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -30,7 +31,7 @@ func (l *layout) adviseOnPE() (string, error) {
 	if len(columns) == 0 {
 		return advice + "load quarterly reports that have it, and run the command again.", nil
 	}
-	return advice + fmt.Sprintf("add -role %s=TABLE.COLUMN (candidates: %s).", r.Role, strings.Join(columns, ", ")), nil
+	return advice + fmt.Sprintf("add -role %s=TABLE.COLUMN (candidates: %s).", shellword.Quote(r.Role), strings.Join(columns, ", ")), nil
 }
 
 // unrecognized returns the columns of a cadence that have values, but the name of no role. A daily

@@ -28,7 +28,7 @@ type Proposal struct {
 	Tables   []*protocol.Table // with only their names, formulas, screens and new settings
 	Warnings []string          // about choices and results that may be wrong
 
-	// Advice is a sentence that says which column the P/E lacks, and how to name it. It may be empty.
+	// Advice says which column the P/E lacks, and how to name it. It may be empty.
 	Advice string
 
 	// Statements is the table of the revenue, if the formulas read a flow. Otherwise it is nil.
