@@ -75,6 +75,8 @@ func TestWritesToASplitTableThroughNodes(t *testing.T) {
 		_, err := nodes[1-i].Put(ctx, p)
 		w.must(err)
 	}
+	// On a busy machine, the second shard applies its crowd for longer than a query waits.
+	w.must(nodes[1].WaitApplied(ctx, nodes[0].Applied()))
 	var imports protocol.ImportList
 	if w.must(nodes[0].Imports(ctx, &imports)); len(imports.Imports) != 1 || imports.Imports[0].Created != crowd+3 {
 		t.Errorf("the imports are %+v", imports)
