@@ -15,7 +15,7 @@ func (m market) daily(t *testing.T, table, csv string) {
 	m.run(t, csv, "import", "-create", "-table", table, "-cadence", "day", "-")
 }
 
-// reopen loads the page anew, so that the screener forgets its last screen.
+// reopen loads the page again, so that the screener forgets its last screen.
 func (p *page) reopen() {
 	p.t.Helper()
 	p.visit(blank)

@@ -229,7 +229,7 @@ func TestSlaveGivesTheDocumentedAnswers(t *testing.T) {
 	c.StartEtcd()
 	c.StartAll()
 	c.AwaitReady()
-	loadSample(t, c.Slaves()[0].HTTP) // whose writes go on to the master
+	loadSample(t, c.Slaves()[0].HTTP) // The slave forwards the writes to the master.
 	c.Level()
 	for _, n := range c.Slaves()[:1] {
 		givesDocumentedAnswers(t, n.HTTP, "")

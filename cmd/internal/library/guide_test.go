@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write the tables of docs/guides/library.md anew")
+var update = flag.Bool("update", false, "rewrite the tables of docs/guides/library.md")
 
 const (
 	guidePage = "../../../docs/guides/library.md"

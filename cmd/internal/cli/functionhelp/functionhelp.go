@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// page is the reference of the language.
+	// page is the page of the manual that describes the language.
 	page = "docs/reference/expressions.md"
 	// width is the number of columns at which paragraphs are wrapped.
 	width = 100
@@ -29,7 +29,7 @@ type group struct {
 	kind string
 	// about is a paragraph that applies to all functions of the group.
 	about string
-	// section is the anchor of the group's table in the reference.
+	// section is the anchor of the group's table on the manual's page.
 	section   string
 	functions []function
 }
@@ -42,7 +42,7 @@ type function struct {
 	summary string
 	// details are full sentences with the exact rules. They may be empty.
 	details string
-	// section is the anchor in the reference, if it differs from that of the group.
+	// section is the anchor on the manual's page, if it differs from that of the group.
 	section string
 	example example
 }
@@ -50,7 +50,7 @@ type function struct {
 // name returns the name of the function.
 func (f *function) name() string { return normalize(f.signature) }
 
-// groups are in the order of the list and of the reference.
+// groups are in the order in which help and the manual list them.
 var groups = []*group{&overTime, &overWindow, &acrossUniverse, &scalar}
 
 // Glossary returns the functions as terms of the help command.
