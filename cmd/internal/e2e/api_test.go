@@ -94,7 +94,9 @@ func checkDocumented(t *testing.T, host, page string) {
 		found++
 		part := documented.FindStringSubmatch(block)
 		request, body, kind := part[1], strings.TrimSpace(part[2]), part[3]
+		before := appliedIndex(t, host)
 		status, answer := ask(t, host, request, body)
+		checkIndexes(t, request, answer, before, appliedIndex(t, host))
 		switch kind {
 		case "text starts":
 			answer, _, _ = strings.Cut(answer, "\n")
@@ -224,10 +226,6 @@ func compareAnswers(t *testing.T, kind, want, got string) {
 	}
 }
 
-// varying matches what may differ between equal answers: an applied index, also as the ID of an
-// event, and the line breaks that -update inserts.
-var varying = regexp.MustCompile(`"applied_index":\d+|\nid: \d+|\n `)
-
 // difference returns "" if two answers, each after a line with its status, are equal by their kind.
 func difference(t *testing.T, kind, want, got string) string {
 	t.Helper()
@@ -239,7 +237,7 @@ func difference(t *testing.T, kind, want, got string) string {
 	case "text shape":
 		return cmp.Diff(lineNames(want), lineNames(got))
 	default:
-		return cmp.Diff(varying.ReplaceAllString(want, ""), varying.ReplaceAllString(got, ""))
+		return cmp.Diff(withoutVarying(want), withoutVarying(got))
 	}
 }
 
