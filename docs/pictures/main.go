@@ -11,9 +11,9 @@ import (
 	"io/fs"
 	"log"
 	"os"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/bench/compare"
+	"github.com/kamaitachi/kamaitachi/internal/base/docsection"
 )
 
 const (
@@ -61,38 +61,21 @@ func generate(repository fs.FS) (files map[string]string, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if files[path], err = generated.splice(string(page)); err != nil {
+		if files[path], err = generated.Splice(string(page), "make pictures"); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 	}
 	return files, nil
 }
 
-// sections are the generated texts of a Markdown page, by the names of their markers.
-type sections map[string]string
-
-// splice replaces the text between the comments "begin NAME" and "end NAME" for each section.
-func (s sections) splice(page string) (string, error) {
-	for name, text := range s {
-		begin, end := "<!-- begin "+name+": make pictures -->\n", "<!-- end "+name+" -->"
-		before, rest, _ := strings.Cut(page, begin)
-		_, after, found := strings.Cut(rest, end)
-		if !found {
-			return "", fmt.Errorf("the markers %q and %q are missing", begin, end)
-		}
-		page = before + begin + "\n" + text + "\n" + end + after
-	}
-	return page, nil
-}
-
 // pageSections returns the generated sections of each page, by its path.
-func pageSections(run *compare.Report, losses []comparison) (map[string]sections, error) {
+func pageSections(run *compare.Report, losses []comparison) (map[string]docsection.Sections, error) {
 	errs := []error{checkPeersAreShown(run)}
 	check := func(text string, err error) string {
 		errs = append(errs, err)
 		return text
 	}
-	pages := map[string]sections{
+	pages := map[string]docsection.Sections{
 		sizingPage:  {"screeners": check(screenerTable(run))},
 		resultsPage: {"events": eventTable(run.Contests)},
 		benchmarksPage: {
@@ -106,7 +89,7 @@ func pageSections(run *compare.Report, losses []comparison) (map[string]sections
 		pages[resultsPage][name] = check(resultTable(run.Contests, table))
 	}
 	for _, lang := range []language{english, chinese} {
-		pages["README"+fileSuffixes[lang]+".md"] = sections{
+		pages["README"+fileSuffixes[lang]+".md"] = docsection.Sections{
 			"headlines": check(headlineTable(run, lang)) + lossSentence(losses, lang),
 			"scenarios": check(scenarioTable(run.Contests, lang)),
 		}

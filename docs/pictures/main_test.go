@@ -123,12 +123,6 @@ func TestTableShowsLossesAndTiesButNoTargetsOrOlderBuilds(t *testing.T) {
 	}
 }
 
-func TestSpliceNeedsItsMarkers(t *testing.T) {
-	if _, err := (sections{"table": "new"}).splice("<!-- begin table: make pictures -->\ntext\n"); err == nil {
-		t.Error("a page without the end marker was accepted")
-	}
-}
-
 // setAdvantage makes Kamaitachi so many times better than the peer of a ratio, give or take 0.2.
 func setAdvantage(t *testing.T, run *compare.Report, id string, advantage float64) (*compare.ContestResult, *compare.LineResult) {
 	t.Helper()

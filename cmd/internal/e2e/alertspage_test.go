@@ -2,13 +2,13 @@ package e2e_test
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/docsection"
 )
 
 // TestDocumentedAlerts compares the tables of docs/operate/monitoring.md with the annotations of
@@ -17,26 +17,14 @@ func TestDocumentedAlerts(t *testing.T) {
 	const (
 		page    = "../../../docs/operate/monitoring.md"
 		command = "go test ./cmd/internal/e2e -run DocumentedAlerts -update"
-		begin   = "<!-- begin alerts: " + command + " -->\n"
-		end     = "\n<!-- end alerts -->\n"
+		header  = "| %s | Meaning | Action |\n| --- | --- | --- |\n%s"
 	)
-	before, rest, opened := strings.Cut(readText(t, page), begin)
-	documented, after, closed := strings.Cut(rest, end)
-	if !opened || !closed {
-		t.Fatalf("%s has no place for the tables", page)
-	}
 	rows := alertRows(t)
-	const header = "\n| %s | Meaning | Action |\n| --- | --- | --- |\n%s"
-	tables := fmt.Sprintf(header, "Critical alert", strings.Join(rows["critical"], "")) +
-		fmt.Sprintf(header, "Warning", strings.Join(rows["warning"], ""))
-	if *update {
-		if err := os.WriteFile(page, []byte(before+begin+tables+end+after), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if diff := cmp.Diff(documented, tables); diff != "" {
-		t.Errorf("%s differs from deploy/prometheus/alerts.yml; edit the rules, and run %s:\n%s", page, command, diff)
+	critical := fmt.Sprintf(header, "Critical alert", strings.Join(rows["critical"], ""))
+	warnings := fmt.Sprintf(header, "Warning", strings.Join(rows["warning"], ""))
+	tables := docsection.Sections{"alerts": critical + "\n" + warnings}
+	if err := tables.Check(page, command, *update); err != nil {
+		t.Errorf("%v (the tables come from deploy/prometheus/alerts.yml)", err)
 	}
 }
 

@@ -4,9 +4,10 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/docsection"
 )
 
 var update = flag.Bool("update", false, "rewrite the tables of docs/guides/library.md")
@@ -27,17 +28,9 @@ func TestGuideListsTheSetsAndChecks(t *testing.T) {
 	for _, c := range load().Checks {
 		fmt.Fprintf(&checks, "| `%s` | %s |\n", c.Name, c.Says)
 	}
-	page := readPage(t, guidePage)
-	want := replaceRows(t, page, setsHeader, sets.String())
-	want = replaceRows(t, want, checksHeader, checks.String())
-	if page == want {
-		return
-	}
-	if !*update {
-		t.Fatalf("the tables of %s differ from conf/library; run this test with -update", guidePage)
-	}
-	if err := os.WriteFile(guidePage, []byte(want), 0o644); err != nil {
-		t.Fatal(err)
+	tables := docsection.Sections{"sets": setsHeader + sets.String(), "checks": checksHeader + checks.String()}
+	if err := tables.Check(guidePage, "go test ./cmd/internal/library -run Guide -update", *update); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -57,14 +50,4 @@ func readPage(t *testing.T, path string) string {
 		t.Fatal(err)
 	}
 	return string(text)
-}
-
-// replaceRows returns the page with other rows in the table that has the header.
-func replaceRows(t *testing.T, page, header, rows string) string {
-	t.Helper()
-	table := regexp.MustCompile(regexp.QuoteMeta(header) + `(?:\|.*\n)*`)
-	if !table.MatchString(page) {
-		t.Fatalf("no table has the header %q", header)
-	}
-	return table.ReplaceAllLiteralString(page, header+rows)
 }

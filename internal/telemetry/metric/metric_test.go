@@ -3,14 +3,12 @@ package metric
 import (
 	"flag"
 	"fmt"
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
+	"github.com/kamaitachi/kamaitachi/internal/base/docsection"
 	"github.com/kamaitachi/kamaitachi/internal/test/need"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -49,23 +47,9 @@ func documented() string {
 
 // TestDocumentedMetrics compares docs/reference/metrics.md with the table; -update writes it.
 func TestDocumentedMetrics(t *testing.T) {
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	const begin, end = "<!-- the table of internal/telemetry/metric, by go test ./internal/telemetry/metric -update -->\n", "<!-- end of the table -->\n"
-	before, rest, found := strings.Cut(string(text), begin)
-	old, after, closed := strings.Cut(rest, end)
-	if !found || !closed {
-		t.Fatalf("%s has no place for the table", page)
-	}
-	if diff := cmp.Diff(old, documented()); diff != "" && !*update {
-		t.Errorf("%s differs from the table; run go test ./internal/telemetry/metric -update:\n%s", page, diff)
-	}
-	if *update {
-		if err := os.WriteFile(page, []byte(before+begin+documented()+end+after), 0o600); err != nil {
-			t.Fatal(err)
-		}
+	table := docsection.Sections{"metrics": documented()}
+	if err := table.Check(page, "go test ./internal/telemetry/metric -update", *update); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/docsection"
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
@@ -18,10 +19,6 @@ var update = flag.Bool("update", false, "write the tables of functions into the 
 const (
 	repository = "../../../../"
 	specPage   = "docs/internals/spec/expressions.md"
-
-	// tableStart and tableEnd enclose the table of a group in a page.
-	tableStart = "<!-- %s: go test ./cmd/internal/cli/functionhelp -update -->\n\n"
-	tableEnd   = "\n<!-- end -->\n"
 
 	tagSignature  = `tag("kind")`
 	dateSignature = "date(tag)"
@@ -118,26 +115,14 @@ func TestTheSpecificationHasTheDetails(t *testing.T) {
 // checkTables checks, or with -update writes, the table of each group in a page.
 func checkTables(t *testing.T, name string, row func(function) string) {
 	t.Helper()
-	got := readPage(t, name)
-	want := got
+	tables := docsection.Sections{}
 	for _, g := range groups {
-		start := fmt.Sprintf(tableStart, g.section)
-		before, rest, _ := strings.Cut(want, start)
-		_, after, found := strings.Cut(rest, tableEnd)
-		if !found {
-			t.Fatalf("%s lacks %q, followed by %q", name, start, tableEnd)
-		}
-		table := "| Function | Result |\n| --- | --- |\n"
+		tables[g.section] = "| Function | Result |\n| --- | --- |\n"
 		for _, f := range g.functions {
-			table += row(f)
+			tables[g.section] += row(f)
 		}
-		want = before + start + table + tableEnd + after
 	}
-	if *update {
-		if err := os.WriteFile(repository+name, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	} else if got != want {
-		t.Errorf("%s is out of date: run go test ./cmd/internal/cli/functionhelp -update", name)
+	if err := tables.Check(repository+name, "go test ./cmd/internal/cli/functionhelp -update", *update); err != nil {
+		t.Error(err)
 	}
 }
