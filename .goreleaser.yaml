@@ -32,7 +32,7 @@ archives:
     formats: [tar.gz]
     format_overrides: [{goos: windows, formats: [zip]}]
     wrap_in_directory: true
-    files: [LICENSE, NOTICE, {src: bin/THIRD_PARTY_LICENSES, strip_parent: true}, {src: "bin/manual/**/*", dst: .},
+    files: [LICENSE, NOTICE, {src: bin/THIRD_PARTY_LICENSES, strip_parent: true}, {src: bin/manual, dst: .},
       conf/*.ini, deploy/prometheus/*, deploy/grafana/*]
 
 nfpms:

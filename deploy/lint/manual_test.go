@@ -1,13 +1,15 @@
 package lint
 
 import (
-	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/goreleaser/fileglob"
 )
 
 // citedPage matches the path of a page in the text of a program, where strings have no separator.
@@ -34,11 +36,31 @@ func checkPackagedManual(t *testing.T, packages map[string]string) {
 	}
 }
 
-// Only goreleaser can build an archive, so this test reads the recipe.
-func TestArchivesContainTheManualOfThePackages(t *testing.T) {
-	for _, archive := range readRelease(t).Archives {
-		if !strings.Contains(fmt.Sprint(archive.Files), "map[dst:. src:bin/manual/**/*]") {
-			t.Errorf("an archive has only %v", archive.Files)
+// Only goreleaser can build an archive, so this test expands the recipe's patterns with the library
+// that goreleaser uses.
+func TestArchivesContainEveryPageOfTheManual(t *testing.T) {
+	archives, root := readRelease(t).Archives, t.TempDir()
+	run(t, top+"/scripts/manual.sh", filepath.Join(root, "bin/manual"))
+	t.Chdir(root)
+	for _, archive := range archives {
+		var archived []string
+		for _, file := range archive.Files {
+			if rule, ok := file.(map[string]any); ok && rule["dst"] == "." {
+				matches, err := fileglob.Glob(rule["src"].(string))
+				if err != nil {
+					t.Fatal(err)
+				}
+				archived = append(archived, matches...)
+			}
+		}
+		err := filepath.WalkDir("bin/manual", func(page string, entry fs.DirEntry, err error) error {
+			if err == nil && !entry.IsDir() && !slices.Contains(archived, page) {
+				t.Errorf("an archive lacks %s", page)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
 		}
 	}
 }
