@@ -6,6 +6,7 @@ export const screenerWords = {
   "of {0} match": "/ {0} 符合条件", "Export": "导出", "The first {0} rows": "前 {0} 行", "Open in the screener": "在选股器中打开", "Charts and reports": "图表与报告",
   "Delayed since {0}": "自 {0} 起延迟", "A feed is delayed": "数据同步延迟", "Data is late": "数据未按时到达", "The node is behind": "节点数据落后", "The node is busy": "节点繁忙", "No connection": "连接中断", "lagging": "滞后",
   "Live": "实时", "Connecting…": "连接中…", "Stopped": "已停止", "Update the result as data is written": "数据写入时自动更新结果",
+  "{0}, in the last {1} reports": "{0}，最近 {1} 期报告",
 
   "Filters": "筛选条件", "Filter": "筛选条件", "Add filter": "添加条件", "Remove": "移除", "Among": "范围", "Top per group": "每组保留", "Apply": "应用", "Change": "更换",
   "Operator": "运算符", "Value": "数值", "Upper value": "上限", "such as 2.5 or 10B": "如 2.5 或 100亿", "between": "介于", "is": "为", "contains": "包含",

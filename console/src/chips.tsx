@@ -15,9 +15,9 @@ function exact(v: number, field: Field): string {
     : field.format?.endsWith("%") ? brief(v, { format: "0.000000000%" }) : v.toLocaleString("en-US", { maximumSignificantDigits: 15 })
 }
 
-function Label({ filter, scope }: { filter: Filter; scope: Scope }) {
+function Label({ filter, scope, revision }: { filter: Filter; scope: Scope; revision: number }) {
   const field = filter.op ? fieldOfFilter(filter, scope) : null, values = filter.values.map(valueOf)
-  const { value: distribution } = useDistribution(scope.q, field)
+  const { value: distribution } = useDistribution(scope.q, field, revision)
   if (!field) return <code title={filter.text}>{filter.text}</code>
   const shown = values.map(v => typeof v === "number" ? exact(v, field) : v)
   return <>
@@ -30,13 +30,14 @@ const Chip = ({ kind, name, remove, children }: { kind: string; name: string; re
   {children}<button type="button" class="remove" aria-label={`${t("Remove")} ${name}`} title={t("Remove")} onClick={remove}>×</button>
 </li>
 
-export function Chips({ scope, tags, change }: { scope: Scope; tags: string[]; change: Change }) {
+// Chips reloads its histograms whenever revision changes.
+export function Chips({ scope, tags, change, revision }: { scope: Scope; tags: string[]; change: Change; revision: number }) {
   const { q } = scope
   const chipsOf = (part: "where" | "among") => filtersOf(q[part]).map((filter, i, all) => {
     const replace = (text: string) => change({ [part]: conditionOf(all.map(f => f === filter ? text : f.text)) })
     const universe = part === "among" ? { ...scope, q: { ...q, among: "" } } : scope
     return <Chip key={`${part} ${i} ${filter.of}`} kind={part} name={filter.text} remove={() => replace("")}>
-      <Popover name={t("Filter")} label={<>{part === "among" && <span class="dim">{t("Among")}</span>}<Label filter={filter} scope={universe} /></>}>{close =>
+      <Popover name={t("Filter")} label={<>{part === "among" && <span class="dim">{t("Among")}</span>}<Label filter={filter} scope={universe} revision={revision} /></>}>{close =>
         <FilterEditor scope={universe} tags={tags} filter={filter} apply={text => { close(); replace(text) }} />}
       </Popover>
     </Chip>

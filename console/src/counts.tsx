@@ -2,6 +2,7 @@
 import { h } from "preact"
 import { useEffect } from "preact/hooks"
 import { display } from "./fields.ts"
+import { refreshDelay } from "./refresh.ts"
 import type { Answer } from "./types.ts"
 import { fill, t } from "./words.js"
 
@@ -12,14 +13,12 @@ export function Counts({ of: { total = 0, universe = 0, unknown = 0 } }: { of: A
     {unknown > 0 && failing >= 0 ? fill(t("match, {0} do not, {1} lack data"), display(failing), display(unknown)) : fill(t("of {0} match"), display(universe))}</span>
 }
 
-const recountDelay = 2000 // milliseconds
-
 // useRecount runs a watched query again after its counts have changed, because a watch has neither notices nor the number of unknown subjects.
 export function useRecount(answer: Answer | null, watched: Answer | undefined, run: () => void) {
   const outdated = !!answer && !answer.error && !!watched && (answer.total !== watched.total || answer.universe !== watched.universe)
   useEffect(() => {
     if (!outdated) return
-    const timer = setTimeout(run, recountDelay)
+    const timer = setTimeout(run, refreshDelay)
     return () => clearTimeout(timer)
   }, [outdated, answer])
 }

@@ -41,12 +41,12 @@ async function distributionOf(screen: object, signal: AbortSignal): Promise<Dist
   return { edges, total, quantiles, counts: below.slice(1).map((n, i) => Math.max(0, n - below[i])) }
 }
 
-// useDistribution loads the distribution of a numeric field. Its value is null if no subject has the field.
-export function useDistribution(q: Query, field: Field | null) {
+// useDistribution loads the distribution of a numeric field, and again whenever revision changes. Its value is null if no subject has the field.
+export function useDistribution(q: Query, field: Field | null, revision = 0) {
   const { columns = [], ...universe } = screenOf({ ...q, where: "", sort: "", top: "" })
   const used = columns.some((c: { as?: string }) => c.as && field?.of.includes(c.as)) ? columns : []
   const screen = field?.type === "number" ? { ...universe, limit: 1, columns: [...used, { as: "binned", of: field.of }] } : null
-  return useLoaded(async signal => screen ? distributionOf(screen, signal) : undefined, [JSON.stringify(screen)], 100)
+  return useLoaded(async signal => screen ? distributionOf(screen, signal) : undefined, [JSON.stringify(screen), revision], 100)
 }
 
 // selected reports whether the middle of a bin satisfies a comparison.

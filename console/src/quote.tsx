@@ -9,6 +9,7 @@ import { LiveState, Marked } from "./marks.tsx"
 import { Trouble } from "./parts.jsx"
 import { barOf, barsOf, filingsOf, priceStyle, quoteFields, quotesOf, type Market } from "./prices.ts"
 import { nameOf } from "./query.js"
+import { useRefresh } from "./refresh.ts"
 import { followsSplits } from "./splits.ts"
 import type { Query, Table } from "./types.ts"
 import { t } from "./words.js"
@@ -33,7 +34,7 @@ interface Props {
   market: Market
   tables: Table[]
   theme: string
-  revised: () => void // called when the earlier prices have changed, as by a split
+  revised: () => void // called when the earlier prices have changed, as by a split, and at a bounded rate after ticks
 }
 
 export function Quote({ subject, market, tables, theme, revised }: Props) {
@@ -44,6 +45,7 @@ export function Quote({ subject, market, tables, theme, revised }: Props) {
     if (previous.current) revised()
     previous.current = revision
   }, [revision])
+  useRefresh(live.answers, live, revised)
   const { value, error } = useLoaded(signal => Promise.all([barsOf(market, subject, signal), filingsOf(tables, subject, signal), revision]), [revision], row ? 0 : watchWait)
   if (!value) return error ? <Trouble error={error} /> : <section class="quote" aria-busy />
   const [bars, filings, loadedRevision] = value, stored = bars.at(-1), ticked = row && barOf(market, row.data.report_date, row.data)

@@ -2,19 +2,19 @@
 import { Fragment, h, type ComponentChildren } from "preact"
 import { useLayoutEffect, useState } from "preact/hooks"
 import { timeless } from "./answer.ts"
-import { describe, display, tableOf, type Field } from "./fields.ts"
+import { describe, display, tableOf, titleOf, type Field } from "./fields.ts"
 import { useNarrow } from "./hooks.ts"
 import { Marked } from "./marks.tsx"
 import { Notices } from "./notices.tsx"
 import { quoteColumns } from "./prices.ts"
 import { byExpressions, columnsOf, expressionsOf, hasRanks, keysOf, plain, sortedBy, subjectLink, valuesOf } from "./query.js"
-import { Line, lineOf, useLines } from "./spark.jsx"
+import { Line, lineOf, points, useLines } from "./spark.jsx"
 import { followsSplits } from "./splits.ts"
 import { Star } from "./star.tsx"
 import { Table as Grid } from "./table.jsx"
 import { Left, moveColumn, TimeSlider, Why } from "./time.jsx"
 import type { Answer, Change, Query, Row, Table, Value } from "./types.ts"
-import { t } from "./words.js"
+import { fill, t } from "./words.js"
 
 interface Column {
   title: string
@@ -40,6 +40,8 @@ interface Props {
   keepOrder?: boolean // the columns keep their order; otherwise the sorted column and the dates come first
   unranked?: boolean // a plain list, without ranks and sliders
   fields?: Record<string, Partial<Field>> // replace what the catalog says about columns
+  // A live result reloads its sparklines when this number changes. Without the number, each new result reloads them.
+  revision?: number
 }
 
 // sorting makes a column sortable: a click sorts by it, and a second one reverses the order.
@@ -77,8 +79,12 @@ function subjectColumns({ answer: { q }, move, unranked }: Props, narrow: boolea
   ]
 }
 
-function trendColumn(adjusted: boolean, lines: Map<string, number[]>): Column {
-  return { title: t("Trend"), detail: adjusted ? t("split-adjusted") : "", of: () => "", width: 12.5, cell: row => <Line values={lines.get(row.subject)} /> }
+function trendColumn(table: Table, id: string, adjusted: boolean, lines: Map<string, number[]>): Column {
+  const measure = [...table.indicators, ...table.formulas ?? []].find(entry => entry.id === id)!
+  return {
+    title: t("Trend"), detail: adjusted ? t("split-adjusted") : "", hint: fill(t("{0}, in the last {1} reports"), titleOf(measure), points),
+    of: () => "", width: 12.5, cell: row => <Line values={lines.get(row.subject)} />,
+  }
 }
 
 function columnsFor(props: Props, narrow: boolean, choose: (row: Row) => void, trend: Column[]): Column[] {
@@ -104,7 +110,8 @@ export function Result(props: Props) {
   const [chosen, choose] = useState<Row | null>(null)
   const narrow = useNarrow(), table = tableOf(q.table, catalog), line = hasRanks(q) && !narrow && lineOf(q, table)
   const adjusted = !!line && followsSplits(table, line, catalog)
-  const [lines, see] = useLines(q, line, table, adjusted) as [Map<string, number[]>, (rows: Row[]) => void]
+  const revision = props.revision ?? rows
+  const [lines, see] = useLines(q, line, table, adjusted, revision) as [Map<string, number[]>, (rows: Row[], first: number) => void]
   useLayoutEffect(() => choose(null), [timeless(q)]) // a deferred effect would undo a quick click
   const row = chosen && (rows.find(r => r.subject === chosen.subject) ?? chosen)
   return <>
@@ -113,6 +120,7 @@ export function Result(props: Props) {
     <Notices notices={answer.notices} scope={{ q, catalog }} change={move} />
     {before && <Left answer={answer} choose={choose} />}
     {row && <Why answer={answer} row={row} theme={theme} catalog={catalog} indicators={table.indicators.map(i => i.id)} close={() => choose(null)} />}
-    <Grid about={timeless(q)} name={t("Results")} columns={columnsFor(props, narrow, choose, line ? [trendColumn(adjusted, lines)] : [])} rows={rows} chosen={row} see={see} narrow={narrow} />
+    <Grid about={timeless(q)} name={t("Results")} columns={columnsFor(props, narrow, choose, line ? [trendColumn(table, line, adjusted, lines)] : [])}
+      rows={rows} chosen={row} see={see} revision={revision} narrow={narrow} />
   </>
 }

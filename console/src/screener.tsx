@@ -20,6 +20,7 @@ import { Popover } from "./popover.tsx"
 import { Presets } from "./presets.tsx"
 import { marketsOf, pricesFirst } from "./prices.ts"
 import { complete, empty, fromHash, requestOf, toHash } from "./query.js"
+import { useRefresh } from "./refresh.ts"
 import { Result } from "./result.tsx"
 import { ListChoice } from "./star.tsx"
 import type { Answer, Change, Known, PageProps, Query, User } from "./types.ts"
@@ -66,6 +67,7 @@ function Workspace({ first, link, fed, user, theme, ...props }: Props) {
   const isFed = tablesRead(asked, known.catalog).some(table => fed.some(ref => isCalled(table, ref)))
   const live = !isPast(q) && !isPast(asked) && (switched === null ? isFed : switched !== "no")
   const [written, setWritten] = useState(false)
+  const [revision, setRevision] = useState(0)
   const { act, error } = useAction(), typing = useRef<ReturnType<typeof setTimeout> | undefined>(undefined)
   const open = (next: Query, pause = 0) => {
     setQ(next)
@@ -94,12 +96,13 @@ function Workspace({ first, link, fed, user, theme, ...props }: Props) {
       <Presets scope={scope} user={user} open={open} overview={() => overview(q.table, q.topic)} saved={() => act(async () => setKnown(await know(user)))} />
     </div>
     <div class="bar filters">
-      <Chips scope={scope} tags={known.tags} change={change} />
+      <Chips scope={scope} tags={known.tags} change={change} revision={revision} />
       <button type="button" class="link" aria-expanded={written} onClick={() => setWritten(!written)}>{written ? t("Hide text") : t("Edit as text")}</button>
     </div>
     {written && <TextForm scope={scope} change={part => open({ ...q, ...part }, typingPause)} />}
     <Trouble error={error} />
-    {tab === "results" ? <Results scope={scope} asked={asked} tags={known.tags} change={change} live={live} goLive={goLive} theme={theme} tabs={tabs} hash={hash} />
+    {tab === "results" ? <Results scope={scope} asked={asked} tags={known.tags} change={change} live={live} goLive={goLive} theme={theme} tabs={tabs} hash={hash}
+      revision={revision} refresh={() => setRevision(n => n + 1)} />
       : <><div class="bar">{tabs}</div><Backtest q={asked} change={change} catalog={known.catalog} test={test} setTest={setTest} theme={theme} hash={hash} /></>}
   </div>
 }
@@ -140,9 +143,12 @@ interface ResultsProps {
   theme: string
   tabs: h.JSX.Element
   hash: string
+  // The revision counts the calls of refresh, each of which reloads the sparklines and the histograms of the chips.
+  revision: number
+  refresh: () => void
 }
 
-function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash }: ResultsProps) {
+function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash, revision, refresh }: ResultsProps) {
   const query: Query = complete(asked, null), { answer, run } = useAnswer(), watched = useLive(live ? [query] : [])
   useEffect(() => { run(query) }, [toHash(query), live])
   useRecount(answer, live && watched.current ? watched.answers[0] : undefined, () => { run(query) })
@@ -150,6 +156,7 @@ function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash }
   const good = useRef<Answer | null>(null)
   if (answer && !answer.error) good.current = answer
   const shown = live && watched.current ? { ...watched.answers[0], unknown: answer?.unknown, notices: liveNotices(answer?.notices, watched.stale) } : good.current
+  useRefresh(shown ? [shown] : [], watched, refresh)
   const more = shown && shown.rows.length >= Number(query.limit || 10) && shown.rows.length < Math.min(shown.total ?? 0, maxRows)
   return <section class="answer">
     <div class="bar">
@@ -164,7 +171,7 @@ function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash }
     </div>
     <Trouble error={answer?.error ?? watched.error} />
     {shown && <div class={answer?.error ? "answer outdated" : "answer"} inert={!!answer?.error}>
-      <Result answer={shown} asked={asked} move={change} theme={theme} catalog={scope.catalog} keepOrder />
+      <Result answer={shown} asked={asked} move={change} theme={theme} catalog={scope.catalog} revision={live ? revision : undefined} keepOrder />
     </div>}
     {more && <div class="bar dim">{shown.rows.length === 1 ? t("The first row") : fill(t("The first {0} rows"), display(shown.rows.length))}
       <button type="button" onClick={() => change({ limit: String(Math.min(maxRows, 10 * shown.rows.length)) })}>{t("More rows")}</button></div>}

@@ -5,7 +5,7 @@ import { get } from "./api.js"
 import { dayOf, timeOf } from "./plot.ts"
 import { columnsOf, keysOf, valuesOf } from "./query.js"
 
-const points = 12 // reports of a sparkline
+export const points = 12 // reports of a sparkline
 const pastDays = 200 // calendar days before a past date in which its daily reports are sought
 
 // ofOneType returns the reports of the type that most of them have: quarters and years are no line.
@@ -52,26 +52,34 @@ async function linesOf(q, id, table, subjects, adjusted) {
   return [...histories].map(([subject, reports]) => [subject, reports.map(r => r[id]).reverse()])
 }
 
-// useLines returns the lines by subject, and the function that asks for those of rows that came in sight.
-export function useLines(q, id, table, adjusted) {
+// useLines returns the lines by subject, and the function that asks for those of the rows in sight.
+// A line is outdated once revision changes. It stays drawn until its successor arrives, so that it does not flicker.
+export function useLines(q, id, table, adjusted, revision) {
   const about = JSON.stringify([id, q.table, q.type, q.at, q.known])
-  const lines = useRef({ about: "", of: new Map() })
+  const cache = useRef({ about: "" })
+  const lastSeen = useRef({})
   const [, redraw] = useState(0)
-  const see = async rows => {
+  const see = async (rows, first) => {
     if (!id) return
-    if (lines.current.about !== about) lines.current = { about, of: new Map() }
-    const { of } = lines.current
-    const subjects = rows.map(row => row.subject).filter(s => !of.has(s))
+    if (cache.current.about !== about) cache.current = { about, lines: new Map(), askedAt: new Map() }
+    const { lines, askedAt } = cache.current
+    // An outdated line that a write moves into sight waits for the next revision. Otherwise a ranking
+    // whose rows keep changing places would send a request for each write.
+    const renews = lastSeen.current.revision !== revision || lastSeen.current.first !== first
+    lastSeen.current = { revision, first }
+    const subjects = rows.map(row => row.subject).filter(s => !askedAt.has(s) || renews && askedAt.get(s) !== revision)
     if (subjects.length === 0) return
-    for (const s of subjects) of.set(s, [])
-    try {
-      for (const [subject, line] of await linesOf(q, id, table, subjects, adjusted)) of.set(subject, line)
-    } catch {
-      for (const s of subjects) of.delete(s) // the next scroll asks again
+    for (const subject of subjects) askedAt.set(subject, revision)
+    const loaded = await linesOf(q, id, table, subjects, adjusted).then(pairs => new Map(pairs), () => null)
+    // A slow response must not replace that of a later revision.
+    for (const subject of subjects.filter(s => askedAt.get(s) === revision)) {
+      // After a failure no line is better than an outdated line. The next scroll or revision asks again.
+      lines.set(subject, loaded?.get(subject))
+      if (!loaded) askedAt.set(subject, null)
     }
     redraw(n => n + 1)
   }
-  return [lines.current.about === about ? lines.current.of : new Map(), see]
+  return [cache.current.about === about ? cache.current.lines : new Map(), see]
 }
 
 const width = 84, height = 20

@@ -48,9 +48,9 @@ function Header({ column, number }) {
   </th>
 }
 
-// Table shows rows; result.tsx describes its columns. see is called with the rows that came to rest in sight. It scrolls
-// to the top when about changes.
-export function Table({ columns, rows, chosen, name, see, about, narrow }) {
+// Table shows rows; result.tsx describes its columns. see is called with the rows that came to rest in sight and the index
+// of the first, and again when revision changes. The table scrolls to the top when about changes.
+export function Table({ columns, rows, chosen, name, see, revision, about, narrow }) {
   const element = useRef()
   const virtual = useVirtual(rows.length, element, narrow ? 44 : 30)
   useEffect(() => virtual.measure(), [narrow])
@@ -65,10 +65,10 @@ export function Table({ columns, rows, chosen, name, see, about, narrow }) {
   const look = useRef(), timer = useRef(0)
   look.current = () => {
     timer.current = 0
-    if (first !== undefined) see(rows.slice(first, last + 1))
+    if (first !== undefined) see(rows.slice(first, last + 1), first)
   }
   useEffect(() => () => { timer.current = clearTimeout(timer.current) }, [first, last])
-  useEffect(() => { timer.current ||= setTimeout(() => look.current(), 100) }, [first, last, rows])
+  useEffect(() => { timer.current ||= setTimeout(() => look.current(), 100) }, [first, last, rows, revision])
   const gap = height => height > 0 && <tr class="gap" aria-hidden="true"><td colSpan={columns.length} style={{ height: `${height}px` }} /></tr>
   return <div class="rows" ref={element} tabIndex={0} role="region" aria-label={name}>
     <table aria-rowcount={rows.length + 1} style={{ minWidth: `${widths.reduce((a, b) => a + b, 0)}ch` }}>

@@ -11,6 +11,7 @@ import { Tabs, Trouble } from "./parts.jsx"
 import { Popover } from "./popover.tsx"
 import { marketsOf, quoteFields, quotesOf } from "./prices.ts"
 import { complete, subjectLink, toHash } from "./query.js"
+import { useRefresh } from "./refresh.ts"
 import { Result } from "./result.tsx"
 import { Search } from "./search.tsx"
 import { Confirm } from "./sheet.tsx"
@@ -60,11 +61,15 @@ function Members({ subjects, catalog, opening, theme }: { subjects: string[]; ca
   const [sorts, setSorts] = useState<Record<number, Partial<Query>>>({})
   const markets = marketsOf(catalog), overview = opening && { ...opening, topic: "", among: "", fresh: "", subjects: subjects.join(), limit: String(subjects.length) }
   const queries = [...markets.map(m => quotesOf(m, subjects)), ...overview ? [overview] : []].map((q, i) => complete({ ...q, sort: "name asc", ...sorts[i] }, null))
-  const { answers, current, state, stale, error } = useLive(queries), rest = new Set(subjects)
+  const live = useLive(queries)
+  const { answers, current, state, stale, error } = live
+  const [revision, setRevision] = useState(0)
+  useRefresh(answers, live, () => setRevision(n => n + 1))
+  const rest = new Set(subjects)
   const tables = answers.map((answer, i) => {
     const rows = answer.rows.filter(row => rest.delete(row.subject)), market = markets.at(i)
     const fields = market && quoteFields(market, Math.min(...rows.map(row => Number(row.data[market.close.id]) || Infinity)))
-    return rows.length > 0 && <Result key={i} answer={{ ...answer, rows }} move={sort => setSorts({ ...sorts, [i]: sort })} theme={theme} catalog={catalog} fields={fields} keepOrder unranked />
+    return rows.length > 0 && <Result key={i} answer={{ ...answer, rows }} move={sort => setSorts({ ...sorts, [i]: sort })} theme={theme} catalog={catalog} fields={fields} revision={revision} keepOrder unranked />
   })
   return <>
     <Trouble error={error} />
