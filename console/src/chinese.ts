@@ -73,7 +73,8 @@ export const screenerWords = {
   "recorded without undo": "未记录撤销信息", "The latest, newest first.": "最近的导入，最新的在前。", "Undoing one requires the role write.": "撤销需要 write 角色。",
   "The import is undone: {0} reports removed, {1} restored, {2} kept.": "导入已撤销：删除 {0} 份报告，恢复 {1} 份，保留 {2} 份。", "Undo the import": "撤销导入",
   "Undo this import?": "撤销此次导入？", "Feeds": "数据同步", "Tables that follow a database.": "跟随数据库更新的表。", "running": "运行中", "failing": "出错", "silent": "无心跳",
-  "Retained log": "保留的日志", "Last success": "最近成功", "never": "从未",
+  "Retained log": "保留的日志", "Last success": "最近成功", "never": "从未", "degraded": "降级", "unknown": "未知", "as of {0}": "截至 {0}",
+  "Last reported error, at {0}: {1}": "最近一次报告的错误（{0}）：{1}",
 
   "Adjusted for splits": "已按拆股前复权", "Adjusted for splits up to {0}": "已按截至 {0} 的拆股前复权", "Adjusted for splits, except the volume": "已按拆股前复权（成交量除外）",
   "Not adjusted for splits": "未复权", "split-adjusted": "拆股前复权", "adjusted": "复权值",

@@ -53,16 +53,31 @@ function Imports({ writes }: { writes: boolean }) {
   </section>
 }
 
+// FeedError shows a feed's last error. A success does not clear the error, so it is the cause of the state only while the feed is failing or degraded.
+function FeedError({ feed }: { feed: Feed }) {
+  if (feed.state === "ok" || !feed.last_error) return null
+  if (feed.state === "failing" || feed.state === "degraded") return <span class="long bad"> {feed.last_error}</span>
+  return <span class="long dim"> {fill(t("Last reported error, at {0}: {1}"), clock(feed.last_error_at), feed.last_error)}</span>
+}
+
+// Reported shows a figure that only the feeder measures. If the feeder may have stopped, the figure has the time of its report.
+function Reported({ feed, figure }: { feed: Feed; figure: string }) {
+  const running = feed.state === "ok" || feed.state === "degraded"
+  if (running || !feed.heartbeat) return <>{figure}</>
+  return <>{figure} <span class="dim">{fill(t("as of {0}"), clock(feed.heartbeat))}</span></>
+}
+
 function Feeds() {
   const { value: feeds, error } = usePolled<Feed[]>(async signal => (await get("api/v2/feeds", { signal })).data, interval)
-  const states = new Map([["ok", t("running")], ["failing", t("failing")], ["silent", t("silent")], ["lagging", t("lagging")]])
-  const state = (f: Feed) => <><span class={`state ${f.state}`}>{states.get(f.state) ?? f.state}</span>{f.state !== "ok" && f.last_error && <span class="long bad"> {f.last_error}</span>}</>
+  const states = new Map([["ok", t("running")], ["failing", t("failing")], ["silent", t("silent")], ["lagging", t("lagging")], ["degraded", t("degraded")]])
+  const state = (f: Feed) => <><span class={`state ${f.state}`}>{states.get(f.state) ?? f.state}</span><FeedError feed={f} /></>
+  const lag = (f: Feed) => f.state === "silent" ? t("unknown") : <Reported feed={f} figure={duration(f.lag_ms / 1000)} />
   return <section class="feeds">
     <h2>{t("Feeds")} <small>{t("Tables that follow a database.")}</small></h2>
     <Trouble error={error} />
     {feeds?.length === 0 && <><p class="dim">{t("None yet.")}</p><Command text="kamaitachi help feed" /></>}
     {!!feeds?.length && <Sheet stacked name={t("Feeds")} text={4} columns={[t("Name"), t("Table"), t("Source"), t("State"), t("Lag"), t("Retained log"), t("Last success")]}
-      rows={feeds.map(f => [f.name, f.table, <span class="long" title={f.source}>{f.source.split(" ")[0]}</span>, state(f), duration(f.lag_ms / 1000),
-        f.slot_bytes > 0 ? bytes(f.slot_bytes) : "", f.last_success ? clock(f.last_success) : t("never")])} />}
+      rows={feeds.map(f => [f.name, f.table, <span class="long" title={f.source}>{f.source.split(" ")[0]}</span>, state(f), lag(f),
+        f.slot_bytes > 0 ? <Reported feed={f} figure={bytes(f.slot_bytes)} /> : "", f.last_success ? clock(f.last_success) : t("never")])} />}
   </section>
 }
