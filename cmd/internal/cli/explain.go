@@ -49,7 +49,7 @@ func explainCommand(l link) *cobra.Command {
 			if err == nil && format == "table" {
 				fmt.Fprintln(l.Err, verdict(&e))
 			}
-			return atExpression(err, &q.Screen)
+			return l.withOtherTables(ctx, atExpression(err, &q.Screen), q.Table)
 		}
 	})
 }
@@ -91,7 +91,7 @@ func groupsCommand(l link) *cobra.Command {
 					g.Total, g.Universe, g.Ungrouped, len(g.Names), g.Groups)
 			}
 			q.TopPer.By = q.By // where atExpression looks for a grouping
-			return atExpression(err, &q.Screen)
+			return l.withOtherTables(ctx, atExpression(err, &q.Screen), q.Table)
 		}
 	})
 }

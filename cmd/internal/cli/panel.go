@@ -75,7 +75,8 @@ func panelCommand(l link) *cobra.Command {
 				return usageError("%v", err)
 			}
 			q.Known, q.Lag = dates.known, dates.lag
-			return atExpression(writePanel(ctx, &l, &q, &join.found, &out), &q.Screen)
+			failure := writePanel(ctx, &l, &q, &join.found, &out)
+			return l.withOtherTables(ctx, atExpression(failure, &q.Screen), q.Table)
 		}
 	})
 }

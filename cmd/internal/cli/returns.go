@@ -82,7 +82,8 @@ func backtestCommand(l link) *cobra.Command {
 			if err := l.resolveSaved(ctx, f, &q); err != nil {
 				return err
 			}
-			return atWeight(runReturns(ctx, &l, &q, out), &q)
+			err := runReturns(ctx, &l, &q, out)
+			return l.withOtherTables(ctx, atWeight(err, &q), q.Table)
 		}
 	})
 }

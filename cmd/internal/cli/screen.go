@@ -43,7 +43,8 @@ func screenCommand(l link) *cobra.Command {
 				return err
 			}
 			if len(q.Dates) > 0 {
-				return atExpression(screenAtDates(ctx, &l, *format, &q), &q.Screen)
+				err := screenAtDates(ctx, &l, *format, &q)
+				return l.withOtherTables(ctx, atExpression(err, &q.Screen), q.Table)
 			}
 			var r *protocol.ScreenResult
 			a := asked{subjects: q.Subjects, screen: &q.Screen}
@@ -56,7 +57,7 @@ func screenCommand(l link) *cobra.Command {
 			if err == nil && *format == "table" {
 				fmt.Fprintf(l.Err, "%s; %d are shown\n", screenCounts(r), len(r.Rows))
 			}
-			return atExpression(err, &q.Screen)
+			return l.withOtherTables(ctx, atExpression(err, &q.Screen), q.Table)
 		}
 	})
 }
