@@ -70,6 +70,23 @@ func TestRemedyOfAZoneChangeWorksInAShell(t *testing.T) {
 	}
 }
 
+// Without -table, a remedy would change table 1.
+func TestRemediesOfSettingsNameTheirTable(t *testing.T) {
+	const rows = "subject,report_date,close\na,2024-01-10,7\n"
+	s, table := newScript(t), shellword.Quote(awkward)
+	load := "kamaitachi import - -create -table " + table
+	s.typed(rows, 0, load+" -cadence month")
+	for _, flag := range []string{" -cadence day", " -market-zone America/New_York"} {
+		s.typed("", 0, s.printed(s.typed(rows, 1, load+flag), `(kamaitachi catalog set .*) changes an existing one`))
+		s.typed(rows, 0, load+flag)
+	}
+	s.typed("subject,report_date,split\na,2024-01-10,2\n", 0, "kamaitachi import - -create -table events -cadence day")
+	s.typed("", 0, "kamaitachi catalog set -splits events.split -table "+table)
+	const drop = "kamaitachi delete -whole-table events -yes"
+	s.typed("", 0, s.printed(s.typed("", 1, drop), `\((kamaitachi catalog set .* none)\)`))
+	s.typed("", 0, drop)
+}
+
 func TestRemediesWithPathsWorkInAShell(t *testing.T) {
 	s, dir := newScript(t), filepath.Join(t.TempDir(), awkward)
 	if err := os.Mkdir(dir, 0o700); err != nil {

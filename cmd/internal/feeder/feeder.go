@@ -105,7 +105,7 @@ func (o *Options) table(ctx context.Context, d *destination.Remote) (t protocol.
 		err = o.Layout.With(o.Mapping).Apply(&t)
 	}
 	if err != nil {
-		return t, fault.Stopf("the feed has no table: %w", err)
+		return t, fault.Stopf("the feed cannot use its table: %w", err)
 	}
 	return t, nil
 }

@@ -38,8 +38,8 @@ func (l Layout) applyMarketZone(t *protocol.Table) error {
 		t.MarketZone = l.MarketZone
 	default:
 		return fmt.Errorf("the market zone of table %q is %s, not %s; -market-zone and a mapping's market_zone apply to a new table, and "+
-			"kamaitachi catalog set -market-zone %s changes an existing one", t.Name, cmp.Or(t.MarketZone, protocol.NoSetting), l.MarketZone,
-			shellword.Quote(l.MarketZone))
+			"kamaitachi catalog set -table %s -market-zone %s changes an existing one", t.Name, cmp.Or(t.MarketZone, protocol.NoSetting),
+			l.MarketZone, shellword.Quote(t.Name), shellword.Quote(l.MarketZone))
 	}
 	return nil
 }
@@ -60,8 +60,8 @@ func applyChoice(t *protocol.Table, key, choice string) error {
 	if t.Number == 0 {
 		s.Copy(t, chosen)
 	} else if has := cmp.Or(s.Of(t).Text(), s.Default()); has != choice {
-		return fmt.Errorf("table %q has the %s %s; -%s applies to a new table, and kamaitachi catalog set -%[4]s %[5]s changes an existing one",
-			t.Name, key, has, s.Flag(), shellword.Quote(choice))
+		return fmt.Errorf("table %q has the %s %s; -%s applies to a new table, and kamaitachi catalog set -table %s -%[4]s %[6]s changes an existing one",
+			t.Name, key, has, s.Flag(), shellword.Quote(t.Name), shellword.Quote(choice))
 	}
 	return nil
 }

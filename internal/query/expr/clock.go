@@ -289,7 +289,7 @@ func (c *compiler) checkStep(n *node, clock Table) error {
 	case n.span.Unit == 'd' && !clock.Daily:
 		return c.fail(n, ErrType, "found %s, expected a span in months, quarters or years: "+
 			"d counts the reports of a daily table, and this one has one report per %s; "+
-			`"kamaitachi catalog set -cadence day" marks a table as daily`, n.span,
+			`"kamaitachi catalog set -table TABLE -cadence day" marks a table as daily`, n.span,
 			[]string{"quarter", "month"}[clock.fineness()])
 	case n.span.Unit == 'w' && !clock.Daily:
 		return c.fail(n, ErrType, "found %s, expected a span in months, quarters or years: only a daily table has weeks", n.span)

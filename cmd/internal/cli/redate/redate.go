@@ -13,6 +13,7 @@ import (
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -100,7 +101,7 @@ func (r *repair) putTable(ctx context.Context, t protocol.Table) error {
 func (r *repair) move(ctx context.Context) (Summary, error) {
 	if r.table.MarketZone != "" && r.table.Cadence == protocol.CadenceDay {
 		return Summary{}, fmt.Errorf("table %s is daily, so its instants cannot be removed while it has a market zone; clear the zone first "+
-			"with kamaitachi catalog set -market-zone none -local-midnights false", r.table.Name)
+			"with kamaitachi catalog set -table %s -market-zone none -local-midnights false", r.table.Name, shellword.Quote(r.table.Name))
 	}
 	if err := r.putTable(ctx, protocol.Table{Name: r.table.Name, NoLocalMidnights: true}); err != nil {
 		return Summary{}, fmt.Errorf("nothing was changed: %w", err)

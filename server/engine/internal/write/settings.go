@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
@@ -107,7 +108,7 @@ func checkUnused(rt *model.Root, slot, column int) error {
 		if ok && table == slot && (in == column || column < 0 && user != slot) {
 			t := c.Table(user)
 			return validate.BadRequest("table %q takes its split ratios from %s; clear its setting splits first "+
-				"(kamaitachi catalog set -splits none)", t.Name, t.Splits)
+				"(kamaitachi catalog set -table %s -splits none)", t.Name, t.Splits, shellword.Quote(t.Name))
 		}
 	}
 	return nil
