@@ -265,7 +265,8 @@ sets:
           - is: if(ttm({eps}) > 0, {quote} * {fx} * {eps_basis} / ttm({eps}), missing)
             warning: >-
               Nothing adjusts {eps} for splits, so pe is wrong for a year after a split.
-              Set -splits and the flag per_share on its table (docs/guides/markets.md#splits), and run the library again with -replace.
+              Import or feed the split ratios, or set -splits and the flag per_share on its table if you have them
+              (docs/guides/markets.md#splits). Then run the library again with -replace.
       - {name: ps, title: P/S, format: "0.00", is: "if({revenue_ttm} > 0, {market_cap} * {fx} / {revenue_ttm}, missing)"}
       - {name: pb, title: P/B, format: "0.00", is: "if({equity} > 0, {market_cap} * {fx} / {equity}, missing)"}
       - {name: price_to_fcf, title: price to free cash flow, format: "0.0", is: "if({fcf_ttm} > 0, {market_cap} * {fx} / {fcf_ttm}, missing)"}

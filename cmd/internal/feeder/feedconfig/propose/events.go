@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/probe"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
@@ -15,8 +16,8 @@ func (r *reports) hasEvents() bool {
 	return colkind.Words("event").Ends(noun(r.table())) || colkind.Words("ex-date").In(r.date.name) && !r.isSingle()
 }
 
-// addEvents completes the section of corporate actions. If rows are of several kinds, only the user
-// knows how they combine, so the section suggests the usual way.
+// addEvents completes the section of corporate actions. If rows are of several kinds, the section
+// combines them in the usual way, and asks the user unless the table leaves no doubt.
 func (r *reports) addEvents() {
 	r.set("cadence", "day", "")
 	r.addLayout(r.date)
@@ -29,30 +30,68 @@ func (r *reports) addEvents() {
 			return
 		}
 	}
-	r.question = fmt.Sprintf("%s can have several rows for a subject and day. Is it right to add up their dividends, and to read a split as "+
-		"new shares for each old share?", r.table().Name)
+	var labels probe.Values
+	if len(kinds) > 0 {
+		labels = r.labelsOf(kinds[0])
+	}
+	if !r.hasPlainEvents(labels) {
+		r.question = fmt.Sprintf("%s can have several rows for a subject and day. Is it right to add up their dividends, and to read a split as "+
+			"new shares for each old share?", r.table().Name)
+	}
 	if !r.date.NotNull() && len(kinds) > 0 {
 		r.q.Where = append(r.q.Where, query.Format("%s IS NOT NULL", r.date.Expr))
 	}
 	r.q.GroupBy = r.identity
-	r.combineEvents(kinds)
+	r.combineEvents(kinds, labels.Texts)
 }
 
-func (r *reports) combineEvents(kinds []field) {
-	var labels string
+// labelsOf returns the values of the column that gives the kind of each action.
+func (r *reports) labelsOf(kind field) probe.Values {
+	if all := kind.Column.Labels; all != nil {
+		return probe.Values{Texts: all, Complete: true}
+	}
+	return r.probes.Values(r.q, kind.Expr)
+}
+
+// hasPlainEvents reports whether the rows are only splits and cash dividends on their ex-dates,
+// and the names of the columns tell the new shares from the old.
+func (r *reports) hasPlainEvents(labels probe.Values) bool {
+	isOther := func(label string) bool { return !colkind.Names("plain-event").Has(label) }
+	if !r.enabled() || !colkind.Words("ex-date").In(r.date.name) || !labels.Complete || labels.Blank ||
+		!slices.ContainsFunc(labels.Texts, colkind.Names("split-event").Has) || slices.ContainsFunc(labels.Texts, isOther) {
+		return false
+	}
+	t, sure := r.table(), colkind.Words("share-order")
+	after, before := shareCount(t, colkind.Words("new-share")), shareCount(t, colkind.Words("old-share"))
+	if after == nil || before == nil || !sure.In(after.Name) || !sure.In(before.Name) {
+		return false
+	}
+	others := slices.DeleteFunc(valuesOf(t), func(c *schema.Column) bool { return c == after || c == before })
+	return len(others) == 0 || len(others) == 1 && isPlainCash(others[0])
+}
+
+// isPlainCash reports whether a column's name says only that it is the amount of a dividend.
+func isPlainCash(c *schema.Column) bool {
+	words := colkind.Split(c.Name)
+	isOther := func(word string) bool { return !colkind.Words("plain-cash").Has(word) }
+	return colkind.Words("cash").In(c.Name) && !slices.ContainsFunc(words, isOther)
+}
+
+// combineEvents selects one dividend and one split for each subject and day. all are the values of
+// the first column of kinds.
+func (r *reports) combineEvents(kinds []field, all []string) {
+	labels := strings.ToLower(strings.Join(all, " "))
 	if len(kinds) > 0 {
-		all := kinds[0].Column.Labels
-		if all == nil {
-			all = r.probes.Values(r.q, kinds[0].Expr).Texts
-		}
-		labels = strings.ToLower(strings.Join(all, " "))
 		r.note("The values of %s: %.40q", kinds[0].name, all[:min(len(all), 20)])
+	}
+	ofKind := func(kind string, e query.Expr) query.Expr {
+		return query.Format("CASE WHEN lower(%s) LIKE '%%"+kind+"%%' THEN %s END", r.q.Text(kinds[0].Expr), e)
 	}
 	only := func(kind string, e query.Expr) query.Expr {
 		if !strings.Contains(labels, kind) {
 			return e
 		}
-		return query.Format("CASE WHEN lower(%s) LIKE '%%"+kind+"%%' THEN %s END", r.q.Text(kinds[0].Expr), e)
+		return ofKind(kind, e)
 	}
 	values := slices.DeleteFunc(valuesOf(r.table()), func(c *schema.Column) bool { return c.Class == schema.Boolean })
 	take := func(w colkind.WordSet) (e query.Expr, found bool) {
@@ -73,6 +112,9 @@ func (r *reports) combineEvents(kinds []field) {
 		if !hasRatio && strings.Contains(labels, "split") { // one column has both
 			ratio, hasRatio = cash, true
 			cash = only("div", cash)
+		} else if r.enabled() {
+			// Nobody has confirmed this query, so the cash of any later kind of action must not count.
+			cash = ofKind("div", cash)
 		}
 		r.outputAs(query.Format("sum(%s)", cash), "dividend")
 	}

@@ -65,6 +65,11 @@ func (f *file) write(out, notes io.Writer) error {
 	if f.choice != "" {
 		fmt.Fprintln(notes, oneLine(f.choice))
 	}
+	for _, s := range f.sections {
+		if warning := s.splitsWarning(); warning != "" {
+			fmt.Fprintln(notes, oneLine("warning: "+warning))
+		}
+	}
 	fmt.Fprintf(notes, "%s\n  %s\n", nextStep, oneLine(library))
 	return nil
 }
@@ -108,6 +113,9 @@ func (f *file) head() []string {
 	if polls || slices.ContainsFunc(f.sections, func(s *section) bool { return !s.replicates() }) {
 		lines = append(lines, setting{"poll-load", "10%", "polls keep the source busy for at most this share of the time"}.String())
 	}
+	if !polls && slices.ContainsFunc(f.sections, func(s *section) bool { return !s.isPlain() }) {
+		lines = append(lines, comment("A section with a query is not replicated. It is polled every "+pollInterval+", unless it has the key poll."))
+	}
 	lines = append(lines, setting{"wait-for-rows", "true", "keep a table while its source lacks most rows, as during a reload"}.String())
 	return append(lines, f.market.lines()...)
 }
@@ -126,6 +134,9 @@ func (s *section) lines() (lines []string) {
 	if !s.enabled() {
 		prefix, mark = "; ", ""
 		lines = append(lines, comment(checkMark+s.question))
+	}
+	if warning := s.splitsWarning(); warning != "" {
+		lines = append(lines, comment(warning))
 	}
 	for _, note := range s.notes {
 		lines = append(lines, comment(strings.Replace(note, checkMark, mark, 1)))

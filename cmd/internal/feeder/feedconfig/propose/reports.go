@@ -71,7 +71,8 @@ func addReports(of *rows, chosen *roles.Table) {
 	r.set("series", series.String(), "the months that each report type spans")
 	r.noteClock()
 	if len(series) > 0 {
-		r.note("For ttm, name the totals of a period: kamaitachi catalog set -table %s INDICATOR=flow (=ytd if they add up over the year).", shellword.Quote(r.name))
+		r.note("catalog library marks the totals of a period that it reads. For ttm of other columns, run: "+
+			"kamaitachi catalog set -table %s INDICATOR=flow (=ytd if they add up over the year).", shellword.Quote(r.name))
 	}
 	if units := r.matching(func(f field) bool { return f.isText() && colkind.Words("currency").In(f.name) }); len(units) > 0 && r.get("references") != "" {
 		r.check("amounts stay in the %s of their row, which may differ from that of the subject's prices.", units[0].name)

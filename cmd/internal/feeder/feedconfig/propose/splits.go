@@ -1,6 +1,7 @@
 package propose
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -16,6 +17,15 @@ const selectRatio = "If its rows are splits, write a query that selects the new 
 // namesSplits reports whether the name of a table says that its rows are splits.
 func namesSplits(t *schema.Table) bool {
 	return strings.Contains(colkind.Fold(t.Bare), "split") && closeOf(t) == nil
+}
+
+// splitsWarning returns what it costs to leave a section with splits commented out, or "".
+func (s *section) splitsWarning() string {
+	if s.enabled() || s.private || !s.hasOutput("split") && !namesSplits(s.table()) {
+		return ""
+	}
+	return fmt.Sprintf("[feed %s] has the splits. Until you review it and remove its semicolons, P/E and returns are wrong across a split, "+
+		"unless your figures are split-adjusted.", s.name)
 }
 
 // splitRatio divides in fractions even if both sides are integers. It is NULL if before is 0.

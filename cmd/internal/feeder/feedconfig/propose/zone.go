@@ -181,7 +181,7 @@ func (m market) lines() []string {
 		finding = fmt.Sprintf("The subjects trade in %s, but a table has one zone. Choose that of the main market.", strings.Join(m.zones, ", "))
 	}
 	return []string{
-		comment(checkMark + "which market-zone should the tables have? Without one, a day and its splits start at midnight UTC."),
+		comment(checkMark + "which market-zone should the tables have? Choose it before the first run. Without one, a day and its splits start at midnight UTC."),
 		comment(finding),
 		comment(setting{key: "market-zone", value: cmp.Or(append(slices.Clip(m.zones), "America/New_York")...)}.String()),
 	}
