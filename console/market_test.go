@@ -118,7 +118,7 @@ func (m market) testOtherTables(p *page) {
 	p.click("Columns")
 	p.press(`[data-field="px.pe"] input`)
 	p.press(`[data-field="px.close"] input`)
-	p.has(all(`[data-row="0"] .number`, "textContent"), "1|10|10|100")
+	p.has(all(`[data-row="0"] .number`, "textContent"), "1|10|10|100.00")
 	p.says("th[data-column=px_close] small", "px") // funds has a close too
 	p.press(`[data-field="px.pe"] input`)
 	p.has(all("th[data-column]", "dataset.column"), "eps|px_close|report_date")

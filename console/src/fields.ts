@@ -61,8 +61,11 @@ export interface Field extends Style {
   group?: string
 }
 
-const attributes = (): Field[] => ([
-  ["name", t("Name"), "text"], ["subject", t("Subject"), "text"], ["category", t("Category"), "text"], ["report_date", t("Period end"), "date"],
+// reportDateTitle returns the title of a table's report dates. A daily report has no period to end.
+export const reportDateTitle = (table: Table) => table.cadence === "day" ? t("Date") : t("Period end")
+
+const attributes = (table: Table): Field[] => ([
+  ["name", t("Name"), "text"], ["subject", t("Subject"), "text"], ["category", t("Category"), "text"], ["report_date", reportDateTitle(table), "date"],
   ["declare_date", t("Declared"), "date"], ["report_type", t("Report type"), "text"], ["listing_date", t("Listed"), "date"], ["topic", t("Topic"), "set"],
 ] as const).map(([of, title, type]) => ({ of, title, type }))
 
@@ -84,7 +87,7 @@ export function fieldsOf(scope: Scope, tags: string[]): Field[] {
     ...grouped(t("Indicators"), indicatorsOf(table).map(i => nameOf(i.id))),
     ...readable(scope.catalog).filter(other => other !== table && !other.unused)
       .flatMap(other => grouped(`${t("Table")} ${other.name}`, [...other.formulas ?? [], ...indicatorsOf(other)].map(e => qualified(other, e.id)))),
-    ...grouped(t("Attributes"), tags.map(kind => `tag(${inQuotes(kind)})`)), ...attributes().map(a => ({ ...a, group: t("Attributes") })),
+    ...grouped(t("Attributes"), tags.map(kind => `tag(${inQuotes(kind)})`)), ...attributes(table).map(a => ({ ...a, group: t("Attributes") })),
   ]
   const named = columnsOf(scope.q.columns).filter(c => c.as && !(c.as === columnName(c.of) && stored.some(f => f.of === c.of)))
   return [...grouped(t("Columns of this screen"), named.map(c => c.as!)), ...stored]
@@ -104,7 +107,7 @@ export const returnField = (): Partial<Field> => ({ title: t("Change in %"), for
 export function describe(expression: string, { q, catalog }: Scope): Field {
   const names = { catalog, table: tableOf(q.table, catalog), columns: columnsOf(expressionsOf(q)[0]) }
   const of = expression.trim(), name = unquoted(of), column = names.columns.find(c => c.as === name), inner = column?.of ?? of
-  const call = callOf(inner), { entry, table } = entryOf(inner, names) ?? {}, attribute = entry ? undefined : attributes().find(a => a.of === inner)
+  const call = callOf(inner), { entry, table } = entryOf(inner, names) ?? {}, attribute = entry ? undefined : attributes(names.table).find(a => a.of === inner)
   const tag = call?.name === "tag" ? call.args[0].slice(1, -1).replaceAll('""', '"') : undefined
   const summed = call?.name === "ttm" && entryOf(call.args[0], names)?.entry
   const ambiguous = entry && table !== names.table && catalog.some(other => other !== table && !other.unused && other.indicators.some(i => i.id === entry.id))

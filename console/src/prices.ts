@@ -1,6 +1,6 @@
 // Tables of prices, which are recognised by their cadence and the IDs of their indicators.
 import { get } from "./api.js"
-import { indicatorsOf, readable, returnField, returnName, tableOf, type Field, type Scope } from "./fields.ts"
+import { display, indicatorsOf, readable, returnField, returnName, tableOf, type Field, type Scope } from "./fields.ts"
 import { periodOf, reportsOf, type Report } from "./history.ts"
 import { columnsOf, empty, nameOf, valuesOf } from "./query.js"
 import { followsSplits, indicatorNamed, withoutRatios } from "./splits.ts"
@@ -72,6 +72,22 @@ export function quotesOf(market: Market, subjects: string[]): Query {
 
 // priceStyle returns the format of the catalog, or else one with enough decimals for a price.
 export const priceStyle = ({ close }: Market, price: number): Style => ({ format: close.format || (price >= 1 ? "#,##0.00" : price >= 0.01 ? "0.0000" : "0.00000000") })
+
+// isPrice reports whether an expression names the close, open, high or low of a table of prices.
+export function isPrice(expression: string, { q, catalog }: Scope): boolean {
+  const found = entryOf(expression, { catalog, table: tableOf(q.table, catalog), columns: [] })
+  const indicator = found && indicatorNamed(found.table, found.entry.id)
+  if (!indicator) return false
+  return marketsOf([found.table]).some(({ close, open, high, low }) => [close, open, high, low].includes(indicator))
+}
+
+// withCents returns the style of one price. Without a format, 52 would lack the decimals of 188.50 in the same column.
+// From 100,000 upwards no number has decimals.
+export function withCents(price: Value, style: Style): Style {
+  if (style.format || typeof price !== "number" || Math.abs(price) >= 1e5) return style
+  const isShownWhole = display(price, style) === display(price, { format: "#,##0" })
+  return isShownWhole ? { ...style, format: "#,##0.00" } : style
+}
 
 // quoteFields describes the columns of quotesOf, for prices from the given one upwards.
 export function quoteFields(market: Market, price: number): Record<string, Partial<Field>> {

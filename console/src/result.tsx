@@ -2,11 +2,11 @@
 import { Fragment, h, type ComponentChildren } from "preact"
 import { useLayoutEffect, useState } from "preact/hooks"
 import { timeless } from "./answer.ts"
-import { describe, display, tableOf, titleOf, type Field } from "./fields.ts"
+import { describe, display, reportDateTitle, tableOf, titleOf, type Field } from "./fields.ts"
 import { useNarrow } from "./hooks.ts"
 import { Marked } from "./marks.tsx"
 import { Notices } from "./notices.tsx"
-import { quoteColumns } from "./prices.ts"
+import { isPrice, quoteColumns, withCents } from "./prices.ts"
 import { byExpressions, columnsOf, expressionsOf, hasRanks, keysOf, plain, sortedBy, subjectLink, valuesOf } from "./query.js"
 import { Line, lineOf, points, useLines } from "./spark.jsx"
 import { followsSplits } from "./splits.ts"
@@ -59,9 +59,11 @@ function valueColumns({ answer: { q }, move, catalog, fields }: Props): Column[]
   const names: string[] = valuesOf(q).filter((name: string) => q.kind === "groups" || name !== "name" && name !== "subject")
   return names.map(name => {
     const field = { ...describe(name, { q, catalog }), ...fields?.[name], ...name === "year" && { format: "0" } }, expression = columnsOf(expressionsOf(q)[0]).find(c => c.as === name)?.of
+    const hasPrices = isPrice(expression ?? name, { q, catalog })
+    const styleOf = (v: Value) => hasPrices ? withCents(v, field) : field
     return {
       id: name, title: field.title, hint: expression && name !== "sorted_by" ? `${name} = ${expression}` : expression ?? name, number: field.unit || field.format ? true : undefined,
-      of: row => row.data[name], text: v => display(v, field), cell: row => <Marked value={row.data[name]} style={field} tick={row.ticks?.[name]} />,
+      of: row => row.data[name], text: v => display(v, styleOf(v)), cell: row => <Marked value={row.data[name]} style={styleOf(row.data[name])} tick={row.ticks?.[name]} />,
       extra: field.signed ? 0.5 : 0, ...sorting(q, name, field.type === "text" ? "asc" : "desc", move),
     }
   })
@@ -90,9 +92,10 @@ function trendColumn(table: Table, id: string, adjusted: boolean, lines: Map<str
 function columnsFor(props: Props, narrow: boolean, choose: (row: Row) => void, trend: Column[]): Column[] {
   const { q, before, rows } = props.answer, values = valueColumns(props), subject = subjectColumns(props, narrow, choose)
   const report = (title: string, name: string): Column => ({ title, of: row => row.report?.[name] ?? "" })
+  const reportDate = report(reportDateTitle(tableOf(q.table, props.catalog)), "end_date")
   const rank: Column[] = narrow || props.unranked ? [] : [{ title: "#", of: row => row.rank, text: v => String(v ?? ""), number: true, width: String(rows.length).length + 3 }]
   if (q.kind === "groups") return [{ title: t("Group"), of: row => row.group }, ...values]
-  if (q.kind === "selection" && q.dated) return [report(t("Period end"), "end_date"), ...rank, ...subject, ...values]
+  if (q.kind === "selection" && q.dated) return [reportDate, ...rank, ...subject, ...values]
   if (hasRanks(q)) {
     const dates = ["report_date", "end_date"], by = sortedBy(q)
     // A phone has room for two or three values, so the price and its change come first.
@@ -102,7 +105,7 @@ function columnsFor(props: Props, narrow: boolean, choose: (row: Row) => void, t
     return [...rank, ...before ? [{ ...moveColumn(before), width: narrow ? 7 : 10 }] : [], ...subject, ...trend, ...values.sort((a, b) => position(a) - position(b))]
   }
   const details = [report(t("Fiscal"), "period"), ...q.kind === "recent" ? [report(t("Type"), "report_type")] : [], report(t("Declared"), "declare_date")]
-  return [...subject, report(t("Period end"), "end_date"), ...narrow ? [...values, ...details] : [...details, ...values]]
+  return [...subject, reportDate, ...narrow ? [...values, ...details] : [...details, ...values]]
 }
 
 export function Result(props: Props) {

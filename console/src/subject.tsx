@@ -2,7 +2,7 @@
 import { Fragment, h } from "preact"
 import { useState } from "preact/hooks"
 import { Chart, type Line } from "./chart.tsx"
-import { brief, catalogOf, display, indicatorsOf, readable, tableOf, titleOf } from "./fields.ts"
+import { brief, catalogOf, display, indicatorsOf, readable, reportDateTitle, tableOf, titleOf } from "./fields.ts"
 import { historyOf, maxReports, periodOf, reportsOf, type History, type Report, type Restatement } from "./history.ts"
 import { useLoaded } from "./hooks.ts"
 import { useLive } from "./live.ts"
@@ -67,8 +67,8 @@ function Reports({ subject, table, tables, revision, theme }: { subject: string;
     <section class="charts" aria-label={t("Charts")}>
       {fields.filter(f => charts.includes(f.id)).map(f => <Series key={f.id + type} subject={subject} table={table} field={f} adjusted={followsSplits(table, f.id, tables)} reports={reports} history={history} theme={theme} />)}
     </section>
-    <Statement hasSplits={!!table.splits} fields={fields} reports={reports} history={history} charts={charts} toggle={toggle} />
-    <Restatements all={history.restatements} />
+    <Statement table={table} fields={fields} reports={reports} history={history} charts={charts} toggle={toggle} />
+    <Restatements table={table} all={history.restatements} />
   </>
 }
 
@@ -121,7 +121,7 @@ function Series({ subject, table, field, adjusted, reports, history, theme }: Se
 }
 
 interface StatementProps {
-  hasSplits: boolean
+  table: Table
   fields: History["fields"]
   reports: Report[]
   history: History
@@ -130,7 +130,7 @@ interface StatementProps {
 }
 
 // Statement has one row per indicator and one column per period, newest first, as financial statements do.
-function Statement({ hasSplits, fields, reports, history, charts, toggle }: StatementProps) {
+function Statement({ table, fields, reports, history, charts, toggle }: StatementProps) {
   const [count, setCount] = useState(periodsPerStep)
   const shown = reports.slice(0, count)
   const cell = (r: Report, f: Indicator | Formula) => {
@@ -138,9 +138,9 @@ function Statement({ hasSplits, fields, reports, history, charts, toggle }: Stat
     return <td key={r.end_date} class={restated ? "number restated" : "number"} title={`${r[f.id] ?? ""}${restated ? `; ${t("as first declared")}: ${restated.was[f.id]}` : ""}`}>{display(r[f.id], f)}</td>
   }
   return <section>
-    <h2>{t("Reports")} <small>{hasSplits && t("As reported, without later splits.")} {t("Tick a row to chart it.")} {history.truncated && fill(t("Only the latest {0} are loaded."), display(maxReports))}</small></h2>
+    <h2>{t("Reports")} <small>{!!table.splits && t("As reported, without later splits.")} {t("Tick a row to chart it.")} {history.truncated && fill(t("Only the latest {0} are loaded."), display(maxReports))}</small></h2>
     <div class="sheet statement" tabIndex={0} role="region" aria-label={t("Reports")}><table>
-      <thead><tr><th scope="col">{t("Period end")}<small>{t("Declared")}</small></th>{shown.map(r => <th key={r.end_date} scope="col" class="number">{r.end_date}<small>{r.declare_date || "–"}</small></th>)}</tr></thead>
+      <thead><tr><th scope="col">{reportDateTitle(table)}<small>{t("Declared")}</small></th>{shown.map(r => <th key={r.end_date} scope="col" class="number">{r.end_date}<small>{r.declare_date || "–"}</small></th>)}</tr></thead>
       <tbody>{fields.map(f => <tr key={f.id} data-field={f.id}>
         <th scope="row"><label title={f.id}><input type="checkbox" checked={charts.includes(f.id)} onChange={() => toggle(f.id)} />{titleOf(f)}</label></th>{shown.map(r => cell(r, f))}
       </tr>)}</tbody>
@@ -149,12 +149,12 @@ function Statement({ hasSplits, fields, reports, history, charts, toggle }: Stat
   </section>
 }
 
-function Restatements({ all }: { all: Restatement[] }) {
+function Restatements({ table, all }: { table: Table; all: Restatement[] }) {
   const value = (r: Report, field: Indicator) => <span title={String(r[field.id] ?? "")}>{display(r[field.id], field) || "–"} <small class="dim">{r.declare_date}</small></span>
   const change = ({ field: { id }, was, now }: Restatement) => was[id] && now[id] !== undefined ? display((Number(now[id]) - Number(was[id])) / Math.abs(Number(was[id])), { format: "#,##0.0%" }) : ""
   return <section class="restatements">
     <h2>{t("Restatements")} <small>{t("Values that a later declaration changed.")}</small></h2>
-    {all.length === 0 ? <p class="dim">{t("None.")}</p> : <Sheet stacked name={t("Restatements")} text={2} columns={[t("Indicator"), t("Period end"), t("Was"), t("Became"), t("Difference")]}
+    {all.length === 0 ? <p class="dim">{t("None.")}</p> : <Sheet stacked name={t("Restatements")} text={2} columns={[t("Indicator"), reportDateTitle(table), t("Was"), t("Became"), t("Difference")]}
       rows={all.map(r => [<span title={r.field.id}>{titleOf(r.field)}</span>, `${r.now.end_date} ${typeName(r.now.report_type)}`, value(r.was, r.field), value(r.now, r.field), change(r)])} />}
   </section>
 }
