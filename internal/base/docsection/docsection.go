@@ -47,7 +47,7 @@ func (s Sections) Check(path, command string, update bool) error {
 	case current == string(page):
 		return nil
 	case update:
-		return os.WriteFile(path, []byte(current), 0o600)
+		return os.WriteFile(path, []byte(current), 0o600) //nolint:gosec // The path is a literal of a test.
 	default:
 		return fmt.Errorf("%s is out of date: run %s", path, command)
 	}
