@@ -34,7 +34,8 @@ func linkTo(t *testing.T, s *dbtest.Server) (_ *relay.Link, port string) {
 }
 
 // isLateSince waits until the feed lags. The same response must have a verdict on the table that
-// covers a missing change. Lags count in whole seconds, so two responses can differ at the limit.
+// covers a missing change. Lags count in whole seconds, so two responses can differ when the feed
+// starts to lag.
 func (w *world) isLateSince(change time.Time) {
 	w.Helper()
 	list, _ := w.listShowing("fin", protocol.FeedLagging, "does not follow its primary")
