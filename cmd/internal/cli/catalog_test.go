@@ -198,7 +198,7 @@ func TestPlacementIsSetByImportAndCatalogSet(t *testing.T) {
 	s.pipe(rows, 0, "import - -create -table px -placement split", "placement split")
 	s.ok("catalog list -o csv", "per_share,placement,shares\n", ",split,\n")
 	s.pipe(rows, 0, "import - -table px -placement split")
-	s.pipe(rows, 1, "import - -table px -placement everywhere", "catalog set -placement everywhere")
+	s.pipe(rows, 1, "import - -table px -placement everywhere", "catalog set -table px -placement everywhere")
 	s.ok("catalog set -table px -placement everywhere", "!placement")
 	s.ok("catalog list -o csv", "!,split,\n")
 	s.ok("catalog set -table px -placement split", "placement split")
