@@ -113,7 +113,7 @@ func (r *reports) combineEvents(kinds []field, all []string) {
 			ratio, hasRatio = cash, true
 			cash = only("div", cash)
 		} else if r.enabled() {
-			// Nobody has confirmed this query, so the cash of any later kind of action must not count.
+			// Nobody confirms this query, so the cash of a new kind of action must not count.
 			cash = ofKind("div", cash)
 		}
 		r.outputAs(query.Format("sum(%s)", cash), "dividend")
