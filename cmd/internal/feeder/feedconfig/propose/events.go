@@ -45,14 +45,6 @@ func (r *reports) addEvents() {
 	r.combineEvents(kinds, labels.Texts)
 }
 
-// labelsOf returns the values of the column that gives the kind of each action.
-func (r *reports) labelsOf(kind field) probe.Values {
-	if all := kind.Column.Labels; all != nil {
-		return probe.Values{Texts: all, Complete: true}
-	}
-	return r.probes.Values(r.q, kind.Expr)
-}
-
 // hasPlainEvents reports whether the rows are only splits and cash dividends on their ex-dates,
 // and the names of the columns tell the new shares from the old.
 func (r *reports) hasPlainEvents(labels probe.Values) bool {
@@ -61,9 +53,9 @@ func (r *reports) hasPlainEvents(labels probe.Values) bool {
 		!slices.ContainsFunc(labels.Texts, colkind.Names("split-event").Has) || slices.ContainsFunc(labels.Texts, isOther) {
 		return false
 	}
-	t, sure := r.table(), colkind.Words("share-order")
-	after, before := shareCount(t, colkind.Words("new-share")), shareCount(t, colkind.Words("old-share"))
-	if after == nil || before == nil || !sure.In(after.Name) || !sure.In(before.Name) {
+	t := r.table()
+	after, before := shareCounts(t)
+	if after == nil || before == nil || !namesDirection(after, before) {
 		return false
 	}
 	others := slices.DeleteFunc(valuesOf(t), func(c *schema.Column) bool { return c == after || c == before })
@@ -77,12 +69,12 @@ func isPlainCash(c *schema.Column) bool {
 	return colkind.Words("cash").In(c.Name) && !slices.ContainsFunc(words, isOther)
 }
 
-// combineEvents selects one dividend and one split for each subject and day. all are the values of
-// the first column of kinds.
-func (r *reports) combineEvents(kinds []field, all []string) {
-	labels := strings.ToLower(strings.Join(all, " "))
+// combineEvents selects one dividend and one split for each subject and day. kindValues are the
+// values of the first column in kinds.
+func (r *reports) combineEvents(kinds []field, kindValues []string) {
+	labels := strings.ToLower(strings.Join(kindValues, " "))
 	if len(kinds) > 0 {
-		r.note("The values of %s: %.40q", kinds[0].name, all[:min(len(all), 20)])
+		r.note("The values of %s: %.40q", kinds[0].name, kindValues[:min(len(kindValues), 20)])
 	}
 	ofKind := func(kind string, e query.Expr) query.Expr {
 		return query.Format("CASE WHEN lower(%s) LIKE '%%"+kind+"%%' THEN %s END", r.q.Text(kinds[0].Expr), e)
@@ -113,7 +105,7 @@ func (r *reports) combineEvents(kinds []field, all []string) {
 			ratio, hasRatio = cash, true
 			cash = only("div", cash)
 		} else if r.enabled() {
-			// Nobody confirms this query, so the cash of a new kind of action must not count.
+			// The user does not review this query, so only rows of dividends may add their cash.
 			cash = ofKind("div", cash)
 		}
 		r.outputAs(query.Format("sum(%s)", cash), "dividend")

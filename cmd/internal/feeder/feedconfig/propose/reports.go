@@ -93,6 +93,14 @@ func (r *reports) addJoinedDate() {
 	r.set("date", r.outputAs(r.date.Expr, r.date.name), "")
 }
 
+// labelsOf returns the labels of an enum, or else the texts that the source has in the column.
+func (r *reports) labelsOf(f field) probe.Values {
+	if labels := f.Column.Labels; labels != nil {
+		return probe.Values{Texts: labels, Complete: true}
+	}
+	return r.probes.Values(r.q, f.Expr)
+}
+
 // addType selects the report type, if there is one, and returns its series.
 func (r *reports) addType() protocol.Series {
 	c := r.ReportType()
@@ -101,10 +109,7 @@ func (r *reports) addType() protocol.Series {
 	}
 	f := r.fields[c.Index]
 	c.Used = true
-	types := probe.Values{Texts: f.Column.Labels, Complete: true}
-	if f.Column.Labels == nil {
-		types = r.probes.Values(r.q, f.Expr)
-	}
+	types := r.labelsOf(f)
 	r.identify("report-type", f)
 	r.annual = types.Complete && roles.AreAnnual(types.Texts)
 	series, unknown := roles.Series(types.Texts)

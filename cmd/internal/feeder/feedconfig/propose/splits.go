@@ -19,7 +19,7 @@ func namesSplits(t *schema.Table) bool {
 	return strings.Contains(colkind.Fold(t.Bare), "split") && closeOf(t) == nil
 }
 
-// splitsWarning returns what it costs to leave a section with splits commented out, or "".
+// splitsWarning returns a warning if the section has splits and is commented out, and otherwise "".
 func (s *section) splitsWarning() string {
 	if s.enabled() || s.private || !s.hasOutput("split") && !namesSplits(s.table()) {
 		return ""
@@ -41,7 +41,7 @@ func (r *reports) addSplitRatio() {
 	if !r.isAction() || slices.ContainsFunc(r.q.Outputs, isRatio) {
 		return
 	}
-	after, before := shareCount(t, colkind.Words("new-share")), shareCount(t, colkind.Words("old-share"))
+	after, before := shareCounts(t)
 	if after == nil || before == nil {
 		if namesSplits(t) {
 			r.check("no column of %s is known as a split ratio, so it will adjust no figure. %s", t.Name, selectRatio)
@@ -49,13 +49,24 @@ func (r *reports) addSplitRatio() {
 		return
 	}
 	name := r.outputAs(splitRatio(query.Number(r.q.Base.Column(after)), query.Number(r.q.Base.Column(before))), "split")
-	if sure := colkind.Words("share-order"); !sure.In(after.Name) || !sure.In(before.Name) {
+	if !namesDirection(after, before) {
 		r.check("%s is %s / %s, and must be 2 for a 2-for-1 split. If it is 0.5, swap the two in the query.", name, after.Name, before.Name)
 	}
 	if !namesSplits(t) {
 		r.check("each row of %s counts as a split of %s shares into %s. If some are other actions, make %s NULL for them in the query.",
 			t.Name, before.Name, after.Name, name)
 	}
+}
+
+// shareCounts returns the columns with the shares after and before a split. Either may be nil.
+func shareCounts(t *schema.Table) (after, before *schema.Column) {
+	return shareCount(t, colkind.Words("new-share")), shareCount(t, colkind.Words("old-share"))
+}
+
+// namesDirection reports whether the names of both columns say which side of a split they count.
+func namesDirection(after, before *schema.Column) bool {
+	order := colkind.Words("share-order")
+	return order.In(after.Name) && order.In(before.Name)
 }
 
 // shareCount returns the only column with the shares on one side of a split, or nil. Prices and
