@@ -15,9 +15,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// withOtherTables completes an error at a name that the query's table lacks: it names the tables
-// that have that name. The node cannot give this hint, because it compiles a query without knowing
-// whose formulas the user may see. Other errors are returned as they are.
+// withOtherTables adds a hint to an error about a name that the query's table lacks. The hint lists
+// the tables that have the name. The node cannot give it, because the node compiles a query without
+// knowing which tables' formulas the user may see. Other errors are returned unchanged.
 func (l *link) withOtherTables(ctx context.Context, err error, table string) error {
 	misplaced, ok := errors.AsType[*shell.Misplaced](err)
 	if !ok {
@@ -72,6 +72,5 @@ func bareNameAt(expression string, column int) string {
 // hasName reports whether a table has an indicator or a formula of a name.
 func hasName(t *protocol.Table, name string) bool {
 	isIndicator := func(in protocol.Indicator) bool { return !in.Retired && (in.ID == name || in.Code == name) }
-	isFormula := func(f protocol.Formula) bool { return f.ID == name }
-	return slices.ContainsFunc(t.Indicators, isIndicator) || slices.ContainsFunc(t.Formulas, isFormula)
+	return slices.ContainsFunc(t.Indicators, isIndicator) || t.Formula(name) != nil
 }
