@@ -19,6 +19,10 @@ func mixedActions(date, numbers string, kinds ...string) string {
 	return schema
 }
 
+func nullableKinds(schema string) string {
+	return strings.Replace(schema, "action_type varchar(20) NOT NULL", "action_type varchar(20)", 1)
+}
+
 const (
 	plainNumbers     = "ratio_new int, ratio_old int, cash_amt float8"
 	warnsOfSplits    = "[feed corp_action] has the splits. Until you review it"
@@ -36,13 +40,16 @@ var actionProposals = map[string]proposalCase{
 	"a stock dividend":     {mixedActions("ex_dt", plainNumbers, "SPLIT", "STOCK_DIV"), actionsAsked},
 	"a special dividend":   {mixedActions("ex_dt", plainNumbers, "split", "special_dividend"), actionsAsked},
 	"a blank kind":         {mixedActions("ex_dt", plainNumbers, "SPLIT", ""), actionsAsked},
-	"no rows":              {mixedActions("ex_dt", plainNumbers), actionsAsked},
-	"no ex-date":           {mixedActions("day", plainNumbers, "SPLIT", "CASH_DIV"), actionsAsked},
-	"no direction":         {mixedActions("ex_dt", "split_to int, split_from int, cash_amt float8", "SPLIT", "CASH_DIV"), actionsAsked},
-	"one ratio":            {mixedActions("ex_dt", "ratio float8, cash_amt float8", "SPLIT", "CASH_DIV"), actionsAsked},
-	"a total amount":       {mixedActions("ex_dt", "ratio_new int, ratio_old int, total_amount float8", "SPLIT", "CASH_DIV"), actionsAsked},
-	"another number":       {mixedActions("ex_dt", plainNumbers+", tax float8", "SPLIT", "CASH_DIV"), actionsAsked},
-	"no splits":            {mixedActions("ex_dt", "cash_amt float8", "CASH_DIV"), []string{"Is it right", "!" + warnsOfSplits}},
+	"a row without a kind": {nullableKinds(mixedActions("ex_dt", plainNumbers, "SPLIT")) +
+		"INSERT INTO corp_action VALUES (9, 2, NULL, '2023-07-03', 2, 1, NULL)", actionsAsked},
+	"a kind in each row": {nullableKinds(mixedActions("ex_dt", plainNumbers, "SPLIT")), actionsFed},
+	"no rows":            {mixedActions("ex_dt", plainNumbers), actionsAsked},
+	"no ex-date":         {mixedActions("day", plainNumbers, "SPLIT", "CASH_DIV"), actionsAsked},
+	"no direction":       {mixedActions("ex_dt", "split_to int, split_from int, cash_amt float8", "SPLIT", "CASH_DIV"), actionsAsked},
+	"one ratio":          {mixedActions("ex_dt", "ratio float8, cash_amt float8", "SPLIT", "CASH_DIV"), actionsAsked},
+	"a total amount":     {mixedActions("ex_dt", "ratio_new int, ratio_old int, total_amount float8", "SPLIT", "CASH_DIV"), actionsAsked},
+	"another number":     {mixedActions("ex_dt", plainNumbers+", tax float8", "SPLIT", "CASH_DIV"), actionsAsked},
+	"no splits":          {mixedActions("ex_dt", "cash_amt float8", "CASH_DIV"), []string{"Is it right", "!" + warnsOfSplits}},
 }
 
 func TestInitEnablesOnlyPlainActions(t *testing.T) {

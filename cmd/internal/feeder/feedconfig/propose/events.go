@@ -34,7 +34,8 @@ func (r *reports) addEvents() {
 	if len(kinds) > 0 {
 		labels = r.labelsOf(kinds[0])
 	}
-	if !r.hasPlainEvents(labels) {
+	// The query ignores a row without a kind, although that row may be a split.
+	if !r.hasPlainEvents(labels) || !r.probes.Nulls(r.q, kinds[0].Expr).RuledOut() {
 		r.question = fmt.Sprintf("%s can have several rows for a subject and day. Is it right to add up their dividends, and to read a split as "+
 			"new shares for each old share?", r.table().Name)
 	}
