@@ -137,8 +137,8 @@ TS_MODULES := clients/typescript/node_modules/.package-lock.json
 typescript: $(TS_MODULES) ## generate the types of the TypeScript client from OpenAPI; they are committed
 	cd clients/typescript && npm run generate
 
-typescript-test: $(TS_MODULES) ## test the packed TypeScript client against a cluster, and its types against the releases; needs Node.js and nginx
-	scripts/leftovers.sh go test -count=1 -vet=off -run TypeScript ./cmd/internal/e2e/api ./internal/test/compat -typescript
+typescript-test: $(TS_MODULES) ## test the packed TypeScript client against a cluster; needs Node.js and nginx
+	scripts/leftovers.sh go test -count=1 -vet=off -run TypeScript ./cmd/internal/e2e/api -typescript
 
 lint-typescript: example ## ESLint and tsc on the TypeScript client and examples/screener
 	cd clients/typescript && npm run lint

@@ -131,7 +131,7 @@ func Execute(ctx context.Context, root *cobra.Command, args []string, s Streams)
 	if root.Annotations[ownHelp] == "" {
 		root.SetHelpCommand(helpCommand())
 	}
-	root.SetHelpFunc(printHelp)
+	root.SetHelpFunc(func(c *cobra.Command, _ []string) { PrintHelp(c.OutOrStdout(), c) })
 	root.SetFlagErrorFunc(flagError)
 	if s.In != nil {
 		root.SetIn(s.In)

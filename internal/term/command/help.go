@@ -44,14 +44,6 @@ func helpCommand() *cobra.Command {
 	return c
 }
 
-func printHelp(c *cobra.Command, args []string) {
-	if First(args) != describeRequest {
-		PrintHelp(c.OutOrStdout(), c)
-	} else if err := describe(c.OutOrStdout(), c); err != nil {
-		fmt.Fprintln(c.ErrOrStderr(), err)
-	}
-}
-
 // PrintHelp prints the help of a command to w.
 func PrintHelp(w io.Writer, c *cobra.Command) {
 	fmt.Fprintf(w, "usage: %s\n", strings.TrimSpace(c.UseLine())) // the commands of a shell have none above them

@@ -15,8 +15,8 @@ import (
 var (
 	// citingFile matches the files whose messages, comments and links may cite a page.
 	citingFile = regexp.MustCompile(`(\.(go|md|py|[jt]sx?|mjs|json|ya?ml|toml|ini|sh|ps1|sql|conf|service|timer)|Makefile|Dockerfile|NOTICE|\.ci/run)$`)
-	// notCiting matches bundles, records of releases, and the tests that cite missing pages.
-	notCiting = regexp.MustCompile(`/dist/|^console/lib/|^internal/test/compat/testdata/|archtest/(citations|docs)_test\.go$`)
+	// notCiting matches bundles, and the tests that cite missing pages.
+	notCiting = regexp.MustCompile(`/dist/|^console/lib/|archtest/(citations|docs)_test\.go$`)
 
 	// pageCitation captures a page, and its anchor or the text after a comma that names a heading.
 	pageCitation = regexp.MustCompile(`^(docs/[\w./-]+\.md)(?:#([\w-]+)|, "?([A-Z][\w ,-]*))?`)

@@ -9,8 +9,7 @@ import (
 
 func TestOtherModulesCanUseEveryFieldAndParameter(t *testing.T) {
 	t.Parallel()
-	_, public := loadPublic(t, tree(t))
-	for _, fault := range unusable(public) {
+	for _, fault := range unusable(loadDocumented(t)) {
 		t.Errorf("%s; add an alias and a constructor, as package embedding does", fault)
 	}
 }
