@@ -71,7 +71,7 @@ linters:
       - path: _test\.go|internal/test/|cmd/internal/e2e/
         linters: [errcheck, gosec] # what a test does not look at does not matter to it
       - text: G404 # of these no secret is made; secrets come from crypto/rand
-        path: ^bench/|^internal/(telemetry/(reqtrace|traceparent)|cluster/(registry|transport))/|^server/(engine|wire|stream/checkpoint)/
+        path: ^bench/|^internal/(telemetry/(reqtrace|traceparent)|cluster/(registry|transport|wire))/|^server/(engine|stream/checkpoint)/
         linters: [gosec]
       - text: G(204|702) # programs that run this program, or one that their command line names; ps with a number
         path: ^bench/|^internal/term/child/|^cmd/internal/cli/(demo|localcluster|localnats)/
@@ -80,13 +80,13 @@ linters:
         path: ^client/credentials\.go|^cmd/internal/cli/flags\.go|^internal/security/auth/secret\.go
         linters: [gosec]
       - text: G(401|505) # Redis names scripts by SHA-1
-        path: ^bench/redis/lua\.go
+        path: ^bench/internal/redis/lua\.go
         linters: [gosec]
       - text: G203 # a curve of figures, without text of others
         path: ^bench/compare/chart\.go
         linters: [gosec]
       - text: G202 # names of tables and columns are quoted
-        path: ^internal/data/dataset/sqlitedb/
+        path: ^ingest/formats/sqlitedb/
         linters: [gosec]
       - text: G402 # where -insecure-skip-verify asks for it
         path: ^internal/security/certs/

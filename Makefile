@@ -176,7 +176,7 @@ race-concurrent: ## the concurrent tests of server, engine, replica and stream u
 	$(MAKE) race PKG="-run '$(CONCURRENT)' ./server/engine"
 
 INVARIANTS = ./client ./client/internal/clienttest ./gateway ./protocol ./httpcompat/... ./internal/base/invariants ./internal/net/netloop ./internal/cluster/transport \
-	./internal/data/jsonscan ./server ./server/wire ./server/cache ./server/engine/...
+	./internal/data/jsonscan ./server ./internal/cluster/wire ./server/cache ./server/engine/...
 
 invariants: ## tests in builds that poison borrowed buffers and check the engine after each write
 	$(SUM) --packages '$(INVARIANTS)' -- -tags invariants $(TESTFLAGS) -p $(JOBS)

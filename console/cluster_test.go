@@ -304,7 +304,7 @@ func TestACluster(t *testing.T) {
 	c := startCluster(t)
 	p := browse(t, c.gateway.http, "#/cluster")
 	p.do(chromedp.WaitVisible(".nodes li"))
-	run(t, "", "import", "-addr", c.gateway.native, "-map", "us-reports", "../internal/data/dataset/bundled/us_reports.csv.gz")
+	run(t, "", "import", "-addr", c.gateway.native, "-map", "us-reports", "../ingest/sample/bundled/us_reports.csv.gz")
 	p.until(`document.querySelector(".under-way")?.textContent.endsWith("/s")`)
 	p.agrees((*shownCluster).wrongImports)
 	var answer struct{ Data []entry }

@@ -22,7 +22,7 @@ func loaded(t *testing.T, settings ...string) node {
 	t.Helper()
 	n := start(t, settings...)
 	run(t, run(t, "", "generate"), "import", "-addr", n.native, "-")
-	run(t, "", "import", "-addr", n.native, "-map", "us-reports", "../internal/data/dataset/bundled/us_reports.csv.gz")
+	run(t, "", "import", "-addr", n.native, "-map", "us-reports", "../ingest/sample/bundled/us_reports.csv.gz")
 	return n
 }
 

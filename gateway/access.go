@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // hide returns a node's response without what the client may not see. The node has hidden nothing,

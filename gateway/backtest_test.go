@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // TestBacktestsPassDateByDate asks a node, by itself and through a gateway, on one connection: all

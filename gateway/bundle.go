@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // Rankings of lists that a client sends one after the other go to a node as one call, a

@@ -12,12 +12,12 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/reqtrace"
 	"github.com/kamaitachi/kamaitachi/internal/test/testlog"
 	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // frameOf returns the frame of a ranking of a subject that is named after the id, and of others.

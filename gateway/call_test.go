@@ -5,9 +5,9 @@ import (
 	"maps"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/reqtrace"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // panicking is a wire.Keeper whose request cannot be logged.

@@ -3,8 +3,8 @@ package gateway
 import (
 	"errors"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // downgrade returns the payload of a node's response without the fields that the client does not

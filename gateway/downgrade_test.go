@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // greetWith connects to a node or gateway and negotiates the features.

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/sys/maxprocs"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // crowded returns a node with many subjects, and a query whose request and reply are both long.

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // posting serves the HTTP API of a gateway, and returns a function that sends a request to it. The

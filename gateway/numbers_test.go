@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // openDir starts a node on disk.

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // nodeWithoutOptions starts a node that has no features and returns empty results. The test fails

@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // Requests returns the requests that took long or had a large reply at the gateway or at one of its

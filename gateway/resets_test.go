@@ -3,10 +3,10 @@ package gateway
 import (
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/internal/test/resets"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // TestResetsWhileRequestsAreRelayedEndNothing resets clients whose requests are on their way to a

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 func TestSubjectsAreSearchedThroughAGateway(t *testing.T) {

@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 . scripts/debian.sh
 
 floats=(./internal/query/{backtest,display} ./server/engine/internal/... ./httpcompat/internal/render
-	./internal/data/{check,dataframe,jsonscan} ./internal/data/dataset/{cells,generator,xlsx})
+	./internal/data/{dataframe,jsonscan} ./ingest/{check,dataset/cells,sample/generator,formats/xlsx})
 # Emulation is ten times slower, so of the engine's own tests only those of assembly and arithmetic run, with few random cases.
 engine=(./server/engine -rapid.checks 15 -run 'ValuesOfAPage|AnalyticsAre|SameBits|PanelRowsAre|BacktestsTrade|FormulasAre|Slid|Window|Split')
 

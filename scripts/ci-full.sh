@@ -4,8 +4,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-readonly parts=(tests-server tests-commands tests-libraries invariants
-	race-{engine,server,commands,programs-{1..3},clusters,feeds-{1..3},faults,libraries}
+readonly parts=(tests-server tests-commands tests-ingest tests-libraries invariants
+	race-{engine,server,commands,ingest,programs-{1..3},clusters,feeds-{1..3},faults,libraries}
 	histories-{1..4} upgrade feeds example torture freshness replay alerts simulation torture-mutants simulation-mutants python windows arm release fuzz)
 readonly budget=$((30 * 60))
 
@@ -28,10 +28,12 @@ part() {
 	case $1 in
 	tests-server) all_cases ./server/... ;;
 	tests-commands) all_cases ./cmd/... /e2e/manual ;; # .ci/run runs all of the manual
+	tests-ingest) all_cases ./ingest/... ;;
 	tests-libraries) all_cases ./... "$not_libraries|/test/torture$" ;;
 	race-engine) race ./server/engine/... ;;
 	race-server) race ./server/... /server/engine ;;
 	race-commands) race ./cmd/... /e2e ;;
+	race-ingest) race ./ingest/... ;;
 	race-programs-*) race_third "${1##*-}" ./cmd/internal/e2e ;;
 	race-clusters) race ./cmd/internal/e2e/... '/e2e(/feeds|/manual)?$' ;; # the manual builds its programs as users do
 	race-feeds-*) race_third "${1##*-}" ./cmd/internal/e2e/feeds ;;

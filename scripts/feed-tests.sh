@@ -16,7 +16,7 @@ programs() {
 	echo "$dir/bin"
 }
 
-tests() { go test -count=1 -timeout 25m -p 1 "$@" ./internal/data/dataset/sqldb ./cmd/internal/feeder/source/... ./cmd/internal/e2e/feeds; }
+tests() { go test -count=1 -timeout 25m -p 1 "$@" ./ingest/formats/sqldb ./ingest/feeder/source/... ./cmd/internal/e2e/feeds; }
 
 [ $# != 0 ] || set -- postgresql-15 postgresql-18 mariadb mysql-9
 failed=()

@@ -35,7 +35,7 @@ while read -r module _ dir; do
 done <"$work/modules"
 add "$GOROOT/LICENSE" go/LICENSE
 add "$top/console/lib/licences.txt" console/LICENSE
-add "$top/internal/data/dataset/bundled/LICENSE.txt" us-reports/LICENSE
+add "$top/ingest/sample/bundled/LICENSE.txt" us-reports/LICENSE
 
 mkdir -p "$(dirname "$out")"
 (

@@ -3,9 +3,9 @@ package server
 import (
 	"errors"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // Answer implements wire.Service. A query takes the first of three routes that can serve it; other

@@ -3,8 +3,8 @@ package server
 import (
 	"errors"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // Errors of opening a node. Those of requests are *protocol.Error.

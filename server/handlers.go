@@ -4,12 +4,12 @@ import (
 	"context"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/net/bufpool"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // scratch is what a request is decoded into and answered from. Each event loop and each worker has

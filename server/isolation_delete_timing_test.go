@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
+	"github.com/kamaitachi/kamaitachi/ingest/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 

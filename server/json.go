@@ -1,8 +1,8 @@
 package server
 
 import (
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // JSONAnswers answers queries that come as the body of a JSON endpoint, for gateways, which need

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/freshness"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/shards"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/backup"
@@ -18,7 +19,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/disk"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 	"github.com/kamaitachi/kamaitachi/server/state"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // closeTimeout bounds the drain of Node.Close.

@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/invariants"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
 	"github.com/kamaitachi/kamaitachi/internal/net/bufpool"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/cache"
 	"github.com/kamaitachi/kamaitachi/server/engine"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // job is a request that is not answered on its event loop.

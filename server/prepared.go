@@ -3,10 +3,10 @@ package server
 import (
 	"context"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // held is what a connection has prepared under a handle: a query or a screen.

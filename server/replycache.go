@@ -1,10 +1,10 @@
 package server
 
 import (
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/cache"
 	"github.com/kamaitachi/kamaitachi/server/engine"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // replies are the replies that a node keeps. Clients of all versions share each protocol.Result,

@@ -3,8 +3,8 @@ package server
 import (
 	"context"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // Requests returns the requests that took long or had a large reply at this node.

@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/shards"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
 	"github.com/kamaitachi/kamaitachi/server/state"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 var _ engine.ShardStarter = (*shards.Client)(nil)

@@ -1,8 +1,8 @@
 package server
 
 import (
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // newWatches returns the hub of a node. It runs queries through the node's own methods, on the

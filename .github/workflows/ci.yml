@@ -87,7 +87,7 @@ jobs:
           go-version: "1.26"
           check-latest: true
       - run: go build -o bin/ ./cmd/...
-      - run: go test -short -vet=off ./internal/sys/durable ./internal/sys/oserr ./internal/net/goloop ./server/engine/rank ./internal/query/expr
+      - run: go test -short -vet=off ./internal/sys/durable ./internal/sys/oserr ./internal/net/goloop ./server/engine/internal/rank ./internal/query/expr
       - run: go test -short -vet=off -v -timeout 20m ./cmd/internal/e2e/platform -programs "$GITHUB_WORKSPACE/bin"
 
   vulncheck:

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/generator"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/generator"
 	"github.com/kamaitachi/kamaitachi/internal/term/child"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )

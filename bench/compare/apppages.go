@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/generator"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/generator"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 

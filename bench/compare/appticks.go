@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/bench"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/generator"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/generator"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 

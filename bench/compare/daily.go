@@ -8,8 +8,8 @@ import (
 	"os"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/ingest/sample/generator"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/generator"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 

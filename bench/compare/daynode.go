@@ -12,7 +12,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/generator"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/generator"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 

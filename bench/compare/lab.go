@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/bench"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/generator"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/generator"
 	"github.com/kamaitachi/kamaitachi/internal/term/child"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/bench"
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/generator"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/generator"
 	"github.com/kamaitachi/kamaitachi/internal/term/child"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )

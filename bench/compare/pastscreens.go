@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/bench"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/generator"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/generator"
 	"github.com/kamaitachi/kamaitachi/internal/term/child"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/generator"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/generator"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 

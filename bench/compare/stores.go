@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/bench"
-	"github.com/kamaitachi/kamaitachi/bench/redis"
+	"github.com/kamaitachi/kamaitachi/bench/internal/redis"
 )
 
 // store is a server that speaks the protocol of Redis.

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/bench/redis"
+	"github.com/kamaitachi/kamaitachi/bench/internal/redis"
 )
 
 // dialStore returns a store and a connection that closes at the end of the benchmark.

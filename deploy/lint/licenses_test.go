@@ -67,7 +67,7 @@ func linkedModules(t *testing.T) map[string]string {
 func TestLicensesCoverTheModulesOfEveryPlatform(t *testing.T) {
 	text := licenses(t)
 	files := []string{strings.TrimSpace(run(t, "go", "env", "GOROOT")) + "/LICENSE", top + "/console/lib/licences.txt",
-		top + "/internal/data/dataset/bundled/LICENSE.txt"}
+		top + "/ingest/sample/bundled/LICENSE.txt"}
 	legal := regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents)`)
 	for module, dir := range linkedModules(t) {
 		path, _, _ := strings.Cut(module, "@")

@@ -23,7 +23,7 @@ client = kamaitachi.Client()  # KAMAITACHI_ADDR, or the node on this machine
 
 # %%
 early = pd.read_csv(here / "us_filings_sample.csv.gz")
-late = pd.read_csv(here / "../../internal/data/dataset/bundled/us_reports.csv.gz")
+late = pd.read_csv(here / "../../ingest/sample/bundled/us_reports.csv.gz")
 late = late[(late.period_focus == "FY") & late.symbol.isin(early.ticker)]
 late = late.rename(columns={"symbol": "ticker", "end_date": "formdate", "crawl_date": "filedate"})
 filings = pd.concat([early, late])[["ticker", "formdate", "filedate", "net_income", "assets"]]

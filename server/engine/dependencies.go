@@ -4,7 +4,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/delays"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/versions"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/versions"
 )
 
 // Dependency is something that an answer depends on: the place of its version.

@@ -31,8 +31,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/versions"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/write"
-	"github.com/kamaitachi/kamaitachi/server/engine/versions"
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
 

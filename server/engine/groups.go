@@ -3,8 +3,8 @@ package engine
 import (
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 	"unsafe"
 )
 

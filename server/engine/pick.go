@@ -3,8 +3,8 @@ package engine
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
 // pick fills sc.items with a candidate for each subject of the plan that has a report which counts,

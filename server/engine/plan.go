@@ -4,8 +4,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
 // plan is a query at one moment in which names are numbers and values are checked. Every query

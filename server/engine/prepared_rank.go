@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 )
 
 // An application that pages through a watch list, or sorts it by one field and then another,

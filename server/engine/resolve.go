@@ -7,9 +7,9 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
 // resolveNames turns the names of a query into numbers, and checks what no change of a prepared

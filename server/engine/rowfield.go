@@ -3,8 +3,8 @@ package engine
 import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
 // Columns that stand for what a row says besides its values (docs/internals/spec/semantics.md, rule

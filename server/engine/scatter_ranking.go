@@ -8,9 +8,9 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
 // mergeRanking is the plan of a ranking on several shards:

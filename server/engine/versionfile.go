@@ -7,7 +7,7 @@ import (
 	"hash/crc32"
 	"io"
 
-	"github.com/kamaitachi/kamaitachi/server/engine/versions"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/versions"
 )
 
 // ErrVersions is returned by LoadVersions for what SaveVersions did not write, or wrote at another

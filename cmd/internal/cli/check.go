@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/library"
-	"github.com/kamaitachi/kamaitachi/internal/data/check"
+	"github.com/kamaitachi/kamaitachi/ingest/check"
+	"github.com/kamaitachi/kamaitachi/ingest/destination"
+	"github.com/kamaitachi/kamaitachi/ingest/library"
 	"github.com/kamaitachi/kamaitachi/internal/data/export"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/client"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
-	"github.com/kamaitachi/kamaitachi/internal/data/check"
-	"github.com/kamaitachi/kamaitachi/internal/data/claims"
+	"github.com/kamaitachi/kamaitachi/ingest/check"
+	"github.com/kamaitachi/kamaitachi/ingest/claims"
+	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 

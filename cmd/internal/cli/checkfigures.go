@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/client"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/library"
-	"github.com/kamaitachi/kamaitachi/internal/data/check"
+	"github.com/kamaitachi/kamaitachi/ingest/check"
+	"github.com/kamaitachi/kamaitachi/ingest/destination"
+	"github.com/kamaitachi/kamaitachi/ingest/library"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 

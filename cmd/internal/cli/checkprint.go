@@ -3,7 +3,7 @@ package cli
 import (
 	"io"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/check"
+	"github.com/kamaitachi/kamaitachi/ingest/check"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/internal/term/termtext"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/check"
+	"github.com/kamaitachi/kamaitachi/ingest/check"
 )
 
 func TestFindingsArePrintedInBatches(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/client"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
-	"github.com/kamaitachi/kamaitachi/internal/data/claims"
+	"github.com/kamaitachi/kamaitachi/ingest/claims"
+	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/shell"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/internal/query/display"
 	"github.com/kamaitachi/kamaitachi/internal/term/termtext"
 	"github.com/kamaitachi/kamaitachi/protocol"

@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/polling"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/source/polling"
+	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 )
 

@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/ingest/importer"
 	"github.com/kamaitachi/kamaitachi/internal/base/logkeys"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 

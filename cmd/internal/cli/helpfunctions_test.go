@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/functionhelp"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 

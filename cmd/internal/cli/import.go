@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/importing"
+	"github.com/kamaitachi/kamaitachi/ingest/destination"
+	"github.com/kamaitachi/kamaitachi/ingest/job"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
@@ -18,8 +18,8 @@ import (
 
 // importFlags are the flags of `kamaitachi import`.
 type importFlags struct {
-	options  importing.Options
-	sources  importing.Sources
+	options  job.Options
+	sources  job.Sources
 	words    wordFlags
 	addr, db string
 	detect   bool
@@ -32,7 +32,7 @@ type importFlags struct {
 const fromUsage = "`table` or view of a PostgreSQL or MySQL database to read, as NAME or SCHEMA.NAME; instead of -query"
 
 // layoutFlags defines the flags of a command that may create a table.
-func layoutFlags(f *pflag.FlagSet, l *importing.Layout) {
+func layoutFlags(f *pflag.FlagSet, l *job.Layout) {
 	f.StringVar(&l.Cadence, "cadence", "", "with -create: `cadence` of a new table: quarter, month or day")
 	choices(f, "cadence", schema.Find("cadence").Choices...)
 	f.StringVar(&l.Placement, "placement", "", "with -create: `where` the reports of a new table are: everywhere, or split over the shards")
@@ -120,12 +120,12 @@ func (i *importFlags) run(ctx context.Context, args []string, s Streams) error {
 	if err != nil {
 		return errors.Join(err, bad.close())
 	}
-	job := importing.New(i.options, args, &i.sources, d, &importReport{Streams: s, rejects: bad, dryRun: i.options.DryRun, yes: i.options.Yes})
-	err = reportingLost(ctx, s.Err, d, func() error { return job.Load(ctx, s.In) })
+	loading := job.New(i.options, args, &i.sources, d, &importReport{Streams: s, rejects: bad, dryRun: i.options.DryRun, yes: i.options.Yes})
+	err = reportingLost(ctx, s.Err, d, func() error { return loading.Load(ctx, s.In) })
 	if err == nil {
-		job.CheckClaims(ctx)
+		loading.CheckClaims(ctx)
 	}
-	warnOfLost(s.Err, job.WouldLose())
+	warnOfLost(s.Err, loading.WouldLose())
 	return errors.Join(err, bad.close(), d.Close())
 }
 
@@ -136,7 +136,7 @@ func (i *importFlags) files(args []string) (paths []string, err error) {
 		return args, nil
 	}
 	for _, arg := range args {
-		found, err := importing.FilesOf(arg)
+		found, err := job.FilesOf(arg)
 		if err != nil {
 			return nil, err
 		}

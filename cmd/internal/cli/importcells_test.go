@@ -51,7 +51,7 @@ func datesAndValues(export string) string {
 func TestTypedTimesWithoutAZoneAreUTCWithAWarning(t *testing.T) {
 	s := newScript(t)
 	for _, format := range []string{"parquet", "xlsx"} {
-		line := "import ../../../internal/data/dataset/files/testdata/typed/z_local." + format + " -create -table " + format
+		line := "import ../../../ingest/formats/files/testdata/typed/z_local." + format + " -create -table " + format
 		s.ok(line, "warning: times without a zone", "-time-zone")
 		s.ok("export -table "+format, "2024-03-01T20:00:00Z")
 		s.ok(line+" -time-zone UTC", "!warning", "1 unchanged")

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
+	"github.com/kamaitachi/kamaitachi/ingest/importer"
 	"github.com/kamaitachi/kamaitachi/internal/term/progress"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// importReport prints the results of an import, or of a feed's copy. It is an importing.Reporter.
+// importReport prints the results of an import, or of a feed's copy. It is a job.Reporter.
 type importReport struct {
 	Streams
 	*rejects    // nil for a feed, which logs its bad rows

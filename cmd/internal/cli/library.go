@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/client"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/catalogfile"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/library"
+	"github.com/kamaitachi/kamaitachi/ingest/catalogfile"
+	"github.com/kamaitachi/kamaitachi/ingest/destination"
+	"github.com/kamaitachi/kamaitachi/ingest/library"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )

@@ -9,9 +9,9 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/catalogfile"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/library"
+	"github.com/kamaitachi/kamaitachi/ingest/catalogfile"
+	"github.com/kamaitachi/kamaitachi/ingest/destination"
+	"github.com/kamaitachi/kamaitachi/ingest/library"
 	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
 	"github.com/kamaitachi/kamaitachi/protocol"

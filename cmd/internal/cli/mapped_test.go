@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/importing"
 	"github.com/kamaitachi/kamaitachi/conf/maps"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
+	"github.com/kamaitachi/kamaitachi/ingest/job"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -192,7 +192,7 @@ func TestKindsByPattern(t *testing.T) {
 	env, catalog := []string{addrVariable + "=" + n.Addr().String()}, filepath.Join(t.TempDir(), "c.json")
 	outputOf(t, env, "import", path, "-create", "-table", "t", "-map", mapping)
 	outputOf(t, env, "export", "-table", "t", "-catalog", catalog)
-	table, err := (&importing.Options{Catalog: catalog, Create: true}).About("t")
+	table, err := (&job.Options{Catalog: catalog, Create: true}).About("t")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
+	"github.com/kamaitachi/kamaitachi/ingest/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/ingest/formats/files"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )

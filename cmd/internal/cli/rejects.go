@@ -10,7 +10,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/term/termtext"
 )
 

@@ -14,12 +14,12 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/daemon"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/daemon/noded"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/importing"
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/ingest/destination"
+	"github.com/kamaitachi/kamaitachi/ingest/importer"
+	"github.com/kamaitachi/kamaitachi/ingest/job"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/bundled"
 	"github.com/kamaitachi/kamaitachi/internal/base/samplemarker"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/bundled"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/sys/durable"
 	"github.com/kamaitachi/kamaitachi/internal/sys/private"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -110,7 +110,7 @@ func importBundled(ctx context.Context, to destination.Target, out io.Writer) er
 	if err != nil {
 		return err
 	}
-	sum, err := importer.Import(ctx, src, to, importer.Options{Table: table, InFlight: importing.InFlight})
+	sum, err := importer.Import(ctx, src, to, importer.Options{Table: table, InFlight: job.InFlight})
 	if err != nil {
 		return err
 	}

@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/daemon"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/httpcompat"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/bundled"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
+	"github.com/kamaitachi/kamaitachi/ingest/destination"
+	"github.com/kamaitachi/kamaitachi/ingest/importer"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/bundled"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
 )
 

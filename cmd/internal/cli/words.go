@@ -3,7 +3,7 @@ package cli
 import (
 	"github.com/spf13/pflag"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 )
 
 // wordFlags are the flags that say how a file is read. They are the keys of section [file] of a

@@ -7,7 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/httpcompat"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/breaker"
-	"github.com/kamaitachi/kamaitachi/server/wire"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 )
 
 // NativeLimits returns the limits of the native protocol.

@@ -15,7 +15,7 @@ func TestCheckFindsTheKnownErrorsForARestrictedReader(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	db, users, token := filepath.Join(dir, "db"), filepath.Join(dir, "users"), filepath.Join(dir, "token")
-	must(t, "import", "-db", db, "-map", "us-reports", "../../../internal/data/dataset/bundled/us_reports.csv.gz")
+	must(t, "import", "-db", db, "-map", "us-reports", "../../../ingest/sample/bundled/us_reports.csv.gz")
 	must(t, "user", "add", "-role", "read", "-tables", "1", "-token-file", token, users, "alice")
 	check := []string{"check", "-token-file", token, "-addr", start(t, db, "-set", "auth.users_file="+users).addrs["native"]}
 	status, out, errs := run(t, append(check, "-rules", "year", "-o", "csv")...)

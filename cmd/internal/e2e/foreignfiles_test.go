@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	_ "github.com/kamaitachi/kamaitachi/internal/data/dataset/sqlitedb" // links the driver "sqlite"
+	_ "github.com/kamaitachi/kamaitachi/ingest/formats/sqlitedb" // links the driver "sqlite"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 )

@@ -40,7 +40,7 @@ func marketFiles(t *testing.T) (prices, reports string) {
 			t.Fatalf("%v: %s", err, out)
 		}
 	}
-	return prices, "../../../internal/data/dataset/bundled/us_reports.csv.gz"
+	return prices, "../../../ingest/sample/bundled/us_reports.csv.gz"
 }
 
 // pythonWithPandas returns $PYTHON or python3, or else the system's, for which Debian installs

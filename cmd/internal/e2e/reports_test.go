@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/conf"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/bundled"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
+	"github.com/kamaitachi/kamaitachi/ingest/importer"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/bundled"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
 	"github.com/kamaitachi/kamaitachi/protocol"

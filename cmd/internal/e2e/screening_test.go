@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/bundled"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/bundled"
 	"github.com/kamaitachi/kamaitachi/internal/test/misleading"
 )
 

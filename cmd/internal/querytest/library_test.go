@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/generator"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/generator"
 	"github.com/kamaitachi/kamaitachi/server"
 	"github.com/kamaitachi/kamaitachi/server/engine"
 )

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
 // watched is a native listener with one loop, which calls a function before it answers a request.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/conf"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/bundled"
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/bundled"
 	"github.com/kamaitachi/kamaitachi/internal/test/need"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/screen"
 	"github.com/kamaitachi/kamaitachi/protocol"

@@ -12,7 +12,7 @@ type layer struct {
 var layers = []layer{
 	{"programs", []string{"cmd", "docs", "examples", "internal/test", "tools"}},
 	{"benchmarks", []string{"bench"}},
-	{"gateway", []string{"gateway"}},
+	{"gateway and loading of data", []string{"gateway", "ingest"}},
 	{"node, HTTP API and SDK", []string{"server", "httpcompat", "client", "embedding", "internal/console"}},
 	{"cluster", []string{"internal/cluster"}},
 	{"query", []string{"internal/query"}},

@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// readers are the libraries that read files of others, and the packages of ours over them.
+// readers are the libraries that read files of others, and the package that all our readers import.
 var readers = []string{
 	"github.com/parquet-go/parquet-go", "github.com/ulikunitz/xz", "golang.org/x/text/encoding/simplifiedchinese", "modernc.org/sqlite",
-	Module + "/internal/data/dataset/files", Module + "/internal/data/dataset/parquetfile", Module + "/internal/data/dataset/xlsx", Module + "/internal/data/dataset/sqlitedb",
+	Module + "/ingest/dataset",
 }
 
 // TestNodesAndGatewaysDoNotLinkReadersOfFiles holds that the programs of one role, and the packages

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig"
+	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
 
 // postgresVariables are the variables that the driver reads, except for the password and files.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/bench"
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/bundled"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/bundled"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 )
 

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqlitedb"
+	"github.com/kamaitachi/kamaitachi/ingest/formats/sqlitedb"
 )
 
 type row = sqlitedb.LegacyRow

@@ -16,7 +16,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqlitedb"
+	"github.com/kamaitachi/kamaitachi/ingest/formats/sqlitedb"
 )
 
 // Options configure a comparison.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqlitedb"
+	"github.com/kamaitachi/kamaitachi/ingest/formats/sqlitedb"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 )
 

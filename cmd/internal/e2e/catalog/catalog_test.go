@@ -69,7 +69,7 @@ func TestADumpFillsAnEmptyCluster(t *testing.T) {
 	_, staging := standalone(t)
 	_, production := standalone(t)
 	staging.run(apply, "tables: {z: {}, finance: {series: none, indicators: {dividend: {title: '', per_share: false}}}}", 0, "applied")
-	staging.run("catalog apply -yes ../../catalogfile/testdata/full.yaml", "", 0, "applied")
+	staging.run("catalog apply -yes ../../../../ingest/catalogfile/testdata/full.yaml", "", 0, "applied")
 	dump := staging.dump()
 	production.run(apply+"-yes", dump, 0, "applied")
 	production.has(dump)

@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -113,7 +113,7 @@ const (
 func sampleNode(t *testing.T) (*clustertest.Node, operator) {
 	node, o := standalone(t)
 	o.run("import -", sampleSubjects, 0, "")
-	o.run("catalog apply -yes ../../catalogfile/testdata/full.yaml", "", 0, "applied")
+	o.run("catalog apply -yes ../../../../ingest/catalogfile/testdata/full.yaml", "", 0, "applied")
 	o.run(apply, "tables: {finance: {rows_table: px}, px: {indicators: {old: {}}}}", 0, "applied")
 	o.run("delete -table px -indicator old -yes", "", 0, "")
 	o.run("import - -table px", samplePrices, 0, "")

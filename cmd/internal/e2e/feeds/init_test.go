@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/probe"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/propose"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/probe"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/propose"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/query"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/propose"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/propose"
 	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
 )
 

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/propose"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/propose"
+	"github.com/kamaitachi/kamaitachi/ingest/formats/files"
 	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
 )
 

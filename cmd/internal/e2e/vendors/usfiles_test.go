@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/generator"
+	"github.com/kamaitachi/kamaitachi/ingest/sample/generator"
 )
 
 // This file writes a realistic market as Yahoo and the SEC would publish it. The currencies of its

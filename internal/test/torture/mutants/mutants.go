@@ -57,7 +57,7 @@ var known = []mutant{
 		"	if l.marks, err = openMarks(f.fs, f.dir, m); err != nil {\n",
 		"	if l.entries.last > 8 && mutated() {\n		l.entries.cutTail(l.entries.last - 4)\n	}\n" +
 			"	if l.marks, err = openMarks(f.fs, f.dir, m); err != nil {\n"}}},
-	{"orders ties the wrong way", promises, "a slave is killed", "", []edit{{"server/engine/rank/key.go",
+	{"orders ties the wrong way", promises, "a slave is killed", "", []edit{{"server/engine/internal/rank/key.go",
 		"func CompareKeys(a, b string) int { return strings.Compare(a, b) }\n",
 		"func CompareKeys(a, b string) int {\n	if mutated() {\n		a, b = b, a\n	}\n	return strings.Compare(a, b)\n}\n"}}},
 	{"reads without asking a majority", promises, "asked when it wakes up", "", []edit{{"server/replica/reads.go",

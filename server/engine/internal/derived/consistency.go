@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 )
 
 // MustBeConsistent panics if a root or its views contradict themselves. before is the root that it

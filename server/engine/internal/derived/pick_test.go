@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 )
 
 // The garbage of a list that grows step by step starts collections, which hold up writes.

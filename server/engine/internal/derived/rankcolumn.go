@@ -8,7 +8,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 )
 
 // rankColumn has the rank of each subject of a table by one column: ties are settled, and subjects

@@ -2,8 +2,8 @@ package derived
 
 import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
 // Root is what the engine publishes: the data at one log index, and the views derived from

@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 )
 
 // sortedIndex is the members of a topic or selection that have a report, sorted by one value:

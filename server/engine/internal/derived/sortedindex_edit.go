@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 )
 
 // generations numbers edits, so that each recognises the leaves that it has copied.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
 // moments makes roots of one table with one column and one topic, each a change of the one before.

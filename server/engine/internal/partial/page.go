@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 )
 
 // Page merges the sorted candidates of all shards into a page, for screens, rankings and searches.

@@ -11,8 +11,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
 // This file turns the texts of a screen's expressions into programs, in three steps:

@@ -5,7 +5,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 )
 
 // On shards, the page of a screen is assembled in two rounds (see Plan.mergePage). First each shard

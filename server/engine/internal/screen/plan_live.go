@@ -6,7 +6,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 )
 
 // This file runs the screen of a watch incrementally. The watch remembers its leaders, which are

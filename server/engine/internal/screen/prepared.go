@@ -5,8 +5,8 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
 // Prepared is a screen that is run repeatedly, each time with a protocol.ScreenChange that supplies

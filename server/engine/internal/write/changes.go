@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/versions"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/versions"
 )
 
 // changes gathers what a draft changes: everything, or what is listed.

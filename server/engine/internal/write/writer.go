@@ -10,7 +10,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
-	"github.com/kamaitachi/kamaitachi/server/engine/versions"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/versions"
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
 

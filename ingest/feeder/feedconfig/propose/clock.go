@@ -1,0 +1,44 @@
+package propose
+
+import (
+	"cmp"
+
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/schema"
+)
+
+// clock says how the times of a section depend on zones.
+type clock struct {
+	instant     string // The name of the report date, if it has times with a zone.
+	local       bool   // A date has times without a zone.
+	localQuotes bool   // The quotes that complete the bars have such times.
+	needsZone   bool   // Quotes cannot be fed without a market zone.
+}
+
+func (r *reports) noteClock() {
+	r.clock.local = r.date.Class == schema.LocalTime || r.declared != nil && r.declared.Class == schema.LocalTime
+	if r.date.Class == schema.Instant {
+		r.clock.instant = r.date.name
+	}
+}
+
+// addZoneKeys adds the keys about zones. zone is that of the source, or "".
+func (s *section) addZoneKeys(zone string) {
+	c := s.clock
+	if c.needsZone && zone == "" {
+		s.set("market-zone", "UTC", checkMark+"the zone of the trading day, such as America/New_York")
+	}
+	switch {
+	case c.instant != "" && zone == "":
+		s.check("%s counts for its day in UTC. If the market's day differs, set market-zone.", c.instant)
+	case c.instant != "" && !c.local:
+		s.set("time-zone", "UTC", "a time at midnight UTC stands for its day, and any other for the market's day")
+	}
+	if c.local && c.instant != "" {
+		s.set("time-zone", "UTC", checkMark+"the zone of times that have none")
+	} else if c.local { // In the market's own zone, each time stays on the day that it names.
+		s.set("time-zone", cmp.Or(zone, "UTC"), checkMark+"the zone of times that have none")
+	}
+	if c.localQuotes {
+		s.set("quote-time-zone", "UTC", checkMark+"the zone in which the times of quotes are written")
+	}
+}

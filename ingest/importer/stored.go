@@ -1,0 +1,53 @@
+package importer
+
+import (
+	"context"
+	"errors"
+
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// EachStored runs a query whose range has both ends, and calls fn with each result that has rows;
+// fn may keep it. While a request or result is too large, it halves the subjects, then the range.
+func EachStored(ctx context.Context, stored func(context.Context, *protocol.Period, *protocol.Result) error, q protocol.Period,
+	fn func(*protocol.Result)) error {
+	var r protocol.Result
+	err := stored(ctx, &q, &r)
+	first, second := q, q
+	switch from, to := q.Range.From.Seconds, q.Range.To.Seconds; {
+	case err == nil && len(r.Subjects) > 0:
+		fn(&r)
+		return nil
+	case !errors.Is(err, protocol.ErrTooLarge):
+		return err
+	case len(q.Subjects) > 1:
+		first.Subjects, second.Subjects = q.Subjects[:len(q.Subjects)/2], q.Subjects[len(q.Subjects)/2:]
+	case from < to:
+		middle := from + (to-from)/2
+		first.Range.To, second.Range.From = protocol.At(middle), protocol.At(middle+1)
+	default:
+		return err
+	}
+	if err := EachStored(ctx, stored, first, fn); err != nil {
+		return err
+	}
+	return EachStored(ctx, stored, second, fn)
+}
+
+// eachDeclared is EachStored for a comparison with a source. An inherited value that follows splits
+// differs from an equal one that is filed again, so the query omits such values. omitted is false
+// if the table can have none, or if the node is of a release that treats both alike.
+func eachDeclared(ctx context.Context, stored func(context.Context, *protocol.Period, *protocol.Result) error, t *protocol.Table,
+	q protocol.Period, fn func(r *protocol.Result, omitted bool)) error {
+	omit := t.Amendments == protocol.AmendmentsMerge && dataset.HasFlags(t)
+	ask := func(ctx context.Context, q *protocol.Period, r *protocol.Result) error {
+		q.OmitInherited = omit
+		if err := stored(ctx, q, r); !omit || !errors.Is(err, protocol.ErrUnsupported) {
+			return err
+		}
+		omit, q.OmitInherited = false, false
+		return stored(ctx, q, r)
+	}
+	return EachStored(ctx, ask, q, func(r *protocol.Result) { fn(r, omit) })
+}

@@ -1,0 +1,201 @@
+package job
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
+	"github.com/kamaitachi/kamaitachi/ingest/destination"
+	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
+	"github.com/kamaitachi/kamaitachi/ingest/importer"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// importIdentity is what all writes of one import share.
+type importIdentity struct {
+	id      protocol.ImportID
+	source  string
+	written atomic.Bool  // A write of any file succeeded, or may have.
+	current *importSink  // It is nil until the current file begins to write.
+	reports atomic.Int64 // This many reports were in the writes that succeeded.
+	support undoSupport
+}
+
+func newImportIdentity(paths []string) *importIdentity {
+	i := &importIdentity{source: sourceOf(paths)}
+	rand.Read(i.id[:]) // never fails: it ends the process instead
+	return i
+}
+
+// importSink is the destination of one file. It marks its writes with the ID of the import.
+type importSink struct {
+	destination.Target
+	*importIdentity
+	wrote atomic.Bool // A write of this file succeeded, or may have.
+}
+
+func (i *importIdentity) sink(d destination.Target) *importSink {
+	i.current = &importSink{Target: d, importIdentity: i}
+	return i.current
+}
+
+func (i *importSink) noteWritten() {
+	i.wrote.Store(true)
+	i.written.Store(true)
+}
+
+func countFiles(n int) string {
+	if n == 1 {
+		return "1 file"
+	}
+	return fmt.Sprintf("%d files", n)
+}
+
+// sourceOf describes the source of an import: its first file, the number of others, user and host.
+func sourceOf(paths []string) string {
+	path := paths[0]
+	text := path
+	if path == dataset.Stdin {
+		text = "standard input"
+	} else if whole, err := filepath.Abs(path); err == nil && !sqldb.IsURL(path) {
+		text = whole
+	}
+	if len(paths) > 1 {
+		text += " and " + countFiles(len(paths)-1) + " more"
+	}
+	if who, err := user.Current(); err == nil {
+		text += " by " + who.Username
+	}
+	if host, err := os.Hostname(); err == nil {
+		text += " on " + host
+	}
+	if protocol.CheckText(text) != nil {
+		return "a file whose name is no text"
+	}
+	return text
+}
+
+// undoSupport finds out with the first write of an import whether its writes can be undoable. They
+// cannot until a gateway and all members of the cluster support it.
+type undoSupport struct {
+	mu       sync.Mutex
+	known    bool
+	rejected error // why they cannot
+}
+
+// send calls write, and once more if it must not be undoable.
+func (u *undoSupport) send(write func(undoable bool) error) error {
+	u.mu.Lock()
+	if u.known {
+		u.mu.Unlock()
+		return write(u.rejected == nil)
+	}
+	defer u.mu.Unlock()
+	err := write(true)
+	if !errors.Is(err, protocol.ErrUnsupported) {
+		u.known = err == nil
+		return err
+	}
+	u.known, u.rejected = true, err
+	return write(false)
+}
+
+// Put writes reports with the id and source of the import.
+func (i *importSink) Put(ctx context.Context, w *protocol.Put) error {
+	w.Import, w.Source = i.id, i.source
+	return i.send(func(undoable bool) error {
+		w.Undoable = undoable
+		err := i.Target.Put(ctx, w)
+		if err == nil {
+			i.reports.Add(int64(len(w.Reports)))
+		}
+		return err
+	})
+}
+
+// send sends a write that belongs to the import whether or not it is undoable.
+func (i *importSink) send(write func(undoable bool) error) error {
+	err := i.support.send(write)
+	if !errors.Is(err, importer.ErrNotWritten) {
+		i.noteWritten()
+	}
+	return err
+}
+
+// PutSubjects writes attributes, which belong to the import only if it is undoable.
+func (i *importSink) PutSubjects(ctx context.Context, w *protocol.PutSubjects) error {
+	return i.support.send(func(undoable bool) error {
+		marked := *w
+		if undoable {
+			marked.Import, marked.Source = i.id, i.source
+		}
+		err := i.Target.PutSubjects(ctx, &marked)
+		if undoable && err == nil {
+			i.noteWritten()
+		}
+		return err
+	})
+}
+
+// importedFiles names the files that the ID of the import covers. A file that has failed counts if
+// a part of it was written.
+func (j *Job) importedFiles() string {
+	if len(j.paths) == 1 {
+		return j.paths[0]
+	}
+	n := j.done
+	if sink := j.identity.current; sink != nil && sink.wrote.Load() {
+		n++
+	}
+	if n < len(j.paths) {
+		return fmt.Sprintf("%d of %d files", n, len(j.paths))
+	}
+	return countFiles(n)
+}
+
+// reportUndo gives the id of an import that wrote something, and how to undo it or why that is not
+// possible. After a failure it asks the destination, which may be unreachable, only if the undo has
+// probably exceeded its limit.
+func (j *Job) reportUndo(ctx context.Context, failed bool) {
+	i, report, path := j.identity, j.report, j.importedFiles()
+	if rejected := i.support.rejected; rejected != nil {
+		reason := rejected.Error()
+		if e, ok := errors.AsType[*protocol.Error](rejected); ok {
+			reason = e.Message
+		}
+		report.Warnf(path, "imported without undo, because the attempt with it was rejected: %s", reason)
+	}
+	if !i.written.Load() {
+		return
+	}
+	state := protocol.UndoAvailable
+	if i.support.rejected != nil {
+		state = protocol.UndoNotRecorded
+	} else if !failed || j.undoLimit.budget.Exceeded() {
+		list, err := j.listImports(ctx)
+		if at := slices.IndexFunc(list, func(m protocol.Import) bool { return m.ID == i.id }); at >= 0 {
+			state = list[at].Undo
+			if sent := int(i.reports.Load()); list[at].Reports < sent {
+				report.Warnf(path, "newer imports displaced the record of this one while it ran, so its undo covers only the last %d of %d reports; "+
+					"a table keeps %d imports, so run fewer at a time", list[at].Reports, sent, protocol.MaxImports)
+			}
+		} else if err != nil && !errors.Is(err, protocol.ErrForbidden) { // a user of some tables can neither list nor undo
+			report.Warnf(path, "could not check that the import can be undone: %v", err)
+		}
+	}
+	if state == protocol.UndoAvailable {
+		report.Infof(path, "import %s; kamaitachi import -undo %s undoes it", i.id, shellword.Quote(i.id.String()))
+		return
+	}
+	report.Infof(path, "import %s; it cannot be undone: %s; kamaitachi delete -import %s deletes only the reports that it created",
+		i.id, state.Reason(), shellword.Quote(i.id.String()))
+}
