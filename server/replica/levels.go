@@ -181,13 +181,8 @@ func (r *Raft) allowKind(ctx context.Context, w *protocol.Write) error {
 	return r.allowLevel(ctx, levelOf(r.o.kinds, w))
 }
 
-// AllowExtended returns nil if every present and future member can open a store of the extended
-// format. Call it before Install of such a store.
-func (r *Raft) AllowExtended(ctx context.Context) error {
-	return r.allowLevel(ctx, min(extendedLevel, r.supported()))
-}
-
-// AllowCatalog is AllowExtended for a store with these tables, which may need a later level.
+// AllowCatalog returns nil if every present and future member can open a store of the extended
+// format with these tables. Call it before Install of such a store.
 func (r *Raft) AllowCatalog(ctx context.Context, tables []protocol.Table) error {
 	return r.allowLevel(ctx, min(max(extendedLevel, catalogLevel(tables)), r.supported()))
 }

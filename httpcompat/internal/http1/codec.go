@@ -233,6 +233,3 @@ func (c *codec) Renew() {
 	c.next = nil
 	c.service.Flush()
 }
-
-// Finish implements netloop.Codec.
-func (*codec) Finish(_ *netloop.Conn, out []byte) []byte { return out }

@@ -35,10 +35,6 @@ type Codec interface {
 	Flush()
 	// Renew resets the state after a panic.
 	Renew()
-
-	// Finish returns out unchanged. The loop never calls it; it exists because programs can reach
-	// this interface through wire.Loop.Codec.
-	Finish(c *Conn, out []byte) []byte
 }
 
 // Verdict says how a connection continues after Serve or Fault.

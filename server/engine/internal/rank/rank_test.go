@@ -125,11 +125,7 @@ func (m *market) rank() *Ranks {
 		order = append(order, Item{Key: key, Number: n, Place: n})
 	}
 	slices.SortFunc(order, compareItems)
-	r := NewRanks(order, m.subjects)
-	if m.subjects%2 == 0 { // half of all markets, in memory that was used before
-		r.MoveTo(slices.Repeat([]uint32{0xdeadbeef}, r.Words()))
-	}
-	return r
+	return NewRanks(order, m.subjects)
 }
 
 // compare returns the comparison of two subjects that orders a page, in either direction.
