@@ -29,10 +29,11 @@ type openBundle struct {
 }
 
 // suits reports whether a request may be part of a bundle. It is well-formed then, and any node
-// will do.
+// will do. A bundle carries headers unchanged, so it cannot take a header with floats, which a node
+// of the previous release rejects.
 func (o *openBundle) suits(conn *wire.Conn, h *protocol.RequestHeader, payload, body []byte) bool {
-	return h.Op == protocol.OpSnapshot && h.Flags == 0 && len(body) <= maxLoopFrame && (userOf(conn) == "" || conn.May(uint8(h.Op))) &&
-		o.list.Check(payload)
+	return h.Op == protocol.OpSnapshot && h.Flags == 0 && !h.HasFloats && len(body) <= maxLoopFrame &&
+		(userOf(conn) == "" || conn.May(uint8(h.Op))) && o.list.Check(payload)
 }
 
 // bundle adds a request that suits to the loop's open bundle, or begins another with it. The error

@@ -40,7 +40,7 @@ func TestQueriesThatANodeSkipsKeepTheirDeadline(t *testing.T) {
 	}
 }
 
-func TestABundleThatIsRetriedAtAnOlderNodeComesAsSingleQueries(t *testing.T) {
+func TestABundleThatIsRetriedAtANodeWithoutBundlesComesAsSingleQueries(t *testing.T) {
 	var bundles atomic.Int32
 	refusing := &bundling{answer: refuseWith(protocol.CodeOverloaded)}
 	g := before(t, wire.Limits{}, scripted(t, withBundles, refusing.reply),
@@ -57,7 +57,7 @@ func TestABundleThatIsRetriedAtAnOlderNodeComesAsSingleQueries(t *testing.T) {
 		return maps.Equal(hearEach(t, nc, 2), succeeded) && slices.Contains(refusing.asked()[refused:], 2)
 	})
 	if bundles.Load() > 0 {
-		t.Error("the older node got a bundle")
+		t.Error("the node without the feature got a bundle")
 	}
 }
 

@@ -123,19 +123,19 @@ func idle(t *testing.T, g *Gateway) {
 func TestEachQueryOfABundleIsAnsweredOnceWhateverANodeDoes(t *testing.T) {
 	const queries = 4
 	for name, c := range map[string]struct {
-		answer   func(echoes [][]byte) (protocol.Code, []byte)
-		old      bool
-		deadline uint32
-		want     protocol.Code
-		asked    []int
+		answer    func(echoes [][]byte) (protocol.Code, []byte)
+		noBundles bool
+		deadline  uint32
+		want      protocol.Code
+		asked     []int
 	}{
-		"it answers all":   {answer: answerAll, asked: []int{4}},
-		"it skips some":    {answer: func(e [][]byte) (protocol.Code, []byte) { return answerAll(e[1:3]) }, asked: []int{4, 1, 1}},
-		"it skips all":     {answer: func([][]byte) (protocol.Code, []byte) { return answerAll(nil) }, asked: []int{4, 1, 1, 1, 1}},
-		"it is older":      {old: true, asked: []int{1, 1, 1, 1}},
-		"it takes none":    {answer: refuseWith(protocol.CodeUnsupported), asked: []int{4, 1, 1, 1, 1}},
-		"it is too large":  {answer: refuseWith(protocol.CodeTooLarge), asked: []int{4, 1, 1, 1, 1}},
-		"it is overloaded": {answer: refuseWith(protocol.CodeOverloaded), want: protocol.CodeOverloaded, asked: []int{4}},
+		"it answers all":       {answer: answerAll, asked: []int{4}},
+		"it skips some":        {answer: func(e [][]byte) (protocol.Code, []byte) { return answerAll(e[1:3]) }, asked: []int{4, 1, 1}},
+		"it skips all":         {answer: func([][]byte) (protocol.Code, []byte) { return answerAll(nil) }, asked: []int{4, 1, 1, 1, 1}},
+		"it lacks the feature": {noBundles: true, asked: []int{1, 1, 1, 1}},
+		"it takes none":        {answer: refuseWith(protocol.CodeUnsupported), asked: []int{4, 1, 1, 1, 1}},
+		"it is too large":      {answer: refuseWith(protocol.CodeTooLarge), asked: []int{4, 1, 1, 1, 1}},
+		"it is overloaded":     {answer: refuseWith(protocol.CodeOverloaded), want: protocol.CodeOverloaded, asked: []int{4}},
 		"it hangs": {answer: func([][]byte) (protocol.Code, []byte) { return protocol.CodeOK, nil }, deadline: 1_000,
 			want: protocol.CodeDeadline, asked: []int{4}},
 		"it sends half a frame": {answer: func(e [][]byte) (protocol.Code, []byte) { return answerAll(append(e[:3], e[3][:9])) },
@@ -143,7 +143,7 @@ func TestEachQueryOfABundleIsAnsweredOnceWhateverANodeDoes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			node, features := &bundling{answer: c.answer}, withBundles
-			if c.old {
+			if c.noBundles {
 				features = nil
 			}
 			g := before(t, wire.Limits{}, scripted(t, features, node.reply))

@@ -19,9 +19,15 @@ func hanging(t *testing.T) string {
 // script returns the frame of the reply to a request, or nil for none.
 type script func(h protocol.RequestHeader, payload []byte) []byte
 
-// scripted accepts connections, greets with some features, answers PING, and leaves other requests
-// to a script.
+// scripted accepts connections, greets with the required features and the given ones, answers PING
+// and ABORT, and leaves other requests to a script.
 func scripted(t *testing.T, features []string, reply script) string {
+	t.Helper()
+	return scriptedWithOnly(t, append(protocol.RequiredFeatures().Names(), features...), reply)
+}
+
+// scriptedWithOnly is like scripted, but the node has no other features than the given ones.
+func scriptedWithOnly(t *testing.T, features []string, reply script) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -64,7 +70,7 @@ func follow(nc net.Conn, features []string, reply script) {
 		switch h.Op {
 		case protocol.OpHello:
 			out = (&protocol.Welcome{Version: protocol.Version, Node: "n", ClusterID: "c", Role: "standalone", Features: features}).AppendTo(out)
-		case protocol.OpPing:
+		case protocol.OpPing, protocol.OpAbort:
 			out = protocol.Empty{}.AppendTo(out)
 		default:
 			if out = reply(h, payload); out == nil {

@@ -87,15 +87,3 @@ func TestOptionsAndNoticesThroughAGateway(t *testing.T) {
 		t.Errorf("a prepared screen: %+v, %v", r, err)
 	}
 }
-
-func TestHTTPRequestsForNoticesWorkWithOldNodes(t *testing.T) {
-	post := posting(t, before(t, wire.Limits{}, nodeWithoutOptions(t)))
-	for path, body := range map[string]string{snapshotPath: `{"ids":"a","topic":"t","notices":true}`, "/api/v1/screen": `{"notices":true}`} {
-		if got := post(path, "*/*", body); !strings.HasSuffix(got, `"data":[],"notices":[]}`) {
-			t.Errorf("%s: %s", body, got)
-		}
-	}
-	if got := post("/api/v1/screen", "*/*", `{"fresh":"1d"}`); !strings.Contains(got, "without the feature options") {
-		t.Errorf("an option: %s", got)
-	}
-}

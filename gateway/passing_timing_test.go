@@ -35,7 +35,8 @@ func greet(nc net.Conn) {
 	if _, err := nc.Read(make([]byte, protocol.MaxHelloFrame)); err != nil {
 		return
 	}
-	w := &protocol.Welcome{Version: protocol.Version, Node: "n", ClusterID: "c", Role: "standalone"}
+	w := &protocol.Welcome{Version: protocol.Version, Node: "n", ClusterID: "c", Role: "standalone",
+		Features: protocol.RequiredFeatures().Names()}
 	reply := w.AppendTo(protocol.BeginReply(nil, &protocol.ReplyHeader{ID: 1}))
 	_, _ = nc.Write(protocol.FinishFrame(reply, 0)) // the client says what is wrong
 }

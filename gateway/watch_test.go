@@ -161,8 +161,8 @@ func TestWatchThroughAGatewayWaitsForItsIndexAndFollowsARestore(t *testing.T) {
 	wantEnd(t, first, protocol.CodeUnavailable, "shutting down")
 }
 
-func TestWatchOfAnOldNodeNamesTheFeature(t *testing.T) {
-	nc := speak(t, before(t, wire.Limits{}, nodeWithoutOptions(t)))
+func TestWatchOfANodeWithoutWatchesNamesTheFeature(t *testing.T) {
+	nc := speak(t, before(t, wire.Limits{}, hanging(t)))
 	ask(t, nc, 2, protocol.OpWatch, watched)
 	wantEnd(t, nc, protocol.CodeUnsupported, "feature watch")
 }

@@ -10,7 +10,7 @@ import (
 // serveWhoami is GET /api/v1/whoami: the user of the request, with roles and tables. On a server
 // without users, a client may do everything.
 func serveWhoami(r *request) (response, error) {
-	name, roles, tables := "", protocol.AnyRole&^protocol.RolePeer, []string(nil)
+	name, roles, tables := "", protocol.AllRoles&^protocol.RolePeer, []string(nil)
 	if u := r.backend.user; u != nil {
 		name, roles, tables = u.Name, u.Roles, u.Tables
 	}

@@ -37,7 +37,7 @@ func checkBounds(b []byte) (checked []byte, err *Error) {
 		case isArray(mark):
 			depth++
 			pending[depth] = c.array(len(b))
-		case isInteger(mark), isFloat(mark), mark == markNil:
+		case isNumber(mark), mark == markNil:
 			c.float()
 		default:
 			return b[:start+1], nil
@@ -60,3 +60,5 @@ func isArray(mark byte) bool {
 }
 
 func isFloat(mark byte) bool { return mark == markFloat32 || mark == markFloat64 }
+
+func isNumber(mark byte) bool { return isInteger(mark) || isFloat(mark) }

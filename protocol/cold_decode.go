@@ -26,6 +26,8 @@ type decoder struct {
 	boundsErr *Error
 	// failedField is the name of the innermost field that could not be decoded.
 	failedField string
+	// floatForInteger is set once an integer has been read from a float.
+	floatForInteger bool
 }
 
 var decoders = sync.Pool{New: func() any {
@@ -55,6 +57,7 @@ func (l *layout) decode(c *cursor, message any) {
 		c.fail(err.Code, "%s", err.Message)
 	} else {
 		c.pos += len(d.checked)
+		c.floatForInteger = c.floatForInteger || d.floatForInteger
 	}
 	*d = decoder{lib: d.lib}
 	decoders.Put(d)
@@ -146,6 +149,7 @@ func (d *decoder) put(p *Put) *Error {
 	if c.err != nil {
 		return c.err
 	}
+	d.floatForInteger = d.floatForInteger || c.floatForInteger
 	_, err := d.in.Seek(int64(c.pos), io.SeekCurrent)
 	return libraryError(err)
 }
@@ -233,12 +237,20 @@ func (d *decoder) bytes(want string, limit int) ([]byte, *Error) {
 	return b, libraryError(err)
 }
 
-// integer reads an integer of any width. It returns the integer's bits in two's complement, and
-// whether it is negative.
+// integer reads an integer of any width, or a whole float. It returns the integer's bits in two's
+// complement, and whether it is negative.
 func (d *decoder) integer() (bits uint64, negative bool, _ *Error) {
-	mark, failure := d.expect("an integer", isInteger)
+	mark, failure := d.expect("an integer", isNumber)
 	if failure != nil {
 		return 0, false, failure
+	}
+	if isFloat(mark) {
+		v, err := d.lib.DecodeFloat64()
+		if err != nil {
+			return 0, false, libraryError(err)
+		}
+		d.floatForInteger = true
+		return integerOf(v)
 	}
 	// DecodeInt64 returns a negative number for a uint64 above MaxInt64, so the marker decides the
 	// sign.
@@ -275,7 +287,7 @@ func (d *decoder) float() (float64, *Error) {
 	if d.skipNil() {
 		return Missing, nil
 	}
-	mark, failure := d.expect("a number", func(mark byte) bool { return isFloat(mark) || isInteger(mark) })
+	mark, failure := d.expect("a number", isNumber)
 	if failure != nil {
 		return 0, failure
 	}

@@ -60,6 +60,7 @@
 //  5. features.go negotiates new fields.
 //  6. hot_*.go has the hand-written codecs. Begin with their primitives in hot_cursor.go,
 //     hot_append.go and hot_fieldarray.go.
+//  7. wholefloats.go lets both codecs read an integer from a float.
 //
 // In a response, the field Applied is the index of the last log entry that the result reflects. It
 // travels in the header of the frame, and therefore has no wire tag.

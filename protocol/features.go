@@ -4,8 +4,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-
-	"github.com/kamaitachi/kamaitachi/internal/base/language"
 )
 
 // A decoder rejects fields that it does not know. A field that is added to a released message
@@ -23,15 +21,41 @@ import (
 // decoding it.
 
 // features lists all features of this version. A feature's position in the list is its bit in a
-// FeatureSet.
-var features = withLanguageFeatures(
+// FeatureSet. The names without a constant have no effect. Servers announce them because clients
+// require them.
+var features = []string{
 	FeatureRepeats, FeatureCredentials, FeatureNumbers, FeatureJSON, FeatureBundles, FeatureJoin, FeatureCounts,
 	FeatureOptions, FeatureNotices, FeatureSettings, FeatureFormulas, FeatureUndo, FeatureWatch, FeatureSearch,
-	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel, FeatureTableImports,
+	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, "log_last", FeatureCancel, "table_imports",
 	FeatureParams, FeatureCursors, FeaturePanel, FeatureWeights, FeatureBackupTime, FeatureFence, FeatureStaleness,
 	FeatureMarketZone, FeatureExpectedSubjects, FeatureOmitInherited, FeatureFreshFormulas, FeatureEndUsers,
 	FeatureScreenDetails, FeatureCalendars, FeatureAdjusted, FeatureFilters, FeatureLocalMidnights, FeatureRowsTable,
+	"computed_keys", "tag_dates",
+}
+
+// baseRelease is the oldest release of nodes and gateways that clients work with. Its features are
+// the first baseFeatureCount of the list.
+const (
+	baseRelease      = "0.6.0"
+	baseFeatureCount = 40
 )
+
+// RequiredFeatures returns the features that every supported node and gateway has. The remaining
+// features of the oldest supported release depend on the configuration of a listener.
+func RequiredFeatures() FeatureSet {
+	const base FeatureSet = 1<<baseFeatureCount - 1
+	return base &^ FeatureSetOf(FeatureCredentials, FeatureJSON, FeatureBundles, FeatureWatch, FeaturePanel)
+}
+
+// CheckRelease returns an error of CodeUnsupported if the node or gateway is too old for a client
+// of this version. The client must have requested all features in its Hello.
+func (w *Welcome) CheckRelease() error {
+	if RequiredFeatures()&^FeatureSetOf(w.Features...) == 0 {
+		return nil
+	}
+	return Errorf(CodeUnsupported,
+		"the server is older than release %s: upgrade the nodes and gateways to %[1]s or later first", baseRelease)
+}
 
 // FeatureSet is a bit set of the features that this version knows. The bits are not part of the
 // protocol, which sends the names of features.
@@ -61,9 +85,7 @@ func (f FeatureSet) Names() (names []string) {
 }
 
 // HasRequestFeatures reports whether a request of the operation can need a feature.
-func (o Op) HasRequestFeatures() bool {
-	return o <= MaxOp && (requestGates[o].all != 0 || o == OpExecuteScreen)
-}
+func (o Op) HasRequestFeatures() bool { return o <= MaxOp && requestGates[o].all != 0 }
 
 // RequestFeatures returns the features that a node needs to decode the request m of the operation.
 func (o Op) RequestFeatures(m Message) FeatureSet {
@@ -88,10 +110,6 @@ func (o Op) RequestFeatures(m Message) FeatureSet {
 		if !m.Adjusted {
 			return 0
 		}
-	case *Backtest:
-		values = backtestFeatures(m.Dates, m.Lag)
-	case *ExecuteScreen:
-		values = backtestFeatures(m.Dates, m.Lag)
 	case *Panel:
 		values = FeatureSetOf(FeaturePanel)
 	case *Watch:
@@ -106,9 +124,7 @@ func (o Op) RequestFeatures(m Message) FeatureSet {
 // NeedsDowngrade reports whether a response of the operation can contain anything that a client
 // with the features have does not understand.
 func (o Op) NeedsDowngrade(have FeatureSet) bool {
-	return o <= MaxOp && responseGates[o].all&^have != 0 ||
-		o == OpTables && have.languageLevel() < language.Latest ||
-		o == OpImports && have&FeatureSetOf(FeatureTableImports) == 0
+	return o <= MaxOp && responseGates[o].all&^have != 0
 }
 
 // Downgrade returns the response m without the parts that a client with the features have does not
@@ -118,8 +134,7 @@ func (o Op) Downgrade(m Message, have FeatureSet) (Message, error) {
 	if !o.NeedsDowngrade(have) {
 		return m, nil
 	}
-	unknownFeatures := responseGates[o].used(m) &^ have
-	if unknownFeatures == 0 && !hasNewerFormula(m, have) && !hasManyImports(m) {
+	if responseGates[o].used(m)&^have == 0 {
 		return m, nil
 	}
 	return o.decodeDowngraded(m.AppendTo(nil), have)
@@ -148,12 +163,6 @@ func (o Op) decodeDowngraded(payload []byte, have FeatureSet) (Message, error) {
 	m := o.Operation().Reply()
 	if err := m.Decode(payload); err != nil {
 		return nil, err
-	}
-	if c, ok := m.(*Catalog); ok {
-		c.dropFormulasAbove(have.languageLevel())
-	}
-	if l, ok := m.(*ImportList); ok && have&FeatureSetOf(FeatureTableImports) == 0 {
-		l.Imports = l.Imports[max(len(l.Imports)-MaxImports, 0):]
 	}
 	if p, ok := m.(*PageResult); ok && p.Op == OpScreen {
 		var err error

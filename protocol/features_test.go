@@ -218,3 +218,29 @@ func TestRequestFeaturesAreThoseOfTheFieldsThatAreSet(t *testing.T) {
 		}
 	}
 }
+
+// Clients of the latest release do not use a feature that Welcome lacks.
+func TestReleasedFeaturesAreStillAnnounced(t *testing.T) {
+	released, err := os.ReadFile(releasedFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	line, _, _ := strings.Cut(string(released), "\n")
+	want := strings.Fields(line)[1:]
+	if len(features) < len(want) || !slices.Equal(features[:len(want)], want) {
+		t.Errorf("the features are %q, want them to begin with %q", features, want)
+	}
+}
+
+func TestAServerNeedsAllFeaturesThatDoNotDependOnItsListener(t *testing.T) {
+	perListener := []string{"credentials", "json", "bundles", "watch", "panel"}
+	for _, name := range features[:baseFeatureCount] {
+		w := Welcome{Features: (AllFeatures() &^ FeatureSetOf(name)).Names()}
+		err := w.CheckRelease()
+		if !slices.Contains(perListener, name) {
+			checkError(t, err, CodeUnsupported, "upgrade the nodes and gateways to 0.6.0 or later first")
+		} else if err != nil {
+			t.Errorf("without %s: %v", name, err)
+		}
+	}
+}

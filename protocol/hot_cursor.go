@@ -18,6 +18,8 @@ type cursor struct {
 	field   string // the field of it that is being read, where it is read without a layout
 	err     *Error
 	fault   string // the field that err is about; "" = not known
+	// floatForInteger is set once an integer has been read from a float.
+	floatForInteger bool
 }
 
 // fail keeps the first error, and the field it is about where that is known.
@@ -104,7 +106,8 @@ func (c *cursor) isNil() bool {
 	return false
 }
 
-// integer reads an integer of any width: its two's complement bits, and whether it is below zero.
+// integer reads an integer of any width, or a whole float. It returns the integer's bits in two's
+// complement, and whether it is negative.
 func (c *cursor) integer() (bits uint64, negative bool) {
 	if c.pos >= len(c.buf) {
 		c.failType("an integer")
@@ -126,6 +129,8 @@ func (c *cursor) integer() (bits uint64, negative bool) {
 		shift := 64 - 8*width
 		v := int64(c.bigEndian(width)<<shift) >> shift
 		return uint64(v), v < 0
+	case isFloat(m):
+		return c.wholeFloat()
 	}
 	c.failType("an integer")
 	return 0, false

@@ -51,7 +51,7 @@ func TestIntegersOutsideTheirField(t *testing.T) {
 		{"int32", []byte{markUint32, 0x80, 0, 0, 0}, func(c *cursor) { c.int32() }, "an integer outside"},
 		{"uint32", []byte{markUint64, 0, 0, 0, 1, 0, 0, 0, 0}, func(c *cursor) { c.uint32() }, "4294967296 exceeds"},
 		{"is negative", []byte{markInt8, 0xfe}, func(c *cursor) { c.uint32() }, "-2 is negative"},
-		{"a float", []byte{markFloat32, 0, 0, 0, 0}, func(c *cursor) { c.int64() }, "found a float, expected an integer"},
+		{"a fraction", []byte{markFloat32, 0x3f, 0xc0, 0, 0}, func(c *cursor) { c.int64() }, "found the float 1.5, expected an integer"},
 		{"an extension", []byte{0xd4, 0, 0}, func(c *cursor) { c.int64() }, "found an extension, expected an integer"},
 		{"a boolean", []byte{0xc3}, func(c *cursor) { c.int64() }, "found a boolean, expected an integer"},
 		{"cut off", []byte{markUint32, 1, 2}, func(c *cursor) { c.int64() }, "4 bytes are declared but 2 remain"},

@@ -10,8 +10,6 @@ import (
 const (
 	// MaxBacktestDates is the maximum number of dates of a backtest.
 	MaxBacktestDates = 5_000
-	// MaxDates replaces MaxBacktestDates on a node without FeatureOptions.
-	MaxDates = 1_000
 	// MaxLag is the maximum of Backtest.Lag in either direction, in days.
 	MaxLag = 100_000
 )
@@ -90,15 +88,6 @@ func ParseKnowledge(text string) (known Knowledge, lag int, ok bool) {
 	lag, err := strconv.Atoi(signed)
 	inRange := lag >= -MaxLag && lag <= MaxLag
 	return KnownAtDate, lag, hasSign && hasUnit && err == nil && inRange
-}
-
-// backtestFeatures returns the features that a node needs to accept the dates and the lag of a
-// backtest.
-func backtestFeatures(dates []int64, lag int) FeatureSet {
-	if len(dates) > MaxDates || lag < 0 {
-		return FeatureSetOf(FeatureOptions)
-	}
-	return 0
 }
 
 // Every is the interval between the dates of a backtest over a range of time.

@@ -54,15 +54,13 @@ func TestOptionsAndNoticesNeedTheirFeatures(t *testing.T) {
 		{OpScreen, &Screen{Among: "a > 0", Notices: true}, []string{FeatureOptions, FeatureNotices}},
 		{OpGroups, &Groups{Screen: Screen{Fresh: "1d"}}, []string{FeatureOptions}},
 		{OpExplain, &Explain{Screen: Screen{ReportTypes: []string{"annual"}}}, []string{FeatureOptions}},
-		{OpBacktest, &Backtest{Dates: make([]int64, MaxDates), Lag: 1}, nil},
-		{OpBacktest, &Backtest{Dates: make([]int64, MaxDates+1)}, []string{FeatureOptions}},
-		{OpExecuteScreen, &ExecuteScreen{ScreenChange: ScreenChange{Lag: -1}}, []string{FeatureOptions}},
+		{OpBacktest, &Backtest{Dates: []int64{1}, Lag: 1}, nil},
 	} {
 		if got := tt.op.RequestFeatures(tt.m).Names(); !slices.Equal(got, tt.want) {
 			t.Errorf("case %d needs %v, want %v", i, got, tt.want)
 		}
-		if OmitNotices(tt.m); tt.op.RequestFeatures(tt.m)&FeatureSetOf(FeatureNotices) != 0 || tt.op.NeedsDowngrade(FeatureSetOf(FeatureScreenDetails)) {
-			t.Errorf("case %d still requests notices, or its response depends on features", i)
+		if tt.op.NeedsDowngrade(FeatureSetOf(FeatureScreenDetails)) {
+			t.Errorf("the response of case %d depends on features", i)
 		}
 	}
 	if got := requestGates[OpSnapshot].fields; len(got) != 1 {

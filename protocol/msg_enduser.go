@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
-	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
 // This file restricts the requests of end users. An end user may run a saved screen, but must learn
@@ -129,7 +128,7 @@ func checkEndUserParams(given Params, saved *Screen) error {
 	used, _ := lex.ParamsOf(expressions)
 	// The functions of() and tag() read the subject or the kind of tag that their argument names. A
 	// parameter that reaches such an argument, even through a column, keeps its saved value.
-	selectingFunctions := []string{syntax.OfName, "tag"}
+	selectingFunctions := []string{"of", "tag"}
 	fixed := lex.ParamsReaching(selectingFunctions, expressions, columns)
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if !slices.Contains(used, name) || fixed[name] {

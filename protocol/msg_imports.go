@@ -5,10 +5,6 @@ import (
 	"fmt"
 )
 
-// FeatureTableImports is the feature of HELLO for lists of more than MaxImports imports. A client
-// without it receives the newest ones.
-const FeatureTableImports = "table_imports"
-
 // MaxKeptImports bounds the imports that are remembered of all tables together.
 const MaxKeptImports = 256
 
@@ -32,12 +28,6 @@ type Import struct {
 type ImportList struct {
 	Applied uint64
 	Imports []Import `wire:"imports,max=MaxKeptImports"`
-}
-
-// hasManyImports reports whether a response needs FeatureTableImports.
-func hasManyImports(m Message) bool {
-	l, ok := m.(*ImportList)
-	return ok && len(l.Imports) > MaxImports
 }
 
 // String returns the id as 32 hexadecimal digits.

@@ -1,8 +1,6 @@
 package protocol
 
-// FeatureNotices is the HELLO feature of nodes that accept the field Notices in requests. Notices
-// are only advice, so the SDK and gateways omit the field for a node without the feature, and the
-// result then has no notices.
+// FeatureNotices is the HELLO feature of nodes that accept the field Notices in requests.
 const FeatureNotices = "notices"
 
 // MaxNotices is the maximum number of notices of a result.
@@ -79,13 +77,6 @@ const (
 func WantsNotices(q Query) bool {
 	field := noticesField(q)
 	return field != nil && *field
-}
-
-// OmitNotices clears the field Notices of a request, if it has that field.
-func OmitNotices(m Message) {
-	if field := noticesField(m); field != nil {
-		*field = false
-	}
 }
 
 // noticesField returns a pointer to the field Notices of a request, or nil if it has no such field.

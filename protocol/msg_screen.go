@@ -82,7 +82,7 @@ type Screen struct {
 }
 
 // FeatureOptions is the HELLO feature of nodes that accept Screen.Among, Screen.Fresh and
-// Screen.ReportTypes, and backtests with a negative lag or more than MaxDates dates.
+// Screen.ReportTypes, and backtests with a negative lag or more than 1,000 dates.
 const FeatureOptions = "options"
 
 // Screening is a message that is a Screen or embeds a Screen, such as Explain or Groups.

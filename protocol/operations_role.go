@@ -22,11 +22,8 @@ const (
 	// RoleBackup allows only taking backups.
 	RoleBackup
 
-	// AnyRole is all roles except RoleBackup, because earlier releases have fixed the value of this
-	// constant.
-	AnyRole = RoleRead | RoleWrite | RoleAdmin | RoleMonitor | RolePeer
 	// AllRoles is all roles.
-	AllRoles = AnyRole | RoleBackup
+	AllRoles = RoleRead | RoleWrite | RoleAdmin | RoleMonitor | RolePeer | RoleBackup
 )
 
 var roleNames = [...]string{"read", "write", "admin", "monitor", "peer", "backup"}

@@ -36,7 +36,7 @@ func noticesOf(t *testing.T, e *engine.Engine, m protocol.Message) string {
 		notices, screened.Notices, screened.Unknown = screened.Notices, nil, 0
 		return &screened, notices, err
 	}
-	protocol.OmitNotices(m)
+	reflect.ValueOf(m).Elem().FieldByName("Notices").SetBool(false)
 	plain, unrequested, errPlain := run()
 	reflect.ValueOf(m).Elem().FieldByName("Notices").SetBool(true)
 	audited, notices, err := run()

@@ -19,8 +19,10 @@ import (
 // by itself, and leaves every other request to its handler.
 type fakeNode struct {
 	welcome protocol.Welcome // Version, cluster and limits; set before start
-	greet   func(p *peer, h *protocol.Hello) bool
-	handle  func(p *peer, q request) // on the connection's goroutine
+	// tooOld leaves out the required features, which are otherwise added to those of welcome.
+	tooOld bool
+	greet  func(p *peer, h *protocol.Hello) bool
+	handle func(p *peer, q request) // on the connection's goroutine
 
 	listener net.Listener
 	wg       sync.WaitGroup
@@ -163,7 +165,11 @@ func (f *fakeNode) hello(p *peer, q request) bool {
 		p.flush()
 		return false
 	}
-	p.reply(q, 0, &f.welcome)
+	welcome := f.welcome
+	if !f.tooOld {
+		welcome.Features = append(protocol.RequiredFeatures().Names(), welcome.Features...)
+	}
+	p.reply(q, 0, &welcome)
 	return true
 }
 

@@ -16,7 +16,7 @@ func TestAWriteLeavesOnlyAMasterThatHangs(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var hung atomic.Bool
-			master := knowing(&fakeNode{handle: func(p *peer, q request) {
+			master := &fakeNode{handle: func(p *peer, q request) {
 				switch {
 				case hung.Load():
 				case !q.Op.Writes():
@@ -27,7 +27,7 @@ func TestAWriteLeavesOnlyAMasterThatHangs(t *testing.T) {
 					time.Sleep(7 * time.Second)
 					p.reply(q, 200, protocol.Empty{})
 				}
-			}})
+			}}
 			master.greet = func(*peer, *protocol.Hello) bool { return !hung.Load() }
 			master.start("127.0.0.1:0")
 			t.Cleanup(master.stop)

@@ -27,7 +27,7 @@ func newElectorate(t testing.TB, n int) (*electorate, []client.Member) {
 	var members []client.Member
 	for i := range n {
 		f := &fakeNode{handle: func(p *peer, q request) { e.handle(i, p, q) }}
-		knowing(f).start("127.0.0.1:0")
+		f.start("127.0.0.1:0")
 		t.Cleanup(f.stop)
 		e.nodes = append(e.nodes, f)
 		members = append(members, client.Member{Addr: f.addr()})

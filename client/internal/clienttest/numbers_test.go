@@ -1,15 +1,12 @@
 package clienttest_test
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/client"
-	"github.com/kamaitachi/kamaitachi/client/internal/hooks"
-	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -20,14 +17,13 @@ type numbering struct {
 	mu    sync.Mutex
 	epoch uint64
 	gone  uint32 // a number that it does not know any more; 0 = none
-	older bool   // it is a gateway, and the node behind it knows no numbers
 	asked []string
 }
 
 func newNumbering(t *testing.T) *numbering {
 	n := &numbering{epoch: 7}
 	n.fakeNode = &fakeNode{handle: n.answer}
-	n.welcome.Features, n.welcome.Epoch = []string{protocol.FeatureNumbers}, n.epoch
+	n.welcome.Epoch = n.epoch
 	n.start("127.0.0.1:0")
 	t.Cleanup(n.stop)
 	return n
@@ -42,9 +38,6 @@ func (n *numbering) answer(p *peer, q request) {
 	}
 	r := one("s1")
 	switch {
-	case n.older && (len(m.Numbers) > 0 || m.With&protocol.WithNumbers != 0):
-		n.asked = append(n.asked, "in vain")
-		p.send(replyFrame(q.ID, protocol.CodeUnknownNumber, 1, &protocol.Error{}))
 	case len(m.Numbers) > 0:
 		n.asked = append(n.asked, fmt.Sprintf("%d numbers of %d", m.Numbers.Len(), m.Numbers.Epoch()))
 		for i := range m.Numbers.Len() {
@@ -120,51 +113,4 @@ func TestQueriesSendNumbersOnceTheyAreKnown(t *testing.T) {
 			t.Errorf("step %d, %v: the node was asked %q, want %q", i, step.keys, got, step.want)
 		}
 	}
-}
-
-// While a cluster is upgraded, a gateway may pass one query to a node that knows numbers and the
-// next one to a node that refuses even the question for them.
-func TestQueriesNameSubjectsWhereAGatewayHasOlderNodesToo(t *testing.T) {
-	n := newNumbering(t)
-	n.older = true
-	c := open(t, n.options())
-	if got := n.after(t, c, "s1", "s2", "s3"); !slices.Equal(got, []string{"in vain", "3 keys"}) {
-		t.Errorf("the node was asked %q", got)
-	}
-}
-
-// A node that knows no numbers would close the connection, with the requests of others on it.
-func TestNumbersAreNotPassedOnToANodeThatKnowsNone(t *testing.T) {
-	n := node(t, func(p *peer, q request) {
-		t.Errorf("it is asked %s", q.Op)
-		p.reply(q, 1, protocol.Empty{})
-	})
-	c := hooks.Client(open(t, n.options()))
-	numbers := protocol.AppendNumber(protocol.AppendEpoch(nil, 7), 1)
-	for _, v := range []protocol.View{{IDs: []string{"x"}, Numbers: numbers}, {IDs: []string{"x"}, With: protocol.WithNumbers}} {
-		raw := transport.RawRequest{Op: protocol.OpSnapshot, Payload: (&protocol.Snapshot{View: v}).AppendTo(nil)}
-		var r transport.RawReply
-		if err := c.Forward(background(), &raw, &r); !errors.Is(err, protocol.ErrUnknownNumber) {
-			t.Errorf("%+v: %v, %+v", v, err, r)
-		}
-		to := make(refusals, 1)
-		f := c.NewForwarder()
-		if err := f.Send(&transport.AsyncCall{RawRequest: raw, To: to}); err != nil {
-			t.Fatal(err)
-		}
-		f.Flush()
-		if err := receive(t, "an answer", to); !errors.Is(err, protocol.ErrUnknownNumber) {
-			t.Errorf("%+v, without waiting: %v", v, err)
-		}
-	}
-}
-
-// refusals takes the errors of asynchronous calls.
-type refusals chan error
-
-func (r refusals) Replied(calls []*transport.AsyncCall) transport.Waker {
-	for _, c := range calls {
-		r <- c.Err
-	}
-	return nil
 }

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/client/internal/hooks"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -48,12 +50,6 @@ func TestReadsSurviveARestart(t *testing.T) {
 	wg.Wait()
 }
 
-// knowing makes a fake node one that knows repeats.
-func knowing(n *fakeNode) *fakeNode {
-	n.welcome.Features = []string{protocol.FeatureRepeats}
-	return n
-}
-
 // originOf returns the origin of a Delete.
 func originOf(q request) protocol.Origin {
 	var d protocol.Delete
@@ -80,7 +76,7 @@ func TestAWriteWhoseAnswerWasLostIsSentAgainAsTheSame(t *testing.T) {
 				}
 				p.reply(q, 7, protocol.Empty{})
 			}}
-			knowing(n).start("127.0.0.1:0")
+			n.start("127.0.0.1:0")
 			t.Cleanup(n.stop)
 			c := open(t, n.options())
 			w := &protocol.Delete{}
@@ -107,7 +103,7 @@ func TestAnOriginOfTheCallersIsKept(t *testing.T) {
 		origins <- originOf(q)
 		p.reply(q, 1, protocol.Empty{})
 	}}
-	knowing(n).start("127.0.0.1:0")
+	n.start("127.0.0.1:0")
 	t.Cleanup(n.stop)
 	want := protocol.Origin{Client: protocol.ClientID{1}, Sequence: 9}
 	if _, err := open(t, n.options()).Delete(background(), &protocol.Delete{Origin: want}); err != nil {
@@ -128,7 +124,7 @@ func TestARepeatThatIsRefusedSaysThatTheWriteMayHaveBeenCarriedOut(t *testing.T)
 		}
 		p.refuse(q, protocol.CodeBadRequest, "too far behind")
 	}}
-	knowing(n).start("127.0.0.1:0")
+	n.start("127.0.0.1:0")
 	t.Cleanup(n.stop)
 	_, err := open(t, n.options()).Delete(background(), &protocol.Delete{})
 	e := wantError(t, err, client.StageRead, client.ErrConnLost)
@@ -137,7 +133,13 @@ func TestARepeatThatIsRefusedSaysThatTheWriteMayHaveBeenCarriedOut(t *testing.T)
 	}
 }
 
-// A write that may have reached a node that knows no repeats is not sent again.
+// forwardWithoutOrigin sends a write as a gateway does for a client that sets no origin.
+func forwardWithoutOrigin(c *client.Client, w protocol.WriteMessage) error {
+	raw := transport.RawRequest{Op: w.Op(), Payload: w.AppendTo(nil)}
+	return hooks.Client(c).Forward(background(), &raw, new(transport.RawReply))
+}
+
+// A write without an origin that may have reached a node is not sent again.
 func TestAWriteInFlightIsNotRepeated(t *testing.T) {
 	var writes atomic.Int32
 	n := node(t, func(p *peer, q request) {
@@ -147,15 +149,15 @@ func TestAWriteInFlightIsNotRepeated(t *testing.T) {
 		}
 	})
 	c := open(t, n.options())
-	_, err := c.PutTables(background(), &protocol.PutTables{})
+	err := forwardWithoutOrigin(c, &protocol.PutTables{})
 	e := wantError(t, err, client.StageRead, client.ErrConnLost)
 	if e.Unsent || writes.Load() != 1 {
 		t.Errorf("the write came %d times, unsent %v", writes.Load(), e.Unsent)
 	}
 }
 
-// The connection breaks under 50 writes: some are with the node, some in the writer's hands, most
-// wait for room. Each either fails or is carried out, and none twice.
+// The connection breaks under 50 writes without origins: some are with the node, some in the
+// writer's hands, most wait for room. Each either fails or is carried out, and none twice.
 // (TestABrokenConnectionTellsWhatNeverLeft says which is which.)
 func TestNoWriteIsCarriedOutTwice(t *testing.T) {
 	held := make(chan *peer, 1)
@@ -188,7 +190,7 @@ func TestNoWriteIsCarriedOutTwice(t *testing.T) {
 	for i := range 50 {
 		table := fmt.Sprint("t", i)
 		wg.Go(func() {
-			if _, err := c.Delete(background(), &protocol.Delete{Table: table}); err != nil {
+			if err := forwardWithoutOrigin(c, &protocol.Delete{Table: table}); err != nil {
 				mu.Lock()
 				failed[table] = err
 				mu.Unlock()
@@ -206,7 +208,7 @@ func TestNoWriteIsCarriedOutTwice(t *testing.T) {
 		}
 	}
 	for table, err := range failed {
-		var e *client.Error
+		var e *transport.Error
 		if !errors.As(err, &e) || !errors.Is(err, client.ErrConnLost) || e.Unsent {
 			t.Errorf("write %s failed with %v, want a lost connection under a request that may have left", table, err)
 		}

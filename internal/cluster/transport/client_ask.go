@@ -147,7 +147,7 @@ func (c *Client) write(ctx context.Context, w protocol.WriteMessage, response pr
 	if response == nil {
 		response = &empty
 	}
-	req := request{op: w.Op(), class: classWrite, in: w, out: response, origin: origin, originValue: *origin, opts: opts}
+	req := request{op: w.Op(), class: classWrite, in: w, out: response, opts: opts}
 	index, err = c.do(ctx, &req)
 	if removed, ok := response.(*protocol.Removed); ok {
 		finishResponse(removed, &removed.Index, index, err)

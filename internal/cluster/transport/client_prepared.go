@@ -23,9 +23,6 @@ type Prepared struct {
 	op     protocol.Op
 	// query is the encoded query or screen.
 	query []byte
-	// withoutNotices is the encoding for nodes that lack protocol.FeatureNotices. It is nil if the
-	// query does not ask for notices.
-	withoutNotices []byte
 	// ids are the column names of the response.
 	ids []string
 	// key selects the node on the hash ring. It is empty if any node can serve the query.
@@ -90,9 +87,8 @@ func (c *Client) Prepare(ctx context.Context, m protocol.Message, opts CallOptio
 		p.size, p.limit = sizeOfPage, q.Limit
 		p.columns = len(q.Columns)
 	}
-	if err := p.encode(m); err != nil {
-		return nil, &Error{Op: protocol.OpPrepare, Stage: StageCheck, Unsent: true, Err: err}
-	}
+	p.query = m.AppendTo(nil)
+	p.needs = p.op.RequestFeatures(m)
 	req := request{op: protocol.OpPrepare, class: p.class(&protocol.Change{}), key: p.key, prepared: p, opts: opts}
 	if _, err := c.do(ctx, &req); err != nil {
 		_ = p.Close() // Close always returns nil.
@@ -227,7 +223,7 @@ func (p *Prepared) prepare(c *conn, b *binding, flags protocol.Flags, index uint
 	call.minIndex = index
 	call.user = user
 	call.requester = b
-	m := protocol.Prepare{Op: p.op, Query: p.queryFor(c)}
+	m := protocol.Prepare{Op: p.op, Query: p.query}
 	call.setPayload(m.AppendTo(call.buf[:0]))
 	c.submit(call)
 	<-call.done

@@ -53,12 +53,8 @@ type conn struct {
 	// maxInFlight limits all requests in flight. If the node allows it, maxCalls is lower, to leave
 	// room for a PING.
 	maxInFlight int
-	// dedupesWrites is set if the node applies a write only once, however often it is sent.
-	dedupesWrites bool
 	// audits is set if the node checks credentials and keeps an audit log.
 	audits bool
-	// supportsNumbers is set if the node accepts queries that list subjects by number.
-	supportsNumbers bool
 	// unsupportedFlags has the request flags that the node does not understand.
 	unsupportedFlags protocol.Flags
 	// epoch is the epoch of subject numbers that the node reported last, or 0 if it has no numbers.
@@ -128,9 +124,7 @@ func newConn(addr string, nc net.Conn, w *protocol.Welcome, o *Options) *conn {
 		maxCalls:         o.Pool.MaxInFlight,
 		maxInFlight:      o.Pool.MaxInFlight + 1,
 		maxAge:           o.MaxQueueAge,
-		dedupesWrites:    slices.Contains(w.Features, protocol.FeatureRepeats),
 		audits:           slices.Contains(w.Features, protocol.FeatureCredentials),
-		supportsNumbers:  slices.Contains(w.Features, protocol.FeatureNumbers),
 		features:         protocol.FeatureSetOf(w.Features...),
 		unsupportedFlags: lackedFlags(w.Features),
 		wake:             make(chan struct{}, 1),

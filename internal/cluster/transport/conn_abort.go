@@ -19,13 +19,11 @@ func (c *call) unwanted() bool {
 	return c.requester != nil && operation.Reads(c.op) && c.requester.Gone()
 }
 
-var cancelFeature = protocol.FeatureSetOf(protocol.FeatureCancel)
-
 // abortAbandoned sends an ABORT for each read whose response is no longer needed. It mainly runs at
 // the keeper's ticks. Most abandoned reads finish before the next tick, and so cost no message.
 // c.mu must be held.
 func (c *conn) abortAbandoned(now time.Time) {
-	if c.features&cancelFeature == 0 || c.err != nil {
+	if c.err != nil {
 		return
 	}
 	for i := 0; i < len(c.table.entries) && c.table.used() < c.maxInFlight; i++ {

@@ -17,18 +17,17 @@ func TestOnlyALateRankingCountsAgainstItsNode(t *testing.T) {
 	}
 }
 
-func TestAbortIsSentOnceForReadsToNodesThatKnowIt(t *testing.T) {
-	for feature, want := range map[string]int{protocol.FeatureCancel: 1, protocol.FeatureWatch: 0} {
-		c := newConn("node", nil, &protocol.Welcome{Features: []string{feature}}, &Options{Pool: Pool{MaxInFlight: 8}})
-		c.submit(newCall(protocol.OpScreen)) // its caller still waits
-		for _, op := range []protocol.Op{protocol.OpScreen, protocol.OpPut} {
-			given := newCall(op)
-			c.submit(given)
-			c.abandon(given, context.Canceled)
-		}
-		c.sweep(time.Now(), &Options{})
-		if c.sweep(time.Now(), &Options{}); c.table.used() != 3+want {
-			t.Errorf("with %s, %d requests are in flight, want %d", feature, c.table.used(), 3+want)
-		}
+func TestAbortIsSentOnceAndOnlyForReads(t *testing.T) {
+	c := newConn("node", nil, &protocol.Welcome{}, &Options{Pool: Pool{MaxInFlight: 8}})
+	c.submit(newCall(protocol.OpScreen)) // its caller still waits
+	for _, op := range []protocol.Op{protocol.OpScreen, protocol.OpPut} {
+		given := newCall(op)
+		c.submit(given)
+		c.abandon(given, context.Canceled)
+	}
+	c.sweep(time.Now(), &Options{})
+	c.sweep(time.Now(), &Options{})
+	if got := c.table.used(); got != 4 {
+		t.Errorf("%d requests are in flight, want the three calls and one ABORT", got)
 	}
 }

@@ -75,9 +75,8 @@ type call struct {
 	// extraQueries is the number of queries in a bundle beyond the first. Each counts as a request
 	// in flight.
 	extraQueries int
-	// needsNumbers and needs are copies of the request's fields, from which a hedge is built.
-	needsNumbers bool
-	needs        protocol.FeatureSet
+	// needs is a copy of the request's field, from which a hedge is built.
+	needs protocol.FeatureSet
 	// requester, if set, can cancel a read.
 	requester Requester
 	// async, if set, receives the outcome, and done is not signaled.

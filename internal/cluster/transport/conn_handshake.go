@@ -59,7 +59,7 @@ func helloOf(o *Options) protocol.Hello {
 	return h
 }
 
-// checkWelcome refuses a node that does not suit the options.
+// checkWelcome refuses a node that does not suit the options, or is too old.
 func checkWelcome(w *protocol.Welcome, o *Options) error {
 	switch {
 	case w.Version != protocol.Version:
@@ -69,7 +69,7 @@ func checkWelcome(w *protocol.Welcome, o *Options) error {
 	case o.Credentials.given() && !o.Credentials.Ambient && !slices.Contains(w.Features, protocol.FeatureCredentials):
 		return ErrUnguarded
 	}
-	return nil
+	return w.CheckRelease()
 }
 
 func wrongCluster(theirs, ours string) error {

@@ -131,13 +131,12 @@ var errHungNode = errors.New("the node responds on none of its connections, whil
 
 // leadsToHungNode reports whether the connection should be given up because its node hangs and
 // another node can take over. The node must have sent no response, on any connection, during the
-// last maxQuietProbes probes. Another node must be connected, responsive and not stale. The hanging
-// node must also deduplicate writes, so that the writes in flight are safe to retry.
+// last maxQuietProbes probes. Another node must be connected, responsive and not stale.
 //
 // The silence of one connection does not prove a hang, because its PING may be queued behind a
 // large write. An idle connection is given up too, since the next write would otherwise choose it.
 func (c *conn) leadsToHungNode() bool {
-	return c.pooled && c.dedupesWrites && c.node.freshness.quiet.Load() >= maxQuietProbes && c.node.client.hasCurrent()
+	return c.pooled && c.node.freshness.quiet.Load() >= maxQuietProbes && c.node.client.hasCurrent()
 }
 
 // checkLiveness pings a node that has been silent for too long, and breaks the connection if the

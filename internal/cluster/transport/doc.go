@@ -21,9 +21,8 @@
 //     connection.
 //   - A request ID stays reserved until the node responds, so a late response never reaches another
 //     call.
-//   - A write that may have been applied is sent again only with the same origin, and only to nodes
-//     that deduplicate writes. Error.Unsent is set only if the node certainly never received the
-//     whole request.
+//   - A write that may have been applied is sent again only with the same origin. Error.Unsent is
+//     set only if the node certainly never received the whole request.
 //   - A node never receives a request that it cannot decode, because it would close a connection
 //     that others share.
 //   - A topology is immutable. A change of members publishes a new topology.

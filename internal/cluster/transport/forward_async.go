@@ -220,11 +220,10 @@ func (a *AsyncCall) pickConn(loop any) *conn {
 	if conn == nil {
 		return nil
 	}
-	lacksNumbers := a.req.needsNumbers && !conn.supportsNumbers
-	if lacksNumbers || a.Flags&conn.unsupportedFlags != 0 || a.req.needs&^conn.features != 0 {
+	if a.Flags&conn.unsupportedFlags != 0 || a.req.needs&^conn.features != 0 {
 		return nil
 	}
-	call.needsNumbers, call.needs = a.req.needsNumbers, a.req.needs
+	call.needs = a.req.needs
 	if p := a.req.prepared; p != nil {
 		a.req.handle = p.knownHandle(conn)
 		if a.req.handle == 0 {
@@ -233,7 +232,6 @@ func (a *AsyncCall) pickConn(loop any) *conn {
 	}
 	history.node, history.conn = n, conn
 	history.recentNodes[0] = n
-	history.repeatable = a.req.setOrigin(conn)
 	c.limitAttempt(call, history)
 	a.breakerEpoch = n.health.breakers.of(call.op).Enter()
 	return conn

@@ -22,8 +22,8 @@ var inspectors = sync.Pool{New: func() any { return new(requestInspector) }}
 const maxKeptPayload = 64 << 10
 
 // inspect validates a raw request, and fills in what req needs for routing and retries: the
-// connection class, the ring key, the required features, the number of responses, and a write's
-// origin.
+// connection class, the ring key, the required features, the number of responses, and whether a
+// write may be repeated.
 func (r *requestInspector) inspect(raw *RawRequest, req *request) error {
 	if len(raw.Trace) > protocol.MaxTrace {
 		return protocol.Errorf(protocol.CodeTooLarge, "trace context of %d bytes, at most %d", len(raw.Trace), protocol.MaxTrace)
@@ -34,7 +34,6 @@ func (r *requestInspector) inspect(raw *RawRequest, req *request) error {
 		return protocol.Errorf(protocol.CodeUnsupported, "%s cannot be forwarded", raw.Op)
 	}
 	if raw.Op == protocol.OpSnapshot && r.list.Check(raw.Payload) {
-		req.needsNumbers = len(r.list.Numbers) > 0
 		// The response has at most protocol.MaxListed rows, so the zero values apply: classQuick,
 		// and any node.
 		return nil
@@ -47,18 +46,22 @@ func (r *requestInspector) inspect(raw *RawRequest, req *request) error {
 	if len(raw.Payload) > maxKeptPayload {
 		r.requests[raw.Op] = nil
 	}
-	if err := m.Decode(raw.Payload); err != nil {
+	hasFloats, err := raw.Op.DecodePayload(m, raw.Payload)
+	if err != nil {
 		return err
 	}
+	if hasFloats {
+		// A node of the previous release accepts only integers.
+		withIntegers := *raw
+		withIntegers.Payload = m.AppendTo(nil)
+		req.raw = &withIntegers
+	}
 	if w, ok := m.(protocol.WriteMessage); ok {
-		req.originValue = *w.WriteOrigin()
+		// Without an origin, a node cannot tell a retry from a new write.
+		req.atMostOnce = !w.WriteOrigin().Given()
 	}
 	if many, ok := m.(interface{ Replies() int }); ok {
 		req.replies = many.Replies()
-	}
-	if query, ok := m.(protocol.Query); ok {
-		v := query.Asked()
-		req.needsNumbers = v != nil && (len(v.Numbers) > 0 || v.With&protocol.WithNumbers != 0)
 	}
 	req.class, req.key = routeOf(raw.Op, m)
 	req.needs = raw.Op.RequestFeatures(m)

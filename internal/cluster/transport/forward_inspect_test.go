@@ -27,16 +27,12 @@ func TestListsAreInspectedAsOtherRankings(t *testing.T) {
 			if err := in.inspect(&RawRequest{Op: protocol.OpSnapshot, Payload: payload}, &got); err != nil {
 				t.Fatal(err)
 			}
-			if class, key := routeOf(protocol.OpSnapshot, q); got.class != class || got.key != key || got.needsNumbers {
+			if class, key := routeOf(protocol.OpSnapshot, q); got.class != class || got.key != key {
 				t.Errorf("%d subjects, limit %d: class %d, key %q, want %d, %q", subjects, limit, got.class, got.key, class, key)
 			}
 		}
 	}
 	var got request
-	q := &protocol.Snapshot{View: protocol.View{IDs: []string{"1001"}, Numbers: make(protocol.Numbers, 12)}}
-	if err := new(requestInspector).inspect(&RawRequest{Op: protocol.OpSnapshot, Payload: q.AppendTo(nil)}, &got); err != nil || !got.needsNumbers {
-		t.Errorf("subjects by number: %v, %v", got.needsNumbers, err)
-	}
 	_, payload := ranking(50, 20)
 	for end := range payload {
 		if err := new(requestInspector).inspect(&RawRequest{Op: protocol.OpSnapshot, Payload: payload[:end]}, &got); err == nil {

@@ -24,7 +24,7 @@ const (
 )
 
 // freshness records whether a node is stale, as it reported in its last Welcome or Pong, and
-// whether it still responds. A node of a release without protocol.FeatureStaleness is never stale.
+// whether it still responds.
 type freshness struct {
 	// stale is the node's last report of staleness. It is nil while the node is not stale.
 	stale atomic.Pointer[protocol.Staleness]

@@ -36,12 +36,6 @@ type request struct {
 	// respondedBy is the node that responded. It is set when the request succeeds.
 	respondedBy *node
 
-	// origin points to the message's Origin field if the request is a write, and is nil
-	// otherwise. An origin identifies a write, so that a node applies the write only once.
-	origin *protocol.Origin
-	// originValue is the origin to send to nodes that deduplicate writes.
-	originValue protocol.Origin
-
 	// subjectKeys lists all subjects of the query if they may be sent as numbers
 	// (request_numbers.go). It is empty otherwise.
 	subjectKeys []string
@@ -50,9 +44,6 @@ type request struct {
 	forceKeys bool
 	// sentNumbers is set if the current payload lists the subjects by number.
 	sentNumbers bool
-	// needsNumbers is set if the payload contains or asks for numbers, which requires
-	// protocol.FeatureNumbers.
-	needsNumbers bool
 
 	// needs has the features that a node must support to decode the request.
 	needs protocol.FeatureSet
@@ -84,23 +75,6 @@ type request struct {
 	// raw.Payload is not sent.
 	raw   *RawRequest
 	reply *RawReply
-}
-
-// setOrigin puts a write's origin into its message if the connection's node deduplicates writes,
-// and clears it otherwise. It reports whether the request can safely be retried if its outcome on
-// this connection is unknown.
-func (r *request) setOrigin(c *conn) (repeatable bool) {
-	switch {
-	case !r.op.Writes():
-		return true
-	case r.raw != nil: // A forwarded payload is sent unchanged.
-		return c.dedupesWrites && r.originValue.Given()
-	}
-	*r.origin = protocol.Origin{}
-	if c.dedupesWrites {
-		*r.origin = r.originValue
-	}
-	return c.dedupesWrites
 }
 
 // empty is the message of requests and responses that have no content.
@@ -301,24 +275,13 @@ func (c *Client) attempt(ctx context.Context, call *call, req *request, history 
 		}
 		call.began = c.now()
 	}
-	if req.raw != nil && req.needsNumbers && !conn.supportsNumbers {
-		return history.fault(call, StageCheck, errNoNumbers, certainlyUnsent)
-	}
 	if req.raw != nil && req.raw.Flags&conn.unsupportedFlags != 0 {
 		return history.fault(call, StageCheck, errLacksFlag, certainlyUnsent)
 	}
 	if req.needs&^conn.features != 0 {
-		if err := req.adaptTo(conn); err != nil {
-			return history.fault(call, StageCheck, err, certainlyUnsent)
-		}
+		return history.fault(call, StageCheck, errTooOld(conn, req.needs), certainlyUnsent)
 	}
 	history.conn = conn
-	history.repeatable = req.setOrigin(conn)
-	if history.uncertainWrite != nil && !history.repeatable {
-		// An earlier attempt may have applied the write. This node does not deduplicate writes, and
-		// might apply the write a second time.
-		return history.uncertainWrite
-	}
 	c.limitAttempt(call, history)
 	h := &history.node.health
 	breakerEpoch := h.breakers.of(call.op).Enter()
@@ -364,7 +327,7 @@ func (c *Client) exchange(ctx context.Context, call *call, req *request, history
 	} else {
 		req.encode(call)
 	}
-	call.needsNumbers, call.needs = req.needsNumbers, req.needs
+	call.needs = req.needs
 	conn.submit(call)
 	if call.parts != nil {
 		call.parts.wait(ctx, conn, call)
@@ -387,7 +350,7 @@ func (c *Client) exchange(ctx context.Context, call *call, req *request, history
 	if call.header.Code != protocol.CodeOK {
 		fault := history.fault(call, StageNode, serverError(call.header.Code, call.reply), maybeSent)
 		// If the node did not recognize the subjects' numbers, the next attempt sends their keys.
-		history.resendWithKeys = req.needsNumbers && c.fallBackToKeys(req, conn, fault)
+		history.resendWithKeys = req.sentNumbers && c.fallBackToKeys(req, conn, fault)
 		return fault
 	}
 	if err := req.decode(call.reply); err != nil {

@@ -24,10 +24,6 @@ const (
 	maxKnownNumbers = 1 << 20
 )
 
-// errNoNumbers rejects a forwarded query with subject numbers if the node does not support them.
-var errNoNumbers = protocol.Errorf(protocol.CodeUnknownNumber,
-	"the node does not support subject numbers; specify the subjects by key")
-
 // numberableKeys returns the query's subject keys if they may be sent as numbers. It returns nil
 // for a short list, and for a query whose caller deals with numbers itself.
 func numberableKeys(q protocol.Query) []string {
@@ -142,12 +138,11 @@ func (s *subjectNumbers) forget(keys []string) {
 // them are cached for the connection's epoch. Otherwise it sends the keys, and asks for the numbers
 // if the node has any.
 func (c *Client) encodeList(r *request, conn *conn, dst []byte) []byte {
-	r.sentNumbers, r.needsNumbers = false, false
+	r.sentNumbers = false
 	epoch := conn.epoch.Load()
 	if epoch == 0 {
 		return r.in.AppendTo(dst)
 	}
-	r.needsNumbers = true
 	if k := c.numbers.known.Load(); !r.forceKeys && k != nil && k.epoch == epoch {
 		f := numberFinders.Get().(*numberFinder)
 		defer numberFinders.Put(f)
@@ -212,12 +207,6 @@ func (c *Client) fallBackToKeys(r *request, conn *conn, fault *Error) bool {
 	conn.epoch.Store(protocol.ParseEpoch(rejection.Detail))
 	c.numbers.forget(r.subjectKeys)
 	r.forceKeys = true
-	if !r.sentNumbers {
-		// Even asking for numbers was rejected, as by a gateway that also has older nodes. Send the
-		// plain query.
-		r.subjectKeys = nil
-		r.needsNumbers = false
-	}
 	return true
 }
 

@@ -35,15 +35,12 @@ type attemptHistory struct {
 	redirectTarget *node
 	// conn is the last attempt's connection, or nil if it got none.
 	conn *conn
-	// uncertainWrite is the error of an earlier attempt of a write that may have been applied. Once
-	// it is set, the write may only be sent to nodes that deduplicate writes.
+	// uncertainWrite is the error of an earlier attempt of a write that may have been applied.
 	uncertainWrite *Error
 	// lostHandles counts the attempts whose node no longer knew the prepared query's handle.
 	lostHandles int
 	// resendWithKeys is set if the last attempt's node did not recognize its subject numbers.
 	resendWithKeys bool
-	// repeatable is set if the last attempt can safely be retried whatever its outcome was.
-	repeatable bool
 }
 
 // maxAvoided is the number of recently tried nodes that routing avoids while other nodes are
@@ -134,8 +131,6 @@ func (c *Client) decideRetry(call *call, fault *Error, history *attemptHistory) 
 		// same time.
 	case retriesUsedUp:
 		return 0, false
-	case call.op.Writes() && uncertain(fault) && !history.repeatable:
-		return 0, false // The write may have been applied, and a retry could apply it twice.
 	case rejection != nil && rejection.Detail == protocol.ShardUnavailable && !c.budget.halfFull():
 		return 0, false // Keep the rest of the budget for requests that another node can serve.
 	case errors.Is(fault.Err, ErrConnLost) && fault.Stage != StageDial:

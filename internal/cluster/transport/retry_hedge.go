@@ -268,7 +268,7 @@ func newHedge(c *conn, id uint64, call *call) *hedge {
 		Trace: bytes.Clone(call.trace), Payload: bytes.Clone(call.payload),
 	}
 	h.req = request{
-		op: call.op, class: call.class, needsNumbers: call.needsNumbers, needs: call.needs,
+		op: call.op, class: call.class, needs: call.needs,
 		raw: &h.raw, reply: &h.reply, prepared: call.prepared, change: &h.change,
 	}
 	h.raw.Requester = h

@@ -27,10 +27,9 @@ type lastRoute struct {
 // routeKind holds every property of a query that routing depends on, provided that any node can
 // serve the query.
 type routeKind struct {
-	op           protocol.Op
-	flags        protocol.Flags
-	minIndex     uint64
-	needsNumbers bool
+	op       protocol.Op
+	flags    protocol.Flags
+	minIndex uint64
 }
 
 // routeKind returns the call's kind. ok is true only for a small, plain query that any node can
@@ -38,7 +37,7 @@ type routeKind struct {
 func (a *AsyncCall) routeKind() (_ routeKind, ok bool) {
 	suitsAnyNode := a.req.key == "" && a.req.needs == 0 && a.req.prepared == nil
 	ok = suitsAnyNode && a.req.class == classQuick && a.Flags&protocol.FlagBundle == 0
-	return routeKind{a.Op, a.Flags, a.MinIndex, a.req.needsNumbers}, ok
+	return routeKind{a.Op, a.Flags, a.MinIndex}, ok
 }
 
 // remember caches the route that pickConn has chosen for a query. It does so only if the node's
@@ -67,8 +66,6 @@ func (l *lastRoute) reuse(a *AsyncCall) *conn {
 	history := &a.history
 	history.node, history.conn = l.conn.node, l.conn
 	history.recentNodes[0] = l.conn.node
-	history.repeatable = true
-	a.call.needsNumbers = a.req.needsNumbers
 	a.call.attemptDeadline = l.attemptDeadline
 	a.breakerEpoch = l.breakerEpoch
 	return l.conn

@@ -83,8 +83,7 @@ func (s *subscription) start(ctx context.Context, call *call, history *attemptHi
 	}
 	// A node schedules watches by end user, so it needs the user even if only the gateway checks
 	// credentials.
-	wantsUser := s.conn.audits || s.conn.features&protocol.FeatureSetOf(protocol.FeatureEndUsers) != 0
-	if call.user != "" && wantsUser && len(call.user) <= protocol.MaxUser {
+	if call.user != "" && len(call.user) <= protocol.MaxUser {
 		h.Flags |= protocol.FlagUser
 		h.User = []byte(call.user)
 	}
