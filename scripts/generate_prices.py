@@ -13,7 +13,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-FILINGS = Path(__file__).parent.parent / "internal" / "data" / "dataset" / "bundled" / "us_reports.csv.gz"
+FILINGS = Path(__file__).parent.parent / "ingest" / "sample" / "bundled" / "us_reports.csv.gz"
 COMPANIES = 1200
 FIRST, LAST = datetime.date(2015, 3, 20), datetime.date(2017, 3, 31)
 HOLIDAYS = {"2015-07-03", "2015-11-26", "2015-12-25", "2016-01-01", "2016-05-30", "2016-07-04", "2016-11-24", "2016-12-26", "2017-01-02"}

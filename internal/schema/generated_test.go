@@ -159,7 +159,7 @@ TABLE_FIELDS = (
 	text.WriteString(")\nSETTINGS = (\n")
 	for _, s := range schema.Settings {
 		feature, words := features[s.Key], ""
-		if feature == protocol.FeatureNumbers { // Every release has it.
+		if protocol.FeatureSetOf(feature)&protocol.RequiredFeatures() != 0 { // Every server has it.
 			feature = ""
 		}
 		if kindOf(s) == "word" {

@@ -14,11 +14,9 @@ import time
 from dataclasses import dataclass, field
 from typing import Any, Callable, Dict, Generator, Generic, List, NamedTuple, Optional, Tuple, TypeVar, Union
 
-from . import _params
 from ._cluster import Cluster, Node
 from ._messages import OPERATIONS, PONG
 from ._msgpack import pack
-from ._notices import omitted
 from ._numbers import asking, by_number, listed
 from ._session import Demands, Reply
 from .errors import (
@@ -59,7 +57,7 @@ class Request(Generic[T]):
     at_least: int = 0
     #: Fetches the remaining pages after the first result, and returns the whole. None = there is only one page.
     complete: Optional[Callable[[T], Generator[Request[Any], Any, T]]] = None
-    #: The feature of HELLO that a node needs to decode the request. "" = none.
+    #: The feature in _features.OPTIONAL that a node needs to decode the request. "" = none.
     needs: str = ""
     #: Whether the response must show every write that was acknowledged before the request.
     linearizable: bool = False
@@ -128,13 +126,9 @@ class Call(Generic[T]):
     _redirects: int = 0
     _elections: int = 0
     _begun: Optional[Error] = None  # the fault of a write that may have been carried out
-    _repeatable: bool = True  # the last try may be made again whatever became of it
     _began: float = field(default_factory=time.monotonic)
     _numbered: bool = False  # the last try had numbers in place of its subjects
-    _asked: bool = False  # the last try asked for their numbers
     _named: bool = False  # it is to name them, since a node did not know their numbers
-    _plain: bool = False  # nor to ask for the numbers, since a node refused that too
-    _notices: bool = True  # the node of this try accepts the request for notices
 
     @property
     def number(self) -> int:
@@ -150,10 +144,9 @@ class Call(Generic[T]):
         """Rejects a node that cannot decode the request: it would close the connection, which other calls share.
         It also passes over a node that is behind."""
         self._require_current()
-        needs = _params.feature_of(self.request.fields) or self.request.needs
+        needs = self.request.needs
         if needs and needs not in features:
             raise UnsupportedError(f"the node or gateway runs a version without the feature {needs}: upgrade it")
-        self._notices = "notices" in features
 
     @property
     def _moves(self) -> bool:
@@ -171,28 +164,23 @@ class Call(Generic[T]):
             assert reply is not None
             node.reported(bool(reply.decode(PONG)["stale"]["code"]))
 
-    def payload(self, repeats: bool) -> bytes:
-        """Returns the payload for a connection. repeats says that its node knows the origin of writes."""
+    def payload(self) -> bytes:
+        """Returns the payload of the current try."""
         fields = self.request.fields
-        if self.request.writes:
-            self._repeatable = repeats
-            if self._begun is not None and not repeats:
-                raise UnsupportedError("not retried: this node could not detect a duplicate")
-            if repeats and fields is not None:
-                fields = {**fields, "client": self.origin[0], "sequence": self.origin[1]}
+        if fields is not None and self.request.writes:
+            fields = {**fields, "client": self.origin[0], "sequence": self.origin[1]}
         elif fields is not None:
-            fields = self._by_number(fields if self._notices else omitted(fields))
+            fields = self._by_number(fields)
         return pack(OPERATIONS[self.request.operation][1].write(fields))
 
     def _by_number(self, fields: Dict[str, Any]) -> Dict[str, Any]:
         """Returns a query with its subjects by number where they are known, or with the question for their numbers."""
         subjects, epoch = listed(fields), self._tried[-1].epoch if self._tried else 0
-        self._numbered = self._asked = False
-        if not subjects or not epoch or self._plain:
+        self._numbered = False
+        if not subjects or not epoch:
             return fields
         packed = None if self._named else self.cluster.numbers.pack(epoch, subjects)
         if packed is None:
-            self._asked = True
             return asking(fields)
         self._numbered = True
         return by_number(fields, packed)
@@ -204,11 +192,9 @@ class Call(Generic[T]):
             node.epoch = self.cluster.numbers.learn(listed(self.request.fields), told)
 
     def _rename(self, fault: Error, node: Node) -> bool:
-        """Makes the next try name its subjects, and reports whether that helps. A gateway that has older nodes
-        too may refuse even the question for numbers."""
-        if not isinstance(fault, UnknownNumberError) or not (self._numbered or self._asked):
+        """Makes the next try name its subjects, and reports whether that helps."""
+        if not isinstance(fault, UnknownNumberError) or not self._numbered:
             return False
-        self._plain = self._asked
         node.epoch = int(fault.detail or "0", 16)
         self.cluster.numbers.forget(listed(self.request.fields))
         self._named, self._next = True, node
@@ -295,8 +281,6 @@ class Call(Generic[T]):
             return 0.0 if len(self._tried) < len(self.cluster.nodes) else None
         if isinstance(fault, UnreachableError) and fault.unsent:
             return self._await_master() if self._wants_master and self._others else self._reach(fault)
-        if self._unclear(fault) and not self._repeatable:
-            return None
         pause = self._repetition(fault) if self._retries < self.patience.retries else self._failover(fault)
         if pause is None:
             return None

@@ -51,17 +51,17 @@ class Node:
         self._rest = 0.0
         self._rests_until = 0.0
         self._behind = self._checking = False
-        self._checked: Optional[float] = None  # None = it has not been greeted, or is too old to report its state
+        self._checked: Optional[float] = None  # None = it has not been greeted
 
     @property
     def behind(self) -> bool:
         """Whether the node has said a moment ago that it may lack writes."""
         return self._behind and self._checked is not None and time.monotonic() - self._checked < CHECK_EVERY
 
-    def reported(self, behind: Optional[bool]) -> None:
-        """Notes whether the node is behind; None = its version does not tell."""
-        self._behind, self._checking = bool(behind), False
-        self._checked = None if behind is None else time.monotonic()
+    def reported(self, behind: bool) -> None:
+        """Notes whether the node is behind."""
+        self._behind, self._checking = behind, False
+        self._checked = time.monotonic()
 
     def claim_check(self) -> bool:
         """Reports whether the caller must ask the node for its state before a read. While the node was current recently, one

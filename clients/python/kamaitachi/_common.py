@@ -73,7 +73,7 @@ class Shared:
     def greeted(self, node: Node, welcome: Dict[str, Any]) -> None:
         """Takes note of what a node says it is. Of several nodes the first one met decides on the cluster."""
         node.answered()
-        node.reported(bool(welcome["stale"]["code"]) if "staleness" in welcome["features"] else None)
+        node.reported(bool(welcome["stale"]["code"]))
         node.epoch = welcome["epoch"]
         if welcome["role"] in ("master", "standalone"):
             self.cluster.master = node

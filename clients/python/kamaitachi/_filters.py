@@ -10,7 +10,6 @@ from typing import Any, Iterable, Mapping
 
 Filters = Iterable[Mapping[str, Any]]
 
-FEATURE = "filters"
 _MAX_FILTERS = 64
 
 

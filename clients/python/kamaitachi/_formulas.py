@@ -5,29 +5,25 @@ from __future__ import annotations
 import math
 import warnings
 from dataclasses import replace
-from typing import Any, Dict, Generator, Iterable, List, Mapping, Optional, Sequence, Tuple, TypeVar, Union
+from typing import Any, Dict, Generator, Iterable, List, Optional, Sequence, Tuple, TypeVar, Union
 
 from . import _answers as answers
 from . import _filters
 from ._asked import Expressions, Names, expressions, names, sort_key
 from ._calls import Request
 from ._columns import texts
-from ._messages import SCREEN
 from ._notices import warn
 from ._pages import joined_by_date, paged
 from ._params import Params, encoded
 from ._returns import TRADING_DAY, Performance, returns_request, trading_range
-from ._screens import _FORMULAS, _knowledge, _page, screen
-from .errors import NotFoundError, UnsupportedError
+from ._screens import _knowledge, _page, screen
+from .errors import NotFoundError
 from .table import Table
-from .times import DAY, MAX_TIME, Time, moments, upper
+from .times import Time, moments, upper
 
 T = TypeVar("T")
 Steps = Generator[Request[Any], Any, T]
 Fields = Dict[str, Any]
-
-FEATURE = _FORMULAS
-FRESH = "fresh_formulas"  # the feature of that setting
 
 _TEXTS = ("title", "unit", "format")  # in the order of their bits in Indicator.set
 _BY_DAY, _AT_DATE = 1, 2  # values of known
@@ -70,7 +66,7 @@ def formulas() -> Request[Table]:
 
     def read(answer: Fields, applied: int) -> Table:
         rows = [{"table": t["name"], **f} for t in answer["tables"] for f in t["formulas"]]
-        fresh = ["fresh"] if any(map(have_fresh, answer["tables"])) else []
+        fresh = ["fresh"] if any(row["fresh"] for row in rows) else []
         return _listing(rows, ("table", "id", "expression", *_TEXTS, "topic", *fresh), applied)
 
     return Request("TABLES", None, read)
@@ -148,9 +144,9 @@ def run_saved(
 
     def page(skip: int, size: int) -> Request[Table]:
         if not many:
-            return Request("SCREEN", _page(fields, skip, size), answers.screen(grouped, skip), needs=FEATURE)
+            return Request("SCREEN", _page(fields, skip, size), answers.screen(grouped, skip))
         read = answers.backtest(many["dates"], grouped, skip)
-        return Request("BACKTEST", {"screen": _page(fields, skip, size), **many}, read, replies=len(many["dates"]), needs=FEATURE)
+        return Request("BACKTEST", {"screen": _page(fields, skip, size), **many}, read, replies=len(many["dates"]))
 
     skip, size = fields["offset"] if offset is None else offset, fields["limit"] if limit is None else limit
     first = paged(page, skip, size, joined_by_date) if many else paged(page, skip, size)
@@ -174,7 +170,7 @@ def explain_saved(
     fields, many = yield from _resolve(name, at, [], known_at, overrides(params, filters=filters))
     if many:
         raise ValueError(f"the saved screen {name!r} has {len(many['dates'])} dates: give one in at")
-    result: Table = yield Request("EXPLAIN", {"screen": fields, "subject": subject}, answers.explanation, needs=FEATURE)
+    result: Table = yield Request("EXPLAIN", {"screen": fields, "subject": subject}, answers.explanation)
     return result
 
 
@@ -237,33 +233,11 @@ def _resolve(
         raise NotFoundError(f"unknown saved screen {name!r}")
     known = {} if known_at is None else _known(known_at)
     asked = {"screen": {"saved": name, "at": upper(at), "known_at": known.pop("known_at", None), **replaced}, "dates": dates, **known}
-    try:
-        many: Fields = yield Request("RESOLVE", {"backtest": asked}, lambda response, _: response["backtest"])
-    except UnsupportedError:
-        if any(replaced.values()):
-            raise
-        return resolved((yield _tables()), name, at, dates, known_at)
+    many: Fields = yield Request("RESOLVE", {"backtest": asked}, lambda response, _: response["backtest"])
     fields = many.pop("screen")
     if not many["dates"] and fields["at"] is None and known.get("known") == _AT_DATE:
         raise ValueError(f"known_at is {known_at!r}, which requires a date in at")
     return fields, many if many["dates"] else {}
-
-
-def resolved(tables: List[Fields], name: str, at: Optional[Time], dates: List[int], known_at: Optional[Time]) -> Tuple[Fields, Fields]:
-    """Is _resolve for nodes of release 0.2.0, which offer only the catalog."""
-    table, saved = _saved(tables, name)
-    if at is not None or dates:
-        saved = {**saved, "at": upper(at), "dates": dates}
-    if known_at is not None:
-        saved = {**saved, **_known(known_at)}
-    fields = {**{label: saved[label] for label, _, _ in SCREEN.fields}, "table": table}
-    if saved["dates"]:
-        return fields, {"dates": saved["dates"], "known": saved["known"] if saved["known_at"] is None else _BY_DAY, "lag": saved["lag"]}
-    if fields["at"] is not None and saved["known"] > _BY_DAY:
-        fields["known_at"] = fields["at"] + saved["lag"] * DAY if saved["known"] == _AT_DATE else MAX_TIME
-    elif known_at is not None and saved["known"] == _AT_DATE:
-        raise ValueError(f"known_at is {known_at!r}, which requires a date in at")
-    return fields, {}
 
 
 def changed_texts(indicator: Fields) -> int:
@@ -271,16 +245,6 @@ def changed_texts(indicator: Fields) -> int:
     if not indicator.pop("update", False):
         return 0
     return sum(1 << bit for bit, text in enumerate(_TEXTS) if indicator.get(text) is not None)
-
-
-def are_defined(table: Mapping[str, Any]) -> bool:
-    """Reports whether the fields of a table need the feature."""
-    return bool(table.get("formulas") or table.get("screens")) or any(i["set"] or i.get("format") for i in table["indicators"])
-
-
-def have_fresh(table: Mapping[str, Any]) -> bool:
-    """Reports whether a formula of a table has the setting fresh."""
-    return any(f.get("fresh") for f in table.get("formulas") or ())
 
 
 def warn_of_kept_texts(written: List[Fields], applied: int) -> Steps[None]:
@@ -302,7 +266,7 @@ def _tables() -> Request[List[Fields]]:
 
 
 def _put(*tables: Fields) -> Request[int]:
-    return Request("PUT_TABLES", {"tables": list(tables)}, answers.index, needs=FRESH if any(map(have_fresh, tables)) else FEATURE)
+    return Request("PUT_TABLES", {"tables": list(tables)}, answers.index)
 
 
 def _table(tables: List[Fields], table: Union[str, int]) -> Fields:

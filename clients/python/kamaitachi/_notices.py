@@ -84,13 +84,6 @@ def of_dates(dates: Sequence[int], notices: Sequence[Sequence[Notice]]) -> Tuple
     return tuple(summary)
 
 
-def omitted(fields: Dict[str, Any]) -> Dict[str, Any]:
-    """Returns the fields of a request without its request for notices."""
-    if "screen" in fields:
-        return {**fields, "screen": omitted(fields["screen"])}
-    return {name: value for name, value in fields.items() if name != "notices"}
-
-
 def warn(result: object) -> None:
     """Issues a warning for each notice of a result."""
     for notice in getattr(result, "notices", ()):

@@ -13,7 +13,7 @@ from typing import Any, Callable, Generator, List, Optional, Sequence, TypeVar
 from ._calls import Request
 from ._messages import OPERATIONS
 from ._msgpack import pack, unpack
-from .errors import DataChangedError, ExpiredError, TooLargeError, UnsupportedError
+from .errors import DataChangedError, ExpiredError, TooLargeError
 from .table import Table, joined, reordered
 from .times import DAY
 
@@ -34,7 +34,7 @@ def _by_cursor(first: Request[T], following: Callable[[List[T]], Optional[Reques
     pages: List[T] = []
     request: Optional[Request[T]] = first
     while request is not None:
-        page, applied = yield Request("PAGE", fields, lambda *both: both, at_least=first.at_least, needs="cursors")
+        page, applied = yield Request("PAGE", fields, lambda *both: both, at_least=first.at_least)
         pages.append(request.read(answered.read(unpack(page["result"])), applied))
         fields, request = {**fields, "cursor": page["next"]}, following(pages) if page["next"] else None
     return pages
@@ -51,7 +51,7 @@ def at_one_index(
     indexes returns the applied indexes of a page. page is the response to first, if that was already sent.
     whole says that all rows are requested, so that a cursor can serve."""
     if whole and first.operation != "BACKTEST" and (page is None or following([page]) is not None):
-        with suppress(UnsupportedError, TooLargeError, ExpiredError):
+        with suppress(TooLargeError, ExpiredError):
             return (yield from _by_cursor(first, following))
     newest = 0  # sent with each request, so that a node that lags does not answer with older data
     for _ in range(MAX_RESTARTS + 1):

@@ -8,11 +8,7 @@ import numbers
 from decimal import Decimal
 from typing import Any, Iterable, Mapping, Optional
 
-from . import _filters
-
 Params = Optional[Mapping[str, Any]]
-
-FEATURE = "params"
 
 
 def encoded(params: Params) -> str:
@@ -33,13 +29,3 @@ def _plain(value: object) -> object:
     if isinstance(value, Iterable) and not isinstance(value, (bytes, bytearray, Mapping)):
         return list(value)
     raise TypeError(f"a parameter is {value!r}: want a number, a string, a bool, a date, None or a list")
-
-
-def feature_of(fields: object) -> str:
-    """Returns the feature that the filters or parameters of a request's screens need, or "". The newer implies the older."""
-    if not isinstance(fields, dict):  # absent, or packed already
-        return ""
-    if fields.get("filters") or fields.get("select"):
-        return _filters.FEATURE
-    inner = [fields.get("screen"), fields.get("backtest"), *(fields.get("tables") or ()), *(fields.get("screens") or ())]
-    return FEATURE if fields.get("params") else next(filter(None, map(feature_of, inner)), "")

@@ -10,7 +10,7 @@ from ._asked import Columns, Expressions, Names, columns_of, expressions, sort_k
 from ._calls import Request
 from ._notices import Notice, notices_of
 from ._params import Params
-from ._screens import _FORMULAS, _knowledge, _options, _page, _universe
+from ._screens import _knowledge, _options, _page, _universe
 from .table import Table
 from .times import DAY, Time, as_day, lower, moments, upper
 
@@ -29,7 +29,7 @@ class Performance:
     holdings: Table
     #: Why the result is probably not what was meant. Each is also issued as a NoticeWarning.
     notices: Sequence[Notice] = ()
-    #: The daily equity and its drawdown. It has no columns if a node of release 0.2.0 computed the result.
+    #: The daily equity and its drawdown.
     days: Table = field(default_factory=lambda: _figures([], 0))
 
     def __repr__(self) -> str:
@@ -111,10 +111,9 @@ def trading_range(dates: Union[str, Iterable[Time], None]) -> List[int]:
 
 
 def returns_request(fields: Dict[str, Any], zero_is_loss: bool, weight: str, every: str) -> Request[Performance]:
-    """Returns the request RETURNS, with the feature that it needs."""
-    needs = "weights" if weight or every == TRADING_DAY else "zero_is_loss" if zero_is_loss else _FORMULAS
+    """Returns the request RETURNS."""
     options = {"zero_is_loss": int(zero_is_loss), "weight": weight, "trading_days": int(every == TRADING_DAY)}
-    return Request("RETURNS", {**fields, **options}, performance, needs=needs)
+    return Request("RETURNS", {**fields, **options}, performance)
 
 
 def performance(answer: Dict[str, Any], applied: int) -> Performance:

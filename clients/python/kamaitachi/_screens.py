@@ -14,9 +14,6 @@ from ._params import Params, encoded
 from .table import Table, joined
 from .times import DAY, MAX_TIME, Time, moments, upper
 
-_OPTIONS, _FORMULAS = "options", "formulas"  # features of HELLO
-_MAX_DATES_WITHOUT_OPTIONS = 1_000
-
 
 def screen(
     where: str = "",
@@ -55,13 +52,13 @@ def screen(
     ``params`` has the values for ``$name`` in the expressions. They are never parsed, so use them for the input of users.
     """
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, at, known_at, table)
-    needs = _options(fields, among, fresh, report_types, params)
+    _options(fields, among, fresh, report_types, params)
     fields.update(columns=columns_of(columns), sort=[sort_key(key) for key in expressions(sort)])
     if top_per is not None:
         fields["top_per"] = {"by": top_per[0], "limit": top_per[1]}
 
     def page(skip: int, size: int) -> Request[Table]:
-        return Request("SCREEN", _page(fields, skip, size), answers.screen(top_per is not None, skip), needs=needs)
+        return Request("SCREEN", _page(fields, skip, size), answers.screen(top_per is not None, skip))
 
     return paged(page, offset, limit)
 
@@ -99,19 +96,17 @@ def backtest(
     """
     known, lag, day = _knowledge(known_at)
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, None, day, table)
-    needs = _options(fields, among, fresh, report_types, params)
+    _options(fields, among, fresh, report_types, params)
     fields.update(columns=columns_of(columns), sort=[sort_key(key) for key in expressions(sort)])
     if top_per is not None:
         fields["top_per"] = {"by": top_per[0], "limit": top_per[1]}
     seconds = moments(dates, every)
     if not seconds:
         raise ValueError("dates is empty: at least one is required")
-    if len(seconds) > _MAX_DATES_WITHOUT_OPTIONS or lag < 0:
-        needs = _OPTIONS
 
     def page(skip: int, size: int) -> Request[Table]:
         asked = {"screen": _page(fields, skip, size), "dates": seconds, "known": known, "lag": lag}
-        return Request("BACKTEST", asked, answers.backtest(seconds, top_per is not None, skip), replies=len(seconds), needs=needs)
+        return Request("BACKTEST", asked, answers.backtest(seconds, top_per is not None, skip), replies=len(seconds))
 
     return paged(page, offset, limit, joined_by_date)
 
@@ -165,13 +160,12 @@ def groups(
     elif every:
         raise ValueError("every requires a range in dates")
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, at, known_at, table)
-    needs = _options(fields, among, fresh, report_types, params)
-    needs = _FORMULAS if dated else needs
+    _options(fields, among, fresh, report_types, params)
     fields.update(columns=columns_of(columns), sort=[sort_key(key) for key in expressions(sort)])
 
     def page(skip: int, size: int) -> Request[Table]:
         asked = {"screen": _page(fields, skip, size), "by": by, **dated}
-        return Request("GROUPS", asked, partial(answers.groups, offset=skip), needs=needs)
+        return Request("GROUPS", asked, partial(answers.groups, offset=skip))
 
     return paged(page, offset, limit, joined_by_date if dated else joined)
 
@@ -200,9 +194,9 @@ def explain(
     its value and the report that it came from. ``failed`` marks the reasons why not. If ``fresh`` or ``among`` left the
     subject out, ``excluded_by`` of the table names that argument, and the rows explain its condition."""
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, at, known_at, table)
-    needs = _options(fields, among, fresh, report_types, params)
+    _options(fields, among, fresh, report_types, params)
     fields.update(columns=columns_of(columns), sort=[sort_key(key) for key in expressions(sort)])
-    return Request("EXPLAIN", {"screen": fields, "subject": subject}, answers.explanation, needs=needs)
+    return Request("EXPLAIN", {"screen": fields, "subject": subject}, answers.explanation)
 
 
 def _page(fields: Dict[str, Any], offset: int, limit: int) -> Dict[str, Any]:
@@ -210,13 +204,12 @@ def _page(fields: Dict[str, Any], offset: int, limit: int) -> Dict[str, Any]:
     return {**fields, "offset": offset, "limit": limit, "notices": 1}
 
 
-def _options(fields: Dict[str, Any], among: str, fresh: str, report_types: Names, params: Params) -> str:
-    """Adds the options to the fields of a screen, and returns the feature that they need."""
+def _options(fields: Dict[str, Any], among: str, fresh: str, report_types: Names, params: Params) -> None:
+    """Adds the options to the fields of a screen."""
     for name, value in (("among", among), ("fresh", fresh)):
         if not isinstance(value, str):
             raise TypeError(f"{name} is {value!r}: want a string")
     fields.update(among=among, fresh=fresh, report_types=names(report_types), params=encoded(params))
-    return _OPTIONS if among or fresh or fields["report_types"] else ""
 
 
 def _known_at(at: Optional[Time], known_at: Optional[Time]) -> Optional[int]:

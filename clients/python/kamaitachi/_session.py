@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any, Dict, List, Optional, Tuple
 
 from . import _messages as messages
-from ._features import FEATURES
+from ._features import FEATURES, check_release
 from ._msgpack import Packed, pack, unpack, unpack_id
 from ._version import __version__
 from .errors import (
@@ -110,12 +110,8 @@ class Session:
             raise WrongClusterError(f"the node belongs to cluster {welcome['cluster_id']!r}, not {who.cluster_id!r}")
         if who.token and not who.ambient and "credentials" not in welcome["features"]:
             raise UnguardedError("the node does not check credentials, so they protect nothing")
+        check_release(welcome["features"])
         self.welcome = welcome
-
-    @property
-    def repeats(self) -> bool:
-        """Whether the node carries out a write once, however often it is sent."""
-        return "repeats" in self.welcome["features"]
 
     @property
     def last(self) -> int:

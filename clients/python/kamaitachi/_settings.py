@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import datetime as dt
-from typing import Any, Dict, Iterator, Mapping, NamedTuple, Optional, Sequence, Union
+from typing import Any, Dict, Mapping, NamedTuple, Optional, Sequence, Union
 
 from ._asked import names
 from ._calls import Request
@@ -11,9 +11,6 @@ from ._columns import Column, texts
 from ._schema import SETTINGS, Setting
 from .table import Table
 from .times import day_of
-
-FEATURE = "settings"
-SHARE_COUNTS = "share_counts"  # the feature of the flag shares
 
 _EXPIRED = 6  # the kind of a Remove
 _LISTED = ("name", "series", "cadence", "keep", "report_types", "amendments", "splits", "per_share", "placement", "shares")
@@ -39,7 +36,7 @@ def expired(table: Union[str, int], keep: str) -> Request[Expired]:
         newest, cutoff = (None if answer[name] is None else day_of(answer[name]) for name in ("newest", "cutoff"))
         return Expired(answer["reports"], answer["values"], answer["subjects"], newest, cutoff, applied)
 
-    return Request("REMOVE", {"kind": _EXPIRED, "table": str(table), "dry": 1, "keep": keep}, read, needs=FEATURE)
+    return Request("REMOVE", {"kind": _EXPIRED, "table": str(table), "dry": 1, "keep": keep}, read)
 
 
 def settings() -> Request[Table]:
@@ -106,8 +103,8 @@ def flag(written: Mapping[str, Any], name: str) -> int:
     return 0 if given is None else 1 if given else 2
 
 
-def features_of(table: Mapping[str, Any]) -> Iterator[str]:
-    """Yields the features that the encoded settings of a table and of its indicators need."""
-    yield from (setting.feature for setting in SETTINGS if table[setting.key])
-    yield from (FEATURE for indicator in table["indicators"] if indicator["per_share"])
-    yield from (SHARE_COUNTS for indicator in table["indicators"] if indicator["shares"])
+def needed_feature(tables: Sequence[Mapping[str, Any]]) -> str:
+    """Returns the optional feature that the encoded settings of tables need, or "". SETTINGS has the newest setting last,
+    and a node with its feature has the earlier ones too."""
+    used = [setting.feature for setting in SETTINGS if setting.feature and any(table[setting.key] for table in tables)]
+    return used[-1] if used else ""

@@ -210,11 +210,6 @@ class Connection:
         return self._session.welcome
 
     @property
-    def repeats(self) -> bool:
-        """Whether the node carries out a write once, however often it is sent."""
-        return self._session.repeats
-
-    @property
     def in_flight(self) -> int:
         """How many requests wait for their replies."""
         return len(self._pending)

@@ -59,7 +59,7 @@ def undo_import(import_id: str, *, dry_run: bool = False) -> Request[Undone]:
         raw = b""
     if len(raw) != 16:
         raise ValueError(f"invalid import id {import_id!r}: expected 32 hexadecimal digits")
-    return Request("REMOVE", {"kind": _REMOVE_IMPORT, "import": raw, "dry": int(dry_run), "undo": 1}, _undone, needs="undo")
+    return Request("REMOVE", {"kind": _REMOVE_IMPORT, "import": raw, "dry": int(dry_run), "undo": 1}, _undone)
 
 
 def _imports(answer: Dict[str, Any], _applied: int) -> List[Import]:

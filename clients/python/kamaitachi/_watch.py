@@ -25,7 +25,6 @@ from ._formulas import overrides
 from ._messages import OPERATIONS, WATCH_EVENT
 from ._msgpack import pack
 from ._pages import MAX_PAGE
-from ._params import feature_of
 from ._session import Demands, Reply, Session, milliseconds
 from ._socket import SILENCE, Late
 from .errors import (
@@ -118,7 +117,7 @@ class Subscriber:
         """Sends the request, and returns its first response."""
         try:
             left = None if call.until == math.inf else call.until - time.monotonic()
-            frame = self._session.request(call.number, call.payload(False), milliseconds(left), call.demands)
+            frame = self._session.request(call.number, call.payload(), milliseconds(left), call.demands)
         except Error as fault:
             fault.unsent = True
             raise
@@ -145,8 +144,7 @@ class Follower(Subscriber):
     def __init__(self, query: Request[Table], shared: Shared, patience: Patience, demands: Demands) -> None:
         number, message, _ = OPERATIONS[query.operation]
         fields = {"operation": number, "query": pack(message.write({**(query.fields or {}), "notices": 0}))}
-        needs = feature_of(query.fields) or "watch"
-        super().__init__(Request("WATCH", fields, lambda event, index: (event, index), needs=needs), shared)
+        super().__init__(Request("WATCH", fields, lambda event, index: (event, index), needs="watch"), shared)
         self._read, self._patience, self._demands = query.read, patience, demands
         self._page: Optional[Page] = None
         self._taken: Optional[Page] = None

@@ -19,7 +19,6 @@ from ._asked import Names, names
 from ._calls import Request
 from ._create import prepare_table
 from ._distinct import distinct, numbered
-from ._features import newest
 from ._frames import columns_of, given_columns
 from ._market import in_market
 from ._messages import SUBJECT_UPDATE, TABLE, Message
@@ -179,10 +178,7 @@ def put_tables(tables: Iterable[Mapping[str, Any]]) -> Writing:
             indicator["shares"] = settings.flag(indicator, "shares")
             indicator["set"] = formulas.changed_texts(indicator)
         written.append({**table, "indicators": indicators, **settings.encoded(table)})
-    used = [feature for fields in written for feature in settings.features_of(fields)]
-    used += [formulas.FEATURE for fields in written if formulas.are_defined(fields)]
-    used += [formulas.FRESH for fields in written if formulas.have_fresh(fields)]
-    needs = newest(used)
+    needs = settings.needed_feature(written)
     applied: int = yield Request("PUT_TABLES", {"tables": [_packed(TABLE, fields) for fields in written]}, answers.index, needs=needs)
     yield from formulas.warn_of_kept_texts(written, applied)
     return applied
@@ -239,7 +235,7 @@ def rename(subject: str, to: str, *, dry_run: bool = False, join: bool = False) 
     ``join`` merges it into the existing subject ``to``, and fails if both have a report of the same identity.
     """
     fields = {"from": subject, "to": to, "dry": int(dry_run), "join": int(join)}
-    return Request("RENAME", fields, _removed, needs="join" if join else "")
+    return Request("RENAME", fields, _removed)
 
 
 def _removed(answer: Dict[str, int], applied: int) -> Removed:

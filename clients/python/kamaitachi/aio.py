@@ -79,7 +79,7 @@ class _Connection:
         except BaseException:
             self._writer.close()
             raise
-        self.welcome, self.repeats = self._session.welcome, self._session.repeats
+        self.welcome = self._session.welcome
         self._room = asyncio.Semaphore(max(1, self.welcome["max_in_flight"]))
         self._task = asyncio.ensure_future(self._read())
 
@@ -329,7 +329,7 @@ class AsyncClient(Common, Watching[AsyncGenerator[WatchEvent, None]]):
             if step.ping:
                 return await connection.ask(*PING, step.until, 1)
             call.require(connection.welcome["features"])
-            payload = call.payload(connection.repeats)
+            payload = call.payload()
         except Error as fault:
             fault.unsent = True
             raise

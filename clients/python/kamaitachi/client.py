@@ -171,7 +171,7 @@ class _Flight(Generic[T]):
                 return connection, connection.submit(*PING, self._step.until, 1)
             call = self._call
             call.require(connection.welcome["features"])
-            payload = call.payload(connection.repeats)
+            payload = call.payload()
             return connection, connection.submit(call.number, payload, call.demands, self._step.until, call.request.replies)
         except Error as fault:
             fault.unsent = True

@@ -128,7 +128,7 @@ def period(
         "range": bounds(start, end),
         "adjusted": int(adjusted),
     }
-    return Request("PERIOD", fields, answers.result(asked), first(keys), needs="adjusted" if adjusted else "")
+    return Request("PERIOD", fields, answers.result(asked), first(keys))
 
 
 def recent(
@@ -156,7 +156,7 @@ def recent(
     if fields["limit"] == -1 and not fields["periods"]:  # RECENT stops at 1,000 reports; PERIOD has all, in the same order
         types = fields["view"]["report_types"]
         return period(asked, keys, known_at=known_at, superseded=superseded, report_types=types, table=table, adjusted=adjusted)
-    return with_local_periods(Request("RECENT", fields, answers.result(asked), first(keys), needs="adjusted" if adjusted else ""), ends)
+    return with_local_periods(Request("RECENT", fields, answers.result(asked), first(keys)), ends)
 
 
 @in_market
@@ -244,7 +244,7 @@ def subjects(
     fields = {"topic": topic, "tags": wanted, "at": upper(at)}
     if q:
         _check_limit(limit)
-        matches: Table = yield Request("SUBJECTS", {**fields, "q": q, "limit": limit or MAX_PAGE}, answers.subjects, needs="search")
+        matches: Table = yield Request("SUBJECTS", {**fields, "q": q, "limit": limit or MAX_PAGE}, answers.subjects)
         return matches
     found, applied = yield from _listing("SUBJECTS", fields, "subjects", "key", limit)
     return answers.subjects({"subjects": found}, applied)

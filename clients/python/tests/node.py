@@ -17,7 +17,7 @@ from typing import Any, Dict, List, Tuple
 from .golden import ROOT
 
 PROGRAM = os.environ.get("KAMAITACHI", str(ROOT / "bin" / "kamaitachi"))
-FILINGS = ROOT / "internal" / "data" / "dataset" / "bundled" / "us_reports.csv.gz"
+FILINGS = ROOT / "ingest" / "sample" / "bundled" / "us_reports.csv.gz"
 WAIT = 60  # seconds
 
 

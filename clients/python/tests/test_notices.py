@@ -4,11 +4,7 @@ import asyncio
 import unittest
 import warnings
 
-from kamaitachi import AsyncClient, Client, Notice, NoticeWarning, UnsupportedError, request
-from kamaitachi._calls import Call, Patience
-from kamaitachi._cluster import Cluster
-from kamaitachi._msgpack import unpack
-from kamaitachi._session import Demands
+from kamaitachi import AsyncClient, Client, Notice, NoticeWarning, request
 from kamaitachi.times import day_of, moments
 
 from .node import filings
@@ -63,22 +59,3 @@ class WithoutANode(unittest.TestCase):
         for dates, every in (("2024", "day"), ("2024..2025", "year")):
             with self.assertRaises(ValueError):
                 moments(dates, every)
-
-    def test_an_old_node_gets_neither_options_nor_a_request_for_notices(self):
-        def sent(asked):
-            call = Call(asked, Cluster(["a:1"]), Patience(), Demands())
-            call.require(["repeats", "numbers"])
-            return unpack(call.payload(True))
-
-        self.assertLessEqual(len(sent(request.snapshot("a", topic="t"))), 7)
-        self.assertLessEqual(len(sent(request.screen("a > 0"))), 13)
-        self.assertLessEqual(len(sent(request.backtest("a > 0", "2016", "at"))[0]), 13)
-        for asked in (
-            request.screen(among="a > 0"),
-            request.groups("category", fresh="1d"),
-            request.explain("s", report_types="annual"),
-            request.backtest("", "2016", "at-1d"),
-            request.backtest("", "2014..2016", "at", every="day"),
-        ):
-            with self.assertRaisesRegex(UnsupportedError, "feature options"):
-                sent(asked)

@@ -30,7 +30,7 @@ class Steps(unittest.TestCase):
         self.assertIsInstance(next(self.steps), Attempt)
 
     def sent(self) -> Dict[str, Any]:
-        query = messages.SNAPSHOT.read(unpack(self.call.payload(repeats=True)))
+        query = messages.SNAPSHOT.read(unpack(self.call.payload()))
         return {"subjects": query["subjects"], "asks": query["view"]["with"] & 32 != 0, "numbers": query["view"]["numbers"]}
 
     def told(self, epoch: int, *numbers: int) -> None:
@@ -59,15 +59,6 @@ class Steps(unittest.TestCase):
         self.assertIsInstance(self.steps.throw(UnknownNumberError("another epoch", "0000000000000008")), Attempt)
         self.assertEqual(self.sent(), {"subjects": SUBJECTS, "asks": True, "numbers": b""})
         self.assertEqual(self.node.epoch, 8)
-
-    def test_a_gateway_with_older_nodes_is_sent_names(self) -> None:
-        self.begin(SUBJECTS)
-        self.assertTrue(self.sent()["asks"])
-        self.assertIsInstance(self.steps.throw(UnknownNumberError("it knows none", "")), Attempt)
-        self.node.epoch = 7  # as another connection was told
-        self.assertEqual(self.sent(), {"subjects": SUBJECTS, "asks": False, "numbers": b""})
-        with self.assertRaises(UnknownNumberError):
-            self.steps.throw(UnknownNumberError("again", ""))
 
     def test_a_node_without_numbers_is_sent_names(self) -> None:
         self.node.epoch = 0

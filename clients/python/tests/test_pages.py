@@ -24,7 +24,7 @@ class Interrupted(kamaitachi.Client):
 
     def _send(self, asked, patience):
         if asked.operation == "PAGE" and not self.has_cursors:
-            raise kamaitachi.UnsupportedError("as a node of release 0.2.0")
+            raise kamaitachi.TooLargeError("the result is too large for a cursor")
         if asked.fields.get("offset") or asked.fields.get("after") or asked.fields.get("cursor"):
             self.attempts += 1
             if self.attempts <= self.writes:

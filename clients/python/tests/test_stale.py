@@ -13,6 +13,7 @@ from unittest import mock
 from kamaitachi import AsyncClient, Client, UnreachableError, _events, _messages
 from kamaitachi._answers import index
 from kamaitachi._calls import Request
+from kamaitachi._features import FEATURES
 from kamaitachi._msgpack import pack, unpack
 
 from .node import WAIT, Node
@@ -47,7 +48,7 @@ class ScriptedNode(socketserver.ThreadingTCPServer):
                 name = next(name for name, (number, *_) in _messages.OPERATIONS.items() if number == operation)
                 if name == "HELLO":
                     self.hellos += 1
-                    respond(_messages.WELCOME, version=1, features=["watch", "staleness"], max_request=9999)
+                    respond(_messages.WELCOME, version=1, features=FEATURES, max_request=9999)
                 elif name == "WATCH":
                     self.watches += 1
                     respond(_messages.WATCH_EVENT, kind=_events.PAGE, heartbeat=60_000)

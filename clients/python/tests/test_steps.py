@@ -8,7 +8,6 @@ from kamaitachi import _answers as answers
 from kamaitachi._calls import Attempt, Call, Patience, Request
 from kamaitachi._cluster import Budget, Cluster
 from kamaitachi._session import Demands, Reply
-from kamaitachi._writes import rename
 from kamaitachi.errors import Error
 
 THREE = ["a:1", "b:1", "c:1"]
@@ -106,25 +105,12 @@ class Steps(unittest.TestCase):
 
     def test_a_write_whose_answer_was_lost_is_sent_again_under_its_number(self) -> None:
         self.begin(WRITE, THREE[:1])
-        first = self.call.payload(repeats=True)
+        first = self.call.payload()
         self.fails(kamaitachi.ConnectionLostError("reset"))
-        self.assertEqual(self.call.payload(repeats=True), first)
-        with self.assertRaises(kamaitachi.UnsupportedError):
-            self.call.payload(repeats=False)  # that node would carry it out again
+        self.assertEqual(self.call.payload(), first)
         error = self.ends(kamaitachi.BadRequestError, kamaitachi.BadRequestError("no"))
         self.assertTrue(error.uncertain)
         self.assertIn("before that: reset", str(error))
-
-    def test_a_join_is_not_sent_to_a_node_without_the_feature(self) -> None:
-        self.begin(rename("a", "b", join=True), THREE[:1])
-        self.call.require(["repeats", "join"])
-        with self.assertRaisesRegex(kamaitachi.UnsupportedError, "feature join"):
-            self.call.require(["repeats"])
-
-    def test_a_write_is_sent_once_to_a_node_that_knows_no_repeats(self) -> None:
-        self.begin(WRITE, THREE[:1])
-        self.call.payload(repeats=False)
-        self.assertTrue(self.ends(kamaitachi.ConnectionLostError, kamaitachi.ConnectionLostError("reset")).uncertain)
 
     def test_a_write_that_ran_out_of_time_is_uncertain(self) -> None:
         self.begin(WRITE, THREE)
