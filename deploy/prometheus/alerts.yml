@@ -264,13 +264,10 @@ groups:
       # misjudge the age of changes.
       - record: kamaitachi:writer_with_wrong_clock
         expr: kamaitachi:clock_error_seconds and on (job, instance) kamaitachi:info{role=~"master|standalone"}
-      # What the current nodes say of each feed. They also see a feeder that has died. A node before
-      # release 0.6.0 does not group feeds.
+      # What the current nodes say of each feed. They also see a feeder that has died.
       - record: kamaitachi:feed_outage_size
         expr: |-
-          (
-            kamaitachi_feed_outage_size or clamp_max(kamaitachi_feed_failing + kamaitachi_feed_silent, 1)
-          ) * on (job, instance) group_left (cluster, cluster_id) kamaitachi:target
+          kamaitachi_feed_outage_size * on (job, instance) group_left (cluster, cluster_id) kamaitachi:target
           unless on (job, instance) kamaitachi_current == 0
       # A wrong clock does not affect that metric. A feed may fail because it needs a shard that is down.
       - alert: KamaitachiFeedStopped
@@ -288,14 +285,10 @@ groups:
           meaning: >-
             Clients see "Delayed", because a feeder has missed three heartbeats, a feed is failing or lagging, or its table was emptied.
           action: Run `kamaitachi feed status`. Start the feeder, fix the source, or drop the feed, whose replication slot keeps growing.
-      # The tables that current nodes find late for another reason than a stopped feed. A node before
-      # release 0.6.0 has no kamaitachi_time_seconds, and any delay counts while its feeds work.
+      # The tables that current nodes find late for another reason than a stopped feed.
       - record: kamaitachi:table_late
         expr: |-
-          (
-            kamaitachi_table_late == 1
-            or (kamaitachi_table_delayed == 1 unless on (job, instance) (kamaitachi_time_seconds or kamaitachi:feed_outage_size > 0))
-          ) * on (job, instance) group_left (cluster, cluster_id) kamaitachi:target
+          (kamaitachi_table_late == 1) * on (job, instance) group_left (cluster, cluster_id) kamaitachi:target
           unless on (job, instance) kamaitachi_current == 0
       - record: kamaitachi:table_late_since
         expr: (kamaitachi:table_late_since and kamaitachi:table_late) or kamaitachi:table_late * time()

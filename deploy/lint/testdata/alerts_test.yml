@@ -26,9 +26,9 @@ tests:
       - {series: 'kamaitachi_request_duration_seconds_bucket{instance="a",operation="snapshot",le="1"}', values: 0+60x20}
       - {series: 'kamaitachi_request_duration_seconds_bucket{instance="a",operation="snapshot",le="+Inf"}', values: 0+120x20}
       - {series: 'kamaitachi_feed_failing{instance="a",feed="dead"}', values: 0x20}
-      - {series: 'kamaitachi_feed_silent{instance="a",feed="dead"}', values: 1x20}
+      - {series: 'kamaitachi_feed_outage_size{instance="a",feed="dead"}', values: 1x20}
       - {series: 'kamaitachi_feed_failing{instance="a",feed="slow"}', values: 0x20}
-      - {series: 'kamaitachi_feed_silent{instance="a",feed="slow"}', values: 0x20}
+      - {series: 'kamaitachi_feed_outage_size{instance="a",feed="slow"}', values: 0x20}
       - {series: 'kamaitachi_feed_lag_seconds{instance="a",feed="slow"}', values: 600x20}
       - {series: 'kamaitachi_feed_slot_bytes{instance="a",feed="slow"}', values: 2147483648x20}
       - {series: 'kamaitachi_feed_repaired_total{instance="a",feed="slow"}', values: 0x10 3x10}
@@ -96,7 +96,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: main, cluster_id: main, severity: critical}
             exp_annotations: {summary: "a shard of the cluster main has no ready node, so requests that need it fail"}
-  # Nodes of release 0.5.0 find a table delayed from the first minute on. A node that is behind has an alert of its own.
+  # A node finds a table late from the first minute on. A node that is behind has an alert of its own.
   - interval: 1m
     input_series:
       - {series: 'kamaitachi_info{instance="a",cluster="main",role="master"}', values: 1x5}
@@ -105,8 +105,9 @@ tests:
       - {series: 'kamaitachi_current{instance="a"}', values: 1x5}
       - {series: 'kamaitachi_current{instance="behind"}', values: 0x5}
       - {series: 'kamaitachi_table_delayed{instance="a",table="px"}', values: 0 1x4}
-      - {series: 'kamaitachi_table_delayed{instance="a",table="fx"}', values: 0x5}
-      - {series: 'kamaitachi_table_delayed{instance="behind",table="fx"}', values: 1x5}
+      - {series: 'kamaitachi_table_late{instance="a",table="px"}', values: 0 1x4}
+      - {series: 'kamaitachi_table_late{instance="a",table="fx"}', values: 0x5}
+      - {series: 'kamaitachi_table_late{instance="behind",table="fx"}', values: 1x5}
       - {series: 'kamaitachi_stale_watch_queries{instance="a"}', values: 0 1x4}
       - {series: 'kamaitachi_stale_watch_queries{instance="busy"}', values: 0 1x4}
     alert_rule_test:
