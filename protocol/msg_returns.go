@@ -23,8 +23,8 @@ var (
 )
 
 // Returns requests the returns of a portfolio that follows a screen: the subjects that the screen
-// selects at each date are held until the next date. docs/internals/spec/queries.md#backtests has
-// the rules.
+// selects at each date are held until the next date. docs/reference/queries.md#backtests has the
+// rules.
 type Returns struct {
 	// Backtest must have at least two dates, on ascending days.
 	Backtest `wire:"backtest"`

@@ -14,7 +14,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 )
 
-// Returns computes what a screen would have earned (docs/internals/spec/queries.md#backtests). Its
+// Returns computes what a screen would have earned (docs/reference/queries.md#backtests). Its
 // holdings and prices are all of one moment.
 func (r Reader) Returns(ctx context.Context, q *protocol.Returns, result *protocol.Performance) error {
 	return r.run(ctx, &request{op: protocol.OpReturns, message: q, response: result})

@@ -16,7 +16,7 @@ from .test_functions import read_prices, talib
 EVERY = int(os.environ.get("KAMAITACHI_LIBRARY_EVERY", "20"))  # 1 compares all stocks
 WARM_UP = 300  # bars
 
-# The largest differences that docs/internals/spec/expressions.md states. All other formulas agree to 1e-9.
+# The largest differences that docs/reference/expressions.md states. All other formulas agree to 1e-9.
 POINTS = {"rsi": 1.0, "plus_di": 1.0, "minus_di": 1.0, "adx": 1.0, "kdj_k": 0.01, "kdj_d": 0.01, "kdj_j": 0.01}
 OF_CLOSE = {"atr": 1e-3, "macd": 1e-6, "macd_signal": 1e-6, "macd_histogram": 1e-6}
 

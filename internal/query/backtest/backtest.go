@@ -1,5 +1,5 @@
 // Package backtest computes what a screen would have earned.
-// docs/internals/spec/queries.md#backtests defines the results.
+// docs/reference/queries.md#backtests defines the results.
 //
 // Run works in four steps:
 //

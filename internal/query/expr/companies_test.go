@@ -173,8 +173,8 @@ func dayOf(t *testing.T, text string) int {
 	return int(seconds / protocol.SecondsPerDay)
 }
 
-// worldOf returns a company as a screen at a day sees it
-// (docs/internals/spec/expressions.md, Fiscal years).
+// worldOf returns a company as a screen at a day sees it (docs/reference/expressions.md, Fiscal
+// years).
 func worldOf(table *protocol.Table, columns []string, reports []protocol.Report, day int) *screen.World {
 	series, err := protocol.ParseSeries(table.Series)
 	if err != nil {

@@ -1,6 +1,6 @@
-// Package expr implements the expression language of screens, which
-// docs/internals/spec/expressions.md specifies. It checks types, estimates costs, and evaluates
-// expressions over blocks of up to 256 rows. The parser is in internal/base/syntax.
+// Package expr implements the expression language of screens, which docs/reference/expressions.md
+// specifies. It checks types, estimates costs, and evaluates expressions over blocks of up to 256
+// rows. The parser is in internal/base/syntax.
 //
 // Parse turns a text into a Tree. Compile resolves the names in several trees against a Catalog and
 // returns a Program. A Machine runs the Program over a Universe. The package stores no data: the

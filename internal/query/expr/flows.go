@@ -44,7 +44,7 @@ const (
 	negligible = 1e-12
 )
 
-// Of computes a reading of an indicator, as docs/internals/spec/expressions.md specifies it. The
+// Of computes a reading of an indicator, as docs/reference/expressions.md specifies it. The
 // callback load returns the report that lies the given number of quarters before the current
 // report. It is called at most once for each report.
 func (r Reading) Of(kind Kind, load func(quarters int) Filing) float64 {

@@ -22,10 +22,10 @@ type Traded struct {
 	Quantiles []float64
 }
 
-// Trades returns the periods of a backtest (docs/internals/spec/queries.md#backtests) and its
-// equity by day, from which its statistics follow. The request must be valid, and have quantiles
-// and a price of the form TABLE.INDICATOR, but no cost or benchmark. With fewer than two trading
-// days it has no periods.
+// Trades returns the periods of a backtest (docs/reference/queries.md#backtests) and its equity by
+// day, from which its statistics follow. The request must be valid, and have quantiles and a price
+// of the form TABLE.INDICATOR, but no cost or benchmark. With fewer than two trading days it has no
+// periods.
 func (m *Model) Trades(q *protocol.Returns) (periods []Traded, equity map[int]float64, err error) {
 	q, equity = new(*q), map[int]float64{}
 	x, err := m.exchangeOf(q)

@@ -9,8 +9,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// answer evaluates the screen in the order that docs/internals/spec/queries.md names: condition,
-// sort, top_per, page, columns.
+// answer evaluates the screen in the order that docs/reference/queries.md names: condition, sort,
+// top_per, page, columns.
 func (s *screened) answer(r *protocol.ScreenResult) {
 	judge := s.judge(s.world)
 	var passed []*screen.Subject
@@ -99,7 +99,7 @@ func (s *screened) topPer(passed []*screen.Subject, groups map[*screen.Subject]s
 	return kept
 }
 
-// Rounding is how far the responses of a model may be missed (docs/internals/spec/expressions.md,
+// Rounding is how far the responses of a model may be missed (docs/reference/expressions.md,
 // Precision).
 type Rounding struct {
 	// Margins has the allowed error of each number of each column, in the order of the responses.

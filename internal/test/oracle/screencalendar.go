@@ -10,7 +10,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// calendar places the reports of a subject in periods (docs/internals/spec/expressions.md, Fiscal
+// calendar places the reports of a subject in periods (docs/reference/expressions.md, Fiscal
 // years).
 type calendar struct {
 	model    *Model

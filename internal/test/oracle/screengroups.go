@@ -11,7 +11,7 @@ import (
 )
 
 // groupsAt answers a question about groups at one date: each is a universe of its own, of the
-// subjects that satisfy the condition (docs/internals/spec/queries.md).
+// subjects that satisfy the condition (docs/reference/queries.md).
 func (m *Model) groupsAt(q *protocol.Groups, l *protocol.GroupList) error {
 	condition := q.Screen
 	condition.Columns, condition.Sort, condition.TopPer = nil, nil, protocol.TopPer{}

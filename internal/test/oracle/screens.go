@@ -10,7 +10,7 @@ import (
 )
 
 // Screen answers a screen: it describes every subject of the universe to package screen, and asks
-// that for each expression, subject by subject (docs/internals/spec/queries.md).
+// that for each expression, subject by subject (docs/reference/queries.md).
 func (m *Model) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
 	s, _, err := m.ask(q, func(*check, *screened) {})
 	if err != nil {

@@ -18,7 +18,7 @@ type sectionKey struct {
 }
 
 // onDay returns screen.World.OnDay for screens with a condition among, which may be nil
-// (docs/internals/spec/expressions.md, Ranks inside windows).
+// (docs/reference/expressions.md, Ranks inside windows).
 func (s *screened) onDay(among *screen.Expression) func(screen.Step) *screen.World {
 	return func(step screen.Step) *screen.World {
 		key := sectionKey{clock: step.Clock, among: among}

@@ -55,7 +55,7 @@ func (m *Model) snapshot(c *check, keys []string, q *protocol.Snapshot, r *proto
 }
 
 // where checks the condition of a ranking. The function that it returns keeps the subjects that
-// satisfy it (docs/internals/spec/queries.md, Conditions of rankings).
+// satisfy it (docs/reference/queries.md, Conditions of rankings).
 func (c *check) where(m *Model, text string, v *view, timestamp protocol.Instant, span protocol.Range) func(keys []string) []string {
 	if text == "" || v.table == nil {
 		return func(keys []string) []string { return keys }

@@ -1,7 +1,7 @@
 // Package functionhelp describes the functions of the expression language for users. The
 // descriptions are declared once, in this package. `kamaitachi help` prints them, and a test writes
-// them into the tables of docs/reference/expressions.md and docs/internals/spec/expressions.md.
-// They are not beside the signatures in internal/base/syntax, because the SDK links that package.
+// them into the tables of docs/reference/expressions.md. They are not beside the signatures in
+// internal/base/syntax, because the SDK links that package.
 package functionhelp
 
 import (

@@ -18,7 +18,6 @@ var update = flag.Bool("update", false, "write the tables of functions into the 
 
 const (
 	repository = "../../../../"
-	specPage   = "docs/internals/spec/expressions.md"
 
 	tagSignature  = `tag("kind")`
 	dateSignature = "date(tag)"
@@ -97,32 +96,20 @@ func TestCitedSectionsExist(t *testing.T) {
 	}
 }
 
-func TestTheReferenceHasTheSummaries(t *testing.T) {
-	checkTables(t, page, func(f function) string {
-		if f.section != "" {
-			return fmt.Sprintf("| [`%s`](#%s) | %s |\n", f.signature, f.section, f.summary)
-		}
-		return fmt.Sprintf("| `%s` | %s |\n", f.signature, f.summary)
-	})
-}
-
-func TestTheSpecificationHasTheDetails(t *testing.T) {
-	checkTables(t, specPage, func(f function) string {
-		return fmt.Sprintf("| `%s` | %s |\n", f.signature, strings.TrimSpace(f.summary+". "+f.details))
-	})
-}
-
-// checkTables checks, or with -update writes, the table of each group in a page.
-func checkTables(t *testing.T, name string, row func(function) string) {
-	t.Helper()
+// With -update, the test writes the table of each group into the page.
+func TestTheReferenceDescribesEachFunction(t *testing.T) {
 	tables := docsection.Sections{}
 	for _, g := range groups {
-		tables[g.section] = "| Function | Result |\n| --- | --- |\n"
+		tables[g.section] = "| Function | Result | Details |\n| --- | --- | --- |\n"
 		for _, f := range g.functions {
-			tables[g.section] += row(f)
+			signature := "`" + f.signature + "`"
+			if f.section != "" {
+				signature = fmt.Sprintf("[%s](#%s)", signature, f.section)
+			}
+			tables[g.section] += fmt.Sprintf("| %s | %s | %s |\n", signature, f.summary, f.details)
 		}
 	}
-	if err := tables.Check(repository+name, "go test ./cmd/internal/cli/functionhelp -update", *update); err != nil {
+	if err := tables.Check(repository+page, "go test ./cmd/internal/cli/functionhelp -update", *update); err != nil {
 		t.Error(err)
 	}
 }

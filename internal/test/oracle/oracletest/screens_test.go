@@ -32,8 +32,7 @@ func rewriting(pairs ...string) func(Query) {
 	})
 }
 
-// screenMutants each break one rule of docs/internals/spec/queries.md or
-// docs/internals/spec/expressions.md.
+// screenMutants each break one rule of docs/reference/queries.md or docs/reference/expressions.md.
 var screenMutants = []mutant{
 	{name: "a screen looks ahead by a day", query: onScreen(func(q *protocol.Screen) {
 		if q.At.Given && q.At.Seconds < protocol.MaxTime-protocol.SecondsPerDay {

@@ -1,7 +1,6 @@
 package screen
 
-// The limit of docs/internals/spec/expressions.md, and the counts of
-// docs/internals/spec/queries.md, Cost.
+// The limit of docs/reference/expressions.md, and the counts of docs/reference/queries.md, Cost.
 const (
 	maxSteps    = 1 << 20
 	monthSteps  = 21

@@ -9,4 +9,9 @@
 // field of tableFindings, and changes the messages between shards.
 //
 // A remedy sets a field with the words "set FIELD", which the command line replaces by its flag.
+//
+// A panel's notice describes the date with the largest count. The notices intraday and late_ranks
+// instead count the subjects of all dates, over all reports from the first window to the last. In a
+// ranking by day, these two examine only the subjects that have rows, starting with the window of
+// each subject's first row.
 package notices

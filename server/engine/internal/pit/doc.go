@@ -1,7 +1,7 @@
 // Package pit reads stored data at a point in time. Given the limits "at" and "known_at" and the
 // report types of a query, it finds each subject's current report, steps back from that report, and
-// adjusts the values for splits. docs/internals/spec/semantics.md and
-// docs/internals/spec/expressions.md define the results.
+// adjusts the values for splits. docs/internals/spec/semantics.md and docs/reference/expressions.md
+// define the results.
 //
 // A Reader holds the point in time, and returns each Table as it is seen at that point. There are
 // three ways to read a table:

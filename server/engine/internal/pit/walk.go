@@ -23,8 +23,8 @@ import (
 // a lane, with one cell for each year. Both windows are ranges of that lane, so x is evaluated for
 // four reports instead of six.
 
-// walker finds the steps of a function over time (docs/internals/spec/expressions.md). It handles
-// one group of rows at a time, which all belong to one subject, in three stages:
+// walker finds the steps of a function over time (docs/reference/expressions.md). It handles one
+// group of rows at a time, which all belong to one subject, in three stages:
 //
 //  1. It finds step 0 of each row (walk_enter.go).
 //  2. It assigns each row to a lane, and to a cell in that lane. A lane is a list of steps that

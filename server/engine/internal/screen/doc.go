@@ -1,7 +1,6 @@
 // Package screen evaluates expressions over a universe of subjects. It runs screens, backtests,
-// panels, explanations, groups, formulas and the conditions of rankings.
-// docs/internals/spec/queries.md defines their results, and server/engine/DESIGN.md explains the
-// design.
+// panels, explanations, groups, formulas and the conditions of rankings. docs/reference/queries.md
+// defines their results, and server/engine/DESIGN.md explains the design.
 //
 // # Terms
 //

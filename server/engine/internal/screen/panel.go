@@ -17,8 +17,7 @@ import (
 )
 
 // A panel runs a screen at many dates, and returns all matches of each date in the order of their
-// subject keys (docs/internals/spec/queries.md#panels). Plan.Panel drives the local steps in this
-// file.
+// subject keys (docs/reference/queries.md#panels). Plan.Panel drives the local steps in this file.
 //
 // At each date, findMatches lists the matching subjects, and fillFrame computes the output columns
 // into the frame. The frame is a scratch table with a row for every subject of the universe's
