@@ -43,14 +43,14 @@ func (h *httpAsker) call(ctx context.Context, method, path, body string, data an
 		return err
 	}
 	var envelope struct {
-		Status  *int            `json:"status_code"`
+		Status  int             `json:"status_code"` // Only the legacy routes have it.
 		Message string          `json:"status_msg"`
 		Data    json.RawMessage `json:"data"`
 	}
-	if err := json.Unmarshal(text, &envelope); err != nil || envelope.Status == nil {
+	if err := json.Unmarshal(text, &envelope); err != nil || resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s %s%s: HTTP %d with %.200q", method, h.base, path, resp.StatusCode, bytes.TrimSpace(text))
 	}
-	if *envelope.Status != 0 {
+	if envelope.Status != 0 {
 		return fmt.Errorf("%s %s%s: %s", method, h.base, path, envelope.Message)
 	}
 	return json.Unmarshal(envelope.Data, data)
@@ -58,7 +58,7 @@ func (h *httpAsker) call(ctx context.Context, method, path, body string, data an
 
 func (h *httpAsker) subjects(ctx context.Context, after string) ([]string, error) {
 	var list []struct{ Subject string }
-	path := "/api/v1/subjects?limit=" + strconv.Itoa(marketPage) + "&after=" + url.QueryEscape(after)
+	path := "/api/v2/subjects?limit=" + strconv.Itoa(marketPage) + "&after=" + url.QueryEscape(after)
 	if err := h.call(ctx, http.MethodGet, path, "", &list); err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func (h *httpAsker) indicators(ctx context.Context) ([]string, error) {
 		Number     int
 		Indicators []protocol.Indicator // which decodes from the same names
 	}
-	if err := h.call(ctx, http.MethodGet, "/api/v1/tables", "", &tables); err != nil {
+	if err := h.call(ctx, http.MethodGet, "/api/v2/tables", "", &tables); err != nil {
 		return nil, err
 	}
 	for _, t := range tables {

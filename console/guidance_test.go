@@ -19,10 +19,8 @@ func (p *page) says(selector, want string) {
 
 // testUnmoved moves back to where nothing else was known of the only subject of a topic.
 func (n node) testUnmoved(t *testing.T) {
-	var saved struct {
-		Code int `json:"status_code"`
-	}
-	ask(t, n.http+"/api/v1/subjects", `[{"subject":"us:MSFT","topics":["us_listed","single"]}]`, &saved)
+	var saved struct{}
+	ask(t, n.http+"/api/v2/subjects", `[{"subject":"us:MSFT","topics":["us_listed","single"]}]`, &saved)
 	p := n.open(t, link("kind=ranking&topic=single&ids=assets&field=assets&at=2016-06-30&known=2016-08-31"))
 	p.do(chromedp.WaitVisible("input[name=known]"), chromedp.Focus("input[name=known]"), chromedp.KeyEvent(kb.ArrowLeft))
 	p.until(`document.querySelector(".rows th:nth-child(2)").textContent === "±"`)

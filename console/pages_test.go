@@ -53,7 +53,7 @@ func (n node) testCatalog(p *page) {
 }
 
 // aFeed answers the page's request for feeds: a real one needs a database server.
-const aFeed = `(ask => { window.fetch = (url, how) => !url.endsWith("/feeds") ? ask(url, how) : Promise.resolve(Response.json({status_code: 0, data: [
+const aFeed = `(ask => { window.fetch = (url, how) => !url.endsWith("/feeds") ? ask(url, how) : Promise.resolve(Response.json({data: [
 	{name: "pg", table: "finance", source: "postgres://db/app -from t", state: "failing", lag_ms: 150000, slot_bytes: 4096, last_success: 0, last_error: "no <b>slot</b>"}]})) })(fetch)`
 
 func (n node) testData(p *page) {
@@ -65,7 +65,7 @@ func (n node) testData(p *page) {
 			Reports    int
 		}
 	}
-	ask(p.t, n.http+"/api/v1/imports", "", &imports)
+	ask(p.t, n.http+"/api/v2/imports", "", &imports)
 	prices := imports.Data[len(imports.Data)-1]
 	if !strings.HasPrefix(imports.Data[0].Source, "sample data: ") {
 		p.t.Errorf("the first import is %+v", imports.Data[0])
@@ -77,7 +77,7 @@ func (n node) testData(p *page) {
 	p.click("Undo the import")
 	p.says(".done", "The import is undone: "+count+" reports removed, 0 restored, 0 kept.")
 	var left struct{ Universe, Total int }
-	if ask(p.t, n.http+"/api/v1/screen", `{"table":"px"}`, &left); left.Total != 0 {
+	if ask(p.t, n.http+"/api/v2/screen", `{"table":"px"}`, &left); left.Total != 0 {
 		p.t.Errorf("%d subjects still have prices", left.Total)
 	}
 	p.visit(screener("columns=assets&limit=1"))

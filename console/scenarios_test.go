@@ -145,13 +145,13 @@ var questions = []struct{ name, hash, path, body string }{
 	{"companies at a date", "kind=ranking&subjects=us:AAPL,us:MSFT,us:WMT&ids=assets,report_date&field=assets&order=asc&at=2015-12-31&known=2016-02-15",
 		"/kamaitachi/api/data/v1/snapshot", `{"subjects":"us:AAPL,us:MSFT,us:WMT","ids":"assets,report_date","field":"assets","order":"asc","timestamp":"2015-12-31","known_at":"2016-02-15"}`},
 	{"screen", "kind=screen&topic=us_listed&where=ttm(operating_revenue) > 5e10 and yoy(ttm(operating_revenue)) > 5%25&columns=report_date, growth = yoy(ttm(operating_revenue))&sort=growth desc&limit=20",
-		"/api/v1/screen", `{"universe":{"topic":"us_listed"},"where":"ttm(operating_revenue) > 5e10 and yoy(ttm(operating_revenue)) > 5%","columns":["report_date",{"as":"growth","of":"yoy(ttm(operating_revenue))"}],"sort":[{"of":"growth"}],"limit":20}`},
+		"/api/v2/screen", `{"universe":{"topic":"us_listed"},"where":"ttm(operating_revenue) > 5e10 and yoy(ttm(operating_revenue)) > 5%","columns":["report_date",{"as":"growth","of":"yoy(ttm(operating_revenue))"}],"sort":[{"of":"growth"}],"limit":20}`},
 	{"selection", "kind=selection&topic=stock_a_listing_pool&tag=concept&keyword=robots&match=exact&ids=operating_income,report_date&field=operating_income&limit=10",
 		"/kamaitachi/api/selection/v1/snapshot", `{"selection":{"id":"concept","topic":"stock_a_listing_pool","keyword":"robots","match":"exact"},"ids":"operating_income,report_date","field":"operating_income","limit":10}`},
 	{"selection date by date", "kind=selection&dated=yes&topic=stock_a_listing_pool&tag=concept&keyword=robots&ids=net_profit&field=net_profit&from=2022-01-01&to=2022-12-31&limit=4",
 		"/kamaitachi/api/selection/v1/period", `{"selection":{"id":"concept","topic":"stock_a_listing_pool","keyword":"robots"},"ids":"net_profit","field":"net_profit","from":"2022-01-01","to":"2022-12-31","limit":4}`},
 	{"groups", `kind=groups&topic=stock_a_listing_pool&by=tag("concept")&where=net_profit > 0&figures=n = count(), typical = median(net_profit)&ranked=typical desc&limit=8`,
-		"/api/v1/groups", `{"universe":{"topic":"stock_a_listing_pool"},"by":"tag(\"concept\")","where":"net_profit > 0","columns":[{"as":"n","of":"count()"},{"as":"typical","of":"median(net_profit)"}],"sort":[{"of":"typical"}],"limit":8}`},
+		"/api/v2/groups", `{"universe":{"topic":"stock_a_listing_pool"},"by":"tag(\"concept\")","where":"net_profit > 0","columns":[{"as":"n","of":"count()"},{"as":"typical","of":"median(net_profit)"}],"sort":[{"of":"typical"}],"limit":8}`},
 }
 
 // link returns the address of a query, as the page writes it.

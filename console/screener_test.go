@@ -66,7 +66,7 @@ func (n node) showsScreen(p *page, fields string) {
 		Total int
 		Data  []entry
 	}
-	ask(p.t, n.http+"/api/v1/screen", `{"universe":{"topic":"us_listed"},"limit":5,`+fields+`}`, &found)
+	ask(p.t, n.http+"/api/v2/screen", `{"universe":{"topic":"us_listed"},"limit":5,`+fields+`}`, &found)
 	want := []string{strconv.Itoa(found.Total)}
 	for _, e := range found.Data {
 		want = append(want, e.Subject.Subject)
@@ -116,7 +116,7 @@ func (n node) testChips(p *page) {
 	}
 	add("net margin", "10")
 	var counted struct{ Total int }
-	ask(p.t, n.http+"/api/v1/screen", `{"universe":{"topic":"us_listed"},"where":"net_margin is not missing"}`, &counted)
+	ask(p.t, n.http+"/api/v2/screen", `{"universe":{"topic":"us_listed"},"where":"net_margin is not missing"}`, &counted)
 	p.has(`String([...document.querySelectorAll("[data-count]")].reduce((sum, e) => sum + +e.dataset.count, 0))`, strconv.Itoa(counted.Total))
 	p.accessible("the editor of a filter")
 	p.click("Apply")
@@ -186,14 +186,14 @@ func (n node) testPresets(p *page) {
 	p.click("Fast growth")
 	p.has(all(".chip.where b", "textContent"), "> 20 %|> 1B|> 0")
 	var saved struct{ Total int }
-	ask(p.t, n.http+"/api/v1/screen", `{"saved":"fast_growth"}`, &saved)
+	ask(p.t, n.http+"/api/v2/screen", `{"saved":"fast_growth"}`, &saved)
 	p.says("[data-figure=total]", strconv.Itoa(saved.Total))
 	p.click("Saved screens")
 	p.write("[name=screen]", "mine")
 	p.click("Save")
 	p.do(chromedp.WaitVisible("[data-preset=mine]"))
 	var mine struct{ Total int }
-	if ask(p.t, n.http+"/api/v1/screen", `{"saved":"mine"}`, &mine); mine.Total != saved.Total || mine.Total == 0 {
+	if ask(p.t, n.http+"/api/v2/screen", `{"saved":"mine"}`, &mine); mine.Total != saved.Total || mine.Total == 0 {
 		p.t.Errorf("the saved screen has %d matches, want %d", mine.Total, saved.Total)
 	}
 }
@@ -217,7 +217,7 @@ func (n node) testLive(p *page) {
 func (n node) alwaysTraded(t *testing.T, days int) string {
 	t.Helper()
 	var found struct{ Data []entry }
-	if ask(t, n.http+"/api/v1/screen", fmt.Sprintf(`{"table":"px","where":"mean(close, %dd) > 0"}`, days), &found); len(found.Data) == 0 {
+	if ask(t, n.http+"/api/v2/screen", fmt.Sprintf(`{"table":"px","where":"mean(close, %dd) > 0"}`, days), &found); len(found.Data) == 0 {
 		t.Fatal("every subject lacks a price")
 	}
 	return found.Data[0].Subject.Subject
@@ -244,7 +244,7 @@ func (n node) testBacktest(p *page) {
 		Data    []struct{ Equity json.Number }
 	}
 	dates := value[string](p, `document.querySelector("[name=start]").value + ".." + document.querySelector("[name=end]").value`)
-	ask(p.t, n.http+"/api/v1/backtest", fmt.Sprintf(`{"table":"px","sort":[{"of":"close / ago(close, 1m) - 1"}],"limit":5,"at":%q,"known_at":"at",
+	ask(p.t, n.http+"/api/v2/backtest", fmt.Sprintf(`{"table":"px","sort":[{"of":"close / ago(close, 1m) - 1"}],"limit":5,"at":%q,"known_at":"at",
 		"price":"px.adj_close","cost":0.001,"delay":0,"weight":"close","benchmark":%q}`, dates, benchmark), &want)
 	if len(want.Data) < 6 {
 		p.t.Fatalf("%s has %d periods", dates, len(want.Data))

@@ -114,7 +114,7 @@ func (n node) testWhy(t *testing.T) {
 		shown := value[[][]string](p, `[...document.querySelectorAll(".why .parts tbody tr")].map(tr => [...tr.cells].map(td => td.title))`)
 		for column, moment := range map[int][2]string{1: {c.at, c.known}, 3: {c.thenAt, c.thenKnown}} {
 			var explained struct{ Data []struct{ Value json.Number } }
-			ask(t, n.http+"/api/v1/explain", fmt.Sprintf(`{"subject":"us:AAPL","columns":["operating_revenue","assets"],"at":%q,"known_at":%q}`, moment[0], moment[1]), &explained)
+			ask(t, n.http+"/api/v2/explain", fmt.Sprintf(`{"subject":"us:AAPL","columns":["operating_revenue","assets"],"at":%q,"known_at":%q}`, moment[0], moment[1]), &explained)
 			for i, part := range explained.Data {
 				if v, _ := part.Value.Float64(); len(shown) != 2 || shown[i][column] != map[bool]string{false: strconv.FormatFloat(v, 'f', 0, 64)}[part.Value == ""] {
 					t.Errorf("at %v, part %d is %s, shown %q", moment, i, part.Value, shown)
@@ -126,11 +126,8 @@ func (n node) testWhy(t *testing.T) {
 
 // testEntering moves to where a subject enters the universe, or begins to satisfy a condition.
 func (n node) testEntering(t *testing.T) {
-	var saved struct {
-		Code int `json:"status_code"`
-		Data struct{ Count int }
-	}
-	ask(t, n.http+"/api/v1/subjects", `[{"subject":"us:ORCL","topics":["us_listed","giants"]},{"subject":"us:IBM","topics":["us_listed","giants"],"effective":"2016-05-01"},
+	var saved struct{ Data struct{ Count int } }
+	ask(t, n.http+"/api/v2/subjects", `[{"subject":"us:ORCL","topics":["us_listed","giants"]},{"subject":"us:IBM","topics":["us_listed","giants"],"effective":"2016-05-01"},
 		{"subject":"us:CSCO","topics":["us_listed"],"tags":{"industry":["hardware"]}},{"subject":"us:CSCO","topics":["us_listed"],"tags":{"industry":["networks"]},"effective":"2016-05-01"}]`, &saved)
 	if saved.Data.Count != 4 {
 		t.Fatalf("the topic is answered %+v", saved)

@@ -119,7 +119,7 @@ func TestEmbeddedFromAnotherModule(t *testing.T) {
 	check(t, err)
 	web := &http.Client{Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}}
 	for token, want := range map[string]int{reader: http.StatusOK, "wrong": http.StatusUnauthorized} {
-		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, api+"/api/v1/tables", nil)
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, api+"/api/v2/tables", nil)
 		check(t, err)
 		request.Header.Set("Authorization", "Bearer "+token)
 		response, err := web.Do(request)

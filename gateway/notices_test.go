@@ -65,13 +65,13 @@ func TestOptionsAndNoticesThroughAGateway(t *testing.T) {
 		{snapshotPath, "*/*", ranking + `,"notices":true}`, `"data":{"a":5}}]` + lookAhead},
 		{snapshotPath, "*/*", ranking + `}`, `"data":{"a":5}}]}`},
 		{snapshotPath, "text/csv", ranking + `,"notices":true}`, "look_ahead=1\nsubject,"},
-		{"/api/v1/screen", "*/*", `{"at":"1970-01-31","among":"subject = \"t\"","notices":true}`, lookAhead},
-		{"/api/v1/screen", "*/*", `{"at":"1970-01-31","known_at":"latest","notices":true}`, `,"notices":[]}`},
-		{"/api/v1/screen", "*/*", `{"at":"1970-02-10","known_at":"at-1d"}`, `"universe":1,`},
-		{"/api/v1/screen", "*/*", `{"at":"1970-02-09..1970-02-10","every":"day","known_at":"at","report_types":"annual","notices":true}`,
+		{"/api/v2/screen", "*/*", `{"at":"1970-01-31","among":"subject = \"t\"","notices":true}`, lookAhead},
+		{"/api/v2/screen", "*/*", `{"at":"1970-01-31","known_at":"latest","notices":true}`, `,"notices":[]}`},
+		{"/api/v2/screen", "*/*", `{"at":"1970-02-10","known_at":"at-1d"}`, `"universe":1,`},
+		{"/api/v2/screen/dates", "*/*", `{"at":"1970-02-09..1970-02-10","every":"day","known_at":"at","report_types":"annual","notices":true}`,
 			`"data":[],"notices":[]},{"at":"1970-02-10","total":1,`},
-		{"/api/v1/groups", "*/*", `{"by":"category","at":"1970-01-31","fresh":"30d","notices":true}`, lookAhead},
-		{"/api/v1/explain", "*/*", `{"subject":"s","among":"a > 1"}`, `"in_universe":false,"excluded_by":"among","reported":true`},
+		{"/api/v2/groups", "*/*", `{"by":"category","at":"1970-01-31","fresh":"30d","notices":true}`, lookAhead},
+		{"/api/v2/explain", "*/*", `{"subject":"s","among":"a > 1"}`, `"in_universe":false,"excluded_by":"among","reported":true`},
 	} {
 		if got := post(tt.path, tt.accept, tt.body); !strings.Contains(got, tt.want) {
 			t.Errorf("%s:\n got %s\nwant %s", tt.body, got, tt.want)

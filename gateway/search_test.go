@@ -32,12 +32,12 @@ func TestSubjectsAreSearchedThroughAGateway(t *testing.T) {
 	served, web := make(chan error), http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	go func() { served <- s.Serve() }()
 	t.Cleanup(func() { _ = s.Shutdown(context.Background()); <-served })
-	shown := regexp.MustCompile(`us:\w+|33:\d+|"status_code":400`)
+	shown := regexp.MustCompile(`us:\w+|33:\d+|"status":400`)
 	for query, want := range map[string]string{
 		"q=APPLE": "us:ZZ us:DPS", "q=apple&limit=1": "us:ZZ", "q=gzmt": "33:600519", "q=" + url.QueryEscape("茅台"): "33:600519",
-		"q=pear": "", "q=a&after=b": `"status_code":400`, "q=%ff": `"status_code":400`,
+		"q=pear": "", "q=a&after=b": `"status":400`, "q=%ff": `"status":400`,
 	} {
-		r, err := web.Get("http://" + s.Addr().String() + "/api/v1/subjects?" + query)
+		r, err := web.Get("http://" + s.Addr().String() + "/api/v2/subjects?" + query)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -77,7 +76,8 @@ func eventLines(t *testing.T, g *Gateway) func() string {
 	go func() { served <- s.Serve() }()
 	t.Cleanup(func() { _ = s.Shutdown(t.Context()); <-served }) // the context has ended
 	web := http.Client{Timeout: 20 * time.Second}
-	response, err := web.Get("http://" + s.Addr().String() + "/api/v1/watch?screen=" + url.QueryEscape(`{"where":"a > 0"}`))
+	response, err := web.Post("http://"+s.Addr().String()+"/api/v2/watch", "application/json",
+		strings.NewReader(`{"watches":[{"id":"w","screen":{"where":"a > 0"}}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +113,7 @@ func TestWatchesShareOneOnTheNodeAndResumeWithTheDifference(t *testing.T) {
 	offline.Close()
 	nodeIn(t, dir, addr)
 	wantEvent(t, nc, protocol.WatchChange, index, protocol.RowChange{Entered: true, Subject: "t", To: 1})
-	if line := next(); !strings.Contains(line, `"changes":[{"subject":"t","entered":true,"to":1,`) {
+	if line := next(); !strings.Contains(line, `"changes":[{"to":1,"row":{"subject":{"subject":"t",`) {
 		t.Error(line)
 	}
 }

@@ -92,7 +92,7 @@ func TestEveryEndpointAsksForItsRoles(t *testing.T) {
 		} else if !listed {
 			t.Fatalf("%s has no row in rolesOf: who may ask it?", r.operation)
 		}
-		path := url + strings.Replace(r.path, subjectParameter, "33:1", 1)
+		path := url + r.examplePath()
 		for _, way := range []string{"", "/"} { // a slash at the end opens no other door
 			got := ask(t, r.method, path+way, "{}")
 			if (got.status == 401) == (allowed == "") || allowed != "" && (got.header.Get("WWW-Authenticate") == "" || !strings.Contains(got.body, "credentials are required")) {
@@ -170,9 +170,9 @@ func checkTables(t *testing.T, b Backend) {
 		{"POST", "/data/v1/search", `{"subjects":["33:00000009"]}`, true},
 		{"GET", "/data/v1/get/33:00000009", "", true},
 		{"DELETE", "/data/v1/delete/33:00000009?table=finance", "", true},
-		{"POST", "/api/v1/delete", `{"what":"subjects","subjects":["33:00000009"]}`, true},
-		{"POST", "/api/v1/delete", `{"what":"table","table":"ops"}`, true},
-		{"GET", "/api/v1/tables", "", false},
+		{"POST", "/api/v2/delete", `{"what":"subjects","subjects":["33:00000009"]}`, true},
+		{"POST", "/api/v2/delete", `{"what":"table","table":"ops"}`, true},
+		{"GET", "/api/v2/tables", "", false},
 	} {
 		if got := ask(t, c.method, url+c.path, c.body, narrow); strings.Contains(got.body, "may not use") != c.forbidden &&
 			strings.Contains(got.body, "requires access to all tables") != c.forbidden && strings.Contains(got.body, "requires the role") != c.forbidden {
@@ -198,12 +198,12 @@ func TestPagesOfOtherSitesCannotWriteOrRead(t *testing.T) {
 		status       int
 		headers      []string
 	}{
-		{"GET", "/api/v1/tables", 200, nil},
-		{"GET", "/api/v1/tables", 200, []string{"Host: localhost:8080"}},
-		{"GET", "/api/v1/tables", 200, []string{"Host: Cache.Example:8080"}},
-		{"GET", "/api/v1/tables", 200, []string{"Host: [::1]:8080"}},
-		{"GET", "/api/v1/tables", 421, []string{"Host: rebound.example"}},
-		{"GET", "/api/v1/tables", 421, []string{"Host: 127.0.0.1.rebound.example:8080"}},
+		{"GET", "/api/v2/tables", 200, nil},
+		{"GET", "/api/v2/tables", 200, []string{"Host: localhost:8080"}},
+		{"GET", "/api/v2/tables", 200, []string{"Host: Cache.Example:8080"}},
+		{"GET", "/api/v2/tables", 200, []string{"Host: [::1]:8080"}},
+		{"GET", "/api/v2/tables", 421, []string{"Host: rebound.example"}},
+		{"GET", "/api/v2/tables", 421, []string{"Host: 127.0.0.1.rebound.example:8080"}},
 		{"GET", "/livez", 200, []string{"Host: whatever"}},
 		{"POST", "/kamaitachi/api/data/v1/cache/reset", 200, nil},
 		{"POST", "/kamaitachi/api/data/v1/cache/reset", 200, []string{"Origin: http://" + host}},
@@ -211,7 +211,7 @@ func TestPagesOfOtherSitesCannotWriteOrRead(t *testing.T) {
 		{"POST", "/kamaitachi/api/data/v1/cache/reset", 403, []string{"Origin: https://other.example"}},
 		{"POST", "/kamaitachi/api/data/v1/cache/reset", 403, []string{"Origin: null"}},
 		{"DELETE", "/data/v1/delete/33:1?table=finance", 403, []string{"Origin: https://other.example"}},
-		{"GET", "/api/v1/tables", 200, []string{"Origin: https://other.example"}},
+		{"GET", "/api/v2/tables", 200, []string{"Origin: https://other.example"}},
 	} {
 		got := ask(t, c.method, url+c.path, "", c.headers...)
 		if got.status != c.status {

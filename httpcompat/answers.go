@@ -102,7 +102,7 @@ func (a *Answers) ask() (applied uint64, ok bool) {
 	if err != nil || hasIgnored(&a.decoder) || a.decoder.Cursor().Given || protocol.WantsNotices(q) { // notices are no part of the data
 		return 0, false
 	}
-	a.result.expect(q, a.endpoint.query.renderer(a.endpoint.mode))
+	a.result.expect(q, a.endpoint.query)
 	if !a.h.adaptAtOnce(&a.result, a.decoder.Bounds(), a.endpoint.mode) {
 		return 0, false
 	}

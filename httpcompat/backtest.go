@@ -9,12 +9,12 @@ import (
 )
 
 // ReturnsBackend is a backend that computes the returns of back-tests. With any other, POST
-// /api/v1/backtest fails as unsupported.
+// /api/v2/backtest fails as unsupported.
 type ReturnsBackend interface {
 	Returns(ctx context.Context, q *protocol.Returns, p *protocol.Performance) error
 }
 
-// serveBacktest is POST /api/v1/backtest.
+// serveBacktest is POST /api/v2/backtest.
 func serveBacktest(r *request) (response, error) {
 	var q protocol.Returns
 	if err := r.decoder.Returns(r.body(), &q); err != nil {

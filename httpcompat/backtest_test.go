@@ -39,30 +39,35 @@ func (echoedReturns) Returns(_ context.Context, q *protocol.Returns, p *protocol
 func TestReturnsAndGroupsAtManyDates(t *testing.T) {
 	model := newModelBackend().load(t)
 	_, url := start(t, echoedReturns{model}, quiet())
-	described := readDescription(t)
+	described := descriptionOf(t, v2Prefix)
 	for _, c := range []struct{ path, body, want string }{
-		{"/api/v1/backtest", `{"at":"2016-01..2016-03","known_at":"at","price":"p","benchmark":"b","quantiles":3,"cost":0.5,"delay":0,"all_holdings":true}`,
-			`"summary":[{"series":"[3,2,\"p\",\"b\",3,0.5,0,true,false]"}],"data":[{"from":"1970-01-02","return":null}],"holdings":[]}`},
-		{"/api/v1/backtest", `{"at":["2016","2017"],"known_at":"2018","price":"p","delay":null,"zero_is_loss":true,"notices":true}`, `[2,1,\"p\",\"\",0,0,-1,false,true]`},
-		{"/api/v1/backtest", `{"at":"1970-01..1970-01-03","every":"trading-day","weight":"w"}`, `"days":[{"w":86399},{"w":259199}]`},
-		{"/api/v1/backtest", `{"at":["2016","2017"],"every":"trading-day"}`, "every requires a range"},
-		{"/api/v1/backtest", `{"every":"year"}`, "expected trading-day, day, week or month"},
-		{"/api/v1/backtest", `{"cost":"0.1%"}`, `field \"cost\"`},
-		{"/api/v1/groups", `{"at":["2023","2024"],"known_at":"latest","by":"1 + 1","notices":true}`, `{"at":"2024-12-31","total":`},
-		{"/api/v1/groups", `{"at":"2024","known_at":"at-1d","by":"1 + 1"}`, `"data":[{"group":"2","data":{}}]`},
-		{"/api/v1/groups", `{"at":["2023","2024"],"by":"category"}`, "known_at"},
+		{"/api/v2/backtest", `{"at":"2016-01..2016-03","known_at":"at","price":"p","benchmark":"b","quantiles":3,"cost":0.5,"delay":0,"all_holdings":true}`,
+			`"summary":[{"series":"[3,2,\"p\",\"b\",3,0.5,0,true,false]"}],"data":[{"from":"1970-01-02","return":null}],"holdings":[],"notices":[]}`},
+		{"/api/v2/backtest", `{"at":["2016","2017"],"known_at":"2018","price":"p","delay":null,"zero_is_loss":true,"notices":true}`, `[2,1,\"p\",\"\",0,0,-1,false,true]`},
+		{"/api/v2/backtest", `{"at":"1970-01..1970-01-03","every":"trading-day","weight":"w"}`, `"days":[{"w":86399},{"w":259199}]`},
+		{"/api/v2/backtest", `{"at":["2016","2017"],"every":"trading-day"}`, "every requires a range"},
+		{"/api/v2/backtest", `{"every":"year"}`, "expected trading-day, day, week or month"},
+		{"/api/v2/backtest", `{"cost":"0.1%"}`, `field \"cost\"`},
+		{"/api/v2/groups/dates", `{"at":["2023","2024"],"known_at":"latest","by":"1 + 1","notices":true}`, `{"at":"2024-12-31","total":`},
+		{"/api/v2/groups", `{"at":"2024","known_at":"at-1d","by":"1 + 1"}`, `"data":[{"group":"2","data":{}}]`},
+		{"/api/v2/groups/dates", `{"at":["2023","2024"],"by":"category"}`, "known_at"},
 	} {
 		r := send(t, "POST", url+c.path, c.body)
 		var v any
 		if err := json.Unmarshal([]byte(r.body), &v); err != nil || !strings.Contains(r.body, c.want) {
 			t.Errorf("%s: %s, %v; want %s", c.body, r.body, err, c.want)
 		}
-		if why := described.fits(v, described.Paths[c.path]["post"].Responses["200"].Content[jsonType].Schema, "response"); why != "" {
+		responses := described.Paths[c.path]["post"].Responses
+		want := responses["200"].Content[jsonType].Schema
+		if r.status != 200 {
+			want = responses["default"].Content[r.header.Get("Content-Type")].Schema
+		}
+		if why := described.fits(v, want, "response"); why != "" {
 			t.Errorf("%s: %s", c.body, why)
 		}
 	}
 	_, url = start(t, struct{ Backend }{model}, quiet())
-	if r := send(t, "POST", url+"/api/v1/backtest", `{}`); !strings.Contains(r.body, "does not compute returns") {
+	if r := send(t, "POST", url+"/api/v2/backtest", `{}`); !strings.Contains(r.body, "does not compute returns") {
 		t.Errorf("a backend without Returns: %s", r.body)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -141,7 +142,7 @@ func TestWriteTextNotUTF8(t *testing.T) {
 			"id": `{"id":"33:%","data":{"1672502400":[1]}}`, "report_type": `{"id":"33:1","report_type":"%","data":{"1672502400":[1]}}`,
 			"data": `{"id":"33:1","data":{"1672502400%":[1]}}`, "what is ignored": `{"note":"%","id":"33:1","data":{"1672502400":[1]}}`,
 		},
-		"/api/v1/subjects": {
+		"/api/v2/subjects": {
 			"subject": `[{"subject":"33:%"}]`, "name": `[{"subject":"33:1","name":"%"}]`, "status": `[{"subject":"33:1","status":"%"}]`,
 			"listing_date": `[{"subject":"33:1","listing_date":"%"}]`, "category": `[{"subject":"33:1","category":"%"}]`,
 			"topics": `[{"subject":"33:1","topics":["%"]}]`, "tags": `[{"subject":"33:1","tags":{"%":"a"}}]`,
@@ -152,7 +153,7 @@ func TestWriteTextNotUTF8(t *testing.T) {
 		for field, body := range bodies {
 			for _, odd := range []string{"\xff", "\xc3", "\xed\xa0\x80", `\ud800`, `\udc00`, `\ud800\ud800`, `\ud800x`} {
 				r := send(t, "POST", "http://"+host+path, strings.Replace(body, "%", odd, 1))
-				if !strings.Contains(r.body, `code":400`) || !strings.Contains(r.body, "byte ") || !json.Valid([]byte(r.body)) {
+				if !regexp.MustCompile(`"(code|status)":400`).MatchString(r.body) || !strings.Contains(r.body, "byte ") || !json.Valid([]byte(r.body)) {
 					t.Errorf("%s with %q in %s is answered HTTP %d %q", path, odd, field, r.status, r.body)
 				}
 			}
@@ -197,7 +198,7 @@ func TestPipelinedRequestsInOrder(t *testing.T) {
 func TestHEADRequests(t *testing.T) {
 	host := startStrict(t, Options{})
 	for _, r := range routes {
-		path := strings.Replace(r.path, subjectParameter, "33:00000009", 1)
+		path := r.examplePath()
 		head := send(t, "HEAD", "http://"+host+path, "")
 		if head.body != "" {
 			t.Errorf("HEAD %s has a body", path)
@@ -208,7 +209,7 @@ func TestHEADRequests(t *testing.T) {
 			if get.status != head.status || get.header.Get("Content-Type") != head.header.Get("Content-Type") {
 				t.Errorf("%s: GET is answered %d %v, HEAD %d %v", path, get.status, get.header, head.status, head.header)
 			}
-		case path == "/api/v1/subjects", path == "/api/v1/tables": // which GET has too
+		case path == "/api/v2/subjects", path == "/api/v2/tables": // which GET has too
 		default:
 			if head.status != 405 || head.header.Get("Allow") != r.method {
 				t.Errorf("HEAD %s is answered %d, allowed %q", path, head.status, head.header.Get("Allow"))

@@ -45,7 +45,7 @@ func (b *Browsers) check(h *fasthttp.RequestHeader, to *route) error {
 
 // changes reports whether the endpoint may change anything.
 func (r *route) changes() bool {
-	reads := r.query != nil || r.mode.V2 && (r.showsData() || r.op == protocol.OpWatch)
+	reads := r.showsData() || r.op == protocol.OpWatch
 	return r.method != fasthttp.MethodGet && !reads
 }
 

@@ -18,17 +18,17 @@ import (
 )
 
 // overHTTP10AndTLS serves a backend, and returns a function that sends a GET as nginx does.
-func overHTTP10AndTLS(t *testing.T, b Backend, o Options) func(path string) reply {
+func overHTTP10AndTLS(t *testing.T, b Backend, o Options) func(path, encoding string) reply {
 	o.TLS = testcerts.Open(t, testcerts.Issue(t, t.TempDir(), "127.0.0.1"))
 	s, _ := start(t, b, o)
-	return func(path string) reply {
+	return func(path, encoding string) reply {
 		t.Helper()
 		c, err := tls.Dial("tcp", s.Addr().String(), o.TLS.Client(s.Addr().String()))
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		fmt.Fprintf(c, "GET %s HTTP/1.0\r\nHost: localhost\r\nAccept-Encoding: gzip\r\nConnection: close\r\n\r\n", path)
+		fmt.Fprintf(c, "GET %s HTTP/1.0\r\nHost: localhost\r\nAccept-Encoding: %s\r\nConnection: close\r\n\r\n", path, encoding)
 		r, err := http.ReadResponse(bufio.NewReader(c), nil)
 		if err != nil {
 			t.Fatal(err)
@@ -52,14 +52,14 @@ func TestExportOverHTTP10AndTLSHasALengthOrFails(t *testing.T) {
 	_, url := start(t, b, quiet())
 	want, get := send(t, "GET", url+exportPath, "").body, overHTTP10AndTLS(t, b, quiet())
 	for i := range maxExports + 1 { // neither outcome may keep its place among the exports
-		path := []string{exportPath, v2Prefix + "export"}[i%2]
+		encoding := []string{"identity", "gzip"}[i%2]
 		b.fails.Store(false)
-		if r := get(path); r.status != 200 || r.body != want || r.header.Get("Content-Length") == "" {
-			t.Errorf("%s: %d %.200s", path, r.status, r.body)
+		if r := get(exportPath, encoding); r.status != 200 || r.body != want || r.header.Get("Content-Length") == "" {
+			t.Errorf("%s: %d %.200s", encoding, r.status, r.body)
 		}
 		b.fails.Store(true)
-		if r := get(path); r.status != 503 || r.header.Get("Content-Disposition") != "" || !strings.HasSuffix(r.header.Get("Content-Type"), "json") {
-			t.Errorf("%s with a failing page: %d %v %.200s", path, r.status, r.header, r.body)
+		if r := get(exportPath, encoding); r.status != 503 || r.header.Get("Content-Disposition") != "" || !strings.HasSuffix(r.header.Get("Content-Type"), "json") {
+			t.Errorf("%s with a failing page: %d %v %.200s", encoding, r.status, r.header, r.body)
 		}
 	}
 }
@@ -95,14 +95,14 @@ func TestLongExportOverHTTP10AndTLSHasALengthOrAWarning(t *testing.T) {
 	o := quiet()
 	o.Logger = slog.New(slog.NewTextHandler(log, nil))
 	get := overHTTP10AndTLS(t, b, o)
-	want := get(path)
+	want := get(path, "identity")
 	if len(want.body) <= maxBufferedMemory || strings.Count(want.body, "\n") != reports || want.header.Get("Content-Length") == "" || warned() {
 		t.Errorf("%d bytes, warned %t: %v %.200s", len(want.body), warned(), want.header, want.body)
 	}
 	missing := filepath.Join(t.TempDir(), "missing")
 	t.Setenv("TMPDIR", missing)
 	t.Setenv("TMP", missing) // Windows
-	if r := get(path); r.status != 200 || r.body != want.body || !warned() {
+	if r := get(path, "identity"); r.status != 200 || r.body != want.body || !warned() {
 		t.Errorf("without a temporary directory: status %d, %d bytes, warned %t", r.status, len(r.body), warned())
 	}
 }

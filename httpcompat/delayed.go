@@ -37,7 +37,7 @@ func (rw *responseWriter) markDelayed(text string) {
 	}
 }
 
-// judgeQuery marks the response of an endpoint of queryEndpoints in advance. The reply cache and a
+// judgeQuery marks the response of a route of serveQuery in advance. The reply cache and a
 // gateway do not decode its body otherwise, so this does only while something is delayed.
 func (e *exchange) judgeQuery() error {
 	r, board := &e.request, e.h.delays()

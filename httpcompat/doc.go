@@ -5,7 +5,7 @@
 //
 //  1. An event loop reads a plain request (internal/http1); fasthttp's server reads all others.
 //     Both pass it to the same Handler.
-//  2. The route table (routes.go, v2.go) gives its operation, rate limit, envelope and endpoint.
+//  2. The route table (routes.go) gives its operation, rate limit, envelope and endpoint.
 //  3. The host and origin, the credentials, the rate limit and the circuit breaker are checked.
 //     After the credentials, the request of an end user may wait for that user's earlier requests.
 //  4. A query is served from the reply cache if possible. A gateway forwards it to a node.

@@ -46,54 +46,21 @@ func documentedFields(t *testing.T) map[string][]string {
 }
 
 // readNames returns the names that a route reads, as documentedFields has them.
-func (r *route) readNames() []string {
+func (r *route) readNames(d *apiDescription) []string {
 	var names []string
-	for _, p := range queryParameters[r.operation] {
+	for _, p := range r.parameters {
 		names = append(names, "?"+p)
 	}
-	add := func(fields ...string) {
-		for _, f := range fields {
-			var inner []string
-			switch f {
-			case "selection":
-				inner = decode.Fields("Selection")
-			case "indicators":
-				if r.op == protocol.OpPutTables {
-					inner = decode.Fields("IndicatorUpdate")
-				}
-			}
-			for _, name := range inner {
-				names = append(names, f+"."+name)
-			}
-			if inner == nil {
-				names = append(names, f)
-			}
+	for _, field := range decode.Fields(d.bodySchema(r)) {
+		inner := map[string]string{"selection": "Selection"}[field]
+		if field == "indicators" && r.op == protocol.OpPutTables {
+			inner = "IndicatorUpdate"
 		}
-	}
-	switch r.operation {
-	case "save":
-		add(decode.Fields("SaveRequest")...)
-	case "put_subjects":
-		add(decode.Fields("SubjectUpdate")...)
-	case "put_tables":
-		add(decode.Fields("TableUpdate")...)
-	case "rename":
-		add(decode.Fields("RenameRequest")...)
-	case "undo_import":
-		add(decode.Fields("UndoRequest")...)
-	case "remove":
-		add(decode.Fields("RemoveRequest")...)
-	case "screen":
-		add(decode.Fields("ScreenQuery")...)
-	case "explain":
-		add(decode.Fields("ExplainQuery")...)
-	case "groups":
-		add(decode.Fields("GroupsQuery")...)
-	case "backtest":
-		add(decode.Fields("ReturnsQuery")...)
-	default:
-		if r.query != nil {
-			add(decode.Fields(r.op.Operation().Method + "Query")...)
+		if inner == "" {
+			names = append(names, field)
+		}
+		for _, name := range decode.Fields(inner) {
+			names = append(names, field+"."+name)
 		}
 	}
 	slices.Sort(names)
@@ -102,9 +69,9 @@ func (r *route) readNames() []string {
 
 func TestDocumentedFields(t *testing.T) {
 	read := map[string][]string{}
-	for i := range routes {
-		if names := routes[i].readNames(); len(names) > 0 {
-			read[routes[i].method+" "+routes[i].path] = names
+	for _, r := range legacyRoutes {
+		if names := r.readNames(descriptionOf(t, r.path)); len(names) > 0 {
+			read[r.method+" "+r.path] = names
 		}
 	}
 	if diff := cmp.Diff(documentedFields(t), read); diff != "" {
@@ -116,9 +83,12 @@ func TestDocumentedFields(t *testing.T) {
 // reads it says so, and who does not passes it over.
 func TestDocumentedFieldsAreUsed(t *testing.T) {
 	_, url := start(t, newModelBackend().load(t), quiet())
-	for request, names := range documentedFields(t) {
-		method, path, _ := strings.Cut(request, " ")
-		path = strings.Replace(path, subjectParameter, "33:00000009", 1)
+	for _, to := range slices.Concat(apiRoutes, legacyRoutes) {
+		names := to.readNames(descriptionOf(t, to.path))
+		if len(names) == 0 {
+			continue
+		}
+		request, method, path := to.method+" "+to.path, to.method, to.examplePath()
 		sent := func(name string) (answer reply) {
 			if parameter, ok := strings.CutPrefix(name, "?"); ok {
 				return send(t, method, url+path+"?"+parameter+"=1", `{}`)
@@ -130,7 +100,7 @@ func TestDocumentedFieldsAreUsed(t *testing.T) {
 			if _, inner, nested := strings.Cut(name, "indicators."); nested {
 				body = fmt.Sprintf(`{"indicators":[{"%s":[{}]}]}`, inner)
 			}
-			if path == "/api/v1/subjects" || path == "/api/v1/tables" {
+			if path == "/api/v2/subjects" || path == "/api/v2/tables" {
 				body = "[" + body + "]"
 			}
 			if path == "/data/v1/save" {
@@ -145,7 +115,7 @@ func TestDocumentedFieldsAreUsed(t *testing.T) {
 				if strings.Contains(r.body, "unknown query parameter") {
 					t.Errorf("%s: %s: %s", request, name, r.body)
 				}
-			case !strings.Contains(r.body, `field \"`+field+`\"`) || strings.Contains(r.body, "not known here") || r.header.Get("Kamaitachi-Ignored") != "":
+			case !regexp.MustCompile(`field \\"`+field+`(\[0\])?\\"`).MatchString(r.body) || strings.Contains(r.body, "not known here") || r.header.Get("Kamaitachi-Ignored") != "":
 				t.Errorf("%s: a wrong %s is answered %s, ignored: %s", request, name, r.body, r.header.Get("Kamaitachi-Ignored"))
 			}
 		}
@@ -155,9 +125,7 @@ func TestDocumentedFieldsAreUsed(t *testing.T) {
 			!legacyRead && parameters && !strings.Contains(r.body, "unknown query parameter") {
 			t.Errorf("%s: a parameter that is not documented is answered %s", request, r.body)
 		}
-		strict := strings.HasSuffix(path, "/delete") || strings.HasSuffix(path, "/tables") || strings.HasSuffix(path, "/rename") ||
-			slices.Contains([]string{"/api/v1/imports/undo", "/api/v1/screen", "/api/v1/explain", "/api/v1/groups", "/api/v1/backtest"}, path)
-		if r := sent("mood"); method == "POST" && path != pathSample && r.header.Get("Kamaitachi-Ignored") != "mood" && !(strict && strings.Contains(r.body, "not known here")) {
+		if r := sent("mood"); method == "POST" && path != pathSample && r.header.Get("Kamaitachi-Ignored") != "mood" && !(to.mode.V2 && strings.Contains(r.body, "not known here")) {
 			t.Errorf("%s: a field that is not documented is answered %s, ignored: %q", request, r.body, r.header.Get("Kamaitachi-Ignored"))
 		}
 	}

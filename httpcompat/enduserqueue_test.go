@@ -97,7 +97,7 @@ func TestEndUsersQueueOnEveryRouteUntilTheyLeave(t *testing.T) {
 func testEndUserQueue(t *testing.T) {
 	q := startQueueServer(t, 1000)
 	var leaving []*rawClient
-	for _, r := range routesV2 {
+	for _, r := range apiRoutes {
 		if r.endUsers != nil {
 			leaving = append(leaving, q.send("ann", r.method+" "+strings.Replace(r.path, nameParameter, "movers", 1)))
 		}

@@ -15,12 +15,6 @@ import (
 // End users have endpoints of their own, which pass on only what package enduser allows. access
 // denies them every other call of the backend.
 
-// withEndUsers returns a route that end users may use too.
-func withEndUsers(r route, handle endpointFunc) route {
-	r.endUsers = handle
-	return r
-}
-
 // endUserBackend returns the backend for requests that package enduser has allowed.
 func endUserBackend(r *request) operation.Handler {
 	user := r.backend.endUser

@@ -56,7 +56,7 @@ func checkRoutesOfEndUser(t *testing.T, history ...string) {
 	if history != nil {
 		allowed = append(allowed, "POST /api/v2/history")
 	}
-	for _, r := range slices.Concat(routes, routesV2) {
+	for _, r := range routes {
 		path := strings.NewReplacer(subjectParameter, "33:1", nameParameter, "movers").Replace(r.path)
 		body, denial := aRanking, "does not allow "+r.method
 		if path == "/api/v2/history" {

@@ -16,7 +16,6 @@ const (
 	dataA                      // {"status_code":0,"status_msg":"success","data":...}
 	selectionA                 // dataA, in which every client error is -1
 	statusA                    // dataA without data
-	screenA                    // dataA with counts beside data, which the endpoint appends too
 	dataB                      // {"code":200,"message":"success","data":...}
 	dataV2                     // {"data":...}; errors by RFC 9457
 	fieldsV2                   // dataV2, whose fields the endpoint appends
@@ -28,7 +27,6 @@ var opening = [...]string{
 	dataA:      `{"status_code":0,"status_msg":"success","data":`,
 	selectionA: `{"status_code":0,"status_msg":"success","data":`,
 	statusA:    `{"status_code":0,"status_msg":"success"`,
-	screenA:    `{"status_code":0,"status_msg":"success",`,
 	dataB:      `{"code":200,"message":"success","data":`,
 	dataV2:     `{"data":`,
 	fieldsV2:   `{`,
@@ -38,12 +36,12 @@ var opening = [...]string{
 const closing = "}"
 
 // isA reports whether the envelope is a form of A.
-func (e envelope) isA() bool { return e == dataA || e == selectionA || e == statusA || e == screenA }
+func (e envelope) isA() bool { return e == dataA || e == selectionA || e == statusA }
 
 func (e envelope) isV2() bool { return e >= dataV2 }
 
 // ofLimits returns the envelope of a rejection by a rate limit or a circuit breaker, which is the
-// same on all older routes.
+// same on all routes outside /api/v2.
 func (e envelope) ofLimits() envelope {
 	if e.isV2() {
 		return e

@@ -9,36 +9,17 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// appendWatchEvent appends the fields of an event of a watch that follow its index, each after a
-// comma. Rows have the form of those of a screen.
-func appendWatchEvent(d *watch.Diff, dst []byte) []byte {
-	if d.Kind == protocol.WatchHeartbeat {
-		return dst
-	}
-	if dst = appendCounts(dst, d.Counts); d.Kind == protocol.WatchPage {
-		dst = render.AppendArray(append(dst, `,"columns":`...), d.Columns, func(dst []byte, c *protocol.ScreenValues) []byte {
-			return render.AppendText(dst, c.Name)
-		})
-		return render.AppendArray(append(dst, `,"data":`...), d.Rows, func(dst []byte, r **watch.Row) []byte { return appendWatchRow(dst, d, *r) })
-	}
-	return render.AppendArray(append(dst, `,"changes":`...), d.Changes, func(dst []byte, c *reorder.Change) []byte {
-		dst = render.AppendField(dst, `{"subject":`, d.Row(*c).Subject().Subject)
-		for _, flag := range [...]struct {
-			set  bool
-			text string
-		}{{c.From < 0, `,"entered":true`}, {c.To < 0, `,"left":true`}, {c.Moved, `,"moved":true`}, {c.Changed, `,"changed":true`}} {
-			if flag.set {
-				dst = append(dst, flag.text...)
-			}
-		}
-		if dst = appendPositions(append(dst, ','), c); c.Sent() {
-			dst = appendWatchRow(append(dst, `,"row":`...), d, d.Row(*c))
-		}
-		return append(dst, '}')
+// appendWatchPage appends the fields of a page that follow its index, each after a comma. Rows have
+// the form of those of a screen.
+func appendWatchPage(d *watch.Diff, dst []byte) []byte {
+	dst = appendCounts(dst, d.Counts)
+	dst = render.AppendArray(append(dst, `,"columns":`...), d.Columns, func(dst []byte, c *protocol.ScreenValues) []byte {
+		return render.AppendText(dst, c.Name)
 	})
+	return render.AppendArray(append(dst, `,"data":`...), d.Rows, func(dst []byte, r **watch.Row) []byte { return appendWatchRow(dst, d, *r) })
 }
 
-// appendWatchDelta is appendWatchEvent for a change, with only the values that differ from the old
+// appendWatchDelta is appendWatchPage for a change, with only the values that differ from the old
 // page. A row is whole if it has entered, or its attributes have changed.
 func appendWatchDelta(d *watch.Diff, dst []byte) []byte {
 	changed := make([]int, 0, len(d.Columns))

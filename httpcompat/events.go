@@ -12,23 +12,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-func digestText(u watch.Update) string { return strconv.FormatUint(u.Digest(), 16) }
-
 // begin returns the text of the stream with the start of an event, up to the index in its id.
 func (e *eventStream) begin(u watch.Update) []byte {
 	e.index = max(e.index, u.Index)
 	return strconv.AppendUint(append(append(append(e.text, "event: "...), u.Kind().String()...), "\nid: "...), e.index, 10)
 }
 
-// appendV1 appends an event. Its id has the index and the digest of the resulting page.
-func (e *eventStream) appendV1(u watch.Update) {
-	t := append(append(e.begin(u), '-'), digestText(u)...)
-	t = strconv.AppendUint(append(t, "\ndata: {\"applied_index\":"...), u.Index, 10)
-	e.text = e.endEvent(u.Append(t, watch.JSON, appendWatchEvent), u)
-}
-
-// appendV2 appends an event of one of several watches. The heartbeats of the first serve for all.
-func (e *eventStream) appendV2(w *streamWatch, u watch.Update) {
+// appendEvent appends an event of a watch. The heartbeats of the first watch serve for all.
+func (e *eventStream) appendEvent(w *streamWatch, u watch.Update) {
 	if u.Kind() == protocol.WatchHeartbeat {
 		if w == e.watches[0] {
 			e.text = append(e.begin(u), "\ndata: {}\n\n"...)
@@ -37,7 +28,7 @@ func (e *eventStream) appendV2(w *streamWatch, u watch.Update) {
 	}
 	t := render.AppendField(e.begin(u), "\ndata: {\"watch\":", w.id)
 	if t = render.AppendInteger(t, `,"applied_index":`, int64(u.Index)); u.Kind() == protocol.WatchPage {
-		t = u.Append(render.AppendInteger(t, `,"heartbeat_ms":`, e.heartbeat.Milliseconds()), watch.JSON, appendWatchEvent)
+		t = u.Append(render.AppendInteger(t, `,"heartbeat_ms":`, e.heartbeat.Milliseconds()), watch.JSON, appendWatchPage)
 	} else {
 		t = u.Append(t, watch.Delta, appendWatchDelta)
 	}
@@ -83,7 +74,7 @@ func (e *eventStream) describe(err error) (status int, message string) {
 // fail reports the error of a watch that has been removed. The others go on, unless all should be
 // resumed elsewhere.
 func (e *eventStream) fail(w *streamWatch, err error) {
-	if !e.v2 || resumable(err) {
+	if resumable(err) {
 		e.end(err)
 		return
 	}
@@ -92,17 +83,10 @@ func (e *eventStream) fail(w *streamWatch, err error) {
 	e.text, e.over = append(render.AppendProblem(t, status, message), "}\n\n"...), len(e.watches) == 0
 }
 
-// end appends the last event, which says why the stream ends and whether to reconnect.
+// end appends the last event, which says why the stream ends.
 func (e *eventStream) end(err error) {
 	status, message := e.describe(err)
-	t := append(e.text, "event: end\n"...)
-	if e.over = true; e.v2 {
-		e.text = append(render.AppendProblem(append(t, "data: {"...), status, message), "}\n\n"...)
-		return
-	}
-	if !resumable(err) {
-		t = append(t, "id: "+endedID+"\n"...)
-	}
-	t = render.AppendField(render.AppendInteger(t, `data: {"status_code":`, int64(status)), `,"status_msg":`, message)
-	e.text = append(strconv.AppendBool(append(t, `,"retry":`...), resumable(err)), "}\n\n"...)
+	t := append(e.text, "event: end\ndata: {"...)
+	e.text = append(render.AppendProblem(t, status, message), "}\n\n"...)
+	e.over = true
 }

@@ -6,13 +6,14 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"strings"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/valyala/fasthttp"
 
+	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
@@ -40,7 +41,6 @@ type eventStream struct {
 	turn      int
 	ready     chan struct{} // one of them may have an event
 	probing   atomic.Bool   // an emptyComment is due
-	v2        bool
 	heartbeat time.Duration
 	index     uint64  // the highest of all events
 	text      []byte  // the current piece
@@ -72,7 +72,7 @@ func (s *streamWatch) close() {
 
 func newEventStream(r *request) *eventStream {
 	return &eventStream{env: r.env, user: r.backend.user, endUser: r.backend.endUser,
-		text: []byte(retryField), v2: r.route.mode.V2, ready: make(chan struct{}, 1)}
+		text: []byte(retryField), ready: make(chan struct{}, 1)}
 }
 
 // response returns a stream that begins with the events so far.
@@ -87,16 +87,16 @@ func (e *eventStream) response(r *request) response {
 }
 
 // resume opens the watches, which come from access.newWatch. lastID is the id of the last event
-// that the client has, or "". resume returns the index in that id.
-func (e *eventStream) resume(r *request, minIndex uint64, lastID string) (resumed uint64, err error) {
+// that the client has, or "".
+func (e *eventStream) resume(r *request, minIndex uint64, lastID string) (err error) {
 	defer func() {
 		if err != nil {
 			_ = e.Close() // returns nil
 		}
 	}()
-	index, _, _ := strings.Cut(lastID, "-")
-	if resumed, err = parseIndex(fasthttp.HeaderLastEventID, index); err != nil {
-		return 0, err
+	resumed, err := strconv.ParseUint(cmp.Or(lastID, "0"), 10, 64)
+	if err != nil {
+		return decode.FieldError(fasthttp.HeaderLastEventID, "%.40q is not an applied index", lastID)
 	}
 	limit := cmp.Or(e.env.options.QueryTimeout, watchOpenTimeout)
 	ctx, cancel := context.WithTimeout(e.env.streams, limit)
@@ -109,13 +109,13 @@ func (e *eventStream) resume(r *request, minIndex uint64, lastID string) (resume
 	defer opening.End()
 	switch err = opening.Cause(e.open(opening.Context, r.backend.privileged(), minIndex, resumed)); {
 	case err == nil:
-		return resumed, nil
+		return nil
 	case errors.Is(err, context.DeadlineExceeded):
 		err = protocol.Errorf(protocol.CodeDeadline, "no page within %v: %v", limit, err)
 	case e.env.streams.Err() != nil:
 		err = watch.ErrClosed
 	}
-	return 0, e.redact(err)
+	return e.redact(err)
 }
 
 // open waits for the first page of each watch. It fails if all watches do, or if one should be
@@ -228,11 +228,8 @@ func (e *eventStream) collect() bool {
 			}
 			e.fail(w, err)
 			continue
-		case u.Event == nil:
-		case e.v2:
-			e.appendV2(w, u)
-		default:
-			e.appendV1(u)
+		case u.Event != nil:
+			e.appendEvent(w, u)
 		}
 		e.turn++
 	}

@@ -116,11 +116,7 @@ func (e *exchange) findEndpoint() *endpoint {
 	case site == nil && isConsolePage(&e.request):
 		return e.h.console
 	case site == nil:
-		wrap, prefix := sites.envelopeOf(path), "/"
-		if wrap.isV2() {
-			prefix = v2Prefix
-		}
-		e.writer.writeError(wrap, fasthttp.StatusNotFound, fmt.Sprintf("path %.200q not found; %sopenapi.json lists the available paths", path, prefix))
+		e.writer.writeError(sites.envelopeOf(path), fasthttp.StatusNotFound, sites.notFound(path))
 		return nil
 	}
 	e.request.parameter = parameter
@@ -318,7 +314,6 @@ func (e *exchange) settle(err error) progress {
 	if w.stream != nil && e.endpoint.download && needsLength(r.http, &e.h.options) {
 		if err := w.stream.buffer(r.Gone); err != nil {
 			e.fail(err)
-			w.setStatus(w.code) // also in an envelope whose errors have the status 200
 		}
 	}
 	e.tellBreaker(e.judge())

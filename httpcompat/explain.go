@@ -6,7 +6,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// serveExplain is POST /api/v1/explain.
+// serveExplain is POST /api/v2/explain.
 func serveExplain(r *request) (response, error) {
 	var q protocol.Explain
 	if err := r.decoder.Explain(r.body(), &q); err != nil {

@@ -19,12 +19,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-const exportPath = "/api/v1/export"
-
 // exportPause is the time between two attempts to get a worker for the next page.
 const exportPause = 20 * time.Millisecond
 
-// serveExport is GET /api/v1/export: the reports of a table as a stream.
+// serveExport is GET /api/v2/export: the reports of a table as a stream.
 func serveExport(r *request) (response, error) {
 	var bounds decode.Bounds
 	o, err := exportOptions(r.args(), r.route.mode, &bounds)
@@ -80,7 +78,7 @@ func exportOptions(args *fasthttp.Args, mode decode.Mode, bounds *decode.Bounds)
 	}
 	o = export.Options{IDs: list("ids"), Subjects: list("subjects"), Topic: string(args.Peek("topic")), ReportTypes: list("report_type"),
 		As: cmp.Or(string(args.Peek("table")), "1")}
-	if mode.V2 && args.Has("subjects") && len(o.Subjects) == 0 {
+	if args.Has("subjects") && len(o.Subjects) == 0 {
 		return o, decode.FieldError("subjects", "the list is empty, and so selects no subject")
 	}
 	var known decode.Bound
@@ -89,11 +87,10 @@ func exportOptions(args *fasthttp.Args, mode decode.Mode, bounds *decode.Bounds)
 		into  *protocol.Instant
 		of    func(times.Span) int64
 		bound *decode.Bound
-		unix  *bool
 	}{
-		{"from", &o.Range.From, times.Span.Lower, &bounds.From, &bounds.Unix.From},
-		{"to", &o.Range.To, times.Span.Upper, &bounds.To, &bounds.Unix.To},
-		{"known_at", &o.KnownAt, times.Span.Upper, &known, new(bool)},
+		{"from", &o.Range.From, times.Span.Lower, &bounds.From},
+		{"to", &o.Range.To, times.Span.Upper, &bounds.To},
+		{"known_at", &o.KnownAt, times.Span.Upper, &known},
 	} {
 		if text := string(args.Peek(at.name)); text != "" {
 			span, err := times.Parse(text)
@@ -101,7 +98,6 @@ func exportOptions(args *fasthttp.Args, mode decode.Mode, bounds *decode.Bounds)
 				return o, decode.FieldError(at.name, "%.40q: %v", text, err)
 			}
 			*at.into, *at.bound = protocol.At(at.of(span)), mode.BoundOf(text, span.Date())
-			*at.unix = mode.IsUnix(text)
 		}
 	}
 	o.KnownAt = mode.Reaching(o.KnownAt, known.Value.Offset)

@@ -38,11 +38,11 @@ func TestExportFiltersWhatItStreams(t *testing.T) {
 			`{"subject":"33:00000009","report_date":"2023-12-31","report_type":"0408","period":"596001","year":2023,"name":"Ninth \"Co\"","status":"213001",` +
 				`"listing_date":"2009-10-30","category":"stock","topics":["stock_a_listing_pool"],"tag.concept":["internet finance"],"operating_income":350000000}` + "\n"},
 		{"?table=macro", header + "gdp\n"},
-		{"?table=nothing", `{"status_code":404,"status_msg":"unknown table \"nothing\"","data":null}`},
-		{"?ids=nothing", `{"status_code":400,"status_msg":"table finance has no indicator \"nothing\"","data":null}`},
-		{"?subjects=nobody", `{"status_code":404,"status_msg":"there is no subject \"nobody\"","data":null}`},
-		{"?topic=nothing", `"status_code":404`},
-		{"?from=2024&to=2023", `"status_code":400`},
+		{"?table=nothing", `"status":404,"detail":"unknown table \"nothing\""}`},
+		{"?ids=nothing", `"status":400,"detail":"table finance has no indicator \"nothing\""}`},
+		{"?subjects=nobody", `"status":404,"detail":"there is no subject \"nobody\""}`},
+		{"?topic=nothing", `"status":404`},
+		{"?from=2024&to=2023", `"status":400`},
 		{"?from=yesterday", `field \"from\"`},
 		{"?superseded=perhaps", `field \"superseded\"`},
 		{"?format=xlsx", `field \"format\"`},
@@ -53,7 +53,7 @@ func TestExportFiltersWhatItStreams(t *testing.T) {
 			if diff := cmp.Diff(c.want, r.body); diff != "" {
 				t.Errorf("%s: %s", c.query, diff)
 			}
-		} else if !strings.Contains(r.body, c.want) || r.header.Get("Content-Type") != jsonType {
+		} else if !strings.Contains(r.body, c.want) || r.header.Get("Content-Type") != "application/problem+json" {
 			t.Errorf("%s: %s %s, want %s", c.query, r.header.Get("Content-Type"), r.body, c.want)
 		}
 	}
@@ -65,7 +65,7 @@ func TestExportFiltersWhatItStreams(t *testing.T) {
 // A user with rights to some tables exports those alone.
 func TestExportAsksForTheRightsOfItsTable(t *testing.T) {
 	url, tokens := guardedServer(t, newModelBackend().load(t), io.Discard)
-	for query, want := range map[string]string{"": `"status_code":403`, "?table=macro": `"status_code":403`, "?table=ops": `unknown table`} {
+	for query, want := range map[string]string{"": `"status":403`, "?table=macro": `"status":403`, "?table=ops": `unknown table`} {
 		if r := ask(t, "GET", url+exportPath+query, "", "Authorization: Bearer "+tokens["narrow"]); !strings.Contains(r.body, want) {
 			t.Errorf("%q by a user with rights to ops: %s", query, r.body)
 		}

@@ -49,7 +49,7 @@ func (e *exchange) fail(err error) {
 	if known, ok := errors.AsType[*protocol.Error](err); ok {
 		code, message = statusOf(known.Code), protocol.AsError(err).Error()
 		e.excused = known.Code == protocol.CodeOverloaded || known.Code == protocol.CodeDeadline || known.Detail == protocol.ShardUnavailable
-		if known.Code == protocol.CodeUnsupported && (wrap.isV2() || e.request.hasCursor()) {
+		if known.Code == protocol.CodeUnsupported && wrap.isV2() {
 			code, e.excused = fasthttp.StatusNotImplemented, true
 		}
 	} else {

@@ -8,13 +8,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// FeedsBackend is a backend that lists feeds. With any other, GET /api/v1/feeds fails as
+// FeedsBackend is a backend that lists feeds. With any other, GET /api/v2/feeds fails as
 // unsupported.
 type FeedsBackend interface {
 	Feeds(ctx context.Context, l *protocol.FeedList) error
 }
 
-// serveFeeds is GET /api/v1/feeds.
+// serveFeeds is GET /api/v2/feeds.
 func serveFeeds(r *request) (response, error) {
 	var list protocol.FeedList
 	res, err := r.fetch(protocol.OpFeeds, protocol.Empty{}, &list)

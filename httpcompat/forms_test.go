@@ -68,7 +68,7 @@ func TestArrowDescribesIndicators(t *testing.T) {
 	for name, way := range ways {
 		url := startOn(t, way, newModelBackend().load(t), quiet())
 		for path, body := range map[string]string{
-			pathSnapshot: `{"ids":"eps,1002","subjects":"33:00000009"}`, "/api/v1/screen": `{"columns":["eps","parent_holder_net_profit"],"table":"finance"}`,
+			pathSnapshot: `{"ids":"eps,1002","subjects":"33:00000009"}`, "/api/v2/screen": `{"columns":["eps","parent_holder_net_profit"],"table":"finance"}`,
 			"/data/v1/search": `{"tableId":"1"}`,
 		} {
 			r := sendAs(t, "POST", url+path, body, "application/vnd.apache.arrow.stream")
@@ -98,12 +98,11 @@ func TestAnswersWithDataHaveEveryForm(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o := quiet()
 			url := startOn(t, way, newModelBackend().load(t), o)
-			for i := range routes {
-				r := &routes[i]
+			for _, r := range routePerOperation() {
 				if !r.showsData() || withoutRows[r.operation] {
 					continue
 				}
-				target, body := url+strings.Replace(r.path, subjectParameter, "33:00000009", 1), goodBodies[r.operation]
+				target, body := url+r.examplePath(), goodBodies[r.operation]
 				if r.operation == "values" {
 					target += "?of=topic"
 				}
@@ -155,7 +154,7 @@ func TestAnswersAsCSV(t *testing.T) {
 			`subject,report_date,report_type,declare_date,period,year,operating_income,parent_holder_net_profit,eps
 us:GOOG/GOOGL,2023-12-31,0408,,596001,2023,,5,
 `},
-		{"/api/v1/screen", `{"columns":["eps",{"as":"=big","of":"eps > 0"},"report_date"],"where":"eps is not missing"}`,
+		{"/api/v2/screen", `{"columns":["eps",{"as":"=big","of":"eps > 0"},"report_date"],"where":"eps is not missing"}`,
 			`subject,name,status,listing_date,category,eps,'=big,report_date
 `},
 	} {

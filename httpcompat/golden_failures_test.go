@@ -58,6 +58,7 @@ var goodBodies = map[string]string{
 	"explain":         `{"where":"operating_income > 0","subject":"33:00000009"}`,
 	"groups":          `{"where":"operating_income > 0","by":"category","columns":[{"as":"n","of":"count()"}]}`,
 	"backtest":        `{"at":["2023","2024"],"known_at":"at","price":"operating_income"}`,
+	"watch":           `{"watches":[{"id":"w","screen":{}}]}`,
 	"search":          `{}`,
 	"put_subjects":    `[{"subject":"33:300033"}]`,
 	"put_tables":      `[{"name":"finance"}]`,
@@ -66,11 +67,28 @@ var goodBodies = map[string]string{
 	"remove":          `{"what":"reports","table":1,"subjects":"33:00000009"}`,
 }
 
+// examplePath returns the path with a value for its parameter.
+func (r *route) examplePath() string {
+	return strings.NewReplacer(subjectParameter, "33:00000009", nameParameter, "movers").Replace(r.path)
+}
+
+// routePerOperation returns one route of each operation, for which goodBodies has the body: the
+// legacy route if there is one.
+func routePerOperation() (list []*route) {
+	seen := map[string]bool{}
+	for _, r := range slices.Concat(legacyRoutes, processRoutes, apiRoutes) {
+		if !seen[r.operation] {
+			list = append(list, &r)
+		}
+		seen[r.operation] = true
+	}
+	return list
+}
+
 // TestGoldenFailures sends to each path, after a request that succeeds, one for each failure. All
 // answers of a path are in testdata/failures/OPERATION.txt.
 func TestGoldenFailures(t *testing.T) {
-	for i := range routes {
-		r := &routes[i]
+	for _, r := range routePerOperation() {
 		t.Run(r.operation, func(t *testing.T) {
 			var got bytes.Buffer
 			succeeds := failure{name: "success"}
@@ -107,7 +125,7 @@ func (f *failure) fits(r *route) bool {
 	case f.body != "":
 		return reads
 	case f.table != "":
-		return r.group == groupRows || reads && !slices.Contains([]string{"put_subjects", "rename", "remove", "undo_import"}, r.operation)
+		return r.group == groupRows || reads && !slices.Contains([]string{"put_subjects", "rename", "remove", "undo_import", "watch"}, r.operation)
 	case f.rate:
 		return r.group != unlimited
 	}
@@ -133,16 +151,13 @@ func (f *failure) send(t *testing.T, r *route) reply {
 		f.with(b)
 	}
 	_, url := start(t, b, o)
-	method, path, body := r.method, strings.Replace(r.path, subjectParameter, "33:00000009", 1), goodBodies[r.operation]
+	method, path, body := r.method, r.examplePath(), goodBodies[r.operation]
 	name := map[string]string{"save": "id", "get": "tableId", "delete": "tableId"}[r.operation]
 	if name != "" && f.table == "" {
 		path += "?" + name + "=1"
 	}
 	if r.operation == "values" {
 		path += "?of=topic"
-	}
-	if r.operation == "watch" {
-		path += "?screen=%7B%7D"
 	}
 	if f.table != "" {
 		if name != "" {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -47,6 +48,7 @@ const (
 	pathSnapshot       = "/kamaitachi/api/data/v1/snapshot"
 	pathPeriod         = "/kamaitachi/api/data/v1/period"
 	pathRecent         = "/api/v1/snapshot/recent"
+	exportPath         = "/api/v2/export"
 	pathSelectSnapshot = "/kamaitachi/api/selection/v1/snapshot"
 	pathSelectPeriod   = "/kamaitachi/api/selection/v1/period"
 )
@@ -159,10 +161,10 @@ func (r *reply) settled() string {
 	return sinceStart.ReplaceAllString(body, `"state_changed_at":"NOW"`)
 }
 
-// checkDescribed compares an answer with openapi.json.
+// checkDescribed compares an answer with its description in OpenAPI.
 func (g *goldenCase) checkDescribed(t *testing.T, r reply) {
 	t.Helper()
-	d := readDescription(t)
+	d := descriptionOf(t, g.path)
 	path, _, _ := strings.Cut(g.path, "?")
 	path = strings.TrimSuffix(path, "/")
 	for _, open := range []string{"/data/v1/get/", "/data/v1/delete/"} {
@@ -171,7 +173,8 @@ func (g *goldenCase) checkDescribed(t *testing.T, r reply) {
 		}
 	}
 	o, ok := d.Paths[path][strings.ToLower(g.method)]
-	if !ok || r.header.Get("Content-Type") != jsonType || o.OperationID == "openapi" || g.method == "HEAD" {
+	media := r.header.Get("Content-Type")
+	if !ok || media != jsonType && media != render.ProblemType || o.OperationID == "openapi" || g.method == "HEAD" {
 		return
 	}
 	var answer any
@@ -179,12 +182,14 @@ func (g *goldenCase) checkDescribed(t *testing.T, r reply) {
 		t.Fatalf("%s: %v", r.body, err)
 	}
 	described, ok := o.Responses[fmt.Sprint(r.status)]
-	if !ok {
+	if media == render.ProblemType {
+		described = o.Responses["default"]
+	} else if !ok {
 		described.Content = map[string]struct{ Schema *schema }{jsonType: {&schema{OneOf: []*schema{
 			{Ref: "#/components/schemas/ErrorA"}, {Ref: "#/components/schemas/ErrorB"}}}}}
 	}
-	if why := d.fits(answer, described.Content[jsonType].Schema, "answer of "+o.OperationID); why != "" {
-		t.Errorf("openapi.json describes it otherwise: %s", why)
+	if why := d.fits(answer, described.Content[media].Schema, "answer of "+o.OperationID); why != "" {
+		t.Errorf("OpenAPI describes it otherwise: %s", why)
 	}
 }
 

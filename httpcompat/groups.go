@@ -7,7 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// serveGroups is POST /api/v1/groups.
+// serveGroups is POST /api/v2/groups.
 func serveGroups(r *request) (response, error) {
 	var q protocol.Groups
 	if err := r.decoder.Groups(r.body(), &q); err != nil {

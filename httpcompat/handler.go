@@ -57,12 +57,12 @@ type environment struct {
 	usersChanged notifier.Notifier // of Options.Guard
 
 	// For monitoring.
-	endpoints []*endpoint
-	nowhere   metric.Timings // of requests for unknown paths and methods
-	breakers  operationBreakers
-	draining  atomic.Bool
-	staleness func(now time.Time) protocol.Staleness // of the backend
-	delays    func() *delays.Board                   // likewise
+	operations []*endpoint    // It has the first endpoint of each operation, for its timings.
+	nowhere    metric.Timings // of requests for unknown paths and methods
+	breakers   operationBreakers
+	draining   atomic.Bool
+	staleness  func(now time.Time) protocol.Staleness // of the backend
+	delays     func() *delays.Board                   // likewise
 }
 
 // NewHandler returns a handler for a backend.
@@ -85,15 +85,29 @@ func NewHandler(b Backend, o Options) (*Handler, error) {
 	}
 	h.tasks.New = func() any { return newTask(h) }
 	h.accessLog.Store(o.AccessLog)
+	h.sites = newSiteMap(h.newEndpoints(), o.Prefix)
+	h.console = &endpoint{route: &consoleRoute, timings: &metric.Timings{}}
+	h.operations = append(h.operations, h.console)
+	return h, nil
+}
+
+// newEndpoints returns an endpoint for each route, and fills h.operations.
+func (h *Handler) newEndpoints() []*endpoint {
+	endpoints := make([]*endpoint, len(routes))
+	first := map[string]*endpoint{}
 	for i := range routes {
 		r := &routes[i]
-		h.endpoints = append(h.endpoints, &endpoint{route: r, limiter: h.limiters[r.group], breaker: h.breakers.of(r),
-			timings: &metric.Timings{}, kind: byte(i)})
+		e := &endpoint{route: r, limiter: h.limiters[r.group], kind: byte(i)}
+		if shared := first[r.operation]; shared != nil {
+			e.breaker, e.timings = shared.breaker, shared.timings
+		} else {
+			e.breaker, e.timings = h.breakers.of(r), &metric.Timings{}
+			first[r.operation] = e
+			h.operations = append(h.operations, e)
+		}
+		endpoints[i] = e
 	}
-	h.sites = newSiteMap(withV2(h.endpoints), o.Prefix)
-	h.console = &endpoint{route: &consoleRoute, timings: &metric.Timings{}}
-	h.endpoints = append(h.endpoints, h.console) // for its timings
-	return h, nil
+	return endpoints
 }
 
 // Serve answers one request. It never panics.

@@ -3,6 +3,7 @@ package httpcompat
 import (
 	"bufio"
 	"crypto/tls"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -38,7 +39,8 @@ func withQuietStream(t *testing.T, test func(*testing.T, *liveBackend, net.Conn,
 			if err := c.SetDeadline(time.Now().Add(time.Minute)); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := io.WriteString(c, "GET "+watchAll+" HTTP/"+kind.version+"\r\nHost: localhost\r\n\r\n"); err != nil {
+			const request = "POST /api/v2/watch HTTP/%s\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s"
+			if _, err := fmt.Fprintf(c, request, kind.version, len(watchAll), watchAll); err != nil {
 				t.Fatal(err)
 			}
 			response, err := http.ReadResponse(bufio.NewReader(c), nil) //nolint:bodyclose // closing the connection ends the body

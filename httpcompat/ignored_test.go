@@ -22,7 +22,7 @@ func TestIgnoredFieldsSuggestNames(t *testing.T) {
 			t.Errorf("%s %s: ignored %q, meant %q; want %q, %q (%s)", c.path, c.body, ignored, meant, c.ignored, c.meant, r.body)
 		}
 	}
-	if r := send(t, "POST", url+"/api/v1/delete", `{"what":"reports","tabel":"1"}`); !strings.Contains(r.body, `did you mean \"table\"?`) {
+	if r := send(t, "POST", url+"/api/v2/delete", `{"what":"reports","tabel":"1"}`); !strings.Contains(r.body, `did you mean \"table\"?`) {
 		t.Errorf("a field of a delete that is not known: %s", r.body)
 	}
 	for _, path := range []string{"/kamaitachi/api/data/v1/snapshot", "/kamaitachi/api/data/v1/period", "/kamaitachi/api/selection/v1/period",

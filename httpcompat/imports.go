@@ -6,7 +6,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// serveImports is GET /api/v1/imports.
+// serveImports is GET /api/v2/imports.
 func serveImports(r *request) (response, error) {
 	var list protocol.ImportList
 	res, err := r.fetch(protocol.OpImports, protocol.Empty{}, &list)
@@ -14,7 +14,7 @@ func serveImports(r *request) (response, error) {
 	return res, err
 }
 
-// serveUndoImport is POST /api/v1/imports/undo.
+// serveUndoImport is POST /api/v2/imports/undo.
 func serveUndoImport(r *request) (response, error) {
 	w, err := r.decoder.Undo(r.body())
 	if err != nil {

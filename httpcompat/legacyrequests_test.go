@@ -47,7 +47,7 @@ func TestIgnoredParametersAreListedWithIgnoredFields(t *testing.T) {
 
 func TestAnUnknownFieldIsNotBlamedOnTheDefaultIndicators(t *testing.T) {
 	_, url := start(t, newModelBackend().load(t), quiet())
-	send(t, "POST", url+"/api/v1/tables", `[{"name":"finance","indicators":[{"id":"parent_holder_net_profit"}]}]`)
+	send(t, "POST", url+"/api/v2/tables", `[{"name":"finance","indicators":[{"id":"parent_holder_net_profit"}]}]`)
 	r := send(t, "POST", url+"/kamaitachi/api/data/v1/snapshot", `{"subjects":"33:00000009","field":"stock_code"}`)
 	if !strings.Contains(r.body, "stock_code") || strings.Contains(r.body, "at least one indicator") {
 		t.Error(r.body)

@@ -19,10 +19,10 @@ func TestQueriesAreLimitedOnlyByTheirOwnRate(t *testing.T) {
 			}
 		}
 		for _, name := range []string{"screen", "groups", "explain"} {
-			check("POST", "/api/v1/"+name, goodBodies[name], c.queries)
+			check("POST", "/api/v2/"+name, goodBodies[name], c.queries)
 		}
 		for _, path := range []string{"subjects", "values?of=topic", "export"} {
-			check("GET", "/api/v1/"+path, "", c.queries)
+			check("GET", "/api/v2/"+path, "", c.queries)
 		}
 		check("GET", "/health", "", c.health)
 	}

@@ -55,8 +55,8 @@ func askLongAndShort(t *testing.T, way func(*modelBackend) Backend) {
 			}
 		}
 	}
-	for _, e := range s.handler.endpoints {
-		if room := int(e.long.Load()); e.op == protocol.OpRecent && strings.HasPrefix(e.path, "/api/v1/") && room < len(want[long]) {
+	for _, e := range s.handler.sites.fixed[pathRecent].endpoints {
+		if room := int(e.long.Load()); room < len(want[long]) {
 			t.Errorf("%s makes room for %d bytes after an answer of %d", e.path, room, len(want[long]))
 		}
 	}

@@ -34,7 +34,7 @@ func serveMetrics(r *request) (response, error) {
 		return response{}, err
 	}
 	timed := r.env.nowhere.Timed(s.Timed, "http", "none")
-	for _, at := range r.env.endpoints {
+	for _, at := range r.env.operations {
 		timed = at.timings.Timed(timed, "http", at.operation)
 	}
 	var loaded []metric.Certificate
@@ -70,7 +70,7 @@ func serveStats(r *request) (response, error) {
 	return response{text: append(text, '}')}, nil
 }
 
-// serveCluster is GET /api/v1/cluster.
+// serveCluster is GET /api/v2/cluster.
 func serveCluster(r *request) (response, error) {
 	ctx, cancel := r.readContext()
 	defer cancel()
@@ -86,7 +86,7 @@ func serveCluster(r *request) (response, error) {
 	return response{text: append(text, '}')}, nil
 }
 
-// serveRequests is GET /api/v1/requests.
+// serveRequests is GET /api/v2/requests.
 func serveRequests(r *request) (response, error) {
 	ctx, cancel := r.readContext()
 	defer cancel()

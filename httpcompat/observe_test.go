@@ -19,7 +19,7 @@ func TestRequestsAreLoggedWithWhatTheyAskAndWhoAsked(t *testing.T) {
 		{"POST", pathSnapshot, `{"subject_keys":["33:00000001"],"ids":["operating_income"],"limit":3}`, "read",
 			`operation=SNAPSHOT query="ids=operating_income with=1 limit=3 subjects=33:00000001" user=read client=127.0.0.1`},
 		{"POST", pathSnapshot, `{"ids":7}`, "read", `query="{\"ids\":7}" user=read`},
-		{"GET", "/api/v1/subjects?topic=none", "", "read", `operation=SUBJECTS query="topic=none" user=read`},
+		{"GET", "/api/v2/subjects?topic=none", "", "read", `operation=SUBJECTS query="topic=none" user=read`},
 		{"POST", "/data/v1/save?id=1", `{"id":"33:1","data":{"1672502400":[47114711]}}`, "write", `operation=PUT query="table=1 reports={subject=33:1 `},
 		{"POST", "/data/v1/save?id=1", `{"id":"33:1","data":{"1672502400":[47114711,"x"]}}`, "write", `operation=PUT query="id=1" user=write`},
 		{"POST", pathSnapshot, `{}`, "", ""}, // a stranger cannot fill the log

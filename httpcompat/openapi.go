@@ -5,12 +5,12 @@ import (
 	_ "embed"
 )
 
-// description is the answer of /openapi.json.
+// description describes legacyRoutes and processRoutes.
 //
 //go:embed openapi.json
 var description []byte
 
-// descriptionV2 is generated: go test -run OpenAPIV2 -update.
+// descriptionV2 describes apiRoutes.
 //
 //go:embed openapi-v2.json
 var descriptionV2 []byte

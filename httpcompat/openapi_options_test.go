@@ -27,12 +27,12 @@ func TestOpenAPIHasTheScreenOptions(t *testing.T) {
 		names, lines = append(names, o.Name), append(lines, fmt.Sprintf(`%q: {%s, "description": %q}`, o.Name, typ, strings.ToUpper(help[:1])+help[1:]))
 	}
 	line := `"(` + strings.Join(names, "|") + `)": \{.*\}`
-	want := regexp.MustCompile(line+`(,\n +`+line+`)+`).ReplaceAllLiteral(description, []byte(strings.Join(lines, ",\n     ")))
+	want := regexp.MustCompile(line+`(,\n +`+line+`)+`).ReplaceAllLiteral(descriptionV2, []byte(strings.Join(lines, ",\n     ")))
 	if *update {
-		if err := os.WriteFile("openapi.json", want, 0o644); err != nil {
+		if err := os.WriteFile("openapi-v2.json", want, 0o644); err != nil {
 			t.Fatal(err)
 		}
-	} else if !bytes.Equal(description, want) {
-		t.Error("openapi.json is out of date: go test ./httpcompat -run ScreenOptions -update")
+	} else if !bytes.Equal(descriptionV2, want) {
+		t.Error("openapi-v2.json is out of date: go test ./httpcompat -run ScreenOptions -update")
 	}
 }

@@ -43,7 +43,7 @@ type Options struct {
 	// rankings show. It helps with backends that return the same *protocol.Subject repeatedly, as a
 	// node does. A subject takes about 400 bytes. Default 0 = none.
 	Memo int
-	// Sample is the data that POST /api/v1/sample loads. Default nil: the endpoint fails.
+	// Sample is the data that POST /api/v2/sample loads. Default nil: the endpoint fails.
 	Sample Sample
 
 	// Guard knows who may do what. Default nil: nobody is asked for credentials.

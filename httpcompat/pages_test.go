@@ -84,7 +84,7 @@ func TestWhoamiSaysWhatAUserMay(t *testing.T) {
 		"read":   `{"name":"read","roles":["read"],"tables":[]}`,
 		"narrow": `{"name":"narrow","roles":["read","write"],"tables":["ops"]}`,
 	} {
-		if got := ask(t, "GET", url+"/api/v1/whoami", "", "Authorization: Bearer "+tokens[user]); !strings.Contains(got.body, want) {
+		if got := ask(t, "GET", url+"/api/v2/whoami", "", "Authorization: Bearer "+tokens[user]); !strings.Contains(got.body, want) {
 			t.Errorf("%s is %s", user, got.body)
 		}
 	}

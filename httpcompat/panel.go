@@ -7,20 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/valyala/fasthttp"
-
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// panelRoute shares the formats, limits and metrics of exports.
-func panelRoute() route {
-	r := handledBy(derived("export", "panel"), fasthttp.MethodPost, servePanel)
-	r.parameters = []string{"format"}
-	return r
-}
 
 // servePanel is POST /api/v2/panel. Options.QueryTimeout does not apply: the cost limit bounds a
 // panel.

@@ -14,22 +14,9 @@ import (
 // (docs/internals/spec/semantics.md, rule 21).
 var tableParameters = []string{"tableId", "table", "id"}
 
-// queryParameters has the query parameters of each operation on the paths that refuse unknown ones.
-// TagPrefix stands for every name that begins with it. Other operations have none.
-var queryParameters = map[string][]string{
-	"save":     tableParameters,
-	"get":      tableParameters,
-	"delete":   tableParameters,
-	"sample":   {"dry_run"},
-	"values":   {"of", "topic", "after", "limit", "at"},
-	"watch":    append([]string{"min_index"}, watchQueries...),
-	"export":   {"table", "ids", "subjects", "topic", "from", "to", "known_at", "report_type", "superseded", "omit_inherited", "format"},
-	"subjects": {"q", "topic", "after", "limit", "at", "history", protocol.TagPrefix},
-}
-
 // strictPrefixes begin the paths on which an unknown query parameter is an error
 // (docs/internals/spec/semantics.md, rule 10).
-var strictPrefixes = []string{"/data/v1/", "/api/v1/", "/kamaitachi/", v2Prefix}
+var strictPrefixes = []string{"/data/v1/", v1Prefix, "/kamaitachi/", v2Prefix}
 
 // strict reports whether the route refuses query parameters that it does not know.
 func (r *route) strict() bool {

@@ -164,7 +164,7 @@ func TestParitySavesNameTheColumnsOfTablesWithoutAny(t *testing.T) {
 	if !strings.Contains(r.body, `"data":{"1672502400":[7,8],"1680220800":[1,2,3,4]}`) {
 		t.Error(r.body)
 	}
-	if r := send(t, "GET", url+"/api/v1/tables", ""); !strings.Contains(r.body, `{"id":"c3","code":""`) || strings.Contains(r.body, `"c4"`) {
+	if r := send(t, "GET", url+"/api/v2/tables", ""); !strings.Contains(r.body, `{"id":"c3","code":""`) || strings.Contains(r.body, `"c4"`) {
 		t.Error(r.body)
 	}
 	r = send(t, "POST", url+"/data/v1/save?id=2", `{"id":"33:300033","data":{"1672502400":[1,2,3]}}`)

@@ -9,35 +9,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// queryEndpoint is an endpoint that is asked by a query in a body.
-type queryEndpoint struct {
-	op       protocol.Op
-	name     string // in metrics and logs
-	group    group
-	envelope envelope
-	render   resultRenderer
-	renderV2 resultRenderer // nil = /api/v2 has the same data
-}
-
 // resultRenderer appends the JSON of a result.
 type resultRenderer func(dst []byte, r *protocol.Result, l *render.Labels) []byte
-
-// queryEndpoints has the endpoints of all operations whose query is in a body.
-var queryEndpoints = []queryEndpoint{
-	{protocol.OpSnapshot, "snapshot", groupSnapshot, dataA, render.AppendSnapshot, nil},
-	{protocol.OpPeriod, "period", groupPeriod, dataA, appendPeriod, nil},
-	{protocol.OpRecent, "recent", groupRecent, dataA, appendRecent, nil},
-	{protocol.OpSelectSnapshot, "select_snapshot", groupSelection, selectionA, render.AppendSnapshot, nil},
-	{protocol.OpSelectPeriod, "select_period", groupSelection, selectionA, render.AppendDays, render.AppendDayList},
-	{protocol.OpSearch, "search", groupRows, dataB, render.AppendRows, nil},
-}
-
-func (q *queryEndpoint) renderer(m decode.Mode) resultRenderer {
-	if m.V2 && q.renderV2 != nil {
-		return q.renderV2
-	}
-	return q.render
-}
 
 func appendPeriod(dst []byte, r *protocol.Result, l *render.Labels) []byte {
 	return render.AppendSeries(dst, r, l, false)
@@ -47,7 +20,7 @@ func appendRecent(dst []byte, r *protocol.Result, l *render.Labels) []byte {
 	return render.AppendSeries(dst, r, l, true)
 }
 
-// serveQuery is the endpoint of all of queryEndpoints.
+// serveQuery is the endpoint of every route whose body is a protocol.Query.
 func serveQuery(r *request) (response, error) {
 	if err := r.decodeQuery(); err != nil {
 		return response{}, err

@@ -10,16 +10,16 @@ func TestDeleteOfEveryReportSaysSo(t *testing.T) {
 	_, url := start(t, newModelBackend().load(t), quiet())
 	for body, want := range map[string]string{
 		`"what":"reports"`:                               "must be true",
-		`"what":"reports","subjects":[]`:                 "must be true",
-		`"what":"reports","subjects":"","from":null`:     "must be true",
+		`"what":"reports","subjects":[]`:                 "the list is empty",
+		`"what":"reports","subjects":"","from":null`:     "the list is empty",
 		`"what":"reports","all":false`:                   "must be true",
 		`"what":"reports","all":true,"from":"2023"`:      "omit it to delete only some",
 		`"what":"table","all":true`:                      "omit it to delete only some",
-		`"what":"reports","all":true,"dry_run":true`:     `"status_code":0`,
-		`"what":"reports","from":"2023","dry_run":true`:  `"status_code":0`,
-		`"what":"reports","undeclared":true,"all":false`: `"status_code":0`,
+		`"what":"reports","all":true,"dry_run":true`:     `{"data":{"reports":`,
+		`"what":"reports","from":"2023","dry_run":true`:  `{"data":{"reports":`,
+		`"what":"reports","undeclared":true,"all":false`: `{"data":{"reports":`,
 	} {
-		if r := send(t, "POST", url+"/api/v1/delete", `{"table":1,`+body+`}`); !strings.Contains(r.body, want) {
+		if r := send(t, "POST", url+"/api/v2/delete", `{"table":1,`+body+`}`); !strings.Contains(r.body, want) {
 			t.Errorf("%s: %s, want %s", body, r.body, want)
 		}
 	}

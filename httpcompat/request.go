@@ -136,7 +136,7 @@ func (r *request) resolveSaved(q protocol.Screening) error {
 	return r.backend.ResolveSaved(ctx, q)
 }
 
-// decodeQuery decodes the body of an endpoint of queryEndpoints into r.result, once.
+// decodeQuery decodes the body of a route of serveQuery into r.result, once.
 func (r *request) decodeQuery() error {
 	if r.result.query != nil {
 		return nil
@@ -146,7 +146,7 @@ func (r *request) decodeQuery() error {
 		return err
 	}
 	r.asked = q
-	r.result.expect(q, r.route.query.renderer(r.route.mode))
+	r.result.expect(q, r.route.query)
 	return nil
 }
 

@@ -20,7 +20,7 @@ var ownEnvelope = map[string]string{
 	pathSnapshot:                               `{"status_code":%,"status_msg":"`,
 	pathSnapshot + "/":                         `{"status_code":%,"status_msg":"`,
 	pathSelectPeriod:                           `{"status_code":-1,"status_msg":"`,
-	"/api/v1/subjects?topic=x":                 `{"status_code":%,"status_msg":"`,
+	pathRecent + "?topic=x":                    `{"status_code":%,"status_msg":"`,
 	"/kamaitachi/nowhere":                      `{"status_code":%,"status_msg":"`,
 	"/api/v1/" + strings.Repeat("long", 200):   `{"status_code":%,"status_msg":"`,
 	"http://x" + pathSnapshot:                  `{"status_code":%,"status_msg":"`,

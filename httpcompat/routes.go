@@ -1,216 +1,197 @@
 package httpcompat
 
 import (
-	"bytes"
-	"sort"
+	"slices"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
-	"github.com/kamaitachi/kamaitachi/internal/cluster/breaker"
-	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
+	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // route is one row of the table of what is served.
 type route struct {
-	// op is the operation of the endpoint; the table of operations has its method and path. 0 =
-	// none: the endpoint is about the process, and the route has them.
-	op         protocol.Op
-	operation  string // its name in metrics and logs
+	method string
+	path   string // A final /{subject} or /{name} stands for the rest of the path, slashes included.
+	// operation is the name in metrics and logs. Routes with the same name share their circuit
+	// breaker and their timings.
+	operation string
+	// op gives the roles that a user needs. If it is 0, the user needs one of roles, and without
+	// those the route is public.
+	op    protocol.Op
+	roles protocol.Role
+
 	group      group
 	envelope   envelope
-	handle     endpointFunc
-	endUsers   endpointFunc // replaces handle for end users; nil = they are denied
-	method     string
-	path       string         // at its end /{subject} stands for the key of a subject, slashes included
-	query      *queryEndpoint // what its body asks; an event loop may answer it. nil = another endpoint
-	roles      protocol.Role  // one of them is needed where op is 0; 0 = everybody may ask
-	probe      bool           // load balancers ask it under any name of a host
-	download   bool           // the response is a table as a stream, never JSON
 	mode       decode.Mode
-	parameters []string // see queryParameters
+	parameters []string // These query parameters are known. protocol.TagPrefix stands for all tags.
+	handle     endpointFunc
+	endUsers   endpointFunc // It replaces handle for end users, who are denied if it is nil.
+	// query is set if the body is a protocol.Query, which an event loop may serve and a gateway
+	// forwards. It renders the result.
+	query    resultRenderer
+	probe    bool // Load balancers request it under any name of the host.
+	download bool // The response is a table as a stream, never JSON.
 }
 
-// routes has all endpoints: those of queryEndpoints, and these. HEAD is GET without the body.
-var routes = withPaths([]route{
-	{op: protocol.OpPut, operation: "save", group: groupRows, envelope: dataB, handle: serveSave},
-	{op: protocol.OpGet, operation: "get", group: groupRows, envelope: dataB, handle: serveGet},
-	{op: protocol.OpDelete, operation: "delete", group: groupRows, envelope: dataB, handle: serveDelete},
+const (
+	v2Prefix = "/api/v2/"
+	// datesSuffix ends the path of a screen or of groups at many dates, whose response has another
+	// type.
+	datesSuffix = "/dates"
 
-	{op: protocol.OpTables, operation: "tables", group: groupDefault, envelope: dataA, handle: serveTables},
-	{op: protocol.OpSubjects, operation: "subjects", group: groupQuery, envelope: dataA, handle: serveSubjects},
-	{op: protocol.OpValues, operation: "values", group: groupQuery, envelope: dataA, handle: serveValues},
-	{op: protocol.OpPutTables, operation: "put_tables", group: groupDefault, envelope: dataA, handle: servePutTables},
-	{op: protocol.OpScreen, operation: "screen", group: groupQuery, envelope: screenA, handle: serveScreen},
-	{op: protocol.OpExplain, operation: "explain", group: groupQuery, envelope: screenA, handle: serveExplain},
-	{op: protocol.OpGroups, operation: "groups", group: groupQuery, envelope: screenA, handle: serveGroups},
-	{op: protocol.OpReturns, operation: "backtest", group: groupQuery, envelope: screenA, handle: serveBacktest},
-	{op: protocol.OpWatch, operation: "watch", group: groupQuery, envelope: dataA, handle: serveWatch},
-	{op: protocol.OpPutSubjects, operation: "put_subjects", group: groupDefault, envelope: dataA,
-		handle: servePutSubjects},
+	subjectParameter, nameParameter = "{subject}", "{name}"
+)
 
-	{op: protocol.OpRename, operation: "rename", group: groupDefault, envelope: dataA, handle: serveRename},
-	{op: protocol.OpImports, operation: "imports", group: groupDefault, envelope: dataA, handle: serveImports},
-	{op: protocol.OpFeeds, operation: "feeds", group: groupDefault, envelope: dataA, handle: serveFeeds},
-	{op: protocol.OpRemove, operation: "remove", group: groupDefault, envelope: dataA, handle: serveRemove},
-	{op: protocol.OpRemove, operation: "undo_import", group: groupDefault, envelope: dataA, handle: serveUndoImport},
+// routes has everything that is served. HEAD is GET without the body.
+var routes = slices.Concat(apiRoutes, legacyRoutes, processRoutes)
 
-	{operation: "export", group: groupQuery, envelope: dataA, handle: serveExport, method: "GET", path: exportPath,
-		roles: protocol.RoleRead, download: true},
-	{operation: "sample", group: groupDefault, envelope: dataA, handle: serveSample, method: "POST", path: "/api/v1/sample",
-		roles: protocol.RoleAdmin},
-	{operation: "whoami", group: groupDefault, envelope: dataA, handle: serveWhoami, method: "GET", path: "/api/v1/whoami",
-		roles: protocol.AllRoles},
+// The rules for the bodies of /api/v2. Only screens have notices by default, because the notices of
+// a ranking cost several times the ranking itself.
+var (
+	apiMode     = decode.Mode{V2: true}
+	screenMode  = decode.Mode{V2: true, Notices: true}
+	rankingMode = decode.Mode{V2: true, Paged: true}
+)
 
-	{operation: "health", group: groupDefault, envelope: bare, handle: serveHealth, method: "GET", path: "/health"},
-	{operation: "livez", group: unlimited, envelope: bare, handle: serveLivez, method: "GET", path: "/livez", probe: true},
-	{operation: "readyz", group: unlimited, envelope: bare, handle: serveReadyz, method: "GET", path: "/readyz", probe: true},
-	{op: protocol.OpStats, operation: "stats", group: groupDefault, envelope: bare, handle: serveStats},
-	{op: protocol.OpStats, operation: "data_stats", group: groupDefault, envelope: dataA, handle: serveDataStats},
-	{op: protocol.OpStats, operation: "cluster", group: groupDefault, envelope: dataA, handle: serveCluster},
-	{op: protocol.OpRequests, operation: "requests", group: groupDefault, envelope: dataA, handle: serveRequests},
-	{op: protocol.OpResetCounters, operation: "cache_reset", group: groupDefault, envelope: statusA,
-		handle: serveResetCache},
-	{operation: "breakers", group: groupDefault, envelope: bare, handle: serveBreakers, method: "GET",
-		path: "/metrics/circuit_breaker", roles: protocol.RoleMonitor},
-	{operation: "breakers_monitor", group: groupDefault, envelope: dataB, handle: serveBreakers, method: "GET",
-		path: "/monitor/circuitbreaker", roles: protocol.RoleMonitor},
-	{operation: "monitor_status", group: groupDefault, envelope: dataB, handle: serveMonitorStatus, method: "GET",
-		path: "/monitor/status", roles: protocol.RoleMonitor},
-	{operation: "metrics", group: unlimited, envelope: bare, handle: serveMetrics, method: "GET", path: "/metrics",
-		roles: protocol.RoleMonitor},
-	{operation: "openapi", group: groupDefault, envelope: bare, handle: serveOpenAPI, method: "GET", path: "/openapi.json",
-		roles: protocol.AllRoles},
-})
+// apiRoutes are the HTTP API (docs/reference/http-api.md), which openapi-v2.json describes.
+var apiRoutes = []route{
+	{method: "POST", path: "/api/v2/screen", operation: "screen", op: protocol.OpScreen,
+		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveScreen, endUsers: serveEndUserScreen},
+	{method: "POST", path: "/api/v2/screen/dates", operation: "screen", op: protocol.OpScreen,
+		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveScreen},
+	{method: "GET", path: "/api/v2/screens/{name}", operation: "screen", op: protocol.OpScreen,
+		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveSavedScreen, endUsers: serveEndUserSavedScreen},
+	{method: "POST", path: "/api/v2/history", operation: "screen", op: protocol.OpScreen,
+		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveHistory, endUsers: serveEndUserHistory},
+	{method: "POST", path: "/api/v2/explain", operation: "explain", op: protocol.OpExplain,
+		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveExplain},
+	{method: "POST", path: "/api/v2/groups", operation: "groups", op: protocol.OpGroups,
+		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveGroups},
+	{method: "POST", path: "/api/v2/groups/dates", operation: "groups", op: protocol.OpGroups,
+		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveGroups},
+	{method: "POST", path: "/api/v2/backtest", operation: "backtest", op: protocol.OpReturns,
+		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveBacktest},
+	{method: "POST", path: "/api/v2/watch", operation: "watch", op: protocol.OpWatch,
+		group: groupQuery, envelope: dataV2, mode: apiMode, handle: serveWatches, endUsers: serveWatches},
 
-// withPaths adds the endpoints of queries, and methods and paths from the table of operations. The
-// endpoints of an operation are in the order of that table.
-func withPaths(routes []route) []route {
-	for i := range queryEndpoints {
-		q := &queryEndpoints[i]
-		routes = append(routes, route{op: q.op, operation: q.name, group: q.group, envelope: q.envelope,
-			handle: serveQuery, query: q})
-	}
-	served := map[protocol.Op]int{}
-	for i := range routes {
-		r := &routes[i]
-		if r.parameters = queryParameters[r.operation]; r.op == 0 {
-			continue
-		}
-		o := r.op.Operation()
-		r.method, r.path, _ = strings.Cut(o.HTTP[served[r.op]], " ")
-		r.mode.Legacy = strings.HasPrefix(r.path, "/kamaitachi/") || strings.HasPrefix(r.path, "/data/v1/")
-		served[r.op]++
-	}
-	return routes
+	{method: "POST", path: "/api/v2/snapshot", operation: "snapshot", op: protocol.OpSnapshot,
+		group: groupSnapshot, envelope: dataV2, mode: rankingMode, handle: serveQuery, query: render.AppendSnapshot},
+	{method: "POST", path: "/api/v2/period", operation: "period", op: protocol.OpPeriod,
+		group: groupPeriod, envelope: dataV2, mode: apiMode, handle: serveQuery, query: appendPeriod},
+	{method: "POST", path: "/api/v2/recent", operation: "recent", op: protocol.OpRecent,
+		group: groupRecent, envelope: dataV2, mode: apiMode, handle: serveQuery, query: appendRecent},
+	{method: "POST", path: "/api/v2/selection/snapshot", operation: "select_snapshot", op: protocol.OpSelectSnapshot,
+		group: groupSelection, envelope: dataV2, mode: rankingMode, handle: serveQuery, query: render.AppendSnapshot},
+	{method: "POST", path: "/api/v2/selection/period", operation: "select_period", op: protocol.OpSelectPeriod,
+		group: groupSelection, envelope: dataV2, mode: rankingMode, handle: serveQuery, query: render.AppendDayList},
+
+	{method: "GET", path: "/api/v2/export", operation: "export", roles: protocol.RoleRead,
+		group: groupQuery, envelope: dataV2, mode: apiMode, handle: serveExport, download: true,
+		parameters: []string{"table", "ids", "subjects", "topic", "from", "to", "known_at", "report_type", "superseded", "omit_inherited", "format"}},
+	{method: "POST", path: "/api/v2/panel", operation: "export", roles: protocol.RoleRead,
+		group: groupQuery, envelope: dataV2, mode: apiMode, handle: servePanel, download: true,
+		parameters: []string{"format"}},
+
+	{method: "GET", path: "/api/v2/tables", operation: "tables", op: protocol.OpTables,
+		group: groupDefault, envelope: dataV2, mode: apiMode, handle: serveTables},
+	{method: "GET", path: "/api/v2/subjects", operation: "subjects", op: protocol.OpSubjects,
+		group: groupQuery, envelope: dataV2, mode: apiMode, handle: serveSubjects, endUsers: serveEndUserSearch,
+		parameters: []string{"q", "topic", "after", "limit", "at", "history", protocol.TagPrefix}},
+	{method: "GET", path: "/api/v2/values", operation: "values", op: protocol.OpValues,
+		group: groupQuery, envelope: dataV2, mode: apiMode, handle: serveValues,
+		parameters: []string{"of", "topic", "after", "limit", "at"}},
+	{method: "GET", path: "/api/v2/imports", operation: "imports", op: protocol.OpImports,
+		group: groupDefault, envelope: dataV2, mode: apiMode, handle: serveImports},
+
+	{method: "POST", path: "/api/v2/rows", operation: "save", op: protocol.OpPut,
+		group: groupRows, envelope: dataV2, mode: apiMode, handle: servePutRows},
+	{method: "POST", path: "/api/v2/tables", operation: "put_tables", op: protocol.OpPutTables,
+		group: groupDefault, envelope: dataV2, mode: apiMode, handle: servePutTables},
+	{method: "POST", path: "/api/v2/subjects", operation: "put_subjects", op: protocol.OpPutSubjects,
+		group: groupDefault, envelope: dataV2, mode: apiMode, handle: servePutSubjects},
+	{method: "POST", path: "/api/v2/subjects/rename", operation: "rename", op: protocol.OpRename,
+		group: groupDefault, envelope: dataV2, mode: apiMode, handle: serveRename},
+	{method: "POST", path: "/api/v2/delete", operation: "remove", op: protocol.OpRemove,
+		group: groupDefault, envelope: dataV2, mode: apiMode, handle: serveRemove},
+	{method: "POST", path: "/api/v2/imports/undo", operation: "undo_import", op: protocol.OpRemove,
+		group: groupDefault, envelope: dataV2, mode: apiMode, handle: serveUndoImport},
+	{method: "POST", path: "/api/v2/sample", operation: "sample", roles: protocol.RoleAdmin,
+		group: groupDefault, envelope: dataV2, mode: apiMode, handle: serveSample, parameters: []string{"dry_run"}},
+
+	{method: "GET", path: "/api/v2/feeds", operation: "feeds", op: protocol.OpFeeds,
+		group: groupDefault, envelope: dataV2, mode: apiMode, handle: serveFeeds},
+	{method: "GET", path: "/api/v2/cluster", operation: "cluster", op: protocol.OpStats,
+		group: groupDefault, envelope: dataV2, mode: apiMode, handle: serveCluster},
+	{method: "GET", path: "/api/v2/requests", operation: "requests", op: protocol.OpRequests,
+		group: groupDefault, envelope: dataV2, mode: apiMode, handle: serveRequests},
+	{method: "GET", path: "/api/v2/whoami", operation: "whoami", roles: protocol.AllRoles,
+		group: groupDefault, envelope: dataV2, mode: apiMode, handle: serveWhoami},
+	{method: "GET", path: "/api/v2/openapi.json", operation: "openapi", roles: protocol.AllRoles,
+		group: groupDefault, envelope: fieldsV2, mode: apiMode, handle: serveOpenAPIV2},
 }
 
-const subjectParameter, nameParameter = "{subject}", "{name}"
+var legacyMode = decode.Mode{Legacy: true}
 
-// endpoint is a route with its limiter, breaker and timings.
-type endpoint struct {
-	*route
-	limiter *limiter
-	breaker *breaker.Breaker // nil = none
-	timings *metric.Timings
-	kind    byte // a unique number
-	long    usualSize
+// legacyRoutes serve the clients of the legacy server (docs/legacy/http-compatibility.md).
+// openapi.json describes them, together with processRoutes.
+var legacyRoutes = []route{
+	{method: "POST", path: "/kamaitachi/api/data/v1/snapshot", operation: "snapshot", op: protocol.OpSnapshot,
+		group: groupSnapshot, envelope: dataA, mode: legacyMode, handle: serveQuery, query: render.AppendSnapshot},
+	{method: "POST", path: "/kamaitachi/api/data/v1/period", operation: "period", op: protocol.OpPeriod,
+		group: groupPeriod, envelope: dataA, mode: legacyMode, handle: serveQuery, query: appendPeriod},
+	{method: "POST", path: "/kamaitachi/api/selection/v1/snapshot", operation: "select_snapshot", op: protocol.OpSelectSnapshot,
+		group: groupSelection, envelope: selectionA, mode: legacyMode, handle: serveQuery, query: render.AppendSnapshot},
+	{method: "POST", path: "/kamaitachi/api/selection/v1/period", operation: "select_period", op: protocol.OpSelectPeriod,
+		group: groupSelection, envelope: selectionA, mode: legacyMode, handle: serveQuery, query: render.AppendDays},
+	// Only the legacy server's manual has this route, so no client relies on legacyMode here.
+	{method: "POST", path: "/api/v1/snapshot/recent", operation: "recent", op: protocol.OpRecent,
+		group: groupRecent, envelope: dataA, handle: serveQuery, query: appendRecent},
+
+	{method: "POST", path: "/data/v1/save", operation: "save", op: protocol.OpPut,
+		group: groupRows, envelope: dataB, mode: legacyMode, handle: serveSave, parameters: tableParameters},
+	{method: "GET", path: "/data/v1/get/{subject}", operation: "get", op: protocol.OpGet,
+		group: groupRows, envelope: dataB, mode: legacyMode, handle: serveGet, parameters: tableParameters},
+	{method: "DELETE", path: "/data/v1/delete/{subject}", operation: "delete", op: protocol.OpDelete,
+		group: groupRows, envelope: dataB, mode: legacyMode, handle: serveDelete, parameters: tableParameters},
+	{method: "POST", path: "/data/v1/search", operation: "search", op: protocol.OpSearch,
+		group: groupRows, envelope: dataB, mode: legacyMode, handle: serveQuery, query: render.AppendRows},
+
+	{method: "GET", path: "/kamaitachi/api/data/v1/stats", operation: "data_stats", op: protocol.OpStats,
+		group: groupDefault, envelope: dataA, mode: legacyMode, handle: serveDataStats},
+	{method: "POST", path: "/kamaitachi/api/data/v1/cache/reset", operation: "cache_reset", op: protocol.OpResetCounters,
+		group: groupDefault, envelope: statusA, mode: legacyMode, handle: serveResetCache},
 }
 
-// site has the endpoints of one path, by method.
-type site struct {
-	path      string // of a route with a parameter: the part before it
-	endpoints []*endpoint
-	allow     string // the methods, as the header Allow lists them
+// processRoutes report on the process (docs/reference/http-monitoring.md).
+var processRoutes = []route{
+	{method: "GET", path: "/health", operation: "health", group: groupDefault, envelope: bare, handle: serveHealth},
+	{method: "GET", path: "/livez", operation: "livez", group: unlimited, envelope: bare, handle: serveLivez, probe: true},
+	{method: "GET", path: "/readyz", operation: "readyz", group: unlimited, envelope: bare, handle: serveReadyz, probe: true},
+	{method: "GET", path: "/stats", operation: "stats", op: protocol.OpStats,
+		group: groupDefault, envelope: bare, handle: serveStats},
+	{method: "GET", path: "/metrics", operation: "metrics", roles: protocol.RoleMonitor,
+		group: unlimited, envelope: bare, handle: serveMetrics},
+	{method: "GET", path: "/metrics/circuit_breaker", operation: "breakers", roles: protocol.RoleMonitor,
+		group: groupDefault, envelope: bare, handle: serveBreakers},
+	{method: "GET", path: "/monitor/circuitbreaker", operation: "breakers_monitor", roles: protocol.RoleMonitor,
+		group: groupDefault, envelope: dataB, handle: serveBreakers},
+	{method: "GET", path: "/monitor/status", operation: "monitor_status", roles: protocol.RoleMonitor,
+		group: groupDefault, envelope: dataB, handle: serveMonitorStatus},
+	{method: "GET", path: "/openapi.json", operation: "openapi", roles: protocol.AllRoles,
+		group: groupDefault, envelope: bare, handle: serveOpenAPI},
 }
 
-// by returns the endpoint of a method, or nil.
-func (s *site) by(method []byte) *endpoint {
-	if string(method) == "HEAD" {
-		method = []byte("GET")
+// checkDates rejects a request whose number of dates does not suit its route or its cursor.
+func (r *route) checkDates(many, cursor bool) error {
+	path, takesMany := strings.CutSuffix(r.path, datesSuffix)
+	switch {
+	case many && cursor:
+		return decode.FieldError("cursor", "not allowed with a list or range of dates")
+	case many == takesMany:
+		return nil
+	case many:
+		return decode.FieldError("at", "found a list or range of dates; give one date, or use %s", path+datesSuffix)
 	}
-	for _, e := range s.endpoints {
-		if e.method == string(method) {
-			return e
-		}
-	}
-	return nil
-}
-
-// siteMap finds the site of a path.
-type siteMap struct {
-	fixed  map[string]*site
-	open   []*site // sites whose path ends with a parameter
-	prefix []byte
-}
-
-func newSiteMap(endpoints []*endpoint, prefix string) *siteMap {
-	m := &siteMap{fixed: map[string]*site{}, prefix: []byte(prefix)}
-	for _, e := range endpoints {
-		path, _, parameter := strings.Cut(e.path, "{")
-		s := m.fixed[path]
-		if s == nil {
-			s = &site{path: path}
-			m.fixed[path] = s
-		}
-		s.endpoints = append(s.endpoints, e)
-		s.allow = allowed(s.endpoints)
-		if parameter {
-			delete(m.fixed, path)
-			m.open = append(m.open, s)
-		}
-	}
-	return m
-}
-
-// allowed lists the methods of endpoints.
-func allowed(endpoints []*endpoint) string {
-	var methods []string
-	for _, e := range endpoints {
-		methods = append(methods, e.method)
-		if e.method == "GET" {
-			methods = append(methods, "HEAD")
-		}
-	}
-	sort.Strings(methods)
-	return strings.Join(methods, ", ")
-}
-
-// find returns the site of the path of a request, and the value of its parameter. It ignores one
-// slash at the end.
-func (sm *siteMap) find(path []byte) (s *site, parameter []byte) {
-	if n := len(path); n > 1 && path[n-1] == '/' {
-		path = path[:n-1]
-	}
-	if s, parameter = sm.exact(path); s == nil && len(sm.prefix) > 0 && bytes.HasPrefix(path, sm.prefix) {
-		return sm.exact(path[len(sm.prefix):])
-	}
-	return s, parameter
-}
-
-func (sm *siteMap) exact(path []byte) (s *site, parameter []byte) {
-	if s := sm.fixed[string(path)]; s != nil {
-		return s, nil
-	}
-	for _, s := range sm.open {
-		if len(path) > len(s.path) && string(path[:len(s.path)]) == s.path {
-			return s, path[len(s.path):]
-		}
-	}
-	return nil, nil
-}
-
-// envelopeOf returns the envelope of any path, by its beginning.
-func (sm *siteMap) envelopeOf(path []byte) envelope {
-	if s, _ := sm.find(path); s != nil {
-		return s.endpoints[0].envelope
-	}
-	path = bytes.TrimPrefix(path, sm.prefix)
-	if bytes.HasPrefix(path, []byte("/kamaitachi/")) || bytes.HasPrefix(path, []byte("/api/v1/")) {
-		return dataA
-	}
-	if bytes.HasPrefix(path, []byte(v2Prefix)) {
-		return dataV2
-	}
-	return dataB
+	return decode.FieldError("at", "a list or range of dates is required; for one date, use %s", path)
 }

@@ -74,7 +74,7 @@ func serveDelete(r *request) (response, error) {
 	return acknowledged(applied, jsonTrue), err
 }
 
-// serveRemove is POST /api/v1/delete.
+// serveRemove is POST /api/v2/delete.
 func serveRemove(r *request) (response, error) {
 	w, err := r.decoder.Remove(r.body())
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Sample is a data set that POST /api/v1/sample loads into an empty server.
+// Sample is a data set that POST /api/v2/sample loads into an empty server.
 type Sample interface {
 	// Load writes the data, and returns the number of reports. b acts with the permissions of the
 	// user who sent the request.
@@ -21,7 +21,7 @@ type Sample interface {
 // sampleTimeout bounds all writes of the sample together.
 const sampleTimeout = 2 * time.Minute
 
-// serveSample is POST /api/v1/sample. The route requires the role admin, for the formulas; the rows
+// serveSample is POST /api/v2/sample. The route requires the role admin, for the formulas; the rows
 // require the role write on all tables.
 func serveSample(r *request) (response, error) {
 	text := cmp.Or(string(r.args().Peek("dry_run")), "false")

@@ -17,7 +17,7 @@ func (oneSubject) Load(ctx context.Context, b Backend) (int, error) {
 	return 1, err
 }
 
-const pathSample = "/api/v1/sample"
+const pathSample = "/api/v2/sample"
 
 func TestSampleLoadsOnlyIntoAnEmptyServer(t *testing.T) {
 	o := quiet()
@@ -25,7 +25,7 @@ func TestSampleLoadsOnlyIntoAnEmptyServer(t *testing.T) {
 	o.Sample = oneSubject{}
 	_, url := start(t, newModelBackend(), o)
 	for _, step := range []struct{ url, want string }{
-		{without + pathSample, `"status_code":404,"status_msg":"this program has no sample data`},
+		{without + pathSample, `"status":404,"detail":"this program has no sample data`},
 		{url + pathSample + "?dry_run=perhaps", "expected true or false"},
 		{url + pathSample + "?dry_run=true", `{"reports":0,"dry_run":true}`},
 		{url + pathSample, `{"reports":1,"dry_run":false}`},

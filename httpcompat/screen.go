@@ -9,7 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// serveScreen is POST /api/v1/screen.
+// serveScreen is POST /api/v2/screen.
 func serveScreen(r *request) (response, error) {
 	var q protocol.Backtest
 	if err := r.decoder.Screen(r.body(), &q); err != nil {

@@ -1,30 +1,16 @@
 package httpcompat
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
-	"regexp"
 	"strings"
 	"time"
-
-	"github.com/valyala/fasthttp"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// manyDates finds the list or range of dates in the body of a screen, or a saved screen, which may
-// have them. It may find one in a text, which does no harm.
-var manyDates = regexp.MustCompile(`"at"\s*:\s*(\[|"[^"]*\.\.)|"saved"\s*:`)
-
-// asksManyDates reports whether a request may be a screen at many dates.
-func asksManyDates(r *fasthttp.Request) bool {
-	path, body := r.Header.RequestURI(), r.Body()
-	return bytes.HasSuffix(bytes.TrimSuffix(path, []byte("/")), []byte("/api/v1/screen")) && manyDates.Match(body)
-}
 
 const (
 	// maxPassed bounds what one request to a node sends before its piece ends, in bytes.
@@ -49,7 +35,7 @@ func screenAtDates(r *request, q *protocol.Backtest) (res response, err error) {
 	}
 	ctx, cancel := r.readContext()
 	defer cancel()
-	m := &moreDates{env: r.env, backend: r.backend.detach(), q: *q, v2: r.route.mode.V2}
+	m := &moreDates{env: r.env, backend: r.backend.detach(), q: *q}
 	start := opening[r.route.envelope]
 	text := []byte(start + `"data":[`)
 	for len(m.q.Dates) > 0 && res.stream == nil {
@@ -89,7 +75,6 @@ type moreDates struct {
 	until   time.Time // zero = it may take any time
 	over    bool      // the last piece was returned
 
-	v2        bool
 	truncated bool // the limit -1 cuts a date
 }
 
@@ -154,7 +139,7 @@ func (m *moreDates) appendPiece(ctx context.Context, dst []byte, send func([]byt
 	return dst, err
 }
 
-// next implements source. An error after the first piece is the last element of the response.
+// next implements source. An error after the first piece follows the data, in the field error.
 func (m *moreDates) next(send func([]byte) error) (text []byte, _ error) {
 	if m.over {
 		return nil, io.EOF
@@ -178,10 +163,8 @@ func (m *moreDates) next(send func([]byte) error) (text []byte, _ error) {
 	}
 	m.over = err != nil || len(m.q.Dates) == 0
 	switch {
-	case err != nil && m.v2:
-		text = append(render.AppendProblem(append(text, `],"error":{`...), statusOf(protocol.AsError(err).Code), m.errorText(err)), "}}"...)
 	case err != nil:
-		text = append(render.AppendField(append(text, ','), `{"error":`, m.errorText(err)), "}]}"...)
+		text = append(render.AppendProblem(append(text, `],"error":{`...), statusOf(protocol.AsError(err).Code), m.errorText(err)), "}}"...)
 	case m.over:
 		text = append(text, "]}"...)
 	}

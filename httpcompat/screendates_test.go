@@ -65,27 +65,26 @@ func TestBacktestsComeInPieces(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			b := &longDates{modelBackend: newModelBackend(), waits: 31 + 5, fails: test.fails, taken: make(chan struct{})}
 			_, url := start(t, b, quiet())
-			response, err := http.Post(url+"/api/v1/screen", jsonType, strings.NewReader(datesBody()))
+			response, err := http.Post(url+"/api/v2/screen/dates", jsonType, strings.NewReader(datesBody()))
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer response.Body.Close()
 			body := bufio.NewReaderSize(response.Body, 2*pieceBytes)
 			begin, err := body.Peek(pieceBytes)
-			if err != nil || !strings.HasPrefix(string(begin), `{"status_code":0,"status_msg":"success","data":[{"at":"1970-02-01","total":1,`) {
+			if err != nil || !strings.HasPrefix(string(begin), `{"data":[{"at":"1970-02-01","total":1,`) {
 				t.Fatalf("%.200s, %v", begin, err)
 			}
 			close(b.taken)
-			var answer struct{ Data []struct{ At, Error string } }
+			var answer struct {
+				Data  []struct{ At string }
+				Error struct{ Detail string }
+			}
 			if err := json.NewDecoder(body).Decode(&answer); err != nil {
 				t.Fatal(err)
 			}
-			shown, last := len(answer.Data), answer.Data[len(answer.Data)-1]
-			if test.last != "" {
-				shown--
-			}
-			if shown != test.dates || last.Error != test.last || response.Header.Get("X-Kamaitachi-Applied") != "9" {
-				t.Errorf("%d dates, the last is %+v, header %v", shown, last, response.Header)
+			if len(answer.Data) != test.dates || answer.Error.Detail != test.last || response.Header.Get("X-Kamaitachi-Applied") != "9" {
+				t.Errorf("%d dates, the error %+v, header %v", len(answer.Data), answer.Error, response.Header)
 			}
 		})
 	}
@@ -95,7 +94,7 @@ func TestBacktestsComeInPieces(t *testing.T) {
 // of any request.
 func TestBacktestsThatFailAtOnceAreErrors(t *testing.T) {
 	_, url := start(t, &longDates{modelBackend: newModelBackend(), fails: 31}, quiet())
-	if r := send(t, "POST", url+"/api/v1/screen", datesBody()); r.status != 503 || !strings.HasPrefix(r.body, `{"status_code":503,"status_msg":"the screen did not finish"`) {
+	if r := send(t, "POST", url+"/api/v2/screen/dates", datesBody()); r.status != 503 || !strings.Contains(r.body, `"status":503,"detail":"the screen did not finish"`) {
 		t.Errorf("HTTP %d %s", r.status, r.body)
 	}
 	_, url = start(t, newModelBackend().load(t), quiet())
@@ -111,7 +110,7 @@ func TestBacktestsThatFailAtOnceAreErrors(t *testing.T) {
 		`{"at":["2020-01-31"],"known_at":"tomorrow"}`: "tomorrow",
 		`{"universe_at":"then"}`:                      `found \"then\", expected \"now\"`,
 	} {
-		if r := send(t, "POST", url+"/api/v1/screen", body); r.status != 200 || !strings.HasPrefix(r.body, `{"status_code":400`) || !strings.Contains(r.body, want) {
+		if r := send(t, "POST", url+"/api/v2/screen/dates", body); r.status != 400 || !strings.Contains(r.body, want) {
 			t.Errorf("%s: HTTP %d %s\nwant %s", body, r.status, r.body, want)
 		}
 	}
@@ -127,7 +126,7 @@ func TestBacktestOfAnOldClientComesWhole(t *testing.T) {
 	}
 	defer c.Close()
 	body := datesBody()
-	fmt.Fprintf(c, "POST /api/v1/screen HTTP/1.0\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
+	fmt.Fprintf(c, "POST /api/v2/screen/dates HTTP/1.0\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
 	r, err := http.ReadResponse(bufio.NewReader(c), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -160,7 +159,7 @@ func TestPiecesThatNobodyReadsCount(t *testing.T) {
 	o := quiet()
 	o.Memory = netloop.NewMemory(1 << 30)
 	_, url := start(t, wideDates{newModelBackend()}, o)
-	response, err := http.Post(url+"/api/v1/screen", jsonType, strings.NewReader(datesBody()))
+	response, err := http.Post(url+"/api/v2/screen/dates", jsonType, strings.NewReader(datesBody()))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,8 +45,7 @@ func TestANodeThatIsBehindSaysSo(t *testing.T) {
 		{"GET", behind + "/readyz?verbose", "", 200, "7", "[!]current warns"},
 		{"GET", behind + "/readyz?current", "", 503, "7", "[-]current failed"},
 		{"POST", behind + "/api/v2/screen", "{}", 200, "7", `"total"`},
-		{"GET", behind + watchAll, "", 200, "7", field},
-		{"POST", behind + "/api/v2/watch", `{"watches":[{"id":"w","screen":{}}]}`, 200, "7", field},
+		{"POST", behind + "/api/v2/watch", watchAll, 200, "7", field},
 	} {
 		request, err := http.NewRequestWithContext(t.Context(), c.method, c.target, strings.NewReader(c.body))
 		if err != nil {

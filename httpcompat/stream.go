@@ -60,9 +60,9 @@ func newStream(r *request, first []byte, rest source) *stream {
 func streamed(r *fasthttp.Request) bool {
 	has := func(path string) bool { return bytes.Contains(r.Header.RequestURI(), []byte(path)) }
 	if r.Header.IsGet() || r.Header.IsHead() {
-		return has(exportPath) || has("/api/v1/watch") || has(v2Prefix+"export")
+		return has("v2/export")
 	}
-	return has("v2/watch") || has("v2/panel") || has("v2/screen"+datesSuffix) || asksManyDates(r)
+	return has("v2/watch") || has("v2/panel") || has("v2/screen"+datesSuffix)
 }
 
 // send gives the stream to the server. HTTP/1.0, which nginx uses by default, has no chunks, so

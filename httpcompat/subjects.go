@@ -13,7 +13,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// serveSubjects is GET /api/v1/subjects.
+// serveSubjects is GET /api/v2/subjects.
 func serveSubjects(r *request) (response, error) {
 	q, err := listQuery(r.args(), r.route.mode)
 	if err != nil {
@@ -37,7 +37,7 @@ func subjectsContent(list *protocol.SubjectList, history bool) content {
 	return contentOf(list, asJSON, asTable)
 }
 
-// serveValues is GET /api/v1/values.
+// serveValues is GET /api/v2/values.
 func serveValues(r *request) (res response, err error) {
 	args := r.args()
 	q := &protocol.ListValues{Of: string(args.Peek("of")), Topic: string(args.Peek("topic")), After: string(args.Peek("after"))}
@@ -61,7 +61,7 @@ func serveValues(r *request) (res response, err error) {
 	return res, err
 }
 
-// servePutSubjects is POST /api/v1/subjects.
+// servePutSubjects is POST /api/v2/subjects.
 func servePutSubjects(r *request) (response, error) {
 	updates, err := r.decoder.Subjects(r.body())
 	if err != nil {
@@ -82,7 +82,7 @@ func servePutSubjects(r *request) (response, error) {
 	return acknowledged(applied, append(text, '}')), nil
 }
 
-// serveRename is POST /api/v1/subjects/rename.
+// serveRename is POST /api/v2/subjects/rename.
 func serveRename(r *request) (response, error) {
 	var w protocol.Rename
 	if err := r.decoder.Rename(r.body(), &w); err != nil {
@@ -98,7 +98,7 @@ func serveRename(r *request) (response, error) {
 // maxListTags is the maximum number of tags in a request for subjects.
 const maxListTags = 64
 
-// listQuery reads the query parameters of GET /api/v1/subjects.
+// listQuery reads the query parameters of GET /api/v2/subjects.
 func listQuery(args *fasthttp.Args, mode decode.Mode) (*protocol.ListSubjects, error) {
 	q := &protocol.ListSubjects{Topic: string(args.Peek("topic")), After: string(args.Peek("after")), Query: string(args.Peek("q"))}
 	var err error

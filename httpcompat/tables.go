@@ -13,7 +13,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// serveTables is GET /api/v1/tables.
+// serveTables is GET /api/v2/tables.
 func serveTables(r *request) (response, error) {
 	var c protocol.Catalog
 	res, err := r.fetch(protocol.OpTables, protocol.Empty{}, &c)
@@ -21,7 +21,7 @@ func serveTables(r *request) (response, error) {
 	return res, err
 }
 
-// servePutTables is POST /api/v1/tables.
+// servePutTables is POST /api/v2/tables.
 func servePutTables(r *request) (response, error) {
 	tables, err := r.decoder.Tables(r.body())
 	if err != nil {
@@ -31,10 +31,8 @@ func servePutTables(r *request) (response, error) {
 	r.asked = w
 	ctx, cancel := r.writeContext()
 	defer cancel()
-	if r.route.mode.V2 {
-		if w.Tables, err = adoptTables(ctx, r.backend, tables); err != nil {
-			return response{}, err
-		}
+	if w.Tables, err = adoptTables(ctx, r.backend, tables); err != nil {
+		return response{}, err
 	}
 	displaced := watchShipped(ctx, r.backend, tables)
 	applied, err := r.backend.PutTables(ctx, w)

@@ -6,7 +6,6 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
-	"net/url"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -93,7 +92,7 @@ func newLiveBackend(t *testing.T, heartbeat time.Duration) *liveBackend {
 	return l
 }
 
-// eventSource reads a stream as a browser does.
+// eventSource reads a stream of Server-Sent Events.
 type eventSource struct {
 	*http.Response
 	t     *testing.T
@@ -101,11 +100,11 @@ type eventSource struct {
 	id    string
 }
 
-func listenTo(t *testing.T, web *http.Client, target string, headers ...string) *eventSource {
+func listenTo(t *testing.T, web *http.Client, base, body string, headers ...string) *eventSource {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	t.Cleanup(cancel)
-	request, err := http.NewRequestWithContext(ctx, "GET", target, nil)
+	request, err := http.NewRequestWithContext(ctx, "POST", base+"/api/v2/watch", strings.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,7 +150,7 @@ func pageAt(index uint64, subjects ...string) *protocol.ScreenResult {
 	return page
 }
 
-const watchAll = "/api/v1/watch?screen=%7B%7D"
+const watchAll = `{"watches":[{"id":"w","screen":{}}]}`
 
 func TestWatchStreamsResumesAndEndsWithTheDrain(t *testing.T) {
 	for _, scheme := range []string{"http", "https"} {
@@ -164,27 +163,27 @@ func TestWatchStreamsResumesAndEndsWithTheDrain(t *testing.T) {
 			if o.TLS != nil {
 				transport.TLSClientConfig = o.TLS.Client(server.Addr().String())
 			}
-			web, target := &http.Client{Transport: transport}, scheme+"://"+server.Addr().String()+watchAll
-			s := listenTo(t, web, target)
+			web, target := &http.Client{Transport: transport}, scheme+"://"+server.Addr().String()
+			s := listenTo(t, web, target, watchAll)
 			if s.want("page", `"subject":"33:00000009"`); s.Header.Get("Content-Type") != "text/event-stream" {
 				t.Errorf("headers %v", s.Header)
 			}
 			b.pages <- pageAt(100, "a", "b", "c")
-			s.want("page", `{"applied_index":100,"total":3,`, `"columns":["v"]`)
-			stale := s.id
+			s.want("page", `{"watch":"w","applied_index":100,`, `"total":3,`, `"columns":["v"]`)
+			earlier := s.id
 			b.pages <- pageAt(101, "x\n\nevent: end", "a", "b")
-			s.want("change", `"changes":[{"subject":"c","left":true,"from":2},{"subject":"x\n\nevent: end","entered":true,"to":0,"row":{`, `"data":{"v":1}}}]}`)
+			s.want("change", `"changes":[{"from":2},{"to":0,"row":{"subject":{"subject":"x\n\nevent: end",`, `"data":{"v":1}}}]}`)
 
-			listenTo(t, web, target, "Last-Event-ID: "+s.id).want("heartbeat", `{"applied_index":101}`)
-			listenTo(t, web, target, "Last-Event-ID: "+stale).want("page", `"applied_index":101`)
+			listenTo(t, web, target, watchAll, "Last-Event-ID: "+s.id).want("page", `"applied_index":101`)
+			listenTo(t, web, target, watchAll, "Last-Event-ID: "+earlier).want("page", `"applied_index":101`)
 			go func() { b.pages <- pageAt(102, "x\n\nevent: end", "a", "b") }()
-			listenTo(t, web, target+"&min_index=102").want("page", `"applied_index":102`)
+			listenTo(t, web, target, `{"min_index":102,`+watchAll[1:]).want("page", `"applied_index":102`)
 
 			if err := server.Shutdown(t.Context()); err != nil {
 				t.Error(err)
 			}
-			s.want("end", `"status_code":503`, `"retry":true`)
-			if rest, err := io.ReadAll(s.lines); err != nil || len(rest) > 0 || !strings.HasPrefix(s.id, "101-") {
+			s.want("end", `"status":503`)
+			if rest, err := io.ReadAll(s.lines); err != nil || len(rest) > 0 || s.id != "101" {
 				t.Errorf("after the end, with id %s: %q, %v", s.id, rest, err)
 			}
 		})
@@ -195,7 +194,7 @@ func TestWatchOutlastsTimeoutsAndEndsWithItsClient(t *testing.T) {
 	b, o := newLiveBackend(t, 20*time.Millisecond), quiet()
 	o.ReadTimeout, o.WriteTimeout, o.IdleTimeout = 500*time.Millisecond, 500*time.Millisecond, 500*time.Millisecond
 	_, base := start(t, b, o)
-	s := listenTo(t, http.DefaultClient, base+"/api/v1/watch?snapshot="+url.QueryEscape(aRanking))
+	s := listenTo(t, http.DefaultClient, base, `{"watches":[{"id":"w","snapshot":`+aRanking+`}]}`)
 	s.want("page", `"columns":["operating_income"]`, `"name":"`)
 	for began := time.Now(); time.Since(began) < 700*time.Millisecond; {
 		s.want("heartbeat")
@@ -204,26 +203,24 @@ func TestWatchOutlastsTimeoutsAndEndsWithItsClient(t *testing.T) {
 	wait.Until(t, "the watch ends", func() bool { return b.hub.AppendStats(nil)[0].Number == 0 })
 }
 
-func TestWatchErrorsStopAnEventSource(t *testing.T) {
+func TestInvalidWatchesAreRejected(t *testing.T) {
 	_, base := start(t, newModelBackend().load(t), quiet())
-	for query, want := range map[string]string{
-		"":                    "exactly one of the parameters",
-		"saved=a&screen=b":    "exactly one of the parameters",
-		"saved=a":             "unknown saved screen",
-		"saved=a&min_index=x": "not an applied index",
-		"screen=" + url.QueryEscape(`{"at":"2023"}`):        "newest data",
-		"screen=" + url.QueryEscape(`{"at":["2023"]}`):      "newest data",
-		"screen=" + url.QueryEscape(`{"where":"nope > 1"}`): "nope",
-		"select_snapshot=x":                                 "JSON",
+	for fields, want := range map[string]string{
+		``:                               "one of screen, snapshot and select_snapshot is required",
+		`,"screen":{},"snapshot":{}`:     "only one query",
+		`,"screen":{"saved":"a"}`:        "unknown saved screen",
+		`,"screen":{"at":"2023"}`:        "newest data",
+		`,"screen":{"at":["2023"]}`:      "newest data",
+		`,"screen":{"where":"nope > 1"}`: "nope",
+		`,"select_snapshot":"x"`:         "JSON",
 	} {
-		target := base + "/api/v1/watch?" + query
-		send(t, "GET", target, "").want(t, 200, `"data":null`, want)
-		s := listenTo(t, http.DefaultClient, target)
-		s.want("end", want, `"retry":false`)
-		if again := listenTo(t, http.DefaultClient, target, "Last-Event-ID: "+s.id); again.StatusCode != http.StatusNoContent {
-			t.Errorf("%s: the reconnect gets %s", query, again.Status)
+		r := send(t, "POST", base+"/api/v2/watch", `{"watches":[{"id":"w"`+fields+`}]}`)
+		if r.status/100 != 4 || !strings.Contains(r.body, want) {
+			t.Errorf("%s: HTTP %d %s, want %s", fields, r.status, r.body, want)
 		}
 	}
+	send(t, "POST", base+"/api/v2/watch", `{"min_index":-1,`+watchAll[1:]).want(t, 400, "not an applied index")
+	ask(t, "POST", base+"/api/v2/watch", watchAll, "Last-Event-ID: x").want(t, 400, "not an applied index")
 }
 
 func TestWatchChecksTablesAndOriginsAndEndsWithItsUser(t *testing.T) {
@@ -243,11 +240,11 @@ func TestWatchChecksTablesAndOriginsAndEndsWithItsUser(t *testing.T) {
 	defer guard.Close()
 	o.Guard, o.Browsers = guard, &Browsers{Origins: []string{"https://console.example"}}
 	_, base := start(t, newLiveBackend(t, time.Hour), o)
-	s := listenTo(t, http.DefaultClient, base+watchAll, all, "Origin: https://console.example")
+	s := listenTo(t, http.DefaultClient, base, watchAll, all, "Origin: https://console.example")
 	if s.want("page"); s.Header.Get("Access-Control-Allow-Origin") != "https://console.example" {
 		t.Errorf("headers %v", s.Header)
 	}
-	if got := listenTo(t, http.DefaultClient, base+watchAll, narrow); got.StatusCode != http.StatusForbidden {
+	if got := listenTo(t, http.DefaultClient, base, watchAll, narrow); got.StatusCode != http.StatusForbidden {
 		t.Errorf("a user without the table gets %s", got.Status)
 	}
 	if err := auth.Remove(file, "all"); err != nil {
@@ -256,5 +253,5 @@ func TestWatchChecksTablesAndOriginsAndEndsWithItsUser(t *testing.T) {
 	if err := guard.Reload(); err != nil {
 		t.Fatal(err)
 	}
-	s.want("end", `"status_code":401`)
+	s.want("end", `"status":401`)
 }

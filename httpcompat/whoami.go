@@ -7,7 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// serveWhoami is GET /api/v1/whoami: the user of the request, with roles and tables. On a server
+// serveWhoami is GET /api/v2/whoami: the user of the request, with roles and tables. On a server
 // without users, a client may do everything.
 func serveWhoami(r *request) (response, error) {
 	name, roles, tables := "", protocol.AllRoles&^protocol.RolePeer, []string(nil)

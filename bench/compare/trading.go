@@ -70,7 +70,7 @@ var tradingSuite = []*benchmark{
 	polledBenchmark("trading-screens", "the same as screens", true, 2),
 	{
 		name: "trading-sse", what: "1,000 lists watched over SSE, a connection each, per event", cached: lastPages, alone: true,
-		sides: []side{watchLoad{lists: someLists, stream: v2Stream}, otherBuild{watchLoad{lists: someLists, stream: v1Stream}},
+		sides: []side{watchLoad{lists: someLists, stream: v2Stream}, otherBuild{sideFunc{subject, openOtherSSE}},
 			watchLoad{name: "50 streams", lists: someLists, conns: sharedConns, stream: v2Stream}},
 		ratios: []ratio{
 			{key: againstKey, of: serverCPU, peers: otherLabels, inverse: true, floor: 5, aim: 25},
@@ -95,12 +95,6 @@ var tradingSuite = []*benchmark{
 		name: "trading-gateway", what: "the lists of trading-native through a gateway, its CPU per event", cached: readyEvents,
 		sides:  []side{sideFunc{subject, nativeWatches.openGateway}, publish{redisStore, someLists}, publish{valkeyStore, someLists}},
 		ratios: []ratio{{key: "publish", of: serverCPU, peers: publishLabels}},
-	},
-	{
-		name: "trading-bytes", what: "a JSON event of /api/v2", cached: lastPages, alone: true,
-		sides: []side{sideFunc{subject, watchLoad{lists: someLists / 10, stream: v2Stream}.openSize},
-			sideFunc{"/api/v1", watchLoad{lists: someLists / 10, stream: v1Stream}.openSize}},
-		ratios: []ratio{{key: "v1", of: size, peers: []string{"/api/v1"}, floor: 0.4, aim: 0.2}},
 	},
 	{
 		name: "trading-unrelated", what: "a write to another table, with 800 lists watched", cached: lastPages,
@@ -141,7 +135,7 @@ var steadyBenchmark = &benchmark{
 func polledBenchmark(name, what string, screens bool, floor float64) *benchmark {
 	return &benchmark{
 		name: name, what: what, cached: sinceTick, alone: true,
-		sides: []side{polled{screens: screens}, polled{stored: true}, otherBuild{polled{screens: screens, legacy: true}}},
+		sides: []side{polled{screens: screens}, polled{stored: true}, otherBuild{polled{screens: screens}}},
 		ratios: []ratio{
 			{key: "stored", of: serverCPU, peers: []string{storedLabel}, floor: floor, aim: 1.1},
 			{key: againstKey, of: serverCPU, peers: otherLabels},

@@ -80,7 +80,7 @@ func (liveDialect) AppendRequest(dst []byte, id uint64, q *bench.Query) []byte {
 type polled struct {
 	screens bool
 	stored  bool // storedColumns without ticks
-	legacy  bool // the routes of release 0.2.0
+	legacy  bool // The node is of baseRelease, which has no /api/v2.
 }
 
 func (p polled) label() string {
@@ -95,6 +95,7 @@ func (p polled) open(ctx context.Context, t *trial) (meter, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.legacy = t.release == baseRelease
 	web, columns, each := t.web(n.Addrs["http"]), liveColumns, t.scaled(someLists/bench.DefaultConns)
 	if p.stored {
 		columns = storedColumns

@@ -88,7 +88,7 @@ func (c *crowd) nativeEvent(some []follower, size int, h protocol.ReplyHeader, p
 	return nil
 }
 
-// v1Stream watches a single list.
+// v1Stream watches a single list on a node of baseRelease.
 func v1Stream(ctx context.Context, c *crowd, some []follower) (func() error, error) {
 	endpoint, fields := some[0].asJSON()
 	body, err := c.web.open(ctx, "/api/v1/watch?"+endpoint+"="+url.QueryEscape("{"+fields+"}"), "")

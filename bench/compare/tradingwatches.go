@@ -55,19 +55,14 @@ func (w watchLoad) openGateway(ctx context.Context, t *trial) (meter, error) {
 	return w.ticking(t, p, t.schedule()), w.warm(ctx, t, p)
 }
 
-// openSize measures only the size of the events of one tick.
-func (w watchLoad) openSize(ctx context.Context, t *trial) (meter, error) {
-	n, err := t.tradingNode(ctx)
-	if err != nil {
-		return nil, err
+// openOtherSSE watches the lists of trading-sse on the other build. The floor of that benchmark is
+// against baseRelease, which has no /api/v2.
+func openOtherSSE(ctx context.Context, t *trial) (meter, error) {
+	load := watchLoad{lists: someLists, stream: v2Stream}
+	if t.release == baseRelease {
+		load.stream = v1Stream
 	}
-	return w.meter(t, n.Process, func(ctx context.Context, c *crowd) (*sample, error) {
-		s, err := c.ticks(ctx, 0)
-		if err == nil {
-			s.size, s.Elapsed, s.ServerCPU, s.ClientCPU = s.ReplySize, 0, 0, 0
-		}
-		return s, err
-	}), nil
+	return load.open(ctx, t)
 }
 
 // openUnrelated measures writes of one report to a table that no list reads. They are as far apart

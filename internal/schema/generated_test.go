@@ -91,25 +91,35 @@ func property(s schema.Setting, isWrite bool) string {
 	return fmt.Sprintf("     %q: {%s, \"description\": %q},\n", s.Key, typ, help)
 }
 
-func TestOpenAPIHasAllSettingsAndNotices(t *testing.T) {
-	const path = "httpcompat/openapi.json"
-	text := read(t, path)
-	replace := func(pattern, middle string) {
-		found := regexp.MustCompile(pattern).FindStringSubmatchIndex(text)
-		if found == nil {
-			t.Fatalf("%s has no match of %s", path, pattern)
-		}
-		text = text[:found[2]] + middle + text[found[3]:]
+// replaceGroup replaces the first group of the first match of a pattern.
+func replaceGroup(t *testing.T, text, pattern, group string) string {
+	t.Helper()
+	found := regexp.MustCompile(pattern).FindStringSubmatchIndex(text)
+	if found == nil {
+		t.Fatalf("there is no match of %s", pattern)
 	}
+	return text[:found[2]] + group + text[found[3]:]
+}
+
+func TestOpenAPIHasAllSettings(t *testing.T) {
+	const path = "httpcompat/openapi-v2.json"
+	text := read(t, path)
 	for name, isWrite := range map[string]bool{"Table": false, "TableUpdate": true} {
 		var lines strings.Builder
 		for _, s := range schema.Settings {
 			lines.WriteString(property(s, isWrite))
 		}
-		replace(`(?s)\n   "`+name+`": \{.*?"default_report_type": [^\n]*\n(.*?)     "calendars":`, lines.String())
+		text = replaceGroup(t, text, `(?s)\n   "`+name+`": \{.*?"default_report_type": [^\n]*\n(.*?)     "calendars":`, lines.String())
 	}
-	replace(`(?s)\n   "Notice": \{.*?"code": \{"type": "string", "description": "([^;]*);`, schema.Or(slices.Sorted(maps.Keys(schema.Notices))))
 	checkGenerated(t, path, text)
+}
+
+func TestOpenAPIHasAllNotices(t *testing.T) {
+	const pattern = `(?s)\n   "Notice": \{.*?"code": \{"type": "string", "description": "([^;]*);`
+	codes := schema.Or(slices.Sorted(maps.Keys(schema.Notices)))
+	for _, path := range []string{"httpcompat/openapi-v2.json", "httpcompat/openapi.json"} {
+		checkGenerated(t, path, replaceGroup(t, read(t, path), pattern, codes))
+	}
 }
 
 // wireFields returns the fields of a table on the wire in Python's notation, and the feature of

@@ -101,7 +101,7 @@ class Node:
         request = urllib.request.Request(f"http://{self.http}{path}", json.dumps(body).encode())
         with urllib.request.urlopen(request, timeout=WAIT) as answer:
             found = json.load(answer)
-        if found["status_code"] != 0:
+        if found.get("status_code", 0) != 0:  # only the legacy routes have it
             raise ValueError(found["status_msg"])
         return found["data"]
 

@@ -77,7 +77,7 @@ class Queries(unittest.TestCase):
         body = {"universe": {"topic": "us_listed"}, "where": where, "known_at": "2016-11", "limit": 40}
         sort = [{"of": "margin"}, {"of": "subject", "order": "asc"}]
         wanted = [name if name == of else {"as": name, "of": of} for name, of in columns.items()]
-        answer = self.node.json("/api/v1/screen", **body, columns=wanted, sort=sort)
+        answer = self.node.json("/api/v2/screen", **body, columns=wanted, sort=sort)
         self.assertGreater(len(answer), 10)
         want = [{"subject": row["subject"]["subject"], "name": row["subject"]["name"], **row["data"]} for row in answer]
         self.assertEqual(shown(table), [{k: v for k, v in row.items() if v is not None} for row in want])

@@ -4,312 +4,6 @@
  */
 
 export interface paths {
-    "/api/v2/backtest": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /** What a screen would have earned; CSV, NDJSON and Arrow have the periods */
-        post: operations["backtest"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/cluster": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** Statistics of the cluster and of each node; the same on a node and on a gateway */
-        get: operations["cluster"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/delete": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /** Deletes or counts reports, subjects, an indicator, a table or the data created by an import */
-        post: operations["remove"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/explain": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /** Explains why a subject does or does not satisfy a screen's condition, with the value of each subexpression */
-        post: operations["explain"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/export": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** Streams the reports of a table, with every declaration, in the columns that an import reads */
-        get: operations["export"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/feeds": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** The feeds with their status, by name */
-        get: operations["feeds"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/groups": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /** Aggregates over groups of the subjects that satisfy a condition */
-        post: operations["groups"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/groups/dates": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /** Aggregates over groups of the subjects that satisfy a condition, at many dates */
-        post: operations["groups_dates"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/history": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /** The past values of a saved screen's columns, for one subject that the screen returns */
-        post: operations["history"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/imports": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** The most recent imports, oldest first */
-        get: operations["imports"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/imports/undo": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /** Removes what an import added, and restores what it changed or removed */
-        post: operations["undo_import"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/openapi.json": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** The OpenAPI description */
-        get: operations["openapi"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/panel": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /** Streams the columns of a screen for all its matches on many days, or for the rows of an as-of join */
-        post: operations["panel"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/period": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /** All reports of subjects between two times, newest first */
-        post: operations["period"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/recent": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /** The most recent reports of subjects, or those for given period ends */
-        post: operations["recent"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/requests": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** Recent slow requests and requests with large responses, from all nodes of the cluster */
-        get: operations["requests"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/rows": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /** Writes a batch of reports atomically */
-        post: operations["put_rows"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/sample": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /** Loads the sample data into a server without subjects */
-        post: operations["sample"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/api/v2/screen": {
         parameters: {
             query?: never;
@@ -361,7 +55,7 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/api/v2/selection/period": {
+    "/api/v2/history": {
         parameters: {
             query?: never;
             header?: never;
@@ -370,15 +64,15 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Ranks the subjects that have a tag, once for each report date */
-        post: operations["select_period"];
+        /** The past values of a saved screen's columns, for one subject that the screen returns */
+        post: operations["history"];
         delete?: never;
         options?: never;
         head?: never;
         patch?: never;
         trace?: never;
     };
-    "/api/v2/selection/snapshot": {
+    "/api/v2/explain": {
         parameters: {
             query?: never;
             header?: never;
@@ -387,8 +81,76 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** A snapshot of the subjects that have a tag */
-        post: operations["select_snapshot"];
+        /** Explains why a subject does or does not satisfy a screen's condition, with the value of each subexpression */
+        post: operations["explain"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/groups": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Aggregates over groups of the subjects that satisfy a condition */
+        post: operations["groups"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/groups/dates": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Aggregates over groups of the subjects that satisfy a condition, at many dates */
+        post: operations["groups_dates"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/backtest": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** What a screen would have earned; CSV, NDJSON and Arrow have the periods */
+        post: operations["backtest"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/watch": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Streams the pages and changes of several watches */
+        post: operations["watch"];
         delete?: never;
         options?: never;
         head?: never;
@@ -412,25 +174,7 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/api/v2/subjects": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** Subjects with their attributes, in key order or as matches of a search */
-        get: operations["subjects"];
-        put?: never;
-        /** Creates and updates subjects, atomically */
-        post: operations["put_subjects"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/api/v2/subjects/rename": {
+    "/api/v2/period": {
         parameters: {
             query?: never;
             header?: never;
@@ -439,8 +183,93 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Changes the key of a subject in all tables, or joins two subjects */
-        post: operations["rename"];
+        /** All reports of subjects between two times, newest first */
+        post: operations["period"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/recent": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** The most recent reports of subjects, or those for given period ends */
+        post: operations["recent"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/selection/snapshot": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** A snapshot of the subjects that have a tag */
+        post: operations["select_snapshot"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/selection/period": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Ranks the subjects that have a tag, once for each report date */
+        post: operations["select_period"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/export": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Streams the reports of a table, with every declaration, in the columns that an import reads */
+        get: operations["export"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/panel": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Streams the columns of a screen for all its matches on many days, or for the rows of an as-of join */
+        post: operations["panel"];
         delete?: never;
         options?: never;
         head?: never;
@@ -465,6 +294,24 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v2/subjects": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Subjects with their attributes, in key order or as matches of a search */
+        get: operations["subjects"];
+        put?: never;
+        /** Creates and updates subjects, atomically */
+        post: operations["put_subjects"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v2/values": {
         parameters: {
             query?: never;
@@ -482,7 +329,24 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/api/v2/watch": {
+    "/api/v2/imports": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The most recent imports, oldest first */
+        get: operations["imports"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/rows": {
         parameters: {
             query?: never;
             header?: never;
@@ -491,8 +355,127 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Streams the pages and changes of several watches */
-        post: operations["watch"];
+        /** Writes a batch of reports atomically */
+        post: operations["put_rows"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/subjects/rename": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Changes the key of a subject in all tables, or joins two subjects */
+        post: operations["rename"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/delete": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Deletes or counts reports, subjects, an indicator, a table or the data created by an import */
+        post: operations["remove"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/imports/undo": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Removes what an import added, and restores what it changed or removed */
+        post: operations["undo_import"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/sample": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Loads the sample data into a server without subjects */
+        post: operations["sample"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/feeds": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The feeds with their status, by name */
+        get: operations["feeds"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/cluster": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Statistics of the cluster and of each node; the same on a node and on a gateway */
+        get: operations["cluster"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v2/requests": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Recent slow requests and requests with large responses, from all nodes of the cluster */
+        get: operations["requests"];
+        put?: never;
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -516,6 +499,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v2/openapi.json": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The OpenAPI description */
+        get: operations["openapi"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
 }
 export type webhooks = Record<string, never>;
 export interface components {
@@ -523,58 +523,58 @@ export interface components {
         BacktestResponse: {
             /** Format: int64 */
             applied_index: number;
-            /** @description The periods */
-            data: components["schemas"]["ReturnsRow"][];
-            /** @description The daily equity; absent if a node of release 0.2.0 computed the result */
-            days?: components["schemas"]["ReturnsRow"][];
-            /** @description The holdings that lacked a price, or all with `all_holdings` */
-            holdings: components["schemas"]["ReturnsRow"][];
-            /** @description Warnings about the result, if notices are on */
-            notices?: components["schemas"]["Notice"][];
             /** @description The portfolio, the benchmark and each quantile */
             summary: components["schemas"]["ReturnsRow"][];
+            /** @description The periods */
+            data: components["schemas"]["ReturnsRow"][];
+            /** @description The holdings that lacked a price, or all with `all_holdings` */
+            holdings: components["schemas"]["ReturnsRow"][];
+            /** @description The daily equity; absent if a node of release 0.2.0 computed the result */
+            days?: components["schemas"]["ReturnsRow"][];
+            /** @description Warnings about the result, if notices are on */
+            notices?: components["schemas"]["Notice"][];
         };
         /** @description When a table's subjects trade, and when their data is expected. See docs/reference/catalog.md#calendars */
         Calendar: {
-            /** @description Holidays: days such as `2027-01-01`, and ranges such as `2027-02-05..2027-02-12` */
-            closed?: string[];
-            /** @description The time of an open day by which at least one subject must have that day's report, such as `18:30` */
-            due?: string;
-            /** @description The longest expected time without a changed value during trading hours, such as `5m` */
-            every?: string;
-            /** @description The trading hours, such as `09:30-11:30, 13:00-15:00`; by default the whole day */
-            hours?: string;
             /** @description A name that is unique in the table */
             name: string;
-            /** @description The trading hours of each short day, under its date */
-            short?: {
-                [key: string]: string;
-            };
             /** @description The tag of the subjects that follow this calendar, such as `{"exchange":"New York"}`; by default the whole table */
             tag?: {
                 [key: string]: string;
             };
-            /** @description The open days, such as `mon-thu, sun`; default `mon-fri` */
-            weekdays?: string;
             /** @description The IANA time zone of its days and times */
             zone: string;
+            /** @description The open days, such as `mon-thu, sun`; default `mon-fri` */
+            weekdays?: string;
+            /** @description The trading hours, such as `09:30-11:30, 13:00-15:00`; by default the whole day */
+            hours?: string;
+            /** @description The time of an open day by which at least one subject must have that day's report, such as `18:30` */
+            due?: string;
+            /** @description The longest expected time without a changed value during trading hours, such as `5m` */
+            every?: string;
+            /** @description Holidays: days such as `2027-01-01`, and ranges such as `2027-02-05..2027-02-12` */
+            closed?: string[];
+            /** @description The trading hours of each short day, under its date */
+            short?: {
+                [key: string]: string;
+            };
         };
         ChangeEvent: {
-            applied_index: number;
-            changes: components["schemas"]["RowChange"][];
-            kept: number;
-            stale?: components["schemas"]["Staleness"];
-            total: number;
-            universe: number;
             watch: string;
+            applied_index: number;
+            total: number;
+            kept: number;
+            universe: number;
+            stale?: components["schemas"]["Staleness"];
+            changes: components["schemas"]["RowChange"][];
         };
         Cluster: {
+            total: components["schemas"]["Figures"];
             nodes: {
-                figures: components["schemas"]["Figures"];
                 /** @description host:port */
                 node: string;
+                figures: components["schemas"]["Figures"];
             }[];
-            total: components["schemas"]["Figures"];
         };
         ClusterResponse: {
             data: components["schemas"]["Cluster"];
@@ -591,69 +591,77 @@ export interface components {
             date: string;
         };
         DayEntry: {
-            data: components["schemas"]["Report"];
             subject: components["schemas"]["Subject"];
+            data: components["schemas"]["Report"];
         };
         ErrorEvent: {
-            /** @description The position of the error in the expression, in characters from 1 */
-            column?: number;
+            watch: string;
+            type: string;
+            title: string;
+            status: number;
             detail: string;
             /** @description The invalid field of the request, such as `where`, `sort[0]`, `columns.NAME` or `params.NAME` */
             field?: string;
-            status: number;
-            title: string;
-            type: string;
-            watch: string;
+            /** @description The position of the error in the expression, in characters from 1 */
+            column?: number;
         };
         /** @description Unknown fields are errors. See docs/reference/queries.md and docs/reference/expressions.md */
         ExplainQuery: {
-            /** @description Narrow the universe by this condition, before ranks and percentiles see it */
-            among?: string;
-            /** @description Use the latest reports dated up to this time */
-            at?: string | number;
-            /** @description Names of indicators and attributes, and named expressions */
-            columns?: (string | components["schemas"]["ScreenColumn"])[];
-            /** @description Further conditions on the columns of the saved screen, which must all hold */
-            filters?: components["schemas"]["ScreenFilter"][];
-            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
-            fresh?: string;
-            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
-            known_at?: string | number;
-            /**
-             * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
-             */
-            limit?: number;
-            /**
-             * Format: int64
-             * @description Rows to skip; default 0, which -1 also selects
-             */
-            offset?: number;
-            /** @description The values of the parameters ($name) in the expressions, as a JSON object */
-            params?: components["schemas"]["Params"];
-            /** @description Only these report types */
-            report_types?: string | string[];
             /** @description The saved screen to run. Other fields may override its dates, page, sort, universe and parameters */
             saved?: string;
-            /** @description Up to 16 sort keys; missing values sort last */
-            sort?: components["schemas"]["SortKey"][];
+            /** @description Further conditions on the columns of the saved screen, which must all hold */
+            filters?: components["schemas"]["ScreenFilter"][];
             /** @description The subject's key */
             subject: string;
-            /** @description The table's name or number; default 1 */
-            table?: string | number;
-            /** @description Keep only the first subjects of each group */
-            top_per?: components["schemas"]["TopPer"];
             /** @description The subjects to screen; by default all */
             universe?: components["schemas"]["Universe"];
+            /** @description Use the latest reports dated up to this time */
+            at?: string | number;
+            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
+            known_at?: string | number;
             /**
              * @description Use today's names, topics and tags instead of those on the date `at`
              * @enum {string}
              */
             universe_at?: "now";
+            /** @description The table's name or number; default 1 */
+            table?: string | number;
             /** @description The condition; by default every subject passes */
             where?: string;
+            /** @description Names of indicators and attributes, and named expressions */
+            columns?: (string | components["schemas"]["ScreenColumn"])[];
+            /** @description Up to 16 sort keys; missing values sort last */
+            sort?: components["schemas"]["SortKey"][];
+            /** @description Keep only the first subjects of each group */
+            top_per?: components["schemas"]["TopPer"];
+            /**
+             * Format: int64
+             * @description Rows to skip; default 0, which -1 also selects
+             */
+            offset?: number;
+            /**
+             * Format: int64
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             */
+            limit?: number;
+            /** @description Narrow the universe by this condition, before ranks and percentiles see it */
+            among?: string;
+            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
+            fresh?: string;
+            /** @description Only these report types */
+            report_types?: string | string[];
+            /** @description The values of the parameters ($name) in the expressions, as a JSON object */
+            params?: components["schemas"]["Params"];
         };
         ExplainResponse: {
+            subject: components["schemas"]["Subject"];
+            /** @description The row's group under `top_per` */
+            group?: string;
+            in_universe: boolean;
+            /** @description The subject has an eligible report */
+            reported: boolean;
+            /** @description The subject satisfies the condition */
+            passes: boolean;
             /** Format: int64 */
             applied_index: number;
             data: components["schemas"]["ExplainedPart"][];
@@ -662,69 +670,34 @@ export interface components {
              * @enum {string}
              */
             excluded_by?: "fresh" | "among";
-            /** @description The row's group under `top_per` */
-            group?: string;
-            in_universe: boolean;
-            /** @description The subject satisfies the condition */
-            passes: boolean;
-            /** @description The subject has an eligible report */
-            reported: boolean;
-            subject: components["schemas"]["Subject"];
         };
         /** @description An operator or function with its operands, or a name; its subexpressions follow */
         ExplainedPart: {
-            /**
-             * Format: int64
-             * @description Position in the expression's text, from 1
-             */
-            column: number;
-            declare_date?: string;
+            /** @description Where the expression stands: `where`, `sort key 1` or `column "margin"` */
+            in: string;
             /**
              * Format: int64
              * @description The nesting level; 0 for the whole expression
              */
             depth: number;
+            /**
+             * Format: int64
+             * @description Position in the expression's text, from 1
+             */
+            column: number;
             expression: string;
+            value: (number | string | boolean | null) | string[];
             /** @description This part made the condition fail */
             failed?: boolean;
-            /** @description Where the expression stands: `where`, `sort key 1` or `column "margin"` */
-            in: string;
             /** @description With `declare_date` and `report_type`, identifies the report that supplied the value */
             report_date?: string;
+            declare_date?: string;
             report_type?: string;
-            value: (number | string | boolean | null) | string[];
         };
         Feed: {
-            /** @description The feed's position in the source */
-            cursor: string;
-            /**
-             * Format: int64
-             * @description UTC seconds of the feed's last write
-             */
-            heartbeat: number;
-            /**
-             * Format: int64
-             * @description How far the feed is behind its source, as last reported
-             */
-            lag_ms: number;
-            /** @description The last error; kept after a later success */
-            last_error: string;
-            /**
-             * Format: int64
-             * @description UTC seconds; 0 = never
-             */
-            last_error_at: number;
-            /**
-             * Format: int64
-             * @description UTC seconds; 0 = never
-             */
-            last_success: number;
             name: string;
-            /**
-             * Format: int64
-             * @description The size of the log that the source retains for the feed
-             */
-            slot_bytes: number;
+            /** @description Empty if the feed has only attributes */
+            table: string;
             /** @description The source, without secrets */
             source: string;
             /**
@@ -732,8 +705,35 @@ export interface components {
              * @enum {string}
              */
             state: "ok" | "failing" | "silent" | "degraded" | "lagging";
-            /** @description Empty if the feed has only attributes */
-            table: string;
+            /**
+             * Format: int64
+             * @description How far the feed is behind its source, as last reported
+             */
+            lag_ms: number;
+            /**
+             * Format: int64
+             * @description The size of the log that the source retains for the feed
+             */
+            slot_bytes: number;
+            /**
+             * Format: int64
+             * @description UTC seconds of the feed's last write
+             */
+            heartbeat: number;
+            /**
+             * Format: int64
+             * @description UTC seconds; 0 = never
+             */
+            last_success: number;
+            /** @description The last error; kept after a later success */
+            last_error: string;
+            /**
+             * Format: int64
+             * @description UTC seconds; 0 = never
+             */
+            last_error_at: number;
+            /** @description The feed's position in the source */
+            cursor: string;
         };
         FeedsResponse: {
             data: components["schemas"]["Feed"][];
@@ -742,135 +742,125 @@ export interface components {
         Figures: Record<string, unknown>;
         /** @description A named expression that queries use like an indicator. See docs/guides/formulas.md */
         Formula: {
-            /** @description Delete the formula; give only its `id` */
-            delete?: boolean;
-            /** @description The definition; required unless `delete` is set */
-            expression?: string;
-            /** @description Display format, such as `0.00`, `#,##0`, `0.0%` or `#,##0.0M` */
-            format?: string;
-            /** @description Exclude from the formula's universe the subjects whose current report is older than this span, such as `10d` */
-            fresh?: string;
             /** @description The name that queries use */
             id: string;
+            /** @description The definition; required unless `delete` is set */
+            expression?: string;
             /** @description The display name */
             title?: string;
-            /** @description The universe of functions such as `rank`; by default all subjects */
-            topic?: string;
             /** @description The unit, such as `USD` */
             unit?: string;
+            /** @description Display format, such as `0.00`, `#,##0`, `0.0%` or `#,##0.0M` */
+            format?: string;
+            /** @description The universe of functions such as `rank`; by default all subjects */
+            topic?: string;
+            /** @description Exclude from the formula's universe the subjects whose current report is older than this span, such as `10d` */
+            fresh?: string;
+            /** @description Delete the formula; give only its `id` */
+            delete?: boolean;
         };
         FullSubject: {
+            subject: string;
+            name: string;
+            status: string;
+            listing_date: string;
             category: string;
             /**
              * Format: int64
              * @description The month in which the fiscal year ends, 1 to 12; absent = unspecified
              */
             fiscal_year_end?: number;
-            listing_date: string;
-            name: string;
-            status: string;
-            subject: string;
+            topics: string[];
             tags: {
                 [key: string]: string[];
             };
-            topics: string[];
             /** @description With `history=true`, the dated versions, if there are any */
             versions?: components["schemas"]["SubjectVersion"][];
         };
         GroupRow: {
+            group: string;
             /** @description The value of each column under its name; null if missing */
             data: {
                 [key: string]: (number | string | boolean | null) | string[];
             };
-            group: string;
         };
         /** @description For a list or range of dates: one result per date */
         GroupsDatesResponse: {
             data: components["schemas"]["GroupsOfDate"][];
         };
         GroupsOfDate: {
-            /** Format: int64 */
-            applied_index: number;
             at: string;
-            data: components["schemas"]["GroupRow"][];
-            /** Format: int64 */
-            groups: number;
-            /** @description Warnings about the result, if notices are on */
-            notices?: components["schemas"]["Notice"][];
             /** Format: int64 */
             total: number;
             /** Format: int64 */
             ungrouped: number;
             /** Format: int64 */
             universe: number;
+            /** Format: int64 */
+            groups: number;
+            /** Format: int64 */
+            applied_index: number;
+            data: components["schemas"]["GroupRow"][];
+            /** @description Warnings about the result, if notices are on */
+            notices?: components["schemas"]["Notice"][];
         };
         /** @description Unknown fields are errors. See docs/reference/queries.md and docs/reference/expressions.md */
         GroupsQuery: {
-            /** @description Narrow the universe by this condition, before ranks and percentiles see it */
-            among?: string;
-            /** @description Use the latest reports dated up to this time. For many dates, give a list of up to 5,000 or a range such as `2016-01..2016-12` */
-            at?: (string | number) | (string | number)[];
-            /** @description The expression that forms the groups, such as `tag("industry")` or `ntile(pe, 5)`. A subject with several tags counts in each group */
-            by: string;
-            /** @description Aggregates such as `median(pe)` or `count()` */
-            columns?: (string | components["schemas"]["ScreenColumn"])[];
             /** @description For stable pages: `true` for the first page, then the previous response's `next` */
             cursor?: boolean | string;
+            /** @description The expression that forms the groups, such as `tag("industry")` or `ntile(pe, 5)`. A subject with several tags counts in each group */
+            by: string;
+            /** @description The subjects to screen; by default all */
+            universe?: components["schemas"]["Universe"];
+            /** @description Use the latest reports dated up to this time. For many dates, give a list of up to 5,000 or a range such as `2016-01..2016-12` */
+            at?: (string | number) | (string | number)[];
             /**
              * @description The step of a range in `at`; default `month`. Weeks end on Sunday
              * @enum {string}
              */
             every?: "day" | "week" | "month";
-            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
-            fresh?: string;
             /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
             known_at?: string | number;
-            /**
-             * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
-             */
-            limit?: number;
-            /**
-             * @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices`
-             * @default true
-             */
-            notices?: boolean;
-            /**
-             * Format: int64
-             * @description Rows to skip; default 0, which -1 also selects
-             */
-            offset?: number;
-            /** @description The values of the parameters ($name) in the expressions, as a JSON object */
-            params?: components["schemas"]["Params"];
-            /** @description Only these report types */
-            report_types?: string | string[];
-            /** @description Sort keys, which are aggregates or names of columns */
-            sort?: components["schemas"]["SortKey"][];
-            /** @description The table's name or number; default 1 */
-            table?: string | number;
-            /** @description The subjects to screen; by default all */
-            universe?: components["schemas"]["Universe"];
             /**
              * @description Use today's names, topics and tags instead of those on the date `at`
              * @enum {string}
              */
             universe_at?: "now";
+            /** @description The table's name or number; default 1 */
+            table?: string | number;
             /** @description The condition; by default every subject passes */
             where?: string;
-        };
-        GroupsResponse: {
-            /** Format: int64 */
-            applied_index: number;
-            data: components["schemas"]["GroupRow"][];
+            /** @description Aggregates such as `median(pe)` or `count()` */
+            columns?: (string | components["schemas"]["ScreenColumn"])[];
+            /** @description Sort keys, which are aggregates or names of columns */
+            sort?: components["schemas"]["SortKey"][];
             /**
              * Format: int64
-             * @description The number of groups, before `offset` and `limit`
+             * @description Rows to skip; default 0, which -1 also selects
              */
-            groups: number;
+            offset?: number;
+            /**
+             * Format: int64
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             */
+            limit?: number;
+            /** @description Narrow the universe by this condition, before ranks and percentiles see it */
+            among?: string;
+            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
+            fresh?: string;
+            /** @description Only these report types */
+            report_types?: string | string[];
+            /** @description The values of the parameters ($name) in the expressions, as a JSON object */
+            params?: components["schemas"]["Params"];
+            /**
+             * @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices`
+             * @default true
+             */
+            notices?: boolean;
+        };
+        GroupsResponse: {
             /** @description The cursor of the next page; absent on the last page */
             next?: string;
-            /** @description Warnings about the result, if notices are on */
-            notices?: components["schemas"]["Notice"][];
             /**
              * Format: int64
              * @description Subjects that satisfy the condition
@@ -886,30 +876,40 @@ export interface components {
              * @description Subjects that were tested: those with an eligible report
              */
             universe: number;
+            /**
+             * Format: int64
+             * @description The number of groups, before `offset` and `limit`
+             */
+            groups: number;
+            /** Format: int64 */
+            applied_index: number;
+            data: components["schemas"]["GroupRow"][];
+            /** @description Warnings about the result, if notices are on */
+            notices?: components["schemas"]["Notice"][];
         };
         HistoryQuery: {
-            /** @description Return split-adjusted values, as of the query's last day */
-            adjusted?: boolean;
-            /** @description The first report date: a day, month, quarter or year */
-            from?: string;
-            /** @description The number of newest rows to return; the default and maximum are 5,000 */
-            limit?: number;
-            /** @description The values of the screen's parameters */
-            params?: components["schemas"]["Params"];
             /** @description The saved screen. An end user's token must name it in the claim `history` */
             saved: string;
-            /** @description Columns that are the plain name of an indicator or formula, all of one table. Default: all such columns of the screen's table */
-            select?: string[];
+            /** @description The values of the screen's parameters */
+            params?: components["schemas"]["Params"];
             /** @description A subject that the screen returns; any other key gets 404 */
             subject: string;
+            /** @description Columns that are the plain name of an indicator or formula, all of one table. Default: all such columns of the screen's table */
+            select?: string[];
+            /** @description The first report date: a day, month, quarter or year */
+            from?: string;
             /** @description The last report date: a day, month, quarter or year */
             to?: string;
+            /** @description The number of newest rows to return; the default and maximum are 5,000 */
+            limit?: number;
+            /** @description Return split-adjusted values, as of the query's last day */
+            adjusted?: boolean;
         };
         HistoryResponse: {
+            subject: string;
             applied_index: number;
             columns: string[];
             data: components["schemas"]["HistoryRow"][];
-            subject: string;
         };
         HistoryRow: {
             report_date: string;
@@ -919,23 +919,10 @@ export interface components {
             };
         };
         Import: {
-            /**
-             * Format: int64
-             * @description Written reports that already existed
-             */
-            changed: number;
-            /**
-             * Format: int64
-             * @description Written reports that it created
-             */
-            created: number;
-            /**
-             * Format: int64
-             * @description UTC seconds of its first write
-             */
-            first: number;
             /** @description 32 hexadecimal digits */
             id: string;
+            /** @description The user and the source of the import */
+            source: string;
             /**
              * Format: int64
              * @description Index of the log entry with its first write
@@ -943,21 +930,34 @@ export interface components {
             index: number;
             /**
              * Format: int64
+             * @description UTC seconds of its first write
+             */
+            first: number;
+            /**
+             * Format: int64
              * @description UTC seconds of its last write
              */
             last: number;
             /**
              * Format: int64
-             * @description Reports of other writes that it removed
-             */
-            removed: number;
-            /**
-             * Format: int64
              * @description Reports that it wrote
              */
             reports: number;
-            /** @description The user and the source of the import */
-            source: string;
+            /**
+             * Format: int64
+             * @description Written reports that it created
+             */
+            created: number;
+            /**
+             * Format: int64
+             * @description Written reports that already existed
+             */
+            changed: number;
+            /**
+             * Format: int64
+             * @description Reports of other writes that it removed
+             */
+            removed: number;
             /**
              * @description Whether it can be undone, or why not
              * @enum {string}
@@ -968,10 +968,14 @@ export interface components {
             data: components["schemas"]["Import"][];
         };
         Indicator: {
+            id: string;
             code: string;
+            title: string;
+            unit: string;
             /** @description Display format, such as 0.0%; absent = none */
             format?: string;
-            id: string;
+            /** @description Present if the indicator was deleted */
+            retired?: boolean;
             /**
              * @description What its values measure; absent = unspecified
              * @enum {string}
@@ -979,51 +983,47 @@ export interface components {
             kind?: "stock" | "ytd" | "flow" | "ratio";
             /** @description True if its values are per share, and so adjusted for splits. False appears only beside a unit that ends in /share */
             per_share?: boolean;
-            /** @description Present if the indicator was deleted */
-            retired?: boolean;
             /** @description Present if its values are numbers of shares, and so adjusted for splits */
             shares?: boolean;
-            title: string;
-            unit: string;
         };
         /** @description An indicator, which is appended if its ID is new */
         IndicatorUpdate: {
-            /** @description A second name, such as `1001`; fixed at creation */
-            code?: string;
-            /** @description Display format, such as `0.00`, `#,##0`, `0.0%` or `#,##0.0M` */
-            format?: string;
             /** @description The name that queries use */
             id: string;
+            /** @description A second name, such as `1001`; fixed at creation */
+            code?: string;
+            /** @description The display name */
+            title?: string;
+            /** @description The unit, such as `USD` or `USD/share` */
+            unit?: string;
             /**
              * @description What the values measure: a level at a date (`stock`), a year-to-date sum, a flow over the period, or a ratio. `none` clears it
              * @enum {string}
              */
             kind?: "stock" | "ytd" | "flow" | "ratio" | "none";
-            /** @description The values are per share, and so adjusted for splits. Default for a new indicator: whether its unit ends in `/share` */
-            per_share?: boolean;
-            /** @description Marks the position of a deleted indicator when tables are copied. It deletes nothing */
-            retired?: boolean;
-            /** @description The values are numbers of shares, and so adjusted for splits. Setting one of `shares` and `per_share` clears the other */
-            shares?: boolean;
-            /** @description The display name */
-            title?: string;
-            /** @description The unit, such as `USD` or `USD/share` */
-            unit?: string;
+            /** @description Display format, such as `0.00`, `#,##0`, `0.0%` or `#,##0.0M` */
+            format?: string;
             /** @description Replace the `title`, `unit` and `format` of an existing indicator with the given values */
             update?: boolean;
+            /** @description The values are per share, and so adjusted for splits. Default for a new indicator: whether its unit ends in `/share` */
+            per_share?: boolean;
+            /** @description The values are numbers of shares, and so adjusted for splits. Setting one of `shares` and `per_share` clears the other */
+            shares?: boolean;
+            /** @description Marks the position of a deleted indicator when tables are copied. It deletes nothing */
+            retired?: boolean;
         };
         /** @description Each further field is a value, or null to clear it, under the ID or code of its indicator */
         NamedRow: {
-            /** @description When the report was published */
-            declare_date?: string | number;
-            /** @description A label that is returned with the report */
-            period?: string;
-            /** @description The end of the period */
-            report_date: string | number;
-            /** @description Default: the table's `default_report_type` */
-            report_type?: string;
             /** @description The subject's key */
             subject: string;
+            /** @description The end of the period */
+            report_date: string | number;
+            /** @description When the report was published */
+            declare_date?: string | number;
+            /** @description Default: the table's `default_report_type` */
+            report_type?: string;
+            /** @description A label that is returned with the report */
+            period?: string;
             /** @description A label; by default the year of the report date */
             year?: number;
         } & {
@@ -1031,6 +1031,17 @@ export interface components {
         };
         /** @description A request that exceeded `[log] slow_log` or `large_log`. Identical requests of a user are merged. Each process keeps the last 64 in memory, and the newest comes first */
         NotedRequest: {
+            /** @description host:port of the node that recorded it, or gateway */
+            node: string;
+            /** @enum {string} */
+            protocol: "native" | "http" | "";
+            operation: string;
+            /** @description As named in the request */
+            table: string;
+            /** @description A readable description of the request */
+            query: string;
+            /** @description The user; empty if authentication is off */
+            user: string;
             /** @description host:port */
             client: string;
             /** @description Outcome of the latest occurrence */
@@ -1040,20 +1051,6 @@ export interface components {
              * @description End of the latest occurrence, in UTC milliseconds
              */
             last_ms: number;
-            /** @description host:port of the node that recorded it, or gateway */
-            node: string;
-            operation: string;
-            /** @enum {string} */
-            protocol: "native" | "http" | "";
-            /** @description A readable description of the request */
-            query: string;
-            /**
-             * Format: int64
-             * @description Size of the largest response, in bytes
-             */
-            reply_bytes: number;
-            /** @description As named in the request */
-            table: string;
             /**
              * Format: int64
              * @description Number of occurrences
@@ -1064,8 +1061,11 @@ export interface components {
              * @description Duration of the slowest occurrence, in microseconds
              */
             took_us: number;
-            /** @description The user; empty if authentication is off */
-            user: string;
+            /**
+             * Format: int64
+             * @description Size of the largest response, in bytes
+             */
+            reply_bytes: number;
         };
         /** @description A warning that a valid result is probably not what was meant. See docs/reference/notices.md */
         Notice: {
@@ -1080,22 +1080,22 @@ export interface components {
             message: string;
         };
         PageEvent: {
+            watch: string;
             applied_index: number;
-            columns: string[];
-            data: components["schemas"]["ScreenRow"][];
+            total: number;
+            kept: number;
+            universe: number;
+            stale?: components["schemas"]["Staleness"];
             /** @description The longest time between events */
             heartbeat_ms: number;
-            kept: number;
-            stale?: components["schemas"]["Staleness"];
-            total: number;
-            universe: number;
-            watch: string;
+            columns: string[];
+            data: components["schemas"]["ScreenRow"][];
         };
         PanelQuery: {
-            /** @description Narrow the universe by this condition, before ranks and percentiles see it */
-            among?: string;
-            /** @description Names of indicators and attributes, and named expressions */
-            columns?: (string | components["schemas"]["ScreenColumn"])[];
+            /** @description The first day; by default the table's first */
+            from?: string | number;
+            /** @description The last day; by default the table's last */
+            to?: string | number;
             /** @description Ascending dates, or a range such as `2015-01..2024-12`. Default: the days on which the table has reports */
             dates?: string | (string | number)[];
             /**
@@ -1103,31 +1103,19 @@ export interface components {
              * @enum {string}
              */
             every?: "day" | "week" | "month";
-            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
-            fresh?: string;
-            /** @description The first day; by default the table's first */
-            from?: string | number;
             /** @description Use only data declared by this time: `at` (each row's day; the default), `at-1d`, `at+30d`, `latest` or a day */
             known_at?: string | number;
             /** @description `true` buffers the whole panel, so that all notices are in the header and not in a trailer. `false` omits them */
             notices?: boolean;
-            /** @description The values of the parameters ($name) in the expressions, as a JSON object */
-            params?: components["schemas"]["Params"];
-            /** @description Only these report types */
-            report_types?: string | string[];
-            /** @description An as-of join: the response has exactly these rows, in their order */
-            rows?: {
-                /** @description The time as of which to read, like `at` in a screen */
-                date: string | number;
-                /** @description The subject's key */
-                subject: string;
-            }[];
             /** @description The saved screen that gives the table, columns, universe and condition */
             saved?: string;
-            /** @description The table's name or number; default 1 */
-            table?: string | number;
-            /** @description The last day; by default the table's last */
-            to?: string | number;
+            /** @description An as-of join: the response has exactly these rows, in their order */
+            rows?: {
+                /** @description The subject's key */
+                subject: string;
+                /** @description The time as of which to read, like `at` in a screen */
+                date: string | number;
+            }[];
             /** @description The subjects to screen; by default all */
             universe?: components["schemas"]["Universe"];
             /**
@@ -1135,43 +1123,55 @@ export interface components {
              * @enum {string}
              */
             universe_at?: "now";
+            /** @description The table's name or number; default 1 */
+            table?: string | number;
             /** @description The condition; by default every subject passes */
             where?: string;
+            /** @description Names of indicators and attributes, and named expressions */
+            columns?: (string | components["schemas"]["ScreenColumn"])[];
+            /** @description Narrow the universe by this condition, before ranks and percentiles see it */
+            among?: string;
+            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
+            fresh?: string;
+            /** @description Only these report types */
+            report_types?: string | string[];
+            /** @description The values of the parameters ($name) in the expressions, as a JSON object */
+            params?: components["schemas"]["Params"];
         };
         /** @description The value of each parameter under its name. See docs/reference/queries.md#parameters */
         Params: {
             [key: string]: (number | string | boolean | null) | components["schemas"]["Day"] | ((number | string) | components["schemas"]["Day"])[];
         };
         PeriodQuery: {
-            /** @description Return split-adjusted values, as of the query's last day */
-            adjusted?: boolean;
-            /** @description The first report date; a month, quarter or year means its start */
-            from?: string | number;
             /** @description Indicator IDs or codes, or `report_date`, `end_date`, `declare_date`, `report_type`, `period`, `year` and `name`. Default: `operating_income` and `parent_holder_net_profit`, if the table has both */
             ids?: string | string[];
             /** @description Alias of ids */
-            indicator_codes?: string | string[];
-            /** @description Alias of ids */
             indicators?: string | string[];
+            /** @description Alias of ids */
+            indicator_codes?: string | string[];
+            /** @description Only this report type */
+            report_type?: string;
+            /** @description Only these report types */
+            report_types?: string | string[];
             /** @description Use only data declared by this time; a day, month, quarter or year means its end, and 0 any time */
             known_at?: string | number;
+            /** @description The table's name or number; default 1 */
+            table?: string | number;
             /**
              * @description The format of subject keys
              * @enum {string}
              */
             method?: "" | "market:code";
-            /** @description Only this report type */
-            report_type?: string;
-            /** @description Only these report types */
-            report_types?: string | string[];
-            /** @description Alias of subjects */
-            subject_keys?: string | string[];
             /** @description Subject keys. Duplicates count once, and unknown keys are omitted */
             subjects?: string | string[];
+            /** @description Alias of subjects */
+            subject_keys?: string | string[];
             /** @description Also return the versions that were later restated */
             superseded?: boolean;
-            /** @description The table's name or number; default 1 */
-            table?: string | number;
+            /** @description Return split-adjusted values, as of the query's last day */
+            adjusted?: boolean;
+            /** @description The first report date; a month, quarter or year means its start */
+            from?: string | number;
             /** @description The last report date; a day, month, quarter or year means its end */
             to?: string | number;
         };
@@ -1180,18 +1180,18 @@ export interface components {
         };
         /** @description An error, as defined by RFC 9457 */
         Problem: {
-            /** @description The position of the error in the expression, in characters from 1 */
-            column?: number;
+            type: string;
+            title: string;
+            status: number;
             detail: string;
             /** @description The invalid field of the request, such as `where`, `sort[0]`, `columns.NAME` or `params.NAME` */
             field?: string;
-            status: number;
-            title: string;
-            type: string;
+            /** @description The position of the error in the expression, in characters from 1 */
+            column?: number;
         };
         PutRowsResponse: {
-            applied_index: number;
             data: components["schemas"]["Count"];
+            applied_index: number;
         };
         PutSubjectsResponse: {
             data: components["schemas"]["SubjectsWritten"];
@@ -1200,87 +1200,92 @@ export interface components {
             data: components["schemas"]["Count"];
         };
         RecentQuery: {
-            /** @description Return split-adjusted values, as of the query's last day */
-            adjusted?: boolean;
             /** @description Required, under this name or an alias. Indicator IDs, codes or fields of the report, as in a snapshot */
             ids?: string | string[];
             /** @description Alias of ids */
-            indicator_codes?: string | string[];
-            /** @description Alias of ids */
             indicators?: string | string[];
+            /** @description Alias of ids */
+            indicator_codes?: string | string[];
+            /** @description Only this report type */
+            report_type?: string;
+            /** @description Only these report types */
+            report_types?: string | string[];
             /** @description Use only data declared by this time; a day, month, quarter or year means its end, and 0 any time */
             known_at?: string | number;
-            /**
-             * Format: int64
-             * @description Reports per subject; default 8, at most 1,000, which -1 also selects. Ignored with `periods`
-             */
-            limit?: number;
+            /** @description The table's name or number; default 1 */
+            table?: string | number;
             /**
              * @description The format of subject keys
              * @enum {string}
              */
             method?: "" | "market:code";
-            /** @description Return only the reports with these period ends, such as `20231231` or `2023Q4` */
-            periods?: string | string[];
-            /** @description Only this report type */
-            report_type?: string;
-            /** @description Only these report types */
-            report_types?: string | string[];
-            /** @description Alias of subjects */
-            subject_keys?: string | string[];
             /** @description Subject keys. Duplicates count once, and unknown keys are omitted */
             subjects?: string | string[];
+            /** @description Alias of subjects */
+            subject_keys?: string | string[];
             /** @description Also return the versions that were later restated; each counts towards `limit` */
             superseded?: boolean;
-            /** @description The table's name or number; default 1 */
-            table?: string | number;
+            /** @description Return split-adjusted values, as of the query's last day */
+            adjusted?: boolean;
+            /** @description Return only the reports with these period ends, such as `20231231` or `2023Q4` */
+            periods?: string | string[];
+            /**
+             * Format: int64
+             * @description Reports per subject; default 8, at most 1,000, which -1 also selects. Ignored with `periods`
+             */
+            limit?: number;
         };
         RecentResponse: {
             data: components["schemas"]["TypedSeriesEntry"][];
         };
         RemoveRequest: {
-            /** @description Delete every report of the table; required for `reports` without a condition */
-            all?: boolean;
-            /** @description Only reports declared from this day on */
-            declared_from?: number | string;
-            /** @description Only reports declared up to this day */
-            declared_to?: number | string;
-            /** @description Count what would be deleted, and delete nothing */
-            dry_run?: boolean;
-            /** @description Only reports from this day on */
-            from?: number | string;
-            /** @description The import's ID */
-            import?: string;
-            /** @description The indicator's ID or code */
-            indicator?: string;
-            /** @description For a dry run of `expired`: the retention to assume; by default the table's */
-            keep?: string;
-            /** @description Only these report types */
-            report_types?: string | string[];
-            /** @description The subjects to delete, or whose reports to delete. For `reports`, the default is all */
-            subjects?: string | string[];
-            /** @description The table's name or number; required for `reports`, `indicator`, `table` and `expired` */
-            table?: string | number;
-            /** @description Only reports up to this day */
-            to?: number | string;
-            /** @description Only reports without a declare date */
-            undeclared?: boolean;
             /**
              * @description What to delete. See docs/reference/http-api.md#deletes
              * @enum {string}
              */
             what: "reports" | "subjects" | "indicator" | "table" | "import" | "expired";
+            /** @description The table's name or number; required for `reports`, `indicator`, `table` and `expired` */
+            table?: string | number;
+            /** @description The subjects to delete, or whose reports to delete. For `reports`, the default is all */
+            subjects?: string | string[];
+            /** @description Only reports from this day on */
+            from?: number | string;
+            /** @description Only reports up to this day */
+            to?: number | string;
+            /** @description Only these report types */
+            report_types?: string | string[];
+            /** @description Only reports declared from this day on */
+            declared_from?: number | string;
+            /** @description Only reports declared up to this day */
+            declared_to?: number | string;
+            /** @description Delete every report of the table; required for `reports` without a condition */
+            all?: boolean;
+            /** @description Only reports without a declare date */
+            undeclared?: boolean;
+            /** @description The indicator's ID or code */
+            indicator?: string;
+            /** @description The import's ID */
+            import?: string;
+            /** @description For a dry run of `expired`: the retention to assume; by default the table's */
+            keep?: string;
+            /** @description Count what would be deleted, and delete nothing */
+            dry_run?: boolean;
         };
         RemoveResponse: {
             data: components["schemas"]["Removed"];
         };
         /** @description The numbers of items that were deleted or moved */
         Removed: {
-            /** @description For `expired`: the first day that is kept */
-            cutoff?: string;
-            dry_run: boolean;
+            /** Format: int64 */
+            reports: number;
+            /** Format: int64 */
+            values: number;
+            /** Format: int64 */
+            subjects: number;
             /** Format: int64 */
             indicators: number;
+            /** Format: int64 */
+            tables: number;
             /**
              * Format: int64
              * @description Reports of the import that were kept
@@ -1288,39 +1293,34 @@ export interface components {
             left: number;
             /** @description For `expired`: the day of the table's newest report */
             newest?: string;
+            /** @description For `expired`: the first day that is kept */
+            cutoff?: string;
+            dry_run: boolean;
             /** @description This retry found the write already applied, so the counts are unknown */
             repeated: boolean;
-            /** Format: int64 */
-            reports: number;
-            /** Format: int64 */
-            subjects: number;
-            /** Format: int64 */
-            tables: number;
-            /** Format: int64 */
-            values: number;
         };
         RenameRequest: {
-            /** @description Only count what would be moved */
-            dry_run?: boolean;
             /** @description The current key */
             from: string;
-            /** @description Merge into the existing subject `to`. Fails if both subjects have the same report */
-            join?: boolean;
             /** @description The new key */
             to: string;
+            /** @description Merge into the existing subject `to`. Fails if both subjects have the same report */
+            join?: boolean;
+            /** @description Only count what would be moved */
+            dry_run?: boolean;
         };
         RenameResponse: {
             data: components["schemas"]["Removed"];
         };
         /** @description A report. The requested values follow these fields, under their IDs or codes */
         Report: {
-            /** @description The text `SUBJECT:YEAR_PERIOD` */
-            combine: string;
-            declare_date: string;
             /** @description The report date */
             end_date: string;
             period: string;
+            declare_date: string;
             year: string;
+            /** @description The text `SUBJECT:YEAR_PERIOD` */
+            combine: string;
         } & {
             [key: string]: number | string;
         };
@@ -1329,16 +1329,17 @@ export interface components {
         };
         /** @description Unknown fields are errors. See docs/reference/queries.md#backtests */
         ReturnsQuery: {
-            /** @description Return every holding, and not only those that lacked a price */
-            all_holdings?: boolean;
-            /** @description Narrow the universe by this condition, before ranks and percentiles see it */
-            among?: string;
-            /** @description 2 to 5,000 ascending dates, or a range such as `2016-01..2016-12` */
-            at?: (string | number) | (string | number)[];
+            /** @description The saved screen to run. Other fields may override its dates, page, sort, universe and parameters */
+            saved?: string;
+            /** @description The price, as `TABLE.INDICATOR` or an indicator of the table. It is adjusted for splits, but not for dividends */
+            price: string;
             /** @description The key of a subject to compare with, such as an index */
             benchmark?: string;
-            /** @description Names of indicators and attributes, and named expressions */
-            columns?: (string | components["schemas"]["ScreenColumn"])[];
+            /**
+             * Format: int64
+             * @description Buckets of the first sort key, 2 to 100; default 5
+             */
+            quantiles?: number;
             /** @description The cost of each purchase and sale, as a fraction of its value */
             cost?: number;
             /**
@@ -1346,62 +1347,61 @@ export interface components {
              * @description Trade this many trading days after each date; default 1. With 0, trade on the last trading day up to the date
              */
             delay?: number;
-            /**
-             * @description The step of a range in `at`; default `month`. Weeks end on Sunday
-             * @enum {string}
-             */
-            every?: "day" | "week" | "month" | "trading-day";
-            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
-            fresh?: string;
-            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
-            known_at?: string | number;
-            /**
-             * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
-             */
-            limit?: number;
-            /**
-             * @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices`
-             * @default true
-             */
-            notices?: boolean;
-            /**
-             * Format: int64
-             * @description Rows to skip; default 0, which -1 also selects
-             */
-            offset?: number;
-            /** @description The values of the parameters ($name) in the expressions, as a JSON object */
-            params?: components["schemas"]["Params"];
-            /** @description The price, as `TABLE.INDICATOR` or an indicator of the table. It is adjusted for splits, but not for dividends */
-            price: string;
-            /**
-             * Format: int64
-             * @description Buckets of the first sort key, 2 to 100; default 5
-             */
-            quantiles?: number;
-            /** @description Only these report types */
-            report_types?: string | string[];
-            /** @description The saved screen to run. Other fields may override its dates, page, sort, universe and parameters */
-            saved?: string;
-            /** @description Up to 16 sort keys; missing values sort last */
-            sort?: components["schemas"]["SortKey"][];
-            /** @description The table's name or number; default 1 */
-            table?: string | number;
-            /** @description Keep only the first subjects of each group */
-            top_per?: components["schemas"]["TopPer"];
+            /** @description Return every holding, and not only those that lacked a price */
+            all_holdings?: boolean;
+            /** @description Count a holding whose last price is 0 as a total loss; by default 0 counts as a missing price */
+            zero_is_loss?: boolean;
+            /** @description An expression to which the weights of the holdings are proportional; default equal weights */
+            weight?: string;
             /** @description The subjects to screen; by default all */
             universe?: components["schemas"]["Universe"];
+            /** @description 2 to 5,000 ascending dates, or a range such as `2016-01..2016-12` */
+            at?: (string | number) | (string | number)[];
+            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
+            known_at?: string | number;
             /**
              * @description Use today's names, topics and tags instead of those on the date `at`
              * @enum {string}
              */
             universe_at?: "now";
-            /** @description An expression to which the weights of the holdings are proportional; default equal weights */
-            weight?: string;
+            /** @description The table's name or number; default 1 */
+            table?: string | number;
             /** @description The condition; by default every subject passes */
             where?: string;
-            /** @description Count a holding whose last price is 0 as a total loss; by default 0 counts as a missing price */
-            zero_is_loss?: boolean;
+            /** @description Names of indicators and attributes, and named expressions */
+            columns?: (string | components["schemas"]["ScreenColumn"])[];
+            /** @description Up to 16 sort keys; missing values sort last */
+            sort?: components["schemas"]["SortKey"][];
+            /** @description Keep only the first subjects of each group */
+            top_per?: components["schemas"]["TopPer"];
+            /**
+             * Format: int64
+             * @description Rows to skip; default 0, which -1 also selects
+             */
+            offset?: number;
+            /**
+             * Format: int64
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             */
+            limit?: number;
+            /** @description Narrow the universe by this condition, before ranks and percentiles see it */
+            among?: string;
+            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
+            fresh?: string;
+            /** @description Only these report types */
+            report_types?: string | string[];
+            /** @description The values of the parameters ($name) in the expressions, as a JSON object */
+            params?: components["schemas"]["Params"];
+            /**
+             * @description The step of a range in `at`; default `month`. Weeks end on Sunday
+             * @enum {string}
+             */
+            every?: "day" | "week" | "month" | "trading-day";
+            /**
+             * @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices`
+             * @default true
+             */
+            notices?: boolean;
         };
         /** @description A row of a backtest; missing values are null. See docs/reference/queries.md#backtests */
         ReturnsRow: {
@@ -1409,24 +1409,24 @@ export interface components {
         };
         /** @description The change of one row */
         RowChange: {
-            /** @description The positions of the changed columns; absent if all changed */
-            columns?: number[];
             /** @description The row's old position, from 0; absent if it entered the page */
             from?: number;
-            /** @description The whole row, if it entered or its subject has new attributes */
-            row?: components["schemas"]["ScreenRow"];
             /** @description The row's new position, from 0; absent if it left the page */
             to?: number;
+            /** @description The whole row, if it entered or its subject has new attributes */
+            row?: components["schemas"]["ScreenRow"];
+            /** @description The positions of the changed columns; absent if all changed */
+            columns?: number[];
             /** @description The changed values; null if missing */
             values?: ((number | string | boolean | null) | string[])[];
         };
         RowsRequest: {
-            /** @description Replace whole reports. By default their other values are kept, and all rows must name the same indicators */
-            replace?: boolean;
-            /** @description The reports to write */
-            rows: components["schemas"]["NamedRow"][];
             /** @description The table's name or number */
             table: string | number;
+            /** @description The reports to write */
+            rows: components["schemas"]["NamedRow"][];
+            /** @description Replace whole reports. By default their other values are kept, and all rows must name the same indicators */
+            replace?: boolean;
         };
         SampleResponse: {
             data: {
@@ -1436,47 +1436,18 @@ export interface components {
         };
         /** @description A screen that requests name in `saved`. See docs/guides/formulas.md#saved-screens */
         SavedScreen: {
-            /** @description Narrow the universe by this condition, before ranks and percentiles see it */
-            among?: string;
-            /** @description Use the latest reports dated up to this time. For many dates, give a list of up to 5,000 or a range such as `2016-01..2016-12` */
-            at?: (string | number) | (string | number)[];
-            /** @description Names of indicators and attributes, and named expressions */
-            columns?: (string | components["schemas"]["ScreenColumn"])[];
-            /** @description Delete the screen; give only its `name` */
-            delete?: boolean;
-            /**
-             * @description The step of a range in `at`; default `month`. Weeks end on Sunday
-             * @enum {string}
-             */
-            every?: "day" | "week" | "month";
-            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
-            fresh?: string;
-            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
-            known_at?: string | number;
-            /**
-             * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
-             */
-            limit?: number;
             /** @description Unique among the saved screens of all tables */
             name: string;
-            /**
-             * Format: int64
-             * @description Rows to skip; default 0, which -1 also selects
-             */
-            offset?: number;
-            /** @description The values of the parameters ($name) in the expressions, as a JSON object */
-            params?: components["schemas"]["Params"];
-            /** @description Only these report types */
-            report_types?: string | string[];
-            /** @description Up to 16 sort keys; missing values sort last */
-            sort?: components["schemas"]["SortKey"][];
             /** @description The display name */
             title?: string;
-            /** @description Keep only the first subjects of each group */
-            top_per?: components["schemas"]["TopPer"];
+            /** @description Delete the screen; give only its `name` */
+            delete?: boolean;
             /** @description The subjects to screen; by default all */
             universe?: components["schemas"]["Universe"];
+            /** @description Use the latest reports dated up to this time. For many dates, give a list of up to 5,000 or a range such as `2016-01..2016-12` */
+            at?: (string | number) | (string | number)[];
+            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
+            known_at?: string | number;
             /**
              * @description Use today's names, topics and tags instead of those on the date `at`
              * @enum {string}
@@ -1484,6 +1455,35 @@ export interface components {
             universe_at?: "now";
             /** @description The condition; by default every subject passes */
             where?: string;
+            /** @description Names of indicators and attributes, and named expressions */
+            columns?: (string | components["schemas"]["ScreenColumn"])[];
+            /** @description Up to 16 sort keys; missing values sort last */
+            sort?: components["schemas"]["SortKey"][];
+            /** @description Keep only the first subjects of each group */
+            top_per?: components["schemas"]["TopPer"];
+            /**
+             * Format: int64
+             * @description Rows to skip; default 0, which -1 also selects
+             */
+            offset?: number;
+            /**
+             * Format: int64
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             */
+            limit?: number;
+            /** @description Narrow the universe by this condition, before ranks and percentiles see it */
+            among?: string;
+            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
+            fresh?: string;
+            /** @description Only these report types */
+            report_types?: string | string[];
+            /** @description The values of the parameters ($name) in the expressions, as a JSON object */
+            params?: components["schemas"]["Params"];
+            /**
+             * @description The step of a range in `at`; default `month`. Weeks end on Sunday
+             * @enum {string}
+             */
+            every?: "day" | "week" | "month";
         };
         ScreenColumn: {
             /** @description Column name */
@@ -1501,30 +1501,25 @@ export interface components {
         ScreenFilter: {
             /** @description The name of a column of the saved screen */
             column: string;
-            /** @description A substring that the text must contain, ignoring case */
-            contains?: string;
-            /** @description The earliest date, as YYYY-MM-DD */
-            from?: string;
-            /** @description The accepted texts */
-            in?: string[];
-            /** @description The maximum number */
-            max?: number | null;
             /** @description The minimum number */
             min?: number | null;
+            /** @description The maximum number */
+            max?: number | null;
+            /** @description The earliest date, as YYYY-MM-DD */
+            from?: string;
             /** @description The latest date, as YYYY-MM-DD */
             to?: string;
+            /** @description The accepted texts */
+            in?: string[];
+            /** @description A substring that the text must contain, ignoring case */
+            contains?: string;
         };
         ScreenOfDate: {
-            /** Format: int64 */
-            applied_index: number;
             at: string;
-            data: components["schemas"]["ScreenRow"][];
-            /** Format: int64 */
-            kept: number;
-            /** @description Warnings about the result, if notices are on */
-            notices?: components["schemas"]["Notice"][];
             /** Format: int64 */
             total: number;
+            /** Format: int64 */
+            kept: number;
             /** Format: int64 */
             universe: number;
             /**
@@ -1532,85 +1527,85 @@ export interface components {
              * @description Subjects that lack the data to decide the condition. Counted only with notices, and omitted if 0
              */
             unknown?: number;
+            /** Format: int64 */
+            applied_index: number;
+            data: components["schemas"]["ScreenRow"][];
+            /** @description Warnings about the result, if notices are on */
+            notices?: components["schemas"]["Notice"][];
         };
         /** @description Unknown fields are errors. See docs/reference/queries.md and docs/reference/expressions.md */
         ScreenQuery: {
-            /** @description Narrow the universe by this condition, before ranks and percentiles see it */
-            among?: string;
-            /** @description Use the latest reports dated up to this time. For many dates, give a list of up to 5,000 or a range such as `2016-01..2016-12` */
-            at?: (string | number) | (string | number)[];
-            /** @description Names of indicators and attributes, and named expressions */
-            columns?: (string | components["schemas"]["ScreenColumn"])[];
             /** @description For stable pages: `true` for the first page, then the previous response's `next` */
             cursor?: boolean | string;
-            /**
-             * @description The step of a range in `at`; default `month`. Weeks end on Sunday
-             * @enum {string}
-             */
-            every?: "day" | "week" | "month";
-            /** @description Further conditions on the columns of the saved screen, which must all hold */
-            filters?: components["schemas"]["ScreenFilter"][];
-            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
-            fresh?: string;
-            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
-            known_at?: string | number;
-            /**
-             * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
-             */
-            limit?: number;
-            /**
-             * @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices`
-             * @default true
-             */
-            notices?: boolean;
-            /**
-             * Format: int64
-             * @description Rows to skip; default 0, which -1 also selects
-             */
-            offset?: number;
-            /** @description The values of the parameters ($name) in the expressions, as a JSON object */
-            params?: components["schemas"]["Params"];
-            /** @description Only these report types */
-            report_types?: string | string[];
             /** @description The saved screen to run. Other fields may override its dates, page, sort, universe and parameters */
             saved?: string;
+            /** @description Further conditions on the columns of the saved screen, which must all hold */
+            filters?: components["schemas"]["ScreenFilter"][];
             /** @description The columns of the saved screen to return, in this order; by default all */
             select?: string[];
-            /** @description Up to 16 sort keys; missing values sort last */
-            sort?: components["schemas"]["SortKey"][];
-            /** @description The table's name or number; default 1 */
-            table?: string | number;
-            /** @description Keep only the first subjects of each group */
-            top_per?: components["schemas"]["TopPer"];
             /** @description The subjects to screen; by default all */
             universe?: components["schemas"]["Universe"];
+            /** @description Use the latest reports dated up to this time. For many dates, give a list of up to 5,000 or a range such as `2016-01..2016-12` */
+            at?: (string | number) | (string | number)[];
+            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
+            known_at?: string | number;
             /**
              * @description Use today's names, topics and tags instead of those on the date `at`
              * @enum {string}
              */
             universe_at?: "now";
+            /** @description The table's name or number; default 1 */
+            table?: string | number;
             /** @description The condition; by default every subject passes */
             where?: string;
-        };
-        ScreenResponse: {
-            /** Format: int64 */
-            applied_index: number;
-            data: components["schemas"]["ScreenRow"][];
+            /** @description Names of indicators and attributes, and named expressions */
+            columns?: (string | components["schemas"]["ScreenColumn"])[];
+            /** @description Up to 16 sort keys; missing values sort last */
+            sort?: components["schemas"]["SortKey"][];
+            /** @description Keep only the first subjects of each group */
+            top_per?: components["schemas"]["TopPer"];
             /**
              * Format: int64
-             * @description Matching subjects that remain after `top_per`
+             * @description Rows to skip; default 0, which -1 also selects
              */
-            kept: number;
+            offset?: number;
+            /**
+             * Format: int64
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             */
+            limit?: number;
+            /** @description Narrow the universe by this condition, before ranks and percentiles see it */
+            among?: string;
+            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
+            fresh?: string;
+            /** @description Only these report types */
+            report_types?: string | string[];
+            /** @description The values of the parameters ($name) in the expressions, as a JSON object */
+            params?: components["schemas"]["Params"];
+            /**
+             * @description The step of a range in `at`; default `month`. Weeks end on Sunday
+             * @enum {string}
+             */
+            every?: "day" | "week" | "month";
+            /**
+             * @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices`
+             * @default true
+             */
+            notices?: boolean;
+        };
+        ScreenResponse: {
             /** @description The cursor of the next page; absent on the last page */
             next?: string;
-            /** @description Warnings about the result, if notices are on */
-            notices?: components["schemas"]["Notice"][];
             /**
              * Format: int64
              * @description Subjects that satisfy the condition
              */
             total: number;
+            /**
+             * Format: int64
+             * @description Matching subjects that remain after `top_per`
+             */
+            kept: number;
             /**
              * Format: int64
              * @description Subjects that were tested: those with an eligible report
@@ -1621,128 +1616,133 @@ export interface components {
              * @description Subjects that lack the data to decide the condition. Counted only with notices, and omitted if 0
              */
             unknown?: number;
+            /** Format: int64 */
+            applied_index: number;
+            data: components["schemas"]["ScreenRow"][];
+            /** @description Warnings about the result, if notices are on */
+            notices?: components["schemas"]["Notice"][];
         };
         ScreenRow: {
+            subject: components["schemas"]["Subject"];
+            /** @description The row's group under `top_per` */
+            group?: string;
             /** @description The value of each column under its name; null if missing */
             data: {
                 [key: string]: (number | string | boolean | null) | string[];
             };
-            /** @description The row's group under `top_per` */
-            group?: string;
-            subject: components["schemas"]["Subject"];
         };
         SelectPeriodQuery: {
-            /** @description For stable pages: `true` for the first page, then the previous response's `next` */
-            cursor?: boolean | string;
-            /** @description The sort key: anything valid in `ids`, or `subject`. Default: `operating_income` if the table has it, else the first ID */
-            field?: string;
-            /** @description The first report date; a month, quarter or year means its start */
-            from?: string | number;
             /** @description Required, under this name or an alias. Indicator IDs, codes or fields of the report, as in a snapshot */
             ids?: string | string[];
             /** @description Alias of ids */
-            indicator_codes?: string | string[];
-            /** @description Alias of ids */
             indicators?: string | string[];
+            /** @description Alias of ids */
+            indicator_codes?: string | string[];
+            /** @description Only this report type */
+            report_type?: string;
+            /** @description Only these report types */
+            report_types?: string | string[];
             /** @description Use only data declared by this time; a day, month, quarter or year means its end, and 0 any time */
             known_at?: string | number;
-            /**
-             * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
-             */
-            limit?: number;
+            /** @description The table's name or number; default 1 */
+            table?: string | number;
             /**
              * @description The format of subject keys
              * @enum {string}
              */
             method?: "" | "market:code";
-            /** @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices` */
-            notices?: boolean;
+            /** @description Selects the subjects */
+            selection: components["schemas"]["Selection"];
+            /** @description The sort key: anything valid in `ids`, or `subject`. Default: `operating_income` if the table has it, else the first ID */
+            field?: string;
+            /** @description Alias of field */
+            order_by?: string;
+            /** @description `desc` (default) or `asc`. A positive integer also means ascending, and any other integer descending */
+            order?: number | string;
+            /** @description A condition that the subject's report must satisfy. See docs/reference/expressions.md */
+            where?: string;
             /**
              * Format: int64
              * @description Rows to skip; default 0, which -1 also selects
              */
             offset?: number;
-            /** @description `desc` (default) or `asc`. A positive integer also means ascending, and any other integer descending */
-            order?: number | string;
-            /** @description Alias of field */
-            order_by?: string;
-            /** @description Only this report type */
-            report_type?: string;
-            /** @description Only these report types */
-            report_types?: string | string[];
-            /** @description Selects the subjects */
-            selection: components["schemas"]["Selection"];
-            /** @description The table's name or number; default 1 */
-            table?: string | number;
+            /**
+             * Format: int64
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             */
+            limit?: number;
+            /** @description The first report date; a month, quarter or year means its start */
+            from?: string | number;
             /** @description The last report date; a day, month, quarter or year means its end */
             to?: string | number;
-            /** @description A condition that the subject's report must satisfy. See docs/reference/expressions.md */
-            where?: string;
+            /** @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices` */
+            notices?: boolean;
+            /** @description For stable pages: `true` for the first page, then the previous response's `next` */
+            cursor?: boolean | string;
         };
         SelectPeriodResponse: {
             data: {
                 at: string;
                 data: components["schemas"]["DayEntry"][];
             }[];
+            notices?: components["schemas"]["Notice"][];
             /** @description The cursor of the next page; absent on the last page */
             next?: string;
-            notices?: components["schemas"]["Notice"][];
         };
         SelectSnapshotQuery: {
-            /** @description For stable pages: `true` for the first page, then the previous response's `next` */
-            cursor?: boolean | string;
-            /** @description Alias of to */
-            end_date?: string | number;
-            /** @description The sort key: anything valid in `ids`, or `subject`. Default: `operating_income` if the table has it, else the first ID */
-            field?: string;
-            /** @description The first report date; a month, quarter or year means its start */
-            from?: string | number;
             /** @description Required, under this name or an alias. Indicator IDs, codes or fields of the report, as in a snapshot */
             ids?: string | string[];
             /** @description Alias of ids */
-            indicator_codes?: string | string[];
-            /** @description Alias of ids */
             indicators?: string | string[];
+            /** @description Alias of ids */
+            indicator_codes?: string | string[];
+            /** @description Only this report type */
+            report_type?: string;
+            /** @description Only these report types */
+            report_types?: string | string[];
             /** @description Use only data declared by this time; a day, month, quarter or year means its end, and 0 any time */
             known_at?: string | number;
-            /**
-             * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
-             */
-            limit?: number;
+            /** @description The table's name or number; default 1 */
+            table?: string | number;
             /**
              * @description The format of subject keys
              * @enum {string}
              */
             method?: "" | "market:code";
-            /** @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices` */
-            notices?: boolean;
+            /** @description Selects the subjects */
+            selection: components["schemas"]["Selection"];
+            /** @description The sort key: anything valid in `ids`, or `subject`. Default: `operating_income` if the table has it, else the first ID */
+            field?: string;
+            /** @description Alias of field */
+            order_by?: string;
+            /** @description `desc` (default) or `asc`. A positive integer also means ascending, and any other integer descending */
+            order?: number | string;
+            /** @description A condition that the subject's report must satisfy. See docs/reference/expressions.md */
+            where?: string;
             /**
              * Format: int64
              * @description Rows to skip; default 0, which -1 also selects
              */
             offset?: number;
-            /** @description `desc` (default) or `asc`. A positive integer also means ascending, and any other integer descending */
-            order?: number | string;
-            /** @description Alias of field */
-            order_by?: string;
-            /** @description Only this report type */
-            report_type?: string;
-            /** @description Only these report types */
-            report_types?: string | string[];
-            /** @description Selects the subjects */
-            selection: components["schemas"]["Selection"];
-            /** @description Alias of from */
-            start_date?: string | number;
-            /** @description The table's name or number; default 1 */
-            table?: string | number;
+            /**
+             * Format: int64
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             */
+            limit?: number;
             /** @description Use the latest report dated up to this time; a day, month, quarter or year means its end, and 0 the newest */
             timestamp?: string | number;
+            /** @description The first report date; a month, quarter or year means its start */
+            from?: string | number;
             /** @description The last report date; a day, month, quarter or year means its end */
             to?: string | number;
-            /** @description A condition that the subject's report must satisfy. See docs/reference/expressions.md */
-            where?: string;
+            /** @description Alias of from */
+            start_date?: string | number;
+            /** @description Alias of to */
+            end_date?: string | number;
+            /** @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices` */
+            notices?: boolean;
+            /** @description For stable pages: `true` for the first page, then the previous response's `next` */
+            cursor?: boolean | string;
         };
         SelectSnapshotResponse: {
             data: components["schemas"]["SnapshotEntry"][];
@@ -1754,6 +1754,10 @@ export interface components {
         Selection: {
             /** @description The kind of tag, such as `sector` */
             id: string;
+            /** @description The topic to select from */
+            topic: string;
+            /** @description Only this subject */
+            subject?: string;
             /** @description The text to find in the tag; if empty, any tag of that kind matches */
             keyword?: string;
             /**
@@ -1761,80 +1765,76 @@ export interface components {
              * @enum {string}
              */
             match?: "" | "contains" | "exact";
-            /** @description Only this subject */
-            subject?: string;
-            /** @description The topic to select from */
-            topic: string;
         };
         SeriesEntry: {
-            data: components["schemas"]["Report"][];
             subject: components["schemas"]["Subject"];
+            data: components["schemas"]["Report"][];
         };
         SnapshotEntry: {
+            subject: components["schemas"]["Subject"];
             /** @description The requested ids that have a value, each under the name used in the request */
             data: {
                 [key: string]: number | string;
             };
-            subject: components["schemas"]["Subject"];
         };
         SnapshotQuery: {
-            /** @description For stable pages: `true` for the first page, then the previous response's `next` */
-            cursor?: boolean | string;
-            /** @description Alias of to */
-            end_date?: string | number;
-            /** @description The sort key: anything valid in `ids`, or `subject`. Default: `operating_income` if the table has it, else the first ID */
-            field?: string;
-            /** @description The first report date; a month, quarter or year means its start */
-            from?: string | number;
             /** @description Indicator IDs or codes, or `report_date`, `end_date`, `declare_date`, `report_type`, `period`, `year` and `name`. Default: `operating_income` and `parent_holder_net_profit`, if the table has both */
             ids?: string | string[];
             /** @description Alias of ids */
-            indicator_codes?: string | string[];
-            /** @description Alias of ids */
             indicators?: string | string[];
+            /** @description Alias of ids */
+            indicator_codes?: string | string[];
+            /** @description Only this report type */
+            report_type?: string;
+            /** @description Only these report types */
+            report_types?: string | string[];
             /** @description Use only data declared by this time; a day, month, quarter or year means its end, and 0 any time */
             known_at?: string | number;
-            /**
-             * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
-             */
-            limit?: number;
+            /** @description The table's name or number; default 1 */
+            table?: string | number;
             /**
              * @description The format of subject keys
              * @enum {string}
              */
             method?: "" | "market:code";
-            /** @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices` */
-            notices?: boolean;
+            /** @description Subject keys. Duplicates count once, and unknown keys are omitted */
+            subjects?: string | string[];
+            /** @description Alias of subjects */
+            subject_keys?: string | string[];
+            /** @description Instead of `subjects`: all subjects in this topic */
+            topic?: string;
+            /** @description The sort key: anything valid in `ids`, or `subject`. Default: `operating_income` if the table has it, else the first ID */
+            field?: string;
+            /** @description Alias of field */
+            order_by?: string;
+            /** @description `desc` (default) or `asc`. A positive integer also means ascending, and any other integer descending */
+            order?: number | string;
+            /** @description A condition that the subject's report must satisfy. See docs/reference/expressions.md */
+            where?: string;
             /**
              * Format: int64
              * @description Rows to skip; default 0, which -1 also selects
              */
             offset?: number;
-            /** @description `desc` (default) or `asc`. A positive integer also means ascending, and any other integer descending */
-            order?: number | string;
-            /** @description Alias of field */
-            order_by?: string;
-            /** @description Only this report type */
-            report_type?: string;
-            /** @description Only these report types */
-            report_types?: string | string[];
-            /** @description Alias of from */
-            start_date?: string | number;
-            /** @description Alias of subjects */
-            subject_keys?: string | string[];
-            /** @description Subject keys. Duplicates count once, and unknown keys are omitted */
-            subjects?: string | string[];
-            /** @description The table's name or number; default 1 */
-            table?: string | number;
+            /**
+             * Format: int64
+             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             */
+            limit?: number;
             /** @description Use the latest report dated up to this time; a day, month, quarter or year means its end, and 0 the newest */
             timestamp?: string | number;
+            /** @description The first report date; a month, quarter or year means its start */
+            from?: string | number;
             /** @description The last report date; a day, month, quarter or year means its end */
             to?: string | number;
-            /** @description Instead of `subjects`: all subjects in this topic */
-            topic?: string;
-            /** @description A condition that the subject's report must satisfy. See docs/reference/expressions.md */
-            where?: string;
+            /** @description Alias of from */
+            start_date?: string | number;
+            /** @description Alias of to */
+            end_date?: string | number;
+            /** @description Return the result's notices; in CSV, NDJSON and Arrow as the header `Kamaitachi-Notices` */
+            notices?: boolean;
+            /** @description For stable pages: `true` for the first page, then the previous response's `next` */
+            cursor?: boolean | string;
         };
         SnapshotResponse: {
             data: components["schemas"]["SnapshotEntry"][];
@@ -1853,58 +1853,58 @@ export interface components {
         Staleness: {
             /** @description node_behind, feed_stopped, data_late, watch_delayed or disconnected; later versions may add codes */
             code: string;
-            message: string;
             /** @description UTC seconds from which changes may be missing */
             since: number;
+            message: string;
         };
         Subject: {
-            category: string;
-            listing_date: string;
+            subject: string;
             name: string;
             status: string;
-            subject: string;
+            listing_date: string;
+            category: string;
         };
         /** @description Omitted and null fields are unchanged */
         SubjectUpdate: {
+            /** @description The subject's key */
+            subject: string;
+            /** @description The display name; by default the key */
+            name?: string;
+            /** @description Default: `213001`, which means listed */
+            status?: string;
+            /** @description The day of the listing */
+            listing_date?: string;
             /** @description Default: `stock` */
             category?: string;
-            /** @description The day from which name, status, category, topics and tags apply; by default from the beginning */
-            effective?: number | string;
             /**
              * Format: int64
              * @description The month in which the fiscal year ends, 1 to 12; 0 removes it
              */
             fiscal_year_end?: number;
-            /** @description The day of the listing */
-            listing_date?: string;
-            /** @description The display name; by default the key */
-            name?: string;
-            /** @description Default: `213001`, which means listed */
-            status?: string;
-            /** @description The subject's key */
-            subject: string;
+            /** @description Replaces all topics */
+            topics?: string[];
             /** @description A text or a list of texts for each kind of tag. Replaces only the given kinds; an empty list removes a kind */
             tags?: {
                 [key: string]: string | string[];
             };
-            /** @description Replaces all topics */
-            topics?: string[];
+            /** @description The day from which name, status, category, topics and tags apply; by default from the beginning */
+            effective?: number | string;
         };
         /** @description The changes made on a day; the first version has the initial values */
         SubjectVersion: {
-            category?: string;
             effective: string | null;
+            name?: string;
+            status?: string;
+            category?: string;
             /**
              * Format: int64
              * @description The month in which the fiscal year ends, 1 to 12; 0 = unspecified
              */
             fiscal_year_end?: number;
-            name?: string;
-            status?: string;
+            topics?: string[];
             tags?: {
                 [key: string]: string[];
             };
-            topics?: string[];
         };
         SubjectsResponse: {
             data: components["schemas"]["FullSubject"][];
@@ -1917,95 +1917,95 @@ export interface components {
         };
         /** @description A stored table. Settings with their default value, and empty lists of definitions, are absent */
         Table: {
-            /**
-             * @description Rule for a later declaration: merge inherits the values that it lacks, replace does not; absent = replace
-             * @enum {string}
-             */
-            amendments?: "merge";
+            /** Format: int64 */
+            number: number;
+            name: string;
+            default_report_type: string;
+            /** @description Report types that form one series, and the months that their flows span: "quarter:3m, annual:12m"; absent = each type is its own series */
+            series?: string;
             /**
              * @description Reporting frequency: quarter, month or day; absent = quarter
              * @enum {string}
              */
             cadence?: "month" | "day";
-            /** @description Absent = none */
-            calendars?: components["schemas"]["Calendar"][];
-            default_report_type: string;
-            /** @description Absent = none */
-            formulas?: components["schemas"]["Formula"][];
-            indicators: components["schemas"]["Indicator"][];
             /** @description Drop reports that are older than this span before the newest one, now and later: 90d, 18m, 8q, 10y; absent = keep all */
             keep?: string;
-            /** @description True if each report date stands for the start of its day in the market zone, as on the legacy server; absent = false */
-            local_midnights?: boolean;
-            /** @description IANA time zone whose calendar days are the table's days, such as America/New_York; absent = the days of UTC */
-            market_zone?: string;
-            name: string;
-            /** Format: int64 */
-            number: number;
+            /** @description Report types for queries that name none, the preferred one first; absent = all */
+            report_types?: string[];
+            /**
+             * @description Rule for a later declaration: merge inherits the values that it lacks, replace does not; absent = replace
+             * @enum {string}
+             */
+            amendments?: "merge";
+            /** @description Indicator with the split ratios that adjust per-share values and share counts, such as px.split; absent = no adjustment */
+            splits?: string;
             /**
              * @description Where the reports are: everywhere, or split over the shards, which with several shards is final; absent = everywhere
              * @enum {string}
              */
             placement?: "split";
-            /** @description Report types for queries that name none, the preferred one first; absent = all */
-            report_types?: string[];
+            /** @description IANA time zone whose calendar days are the table's days, such as America/New_York; absent = the days of UTC */
+            market_zone?: string;
+            /** @description True if each report date stands for the start of its day in the market zone, as on the legacy server; absent = false */
+            local_midnights?: boolean;
             /** @description For table 1: another table that the routes of /data/v1 use for the number 1; absent = table 1 itself */
             rows_table?: string;
             /** @description Absent = none */
+            calendars?: components["schemas"]["Calendar"][];
+            indicators: components["schemas"]["Indicator"][];
+            /** @description Absent = none */
+            formulas?: components["schemas"]["Formula"][];
+            /** @description Absent = none */
             screens?: components["schemas"]["SavedScreen"][];
-            /** @description Report types that form one series, and the months that their flows span: "quarter:3m, annual:12m"; absent = each type is its own series */
-            series?: string;
-            /** @description Indicator with the split ratios that adjust per-share values and share counts, such as px.split; absent = no adjustment */
-            splits?: string;
         };
         /** @description A table, which is created if its name is new. Omitted fields are unchanged. See docs/reference/catalog.md */
         TableUpdate: {
-            /**
-             * @description Rule for a later declaration: merge inherits the values that it lacks, replace does not
-             * @enum {string}
-             */
-            amendments?: "replace" | "merge";
-            /**
-             * @description Reporting frequency: quarter, month or day
-             * @enum {string}
-             */
-            cadence?: "quarter" | "month" | "day";
-            /** @description Replaces all calendars of the table; an empty list removes them */
-            calendars?: components["schemas"]["Calendar"][];
-            /** @description The type of reports that are written without a type; fixed at creation */
-            default_report_type?: string;
-            /** @description Each listed entry is created, replaced whole or deleted; unlisted entries are kept */
-            formulas?: components["schemas"]["Formula"][];
-            /** @description The indicators to append or change */
-            indicators?: components["schemas"]["IndicatorUpdate"][];
-            /** @description Drop reports that are older than this span before the newest one, now and later: 90d, 18m, 8q, 10y; none = keep all */
-            keep?: string;
-            /** @description True if each report date stands for the start of its day in the market zone, as on the legacy server */
-            local_midnights?: boolean;
-            /** @description IANA time zone whose calendar days are the table's days, such as America/New_York; none = the days of UTC */
-            market_zone?: string;
-            /** @description The table's name */
-            name: string;
             /**
              * Format: int64
              * @description The number of a new table; by default the next free number
              */
             number?: number;
+            /** @description The table's name */
+            name: string;
+            /** @description The type of reports that are written without a type; fixed at creation */
+            default_report_type?: string;
+            /** @description Report types that form one series, and the months that their flows span: "quarter:3m, annual:12m"; none = each type is its own series */
+            series?: string;
+            /**
+             * @description Reporting frequency: quarter, month or day
+             * @enum {string}
+             */
+            cadence?: "quarter" | "month" | "day";
+            /** @description Drop reports that are older than this span before the newest one, now and later: 90d, 18m, 8q, 10y; none = keep all */
+            keep?: string;
+            /** @description Report types for queries that name none, the preferred one first; none = all */
+            report_types?: string | string[];
+            /**
+             * @description Rule for a later declaration: merge inherits the values that it lacks, replace does not
+             * @enum {string}
+             */
+            amendments?: "replace" | "merge";
+            /** @description Indicator with the split ratios that adjust per-share values and share counts, such as px.split; none = no adjustment */
+            splits?: string;
             /**
              * @description Where the reports are: everywhere, or split over the shards, which with several shards is final
              * @enum {string}
              */
             placement?: "everywhere" | "split";
-            /** @description Report types for queries that name none, the preferred one first; none = all */
-            report_types?: string | string[];
+            /** @description IANA time zone whose calendar days are the table's days, such as America/New_York; none = the days of UTC */
+            market_zone?: string;
+            /** @description True if each report date stands for the start of its day in the market zone, as on the legacy server */
+            local_midnights?: boolean;
             /** @description For table 1: another table that the routes of /data/v1 use for the number 1; none = table 1 itself */
             rows_table?: string;
+            /** @description Replaces all calendars of the table; an empty list removes them */
+            calendars?: components["schemas"]["Calendar"][];
+            /** @description The indicators to append or change */
+            indicators?: components["schemas"]["IndicatorUpdate"][];
+            /** @description Each listed entry is created, replaced whole or deleted; unlisted entries are kept */
+            formulas?: components["schemas"]["Formula"][];
             /** @description Each listed entry is created, replaced whole or deleted; unlisted entries are kept */
             screens?: components["schemas"]["SavedScreen"][];
-            /** @description Report types that form one series, and the months that their flows span: "quarter:3m, annual:12m"; none = each type is its own series */
-            series?: string;
-            /** @description Indicator with the split ratios that adjust per-share values and share counts, such as px.split; none = no adjustment */
-            splits?: string;
         };
         TablesResponse: {
             data: components["schemas"]["Table"][];
@@ -2022,52 +2022,29 @@ export interface components {
         };
         /** @description A report with its type */
         TypedReport: {
-            combine: string;
-            declare_date: string;
             end_date: string;
             period: string;
-            report_type: string;
+            declare_date: string;
             year: string;
+            combine: string;
+            report_type: string;
         } & {
             [key: string]: number | string;
         };
         TypedSeriesEntry: {
-            data: components["schemas"]["TypedReport"][];
             subject: components["schemas"]["Subject"];
+            data: components["schemas"]["TypedReport"][];
         };
         UndoImportResponse: {
             data: components["schemas"]["Undone"];
         };
         UndoRequest: {
-            /** @description Only count what would be undone */
-            dry_run?: boolean;
             /** @description The import's ID */
             import: string;
+            /** @description Only count what would be undone */
+            dry_run?: boolean;
         };
         Undone: {
-            dry_run: boolean;
-            /**
-             * Format: int64
-             * @description Reports that were not fully undone, because later writes changed them
-             */
-            left: number;
-            /**
-             * Format: int64
-             * @description Subjects that were not fully undone, because later writes changed them
-             */
-            left_subjects: number;
-            /**
-             * Format: int64
-             * @description Reports that the import had created
-             */
-            removed: number;
-            /**
-             * Format: int64
-             * @description Subjects that the import had created
-             */
-            removed_subjects: number;
-            /** @description This retry found the write already applied, so the counts are unknown */
-            repeated: boolean;
             /**
              * Format: int64
              * @description Reports that got earlier values back
@@ -2075,27 +2052,50 @@ export interface components {
             restored: number;
             /**
              * Format: int64
+             * @description Reports that the import had created
+             */
+            removed: number;
+            /**
+             * Format: int64
+             * @description Reports that were not fully undone, because later writes changed them
+             */
+            left: number;
+            /**
+             * Format: int64
              * @description Subjects that got earlier attributes back
              */
             restored_subjects: number;
+            /**
+             * Format: int64
+             * @description Subjects that the import had created
+             */
+            removed_subjects: number;
+            /**
+             * Format: int64
+             * @description Subjects that were not fully undone, because later writes changed them
+             */
+            left_subjects: number;
+            dry_run: boolean;
+            /** @description This retry found the write already applied, so the counts are unknown */
+            repeated: boolean;
         };
         /** @description Give one of these fields */
         Universe: {
-            /** @description The subjects that have a tag */
-            selection?: components["schemas"]["Selection"];
-            /** @description Subject keys */
-            subjects?: string | string[];
             /** @description The subjects in this topic */
             topic?: string;
+            /** @description Subject keys */
+            subjects?: string | string[];
+            /** @description The subjects that have a tag */
+            selection?: components["schemas"]["Selection"];
         };
         ValueCount: {
+            /** @description A topic, or the text of a tag */
+            value: string;
             /**
              * Format: int64
              * @description Number of subjects that have it
              */
             subjects: number;
-            /** @description A topic, or the text of a tag */
-            value: string;
         };
         ValuesResponse: {
             data: components["schemas"]["ValueCount"][];
@@ -2106,16 +2106,16 @@ export interface components {
             id: string;
             /** @description The screen to watch */
             screen?: components["schemas"]["ScreenQuery"];
-            /** @description The selection to watch */
-            select_snapshot?: components["schemas"]["SelectSnapshotQuery"];
             /** @description The snapshot to watch */
             snapshot?: components["schemas"]["SnapshotQuery"];
+            /** @description The selection to watch */
+            select_snapshot?: components["schemas"]["SelectSnapshotQuery"];
         };
         WatchRequest: {
-            /** @description The lowest applied index that the first pages may have */
-            min_index?: number;
             /** @description 1 to 256 watches */
             watches: components["schemas"]["Watch"][];
+            /** @description The lowest applied index that the first pages may have */
+            min_index?: number;
         };
         WhoamiResponse: {
             data: {
@@ -2135,646 +2135,6 @@ export interface components {
 }
 export type $defs = Record<string, never>;
 export interface operations {
-    backtest: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** @description JSON, regardless of Content-Type; at most 1 MiB */
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["ReturnsQuery"];
-            };
-        };
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["BacktestResponse"];
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
-                    "text/csv": string;
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    cluster: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["ClusterResponse"];
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    remove: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** @description JSON, regardless of Content-Type; at most 1 MiB */
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["RemoveRequest"];
-            };
-        };
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["RemoveResponse"];
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    explain: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** @description JSON, regardless of Content-Type; at most 1 MiB */
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["ExplainQuery"];
-            };
-        };
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["ExplainResponse"];
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
-                    "text/csv": string;
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    export: {
-        parameters: {
-            query?: {
-                /** @description The table's name or number; default 1 */
-                table?: string;
-                /** @description Comma-separated indicator ids or codes; absent = all */
-                ids?: string;
-                /** @description Comma-separated subject keys; absent = all */
-                subjects?: string;
-                /** @description Only subjects in this topic */
-                topic?: string;
-                /** @description Report dates from this time on */
-                from?: string;
-                /** @description Report dates up to this time */
-                to?: string;
-                /** @description Only data declared by this time */
-                known_at?: string;
-                /** @description Comma-separated report types; absent = all */
-                report_type?: string;
-                /** @description `false` omits versions that were later restated */
-                superseded?: boolean;
-                /** @description `true` omits the per-share values and share counts that an amendment inherits. See docs/guides/exporting.md#amendments-and-splits */
-                omit_inherited?: boolean;
-                /** @description Overrides the header `Accept` */
-                format?: "csv" | "ndjson" | "arrow";
-            };
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
-                    "text/csv": string;
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    feeds: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["FeedsResponse"];
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
-                    "text/csv": string;
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    groups: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** @description JSON, regardless of Content-Type; at most 1 MiB */
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["GroupsQuery"];
-            };
-        };
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["GroupsResponse"];
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
-                    "text/csv": string;
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    groups_dates: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** @description JSON, regardless of Content-Type; at most 1 MiB */
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["GroupsQuery"];
-            };
-        };
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["GroupsDatesResponse"];
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
-                    "text/csv": string;
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    history: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["HistoryQuery"];
-            };
-        };
-        responses: {
-            /** @description A row for each report date, newest first */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["HistoryResponse"];
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
-                    "text/csv": string;
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    imports: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["ImportsResponse"];
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
-                    "text/csv": string;
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    undo_import: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** @description JSON, regardless of Content-Type; at most 1 MiB */
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["UndoRequest"];
-            };
-        };
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["UndoImportResponse"];
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    openapi: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description OpenAPI 3.1 */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": {
-                        [key: string]: unknown;
-                    };
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    panel: {
-        parameters: {
-            query?: {
-                /** @description Overrides the header `Accept` */
-                format?: "csv" | "ndjson" | "arrow";
-            };
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["PanelQuery"];
-            };
-        };
-        responses: {
-            /** @description The columns subject and date, then those requested. After a later error the connection closes without the end of the body */
-            200: {
-                headers: {
-                    /** @description All notices as a JSON array. It is a trailer if they are not known before the first row */
-                    "Kamaitachi-Notice-Details"?: string;
-                    /** @description The notices that are known before the first row, as CODE=COUNT */
-                    "Kamaitachi-Notices"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
-                    "text/csv": string;
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    period: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** @description JSON, regardless of Content-Type; at most 1 MiB */
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["PeriodQuery"];
-            };
-        };
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["PeriodResponse"];
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
-                    "text/csv": string;
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    recent: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** @description JSON, regardless of Content-Type; at most 1 MiB */
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["RecentQuery"];
-            };
-        };
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["RecentResponse"];
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
-                    "text/csv": string;
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    requests: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["RequestsResponse"];
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    put_rows: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["RowsRequest"];
-            };
-        };
-        responses: {
-            /** @description The write is durable */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["PutRowsResponse"];
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    sample: {
-        parameters: {
-            query?: {
-                /** @description Only check that the sample can be loaded */
-                dry_run?: boolean;
-            };
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["SampleResponse"];
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
     screen: {
         parameters: {
             query?: never;
@@ -2795,10 +2155,10 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["ScreenResponse"];
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
                     "text/csv": string;
+                    "application/x-ndjson": string;
+                    "application/vnd.apache.arrow.stream": string;
+                    "application/json": components["schemas"]["ScreenResponse"];
                 };
             };
             /** @description An error */
@@ -2894,9 +2254,9 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ScreenResponse"];
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
                     "text/csv": string;
+                    "application/x-ndjson": string;
+                    "application/vnd.apache.arrow.stream": string;
                 };
             };
             /** @description The result is unchanged */
@@ -2917,7 +2277,43 @@ export interface operations {
             };
         };
     };
-    select_period: {
+    history: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["HistoryQuery"];
+            };
+        };
+        responses: {
+            /** @description A row for each report date, newest first */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["HistoryResponse"];
+                    "text/csv": string;
+                    "application/x-ndjson": string;
+                    "application/vnd.apache.arrow.stream": string;
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    explain: {
         parameters: {
             query?: never;
             header?: never;
@@ -2927,7 +2323,7 @@ export interface operations {
         /** @description JSON, regardless of Content-Type; at most 1 MiB */
         requestBody: {
             content: {
-                "application/json": components["schemas"]["SelectPeriodQuery"];
+                "application/json": components["schemas"]["ExplainQuery"];
             };
         };
         responses: {
@@ -2937,7 +2333,265 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["SelectPeriodResponse"];
+                    "text/csv": string;
+                    "application/x-ndjson": string;
+                    "application/vnd.apache.arrow.stream": string;
+                    "application/json": components["schemas"]["ExplainResponse"];
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    groups: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** @description JSON, regardless of Content-Type; at most 1 MiB */
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["GroupsQuery"];
+            };
+        };
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/csv": string;
+                    "application/x-ndjson": string;
+                    "application/vnd.apache.arrow.stream": string;
+                    "application/json": components["schemas"]["GroupsResponse"];
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    groups_dates: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** @description JSON, regardless of Content-Type; at most 1 MiB */
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["GroupsQuery"];
+            };
+        };
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["GroupsDatesResponse"];
+                    "application/vnd.apache.arrow.stream": string;
+                    "application/x-ndjson": string;
+                    "text/csv": string;
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    backtest: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** @description JSON, regardless of Content-Type; at most 1 MiB */
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["ReturnsQuery"];
+            };
+        };
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/csv": string;
+                    "application/x-ndjson": string;
+                    "application/vnd.apache.arrow.stream": string;
+                    "application/json": components["schemas"]["BacktestResponse"];
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    watch: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description To resume a stream: the `id` of its last event */
+                "Last-Event-ID"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["WatchRequest"];
+            };
+        };
+        responses: {
+            /** @description Server-Sent Events; x-events has the type of the data of each */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/event-stream": string;
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    snapshot: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** @description JSON, regardless of Content-Type; at most 1 MiB */
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["SnapshotQuery"];
+            };
+        };
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SnapshotResponse"];
+                    "application/vnd.apache.arrow.stream": string;
+                    "application/x-ndjson": string;
+                    "text/csv": string;
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    period: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** @description JSON, regardless of Content-Type; at most 1 MiB */
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["PeriodQuery"];
+            };
+        };
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PeriodResponse"];
+                    "application/vnd.apache.arrow.stream": string;
+                    "application/x-ndjson": string;
+                    "text/csv": string;
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    recent: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** @description JSON, regardless of Content-Type; at most 1 MiB */
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["RecentQuery"];
+            };
+        };
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RecentResponse"];
                     "application/vnd.apache.arrow.stream": string;
                     "application/x-ndjson": string;
                     "text/csv": string;
@@ -2991,7 +2645,7 @@ export interface operations {
             };
         };
     };
-    snapshot: {
+    select_period: {
         parameters: {
             query?: never;
             header?: never;
@@ -3001,7 +2655,7 @@ export interface operations {
         /** @description JSON, regardless of Content-Type; at most 1 MiB */
         requestBody: {
             content: {
-                "application/json": components["schemas"]["SnapshotQuery"];
+                "application/json": components["schemas"]["SelectPeriodQuery"];
             };
         };
         responses: {
@@ -3011,7 +2665,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["SnapshotResponse"];
+                    "application/json": components["schemas"]["SelectPeriodResponse"];
                     "application/vnd.apache.arrow.stream": string;
                     "application/x-ndjson": string;
                     "text/csv": string;
@@ -3028,23 +2682,31 @@ export interface operations {
             };
         };
     };
-    subjects: {
+    export: {
         parameters: {
             query?: {
-                /** @description Search codes, names and pinyin initials, ignoring case; the best match comes first. Not allowed with `after` */
-                q?: string;
+                /** @description The table's name or number; default 1 */
+                table?: string;
+                /** @description Comma-separated indicator ids or codes; absent = all */
+                ids?: string;
+                /** @description Comma-separated subject keys; absent = all */
+                subjects?: string;
                 /** @description Only subjects in this topic */
                 topic?: string;
-                /** @description Only subjects with this tag, such as `tag.sector=Energy`; an empty value matches any text */
-                "tag.{kind}"?: string;
-                /** @description Only keys greater than this */
-                after?: string;
-                /** @description Maximum number of subjects; default 100 */
-                limit?: number;
-                /** @description Use the attributes, topics and tags of this day; absent = today */
-                at?: string;
-                /** @description Show the versions of each subject */
-                history?: boolean;
+                /** @description Report dates from this time on */
+                from?: string;
+                /** @description Report dates up to this time */
+                to?: string;
+                /** @description Only data declared by this time */
+                known_at?: string;
+                /** @description Comma-separated report types; absent = all */
+                report_type?: string;
+                /** @description `false` omits versions that were later restated */
+                superseded?: boolean;
+                /** @description `true` omits the per-share values and share counts that an amendment inherits. See docs/guides/exporting.md#amendments-and-splits */
+                omit_inherited?: boolean;
+                /** @description Overrides the header `Accept` */
+                format?: "csv" | "ndjson" | "arrow";
             };
             header?: never;
             path?: never;
@@ -3058,10 +2720,9 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["SubjectsResponse"];
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
                     "text/csv": string;
+                    "application/x-ndjson": string;
+                    "application/vnd.apache.arrow.stream": string;
                 };
             };
             /** @description An error */
@@ -3075,61 +2736,35 @@ export interface operations {
             };
         };
     };
-    put_subjects: {
+    panel: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Overrides the header `Accept` */
+                format?: "csv" | "ndjson" | "arrow";
+            };
             header?: never;
             path?: never;
             cookie?: never;
         };
-        /** @description JSON, regardless of Content-Type; at most 1 MiB */
         requestBody: {
             content: {
-                "application/json": components["schemas"]["SubjectUpdate"][];
+                "application/json": components["schemas"]["PanelQuery"];
             };
         };
         responses: {
-            /** @description The result */
+            /** @description The columns subject and date, then those requested. After a later error the connection closes without the end of the body */
             200: {
                 headers: {
+                    /** @description The notices that are known before the first row, as CODE=COUNT */
+                    "Kamaitachi-Notices"?: string;
+                    /** @description All notices as a JSON array. It is a trailer if they are not known before the first row */
+                    "Kamaitachi-Notice-Details"?: string;
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["PutSubjectsResponse"];
-                };
-            };
-            /** @description An error */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    rename: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** @description JSON, regardless of Content-Type; at most 1 MiB */
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["RenameRequest"];
-            };
-        };
-        responses: {
-            /** @description The result */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["RenameResponse"];
+                    "text/csv": string;
+                    "application/x-ndjson": string;
+                    "application/vnd.apache.arrow.stream": string;
                 };
             };
             /** @description An error */
@@ -3158,10 +2793,10 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["TablesResponse"];
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
                     "text/csv": string;
+                    "application/x-ndjson": string;
+                    "application/vnd.apache.arrow.stream": string;
+                    "application/json": components["schemas"]["TablesResponse"];
                 };
             };
             /** @description An error */
@@ -3209,6 +2844,87 @@ export interface operations {
             };
         };
     };
+    subjects: {
+        parameters: {
+            query?: {
+                /** @description Search codes, names and pinyin initials, ignoring case; the best match comes first. Not allowed with `after` */
+                q?: string;
+                /** @description Only subjects in this topic */
+                topic?: string;
+                /** @description Only subjects with this tag, such as `tag.sector=Energy`; an empty value matches any text */
+                "tag.{kind}"?: string;
+                /** @description Only keys greater than this */
+                after?: string;
+                /** @description Maximum number of subjects; default 100 */
+                limit?: number;
+                /** @description Use the attributes, topics and tags of this day; absent = today */
+                at?: string;
+                /** @description Show the versions of each subject */
+                history?: boolean;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/csv": string;
+                    "application/x-ndjson": string;
+                    "application/vnd.apache.arrow.stream": string;
+                    "application/json": components["schemas"]["SubjectsResponse"];
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    put_subjects: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** @description JSON, regardless of Content-Type; at most 1 MiB */
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["SubjectUpdate"][];
+            };
+        };
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PutSubjectsResponse"];
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     values: {
         parameters: {
             query: {
@@ -3235,10 +2951,10 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["ValuesResponse"];
-                    "application/vnd.apache.arrow.stream": string;
-                    "application/x-ndjson": string;
                     "text/csv": string;
+                    "application/x-ndjson": string;
+                    "application/vnd.apache.arrow.stream": string;
+                    "application/json": components["schemas"]["ValuesResponse"];
                 };
             };
             /** @description An error */
@@ -3252,29 +2968,282 @@ export interface operations {
             };
         };
     };
-    watch: {
+    imports: {
         parameters: {
             query?: never;
-            header?: {
-                /** @description To resume a stream: the `id` of its last event */
-                "Last-Event-ID"?: string;
-            };
+            header?: never;
             path?: never;
             cookie?: never;
         };
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["WatchRequest"];
-            };
-        };
+        requestBody?: never;
         responses: {
-            /** @description Server-Sent Events; x-events has the type of the data of each */
+            /** @description The result */
             200: {
                 headers: {
                     [name: string]: unknown;
                 };
                 content: {
-                    "text/event-stream": string;
+                    "text/csv": string;
+                    "application/x-ndjson": string;
+                    "application/vnd.apache.arrow.stream": string;
+                    "application/json": components["schemas"]["ImportsResponse"];
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    put_rows: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["RowsRequest"];
+            };
+        };
+        responses: {
+            /** @description The write is durable */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PutRowsResponse"];
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    rename: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** @description JSON, regardless of Content-Type; at most 1 MiB */
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["RenameRequest"];
+            };
+        };
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RenameResponse"];
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    remove: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** @description JSON, regardless of Content-Type; at most 1 MiB */
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["RemoveRequest"];
+            };
+        };
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RemoveResponse"];
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    undo_import: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** @description JSON, regardless of Content-Type; at most 1 MiB */
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["UndoRequest"];
+            };
+        };
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UndoImportResponse"];
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    sample: {
+        parameters: {
+            query?: {
+                /** @description Only check that the sample can be loaded */
+                dry_run?: boolean;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SampleResponse"];
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    feeds: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/csv": string;
+                    "application/x-ndjson": string;
+                    "application/vnd.apache.arrow.stream": string;
+                    "application/json": components["schemas"]["FeedsResponse"];
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    cluster: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ClusterResponse"];
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    requests: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The result */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RequestsResponse"];
                 };
             };
             /** @description An error */
@@ -3304,6 +3273,37 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["WhoamiResponse"];
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    openapi: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OpenAPI 3.1 */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": {
+                        [key: string]: unknown;
+                    };
                 };
             };
             /** @description An error */

@@ -76,10 +76,8 @@ for (const [name, url] of Object.entries({ proxy, plainProxy })) {
       assert.ok(page.changes.every(c => !c.data || Object.keys(c.data).join() === "close"))
     }
     await watch.return()
-    for (const version of ["v1", "v2"]) {
-      const csv = await (await through.request(`/api/${version}/export?table=px`)).text()
-      assert.equal(csv.match(/2024-01-02/g).length, keys.length)
-    }
+    const csv = await (await through.request("/api/v2/export?table=px")).text()
+    assert.equal(csv.match(/2024-01-02/g).length, keys.length)
   })
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// offeringSample makes a node or a gateway offer the bundled filings at POST /api/v1/sample.
+// offeringSample makes a node or a gateway offer the bundled filings at POST /api/v2/sample.
 func offeringSample(serve daemon.Serve) daemon.Serve {
 	return func(ctx context.Context, r *daemon.Running, s Streams) error {
 		r.Sample = sampleLoader{}

@@ -54,7 +54,7 @@ func TestUsersFileGuardsNodeAndGateway(t *testing.T) {
 			path, token string
 			want        int
 		}{
-			{"/api/v1/tables", "", 401}, {"/api/v1/tables", token, 200}, {"/api/v1/tables", token + "x", 401}, {"/metrics", token, 403},
+			{"/api/v2/tables", "", 401}, {"/api/v2/tables", token, 200}, {"/api/v2/tables", token + "x", 401}, {"/metrics", token, 403},
 			{"/livez", "", 200}, {"/health", "", 200},
 		} {
 			if got, body := getAs(t, host, c.path, c.token); got != c.want {
@@ -109,7 +109,7 @@ func TestUsersFileGuardsNodeAndGateway(t *testing.T) {
 			t.Errorf("with a file that others read, %q: %d %s", args, status, errs)
 		}
 	}
-	if got, body := getAs(t, node.addrs["http"], "/api/v1/tables", token); got != 200 {
+	if got, body := getAs(t, node.addrs["http"], "/api/v2/tables", token); got != 200 {
 		t.Errorf("a node that runs keeps its users: %d %s", got, body)
 	}
 }

@@ -81,7 +81,7 @@ func TestClusterOfThreeOutlivesItsMaster(t *testing.T) {
 	master := c.Master()
 	id := master.ID()
 	up := func(n *clustertest.Node) (nodes, up int) {
-		_, answer := n.Get("/api/v1/cluster")
+		_, answer := n.Get("/api/v2/cluster")
 		return strings.Count(answer, `"node":"127.0.0.1:`), strings.Count(answer, `"up":1,`)
 	}
 	if nodes, up := up(slave); nodes != 3 || up != 3 {

@@ -79,7 +79,7 @@ func TestBenchComparePeersAgreeWithTheNode(t *testing.T) {
 
 func TestBenchCompareChecksTheListsOfTheTradingDay(t *testing.T) {
 	t.Parallel()
-	requireAllSides(t, []string{"trading-http", "trading-screens", "trading-sse", "trading-tokens", "trading-native", "trading-bytes", "trading-converted"})
+	requireAllSides(t, []string{"trading-http", "trading-screens", "trading-sse", "trading-tokens", "trading-native", "trading-converted"})
 }
 
 func TestBenchCompareChecksTheScreensOfTheApplication(t *testing.T) {

@@ -67,7 +67,7 @@ func TestStoredFeedsOpen(t *testing.T) {
 	killed, restored := start(t, unpack(t, formats, "lone-killed")), start(t, t.TempDir())
 	must(t, "restore", "-addr", restored.addrs["native"], filepath.Join(formats, "backup.kama"))
 	for _, node := range []*process{killed, restored} {
-		if _, got := get(t, "http://"+node.addrs["http"]+"/api/v1/feeds"); got != string(read(t, filepath.Join(formats, "feeds.json"))) {
+		if _, got := get(t, "http://"+node.addrs["http"]+"/api/v2/feeds"); !sameData(t, []byte(got), read(t, filepath.Join(formats, "feeds.json"))) {
 			t.Errorf("the feeds are %s", got)
 		}
 		_, got := get(t, "http://"+node.addrs["http"]+"/metrics")
@@ -98,7 +98,7 @@ func TestFeedsWaitForTheUpgrade(t *testing.T) {
 		t.Fatalf("after the upgrade: %v", err)
 	}
 	c.Level()
-	if _, got := get(t, "http://"+old.HTTP+"/api/v1/feeds"); !strings.Contains(got, `"cursor":"1"`) {
+	if _, got := get(t, "http://"+old.HTTP+"/api/v2/feeds"); !strings.Contains(got, `"cursor":"1"`) {
 		t.Errorf("the upgraded node lists %s", got)
 	}
 }

@@ -26,7 +26,7 @@ func TestDefinitionsInACluster(t *testing.T) {
 	ask := func(path, body, want string) {
 		t.Helper()
 		method := map[bool]string{true: http.MethodGet, false: http.MethodPost}[body == ""]
-		if _, got := clustertest.Ask(gateway.HTTP, method, "/api/v1/"+path, body); !strings.Contains(got, want) {
+		if _, got := clustertest.Ask(gateway.HTTP, method, "/api/v2/"+path, body); !strings.Contains(got, want) {
 			t.Errorf("%s %s: want %s in %s", path, body, want, got)
 		}
 	}
@@ -41,7 +41,7 @@ func TestDefinitionsInACluster(t *testing.T) {
 		ask("tables", `[{"name":"t",`+body+`}]`, want)
 	}
 	ask("tables", `[{"name":"finance","screens":[{"name":"best"}]}]`, "cannot both have")
-	ask("screen", `{"saved":"best"}`, `{"at":"2022-12-31",`)
+	ask("screen/dates", `{"saved":"best"}`, `{"at":"2022-12-31",`)
 	ask("screen", `{"saved":"best","at":"2022-12-31"}`, `"subject":"B"`)
 	ask("screen", `{"saved":"best","where":"profit > 1"}`, "can be overridden")
 	ask("explain", `{"saved":"best","subject":"A","at":"2023-12-31"}`, `"passes":true`)
@@ -55,7 +55,7 @@ func TestDefinitionsInACluster(t *testing.T) {
 	must(t, "restore", "-addr", master.Native, "-force", backup)
 	c.Level()
 	for _, n := range c.Nodes {
-		if _, got := clustertest.Ask(n.HTTP, http.MethodGet, "/api/v1/tables", ""); !strings.Contains(got, `"title":"Profit","unit":"","format":"0.0"}],`+definitions) {
+		if _, got := clustertest.Ask(n.HTTP, http.MethodGet, "/api/v2/tables", ""); !strings.Contains(got, `"title":"Profit","unit":"","format":"0.0"}],`+definitions) {
 			t.Errorf("node %s has %s", n.Native, got)
 		}
 	}
@@ -141,7 +141,7 @@ func TestDefinitionsWaitForTheUpgrade(t *testing.T) {
 			t.Errorf("the old program, %v: %v\n%s", args, err, out)
 		}
 	}
-	_, got := clustertest.Ask(c.Master().HTTP, http.MethodGet, "/api/v1/tables", "")
+	_, got := clustertest.Ask(c.Master().HTTP, http.MethodGet, "/api/v2/tables", "")
 	for _, want := range []string{`"title":"Earnings","unit":"currency","format":"0","kind":"ytd"`, `"id":"twice"`, `"screens":[{"name":"all"`} {
 		if !strings.Contains(got, want) {
 			t.Errorf("after the old client's changes, want %s in %s", want, got)

@@ -46,7 +46,7 @@ func TestFeedsShowOnlyWhatTheUserMayRead(t *testing.T) {
 	texts := regexp.MustCompile(`(cursor|error|source)-\w+`)
 	for what, p := range map[string]*process{"node": node, "gateway": startGateway(t, []string{node.addrs["native"]}, guard...)} {
 		for flags, want := range sees {
-			_, web := getAs(t, p.addrs["http"], "/api/v1/feeds", tokens[flags])
+			_, web := getAs(t, p.addrs["http"], "/api/v2/feeds", tokens[flags])
 			for _, out := range []string{web, must(t, "feed", "status", "-o", "json", "-addr", address(p, flags))} {
 				got := texts.FindAllString(out, -1)
 				if slices.Sort(got); strings.Join(got, " ") != want || strings.Count(out, "424242") != 3 || strings.Count(out, `"failing"`) != 3 {

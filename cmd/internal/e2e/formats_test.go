@@ -120,8 +120,8 @@ func compareImports(t *testing.T, formats, name string, node *process) {
 		return
 	}
 	want := read(t, filepath.Join(formats, "imports."+name+".json"))
-	_, listed := ask(t, node.addrs["http"], "GET /api/v1/imports", "")
-	if got := strings.ReplaceAll(listed, `,"removed":0,"undo":"not_recorded"`, ""); !sameJSON(t, []byte(got), want) {
+	_, listed := ask(t, node.addrs["http"], "GET /api/v2/imports", "")
+	if got := strings.ReplaceAll(listed, `,"removed":0,"undo":"not_recorded"`, ""); !sameData(t, []byte(got), want) {
 		t.Errorf("the imports are\n%s\nwant\n%s", got, want)
 	}
 	if !strings.HasPrefix(name, "lone-") {
@@ -131,8 +131,8 @@ func compareImports(t *testing.T, formats, name string, node *process) {
 	if err := json.Unmarshal(want, &imports); err != nil || len(imports.Data) == 0 {
 		t.Fatalf("no imports in %s (%v)", want, err)
 	}
-	_, got := ask(t, node.addrs["http"], "POST /api/v1/delete", fmt.Sprintf(`{"what":"import","import":%q,"dry_run":true}`, imports.Data[0].ID))
-	if want := read(t, filepath.Join(formats, "undo.json")); !sameJSON(t, []byte(got), want) {
+	_, got := ask(t, node.addrs["http"], "POST /api/v2/delete", fmt.Sprintf(`{"what":"import","import":%q,"dry_run":true}`, imports.Data[0].ID))
+	if want := read(t, filepath.Join(formats, "undo.json")); !sameData(t, []byte(got), want) {
 		t.Errorf("undoing the first import would delete\n%s\nwant\n%s", got, want)
 	}
 }
@@ -164,10 +164,10 @@ func compareWithOlder(t *testing.T, formats string, node *process) {
 			t.Errorf("the rows of table %s are not those of %s (-want +got):\n%s", table, file, d)
 		}
 	}
-	paths := map[string]string{"subjects.json": "/api/v1/subjects?limit=1000", "tables.json": "/api/v1/tables"}
+	paths := map[string]string{"subjects.json": "/api/v2/subjects?limit=1000", "tables.json": "/api/v2/tables"}
 	if hasVersion3(formats) {
-		paths["history.json"] = "/api/v1/subjects?limit=1000&history=true"
-		paths["universe.json"] = "/api/v1/subjects?topic=index&at=2024-02-15"
+		paths["history.json"] = "/api/v2/subjects?limit=1000&history=true"
+		paths["universe.json"] = "/api/v2/subjects?topic=index&at=2024-02-15"
 	}
 	for file, path := range paths {
 		status, got := ask(t, node.addrs["http"], "GET "+path, "")
@@ -175,7 +175,7 @@ func compareWithOlder(t *testing.T, formats string, node *process) {
 		if file == "tables.json" && !impliedPerShare.Match(want) { // the unit implies the flag, which 0.1.0 did not have
 			got = impliedPerShare.ReplaceAllString(got, "$1")
 		}
-		if !sameJSON(t, []byte(got), want) {
+		if !sameData(t, []byte(got), want) {
 			t.Errorf("%s: %s, which is not what is in %s:\n%s", path, status, file, got)
 		}
 	}
@@ -223,13 +223,19 @@ func seconds(t *testing.T, text string) int64 {
 	return 0
 }
 
-// sameJSON reports whether two documents say the same.
-func sameJSON(t *testing.T, a, b []byte) bool {
+// sameData reports whether two responses have the same field data. The fixtures of releases before
+// 0.7.0 have it in the envelope of /api/v1.
+func sameData(t *testing.T, a, b []byte) bool {
 	t.Helper()
 	var plain [2]bytes.Buffer
 	for i, text := range [][]byte{a, b} {
-		if err := json.Compact(&plain[i], text); err != nil {
-			t.Error(err)
+		var response struct{ Data json.RawMessage }
+		err := json.Unmarshal(text, &response)
+		if err == nil {
+			err = json.Compact(&plain[i], response.Data)
+		}
+		if err != nil {
+			t.Errorf("no data in %s: %v", text, err)
 			return false
 		}
 	}

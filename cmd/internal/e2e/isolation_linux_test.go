@@ -188,8 +188,8 @@ func (i *isolated) waysToLeave(native, web string) map[string]func(t *testing.T)
 		"context":      bySDK(false, screen),
 		"connection":   bySDK(true, screen),
 		"prepare":      bySDK(false, func(ctx context.Context, c *client.Client) { _, _ = c.PrepareScreen(ctx, verySlow()) }),
-		"HTTP screen":  overHTTP("/api/v1/screen HTTP/1.1", ""),
-		"HTTP dates":   overHTTP("/api/v1/screen HTTP/1.1", `,"at":"2023-10..2023-12","known_at":"at"`),
+		"HTTP screen":  overHTTP("/api/v2/screen HTTP/1.1", ""),
+		"HTTP dates":   overHTTP("/api/v2/screen/dates HTTP/1.1", `,"at":"2023-10..2023-12","known_at":"at"`),
 		"HTTP ranking": overHTTP("/kamaitachi/api/data/v1/snapshot HTTP/1.1", `,"ids":"close","field":"close","subjects":"`+strings.Join(generatedKeys(isolatedSubjects), ",")+`"`),
 	}
 }
@@ -233,8 +233,8 @@ func TestLongQueriesEndOnEveryFront(t *testing.T) {
 			c.awaitNoneLong(t)
 		})
 		t.Run(front+"/a client that only stops sending", func(t *testing.T) {
-			for _, more := range []string{"", `,"at":"2023-10..2023-12","known_at":"at"`} {
-				nc := c.send(t, addrs["http"], "/api/v1/screen HTTP/1.1", fmt.Sprintf(`{"table":"px","where":%q%s}`, slowCondition(8), more))
+			for path, more := range map[string]string{"/api/v2/screen": "", "/api/v2/screen/dates": `,"at":"2023-10..2023-12","known_at":"at"`} {
+				nc := c.send(t, addrs["http"], path+" HTTP/1.1", fmt.Sprintf(`{"table":"px","where":%q%s}`, slowCondition(8), more))
 				_ = nc.CloseWrite()
 				response, err := http.ReadResponse(bufio.NewReader(nc), nil)
 				if err != nil {
@@ -303,7 +303,7 @@ func TestSmallQueriesPassAFullQueueOfLongOnes(t *testing.T) {
 	if err := errors.Join(written, sdk.Screen(ctx, small, &r), firstPage(ctx, sdk, small)); err != nil || r.Total == 0 {
 		t.Error(r.Total, err)
 	}
-	if _, found := n.Get("/api/v1/subjects?q=00000007"); !strings.Contains(found, "33:00000007") || n.Stats()["long_queries"] != float64(long) {
+	if _, found := n.Get("/api/v2/subjects?q=00000007"); !strings.Contains(found, "33:00000007") || n.Stats()["long_queries"] != float64(long) {
 		t.Errorf("beside %v long queries, the search returns %s", n.Stats()["long_queries"], found)
 	}
 }
@@ -327,7 +327,7 @@ func BenchmarkIsolationScreens(b *testing.B) {
 			small := fmt.Sprintf(`{"table":"px","where":"close > 10.%09d","limit":1}`, round*requests+i) // misses the reply cache
 			time.Sleep(time.Millisecond)
 			began := time.Now()
-			if _, body := n.Post("/api/v1/screen", small); !strings.Contains(body, "success") {
+			if status, body := n.Post("/api/v2/screen", small); status != http.StatusOK {
 				b.Fatal(body)
 			}
 			times[slow] = append(times[slow], time.Since(began))

@@ -73,9 +73,9 @@ func TestJoinWaitsForTheUpgrade(t *testing.T) {
 			t.Errorf("a join at %s: status %d, want %q in: %s", addr, status, want, errs)
 		}
 	}
-	const path, body = "/api/v1/subjects/rename", `{"from":"before","to":"after","join":true}`
+	const path, body = "/api/v2/subjects/rename", `{"from":"before","to":"after","join":true}`
 	for addr, want := range map[string]string{master.HTTP: "too old", old.HTTP: "join", gateway.HTTP: "join"} {
-		if _, got := clustertest.Ask(addr, http.MethodPost, path, body); strings.Contains(got, `"status_code":0`) || !strings.Contains(got, want) {
+		if status, got := clustertest.Ask(addr, http.MethodPost, path, body); status == http.StatusOK || !strings.Contains(got, want) {
 			t.Errorf("a join at http://%s: want an error with %q: %s", addr, want, got)
 		}
 	}

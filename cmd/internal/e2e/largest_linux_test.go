@@ -34,7 +34,7 @@ func largestReads(subjects int) map[string][2]string {
 	}
 	const px, daily, all = `{"table":"px","limit":10000,`, `"at":"2010-06..2023-12","every":"day","known_at":"at",`, `"ids":"open,high,low,close,adj_close,volume`
 	const selected = `"selection":{"id":"k","keyword":"v","topic":"all"},`
-	const data, screen = "/kamaitachi/api/data/v1/", "/api/v1/screen"
+	const data, screen = "/kamaitachi/api/data/v1/", "/api/v2/screen"
 	return map[string][2]string{
 		"snapshot":            {data + "snapshot", px + all + `,ma","field":"ma","subjects":"` + keys + `"}`},
 		"period":              {data + "period", `{"table":"px",` + all + `","from":"2000","to":"2030","subjects":"` + keys + `"}`},
@@ -47,19 +47,19 @@ func largestReads(subjects int) map[string][2]string {
 		"best of each day":    {"/kamaitachi/api/selection/v1/period", `{"table":"px","limit":1,` + selected + `"ids":"close","field":"close","from":"2000","to":"2030"}`},
 		"search":              {"/data/v1/search", `{"table":"px","limit":10000}`},
 		"get":                 {"/data/v1/get/33:00000001?table=px"},
-		"subjects":            {"/api/v1/subjects?limit=10000&history=true"},
-		"values":              {"/api/v1/values?of=topic&limit=10000"},
-		"export":              {"/api/v1/export?table=px"},
+		"subjects":            {"/api/v2/subjects?limit=10000&history=true"},
+		"values":              {"/api/v2/values?of=topic&limit=10000"},
+		"export":              {"/api/v2/export?table=px"},
 		"columns":             {screen, px + columns(2700, "close + %d") + `}`},
 		"long texts":          {screen, px + columns(200, `\"`+strings.Repeat("x", 4000)+`\"`) + `}`},
 		"ranks":               {screen, `{"table":"px",` + columns(4000, "rank(close + %d)") + `}`},
 		"windows":             {screen, `{"table":"px",` + columns(3000, "mean(close + %d, 20d)") + `}`},
 		"steps":               {screen, `{"table":"px","universe":{"subjects":["33:00000001"]},` + columns(100, "mean(mean(close + %d, last 1000d), 1000d, 1)") + `}`},
-		"dates":               {screen, `{"table":"px","limit":100,` + daily + columns(1, "close") + `}`},
-		"explain":             {"/api/v1/explain", `{"table":"px","subject":"33:00000001",` + columns(1000, "rank(mean(close + %d, 20d))") + `}`},
-		"groups":              {"/api/v1/groups", px + `"by":"subject",` + columns(2700, "sum(close + %d)") + `}`},
-		"groups at dates":     {"/api/v1/groups", px + daily + `"by":"subject",` + columns(4, "sum(close + %d)") + `}`},
-		"backtest":            {"/api/v1/backtest", px + daily + `"price":"adj_close","sort":[{"of":"close"}],"quantiles":100,"all_holdings":true}`},
+		"dates":               {screen + "/dates", `{"table":"px","limit":100,` + daily + columns(1, "close") + `}`},
+		"explain":             {"/api/v2/explain", `{"table":"px","subject":"33:00000001",` + columns(1000, "rank(mean(close + %d, 20d))") + `}`},
+		"groups":              {"/api/v2/groups", px + `"by":"subject",` + columns(2700, "sum(close + %d)") + `}`},
+		"groups at dates":     {"/api/v2/groups/dates", px + daily + `"by":"subject",` + columns(4, "sum(close + %d)") + `}`},
+		"backtest":            {"/api/v2/backtest", px + daily + `"price":"adj_close","sort":[{"of":"close"}],"quantiles":100,"all_holdings":true}`},
 	}
 }
 
@@ -75,8 +75,8 @@ func TestTheLargestReadsStayWithinTheMemoryLimit(t *testing.T) {
 	n := c.Nodes[0]
 	importPrices(t, subjects, 500, "-addr", n.Native)
 	must(t, "catalog", "define", "-addr", n.Native, "-table", "px", "ma = mean(close, 20d)")
-	if _, body := n.Post("/api/v1/subjects", `[{"tags":{"k":["v"]},"topics":["all"],"subject":"`+
-		strings.Join(generatedKeys(subjects), `"},{"tags":{"k":["v"]},"topics":["all"],"subject":"`)+`"}]`); !strings.Contains(body, "success") {
+	if status, body := n.Post("/api/v2/subjects", `[{"tags":{"k":["v"]},"topics":["all"],"subject":"`+
+		strings.Join(generatedKeys(subjects), `"},{"tags":{"k":["v"]},"topics":["all"],"subject":"`)+`"}]`); status != http.StatusOK {
 		t.Fatal(body)
 	}
 	gateway := startGateway(t, []string{n.Native}, append(bounded, patientGateway...)...)
@@ -85,7 +85,7 @@ func TestTheLargestReadsStayWithinTheMemoryLimit(t *testing.T) {
 			began := time.Now()
 			head, size := skim(t, addr, request)
 			t.Logf("%s: %d bytes in %v: %.170s", name, size, time.Since(began).Round(time.Millisecond), head)
-			if !regexp.MustCompile(`^(subject,|\{"(status_)?code":(0|200|413),)|\[memory\] limit`).MatchString(head) {
+			if !regexp.MustCompile(`^(subject,|\{"(status_)?code":(0|200|413),|\{"(data|total|subject|applied_index|summary)":)|"status":413,|\[memory\] limit`).MatchString(head) {
 				t.Errorf("%s at %s: %s", name, addr, head)
 			}
 			for who, pid := range map[string]int{"node": n.PID(), "gateway": gateway.cmd.Process.Pid} {

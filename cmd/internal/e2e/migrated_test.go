@@ -70,7 +70,7 @@ func checkMigratedReports(t *testing.T, f httpFront) {
 	f.want(http.MethodGet, "/data/v1/get/33:000001?table=finance", "", fmt.Sprintf(`"%d":[1400,`, fourthQuarter))
 	f.want(http.MethodPost, "/data/v1/search", fmt.Sprintf(`{"table":"finance","startTime":%d}`, thirdQuarter+1),
 		fmt.Sprintf(`"data":{"%d":[1400,`, fourthQuarter))
-	f.want(http.MethodGet, fmt.Sprintf("/api/v1/export?format=csv&subjects=33:000001&to=%d", fourthQuarter), "", "2023-12-31")
+	f.want(http.MethodGet, "/api/v2/export?format=csv&subjects=33:000001&to=2023-12-31T00:00:00%2B08:00", "", "2023-12-31")
 }
 
 // checkSeparateRows checks that a client of /data/v1 neither sees nor changes the reports.

@@ -241,9 +241,7 @@ func parityTables(t *testing.T, f *parityFront) {
 	columns := func(number int) (ids []string) {
 		t.Helper()
 		var tables struct {
-			StatusCode int    `json:"status_code"`
-			StatusMsg  string `json:"status_msg"`
-			Data       []struct {
+			Data []struct {
 				Number     int    `json:"number"`
 				Name       string `json:"name"`
 				ReportType string `json:"default_report_type"`
@@ -259,7 +257,7 @@ func parityTables(t *testing.T, f *parityFront) {
 				} `json:"indicators"`
 			} `json:"data"`
 		}
-		f.decodes(t, "GET /api/v1/tables", "", &tables)
+		f.decodes(t, "GET /api/v2/tables", "", &tables)
 		for _, in := range tables.Data[number-1].Indicators {
 			ids = append(ids, in.ID)
 		}

@@ -12,7 +12,7 @@ func TestAnExportMakesTheSameTableElsewhere(t *testing.T) {
 	t.Parallel()
 	node, dir := start(t, t.TempDir()), t.TempDir()
 	native := node.addrs["native"]
-	if status, said := ask(t, node.addrs["http"], "POST /api/v1/tables", `[{"name":"world","default_report_type":"year","series":"year:12m, half:6m","cadence":"month","indicators":[`+
+	if status, said := ask(t, node.addrs["http"], "POST /api/v2/tables", `[{"name":"world","default_report_type":"year","series":"year:12m, half:6m","cadence":"month","indicators":[`+
 		`{"id":"gdp","code":"1","title":"国内生产总值, \"nominal\"","unit":"USD bn","kind":"flow"},{"id":"people","title":"population","unit":"m","kind":"stock"},`+
 		`{"id":"never","unit":"without any value"},{"id":"-x","kind":"ratio"}]}]`); status != "" {
 		t.Fatal(said)
@@ -23,7 +23,7 @@ func TestAnExportMakesTheSameTableElsewhere(t *testing.T) {
 			"c:FR,2022,year,2024-03-01,fy,2022,,,,,,,,,2802.1,,1e-7\nc:FR,2021-06-30T12:00:01Z,half,,,1999,,,,,,,,,0.1,,\n"+
 			"c:FR,,,,,,French Republic,,,,;,,2023-07-01,,,,\nc:PL,2022,,,,,Poland,,,,europe,,,east,695.7,36.8,\nc:XX,,,,,,Nowhere,,,,europe,,,,,,\n"))
 	said := func(n *process) (all [4]string) {
-		for i, what := range []string{"GET /api/v1/tables", "GET /api/v1/subjects?history=true"} {
+		for i, what := range []string{"GET /api/v2/tables", "GET /api/v2/subjects?history=true"} {
 			_, all[i] = ask(t, n.addrs["http"], what, "")
 		}
 		all[2] = must(t, "export", "-addr", n.addrs["native"], "-table", "world", "-all-subjects", "-format", "ndjson")

@@ -56,7 +56,7 @@ func TestNodeAndGatewaySpeakTLS(t *testing.T) {
 	for _, p := range []*process{node, g} {
 		reportsExpiry(t, web, p, file("node.pem"), file("ca.pem"))
 	}
-	for _, at := range []string{node.addrs["http"] + "/api/v1/tables", g.addrs["http"] + "/api/v1/tables", node.addrs["admin"] + "/debug/pprof/cmdline"} {
+	for _, at := range []string{node.addrs["http"] + "/api/v2/tables", g.addrs["http"] + "/api/v2/tables", node.addrs["admin"] + "/debug/pprof/cmdline"} {
 		for scheme, want := range map[string]int{"https": http.StatusOK, "http": http.StatusBadRequest} {
 			answer, err := web.Get(scheme + "://" + at)
 			if err != nil {

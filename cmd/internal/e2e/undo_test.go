@@ -83,10 +83,10 @@ func TestUndoInAClusterAfterARestore(t *testing.T) {
 	}
 	must(t, "restore", "-addr", master.Native, "-force", backup)
 	c.Level()
-	if _, got := clustertest.Ask(gateway.HTTP, http.MethodGet, "/api/v1/imports", ""); strings.Count(got, `"undo":"available"`) != 3 {
+	if _, got := clustertest.Ask(gateway.HTTP, http.MethodGet, "/api/v2/imports", ""); strings.Count(got, `"undo":"available"`) != 3 {
 		t.Errorf("after the restore the imports are %s", got)
 	}
-	_, got := c.Slaves()[0].Post("/api/v1/imports/undo", `{"import":"`+id+`"}`)
+	_, got := c.Slaves()[0].Post("/api/v2/imports/undo", `{"import":"`+id+`"}`)
 	if !strings.Contains(got, `"restored":2,"removed":1,"left":1,"restored_subjects":1,"removed_subjects":1,"left_subjects":0`) {
 		t.Errorf("the undo after the restore: %s", got)
 	}

@@ -34,11 +34,11 @@ func TestTheUniverseIsThatOfTheDay(t *testing.T) {
 		}
 	}
 	check("at first", native)
-	_, history := ask(t, http, "GET /api/v1/subjects?history=true&topic=market&at=2015-01-01&tag.industry=banks", "")
+	_, history := ask(t, http, "GET /api/v2/subjects?history=true&topic=market&at=2015-01-01&tag.industry=banks", "")
 	if !strings.Contains(history, `"versions":[{"effective":null,"name":"Alpha"`) || !strings.Contains(history, `{"effective":"2018-01-01","tags":{"industry":[]}}]`) {
 		t.Errorf("the history of A is %s", history)
 	}
-	if _, said := ask(t, http, "POST /api/v1/subjects", `[{"subject":"B","topics":["market"]},{"subject":"A","status":"213001"}]`); !strings.Contains(said, `{"count":2,"shadowed":["B"]}`) {
+	if _, said := ask(t, http, "POST /api/v2/subjects", `[{"subject":"B","topics":["market"]},{"subject":"A","status":"213001"}]`); !strings.Contains(said, `{"count":2,"shadowed":["B"]}`) {
 		t.Errorf("what today does not show is answered %s", said)
 	}
 	forms := map[string]string{"csv": must(t, "export", "-addr", native, "-format", "csv"), "ndjson": must(t, "export", "-addr", native, "-format", "ndjson")}

@@ -27,7 +27,7 @@ func (d *Decoder) RowDates() []times.RowDates {
 	return d.reader.rows
 }
 
-// BoundOf returns the bound of a text, which is "" for a number, and its Span.Date. The older
+// BoundOf returns the bound of a text, which is "" for a number, and its Span.Date. The legacy
 // routes compare UTC seconds as they are, as the native protocol does.
 func (m Mode) BoundOf(text string, date int64) Bound {
 	read := times.Reading{Seconds: date, Offset: times.Offset(text)}
@@ -37,8 +37,8 @@ func (m Mode) BoundOf(text string, date int64) Bound {
 	return protocol.Some(read)
 }
 
-// IsUnix reports whether a time of an older route is a Unix time. Its text is "" for a number.
-func (m Mode) IsUnix(text string) bool { return !m.V2 && (text == "" || times.IsUnix(text)) }
+// isUnix reports whether a time of a legacy route is a Unix time. Its text is "" for a number.
+func (m Mode) isUnix(text string) bool { return !m.V2 && (text == "" || times.IsUnix(text)) }
 
 // Reaching returns an upper bound of declare dates or effective days. In /api/v2 a local midnight
 // reaches the start of its calendar day, where a write of the same text is stored.
@@ -70,7 +70,7 @@ func (r *reader) bound(b *Bound, at protocol.Instant) protocol.Instant {
 // noteUnix records whether a time is a Unix time.
 func (r *reader) noteUnix(unix *bool, at protocol.Instant) {
 	if at.Given && at.Seconds != 0 {
-		*unix = r.IsUnix(r.lastText)
+		*unix = r.isUnix(r.lastText)
 	}
 }
 
@@ -104,7 +104,7 @@ func (r *reader) asKnownAt(at protocol.Instant) protocol.Instant {
 // notePeriods records the periods of a recent query.
 func (r *reader) notePeriods(texts []string, dates []int64) {
 	for i, text := range texts {
-		if r.IsUnix(text) {
+		if r.isUnix(text) {
 			r.bounds.Unix.Periods = true
 		}
 		if b := r.BoundOf(text, dates[i]); b.Given {

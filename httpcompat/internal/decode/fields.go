@@ -10,7 +10,7 @@ import (
 )
 
 // Fields returns the sorted field names that are accepted in an object, by the name of its schema
-// in openapi.json, or nil. The API description and the manual are checked against it.
+// in OpenAPI, or nil. The API descriptions and the manual are checked against it.
 func Fields(schema string) []string {
 	for op, k := range queryKinds {
 		if k.fields != nil && schema == protocol.Op(op).Operation().Method+"Query" {

@@ -5,19 +5,19 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// removeKinds are the values of "what" in the body of POST /api/v1/delete.
+// removeKinds are the values of "what" in the body of POST /api/v2/delete.
 var removeKinds = map[string]protocol.RemoveKind{
 	"reports": protocol.RemoveReports, "subjects": protocol.RemoveSubjects, "indicator": protocol.RemoveIndicator,
 	"table": protocol.RemoveTable, "import": protocol.RemoveImport, "expired": protocol.RemoveExpired,
 }
 
-// removeBody is the body of POST /api/v1/delete.
+// removeBody is the body of POST /api/v2/delete.
 type removeBody struct {
 	protocol.Remove
 	all bool // every report of the table
 }
 
-// removeFields are the fields of POST /api/v1/delete. Others are errors: ignoring a misspelled
+// removeFields are the fields of POST /api/v2/delete. Others are errors: ignoring a misspelled
 // condition would delete more than intended.
 var removeFields = map[string]func(*removeBody, *reader){
 	"what":         func(w *removeBody, r *reader) { w.Kind = readRemoveKind(r) },
@@ -40,7 +40,7 @@ var removeFields = map[string]func(*removeBody, *reader){
 	"dry_run":    func(w *removeBody, r *reader) { w.Dry = r.OptionalBool() },
 }
 
-// renameFields are the fields of POST /api/v1/subjects/rename.
+// renameFields are the fields of POST /api/v2/subjects/rename.
 var renameFields = map[string]func(*protocol.Rename, *reader){
 	"from":    func(w *protocol.Rename, r *reader) { w.From = r.Text() },
 	"to":      func(w *protocol.Rename, r *reader) { w.To = r.Text() },
@@ -48,7 +48,7 @@ var renameFields = map[string]func(*protocol.Rename, *reader){
 	"dry_run": func(w *protocol.Rename, r *reader) { w.Dry = r.OptionalBool() },
 }
 
-// undoFields are the fields of POST /api/v1/imports/undo.
+// undoFields are the fields of POST /api/v2/imports/undo.
 var undoFields = map[string]func(*protocol.Remove, *reader){
 	"import":  func(w *protocol.Remove, r *reader) { w.Import = readImportID(r) },
 	"dry_run": func(w *protocol.Remove, r *reader) { w.Dry = r.OptionalBool() },
@@ -61,7 +61,7 @@ func (d *Decoder) Undo(data []byte) (*protocol.Remove, error) {
 		return nil, err
 	}
 	if !w.Import.Given() {
-		return nil, FieldError("import", "the id of an import is required; GET /api/v1/imports lists them")
+		return nil, FieldError("import", "the id of an import is required; GET /api/v2/imports lists them")
 	}
 	return w, nil
 }

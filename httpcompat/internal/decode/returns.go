@@ -5,7 +5,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// returnsFields are the fields of POST /api/v1/backtest.
+// returnsFields are the fields of POST /api/v2/backtest.
 var returnsFields = withScreen(map[string]func(*bodyOfScreen, *reader){
 	"at":           (*bodyOfScreen).readDates,
 	"every":        (*bodyOfScreen).readStep,

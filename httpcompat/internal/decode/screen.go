@@ -8,7 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// The fields of POST /api/v1/screen. Others are errors: without a misspelled condition a screen
+// The fields of POST /api/v2/screen. Others are errors: without a misspelled condition a screen
 // would find more than was meant.
 var (
 	screenFields = map[string]func(*protocol.Screen, *reader){
@@ -103,7 +103,7 @@ func readSortKey(r *reader) (k protocol.ScreenKey) {
 	return k
 }
 
-// bodyOfScreen is the body of POST /api/v1/screen, explain, groups or backtest. The meaning
+// bodyOfScreen is the body of POST /api/v2/screen, explain, groups or backtest. The meaning
 // of at and known_at depends on other fields, so they are resolved after the whole body is read.
 type bodyOfScreen struct {
 	protocol.Backtest
@@ -111,7 +111,7 @@ type bodyOfScreen struct {
 	every       protocol.Every
 	subject, by string
 	returns     protocol.Returns     // without its Backtest
-	saved       protocol.SavedScreen // its own fields, in POST /api/v1/tables
+	saved       protocol.SavedScreen // its own fields, in POST /api/v2/tables
 	panel       *Panel               // its own fields
 }
 

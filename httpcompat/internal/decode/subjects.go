@@ -7,10 +7,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// updateFields are the fields of a subject in POST /api/v1/subjects.
+// updateFields are the fields of a subject in POST /api/v2/subjects.
 var updateFields = []string{"subject", "name", "status", "listing_date", "category", "fiscal_year_end", "topics", "tags", "effective"}
 
-// readUpdates reads the body of POST /api/v1/subjects: a list of subjects.
+// readUpdates reads the body of POST /api/v2/subjects: a list of subjects.
 func readUpdates(r *reader) ([]protocol.SubjectUpdate, error) {
 	var updates []protocol.SubjectUpdate
 	var effective []times.Reading

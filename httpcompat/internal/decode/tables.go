@@ -5,7 +5,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// readTables reads the list of tables of POST /api/v1/tables.
+// readTables reads the list of tables of POST /api/v2/tables.
 func readTables(r *reader) (tables []protocol.Table, err error) {
 	if r.Open('[', "a list of tables") {
 		for first := true; r.Next(']', &first); {

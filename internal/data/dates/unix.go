@@ -2,7 +2,7 @@ package dates
 
 import "github.com/kamaitachi/kamaitachi/protocol"
 
-// UnixTimes says which times of a request to an older route are Unix times. The legacy server
+// UnixTimes says which times of a request to a legacy route are Unix times. The legacy server
 // compares them with report dates that are local midnights. A table with LocalMidnights stores
 // days instead, so the times must be rounded to select the same reports.
 type UnixTimes struct {

@@ -20,7 +20,7 @@ type reader struct {
 	anyCase bool // Keys match whatever their case.
 }
 
-// ReadUpdate reads a table of POST /api/v1/tables. A saved screen has all the forms of a request
+// ReadUpdate reads a table of POST /api/v2/tables. A saved screen has all the forms of a request
 // there, so the caller reads it. Errors are left in the scanner, and texts point into its input.
 func ReadUpdate(s *jsonscan.Scanner, readScreen func() protocol.SavedScreen) (t protocol.Table) {
 	r := reader{Scanner: s}
@@ -29,7 +29,7 @@ func ReadUpdate(s *jsonscan.Scanner, readScreen func() protocol.SavedScreen) (t 
 	return t
 }
 
-// UpdateKeys returns the keys of a table in POST /api/v1/tables, and the keys of its indicators,
+// UpdateKeys returns the keys of a table in POST /api/v2/tables, and the keys of its indicators,
 // formulas and calendars.
 func UpdateKeys() (table, indicator, formula, calendar []string) {
 	return schema.Keys(reader{}.updateFields(new(protocol.Table), nil)),

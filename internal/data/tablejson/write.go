@@ -1,5 +1,5 @@
-// Package tablejson is the one JSON form of a table. GET /api/v1/tables shows it, POST
-// /api/v1/tables accepts it, and an export describes its table in it. The keys come from package
+// Package tablejson is the one JSON form of a table. GET /api/v2/tables shows it, POST
+// /api/v2/tables accepts it, and an export describes its table in it. The keys come from package
 // schema.
 package tablejson
 
@@ -15,7 +15,7 @@ import (
 
 type field = schema.Field
 
-// Append appends a table as GET /api/v1/tables shows it.
+// Append appends a table as GET /api/v2/tables shows it.
 func Append(dst []byte, t *protocol.Table) []byte {
 	head := []field{{Key: "number", Value: &t.Number, Always: true}, {Key: "name", Value: &t.Name, Always: true}}
 	indicators := objects(slices.Clone(t.Indicators), func(in *protocol.Indicator) []field {

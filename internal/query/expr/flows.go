@@ -283,7 +283,7 @@ func (c *compiler) compileFlow(n *node, ctx evalContext) (compiledValue, error) 
 			Ratio:  "a ratio",
 		}[indicator.Kind]
 		return compiledValue{}, c.fail(x, ErrType, "found %q, %s, expected one of kind ytd or flow; "+
-			"POST /api/v1/tables or \"kamaitachi catalog set\" sets the kind", x.name, found)
+			"POST /api/v2/tables or \"kamaitachi catalog set\" sets the kind", x.name, found)
 	}
 	place.Flow = readingOf(n)
 	return compiledValue{typ: Number, varies: true, id: c.emitColumn(place, indicator, ctx)}, nil

@@ -121,9 +121,6 @@ type Update struct {
 	result *page
 }
 
-// Digest returns a hash of the page that results from the event. It is the same on all nodes.
-func (u Update) Digest() uint64 { return u.result.digest() }
-
 // differ is the working memory for encoding an event.
 type differ struct {
 	Diff

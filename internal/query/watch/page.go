@@ -1,9 +1,7 @@
 package watch
 
 import (
-	"hash/fnv"
 	"slices"
-	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -18,7 +16,6 @@ type page struct {
 	layout *layout
 	rows   []*Row
 	stale  *protocol.Staleness // nil = the page is current
-	hash   atomic.Uint64       // of digest; 0 = not computed yet
 	copies int                 // further forms in which it is held: as shared events, or by a gateway's stream
 
 	// Guarded by the mutex of its feed.
@@ -62,19 +59,4 @@ func (p *page) use(delta int32) (own, whole int) {
 func (p *page) fill(r *protocol.ScreenResult, rows []*Row) {
 	r.Total, r.Kept, r.Universe = p.Total, p.Kept, p.Universe
 	p.layout.fill(r, rows)
-}
-
-func (p *page) digest() uint64 {
-	if p.hash.Load() == 0 {
-		d, hash := differs.Get().(*differ), fnv.New64a()
-		defer differs.Put(d)
-		p.fill(&d.message.Data, p.rows)
-		d.encoded = d.message.Data.AppendTo(d.encoded[:0])
-		if p.stale != nil { // a client that resumes must learn of another state
-			d.encoded = append(d.encoded, p.stale.Code...)
-		}
-		hash.Write(d.encoded)
-		p.hash.Store(hash.Sum64())
-	}
-	return p.hash.Load()
 }

@@ -32,7 +32,6 @@ func nextAfter(t *testing.T, d time.Duration, w *Watcher) Update {
 
 func TestAPageIsStaleUntilItHasCaughtUp(t *testing.T) {
 	withLists(t, 1, func(t *testing.T, m *market, all []*Watcher) {
-		current := all[0].page.digest()
 		m.setStaleness(stopped)
 		u := nextAfter(t, time.Second, all[0])
 		for features, want := range map[protocol.FeatureSet]protocol.Staleness{protocol.AllFeatures(): stopped, 0: {}} {
@@ -40,9 +39,6 @@ func TestAPageIsStaleUntilItHasCaughtUp(t *testing.T) {
 			if err := e.Decode(u.AppendNativeFor(nil, features)); err != nil || e.Stale != want || e.Kind != protocol.WatchChange || len(e.Changes) > 0 {
 				t.Errorf("with the features %v: %+v, %v", features, e, err)
 			}
-		}
-		if u.Digest() == current {
-			t.Error("a client that resumes would not learn of the state")
 		}
 		m.tick(nil)
 		if e := message(next(t, all[0])); e.Stale != stopped || len(e.Changes) == 0 {

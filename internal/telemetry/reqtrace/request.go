@@ -31,7 +31,7 @@ type Request struct {
 	Took    time.Duration
 	Bytes   int // of the request
 	Reply   int // bytes of the reply
-	Status  int // of an HTTP response; the older routes send 200 with the Code of an error
+	Status  int // of an HTTP response; the legacy routes send 200 with the Code of an error
 	Code    string
 	Outcome metric.Outcome
 }

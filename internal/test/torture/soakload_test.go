@@ -184,7 +184,7 @@ var soakJSON = []struct{ path, body string }{
 	{"/kamaitachi/api/data/v1/snapshot", `{"ids":"1001","topic":"` + soakPool + `","limit":%d}`},
 	{"/kamaitachi/api/data/v1/period", `{"ids":"1001","subjects":"33:00000%03d"}`},
 	{"/api/v1/snapshot/recent", `{"ids":"1001","subjects":"33:00000%03d"}`},
-	{"/api/v1/screen", `{"where":"net_profit > %d","columns":["net_profit"],"limit":5}`},
+	{"/api/v2/screen", `{"where":"net_profit > %d","columns":["net_profit"],"limit":5}`},
 	{"/data/v1/search", `{"tableId":1,"subjectIds":["33:00000%03d"]}`},
 }
 

@@ -12,7 +12,7 @@ for _ in $(seq 600); do curl -fs "127.0.0.1:$((PORT + 10))/readyz" >/dev/null &&
 
 k() { "$BIN" "$@" -addr "127.0.0.1:$PORT"; }
 (cd "$(dirname "$0")" && go run ./writefeed "127.0.0.1:$PORT")
-curl -fsS "127.0.0.1:$((PORT + 10))/api/v1/feeds" >"$OUT/feeds.json"
+curl -fsS "127.0.0.1:$((PORT + 10))/api/v2/feeds" >"$OUT/feeds.json"
 rm -f "$OUT/backup.kama"; k backup "$OUT/backup.kama"
 kill -9 $PID; wait $PID 2>/dev/null || true
 tar -C "$W" --sort=name --owner=0 --group=0 --numeric-owner --exclude=BALLAST -czf "$OUT/lone-killed.tar.gz" lone-killed

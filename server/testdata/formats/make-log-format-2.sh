@@ -13,9 +13,9 @@ trap 'kill -9 "${PIDS[@]}" 2>/dev/null || true; rm -rf "$W"' EXIT
 	-set "etcd.endpoints=127.0.0.1:$((PORT + 9))" -set "cache.snapshot_path=$W/replies.dat" >"$W/node.log" 2>&1 & PIDS+=($!)
 for _ in $(seq 600); do curl -fs "127.0.0.1:$((PORT + 10))/readyz" >/dev/null && break; sleep 0.1; done
 
-send() { curl -fsS -d "$2" "127.0.0.1:$((PORT + 10))$1" | grep -Eq '"(status_)?code":(200|0)'; }
-send /api/v1/tables '[{"name":"codes","indicators":[{"id":"revenue"}]}]'
-send /api/v1/subjects '[{"subject":"830932.BJ","name":"Bearings","topics":["small"]},{"subject":"920932.BJ","topics":["large"]}]'
+send() { curl -fsS -d "$2" "127.0.0.1:$((PORT + 10))$1" | grep -q '"data":'; }
+send /api/v2/tables '[{"name":"codes","indicators":[{"id":"revenue"}]}]'
+send /api/v2/subjects '[{"subject":"830932.BJ","name":"Bearings","topics":["small"]},{"subject":"920932.BJ","topics":["large"]}]'
 send '/data/v1/save?id=codes' '{"id":"830932.BJ","data":{"1703980800":[100]}}'
 send '/data/v1/save?id=codes' '{"id":"920932.BJ","data":{"1735603200":[120]}}'
 "$BIN" subject rename -addr "127.0.0.1:$PORT" 830932.BJ 920932.BJ -join -yes

@@ -11,11 +11,11 @@ W=$(mktemp -d)
 trap 'kill -9 $PID 2>/dev/null || true; rm -rf "$W"' EXIT
 for _ in $(seq 600); do curl -fs "127.0.0.1:$((PORT + 10))/readyz" >/dev/null && break; sleep 0.1; done
 
-send() { curl -fsS -d "$2" "127.0.0.1:$((PORT + 10))$1" | grep -Eq '"(status_)?code":(200|0)'; }
-send /api/v1/tables '[{"name":"px","cadence":"day","keep":"90d","indicators":[{"id":"split"}]},
+send() { curl -fsS -d "$2" "127.0.0.1:$((PORT + 10))$1" | grep -q '"data":'; }
+send /api/v2/tables '[{"name":"px","cadence":"day","keep":"90d","indicators":[{"id":"split"}]},
 	{"name":"filings","keep":"10y","report_types":["A","B"],"amendments":"merge","splits":"px.split","indicators":[{"id":"revenue"},
 	{"id":"eps","kind":"flow","per_share":true},{"id":"dps","unit":"USD/share"},{"id":"par","unit":"USD/share","per_share":false}]}]'
-send /api/v1/subjects '[{"subject":"us:A","fiscal_year_end":6},{"subject":"us:A","fiscal_year_end":12,"effective":"2023-01-01"}]'
+send /api/v2/subjects '[{"subject":"us:A","fiscal_year_end":6},{"subject":"us:A","fiscal_year_end":12,"effective":"2023-01-01"}]'
 save() { send '/data/v1/save?id=filings' "{\"id\":\"us:A\",\"report_type\":\"$1\",\"declare_date\":\"$2\",\"data\":{\"1703980800\":$3}}"; }
 save A 2024-03-01 '[100,1,0.5,0.01]'
 save A 2024-06-01 '[null,0.8]'

@@ -20,7 +20,7 @@ ready() { # ready ADDRESS
 	for _ in $(seq 600); do curl -fs "$1:$HTTP/readyz" >/dev/null && return; sleep 0.1; done
 	fail "the node at $1 is not ready"
 }
-send() { curl -fsS "$@" | grep -Eq '"(status_)?code":(200|0)' || fail "refused: $*"; }
+send() { curl -fsS "$@" | grep -q '"data":' || fail "refused: $*"; }
 
 prices() { # rows of a second table, with restatements of some
 	local i q v
@@ -43,7 +43,7 @@ load() {
 	done
 	send -XPOST -d '[{"subject":"acked:1","name":"First & <last> 一","status":"listed","listing_date":"2001-02-03","category":"stock",
 		"topics":["watch_list","other"],"tags":{"concept":["robots","water works"],"region":["north"]}},
-		{"subject":"bare:1","name":"without a row"}]' "$at:$HTTP/api/v1/subjects"
+		{"subject":"bare:1","name":"without a row"}]' "$at:$HTTP/api/v2/subjects"
 	for i in acked:2 acked:24 33:00000003; do send -XDELETE "$at:$HTTP/data/v1/delete/$i?tableId=1"; done
 	send -XPOST -d '{"id":"acked:24","data":{"1672502400":[1024]}}' "$at:$HTTP/data/v1/save?id=1"
 	load_version3 "$at"
@@ -51,7 +51,7 @@ load() {
 
 # load_version3 ADDRESS: writes what needs version 3 of the table and subject records.
 load_version3() {
-	local api=$1:$HTTP/api/v1
+	local api=$1:$HTTP/api/v2
 	send -XPOST -d '[{"name":"prices","series":"daily:1m","cadence":"day","indicators":[{"id":"close","kind":"stock"},
 		{"id":"volume","kind":"ytd"},{"id":"change","kind":"ratio"},{"id":"dropped"}]}]' "$api/tables"
 	send -XPOST -d '{"what":"indicator","table":"prices","indicator":"dropped"}' "$api/delete"
@@ -67,20 +67,20 @@ expect() {
 	local now=$W/now; rm -rf "$now"; mkdir "$now"
 	"$BIN" export -addr "$1:$NATIVE" -table 1 "$now/rows.1.ndjson"
 	"$BIN" export -addr "$1:$NATIVE" -table prices "$now/rows.prices.ndjson"
-	curl -fsS "$1:$HTTP/api/v1/subjects?limit=1000" >"$now/subjects.json"
-	curl -fsS "$1:$HTTP/api/v1/tables" >"$now/tables.json"
-	curl -fsS "$1:$HTTP/api/v1/subjects?limit=1000&history=true" >"$now/history.json"
-	curl -fsS "$1:$HTTP/api/v1/subjects?topic=index&at=2024-02-15" >"$now/universe.json"
+	curl -fsS "$1:$HTTP/api/v2/subjects?limit=1000" >"$now/subjects.json"
+	curl -fsS "$1:$HTTP/api/v2/tables" >"$now/tables.json"
+	curl -fsS "$1:$HTTP/api/v2/subjects?limit=1000&history=true" >"$now/history.json"
+	curl -fsS "$1:$HTTP/api/v2/subjects?topic=index&at=2024-02-15" >"$now/universe.json"
 	[ -e "$OUT/tables.json" ] || cp "$now"/* "$OUT"
 	for f in "$now"/*; do cmp "$f" "$OUT/$(basename "$f")" || fail "the node at $1 answers otherwise than the one before"; done
 }
 # expect_imports ADDRESS NAME: notes the imports of the archive NAME, whose ids and times differ from those of the others.
-expect_imports() { curl -fsS "$1:$HTTP/api/v1/imports" >"$OUT/imports.$2.json"; }
+expect_imports() { curl -fsS "$1:$HTTP/api/v2/imports" >"$OUT/imports.$2.json"; }
 
 # expect_undo ADDRESS NAME: notes what undoing the first import would delete.
 expect_undo() {
 	local id; id=$(grep -o '"id":"[0-9a-f]*"' "$OUT/imports.$2.json" | sed -n 1p | cut -d'"' -f4)
-	curl -fsS -XPOST -d "{\"what\":\"import\",\"import\":\"$id\",\"dry_run\":true}" "$1:$HTTP/api/v1/delete" >"$OUT/undo.json"
+	curl -fsS -XPOST -d "{\"what\":\"import\",\"import\":\"$id\",\"dry_run\":true}" "$1:$HTTP/api/v2/delete" >"$OUT/undo.json"
 }
 end() { # end clean|killed PID...
 	local how=$1 p; shift

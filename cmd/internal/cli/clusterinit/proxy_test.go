@@ -102,7 +102,7 @@ func TestNginxPassesOnlyEndUsers(t *testing.T) {
 	send := startProxy(t, o, o.Dir)
 	for want, requests := range map[int][]string{
 		fromNode:            {"POST /api/v2/screen", "POST /api/v2/watch", "POST /api/v2/history", "GET /api/v2/screens/cheap?max=1", "GET /api/v2/subjects?q=a"},
-		fromApp:             {"GET /", "POST /token", "GET /metrics", "GET /console/", "POST /api/v1/screen"},
+		fromApp:             {"GET /", "POST /token", "GET /metrics", "GET /console/", "POST /api/v1/snapshot/recent"},
 		http.StatusNotFound: {"GET /api/v2/tables", "GET /api/v2/export", "POST /api/v2/subjects", "POST /api/v2/screen/dates", "POST /api/v2/period"},
 	} {
 		for _, request := range requests {

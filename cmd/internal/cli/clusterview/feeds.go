@@ -10,7 +10,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Feed describes a feed, as GET /api/v1/feeds does. Times are UTC seconds; 0 = never.
+// Feed describes a feed, as GET /api/v2/feeds does. Times are UTC seconds; 0 = never.
 type Feed struct {
 	Name        string `json:"name"`
 	Table       string `json:"table"`

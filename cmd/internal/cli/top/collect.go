@@ -20,7 +20,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// maxRequestsBytes bounds the answer of GET /api/v1/requests.
+// maxRequestsBytes bounds the answer of GET /api/v2/requests.
 const maxRequestsBytes = 16 << 20
 
 // sample is what a cluster says of itself at one moment.
@@ -42,7 +42,7 @@ type node struct {
 	why     string
 }
 
-// request is what GET /api/v1/requests says of one.
+// request is what GET /api/v2/requests says of one.
 type request struct {
 	Node      string `json:"node"`
 	Operation string `json:"operation"`
@@ -193,7 +193,7 @@ func (c *collector) requests(ctx context.Context, s *sample) {
 		if w == nil || s.nodes[i].metrics == nil {
 			continue
 		}
-		err := c.get(ctx, w, "/api/v1/requests", func(r io.Reader) error {
+		err := c.get(ctx, w, "/api/v2/requests", func(r io.Reader) error {
 			answer := struct{ Data *[]request }{&s.slow}
 			return json.NewDecoder(io.LimitReader(r, maxRequestsBytes)).Decode(&answer)
 		})

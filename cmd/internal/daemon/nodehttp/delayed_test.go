@@ -21,7 +21,7 @@ func TestEveryReadNamesTheCauseOfADelay(t *testing.T) {
 		"prices": {
 			{path: "/kamaitachi/api/data/v1/snapshot", body: list}, {path: "/kamaitachi/api/data/v1/period", body: list},
 			{path: "/api/v1/snapshot/recent", body: list}, {path: "/api/v2/snapshot", body: list}, {"/api/v2/snapshot", list, "Accept", "text/csv"},
-			{path: "/api/v1/screen", body: savedRequest.body}, {path: "/api/v2/groups", body: `{"table":"px","by":"close"}`},
+			{path: "/api/v2/screen", body: savedRequest.body}, {path: "/api/v2/groups", body: `{"table":"px","by":"close"}`},
 			{path: "/api/v2/explain", body: `{"table":"px","where":"close > 0","subject":"33:1"}`},
 			{path: "/api/v2/panel", body: `{"table":"px","columns":["close"]}`}, {path: "/api/v2/export?table=px"}, {savedPath, "", "If-None-Match", "*"},
 		},

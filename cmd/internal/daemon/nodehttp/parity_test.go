@@ -25,7 +25,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server"
 )
 
-// Bodies of queries. Most have different meanings on the older routes and under /api/v2.
+// Bodies of queries. Most have different meanings on the legacy routes and under /api/v2.
 var (
 	listQueries = []string{
 		`{"ids":"a,name","subjects":["s1","s2"]}`, `{"ids":"a","subjects":[]}`, `{"ids":"a","subjects":[],"subject_keys":["s1"]}`,
@@ -39,7 +39,7 @@ var (
 	selections = []string{`{"ids":"a","selection":{"id":"kind","topic":"t"}}`, `{"ids":"a","selection":{"id":"kind","topic":"t"},"limit":1,"cursor":true}`}
 )
 
-// routeCase has requests for routes. /api/* stands for both versions.
+// routeCase has requests for routes.
 type routeCase struct {
 	routes   string   // a method and paths
 	requests []string // a query string, a body, or both with a space between them; the first succeeds
@@ -48,39 +48,38 @@ type routeCase struct {
 
 // routeCases must have every route. They run in this order.
 var routeCases = []routeCase{
-	{routes: "POST /api/*/sample"},
-	{routes: "POST /api/*/tables", requests: []string{`[{"name":"finance","screens":[{"name":"all","columns":["a"]}]}]`}},
+	{routes: "POST /api/v2/sample"},
+	{routes: "POST /api/v2/tables", requests: []string{`[{"name":"finance","screens":[{"name":"all","columns":["a"]}]}]`}},
 	{routes: "POST /api/v2/rows", requests: []string{`{"table":"finance","rows":[{"subject":"s1","report_date":"2023-01-31","a":1},` +
 		`{"subject":"s2","report_date":"2023-01-31","a":2},{"subject":"s1","report_date":"2023-02-28","a":3}]}`}},
 	{routes: "POST /data/v1/save", requests: []string{`?table=1 {"id":"s3","data":{"1672502400":[1.5]},"odd":1}`}},
-	{routes: "POST /api/*/subjects", requests: []string{`[{"subject":"s1","name":"One","topics":["t"],"tags":{"kind":["x"]}},` +
+	{routes: "POST /api/v2/subjects", requests: []string{`[{"subject":"s1","name":"One","topics":["t"],"tags":{"kind":["x"]}},` +
 		`{"subject":"s2","topics":["t"],"tags":{"kind":["y"]}}]`}},
 	{routes: "POST /kamaitachi/api/data/v1/snapshot /api/v2/snapshot", requests: rankings},
 	{routes: "POST /kamaitachi/api/data/v1/period /api/v2/period /api/v1/snapshot/recent /api/v2/recent", requests: listQueries},
 	{routes: "POST /kamaitachi/api/selection/v1/snapshot /api/v2/selection/snapshot", requests: selections},
 	{routes: "POST /kamaitachi/api/selection/v1/period /api/v2/selection/period", requests: selections},
 	{routes: "POST /data/v1/search", requests: []string{`{"subjectIds":["s1"]}`}},
-	{routes: "POST /api/*/screen", requests: []string{`{"columns":["a"],"universe":{"subjects":["s1"]}}`, `{"saved":"all"}`,
+	{routes: "POST /api/v2/screen", requests: []string{`{"columns":["a"],"universe":{"subjects":["s1"]}}`, `{"saved":"all"}`,
 		`{"limit":1,"cursor":true}`, `{"where":"b >"}`, `{"at":["2023-01","2023-02"],"known_at":"at"}`}},
 	{routes: "POST /api/v2/screen/dates", requests: []string{`{"at":["2023-01","2023-02"],"known_at":"at"}`}},
-	{routes: "POST /api/*/groups", requests: []string{`{"by":"tag('kind')","columns":[{"as":"n","of":"count()"}]}`}},
+	{routes: "POST /api/v2/groups", requests: []string{`{"by":"tag('kind')","columns":[{"as":"n","of":"count()"}]}`}},
 	{routes: "POST /api/v2/groups/dates", requests: []string{`{"by":"tag('kind')","at":["2023-01","2023-02"],"known_at":"at"}`}},
-	{routes: "POST /api/*/explain", requests: []string{`{"subject":"s1","where":"a > 1"}`}},
-	{routes: "POST /api/*/backtest", requests: []string{`{"at":["2023-01","2023-02"],"known_at":"at","price":"a"}`}},
+	{routes: "POST /api/v2/explain", requests: []string{`{"subject":"s1","where":"a > 1"}`}},
+	{routes: "POST /api/v2/backtest", requests: []string{`{"at":["2023-01","2023-02"],"known_at":"at","price":"a"}`}},
 	{routes: "POST /api/v2/panel", requests: []string{`{"columns":["a"],"dates":"2023"}`}},
 	{routes: "POST /api/v2/history", requests: []string{`{"saved":"all","subject":"s1"}`, `{"saved":"all","subject":"none"}`}},
 	{routes: "POST /api/v2/watch", requests: []string{`{"watches":[{"id":"w","screen":{"columns":["a"]}}]}`}},
-	{routes: "GET /api/v1/watch", requests: []string{"?saved=all", "?saved=none"}},
-	{routes: "GET /api/*/values", requests: []string{"?of=topic"}},
-	{routes: "GET /api/*/export /api/*/subjects /api/v2/screens/{name}", requests: []string{"", "?topic=none"}},
-	{routes: "GET /data/v1/get/{subject} /api/*/tables /api/*/feeds /api/*/whoami /api/*/imports"},
+	{routes: "GET /api/v2/values", requests: []string{"?of=topic"}},
+	{routes: "GET /api/v2/export /api/v2/subjects /api/v2/screens/{name}", requests: []string{"", "?topic=none"}},
+	{routes: "GET /data/v1/get/{subject} /api/v2/tables /api/v2/feeds /api/v2/whoami /api/v2/imports"},
 	{routes: "GET /livez /readyz /openapi.json /api/v2/openapi.json"},
-	{routes: "GET /health /stats /kamaitachi/api/data/v1/stats /api/*/cluster /api/*/requests", ownBody: true},
+	{routes: "GET /health /stats /kamaitachi/api/data/v1/stats /api/v2/cluster /api/v2/requests", ownBody: true},
 	{routes: "GET /metrics /metrics/circuit_breaker /monitor/circuitbreaker /monitor/status", ownBody: true},
 	{routes: "POST /kamaitachi/api/data/v1/cache/reset"},
-	{routes: "POST /api/*/imports/undo", requests: []string{`{"import":"01000000000000000000000000000000","dry_run":true}`}},
-	{routes: "POST /api/*/subjects/rename", requests: []string{`{"from":"s1","to":"s9","dry_run":true}`, `{"from":"s3","to":"s4"}`}},
-	{routes: "POST /api/*/delete", requests: []string{`{"what":"reports","table":1,"subjects":"s2"}`}},
+	{routes: "POST /api/v2/imports/undo", requests: []string{`{"import":"01000000000000000000000000000000","dry_run":true}`}},
+	{routes: "POST /api/v2/subjects/rename", requests: []string{`{"from":"s1","to":"s9","dry_run":true}`, `{"from":"s3","to":"s4"}`}},
+	{routes: "POST /api/v2/delete", requests: []string{`{"what":"reports","table":1,"subjects":"s2"}`}},
 	{routes: "DELETE /data/v1/delete/{subject}", requests: []string{"?table=1"}},
 }
 
@@ -110,11 +109,9 @@ func TestNodeAndGatewayGiveTheSameResponseOnEveryRoute(t *testing.T) {
 			fronted.addImport(t)
 		}
 		method, paths, _ := strings.Cut(c.routes, " ")
-		for pattern := range strings.FieldsSeq(paths) {
-			for _, path := range slices.Compact([]string{strings.Replace(pattern, "*", "v1", 1), strings.Replace(pattern, "*", "v2", 1)}) {
-				tried = append(tried, method+" "+path)
-				c.compare(t, direct, fronted, method, strings.NewReplacer("{subject}", "s1", "{name}", "all").Replace(path))
-			}
+		for path := range strings.FieldsSeq(paths) {
+			tried = append(tried, method+" "+path)
+			c.compare(t, direct, fronted, method, strings.NewReplacer("{subject}", "s1", "{name}", "all").Replace(path))
 		}
 	}
 	slices.Sort(tried)

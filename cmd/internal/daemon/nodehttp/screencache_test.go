@@ -138,14 +138,13 @@ var (
 		savedRequest,
 		{path: screenPath, body: `{"saved":"top","universe":{"subjects":["33:1","33:4"]}}`}, // an end user gets the ranks in the whole market
 		{path: screenPath, body: `{"table":"px","columns":["close"],"fresh":"5d"}`},
-		{path: "/api/v1/screen", body: savedRequest.body},
 		{screenPath, savedRequest.body, "Accept-Encoding", "gzip"},
 		{path: savedPath}, {path: savedPath + "?limit=2"}, {savedPath, "", "If-None-Match", "*"},
 	}
 	computedRequests = []screenRequest{
 		{screenPath, savedRequest.body, "Accept", "text/csv"},
 		{path: savedPath + "?format=csv"},
-		{path: "/api/v1/screen", body: `{"saved":"top","limt":2}`},
+		{path: screenPath, body: `{"saved":"top","limt":2}`},
 	}
 )
 

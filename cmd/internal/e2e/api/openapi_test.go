@@ -153,7 +153,7 @@ func checkConventions(w web) {
 	}
 	w.want(200, `POST screen {"saved":"s","universe":{"subjects":[]}}`, `"data":[],"notices":[]`)
 	w.want(200, `POST screen {"at":"2023"}`, `"code":"look_ahead"`)
-	for request, want := range map[string]bool{`POST screen {}`: true, "GET export": true, `POST /api/v1/screen {}`: false,
+	for request, want := range map[string]bool{`POST screen {}`: true, "GET export": true, `POST /data/v1/search {}`: false,
 		`POST period {"table":"px","ids":"close","subjects":"33:00000001,33:00000002"}`: true} {
 		if w.want(200, request).Uncompressed != want || w.send(request, "Accept-Encoding", "gzip;q=0").Header.Get("Content-Encoding") != "" {
 			w.Errorf("%s: want compression: %t", request, want)

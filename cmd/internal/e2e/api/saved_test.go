@@ -54,7 +54,6 @@ func TestTheURLOfASavedScreen(t *testing.T) {
 func TestWatches(t *testing.T) {
 	w, _ := prices(t)
 	const rebuilt = "987654321"
-	w.events("GET /api/v1/watch?saved=dear", "Last-Event-ID", rebuilt+"-ab")("page", "007")
 	next := w.events(`POST watch {"watches":[{"id":"a\n","screen":{"saved":"dear"}},{"id":"b","screen":{"where":"?"}},
 {"id":"c","snapshot":{"table":"px","ids":"volume","subjects":[]}}]}`, "Last-Event-ID", rebuilt)
 	next("page", `"watch":"a\n"`, "007")

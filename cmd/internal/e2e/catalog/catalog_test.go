@@ -205,9 +205,6 @@ func TestV2AcceptsTheListOfAnotherCluster(t *testing.T) {
 	if _, body := from.Get("/api/v2/tables"); json.Unmarshal([]byte(body), &list) != nil {
 		t.Fatal(body)
 	}
-	if _, body := to.Post("/api/v1/tables", string(list.Data)); !strings.Contains(body, "number 4 belongs to") {
-		t.Errorf("v1 responds %s", body)
-	}
 	if status, body := to.Post("/api/v2/tables", string(list.Data)); status != http.StatusOK {
 		t.Fatal(body)
 	}

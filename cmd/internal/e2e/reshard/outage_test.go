@@ -78,7 +78,7 @@ func TestADeadShardAffectsOnlyWhatNeedsIt(t *testing.T) {
 			fail(p.Nodes[1])
 			for _, address := range []string{g.HTTP, n.HTTP} {
 				keepsServing(t, address, "/kamaitachi/api/data/v1/snapshot", `{"table":%q,"ids":"v","subjects":"`+key(0)+","+key(1)+","+onShard(1)+`"}`)
-				keepsServing(t, address, "/api/v1/screen", `{"table":%q,"where":"v > 0"}`)
+				keepsServing(t, address, "/api/v2/screen", `{"table":%q,"where":"v > 0"}`)
 			}
 			for i, address := range []string{g.Native, n.Native} {
 				file := filepath.Join(t.TempDir(), "one.csv")
@@ -108,7 +108,8 @@ func keepsServing(t *testing.T, address, path, query string) {
 		}
 		failing.Wait()
 	}
-	if _, body := clustertest.Ask(address, http.MethodPost, path, fmt.Sprintf(query, "yearly")); !strings.Contains(body, `"status_code":0`) {
+	code, body := clustertest.Ask(address, http.MethodPost, path, fmt.Sprintf(query, "yearly"))
+	if code != http.StatusOK || !strings.Contains(body, `"data":[`) {
 		t.Errorf("%s of the unsplit table: %s", path, body)
 	}
 }

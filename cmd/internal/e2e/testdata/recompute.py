@@ -176,12 +176,10 @@ class Node:
         """Maps each symbol to its values of the expressions."""
         body = {"table": "px", "at": date, "known_at": date, "limit": -1,
                 "columns": [{"as": f"c{i}", "of": e} for i, e in enumerate(expressions)]}
-        url = f"http://{self.args.http}/api/v1/screen"
+        url = f"http://{self.args.http}/api/v2/screen"
         request = urllib.request.Request(url, json.dumps(body).encode(), {"Content-Type": "application/json"})
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
             result = json.load(response)
-        if result["status_code"]:
-            sys.exit(result["status_msg"])
         return {row["subject"]["subject"][3:]: {e: row["data"].get(f"c{i}") for i, e in enumerate(expressions)} for row in result["data"]}
 
 

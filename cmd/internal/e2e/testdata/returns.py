@@ -92,7 +92,7 @@ def summarize(dates, periods, days):
 
 def over_http(args, options):
     body = {"where": CONDITION, "among": AMONG, "fresh": "200d", "sort": [{"of": KEY}], "known_at": "at", **options}
-    request = urllib.request.Request(f"http://{args.http}/api/v1/backtest", json.dumps(body).encode(), {"Content-Type": "application/json"})
+    request = urllib.request.Request(f"http://{args.http}/api/v2/backtest", json.dumps(body).encode(), {"Content-Type": "application/json"})
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
         return json.load(response)
 

@@ -159,7 +159,7 @@ func TestExportsReferToTablesByName(t *testing.T) {
 	to.ok("query period -o csv -table market.px -subjects A -ids close -adjusted", "!,100\n", "!,10\n")
 	to.ok("screen -o csv -table fin -columns eps,pe", "A,A,4,12.5\n")
 
-	res, err := http.Get("http://" + from.http + "/api/v1/export?table=fin&format=arrow")
+	res, err := http.Get("http://" + from.http + "/api/v2/export?table=fin&format=arrow")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,7 @@ func (t *Target) Groups(q *protocol.Groups, l *protocol.GroupList) error {
 	}
 	body := screenBody(&q.Screen)
 	body["by"] = q.By
-	e, applied, err := t.callWhole("POST", "/api/v1/groups", body.String(), &data, direct)
+	e, applied, err := t.callWhole("POST", "/api/v2/groups", body.String(), &data, direct)
 	if err != nil {
 		return err
 	}
@@ -55,7 +55,6 @@ func (t *Target) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each f
 		Total, Kept, Universe, Unknown int
 		AppliedIndex                   uint64 `json:"applied_index"`
 		Data                           []screenRowJSON
-		Error                          string
 	}
 	body, dates := screenBody(&q.Screen), []any{}
 	for _, date := range q.Dates {
@@ -71,14 +70,11 @@ func (t *Target) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each f
 	default:
 		delete(body, "known_at")
 	}
-	_, _, err := t.callWhole("POST", "/api/v1/screen", body.String(), &data, direct)
+	e, _, err := t.callWhole("POST", "/api/v2/screen/dates", body.String(), &data, direct)
 	if err != nil {
 		return err
 	}
 	for i, date := range data {
-		if date.Error != "" {
-			return protocol.Errorf(protocol.CodeBadRequest, "%s", date.Error)
-		}
 		if day := string(protocol.AppendDay(nil, q.Dates[i])); date.At != day || i >= len(want) {
 			return fmt.Errorf("back-test: date %d of %d is %s, want %s", i, len(want), date.At, day)
 		}
@@ -89,6 +85,9 @@ func (t *Target) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each f
 		if err := each(); err != nil {
 			return err
 		}
+	}
+	if e.Error != nil {
+		return protocol.Errorf(protocol.CodeBadRequest, "%s", e.Error.Detail)
 	}
 	return nil
 }
@@ -111,7 +110,8 @@ func (t *Target) Explain(q *protocol.Explain, x *protocol.Explanation) error {
 	}
 	body := screenBody(&q.Screen)
 	body["subject"] = q.Subject
-	e, applied, err := t.callWhole("POST", "/api/v1/explain", body.String(), &data, direct)
+	delete(body, "notices")
+	e, applied, err := t.callWhole("POST", "/api/v2/explain", body.String(), &data, direct)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ func (t *Target) Catalog() *protocol.Catalog {
 		}
 	}
 	c := &protocol.Catalog{Version: t.Model.Catalog().Version}
-	applied, err := t.call("GET", "/api/v1/tables", "", &data, nil)
+	applied, err := t.call("GET", "/api/v2/tables", "", &data, nil)
 	if err != nil {
 		t.TB.Errorf("tables: %v", err)
 	}

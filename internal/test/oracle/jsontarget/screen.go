@@ -23,7 +23,7 @@ func (t *Target) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
 		want = protocol.ScreenResult{}
 	}
 	var data []screenRowJSON
-	e, applied, err := t.callWhole("POST", "/api/v1/screen", screenBody(q).String(), &data, direct)
+	e, applied, err := t.callWhole("POST", "/api/v2/screen", screenBody(q).String(), &data, direct)
 	if err != nil {
 		return err
 	}
@@ -76,9 +76,7 @@ func screenBody(q *protocol.Screen) object {
 	if q.At.Given {
 		o["at"] = timeJSON(q.At.Seconds)
 	}
-	if q.Notices {
-		o["notices"] = true
-	}
+	o["notices"] = q.Notices
 	if q.Today {
 		o["universe_at"] = "now"
 	}

@@ -37,13 +37,15 @@ func (t *Target) direct(q oracletest.Query) oracletest.Answer {
 	return oracletest.Ask(t.Model, q, nil)
 }
 
-// envelopeJSON is either envelope.
+// envelopeJSON is any envelope.
 type envelopeJSON struct {
-	StatusCode int             `json:"status_code"`
-	StatusMsg  string          `json:"status_msg"`
-	Code       int             `json:"code"`
-	Message    string          `json:"message"`
-	Data       json.RawMessage `json:"data"`
+	StatusCode int                      `json:"status_code"`
+	StatusMsg  string                   `json:"status_msg"`
+	Code       int                      `json:"code"`
+	Message    string                   `json:"message"`
+	Data       json.RawMessage          `json:"data"`
+	Detail     string                   `json:"detail"`
+	Error      *struct{ Detail string } // It follows the dates of a screen that has failed.
 
 	Total, Kept, Universe, Unknown int    // of a screen
 	Groups, Ungrouped              int    // of groups
@@ -80,6 +82,9 @@ func (t *Target) callWhole(method, path, body string, data any, direct error) (e
 		if e.Code == 200 {
 			e.StatusCode = 0
 		}
+	}
+	if strings.HasPrefix(path, "/api/v2/") && r.status != 200 {
+		e.StatusCode, e.StatusMsg = r.status, e.Detail
 	}
 	if e.StatusCode != 0 {
 		return e, 0, t.errorOf(path, e, direct)
@@ -314,7 +319,7 @@ func (t *Target) Subjects(q *protocol.ListSubjects, l *protocol.SubjectList) err
 		args.Add("tag."+tag.Kind, tag.Text)
 	}
 	var data []subjectJSON
-	applied, err := t.call("GET", "/api/v1/subjects?"+args.Encode(), "", &data, t.direct(q).Err)
+	applied, err := t.call("GET", "/api/v2/subjects?"+args.Encode(), "", &data, t.direct(q).Err)
 	if err != nil {
 		return err
 	}
@@ -331,7 +336,7 @@ func (t *Target) Values(q *protocol.ListValues, l *protocol.ValueList) error {
 		args.Set("at", fmt.Sprint(timeJSON(q.At.Seconds)))
 	}
 	var data []protocol.ValueCount
-	applied, err := t.call("GET", "/api/v1/values?"+args.Encode(), "", &data, t.direct(q).Err)
+	applied, err := t.call("GET", "/api/v2/values?"+args.Encode(), "", &data, t.direct(q).Err)
 	if err != nil {
 		return err
 	}
@@ -364,10 +369,10 @@ func (t *Target) Apply(w *protocol.Write) (uint64, error) {
 		return send("DELETE", "/data/v1/delete/"+url.PathEscape(d.Subjects[0])+"/?tableId="+url.QueryEscape(tableOf(d.Table)), "")
 	}
 	if body, ok := subjectsBodyOf(w.Subjects); ok {
-		return send("POST", "/api/v1/subjects", body)
+		return send("POST", "/api/v2/subjects", body)
 	}
 	if body, ok := tablesBodyOf(w.Tables); ok {
-		return send("POST", "/api/v1/tables", body)
+		return send("POST", "/api/v2/tables", body)
 	}
 	return t.Direct.Apply(w)
 }
