@@ -1,5 +1,5 @@
 // Package library holds the data of `kamaitachi catalog library`. It imports nothing; the package
-// of the same name in cmd/internal parses it.
+// of the same name in ingest parses it.
 package library
 
 import _ "embed" // for the files below

@@ -17,6 +17,7 @@
 #     adjusted  the vendor has adjusted the values for splits; for the close, this covers its whole table
 #     note      a remark for the generated file
 #
+# A name of a price, a volume, a split ratio or revenue must also be in ingest/detect/colkind/words.ini, which says what names mean.
 # A column also has a name of the short form if it has the same words, two or more, in any order.
 # The abbreviations at the end of this file are written out first, so px_close is close_price.
 

@@ -46,7 +46,7 @@ func (c *Checker) checkJumps(r *Report) error {
 		case protocol.MeasureFlow:
 			now.months = c.series.Months(r.Type)
 		case protocol.MeasureYTD:
-			key.month = endMonth(r.ReportDate)
+			_, key.month = nearestMonthEnd(r.ReportDate)
 		case protocol.MeasureUnknown: // it may be a flow
 			key.series = r.Type
 		}

@@ -3,25 +3,13 @@ package check
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/ingest/claims"
+	"github.com/kamaitachi/kamaitachi/ingest/detect/colkind"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// The names of the rules.
-const (
-	RuleYear  = "year"  // a year contradicts its first three quarters
-	RuleScale = "scale" // a value jumps by a power of 1,000
-	RuleSplit = "split" // a price moves as at a split that is not recorded
-	RuleEarly = "early" // a report is declared before its period ends
-)
-
-// Rules lists all rules, including those that package claims applies.
-var Rules = append([]string{RuleYear, RuleScale, RuleSplit, RuleEarly}, claims.Rules...)
 
 // ErrOptions means that the options are invalid, or do not fit the table.
 var ErrOptions = errors.New("cannot check")
@@ -56,22 +44,10 @@ func (o *Options) Validate() error {
 }
 
 // Applies reports whether a rule is selected.
-func (o *Options) Applies(rule string) bool {
-	return len(o.Rules) == 0 || slices.Contains(o.Rules, rule)
-}
+func (o *Options) Applies(rule string) bool { return selects(o.Rules, rule) }
 
-// The catalog marks neither prices nor flows that cannot be negative, so the defaults go by id.
-var (
-	revenueID = regexp.MustCompile(`(?i)^((total|net|operating)[_ ]?)*(revenues?|sales|operate_income)$|^营业总?收入$`)
-	priceID   = regexp.MustCompile(`(?i)^(adj(usted)?[_ ]?)?(close|price|close[_ ]?price)$|^收盘价?$`)
-
-	previousCloseID = regexp.MustCompile(`(?i)^(s_dq_)?pre[_ ]?close$|^前收盘价?$`)
-)
-
-func isPrice(in *protocol.Indicator) bool { return priceID.MatchString(in.ID) }
-
-// columns returns the positions of the named indicators, or without names those of the defaults.
-func columns(t *protocol.Table, names []string, isDefault func(*protocol.Indicator) bool) ([]int, error) {
+// selectColumns returns the positions of the named indicators, or else those of the defaults.
+func selectColumns(t *protocol.Table, names []string, isDefault func(*protocol.Indicator) bool) ([]int, error) {
 	var found []int
 	for i := range t.Indicators {
 		if len(names) == 0 && isDefault(&t.Indicators[i]) {
@@ -79,7 +55,7 @@ func columns(t *protocol.Table, names []string, isDefault func(*protocol.Indicat
 		}
 	}
 	for _, name := range names {
-		at := slices.IndexFunc(t.Indicators, func(in protocol.Indicator) bool { return in.ID == name || in.Code == name && name != "" })
+		at := slices.IndexFunc(t.Indicators, func(in protocol.Indicator) bool { return isCalled(&in, name) })
 		if at < 0 {
 			return nil, fmt.Errorf("%w: %.80q is not among the checked indicators of table %s%s", ErrOptions, name, t.Name,
 				suggest.Hint(name, slices.Values(t.IDs())))
@@ -102,7 +78,7 @@ func flowColumns(t *protocol.Table, series protocol.Series, names []string) ([]i
 	usable := func(in *protocol.Indicator) bool {
 		return !t.Cadence.Monthly() && (in.Kind == protocol.MeasureYTD || in.Kind == protocol.MeasureFlow && hasQuarters)
 	}
-	found, err := columns(t, names, func(in *protocol.Indicator) bool { return usable(in) && revenueID.MatchString(in.ID) })
+	found, err := selectColumns(t, names, func(in *protocol.Indicator) bool { return usable(in) && colkind.IsRevenue(in.ID) })
 	for _, at := range found {
 		if in := &t.Indicators[at]; !usable(in) {
 			return nil, fmt.Errorf("%w the years of %s: it needs a quarterly table and the kind ytd, or the kind flow and "+

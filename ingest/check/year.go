@@ -102,7 +102,7 @@ func (c *Checker) quarters(recent []Report, end int64, column int) (values [3]fl
 	values = [3]float64{protocol.Missing, protocol.Missing, protocol.Missing}
 	for i := range recent {
 		r := &recent[i]
-		days := day(end) - day(r.ReportDate)
+		days := float64(dayOf(end) - dayOf(r.ReportDate))
 		back := math.Round(days / quarterDays)
 		fits := c.indicators[column].Kind == protocol.MeasureYTD || c.series.Months(r.Type) == 3
 		if fits && back >= 1 && back <= 3 && math.Abs(days-back*quarterDays) <= quarterSlack {
@@ -123,5 +123,6 @@ func (c *Checker) endsYear(r *Report) bool {
 	case "Q1", "Q2", "H1", "Q3", "596004", "596003", "596002":
 		return false
 	}
-	return endMonth(r.ReportDate) == cmp.Or(r.FiscalYearEnd, time.December)
+	_, month := nearestMonthEnd(r.ReportDate)
+	return month == cmp.Or(r.FiscalYearEnd, time.December)
 }

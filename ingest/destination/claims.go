@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/client"
-	"github.com/kamaitachi/kamaitachi/ingest/claims"
+	"github.com/kamaitachi/kamaitachi/ingest/check"
 	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Source is the data that the checks of the packages claims and library read.
+// Source is the data that the checks of the packages check and library read.
 type Source interface {
-	claims.Source
+	check.Source
 	Screen(context.Context, *protocol.Screen, *protocol.ScreenResult) error
 }
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
-	"github.com/kamaitachi/kamaitachi/ingest/claims"
+	"github.com/kamaitachi/kamaitachi/ingest/check"
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
@@ -58,7 +58,7 @@ func Open(o Options, c *client.Client, log *slog.Logger, report Reporter) (f *pi
 	if o.ID == "" && !o.Members {
 		o.LikelyTable = o.TableName
 	}
-	var written claims.Written
+	var written check.Written
 	o.OnBatch = written.Add
 	o.OnCopy = func(ctx context.Context, w *record.Writer, t *protocol.Table, sum *importer.MirrorSummary) error {
 		report.Copied(f, t, sum)

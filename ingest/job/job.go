@@ -11,7 +11,7 @@ import (
 	"os"
 	"sync"
 
-	"github.com/kamaitachi/kamaitachi/ingest/claims"
+	"github.com/kamaitachi/kamaitachi/ingest/check"
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/files"
@@ -110,7 +110,7 @@ type Job struct {
 	wouldLose shipped.Definitions
 
 	table   string // the name of Options.Table
-	written claims.Written
+	written check.Written
 
 	keys *subjectKeys    // of Options.Keys, from the first file on
 	said map[string]bool // topics of the messages that are given once for all files

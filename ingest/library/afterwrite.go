@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/ingest/claims"
+	"github.com/kamaitachi/kamaitachi/ingest/check"
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -18,9 +18,9 @@ const sampleTimeout = 10 * time.Second
 
 // AfterWrite returns the warnings about an import or a copy into a table: those of the catalog's
 // claims, and those of the library's checks on a sample of the written subjects. It resets written.
-func AfterWrite(ctx context.Context, source destination.Source, table string, written *claims.Written) []string {
+func AfterWrite(ctx context.Context, source destination.Source, table string, written *check.Written) []string {
 	sample := written.Scope()
-	warnings := claims.AfterWrite(ctx, source, table, written)
+	warnings := check.AfterWrite(ctx, source, table, written)
 	if len(sample.Subjects) == 0 {
 		return warnings
 	}

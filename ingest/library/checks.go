@@ -8,9 +8,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// check is a condition under which the figures of a stock are doubtful. checks.yaml explains the
-// fields.
-type check struct {
+// checkDefinition is a condition under which the figures of a stock are doubtful. checks.yaml
+// explains the fields.
+type checkDefinition struct {
 	Name                 string
 	Sets                 []string
 	Where                string
@@ -45,7 +45,7 @@ func ChecksOf(sets []Set) (names []string) {
 
 // expandedCheck is a check written for the columns of a catalog.
 type expandedCheck struct {
-	*check
+	*checkDefinition
 	table         *protocol.Table // Its screens are the check's queries.
 	where, onADay string          // Either may be empty.
 	labels        []string
@@ -54,7 +54,7 @@ type expandedCheck struct {
 }
 
 // expandCheck fills the templates of a check. The error is a lack if its conditions miss a column.
-func (e *expander) expandCheck(c *check) (*expandedCheck, error) {
+func (e *expander) expandCheck(c *checkDefinition) (*expandedCheck, error) {
 	where, err := e.fill(c.Where)
 	if err != nil {
 		return nil, err
@@ -65,7 +65,7 @@ func (e *expander) expandCheck(c *check) (*expandedCheck, error) {
 	}
 	conditions := &expression{pieces: slices.Concat(where.pieces, onADay.pieces), roles: slices.Concat(where.roles, onADay.roles)}
 	table := e.home(conditions)
-	out := &expandedCheck{check: c, table: table, where: where.text(table), onADay: onADay.text(table), reads: conditions.pieces}
+	out := &expandedCheck{checkDefinition: c, table: table, where: where.text(table), onADay: onADay.text(table), reads: conditions.pieces}
 	for _, r := range conditions.roles { // An applied formula hides its columns behind its name.
 		out.reads = append(out.reads, piece{e.found[r].table, e.found[r].indicator.ID})
 	}

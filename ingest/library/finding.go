@@ -20,7 +20,7 @@ type Finding struct {
 	Stocks []Stock
 	Total  int // It counts all stocks that were found, also those that Stocks lacks.
 
-	definition *check
+	definition *checkDefinition
 	table      string
 	universe   int    // It counts the stocks that were checked.
 	sampled    bool   // These stocks were a sample.
@@ -36,7 +36,7 @@ type Stock struct {
 
 // newFinding returns the stocks of a result whose first column is their day.
 func newFinding(c *expandedCheck, result *protocol.ScreenResult, sampled bool) *Finding {
-	f := &Finding{Check: c.Name, Total: result.Total, definition: c.check, table: c.table.Name, universe: result.Universe, sampled: sampled}
+	f := &Finding{Check: c.Name, Total: result.Total, definition: c.checkDefinition, table: c.table.Name, universe: result.Universe, sampled: sampled}
 	for i, row := range result.Rows {
 		f.Stocks = append(f.Stocks, Stock{Subject: row.Subject, Name: row.Name, Day: int64(result.Columns[0].Numbers[i]) * protocol.SecondsPerDay})
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/ingest/claims"
+	"github.com/kamaitachi/kamaitachi/ingest/check"
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
@@ -33,16 +33,16 @@ type flagInference struct {
 	flagged  []*role
 	ratios   string // The setting splits for the tables that have none, as TABLE.COLUMN.
 	trusted  bool   // A table has these ratios already, or a column follows them.
-	samples  map[string]*claims.Splits
-	measured map[*role]claims.Basis // It has what the values of each column show.
-	bases    map[*role]claims.Basis // It also has what follows from similar columns.
+	samples  map[string]*check.Splits
+	measured map[*role]check.Basis // It has what the values of each column show.
+	bases    map[*role]check.Basis // It also has what follows from similar columns.
 }
 
 // inferFlags finds the flags, and the setting splits that makes them take effect. vendorAdjusted is
 // the flag -adjusted.
 func (i *inference) inferFlags(ctx context.Context, vendorAdjusted bool) error {
-	f := &flagInference{inference: i, samples: map[string]*claims.Splits{}, measured: map[*role]claims.Basis{},
-		bases: map[*role]claims.Basis{}}
+	f := &flagInference{inference: i, samples: map[string]*check.Splits{}, measured: map[*role]check.Basis{},
+		bases: map[*role]check.Basis{}}
 	if err := f.chooseRoles(vendorAdjusted); err != nil || len(f.flagged) == 0 {
 		return err
 	}
@@ -51,12 +51,12 @@ func (i *inference) inferFlags(ctx context.Context, vendorAdjusted bool) error {
 	}
 	for _, r := range f.flagged {
 		basis, err := f.measure(ctx, r, cmp.Or(i.layout.found[r].table.Splits, f.ratios))
-		if errors.Is(err, claims.ErrFactors) {
+		if errors.Is(err, check.ErrFactors) {
 			return nil // The user has named these ratios, and check reports them.
 		} else if err != nil {
 			return err
 		}
-		f.trusted = f.trusted || basis == claims.BasisOwnDay && !r.Erratic
+		f.trusted = f.trusted || basis == check.BasisOwnDay && !r.Erratic
 		f.measured[r] = basis
 	}
 	inverted, err := f.followsInverse(ctx)
@@ -79,18 +79,18 @@ func (i *inference) inferFlags(ctx context.Context, vendorAdjusted bool) error {
 // follows the ratios themselves. Otherwise it returns nil.
 func (f *flagInference) followsInverse(ctx context.Context) (*column, error) {
 	splits := f.samples[f.ratios]
-	if splits == nil || slices.ContainsFunc(f.flagged, func(r *role) bool { return !r.Erratic && f.measured[r] == claims.BasisOwnDay }) {
+	if splits == nil || slices.ContainsFunc(f.flagged, func(r *role) bool { return !r.Erratic && f.measured[r] == check.BasisOwnDay }) {
 		return nil, nil
 	}
 	for _, r := range f.flagged {
-		if r.Erratic || f.measured[r] != claims.BasisUnclear {
+		if r.Erratic || f.measured[r] != check.BasisUnclear {
 			continue
 		}
 		basis, err := f.compare(ctx, r, splits.Inverse(), f.ratios)
 		if err != nil {
 			return nil, err
 		}
-		if basis == claims.BasisOwnDay {
+		if basis == check.BasisOwnDay {
 			return f.layout.found[r], nil
 		}
 	}
@@ -138,18 +138,18 @@ func (f *flagInference) chooseRatios(ctx context.Context) error {
 		candidates = f.ratioColumns()
 	}
 	for _, c := range candidates {
-		basis := claims.BasisUnknown
+		basis := check.BasisUnknown
 		_, err := f.sample(ctx, c.String())
 		if err == nil && f.flagged[0].isPrice() {
 			basis, err = f.measure(ctx, f.flagged[0], c.String())
 		}
 		switch {
-		case errors.Is(err, claims.ErrFactors):
+		case errors.Is(err, check.ErrFactors):
 			f.Open = append(f.Open, fmt.Sprintf("%s is not used for splits, because %v. If it has such factors, add -role %s.", c, err,
 				shellword.Quote("adj_factor="+c.String())))
 		case err != nil:
 			return err
-		case basis != claims.BasisUnknown:
+		case basis != check.BasisUnknown:
 			f.ratios = c.String()
 			return nil
 		default:
@@ -172,15 +172,15 @@ func (f *flagInference) ratioColumns() (found []*column) {
 }
 
 // sample returns the splits of a column of ratios, or nil if the user may not read it.
-func (f *flagInference) sample(ctx context.Context, ratios string) (*claims.Splits, error) {
+func (f *flagInference) sample(ctx context.Context, ratios string) (*check.Splits, error) {
 	if s, known := f.samples[ratios]; known {
 		return s, nil
 	}
-	s, err := claims.SampleSplits(ctx, f.source, f.stored, byname.StoredSplits(f.stored, ratios))
+	s, err := check.SampleSplits(ctx, f.source, f.stored, byname.StoredSplits(f.stored, ratios))
 	switch {
 	case errors.Is(err, protocol.ErrForbidden):
 		s = nil
-	case errors.Is(err, claims.ErrFactors):
+	case errors.Is(err, check.ErrFactors):
 		return nil, err
 	case err != nil:
 		return nil, fmt.Errorf("read the split ratios in %s: %w", ratios, err)
@@ -190,23 +190,23 @@ func (f *flagInference) sample(ctx context.Context, ratios string) (*claims.Spli
 }
 
 // measure returns what the column of a role does at the splits.
-func (f *flagInference) measure(ctx context.Context, r *role, ratios string) (claims.Basis, error) {
+func (f *flagInference) measure(ctx context.Context, r *role, ratios string) (check.Basis, error) {
 	splits, err := f.sample(ctx, ratios)
 	if splits == nil {
-		return claims.BasisUnknown, err
+		return check.BasisUnknown, err
 	}
 	return f.compare(ctx, r, splits, ratios)
 }
 
 // compare is measure for a given sample. ratios names the sample's column in errors.
-func (f *flagInference) compare(ctx context.Context, r *role, splits *claims.Splits, ratios string) (basis claims.Basis, err error) {
+func (f *flagInference) compare(ctx context.Context, r *role, splits *check.Splits, ratios string) (basis check.Basis, err error) {
 	c := f.layout.found[r]
-	q := claims.Quantity{ID: c.indicator.ID, PerShare: r.Flag == dataset.FlagPerShare, Erratic: r.Erratic}
+	q := check.Quantity{ID: c.indicator.ID, PerShare: r.Flag == dataset.FlagPerShare, Erratic: r.Erratic}
 	if total := f.layout.found[findRole(r.Total)]; total != nil && total.table == c.table {
 		q.Total = total.indicator.ID
 	}
 	if r.isPrice() {
-		var bases map[string]claims.Basis
+		var bases map[string]check.Basis
 		bases, err = splits.Prices(ctx, c.table, []string{q.ID})
 		basis = bases[q.ID]
 	} else if r.Total == "" || q.Total != "" {
@@ -220,16 +220,16 @@ func (f *flagInference) compare(ctx context.Context, r *role, splits *claims.Spl
 
 // basisOf returns the basis of a role's values or, if they show none, that of the role Like. Where
 // the user has flagged only that other column, the difference may be intended, so it stays.
-func (f *flagInference) basisOf(r *role) claims.Basis {
+func (f *flagInference) basisOf(r *role) check.Basis {
 	own, like := f.measured[r], findRole(r.Like)
-	undecided := own == claims.BasisUnknown || own == claims.BasisUnclear && (r.Erratic || r.isPrice())
+	undecided := own == check.BasisUnknown || own == check.BasisUnclear && (r.Erratic || r.isPrice())
 	leader := f.layout.found[like]
 	if !undecided || leader == nil || r.In == inReports && leader.table != f.layout.found[r].table {
 		return own
 	}
 	basis := f.basisOf(like)
-	if basis == claims.BasisOwnDay && leader.adjustedByNode() {
-		return claims.BasisUnknown
+	if basis == check.BasisOwnDay && leader.adjustedByNode() {
+		return check.BasisUnknown
 	}
 	return basis
 }
@@ -243,7 +243,7 @@ func (f *flagInference) settle() {
 		basis, flagged := f.bases[r], dataset.FlagOf(*c.indicator) != ""
 		vendorsClose := c.table == f.layout.prices && f.layout.found[findRole("close")].name.Adjusted
 		if c.table != f.layout.prices && c.name.Adjusted {
-			if f.measured[r] != claims.BasisOwnDay {
+			if f.measured[r] != check.BasisOwnDay {
 				continue
 			}
 			f.restated[c.String()] = false
@@ -252,7 +252,7 @@ func (f *flagInference) settle() {
 		switch {
 		case flagged && c.table.Splits != "":
 			continue
-		case basis == claims.BasisAdjusted:
+		case basis == check.BasisAdjusted:
 			if !vendorsClose {
 				adjusted = append(adjusted, c.String())
 			}
@@ -260,11 +260,11 @@ func (f *flagInference) settle() {
 				f.restated[c.String()] = true
 			}
 			continue
-		case basis == claims.BasisUnclear:
+		case basis == check.BasisUnclear:
 			into = &unclear
 		case f.contradicted(c.table):
 			continue
-		case basis == claims.BasisOwnDay && f.trusted, flagged && f.trusted:
+		case basis == check.BasisOwnDay && f.trusted, flagged && f.trusted:
 			into = &f.confirmed
 		case vendorsClose:
 			continue
@@ -293,7 +293,7 @@ func (f *flagInference) settle() {
 func (f *flagInference) contradicted(t *protocol.Table) bool {
 	return t.Splits == "" && slices.ContainsFunc(f.flagged, func(r *role) bool {
 		c := f.layout.found[r]
-		return c.table == t && dataset.FlagOf(*c.indicator) != "" && (f.bases[r] == claims.BasisAdjusted || f.bases[r] == claims.BasisUnclear)
+		return c.table == t && dataset.FlagOf(*c.indicator) != "" && (f.bases[r] == check.BasisAdjusted || f.bases[r] == check.BasisUnclear)
 	})
 }
 
@@ -301,7 +301,7 @@ func (f *flagInference) contradicted(t *protocol.Table) bool {
 // Without flags it changes no value, and it lets the library see that the prices are adjusted.
 func (f *flagInference) nameRatiosOfAdjustedPrices() {
 	t := f.layout.prices
-	if f.bases[findRole("close")] == claims.BasisAdjusted && f.trusted && t.Splits == "" && !dataset.HasFlags(t) {
+	if f.bases[findRole("close")] == check.BasisAdjusted && f.trusted && t.Splits == "" && !dataset.HasFlags(t) {
 		f.confirmed.table(t.Name).Splits = f.ratios
 	}
 }

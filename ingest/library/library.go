@@ -122,7 +122,7 @@ type contents struct {
 	Terms   map[string]definition
 	Helpers []formula
 	Sets    []Set
-	Checks  []*check
+	Checks  []*checkDefinition
 
 	roles    []*role
 	formulas map[string]formula // of the sets, and the helpers

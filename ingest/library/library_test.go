@@ -235,7 +235,7 @@ func TestTheDataIsConsistent(t *testing.T) {
 }
 
 // templatesOf returns the expressions of a check, and tests its other references.
-func templatesOf(t *testing.T, c *check) definition {
+func templatesOf(t *testing.T, c *checkDefinition) definition {
 	t.Helper()
 	if _, err := Select(c.Sets); err != nil || c.Says == "" || c.Causes == "" || c.Remedy == "" || len(c.Show) < 2 {
 		t.Errorf("check %s needs sets, texts and two values: %v", c.Name, err)

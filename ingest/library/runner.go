@@ -171,7 +171,7 @@ func (r *runner) screen(ctx context.Context, q protocol.Screen) (*protocol.Scree
 }
 
 // apply runs a check if it concerns the scope, and records its finding.
-func (r *runner) apply(ctx context.Context, definition *check) error {
+func (r *runner) apply(ctx context.Context, definition *checkDefinition) error {
 	if r.sample && definition.SampleIf != "" {
 		if _, err := r.queries.resolve(definition.SampleIf); err != nil {
 			return err

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/ingest/claims"
+	"github.com/kamaitachi/kamaitachi/ingest/check"
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
@@ -85,12 +85,12 @@ func (s *Settings) Confirmed() (lines []string) {
 // inference finds the settings of one catalog.
 type inference struct {
 	*Settings
-	source claims.Source
+	source check.Source
 	layout *layout
 	roles  []*role // These have a column, and concern the selected sets.
 }
 
-func newInference(source claims.Source, catalog []*protocol.Table, count Count, sets []Set, o *Options) (*inference, error) {
+func newInference(source check.Source, catalog []*protocol.Table, count Count, sets []Set, o *Options) (*inference, error) {
 	l, err := newLayout(withKinds(catalog), count, o)
 	if err != nil {
 		return nil, err
@@ -112,7 +112,7 @@ func newInference(source claims.Source, catalog []*protocol.Table, count Count, 
 
 // FindRestated records which share counts and figures of reports their vendor has adjusted for
 // splits, so that a proposal without settings has the same formulas as one with settings.
-func (o *Options) FindRestated(ctx context.Context, source claims.Source, catalog []*protocol.Table, count Count, sets []Set) error {
+func (o *Options) FindRestated(ctx context.Context, source check.Source, catalog []*protocol.Table, count Count, sets []Set) error {
 	i, err := newInference(source, catalog, count, sets, o)
 	if err != nil {
 		return err
@@ -130,7 +130,7 @@ func (o *Options) FindRestated(ctx context.Context, source claims.Source, catalo
 
 // InferSettings finds the settings that the columns of some sets need, and tests them on the data.
 // It changes nothing.
-func InferSettings(ctx context.Context, source claims.Source, catalog []*protocol.Table, count Count, sets []Set, o Options) (*Settings, error) {
+func InferSettings(ctx context.Context, source check.Source, catalog []*protocol.Table, count Count, sets []Set, o Options) (*Settings, error) {
 	i, err := newInference(source, catalog, count, sets, &o)
 	if err != nil {
 		return nil, err
@@ -233,7 +233,7 @@ func (i *inference) inferKinds(ctx context.Context) error {
 		if len(ids) == 0 {
 			continue
 		}
-		shown, err := claims.ConfirmKinds(ctx, i.source, t, ids)
+		shown, err := check.ConfirmKinds(ctx, i.source, t, ids)
 		if err != nil && !errors.Is(err, protocol.ErrForbidden) {
 			return fmt.Errorf("test the kinds of table %s: %w", t.Name, err)
 		}

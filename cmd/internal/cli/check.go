@@ -74,7 +74,7 @@ func (c *checker) run(ctx context.Context, format string) error {
 		return err
 	}
 	out := &findingPrinter{w: c.Out, format: format}
-	sum, err := check.Table(ctx, sdkReader{conn}, c.scope, c.o, out.add)
+	sum, err := check.Values(ctx, sdkReader{conn}, c.scope, c.o, out.add)
 	if err != nil {
 		return err
 	}

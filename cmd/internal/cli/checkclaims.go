@@ -8,7 +8,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/ingest/check"
-	"github.com/kamaitachi/kamaitachi/ingest/claims"
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -16,29 +15,27 @@ import (
 // checkClaims tests the claims of the catalog. It returns the findings of the rules that -rules
 // names. Without that flag, findings and failures are only warnings.
 func (c *checker) checkClaims(ctx context.Context, conn *client.Client) (listed []check.Finding, warnings []string, err error) {
-	if !slices.ContainsFunc(claims.Rules, c.o.Applies) {
+	if !slices.ContainsFunc(check.ClaimRules, c.o.Applies) {
 		return nil, nil, nil
 	}
-	s, named := &c.scope, len(c.o.Rules) > 0
-	found, err := claims.Check(ctx, destination.SourceOf(conn), &s.Table,
-		claims.Scope{Rules: c.o.Rules, IDs: s.IDs, Subjects: s.Subjects, Topic: s.Topic, ReportTypes: s.ReportTypes, Range: s.Range})
-	for _, f := range found {
-		if named {
-			listed = append(listed, check.Finding{Head: f.Head, Subject: f.Subject, Name: f.Name, Indicator: f.Indicator, Value: f.Value,
-				Rule: f.Rule, Reason: f.String()})
-		} else {
-			warnings = append(warnings, f.String())
-		}
+	s := &c.scope
+	found, err := check.Claims(ctx, destination.SourceOf(conn), &s.Table,
+		check.Scope{Rules: c.o.Rules, IDs: s.IDs, Subjects: s.Subjects, Topic: s.Topic, ReportTypes: s.ReportTypes, Range: s.Range})
+	if len(c.o.Rules) > 0 {
+		return found, nil, err
 	}
-	if err != nil && !named {
+	for _, f := range found {
+		warnings = append(warnings, f.String())
+	}
+	if err != nil {
 		return nil, append(warnings, err.Error()), ctx.Err()
 	}
-	return listed, warnings, err
+	return nil, warnings, nil
 }
 
 // warnOfClaims warns of the changed claims of a catalog that the stored data contradicts.
 func warnOfClaims(ctx context.Context, w io.Writer, r *destination.Remote, before, after []*protocol.Table) {
-	warnOfCatalog(w, claims.AfterChange(ctx, r.Source(), before, after))
+	warnOfCatalog(w, check.AfterChange(ctx, r.Source(), before, after))
 }
 
 func warnOfCatalog(w io.Writer, warnings []string) {

@@ -87,7 +87,7 @@ func findingGrid(findings []check.Finding) *grid {
 		f := &findings[i]
 		dates = append(dates, f.ReportDate)
 		g.rows = append(g.rows, []cell{textCell(f.Subject), textCell(f.Name), textCell(times.Format(f.ReportDate)), textCell(f.Type),
-			{text: f.Indicator, none: f.Indicator == ""}, numberCell(f.Value), textCell(f.Rule), textCell(f.Reason)})
+			{text: f.Indicator, none: f.Indicator == ""}, numberCell(f.Value), textCell(f.Rule), textCell(f.String())})
 	}
 	g.frame = g.guess()
 	for i := range g.frame.Columns {

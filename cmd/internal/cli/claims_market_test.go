@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kamaitachi/kamaitachi/ingest/claims"
+	"github.com/kamaitachi/kamaitachi/ingest/check"
 	"github.com/kamaitachi/kamaitachi/ingest/sample/generator"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -37,7 +37,7 @@ func (i importTarget) remedy(said string, count int) {
 func (i importTarget) claimsHold(tables ...string) {
 	i.t.Helper()
 	for _, table := range tables {
-		i.output("", 0, "no findings", "check", "-table", table, "-rules", strings.Join(claims.Rules, ","))
+		i.output("", 0, "no findings", "check", "-table", table, "-rules", strings.Join(check.ClaimRules, ","))
 	}
 }
 
@@ -121,9 +121,9 @@ func TestRemediesGiveTheTruePricesOfTheRealisticMarket(t *testing.T) {
 		return protocol.Missing
 	}
 	said := m.importBars("close", func(b, last *generator.Bar) (int64, any) { return b.Day, b.AdjustedClose(last) })
-	m.corrects(said, 1, claims.RuleAdjusted, "px", of, truth)
+	m.corrects(said, 1, check.RuleAdjusted, "px", of, truth)
 	said = m.output("", 0, "is not per_share", "import", "-table", "px", filepath.Join(m.dir, "px.csv"))
-	m.corrects(said, 1, claims.RuleAdjusted, "px", of, truth)
+	m.corrects(said, 1, check.RuleAdjusted, "px", of, truth)
 
 	said = m.importBars("close", func(b, _ *generator.Bar) (int64, any) {
 		if b.Day/protocol.SecondsPerDay%28 == 1 { // a Friday
@@ -131,7 +131,7 @@ func TestRemediesGiveTheTruePricesOfTheRealisticMarket(t *testing.T) {
 		}
 		return 0, nil
 	})
-	m.corrects(said, 1, claims.RuleEmpty, "px", of, truth)
+	m.corrects(said, 1, check.RuleEmpty, "px", of, truth)
 	said = m.importBars("close", func(b, last *generator.Bar) (int64, any) {
 		if b == last {
 			return b.Day + 52_267, b.Open
@@ -139,17 +139,17 @@ func TestRemediesGiveTheTruePricesOfTheRealisticMarket(t *testing.T) {
 		return 0, nil
 	})
 	m.last += protocol.SecondsPerDay - 1
-	m.corrects(said, 1, claims.RuleSameDay, "px", of, truth)
+	m.corrects(said, 1, check.RuleSameDay, "px", of, truth)
 
 	said = m.importBars("split", func(b, _ *generator.Bar) (int64, any) { return b.Day, b.SplitFactor })
 	if !strings.Contains(said, "from close * split,") {
 		t.Error(said)
 	}
-	m.corrects(said, 1, claims.RuleFactor, "px", "close * split / ago(close * split, 200d)", truth)
+	m.corrects(said, 1, check.RuleFactor, "px", "close * split / ago(close * split, 200d)", truth)
 	m.claimsHold("finance")
 	m.remedy(m.importBars("divisor", func(b, last *generator.Bar) (int64, any) { return b.Day, last.SplitFactor / b.SplitFactor }), 0)
 	said = m.output("", 0, "from close / divisor,", "catalog", "set", "-table", "px", "-splits", "px.divisor")
-	m.corrects(said, 1, claims.RuleFactor, "px", "close / divisor / ago(close / divisor, 200d)", truth)
+	m.corrects(said, 1, check.RuleFactor, "px", "close / divisor / ago(close / divisor, 200d)", truth)
 }
 
 func TestRemediesGiveTheTrueTrailingFiguresOfTheRealisticMarket(t *testing.T) {
@@ -165,7 +165,7 @@ func TestRemediesGiveTheTrueTrailingFiguresOfTheRealisticMarket(t *testing.T) {
 	}
 	wrong := strings.ReplaceAll(string(catalog), "ytd", "flow")
 	m.remedy(m.output(wrong, 0, "dry run", "catalog", "apply", "-", "-dry-run"), 0)
-	m.corrects(m.output(wrong, 0, "applied", "catalog", "apply", "-"), 3, claims.RuleKind, "finance", of, truth)
+	m.corrects(m.output(wrong, 0, "applied", "catalog", "apply", "-"), 3, check.RuleKind, "finance", of, truth)
 
 	var quarters strings.Builder
 	quarters.WriteString("subject,report_date,declare_date,revenue,profit\n")
@@ -179,7 +179,7 @@ func TestRemediesGiveTheTrueTrailingFiguresOfTheRealisticMarket(t *testing.T) {
 		}
 	}
 	said := m.output(quarters.String(), 0, "does not accumulate", "import", "-", "-table", "finance")
-	m.corrects(said, 2, claims.RuleKind, "finance", of, truth)
+	m.corrects(said, 2, check.RuleKind, "finance", of, truth)
 }
 
 func TestARightCatalogRaisesNoWarning(t *testing.T) {

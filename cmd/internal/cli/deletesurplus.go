@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/client"
-	"github.com/kamaitachi/kamaitachi/ingest/claims"
+	"github.com/kamaitachi/kamaitachi/ingest/check"
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -22,14 +22,14 @@ func (d *deletion) removeSurplus(ctx context.Context, c *client.Client, dry bool
 	if err != nil {
 		return done, err
 	}
-	scope := claims.Scope{Subjects: d.w.Subjects, ReportTypes: d.w.Types, Range: d.w.Range}
+	scope := check.Scope{Subjects: d.w.Subjects, ReportTypes: d.w.Types, Range: d.w.Range}
 	if d.empty {
-		scope.Rules = append(scope.Rules, claims.RuleEmpty)
+		scope.Rules = append(scope.Rules, check.RuleEmpty)
 	}
 	if d.sameDay {
-		scope.Rules = append(scope.Rules, claims.RuleSameDay)
+		scope.Rules = append(scope.Rules, check.RuleSameDay)
 	}
-	err = claims.Surplus(ctx, source, &table, scope, func(reports []protocol.Removal, values int) error {
+	err = check.Surplus(ctx, source, &table, scope, func(reports []protocol.Removal, values int) error {
 		for batch := range slices.Chunk(reports, removalBatch) {
 			if !dry {
 				w := &protocol.FeedWrite{Removals: batch, Put: protocol.Put{Table: table.Name}}

@@ -1,5 +1,6 @@
 // Package colkind says what a column is, from its name, its type and a sample of its values. It
-// serves import -detect and feed init. The package roles chooses among the columns of a table.
+// serves import -detect, feed init and the checks. The package roles chooses among the columns of
+// a table.
 //
 // A name only suggests a use: Names, Words and Pattern return the entries of words.ini. A Column
 // judges the values, and DatesOf finds the dates that a database stores as text or numbers.

@@ -40,7 +40,7 @@ func TestCodeAndFileHaveTheSameKeys(t *testing.T) {
 		}
 		return nil
 	}
-	for _, dir := range []string{"cmd", "internal"} {
+	for _, dir := range []string{"cmd", "ingest"} {
 		if err := fs.WalkDir(root, dir, visit); err != nil {
 			t.Fatal(err)
 		}

@@ -76,8 +76,7 @@ func (t *Table) first(columns []*Column, role colkind.Role) *Column {
 
 // hasPrices reports whether the rows are bars, and so describe a day and not a period.
 func (t *Table) hasPrices() bool {
-	return t.Named(colkind.Names("close"), colkind.Number) != nil ||
-		slices.ContainsFunc(t.Of(colkind.Number), func(c *Column) bool { return colkind.Words("close").Only(c.Name, colkind.Words("price-filler")) })
+	return slices.ContainsFunc(t.Of(colkind.Number), func(c *Column) bool { return colkind.IsClose(c.Name) })
 }
 
 func isKeyed(c *Column) bool { return c.Keyed }

@@ -76,7 +76,7 @@ func (b *buffered) omitContradictions() error {
 	}
 	// The file determines what is omitted, whatever the settings of the destination.
 	table := protocol.Table{Series: "quarter:3m, annual:12m", Indicators: []protocol.Indicator{{ID: revenue, Kind: protocol.MeasureFlow}}}
-	c, err := check.New(&table, check.Options{Rules: []string{check.RuleYear}, NonNegative: []string{revenue}, Years: limits})
+	c, err := check.NewChecker(&table, check.Options{Rules: []string{check.RuleYear}, NonNegative: []string{revenue}, Years: limits})
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ var wallClocks = []Exception{
 	{"internal/data/calendar/calendar.go", "trading days and hours, which are data"},
 	{"internal/data/calendar/parse.go", "trading days, which are data"},
 	{"internal/data/times/times.go", "the year of a report date, which is data"},
-	{"ingest/check/check.go", "the month of a report date, which is data"},
+	{"ingest/check/dates.go", "the month of a report date, which is data"},
 	{"internal/base/daytext/daytext.go", "dates of listings, which are data"},
 	{"ingest/importer/members/lists.go", "days of memberships, which are data"},
 	{"ingest/dataset/cells/zones.go", "dates of reports, which are data"},

@@ -21,7 +21,7 @@ var quotedElsewhere = []Exception{
 	{"cmd/internal/cli/restore.go: r.cluster", "it repeats an argument"},
 	{"ingest/job/migration.go: m.o.Destination", "flags that the import command has quoted"},
 	{"ingest/library/settings.go: arguments(t)", "arguments quotes them"},
-	{"ingest/claims/claims.go: arguments", "the callers quote them"},
+	{"ingest/check/finding.go: arguments", "the callers quote them"},
 	{"ingest/detect/vendor.go: g.argument()", "argument quotes it"},
 	{"ingest/detect/write.go: g.argument()", "argument quotes it"},
 	{"ingest/formats/files/text.go: name", "it repeats an argument"},

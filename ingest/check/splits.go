@@ -1,8 +1,9 @@
-package claims
+package check
 
 import (
 	"context"
 	"fmt"
+	"iter"
 	"math"
 	"slices"
 	"strings"
@@ -39,7 +40,7 @@ func (i *inquiry) splits(ctx context.Context) ([]Finding, error) {
 	if !i.table.Cadence.Monthly() && i.applies(RuleFactor) {
 		i = i.ofPrices()
 	}
-	prices := newPrices(i)
+	prices := newPriceMoves(i)
 	if !i.applies(RuleFactor) && (!i.applies(RuleAdjusted) || len(prices.ids) == 0) {
 		return nil, nil
 	}
@@ -89,15 +90,29 @@ func (i *inquiry) ofPrices() *inquiry {
 	return i
 }
 
+// dailyRatios yields the splits of a history of ratios with their rows, oldest first. Of several
+// positive ratios on one day, only the latest counts.
+func dailyRatios(h *history) iter.Seq2[int, split] {
+	return func(yield func(int, split) bool) {
+		for row := 0; row < h.len; {
+			day, latest := h.day(row), -1
+			for ; row < h.len && h.day(row) == day; row++ {
+				if h.value(row, 0) > 0 {
+					latest = row
+				}
+			}
+			if latest >= 0 && !yield(latest, split{day, h.value(latest, 0)}) {
+				return
+			}
+		}
+	}
+}
+
 // splitsOf returns the ratios of a history other than 1, and counts those that repeat. changes are
 // the splits that the ratios imply if they are cumulative factors.
 func splitsOf(h *history, repeats *tally) (splits, changes []split) {
 	var previous split
-	for row := range h.len {
-		s := split{h.day(row), h.value(row, 0)}
-		if s.ratio <= 0 || protocol.IsMissing(s.ratio) || row+1 < h.len && h.day(row+1) == s.day && h.value(row+1, 0) > 0 {
-			continue
-		}
+	for row, s := range dailyRatios(h) {
 		adjacent := previous.ratio > 0 && s.day-previous.day <= repeatDays
 		if adjacent && isLarge(s.ratio/previous.ratio) {
 			changes = append(changes, split{s.day, s.ratio / previous.ratio})
@@ -113,11 +128,11 @@ func splitsOf(h *history, repeats *tally) (splits, changes []split) {
 	return splits, changes
 }
 
-func (i *inquiry) factorFinding(t *tally, p *prices) Finding {
+func (i *inquiry) factorFinding(t *tally, p *priceMoves) Finding {
 	var commands []string
 	for _, user := range i.catalog {
 		if user.Splits == i.table.Splits {
-			commands = append(commands, command("catalog set", user, "-splits none"))
+			commands = append(commands, command("catalog set", user.Name, "-splits none"))
 		}
 	}
 	holder, id := tableref.Ratios(i.catalog, i.table.Splits)
@@ -131,10 +146,10 @@ func (i *inquiry) factorFinding(t *tally, p *prices) Finding {
 	if holder.Name != i.table.Name {
 		factor = spelled(holder.Name) + "." + factor
 	}
-	return Finding{Example: t.example, Rule: RuleFactor, Indicator: id, Command: strings.Join(commands, " && "),
-		Reason: fmt.Sprintf("%s looks like a cumulative factor, but each of its days counts as a split: %s repeat the previous day's "+
+	return t.finding(RuleFactor, id, strings.Join(commands, " && "),
+		fmt.Sprintf("%s looks like a cumulative factor, but each of its days counts as a split: %s repeat the previous day's "+
 			"(%s on %s: %s). Compute returns from %s %s %s, and run", i.table.Splits, i.share(t, "ratios"), t.example.Subject,
-			times.Format(t.example.ReportDate), number(t.example.Value), price, operator, factor)}
+			times.Format(t.example.ReportDate), shortNumber(t.example.Value), price, operator, factor))
 }
 
 // spelled returns a name as an expression writes it.

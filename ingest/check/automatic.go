@@ -1,4 +1,4 @@
-package claims
+package check
 
 import (
 	"context"
@@ -13,16 +13,16 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// timeout bounds an automatic check, which may need a shard that the command itself did not.
-const timeout = 10 * time.Second
+// automaticTimeout bounds an automatic check, which may need a shard that the command did not.
+const automaticTimeout = 10 * time.Second
 
-// warnings collects the outcome of an automatic check.
-type warnings struct {
+// warningList collects the outcome of an automatic check.
+type warningList struct {
 	texts    []string
 	commands []string // tables that share their split ratios have the same finding
 }
 
-func (w *warnings) add(found []Finding) {
+func (w *warningList) add(found []Finding) {
 	for _, f := range found {
 		if !slices.Contains(w.commands, f.Command) {
 			w.texts, w.commands = append(w.texts, f.String()), append(w.commands, f.Command)
@@ -31,13 +31,13 @@ func (w *warnings) add(found []Finding) {
 }
 
 // fail reports an error, unless a later check would fail too or the user has interrupted this one.
-func (w *warnings) fail(table string, err error) {
+func (w *warningList) fail(table string, err error) {
 	if err != nil && !unreadable(err) && !errors.Is(err, context.Canceled) {
 		w.texts = append(w.texts, fmt.Sprintf("%v; try again with: kamaitachi check -table %s", err, shellword.Quote(table)))
 	}
 }
 
-func (w *warnings) run(ctx context.Context, i *inquiry) []Finding {
+func (w *warningList) run(ctx context.Context, i *inquiry) []Finding {
 	if len(i.Rules) == 0 {
 		return nil
 	}
@@ -53,9 +53,9 @@ func AfterWrite(ctx context.Context, source Source, table string, written *Writt
 	if len(l.spread) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, automaticTimeout)
 	defer cancel()
-	var w warnings
+	var w warningList
 	catalog, err := source.Tables(ctx)
 	if err != nil {
 		w.fail(table, fmt.Errorf("table %s was not checked against the catalog: %w", table, err))
@@ -79,7 +79,7 @@ func AfterWrite(ctx context.Context, source Source, table string, written *Writt
 
 // confirm adds findings about written reports. A change of the catalog affects all subjects and
 // dates, so it is suggested only if a sample of the whole table agrees.
-func (w *warnings) confirm(ctx context.Context, i inquiry, found []Finding) {
+func (w *warningList) confirm(ctx context.Context, i inquiry, found []Finding) {
 	i.Scope, i.sample = Scope{IDs: i.IDs}, &sample{leads: i.sample.leads, wholeTable: true}
 	for _, f := range found {
 		if f.Indicator == "" {
@@ -93,9 +93,9 @@ func (w *warnings) confirm(ctx context.Context, i inquiry, found []Finding) {
 
 // AfterChange returns warnings about the claims in which a catalog differs from its predecessor.
 func AfterChange(ctx context.Context, source Source, before, after []*protocol.Table) []string {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, automaticTimeout)
 	defer cancel()
-	var w warnings
+	var w warningList
 	for _, t := range after {
 		old := &protocol.Table{Cadence: t.Cadence, Series: t.Series} // a new table has no reports
 		if at := slices.IndexFunc(before, func(b *protocol.Table) bool { return b.Name == t.Name }); at >= 0 {
@@ -124,7 +124,7 @@ func changed(old, t *protocol.Table) (s Scope) {
 		s.Rules, s.IDs = append(s.Rules, RuleAdjusted, RuleFactor), nil
 	}
 	if old.Cadence != t.Cadence {
-		s.Rules, s.IDs = Rules, nil
+		s.Rules, s.IDs = ClaimRules, nil
 	}
 	return s
 }

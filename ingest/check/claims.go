@@ -1,9 +1,4 @@
-// Package claims tests what the catalog says about a table against its stored reports
-// (docs/guides/check.md#claims-of-the-catalog). A rule reads the histories of subjects, counts the
-// evidence, and gives one finding for an indicator, with the command that corrects it.
-//
-// Check reads a whole scope. AfterWrite and AfterChange apply the same rules to a bounded sample.
-package claims
+package check
 
 import (
 	"context"
@@ -11,23 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// The names of the rules.
-const (
-	RuleKind     = "kind"     // a flow is year to date, or the reverse
-	RuleAdjusted = "adjusted" // a price contradicts its flag per_share at splits
-	RuleFactor   = "factor"   // the split ratios are cumulative factors
-	RuleEmpty    = "empty"    // a daily table has rows without any value
-	RuleSameDay  = "same-day" // a daily table has several reports on one day
-)
-
-// Rules lists all rules.
-var Rules = []string{RuleKind, RuleAdjusted, RuleFactor, RuleEmpty, RuleSameDay}
-
-// Source answers the queries of the rules.
+// Source serves the queries of the ClaimRules.
 type Source interface {
 	Tables(context.Context) ([]*protocol.Table, error)
 	Subjects(context.Context, *protocol.ListSubjects, *protocol.SubjectList) error
@@ -47,26 +29,7 @@ type Scope struct {
 	Range       protocol.Range
 }
 
-// Example is a report that shows a finding.
-type Example struct {
-	protocol.Head
-	Subject, Name string
-	Value         float64 // Missing if the finding concerns whole reports
-}
-
-// Finding is a claim that the data contradicts.
-type Finding struct {
-	Example
-	Rule      string
-	Indicator string // "" if the finding concerns whole reports
-	Reason    string // ends with the words that introduce Command
-	Command   string // for a POSIX shell
-}
-
-// String returns the finding as one line that ends with its command.
-func (f *Finding) String() string { return f.Reason + ": " + f.Command }
-
-// inquiry is one application of the rules to a table.
+// inquiry is one application of the ClaimRules to a table.
 type inquiry struct {
 	Scope
 	source  Source
@@ -75,9 +38,9 @@ type inquiry struct {
 	sample  *sample // nil = all subjects of the scope are read
 }
 
-// Check applies the rules to all reports of a scope. If a rule cannot read its data, Check returns
-// the error together with the findings of the other rules.
-func Check(ctx context.Context, source Source, table *protocol.Table, scope Scope) ([]Finding, error) {
+// Claims applies the ClaimRules to all reports of a scope. If a rule cannot read its data, Claims
+// returns the error together with the findings of the other rules.
+func Claims(ctx context.Context, source Source, table *protocol.Table, scope Scope) ([]Finding, error) {
 	catalog, err := source.Tables(ctx)
 	if err != nil {
 		return nil, err
@@ -100,15 +63,14 @@ func unreadable(err error) bool {
 	return errors.Is(err, protocol.ErrForbidden) || errors.Is(err, protocol.ErrUnsupported)
 }
 
-func (i *inquiry) applies(rule string) bool {
-	return len(i.Rules) == 0 || slices.Contains(i.Rules, rule)
-}
+func (i *inquiry) applies(rule string) bool { return selects(i.Rules, rule) }
 
 // indicators returns the indicators of the scope that a rule can judge, and their ids.
 func (i *inquiry) indicators(judged func(*protocol.Indicator) bool) (found []*protocol.Indicator, ids []string) {
 	for at := range i.table.Indicators {
 		in := &i.table.Indicators[at]
-		if !in.Retired && judged(in) && (len(i.IDs) == 0 || slices.Contains(i.IDs, in.ID) || slices.Contains(i.IDs, in.Code)) {
+		inScope := len(i.IDs) == 0 || slices.ContainsFunc(i.IDs, func(name string) bool { return isCalled(in, name) })
+		if inScope && !in.Retired && judged(in) {
 			found, ids = append(found, in), append(ids, in.ID)
 		}
 	}
@@ -118,16 +80,23 @@ func (i *inquiry) indicators(judged func(*protocol.Indicator) bool) (found []*pr
 // tally counts the evidence about one claim.
 type tally struct {
 	judged, against int
-	example         Example // the first case against the claim
+	example         Finding // It has the report and the value of the first case against the claim.
 	detail          string  // the values of the example
 }
 
 // contradict counts a case against the claim, and reports whether it became the example.
 func (t *tally) contradict(h *history, row int, value float64) bool {
 	if t.against++; t.against == 1 {
-		t.example = Example{Head: h.head(row), Subject: h.subject.Key, Name: h.subject.Name, Value: value}
+		t.example = Finding{Head: h.head(row), Subject: h.subject.Key, Name: h.subject.Name, Value: value}
 	}
 	return t.against == 1
+}
+
+// finding returns the finding about the claim, at its example.
+func (t *tally) finding(rule, indicator, command, reason string) Finding {
+	f := t.example
+	f.Rule, f.Indicator, f.Command, f.Reason = rule, indicator, command, reason
+	return f
 }
 
 func (t *tally) mostlyAgainst() bool { return 2*t.against > t.judged }
@@ -138,13 +107,4 @@ func (i *inquiry) share(t *tally, cases string) string {
 		cases = "sampled " + cases
 	}
 	return fmt.Sprintf("%d of %d %s", t.against, t.judged, cases)
-}
-
-func command(name string, table *protocol.Table, arguments string) string {
-	return "kamaitachi " + name + " -table " + shellword.Quote(table.Name) + " " + arguments
-}
-
-// setKind returns the command that gives an indicator a kind or a flag.
-func setKind(table *protocol.Table, id, kind string) string {
-	return command("catalog set", table, shellword.Operands(id+"="+kind))
 }

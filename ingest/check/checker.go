@@ -1,14 +1,10 @@
-// Package check finds suspicious data in a table (docs/guides/check.md). A Checker applies the
-// rules to a stream of reports, and Table feeds it by the queries of an export. Memory depends on
-// neither the size of the table nor the number of findings.
 package check
 
 import (
-	"math"
 	"slices"
-	"strconv"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/ingest/detect/colkind"
 	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -22,20 +18,7 @@ type Report struct {
 	Values        []float64  // one for each indicator of the Checker's table
 }
 
-// Finding is a suspicious value or report.
-type Finding struct {
-	protocol.Head
-	Subject, Name string
-	Indicator     string  // "" if the finding concerns the whole report
-	Value         float64 // Missing if there is no indicator
-	Rule, Reason  string
-	Quarters      []protocol.Head // for RuleYear, the reports that the year contradicts
-	// Advisory marks a finding of RuleYear in a table of quarters alone, unless Options.NonNegative
-	// names its flow. Without an annual report, a strong season looks the same as an error.
-	Advisory bool
-}
-
-// Checker applies the rules to reports. It is not safe for concurrent use.
+// Checker applies the ValueRules to reports. It is not safe for concurrent use.
 type Checker struct {
 	o             Options
 	indicators    []protocol.Indicator
@@ -52,8 +35,8 @@ type Checker struct {
 	last    map[track][]observation // the previous value of each column
 }
 
-// New returns a Checker for reports that have a value for each indicator of t.
-func New(t *protocol.Table, o Options) (*Checker, error) {
+// NewChecker returns a Checker for reports that have a value for each indicator of t.
+func NewChecker(t *protocol.Table, o Options) (*Checker, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
@@ -68,12 +51,13 @@ func New(t *protocol.Table, o Options) (*Checker, error) {
 	c.splits = tableref.RatiosColumn(t, t.Splits)
 	c.previousClose = -1
 	if t.Splits == "" { // A table with ratios relies on them, so it must have every split.
-		c.previousClose = slices.IndexFunc(t.Indicators, func(in protocol.Indicator) bool { return previousCloseID.MatchString(in.ID) })
+		c.previousClose = slices.IndexFunc(t.Indicators, func(in protocol.Indicator) bool { return colkind.Names("previous-close").Has(in.ID) })
 	}
 	if c.flows, err = flowColumns(t, series, o.NonNegative); err != nil {
 		return nil, err
 	}
-	if c.prices, err = columns(t, o.Prices, isPrice); err != nil {
+	c.prices, err = selectColumns(t, o.Prices, func(in *protocol.Indicator) bool { return colkind.IsClose(in.ID) })
+	if err != nil {
 		return nil, err
 	}
 	return c, nil
@@ -94,7 +78,7 @@ func (c *Checker) Add(r Report) error {
 			return err
 		}
 	}
-	if c.o.Applies(RuleEarly) && r.DeclareDate.Given && day(r.DeclareDate.Seconds) < day(r.ReportDate) {
+	if c.o.Applies(RuleEarly) && r.DeclareDate.Given && dayOf(r.DeclareDate.Seconds) < dayOf(r.ReportDate) {
 		c.found = append(c.found, Finding{Head: r.Head, Subject: r.Subject, Name: r.Name, Value: protocol.Missing, Rule: RuleEarly,
 			Reason: "declared on " + times.Format(r.DeclareDate.Seconds) + ", before its period ends"})
 	}
@@ -145,14 +129,3 @@ func (c *Checker) seriesOf(r *Report) string {
 	}
 	return r.Type
 }
-
-// day returns the number of a UTC day.
-func day(seconds int64) float64 { return math.Floor(float64(seconds) / protocol.SecondsPerDay) }
-
-// endMonth returns the month whose end is nearest, so that 3 January ends December.
-func endMonth(seconds int64) time.Month {
-	return time.Unix(seconds-15*protocol.SecondsPerDay, 0).UTC().Month()
-}
-
-// number formats a value for a reason, without the rounding noise of sums.
-func number(v float64) string { return strconv.FormatFloat(v, 'g', 14, 64) }

@@ -56,7 +56,7 @@ func date(t *testing.T, text string) int64 {
 func load(t *testing.T, id, rows string) (reader, export.Options) {
 	t.Helper()
 	kinds := map[string]protocol.Measure{"revenue": protocol.MeasureFlow, "profit": protocol.MeasureFlow, "sales": protocol.MeasureYTD,
-		"assets": protocol.MeasureStock}
+		"assets": protocol.MeasureStock, "oper_rev": protocol.MeasureFlow}
 	table := protocol.Table{Number: 1, Name: "t", Series: "q:3m, y:12m", Splits: "actions.ratio",
 		Indicators: []protocol.Indicator{{ID: id, Kind: kinds[id], Shares: id == "outstanding"}}}
 	actions := protocol.Table{Number: 2, Name: "actions", Indicators: []protocol.Indicator{{ID: "ratio"}}}
@@ -91,7 +91,7 @@ func load(t *testing.T, id, rows string) (reader, export.Options) {
 func expect(t *testing.T, r reader, scope export.Options, o check.Options, want string) {
 	t.Helper()
 	var got []string
-	sum, err := check.Table(t.Context(), r, scope, o, func(f *check.Finding) error {
+	sum, err := check.Values(t.Context(), r, scope, o, func(f *check.Finding) error {
 		got = append(got, fmt.Sprintf("%s %v %s: %s", times.Format(f.ReportDate), f.Value, f.Rule, f.Reason))
 		return nil
 	})
@@ -128,6 +128,8 @@ var ruleCases = []struct{ name, id, rows, want string }{
 	{"three for two", "close", "2020-01-02 d 90; 2020-01-03 d 60", "3-for-2"},
 	{"reverse split after a suspension", "close", "2020-01-02 d 1; 2020-01-03 d 0; 2020-01-06 d 10", "1-for-10"},
 	{"crash", "close", "2020-01-02 d 100; 2020-01-03 d 42", ""},
+	{"last price", "last", "2020-01-02 d 100; 2020-01-03 d 50", "2-for-1"},
+	{"revenue of Wind", "oper_rev", quarters + "2020-12-31 y 59", "59 year"},
 	{"not a price", "volume", "2020-01-02 d 100; 2020-01-03 d 50", ""},
 	{"recorded", "close", "2020-01-02 d 100; 2020-01-03 split 2; 2020-01-06 split 2; 2020-01-06 d 25", ""},
 	{"recorded 1 for 1000", "close", "2020-01-02 d 1; 2020-01-03 d 1000; 2020-01-03 split .001", ""},
@@ -161,7 +163,7 @@ func TestATableOfQuartersAloneGetsAWarning(t *testing.T) {
 		for _, series := range []string{"", "q:3m"} {
 			r, scope := load(t, "revenue", quarters+"2020-12-31 q "+fourth+"; 2021-03-31 q 400")
 			scope.Table.Series = series
-			sum, err := check.Table(t.Context(), r, scope, check.Options{}, nil)
+			sum, err := check.Values(t.Context(), r, scope, check.Options{}, nil)
 			got := strings.Join(sum.Warnings(), "")
 			if err != nil || sum.Findings != 0 || (got == "") != (want == "") || !strings.Contains(got, want) {
 				t.Errorf("a fourth quarter of %s gives %q, %+v, %v", fourth, got, sum, err)
@@ -175,11 +177,11 @@ func TestForbiddenRatiosDoNotStopTheOtherRules(t *testing.T) {
 	r, scope := load(t, "close", "2020-01-02 d 100; 2020-01-03 d 50; 2020-01-06 d 50 2020-01-01")
 	r.forbidden = "actions"
 	expect(t, r, scope, check.Options{}, "early")
-	sum, err := check.Table(t.Context(), r, scope, check.Options{}, func(*check.Finding) error { return nil })
+	sum, err := check.Values(t.Context(), r, scope, check.Options{}, func(*check.Finding) error { return nil })
 	if got := strings.Join(sum.Warnings(), ""); err != nil || !strings.Contains(got, "permission to read the split ratios in actions.ratio") {
 		t.Errorf("got %q, %v", got, err)
 	}
-	if _, err := check.Table(t.Context(), r, scope, check.Options{Rules: []string{check.RuleSplit}}, nil); !errors.Is(err, protocol.ErrForbidden) {
+	if _, err := check.Values(t.Context(), r, scope, check.Options{Rules: []string{check.RuleSplit}}, nil); !errors.Is(err, protocol.ErrForbidden) {
 		t.Errorf("a rule that the user has named gives %v", err)
 	}
 }
@@ -195,7 +197,7 @@ func TestThePreviousCloseOfTheExchangeRecordsASplit(t *testing.T) {
 		"it is missing":           {previous: protocol.Missing, findings: 1},
 		"the table has ratios":    {previous: 50, splits: "actions.ratio", findings: 1},
 	} {
-		checker, err := check.New(&protocol.Table{Splits: c.splits, Indicators: []protocol.Indicator{{ID: "close"}, {ID: "pre_close"}}}, check.Options{})
+		checker, err := check.NewChecker(&protocol.Table{Splits: c.splits, Indicators: []protocol.Indicator{{ID: "close"}, {ID: "pre_close"}}}, check.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -212,12 +214,12 @@ func TestErrorsNameTheCause(t *testing.T) {
 	for want, o := range map[string]check.Options{
 		"unknown rule": {Rules: []string{"splits"}}, "not among": {Prices: []string{"open"}}, "kind ytd": {NonNegative: []string{"close"}},
 	} {
-		if _, err := check.Table(t.Context(), r, scope, o, nil); !errors.Is(err, check.ErrOptions) || !strings.Contains(err.Error(), want) {
+		if _, err := check.Values(t.Context(), r, scope, o, nil); !errors.Is(err, check.ErrOptions) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 	for _, r.failing = range []string{"t", "actions"} {
-		if _, err := check.Table(t.Context(), r, scope, check.Options{}, nil); !errors.Is(err, io.EOF) {
+		if _, err := check.Values(t.Context(), r, scope, check.Options{}, nil); !errors.Is(err, io.EOF) {
 			t.Errorf("a failed query of %s gives %v", r.failing, err)
 		}
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// lookBack is how much is read before the start of a range, for comparisons; in seconds.
-const lookBack = 400 * protocol.SecondsPerDay
+// lookBackDays is how many days are read before the start of a range, for comparisons.
+const lookBackDays = 400
 
 // Summary describes a completed check.
 type Summary struct {
@@ -59,15 +59,15 @@ func (s *Summary) Warnings() (warnings []string) {
 		examples = append(examples, fmt.Sprintf("%s on %s: %s %s, %s", f.Subject, times.Format(f.ReportDate), f.Indicator, number(f.Value), f.Reason))
 	}
 	return append(warnings, fmt.Sprintf("rule %s: a fourth quarter contradicts the other three, for %d of %d subjects (%s). Unless the business is seasonal, "+
-		"import that quarter's own value. To list all, run: kamaitachi check -table %s -nonnegative %s",
-		RuleYear, s.advised, s.Subjects, strings.Join(examples, " | "), shellword.Quote(s.table), shellword.Quote(strings.Join(s.Flows, ","))))
+		"import that quarter's own value. To list all, run: %s",
+		RuleYear, s.advised, s.Subjects, strings.Join(examples, " | "), command("check", s.table, "-nonnegative "+shellword.Quote(strings.Join(s.Flows, ",")))))
 }
 
 // FourthQuarters returns the warning of RuleYear about a table of quarters alone. It reads only the
 // flows of that rule, and nothing of a table with annual reports.
 func FourthQuarters(ctx context.Context, r export.Reader, t *protocol.Table) ([]string, error) {
 	o := Options{Rules: []string{RuleYear}}
-	c, err := New(t, o)
+	c, err := NewChecker(t, o)
 	if err != nil || spans(c.series, 12) {
 		return nil, err
 	}
@@ -75,20 +75,20 @@ func FourthQuarters(ctx context.Context, r export.Reader, t *protocol.Table) ([]
 	if len(flows) == 0 {
 		return nil, nil
 	}
-	sum, err := Table(ctx, r, export.Options{Table: *t, As: t.Name, IDs: c.ids(flows)}, o, func(*Finding) error { return nil })
+	sum, err := Values(ctx, r, export.Options{Table: *t, As: t.Name, IDs: c.ids(flows)}, o, func(*Finding) error { return nil })
 	return sum.Warnings(), err
 }
 
-// Table checks the reports that scope selects, and calls found for each finding, ordered by subject
-// and date. Advisory findings are only in the summary. It sets o.Recorded. Like an export, it reads
-// each page at a different moment.
-func Table(ctx context.Context, r export.Reader, scope export.Options, o Options, found func(*Finding) error) (sum Summary, err error) {
+// Values applies the ValueRules to the reports that scope selects, and calls found for each
+// finding, ordered by subject and date. Advisory findings are only in the summary. It sets
+// o.Recorded. Like an export, it reads each page at a different moment.
+func Values(ctx context.Context, r export.Reader, scope export.Options, o Options, found func(*Finding) error) (sum Summary, err error) {
 	from := scope.Range.From
 	if from.Given {
 		if to := scope.Range.To; to.Given && to.Seconds < from.Seconds {
 			return sum, fmt.Errorf("%w: the range of dates ends before it starts", ErrOptions)
 		}
-		scope.Range.From.Seconds = max(from.Seconds-lookBack, protocol.MinTime)
+		scope.Range.From = widened(scope.Range, lookBackDays).From
 	}
 	scope.Described = true
 	x, err := export.Open(ctx, r, scope)
@@ -96,7 +96,7 @@ func Table(ctx context.Context, r export.Reader, scope export.Options, o Options
 		return sum, err
 	}
 	o.Recorded = recordedSplits(ctx, r, scope.Table.Splits)
-	c, err := New(x.Columns().Table, o)
+	c, err := NewChecker(x.Columns().Table, o)
 	if err != nil {
 		return sum, err
 	}
@@ -182,7 +182,7 @@ func recordedSplits(ctx context.Context, r export.Reader, setting string) func(s
 	}
 	table, id, _ := strings.Cut(setting, ".")
 	return func(subject string, from, to int64) (float64, error) {
-		from, to = int64(day(from)+1)*protocol.SecondsPerDay, int64(day(to)+1)*protocol.SecondsPerDay-1
+		from, to = (dayOf(from)+1)*protocol.SecondsPerDay, (dayOf(to)+1)*protocol.SecondsPerDay-1
 		if from > to {
 			return 1, nil
 		}
@@ -192,11 +192,9 @@ func recordedSplits(ctx context.Context, r export.Reader, setting string) func(s
 		if err := r.Query(ctx, &q, &result); err != nil {
 			return 0, fmt.Errorf("read the split ratios in %s: %w", setting, err)
 		}
-		product, counted := 1.0, protocol.Missing
-		for row, h := range result.Heads { // newest first; one ratio counts for each day
-			if ratio := result.Value(row, 0); ratio > 0 && day(h.ReportDate) != counted {
-				product, counted = product*ratio, day(h.ReportDate)
-			}
+		product := 1.0
+		for _, s := range dailyRatios(&history{result: &result, end: result.Rows(), len: result.Rows()}) {
+			product *= s.ratio
 		}
 		return product, nil
 	}

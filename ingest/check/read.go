@@ -1,4 +1,4 @@
-package claims
+package check
 
 import (
 	"cmp"
@@ -6,7 +6,6 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"strconv"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -32,27 +31,6 @@ func (h *history) head(row int) protocol.Head    { return h.result.Heads[h.end-1
 func (h *history) value(row, column int) float64 { return h.result.Value(h.end-1-row, column) }
 func (h *history) columns() int                  { return len(h.result.Values) / h.result.Rows() }
 func (h *history) day(row int) int64             { return dayOf(h.result.Heads[h.end-1-row].ReportDate) }
-
-func dayOf(seconds int64) int64 { return protocol.DayStart(seconds) / protocol.SecondsPerDay }
-
-func number(v float64) string {
-	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'g', 6, 64), 64) // every float parses
-	if v == math.Trunc(v) {
-		rounded = v
-	}
-	return strconv.FormatFloat(rounded, 'g', 14, 64)
-}
-
-// widened returns a range with more days at both ends.
-func widened(r protocol.Range, days int64) protocol.Range {
-	if r.From.Given {
-		r.From.Seconds = max(r.From.Seconds-days*protocol.SecondsPerDay, protocol.MinTime)
-	}
-	if r.To.Given {
-		r.To.Seconds = min(r.To.Seconds+days*protocol.SecondsPerDay, protocol.MaxTime)
-	}
-	return r
-}
 
 // query returns a query of the scope, without subjects.
 func (i *inquiry) query(ids []string) protocol.Period {

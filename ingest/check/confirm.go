@@ -1,4 +1,4 @@
-package claims
+package check
 
 import (
 	"context"
@@ -10,8 +10,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// The rules reject claims. This file turns them around for a catalog that makes no claim yet: a
-// setting is confirmed if a sample of the table rejects its opposite.
+// The ClaimRules reject claims. This file turns them around for a catalog that makes no claim yet:
+// a setting is confirmed if a sample of the table rejects its opposite.
 
 // ErrFactors means that a column has cumulative factors, and not split ratios.
 var ErrFactors = errors.New("the ratios repeat from day to day, like cumulative factors")
@@ -126,10 +126,10 @@ const confirmingSubjects = 2 * splitSubjects
 // Prices applies RuleAdjusted to some prices of a table, once with the flag per_share and once
 // without it.
 func (s *Splits) Prices(ctx context.Context, table *protocol.Table, ids []string) (map[string]Basis, error) {
-	var judges [2]*prices
+	var judges [2]*priceMoves
 	for n, perShare := range []bool{false, true} {
 		supposed := suppose(table, func(in *protocol.Indicator) { in.PerShare, in.Shares = perShare, false })
-		judges[n] = newPrices(&inquiry{Scope: Scope{IDs: ids}, source: s.source, table: supposed})
+		judges[n] = newPriceMoves(&inquiry{Scope: Scope{IDs: ids}, source: s.source, table: supposed})
 		for _, subject := range s.subjects {
 			if err := judges[n].judge(ctx, subject, s.bySubject[subject], nil); err != nil {
 				return nil, err

@@ -1,4 +1,4 @@
-package claims
+package check
 
 import (
 	"context"
@@ -24,18 +24,17 @@ const (
 	manyYears = 20
 	// kindMargin completes the years that a range touches; in days.
 	kindMargin = 3 * 366
-	monthDays  = 365.2425 / 12
 )
 
 // quarter is the report of one series that ends a quarter.
 type quarter struct {
 	row   int
-	month int // the nearest end of a month, counted from 1970
+	month int // the nearest end of a month, counted from the year 0
 	span  int // in quarters
 }
 
-// year is the verdict on four consecutive quarters.
-type year struct {
+// yearVerdict is the verdict on four consecutive quarters.
+type yearVerdict struct {
 	values [4]float64
 	row    int              // of the last quarter
 	kind   protocol.Measure // MeasureUnknown = it fits neither kind, or both
@@ -93,9 +92,9 @@ func (i *inquiry) kindFinding(in *protocol.Indicator, t *tally) Finding {
 	if in.Kind == protocol.MeasureYTD {
 		behaviour, meaning, kind = "does not accumulate", "single quarters", "flow"
 	}
-	return Finding{Example: t.example, Rule: RuleKind, Indicator: in.ID, Command: setKind(i.table, in.ID, kind),
-		Reason: fmt.Sprintf("%s.%s has the kind %s, but %s in %s (%s up to %s: %s). If its values are %s, ttm and sq are wrong until you run",
-			i.table.Name, in.ID, in.Kind, behaviour, i.share(t, "years"), t.example.Subject, times.Format(t.example.ReportDate), t.detail, meaning)}
+	return t.finding(RuleKind, in.ID, setKind(i.table, in.ID, kind),
+		fmt.Sprintf("%s.%s has the kind %s, but %s in %s (%s up to %s: %s). If its values are %s, ttm and sq are wrong until you run",
+			i.table.Name, in.ID, in.Kind, behaviour, i.share(t, "years"), t.example.Subject, times.Format(t.example.ReportDate), t.detail, meaning))
 }
 
 func (k *kindTally) convincing() bool {
@@ -103,7 +102,7 @@ func (k *kindTally) convincing() bool {
 	return k.against >= 4*k.supporting && (most || k.against >= manyYears && 4*k.against >= k.judged)
 }
 
-func (k *kindTally) add(h *history, claimed protocol.Measure, years []year) {
+func (k *kindTally) add(h *history, claimed protocol.Measure, years []yearVerdict) {
 	for _, y := range years {
 		k.judged++
 		switch v := y.values; y.kind {
@@ -115,7 +114,7 @@ func (k *kindTally) add(h *history, claimed protocol.Measure, years []year) {
 				k.even++
 			}
 			if k.contradict(h, y.row, v[3]) {
-				k.detail = fmt.Sprintf("%s, %s, %s, %s", number(v[0]), number(v[1]), number(v[2]), number(v[3]))
+				k.detail = fmt.Sprintf("%s, %s, %s, %s", shortNumber(v[0]), shortNumber(v[1]), shortNumber(v[2]), shortNumber(v[3]))
 			}
 		}
 	}
@@ -136,7 +135,8 @@ func quartersOf(h *history, series protocol.Series) (all [][]quarter) {
 			at, all = len(all), append(all, nil)
 			places[name] = at
 		}
-		q := quarter{row: row, month: int(math.Round(float64(h.day(row)+1) / monthDays)), span: series.Months(head.Type) / 3}
+		year, month := nearestMonthEnd(head.ReportDate)
+		q := quarter{row: row, month: 12*year + int(month), span: series.Months(head.Type) / 3}
 		if n := len(all[at]); n == 0 || all[at][n-1].month != q.month {
 			all[at] = append(all[at], q)
 		} else if q.span >= all[at][n-1].span {
@@ -148,8 +148,8 @@ func quartersOf(h *history, series protocol.Series) (all [][]quarter) {
 
 // yearsOf judges the fiscal years of a series. The stored end of the fiscal year may be absent or
 // wrong, so it takes the month for which most years accumulate, or else most years are complete.
-func yearsOf(h *history, column int, quarters []quarter) []year {
-	var byEnd [12][]year
+func yearsOf(h *history, column int, quarters []quarter) []yearVerdict {
+	var byEnd [12][]yearVerdict
 	var totals [12]int
 	best := 0
 	for first := 0; first+4 <= len(quarters); first++ {
@@ -175,7 +175,7 @@ func (q quarter) follows(earlier quarter) bool {
 
 // judgeYear judges four quarters. ok is false if they cannot be a whole year, or if their signs
 // differ: a total that mixes profits and losses can have any shape.
-func judgeYear(h *history, column int, quarters []quarter, first int) (y year, ok bool) {
+func judgeYear(h *history, column int, quarters []quarter, first int) (y yearVerdict, ok bool) {
 	sign := math.Copysign(1, h.value(quarters[first].row, column))
 	size := func(n int) float64 { return sign * h.value(quarters[first+n].row, column) }
 	var asFlow, asTotal [4]float64 // the single quarters

@@ -1,4 +1,4 @@
-package claims
+package check
 
 import (
 	"cmp"
@@ -17,9 +17,9 @@ var ErrExempt = errors.New("nothing was deleted")
 // A subject has intraday bars if at least half of its days have this many reports.
 const intradayReports = 3
 
-// report is all declarations of one date and type. An empty declaration that withdraws earlier
+// dayReport is all declarations of one date and type. An empty declaration that withdraws earlier
 // values is deliberate, so a report is empty only if all its declarations are.
-type report struct {
+type dayReport struct {
 	rows   []int
 	date   int64
 	typ    string
@@ -30,7 +30,7 @@ type report struct {
 }
 
 // surplusOf calls visit for each report of a history, with the rule that it breaks or "".
-func surplusOf(h *history, visit func(rule string, r *report)) {
+func surplusOf(h *history, visit func(rule string, r *dayReport)) {
 	days, crowded := daysOf(h), 0
 	for _, day := range days {
 		if len(day) >= intradayReports {
@@ -52,20 +52,20 @@ func surplusOf(h *history, visit func(rule string, r *report)) {
 }
 
 // daysOf returns the reports of each type and day, oldest first.
-func daysOf(h *history) (days [][]report) {
+func daysOf(h *history) (days [][]dayReport) {
 	rows, columns := make([]int, h.len), h.columns()
 	for row := range rows {
 		rows[row] = row
 	}
 	slices.SortStableFunc(rows, func(a, b int) int { return cmp.Compare(h.head(a).Type, h.head(b).Type) })
-	day := make([]report, 0, h.len)
+	day := make([]dayReport, 0, h.len)
 	for at, row := range rows {
 		head := h.head(row)
 		if len(day) > 0 && (day[0].typ != head.Type || dayOf(day[0].date) != h.day(row)) {
 			days, day = append(days, day), day[len(day):]
 		}
 		if len(day) == 0 || day[len(day)-1].date != head.ReportDate {
-			day = append(day, report{date: head.ReportDate, typ: head.Type})
+			day = append(day, dayReport{date: head.ReportDate, typ: head.Type})
 		}
 		r := &day[len(day)-1]
 		r.rows = rows[at-len(r.rows) : at+1]
@@ -80,7 +80,7 @@ func daysOf(h *history) (days [][]report) {
 
 // judgeDay takes the reports of a day in the order of preference. The first report that still has
 // a value is the final report. covered collects the indicators of the reports that stay.
-func judgeDay(h *history, day []report, covered []bool, visit func(rule string, r *report)) {
+func judgeDay(h *history, day []dayReport, covered []bool, visit func(rule string, r *dayReport)) {
 	final := -1
 	for at := range day {
 		r := &day[at]
@@ -128,7 +128,7 @@ func (i *inquiry) days(ctx context.Context) (found []Finding, err error) {
 	var empty, sameDay tally
 	completes := false
 	err = i.scanDays(ctx, func(h *history) error {
-		surplusOf(h, func(rule string, r *report) {
+		surplusOf(h, func(rule string, r *dayReport) {
 			empty.judged++
 			sameDay.judged++
 			if rule == RuleEmpty && i.applies(rule) {
@@ -148,9 +148,9 @@ func (i *inquiry) days(ctx context.Context) (found []Finding, err error) {
 		return nil, err
 	}
 	add := func(rule string, t *tally, problem, advice string) {
-		found = append(found, Finding{Example: t.example, Rule: rule, Command: command("delete", i.table, "-"+rule),
-			Reason: fmt.Sprintf("the daily table %s has %s: %s, such as %s on %s. %s, run", i.table.Name, problem, i.share(t, "reports"),
-				t.example.Subject, times.Format(t.example.ReportDate), advice)})
+		found = append(found, t.finding(rule, "", command("delete", i.table.Name, "-"+rule),
+			fmt.Sprintf("the daily table %s has %s: %s, such as %s on %s. %s, run", i.table.Name, problem, i.share(t, "reports"),
+				t.example.Subject, times.Format(t.example.ReportDate), advice)))
 	}
 	forEmpty, forExtra := "Import with -skip-empty", "A new table with -market-zone stores one report a day"
 	if fed {
@@ -184,7 +184,7 @@ func Surplus(ctx context.Context, source Source, table *protocol.Table, scope Sc
 	return i.scanDays(ctx, func(h *history) error {
 		var reports []protocol.Removal
 		values := 0
-		surplusOf(h, func(rule string, r *report) {
+		surplusOf(h, func(rule string, r *dayReport) {
 			if rule == "" || r.completes || !i.applies(rule) {
 				return
 			}

@@ -1,14 +1,14 @@
-package claims
+package check
 
 import (
 	"cmp"
 	"context"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"sort"
 
+	"github.com/kamaitachi/kamaitachi/ingest/detect/colkind"
 	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -23,17 +23,9 @@ const (
 	minCalmMoves  = 2
 )
 
-// The catalog does not mark prices. These patterns recognize them by name, and likePrice
-// recognizes the other prices by their moves.
-var (
-	closeID  = regexp.MustCompile(`(?i)^(close|price|last|prc)([_ ]?price)?$|^收盘价?$`)
-	priceID  = regexp.MustCompile(`(?i)^(adj(usted)?[_ ]?)?(open|high|low|close|price|last|prc|vwap|bid|ask)([_ ]?price)?$|^(开盘|收盘|最高|最低)价?$`)
-	volumeID = regexp.MustCompile(`(?i)^vol(ume)?$|^成交量$`)
-	factorID = regexp.MustCompile(`(?i)factor|cfac|ratio|split|^adj$|因子`)
-)
-
-// prices counts how the indicators of a table move at splits.
-type prices struct {
+// priceMoves counts how the indicators of a table move at splits. A price is recognized by its
+// name, or else by likePrice.
+type priceMoves struct {
 	inquiry    *inquiry
 	indicators []*protocol.Indicator
 	ids        []string
@@ -45,19 +37,20 @@ type prices struct {
 	multipliers, divisors int
 }
 
-func newPrices(i *inquiry) *prices {
-	p := &prices{inquiry: i}
+func newPriceMoves(i *inquiry) *priceMoves {
+	p := &priceMoves{inquiry: i}
 	_, ratios := tableref.Ratios([]*protocol.Table{i.table}, i.table.Splits)
 	p.indicators, p.ids = i.indicators(func(in *protocol.Indicator) bool {
-		other := in.Shares || in.Kind == protocol.MeasureRatio || factorID.MatchString(in.ID)
-		return i.table.Cadence.Monthly() && in.ID != ratios && (in.PerShare || priceID.MatchString(in.ID) || !other)
+		other := in.Shares || in.Kind == protocol.MeasureRatio || colkind.Pattern("factor").MatchString(in.ID)
+		return i.table.Cadence.Monthly() && in.ID != ratios && (in.PerShare || colkind.IsPrice(in.ID) || !other)
 	})
-	p.tallies, p.closing = make([]tally, len(p.ids)), slices.IndexFunc(p.ids, closeID.MatchString)
+	p.tallies = make([]tally, len(p.ids))
+	p.closing = slices.IndexFunc(p.ids, func(id string) bool { return colkind.IsClose(id) && !colkind.Names("adjusted-close").Has(id) })
 	return p
 }
 
 // judge reads the prices of a subject around its splits.
-func (p *prices) judge(ctx context.Context, subject string, splits, changes []split) error {
+func (p *priceMoves) judge(ctx context.Context, subject string, splits, changes []split) error {
 	if len(p.ids) == 0 || len(changes) == 0 && !p.inquiry.applies(RuleAdjusted) {
 		return nil
 	}
@@ -123,9 +116,9 @@ func negligible(size, ratio float64) bool {
 	return math.Abs(size) < moveTolerance*math.Abs(math.Log(ratio))
 }
 
-func (p *prices) countSplits(h *history, column int, moves []move, splits []split) {
+func (p *priceMoves) countSplits(h *history, column int, moves []move, splits []split) {
 	in, t := p.indicators[column], &p.tallies[column]
-	named := priceID.MatchString(in.ID)
+	named := colkind.IsPrice(in.ID)
 	for at, m := range moves {
 		ratio := m.ratio(splits)
 		if !isLarge(ratio) {
@@ -140,7 +133,7 @@ func (p *prices) countSplits(h *history, column int, moves []move, splits []spli
 		// If the price moves on another day, the split's date is wrong, and not the flag.
 		misdated := slices.ContainsFunc(nearby, func(n move) bool { return n.shows(ratio) })
 		if !misdated && (named || likePrice(m, nearby, in.PerShare)) && t.contradict(h, m.row, h.value(m.row, column)) {
-			t.detail = fmt.Sprintf("from %s to %s at a ratio of %s", number(h.value(m.earlier, column)), number(t.example.Value), number(ratio))
+			t.detail = fmt.Sprintf("from %s to %s at a ratio of %s", shortNumber(h.value(m.earlier, column)), shortNumber(t.example.Value), shortNumber(ratio))
 		}
 	}
 }
@@ -155,7 +148,7 @@ func likePrice(m move, nearby []move, perShare bool) bool {
 	return largest <= calmMove && (largest > 0 || m.size != 0) && (perShare || len(nearby) >= minCalmMoves)
 }
 
-func (p *prices) countChanges(moves []move, changes []split) {
+func (p *priceMoves) countChanges(moves []move, changes []split) {
 	for _, m := range moves {
 		switch ratio := m.ratio(changes); {
 		case !isLarge(ratio):
@@ -167,7 +160,7 @@ func (p *prices) countChanges(moves []move, changes []split) {
 	}
 }
 
-func (p *prices) findings() (found []Finding) {
+func (p *priceMoves) findings() (found []Finding) {
 	table := p.inquiry.table
 	for column, in := range p.indicators {
 		t := &p.tallies[column]
@@ -178,9 +171,9 @@ func (p *prices) findings() (found []Finding) {
 		if in.PerShare {
 			behaviour, effect, flag = "is per_share, but does not move", "If its source has adjusted it, it is adjusted twice", "not_per_share"
 		}
-		found = append(found, Finding{Example: t.example, Rule: RuleAdjusted, Indicator: in.ID, Command: setKind(table, in.ID, flag),
-			Reason: fmt.Sprintf("%s.%s %s at %s (%s on %s: %s). %s until you run%s", table.Name, in.ID, behaviour, p.inquiry.share(t, "splits"),
-				t.example.Subject, times.Format(t.example.ReportDate), t.detail, effect, volumeAdvice(table, in))})
+		found = append(found, t.finding(RuleAdjusted, in.ID, setKind(table, in.ID, flag),
+			fmt.Sprintf("%s.%s %s at %s (%s on %s: %s). %s until you run%s", table.Name, in.ID, behaviour, p.inquiry.share(t, "splits"),
+				t.example.Subject, times.Format(t.example.ReportDate), t.detail, effect, volumeAdvice(table, in))))
 	}
 	return found
 }
@@ -189,7 +182,7 @@ func (p *prices) findings() (found []Finding) {
 // price would falsify their product, but a volume varies too much to be judged by its values.
 func volumeAdvice(table *protocol.Table, price *protocol.Indicator) string {
 	for _, in := range table.Indicators {
-		if in.Retired || in.Shares != price.PerShare || !volumeID.MatchString(in.ID) {
+		if in.Retired || in.Shares != price.PerShare || !colkind.Names("volume").Has(in.ID) {
 			continue
 		}
 		if in.Shares {
