@@ -283,68 +283,72 @@ ci-full: ## the suites that are too long for .ci/run (PART='upgrade torture' sel
 # The bench targets take AGAINST (a commit or a program), ONLY (names of benchmarks) and ARGS. Only bench-all changes the docs.
 PEERS     ?= $(CACHE)/peers
 WITH_PEERS = PATH="$$PATH:/usr/sbin:$(PEERS)/bin" PYTHONPATH='$(CURDIR)/clients/python'
-COMPARE    = $(if $(AGAINST),other=$$(scripts/other-build.sh '$(AGAINST)') &&) $(WITH_PEERS) bin/kamaitachi bench compare \
+COMPARE    = $(if $(AGAINST),other=$$(scripts/other-build.sh '$(AGAINST)') &&) $(WITH_PEERS) bin/compare \
 	$(if $(AGAINST),-against "$$other") $(if $(ONLY),-only '$(ONLY)') $(ARGS)
+
+.PHONY: bench-programs
+bench-programs: program ## bin/kamaitachi, and bin/compare, which measures it against peers and other builds
+	$(BUILD) ./bench/cmd/compare
 
 bench-peers: ## install the peers of the benchmarks, from Debian and conda-forge
 	scripts/bench-peers.sh '$(PEERS)'
 
-bench-all: program nats-server ## every benchmark and floor, within 100 minutes; rewrites the published results
+bench-all: bench-programs nats-server ## every benchmark and floor, within 100 minutes; rewrites the published results
 	$(WITH_PEERS) scripts/bench-all.sh $(ARGS)
 
-bench: program ## this build against its peers, in about 12 minutes (AGAINST=42ef8975 judges the floors)
+bench: bench-programs ## this build against its peers, in about 12 minutes (AGAINST=42ef8975 judges the floors)
 	$(COMPARE)
 
 # The floors stay against release 0.2.0, so that small losses do not add up.
 bench-floors: AGAINST ?= 42ef8975
-bench-floors: program ## only the floors against another build, without peers, in about 3 minutes (AGAINST=42ef8975)
+bench-floors: bench-programs ## only the floors against another build, without peers, in about 3 minutes (AGAINST=42ef8975)
 	$(COMPARE) -floors
 
-bench-large: program nats-server ## the benchmarks on large data (ONLY=name ARGS='-scale 0.1' tries one)
+bench-large: bench-programs nats-server ## the benchmarks on large data (ONLY=name ARGS='-scale 0.1' tries one)
 	$(COMPARE) -large-rows
 
 bench-trading: AGAINST ?= 42ef8975
 bench-trading: ONLY ?= trading
-bench-trading: program ## the trading day against release 0.2.0 and the peers (ONLY=trading-sse tries one)
+bench-trading: bench-programs ## the trading day against release 0.2.0 and the peers (ONLY=trading-sse tries one)
 	$(COMPARE)
 
 bench-research: AGAINST ?= cca70887
 bench-research: ONLY ?= research
-bench-research: program ## panels, joins and backtests against polars and release 0.5.0, and a panel at scale (ONLY=research-join tries one)
+bench-research: bench-programs ## panels, joins and backtests against polars and release 0.5.0, and a panel at scale (ONLY=research-join tries one)
 	$(COMPARE)
 
 bench-past: AGAINST ?= e88370de
 bench-past: ONLY ?= past
-bench-past: program ## past dates, panels, push, start and disk against polars and release 0.3.0 (ONLY=start tries one)
+bench-past: bench-programs ## past dates, panels, push, start and disk against polars and release 0.3.0 (ONLY=start tries one)
 	$(COMPARE)
 
 bench-application: AGAINST ?= 28e4e196
 bench-application: ONLY ?= application
-bench-application: program ## an application's requests against release 0.4.0 and the peers (ONLY=app-screener tries one)
+bench-application: bench-programs ## an application's requests against release 0.4.0 and the peers (ONLY=app-screener tries one)
 	$(COMPARE)
 
 bench-day: AGAINST ?= cca70887
 bench-day: ONLY ?= day
-bench-day: program ## the example's trading day against release 0.5.0 and the peers, in about 8 minutes (ONLY=day-screener tries one)
+bench-day: bench-programs ## the example's trading day against release 0.5.0 and the peers, in about 8 minutes (ONLY=day-screener tries one)
 	$(COMPARE)
 
 bench-library: AGAINST ?= cca70887
 bench-library: ONLY ?= library,app-import
-bench-library: program ## the library's figures after a tick, and an import with its checks, against release 0.5.0 (ONLY=library-rsi tries one)
+bench-library: bench-programs ## the library's figures after a tick, and an import with its checks, against release 0.5.0 (ONLY=library-rsi tries one)
 	$(COMPARE)
 
 bench-scenarios: ONLY ?= period,recent,ranking,as-of,period-http,recent-http,ranking-http,as-of-http
-bench-scenarios: program ## the four scenarios, native and over HTTP
+bench-scenarios: bench-programs ## the four scenarios, native and over HTTP
 	$(COMPARE)
 
 bench-steady: ONLY ?= trading-steady
-bench-steady: program ## the memory of 50,000 watches under ticks for ten minutes (ARGS='-time 1m' only tries it)
+bench-steady: bench-programs ## the memory of 50,000 watches under ticks for ten minutes (ARGS='-time 1m' only tries it)
 	$(COMPARE)
 
 bench-isolation: ## small screens beside slow ones, writes beside a delete, and the size of checkpoints, in about 6 minutes
 	go test -p 1 -run '^$$' -bench Isolation -benchtime 1x -timeout 30m ./cmd/internal/e2e ./server ./server/stream/checkpoint
 
-bench-quick: program ## the four scenarios and HTTP against their peers, with short rounds (ARGS=...)
+bench-quick: bench-programs ## the four scenarios and HTTP against their peers, with short rounds (ARGS=...)
 	$(COMPARE) -quick
 
 microbench: ## the micro-benchmarks beside the hot functions (PKG=./...)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# bench-all.sh [FLAG...]: runs every benchmark with bin/kamaitachi, and replaces the reports in docs/benchmarks. `make bench-all` calls it.
+# bench-all.sh [FLAG...]: measures bin/kamaitachi in every benchmark, and replaces the reports in docs/benchmarks. `make bench-all` calls it.
 # Each part has its own process, so that no server of an earlier part takes memory or CPU. A missed floor fails the run at its end.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -13,7 +13,7 @@ v4=$(scripts/other-build.sh 28e4e196)
 v5=$(scripts/other-build.sh cca70887)
 
 readonly flags=("$@")
-guard() { step "$1" bin/kamaitachi bench compare "${@:2}" ${flags[@]+"${flags[@]}"}; }
+guard() { step "$1" bin/compare "${@:2}" ${flags[@]+"${flags[@]}"}; }
 publish() { guard "$@" -json "docs/benchmarks/$1.json"; }
 
 rm -rf docs/benchmarks

@@ -3,6 +3,7 @@ package compare
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -24,8 +25,9 @@ const (
 
 // openOther opens the lab of Options.Against, which closes with l, and returns that build's
 // version.
-func (l *lab) openOther(ctx context.Context) (version string, err error) {
-	if version, err = l.output(ctx, l.o.Against, "version"); err != nil {
+func (l *lab) openOther(ctx context.Context) (string, error) {
+	version, err := l.versionOf(ctx, l.o.Against)
+	if err != nil {
 		return "", err
 	}
 	if l.other, err = openLab(l.o); err != nil {
@@ -33,8 +35,24 @@ func (l *lab) openOther(ctx context.Context) (version string, err error) {
 	}
 	l.other.markets, l.other.daily.files, l.other.app.markets = l.markets, l.daily.files, l.app.markets
 	l.closers = append(l.closers, l.other.close)
-	version, _, _ = strings.Cut(version, "\n")
-	l.other.release, _, _ = strings.Cut(strings.TrimPrefix(version, "kamaitachi "), " ")
+	l.other.release, _, _ = strings.Cut(version, " ")
+	return versionPrefix + version, nil
+}
+
+// versionPrefix begins the output of kamaitachi version.
+const versionPrefix = "kamaitachi "
+
+// versionOf returns the version of a build, such as "0.6.0 (86ca348b)".
+func (l *lab) versionOf(ctx context.Context, program string) (string, error) {
+	out, err := l.output(ctx, program, "version")
+	if err != nil {
+		return "", err
+	}
+	line, _, _ := strings.Cut(out, "\n")
+	version, found := strings.CutPrefix(line, versionPrefix)
+	if !found {
+		return "", fmt.Errorf("%s is not a build of kamaitachi: its version is %.80q", program, line)
+	}
 	return version, nil
 }
 

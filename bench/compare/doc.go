@@ -1,4 +1,5 @@
-// Package compare measures a build against its peers, and reports ratios.
+// Package compare measures a build against its peers, and reports ratios. Its program is
+// bench/cmd/compare.
 //
 // Absolute times differ between machines and drift on a shared one. A benchmark therefore has sides
 // (this build, peers such as Redis or SQLite, and optionally another build) that are measured in

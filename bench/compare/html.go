@@ -28,7 +28,7 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		Summary, Shared string
 		Run             *benchfmt.Table
 		AllNotes        []string
-	}{r, r.summary(), sharedCores, r.runTable(), r.notes()})
+	}{r, r.summary(), sharedCores, r.runTable(), r.reasons()})
 }
 
 // latencyCurve returns the latencies of a benchmark as a curve over percentiles, or nil if it has

@@ -12,7 +12,7 @@ import (
 // Options select the benchmarks and their duration. With only Program set, a run measures the
 // standard suite.
 type Options struct {
-	Only      []string      // names of benchmarks or their codes in release 0.1.0, or a group: trading, research, past, application, day, library; in any case
+	Only      []string      // names of benchmarks, or a group: trading, research, past, application, day, library; in any case
 	Quick     bool          // only the four scenarios and HTTP, with shorter rounds
 	Floors    bool          // only the benchmarks that have a floor against Against, without peers, with shorter rounds
 	LargeRows bool          // the large suite instead of the standard one
@@ -24,10 +24,6 @@ type Options struct {
 	Subjects int     // of the generated market; default 5,000
 	Scale    float64 // multiplies the data sizes of the large suite and the lists of the trading day; default 1
 
-	// Large, Values, Restart and Passing sized benchmarks that no longer exist. They have no
-	// effect.
-	Large, Values, Restart, Passing int
-
 	Program   string // path of kamaitachi, for nodes and built-in peers. Required
 	Against   string // path of another kamaitachi; the floors against its release are judged
 	Redis     string // path of redis-server; default the one on PATH
@@ -37,7 +33,6 @@ type Options struct {
 	Prices    string // directory of the data set us-prices; default DefaultPrices
 	Dir       string // directory for data during the run; default a temporary one
 
-	Version string    // of the program, for the report
 	Command string    // the command line, for the report
 	Log     io.Writer // receives progress; default none
 	Err     io.Writer // standard error of the servers; default none
@@ -51,14 +46,6 @@ const (
 	DefaultQuick       = 400 * time.Millisecond
 	DefaultSubjects    = 5_000
 	DefaultPrices      = "../shared/data/us-prices"
-)
-
-// Defaults of the options that have no effect.
-const (
-	DefaultLarge   = 500_000
-	DefaultValues  = 50_000_000
-	DefaultRestart = 10_000_000
-	DefaultPassing = 1_000_000
 )
 
 const (
@@ -90,15 +77,16 @@ func (o *Options) validate() error {
 		return fmt.Errorf("%d subjects are fewer than the minimum of %d", o.Subjects, minSubjects)
 	case o.Scale < 0 || o.Scale > 1 || math.IsNaN(o.Scale):
 		return fmt.Errorf("the scale %v is outside 0 to 1", o.Scale)
-	case min(o.Large, o.Values, o.Restart, o.Passing) < 0:
-		return fmt.Errorf("numbers of subjects, values and queries must not be negative")
+	}
+	if _, err := exec.LookPath(o.Program); err != nil {
+		return fmt.Errorf("the program to measure: %w; run make program, or give its path with -program", err)
 	}
 	if o.Against != "" {
 		if _, err := exec.LookPath(o.Against); err != nil {
 			return fmt.Errorf("-against%s: %w", otherSuffix, err)
 		}
 	}
-	_, _, err := o.selected(standardSuite, largeSuite)
+	_, err := o.selected(standardSuite, largeSuite)
 	return err
 }
 

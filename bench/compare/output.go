@@ -16,7 +16,7 @@ func (r *Report) WriteTable(w io.Writer) error {
 	if err := ratioTable(r.Contests...).WriteText(w); err != nil {
 		return err
 	}
-	for _, note := range r.notes() {
+	for _, note := range r.reasons() {
 		fmt.Fprintln(w, note)
 	}
 	_, err := fmt.Fprintf(w, "%s %s\n", r.summary(), sharedCores)
@@ -46,7 +46,7 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 		r.Command, r.Rounds, benchfmt.Number(r.Seconds), sharedCores, r.summary())
 	fmt.Fprintf(m, "%s\n## Ratios\n\n%s", r.runTable().Markdown(), ratioTable(r.Contests...).Markdown())
 	writeList(m, "Losses", r.losses())
-	writeList(m, "Notes", r.notes())
+	writeList(m, "Notes", r.reasons())
 	fmt.Fprint(m, "\n## Absolute values\n\nMedians of the rounds. Server CPU is the user and system time of the server's process per request, "+
 		"which does not depend on how heavy the load generator is; client CPU is that of the load generator. "+
 		"For imports, a request is a report.\n\n", sideTable(r.Contests...).Markdown())

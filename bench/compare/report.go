@@ -20,7 +20,6 @@ type Report struct {
 	Subjects int              `json:"subjects"`
 	Scale    float64          `json:"scale"`
 	Against  string           `json:"against,omitempty"` // version of the other build
-	Notes    []string         `json:"notes,omitempty"`   // about the selection of benchmarks
 	Contests []*ContestResult `json:"contests"`
 	Curves   []*Curve         `json:"curves,omitempty"`
 }
@@ -101,7 +100,7 @@ type LineResult struct {
 
 // newReport returns a report without results.
 func newReport(o *Options, m Machine) *Report {
-	return &Report{When: time.Now().UTC().Truncate(time.Second), Version: o.Version, Command: o.Command, Machine: m,
+	return &Report{When: time.Now().UTC().Truncate(time.Second), Command: o.Command, Machine: m,
 		Rounds: o.rounds(o.LargeRows), Scale: o.Scale, Seconds: o.Time.Seconds(), Subjects: o.Subjects}
 }
 

@@ -18,7 +18,7 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	}
 	givenTime := o.Time
 	o = o.withDefaults()
-	benchmarks, notes, err := o.selected(standardSuite, largeSuite)
+	benchmarks, err := o.selected(standardSuite, largeSuite)
 	if err != nil {
 		return nil, err
 	}
@@ -29,7 +29,10 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	defer func() { err = errors.Join(err, l.close()) }()
 	began := time.Now()
 	r := newReport(&o, thisMachine())
-	r.Notes = notes
+	r.Version, err = l.versionOf(ctx, o.Program)
+	if err != nil {
+		return nil, err
+	}
 	if o.Against != "" {
 		if r.Against, err = l.openOther(ctx); err != nil {
 			return nil, err

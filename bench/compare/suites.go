@@ -47,35 +47,20 @@ func names(benchmarks []*benchmark) (all []string) {
 	return all
 }
 
-// successors maps the codes of release 0.1.0 to the benchmarks that measure the same thing.
-var successors = map[string][]string{
-	"p1": {"ranking", "ranking-pinned", "ranking-computed"}, "p3": {"ranking-connections"}, "p3t": {"ranking-latency"},
-	"p4": {"ranking-http"}, "p5": {"period", "recent", "as-of"}, "p8": {"ranking-writes"}, "p9": names(gatewayBenchmarks),
-	"p10": {"writes"}, "p11": names(importBenchmarks), "p14": names(screenBenchmarks), "p15": names(screenBenchmarks),
-	"p18": {"ranking-wide"},
-}
-
-// nearest maps the codes of release 0.1.0 that have no successor to the most similar benchmark.
-var nearest = map[string]string{
-	"p1n": "ranking", "p1p": "ranking", "p2": "ranking", "p6": "recent", "p7": "ranking", "p12": "ranking-latency",
-	"p13": "import-offline", "p16": "screen-past", "p17": "ranking", "p17c": "ranking-connections", "scale": "ranking",
-	"q1": "ranking", "q2": "ranking-http", "q3": "ranking", "q4": "ranking", "q5": "ranking", "q6": "ranking", "q7": "recent",
-}
-
-// selected returns the benchmarks of a run, and a note for each old code in Only.
-func (o *Options) selected(standard, large []*benchmark) (run []*benchmark, notes []string, err error) {
+// selected returns the benchmarks of a run.
+func (o *Options) selected(standard, large []*benchmark) (run []*benchmark, err error) {
 	all := slices.Concat(standard, large)
 	switch {
 	case len(o.Only) > 0:
 		all = append(all, namedOnly...)
-		var wanted []string
-		if wanted, notes, err = resolve(o.Only, names(all)); err != nil {
-			return nil, nil, err
+		wanted, err := resolve(o.Only, names(all))
+		if err != nil {
+			return nil, err
 		}
 		run = slices.DeleteFunc(all, func(b *benchmark) bool { return !slices.Contains(wanted, b.name) })
 	case o.LargeRows:
 		if run = large; len(run) == 0 {
-			return nil, nil, errors.New("the large suite has no benchmarks")
+			return nil, errors.New("the large suite has no benchmarks")
 		}
 	case o.Full:
 		run = all
@@ -84,14 +69,14 @@ func (o *Options) selected(standard, large []*benchmark) (run []*benchmark, note
 	}
 	for _, b := range run {
 		if o.Floors && !b.hasFloor() {
-			return nil, nil, fmt.Errorf("%s has no floor against another build; run it without -floors", b.name)
+			return nil, fmt.Errorf("%s has no floor against another build; run it without -floors", b.name)
 		}
 	}
-	return run, notes, nil
+	return run, nil
 }
 
-// resolve turns names and old codes into names.
-func resolve(only, known []string) (wanted, notes []string, err error) {
+// resolve turns the names of benchmarks and groups into names of benchmarks.
+func resolve(only, known []string) (wanted []string, err error) {
 	for _, given := range only {
 		switch name := strings.ToLower(strings.TrimSpace(given)); {
 		case slices.Contains(known, name):
@@ -108,15 +93,9 @@ func resolve(only, known []string) (wanted, notes []string, err error) {
 			wanted = append(wanted, names(librarySuite)...)
 		case name == pastGroup:
 			wanted = append(wanted, pastNames...)
-		case successors[name] != nil:
-			wanted = append(wanted, successors[name]...)
-			notes = append(notes, fmt.Sprintf("%s is now %s.", given, strings.Join(successors[name], ", ")))
-		case nearest[name] != "":
-			wanted = append(wanted, nearest[name])
-			notes = append(notes, fmt.Sprintf("%s was removed without a successor; the nearest benchmark is %s.", given, nearest[name]))
 		default:
-			return nil, nil, fmt.Errorf("unknown benchmark %q; the benchmarks are %s", given, strings.Join(known, ", "))
+			return nil, fmt.Errorf("unknown benchmark %q; the benchmarks are %s", given, strings.Join(known, ", "))
 		}
 	}
-	return wanted, notes, nil
+	return wanted, nil
 }

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"maps"
 	"os"
@@ -42,7 +43,7 @@ func TestBenchmarksAreConsistent(t *testing.T) {
 
 func TestFloorsCompareTheCPUOfTwoBuilds(t *testing.T) {
 	o := Options{Floors: true}
-	run, _, err := o.selected(standardSuite, largeSuite)
+	run, err := o.selected(standardSuite, largeSuite)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +70,7 @@ func TestFloorsAreJudgedOnlyAgainstTheirRelease(t *testing.T) {
 		"0.4.0": {},
 	} {
 		o := Options{Only: []string{"ranking", "trading-tick", "screen-past", "trading-latency", "start"}}
-		run, _, err := o.selected(standardSuite, largeSuite)
+		run, err := o.selected(standardSuite, largeSuite)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -85,7 +86,7 @@ func TestFloorsAreJudgedOnlyAgainstTheirRelease(t *testing.T) {
 
 func TestFloorsAgainstRelease050(t *testing.T) {
 	o := Options{Only: []string{dayGroup, "windows-past", "research-panel", "research-ranks"}}
-	run, _, err := o.selected(standardSuite, largeSuite)
+	run, err := o.selected(standardSuite, largeSuite)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +116,7 @@ func TestFloorsAgainstRelease050(t *testing.T) {
 
 func TestFloorsOfTheLibrary(t *testing.T) {
 	o := Options{Only: []string{libraryGroup, "app-import"}}
-	run, _, err := o.selected(standardSuite, largeSuite)
+	run, err := o.selected(standardSuite, largeSuite)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +137,7 @@ func TestFloorsOfTheLibrary(t *testing.T) {
 
 func TestPastGroupNamesExistingBenchmarks(t *testing.T) {
 	o := Options{Only: []string{pastGroup}}
-	if run, _, err := o.selected(standardSuite, largeSuite); err != nil || len(run) != len(pastNames) {
+	if run, err := o.selected(standardSuite, largeSuite); err != nil || len(run) != len(pastNames) {
 		t.Errorf("got %v, %v; want %v", names(run), err, pastNames)
 	}
 }
@@ -151,33 +152,23 @@ func TestWidePanelHasAHundredDistinctFactors(t *testing.T) {
 	}
 }
 
-func TestEveryOldCodeRunsABenchmarkAndSaysWhich(t *testing.T) {
-	for _, code := range strings.Fields("P1 P1n P1p P2 P3 P3t P4 P5 P6 P7 P8 P9 P10 P11 P12 P13 P14 P15 P16 P17 P17c P18 Scale Q1 Q2 Q3 Q4 Q5 Q6 Q7") {
-		o := Options{Only: []string{code}}
-		run, notes, err := o.selected(standardSuite, largeSuite)
-		if err != nil || len(run) == 0 || len(notes) != 1 || !strings.HasSuffix(notes[0], " "+strings.Join(names(run), ", ")+".") {
-			t.Errorf("%s runs %v with the notes %q: %v", code, names(run), notes, err)
-		}
-	}
-}
-
 func TestEmptyLargeSuiteIsAnError(t *testing.T) {
 	o := Options{LargeRows: true}
-	if _, _, err := o.selected(standardSuite, nil); err == nil || !strings.Contains(err.Error(), "no benchmarks") {
+	if _, err := o.selected(standardSuite, nil); err == nil || !strings.Contains(err.Error(), "no benchmarks") {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestInvalidOptionsAreRejected(t *testing.T) {
-	if err := (&Options{Program: "kamaitachi"}).Validate(); err != nil {
+	if err := (&Options{Program: os.Args[0]}).Validate(); err != nil {
 		t.Error(err)
 	}
 	for want, o := range map[string]Options{
 		"exclude each other": {Quick: true, Full: true}, `"P99"`: {Only: []string{"P99"}}, "rounds": {Rounds: -1}, "time": {Time: -1},
-		"subjects": {Subjects: 5}, "negative": {Values: -1}, "scale": {Scale: 2}, "-floors needs": {Floors: true},
+		"subjects": {Subjects: 5}, "make program": {Program: t.TempDir() + "/none"}, "scale": {Scale: 2}, "-floors needs": {Floors: true},
 		"other build": {Against: t.TempDir() + "/none"}, "has no floor": {Floors: true, Against: os.Args[0], Only: []string{"gateway-http"}},
 	} {
-		o.Program = "kamaitachi"
+		o.Program = cmp.Or(o.Program, os.Args[0])
 		if err := o.Validate(); !errors.Is(err, ErrOptions) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}

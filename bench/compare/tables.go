@@ -124,6 +124,3 @@ func (r *Report) losses() (texts []string) {
 	})
 	return texts
 }
-
-// notes returns the notes of the run, followed by the reasons for its verdicts.
-func (r *Report) notes() []string { return slices.Concat(r.Notes, r.reasons()) }

@@ -12,7 +12,7 @@ import (
 )
 
 func TestTradingGroupLeavesOutTheLongRun(t *testing.T) {
-	run, _, err := (&Options{Only: []string{"trading"}}).selected(standardSuite, largeSuite)
+	run, err := (&Options{Only: []string{"trading"}}).selected(standardSuite, largeSuite)
 	if err != nil || len(run) != len(tradingSuite) || slices.Contains(run, steadyBenchmark) {
 		t.Errorf("got %v, %v", names(run), err)
 	}

@@ -27,7 +27,7 @@ func sampleReport() *Report {
 	}
 	latency := []Quantile{{0, 0.1}, {50, 0.4}, {90, 0.9}, {99, 2.5}, {99.9, 11}, {99.99, 30}, {100, 41}}
 	return &Report{
-		When: time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC), Took: "2m5s", Version: "v1", Command: "kamaitachi bench compare -o x.md",
+		When: time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC), Took: "2m5s", Version: "v1", Command: "compare -o x.md",
 		Machine:  Machine{CPU: "A | B", Cores: 2, Memory: "8 GB", System: "linux/amd64", Go: "go1.26"},
 		Programs: []Program{{"redis-server", "v=7.0.15"}, {"sqlite3", "3.40.1"}}, Rounds: 5, Seconds: 1, Subjects: 5_000,
 		Contests: []*ContestResult{

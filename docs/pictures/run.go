@@ -43,7 +43,7 @@ func isMerged(r *compare.Report) bool {
 	return slices.ContainsFunc(r.Contests, func(b *compare.ContestResult) bool { return b.Remeasured != "" })
 }
 
-// loadReport reads the output of `kamaitachi bench compare -json`.
+// loadReport reads the output of `bin/compare -json`.
 func loadReport(repository fs.FS, path string) (*compare.Report, error) {
 	file, err := repository.Open(path)
 	if err != nil {

@@ -11,10 +11,9 @@ import (
 
 // Server is a redis-server for one run: in memory only, on a free loopback port.
 type Server struct {
-	cmd    *exec.Cmd
-	addr   string
-	secure string // address with TLS; "" = it has none
-	done   chan error
+	cmd  *exec.Cmd
+	addr string
+	done chan error
 }
 
 // Find returns the path of redis-server: path itself if it is given, else the one on PATH. It
@@ -45,16 +44,10 @@ const attempts = 3
 
 // Start starts the program with dir as its working directory and waits until it answers.
 func Start(ctx context.Context, program, dir string) (*Server, error) {
-	return StartSecure(ctx, program, dir, "", "")
-}
-
-// StartSecure is Start of a server that also speaks TLS, at SecureAddr, with a certificate and its
-// key; "" = it does not.
-func StartSecure(ctx context.Context, program, dir, cert, key string) (*Server, error) {
 	var err error
 	for range attempts {
 		var s *Server
-		if s, err = start(ctx, program, dir, cert, key); err == nil {
+		if s, err = start(ctx, program, dir); err == nil {
 			return s, nil
 		}
 	}
@@ -65,20 +58,13 @@ func StartSecure(ctx context.Context, program, dir, cert, key string) (*Server, 
 // nothing to disk.
 var Arguments = []string{"--save", "", "--appendonly", "no", "--daemonize", "no", "--loglevel", "warning"}
 
-func start(ctx context.Context, program, dir, cert, key string) (*Server, error) {
+func start(ctx context.Context, program, dir string) (*Server, error) {
 	port, err := freePort()
 	if err != nil {
 		return nil, err
 	}
 	args := append([]string{"--port", port, "--bind", "127.0.0.1", "--dir", dir}, Arguments...)
 	s := &Server{addr: net.JoinHostPort("127.0.0.1", port), done: make(chan error, 1)}
-	if cert != "" {
-		if port, err = freePort(); err != nil {
-			return nil, err
-		}
-		s.secure = net.JoinHostPort("127.0.0.1", port)
-		args = append(args, "--tls-port", port, "--tls-cert-file", cert, "--tls-key-file", key, "--tls-auth-clients", "no")
-	}
 	s.cmd = exec.Command(program, args...)
 	if err := s.cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", program, err)
@@ -139,9 +125,6 @@ func (s *Server) ping(ctx context.Context) error {
 
 // Addr returns host:port.
 func (s *Server) Addr() string { return s.addr }
-
-// SecureAddr returns host:port of the port with TLS; "" = there is none.
-func (s *Server) SecureAddr() string { return s.secure }
 
 // PID returns the number of the process.
 func (s *Server) PID() int { return s.cmd.Process.Pid }

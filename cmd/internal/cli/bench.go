@@ -31,7 +31,7 @@ func benchCommand(s Streams) *cobra.Command {
 		b.define(f)
 		return func(ctx context.Context, _ []string) error { return b.run(ctx, s) }
 	})
-	c.AddCommand(compareCommand(s), peerCommand(s, "echo", "serve fixed responses over the native framing, as a baseline", bench.ServeEcho),
+	c.AddCommand(peerCommand(s, "echo", "serve fixed responses over the native framing, as a baseline", bench.ServeEcho),
 		peerCommand(s, "null-http", "serve fixed responses over HTTP, as a baseline", bench.ServeNullHTTP))
 	return c
 }

@@ -115,7 +115,7 @@ func TestManPagesShowFlagsWithOneDash(t *testing.T) {
 	for file, want := range map[string][]string{
 		"kamaitachi.1":                       {"kamaitachi-export"},
 		"kamaitachi-query-snapshot.1":        {`\fB-known-at\fP`, "kamaitachi query snapshot -topic us_listed"},
-		"kamaitachi-bench-compare.1":         {`\fB-rounds\fP`},
+		"kamaitachi-bench.1":                 {`\fB-rounds\fP`},
 		"kamaitachi-member-forget-cluster.1": {`\fB-force\fP`},
 		"kamaitachi-completion-fish.1":       {"fish"},
 	} {

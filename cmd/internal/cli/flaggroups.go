@@ -53,13 +53,6 @@ const (
 		load: conns pipeline rate requests duration rounds repeat seed
 		overload: overload targets
 		output: json quiet`
-
-	compareGroups = `
-		benchmarks: only quick floors large-rows full
-		data: subjects scale prices dir
-		peers: redis valkey tarantool python
-		output: o json html merge quiet
-		deprecated: large passing restart-values values`
 )
 
 var catalogSetGroups = `

@@ -22,7 +22,7 @@ func run(t *testing.T, env []string, args ...string) (status int, out, err strin
 
 // nested are the commands within commands.
 var nested = []string{
-	"member list", "member remove", "member forget-cluster", "subject rename", "catalog set", "catalog list", "bench compare", "bench echo", "bench null-http",
+	"member list", "member remove", "member forget-cluster", "subject rename", "catalog set", "catalog list", "bench echo", "bench null-http",
 	"cluster up", "cluster down", "cluster status", "cluster restart", "cluster nats", "user add", "user password", "user list", "user remove",
 	"feed status", "feed verify", "feed resume", "feed drop", "feed unhide", "catalog dump", "catalog apply", "catalog library",
 }

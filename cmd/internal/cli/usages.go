@@ -50,19 +50,6 @@ var benchText = command.Text{
   kamaitachi bench -overload                                  # goodput, rejections and recovery beyond capacity
 `}
 
-var compareText = command.Text{
-	Name: "compare", Args: "[flags]", Short: "benchmark this build against Redis, SQLite and other peers",
-	Long: "Measures this build and each peer in alternation, in one run on one machine, and prints the ratios. Exits with status 1 if " +
-		"a\nratio misses its floor by more than 10 %, or if a peer's results differ from ours. The column MISS marks every ratio that\n" +
-		"misses its floor or its aim by any amount.",
-	FlagGroups: compareGroups,
-	Examples: `
-  kamaitachi bench compare
-  kamaitachi bench compare -o report.md -json report.json
-  kamaitachi bench compare -only ranking,period -merge report.json
-  kamaitachi bench compare -floors -against ./kamaitachi-old
-`}
-
 // peerText returns the text for a peer.
 func peerText(name, short string) command.Text {
 	return command.Text{Name: name, Args: "[flags]", Short: short, Examples: "\n  kamaitachi bench " + shellword.Quote(name) +

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/bench/compare"
+	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/internal/test/need"
 )
 
@@ -23,8 +24,8 @@ func compareTiny(t *testing.T, args ...string) (*compare.Report, string) {
 		t.Fatal(err)
 	}
 	path := filepath.Join(dir, "report.json")
-	status, out, errs := run(t, append([]string{"bench", "compare", "-rounds", "1", "-time", "10ms", "-subjects", "100", "-scale", "0.01",
-		"-quiet", "-json", path, "-dir", dir}, args...)...)
+	status, out, errs := runProgram(t, clustertest.CompareProgram(t), append([]string{"-program", kamaitachi(t), "-rounds", "1",
+		"-time", "10ms", "-subjects", "100", "-scale", "0.01", "-quiet", "-json", path, "-dir", dir}, args...)...)
 	f, err := os.Open(path)
 	if err != nil {
 		t.Fatalf("%v\n%s%s", err, out, errs)
@@ -102,7 +103,7 @@ func TestBenchCompareRunsEveryBenchmark(t *testing.T) {
 	requireAllSides(t, compare.IDs())
 }
 
-func TestBenchCompareNamesMissingPeersAndOldCodes(t *testing.T) {
+func TestBenchCompareNamesMissingPeersAndBothBuilds(t *testing.T) {
 	t.Parallel()
 	none := filepath.Join(t.TempDir(), "none")
 	release := filepath.Join(t.TempDir(), "release") // this build, with the version that the floor is against
@@ -110,16 +111,16 @@ func TestBenchCompareNamesMissingPeersAndOldCodes(t *testing.T) {
 	if err := os.WriteFile(release, []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	r, said := compareTiny(t, "-only", "P6", "-redis", none, "-valkey", none, "-against", release)
+	r, _ := compareTiny(t, "-only", "recent", "-redis", none, "-valkey", none, "-against", release)
 	lines := r.Contests[0].Lines
 	if l := lines[0]; l.ID != "recent/get" || l.Verdict != compare.NotMeasured || !strings.Contains(l.Why, "Redis is not installed") {
 		t.Errorf("the ratio against missing peers is %+v", l)
 	}
-	if l := lines[len(lines)-1]; l.ID != "recent/against" || l.Must != 1.1 || l.Verdict == compare.Shown || r.Against == "" {
+	if l := lines[len(lines)-1]; l.ID != "recent/against" || l.Must != 1.1 || l.Verdict == compare.Shown {
 		t.Errorf("the ratio against the build %q is %+v", r.Against, l)
 	}
-	if !strings.Contains(said, "P6 was removed without a successor; the nearest benchmark is recent") {
-		t.Errorf("the output does not explain the old code:\n%s", said)
+	if want := must(t, "version"); "kamaitachi "+r.Version+"\n" != want || r.Against != "kamaitachi 0.2.0" {
+		t.Errorf("the report names the builds %q and %q, want %q and release 0.2.0", r.Version, r.Against, want)
 	}
 }
 

@@ -24,8 +24,14 @@ func kamaitachi(t *testing.T) string {
 // run runs a command to its end and returns its exit status and what it printed.
 func run(t *testing.T, args ...string) (status int, stdout, stderr string) {
 	t.Helper()
+	return runProgram(t, kamaitachi(t), args...)
+}
+
+// runProgram is run for any program.
+func runProgram(t *testing.T, program string, args ...string) (status int, stdout, stderr string) {
+	t.Helper()
 	var out, errs bytes.Buffer
-	c := exec.Command(kamaitachi(t), args...)
+	c := exec.Command(program, args...)
 	c.Stdout, c.Stderr = &out, &errs
 	if err := c.Run(); err != nil {
 		exit, ok := err.(*exec.ExitError)

@@ -10,12 +10,12 @@ import (
 // quotedElsewhere are the values in printed commands that need no call of shellword there, each
 // with its file.
 var quotedElsewhere = []Exception{
+	{"bench/cmd/compare/flags.go: compare.DefaultQuick", "a duration"},
 	{"bench/compare/merge.go: r.Scale", "a number"},
 	{"cmd/internal/cli/cluster.go: c.Wait", "a duration"},
 	{"cmd/internal/cli/clusterinit/steps.go: c.path(host)", "path quotes it"},
 	{`cmd/internal/cli/clusterinit/steps.go: c.path(host, "feeds.ini")`, "path quotes it"},
 	{`cmd/internal/cli/clusterinit/steps.go: c.path(host, "node.ini")`, "path quotes it"},
-	{"cmd/internal/cli/compare.go: compare.DefaultQuick", "a duration"},
 	{"cmd/internal/cli/feedconfirm.go: hex.EncodeToString(sum[:16])", "hexadecimal digits"},
 	{"cmd/internal/cli/redate/redate.go: o.Zone", "it repeats an argument"},
 	{"cmd/internal/cli/restore.go: r.cluster", "it repeats an argument"},

@@ -82,6 +82,7 @@ type guard struct {
 var guards = []guard{
 	{Module + "/cmd/...", nil, false, "libraries do not import programs"},
 	{Module + "/cmd/internal/cli", []string{"cmd/kamaitachi/...", "cmd/internal/querytest"}, false, "it links every command"},
+	{Module + "/bench/compare", []string{"bench/cmd/compare", "docs/pictures"}, true, "no released program installs or runs peers"},
 	{Module + "/server/engine/internal/screen", []string{"server/engine"}, false, "writes and derived views do not depend on screens"},
 	{Module + "/ingest/feeder/source/memory", nil, true, "test support is not linked into programs"},
 	{Module + "/internal/test/...", nil, true, "test support is not linked into programs"},

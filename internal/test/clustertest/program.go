@@ -20,7 +20,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 )
 
-// builds are the programs that were built, by tag.
+// builds are the programs that were built, by the names of their files.
 var builds = struct {
 	sync.Mutex
 	programs map[string]func() (string, error)
@@ -58,11 +58,24 @@ func Tagged(t testing.TB, tag string) string {
 	if program := os.Getenv(EnvProgram); program != "" {
 		return program
 	}
+	return built(t, "cmd/kamaitachi", tag)
+}
+
+// CompareProgram is Program for the program that compares kamaitachi with its peers.
+func CompareProgram(t testing.TB) string {
+	t.Helper()
+	return built(t, "bench/cmd/compare", "")
+}
+
+// built builds a main package of the module once for each tag, and returns the program's path.
+func built(t testing.TB, pkg, tag string) string {
+	t.Helper()
+	name := strings.TrimSuffix(filepath.Base(pkg)+"-"+tag, "-")
 	builds.Lock()
-	once := builds.programs[tag]
+	once := builds.programs[name]
 	if once == nil {
-		once = sync.OnceValues(func() (string, error) { return build(tag) })
-		builds.programs[tag] = once
+		once = sync.OnceValues(func() (string, error) { return build(name, pkg, tag) })
+		builds.programs[name] = once
 	}
 	builds.Unlock()
 	program, err := once()
@@ -74,7 +87,7 @@ func Tagged(t testing.TB, tag string) string {
 
 // build builds the program and returns its path. The go command links it only when it is out of
 // date.
-func build(tag string) (string, error) {
+func build(name, pkg, tag string) (string, error) {
 	mod, err := exec.Command("go", "env", "GOMOD").Output()
 	if err != nil {
 		return "", fmt.Errorf("find the module: %w", err)
@@ -91,8 +104,8 @@ func build(tag string) (string, error) {
 		return "", err
 	}
 	defer unlock()
-	program := filepath.Join(dir, strings.TrimSuffix("kamaitachi-"+tag, "-"))
-	cmd := raceflag.Build("-trimpath", "-tags", tag, "-o", program, "github.com/kamaitachi/kamaitachi/cmd/kamaitachi")
+	program := filepath.Join(dir, name)
+	cmd := raceflag.Build("-trimpath", "-tags", tag, "-o", program, "github.com/kamaitachi/kamaitachi/"+pkg)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%w: %s", err, out)
 	}
