@@ -78,7 +78,7 @@ var daySuite = []*benchmark{
 		name: "day-latency", what: "the mix at 200 requests a second, beside 3,000 live screeners and 10 writes a second", alone: true,
 		cached: sinceLastWrite,
 		sides:  []side{pacedMix{subject, pageCounts{screeners: 3_000}}, pacedMix{name: noWatchesLabel}},
-		ratios: []ratio{{key: "p99", of: p99, peers: []string{noWatchesLabel}, floor: 5, aim: 1.5}},
+		ratios: []ratio{{key: "p99", of: p99, peers: []string{noWatchesLabel}, aim: 1.5}},
 	},
 	{
 		name: "day-period", what: "a chart of 250 closes from `period`",

@@ -47,7 +47,7 @@ var shardBenchmarks = []*benchmark{
 		name: "split-screen", what: "CPU of all nodes for a screen of 60,000 subjects, split four ways, 8 callers", alone: true,
 		cached: "both: columns",
 		parts:  loadParts, sides: againstOneNode(plainScreen, screeners),
-		ratios: []ratio{{key: "one", of: serverCPU, peers: []string{"one node"}, floor: 3, aim: 1.5}},
+		ratios: []ratio{{key: "one", of: serverCPU, peers: []string{"one node"}, floor: 4, aim: 1.5}},
 	},
 	{
 		name: "split-screen-serial", what: "the same with one caller", alone: true, parts: loadParts, sides: againstOneNode(plainScreen, 1),

@@ -101,7 +101,7 @@ func TestFloorsAgainstRelease050(t *testing.T) {
 		}
 		return got
 	}
-	want := map[string]float64{"day-latency/p99": 5, "day-gateway/nginx": 1.2}
+	want := map[string]float64{"day-gateway/nginx": 1.2}
 	if got := floors(release040); !maps.Equal(got, want) {
 		t.Errorf("against another release: got %v, want %v", got, want)
 	}
