@@ -12,9 +12,8 @@
 // those with one value per row are held in memory. An invalid row yields a *RowError, after which
 // reading continues; any other error is final.
 //
-// Below this package, importer writes a Source to a node, generator produces sample data, files
-// opens every supported format (xlsx, parquetfile, jsonrows, sqlitedb), detect infers mappings,
-// colkind says what a column is, cells parses values, and bundled embeds the data of the demo.
+// Package cells parses values. ingest/DESIGN.md maps the packages that read other formats, propose
+// mappings and write a Source to a node.
 //
 // # Canonical CSV
 //
