@@ -79,6 +79,7 @@ func (p *pipeline) AppendEntries(r *raft.AppendEntriesRequest, answer *raft.Appe
 	defer p.sending.Unlock()
 	f, err := p.AppendPipeline.AppendEntries(r, answer)
 	p.sent = after(r)
+	p.rounds.Add(1)
 	return f, err
 }
 

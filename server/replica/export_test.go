@@ -38,6 +38,14 @@ func (r *Raft) SetVoter(node, address string) error {
 	return r.setVoter(raft.ServerID(node), raft.ServerAddress(address))
 }
 
+// TransferTo calls transferTo.
+func (r *Raft) TransferTo(node, address string) error {
+	return r.transferTo(raft.Server{ID: raft.ServerID(node), Address: raft.ServerAddress(address)})
+}
+
+// ErrHeirNotReady is errHeirNotReady.
+var ErrHeirNotReady = errHeirNotReady
+
 // LogFormat is the newest format of the directory.
 const LogFormat = logFormat
 

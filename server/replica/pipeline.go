@@ -24,6 +24,7 @@ type pipeline struct {
 	answers chan raft.AppendFuture
 	closed  chan struct{}
 	once    sync.Once
+	rounds  atomic.Uint64 // counts the requests of the library, for handover.go
 
 	disk      *disk.Disk
 	commits   *commits

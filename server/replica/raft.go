@@ -89,6 +89,7 @@ type Raft struct {
 	verify    sharing[uint64]
 	ahead     sharing[uint64] // on a slave: the index that the master names
 	peers     peers
+	handovers handovers
 	book      addressBook
 	acks      acks
 	stall     stall

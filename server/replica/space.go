@@ -203,7 +203,7 @@ func (r *Raft) relieve(servers raft.Configuration) bool {
 	}
 	r.o.Logger.Warn("transferring leadership to a node with a better disk", "why", why, "node", to.ID, "free", own.Free,
 		"reserve", own.Reserve, "sync", own.Sync)
-	if err := r.lib().LeadershipTransferToServer(to.ID, to.Address).Error(); err != nil {
+	if err := r.transferTo(*to); err != nil {
 		r.disks.relief.Store(false)
 		r.o.Logger.Warn("cannot transfer leadership", "node", to.ID, "error", err)
 	}
@@ -217,7 +217,7 @@ func (r *Raft) reliever(servers raft.Configuration, own disk.State) (best *raft.
 	for _, s := range servers.Servers {
 		p, ok := r.peers.get(string(s.ID))
 		if s.Suffrage != raft.Voter || string(s.ID) == r.node.String() || !ok || !p.fresh() || p.close.IsZero() || p.report.low ||
-			p.report.repairing {
+			p.report.repairing || !r.mayTransferTo(s.ID) {
 			continue
 		}
 		switch {
