@@ -15,7 +15,8 @@ import (
 // request.
 func TestBacktestsPassDateByDate(t *testing.T) {
 	n := realNode(t)
-	straight, err := client.Connect(t.Context(), client.Options{Addresses: []string{n.Addr().String()}, Pool: client.Pool{Conns: 1}})
+	straight, err := client.Connect(t.Context(), client.Options{Addresses: []string{n.Addr().String()}, Pool: client.Pool{Conns: 1},
+		Timeouts: client.Timeouts{Request: requestTimeout}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +61,7 @@ func TestBacktestsPassDateByDate(t *testing.T) {
 // Large and small responses take different ways to a connection, which must not reorder dates.
 func TestBacktestDatesOfMixedSizesArriveInOrder(t *testing.T) {
 	n := realNode(t)
-	straight, err := client.Connect(t.Context(), client.Options{Addresses: []string{n.Addr().String()}})
+	straight, err := client.Connect(t.Context(), client.Options{Addresses: []string{n.Addr().String()}, Timeouts: client.Timeouts{Request: requestTimeout}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,11 +14,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
-	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
 )
+
+// requestTimeout replaces the default in tests that are not about deadlines. Long queries run at a
+// low priority, so on a busy machine the default would make them tests of speed.
+const requestTimeout = 2 * time.Minute
 
 // realNode starts a node in memory, with one subject, until the test ends.
 func realNode(t testing.TB) *server.Node {
@@ -41,8 +44,7 @@ func realNode(t testing.TB) *server.Node {
 // before opens a gateway with a native front before nodes until the test ends.
 func before(t testing.TB, limits wire.Limits, nodes ...string) *Gateway {
 	t.Helper()
-	// The longest requests exceed the default timeout under the race detector on a busy machine.
-	return ready(t, Options{Limits: limits, Client: transport.Options{Addresses: nodes, Timeouts: transport.Timeouts{Request: raceflag.Stretch(10 * time.Second)}}})
+	return ready(t, Options{Limits: limits, Client: transport.Options{Addresses: nodes, Timeouts: transport.Timeouts{Request: requestTimeout}}})
 }
 
 // ready is before with any options.
@@ -66,7 +68,7 @@ func sdkOf(t testing.TB, g *Gateway) *client.Client {
 	t.Helper()
 	// A test may have left thousands of connections in the accept queue ahead of this one.
 	c, err := client.Connect(t.Context(), client.Options{Addresses: []string{g.Addr().String()}, Pool: client.Pool{Conns: 1},
-		Timeouts: client.Timeouts{Dial: time.Minute, Request: raceflag.Stretch(10 * time.Second)}})
+		Timeouts: client.Timeouts{Dial: time.Minute, Request: requestTimeout}})
 	if err != nil {
 		t.Fatal(err)
 	}

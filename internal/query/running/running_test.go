@@ -98,6 +98,30 @@ func TestAFullQueueRejectsOnlyLongQueries(t *testing.T) {
 	})
 }
 
+// A query that checks often must make progress although each yield takes longer than yieldEvery.
+func TestSlowYieldsDoNotStarveALongQuery(t *testing.T) {
+	const checks, workPerCheck = 10_000, 10 * time.Microsecond
+	original, yields := yieldProcessor, 0
+	defer func() { yieldProcessor = original }()
+	yieldProcessor = func() {
+		yields++
+		time.Sleep(2 * yieldEvery)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		q := start(t, NewScheduler(Options{Processors: 1, MaxLong: 1}), Origin{})
+		defer q.End()
+		for range checks {
+			if err := q.Check(); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(workPerCheck)
+		}
+	})
+	if most := int(checks * workPerCheck / yieldEvery); yields == 0 || yields > most {
+		t.Errorf("the query has yielded %d times, want 1 to %d", yields, most)
+	}
+}
+
 // Two nodes with one turn each must not wait for each other.
 func TestAWaitingQueryHasNoTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -32,6 +32,9 @@ const (
 	spareFor = time.Second
 )
 
+// yieldProcessor lets other goroutines run. Tests replace it.
+var yieldProcessor = runtime.Gosched
+
 // longQuery is the state of a query that takes turns.
 type longQuery struct {
 	shown          protocol.LongQuery
@@ -75,8 +78,10 @@ func (q *Query) check() error {
 	case l == nil && ran >= shareAfter && q.awaitShare() != nil:
 	case l != nil && ran < l.until && q.tryShare():
 		if ran-l.yielded >= yieldEvery && !maxprocs.Raised() {
-			l.yielded = ran
-			runtime.Gosched()
+			yieldProcessor()
+			// The interval begins after the yield. On a busy machine a yield takes longer than the
+			// interval, and the query would otherwise yield at every check.
+			l.yielded = q.ran()
 		}
 	case l == nil && ran < longAfter && (!q.costly || ran < costlyAfter):
 	case l != nil || s.admit(q):
@@ -106,7 +111,8 @@ func (q *Query) awaitTurn() error {
 	s.mu.Unlock()
 	select {
 	case <-l.turn:
-		l.until = q.ran() + turnTime
+		l.yielded = q.ran()
+		l.until = l.yielded + turnTime
 	case <-q.Done():
 	}
 	return q.Err()
