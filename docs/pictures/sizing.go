@@ -24,5 +24,5 @@ func screenerTable(run *compare.Report) (string, error) {
 	for _, s := range sides {
 		t.Row(fmt.Sprint(median(s, rate)), benchfmt.Rounded(median(s, "events_per_page_and_second")), benchfmt.Rounded(median(s, "pages_per_core")))
 	}
-	return t.Markdown() + fmt.Sprintf("\nMeasured by `make bench-day ONLY=%s` with version %s on %s.\n", name, run.Version, describeMachine(&run.Machine)), nil
+	return t.Markdown() + fmt.Sprintf("\nMeasured by `make bench-day ONLY=%s` on %s.\n", name, describeMachine(&run.Machine)), nil
 }

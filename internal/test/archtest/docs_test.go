@@ -63,11 +63,11 @@ func TestCheckTextsFindsMissingFilesAndRules(t *testing.T) {
 	}
 }
 
-// glossaryName finds the identifiers in the last column of a row of the glossary.
+// glossaryName finds the identifiers in the design page's table of terms.
 var glossaryName = regexp.MustCompile("(?m)^\\|.*\\| `([A-Za-z]+)` \\|$")
 
 func TestGlossaryNamesExistInTheCode(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/internals/spec/glossary.md")
+	page, err := os.ReadFile("../../../docs/internals/design.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestGlossaryNamesExistInTheCode(t *testing.T) {
 		})
 	}
 	names := glossaryName.FindAllSubmatch(page, -1)
-	if len(names) < 15 {
+	if len(names) < 8 {
 		t.Fatalf("%d names found", len(names))
 	}
 	for _, name := range names {

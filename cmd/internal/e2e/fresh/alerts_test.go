@@ -29,7 +29,9 @@ const (
 var machineWarnings = []string{"KamaitachiDiskSlow", "KamaitachiDiskFillsUp", "KamaitachiRequestsSlow"}
 
 // TestOneAlertForEachFault has one Prometheus scrape two clusters, whose faults overlap. The first
-// cluster runs the shipped program, and its targets have no label cluster.
+// cluster runs the shipped program, and its targets have no label cluster. The second runs a build
+// whose wall clock can be shifted, which needs amd64. Prometheus loads the shipped rules with all
+// waits divided by three. Each query of the dashboard must return data.
 func TestOneAlertForEachFault(t *testing.T) {
 	if !*alertsFlag {
 		t.Skip("make alerts runs it")

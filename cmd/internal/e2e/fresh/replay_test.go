@@ -23,6 +23,14 @@ const (
 	filingPages = "stock statements screener watchlist peers"
 )
 
+// TestTwoWeeksOfTheExample follows the production guide with the example's own files, and adds only
+// a calendar for each exchange. Customers with end users' tokens request each page every second, or
+// watch it. Every response must equal what testdata/pages.sql computes after some transaction. That
+// state is at most 30 s old, or the page reports a delay. No request may fail.
+//
+// The processes use the real clock, so the test covers neither a calendar's due nor midnight. It
+// needs PostgreSQL with psql, and nginx. If a request or a column of the example changes, change
+// pages_test.go too.
 func TestTwoWeeksOfTheExample(t *testing.T) {
 	if !*replayFlag {
 		t.Skip("make replay runs it")
