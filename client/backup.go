@@ -31,8 +31,7 @@ func (c *Client) BackupShare(ctx context.Context, index uint64, w io.Writer, pro
 }
 
 // ConfirmBackup tells one node that a backup of the cluster with this id has been stored and
-// verified. The node keeps the time, as the statistic backup_time; Via names it. For a node before
-// 0.3.0 the error wraps protocol.ErrUnsupported.
+// verified. The node keeps the time, as the statistic backup_time; Via names it.
 func (c *Client) ConfirmBackup(ctx context.Context, cluster string, opts ...CallOption) error {
 	if cluster == "" {
 		return protocol.Errorf(protocol.CodeBadRequest, "the cluster id of the backup is empty")

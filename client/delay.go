@@ -13,8 +13,7 @@ import (
 // zero value means that the table is current. table is a name or a number; "" = table 1.
 //
 // One call costs one request, so an application can poll it and send its queries without notices.
-// Feeds has the verdicts on all tables. A node or gateway before release 0.5.0 gives
-// protocol.ErrUnsupported.
+// Feeds has the verdicts on all tables.
 func (c *Client) Delay(ctx context.Context, table string, opts ...CallOption) (protocol.Staleness, error) {
 	var list protocol.FeedList
 	if err := c.Feeds(ctx, &list, opts...); err != nil {
@@ -25,9 +24,6 @@ func (c *Client) Delay(ctx context.Context, table string, opts ...CallOption) (p
 		if d.Table == table || strconv.FormatUint(uint64(d.Number), 10) == table {
 			return d.Stale, nil
 		}
-	}
-	if len(list.Delays) == 0 {
-		return protocol.Staleness{}, protocol.Errorf(protocol.CodeUnsupported, "the server has no verdict on table %.80q: it is older than 0.5.0, or has no tables", table)
 	}
 	return protocol.Staleness{}, protocol.Errorf(protocol.CodeNotFound, "table %.80q does not exist", table)
 }

@@ -47,10 +47,9 @@ func (c *Client) ScreenPages(ctx context.Context, q *protocol.Screen, opts ...Ca
 // A query of another kind has one page. The result is used again for the next page. An error ends
 // the pages.
 //
-// The pages of a ranking come from a cursor, and have one Applied. If the nodes are too old for
-// that, the result is too large or the cursor expires, they continue by offset, as those of a
-// search do: writes may then move rows between pages whose Applied differs. Page reports an error
-// instead.
+// The pages of a ranking come from a cursor, and have one Applied. If the result is too large or
+// the cursor expires, they continue by offset, as those of a search do: writes may then move rows
+// between pages whose Applied differs. Page reports an error instead.
 func (c *Client) Pages(ctx context.Context, q protocol.Query, opts ...CallOption) iter.Seq2[*protocol.Result, error] {
 	return func(yield func(*protocol.Result, error) bool) {
 		byOffset, advance := paged(q)

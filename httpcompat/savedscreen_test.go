@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -23,6 +24,20 @@ func (w withSavedScreen) Catalog(ctx context.Context, c *protocol.Catalog) error
 	table.Screens = []protocol.SavedScreen{{Name: "all"}}
 	c.Tables = []*protocol.Table{&table}
 	return nil
+}
+
+// Call resolves saved screens as a node does.
+func (w withSavedScreen) Call(ctx context.Context, c operation.Call) (applied uint64, err error) {
+	if c.Op != protocol.OpResolve {
+		return 0, operation.Unsupported(c.Op)
+	}
+	var catalog protocol.Catalog
+	if err := w.Catalog(ctx, &catalog); err != nil {
+		return 0, err
+	}
+	r := c.Response.(*protocol.Resolution)
+	*r = protocol.Resolution{Applied: catalog.Applied, Request: c.Request.(*protocol.Resolve).Request}
+	return r.Applied, r.Request.ResolveSaved(catalog.Tables)
 }
 
 func TestNotModifiedHasTheHeadersOfTheFullResponseAndNoBody(t *testing.T) {

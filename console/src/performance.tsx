@@ -37,7 +37,7 @@ interface Day {
 export interface Returns {
   summary: Summary[]
   data: Period[]
-  days?: Day[] // absent if an older node answered
+  days: Day[]
   holdings: { from: string; subject: string; name: string; note: string }[] // those that lacked a price
   notices?: Notice[]
 }
@@ -76,19 +76,12 @@ function Quantiles({ buckets }: { buckets: Summary[] }) {
   </figure>
 }
 
-// periodEnds returns the equity before the first period and after each. The benchmark's is unknown after a period without a return.
-function periodEnds(periods: Period[]): Day[] {
-  let value: number | null = 1
-  const compound = (r: Period["benchmark"]) => value = value === null || typeof r !== "number" ? null : value * (1 + r)
-  return [{ day: periods[0].from, equity: 1, drawdown: 0, benchmark_equity: 1 }, ...periods.map(p => ({ ...p, day: p.to, benchmark_equity: compound(p.benchmark) }))]
-}
-
 export function Performance({ returns: { summary, data, days, holdings }, theme }: { returns: Returns; theme: string }) {
   const series = (name: string) => summary.find(s => s.series === name), portfolio = series("portfolio")!, benchmark = series("benchmark")
-  const points = days?.length ? days : periodEnds(data), times = points.map(p => timeOf(p.day))
+  const times = days.map(p => timeOf(p.day))
   const growth = (v: number) => display(v, ratio), share = (v?: number | null) => display(v, percent)
-  const curves: Line[] = [{ name: t("Portfolio"), figure: "equity", values: points.map(p => p.equity), show: growth }]
-  if (benchmark) curves.push({ name: t("Benchmark"), figure: "benchmark", values: points.map(p => p.benchmark_equity ?? null), show: growth, tone: 6 })
+  const curves: Line[] = [{ name: t("Portfolio"), figure: "equity", values: days.map(p => p.equity), show: growth }]
+  if (benchmark) curves.push({ name: t("Benchmark"), figure: "benchmark", values: days.map(p => p.benchmark_equity ?? null), show: growth, tone: 6 })
   const unbought = data.filter(p => p.matches > 0 && p.held === 0)
   const gap = benchmark && data.find(p => typeof p.benchmark !== "number")
   const notes = new Map([["not_bought", t("not bought")], ["sold_late", t("sold late")], ["sold_last", t("sold at its last price")]])
@@ -101,7 +94,7 @@ export function Performance({ returns: { summary, data, days, holdings }, theme 
       <div class="card">
         <Chart title={t("Equity: the value of 1")} times={times} lines={curves} days theme={theme} height={250} fitted axis={(v: number) => brief(v)} />
         <Chart title={t("Drawdown")} times={times} days theme={theme} height={110} axis={(v: number) => brief(v, percent)}
-          lines={[{ name: t("Portfolio"), figure: "drawdown", values: points.map(p => -Math.abs(p.drawdown)), show: share, area: true, tone: "fall" }]} />
+          lines={[{ name: t("Portfolio"), figure: "drawdown", values: days.map(p => -Math.abs(p.drawdown)), show: share, area: true, tone: "fall" }]} />
       </div>
       <Statistics kind="card statistics" list={[...benchmark ? relative() : [], ...further()]} of={portfolio} />
       <Quantiles buckets={summary.filter(s => /^q\d+$/.test(s.series))} />

@@ -2,7 +2,6 @@ package destination
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/client"
@@ -51,9 +50,6 @@ func (r remoteSource) Screen(ctx context.Context, q *protocol.Screen, result *pr
 func (r remoteSource) Feeding(ctx context.Context, table string) (fed, undated bool, err error) {
 	var list protocol.FeedList
 	err = Patiently(ctx, func() error { return r.client.Feeds(ctx, &list, r.opts...) })
-	if errors.Is(err, protocol.ErrUnsupported) { // such a node has no feeds
-		return false, false, nil
-	}
 	fed, undated = feeding(&list, table)
 	return fed, undated, err
 }

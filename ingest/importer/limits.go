@@ -203,9 +203,6 @@ func (l *Limits) longSubjects(ctx context.Context, table *protocol.Table) (keys 
 	q := protocol.ListSubjects{Table: table.Name, MinReports: max(1, protocol.MaxSubjectRows-longest+1), Limit: subjectsPage}
 	for {
 		page, err := Lister(l.Subjects).page(ctx, &q)
-		if errors.Is(err, protocol.ErrUnsupported) { // a node of release 0.1.0 cannot narrow them down
-			return l.keys(func(s *load) bool { return s.rows > 0 }), nil
-		}
 		if err != nil {
 			return nil, err
 		}

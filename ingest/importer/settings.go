@@ -69,13 +69,13 @@ func (i *importer) configure() error {
 }
 
 // trySetting writes the setting with a key. The rows are worth importing without it, so a cluster
-// that is too old for it, or lacks what it refers to, is only noted.
+// that lacks what it refers to is only noted.
 func (i *importer) trySetting(key string, t protocol.Table) (set bool, err error) {
 	if i.o.DryRun {
 		return true, nil
 	}
 	err = i.putTable(t)
-	if errors.Is(err, protocol.ErrUnsupported) || errors.Is(err, protocol.ErrNotFound) || errors.Is(err, protocol.ErrUnknownIndicator) {
+	if errors.Is(err, protocol.ErrNotFound) || errors.Is(err, protocol.ErrUnknownIndicator) {
 		i.sum.Unset = append(i.sum.Unset, fmt.Sprintf("%s: %v", key, err))
 		return false, nil
 	}

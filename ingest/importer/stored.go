@@ -37,17 +37,9 @@ func EachStored(ctx context.Context, stored func(context.Context, *protocol.Peri
 
 // eachDeclared is EachStored for a comparison with a source. An inherited value that follows splits
 // differs from an equal one that is filed again, so the query omits such values. omitted is false
-// if the table can have none, or if the node is of a release that treats both alike.
+// if the table can have none.
 func eachDeclared(ctx context.Context, stored func(context.Context, *protocol.Period, *protocol.Result) error, t *protocol.Table,
 	q protocol.Period, fn func(r *protocol.Result, omitted bool)) error {
-	omit := t.Amendments == protocol.AmendmentsMerge && dataset.HasFlags(t)
-	ask := func(ctx context.Context, q *protocol.Period, r *protocol.Result) error {
-		q.OmitInherited = omit
-		if err := stored(ctx, q, r); !omit || !errors.Is(err, protocol.ErrUnsupported) {
-			return err
-		}
-		omit, q.OmitInherited = false, false
-		return stored(ctx, q, r)
-	}
-	return EachStored(ctx, ask, q, func(r *protocol.Result) { fn(r, omit) })
+	q.OmitInherited = t.Amendments == protocol.AmendmentsMerge && dataset.HasFlags(t)
+	return EachStored(ctx, stored, q, func(r *protocol.Result) { fn(r, q.OmitInherited) })
 }

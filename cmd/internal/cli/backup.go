@@ -76,7 +76,7 @@ func backupTo(ctx context.Context, from *backupOrigin, location string, s Stream
 // askNode adds the probable reason to the error of an address that does not support backups.
 func askNode(addr string, err error) error {
 	if errors.Is(err, protocol.ErrUnsupported) {
-		return fmt.Errorf("%s is a gateway or runs an older version; use the address of a node (kamaitachi status lists them): %w", shownAddress(addr), err)
+		return fmt.Errorf("%s is a gateway; use the address of a node (kamaitachi status lists them): %w", shownAddress(addr), err)
 	}
 	return err
 }

@@ -43,7 +43,7 @@ func applyLibrary(ctx context.Context, l *link, r *destination.Remote, p *librar
 	}
 	var before, after []*protocol.Table
 	err = file.Apply(ctx, r, catalogfile.Options{OnApplied: func(b, a []*protocol.Table) { before, after = b, a }}, io.Discard)
-	if p.HasSettings() && (errors.Is(err, protocol.ErrForbidden) || errors.Is(err, protocol.ErrUnsupported)) {
+	if p.HasSettings() && errors.Is(err, protocol.ErrForbidden) {
 		return nil, fmt.Errorf("%w; nothing was changed. -settings prints the file, and without either flag it has only formulas and screens", err)
 	} else if err != nil {
 		return nil, err

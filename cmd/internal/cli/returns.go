@@ -156,8 +156,6 @@ func runReturns(ctx context.Context, l *link, q *protocol.Returns, out returnsOu
 		return err
 	}
 	switch {
-	case out.show == showDays && len(p.Days) == 0:
-		return protocol.Errorf(protocol.CodeUnsupported, "-show days: the node or gateway runs a version without daily equity; upgrade it")
 	case out.format == formatHTML:
 		err = backtestpage.Write(termtext.Data(l.Out), q, &p)
 	case out.format == "table" && out.show == "":
@@ -211,9 +209,6 @@ func printPerformanceJSON(w io.Writer, p *protocol.Performance) error {
 	var b bytes.Buffer
 	names, separator := []string{showSummary, showPeriods, showUnpriced, showDays}, "{"
 	for i, f := range []protocol.Figures{p.Summary, p.Periods, p.Holdings, p.Days} {
-		if len(f) == 0 { // a node of release 0.2.0 has no days
-			continue
-		}
 		fmt.Fprintf(&b, "%s%q: ", separator, names[i])
 		if err := figuresGrid(f, false).printJSON(&b); err != nil {
 			return err

@@ -64,7 +64,7 @@ type Export struct {
 	// Applied is the applied index of the latest answer.
 	Applied uint64
 	// Notice warns that an import of the rows would not adjust all values as the table does. It is
-	// set by Open, or by Next if an older node has answered; nil = there is none.
+	// set by Open; nil = there is none.
 	Notice *protocol.Notice
 
 	reader  Reader
@@ -87,8 +87,7 @@ type Export struct {
 type answer struct {
 	task
 	protocol.Result
-	err    error
-	tooOld bool // the node could not omit inherited values
+	err error
 }
 
 // task is a part of an export that one query may answer.
@@ -190,9 +189,6 @@ func (e *Export) Next(ctx context.Context) (*dataframe.Frame, error) {
 	if a.err != nil {
 		return nil, a.err
 	}
-	if a.tooOld {
-		e.Notice = olderNodeNotice()
-	}
 	n, cells := len(a.subjects), len(a.Values)+len(a.Heads)*e.kinds
 	e.size = max(min(n*wantedValues/max(cells, 1), 4*n, listPage), 1)
 	if e.o.Ahead {
@@ -225,11 +221,6 @@ func (e *Export) ask(ctx context.Context) error {
 	e.ahead = answered
 	query := func() {
 		a.err = e.reader.Query(ctx, &q, &a.Result)
-		a.tooOld = q.OmitInherited && errors.Is(a.err, protocol.ErrUnsupported)
-		if a.tooOld {
-			q.OmitInherited = false
-			a.err = e.reader.Query(ctx, &q, &a.Result)
-		}
 		answered <- a
 	}
 	if e.o.Ahead {

@@ -163,26 +163,3 @@ func TestExportOfManyKindsOfTagsIsRefused(t *testing.T) {
 		t.Errorf("one subject: %v", err)
 	}
 }
-
-// older is a node without protocol.FeatureOmitInherited.
-type older struct{ export.Reader }
-
-func (o older) Query(ctx context.Context, q protocol.Query, r *protocol.Result) error {
-	if q.Op().RequestFeatures(q) != 0 {
-		return protocol.ErrUnsupported
-	}
-	return o.Reader.Query(ctx, q, r)
-}
-
-func TestAnOlderNodeExportsWithAWarning(t *testing.T) {
-	m, table := model(t)
-	table.Amendments, table.Splits, table.Indicators[0].PerShare = protocol.AmendmentsMerge, "finance.b", true
-	node := &limited{Model: m, most: 1 << 30}
-	for _, latest := range []bool{false, true} {
-		want, _, _ := all(t, node, export.Options{Table: table, Latest: latest})
-		got, _, x := all(t, older{node}, export.Options{Table: table, Latest: latest, OmitInherited: !latest, ForImport: true, Ahead: true})
-		if fmt.Sprint(got) != fmt.Sprint(want) || x.Notice == nil {
-			t.Errorf("latest %t: %d of %d lines, notice %v", latest, len(got), len(want), x.Notice)
-		}
-	}
-}

@@ -2,7 +2,6 @@ package export
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -16,15 +15,8 @@ import (
 // filed it. Other readers of an export expect whole rows, so the export omits such values only
 // with Options.OmitInherited, and otherwise warns.
 
-// NoticeInherited is the code of Export.Notice. Its count is that of the subjects, or 0 if unknown.
+// NoticeInherited is the code of Export.Notice. Its count is that of the subjects.
 const NoticeInherited = "inherited_values"
-
-const consequence = "an import takes them as filed on the declare date of their row, and does not adjust them for earlier splits"
-
-func olderNodeNotice() *protocol.Notice {
-	return &protocol.Notice{Code: NoticeInherited, Message: "rows may have inherited per-share values or share counts; " + consequence +
-		"; export with -omit-inherited once all nodes and gateways are upgraded"}
-}
 
 // planInherited decides whether the export omits inherited values or warns of them. o has the whole
 // table.
@@ -45,15 +37,15 @@ func (e *Export) planInherited(ctx context.Context, o Options) error {
 		e.omits = true
 		return nil
 	}
-	const remedy = "export all declarations with -omit-inherited"
-	switch n, err := countHeirs(ctx, e.reader, o); {
-	case errors.Is(err, protocol.ErrUnsupported):
-		e.Notice = olderNodeNotice()
-	case err != nil:
+	n, err := countHeirs(ctx, e.reader, o)
+	if err != nil {
 		return err
-	case n > 0:
+	}
+	if n > 0 {
 		e.Notice = &protocol.Notice{Code: NoticeInherited, Count: n, Message: fmt.Sprintf(
-			"rows of %d subjects have inherited per-share values or share counts; %s; for an exact copy, %s", n, consequence, remedy)}
+			"rows of %d subjects have inherited per-share values or share counts; an import takes them as filed on the "+
+				"declare date of their row, and does not adjust them for earlier splits; for an exact copy, "+
+				"export all declarations with -omit-inherited", n)}
 	}
 	return nil
 }

@@ -26,5 +26,5 @@ func (h Handler) ReadPage(ctx context.Context, op protocol.Op, request protocol.
 
 // LacksCursor reports whether an error of ReadPage may be avoided by paging without a cursor.
 func LacksCursor(err error) bool {
-	return errors.Is(err, protocol.ErrUnsupported) || errors.Is(err, protocol.ErrTooLarge) || errors.Is(err, protocol.ErrExpired)
+	return errors.Is(err, protocol.ErrTooLarge) || errors.Is(err, protocol.ErrExpired)
 }

@@ -2,7 +2,6 @@ package operation
 
 import (
 	"context"
-	"errors"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -23,29 +22,14 @@ func (h Handler) ResolveSaved(ctx context.Context, q protocol.Screening) error {
 	case *protocol.Returns:
 		b = &q.Backtest
 	}
-	if err := h.resolve(ctx, b); err != nil {
+	var r protocol.Resolution
+	if err := h.Read(ctx, protocol.OpResolve, &protocol.Resolve{Request: *b}, &r); err != nil {
 		return err
 	}
+	*b = r.Request
 	if b == single && len(b.Dates) > 0 {
 		return protocol.Errorf(protocol.CodeBadRequest, "saved screen %q has %d dates: give one in at, or run it as a screen at many dates", name, len(b.Dates))
 	}
 	*q.Question() = b.Screen
 	return nil
-}
-
-func (h Handler) resolve(ctx context.Context, b *protocol.Backtest) error {
-	var r protocol.Resolution
-	err := h.Read(ctx, protocol.OpResolve, &protocol.Resolve{Request: *b}, &r)
-	if err == nil {
-		*b = r.Request
-	}
-	if !errors.Is(err, protocol.ErrUnsupported) {
-		return err
-	}
-	// Nodes, gateways and HTTP backends of release 0.2.0 offer only the catalog.
-	var c protocol.Catalog
-	if err := h.Catalog(ctx, &c); err != nil {
-		return err
-	}
-	return b.ResolveSaved(c.Tables)
 }

@@ -52,7 +52,7 @@ func (f *Feed) Ago(seconds int64) string {
 }
 
 // askFeeds asks a ready node for its feeds, its delays and its time. The reply stays without
-// them if the node is too old, or the user may not list feeds.
+// them if the user may not list feeds.
 func (r *reply) askFeeds(ctx context.Context, c *client.Client) {
 	if !r.status.Ready {
 		return
