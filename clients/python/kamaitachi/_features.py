@@ -11,11 +11,12 @@ from .errors import UnsupportedError
 BASE_RELEASE = "0.6.0"
 
 #: Every node and gateway has these features, from BASE_RELEASE on.
-REQUIRED: List[str] = """
-    repeats numbers join settings options notices formulas undo search shards share_counts zero_is_loss log_last
-    table_imports params cursors weights staleness market_zone computed_keys fresh_formulas screen_details adjusted
-    filters tag_dates local_midnights rows_table
-""".split()
+REQUIRED: List[str] = [
+    "repeats", "numbers", "join", "settings", "options", "notices", "formulas", "undo", "search", "shards",
+    "share_counts", "zero_is_loss", "log_last", "table_imports", "params", "cursors", "weights", "staleness",
+    "market_zone", "computed_keys", "fresh_formulas", "screen_details", "adjusted", "filters", "tag_dates",
+    "local_midnights", "rows_table",
+]
 
 #: A server may lack these features, so a request that uses one names it in Request.needs. Those of later releases belong here.
 OPTIONAL: List[str] = ["watch", "panel", *(setting.feature for setting in SETTINGS if setting.feature)]
