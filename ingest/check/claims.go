@@ -58,7 +58,8 @@ func (i *inquiry) run(ctx context.Context) (all []Finding, failed error) {
 	return all, failed
 }
 
-// unreadable reports whether an error is permanent: the user may not read, or the node is too old.
+// unreadable reports whether an error is permanent: the user may not read, or the node does not
+// support the query.
 func unreadable(err error) bool {
 	return errors.Is(err, protocol.ErrForbidden) || errors.Is(err, protocol.ErrUnsupported)
 }

@@ -529,7 +529,7 @@ export interface components {
             data: components["schemas"]["ReturnsRow"][];
             /** @description The holdings that lacked a price, or all with `all_holdings` */
             holdings: components["schemas"]["ReturnsRow"][];
-            /** @description The daily equity; absent if a node of release 0.2.0 computed the result */
+            /** @description The daily equity */
             days?: components["schemas"]["ReturnsRow"][];
             /** @description Warnings about the result, if notices are on */
             notices?: components["schemas"]["Notice"][];
