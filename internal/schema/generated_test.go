@@ -156,7 +156,6 @@ class Setting(NamedTuple):
 
     key: str
     kind: str
-    since: str
     feature: str
     words: Sequence[str] = ()
 
@@ -175,7 +174,7 @@ TABLE_FIELDS = (
 		if kindOf(s) == "word" {
 			words = ", " + quoted(append([]string{""}, s.Choices...))
 		}
-		fmt.Fprintf(&text, "    Setting(%q, %q, %q, %q%s),\n", s.Key, kindOf(s), s.Since, feature, words)
+		fmt.Fprintf(&text, "    Setting(%q, %q, %q%s),\n", s.Key, kindOf(s), feature, words)
 	}
 	checkGenerated(t, "clients/python/kamaitachi/_schema.py", text.String()+")\n")
 }

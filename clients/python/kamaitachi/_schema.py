@@ -9,7 +9,6 @@ class Setting(NamedTuple):
 
     key: str
     kind: str
-    since: str
     feature: str
     words: Sequence[str] = ()
 
@@ -20,14 +19,14 @@ TABLE_FIELDS = (
     "placement u8, market_zone str, calendars [Calendar], local_midnights u8, rows_table str,"
 )
 SETTINGS = (
-    Setting("series", "text", "0.1.0", ""),
-    Setting("cadence", "word", "0.1.0", "", ["", "quarter", "month", "day"]),
-    Setting("keep", "text", "0.2.0", ""),
-    Setting("report_types", "list", "0.2.0", ""),
-    Setting("amendments", "word", "0.2.0", "", ["", "replace", "merge"]),
-    Setting("splits", "text", "0.2.0", ""),
-    Setting("placement", "word", "0.2.0", "", ["", "everywhere", "split"]),
-    Setting("market_zone", "text", "0.4.0", ""),
-    Setting("local_midnights", "flag", "0.6.0", ""),
-    Setting("rows_table", "text", "0.6.0", ""),
+    Setting("series", "text", ""),
+    Setting("cadence", "word", "", ["", "quarter", "month", "day"]),
+    Setting("keep", "text", ""),
+    Setting("report_types", "list", ""),
+    Setting("amendments", "word", "", ["", "replace", "merge"]),
+    Setting("splits", "text", ""),
+    Setting("placement", "word", "", ["", "everywhere", "split"]),
+    Setting("market_zone", "text", ""),
+    Setting("local_midnights", "flag", ""),
+    Setting("rows_table", "text", ""),
 )

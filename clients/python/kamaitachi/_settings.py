@@ -40,15 +40,13 @@ def expired(table: Union[str, int], keep: str) -> Request[Expired]:
 
 
 def settings() -> Request[Table]:
-    """Asks for the tables with their settings, one row each. Lists are joined by commas. The column market_zone is there if
-    some table has a zone, and local_midnights and rows_table are there if some table has either."""
+    """Asks for the tables with their settings, one row each. Lists are joined by commas."""
     return Request("TABLES", None, _listing)
 
 
 def _listing(answer: Dict[str, Any], applied: int) -> Table:
     tables = answer["tables"]
-    used_releases = {setting.since for setting in SETTINGS if any(t[setting.key] for t in tables)}
-    later = [setting.key for setting in SETTINGS if setting.key not in _LISTED and setting.since in used_releases]
+    later = [setting.key for setting in SETTINGS if setting.key not in _LISTED]
     rows = [_cells(t) for t in tables]
     columns = {"table": Column("whole", [t["number"] for t in tables])}
     columns.update({name: texts([row[name] for row in rows]) for name in (*_LISTED, *later)})

@@ -38,7 +38,7 @@ class Market(unittest.TestCase):
         found = self.client.period("v", subjects="us:IBM", start=instant[0], end=instant[0], table="market")
         self.assertEqual(list(found["v"]), [2])
         self.client.put_tables([{"name": "market", "local_midnights": False}])
-        self.assertNotIn("local_midnights", self.client.settings().columns)
+        self.assertEqual(set(self.client.settings()["local_midnights"]), {"false"})
 
     def test_the_latest_time_of_a_local_day_wins(self) -> None:
         self.create(market_zone="America/New_York")

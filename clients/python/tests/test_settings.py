@@ -17,7 +17,10 @@ class Settings(unittest.TestCase):
         self.addCleanup(self.client.remove, "table", table="settings")
 
     def listed(self):
-        return tuple(next(row for row in self.client.settings() if row["name"] == "settings"))[3:]
+        """Returns the columns from cadence to shares."""
+        listing = self.client.settings()
+        self.assertEqual(list(listing.names[11:]), ["market_zone", "local_midnights", "rows_table"])
+        return tuple(next(row for row in listing if row["name"] == "settings"))[3:11]
 
     def test_settings_are_set_applied_and_cleared(self):
         rows = {"subject": ["us:IBM"] * 4, "report_date": ["2010", "2023", "2023", "2023"], "report_type": ["A", "A", "A", "B"]}
