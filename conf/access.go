@@ -146,10 +146,6 @@ func (c *Config) warnOfAccess() {
 		c.Warnings = append(c.Warnings, "insecure = true: anyone who can reach "+s.Bind+" can read and write everything; set [auth] "+
 			"users_file to require credentials")
 	}
-	if s.Mode.replicated() && c.Cluster.AcceptUnproven {
-		c.Warnings = append(c.Warnings, "accept_unproven = true: anyone who can reach the replication port can change everything; set "+
-			"it to false once every node runs this version")
-	}
 	if c.TLS.CertFile == "" {
 		c.Warnings = append(c.Warnings, "credentials and data are sent unencrypted to "+s.Bind+"; add the three lines "+
 			"\"[tls]\", \"cert_file = FILE\" and \"key_file = FILE\"")

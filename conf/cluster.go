@@ -92,8 +92,7 @@ type Cluster struct {
 
 	CompareEvery time.Duration // 0 = never
 
-	SecretFile     string // "" = beside the data directory: Config.SecretFile
-	AcceptUnproven bool
+	SecretFile string // "" = beside the data directory: Config.SecretFile
 
 	HoldRelease string // "" = none
 }
@@ -129,9 +128,6 @@ func (c *Cluster) secretKeys() []Key {
 			"bytes, readable only by its owner. Empty = `cluster.secret` next to `server.data_dir`. On loopback, the first " +
 			"node creates it.",
 			setting: textSetting{&c.SecretFile, false, "a file"}},
-		{Name: "accept_unproven", Default: "false", Doc: "Accept nodes of versions that cannot authenticate with the secret, during an " +
-			"upgrade from such a version. Anyone who can reach the replication port can then change everything.",
-			setting: boolSetting{&c.AcceptUnproven}},
 	}
 }
 

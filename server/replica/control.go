@@ -273,12 +273,6 @@ func (r *Raft) serveControl(nc net.Conn, g greeting) {
 }
 
 func (r *Raft) answer(ctx context.Context, g greeting, question byte, payload []byte) ([]byte, error) {
-	if len(r.o.Secret) > 0 && g.version != provenVersion &&
-		(question == askJoin || question == askRemoved || question == askDiffers || question == askLevels) {
-		r.lines.Warn("unproven question", "rejected a request from a node that has not proved that it knows the cluster secret",
-			"question", question, "says_it_is", g.node.String())
-		return nil, ErrSecret
-	}
 	switch question {
 	case askIndex:
 		index, err := r.readIndex(ctx)

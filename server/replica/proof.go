@@ -7,10 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"net"
-
-	"github.com/hashicorp/raft"
 )
 
 // Nodes with RaftOptions.Secret prove to each other that they know it, before anything else is
@@ -127,36 +124,4 @@ func (s *stream) prove(nc net.Conn, address string, purpose byte) (greeting, err
 		return g, fmt.Errorf("%s is rejected: %w", address, ErrSecret)
 	}
 	return g, nil
-}
-
-// maxTermAhead is by how much the term of a request may be ahead of a node's own, unless its sender
-// has proved to be of the cluster. Each election adds 1; a term near the greatest would end all
-// elections for ever.
-const maxTermAhead = 1 << 20
-
-var errTermJump = errors.New("the term is too far ahead to belong to this cluster")
-
-// jumps reports whether a request has a term that no election can have led to.
-func (r *Raft) jumps(rpc raft.RPC) bool {
-	lib := r.lib()
-	if lib == nil {
-		return false
-	}
-	var term uint64
-	switch c := rpc.Command.(type) {
-	case *raft.AppendEntriesRequest:
-		term = c.Term
-	case *raft.RequestVoteRequest:
-		term = c.Term
-	case *raft.RequestPreVoteRequest:
-		term = c.Term
-	case *raft.InstallSnapshotRequest:
-		term = c.Term
-	}
-	own := lib.CurrentTerm()
-	if own == 0 && term < math.MaxUint64/2 || term <= own+maxTermAhead {
-		return false // a new node takes on the term of its cluster
-	}
-	r.lines.Warn("term", "rejected a request from another node: its term is too far ahead", "term", term, "own", own)
-	return true
 }

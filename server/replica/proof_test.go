@@ -206,37 +206,3 @@ func TestHeldGreetingsKeepNoNodeOut(t *testing.T) {
 		t.Errorf("a node joined after %v", took)
 	}
 }
-
-func TestAClusterIsBroughtToTheSecretNodeByNode(t *testing.T) {
-	c := three(t, nil)
-	for round := range 2 {
-		for i, n := range c.nodes {
-			n.stop()
-			n.o.Secret, n.o.AcceptUnproven = secret, round == 0
-			c.nodes[i] = n.again()
-			c.write(put("1:a", float64(round)))
-		}
-		c.same()
-		s := &stranger{cluster: c.nodes[0].ClusterID(), version: 1}
-		if err := s.raiseTerm(c.nodes[0]); err == nil {
-			t.Errorf("round %d: entries of the greatest term are answered", round)
-		}
-		nc, status, err := s.greet(c.nodes[0].Addr(), 2)
-		if err != nil || (status == 0) != (round == 0) {
-			t.Fatalf("round %d: status %d, %v", round, status, err)
-		}
-		if round == 0 {
-			if _, err := nc.Write(question(3, strings.Repeat("\x07", 16)+"\x00127.0.0.1:1")); err != nil {
-				t.Fatal(err)
-			}
-			if answer, err := io.ReadAll(io.LimitReader(nc, 3)); err != nil || answer[0] != 2 {
-				t.Errorf("a join without proof is answered %x, %v", answer, err)
-			}
-		}
-		nc.Close()
-	}
-	c.write(put("1:a", 7))
-	if term := c.master().Status().Term; term > 1_000 {
-		t.Errorf("the term is %d", term)
-	}
-}

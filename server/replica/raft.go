@@ -188,7 +188,7 @@ func (r *Raft) listen() error {
 	slots := sockets.NewSlots(most + spareSlots)
 	s := &stream{
 		listener: sockets.Wrap(listener, slots, r.o.Logger), slots: slots, most: most, dialer: r.o.Dialer,
-		cluster: r.cluster, node: r.node, secret: r.o.Secret, unproven: r.o.AcceptUnproven, tls: r.o.TLS,
+		cluster: r.cluster, node: r.node, secret: r.o.Secret, tls: r.o.TLS,
 		serve: r.servePeer, met: r.peers.met, describe: r.o.Describe,
 		accepted: make(chan net.Conn), ended: make(chan struct{}), conns: map[net.Conn]struct{}{},
 		ports: r.o.Ports, log: r.o.Logger, lines: throttle.New(r.o.Logger),
@@ -271,7 +271,7 @@ func (r *Raft) startLibrary() error {
 		return err
 	}
 	var transport raft.Transport = r.transport
-	if r.Repairing() != "" || r.filtered != nil || r.o.AcceptUnproven {
+	if r.Repairing() != "" || r.filtered != nil {
 		transport = r.newRepairTransport()
 	}
 	if r.Repairing() != "" {

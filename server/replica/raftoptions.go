@@ -74,9 +74,6 @@ type RaftOptions struct {
 	// TLS has the certificates for connections between nodes, for which nodes also prove the
 	// secret. Default nil: they are not encrypted.
 	TLS *certs.Store
-	// AcceptUnproven lets in nodes of versions without proof while a cluster is upgraded. They may
-	// neither join nor tell that a node is removed.
-	AcceptUnproven bool
 	// Describe returns the response to a request for the node's description, which anybody may send
 	// to the port. Default: such requests are rejected.
 	Describe func(challenge string) []byte

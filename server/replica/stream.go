@@ -44,7 +44,6 @@ type stream struct {
 	cluster   id
 	node      id
 	secret    []byte // that peers must know; none = it is not asked for
-	unproven  bool   // peers of older versions are let in without it
 	tls       *certs.Store
 	native    atomic.Pointer[string]
 	serve     func(net.Conn, greeting)      // handles a connection that is not the library's
@@ -219,7 +218,7 @@ func (s *stream) judge(g *greeting) (status byte) {
 		return statusUnsupported
 	case g.version == provenVersion && len(s.secret) == 0:
 		return statusNoSecret
-	case g.version != provenVersion && len(s.secret) > 0 && !s.unproven:
+	case g.version != provenVersion && len(s.secret) > 0:
 		return statusUnproven
 	case s.full():
 		return statusFull
@@ -255,19 +254,7 @@ func (s *stream) dial(address string, purpose byte, timeout time.Duration) (net.
 }
 
 // dialPeer is dial, and also returns the greeting of the peer.
-func (s *stream) dialPeer(address string, purpose byte, timeout time.Duration) (net.Conn, greeting, error) {
-	nc, g, err := s.meet(address, purpose, timeout, len(s.secret) > 0)
-	if s.unproven && (errors.Is(err, errNoAnswer) || errors.Is(err, ErrSecret)) { // it may know no proof, or have no secret yet
-		return s.meet(address, purpose, timeout, false)
-	}
-	return nc, g, err
-}
-
-// errNoAnswer is that of a node which ends a connection over a greeting.
-var errNoAnswer = errors.New("no response to the handshake")
-
-// meet connects and greets, with a proof or without.
-func (s *stream) meet(address string, purpose byte, timeout time.Duration, proven bool) (_ net.Conn, g greeting, err error) {
+func (s *stream) dialPeer(address string, purpose byte, timeout time.Duration) (_ net.Conn, g greeting, err error) {
 	began := time.Now()
 	nc, err := s.connect(address, timeout)
 	if err != nil {
@@ -289,7 +276,7 @@ func (s *stream) meet(address string, purpose byte, timeout time.Duration, prove
 		return nil, g, err
 	}
 	greet := s.greet
-	if proven {
+	if len(s.secret) > 0 {
 		greet = s.prove
 	}
 	if g, err = greet(nc, address, purpose); err != nil {
@@ -311,7 +298,7 @@ func (s *stream) greet(nc net.Conn, address string, purpose byte) (greeting, err
 func (s *stream) answer(nc net.Conn, address string) (greeting, error) {
 	g, err := readGreeting(nc)
 	if errors.Is(err, io.EOF) || oserr.Is(err, syscall.ECONNRESET) {
-		err = fmt.Errorf("%w: %w", errNoAnswer, err)
+		err = fmt.Errorf("no response to the handshake: %w", err)
 	}
 	if err != nil {
 		return g, fmt.Errorf("handshake with %s: %w", address, httpReason(nc, err))

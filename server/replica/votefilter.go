@@ -6,7 +6,7 @@ import (
 
 // repairTransport is the transport of a node that repairs its log. It refuses requests for a vote
 // and for taking the lead, and sends no vote requests. After the repair it passes everything
-// through, except jumps of the term while RaftOptions.AcceptUnproven lets strangers in.
+// through.
 type repairTransport struct {
 	keptTransport
 	r   *Raft
@@ -32,10 +32,6 @@ func (r *Raft) filter(out chan<- raft.RPC) {
 			return
 		}
 		if r.Repairing() != "" && r.refuse(rpc) {
-			continue
-		}
-		if r.o.AcceptUnproven && r.jumps(rpc) {
-			rpc.Respond(nil, errTermJump)
 			continue
 		}
 		select {
@@ -69,21 +65,6 @@ func (r *Raft) refuse(rpc raft.RPC) bool {
 
 // Consumer implements raft.Transport.
 func (r repairTransport) Consumer() <-chan raft.RPC { return r.out }
-
-// SetHeartbeatHandler has heartbeats answered without the way over Consumer.
-func (r repairTransport) SetHeartbeatHandler(cb func(rpc raft.RPC)) {
-	if cb == nil {
-		r.keptTransport.SetHeartbeatHandler(nil)
-		return
-	}
-	r.keptTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
-		if r.r.o.AcceptUnproven && r.r.jumps(rpc) {
-			rpc.Respond(nil, errTermJump)
-			return
-		}
-		cb(rpc)
-	})
-}
 
 // RequestVote implements raft.Transport. It fails while the log is being repaired.
 func (r repairTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestVoteRequest,

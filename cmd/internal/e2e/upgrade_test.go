@@ -97,18 +97,10 @@ func listing(t *testing.T, dir string) string {
 	return all.String()
 }
 
-// runOld makes a node run the program of -old from its next start on. It reports whether that
-// version authenticates its peers, as 0.1.0 does; the node then has the cluster's secret.
-func runOld(c *clustertest.Cluster, n *clustertest.Node) (hasSecret bool) {
-	if n.Program = *oldProgram; n.Program == "" {
-		return true
-	}
-	secret := []string{"-set", "cluster.secret_file=" + filepath.Join(c.Dir, "cluster.secret")}
-	if exec.Command(n.Program, append([]string{"node", "-print-config"}, secret...)...).Run() != nil {
-		return false
-	}
-	n.Args = secret
-	return true
+// runOld makes a node run the program of -old from its next start on.
+func runOld(c *clustertest.Cluster, n *clustertest.Node) {
+	n.Program = *oldProgram
+	n.Args = []string{"-set", "cluster.secret_file=" + filepath.Join(c.Dir, "cluster.secret")}
 }
 
 // startWithOldFollower starts a cluster in which one follower runs the program of -old, and returns
@@ -178,9 +170,8 @@ func startOldClients(t *testing.T, c *clustertest.Cluster) (check, stop func()) 
 func TestRollingUpgradeLosesNothing(t *testing.T) {
 	t.Parallel()
 	c := clustertest.New(t, clustertest.Options{})
-	hasSecret := true
 	for _, n := range c.Nodes {
-		hasSecret = runOld(c, n)
+		runOld(c, n)
 	}
 	c.StartEtcd()
 	c.StartAll()
@@ -206,7 +197,7 @@ func TestRollingUpgradeLosesNothing(t *testing.T) {
 		if status := n.Stop(); status != 0 {
 			t.Errorf("%s ends with status %d", n.Name, status)
 		}
-		n.Program, n.Args = "", []string{"-set", "cluster.accept_unproven=" + fmt.Sprint(!hasSecret)}
+		n.Program = ""
 		n.Start()
 		c.Within(n.Name+" is ready", n.Ready)
 		c.Within("writes go on", func() bool { return acknowledged.Load() > before+5 })

@@ -91,7 +91,7 @@ func raftOptions(c *conf.Config, secret []byte) replica.RaftOptions {
 		SnapshotBytes: l.SnapshotBytes, SnapshotEntries: uint64(l.SnapshotEntries),
 		TrailingBytes: l.TrailingBytes, TrailingLogs: uint64(l.TrailingEntries),
 		CompareEvery: c.Cluster.CompareEvery,
-		Secret:       secret, AcceptUnproven: c.Cluster.AcceptUnproven,
+		Secret:       secret,
 	}
 }
 
