@@ -34,8 +34,8 @@ LONG     ?= $(if $(SHORT),,1)
 ROUNDS   ?= 100
 MINUTES  ?= 1
 SEED     ?= 0
-# The commits of the releases, oldest first.
-FROM     ?= c4584d39 42ef8975 e88370de 28e4e196 cca70887
+# The commit of the previous release.
+FROM     ?= 86ca348b
 CHECKS   ?= 1000
 SUM_ARGS ?=
 # SKIP is a pattern of test names to leave out.
@@ -206,8 +206,8 @@ alerts: ## check the shipped alerts and the dashboard in Prometheus, on two clus
 soak: ## run a cluster under mixed load and report leaks and growing latencies (MINUTES=1)
 	go test ./internal/test/torture -run TestSoak$$ -v -timeout 0 -soak $(MINUTES)m
 
-upgrade: nats-server ## rolling upgrades under load from each release, with old clients, shards, a feed and watches (FROM=COMMIT)
-	set -e; for commit in $(FROM); do GO_TEST='$(VERBOSE)' scripts/upgrade.sh $$commit; done
+upgrade: nats-server ## rolling upgrades under load from the previous release, with old clients, shards, a feed, watches and a hold
+	GO_TEST='$(VERBOSE)' scripts/upgrade.sh $(FROM)
 
 torture-mutants: ## check that the torture suite catches each deliberate bug (ARGS='-only vote')
 	go run ./internal/test/torture/mutants $(ARGS)

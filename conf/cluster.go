@@ -116,7 +116,7 @@ func (c *Cluster) keys() []Key {
 		{Name: "compare_every", Default: "30s", Doc: "How often the master compares 4 MiB of rows across all nodes, at the same index. " +
 			"A node that differs from the majority serves no queries until it has copied another node's data; `0` = never.",
 			setting: timeSetting{&c.CompareEvery, "s", 0, 24 * time.Hour}},
-		{Name: "hold_release", Default: "", Doc: "An earlier release, such as `0.5.0`, to which the node must be able to return. The node " +
+		{Name: "hold_release", Default: "", Doc: "The previous release, `" + string(upgradehold.Previous) + "`, if the node must be able to return to it. The node " +
 			"[blocks the first write](../operate/upgrading.md#holding-an-upgrade) that would rule this out, also standalone. Empty = none.",
 			setting: textSetting{&c.HoldRelease, false, "a release"}},
 	})

@@ -132,14 +132,3 @@ func (i *Indicator) SetKind(text string) error {
 	i.Shares, i.NotShares = parsed.Shares, parsed.NotShares
 	return nil
 }
-
-// SetsShares reports whether a table in a PutTables uses any field of FeatureShareCounts.
-func (t *Table) SetsShares() bool {
-	return slices.ContainsFunc(t.Indicators, func(in Indicator) bool { return in.Shares || in.NotShares })
-}
-
-// SetsSettings reports whether a table in a PutTables uses any field of FeatureSettings.
-func (t *Table) SetsSettings() bool {
-	return t.Keep != "" || len(t.ReportTypes) > 0 || t.Amendments != AmendmentsUnknown || t.Splits != "" ||
-		slices.ContainsFunc(t.Indicators, func(in Indicator) bool { return in.PerShare || in.NotPerShare })
-}

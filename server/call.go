@@ -128,7 +128,10 @@ func (n *Node) remove(ctx context.Context, w *protocol.Write) (protocol.Removed,
 	if err := n.member.catchUp(ctx); err != nil {
 		return protocol.Removed{}, err
 	}
-	removeFence(w) // other shards may be too old for it
+	if w.Rename != nil { // a dry run ignores the fence
+		w.Rename = new(*w.Rename)
+		w.Rename.Fence = protocol.Fence{}
+	}
 	return n.engine.PreviewAll(ctx, w)
 }
 
@@ -149,12 +152,6 @@ func (n *Node) write(ctx context.Context, w *protocol.Write) (uint64, error) {
 		if err = n.makeWay(ctx, w, err); err != nil {
 			return w.Answer(0, err)
 		}
-	}
-	if w.Tables != nil {
-		w.Tables = withoutImpliedFlags(w.Tables, n.engine.Catalog().Tables)
-	}
-	if err := n.gateFence(ctx, w); err != nil {
-		return w.Answer(0, err)
 	}
 	index, err := n.submitInSteps(ctx, w)
 	if err == nil {

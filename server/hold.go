@@ -1,7 +1,6 @@
 package server
 
 import (
-	"errors"
 	"sync"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
@@ -15,15 +14,16 @@ import (
 // of the logs apply the holds of other nodes. The zero value holds nothing.
 type releaseHold struct {
 	release upgradehold.Release
+	program replica.Release
 	used    func() uint64 // the highest write level that the data or the log has
 	warn    func()
 }
 
 // newReleaseHold returns the hold of a node, and warns if it has no effect.
 func newReleaseHold(o *Options, log replica.Log, st *state.State) releaseHold {
-	stored := func() uint64 { return replica.StoredLevel(st.Tables(), st.RequiresSteps(), st.RequiresHiding()) }
+	stored := func() uint64 { return o.Log.Release.StoredLevel(st.Tables()) }
 	release := upgradehold.Release(o.HoldRelease)
-	h := releaseHold{release: release, used: stored, warn: sync.OnceFunc(func() { o.Logger.Warn(release.ExplainIgnored()) })}
+	h := releaseHold{release: release, program: o.Log.Release, used: stored, warn: sync.OnceFunc(func() { o.Logger.Warn(release.ExplainIgnored()) })}
 	if replicated, ok := log.(interface{ UsedLevel() uint64 }); ok {
 		h.used = func() uint64 { return max(stored(), replicated.UsedLevel()) }
 	}
@@ -53,7 +53,7 @@ func (r releaseHold) allowWrite(w *protocol.Write) error {
 	if r.release == "" {
 		return nil
 	}
-	return r.allowLevel(replica.WriteLevel(w))
+	return r.allowLevel(r.program.WriteLevel(w))
 }
 
 // allowRestore returns an error if the hold blocks the data of the store in dir.
@@ -61,16 +61,11 @@ func (r releaseHold) allowRestore(dir string, o *Options) error {
 	if r.release == "" {
 		return nil
 	}
-	st, err := store.Open(dir, store.Options{ReadOnly: true, Logger: o.Logger})
+	tables, err := store.ReadTables(dir, o.Logger)
 	if err != nil {
 		return err
 	}
-	tables, err := st.Tables()
-	level := replica.StoredLevel(tables, st.RequiresSteps(), st.RequiresHiding())
-	if err := errors.Join(err, st.Close()); err != nil {
-		return err
-	}
-	return r.allowLevel(level)
+	return r.allowLevel(r.program.StoredLevel(tables))
 }
 
 // appendStats reports the hold to status, and to the other nodes on a stream.

@@ -1,13 +1,13 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"sync"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 	"github.com/kamaitachi/kamaitachi/server/store"
@@ -98,7 +98,7 @@ func (r *raftMember) readiness() (data, replication error) {
 		return nil, fmt.Errorf("%w: %s", errRepairing, damage)
 	}
 	if !r.raft.Ready() {
-		return nil, errBehind
+		return nil, cmp.Or(r.raft.Refusal(), errBehind)
 	}
 	if why := r.raft.Differs(); why != "" {
 		return fmt.Errorf("%w: %s", errDiffers, why), nil
@@ -196,34 +196,14 @@ func (r *raftMember) expel(ctx context.Context, node string) error {
 }
 
 func (r *raftMember) install(ctx context.Context, dir string, _ func() error) (uint64, error) {
-	if err := r.allowStore(ctx, dir); err != nil {
+	tables, err := store.ReadTables(dir, r.o.Logger)
+	if err != nil {
+		return 0, err
+	}
+	if err := r.raft.AllowLevel(ctx, r.o.Log.Release.StoredLevel(tables)); err != nil {
 		return 0, err
 	}
 	return r.raft.Install(ctx, dir) // settle numbers its subjects
-}
-
-// allowStore returns nil if every member of the cluster can open the store in dir.
-func (r *raftMember) allowStore(ctx context.Context, dir string) error {
-	st, err := store.Open(dir, store.Options{ReadOnly: true, Logger: r.o.Logger})
-	if err != nil {
-		return err
-	}
-	extended, steps, hiding := st.Extended(), st.RequiresSteps(), st.RequiresHiding()
-	tables, err := st.Tables()
-	if err := errors.Join(err, st.Close()); err != nil || !extended {
-		return err
-	}
-	if hiding {
-		if err := r.raft.AllowLevel(ctx, replica.WriteLevel(hidden.SampleWrite())); err != nil {
-			return err
-		}
-	}
-	if steps {
-		if err := r.raft.AllowSteps(ctx); err != nil {
-			return err
-		}
-	}
-	return r.raft.AllowCatalog(ctx, tables)
 }
 
 func (r *raftMember) scrubLog(pace func(bytes int) error) (int, error) {

@@ -15,13 +15,17 @@ import (
 // streamMember is the membership of a node whose log is an external stream.
 type streamMember struct {
 	standalone
-	stream *stream.Log
-	native atomic.Pointer[string] // the advertised address
+	stream  *stream.Log
+	native  atomic.Pointer[string] // the advertised address
+	refusal atomic.Pointer[error]  // why the node waits for older ones; nil = it does not
 }
 
 // settle keeps the readiness of the node in step with its log, and writes what a new or
 // restored cluster lacks.
 func (s *streamMember) settle(ctx context.Context) {
+	if err := s.awaitBase(ctx); err != nil {
+		return // the node is closed
+	}
 	tick := time.NewTicker(numberEvery)
 	defer tick.Stop()
 	for served, due := false, true; ; {
@@ -69,6 +73,9 @@ func (s *streamMember) initialize(ctx context.Context, catalog bool) {
 
 // readiness is Readiness of a node on a stream that is not ready.
 func (s *streamMember) readiness() (data, replication error) {
+	if refusal := s.refusal.Load(); refusal != nil {
+		return nil, *refusal
+	}
 	switch err := s.stream.Ready(); {
 	case err != nil:
 		return nil, err
@@ -206,7 +213,7 @@ func (s *streamMember) appendMembers(list protocol.StatList) protocol.StatList {
 		stat("stream_limit_bytes", st.Space.Limit),
 		stat("stream_unsafe", flag[st.Risks != ""]),
 		stat("stream_reopened", st.Reopened),
-		stat(statWriteLevel, replica.MaxWriteLevel()),
+		stat(statWriteLevel, s.o.Log.Release.MaxLevel()),
 	)
 	c := st.Checkpoints
 	if c == nil {

@@ -51,7 +51,6 @@ type Node struct {
 	started   time.Time
 
 	defining chan struct{} // full while formulas or saved screens are written
-	fences   fenceGate
 	held     releaseHold
 
 	backupTime atomic.Int64 // of the last verified backup, in Unix seconds; 0 = none

@@ -11,7 +11,6 @@ import (
 )
 
 const (
-	gateTimeout   = 3 * time.Second  // for all nodes to report that they can apply steps
 	divideTimeout = 15 * time.Minute // of a delete with all the steps before it
 	purgeTimeout  = time.Minute      // of one step
 	purgeEvery    = time.Second      // at which a node looks for values of deleted indicators
@@ -60,7 +59,6 @@ func (n *Node) submitInSteps(request context.Context, w *protocol.Write) (uint64
 
 // versionGate is a log that nodes of other releases may apply too.
 type versionGate interface {
-	AllowSteps(ctx context.Context) error
 	AllowLevel(ctx context.Context, level uint64) error
 }
 
@@ -75,33 +73,12 @@ func (n *Node) allowLevel(ctx context.Context, level uint64) error {
 	return gate.AllowLevel(ctx, level)
 }
 
-// gateContext limits the wait for a version gate that a write can do without.
-func gateContext(ctx context.Context) (context.Context, context.CancelFunc) {
-	timeout := gateTimeout
-	if deadline, ok := ctx.Deadline(); ok {
-		timeout = min(timeout, time.Until(deadline)/2) // the write itself needs the rest
-	}
-	return context.WithTimeout(ctx, timeout)
-}
-
 func (n *Node) stepLog(ctx context.Context, w *protocol.Write) logstep.Log {
-	gate, replicated := n.log.(versionGate)
-	allowed := func(otherwise string) bool {
-		if !replicated {
-			return true
-		}
-		asking, cancel := gateContext(ctx)
-		defer cancel()
-		err := gate.AllowSteps(asking)
-		if err != nil {
-			n.o.Logger.Warn("not all nodes are known to be upgraded, so "+otherwise, "error", err)
-		}
-		return err == nil
-	}
+	_, replicated := n.log.(versionGate)
 	allowLevel := func(level uint64) error {
-		return n.allowLevel(ctx, max(level, replica.WriteLevel(w))) // a rejected write must enable no level
+		return n.allowLevel(ctx, max(level, n.o.Log.Release.WriteLevel(w))) // a rejected write must enable no level
 	}
-	return logstep.Log{Allowed: allowed, AllowLevel: allowLevel, Replicated: replicated, Append: func(step *protocol.Write) error {
+	return logstep.Log{AllowLevel: allowLevel, Replicated: replicated, Append: func(step *protocol.Write) error {
 		_, err := n.log.Append(ctx, step)
 		return err
 	}}

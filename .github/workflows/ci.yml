@@ -43,7 +43,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the upgrade tests build the releases
+          fetch-depth: 0 # the upgrade tests build the previous release
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2
         with:

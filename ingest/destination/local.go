@@ -84,7 +84,7 @@ func (l *Local) write(w *protocol.Write) error {
 		return fmt.Errorf("%w: %w", importer.ErrNotWritten, err)
 	}
 	if w.Remove == nil { // nothing waits for a delete here, but a new import may need steps
-		steps := logstep.Log{Allowed: func(string) bool { return true }, Append: l.applyStep}
+		steps := logstep.Log{Append: l.applyStep}
 		if _, err := l.engine.Divide(context.Background(), w, steps); err != nil {
 			return fmt.Errorf("%w: %w", importer.ErrNotWritten, err)
 		}

@@ -12,11 +12,15 @@ import (
 // load makes imports that each change the same report of a table.
 func (s *stepping) load(table string, imports int) {
 	for range imports {
-		n := len(s.log)
-		w := undoably(0, float64(n), reportsOn(table, "s", "2020-01-01", 1))
-		w.Put.Import, w.Put.Source = protocol.ImportID{1: byte(n >> 8), 2: byte(n)}, table
-		s.check(s.submit(w))
+		s.check(s.submit(s.nextImport(table)))
 	}
+}
+
+func (s *stepping) nextImport(table string) *protocol.Write {
+	n := len(s.log)
+	w := undoably(0, float64(n), reportsOn(table, "s", "2020-01-01", 1))
+	w.Put.Import, w.Put.Source = protocol.ImportID{1: byte(n >> 8), 2: byte(n)}, table
+	return w
 }
 
 // kept returns the imports of a table.
@@ -46,17 +50,19 @@ func TestImportsAreKeptForEachTable(t *testing.T) {
 	}
 }
 
-func TestImportsKeepTheOldRuleUntilTheNewOneIsNeededAndAllowed(t *testing.T) {
+// Logs of earlier releases have imports without the step that changes the rule.
+func TestImportsKeepTheOldRuleUntilTheLogChangesIt(t *testing.T) {
 	s := openStepping(t, 1, 600, engine.Options{})
 	s.check(s.submit(twoTables()))
 	s.load("first", 20)
-	s.old = true
-	if s.load("second", 3); len(s.kept("first")) != 13 || s.shares[0].store.RequiresSteps() {
-		t.Fatalf("with an old node %d imports are kept", len(s.kept("first")))
+	for range 3 {
+		s.check(s.applyWhole(s.nextImport("second")))
 	}
-	s.old = false
+	if len(s.kept("first")) != 13 || s.shares[0].store.RequiresSteps() {
+		t.Fatalf("without steps %d imports are kept", len(s.kept("first")))
+	}
 	if s.load("second", 20); len(s.kept("first")) != 13 || len(s.kept("second")) != 16 || !s.shares[0].store.RequiresSteps() {
-		t.Errorf("after the upgrade %d and %d imports are kept", len(s.kept("first")), len(s.kept("second")))
+		t.Errorf("with steps %d and %d imports are kept", len(s.kept("first")), len(s.kept("second")))
 	}
 }
 

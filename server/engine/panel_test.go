@@ -167,18 +167,6 @@ func TestWrongPanelsAreRejected(t *testing.T) {
 	}
 }
 
-func TestARankInsideAWindowWaitsForAllNodes(t *testing.T) {
-	e := openDaily(t, 1, 100, false, engine.Options{})
-	apply(t, e, defining("px", "base = close", "smooth = mean(base, 5d)"))
-	older := engine.StepLog{Allowed: func(string) bool { return false }}
-	if _, err := e.Divide(t.Context(), defining("px", "base = rank(close)"), older); !errors.Is(err, protocol.ErrUnsupported) {
-		t.Error(err)
-	}
-	if _, err := e.Divide(t.Context(), defining("px", "top = rank(smooth)"), older); err != nil {
-		t.Error(err)
-	}
-}
-
 func TestAWatchWithRanksInsideWindowsFollowsFormerMembers(t *testing.T) {
 	e := openMarket(t, 3, 4)
 	for where, shared := range map[string]bool{"mean(pct(indicator_1), 2q) > 0": true, "pct(mean(indicator_1, 2q)) > 0": false} {

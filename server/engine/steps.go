@@ -36,7 +36,7 @@ func (e *Engine) Divide(ctx context.Context, w *protocol.Write, log StepLog) (in
 	case w.Remove == nil:
 		err = e.assignImports(w, log)
 	case w.Remove.Kind == protocol.RemoveIndicator:
-		instead, err = e.retirement(ctx, w, log)
+		instead, err = e.retirement(ctx, w)
 	default:
 		err = e.examineEverywhere(w, log)
 	}
@@ -57,14 +57,10 @@ func (e *Engine) allowLanguage(w *protocol.Write, log StepLog) error {
 		return err
 	}
 	name, level := next.RaisedLevel(rt.Catalog(), ungatedScreens)
-	switch {
-	case level == language.V020:
-	case log.AllowLevel != nil:
-		err = log.AllowLevel(level.Release().WriteLevel)
-	case !log.Allowed(name + " is rejected"):
-		err = protocol.Errorf(protocol.CodeUnsupported, "it requires support from all members of the cluster, so nothing was written")
+	if level == language.V020 || log.AllowLevel == nil {
+		return nil
 	}
-	if err != nil {
+	if err := log.AllowLevel(level.Release().WriteLevel); err != nil {
 		return fmt.Errorf("%s needs release %s: %w", name, level.Release().Name, err)
 	}
 	return nil
@@ -90,7 +86,7 @@ func (e *Engine) betweenWrites(f func()) {
 }
 
 // retirement returns the step that deletes an indicator, or nil if w itself is to do that.
-func (e *Engine) retirement(ctx context.Context, w *protocol.Write, log logstep.Log) (*protocol.Write, error) {
+func (e *Engine) retirement(ctx context.Context, w *protocol.Write) (*protocol.Write, error) {
 	rt := e.root.Load()
 	slot, err := rt.Catalog().Slot(w.Remove.Table)
 	if err != nil {
@@ -102,7 +98,7 @@ func (e *Engine) retirement(ctx context.Context, w *protocol.Write, log logstep.
 		return nil, nil
 	}
 	counts, err := e.PreviewAll(ctx, w)
-	if err != nil || !long && !e.writer.Long(0, counts.Values, 0) || !log.Allowed("other writes wait while an indicator is deleted") {
+	if err != nil || !long && !e.writer.Long(0, counts.Values, 0) {
 		return nil, err
 	}
 	step := *w.Remove
@@ -140,7 +136,7 @@ func (e *Engine) examine(w *protocol.Write) {
 
 // examineEverywhere is examine on all nodes.
 func (e *Engine) examineEverywhere(w *protocol.Write, log logstep.Log) error {
-	if !log.Replicated || !log.Allowed("the other nodes lag while an import is undone") {
+	if !log.Replicated {
 		e.examine(w)
 		return nil
 	}
@@ -158,7 +154,7 @@ func (e *Engine) examineEverywhere(w *protocol.Write, log logstep.Log) error {
 func (e *Engine) assignImports(w *protocol.Write, log logstep.Log) (err error) {
 	var steps []*protocol.Write
 	e.betweenWrites(func() { steps, err = e.writer.Assignments(w) })
-	if len(steps) == 0 || !log.Allowed("an import may displace the undo of another table's") {
+	if len(steps) == 0 {
 		return err
 	}
 	for _, step := range steps {

@@ -20,8 +20,7 @@ import (
 type stepping struct {
 	*shardSet
 	t    *testing.T
-	work int  // of a step
-	old  bool // the version gate is closed
+	work int // of a step
 }
 
 func openStepping(t *testing.T, shards, work int, o engine.Options) *stepping {
@@ -55,7 +54,7 @@ func (s *stepping) step(w *protocol.Write) error {
 }
 
 func (s *stepping) divide(w *protocol.Write) (*protocol.Write, error) {
-	return s.shares[0].Divide(context.Background(), w, logstep.Log{Allowed: func(string) bool { return !s.old }, Append: s.step, Replicated: true})
+	return s.shares[0].Divide(context.Background(), w, logstep.Log{Append: s.step, Replicated: true})
 }
 
 // submit returns the outcome of a write.
@@ -66,6 +65,11 @@ func (s *stepping) submit(w *protocol.Write) error {
 			return s.step(step)
 		}
 	}
+	return s.applyWhole(w)
+}
+
+// applyWhole returns the outcome of a write that no step precedes.
+func (s *stepping) applyWhole(w *protocol.Write) error {
 	outcome, err := s.write(w)
 	s.check(err)
 	return outcome
@@ -187,11 +191,11 @@ func TestIndicatorIsPurgedInBoundedStepsAcrossRestarts(t *testing.T) {
 	}
 }
 
-func TestDeletesKeepTheOldFormatWhileTheGateIsClosed(t *testing.T) {
+// Logs of earlier releases have deletes without steps.
+func TestDeletesWithoutStepsKeepTheOldFormat(t *testing.T) {
 	s := loaded(t, engine.Options{})
-	s.old = true
 	before := len(s.log)
-	s.check(s.submit(deleting("second", "a")), s.submit(undoing(1)))
+	s.check(s.applyWhole(deleting("second", "a")), s.applyWhole(undoing(1)))
 	if node := s.shares[0]; len(s.log) != before+2 || node.Stats().Values != 0 || node.store.RequiresSteps() {
 		t.Errorf("%d entries left %d values", len(s.log)-before, node.Stats().Values)
 	}

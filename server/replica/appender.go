@@ -37,7 +37,7 @@ func (r *Raft) Append(ctx context.Context, w *protocol.Write) (uint64, error) {
 	if err := r.room(); err != nil {
 		return 0, err
 	}
-	if err := r.allowKind(ctx, w); err != nil {
+	if err := r.AllowLevel(ctx, r.o.Log.Release.WriteLevel(w)); err != nil {
 		return 0, err
 	}
 	return r.queue.Append(ctx, w)
@@ -98,6 +98,9 @@ func (r *Raft) encode(group []*queued) []byte {
 	for i, one := range group {
 		e.Writes[i] = one.write
 		size += one.bytes
+	}
+	if !r.baseEnabled() {
+		e.Writes = append(e.Writes, baseStamp())
 	}
 	return e.AppendTo(make([]byte, 0, size))
 }

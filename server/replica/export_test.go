@@ -2,12 +2,10 @@ package replica
 
 import (
 	"path/filepath"
-	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
-	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica/raftfiles"
 )
 
@@ -46,16 +44,8 @@ func (r *Raft) TransferTo(node, address string) error {
 // ErrHeirNotReady is errHeirNotReady.
 var ErrHeirNotReady = errHeirNotReady
 
+// BaseEnabled calls baseEnabled.
+func (r *Raft) BaseEnabled() bool { return r.baseEnabled() }
+
 // LogFormat is the newest format of the directory.
 const LogFormat = logFormat
-
-// SupportKinds gives a node one kind of write for each prefix, in place of the real ones: a Put
-// whose first subject has that prefix.
-func SupportKinds(o *RaftOptions, prefixes ...string) {
-	o.kinds = []writeKind{}
-	for _, prefix := range prefixes {
-		o.kinds = append(o.kinds, writeKind{"writing " + prefix, func(w *protocol.Write) bool {
-			return w.Put != nil && strings.HasPrefix(w.Put.Reports[0].Subject, prefix)
-		}})
-	}
-}

@@ -70,9 +70,3 @@ func (g Group) Fail(err error) {
 		m.finish(0, nil, err)
 	}
 }
-
-// WriteLevel returns the level that a node needs to apply w; 0 = every version can.
-func WriteLevel(w *protocol.Write) uint64 { return levelOf(writeKinds, w) }
-
-// MaxWriteLevel returns the highest level that this program can apply.
-func MaxWriteLevel() uint64 { return uint64(len(writeKinds)) }

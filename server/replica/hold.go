@@ -1,14 +1,6 @@
 package replica
 
-import (
-	"context"
-	"errors"
-	"fmt"
-
-	"github.com/hashicorp/raft"
-
-	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
-)
+import "github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
 
 // A held node reports the level of the release that it is held at, so that a master of any release
 // stops at step 1 of levels.go. It still stores a level that a master requires of it: that level is
@@ -23,20 +15,9 @@ func (r *Raft) activeHold() upgradehold.Release {
 }
 
 // offered returns the highest level that this node agrees to use.
-func (r *Raft) offered() uint64 { return r.activeHold().Limit(r.supported()) }
-
-// explainLowLevel says why a member has not offered a level.
-func (r *Raft) explainLowLevel(ctx context.Context, s raft.Server) error {
-	held := r.activeHold()
-	if string(s.ID) != r.node.String() {
-		ctx, cancel := context.WithTimeout(ctx, levelsTimeout)
-		defer cancel()
-		// Releases without the setting reject the question.
-		answer, _ := r.control.ask(ctx, string(r.book.find(s.ID, s.Address)), askHold, nil)
-		held = upgradehold.Release(answer)
+func (r *Raft) offered() uint64 {
+	if r.activeHold().Blocks(r.supported()) {
+		return BaseLevel
 	}
-	if held != "" {
-		return errors.New(held.Explain(r.describe(s)))
-	}
-	return fmt.Errorf("%s runs a version that is too old: upgrade it", r.describe(s))
+	return r.supported()
 }

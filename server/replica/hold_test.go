@@ -1,50 +1,33 @@
 package replica_test
 
 import (
-	"errors"
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
-	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 )
 
-const previousRelease = "0.5.0"
-
-func TestAReleaseAddsOneLevel(t *testing.T) {
-	if newest := replica.MaxWriteLevel(); upgradehold.Release(previousRelease).Limit(newest) != newest-1 {
-		t.Errorf("level %d is not the only level after release %s", newest, previousRelease)
+func TestAReleaseAddsAtMostOneLevel(t *testing.T) {
+	if newest := (replica.Release{}).MaxLevel(); newest != replica.BaseLevel && newest != newLevel {
+		t.Errorf("level %d does not follow that of release %s", newest, upgradehold.Previous)
 	}
 }
 
 func TestAHeldMemberBlocksALevelUntilItIsInUse(t *testing.T) {
-	c, level := three(t, func(*replica.RaftOptions) {}), replica.MaxWriteLevel()
-	allow := func(level uint64) (err error) {
-		within(t, "the master decides", func() bool {
-			err = c.master().AllowLevel(t.Context(), level)
-			return err == nil || errors.Is(err, protocol.ErrUnsupported)
-		})
-		return err
-	}
-	o := options()
-	o.Learner, o.HoldRelease = true, previousRelease
+	c := three(t, withNewKind)
+	o := supporting(newLevel)
+	o.Learner, o.HoldRelease = true, string(upgradehold.Previous)
 	held := c.grow(o)
-	if err := allow(level - 1); err != nil {
-		t.Fatal(err)
+	c.write(put("plain:1", 1))
+	wantAll(t, c.rejected("new:1"), held.NodeID(), "is held at release "+o.HoldRelease, "hold_release")
+	if held.UsedLevel() != replica.BaseLevel || c.master().UsedLevel() != replica.BaseLevel {
+		t.Fatalf("the levels in use are %d and %d", held.UsedLevel(), c.master().UsedLevel())
 	}
-	err := allow(level)
-	if err == nil || held.UsedLevel() != level-1 || c.master().UsedLevel() != level-1 {
-		t.Fatalf("the levels in use are %d and %d after %v", held.UsedLevel(), c.master().UsedLevel(), err)
-	}
-	wantAll(t, err.Error(), held.NodeID(), "is held at release "+previousRelease, "hold_release")
 
-	held.stop()
 	held.o.HoldRelease = ""
-	*held = *held.again()
-	if err := allow(level); err != nil {
-		t.Fatal(err)
-	}
-	if late := c.grow(o); late.UsedLevel() != level {
+	c.restartAs(held, newLevel)
+	c.write(put("new:1", 2))
+	if late := c.grow(o); late.UsedLevel() != newLevel {
 		t.Errorf("a held node that joins later has level %d", late.UsedLevel())
 	}
 }

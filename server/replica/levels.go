@@ -9,12 +9,12 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/newer"
-	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
-	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
+	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica/raftfiles"
 )
@@ -54,20 +54,20 @@ type levels struct {
 }
 
 // supported returns the highest level that this program can apply.
-func (r *Raft) supported() uint64 { return uint64(len(r.o.kinds)) }
+func (r *Raft) supported() uint64 { return r.o.Log.Release.MaxLevel() }
 
-// checkLevel rejects a log that requires a higher level than a program with these kinds supports.
-func checkLevel(required uint64, kinds []writeKind) error {
-	if required <= uint64(len(kinds)) {
+// checkLevel rejects a log that requires a higher level than a program supports.
+func checkLevel(required, supported uint64) error {
+	if required <= supported {
 		return nil
 	}
-	return fmt.Errorf("%w: %w", ErrFormat, newer.Errorf("the cluster uses write level %d, this program supports up to %d", required, len(kinds)))
+	return fmt.Errorf("%w: %w", ErrFormat, newer.Errorf("the cluster uses write level %d, this program supports up to %d", required, supported))
 }
 
 // loadLevels reads the stored levels, and rejects a directory that requires a newer program.
 func (r *Raft) loadLevels(state *raftfiles.FoundState) error {
 	required := state.Uint64(string(keyRequired))
-	if err := checkLevel(required, r.o.kinds); err != nil {
+	if err := checkLevel(required, r.supported()); err != nil {
 		return err
 	}
 	r.levels.required.Store(required)
@@ -81,7 +81,7 @@ func (r *Raft) raiseLevels(required, enabled uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	required, enabled = max(required, l.required.Load()), max(enabled, l.enabled.Load())
-	if required == 0 {
+	if required == l.required.Load() && enabled == l.enabled.Load() {
 		return nil
 	}
 	err := r.files.SetAll(map[string][]byte{
@@ -114,36 +114,79 @@ func (r *Raft) answerLevels(payload []byte) ([]byte, error) {
 	return binary.BigEndian.AppendUint64(nil, r.offered()), nil
 }
 
-// exchangeLevels asks a node to store the levels, and returns the level that it supports.
-func (r *Raft) exchangeLevels(ctx context.Context, s raft.Server, required, enabled uint64) (supported uint64, err error) {
-	node, err := parseID(string(s.ID))
-	if err != nil {
-		return 0, err
-	}
-	if node == r.node {
-		err := r.raiseLevels(required, enabled)
-		return r.offered(), err
-	}
-	ctx, cancel := context.WithTimeout(ctx, levelsTimeout)
-	defer cancel()
-	request := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(node[:], required), enabled)
-	answer, err := r.control.ask(ctx, string(r.book.find(s.ID, s.Address)), askLevels, request)
-	if e, ok := errors.AsType[*protocol.Error](err); ok && strings.HasSuffix(e.Message, fmt.Sprintf("question %d is not known here", askLevels)) {
-		return 0, nil // the response of release 0.1.0, which has no error codes here
-	}
-	if err != nil {
-		return 0, err
-	}
-	if len(answer) != 8 {
-		return 0, fmt.Errorf("its write level has %d bytes, expected 8", len(answer))
-	}
-	return binary.BigEndian.Uint64(answer), nil
-}
-
 // levelRound is one request to a set of nodes.
 type levelRound struct {
 	needed            uint64 // that each node must support
 	required, enabled uint64 // that each node is to store
+}
+
+// offer is a node's response to a levelRound.
+type offer struct {
+	node  id
+	level uint64
+	held  upgradehold.Release // asked for only if the level is too low
+}
+
+// check returns why the offer lacks a level, or nil. who names the node.
+func (o offer) check(needed uint64, who string) error {
+	switch {
+	case o.level >= needed:
+		return nil
+	case o.held != "":
+		return errors.New(o.held.Explain(who))
+	case o.level < BaseLevel:
+		return errors.New(upgradehold.ExplainTooOld(who))
+	}
+	return fmt.Errorf("%s runs a version that is too old: upgrade it", who)
+}
+
+// askOffer sends a round to the node at an address, which must be member unless that is "". It has
+// a connection of its own, so that it neither waits for other requests nor delays them.
+func (r *Raft) askOffer(ctx context.Context, address string, member raft.ServerID, round levelRound) (offer, error) {
+	ctx, cancel := context.WithTimeout(ctx, levelsTimeout)
+	defer cancel()
+	if err := ctx.Err(); err != nil {
+		return offer{}, err
+	}
+	deadline, _ := ctx.Deadline()
+	nc, g, err := r.stream.dialPeer(address, purposeControl, max(time.Until(deadline), time.Millisecond))
+	if err != nil {
+		return offer{}, err
+	}
+	defer nc.Close()
+	if member != "" && g.node.String() != string(member) {
+		return offer{}, fmt.Errorf("%s now belongs to node %s", address, g.node)
+	}
+	l, o := &line{nc: nc}, offer{node: g.node}
+	request := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(g.node[:], round.required), round.enabled)
+	word, response, err := r.control.exchange(l, address, deadline, askLevels, request)
+	switch {
+	case err != nil:
+		return offer{}, err
+	case word != answerOK && round.required == 0:
+		return o, nil // with nothing to store, only a program without levels rejects the request
+	case word != answerOK:
+		return offer{}, errors.New(string(response))
+	case len(response) != 8:
+		return offer{}, fmt.Errorf("its write level has %d bytes, expected 8", len(response))
+	}
+	o.level = binary.BigEndian.Uint64(response)
+	if o.level < round.needed {
+		word, response, err = r.control.exchange(l, address, deadline, askHold, nil)
+		if err == nil && word == answerOK { // releases without the setting reject the question
+			o.held = upgradehold.Release(response)
+		}
+	}
+	return o, nil
+}
+
+// askMember sends a round to a member, which may be this node.
+func (r *Raft) askMember(ctx context.Context, s raft.Server, round levelRound) (offer, error) {
+	if string(s.ID) != r.node.String() {
+		return r.askOffer(ctx, string(r.book.find(s.ID, s.Address)), s.ID, round)
+	}
+	err := r.raiseLevels(round.required, round.enabled)
+	return offer{node: r.node, level: r.offered(), held: r.activeHold()}, err
 }
 
 // checkNodes sends a round to all nodes at once. Its error names each node that is too old or did
@@ -153,11 +196,11 @@ func (r *Raft) checkNodes(ctx context.Context, nodes []raft.Server, round levelR
 	problems := make([]error, len(nodes))
 	for i, s := range nodes {
 		wg.Go(func() {
-			switch supported, err := r.exchangeLevels(ctx, s, round.required, round.enabled); {
-			case err != nil:
+			o, err := r.askMember(ctx, s, round)
+			if err != nil {
 				problems[i] = fmt.Errorf("%s did not report its version: start it or remove it (%w)", r.describe(s), err)
-			case supported < round.needed:
-				problems[i] = r.explainLowLevel(ctx, s)
+			} else {
+				problems[i] = o.check(round.needed, r.describe(s))
 			}
 		})
 	}
@@ -176,38 +219,24 @@ func (r *Raft) describe(s raft.Server) string {
 	return fmt.Sprintf("node %s at %s", s.ID, s.Address)
 }
 
-// allowKind returns nil if every member can apply w. It enables the level of w if necessary.
-func (r *Raft) allowKind(ctx context.Context, w *protocol.Write) error {
-	return r.allowLevel(ctx, levelOf(r.o.kinds, w))
-}
-
-// AllowCatalog returns nil if every present and future member can open a store of the extended
-// format with these tables. Call it before Install of such a store.
-func (r *Raft) AllowCatalog(ctx context.Context, tables []protocol.Table) error {
-	return r.allowLevel(ctx, min(max(extendedLevel, catalogLevel(tables)), r.supported()))
-}
-
-// AllowSteps returns nil if every present and future member can apply the steps of long writes, and
-// open a store that requires them.
-func (r *Raft) AllowSteps(ctx context.Context) error { return r.allowKind(ctx, logstep.Sample()) }
-
-// AllowLevel returns nil if every present and future member supports a write level. It is for a
-// write that needs a higher level than WriteLevel can tell without the catalog.
+// AllowLevel returns nil if every present and future member supports a write level. It enables the
+// level if necessary. Append calls it; others do for a restore, or if the level of a write depends
+// on the catalog.
 func (r *Raft) AllowLevel(ctx context.Context, level uint64) error {
-	if level > r.supported() {
+	switch {
+	case level <= max(BaseLevel, r.levels.enabled.Load()):
+		return nil
+	case level > r.supported():
 		return protocol.Errorf(protocol.CodeUnsupported, "this program does not support write level %d", level)
 	}
-	return r.allowLevel(ctx, level)
+	return r.enableLevel(ctx, level)
 }
 
-// allowLevel returns nil if every member supports a level. It enables the level if necessary.
-func (r *Raft) allowLevel(ctx context.Context, level uint64) error {
-	if level <= r.levels.enabled.Load() {
-		return nil
-	}
+// enableLevel takes the three steps for a level.
+func (r *Raft) enableLevel(ctx context.Context, level uint64) error {
 	reject := func(err error) error {
-		return protocol.Errorf(protocol.CodeUnsupported, "%s requires support from all members of the cluster, so nothing was written: %v",
-			r.o.kinds[level-1].name, err)
+		return protocol.Errorf(protocol.CodeUnsupported, "write level %d requires support from all members of the cluster, so nothing was written: %v",
+			level, err)
 	}
 	if err := r.Lead(ctx); err != nil { // membership changes of earlier masters are committed then
 		return err
@@ -235,37 +264,28 @@ func (r *Raft) allowLevel(ctx context.Context, level uint64) error {
 	if err := r.checkNodes(ctx, members, levelRound{needed: level, required: level, enabled: level}); err != nil {
 		r.o.Logger.Warn("not all members were notified of the new write level", "error", err)
 	}
-	r.o.Logger.Info("a new kind of write is enabled; older versions can no longer be members",
-		"kind", r.o.kinds[level-1].name, "write_level", level)
+	r.o.Logger.Info("a write level is enabled; versions without it can no longer be members", "write_level", level)
 	return nil
 }
 
 // UsedLevel returns the write level that a program needs for this node's log and data.
 func (r *Raft) UsedLevel() uint64 {
-	required := r.levels.required.Load()
 	// The data of a standalone node that became a cluster did not pass through this log.
-	if m, ok := r.o.Machine.(interface{ Extended() bool }); ok && m.Extended() {
-		required = max(required, min(extendedLevel, r.supported()))
-	}
+	var tables []protocol.Table
 	if m, ok := r.o.Machine.(interface{ Tables() []protocol.Table }); ok {
-		required = max(required, min(catalogLevel(m.Tables()), r.supported()))
+		tables = m.Tables()
 	}
-	if m, ok := r.o.Machine.(interface{ RequiresSteps() bool }); ok && m.RequiresSteps() {
-		required = max(required, levelOf(r.o.kinds, logstep.Sample()))
-	}
-	if m, ok := r.o.Machine.(interface{ RequiresHiding() bool }); ok && m.RequiresHiding() {
-		required = max(required, levelOf(r.o.kinds, hidden.SampleWrite()))
-	}
-	return required
+	return max(r.levels.required.Load(), r.o.Log.Release.StoredLevel(tables))
 }
 
 // addSupporting adds a node without a vote, once the node has stored the level that the cluster
 // requires. r.deciding must be held.
 func (r *Raft) addSupporting(ctx context.Context, s raft.Server) raft.Future {
-	if required := r.UsedLevel(); required > 0 {
-		round := levelRound{needed: required, required: required, enabled: r.levels.enabled.Load()}
+	required := r.UsedLevel()
+	// The first round stores nothing, so that a node which is too old stays as it is.
+	for _, round := range []levelRound{{needed: BaseLevel}, {needed: required, required: required, enabled: r.levels.enabled.Load()}} {
 		if err := r.checkNodes(ctx, []raft.Server{s}, round); err != nil {
-			err = fmt.Errorf("the cluster requires support for %s: %w", r.o.kinds[required-1].name, err)
+			err = fmt.Errorf("the cluster requires write level %d: %w", required, err)
 			r.lines.Warn("level "+string(s.ID), "rejected a node that asked to join", "error", err)
 			return failedFuture{err}
 		}

@@ -248,7 +248,10 @@ func (r *Raft) JoinBy(ctx context.Context, addresses ...string) error {
 			break
 		}
 		for range 2 { // first the given address, then the master that it names
-			_, err := r.control.ask(ctx, address, askJoin, question)
+			err := r.checkPeer(ctx, address, "")
+			if err == nil {
+				_, err = r.control.ask(ctx, address, askJoin, question)
+			}
 			if err == nil {
 				return nil
 			}

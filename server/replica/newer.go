@@ -19,7 +19,7 @@ func CheckFormat(dir string) error {
 	if err := checkFormat(state.Uint64(string(keyFormat))); err != nil {
 		return err
 	}
-	return checkLevel(state.Uint64(string(keyRequired)), writeKinds)
+	return checkLevel(state.Uint64(string(keyRequired)), maxLevel)
 }
 
 // checkFormat rejects a directory of a later format.

@@ -39,6 +39,8 @@ type Options struct {
 	Now func() time.Time
 	// Logger gets a line when the log fails. Default slog.Default().
 	Logger *slog.Logger
+	// Release says which writes the node can apply. Default: those of this program.
+	Release Release
 
 	gatherTime time.Duration // defaultGatherTime unless a test changes it
 }

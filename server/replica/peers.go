@@ -15,11 +15,12 @@ type peers struct {
 }
 
 type peer struct {
-	native string // address for clients
-	report report
-	behind uint64    // entries, at the latest report
-	heard  time.Time // time of the latest report
-	close  time.Time // since when it has been close behind; zero: it is not
+	native  string // address for clients
+	report  report
+	behind  uint64    // entries, at the latest report
+	heard   time.Time // time of the latest report
+	close   time.Time // since when it has been close behind; zero: it is not
+	refusal error     // why it was too old when it was last asked; nil: it was not
 }
 
 func (p *peers) init() { p.known = map[string]*peer{} }
@@ -63,6 +64,25 @@ func (p *peers) reported(node string, said report, behind, lag uint64) {
 		one.close = now
 	}
 	one.report, one.behind, one.heard, one.native = said, behind, now, said.native
+}
+
+// refuse records why a node is too old, or with nil that it is not.
+func (p *peers) refuse(node string, why error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.of(node).refusal = why
+}
+
+// anyRefusal returns why some node is too old, or nil.
+func (p *peers) anyRefusal() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, one := range p.known {
+		if one.refusal != nil {
+			return one.refusal
+		}
+	}
+	return nil
 }
 
 // native returns the address at which clients reach a node; "": not known.

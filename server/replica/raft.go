@@ -189,7 +189,8 @@ func (r *Raft) listen() error {
 	s := &stream{
 		listener: sockets.Wrap(listener, slots, r.o.Logger), slots: slots, most: most, dialer: r.o.Dialer,
 		cluster: r.cluster, node: r.node, secret: r.o.Secret, tls: r.o.TLS,
-		serve: r.servePeer, met: r.peers.met, describe: r.o.Describe,
+		check:   func(address string, member raft.ServerID) error { return r.checkPeer(r.ctx, address, member) },
+		refuses: r.refusesCaller, serve: r.servePeer, met: r.peers.met, describe: r.o.Describe,
 		accepted: make(chan net.Conn), ended: make(chan struct{}), conns: map[net.Conn]struct{}{},
 		ports: r.o.Ports, log: r.o.Logger, lines: throttle.New(r.o.Logger),
 	}
@@ -241,6 +242,9 @@ func (r *Raft) begin() error {
 
 // form creates the log of a cluster with this node as the only member.
 func (r *Raft) form() error {
+	if err := r.raiseLevels(BaseLevel, BaseLevel); err != nil {
+		return err
+	}
 	servers := raft.Configuration{Servers: []raft.Server{{
 		Suffrage: raft.Voter, ID: raft.ServerID(r.node.String()), Address: r.transport.LocalAddr(),
 	}}}

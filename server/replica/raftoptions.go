@@ -134,8 +134,6 @@ type RaftOptions struct {
 	Logger *slog.Logger
 	// FS is the file system of Dir. Default: the operating system's.
 	FS vfs.FS
-
-	kinds []writeKind // that this node supports; nil = writeKinds. Tests set others.
 }
 
 // Dialer makes connections, as net.Dialer does.
@@ -213,9 +211,6 @@ func (r RaftOptions) withDefaults() RaftOptions {
 		r.Log.Logger = r.Logger
 	}
 	r.Log = r.Log.withDefaults()
-	if r.kinds == nil {
-		r.kinds = writeKinds
-	}
 	if r.FS == nil {
 		r.FS = vfs.Default
 	}

@@ -64,7 +64,7 @@ func Replay(ctx context.Context, dir string, m Machine, scratch string) (Replaye
 	if err := checkFormat(r.number(keyFormat)); err != nil {
 		return Replayed{}, err
 	}
-	if err := checkLevel(r.number(keyRequired), writeKinds); err != nil {
+	if err := checkLevel(r.number(keyRequired), maxLevel); err != nil {
 		return Replayed{}, err
 	}
 	if ours, err := r.identify(); err != nil || !ours {

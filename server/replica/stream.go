@@ -46,11 +46,13 @@ type stream struct {
 	secret    []byte // that peers must know; none = it is not asked for
 	tls       *certs.Store
 	native    atomic.Pointer[string]
-	serve     func(net.Conn, greeting)      // handles a connection that is not the library's
-	met       func(g greeting)              // called with the greeting of every peer
-	describe  func(challenge string) []byte // nil = the peers are not fixed
-	accepted  chan net.Conn                 // for the library
-	ended     chan struct{}                 // closed by Close
+	serve     func(net.Conn, greeting)                         // handles a connection that is not the library's
+	check     func(address string, member raft.ServerID) error // of a peer that the library dials
+	refuses   func(caller id) bool                             // a peer that dials the library
+	met       func(g greeting)                                 // called with the greeting of every peer
+	describe  func(challenge string) []byte                    // nil = the peers are not fixed
+	accepted  chan net.Conn                                    // for the library
+	ended     chan struct{}                                    // closed by Close
 	closeOnce sync.Once
 	wg        sync.WaitGroup
 	mu        sync.Mutex
@@ -163,6 +165,10 @@ func (s *stream) receive(below *peerConn) {
 	if g.word != purposeRaft {
 		defer nc.Close()
 		s.serve(nc, g)
+		return
+	}
+	if s.refuses(g.node) {
+		_ = nc.Close() // the reason is logged
 		return
 	}
 	select {

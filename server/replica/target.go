@@ -19,15 +19,25 @@ func (a *addressBook) target(node raft.ServerID, configured raft.ServerAddress) 
 	return raft.ServerAddress(node) + "@" + a.find(node, configured)
 }
 
-// Dial implements raft.StreamLayer. It fails unless the member that the target names responds.
+// Dial implements raft.StreamLayer. It fails unless the member that the target names responds, and
+// is not too old.
 func (s *stream) Dial(target raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	node, address, _ := strings.Cut(string(target), "@")
 	nc, g, err := s.dialPeer(address, purposeRaft, timeout)
-	if err == nil && g.node.String() != node {
-		_ = nc.Close() // nothing was sent
-		return nil, fmt.Errorf("%s now belongs to node %s, not to the member that was there: %w", address, g.node, ErrMember)
+	if err != nil {
+		return nil, err
 	}
-	return nc, err
+	if g.node.String() != node {
+		err = fmt.Errorf("%s now belongs to node %s, not to the member that was there: %w", address, g.node, ErrMember)
+	} else {
+		// If the member has restarted since the greeting, the connection is dead whatever it says.
+		err = s.check(address, raft.ServerID(node))
+	}
+	if err != nil {
+		_ = nc.Close() // nothing was sent
+		return nil, err
+	}
+	return nc, nil
 }
 
 // RequestVote implements raft.Transport.

@@ -74,15 +74,6 @@ func (s *State) Store() *store.Store {
 // Applied returns the index of the newest applied log entry.
 func (s *State) Applied() uint64 { return s.engine.Applied() }
 
-// Extended reports whether the store has a format that release 0.1.0 cannot open.
-func (s *State) Extended() bool { return s.Store().Extended() }
-
-// RequiresSteps reports whether the store has a format that release 0.2.0 cannot open.
-func (s *State) RequiresSteps() bool { return s.Store().RequiresSteps() }
-
-// RequiresHiding reports whether the store has, or had, a hidden subject.
-func (s *State) RequiresHiding() bool { return s.Store().RequiresHiding() }
-
 // Tables returns the catalog, from which a log learns which releases can use the state.
 func (s *State) Tables() (tables []protocol.Table) {
 	for _, t := range s.engine.Catalog().Tables {

@@ -43,9 +43,6 @@ func (s *Store) Extended() bool { return s.format.Load() >= extendedFormat }
 // RequiresSteps reports whether the store has a format that release 0.2.0 cannot open.
 func (s *Store) RequiresSteps() bool { return s.format.Load() >= stepsFormat }
 
-// RequiresHiding reports whether the store has, or had, a hidden subject.
-func (s *Store) RequiresHiding() bool { return s.format.Load() >= hiddenFormat }
-
 // formatAsShare returns the format that the store needs as a share, which may be split.
 func (s *Store) formatAsShare(split bool) uint32 {
 	if split {

@@ -79,8 +79,6 @@ type Keeper interface {
 
 // Host is the log as its Keeper sees it. Open passes it to a Keeper with a method Attach(Host).
 type Host interface {
-	// Allow is the version gate: it returns nil if every node reads the formats of a write level.
-	Allow(ctx context.Context, level uint64) error
 	// Status is Log.Status.
 	Status() Status
 }

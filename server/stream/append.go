@@ -9,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica"
+	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
 // inFlight is the number of entries that a node appends at once: one is stored while the other is
@@ -31,7 +32,7 @@ func (l *Log) Append(ctx context.Context, w *protocol.Write) (uint64, error) {
 	if err := l.Writable(); err != nil {
 		return 0, err
 	}
-	if err := l.allow(ctx, replica.WriteLevel(w)); err != nil {
+	if err := l.allow(ctx, l.o.Queue.Release.WriteLevel(w)); err != nil {
 		return 0, err
 	}
 	return l.queue.Append(ctx, w)
@@ -59,7 +60,7 @@ func (l *Log) appendGroup(group replica.Group) {
 	writes, size := group.Writes()
 	h := l.header(kindEntry)
 	for _, w := range writes {
-		h.Level = max(h.Level, uint16(replica.WriteLevel(w)))
+		h.Level = max(h.Level, uint16(l.o.Queue.Release.WriteLevel(w)))
 	}
 	entry := protocol.Entry{Time: h.Time, Writes: writes}
 	record := entry.AppendTo(newRecord(size))
@@ -85,11 +86,12 @@ func (l *Log) appendGroup(group replica.Group) {
 	group.Finish(r.index, r.outcomes)
 }
 
-// header returns the header of a new record.
+// header returns the header of a new record. It has at least the base level, so a node that is too
+// old stops before it.
 func (l *Log) header(k kind) header {
 	at := l.current().at
 	h := header{Version: formatVersion, Kind: k, Shards: uint16(l.o.Shards), Cluster: l.cluster, Time: l.o.Queue.Now().Unix(),
-		Level: uint16(l.level.Load()), Base: at.index, BaseChain: at.chain}
+		Level: uint16(max(replica.BaseLevel, l.level.Load())), Base: at.index, BaseChain: at.chain}
 	rand.Read(h.Nonce[:]) // it never returns an error
 	return h
 }
@@ -207,11 +209,12 @@ func (l *Log) InstallIf(ctx context.Context, dir string, allowed func() error) (
 	if err := l.Installable(ctx); err != nil {
 		return 0, err
 	}
-	level, err := levelOfStore(dir, l.logger)
+	tables, err := store.ReadTables(dir, l.logger)
 	if err != nil {
 		return 0, fmt.Errorf("read the catalog of the backup: %w", err)
 	}
-	if err := l.allow(ctx, uint64(level)); err != nil {
+	level := l.o.Queue.Release.StoredLevel(tables)
+	if err := l.allow(ctx, level); err != nil {
 		return 0, err
 	}
 	name, err := l.o.Keeper.Stage(ctx, dir)
@@ -222,7 +225,7 @@ func (l *Log) InstallIf(ctx context.Context, dir string, allowed func() error) (
 		return 0, err
 	}
 	h := l.header(kindInstall)
-	h.Level = max(h.Level, level)
+	h.Level = max(h.Level, uint16(level))
 	r, err := l.submit(ctx, h, append(newRecord(len(name)), name...))
 	return r.index, err
 }

@@ -160,7 +160,7 @@ func (l *Log) verify(at position, r Record) (s step, err error) {
 	if err := l.checkOrigin(r.Index, &s.envelope); err != nil {
 		return s, err
 	}
-	if err := s.supported(r.Index); err != nil {
+	if err := s.supported(r.Index, l.o.Queue.Release.MaxLevel()); err != nil {
 		return s, err
 	}
 	if (s.Kind == kindGenesis) != (r.Index == 1) {

@@ -204,7 +204,7 @@ func (l *Log) align(ctx context.Context) error {
 		return fmt.Errorf("%w: record %d is not the one that this node applied; %s", ErrRecreated, at.index, adviceLost)
 	}
 	l.noteLevel(&e.header)
-	return e.supported(at.index)
+	return e.supported(at.index, l.o.Queue.Release.MaxLevel())
 }
 
 // bridge replaces the state with a checkpoint of at least an index, because the record needed is

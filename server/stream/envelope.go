@@ -5,8 +5,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
-
-	"github.com/kamaitachi/kamaitachi/server/replica"
 )
 
 const (
@@ -87,14 +85,14 @@ func unseal(r Record) (e envelope, err error) {
 	return e, nil
 }
 
-// supported returns an error if this program cannot apply the record.
-func (h header) supported(index uint64) error {
+// supported returns an error if a program with this highest write level cannot apply the record.
+func (h header) supported(index, maxLevel uint64) error {
 	switch {
 	case h.Kind < kindGenesis || h.Kind > kindInstall:
 		return fmt.Errorf("%w: record %d has the unknown kind %d; %s", ErrNewer, index, h.Kind, adviceUpgrade)
-	case uint64(h.Level) > replica.MaxWriteLevel():
+	case uint64(h.Level) > maxLevel:
 		return fmt.Errorf("%w: record %d has write level %d, and this program supports up to %d; %s", ErrNewer, index, h.Level,
-			replica.MaxWriteLevel(), adviceUpgrade)
+			maxLevel, adviceUpgrade)
 	}
 	return nil
 }

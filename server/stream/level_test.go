@@ -1,66 +1,134 @@
-package stream
+package stream_test
 
 import (
-	"cmp"
+	"context"
 	"errors"
+	"slices"
 	"testing"
 
-	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
-	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
+	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server"
 	"github.com/kamaitachi/kamaitachi/server/replica"
-	"github.com/kamaitachi/kamaitachi/server/store"
+	"github.com/kamaitachi/kamaitachi/server/stream"
 )
 
-// A new write level fails this test until levelOfStore is known to detect its data.
-func TestARestoreRequiresOnlyTheLevelOfItsData(t *testing.T) {
-	for want := uint64(baseLevel); want <= replica.MaxWriteLevel(); want++ {
-		if want == replica.WriteLevel(&protocol.Write{Rename: &protocol.Rename{Fence: protocol.Fence{Feed: "pg"}}}) {
-			continue // a fence is not stored
-		}
-		if want == replica.WriteLevel(&protocol.Write{Subjects: &protocol.PutSubjects{Expected: 1}}) {
-			continue // nor is a condition
-		}
-		dir := t.TempDir()
-		st, err := store.Open(dir, store.Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		b := st.NewBatch()
-		var screens []protocol.SavedScreen
-		if want == 11 {
-			params, err := protocol.NewParams(map[string]any{"min": 1})
-			if err != nil {
-				t.Fatal(err)
-			}
-			screens = []protocol.SavedScreen{{Name: "big", Screen: protocol.Screen{Where: "volume > $min", Params: params}}}
-		}
-		formula := cmp.Or(map[uint64]string{9: "log(volume)", 14: `of(tag("fund"), volume)`}[want], "ln(volume)")
-		b.PutTable(&protocol.Table{Number: 1, Name: "px", Screens: screens, Indicators: []protocol.Indicator{{ID: "volume", Shares: want == 8}},
-			Formulas:   []protocol.Formula{{ID: "size", Expression: formula, Fresh: map[uint64]string{17: "5d"}[want]}},
-			Calendars:  map[uint64][]protocol.Calendar{18: {{Name: "tse", Zone: "Asia/Tokyo"}}}[want],
-			MarketZone: map[uint64]string{13: "Asia/Tokyo", 19: "Asia/Shanghai"}[want], LocalMidnights: want == 19})
-		if want == replica.WriteLevel(logstep.Sample()) {
-			b.RequireSteps()
-		}
-		if want == replica.WriteLevel(hidden.SampleWrite()) {
-			b.PutSubject(new(hidden.Update("a", "listing").Subject))
-		}
-		if err := errors.Join(b.Commit(1, true), b.Close(), st.Close()); err != nil {
-			t.Fatal(err)
-		}
-		if got, err := levelOfStore(dir, nil); err != nil || uint64(got) != want {
-			t.Errorf("level %d, %v; want %d", got, err, want)
-		}
+// nextRelease has a new kind of write: one that defines the table "new".
+var nextRelease = replica.Release{Level: replica.BaseLevel + 1, IsNewKind: func(w *protocol.Write) bool {
+	return w.Tables != nil && slices.ContainsFunc(w.Tables.Tables, func(t protocol.Table) bool { return t.Name == "new" })
+}}
+
+func (w *world) define(n *server.Node, table string) error {
+	_, err := n.PutTables(w.Context(), &protocol.PutTables{Tables: []protocol.Table{{Name: table}}})
+	return err
+}
+
+// reopen restarts a node with other options, at its address.
+func (w *world) reopen(n *server.Node, o server.Options) *server.Node {
+	o.Listen = n.Addr().String()
+	w.must(n.Close())
+	o.Stream.Driver = w.newDriver()
+	return w.serve(o)[0]
+}
+
+func TestANewKindOfWriteWaitsForAllNodes(t *testing.T) {
+	w := trial(t)
+	var options []server.Options
+	nodes, _ := w.serveTwoShards(func(all []server.Options) {
+		all[0].Log.Release, all[1].Log.Release.Level = nextRelease, replica.BaseLevel
+		options = all
+	})
+	w.wantError(w.define(nodes[0], "new"), protocol.ErrUnsupported, "too old", nodes[1].Addr().String())
+
+	options[1].Log.Release, options[1].HoldRelease = nextRelease, string(upgradehold.Previous)
+	nodes[1] = w.reopen(nodes[1], options[1])
+	for _, n := range nodes {
+		wait.Until(w, "the hold is reported", func() bool { return !errors.Is(w.define(n, "new"), protocol.ErrUnavailable) })
+		w.wantError(w.define(n, "new"), protocol.ErrUnsupported, "is held at release")
+	}
+	w.must(nodes[0].Barrier(w.Context()))
+	if tables := nodes[0].Engine().Catalog().Tables; len(tables) != 2 {
+		t.Errorf("a rejected write has changed the catalog: %+v", tables)
+	}
+
+	address := nodes[1].Addr().String()
+	w.must(nodes[1].Close())
+	w.wantError(w.define(nodes[0], "new"), protocol.ErrUnavailable, "does not respond")
+	w.must(w.define(nodes[0], "plain"))
+	options[1].HoldRelease, options[1].Listen, options[1].Stream.Driver = "", address, w.newDriver()
+	nodes[1] = w.serve(options[1])[0]
+	wait.Until(w, "the level is enabled", func() bool { return w.define(nodes[0], "new") == nil })
+
+	// The level stays allowed without the other node, also after an ordinary write and a restart.
+	w.must(errors.Join(w.define(nodes[0], "later"), nodes[1].Close()))
+	w.must(w.define(w.reopen(nodes[0], options[0]), "new"))
+}
+
+func TestTheFirstCatalogDoesNotWaitForOtherShards(t *testing.T) {
+	w := trial(t)
+	o := w.serverOptions()
+	o.Stream.Shards, o.Log.Release, o.Catalog = 2, nextRelease, []protocol.Table{{Name: "new"}}
+	if tables := w.serve(o)[0].Engine().Catalog().Tables; len(tables) != 1 {
+		t.Errorf("the catalog is %+v", tables)
 	}
 }
 
-func TestAStoredWindowOverARankHasTheLevelOfItsRelease(t *testing.T) {
-	tables := []protocol.Table{
-		{Number: 1, Name: "a", Formulas: []protocol.Formula{{ID: "f1", Expression: "sum(`4`.f0, 2d)"}}},
-		{Number: 4, Name: "b", Formulas: []protocol.Formula{{ID: "f0", Expression: "rank(x)"}}},
+// unstamped is the driver of a program whose records have no write level.
+type unstamped struct{ stream.Driver }
+
+func withoutLevel(record []byte) []byte {
+	clear(record[atLevel : atLevel+2])
+	return reseal(record)
+}
+
+func (u unstamped) Begin(ctx context.Context, record []byte) error {
+	return u.Driver.Begin(ctx, withoutLevel(record))
+}
+
+func (u unstamped) Append(ctx context.Context, record []byte) (uint64, error) {
+	return u.Driver.Append(ctx, withoutLevel(record))
+}
+
+// serveTooOld begins a stream with a node below the base level, and returns it with its failure.
+func (w *world) serveTooOld() (*server.Node, <-chan error) {
+	o, failed := w.serverOptions(), make(chan error, 1)
+	o.Log.Release.Level, o.Stream.Driver = replica.BaseLevel-1, unstamped{o.Stream.Driver}
+	o.Stream.OnFailure = func(err error) { failed <- err }
+	return w.serve(o)[0], failed
+}
+
+func TestANodeIsNotReadyWhileOneThatIsTooOldRuns(t *testing.T) {
+	w := trial(t)
+	old, _ := w.serveTooOld()
+	o, address := w.serverOptions(), old.Addr().String()
+	o.Stream.Peers = func() []server.Peer { return []server.Peer{{Node: old.NodeID(), Native: address}} }
+	n, err := server.Open(o)
+	w.must(err)
+	defer n.Close()
+	want := upgradehold.ExplainTooOld("the node at " + address)
+	wait.Until(w, "the refusal", func() bool {
+		_, replication := n.Readiness()
+		return replication != nil && replication.Error() == want
+	})
+	if err := w.define(n, "refused"); err == nil {
+		t.Error("the node accepts a write")
 	}
-	if got := replica.WriteLevel(&protocol.Write{Tables: &protocol.PutTables{Tables: tables}}); got != 9 {
-		t.Errorf("level %d, want 9", got)
+	w.must(w.define(old, "continues"))
+
+	w.must(old.Close())
+	wait.Until(w, "the node is ready", n.Ready)
+	w.must(w.define(n, "accepted"))
+}
+
+func TestAnUnlistedNodeThatIsTooOldStopsAtTheFirstRecord(t *testing.T) {
+	w := trial(t)
+	old, failed := w.serveTooOld()
+	before := old.Applied()
+	w.must(w.define(w.serve(w.serverOptions())[0], "plain"))
+	wait.Until(w, "the old node stops", func() bool { return len(failed) > 0 })
+	w.wantError(<-failed, stream.ErrNewer, "write level", "upgrade this node")
+	if old.Applied() != before {
+		t.Errorf("it went from index %d to %d", before, old.Applied())
 	}
 }

@@ -47,7 +47,7 @@ type Log struct {
 	cluster   id
 	queue     *replica.Queue
 	maxRecord atomic.Int64
-	level     atomic.Uint64 // the highest in the stream; 0 = none above baseLevel
+	level     atomic.Uint64 // the highest in the stream
 	applied   atomic.Int64  // Status.AppliedBytes
 
 	ctx     context.Context // ends with Close or a failure
@@ -96,7 +96,7 @@ func Open(o Options) (*Log, error) {
 	l.running.Go(l.watch)
 	l.running.Go(l.resize)
 	if k, ok := o.Keeper.(interface{ Attach(Host) }); ok {
-		k.Attach(host{l})
+		k.Attach(l)
 	}
 	if o.Keeper != nil {
 		l.running.Go(func() { o.Keeper.Run(l.ctx, l.trim) })
@@ -157,11 +157,6 @@ func (l *Log) fail(err error) {
 		l.o.OnFailure(err)
 	}
 }
-
-// host implements Host.
-type host struct{ *Log }
-
-func (h host) Allow(ctx context.Context, level uint64) error { return h.allow(ctx, level) }
 
 // trim removes records for the Keeper. It never removes one that this node has yet to apply, nor
 // the last that it has applied.

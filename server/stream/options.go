@@ -49,7 +49,7 @@ type Options struct {
 	// may begin its stream. Errors are retried. Default: any cluster is joined or begun.
 	Admit func(cluster, node string) (id string, begin bool, err error)
 	// Gate returns why not all nodes can read a write level, or nil. It is called before the first
-	// record of each level that release 0.2.0 lacks. Default: all levels are allowed.
+	// record of a level above the base level. Default: all levels are allowed.
 	Gate func(ctx context.Context, level uint64) error
 	// Abort ends an Open that waits for the service or for a checkpoint. Default: it waits forever.
 	Abort <-chan struct{}

@@ -251,19 +251,3 @@ func TestDenyPurgeIsAWarning(t *testing.T) {
 		t.Errorf("status %+v; trimming: %v", status, err)
 	}
 }
-
-func TestIncrementalCheckpointsWaitForAllNodes(t *testing.T) {
-	w := trial(t)
-	b, old := w.newBucket(), new(atomic.Bool)
-	old.Store(true)
-	nodes, _ := w.serveTwoShards(func(all []server.Options) {
-		all[0].Stream.Dial, all[0].Stream.Checkpoints = otherVersion{on: old}.dial, checkpoint.Options{Bucket: b, Every: 100 * time.Millisecond}
-	})
-	for _, incremental := range []bool{false, true} {
-		old.Store(!incremental)
-		w.awaitCheckpoints(nodes[:1], w.mustPut(nodes[0], put("s", 1).Put))
-		if shared, _ := filepath.Glob(filepath.Join(b.dir, "*", "files", "*", "*")); len(shared) > 0 != incremental {
-			t.Errorf("all nodes are new: %v; shared files: %q", incremental, shared)
-		}
-	}
-}

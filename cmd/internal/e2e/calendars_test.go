@@ -25,28 +25,3 @@ func TestStoredCalendarsOpen(t *testing.T) {
 		checkCalendars(t, p.addrs["native"])
 	}
 }
-
-func TestCalendarsWaitForTheUpgrade(t *testing.T) {
-	if *oldProgram == "" {
-		t.Skip("needs the program of an older version; run make upgrade")
-	}
-	t.Parallel()
-	c, old := startWithOldFollower(t)
-	addr := c.Master().Native
-	commands := [][]string{{"catalog", "apply", filepath.Join(calendarsFixture, "catalog.yaml"), "-addr", addr},
-		{"restore", "-addr", addr, "-force", filepath.Join(calendarsFixture, "backup.kama")}}
-	for _, args := range commands {
-		if status, _, errs := run(t, args...); status != 1 || !strings.Contains(errs, "too old") || !strings.Contains(errs, "a calendar") {
-			t.Errorf("%s: status %d: %s", args[0], status, errs)
-		}
-	}
-
-	old.Stop()
-	old.Program, old.Args = "", nil
-	old.Start()
-	c.AwaitReady()
-	for _, args := range commands {
-		must(t, args...)
-	}
-	checkCalendars(t, addr)
-}

@@ -1,7 +1,6 @@
 package e2e_test
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"path/filepath"
@@ -76,29 +75,5 @@ func TestStoredFeedsOpen(t *testing.T) {
 		if fmt.Sscan(text, &lag); lag < 1.5 || math.Mod(lag, 1) != 0.5 { // the stored 1.5 s, and the whole seconds since
 			t.Errorf("the metrics lack the feed:\n%s", got)
 		}
-	}
-}
-
-// The write of feeds stays out of the log while a member could not apply it.
-func TestFeedsWaitForTheUpgrade(t *testing.T) {
-	if *oldProgram == "" {
-		t.Skip("needs the program of an older version; run make upgrade")
-	}
-	t.Parallel()
-	c, old := startWithOldFollower(t)
-	w := &protocol.FeedWrite{Name: "pg", Cursor: "1"}
-	if _, err := c.Client().Feed(t.Context(), w, client.Via(c.Master().Native)); !errors.Is(err, protocol.ErrUnsupported) || !strings.Contains(err.Error(), "too old") {
-		t.Fatalf("before the upgrade: %v", err)
-	}
-	old.Stop()
-	old.Program, old.Args = "", nil
-	old.Start()
-	c.AwaitReady()
-	if _, err := c.Client().Feed(t.Context(), w); err != nil {
-		t.Fatalf("after the upgrade: %v", err)
-	}
-	c.Level()
-	if _, got := get(t, "http://"+old.HTTP+"/api/v2/feeds"); !strings.Contains(got, `"cursor":"1"`) {
-		t.Errorf("the upgraded node lists %s", got)
 	}
 }

@@ -3,7 +3,6 @@ package e2e_test
 import (
 	"errors"
 	"net/http"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -91,60 +90,5 @@ func runSavedNatively(t *testing.T, addr string) {
 	}
 	if _, err := c.PrepareScreen(t.Context(), &one); !errors.Is(err, protocol.ErrBadRequest) {
 		t.Errorf("preparing a saved screen: %v", err)
-	}
-}
-
-// A cluster with a member of the old version rejects definitions, and imports work without them.
-// After the upgrade, old clients keep working and leave the definitions as they are.
-func TestDefinitionsWaitForTheUpgrade(t *testing.T) {
-	if *oldProgram == "" {
-		t.Skip("needs the program of an older version; run make upgrade")
-	}
-	t.Parallel()
-	c, old := startWithOldFollower(t)
-	newMaster := func() string {
-		for c.Master() == old { // it hands over when it stops
-			old.Stop()
-			old.Start()
-			c.AwaitReady()
-		}
-		return c.Master().Native
-	}
-	addr, file := newMaster(), market(t, 5)
-	for _, to := range []string{addr, old.Native} {
-		if out := must(t, "import", "-addr", to, file); !strings.Contains(out, "its formulas are not defined") {
-			t.Errorf("an import through %s: %s", to, out)
-		}
-	}
-	changes := [][]string{{"define", "twice = 2 * net_profit"}, {"save", "all"}, {"set", "net_profit", "-title", "Earnings", "-format", "0"}}
-	for _, args := range changes {
-		var status int
-		var errs string
-		c.Within("an upgraded master responds", func() bool { // the old node may win an election
-			status, _, errs = run(t, append([]string{"catalog"}, append(args, "-addr", newMaster())...)...)
-			return !strings.Contains(errs, "PUT_TABLES at "+old.Native)
-		})
-		if status != 1 || !strings.Contains(errs, "too old") {
-			t.Errorf("%s: status %d: %s", args[0], status, errs)
-		}
-	}
-
-	old.Stop()
-	old.Program, old.Args = "", nil
-	old.Start()
-	c.AwaitReady()
-	for _, args := range changes {
-		must(t, append([]string{"catalog"}, append(args, "-addr", addr)...)...)
-	}
-	for _, args := range [][]string{{"catalog", "set", "net_profit=ytd"}, {"import", "-create", file}, {"query", "tables"}, {"export"}, {"screen"}} {
-		if out, err := exec.CommandContext(t.Context(), *oldProgram, append(args, "-addr", addr)...).CombinedOutput(); err != nil {
-			t.Errorf("the old program, %v: %v\n%s", args, err, out)
-		}
-	}
-	_, got := clustertest.Ask(c.Master().HTTP, http.MethodGet, "/api/v2/tables", "")
-	for _, want := range []string{`"title":"Earnings","unit":"currency","format":"0","kind":"ytd"`, `"id":"twice"`, `"screens":[{"name":"all"`} {
-		if !strings.Contains(got, want) {
-			t.Errorf("after the old client's changes, want %s in %s", want, got)
-		}
 	}
 }

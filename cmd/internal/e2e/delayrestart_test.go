@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -171,38 +170,5 @@ func TestStoredChangeTimesOpen(t *testing.T) {
 	killed := start(t, unpack(t, fixture, "lone-killed"))
 	if got := must(t, "status", "-addr", killed.addrs["native"]); len(want) == 0 || !strings.Contains(got, string(want)) {
 		t.Errorf("want %q in:\n%s", want, got)
-	}
-}
-
-func TestChangeTimesKeepTheWayBack(t *testing.T) {
-	if *oldProgram == "" {
-		t.Skip("needs the program of a release with calendars; run make upgrade")
-	}
-	t.Parallel()
-	c := clustertest.New(t, clustertest.Options{Nodes: 1, Alone: true})
-	c.StartAll()
-	c.AwaitReady()
-	d, n := stopPrices(t, c, ""), c.Nodes[0]
-	n.Stop()
-	old := func(args ...string) {
-		t.Helper()
-		if out, err := exec.Command(*oldProgram, args...).CombinedOutput(); err != nil {
-			t.Fatalf("%s of the older release: %v\n%s", args[0], err, out)
-		}
-	}
-	old("verify", "-db", n.Dir)
-	n.Program = *oldProgram
-	n.Start()
-	old("backup", "-addr", n.Native, filepath.Join(t.TempDir(), "px.kama"))
-	c.Within("the older release reports a delay", func() bool { return d.firstHeader(n.HTTP) != "" })
-	if got := must(t, "status", "-addr", n.Native); !strings.Contains(got, "table px is delayed") || !strings.Contains(got, "skew     relative to") {
-		t.Errorf("the status of the older release lacks the delay or the skew:\n%s", got)
-	}
-	old("catalog", "set", "-table", "px", "-keep", "100y", "-yes", "-addr", n.Native)
-	n.Stop()
-	n.Program = ""
-	n.Start()
-	if got := d.firstHeader(n.HTTP); got == d.header {
-		t.Errorf("the older release has written since, but the stored time still counts: %s", got)
 	}
 }

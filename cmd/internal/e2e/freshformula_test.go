@@ -41,28 +41,3 @@ func TestStoredFreshFormulaOpens(t *testing.T) {
 	}
 	checkFreshFormula(t, killed.addrs["native"], ",100,100")
 }
-
-func TestFreshFormulaWaitsForTheUpgrade(t *testing.T) {
-	if *oldProgram == "" {
-		t.Skip("needs the program of an older version; run make upgrade")
-	}
-	t.Parallel()
-	c, old := startWithOldFollower(t)
-	addr := c.Master().Native
-	commands := [][]string{{"catalog", "define", "n = count()", "-fresh", "5d", "-addr", addr},
-		{"restore", "-addr", addr, "-force", filepath.Join(formatsDir, "fresh-formula", "backup.kama")}}
-	for _, args := range commands {
-		if status, _, errs := run(t, args...); status != 1 || !strings.Contains(errs, "too old") || !strings.Contains(errs, "fresh of a formula") {
-			t.Errorf("%s: status %d: %s", args[0], status, errs)
-		}
-	}
-
-	old.Stop()
-	old.Program, old.Args = "", nil
-	old.Start()
-	c.AwaitReady()
-	for _, args := range commands {
-		must(t, args...)
-	}
-	checkFreshFormula(t, addr, ",101,100")
-}

@@ -1,79 +1,28 @@
 package e2e_test
 
 import (
-	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
-	"github.com/kamaitachi/kamaitachi/internal/test/natstest"
 )
 
-func TestOneHeldNodeBlocksTheFirstUseOfALevel(t *testing.T) {
+// The writes of the previous release wait neither for a member that is down, nor for a hold.
+func TestANewClusterHasEveryFeatureWithANodeDown(t *testing.T) {
 	t.Parallel()
-	t.Run("standalone", func(t *testing.T) {
-		t.Parallel()
-		c := clustertest.New(t, clustertest.Options{Nodes: 1, Alone: true})
-		checkHold(t, c, c.AwaitReady)
-	})
-	t.Run("raft", func(t *testing.T) {
-		t.Parallel()
-		c := clustertest.New(t, clustertest.Options{})
-		c.StartEtcd()
-		checkHold(t, c, c.AwaitReady)
-	})
-	t.Run("shards", func(t *testing.T) {
-		t.Parallel()
-		c := clustertest.New(t, clustertest.Options{Nodes: 2})
-		c.Shard(2, natstest.Start(t, 1).URLs()[0])
-		c.StartEtcd()
-		checkHold(t, c, func() { c.AwaitShards(1) })
-	})
-}
-
-// checkHold uses a market zone and a computed key, which release 0.4.0 has and 0.3.0 lacks.
-func checkHold(t *testing.T, c *clustertest.Cluster, awaitReady func()) {
-	const ignored = "hold_release = 0.3.0 has no effect"
-	held := c.Nodes[len(c.Nodes)-1]
-	held.Args = append(held.Args, "-set", "cluster.hold_release=0.3.0")
+	release := string(upgradehold.Previous)
+	c := clustertest.New(t, clustertest.Options{Args: []string{"-set", "cluster.hold_release=" + release}})
+	c.StartEtcd()
 	c.StartAll()
-	awaitReady()
-	holdAt := func(release string) {
-		held.Stop()
-		held.Args[len(held.Args)-1] = "cluster.hold_release=" + release
-		held.Start()
-		awaitReady()
-	}
-	want := func(status int, command, text string) {
-		t.Helper()
-		got, out, errs := run(t, append(strings.Fields(command), "-addr", c.Nodes[0].Native)...)
-		if got != status || !strings.Contains(out+errs, text) {
-			t.Fatalf("%s: status %d, want %d and %q:\n%s%s", command, got, status, text, out, errs)
-		}
-	}
-	zone, formula := "catalog set -table finance -market-zone Asia/Shanghai", `catalog define -table finance peer=of(tag("peer"),assets)`
-	other, backup := start(t, t.TempDir()).addrs["native"], filepath.Join(t.TempDir(), "zone.kama")
-	must(t, append(strings.Fields(zone), "-addr", other)...)
-	must(t, "backup", "-addr", other, backup)
-
-	want(0, "catalog define -table finance size=log(assets)", "")
-	for _, command := range []string{zone, formula, "restore " + backup} {
-		want(1, command, "is held at release 0.3.0")
-	}
-	want(0, "status", "is held at release 0.3.0")
-
-	holdAt("0.4.0")
-	want(0, zone, "")
-	want(0, "status", "is held at release 0.4.0")
-	if held.Said("has no effect") != 0 {
-		t.Error("a hold that works is logged as having no effect")
-	}
-
-	c.Level()
-	holdAt("0.3.0")
-	want(0, formula, "")
-	want(0, "status", ignored)
-	if n := held.Said(ignored); n != 1 {
-		t.Errorf("%d warnings about the late hold, want 1", n)
+	c.AwaitReady()
+	c.Slaves()[0].Kill()
+	addr := c.Master().Native
+	importRows(t, undoFirst, "-addr", addr)
+	wantOutput(t, 0, undoneText, "import", "-addr", addr, "-yes", "-undo", importRows(t, undoSecond, "-addr", addr))
+	must(t, "catalog", "define", "-addr", addr, "-table", "finance", `wait = days(report_date, date(tag("earnings")))`)
+	must(t, "catalog", "set", "-addr", addr, "-table", "finance", "-market-zone", "Asia/Shanghai")
+	if _, out, errs := run(t, "status", "-addr", addr); !strings.Contains(out, "is held at release "+release) {
+		t.Errorf("the status lacks the hold:\n%s%s", out, errs)
 	}
 }

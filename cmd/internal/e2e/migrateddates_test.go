@@ -157,50 +157,6 @@ func TestARestrictedUserOfMigratedReports(t *testing.T) {
 	saver.want(http.MethodPost, legacyPeriod, `{"subjects":"33:000001","from":1}`, `"status_code":403`)
 }
 
-// While a node is held, the import stores instants as that release would.
-func TestAHeldUpgradePostponesTheSettingsOfAMigration(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	node := start(t, dir, "-set", "cluster.hold_release=0.5.0")
-	checkMigrationWaits(t, node.addrs["native"], "is held at release 0.5.0", func() (native, web string) {
-		node.stop(t)
-		node = start(t, dir)
-		return node.addrs["native"], node.addrs["http"]
-	})
-}
-
-func TestMigrationWaitsForTheUpgrade(t *testing.T) {
-	if *oldProgram == "" {
-		t.Skip("needs the program of an older version; run make upgrade")
-	}
-	t.Parallel()
-	c, old := startWithOldFollower(t)
-	master := c.Master()
-	wantOutput(t, 1, "too old", "restore", "-addr", master.Native, "-force", filepath.Join(migratedFixture, "backup.kama"))
-	checkMigrationWaits(t, master.Native, "too old", func() (native, web string) {
-		old.Stop()
-		old.Program, old.Args = "", nil
-		old.Start()
-		c.AwaitReady()
-		return c.Master().Native, c.Master().HTTP
-	})
-}
-
-func checkMigrationWaits(t *testing.T, addr, reason string, upgrade func() (native, web string)) {
-	file := shanghaiDatabase(t)
-	wantOutput(t, 1, reason, "import", "-addr", addr, "-rows-table", "stock_data", file)
-	wantOutput(t, 0, reason, "import", "-addr", addr, file)
-	repair := []string{"repair-dates", "-market-zone", "Asia/Shanghai", "-addr"}
-	wantOutput(t, 1, "nothing was changed", append(repair, addr)...)
-	wantOutput(t, 0, "33:000001,2023-12-30T16:00:00Z", "export", "-addr", addr)
-
-	addr, web := upgrade()
-	wantOutput(t, 0, "moved 8 reports", append(repair, addr)...)
-	wantOutput(t, 0, "8 unchanged", "import", "-addr", addr, "-rows-table", "stock_data", file)
-	checkMigratedReports(t, httpFront{t, web})
-	checkSeparateRows(t, httpFront{t, web})
-}
-
 func TestALegacyDatabaseInAPipeIsMigratedToo(t *testing.T) {
 	t.Parallel()
 	file, err := os.Open(shanghaiDatabase(t))

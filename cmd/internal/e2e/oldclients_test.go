@@ -15,11 +15,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 )
 
-// make upgrade builds these programs and sets the flags.
-var (
-	oldSDK    = flag.String("old-sdk", "", "testdata/sdkclient, built with the SDK of the version of -old")
-	oldestCLI = flag.String("oldest-cli", "", "the program of 89bf829, whose HELLO lacks the feature numbers")
-)
+var oldSDK = flag.String("old-sdk", "", "testdata/sdkclient, built with the SDK of the version of -old; make upgrade builds it")
 
 // oldCLI is the command-line client of an older version.
 type oldCLI struct {
@@ -114,36 +110,4 @@ func (s *sdkClient) progresses(t *testing.T, c *clustertest.Cluster) {
 		}
 		return s.rounds.Load() > before+5
 	})
-}
-
-// The CLI of 89bf829 rejects every field that it does not know. The node has all fields that were
-// added to the catalog and to subjects since.
-func TestOldestCLIWorksWithANodeAndAGateway(t *testing.T) {
-	if *oldestCLI == "" {
-		t.Skip("needs the program of 89bf829; run make upgrade")
-	}
-	t.Parallel()
-	dir := t.TempDir()
-	node := start(t, t.TempDir()).addrs["native"]
-	gateway := startGateway(t, []string{node})
-	wait.Until(t, "the gateway is ready", func() bool {
-		status, _ := clustertest.Ask(gateway.addrs["http"], "GET", "/readyz", "")
-		return status == 200
-	})
-	mapping := fileIn(t, dir, "us.ini", "[subject]\ncolumn = Ticker\n[report_date]\ncolumn = End\n[constants]\nfiscal_year_end = 8\n"+
-		"[indicators]\nClose = close\n[kinds]\nclose = stock\n[table]\nseries = quarter:3m, annual:12m\ncadence = month\n")
-	must(t, "import", "-addr", node, "-map", mapping, "-table", "prices", "-create", fileIn(t, dir, "us.csv", "Ticker,End,Close\nCOST,2023-09-03,544.5\n"))
-	must(t, "import", "-addr", node, "-table", "other", "-create", fileIn(t, dir, "other.csv", "subject,report_date,kept,gone\nCOST,2023-09-03,1,2\n"))
-	must(t, "delete", "-addr", node, "-table", "other", "-indicator", "gone", "-yes")
-
-	cli := &oldCLI{t: t, program: *oldestCLI}
-	for _, addr := range []string{node, gateway.addrs["native"]} {
-		cli.works(addr)
-		cli.shows("544.5", "export", "-addr", addr, "-table", "prices", "-format", "csv")
-		cli.shows("544.5", "query", "snapshot", "-addr", addr, "-table", "prices", "-ids", "close", "-subjects", "COST")
-		cli.must("query", "stats", "-addr", addr)
-		if tables := must(t, "query", "tables", "-addr", addr, "-o", "csv"); !strings.Contains(tables, ",close,,,,stock") {
-			t.Errorf("this version's CLI does not see the kind of close:\n%s", tables)
-		}
-	}
 }

@@ -1,10 +1,8 @@
 package e2e_test
 
 import (
-	"context"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -60,51 +58,5 @@ func TestSettingsInACluster(t *testing.T) {
 		if !strings.Contains(tables, settings) || !strings.Contains(rows, "[3]") || !strings.Contains(rows, "[5]") || strings.Contains(rows, "[2]") {
 			t.Errorf("node %s has %s\n%s", n.Native, tables, rows)
 		}
-	}
-}
-
-// A fresh cluster takes a member of the old version, and rejects settings until that is upgraded.
-// Old clients then keep working, and leave the settings as they are.
-func TestSettingsWaitForTheUpgrade(t *testing.T) {
-	if *oldProgram == "" {
-		t.Skip("needs the program of an older version; run make upgrade")
-	}
-	t.Parallel()
-	oldCommand := func(args ...string) (string, error) {
-		ctx, cancel := context.WithTimeout(t.Context(), clustertest.Timeout)
-		defer cancel()
-		out, err := exec.CommandContext(ctx, *oldProgram, args...).CombinedOutput()
-		return string(out), err
-	}
-	fixture := filepath.Join(formatsDir, "store-format-2")
-	if out, err := oldCommand("verify", "-db", unpack(t, fixture, "lone-killed")); err == nil || !strings.Contains(out, "use the version that wrote it") {
-		t.Errorf("the old program on a store of format 2: %v\n%s", err, out)
-	}
-	c, old := startWithOldFollower(t)
-	addr := c.Master().Native
-	must(t, "catalog", "set", "-addr", addr, "eps_basic=flow,per_share")
-	file := writeRows(t, "ts_code,ann_date,end_date,report_type,basic_eps\nA,20240426,20240331,1,1\nA,20240426,20240331,6,2\n")
-	if status, _, errs := run(t, "import", "-addr", addr, "-create", "-table", "t", "-map", "tushare", file); status != 0 || !strings.Contains(errs, "set this later") {
-		t.Errorf("an import with a mapping that has settings: status %d: %s", status, errs)
-	}
-	set := []string{"catalog", "set", "-table", "t", "-keep", "10y", "-report-types", "ytd", "-amendments", "merge", "basic_eps=per_share", "-addr", addr}
-	for _, args := range [][]string{set, {"restore", "-addr", addr, "-force", filepath.Join(fixture, "backup.kama")}} {
-		if status, _, errs := run(t, args...); status != 1 || !strings.Contains(errs, "too old") {
-			t.Errorf("%s: status %d: %s", args[0], status, errs)
-		}
-	}
-
-	old.Stop()
-	old.Program, old.Args = "", nil
-	old.Start()
-	c.AwaitReady()
-	must(t, set...)
-	for _, args := range [][]string{{"catalog", "set", "-table", "t", "-cadence", "month", "basic_eps=flow"}, {"query", "tables"}, {"export", "-table", "t"}} {
-		if out, err := oldCommand(append(args, "-addr", addr)...); err != nil || args[0] == "export" && !strings.Contains(out, "parent_ytd") {
-			t.Errorf("the old program, %v: %v\n%s", args, err, out)
-		}
-	}
-	if got := must(t, "catalog", "list", "-o", "csv", "-addr", addr); !strings.Contains(got, ",month,10y,ytd,merge,,basic_eps,everywhere,\n") {
-		t.Errorf("after the old client's change:\n%s", got)
 	}
 }

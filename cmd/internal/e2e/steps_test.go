@@ -2,7 +2,6 @@ package e2e_test
 
 import (
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -77,25 +76,15 @@ func importLarge(t *testing.T, table, addr string) string {
 	return id[:32]
 }
 
-// With -old, the cluster first has a node of release 0.2.0.
 func TestStepsInClusters(t *testing.T) {
 	t.Parallel()
 	t.Run("raft", func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
-		runOld(c, c.Nodes[2])
-		stepsInCluster(t, c, 3, func() string {
-			if c.AwaitReady(); c.Master().Program != "" { // it hands over when it stops
-				c.Nodes[2].Stop()
-				c.Nodes[2].Start()
-				c.AwaitReady()
-			}
-			return c.Master().Native
-		})
+		stepsInCluster(t, c, 3, func() string { c.AwaitReady(); return c.Master().Native })
 	})
 	t.Run("shards", func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Nodes: 4})
 		c.Shard(2, natstest.Start(t, 1).URLs()[0])
-		c.Nodes[2].Program = *oldProgram
 		stepsInCluster(t, c, 2, func() string { c.AwaitShards(2); return c.Nodes[0].Native })
 	})
 }
@@ -112,19 +101,8 @@ func stepsInCluster(t *testing.T, c *clustertest.Cluster, copies int, ready func
 	}
 	importLarge(t, "px", addr)
 	drop("a")
-	if *oldProgram != "" {
-		importOften(t, 17, "-addr", addr)
-		awaitPurged(c, float64(copies*2*largeReports+busy))
-		upgradeForSteps(t, c, addr)
-		addr = ready()
-	}
 	id := importLarge(t, "other", addr)
 	importOften(t, 17, "-addr", addr)
-	if *oldProgram != "" {
-		if out, err := exec.Command(*oldProgram, "import", "-list", "-addr", addr).CombinedOutput(); err != nil || strings.Count(string(out), "\n") != 16 {
-			t.Errorf("the old program lists: %v\n%s", err, out)
-		}
-	}
 	drop("b")
 	file := filepath.Join(t.TempDir(), "backup.kama")
 	must(t, "backup", "-addr", addr, file)
@@ -143,24 +121,4 @@ func stepsInCluster(t *testing.T, c *clustertest.Cluster, copies int, ready func
 			t.Errorf("the rows of two replicas: %v, %v", hashes, err)
 		}
 	}
-}
-
-// upgradeForSteps checks that a mixed cluster has kept the old rules, and upgrades its old node.
-func upgradeForSteps(t *testing.T, c *clustertest.Cluster, addr string) {
-	old, formats := c.Nodes[2], filepath.Join(formatsDir, "store-format-3")
-	c.Level()
-	ours, theirs := must(t, "import", "-list", "-addr", addr), must(t, "import", "-list", "-addr", old.Native)
-	if ours != theirs || strings.Count(ours, "\n") != 16 {
-		t.Errorf("the imports:\n%s\nand on the old node:\n%s", ours, theirs)
-	}
-	if status, _, errs := run(t, "restore", "-addr", addr, "-force", filepath.Join(formats, "backup.kama")); status != 1 || !strings.Contains(errs, "too old") {
-		t.Errorf("restoring format 3: status %d: %s", status, errs)
-	}
-	out, err := exec.Command(*oldProgram, "verify", "-db", unpack(t, formats, "lone-killed")).CombinedOutput()
-	if err == nil || !strings.Contains(string(out), "use the version that wrote it") {
-		t.Errorf("the old program on format 3: %v\n%s", err, out)
-	}
-	old.Stop()
-	old.Program = ""
-	old.Start()
 }

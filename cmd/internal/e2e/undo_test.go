@@ -115,39 +115,6 @@ func TestAnImportAfterARestoreIsTheNewest(t *testing.T) {
 	}
 }
 
-// While a member is old, imports work and say that they cannot be undone.
-func TestUndoWaitsForTheUpgrade(t *testing.T) {
-	if *oldProgram == "" {
-		t.Skip("needs the program of an older version; run make upgrade")
-	}
-	t.Parallel()
-	c, old := startWithOldFollower(t)
-	gateway := c.StartGatewayOf(*oldProgram, "old-gateway")
-	c.Within("the gateway is ready", gateway.Ready)
-	var id string
-	for addr, want := range map[string]string{c.Master().Native: "too old", gateway.Native: "without the feature undo"} {
-		status, out, errs := run(t, "import", "-addr", addr, "-create", "-table", "t", writeRows(t, undoFirst))
-		if status != 0 || !strings.Contains(out, "it cannot be undone") || !strings.Contains(errs, want) {
-			t.Fatalf("an import at %s: status %d, %s%s", addr, status, out, errs)
-		}
-		id = regexp.MustCompile(`import ([0-9a-f]{32});`).FindStringSubmatch(out)[1]
-	}
-	c.Level()
-	old.Stop()
-	old.Program, old.Args = "", nil
-	old.Start()
-	c.AwaitReady()
-	addr := c.Master().Native
-	if status, _, errs := run(t, "import", "-addr", addr, "-undo", id, "-yes"); status != 1 || !strings.Contains(errs, "was not recorded") {
-		t.Errorf("the undo of an import from before the upgrade: status %d, %s", status, errs)
-	}
-	if said := must(t, "import", "-addr", addr, "-yes", "-undo", importRows(t, undoSecond, "-addr", addr)); !strings.Contains(said, undoneText) {
-		t.Errorf("the undo after the upgrade says %q", said)
-	}
-	c.Level()
-	sameRows(t, c)
-}
-
 func TestStoredJournalsOpen(t *testing.T) {
 	t.Parallel()
 	formats := filepath.Join(formatsDir, "undo")

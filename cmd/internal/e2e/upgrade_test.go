@@ -97,30 +97,6 @@ func listing(t *testing.T, dir string) string {
 	return all.String()
 }
 
-// runOld makes a node run the program of -old from its next start on.
-func runOld(c *clustertest.Cluster, n *clustertest.Node) {
-	n.Program = *oldProgram
-	n.Args = []string{"-set", "cluster.secret_file=" + filepath.Join(c.Dir, "cluster.secret")}
-}
-
-// startWithOldFollower starts a cluster in which one follower runs the program of -old, and returns
-// that node too.
-func startWithOldFollower(t *testing.T) (*clustertest.Cluster, *clustertest.Node) {
-	t.Helper()
-	c := clustertest.New(t, clustertest.Options{})
-	old := c.Nodes[2]
-	runOld(c, old)
-	c.StartEtcd()
-	c.StartAll()
-	c.AwaitReady()
-	if c.Master() == old { // it hands over when it stops
-		old.Stop()
-		old.Start()
-		c.AwaitReady()
-	}
-	return c, old
-}
-
 // startOldClients starts a gateway of each version, and the old SDK against the nodes and against
 // each gateway. check waits until these and the old CLI have written and read at every address.
 func startOldClients(t *testing.T, c *clustertest.Cluster) (check, stop func()) {
@@ -128,12 +104,11 @@ func startOldClients(t *testing.T, c *clustertest.Cluster) (check, stop func()) 
 	if *oldProgram == "" {
 		return func() {}, func() {}
 	}
-	routes := map[string][]string{}
-	gateways := map[string]string{"new-gateway": kamaitachi(t)}
-	if *oldSDK != "" { // gateways before 0.1.0 have other configuration keys
-		gateways["old-gateway"] = *oldProgram
+	if *oldSDK == "" {
+		t.Fatal("-old needs -old-sdk; run make upgrade")
 	}
-	for name, program := range gateways {
+	routes := map[string][]string{}
+	for name, program := range map[string]string{"new-gateway": kamaitachi(t), "old-gateway": *oldProgram} {
 		g := c.StartGatewayOf(program, name)
 		c.Within(name+" is ready", g.Ready)
 		routes[name] = []string{g.Native}
@@ -142,10 +117,8 @@ func startOldClients(t *testing.T, c *clustertest.Cluster) (check, stop func()) 
 		routes["nodes"] = append(routes["nodes"], n.Native)
 	}
 	var clients []*sdkClient
-	if *oldSDK != "" {
-		for name, addresses := range routes {
-			clients = append(clients, startSDKClient(t, name, addresses...))
-		}
+	for name, addresses := range routes {
+		clients = append(clients, startSDKClient(t, name, addresses...))
 	}
 	cli := &oldCLI{t: t, program: *oldProgram}
 	check = func() {
@@ -171,7 +144,7 @@ func TestRollingUpgradeLosesNothing(t *testing.T) {
 	t.Parallel()
 	c := clustertest.New(t, clustertest.Options{})
 	for _, n := range c.Nodes {
-		runOld(c, n)
+		n.Program = *oldProgram
 	}
 	c.StartEtcd()
 	c.StartAll()
@@ -224,6 +197,41 @@ func TestRollingUpgradeLosesNothing(t *testing.T) {
 	sameRows(t, c)
 }
 
+// While a member is down, a master of this version cannot enable the base level, and stamps its
+// entries. Nodes of the previous release apply them, and as master pass them on.
+func TestMastersOfBothVersionsTakeTurns(t *testing.T) {
+	if *oldProgram == "" {
+		t.Skip("needs the program of an older version; run make upgrade")
+	}
+	t.Parallel()
+	c := clustertest.New(t, clustertest.Options{})
+	for _, n := range c.Nodes {
+		n.Program = *oldProgram
+	}
+	c.StartEtcd()
+	c.StartAll()
+	c.AwaitReady()
+	preferred, absent := c.Nodes[0], c.Nodes[2]
+	c.Within("the first node leads", func() bool { return c.Master() == preferred })
+	absent.Kill()
+	preferred.Stop()
+	preferred.Program = ""
+	preferred.Start()
+	c.Within("the upgraded node leads", func() bool { return preferred.Ready() && c.Master() == preferred })
+	id := importRows(t, undoFirst, "-addr", preferred.Native)
+
+	preferred.Stop()
+	absent.Start()
+	c.AwaitReady()
+	sees(t, c.Client(), absent, put(t, c.Client(), "after", 2), "after", 2)
+
+	preferred.Start()
+	c.Within("the base level is enabled", func() bool { return preferred.Said("a write level is enabled") > 0 })
+	must(t, "import", "-addr", c.Master().Native, "-undo", id, "-yes")
+	c.Level()
+	sameRows(t, c)
+}
+
 // A node that joins after the master has truncated its log receives a snapshot. It must install one
 // of the other version, and continue with the log.
 func TestSnapshotsPassBetweenVersions(t *testing.T) {
@@ -236,17 +244,12 @@ func TestSnapshotsPassBetweenVersions(t *testing.T) {
 			const trailing = 16
 			c := clustertest.New(t, clustertest.Options{Nodes: 2, Expect: 1,
 				Args: []string{"-set", "cluster.snapshot_entries=10", "-set", fmt.Sprint("cluster.trailing_entries=", trailing)}})
-			runOld(c, c.Nodes[old])
+			c.Nodes[old].Program = *oldProgram
 			master, joiner := c.Nodes[0], c.Nodes[1]
 			c.StartEtcd()
 			master.Start()
 			c.AwaitReady()
-			// The new import would define the market's formulas, after which no old node may join.
-			load := exec.Command(*oldProgram, "import", "-addr", master.Native, "-")
-			load.Stdin = strings.NewReader(must(t, "generate"))
-			if out, err := load.CombinedOutput(); err != nil {
-				t.Fatalf("%v: %s", err, out)
-			}
+			must(t, "import", "-addr", master.Native, market(t, 50))
 			sdk, loaded := c.Client(), master.Applied()
 			c.Within("a snapshot replaces the beginning of the log", func() bool {
 				put(t, sdk, "filler", 1)

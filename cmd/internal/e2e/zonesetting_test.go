@@ -3,7 +3,6 @@ package e2e_test
 import (
 	"errors"
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -57,40 +56,6 @@ func TestStoredMarketZoneOpens(t *testing.T) {
 	must(t, "restore", "-addr", restored.addrs["native"], filepath.Join(formats, "backup.kama"))
 	checkEveningQuote(t, killed.addrs["native"])
 	checkEveningQuote(t, restored.addrs["native"])
-}
-
-// A cluster rejects a market zone until its last old member is upgraded. The node then converts the
-// times of old clients.
-func TestMarketZoneWaitsForTheUpgrade(t *testing.T) {
-	if *oldProgram == "" {
-		t.Skip("needs the program of an older version; run make upgrade")
-	}
-	t.Parallel()
-	fixture := filepath.Join(formatsDir, "market-zone")
-	out, err := exec.CommandContext(t.Context(), *oldProgram, "verify", "-db", unpack(t, fixture, "lone-killed")).CombinedOutput()
-	if err == nil || !strings.Contains(string(out), "use the version that wrote it") {
-		t.Errorf("the old program on a store with a zone: %v\n%s", err, out)
-	}
-	c, old := startWithOldFollower(t)
-	dir, addr := t.TempDir(), c.Master().Native
-	must(t, "import", fileIn(t, dir, "day.csv", "subject,report_date,close\nus:A,2024-01-08,100\n"), "-table", "px", "-create", "-addr", addr)
-	set := []string{"catalog", "set", "-table", "px", "-cadence", "day", "-market-zone", "America/New_York", "-addr", addr}
-	for _, args := range [][]string{set, {"restore", "-addr", addr, "-force", filepath.Join(fixture, "backup.kama")}} {
-		if status, _, errs := run(t, args...); status != 1 || !strings.Contains(errs, "too old") || !strings.Contains(errs, "market zone") {
-			t.Errorf("%s: status %d: %s", args[0], status, errs)
-		}
-	}
-
-	old.Stop()
-	old.Program, old.Args = "", nil
-	old.Start()
-	c.AwaitReady()
-	must(t, set...)
-	quote := fileIn(t, dir, "px.csv", eveningQuote)
-	if out, err := exec.CommandContext(t.Context(), *oldProgram, "import", "-table", "px", "-addr", addr, quote).CombinedOutput(); err != nil {
-		t.Fatalf("the old program's import: %v\n%s", err, out)
-	}
-	checkEveningQuote(t, addr)
 }
 
 // Two nodes accept a put and a zone at once. Either the put is converted, or the zone is rejected.

@@ -1,19 +1,21 @@
-// Package upgradehold defines the setting [cluster] hold_release, which keeps the way back to an
-// earlier release open by blocking the first use of any write level that the release lacks.
+// Package upgradehold names the release from which a cluster upgrades node by node. It also defines
+// the setting [cluster] hold_release, which keeps the way back to that release open by blocking the
+// first use of the write level that it lacks.
 package upgradehold
 
 import (
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
+	"go/version"
+)
+
+// The previous release, and its highest write level. Both change after each release.
+const (
+	Previous      Release = "0.6.0"
+	PreviousLevel         = 19
 )
 
 // Release is the release at which a node is held. The zero value holds nothing.
 type Release string
-
-// levels has the highest write level of each release that a node can be held at.
-var levels = map[Release]uint64{"0.3.0": 11, "0.4.0": 17, "0.5.0": 18}
 
 // Names of the statistics by which a node reports its setting.
 const (
@@ -23,26 +25,22 @@ const (
 
 // Validate returns an error unless a node can be held at r.
 func (r Release) Validate() error {
-	if _, known := levels[r]; known || r == "" {
+	if r == Previous || r == "" {
 		return nil
 	}
-	var names []string
-	for _, name := range slices.Sorted(maps.Keys(levels)) {
-		names = append(names, string(name))
-	}
-	return fmt.Errorf("expected %s, or an empty value", strings.Join(names, ", "))
+	return fmt.Errorf("expected %s, or an empty value", Previous)
 }
 
-// Blocks reports whether the release lacks a write level. A release that this program does not know
-// is a later release, and lacks none.
-func (r Release) Blocks(level uint64) bool { return r.Limit(level) < level }
-
-// Limit returns the highest write level up to level that the release has.
-func (r Release) Limit(level uint64) uint64 {
-	if highest, known := levels[r]; known {
-		return min(level, highest)
+// Blocks reports whether the release lacks a write level from PreviousLevel on. Nodes of other
+// releases may be held at an earlier or a later release than this program can.
+func (r Release) Blocks(level uint64) bool {
+	switch r {
+	case "":
+		return false
+	case Previous:
+		return level > PreviousLevel
 	}
-	return level
+	return version.Compare("go"+string(r), "go"+string(Previous)) < 0 // Go's versions have this form
 }
 
 // Explain says that a node blocks a write, and what to do.
@@ -53,4 +51,9 @@ func (r Release) Explain(node string) string {
 // ExplainIgnored says why the setting has no effect, and what to do.
 func (r Release) ExplainIgnored() string {
 	return fmt.Sprintf("[cluster] hold_release = %s has no effect, because writes of a later release are already in use; remove the key", r)
+}
+
+// ExplainTooOld says that a node is older than the previous release, and what to do.
+func ExplainTooOld(node string) string {
+	return fmt.Sprintf("%s is too old for a rolling upgrade to this release: stop all nodes, or upgrade to %s first", node, Previous)
 }

@@ -42,18 +42,3 @@ func Update(key string, owners ...string) protocol.SubjectUpdate {
 	}
 	return u
 }
-
-// NamedBy reports whether one of some updates names the kind, to hide or to show a subject.
-func NamedBy(updates []protocol.SubjectUpdate) bool {
-	for i := range updates {
-		if slices.ContainsFunc(updates[i].Tags, IsTag) {
-			return true
-		}
-	}
-	return false
-}
-
-// SampleWrite returns a write that has the write level of a store with hidden subjects.
-func SampleWrite() *protocol.Write {
-	return protocol.WriteOf(&protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{Update("sample")}})
-}

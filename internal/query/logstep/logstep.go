@@ -1,6 +1,6 @@
 // Package logstep defines steps: the log records that nodes write on their own, mostly to divide a
 // long write into bounded parts (server/engine/DESIGN.md, "Long writes"). A step is a
-// protocol.Remove of a kind that clients cannot send. All steps have one write level.
+// protocol.Remove of a kind that clients cannot send.
 package logstep
 
 import "github.com/kamaitachi/kamaitachi/protocol"
@@ -26,17 +26,11 @@ func Is(w *protocol.Write) bool {
 
 // Log takes the steps that precede a write.
 type Log struct {
-	// Allowed reports whether all nodes can apply steps. It may enable their write level for good.
-	// otherwise tells the operator what happens if they cannot.
-	Allowed func(otherwise string) bool
 	// Append returns when this node has applied a step.
 	Append func(step *protocol.Write) error
 	// Replicated says that other nodes apply the log too.
 	Replicated bool
 	// AllowLevel returns why not all nodes support a write level, or nil. It may enable the level
-	// for good. If it is nil, Allowed decides.
+	// for good. If it is nil, all levels are allowed.
 	AllowLevel func(level uint64) error
 }
-
-// Sample returns a write with the level of all steps.
-func Sample() *protocol.Write { return &protocol.Write{Remove: &protocol.Remove{Kind: Purge}} }

@@ -100,10 +100,8 @@ func (n *Node) arguments() []string {
 	} {
 		args = append(args, "-set", pair)
 	}
-	if n.Program == "" { // older versions have no such key
-		// data directories may have file systems of their own
-		args = append(args, "-set", "cluster.secret_file="+filepath.Join(n.c.Dir, "cluster.secret"))
-	}
+	// Data directories may have file systems of their own.
+	args = append(args, "-set", "cluster.secret_file="+filepath.Join(n.c.Dir, "cluster.secret"))
 	return append(append(args, n.c.o.Args...), n.Args...)
 }
 

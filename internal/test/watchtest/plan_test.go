@@ -81,7 +81,7 @@ var plans = rapid.Custom(func(t *rapid.T) *plan {
 	}
 	p.setup = append(p.setup, step{action: redefine, saved: definitions[0]})
 	// The first hidden subject opens a version gate, which needs all nodes to be up.
-	p.setup = append(p.setup, step{write: hidden.SampleWrite()})
+	p.setup = append(p.setup, step{write: protocol.WriteOf(&protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{hidden.Update("sample")}})})
 	today := int64(firstDay)
 	for _, a := range rapid.Permutation([]action{kill, freeze, drain, newDay, newDay, redefine, redefine}).Draw(t, "actions") {
 		if a == newDay {

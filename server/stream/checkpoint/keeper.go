@@ -85,7 +85,7 @@ func New(o Options, st *state.State, dir string, share protocol.Share) *Keeper {
 }
 
 // Attach connects the keeper to its log; stream.Open calls it before Run. Without it, checkpoints
-// have format 1 and are saved by time alone.
+// are saved by time alone.
 func (k *Keeper) Attach(host stream.Host) { k.host = host }
 
 // Status implements stream.Keeper.

@@ -166,10 +166,14 @@ func (n *node) rows() [32]byte {
 	return sum
 }
 
-// object returns the name of a file of the newest checkpoint.
+// object returns the name of a file that only the newest checkpoint has.
 func (n *node) object() string {
-	objects := n.stored()[0].objects
-	return objects[slices.IndexFunc(objects, func(name string) bool { return strings.Contains(name, "/MANIFEST-") })]
+	stored := n.stored()
+	older := n.objectsOf(stored[1])
+	objects := n.objectsOf(stored[0])
+	return objects[slices.IndexFunc(objects, func(o object) bool {
+		return o.Size > 10 && !slices.ContainsFunc(older, func(other object) bool { return other.name == o.name })
+	})].name
 }
 
 func TestAnEmptyNodeLoadsTheNewestCheckpoint(t *testing.T) {
@@ -282,7 +286,7 @@ func TestOutagesAndPruningAreNotDamage(t *testing.T) {
 			case errors.Is(want, down):
 				return down
 			}
-			return a.deleteAll(t.Context(), a.stored()[0].objects)
+			return a.deleteAll(t.Context(), append(a.stored()[0].objects, file))
 		}
 		err := empty.Recover(t.Context(), cluster, 0)
 		if wantError(t, err, want); errors.Is(err, stream.ErrDamaged) || a.stored()[0].damaged || empty.state.Applied() != 0 {
@@ -304,13 +308,14 @@ func TestOnlyVerifiedUploadsArePublished(t *testing.T) {
 	must(t, rival.Recover(t.Context(), cluster, 2))
 
 	a.bucket.create = func(do func() error) error {
-		must(t, rival.advance(3).save(t.Context(), cluster, nil))
+		held, err := rival.acquire(t.Context(), uploadSuffix, nil)
+		must(t, err)
+		defer held.end(t.Context(), false)
+		must(t, rival.advance(3).save(t.Context(), cluster, held))
 		return do()
 	}
 	a.saveAt(3)
-	m, err := a.readManifest(t.Context(), cluster, a.stored()[0].objects[0])
-	must(t, err)
-	if objects := a.stored()[0].objects; len(objects) != len(m.Files)+1 || a.Status().Saved != 1 {
+	if objects := a.stored()[0].objects; len(objects) != 1 || a.Status().Saved != 1 {
 		t.Errorf("after a lost race: %q, %+v", objects, a.Status())
 	}
 	must(t, a.Recover(t.Context(), cluster, 3))
@@ -348,7 +353,7 @@ func TestANodeWaitsForItsIntervalAndForOtherUploads(t *testing.T) {
 	n.since = n.since.Add(-time.Hour)
 	write(t, b, cluster+"/shard-0-of-1/"+indexName(3)+"-OTHER/file", nil)
 	n.saveAt(4).wantStored(3, 2)
-	n.progressed = n.progressed.Add(-time.Hour)
+	n.progressed, n.wanted = n.progressed.Add(-time.Hour), n.wanted.Add(-time.Hour)
 	n.saveAt(4, 5).wantStored(4, 3, 2)
 	n.since = n.since.Add(-time.Hour)
 	n.saveAt(5).wantStored(5, 4)

@@ -7,43 +7,12 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
-	"log/slog"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/stream"
 )
-
-const (
-	// sharedLevel is a write level that only releases have which read the shared format.
-	sharedLevel = 9
-	// gateWait bounds the time for asking the other nodes, one of which may hang.
-	gateWait = 2 * time.Second
-)
-
-// chooseFormat asks the version gate. While some node cannot be asked, a shard keeps its format.
-func (s *saver) chooseFormat(ctx context.Context, own entries) int {
-	if s.host == nil || len(s.state.Engine().Catalog().Tables) == 0 { // the gate is open for a first catalog
-		return wholeFormat
-	}
-	ctx, cancel := context.WithTimeout(ctx, gateWait)
-	defer cancel()
-	err := s.host.Allow(ctx, sharedLevel)
-	last := slices.IndexFunc(own, func(e *entry) bool { return s.manifests[e.index] != nil })
-	if err == nil || !errors.Is(err, protocol.ErrUnsupported) && last >= 0 && s.manifests[own[last].index].Format >= sharedFormat {
-		s.lines.Ended("format", "checkpoints are incremental now")
-		return sharedFormat
-	}
-	reason := err.Error()
-	if _, nodes, ok := strings.Cut(reason, ", but "); ok { // what precedes is about a rejected write
-		reason = nodes
-	}
-	s.lines.Report(slog.LevelInfo, "format", "checkpoints are full copies until all nodes are known to read incremental ones", "reason", reason)
-	return wholeFormat
-}
 
 // save uploads a copy of the store, under a lease.
 func (s *saver) save(ctx context.Context, cluster string, held *tenure) error {
@@ -58,7 +27,6 @@ func (s *saver) save(ctx context.Context, cluster string, held *tenure) error {
 		return err
 	}
 	defer s.discard(dir)
-	format := s.chooseFormat(ctx, own)
 	if err := s.state.Checkpoint(dir); err != nil {
 		return err
 	}
@@ -67,14 +35,11 @@ func (s *saver) save(ctx context.Context, cluster string, held *tenure) error {
 		return err
 	}
 	folder := path.Join(cluster, s.shardName(s.shard))
-	if m.Format = format; format == wholeFormat {
-		m.Folder = indexName(m.Index) + "-" + rand.Text()
-		err = s.uploadWhole(ctx, dir, folder, m)
-	} else if err = m.addFiles(ctx, dir); err == nil {
-		m.ID = rand.Text()
-		err = s.uploadShared(ctx, dir, m, own, held)
+	m.Format, m.ID = sharedFormat, rand.Text()
+	if err := m.addFiles(ctx, dir); err != nil {
+		return err
 	}
-	if err != nil {
+	if err := s.uploadShared(ctx, dir, m, own, held); err != nil {
 		return err
 	}
 	delete(s.manifests, m.Index)
@@ -104,9 +69,6 @@ func (k *Keeper) commit(ctx context.Context, folder string, m *manifest, own ent
 	ours, unknown := k.current(ctx, base+manifestSuffix, m) // the response to a successful attempt may be lost
 	if unknown != nil {
 		return false, err // the manifest may exist, so its files stay
-	}
-	if !ours && m.Format == wholeFormat {
-		k.abandon(ctx, path.Join(folder, m.Folder))
 	}
 	if ours || errors.Is(err, ErrExists) {
 		return ours, nil

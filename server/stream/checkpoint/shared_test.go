@@ -22,18 +22,13 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/stream"
 )
 
-// testHost is a log whose gate and status the test sets.
-type testHost struct {
-	gate   error
-	status stream.Status
-}
+// testHost is a log whose status the test sets.
+type testHost struct{ status stream.Status }
 
-func (t *testHost) Allow(context.Context, uint64) error { return t.gate }
-func (t *testHost) Status() stream.Status               { return t.status }
+func (t *testHost) Status() stream.Status { return t.status }
 
 // uncompacted is a disk on which compactions wait until the test ends, so that a data file of one
 // checkpoint is also in the next.
@@ -49,7 +44,7 @@ func (u uncompacted) Create(name string, category vfs.DiskWriteCategory) (vfs.Fi
 	return u.FS.Create(name, category)
 }
 
-// sharing returns a node that saves the shared format, and has a data file with rows up to index 3.
+// sharing returns a node with a log, which has a data file with rows up to index 3.
 func sharing(t *testing.T, b Bucket, shard, shards int) *node {
 	n := newNodeOn(t, uncompacted{vfs.Default, t.Context().Done()}, b, shard, shards).advance(3)
 	must(t, n.state.SetMember()) // flushes
@@ -150,20 +145,6 @@ func TestOnlyTheEndOfAGrowingFileIsUploaded(t *testing.T) {
 	}
 }
 
-func TestTheGateChoosesTheFormat(t *testing.T) {
-	n := sharing(t, newBucket(t), 0, 1)
-	for i, step := range []struct {
-		gate error
-		want int
-	}{{protocol.ErrUnavailable, 1}, {protocol.ErrUnsupported, 1}, {nil, 2}, {protocol.ErrUnavailable, 2}, {protocol.ErrUnsupported, 1}} {
-		n.log.gate = step.gate
-		n.saveAt(uint64(4 + i)).wantTidy()
-		if got := n.manifests[n.newest].Format; got != step.want {
-			t.Errorf("step %d saved format %d, want %d", i, got, step.want)
-		}
-	}
-}
-
 func TestADamagedSharedFileIsUploadedAgain(t *testing.T) {
 	for _, how := range []string{"audit", "disk", "listing", "load"} {
 		t.Run(how, func(t *testing.T) {
@@ -224,8 +205,7 @@ func TestFailedUploadsDoNotPileUp(t *testing.T) {
 	b := newBucket(t)
 	n := sharing(t, b, 0, 1)
 	n.bucket.create = func(func() error) error { return fs.ErrPermission }
-	for i, gate := range []error{protocol.ErrUnsupported, nil, nil, nil} {
-		n.log.gate = gate
+	for i := range 3 {
 		wantError(t, n.advance(uint64(4+i)).cycle(t.Context()), fs.ErrPermission)
 		if n.wantStored(); len(n.shared()) != len(n.leases[n.leaseName(uploadSuffix)].Hashes) {
 			t.Fatalf("files of earlier attempts are left: %q", n.shared())

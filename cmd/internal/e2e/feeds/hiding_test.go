@@ -3,19 +3,13 @@
 package feeds_test
 
 import (
-	"flag"
 	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
-	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
-	"github.com/kamaitachi/kamaitachi/internal/test/natstest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-var oldLacksHiding = flag.Bool("old-lacks-hiding", false, "the older version cannot hide subjects")
 
 // hidingSchema has the subjects a to d, and a price of the ID 9, which has no row.
 const hidingSchema = `
@@ -122,55 +116,4 @@ func TestHidingOutlivesItsFeed(t *testing.T) {
 		w.run(0, words("import -table px "+path))
 		w.screensOnly("a")
 	}
-}
-
-// The gate is closed by a node that is down or, with -old-lacks-hiding, by older nodes.
-func TestLongHidingWaitsForAllNodes(t *testing.T) {
-	t.Parallel()
-	t.Run("raft", func(t *testing.T) {
-		t.Parallel()
-		c := clustertest.New(t, clustertest.Options{})
-		checkHidingWaits(t, c, c.AwaitReady, "")
-	})
-	t.Run("shards", func(t *testing.T) {
-		t.Parallel()
-		c := clustertest.New(t, clustertest.Options{Nodes: 2})
-		c.Shard(2, natstest.Start(t, 1).URLs()[0])
-		checkHidingWaits(t, c, func() { c.AwaitShards(1) }, "poll = 100ms")
-	})
-}
-
-func checkHidingWaits(t *testing.T, c *clustertest.Cluster, awaitReady func(), sourceKeys string) {
-	for _, n := range c.Nodes {
-		if *oldLacksHiding {
-			n.Program = *oldProgram
-		}
-	}
-	c.StartEtcd()
-	c.StartAll()
-	awaitReady()
-	w := worldOf(t, dbtest.Postgres(t), c)
-	w.db.Exec(hidingSchema)
-	f := w.launch("-config", w.hidingConfig(sourceKeys, ""))
-	w.screensOnly("a b c d listing~9")
-	f.stop()
-	last := c.Nodes[len(c.Nodes)-1]
-	if !*oldLacksHiding {
-		last.Stop()
-	}
-	config := w.hidingConfig(sourceKeys, "hide-missing = true")
-	f = w.launch("-config", config)
-	w.db.Exec("DELETE FROM listing WHERE id = 2; INSERT INTO px VALUES (8, '2024-05-02', 8)")
-	w.shows("listing", protocol.FeedDegraded, "hide-missing has no effect")
-	w.screensOnly("a b c d listing~8 listing~9")
-	f.kill()
-	if *oldLacksHiding {
-		upgrade(t, c.Nodes)
-	} else {
-		last.Start()
-	}
-	awaitReady()
-	w.launch("-config", config)
-	w.screensOnly("a c d")
-	w.shows("listing", protocol.FeedOK)
 }

@@ -3,23 +3,20 @@
 package feeds_test
 
 import (
-	"flag"
-	"path/filepath"
 	"slices"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
 	"github.com/kamaitachi/kamaitachi/internal/test/natstest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-var oldRelease = flag.String("old-release", "", "the release of -old, if nodes can be held at it")
-
 // After feeds, a renamed ticker and imports under a hold, nodes and feeder return to the old
 // release, which continues from the stored cursors.
 func TestHeldUpgradeReturns(t *testing.T) {
-	if *oldRelease == "" {
+	if *oldProgram == "" {
 		t.Skip("make upgrade runs it")
 	}
 	t.Run("standalone", func(t *testing.T) {
@@ -42,7 +39,7 @@ func TestHeldUpgradeReturns(t *testing.T) {
 func checkReturn(t *testing.T, c *clustertest.Cluster, awaitReady func()) {
 	own := map[*clustertest.Node][]string{}
 	for _, n := range c.Nodes {
-		n.Program, n.Args = *oldProgram, append(n.Args, "-set", "cluster.secret_file="+filepath.Join(c.Dir, "cluster.secret"))
+		n.Program = *oldProgram
 		own[n] = n.Args
 	}
 	c.StartAll()
@@ -69,12 +66,12 @@ func checkReturn(t *testing.T, c *clustertest.Cluster, awaitReady func()) {
 		f = w.launch("-config", config).says("streaming")
 	}
 
-	switchTo("", "-set", "cluster.hold_release="+*oldRelease)
+	switchTo("", "-set", "cluster.hold_release="+string(upgradehold.Previous))
 	w.db.Exec("UPDATE listing SET ticker = 'y' WHERE id = 1; INSERT INTO listing VALUES (9, 'e', 'E')")
 	w.screensOnly("b c d e y")
 	w.run(0, words("import -create -table fin -format csv "+w.file("subject,report_date,v\ny,2024-03-31,4711\n")))
 	w.run(0, words("import -members -format csv "+w.file("subject,topic,from\ny,index,2020-01-01\n")))
-	w.run(0, words("status"), "is held at release "+*oldRelease)
+	w.run(0, words("status"), "is held at release "+string(upgradehold.Previous))
 
 	switchTo(*oldProgram)
 	w.db.Exec("UPDATE listing SET ticker = 'z' WHERE id = 2")

@@ -5,10 +5,8 @@ package feeds_test
 import (
 	"bufio"
 	"cmp"
-	"errors"
 	"flag"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -24,16 +22,11 @@ import (
 
 var oldProgram = flag.String("old", "", "the program of an older version; make upgrade builds it. Without it, the upgrade starts from this version")
 
-var oldLacksShares = flag.Bool("old-lacks-shares", false, "the older version lacks the indicator flag shares, so a mixed cluster must reject it")
-
 // The nodes and then the feeder are upgraded while the source changes. No read fails or sees half
 // a transaction, no watch ends, and the source is copied once.
 func TestRollingUpgradeKeepsFeedsAndWatches(t *testing.T) {
 	t.Run("raft", func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
-		for _, n := range c.Nodes {
-			n.Args = []string{"-set", "cluster.secret_file=" + filepath.Join(c.Dir, "cluster.secret")}
-		}
 		upgradeUnderLoad(t, c, slices.Collect(slices.Chunk(c.Nodes, 1)), c.AwaitReady)
 	})
 	t.Run("shards", func(t *testing.T) {
@@ -91,14 +84,10 @@ func upgradeUnderLoad(t *testing.T, c *clustertest.Cluster, steps [][]*clusterte
 		}
 	}
 	progress()
-	for i, nodes := range steps {
+	for _, nodes := range steps {
 		upgrade(t, nodes)
 		awaitReady()
 		progress()
-		mixed := *oldLacksShares && i < len(steps)-1
-		if err := w.newKindOfWrite(nodes[0].Native); mixed && !errors.Is(err, protocol.ErrUnsupported) || !mixed && err != nil {
-			t.Errorf("a new kind of write after step %d: %v", i+1, err)
-		}
 	}
 	old.stop()
 	w.program = ""
@@ -166,13 +155,6 @@ func (w *world) through(addr string) *world {
 	}
 	w.Cleanup(func() { via.sdk.Close() })
 	return &via
-}
-
-// newKindOfWrite returns the outcome of a write that release 0.2.0 cannot apply.
-func (w *world) newKindOfWrite(addr string) error {
-	_, err := w.through(addr).sdk.PutTables(w.Context(), &protocol.PutTables{Tables: []protocol.Table{{Name: "scratch",
-		Indicators: []protocol.Indicator{{ID: "count", Shares: true}}}}})
-	return err
 }
 
 func rankingScreen() *protocol.Screen {
