@@ -43,7 +43,7 @@ func (n *Node) submitInSteps(request context.Context, w *protocol.Write) (uint64
 		defer cancel()
 		ctx = detached
 	}
-	step, err := n.engine.Divide(ctx, w, n.stepLog(ctx, w))
+	step, err := n.engine.Divide(ctx, w, n.stepLog(ctx))
 	switch {
 	case err != nil:
 		return w.Answer(0, err)
@@ -73,12 +73,10 @@ func (n *Node) allowLevel(ctx context.Context, level uint64) error {
 	return gate.AllowLevel(ctx, level)
 }
 
-func (n *Node) stepLog(ctx context.Context, w *protocol.Write) logstep.Log {
+func (n *Node) stepLog(ctx context.Context) logstep.Log {
 	_, replicated := n.log.(versionGate)
-	allowLevel := func(level uint64) error {
-		return n.allowLevel(ctx, max(level, n.o.Log.Release.WriteLevel(w))) // a rejected write must enable no level
-	}
-	return logstep.Log{AllowLevel: allowLevel, Replicated: replicated, Append: func(step *protocol.Write) error {
+	allowNewKind := func() error { return n.allowLevel(ctx, n.o.Log.Release.MaxLevel()) }
+	return logstep.Log{AllowNewKind: allowNewKind, Replicated: replicated, Append: func(step *protocol.Write) error {
 		_, err := n.log.Append(ctx, step)
 		return err
 	}}

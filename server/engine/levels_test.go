@@ -2,13 +2,21 @@ package engine_test
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/language"
+	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
 )
 
-func TestTheGateIsAskedForTheLevelThatADefinitionNeeds(t *testing.T) {
+// The test takes log for a new function, so it must not run in parallel with others.
+func TestTheGateIsAskedIfADefinitionNeedsANewFunction(t *testing.T) {
+	functions := syntax.Functions()
+	log := functions[slices.IndexFunc(functions, func(f *syntax.Function) bool { return f.Name == "log" })]
+	log.Since = language.New
+	t.Cleanup(func() { log.Since = language.Base })
 	e := openDaily(t, 1, 100, false, engine.Options{})
 	apply(t, e, &protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{
 		{Name: "other", Number: 4, Cadence: protocol.CadenceDay, Indicators: []protocol.Indicator{{ID: "x"}, {ID: "10k"}}}}}})
@@ -17,48 +25,35 @@ func TestTheGateIsAskedForTheLevelThatADefinitionNeeds(t *testing.T) {
 	}
 	// Applying asks no gate, so a catalog may have a new level in one definition already.
 	apply(t, e, save("newer", protocol.Screen{Where: "log(x) > 0"}))
-	apply(t, e, defining("other", "f0 = rank(x)", "twice = 2 * f0", "in_formula = x", "in_screen = x"))
+	apply(t, e, defining("other", "f0 = log(x)", "twice = 2 * f0", "in_formula = x", "in_screen = x"))
 	apply(t, e, defining("px", "smooth = mean(`4`.in_formula, 5d)"))
 	apply(t, e, save("window", protocol.Screen{Where: "mean(in_screen, 5d) > 0"}))
 
 	for name, c := range map[string]struct {
 		write *protocol.Write
-		want  uint64
+		asks  bool
 	}{
-		"a table by number":        {defining("px", "f1 = sum(`4`.f0, 2d)"), 9},
-		"through two formulas":     {defining("px", "f1 = sum(other.twice, 2d)"), 9},
-		"a new function":           {defining("px", "f1 = log(close)"), 9},
-		"under a formula's window": {defining("other", "in_formula = f0"), 9},
-		"under a screen's window":  {defining("other", "in_screen = f0"), 9},
-		"a condition":              {save("s", protocol.Screen{Where: "sum(`4`.f0, 2d) > 0"}), 9},
-		"among":                    {save("s", protocol.Screen{Among: "x > 1B"}), 9},
-		"a named column":           {save("s", protocol.Screen{Where: "sum(r, 2d) > 0", Columns: []protocol.ScreenColumn{{As: "r", Of: "rank(x)"}}}), 9},
-		"a computed key":           {defining("px", "f1 = of(category, close)"), 14},
-		"an unnamed expression":    {save("s", protocol.Screen{Columns: []protocol.ScreenColumn{{Of: "x * 2"}}}), 14},
-		"the date of a tag":        {defining("px", "f1 = days(report_date, date(topic))"), 18},
-		"a screen's date of a tag": {save("s", protocol.Screen{Where: "date(topic) > at"}), 18},
-		"a screen's computed key":  {save("s", protocol.Screen{Where: "of(category, x) > 0"}), 14},
-		"an old formula":           {defining("px", "f1 = `4`.f0 + rank(smooth)"), 0},
-		"a deletion":               {defining("other", "twice"), 0},
-		"an old screen":            {save("s", protocol.Screen{Where: "f0 < 5", Columns: []protocol.ScreenColumn{{Of: "10k"}}}), 0},
-		"a hidden formula":         {save("s", protocol.Screen{Where: "sum(f0, 2d) > 0", Columns: []protocol.ScreenColumn{{As: "f0", Of: "x"}}}), 0},
+		"a new function":           {defining("px", "f1 = log(close)"), true},
+		"a table by number":        {defining("px", "f1 = sum(`4`.f0, 2d)"), true},
+		"through two formulas":     {defining("px", "f1 = sum(other.twice, 2d)"), true},
+		"under a formula's window": {defining("other", "in_formula = f0"), true},
+		"under a screen's window":  {defining("other", "in_screen = f0"), true},
+		"a condition":              {save("s", protocol.Screen{Where: "sum(`4`.f0, 2d) > 0"}), true},
+		"among":                    {save("s", protocol.Screen{Among: "log(x) > 1"}), true},
+		"a named column":           {save("s", protocol.Screen{Columns: []protocol.ScreenColumn{{As: "r", Of: "log(x)"}}}), true},
+		"an unnamed expression":    {save("s", protocol.Screen{Columns: []protocol.ScreenColumn{{Of: "f0 * 2"}}}), true},
+		"an old formula":           {defining("px", "f1 = `4`.x + rank(smooth)"), false},
+		"a level that stays":       {defining("other", "twice = 3 * f0"), false},
+		"a deletion":               {defining("other", "twice"), false},
+		"an old screen":            {save("s", protocol.Screen{Where: "x < 5", Columns: []protocol.ScreenColumn{{Of: "10k"}}}), false},
+		"a hidden formula":         {save("s", protocol.Screen{Where: "sum(f0, 2d) > 0", Columns: []protocol.ScreenColumn{{As: "f0", Of: "x"}}}), false},
 	} {
 		if err := e.Check(c.write); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		if level, err := e.LevelWithAllScreens(c.write); err != nil || level != c.want {
-			t.Errorf("%s: level %d, %v; want level %d", name, level, err, c.want)
-		}
-		if len(c.write.Tables.Tables[0].Screens) > 0 && c.want == 9 || name == "under a screen's window" {
-			c.want = 0 // release 0.3.0 accepts these without the gate
-		}
-		var asked uint64
-		_, err := e.Divide(t.Context(), c.write, engine.StepLog{AllowLevel: func(level uint64) error {
-			asked = level
-			return protocol.ErrUnsupported
-		}})
-		if asked != c.want || errors.Is(err, protocol.ErrUnsupported) != (c.want > 0) {
-			t.Errorf("%s: level %d, %v; want level %d", name, asked, err, c.want)
+		_, err := e.Divide(t.Context(), c.write, engine.StepLog{AllowNewKind: func() error { return protocol.ErrUnsupported }})
+		if c.asks && !errors.Is(err, protocol.ErrUnsupported) || !c.asks && err != nil {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

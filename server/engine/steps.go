@@ -43,12 +43,8 @@ func (e *Engine) Divide(ctx context.Context, w *protocol.Write, log StepLog) (in
 	return instead, e.unlessRepeated(w, err)
 }
 
-// ungatedScreens is the highest level of a saved screen that does not wait for the version gate.
-// Release 0.3.0 saves such screens while a node is down or older, so later releases must too.
-const ungatedScreens = language.V030
-
-// allowLanguage rejects a write after which a formula or a saved screen needs a later release,
-// unless all nodes have that release. The write alone need not show it, since it may use or change
+// allowLanguage rejects a write after which a formula or a saved screen needs this release,
+// unless all nodes have it. The write alone need not show it, since it may use or change
 // other formulas. Only the node that accepts a write checks this; applying it does not.
 func (e *Engine) allowLanguage(w *protocol.Write, log StepLog) error {
 	rt := e.root.Load()
@@ -56,12 +52,12 @@ func (e *Engine) allowLanguage(w *protocol.Write, log StepLog) error {
 	if err != nil {
 		return err
 	}
-	name, level := next.RaisedLevel(rt.Catalog(), ungatedScreens)
-	if level == language.V020 || log.AllowLevel == nil {
+	name, level := next.RaisedLevel(rt.Catalog())
+	if level == language.Base || log.AllowNewKind == nil {
 		return nil
 	}
-	if err := log.AllowLevel(level.Release().WriteLevel); err != nil {
-		return fmt.Errorf("%s needs release %s: %w", name, level.Release().Name, err)
+	if err := log.AllowNewKind(); err != nil {
+		return fmt.Errorf("%s uses a function that the previous release lacks: %w", name, err)
 	}
 	return nil
 }

@@ -1,15 +1,29 @@
 package replica_test
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/language"
+	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 )
 
 func TestAReleaseAddsAtMostOneLevel(t *testing.T) {
 	if newest := (replica.Release{}).MaxLevel(); newest != replica.BaseLevel && newest != newLevel {
 		t.Errorf("level %d does not follow that of release %s", newest, upgradehold.Previous)
+	}
+}
+
+func TestANewFunctionHasTheLevelOfThisRelease(t *testing.T) {
+	for _, f := range syntax.Functions() {
+		formula := protocol.Formula{ID: "f", Expression: strings.Replace(f.Example, ", ...", "", 1)}
+		level := replica.Release{}.StoredLevel([]protocol.Table{{Name: "t", Formulas: []protocol.Formula{formula}}})
+		if (level > replica.BaseLevel) != (f.Since == language.New) {
+			t.Errorf("%s has write level %d; see maxLevel in writekinds.go", f.Example, level)
+		}
 	}
 }
 

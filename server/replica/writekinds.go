@@ -35,7 +35,7 @@ func hasNewFormula(tables []protocol.Table) bool {
 			added = append(added, all.Add(t.Name, t.Number, f.ID, f.Expression))
 		}
 	}
-	return slices.ContainsFunc(added, func(f *syntax.Formula) bool { return f.Level() > language.V050 })
+	return slices.ContainsFunc(added, func(f *syntax.Formula) bool { return f.Level() == language.New })
 }
 
 // Release says which writes a program can apply. The zero value is this program; tests imitate

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	"github.com/kamaitachi/kamaitachi/internal/base/language"
 )
 
 // Kind is the kind of a token.
@@ -30,11 +28,10 @@ const (
 // Token is a part of an expression.
 type Token struct {
 	Kind     Kind
-	Unit     byte           // of a span
-	Level    language.Level // that has introduced this spelling
-	Pos, End int            // byte offsets
-	Text     string         // without quotes, or the $ of a parameter
-	Number   float64        // also of a span
+	Unit     byte    // of a span
+	Pos, End int     // byte offsets
+	Text     string  // without quotes, or the $ of a parameter
+	Number   float64 // also of a span
 }
 
 // Is reports whether the token is a symbol.
@@ -123,7 +120,7 @@ func (l *Lexer) word(t *Token) {
 	case IsReserved(t.Text):
 		t.Kind = Symbol
 	case l.afterValue && IsReserved(strings.ToLower(t.Text)), strings.EqualFold(t.Text, "not") && l.valueFollows():
-		t.Kind, t.Text, t.Level = Symbol, strings.ToLower(t.Text), language.V030
+		t.Kind, t.Text = Symbol, strings.ToLower(t.Text)
 	}
 }
 
@@ -138,10 +135,10 @@ func (l *Lexer) valueFollows() bool {
 	return ahead.digitAt(0) || rest != "" && (strings.IndexByte("(\"'`$", rest[0]) >= 0 || rest[0] == '.' && ahead.digitAt(1))
 }
 
-// singleQuoted reads 'text'. The other quotes are not allowed in it: a gateway of release 0.2.0
-// would take what follows them for a text, and overlook a table that its user may not read.
+// singleQuoted reads 'text'. The other quotes are not allowed in it. Nodes compile formulas when
+// they apply the log, so lifting this rule would need a write level.
 func (l *Lexer) singleQuoted(t *Token) (err error) {
-	t.Kind, t.Level = Text, language.V030
+	t.Kind = Text
 	if t.Text, err = l.quoted('\'', "text"); strings.ContainsAny(t.Text, "\"`") {
 		return errorAt(t.Pos, `found a double quote or a backquote in single quotes, expected such a text in double quotes: "a ""b"" c"`)
 	}

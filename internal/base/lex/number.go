@@ -3,8 +3,6 @@ package lex
 import (
 	"strconv"
 	"strings"
-
-	"github.com/kamaitachi/kamaitachi/internal/base/language"
 )
 
 // scales has the power of ten of each suffix of a number. m is a month.
@@ -46,9 +44,6 @@ func (l *Lexer) number(t *Token) (err error) {
 		literal = mantissa + "e" + strconv.Itoa(max(min(power, 1e9), -1e9)+scale) // the decimal number is rounded once
 	}
 	t.Kind = Number
-	if whole == t.Pos || suffix != "" && suffix != "%" { // .5 or 5B
-		t.Level = language.V030
-	}
 	if t.Number, err = strconv.ParseFloat(literal, 64); err != nil {
 		return errorAt(t.Pos, "found %q, expected a number below 1.8e308", found)
 	}
@@ -82,9 +77,6 @@ func (l *Lexer) digitAt(on int) bool {
 func (l *Lexer) span(t *Token, unit int) error {
 	n, err := strconv.Atoi(l.text[t.Pos:unit])
 	t.Kind, t.Number, t.Unit = Span, float64(n), l.text[unit]
-	if t.Unit == 'w' {
-		t.Level = language.V030
-	}
 	if err != nil || n < 1 || n > MaxSpan(t.Unit) {
 		return errorAt(t.Pos, "found %q, expected a span from 1 month, quarter, year or day to 100 years", l.text[t.Pos:l.pos])
 	}

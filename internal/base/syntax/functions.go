@@ -27,14 +27,15 @@ type Function struct {
 	Weighted bool   // the second argument follows "weight ="
 	Ties     bool   // "ties =" may follow
 	Window   bool   // it reduces all steps of a span; this implies span and counts
+	// Since is language.New for a function that the previous release lacks.
+	Since language.Level
 
-	since    language.Level // the release that has introduced it
-	usage    string         // for errors; default: the example
-	min, max int            // arguments that are expressions; default 1
-	param    *param         // a number literal follows the first of them; the same for all functions of a name
-	span     bool           // a span stands behind them
-	counts   bool           // a whole number may stand at the end: decimals, or how many values must exist
-	ordered  bool           // asc or desc may follow
+	usage    string // for errors; default: the example
+	min, max int    // arguments that are expressions; default 1
+	param    *param // a number literal follows the first of them; the same for all functions of a name
+	span     bool   // a span stands behind them
+	counts   bool   // a whole number may stand at the end: decimals, or how many values must exist
+	ordered  bool   // asc or desc may follow
 }
 
 var (

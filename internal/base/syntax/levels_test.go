@@ -8,64 +8,43 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/language"
 )
 
-// A new function fails this test until its row names a new release.
+// A new function fails this test until its row has the level New.
 func TestOlderNodesAreSparedNewFunctions(t *testing.T) {
-	released := [][]string{
-		language.V020: strings.Fields(`abs round floor ceil sign sqrt ln log10 exp min max coalesce if score days lower yoy qoq cagr ttm sq fy ago
-			ahead of streak sum mean count argmin argmax median quantile pct ema rma stdev corr cov beta slope drawdown rank ntile zscore
-			winsorize residual`),
-		language.V030: strings.Fields(`log clip change cross eom cumsum product since last midpct wma smooth stdevp avedev trend rsquare demean mad`),
-		language.V040: nil,
-	}
+	released := strings.Fields(`abs round floor ceil sign sqrt ln log10 exp min max coalesce if score days lower yoy qoq cagr ttm sq fy ago
+		ahead of streak sum mean count argmin argmax median quantile pct ema rma stdev corr cov beta slope drawdown rank ntile zscore
+		winsorize residual log clip change cross eom cumsum product since last midpct wma smooth stdevp avedev trend rsquare demean mad date`)
 	for _, f := range Functions() {
-		want := slices.IndexFunc(released, func(names []string) bool { return slices.Contains(names, f.Name) })
-		if want < 0 {
-			want = len(released)
+		want := language.New
+		if slices.Contains(released, f.Name) {
+			want = language.Base
 		}
-		if got := new(Formulas).Add("t", 0, "f", strings.Replace(f.Example, ", ...", "", 1)).Level(); int(got) != want {
+		if got := new(Formulas).Add("t", 0, "f", strings.Replace(f.Example, ", ...", "", 1)).Level(); got != want {
 			t.Errorf("%s has level %d, want %d", f.Example, got, want)
 		}
 	}
 }
 
 func TestLevelsFollowFormulas(t *testing.T) {
+	log := functions["log"][0]
+	log.Since = language.New
+	defer func() { log.Since = language.Base }()
 	for want, texts := range map[language.Level][]string{
-		language.V020: {
-			"pct(mean(a, 5d))", "mean(max(a, b), 5d)", "sum(pct(a, 1y), 5d)", "mean(fin.place, 4q)", "mean(twice + fin.a within 5d)",
-			"place + ago(rank, 1d)", "sum(`5`.place, 2d)", "count(topic has name, 2d)", "size", "x + 1", "log(", "", `of("a", a)`,
+		language.Base: {"ln(a)", "plain", "fin.size", "`5`.size", "count(topic has name, 2d)", "x + 1", "log(", ""},
+		language.New: {
+			"log(a)", "1 + mean(log(a), 5d)", "size", "twice", "px.`size`", "`4`.size", "`004`.twice", "fin.back", "`topic`", "rank(a, by = size > 1)",
+			`of(if(size > 1, "a", "b"), a)`,
 		},
-		language.V030: {
-			"corr(pct(a), b, 10d)", "yoy(1 + (max(a)))", "ago(min(a, by = status), 1d)", "mean(twice, 5d)", "mean(px.`place`, 5d, 2)", "log(a)",
-			"sum(`4`.place, 2d)", "sum(`004`.twice, 2d)", "sum(fin.back, 2d)", "sum(`topic`, 2d)", "fin.size", "$a",
-		},
-		language.V050: {`date(tag("next_earnings"))`, `days(at, date(earnings)) < 7`},
-		language.V040: {`of(tag("currency"), a)`, `mean(of(category, log(a)), 5d)`, `of(("a"), a)`},
 	} {
 		for _, text := range texts {
 			var all Formulas
-			x := all.Add("px", 4, "x", text)
-			used := []*Formula{all.Add("px", 4, "place", "rank(a)"), all.Add("px", 4, "twice", "2 * place"), all.Add("px", 4, "topic", "rank(a)"),
-				all.Add("fin", 5, "back", "`4`.twice")}
-			all.Add("fin", 5, "size", "log(a)")
-			if got := x.Level(); got != want {
-				t.Errorf("%s has level %d, want %d", text, got, want)
-			}
-			for _, f := range used {
-				if f.Level() != language.V020 {
-					t.Errorf("%s has raised the level of %s", text, f.text)
-				}
+			x, plain := all.Add("px", 4, "x", text), all.Add("px", 4, "plain", "rank(a)")
+			all.Add("px", 4, "size", "log(a)")
+			all.Add("px", 4, "twice", "2 * size")
+			all.Add("px", 4, "topic", "log(a)")
+			all.Add("fin", 5, "back", "`4`.twice")
+			if x.Level() != want || plain.Level() != language.Base {
+				t.Errorf("%s has level %d, want %d; another formula has level %d", text, x.Level(), want, plain.Level())
 			}
 		}
-	}
-}
-
-func TestTheHighestOfThreeLevelsCounts(t *testing.T) {
-	tree, err := Parse("mean(rank(newer), 5d) + log(a)", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	formulas := map[string]Needs{"newer": {Level: language.Latest + 1}}
-	if got := tree.Needs(func(name *Node) Needs { return formulas[name.Name] }); got.Level != language.Latest+1 {
-		t.Errorf("got level %d", got.Level)
 	}
 }

@@ -27,7 +27,7 @@ type parser struct {
 	nodes  int
 	depth  int
 	slab   []Node
-	needed language.Level // the highest of the tokens, rules and functions so far
+	needed language.Level // the highest of the functions so far
 }
 
 // token is a token after the Binder has seen it.
@@ -83,20 +83,15 @@ func (p *parser) end(root *Node, expected string) (Tree, error) {
 	return Tree{Root: root, Nodes: p.nodes, own: p.needed}, nil
 }
 
-// need records that the text has a token, a rule or a function of a release.
-func (p *parser) need(since language.Level) { p.needed = max(p.needed, since) }
-
 // advance reads the next token.
 func (p *parser) advance() (err error) {
 	p.tok.param = ""
 	if err := p.tokens.Next(&p.tok.Token); err != nil {
 		return TokenError(p.text, err)
 	}
-	p.need(p.tok.Level)
 	if p.tok.Kind != lex.Param {
 		return nil
 	}
-	p.need(ruleParameter)
 	p.tok.param = p.tok.Text
 	if p.bind != nil {
 		p.tok.Token, err = p.bind(p.tok.Token)
@@ -149,9 +144,6 @@ func (p *parser) accept(symbol string) (bool, error) {
 func (p *parser) add(op Op, pos int, args ...*Node) (*Node, error) {
 	if p.nodes++; p.nodes > maxNodes {
 		return nil, ErrorAt(p.text, pos, ErrLimit, "found more than %d names, literals, operators and functions", maxNodes)
-	}
-	if (op == OpEqual || op == OpUnequal || op == OpIn) && args[0].isSet() {
-		p.need(ruleSetComparison)
 	}
 	if len(p.slab) == cap(p.slab) {
 		p.slab = make([]Node, 0, 16)

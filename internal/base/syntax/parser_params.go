@@ -81,7 +81,6 @@ func (p *parser) lastSpan(args *arguments) error {
 	if err := p.advance(); err != nil {
 		return err
 	}
-	p.need(ruleLastSpan)
 	args.span, args.last = p.tok.span(), true
 	return p.advance()
 }
@@ -97,7 +96,6 @@ func (p *parser) ties(args *arguments) error {
 	if p.tok.Kind != lex.Name || p.tok.Text != "first" && p.tok.Text != "last" {
 		return p.unexpected("first or last")
 	}
-	p.need(ruleTies)
 	args.ties = p.tok.Text
 	return p.advance()
 }

@@ -148,7 +148,7 @@ func (p *parser) called(name *token, args *arguments) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.need(f.since)
+	p.needed = max(p.needed, f.Since)
 	n.Fn, n.Span, n.Count, n.Order, n.By = f, args.span, args.count, args.order == "asc", args.by
 	n.Param, n.Every, n.Last, n.Name = args.param, args.every, args.last, args.subject
 	if args.ties == "first" {
@@ -243,7 +243,6 @@ func (p *parser) subject(args *arguments) (err error) {
 	case lex.Number, lex.Param:
 		err = p.unexpected(`the key of a subject: of("us:QQQ", x)`)
 	default:
-		p.need(ruleComputedKey)
 		args.key, err = p.nested(PrecOr)
 	}
 	if err != nil {
@@ -260,11 +259,7 @@ func (p *parser) by(args *arguments) error {
 	if err := p.expect("="); err != nil {
 		return err
 	}
-	bracketed := p.tok.Is("(")
 	key, err := p.nested(PrecOr)
-	if err == nil && (bracketed || !key.isGroupKey()) {
-		p.need(ruleByExpression)
-	}
 	args.by = key
 	return err
 }

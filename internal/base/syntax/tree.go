@@ -14,7 +14,7 @@ import (
 type Tree struct {
 	Root  *Node
 	Nodes int
-	own   language.Level // the highest of its tokens, grammar rules and functions
+	own   language.Level // the highest of its functions
 }
 
 // Node is one operator, function, name or literal.
@@ -61,5 +61,3 @@ func (n *Node) isWord(names ...string) bool {
 }
 
 func (n *Node) isGroupKey() bool { return n.Op == OpTag || n.isWord("category", "status") }
-
-func (n *Node) isSet() bool { return n.Op == OpTag || n.isWord("topic") }

@@ -232,9 +232,9 @@ func (c *compiler) compileComparison(n *node, ctx evalContext) (compiledValue, e
 	if err != nil {
 		return left, err
 	}
-	// Comparing a set with a text, as in tag("sector") = "Energy", tests membership. Older releases
-	// lack this feature, and Levels must detect its use from the text alone, without knowing types.
-	// The set must therefore be written as a name or a tag.
+	// Comparing a set with a text, as in tag("sector") = "Energy", tests membership. The set must
+	// be written as a name or a tag. Nodes compile formulas when they apply the log, so lifting
+	// this rule would need a write level.
 	testsEquality := n.op == opEqual || n.op == opUnequal || n.op == opIn
 	testsMembership := testsEquality && (n.args[0].op == opTag || n.args[0].op == opName)
 	// No other comparison of a set is allowed, and no comparison of a condition.

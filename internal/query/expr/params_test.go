@@ -9,15 +9,7 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
-
-	"github.com/kamaitachi/kamaitachi/internal/base/language"
-	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
-
-// extended reports whether an expression needs release 0.3.0.
-func extended(text string) bool {
-	return new(syntax.Formulas).Add("t", 0, "f", text).Level() == language.V030
-}
 
 func TestWhatPeopleType(t *testing.T) {
 	for typed, want := range map[string]string{
@@ -29,14 +21,14 @@ func TestWhatPeopleType(t *testing.T) {
 		"last(last, 5d)": "", "eom(a, 1m)": "", "cross(a, b)": "", "argmin(a, 5d, 2, ties = first)": "", "argmax(a, 5d, ties = last)": "argmax(a, 5d)",
 		"count(by = a > 1)": "", "min(a, by = `status`)": "", `pct(a, by = status = "x")`: "", "pct(a, by = (status))": "pct(a, by = status)",
 	} {
-		if tree, err := Parse(typed); err != nil || tree.String() != want && (want != "" || tree.String() != typed) || !extended(typed) {
-			t.Errorf("%s is %v (%v), extended: %t", typed, tree, err, extended(typed))
+		if tree, err := Parse(typed); err != nil || tree.String() != want && (want != "" || tree.String() != typed) {
+			t.Errorf("%s is %v (%v)", typed, tree, err)
 		}
 	}
 	for _, old := range []string{"NOT - 1 > AND", "NOT not in (IN, OR)", "NOT.AND > px.IS", "corr(ASC, DESC)", "MISSING is missing", "mean(a, 10m)",
 		`name = "a's $b AND 1B"`, `rank(a, by = tag("b")) = 1`, "px.topic = log + last", "score(a > 1, ties = first)", "count(by = status) + change"} {
-		if tree, err := Parse(old); err != nil || tree.String() != old || extended(old) {
-			t.Errorf("%s is %v (%v), extended: %t", old, tree, err, extended(old))
+		if tree, err := Parse(old); err != nil || tree.String() != old {
+			t.Errorf("%s is %v (%v)", old, tree, err)
 		}
 	}
 }

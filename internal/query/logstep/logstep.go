@@ -30,7 +30,7 @@ type Log struct {
 	Append func(step *protocol.Write) error
 	// Replicated says that other nodes apply the log too.
 	Replicated bool
-	// AllowLevel returns why not all nodes support a write level, or nil. It may enable the level
-	// for good. If it is nil, all levels are allowed.
-	AllowLevel func(level uint64) error
+	// AllowNewKind returns why not all nodes support the write level of this release, or nil. It
+	// may enable the level for good. If it is nil, the level is allowed.
+	AllowNewKind func() error
 }

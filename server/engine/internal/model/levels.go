@@ -12,10 +12,10 @@ import (
 
 // RaisedLevel returns the highest level among the formulas and saved screens that need a later
 // release than in an earlier catalog, and the name of such a definition. If there is none, the
-// level is the first. Saved screens count only above the level ungated.
-func (c *Catalog) RaisedLevel(earlier *Catalog, ungated language.Level) (name string, highest language.Level) {
-	before := maps.Collect(earlier.levels(ungated))
-	for defined, level := range c.levels(ungated) {
+// level is language.Base.
+func (c *Catalog) RaisedLevel(earlier *Catalog) (name string, highest language.Level) {
+	before := maps.Collect(earlier.levels())
+	for defined, level := range c.levels() {
 		if level > max(highest, before[defined]) {
 			name, highest = defined, level
 		}
@@ -24,7 +24,7 @@ func (c *Catalog) RaisedLevel(earlier *Catalog, ungated language.Level) (name st
 }
 
 // levels iterates over the formulas and saved screens, by their names in error messages.
-func (c *Catalog) levels(ungated language.Level) iter.Seq2[string, language.Level] {
+func (c *Catalog) levels() iter.Seq2[string, language.Level] {
 	return func(yield func(string, language.Level) bool) {
 		for slot, t := range c.tables {
 			for i := range t.Formulas {
@@ -34,7 +34,7 @@ func (c *Catalog) levels(ungated language.Level) iter.Seq2[string, language.Leve
 			}
 			for i := range t.Screens {
 				s := &t.Screens[i]
-				if level := c.screenLevel(slot, &s.Screen); level > ungated && !yield("saved screen "+strconv.Quote(s.Name), level) {
+				if !yield("saved screen "+strconv.Quote(s.Name), c.screenLevel(slot, &s.Screen)) {
 					return
 				}
 			}
@@ -52,12 +52,6 @@ func (c *Catalog) screenLevel(slot int, q *protocol.Screen) language.Level {
 	for _, column := range q.Columns {
 		if _, isID := c.readable[slot].Column(column.Of); column.As != "" || !isID { // an ID such as 10k is no expression
 			_ = levels.Add(column.Of, column.As)
-			if column.As != "" {
-				continue
-			}
-			if tree, err := expr.Bind(column.Of, params); err == nil && !tree.IsName() {
-				levels.Highest = max(levels.Highest, language.V040) // earlier releases require a name
-			}
 		}
 	}
 	rest := *q
