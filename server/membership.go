@@ -53,7 +53,9 @@ func newMembership(n *Node) membership {
 	case *replica.Raft:
 		return &raftMember{standalone: standalone{n}, raft: log}
 	case *stream.Log:
-		return &streamMember{standalone: standalone{n}, stream: log}
+		s := &streamMember{standalone: standalone{n}, stream: log}
+		s.refusal.Store(&errUnchecked)
+		return s
 	}
 	return standalone{n}
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -17,7 +18,7 @@ type streamMember struct {
 	standalone
 	stream  *stream.Log
 	native  atomic.Pointer[string] // the advertised address
-	refusal atomic.Pointer[error]  // why the node waits for older ones; nil = it does not
+	refusal atomic.Pointer[error]  // why awaitBase has not returned; nil = it has
 }
 
 // settle keeps the readiness of the node in step with its log, and writes what a new or
@@ -87,12 +88,18 @@ func (s *streamMember) readiness() (data, replication error) {
 
 var errNoMembers = protocol.Errorf(protocol.CodeBadRequest, "a cluster on JetStream has no members to add or remove; start or stop the node")
 
-func (*streamMember) join(context.Context, []string) error    { return errNoMembers }
-func (*streamMember) expel(context.Context, string) error     { return errNoMembers }
-func (*streamMember) role() string                            { return replica.RoleMaster }
-func (s *streamMember) lead(context.Context) error            { return s.stream.Writable() }
-func (s *streamMember) catchUp(ctx context.Context) error     { return s.stream.Barrier(ctx) }
-func (s *streamMember) installable(ctx context.Context) error { return s.stream.Installable(ctx) }
+func (*streamMember) join(context.Context, []string) error { return errNoMembers }
+func (*streamMember) expel(context.Context, string) error  { return errNoMembers }
+func (*streamMember) role() string                         { return replica.RoleMaster }
+func (s *streamMember) catchUp(ctx context.Context) error  { return s.stream.Barrier(ctx) }
+func (s *streamMember) lead(context.Context) error         { return cmp.Or(s.mayAppend(), s.stream.Writable()) }
+
+func (s *streamMember) installable(ctx context.Context) error {
+	if err := s.mayAppend(); err != nil {
+		return err
+	}
+	return s.stream.Installable(ctx)
+}
 
 func (s *streamMember) advertise(listener string) error {
 	native, err := replica.Advertise(s.o.Stream.Native, listener)
@@ -112,6 +119,9 @@ func (s *streamMember) addresses() (native, replication string) {
 
 func (s *streamMember) hold(ctx context.Context, q *protocol.Backup) (uint64, error) {
 	if q.Hold {
+		if err := s.mayAppend(); err != nil {
+			return 0, err
+		}
 		return s.stream.Hold(ctx)
 	}
 	return q.At, s.stream.WaitApplied(ctx, q.At)

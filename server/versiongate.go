@@ -91,11 +91,20 @@ func (o *Options) checkLevel(ctx context.Context, self string, level uint64) err
 	return nil
 }
 
+var errUnchecked = errors.New("it has not yet asked the other nodes for their release")
+
+// mayAppend returns an error until awaitBase has returned.
+func (s *streamMember) mayAppend() error {
+	if refusal := s.refusal.Load(); refusal != nil {
+		return protocol.Errorf(protocol.CodeUnavailable, "nothing was written, because this node is not ready: %v", *refusal)
+	}
+	return nil
+}
+
 // awaitBase returns once no running node is known to lack the base level, or with the error of ctx.
 // Every record of this node has that level, so its first write would stop them all. A node that
 // does not respond is not waited for: it stops at that record if it is too old.
 func (s *streamMember) awaitBase(ctx context.Context) error {
-	defer s.refusal.Store(nil)
 	lines := throttle.New(s.o.Logger)
 	for began := time.Now(); s.stream.UsedLevel() < replica.BaseLevel; {
 		wait := settleEvery
@@ -112,7 +121,8 @@ func (s *streamMember) awaitBase(ctx context.Context) error {
 			return err
 		}
 	}
-	return ctx.Err()
+	s.refusal.Store(nil)
+	return nil
 }
 
 // checkBase returns an error that names each running node which lacks the base level, or nil.

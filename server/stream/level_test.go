@@ -111,9 +111,7 @@ func TestANodeIsNotReadyWhileOneThatIsTooOldRuns(t *testing.T) {
 		_, replication := n.Readiness()
 		return replication != nil && replication.Error() == want
 	})
-	if err := w.define(n, "refused"); err == nil {
-		t.Error("the node accepts a write")
-	}
+	w.wantError(w.define(n, "refused"), protocol.ErrUnavailable, want)
 	w.must(w.define(old, "continues"))
 
 	w.must(old.Close())
