@@ -1,6 +1,7 @@
 package decode
 
 import (
+	"bytes"
 	"iter"
 	"maps"
 	"strings"
@@ -29,13 +30,30 @@ type reader struct {
 	rows     []times.RowDates
 }
 
+// byteOrderMark begins the UTF-8 files that Windows PowerShell writes. RFC 8259 lets a parser
+// ignore it.
+var byteOrderMark = []byte("\ufeff")
+
+// isUTF16 reports whether JSON is in UTF-16: it begins with the byte order mark of that encoding,
+// or with an ASCII character in two bytes.
+func isUTF16(data []byte) bool {
+	if len(data) < 2 {
+		return false
+	}
+	start := string(data[:2])
+	return start == "\xff\xfe" || start == "\xfe\xff" || (data[0] == 0) != (data[1] == 0)
+}
+
 // reset begins to read data.
 func (r *reader) reset(data []byte) {
 	clear(r.ignored) // they point into the previous request
 	r.Name, r.ignored, r.meant = "body", r.ignored[:0], r.meant[:0]
 	r.cursor = protocol.Optional[string]{}
 	r.lastText, r.bounds, r.rows = "", Bounds{}, nil
-	r.Reset(data)
+	r.Reset(bytes.TrimPrefix(data, byteOrderMark))
+	if isUTF16(data) {
+		r.Fail("the text is in UTF-16; send it in UTF-8 (in PowerShell, write the file with -Encoding utf8)")
+	}
 }
 
 // resetStrict is reset for bodies in which invalid UTF-8 or a lone surrogate is an error: replaced
