@@ -135,16 +135,6 @@ func allowOrigin(h *fasthttp.ResponseHeader, origin []byte) {
 	h.Set(fasthttp.HeaderAccessControlExposeHeaders, exposedHeaders)
 }
 
-// rejectionFields is allowOrigin for a request that an event loop rejects before it is parsed.
-func (b *Browsers) rejectionFields(request []byte) string {
-	var s originScanner
-	s.scan(request)
-	if !b.allows(s.origin) {
-		return ""
-	}
-	return "Access-Control-Allow-Origin: " + string(s.origin) + "\r\nVary: Origin\r\n"
-}
-
 // isPreflight reports whether a browser asks if a page of an allowed origin may send a request.
 // Other origins get 404 or 405, which no browser takes for a permission.
 func (b *Browsers) isPreflight(h *fasthttp.RequestHeader) bool {

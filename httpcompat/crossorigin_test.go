@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestCORSPermitsOurHeaders(t *testing.T) {
@@ -45,26 +44,17 @@ func TestAllowedOriginsCanReadEveryError(t *testing.T) {
 	}{
 		{204, "OPTIONS /api/v2/nothing" + rest + "Access-Control-Request-Method: POST\r\n\r\n"},
 		{400, post + "Content-Length: 1\r\n\r\n?"},
-		{400, post + "Content-Length: many\r\n\r\n"},
 		{404, "GET /api/v2/nothing" + rest + "\r\n"},
 		{404, "GET /nothing" + rest + "\r\n"},
 		{405, "PUT /api/v2/rows" + rest + "\r\n"},
 		{406, "GET /api/v2/tables" + rest + "Accept: image/png\r\n\r\n"},
-		{408, post + "Content-Length: 9\r\n\r\n{"},
 		{413, post + "Content-Length: 2000000\r\n\r\n"},
-		{413, post + "Transfer-Encoding: chunked\r\n\r\n200000\r\n"},
 		{417, post + "Expect: more\r\n\r\n"},
 		{421, "GET /api/v2/tables" + strings.Replace(rest, "localhost", "other.example", 1) + "\r\n"},
-		{431, "GET /api/v2/subjects?q=" + strings.Repeat("a", 20_000) + rest + "\r\n"},
 		{503, "GET /readyz" + rest + "\r\n"},
-		{503, post + "Content-Length: 60000\r\n\r\n" + strings.Repeat(" ", 50_000)},  // on an event loop
-		{503, post + "Content-Length: 100000\r\n\r\n" + strings.Repeat(" ", 90_000)}, // in fasthttp
 	} {
 		o := quiet()
-		o.Browsers, o.MaxInput = &Browsers{Origins: []string{allowed}}, 40_000
-		if c.status == 408 {
-			o.ReadTimeout = 500 * time.Millisecond
-		}
+		o.Browsers = &Browsers{Origins: []string{allowed}}
 		s, _ := start(t, newModelBackend(), o)
 		s.handler.draining.Store(true) // fails /readyz
 		for origin, want := range map[string]string{allowed: allowed, "https://other.example": ""} {
@@ -78,24 +68,6 @@ func TestAllowedOriginsCanReadEveryError(t *testing.T) {
 			if err != nil || r.Header.Get("Access-Control-Allow-Origin") != want ||
 				origin == allowed && (r.StatusCode != c.status || !strings.Contains(r.Header.Get("Vary"), "Origin")) {
 				t.Errorf("%.120q from %s: %v (%v), want status %d", c.request, origin, r, err, c.status)
-			}
-		}
-	}
-}
-
-func TestOriginIsFoundOnlyInTheHead(t *testing.T) {
-	var s originScanner
-	for request, want := range map[string]string{
-		"POST / HTTP/1.1\r\nX-Origin: a\r\nORIGIN:  b \r\n\r\nOrigin: c\r\n": "b",
-		"POST / HTTP/1.1\r\n\r\nOrigin: c\r\n":                               "",
-		"POST / HTTP/1.1\r\nOrigin: incomplete":                              "",
-	} {
-		for cut := range request {
-			s.reset()
-			s.scan([]byte(request[:cut]))
-			s.scan([]byte(request[cut:]))
-			if string(s.origin) != want {
-				t.Errorf("%q, cut at %d: found %q", request, cut, s.origin)
 			}
 		}
 	}

@@ -112,9 +112,6 @@ func (h *Handler) newEndpoints() []*endpoint {
 
 // Serve answers one request. It never panics.
 func (h *Handler) Serve(c *fasthttp.RequestCtx) {
-	if own := connOf(c); own != nil {
-		own.peek.handle()
-	}
 	if !h.acceptable(c) {
 		return
 	}

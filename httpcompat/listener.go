@@ -19,13 +19,12 @@ import (
 type listener struct {
 	net.Listener
 	ports *sniff.Ports // told to clients of other protocols
-	cors  bool         // some origins are allowed
 	mu    sync.Mutex
 	open  map[*conn]struct{}
 }
 
 func newListener(l net.Listener, o *Options) *listener {
-	return &listener{Listener: l, ports: o.Ports, cors: o.Browsers != nil && len(o.Browsers.Origins) > 0, open: map[*conn]struct{}{}}
+	return &listener{Listener: l, ports: o.Ports, open: map[*conn]struct{}{}}
 }
 
 // Accept waits for the next connection.
@@ -36,9 +35,6 @@ func (l *listener) Accept() (net.Conn, error) {
 	}
 	wrapped := &conn{Conn: c, listener: l}
 	wrapped.local = localAddr{netloop.LocalOf(c), wrapped}
-	if l.cors {
-		wrapped.peek.origin = new(originScanner)
-	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.open[wrapped] = struct{}{}
@@ -78,12 +74,11 @@ type conn struct {
 	net.Conn
 	listener  *listener
 	local     localAddr
-	lingers   bool   // guarded by listener.mu
-	unflushed bool   // see Write
-	looked    bool   // its first bytes were checked
-	answer    []byte // a long answer that is being written, whose memory is used again
-	piece     int    // bytes of a stream that are in memory until the client has taken them
-	peek      requestLinePeek
+	lingers   bool      // guarded by listener.mu
+	unflushed bool      // see Write
+	looked    bool      // its first bytes were checked
+	answer    []byte    // a long answer that is being written, whose memory is used again
+	piece     int       // bytes of a stream that are in memory until the client has taken them
 	stream    io.Closer // of a response in HTTP/1.0
 	early     []byte    // input that arrived during an endless stream, for the next Read
 }
@@ -113,13 +108,12 @@ func (c *conn) LocalAddr() net.Addr { return &c.local }
 // SetReadDeadline sets the deadline. fasthttp calls it when it waits for a request, after it has
 // written the answer to the last one.
 func (c *conn) SetReadDeadline(t time.Time) error {
-	c.peek.await()
 	bufpool.Put(c.answer)
 	c.answer = nil
 	return c.Conn.SetReadDeadline(t)
 }
 
-// Read reads, and remembers the request line.
+// Read reads, and refuses a client that does not speak HTTP.
 func (c *conn) Read(b []byte) (int, error) {
 	n, err := c.readInput(b)
 	if _, plain := tlsconn.Plain(err); plain != nil { // only while the program starts: an event loop sees it later
@@ -133,7 +127,6 @@ func (c *conn) Read(b []byte) (int, error) {
 			return 0, io.EOF
 		}
 	}
-	c.peek.see(b[:n])
 	return n, err
 }
 

@@ -74,7 +74,7 @@ func newLoopServer(s loopService, o *Options) *http1.Server {
 		},
 	}
 	return http1.NewServer(s.newLoop, http1.Options{
-		Net: loops, MaxHeader: o.MaxHeader, Ports: o.Ports, Streamed: streamed, RejectionFields: o.Browsers.rejectionFields,
+		Net: loops, MaxHeader: o.MaxHeader, Ports: o.Ports, Streamed: streamed,
 	})
 }
 
@@ -189,15 +189,13 @@ func (s *Server) unreadable(c *fasthttp.RequestCtx, err error) {
 		code, message = fasthttp.StatusRequestTimeout,
 			fmt.Sprintf("the request did not arrive within %v", s.handler.options.ReadTimeout)
 	}
-	restore(c)
-	restoreOrigin(c, small != nil)
 	s.listener.linger(c)
 	s.handler.refuse(c, code, message)
 	s.handler.options.Logger.Debug("cannot read a request", slog.String("client", c.RemoteAddr().String()), slog.Any("error", err))
 }
 
-// refuse answers a request that did not reach Serve, in the envelope of its path if the request
-// line is known.
+// refuse responds to a request that did not reach Serve. fasthttp clears most requests that it
+// cannot read. Such a request has no path and no origin, so it gets envelope B without CORS headers.
 func (h *Handler) refuse(c *fasthttp.RequestCtx, code int, message string) {
 	t := h.begin(c, nil)
 	defer t.finish()

@@ -25,7 +25,6 @@ func startService(tb testing.TB, o Options, service loopService, fallback func(*
 	}
 	s := newServer(h, service)
 	s.serving.http.Handler = func(c *fasthttp.RequestCtx) {
-		connOf(c).peek.handle()
 		fallback(h, c)
 	}
 	if err := s.loops.Start(loopback); err != nil {

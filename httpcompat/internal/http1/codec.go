@@ -175,25 +175,21 @@ func (c *codec) Fault(conn *netloop.Conn, out, in []byte, err error) ([]byte, ne
 		c.v.lines.Warn("plain", "a client connected without TLS to a TLS port", "client", conn.Remote().String())
 		return append(out, sniff.Refusal(sniff.NeedsTLS)...), netloop.Close
 	case errors.Is(err, netloop.ErrDraining):
-		return appendRefusal(out, fasthttp.StatusServiceUnavailable, "", "the server is shutting down; try another one"), netloop.Close
+		return appendRefusal(out, fasthttp.StatusServiceUnavailable, "the server is shutting down; try another one"), netloop.Close
 	case !errors.As(err, &limit):
 		return out, netloop.HandOff
 	case limit.Limit == netloop.LimitInputBytes:
-		fields := ""
-		if c.v.fields != nil {
-			fields = c.v.fields(conn.Unserved(c.v.maxHeader))
-		}
-		return appendRefusal(out, fasthttp.StatusServiceUnavailable, fields, limit.Error()+"; try again later"), netloop.Close
+		return appendRefusal(out, fasthttp.StatusServiceUnavailable, limit.Error()+"; try again later"), netloop.Close
 	case limit.Limit == netloop.LimitConnsPerPeer:
-		return appendRefusal(out, fasthttp.StatusTooManyRequests, "", "too many connections are open from your address"), netloop.Close
+		return appendRefusal(out, fasthttp.StatusTooManyRequests, "too many connections are open from your address"), netloop.Close
 	}
-	return appendRefusal(out, fasthttp.StatusServiceUnavailable, "", "too many connections are open; try again later"), netloop.Close
+	return appendRefusal(out, fasthttp.StatusServiceUnavailable, "too many connections are open; try again later"), netloop.Close
 }
 
 // appendRefusal appends an answer after which the connection closes.
-func appendRefusal(out []byte, code int, fields, message string) []byte {
-	return fmt.Appendf(out, "HTTP/1.1 %d %s\r\nConnection: close\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: %d\r\n%s\r\n%s",
-		code, fasthttp.StatusMessage(code), len(message), fields, message)
+func appendRefusal(out []byte, code int, message string) []byte {
+	return fmt.Appendf(out, "HTTP/1.1 %d %s\r\nConnection: close\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: %d\r\n\r\n%s",
+		code, fasthttp.StatusMessage(code), len(message), message)
 }
 
 var lengthField = []byte("\r\nContent-Length: ")

@@ -22,9 +22,6 @@ type Options struct {
 	// Streamed reports whether the response to a complete request is a stream, which the fallback
 	// must send. May be nil.
 	Streamed func(*fasthttp.Request) bool
-	// RejectionFields returns header lines, each with its CR LF, for the rejection of an incomplete
-	// request that begins with the given bytes. May be nil.
-	RejectionFields func(request []byte) string
 }
 
 // Server serves plain requests on event loops, and hands all others to its Fallback listener.
@@ -32,7 +29,6 @@ type Server struct {
 	*netloop.Server
 	newLoop   func(on any) Loop
 	streamed  func(*fasthttp.Request) bool
-	fields    func(request []byte) string
 	maxHeader int
 	ports     *sniff.Ports
 	lines     *throttle.Log
@@ -68,7 +64,7 @@ var httpBatch = netloop.Batch{Items: 32, Bytes: 256 << 10, Request: 8 << 10, Few
 // NewServer returns a server that is not started. It calls newLoop for each event loop, which on
 // identifies (netloop.Loop.On).
 func NewServer(newLoop func(on any) Loop, o Options) *Server {
-	s := &Server{newLoop: newLoop, streamed: o.Streamed, fields: o.RejectionFields, maxHeader: o.MaxHeader, ports: o.Ports, lines: throttle.New(o.Net.Logger)}
+	s := &Server{newLoop: newLoop, streamed: o.Streamed, maxHeader: o.MaxHeader, ports: o.Ports, lines: throttle.New(o.Net.Logger)}
 	s.requests.New = func() any {
 		r := &Request{v: s}
 		r.Init2(nil, nil, false)

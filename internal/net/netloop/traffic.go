@@ -189,13 +189,6 @@ func (c *Conn) frames(out []byte) (_ []byte, v Verdict) {
 	return out, v
 }
 
-// Unserved returns up to limit bytes of the input of an incomplete frame. Only Codec.Fault may call
-// it, and the bytes are valid until Fault returns.
-func (c *Conn) Unserved(limit int) []byte {
-	input, _ := c.gc.Peek(min(limit, c.gc.InboundBuffered())) // fails only beyond what is buffered
-	return input
-}
-
 // peek returns the next piece of input that may have a frame of at least need bytes, or nil if too
 // little has arrived. exact says that frames begin with their length. One that has come in two
 // reads is then a piece of its own: gnet copies a piece that begins in an earlier read, and would
