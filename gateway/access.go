@@ -6,6 +6,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -18,7 +19,7 @@ func (f *front) hide(ctx context.Context, client *wire.Conn, op protocol.Op, pay
 		return nil, protocol.Errorf(protocol.CodeInternal, "a node's response to %s is malformed: %v", op, err)
 	}
 	u, _ := client.Identity().(*auth.User)
-	if err := u.Hide(ctx, response, f.g.Catalog); err != nil {
+	if err := u.Hide(ctx, response, operation.Handler(f.g.Call).Catalog); err != nil {
 		return nil, err
 	}
 	return response.AppendTo(nil), nil
@@ -37,7 +38,7 @@ func (f *front) followCatalog(ctx context.Context, connected <-chan struct{}) {
 	for <-connected; ctx.Err() == nil; _ = pause.For(ctx, catalogEvery) {
 		c := new(protocol.Catalog)
 		asking, cancel := context.WithTimeout(ctx, catalogTimeout)
-		if !auth.Restricts(f.g.o.Guard) || f.g.Catalog(asking, c) != nil {
+		if !auth.Restricts(f.g.o.Guard) || operation.Handler(f.g.Call).Catalog(asking, c) != nil {
 			c = nil
 		}
 		cancel()

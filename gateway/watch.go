@@ -5,14 +5,11 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/kamaitachi/kamaitachi/httpcompat"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-var _ httpcompat.WatchBackend = (*Gateway)(nil)
 
 // Watches returns the watches of the gateway's clients. Equal queries share one watch on a node.
 func (g *Gateway) Watches() *wire.WatchHub { return g.watches }

@@ -7,6 +7,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -18,13 +19,14 @@ import (
 //  2. authorize: the credentials, and the roles that the route needs.
 //  3. permit: the tables in each call of the backend.
 //
-// It is also the Backend of endpoints, whose reads and writes all pass step 3. A cache or a
+// Endpoints reach the Backend through it, so their reads and writes all pass step 3. A cache or a
 // forwarder may skip that step only if permitsAll says so, or if its key has appendPermissions.
 type access struct {
 	Operations        // the route's roles cover these, except for ResetCache
 	operation.Handler // is call
 
 	server   Backend
+	direct   operation.Handler  // It is server.Call.
 	guard    *auth.Guard        // nil = nobody is asked for credentials
 	endUsers *enduser.Authority // nil = their tokens are not accepted
 	browsers *Browsers
@@ -38,7 +40,8 @@ type access struct {
 }
 
 func (a *access) init(server Backend, o *Options) {
-	*a = access{Operations: server, Handler: a.call, server: server, guard: o.Guard, endUsers: o.EndUsers, browsers: o.Browsers}
+	*a = access{Operations: server, Handler: a.call, server: server, direct: server.Call,
+		guard: o.Guard, endUsers: o.EndUsers, browsers: o.Browsers}
 }
 
 // clear forgets the client.
@@ -154,7 +157,7 @@ func (a *access) permit(ctx context.Context, op protocol.Op, m protocol.Message)
 	}
 	check := auth.Check{Catalog: func() (*protocol.Catalog, error) {
 		c := new(protocol.Catalog)
-		return c, a.server.Catalog(ctx, c)
+		return c, a.direct.Catalog(ctx, c)
 	}}
 	return check.Permit(a.guard, a.user, op, m, a.client)
 }
@@ -167,9 +170,9 @@ func (a *access) call(ctx context.Context, c operation.Call) (uint64, error) {
 	if !a.permitsAll(c.Op) && c.Op.Writes() {
 		ctx = auth.WithUser(ctx, a.user.Name) // for the audit log of the node
 	}
-	applied, err := callBackend(ctx, a.server, c)
+	applied, err := a.server.Call(ctx, c)
 	if err == nil && auth.Hides(c.Op) {
-		err = a.user.Hide(ctx, c.Response, a.server.Catalog)
+		err = a.user.Hide(ctx, c.Response, a.direct.Catalog)
 	}
 	return applied, err
 }
@@ -183,12 +186,15 @@ func (a *access) newWatch(ctx context.Context, query protocol.Message) (*protoco
 	return w, a.permit(ctx, protocol.OpWatch, w)
 }
 
+// watches returns the hub, which takes only the watches of newWatch.
+func (a *access) watches() *watch.Hub { return a.server.Watches() }
+
 // privileged returns the backend without checks, for the steps that the server takes on its own
 // after a request was permitted.
-func (a *access) privileged() Backend { return a.server }
+func (a *access) privileged() operation.Handler { return a.direct }
 
 // forSample returns the backend for Options.Sample, if the user may write to all tables.
-func (a *access) forSample(ctx context.Context) (Backend, error) {
+func (a *access) forSample(ctx context.Context) (Caller, error) {
 	if a.userName() == "" {
 		return a.server, nil
 	}
@@ -204,16 +210,6 @@ func (a *access) userName() string {
 		return a.user.Name
 	}
 	return ""
-}
-
-// Feeds implements FeedsBackend.
-func (a *access) Feeds(ctx context.Context, l *protocol.FeedList) error {
-	return a.Read(ctx, protocol.OpFeeds, protocol.Empty{}, l)
-}
-
-// Returns implements ReturnsBackend.
-func (a *access) Returns(ctx context.Context, q *protocol.Returns, r *protocol.Performance) error {
-	return a.Read(ctx, protocol.OpReturns, q, r)
 }
 
 // ResetCache implements Operations.

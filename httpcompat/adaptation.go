@@ -148,11 +148,11 @@ func (a *adaptation) keyZone() marketzone.Zone {
 	return zone
 }
 
-// knownTables returns the settings at an applied index or later, if they are known without waiting.
+// knlocal returns the settings at an applied index or later, if they are known without waiting.
 // Otherwise it returns nil.
-func (e *environment) knownTables(applied uint64) tableFinder {
-	if e.ownTables != nil {
-		return e.ownTables
+func (e *environment) knlocal(applied uint64) tableFinder {
+	if e.local != nil {
+		return e.local
 	}
 	if f := e.catalog.covering(applied); f != nil {
 		return f
@@ -165,7 +165,7 @@ func (e *environment) adaptAtOnce(q *queryResult, b *decode.Bounds, mode decode.
 	if !needsAdaptation(q.query, b) {
 		return true
 	}
-	tables := e.knownTables(0)
+	tables := e.knlocal(0)
 	return tables != nil && q.adapted.adapt(e.base, tables, tableNamed(q.query), q.query, b, mode, nil) == nil
 }
 
@@ -175,13 +175,13 @@ func (e *environment) confirmAtOnce(q *queryResult) bool {
 	if !q.adapted.made {
 		return true
 	}
-	tables := e.knownTables(q.Applied)
+	tables := e.knlocal(q.Applied)
 	return tables != nil && q.adapted.holds(tables)
 }
 
-// awaitTables is knownTables that waits for the settings, unless the request is on an event loop.
+// awaitTables is knlocal that waits for the settings, unless the request is on an event loop.
 func (r *request) awaitTables(ctx context.Context, applied uint64) (tableFinder, error) {
-	if tables := r.env.knownTables(applied); tables != nil {
+	if tables := r.env.knlocal(applied); tables != nil {
 		return tables, nil
 	}
 	if r.at.onLoop {
@@ -250,8 +250,8 @@ func (r *request) writtenRowsTable(ctx context.Context, named string) (string, e
 	if !meansTableOne(named) {
 		return named, nil
 	}
-	if r.env.ownTables != nil {
-		return rowsTableOf(r.env.ownTables, named), nil
+	if r.env.local != nil {
+		return rowsTableOf(r.env.local, named), nil
 	}
 	catalog, err := fetchCatalog(ctx, r.backend.privileged())
 	if err != nil {

@@ -22,7 +22,7 @@ func TestANodePassesResponsesOnUpToASizeInBytes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	answers := h.NewAnswers(b, nil)
+	answers := h.NewAnswers(b.calls(), nil)
 	// The response of 600 rows is too long only because its numbers have many digits.
 	for rows, want := range map[int64]struct{ found, passed bool }{250: {true, true}, 450: {true, true}, 600: {true, false}, days: {}} {
 		body := fmt.Sprintf(`v2 {"subjects":[%q],"ids":["1001"],"from":%d,"to":%d}`, key, first, first+(rows-1)*protocol.SecondsPerDay)

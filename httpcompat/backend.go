@@ -5,53 +5,33 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
+	"github.com/kamaitachi/kamaitachi/internal/query/delays"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Backend answers requests: a node, or a gateway in front of several. All methods are safe for
+// Backend serves requests: it is a node, or a gateway in front of several. All methods are safe for
 // concurrent use.
 //
-// Strings of queries and writes point into the body of the request. A method must not keep them
-// after it returns, not even when it returns early because ctx is done. Methods reset results
-// before they fill them. Errors are *protocol.Error, wrapped or not, or ErrCircuitOpen; any other
-// counts as internal.
+// Strings of requests point into the body of the HTTP request. A method must not keep them after it
+// returns, not even when it returns early because ctx is done. Methods reset results before they
+// fill them. Errors are *protocol.Error, wrapped or not, or ErrCircuitOpen; any other counts as
+// internal.
+//
+// Two extensions keep queries off goroutines: LocalBackend for a node, and AsyncBackend for a
+// gateway.
 type Backend interface {
-	Queries
-	Writes
+	Caller
 	Operations
+	// Watches returns the watches of the process, or nil while it starts.
+	Watches() *watch.Hub
 }
 
-// Querier answers queries.
-type Querier interface {
-	Query(ctx context.Context, q protocol.Query, r *protocol.Result) error
-}
-
-// Queries are the reads.
-type Queries interface {
-	Querier
-	Subjects(ctx context.Context, q *protocol.ListSubjects, l *protocol.SubjectList) error
-	Values(ctx context.Context, q *protocol.ListValues, l *protocol.ValueList) error
-	Screen(ctx context.Context, q *protocol.Screen, r *protocol.ScreenResult) error
-	// Backtest fills r for one date after the other, and calls each after every one.
-	Backtest(ctx context.Context, q *protocol.Backtest, r *protocol.ScreenResult, each func() error) error
-	Explain(ctx context.Context, q *protocol.Explain, r *protocol.Explanation) error
-	Groups(ctx context.Context, q *protocol.Groups, r *protocol.GroupList) error
-	Catalog(ctx context.Context, c *protocol.Catalog) error
-	Imports(ctx context.Context, l *protocol.ImportList) error
-}
-
-// Writes return when the write is durable, with its applied index. They reach the master from any
-// node.
-type Writes interface {
-	Put(ctx context.Context, w *protocol.Put) (applied uint64, err error)
-	Delete(ctx context.Context, w *protocol.Delete) (applied uint64, err error)
-	PutSubjects(ctx context.Context, w *protocol.PutSubjects) (applied uint64, err error)
-	PutTables(ctx context.Context, w *protocol.PutTables) (applied uint64, err error)
-	// Remove and Rename count what was removed or moved; a dry run counts what would be.
-	Remove(ctx context.Context, w *protocol.Remove) (protocol.Removed, error)
-	Rename(ctx context.Context, w *protocol.Rename) (protocol.Removed, error)
-}
+// Caller executes every read and write. A write reaches the master from any node, and returns when
+// it is durable.
+type Caller = operation.Caller
 
 // Operations are about the process, not about its data.
 type Operations interface {
@@ -73,23 +53,37 @@ type Operations interface {
 	// Breakers returns the circuit breakers of the nodes that it asks, in the order in which they
 	// are shown.
 	Breakers() []Breaker
+	// Staleness says whether the process is behind its cluster. It must not wait.
+	Staleness(now time.Time) protocol.Staleness
+	// Delays returns the tables whose data is delayed, or nil if there are none. It must not wait.
+	Delays() *DelayBoard
 }
 
-// InlineBackend is a backend that can answer many queries on event loops.
-type InlineBackend interface {
-	// Inline returns a Querier for event loops: it never waits, and never computes for long. For a
-	// query that needs either it returns the error wouldBlock, wrapped or not, and the query goes
-	// to the backend.
-	Inline() (q Querier, wouldBlock error)
-}
-
-// ComputingBackend is an InlineBackend that has workers for what event loops must not compute.
-type ComputingBackend interface {
-	InlineBackend
-	// Workers returns the workers of the backend's process, which all its ports share, and a
-	// Querier for those of Warm: it never reads from disk, and returns the error wouldBlock for a
-	// query that needs that. The query then goes to the backend, on a worker of Cold.
+// LocalBackend is a backend that has the data in its own process. It serves cheap reads on event
+// loops and others on its workers, and it knows when a cached response is out of date.
+type LocalBackend interface {
+	// Inline returns the reads for event loops, which never wait and never compute for long. A read
+	// that needs either returns the error wouldBlock, wrapped or not, and goes to a worker.
+	Inline() (r LoopReader, wouldBlock error)
+	// Workers returns the workers of the process, which all its ports share, and a Querier for
+	// those of Warm. That Querier returns wouldBlock in place of reading from disk. The query then
+	// goes to Call, on a worker of Cold.
 	Workers() (admission.Workers, Querier)
+	// NewReplyCache returns nil if the cache is off.
+	NewReplyCache() ReplyCache
+	// TableSettings returns a table by its name or number, or nil. It must not wait.
+	TableSettings(table string) *protocol.Table
+}
+
+// Querier serves the queries that suit the place where it runs.
+type Querier interface {
+	Query(ctx context.Context, q protocol.Query, r *protocol.Result) error
+}
+
+// LoopReader serves the queries and screens that are cheap enough for an event loop.
+type LoopReader interface {
+	Querier
+	Screen(ctx context.Context, q *protocol.Screen, r *protocol.ScreenResult) error
 }
 
 // AsyncBackend is a backend that passes queries on, so that no goroutine needs to wait for each.
@@ -133,12 +127,6 @@ type Receiver interface {
 // Waker wakes an event loop that has work.
 type Waker interface{ Wake() }
 
-// CachingBackend is a backend that caches answers to repeated requests.
-type CachingBackend interface {
-	// NewReplyCache returns nil if the cache is off.
-	NewReplyCache() ReplyCache
-}
-
 // ReplyCache gives access to the cached answers. It serves one request at a time.
 type ReplyCache interface {
 	// Find returns the cached answer to a request, if there is a valid one, and its applied index.
@@ -149,7 +137,14 @@ type ReplyCache interface {
 	// Put caches the answer to a query that was computed at the applied index. It copies its
 	// arguments.
 	Put(kind byte, request []byte, applied uint64, q protocol.Query, answer []byte)
+	// FindScreen is Find for the finished response to a screen.
+	FindScreen(kind byte, request []byte) (response []byte, applied uint64, ok bool)
+	// PutScreen caches the response that FindScreen did not find.
+	PutScreen(kind byte, result *protocol.ScreenResult, response []byte)
 }
+
+// DelayBoard judges whether a request reads delayed data.
+type DelayBoard = delays.Board
 
 // Health is the content of /health.
 type Health struct {

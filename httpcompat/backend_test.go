@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -30,6 +31,7 @@ type modelBackend struct {
 	stats    Stats
 	breakers []Breaker
 	resets   int
+	screens  []protocol.SavedScreen // The model stores none.
 	requests []protocol.NotedRequest
 	now      int64 // of writes
 }
@@ -83,73 +85,68 @@ func (mb *modelBackend) apply(ctx context.Context, w *protocol.Write) (index uin
 	return index, err
 }
 
-func (mb *modelBackend) Query(ctx context.Context, q protocol.Query, r *protocol.Result) error {
-	return mb.do(ctx, func(m *oracle.Model) error { return m.Query(q, r) })
+// Call implements Backend.
+func (mb *modelBackend) Call(ctx context.Context, c operation.Call) (uint64, error) {
+	if c.Op.Writes() {
+		return mb.write(ctx, c)
+	}
+	err := mb.do(ctx, func(m *oracle.Model) error { return mb.read(m, c) })
+	return *operation.Applied(c.Response), err
 }
 
-func (mb *modelBackend) Subjects(ctx context.Context, q *protocol.ListSubjects, l *protocol.SubjectList) error {
-	return mb.do(ctx, func(m *oracle.Model) error { return m.Subjects(q, l) })
+func (mb *modelBackend) calls() operation.Handler { return mb.Call }
+
+func (mb *modelBackend) read(m *oracle.Model, c operation.Call) error {
+	switch r := c.Response.(type) {
+	case *protocol.Result:
+		return m.Query(c.Request.(protocol.Query), r)
+	case *protocol.SubjectList:
+		return m.Subjects(c.Request.(*protocol.ListSubjects), r)
+	case *protocol.ValueList:
+		return m.Values(c.Request.(*protocol.ListValues), r)
+	case *protocol.ScreenResult:
+		if q, many := c.Request.(*protocol.Backtest); many {
+			return m.Backtest(q, r, c.Each)
+		}
+		return m.Screen(c.Request.(*protocol.Screen), r)
+	case *protocol.Explanation:
+		return m.Explain(c.Request.(*protocol.Explain), r)
+	case *protocol.GroupList:
+		return m.Groups(c.Request.(*protocol.Groups), r)
+	case *protocol.Performance:
+		return fixedReturns(m, c.Request.(*protocol.Returns), r)
+	case *protocol.Resolution:
+		table := *m.Catalog().Tables[0]
+		table.Screens = mb.screens
+		*r = protocol.Resolution{Applied: m.Applied(), Request: c.Request.(*protocol.Resolve).Request}
+		return r.Request.ResolveSaved([]*protocol.Table{&table})
+	case *protocol.Catalog:
+		*r = *m.Catalog()
+	case *protocol.ImportList:
+		*r = *m.Imports()
+	case *protocol.FeedList:
+		*r = *m.Feeds()
+	default:
+		return operation.Unsupported(c.Op)
+	}
+	return nil
 }
 
-func (mb *modelBackend) Values(ctx context.Context, q *protocol.ListValues, l *protocol.ValueList) error {
-	return mb.do(ctx, func(m *oracle.Model) error { return m.Values(q, l) })
-}
-
-func (mb *modelBackend) Screen(ctx context.Context, q *protocol.Screen, r *protocol.ScreenResult) error {
-	return mb.do(ctx, func(m *oracle.Model) error { return m.Screen(q, r) })
-}
-
-func (mb *modelBackend) Backtest(ctx context.Context, q *protocol.Backtest, r *protocol.ScreenResult, each func() error) error {
-	return mb.do(ctx, func(m *oracle.Model) error { return m.Backtest(q, r, each) })
-}
-
-func (mb *modelBackend) Explain(ctx context.Context, q *protocol.Explain, e *protocol.Explanation) error {
-	return mb.do(ctx, func(m *oracle.Model) error { return m.Explain(q, e) })
-}
-
-func (mb *modelBackend) Groups(ctx context.Context, q *protocol.Groups, l *protocol.GroupList) error {
-	return mb.do(ctx, func(m *oracle.Model) error { return m.Groups(q, l) })
-}
-
-func (mb *modelBackend) Catalog(ctx context.Context, c *protocol.Catalog) error {
-	return mb.do(ctx, func(m *oracle.Model) error {
-		*c = *m.Catalog()
-		return nil
-	})
-}
-
-func (mb *modelBackend) Imports(ctx context.Context, l *protocol.ImportList) error {
-	return mb.do(ctx, func(m *oracle.Model) error {
-		*l = *m.Imports()
-		return nil
-	})
-}
-
-func (mb *modelBackend) Put(ctx context.Context, w *protocol.Put) (uint64, error) {
-	return mb.apply(ctx, &protocol.Write{Put: w})
-}
-
-func (mb *modelBackend) Delete(ctx context.Context, w *protocol.Delete) (uint64, error) {
-	return mb.apply(ctx, &protocol.Write{Delete: w})
-}
-
-func (mb *modelBackend) PutSubjects(ctx context.Context, w *protocol.PutSubjects) (uint64, error) {
-	index, err := mb.apply(ctx, &protocol.Write{Subjects: w})
-	if err == nil && w.Tell {
+func (mb *modelBackend) write(ctx context.Context, c operation.Call) (uint64, error) {
+	w := protocol.WriteOf(c.Request.(protocol.WriteMessage))
+	if removed, counts := c.Response.(*protocol.Removed); counts {
+		done, err := mb.remove(ctx, w, w.Dry())
+		*removed = done
+		return done.Index, err
+	}
+	index, err := mb.apply(ctx, w)
+	if shadowed, ok := c.Response.(*protocol.Shadowed); ok && err == nil && w.Subjects.Tell {
 		err = mb.do(ctx, func(m *oracle.Model) error {
-			w.Shadowed.Subjects = m.Shadowed(w)
+			shadowed.Subjects = m.Shadowed(w.Subjects)
 			return nil
 		})
 	}
 	return index, err
-}
-
-func (mb *modelBackend) Remove(ctx context.Context, w *protocol.Remove) (protocol.Removed, error) {
-	return mb.remove(ctx, &protocol.Write{Remove: w}, w.Dry)
-}
-
-func (mb *modelBackend) Rename(ctx context.Context, w *protocol.Rename) (protocol.Removed, error) {
-	return mb.remove(ctx, &protocol.Write{Rename: w}, w.Dry)
 }
 
 func (mb *modelBackend) remove(ctx context.Context, w *protocol.Write, dry bool) (done protocol.Removed, err error) {
@@ -166,9 +163,9 @@ func (mb *modelBackend) remove(ctx context.Context, w *protocol.Write, dry bool)
 	return w.Removed, err
 }
 
-func (mb *modelBackend) PutTables(ctx context.Context, w *protocol.PutTables) (uint64, error) {
-	return mb.apply(ctx, &protocol.Write{Tables: w})
-}
+func (mb *modelBackend) Staleness(time.Time) protocol.Staleness { return protocol.Staleness{} }
+
+func (mb *modelBackend) Delays() *DelayBoard { return nil }
 
 func (mb *modelBackend) Health() Health {
 	afterTheRequest()

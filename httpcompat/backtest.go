@@ -1,18 +1,10 @@
 package httpcompat
 
 import (
-	"context"
-
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// ReturnsBackend is a backend that computes the returns of back-tests. With any other, POST
-// /api/v2/backtest fails as unsupported.
-type ReturnsBackend interface {
-	Returns(ctx context.Context, q *protocol.Returns, p *protocol.Performance) error
-}
 
 // serveBacktest is POST /api/v2/backtest.
 func serveBacktest(r *request) (response, error) {

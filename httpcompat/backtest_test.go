@@ -6,34 +6,37 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Returns responds with one fixed period: the oracle computes only trades, and the tests of forms
-// and failures need only a result.
-func (mb *modelBackend) Returns(ctx context.Context, q *protocol.Returns, p *protocol.Performance) error {
-	return mb.do(ctx, func(m *oracle.Model) error {
-		*p = protocol.Performance{Summary: protocol.Figures{{Name: "total", Numbers: []float64{0.5}}},
-			Periods: protocol.Figures{{Name: "from", Type: protocol.ValueDate, Numbers: []float64{1}}, {Name: "return", Numbers: []float64{0.5}}}}
-		var r protocol.ScreenResult
-		err := m.Screen(&protocol.Screen{Table: q.Screen.Table}, &r)
-		p.Applied = r.Applied
-		return err
-	})
+// fixedReturns responds with one fixed period: the oracle computes only trades, and the tests of
+// forms and failures need only a result.
+func fixedReturns(m *oracle.Model, q *protocol.Returns, p *protocol.Performance) error {
+	*p = protocol.Performance{Summary: protocol.Figures{{Name: "total", Numbers: []float64{0.5}}},
+		Periods: protocol.Figures{{Name: "from", Type: protocol.ValueDate, Numbers: []float64{1}}, {Name: "return", Numbers: []float64{0.5}}}}
+	var r protocol.ScreenResult
+	err := m.Screen(&protocol.Screen{Table: q.Screen.Table}, &r)
+	p.Applied = r.Applied
+	return err
 }
 
 // echoedReturns responds with the request in words, as the name of a series.
 type echoedReturns struct{ *modelBackend }
 
-func (echoedReturns) Returns(_ context.Context, q *protocol.Returns, p *protocol.Performance) error {
+func (e echoedReturns) Call(ctx context.Context, c operation.Call) (uint64, error) {
+	if c.Op != protocol.OpReturns {
+		return e.modelBackend.Call(ctx, c)
+	}
+	q, p := c.Request.(*protocol.Returns), c.Response.(*protocol.Performance)
 	asked, err := json.Marshal([]any{len(q.Dates), q.Known, q.Price, q.Benchmark, q.Quantiles, q.Cost, q.Delay.Or(-1), q.AllHoldings, q.ZeroIsLoss})
 	*p = protocol.Performance{Applied: 9, Summary: protocol.Figures{{Name: "series", Type: protocol.ValueText, Texts: []string{string(asked)}}},
 		Periods: protocol.Figures{{Name: "from", Type: protocol.ValueDate, Numbers: []float64{1}}, {Name: "return", Numbers: []float64{protocol.Missing}}}}
 	if q.TradingDays {
 		p.Days = protocol.Figures{{Name: q.Weight, Numbers: []float64{float64(q.Dates[0]), float64(q.Dates[1])}}}
 	}
-	return err
+	return p.Applied, err
 }
 
 func TestReturnsAndGroupsAtManyDates(t *testing.T) {
@@ -66,8 +69,6 @@ func TestReturnsAndGroupsAtManyDates(t *testing.T) {
 			t.Errorf("%s: %s", c.body, why)
 		}
 	}
-	_, url = start(t, struct{ Backend }{model}, quiet())
-	if r := send(t, "POST", url+"/api/v2/backtest", `{}`); !strings.Contains(r.body, "does not compute returns") {
-		t.Errorf("a backend without Returns: %s", r.body)
-	}
+	// The model has no cursors.
+	send(t, "POST", url+"/api/v2/screen", `{"cursor":true}`).want(t, 501, "does not compute page")
 }

@@ -76,10 +76,10 @@ func TestLongExportOverHTTP10AndTLSHasALengthOrAWarning(t *testing.T) {
 		put.Reports = append(put.Reports, protocol.Report{Subject: "a", ReportDate: day("2020-01-01") + int64(i)*86_400, Values: values})
 	}
 	b := newModelBackend()
-	if _, err := b.PutTables(t.Context(), &protocol.PutTables{Tables: []protocol.Table{table}}); err != nil {
+	if _, err := b.calls().PutTables(t.Context(), &protocol.PutTables{Tables: []protocol.Table{table}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := b.Put(t.Context(), &put); err != nil {
+	if _, err := b.calls().Put(t.Context(), &put); err != nil {
 		t.Fatal(err)
 	}
 	const path = exportPath + "?table=wide&format=ndjson"

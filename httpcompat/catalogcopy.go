@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/traceparent"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -30,7 +31,7 @@ func (f *fetchedCatalog) TableSettings(table string) *protocol.Table {
 
 // fetchCatalog reads the catalog of a backend. The read is left out of the request's trace, which
 // would otherwise depend on the age of a copy that all requests share.
-func fetchCatalog(ctx context.Context, b Backend) (*fetchedCatalog, error) {
+func fetchCatalog(ctx context.Context, b operation.Handler) (*fetchedCatalog, error) {
 	f := &fetchedCatalog{at: time.Now()}
 	return f, b.Catalog(traceparent.With(ctx, ""), &f.Catalog)
 }
@@ -42,13 +43,13 @@ const maxCatalogAge = 5 * time.Second
 // catalogCopy is the catalog that a gateway has fetched last. It is fetched again only when a
 // response shows a later write, and then once for all requests that wait for it.
 type catalogCopy struct {
-	backend  Backend
+	backend  operation.Handler
 	latest   atomic.Pointer[fetchedCatalog]
 	fetching chan struct{} // has an item during a fetch
 }
 
 // newCatalogCopy returns a copy that is fetched at its first use.
-func newCatalogCopy(b Backend) *catalogCopy {
+func newCatalogCopy(b operation.Handler) *catalogCopy {
 	return &catalogCopy{backend: b, fetching: make(chan struct{}, 1)}
 }
 

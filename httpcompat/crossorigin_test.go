@@ -32,7 +32,7 @@ func TestCORSPermitsOurHeaders(t *testing.T) {
 	}
 }
 
-func TestAllowedOriginsCanReadEveryError(t *testing.T) {
+func TestAllowedOriginsCanReadTheErrorsOfReadableRequests(t *testing.T) {
 	const (
 		allowed = "https://app.example"
 		rest    = " HTTP/1.1\r\nHost: localhost\r\norigin: ORIGIN\r\n"

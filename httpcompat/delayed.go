@@ -13,14 +13,6 @@ import (
 // reason to change nodes.
 var headerDelayed = []byte("Kamaitachi-Delayed")
 
-// delaysOf returns how to learn what is delayed in a backend. Only nodes and gateways know.
-func delaysOf(b Backend) func() *delays.Board {
-	if judge, ok := b.(interface{ Delays() *delays.Board }); ok {
-		return judge.Delays
-	}
-	return func() *delays.Board { return nil }
-}
-
 // delayText returns the value of headerDelayed for a verdict; "" = there is no delay.
 func delayText(s protocol.Staleness) string {
 	if !s.IsStale() {
@@ -40,7 +32,7 @@ func (rw *responseWriter) markDelayed(text string) {
 // judgeQuery marks the response of a route of serveQuery in advance. The reply cache and a
 // gateway do not decode its body otherwise, so this does only while something is delayed.
 func (e *exchange) judgeQuery() error {
-	r, board := &e.request, e.h.delays()
+	r, board := &e.request, e.h.backend.Delays()
 	switch {
 	case board == nil:
 	case delays.ErrorOf(board) != nil:
@@ -62,7 +54,7 @@ func (e *exchange) judgeRead(err error) {
 	if to := e.endpoint; to.query != nil || !to.showsData() && !to.download && to.op != protocol.OpWatch {
 		return
 	}
-	if board := e.h.delays(); board != nil {
+	if board := e.h.backend.Delays(); board != nil {
 		e.writer.markDelayed(delayText(board.Judge(cmp.Or(e.request.fetched, e.request.asked))))
 	}
 }

@@ -19,7 +19,7 @@
 //
 //	endpointFunc    an endpoint: a function from a request to a response, named serveX
 //	exchange        takes a request through the steps above, and reports errors
-//	access          decides what a client may do; it is the Backend that endpoints see
+//	access          decides what a client may do; endpoints call the Backend through it
 //	task, looping   decide where an exchange runs: on an event loop, a worker or a goroutine
 //	forwarding      sends a gateway's query to a node, and receives the result
 //	responseWriter  turns a response into status, headers and body

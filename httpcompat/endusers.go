@@ -22,7 +22,7 @@ func endUserBackend(r *request) operation.Handler {
 		if page, ok := c.Request.(*protocol.Page); ok {
 			page.EndUser, page.MaxCursors = user.Name(), user.Limits().Cursors
 		}
-		return callBackend(ctx, r.backend.privileged(), c)
+		return r.backend.privileged().Call(ctx, c)
 	}
 }
 

@@ -107,7 +107,7 @@ func (e *eventStream) resume(r *request, minIndex uint64, lastID string) (err er
 	}
 	opening := running.Begin(ctx, from)
 	defer opening.End()
-	switch err = opening.Cause(e.open(opening.Context, r.backend.privileged(), minIndex, resumed)); {
+	switch err = opening.Cause(e.open(opening.Context, r.backend, minIndex, resumed)); {
 	case err == nil:
 		return nil
 	case errors.Is(err, context.DeadlineExceeded):
@@ -120,16 +120,16 @@ func (e *eventStream) resume(r *request, minIndex uint64, lastID string) (err er
 
 // open waits for the first page of each watch. It fails if all watches do, or if one should be
 // tried again.
-func (e *eventStream) open(ctx context.Context, b Backend, minIndex, resumed uint64) error {
-	backend, ok := b.(WatchBackend)
+func (e *eventStream) open(ctx context.Context, a *access, minIndex, resumed uint64) error {
+	hub := a.watches()
 	var now protocol.Catalog
-	if !ok || resumed > 0 {
-		if err := b.Catalog(ctx, &now); err != nil {
+	if hub == nil || resumed > 0 {
+		if err := a.privileged().Catalog(ctx, &now); err != nil {
 			return err // a node that is starting: the client is to try again
 		}
 	}
-	if !ok {
-		return protocol.Errorf(protocol.CodeUnsupported, "this server has no watches")
+	if hub == nil {
+		return protocol.Errorf(protocol.CodeUnavailable, "the server is starting; try again")
 	}
 	var flags protocol.Flags
 	if resumed > now.Applied { // the node lags, or the cluster was rebuilt and may never reach that index
@@ -138,7 +138,6 @@ func (e *eventStream) open(ctx context.Context, b Backend, minIndex, resumed uin
 	if minIndex = max(minIndex, resumed); minIndex > 0 {
 		flags |= protocol.FlagAtLeast
 	}
-	hub := backend.Watches()
 	var opening sync.WaitGroup
 	for _, w := range e.watches {
 		if e.endUser != nil {

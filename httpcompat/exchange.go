@@ -59,9 +59,9 @@ func (e *exchange) init(h *Handler) {
 	e.access.init(h.backend, &h.options)
 	e.request.env, e.request.backend = &h.environment, &e.access
 	e.request.result.labels = render.NewLabels(h.memo)
-	if caching, ok := h.backend.(CachingBackend); ok {
-		e.replies = caching.NewReplyCache()
-		e.screens = newScreenCache(h.backend, e.replies)
+	if h.local != nil {
+		e.replies = h.local.NewReplyCache()
+		e.screens.replies = e.replies
 	}
 }
 
@@ -82,7 +82,7 @@ func (e *exchange) begin(from peer) {
 // startClock sets the time of the request, and reports in the response if the node is behind then.
 func (e *exchange) startClock() {
 	e.request.start = time.Now()
-	if s := e.h.staleness(e.request.start); s.IsStale() {
+	if s := e.h.backend.Staleness(e.request.start); s.IsStale() {
 		e.writer.header().SetCanonical(headerStale, strconv.AppendInt(nil, s.Since, 10))
 		e.writer.markDelayed(delayText(s))
 	}
@@ -203,7 +203,7 @@ func (e *exchange) repeatScreen() bool {
 func (e *exchange) run(at place) progress {
 	defer e.rescue()
 	if !e.unchecked() {
-		at.inline = nil
+		at.inline, at.loop = nil, nil
 	}
 	r := &e.request
 	r.at = at

@@ -123,7 +123,7 @@ func exportDeclarations(args *fasthttp.Args, o *export.Options) error {
 // exportReader asks the backend for the pages of an export, each as a request of its own that a
 // worker computes.
 type exportReader struct {
-	backend Queries
+	backend *access
 	timeout time.Duration // of a page; 0 = none
 	origin  running.Origin
 	patient bool // the response has begun, so a page that is rejected for overload waits

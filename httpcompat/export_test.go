@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/test/testlog"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -201,11 +202,11 @@ type failingPages struct {
 	fails atomic.Bool
 }
 
-func (f *failingPages) Subjects(ctx context.Context, q *protocol.ListSubjects, l *protocol.SubjectList) error {
-	if q.After != "" && f.fails.Load() {
-		return errNoQuorum
+func (f *failingPages) Call(ctx context.Context, c operation.Call) (uint64, error) {
+	if q, ok := c.Request.(*protocol.ListSubjects); ok && q.After != "" && f.fails.Load() {
+		return 0, errNoQuorum
 	}
-	return f.modelBackend.Subjects(ctx, q, l)
+	return f.modelBackend.Call(ctx, c)
 }
 
 func TestHeadOfAnExportReadsOnlyTheFirstPage(t *testing.T) {

@@ -3,16 +3,8 @@ package httpcompat
 import (
 	"context"
 
-	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-func (mb *modelBackend) Feeds(ctx context.Context, l *protocol.FeedList) error {
-	return mb.do(ctx, func(m *oracle.Model) error {
-		*l = *m.Feeds()
-		return nil
-	})
-}
 
 func afterAFeed(b *modelBackend) {
 	w := &protocol.FeedWrite{Name: "pg", Cursor: "0/16B3800", Source: "postgres://db/app", Put: protocol.Put{Table: "finance"},

@@ -14,9 +14,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/throttle"
 	"github.com/kamaitachi/kamaitachi/internal/console"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
-	"github.com/kamaitachi/kamaitachi/internal/query/delays"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Handler answers requests. It is safe for concurrent use.
@@ -46,8 +44,8 @@ type environment struct {
 	loadingSample atomic.Bool
 
 	// For the settings of tables.
-	ownTables tableFinder  // the backend if it is a node; otherwise nil
-	catalog   *catalogCopy // for other backends
+	local   LocalBackend // the backend if it is a node; otherwise nil
+	catalog *catalogCopy // for other backends
 
 	// For streams.
 	workers      admission.Workers // compute their pieces; zero if the backend has no workers
@@ -61,8 +59,6 @@ type environment struct {
 	nowhere    metric.Timings // of requests for unknown paths and methods
 	breakers   operationBreakers
 	draining   atomic.Bool
-	staleness  func(now time.Time) protocol.Staleness // of the backend
-	delays     func() *delays.Board                   // likewise
 }
 
 // NewHandler returns a handler for a backend.
@@ -76,9 +72,8 @@ func NewHandler(b Backend, o Options) (*Handler, error) {
 		options: o, base: context.Background(), lines: throttle.New(o.Logger), pages: console.New(o.Guard != nil),
 		workers: h.scheduler.workers, exports: make(chan struct{}, maxExports), breakers: operationBreakers{o: o.Breaker, born: time.Now()},
 	}
-	h.staleness, h.delays = stalenessOf(b), delaysOf(b)
-	h.ownTables, _ = b.(tableFinder)
-	h.catalog = newCatalogCopy(b)
+	h.local, _ = b.(LocalBackend)
+	h.catalog = newCatalogCopy(b.Call)
 	h.streams, h.endStreams = context.WithCancel(context.Background())
 	if o.Guard != nil {
 		o.Guard.OnChange(h.usersChanged.Notify)

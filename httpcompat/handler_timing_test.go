@@ -9,13 +9,15 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // pageBackend answers every ranking with the first 20 subjects of it that were asked for, without
 // looking for an order: what is measured is what stands around it.
 type pageBackend struct {
-	Backend
+	localBackend
+	never
 	market map[string]*protocol.Subject
 }
 
@@ -35,13 +37,17 @@ func (p *pageBackend) Query(_ context.Context, query protocol.Query, r *protocol
 }
 
 // Inline lets event loops answer.
-func (p *pageBackend) Inline() (Querier, error) { return p, errWouldBlock }
+func (p *pageBackend) Inline() (LoopReader, error) { return p, errWouldBlock }
+
+func (p *pageBackend) Call(ctx context.Context, c operation.Call) (uint64, error) {
+	return 0, p.Query(ctx, c.Request.(protocol.Query), c.Response.(*protocol.Result))
+}
 
 // rankings returns a handler and 1,024 bodies of scenario 3: 50 of 5,000 subjects asked, 20 shown,
 // 4 indicators each.
 func rankings(b testing.TB) (*Handler, [][]byte) {
 	rnd := rand.New(rand.NewPCG(5, 6))
-	backend := &pageBackend{market: map[string]*protocol.Subject{}}
+	backend := &pageBackend{localBackend: localBackend{modelBackend: newModelBackend()}, market: map[string]*protocol.Subject{}}
 	var keys []string
 	for i := range 5000 {
 		s := &protocol.Subject{Key: fmt.Sprintf("33:%08d", i), Name: "Nanfeng Optics", Status: "213001",

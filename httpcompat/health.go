@@ -4,12 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/valyala/fasthttp"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 const textType = "text/plain; charset=utf-8"
@@ -31,18 +29,6 @@ func serveLivez(*request) (response, error) { return typed(textType, []byte("ok\
 // errDraining is the reason why a server that shuts down is not ready.
 var errDraining = errors.New("the server is shutting down")
 
-// stalenessOf returns how to learn that a backend is behind its cluster. Only nodes and gateways
-// can be.
-func stalenessOf(b Backend) func(now time.Time) protocol.Staleness {
-	type member interface {
-		Staleness(now time.Time) protocol.Staleness
-	}
-	if m, ok := b.(member); ok {
-		return m.Staleness
-	}
-	return func(time.Time) protocol.Staleness { return protocol.Staleness{} }
-}
-
 // serveReadyz is GET /readyz: 200, or 503 with the checks that fail. With ?verbose it lists every
 // check, in the format of Kubernetes and etcd. Being behind fails only with ?current.
 func serveReadyz(r *request) (response, error) {
@@ -50,7 +36,7 @@ func serveReadyz(r *request) (response, error) {
 	if r.env.draining.Load() {
 		checks = append(slices.Clip(checks), Check{Name: "server", Err: errDraining})
 	}
-	switch s, required := r.env.staleness(r.start), r.args().Has("current"); {
+	switch s, required := r.backend.Staleness(r.start), r.args().Has("current"); {
 	case s.IsStale():
 		checks = append(slices.Clip(checks), Check{Name: "current", Err: errors.New(s.Message), Minor: !required})
 	case required:

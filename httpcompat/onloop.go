@@ -13,7 +13,6 @@ const maxLoopBody = 16 << 10
 type looping struct {
 	h         *Handler
 	at        place
-	screens   bool      // the Querier of the place is a loopScreener
 	forwarder Forwarder // nil = none
 }
 
@@ -21,9 +20,9 @@ type looping struct {
 func (h *Handler) newLoop(on any) http1.Loop {
 	l := &looping{h: h, at: place{onLoop: true}}
 	switch b := h.backend.(type) {
-	case InlineBackend:
-		l.at.inline, l.at.wouldBlock = b.Inline()
-		_, l.screens = l.at.inline.(loopScreener)
+	case LocalBackend:
+		l.at.loop, l.at.wouldBlock = b.Inline()
+		l.at.inline = l.at.loop
 	case AsyncBackend:
 		l.forwarder = b.NewForwarder(on, false)
 	}
@@ -72,7 +71,7 @@ func (l *looping) try(t *task) progress {
 	switch {
 	case len(r.PostBody()) > maxLoopBody || !t.x.unchecked():
 		return postponed
-	case to.query != nil && l.at.inline != nil, to.op == protocol.OpScreen && l.screens && r.IsPost():
+	case l.at.loop != nil && (to.query != nil || to.op == protocol.OpScreen && r.IsPost()):
 		return t.x.run(l.at)
 	case to.query == nil || l.forwarder == nil:
 		return postponed

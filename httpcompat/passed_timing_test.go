@@ -55,7 +55,7 @@ const olderPrefix = "/kamaitachi/api/data/v1/"
 // passRankings returns a function that sends the next ranking through the event loop of a gateway.
 func passRankings(tb testing.TB, prefix string) func() {
 	_, bodies := rankings(tb)
-	h, err := NewHandler(&printedBackend{data: make([]byte, 5_900)}, Options{})
+	h, err := NewHandler(&printedBackend{Backend: newModelBackend(), data: make([]byte, 5_900)}, Options{})
 	if err != nil {
 		tb.Fatal(err)
 	}

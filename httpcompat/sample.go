@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -15,7 +16,7 @@ import (
 type Sample interface {
 	// Load writes the data, and returns the number of reports. b acts with the permissions of the
 	// user who sent the request.
-	Load(ctx context.Context, b Backend) (reports int, err error)
+	Load(ctx context.Context, b Caller) (reports int, err error)
 }
 
 // sampleTimeout bounds all writes of the sample together.
@@ -53,7 +54,7 @@ func serveSample(r *request) (response, error) {
 }
 
 // checkEmpty returns an error if the server has subjects.
-func checkEmpty(ctx context.Context, b Queries) error {
+func checkEmpty(ctx context.Context, b operation.Handler) error {
 	var l protocol.SubjectList
 	if err := b.Subjects(ctx, &protocol.ListSubjects{Limit: 1}, &l); err != nil {
 		return err

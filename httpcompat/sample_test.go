@@ -6,14 +6,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // oneSubject is a sample of one subject without reports.
 type oneSubject struct{}
 
-func (oneSubject) Load(ctx context.Context, b Backend) (int, error) {
-	_, err := b.PutSubjects(ctx, &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{{Subject: protocol.Subject{Key: "us:ACME"}}}})
+func (oneSubject) Load(ctx context.Context, b Caller) (int, error) {
+	_, err := operation.Handler(b.Call).PutSubjects(ctx, &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{{Subject: protocol.Subject{Key: "us:ACME"}}}})
 	return 1, err
 }
 
@@ -53,27 +54,5 @@ func TestSampleKeepsTheRulesOfWrites(t *testing.T) {
 	}
 	if got := ask(t, "POST", url+pathSample, "", owner); !strings.Contains(got.body, `"reports":1`) {
 		t.Errorf("with the roles write and admin: %d %s", got.status, got.body)
-	}
-}
-
-// inspectingSample loads nothing, and shows its backend to a test.
-type inspectingSample func(Backend)
-
-func (i inspectingSample) Load(_ context.Context, b Backend) (int, error) {
-	i(b)
-	return 0, nil
-}
-
-func TestAUsersBackendHasTheOptionalOperations(t *testing.T) {
-	o := quiet()
-	o.Sample = inspectingSample(func(b Backend) {
-		_, feeds := b.(FeedsBackend)
-		if _, returns := b.(ReturnsBackend); !feeds || !returns {
-			t.Errorf("feeds %v, returns %v", feeds, returns)
-		}
-	})
-	url, tokens := guardedServerWith(t, newModelBackend(), io.Discard, o)
-	if got := ask(t, "POST", url+pathSample, "", "Authorization: Bearer "+tokens["owner"]); !strings.Contains(got.body, `"reports":0`) {
-		t.Errorf("%d %s", got.status, got.body)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -16,11 +17,14 @@ type overtakenSave struct {
 	once sync.Once
 }
 
-func (o *overtakenSave) Put(ctx context.Context, w *protocol.Put) (uint64, error) {
-	applied, err := o.modelBackend.Put(ctx, w)
+func (o *overtakenSave) Call(ctx context.Context, c operation.Call) (uint64, error) {
+	applied, err := o.modelBackend.Call(ctx, c)
+	if c.Op != protocol.OpPut {
+		return applied, err
+	}
 	o.once.Do(func() {
 		wider := protocol.Table{Name: "rows", Indicators: []protocol.Indicator{{ID: "c0"}, {ID: "c1"}}}
-		if _, widenErr := o.PutTables(ctx, &protocol.PutTables{Tables: []protocol.Table{wider}}); widenErr != nil {
+		if _, widenErr := o.calls().PutTables(ctx, &protocol.PutTables{Tables: []protocol.Table{wider}}); widenErr != nil {
 			err = widenErr
 		}
 	})
@@ -30,7 +34,7 @@ func (o *overtakenSave) Put(ctx context.Context, w *protocol.Put) (uint64, error
 func TestASaveSucceedsIfAnotherHasJustAddedItsColumns(t *testing.T) {
 	for _, values := range []string{"[7]", "[7,8]", "[7,8,9]"} {
 		b := &overtakenSave{modelBackend: newModelBackend()}
-		if _, err := b.PutTables(t.Context(), &protocol.PutTables{Tables: []protocol.Table{{Name: "rows"}}}); err != nil {
+		if _, err := b.calls().PutTables(t.Context(), &protocol.PutTables{Tables: []protocol.Table{{Name: "rows"}}}); err != nil {
 			t.Fatal(err)
 		}
 		_, url := start(t, b, quiet())

@@ -1,7 +1,6 @@
 package httpcompat
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"net"
@@ -9,42 +8,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// withSavedScreen adds the screen "all" to a model, which stores no screens.
-type withSavedScreen struct{ *modelBackend }
-
-func (w withSavedScreen) Catalog(ctx context.Context, c *protocol.Catalog) error {
-	if err := w.modelBackend.Catalog(ctx, c); err != nil {
-		return err
-	}
-	table := *c.Tables[0]
-	table.Screens = []protocol.SavedScreen{{Name: "all"}}
-	c.Tables = []*protocol.Table{&table}
-	return nil
-}
-
-// Call resolves saved screens as a node does.
-func (w withSavedScreen) Call(ctx context.Context, c operation.Call) (applied uint64, err error) {
-	if c.Op != protocol.OpResolve {
-		return 0, operation.Unsupported(c.Op)
-	}
-	var catalog protocol.Catalog
-	if err := w.Catalog(ctx, &catalog); err != nil {
-		return 0, err
-	}
-	r := c.Response.(*protocol.Resolution)
-	*r = protocol.Resolution{Applied: catalog.Applied, Request: c.Request.(*protocol.Resolve).Request}
-	return r.Applied, r.Request.ResolveSaved(catalog.Tables)
-}
 
 func TestNotModifiedHasTheHeadersOfTheFullResponseAndNoBody(t *testing.T) {
 	b, o := newModelBackend().load(t), quiet()
 	manyReports(t, b, 100)
 	o.Browsers = &Browsers{Origins: []string{"https://app.example"}}
-	s, url := start(t, withSavedScreen{b}, o)
+	b.screens = []protocol.SavedScreen{{Name: "all"}}
+	s, url := start(t, b, o)
 	const path = v2Prefix + "screens/all"
 	for _, query := range []string{"", "?limit=1", "?format=csv"} {
 		for _, header := range []string{"Accept-Encoding: gzip", "Accept-Encoding: identity", "Origin: https://app.example"} {

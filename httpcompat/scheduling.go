@@ -14,6 +14,7 @@ type place struct {
 	onLoop     bool
 	worker     *admission.Pool // nil = none
 	inline     Querier         // serves only the queries that suit the place; nil = the backend serves all
+	loop       LoopReader      // It is inline on the event loop of a LocalBackend, and otherwise nil.
 	wouldBlock error           // what inline returns for the others
 }
 
@@ -31,7 +32,7 @@ func (p *place) postpone(err error) error {
 
 // scheduler has the places that a backend offers away from event loops.
 type scheduler struct {
-	workers    admission.Workers // zero unless it is a ComputingBackend
+	workers    admission.Workers // zero unless it is a LocalBackend
 	warm, cold place
 	async      AsyncBackend    // nil for another backend
 	printers   *admission.Pool // decode the long queries of async
@@ -41,9 +42,9 @@ func newScheduler(b Backend) (s scheduler) {
 	if async, ok := b.(AsyncBackend); ok {
 		s.async, s.printers = async, async.Printers()
 	}
-	if computing, ok := b.(ComputingBackend); ok {
-		_, s.warm.wouldBlock = computing.Inline()
-		s.workers, s.warm.inline = computing.Workers()
+	if local, ok := b.(LocalBackend); ok {
+		_, s.warm.wouldBlock = local.Inline()
+		s.workers, s.warm.inline = local.Workers()
 		s.warm.worker, s.cold.worker = s.workers.Warm, s.workers.Cold
 	}
 	return s

@@ -1,7 +1,6 @@
 package httpcompat
 
 import (
-	"context"
 	"sync"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
@@ -60,25 +59,19 @@ func (s *screenResult) frame() *dataframe.Frame {
 	return dataframe.OfScreen(&s.ScreenResult, s.grouped)
 }
 
-// loopScreener is the Querier of an InlineBackend that also runs cheap screens.
-type loopScreener interface {
-	TryScreen(ctx context.Context, q *protocol.Screen, r *protocol.ScreenResult) error
-}
-
 var listResults = sync.Pool{New: func() any { return new(screenResult) }}
 
 // screenShortList serves the screen of a short list on an event loop, which costs less than handing
 // it to a worker. Any other screen is postponed.
 func screenShortList(r *request, q *protocol.Backtest) (response, error) {
-	screener, able := r.at.inline.(loopScreener)
-	if !able || len(q.Subjects) == 0 || q.Saved != "" || len(q.Dates) > 0 || r.hasCursor() || r.form != formJSON || r.decoder.Bounds().Given() {
+	if r.at.loop == nil || len(q.Subjects) == 0 || q.Saved != "" || len(q.Dates) > 0 || r.hasCursor() || r.form != formJSON || r.decoder.Bounds().Given() {
 		return response{}, errPostponed
 	}
 	if err := r.route.checkDates(false, false); err != nil {
 		return response{}, err
 	}
 	r.list = listResults.Get().(*screenResult)
-	if err := screener.TryScreen(r.context(), &q.Screen, &r.list.ScreenResult); err != nil {
+	if err := r.at.loop.Screen(r.context(), &q.Screen, &r.list.ScreenResult); err != nil {
 		return response{}, r.at.postpone(err)
 	}
 	return r.list.response(&q.Screen), nil

@@ -9,29 +9,12 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// screenCachingBackend is a CachingBackend whose screens may be cached too. A backend must say so,
-// because a program may embed a node and override Screen.
-type screenCachingBackend interface{ CachesScreens() }
-
-// screenReplies is the ReplyCache of such a backend.
-type screenReplies interface {
-	FindScreen(kind byte, request []byte) (response []byte, applied uint64, ok bool)
-	PutScreen(kind byte, result *protocol.ScreenResult, response []byte)
-}
-
 // screenCache caches the finished JSON responses of screens for an exchange. A hit skips decoding,
 // and with it the check of tables and saved screens. That is safe because only successes are
 // cached, the key has the caller's permissions, and no entry outlives a change of the catalog.
 type screenCache struct {
-	replies screenReplies // nil = screens are not cached
+	replies ReplyCache // nil = screens are not cached
 	key     []byte
-}
-
-func newScreenCache(b Backend, c ReplyCache) (s screenCache) {
-	if _, allowed := b.(screenCachingBackend); allowed {
-		s.replies, _ = c.(screenReplies)
-	}
-	return s
 }
 
 var headerAcceptEncoding, headerIfNoneMatch = []byte(fasthttp.HeaderAcceptEncoding), []byte(fasthttp.HeaderIfNoneMatch)

@@ -65,7 +65,7 @@ func screenAtDates(r *request, q *protocol.Backtest) (res response, err error) {
 // moreDates is the source of the dates of a screen that are not rendered yet.
 type moreDates struct {
 	env     *environment
-	backend Queries
+	backend *access
 	last    *running.Query // of the previous piece
 	origin  running.Origin
 	q       protocol.Backtest

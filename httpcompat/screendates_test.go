@@ -14,6 +14,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/net/bufpool"
 	"github.com/kamaitachi/kamaitachi/internal/net/netloop"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -25,7 +26,14 @@ type longDates struct {
 	taken        chan struct{} // the client has the first piece
 }
 
-func (l *longDates) Backtest(ctx context.Context, q *protocol.Backtest, r *protocol.ScreenResult, each func() error) error {
+func (l *longDates) Call(ctx context.Context, c operation.Call) (uint64, error) {
+	if c.Op != protocol.OpBacktest {
+		return l.modelBackend.Call(ctx, c)
+	}
+	return 9, l.backtest(ctx, c.Request.(*protocol.Backtest), c.Response.(*protocol.ScreenResult), c.Each)
+}
+
+func (l *longDates) backtest(ctx context.Context, q *protocol.Backtest, r *protocol.ScreenResult, each func() error) error {
 	for _, date := range q.Dates {
 		switch date / protocol.SecondsPerDay {
 		case l.waits:
@@ -143,14 +151,19 @@ type wideDates struct{ *modelBackend }
 
 const wideDate = 16 << 20
 
-func (w wideDates) Backtest(_ context.Context, q *protocol.Backtest, r *protocol.ScreenResult, each func() error) error {
+func (w wideDates) Call(ctx context.Context, c operation.Call) (uint64, error) {
+	q, ok := c.Request.(*protocol.Backtest)
+	if !ok {
+		return w.modelBackend.Call(ctx, c)
+	}
+	r := c.Response.(*protocol.ScreenResult)
 	for range q.Dates {
 		*r = protocol.ScreenResult{Total: 1, Rows: []protocol.ScreenRow{{Subject: "33:1", Name: strings.Repeat("n", wideDate)}}}
-		if err := each(); err != nil {
-			return err
+		if err := c.Each(); err != nil {
+			return 0, err
 		}
 	}
-	return nil
+	return 0, nil
 }
 
 // TestPiecesThatNobodyReadsCount holds that a piece counts as memory of clients until its client

@@ -19,7 +19,7 @@ var loopback = sockets.Address{TCPAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}
 // Its Shutdown at the end of the test must leave no connection.
 func startService(tb testing.TB, o Options, service loopService, fallback func(*Handler, *fasthttp.RequestCtx)) *Server {
 	tb.Helper()
-	h, err := NewHandler(struct{ Backend }{}, o)
+	h, err := NewHandler(newModelBackend(), o)
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -27,7 +27,7 @@ func serveSubjects(r *request) (response, error) {
 		return response{}, err
 	}
 	res.content = subjectsContent(&list, q.History)
-	res.truncated, err = truncatedSubjects(ctx, r.backend, *q, &list)
+	res.truncated, err = truncatedSubjects(ctx, r.backend.Handler, *q, &list)
 	return res, err
 }
 
@@ -57,7 +57,7 @@ func serveValues(r *request) (res response, err error) {
 		return response{}, err
 	}
 	res.content = contentOf(list.Values, render.AppendValues, dataframe.OfValues)
-	res.truncated, err = truncatedValues(ctx, r.backend, *q, &list)
+	res.truncated, err = truncatedValues(ctx, r.backend.Handler, *q, &list)
 	return res, err
 }
 

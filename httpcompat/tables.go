@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/query/byname"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -31,23 +32,23 @@ func servePutTables(r *request) (response, error) {
 	r.asked = w
 	ctx, cancel := r.writeContext()
 	defer cancel()
-	if w.Tables, err = adoptTables(ctx, r.backend, tables); err != nil {
+	if w.Tables, err = adoptTables(ctx, r.backend.Handler, tables); err != nil {
 		return response{}, err
 	}
-	displaced := watchShipped(ctx, r.backend, tables)
+	displaced := watchShipped(ctx, r.backend.Handler, tables)
 	applied, err := r.backend.PutTables(ctx, w)
 	if err != nil {
 		return response{}, err
 	}
 	text := render.AppendInteger(nil, `{"count":`, int64(len(tables)))
-	if warning := strings.Trim(displaced()+"; "+keptTexts(ctx, r.backend, tables), "; "); warning != "" {
+	if warning := strings.Trim(displaced()+"; "+keptTexts(ctx, r.backend.Handler, tables), "; "); warning != "" {
 		text = render.AppendField(text, `,"warning":`, warning)
 	}
 	return acknowledged(applied, append(text, '}')), nil
 }
 
 // adoptTables fits a list with another cluster's numbers to the catalog.
-func adoptTables(ctx context.Context, b Queries, tables []protocol.Table) ([]protocol.Table, error) {
+func adoptTables(ctx context.Context, b operation.Handler, tables []protocol.Table) ([]protocol.Table, error) {
 	if !slices.ContainsFunc(tables, func(t protocol.Table) bool { return t.Number != 0 }) {
 		return tables, nil
 	}
@@ -60,7 +61,7 @@ func adoptTables(ctx context.Context, b Queries, tables []protocol.Table) ([]pro
 
 // keptTexts returns a warning if a write gave an existing indicator another title or unit without
 // asking to update it; "" = it did not, or the catalog cannot be read now.
-func keptTexts(ctx context.Context, b Queries, written []protocol.Table) string {
+func keptTexts(ctx context.Context, b operation.Handler, written []protocol.Table) string {
 	repeats := func(in protocol.Indicator) bool { return in.Set == 0 && !in.Retired && in.Title+in.Unit != "" }
 	var c protocol.Catalog
 	if !slices.ContainsFunc(written, func(t protocol.Table) bool { return slices.ContainsFunc(t.Indicators, repeats) }) ||
@@ -86,7 +87,7 @@ func keptTexts(ctx context.Context, b Queries, written []protocol.Table) string 
 
 // watchShipped returns a function that names the sample definitions which have given way to a write
 // in the meantime. A user who may not read the catalog is not told.
-func watchShipped(ctx context.Context, b Queries, written []protocol.Table) (message func() string) {
+func watchShipped(ctx context.Context, b operation.Handler, written []protocol.Table) (message func() string) {
 	var before, after protocol.Catalog
 	defines := slices.ContainsFunc(written, func(t protocol.Table) bool { return len(t.Formulas)+len(t.Screens) > 0 })
 	watched := !defines && b.Catalog(ctx, &before) == nil && len(shipped.Lost(before.Tables, nil)) > 0

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -66,7 +67,7 @@ func truncatedPage(q *protocol.Screen, total int) int {
 
 // truncatedSubjects returns the limit that cut a list of all subjects, or 0. A list has no total,
 // so a full list takes a second query.
-func truncatedSubjects(ctx context.Context, b Queries, q protocol.ListSubjects, l *protocol.SubjectList) (int, error) {
+func truncatedSubjects(ctx context.Context, b operation.Handler, q protocol.ListSubjects, l *protocol.SubjectList) (int, error) {
 	if q.Limit != protocol.All || len(l.Subjects) < protocol.MaxLimit {
 		return 0, nil
 	}
@@ -82,7 +83,7 @@ func truncatedSubjects(ctx context.Context, b Queries, q protocol.ListSubjects, 
 }
 
 // truncatedValues is truncatedSubjects for topics and tags.
-func truncatedValues(ctx context.Context, b Queries, q protocol.ListValues, l *protocol.ValueList) (int, error) {
+func truncatedValues(ctx context.Context, b operation.Handler, q protocol.ListValues, l *protocol.ValueList) (int, error) {
 	if q.Limit != protocol.All || len(l.Values) < protocol.MaxLimit {
 		return 0, nil
 	}

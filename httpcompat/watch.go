@@ -6,16 +6,9 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
-	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// WatchBackend is a backend that has watches: a node or a gateway. With any other, POST
-// /api/v2/watch fails as unsupported.
-type WatchBackend interface {
-	Watches() *watch.Hub
-}
 
 const (
 	eventStreamType = "text/event-stream"

@@ -44,12 +44,12 @@ func (m modelSource) follow(ctx context.Context, f *watch.Feed) (err error) {
 	page := &protocol.ScreenResult{}
 	if q, ok := f.Query().(protocol.Query); ok {
 		var r protocol.Result
-		err = m.b.Query(ctx, q, &r)
+		err = m.b.calls().Query(ctx, q, &r)
 		page = protocol.RankingPage(&r)
 	} else if q := *f.Query().(*protocol.Screen); q.Saved != "" {
 		err = q.ResolveSaved(nil) // the model has none
 	} else {
-		err = m.b.Screen(ctx, &q, page)
+		err = m.b.calls().Screen(ctx, &q, page)
 	}
 	for page != nil && err == nil {
 		var round watch.Round

@@ -1,11 +1,13 @@
 package httpcompat
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
@@ -14,9 +16,9 @@ import (
 
 // The ways on which a request is answered, each over the same model.
 var ways = map[string]func(*modelBackend) Backend{
-	"on the loop":      func(b *modelBackend) Backend { return inlineBackend{b, b} },
-	"put off by it":    func(b *modelBackend) Backend { return inlineBackend{b, never{}} },
-	"by workers":       func(b *modelBackend) Backend { return newComputing(b, b) },
+	"on the loop":      func(b *modelBackend) Backend { return localBackend{modelBackend: b, inline: b.calls()} },
+	"put off by it":    func(b *modelBackend) Backend { return localBackend{modelBackend: b, inline: never{}} },
+	"by workers":       func(b *modelBackend) Backend { return newComputing(b, b.calls()) },
 	"from the store":   func(b *modelBackend) Backend { return newComputing(b, never{}) },
 	"through a relay":  func(b *modelBackend) Backend { return newAsync(b, false) },
 	"relayed, at once": func(b *modelBackend) Backend { return newAsync(b, true) },
@@ -36,9 +38,10 @@ func serveOn(t *testing.T, way func(*modelBackend) Backend, b *modelBackend, o O
 	t.Helper()
 	backend := way(b)
 	switch b := backend.(type) {
-	case ComputingBackend:
-		workers, _ := b.Workers()
-		t.Cleanup(workers.Close) // after the server has ended
+	case LocalBackend:
+		if workers, _ := b.Workers(); workers.Warm != nil {
+			t.Cleanup(workers.Close) // after the server has ended
+		}
 	case AsyncBackend:
 		t.Cleanup(b.Printers().Close)
 	}
@@ -47,33 +50,42 @@ func serveOn(t *testing.T, way func(*modelBackend) Backend, b *modelBackend, o O
 
 var errWouldBlock = errors.New("would block")
 
-// inlineBackend is a backend with queries for loops.
-type inlineBackend struct {
+// localBackend is a LocalBackend without a cache. Without workers, goroutines serve what its event
+// loops do not.
+type localBackend struct {
 	*modelBackend
-	inline Querier
+	inline  LoopReader
+	workers admission.Workers
+	warm    Querier
 }
 
-func (i inlineBackend) Inline() (Querier, error) { return i.inline, errWouldBlock }
+var _ LocalBackend = localBackend{}
+
+func (l localBackend) Inline() (LoopReader, error)           { return l.inline, errWouldBlock }
+func (l localBackend) Workers() (admission.Workers, Querier) { return l.workers, l.warm }
+func (localBackend) NewReplyCache() ReplyCache               { return nil }
+
+func (l localBackend) TableSettings(table string) *protocol.Table {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return tableref.Find(l.model.Catalog().Tables, cmp.Or(table, "1"))
+}
 
 // never answers nothing on a loop.
 type never struct{}
 
 func (never) Query(context.Context, protocol.Query, *protocol.Result) error { return errWouldBlock }
 
-// computingBackend is a backend whose loops put everything off, with workers.
-type computingBackend struct {
-	inlineBackend
-	workers admission.Workers
-	warm    Querier
+func (never) Screen(context.Context, *protocol.Screen, *protocol.ScreenResult) error {
+	return errWouldBlock
 }
 
+// newComputing returns a backend whose loops put everything off, with workers.
 func newComputing(b *modelBackend, warm Querier) Backend {
-	return computingBackend{inlineBackend{b, never{}}, admission.Workers{Warm: newPool(), Cold: newPool()}, warm}
+	return localBackend{b, never{}, admission.Workers{Warm: newPool(), Cold: newPool()}, warm}
 }
 
 func newPool() *admission.Pool { return admission.NewPool(admission.Options{Workers: 1, Room: 100}) }
-
-func (c computingBackend) Workers() (admission.Workers, Querier) { return c.workers, c.warm }
 
 // asyncBackend is a backend that asks the model elsewhere, or at once while it is asked.
 type asyncBackend struct {
@@ -100,7 +112,7 @@ func (a asyncBackend) Pass(op protocol.Op, body []byte, _ time.Duration, _ []byt
 		return false
 	}
 	answer := func() {
-		answers := a.node.NewAnswers(a.modelBackend, nil)
+		answers := a.node.NewAnswers(a.calls(), nil)
 		w := Waker(nil)
 		var data protocol.JSON
 		applied, ok := answers.Find(op, body)

@@ -3,57 +3,32 @@ package server
 import (
 	"context"
 
-	"github.com/kamaitachi/kamaitachi/internal/query/delays"
-	"github.com/kamaitachi/kamaitachi/internal/query/impact"
-	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// reader is a Reader that takes its caller's context for every read.
-type reader interface {
-	Reader
-	operation.Caller
+// Applied returns the index of the newest write that reads see.
+func (n *Node) Applied() uint64 { return n.engine.Applied() }
+
+// WaitApplied returns when reads see the write of that index, or with the context's error.
+func (n *Node) WaitApplied(ctx context.Context, index uint64) error {
+	if err := n.open(ctx); err != nil {
+		return err
+	}
+	return n.engine.WaitApplied(ctx, index)
 }
 
-// nodeEngine is all that a node needs of its engine. Engine is exported, and cannot gain a method.
-type nodeEngine interface {
-	Engine
-	operation.Caller
-	Feeds() *protocol.FeedList
-	Tracker() impact.Tracker
-	Backlog() (table string, left bool)
-	MarketZone(table string) string
-	TableSettings(table string) *protocol.Table
-	AppendClockState(dst []byte) (_ []byte, applied uint64, ok bool)
-	Localize(w *protocol.Write) (*protocol.Write, error)
-
-	// Of delayed data.
-	JudgeCalendars(ctx context.Context) error
-	LateTables() []protocol.TableDelay
-	Delayed() bool
-	Delays() *delays.Board
-	TableStats() protocol.StatList
-
-	// Of long writes.
-	Divides(w *protocol.Write) bool
-	Divide(ctx context.Context, w *protocol.Write, log logstep.Log) (*protocol.Write, error)
-	NextPurge() *protocol.Write
-	Unpurged() int
-
-	// Of split tables.
-	Partial(table string) bool
-	ServeShard(ctx context.Context, q *protocol.ShardCall, r *protocol.ShardReply) error
-	TryShard(q *protocol.ShardCall, r *protocol.ShardReply) bool
-	NeedsSurvey(w *protocol.Write) bool
-	Survey(ctx context.Context, w *protocol.Write) error
-	Total(ctx context.Context, index uint64, w *protocol.Write) error
-	PreviewAll(ctx context.Context, w *protocol.Write) (protocol.Removed, error)
+// Barrier returns when reads see every write that any node had acknowledged before.
+func (n *Node) Barrier(ctx context.Context) error {
+	if err := n.open(ctx); err != nil {
+		return err
+	}
+	return n.log.Barrier(ctx)
 }
 
-// Call executes any read or write. It is for the HTTP endpoints; other programs use the methods of
-// each operation.
+// Call executes any read or write on this node, and is safe for concurrent use. A result borrows as
+// protocol.Result says. Errors are *protocol.Error, or a context's.
 func (n *Node) Call(ctx context.Context, c operation.Call) (applied uint64, err error) {
 	if c.Op.Writes() {
 		return n.commit(ctx, c)
@@ -74,8 +49,6 @@ func (n *Node) Call(ctx context.Context, c operation.Call) (applied uint64, err 
 	}
 	return n.engine.Call(ctx, c)
 }
-
-func (n *Node) calls() operation.Handler { return n.Call }
 
 // commit is the handler of all writes.
 func (n *Node) commit(ctx context.Context, c operation.Call) (index uint64, err error) {

@@ -58,7 +58,7 @@ func historic(v *protocol.View, timestamp protocol.Instant, r protocol.Range) bo
 var noChange protocol.Change
 
 // cost estimates a decoded request, by its operation's class.
-func (s *scratch) cost(e Engine, op protocol.Op, m protocol.Message) int {
+func (s *scratch) cost(e nodeEngine, op protocol.Op, m protocol.Message) int {
 	switch op.Operation().Cost {
 	case protocol.CostFixed:
 		return baseCost
@@ -72,7 +72,7 @@ func (s *scratch) cost(e Engine, op protocol.Op, m protocol.Message) int {
 }
 
 // costOf estimates a query with a change.
-func costOf(e Engine, q protocol.Query, c *protocol.Change) int {
+func costOf(e nodeEngine, q protocol.Query, c *protocol.Change) int {
 	if protocol.Condition(q) != "" {
 		return forWorkers
 	}
@@ -110,7 +110,7 @@ func costOf(e Engine, q protocol.Query, c *protocol.Change) int {
 
 // costSet estimates a ranking of a topic or a selection, each of whose subjects costs so much:
 // nothing where there is a sorted index, and otherwise perhaps the building of one.
-func costSet(e Engine, q protocol.Query, c *protocol.Change, topic string, each int, v *protocol.View,
+func costSet(e nodeEngine, q protocol.Query, c *protocol.Change, topic string, each int, v *protocol.View,
 	rank protocol.Ranking, timestamp protocol.Instant, span protocol.Range) int {
 	rank, timestamp = c.Ranking(rank), c.When(timestamp)
 	switch {
@@ -139,12 +139,12 @@ func costRanking(n, each int, v *protocol.View, k protocol.Ranking, timestamp pr
 
 // costScreen estimates a screen by the length of its expressions. It is one whose columns are
 // cached: the engine notices where they are not (engine.ErrExpensive).
-func costScreen(e Engine, _ *scratch, m protocol.Message) int {
+func costScreen(e nodeEngine, _ *scratch, m protocol.Message) int {
 	q := m.(*protocol.Screen)
 	return costOfScreen(e, q, q.Limit)
 }
 
-func costOfScreen(e Engine, q *protocol.Screen, limit int) int {
+func costOfScreen(e nodeEngine, q *protocol.Screen, limit int) int {
 	members := len(q.Subjects)
 	if q.Topic != "" {
 		members = e.TopicSize(q.Topic)
@@ -169,7 +169,7 @@ func costOfScreen(e Engine, q *protocol.Screen, limit int) int {
 	return baseCost + scanCost + len(q.Params) + members*length/bytesPerCost + rows*(4+len(q.Columns))/valuesPerCost
 }
 
-func costSubjects(_ Engine, _ *scratch, m protocol.Message) int {
+func costSubjects(_ nodeEngine, _ *scratch, m protocol.Message) int {
 	q := m.(*protocol.ListSubjects)
 	if len(q.Tags) > 0 || q.Topic != "" || q.MinReports > 0 || q.Query != "" {
 		return forWorkers

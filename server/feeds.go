@@ -1,22 +1,9 @@
 package server
 
 import (
-	"context"
-
 	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
-	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// Feed applies the changes of a feed and moves its cursor. It keeps nothing of w.
-func (n *Node) Feed(ctx context.Context, w *protocol.FeedWrite) (uint64, error) {
-	return n.Call(ctx, operation.Call{Op: w.Op(), Request: w})
-}
-
-// Feeds lists the feeds.
-func (n *Node) Feeds(ctx context.Context, l *protocol.FeedList) error {
-	return n.calls().Read(ctx, protocol.OpFeeds, protocol.Empty{}, l)
-}
 
 // appendFeeds appends the statistics of each feed. The node computes them, so they also show a
 // feeder that has died.

@@ -113,7 +113,7 @@ type handler struct {
 	open func(sc *scratch, m protocol.Message) error
 	// cost estimates what answering takes, in points (cost.go), where the operation's class is
 	// protocol.CostEstimated.
-	cost func(e Engine, sc *scratch, m protocol.Message) int
+	cost func(e nodeEngine, sc *scratch, m protocol.Message) int
 	// timed answers end when the context does, which is then that of the request's deadline. All
 	// listings are timed.
 	timed bool

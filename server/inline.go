@@ -42,8 +42,8 @@ func (i Inline) Query(ctx context.Context, q protocol.Query, r *protocol.Result)
 	return err
 }
 
-// TryScreen runs a screen unless it costs too much. Screen, which is the node's, would wait.
-func (i Inline) TryScreen(ctx context.Context, q *protocol.Screen, r *protocol.ScreenResult) error {
+// Screen runs a screen unless it costs too much.
+func (i Inline) Screen(ctx context.Context, q *protocol.Screen, r *protocol.ScreenResult) error {
 	if err := i.readable(ctx); err != nil {
 		return err
 	}
@@ -76,9 +76,6 @@ func (w Warm) Query(ctx context.Context, q protocol.Query, r *protocol.Result) e
 	w.hits.direct.Add(1)
 	return err
 }
-
-// MarketZone returns the market zone of a table, or "". It does not wait.
-func (n *Node) MarketZone(table string) string { return n.engine.MarketZone(table) }
 
 // TableSettings returns a table of the catalog by its name or number, or nil. It is for the HTTP
 // endpoints, and does not wait. The caller must not change the table.

@@ -60,7 +60,7 @@ func TestInlineRefusesWhatNeedsTheStoreOrTakesLong(t *testing.T) {
 func TestInlineScreensOnlyWhatIsCheap(t *testing.T) {
 	n, _ := startNode(t, memory())
 	var got protocol.ScreenResult
-	if err := n.Inline().TryScreen(t.Context(), listOf(1, 2), &got); err != nil {
+	if err := n.Inline().Screen(t.Context(), listOf(1, 2), &got); err != nil {
 		t.Fatal(err)
 	}
 	(&watcher{peer: &peer{t: t}, page: &got}).shows(n, listOf(1, 2))
@@ -71,7 +71,7 @@ func TestInlineScreensOnlyWhatIsCheap(t *testing.T) {
 	past := listOf(1, 2)
 	past.Where = "ago(assets, 1y) > 0"
 	for _, q := range []*protocol.Screen{past, leaders(1)} {
-		if err := evicted.Inline().TryScreen(t.Context(), q, &got); !errors.Is(err, ErrWouldBlock) {
+		if err := evicted.Inline().Screen(t.Context(), q, &got); !errors.Is(err, ErrWouldBlock) {
 			t.Errorf("%+v: %v", q, err)
 		}
 	}

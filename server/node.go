@@ -13,6 +13,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/cluster/shards"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/backup"
 	"github.com/kamaitachi/kamaitachi/server/cache"
@@ -24,8 +25,13 @@ import (
 // closeTimeout bounds the drain of Node.Close.
 const closeTimeout = 10 * time.Second
 
+// calls gives a node the methods of an operation.Handler, such as Put and Query.
+type calls = operation.Handler
+
 // Node is an open node.
 type Node struct {
+	calls // It is Node.Call.
+
 	o         Options
 	nodeID    string
 	clusterID string
@@ -140,6 +146,7 @@ func Open(o Options) (_ *Node, err error) {
 func newNode(e nodeEngine, warm reader, log replica.Log, o Options) *Node {
 	o = o.withDefaults()
 	n := &Node{o: o, engine: e, warm: warm, quick: warm, log: log, workers: newWorkers(&o), started: time.Now()}
+	n.calls = n.Call
 	n.member = newMembership(n)
 	n.defining = make(chan struct{}, 1)
 	n.watches, n.shardKey = newWatches(n), o.shardKey()
@@ -191,9 +198,6 @@ func (n *Node) Addr() net.Addr {
 	}
 	return n.listener.Addr()
 }
-
-// Engine returns the node's engine. Writes must go through the node, not through it.
-func (n *Node) Engine() Engine { return n.engine }
 
 // NodeID returns the id of this copy of the data, 32 hexadecimal digits.
 func (n *Node) NodeID() string { return n.nodeID }

@@ -47,21 +47,21 @@ func (s *scratch) openExecuteScreen(m protocol.Message) error {
 	return nil
 }
 
-func costPrepare(e Engine, sc *scratch, _ protocol.Message) int {
+func costPrepare(e nodeEngine, sc *scratch, _ protocol.Message) int {
 	if q, ok := sc.preparing.(protocol.Query); ok {
 		return baseCost + costOf(e, q, &noChange)
 	}
 	return forWorkers // its columns are not cached yet
 }
 
-func costExecute(e Engine, sc *scratch, m protocol.Message) int {
+func costExecute(e nodeEngine, sc *scratch, m protocol.Message) int {
 	if sc.executed.query == nil {
 		return baseCost
 	}
 	return costOf(e, sc.executed.query.Query(), &m.(*protocol.Execute).Change)
 }
 
-func costExecuteScreen(e Engine, sc *scratch, m protocol.Message) int {
+func costExecuteScreen(e nodeEngine, sc *scratch, m protocol.Message) int {
 	c := &m.(*protocol.ExecuteScreen).ScreenChange
 	switch {
 	case sc.executed.screen == nil:

@@ -12,6 +12,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/ingest/importer"
 	"github.com/kamaitachi/kamaitachi/ingest/sample/bundled"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -27,7 +28,8 @@ func offeringSample(serve daemon.Serve) daemon.Serve {
 type sampleLoader struct{}
 
 // Load implements httpcompat.Sample.
-func (sampleLoader) Load(ctx context.Context, b httpcompat.Backend) (int, error) {
+func (sampleLoader) Load(ctx context.Context, backend httpcompat.Caller) (int, error) {
+	b := operation.Handler(backend.Call)
 	var c protocol.Catalog
 	if err := b.Catalog(ctx, &c); err != nil {
 		return 0, err
@@ -77,7 +79,7 @@ const sampleSource = "sample data: " + bundled.Attribution
 
 // backendSink writes an import through the backend of the HTTP API.
 type backendSink struct {
-	backend httpcompat.Backend
+	backend operation.Handler
 	id      protocol.ImportID
 }
 

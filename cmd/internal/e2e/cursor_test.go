@@ -52,7 +52,7 @@ func TestCursorIsReplicated(t *testing.T) {
 	check(g.settled())
 	for _, n := range g.nodes {
 		var l protocol.FeedList
-		if check(n.Feeds(t.Context(), &l)); len(l.Feeds) != 1 || l.Feeds[0].Cursor != cursor || l.Feeds[0].State(l.Now) != protocol.FeedOK {
+		if check(n.Read(t.Context(), protocol.OpFeeds, protocol.Empty{}, &l)); len(l.Feeds) != 1 || l.Feeds[0].Cursor != cursor || l.Feeds[0].State(l.Now) != protocol.FeedOK {
 			t.Errorf("a node lists %+v", l)
 		}
 	}

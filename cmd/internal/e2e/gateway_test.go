@@ -16,6 +16,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/gateway"
 	"github.com/kamaitachi/kamaitachi/httpcompat"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/jsontarget"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
@@ -198,7 +199,7 @@ func TestGatewayWithoutNodesIsAliveAndSaysWhatItWaitsFor(t *testing.T) {
 	if err := g.AwaitReady(ctx); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "127.0.0.1:1") {
 		t.Errorf("it says %v", err)
 	}
-	err = g.Query(t.Context(), &protocol.Snapshot{}, &protocol.Result{})
+	err = operation.Handler(g.Call).Query(t.Context(), &protocol.Snapshot{}, &protocol.Result{})
 	if !errors.Is(err, protocol.ErrUnavailable) {
 		t.Errorf("a query gets %v", err)
 	}

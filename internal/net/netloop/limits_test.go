@@ -71,9 +71,14 @@ func startNative(t *testing.T, l limits) *front {
 	})
 }
 
+// idleBackend has only the methods that every request calls.
+type idleBackend struct{ httpcompat.Backend }
+
+func (idleBackend) Staleness(time.Time) protocol.Staleness { return protocol.Staleness{} }
+
 func startHTTP(t *testing.T, l limits) *front {
 	t.Helper()
-	s, err := httpcompat.Listen("127.0.0.1:0", struct{ httpcompat.Backend }{}, httpcompat.Options{
+	s, err := httpcompat.Listen("127.0.0.1:0", idleBackend{}, httpcompat.Options{
 		Logger: slog.New(slog.DiscardHandler), TLS: l.tls, MaxConnections: l.conns, MaxInput: l.input, ReadTimeout: max(l.hello, l.frame), IdleTimeout: l.idle})
 	if err != nil {
 		t.Fatal(err)

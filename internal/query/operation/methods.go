@@ -6,8 +6,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// The methods of a Handler are those of the released interfaces httpcompat.Queries and Writes, so
-// that a type which embeds one implements both. New operations get no method here.
+// These methods pack the frequent operations into a Call. No layer repeats them: it embeds a
+// Handler, or its caller converts its method Call to one. Other operations use Read.
 
 // Call calls h.
 func (h Handler) Call(ctx context.Context, c Call) (uint64, error) { return h(ctx, c) }
@@ -64,6 +64,10 @@ func (h Handler) Delete(ctx context.Context, w *protocol.Delete) (uint64, error)
 }
 
 func (h Handler) PutTables(ctx context.Context, w *protocol.PutTables) (uint64, error) {
+	return h(ctx, Call{Op: w.Op(), Request: w})
+}
+
+func (h Handler) Feed(ctx context.Context, w *protocol.FeedWrite) (uint64, error) {
 	return h(ctx, Call{Op: w.Op(), Request: w})
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/httpcompat"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
-	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
 )
 
@@ -19,13 +18,8 @@ type Backend struct {
 }
 
 var (
-	_ httpcompat.Backend        = (*Backend)(nil)
-	_ httpcompat.CachingBackend = (*Backend)(nil)
-	_ httpcompat.ReturnsBackend = (*Backend)(nil)
-	_ httpcompat.WatchBackend   = (*Backend)(nil)
-	_ httpcompat.FeedsBackend   = (*Backend)(nil)
-
-	_ httpcompat.ComputingBackend = (*Backend)(nil)
+	_ httpcompat.Backend      = (*Backend)(nil)
+	_ httpcompat.LocalBackend = (*Backend)(nil)
 )
 
 // NewReplyCache gives the endpoints access to the replies that the node keeps.
@@ -35,9 +29,6 @@ func (b *Backend) NewReplyCache() httpcompat.ReplyCache {
 	}
 	return nil
 }
-
-// CachesScreens lets the endpoints take screens from that cache too.
-func (b *Backend) CachesScreens() {}
 
 // AnswerGateways has the node answer the queries that gateways pass on as they came to their JSON
 // endpoints, as h would.
@@ -51,8 +42,10 @@ func (b *Backend) AnswerGateways(h *httpcompat.Handler) {
 	})
 }
 
-// Inline gives the endpoints the queries that can be answered on event loops.
-func (b *Backend) Inline() (httpcompat.Querier, error) { return b.Node.Inline(), server.ErrWouldBlock }
+// Inline gives the endpoints the reads that event loops can serve.
+func (b *Backend) Inline() (httpcompat.LoopReader, error) {
+	return b.Node.Inline(), server.ErrWouldBlock
+}
 
 // Workers gives the endpoints the workers of the node.
 func (b *Backend) Workers() (admission.Workers, httpcompat.Querier) { return b.Node.Workers() }
@@ -73,36 +66,6 @@ func (b *Backend) Ready(context.Context) []httpcompat.Check {
 		checks = append(checks, httpcompat.Check{Name: "registration", Err: b.Listed()})
 	}
 	return checks
-}
-
-// Put writes reports through the master.
-func (b *Backend) Put(ctx context.Context, w *protocol.Put) (uint64, error) {
-	return b.calls().Put(ctx, w)
-}
-
-// Delete removes the reports of subjects through the master.
-func (b *Backend) Delete(ctx context.Context, w *protocol.Delete) (uint64, error) {
-	return b.calls().Delete(ctx, w)
-}
-
-// PutTables creates tables and appends indicators to them through the master.
-func (b *Backend) PutTables(ctx context.Context, w *protocol.PutTables) (uint64, error) {
-	return b.calls().PutTables(ctx, w)
-}
-
-// PutSubjects creates and changes subjects through the master.
-func (b *Backend) PutSubjects(ctx context.Context, w *protocol.PutSubjects) (uint64, error) {
-	return b.calls().PutSubjects(ctx, w)
-}
-
-// Remove deletes by condition through the master.
-func (b *Backend) Remove(ctx context.Context, w *protocol.Remove) (protocol.Removed, error) {
-	return b.calls().Remove(ctx, w)
-}
-
-// Rename gives a subject another key through the master.
-func (b *Backend) Rename(ctx context.Context, w *protocol.Rename) (protocol.Removed, error) {
-	return b.calls().Rename(ctx, w)
 }
 
 // Breakers are none besides those of the endpoints: a node's reads ask nobody.

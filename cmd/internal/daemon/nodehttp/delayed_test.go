@@ -1,7 +1,6 @@
 package nodehttp
 
 import (
-	"context"
 	"strings"
 	"testing"
 
@@ -55,7 +54,7 @@ func TestEveryReadNamesTheCauseOfADelay(t *testing.T) {
 	expectAll("")
 
 	s.ahead.Add(11) // no write ends the cached responses
-	s.must(s.Engine().(calendarJudge).JudgeCalendars(t.Context()))
+	s.must(s.Engine().JudgeCalendars(t.Context()))
 	expectAll(protocol.NoticeDataLate)
 	expect("", "prices", screenRequest{path: screenPath, body: `{"saved":"top","at":"2020-01-02"}`})
 	if got := s.send(h, "ann", savedRequest); !strings.Contains(got, `"code":"data_late"`) || strings.Contains(got, "tokyo") {
@@ -63,7 +62,7 @@ func TestEveryReadNamesTheCauseOfADelay(t *testing.T) {
 	}
 
 	s.tick(1)
-	s.must(s.Engine().(calendarJudge).JudgeCalendars(t.Context())) // the write yields to a judgment that is under way
+	s.must(s.Engine().JudgeCalendars(t.Context())) // the write yields to a judgment that is under way
 	expectAll("")
 	s.ahead.Add(4 * protocol.DefaultFeedInterval)
 	expectAll(protocol.NoticeFeedStopped)
@@ -87,5 +86,3 @@ func TestAnUnknownSubjectNamesTheCauseOfADelay(t *testing.T) {
 		s.ahead.Add(4 * protocol.DefaultFeedInterval)
 	}
 }
-
-type calendarJudge interface{ JudgeCalendars(context.Context) error }

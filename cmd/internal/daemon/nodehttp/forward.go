@@ -102,8 +102,6 @@ func (b *Backend) Call(ctx context.Context, c operation.Call) (uint64, error) {
 	return index, nil
 }
 
-func (b *Backend) calls() operation.Handler { return b.Call }
-
 // showWait bounds how long a write that went through another node waits to be seen here too.
 const showWait = time.Second
 

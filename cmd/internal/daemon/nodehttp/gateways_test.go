@@ -107,7 +107,7 @@ func TestGatewaysGetTheDataOfTheEndpoints(t *testing.T) {
 	}
 	const nobody = `{"subjects":[],"ids":["a"]}`
 	if v2, older := a.json(protocol.OpSnapshot, "v2 "+nobody), a.json(protocol.OpSnapshot, nobody); v2 != "[]" || older != "" {
-		t.Errorf("an empty list of subjects gets %q under /api/v2, and %q on the older route", v2, older)
+		t.Errorf("an empty list of subjects gets %q under /api/v2, and %q on the legacy route", v2, older)
 	}
 	before := n.Applied()
 	for body, op := range map[string]protocol.Op{

@@ -159,7 +159,7 @@ type site struct {
 
 type emptySample struct{}
 
-func (emptySample) Load(context.Context, httpcompat.Backend) (int, error) { return 0, nil }
+func (emptySample) Load(context.Context, httpcompat.Caller) (int, error) { return 0, nil }
 
 func must(t *testing.T, errs ...error) {
 	t.Helper()

@@ -10,14 +10,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/httpcompat"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Starting implements the JSON endpoints for a node that is opening: health checks say what it
 // waits for, and all other requests are answered as unavailable with that reason.
 type Starting struct {
-	operation.Handler // rejects every operation
-
 	c     *conf.Config
 	waits func() error                 // what the node waits for before it opens its data, or nil
 	space atomic.Pointer[func() error] // returns why a write waits for space, or nil; nil until the disk is watched
@@ -29,10 +28,20 @@ var _ httpcompat.Backend = (*Starting)(nil)
 // NewStarting returns the backend of a node that is opening. waits returns what the node waits for
 // before it opens its data, or nil.
 func NewStarting(c *conf.Config, waits func() error) *Starting {
-	s := &Starting{c: c, waits: waits, began: time.Now()}
-	s.Handler = func(context.Context, operation.Call) (uint64, error) { return 0, s.unavailable() }
-	return s
+	return &Starting{c: c, waits: waits, began: time.Now()}
 }
+
+// Call rejects every operation.
+func (s *Starting) Call(context.Context, operation.Call) (uint64, error) { return 0, s.unavailable() }
+
+// Watches returns nil, since there is nothing to watch yet.
+func (s *Starting) Watches() *watch.Hub { return nil }
+
+// Staleness reports no delay, since the node serves no data.
+func (s *Starting) Staleness(time.Time) protocol.Staleness { return protocol.Staleness{} }
+
+// Delays returns nil for the same reason.
+func (s *Starting) Delays() *httpcompat.DelayBoard { return nil }
 
 // Watch sets the function that returns why the node waits for space, or nil.
 func (s *Starting) Watch(waits func() error) { s.space.Store(&waits) }
