@@ -212,7 +212,7 @@ func TestErrorOfAnUnreadableFileIsOneLine(t *testing.T) {
 		{"none.ini", "cannot read none.ini: no such file or directory"},
 		{"dir.ini", "cannot read dir.ini: is a directory"},
 		{"big.ini", "cannot read big.ini: it is larger than 1MiB"},
-		{"latin1.ini", "cannot read latin1.ini: line 2 is not UTF-8 text; only comments may have another encoding"},
+		{"latin1.ini", "cannot read latin1.ini: bad encoding: line 2 is not UTF-8; save the file as UTF-8"},
 		{"zero.ini", "cannot read zero.ini: it is not UTF-8 text"},
 	} {
 		for kind, load := range map[string]func() error{

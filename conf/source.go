@@ -39,34 +39,29 @@ func readSource(path, builtinName string) (data []byte, source string, err error
 	case len(data) > MaxFileBytes:
 		return nil, source, fmt.Errorf("%w %s: it is larger than %s", ErrUnreadable, source, formatSize(MaxFileBytes))
 	}
-	if data = textfile.Normalize(data); bytes.IndexByte(data, 0) >= 0 {
-		return nil, source, fmt.Errorf("%w %s: it is not UTF-8 text", ErrUnreadable, source)
+	if !textfile.IsUTF16(data) {
+		data = cleanComments(textfile.Normalize(data))
 	}
-	data, line := cleanComments(data)
-	if line > 0 {
-		return nil, source, fmt.Errorf("%w %s: line %d is not UTF-8 text; only comments may have another encoding", ErrUnreadable, source, line)
+	data, err = textfile.Decode(data)
+	if err != nil {
+		return nil, source, fmt.Errorf("%w %s: %w", ErrUnreadable, source, err)
+	}
+	if bytes.IndexByte(data, 0) >= 0 {
+		return nil, source, fmt.Errorf("%w %s: it is not UTF-8 text", ErrUnreadable, source)
 	}
 	return data, source, nil
 }
 
 // cleanComments replaces bytes of comments that are not UTF-8 by question marks, since files of the
-// reference have comments in GBK. bad is the number of the first line with such bytes outside a
-// comment; 0 = none.
-func cleanComments(data []byte) (clean []byte, bad int) {
-	if utf8.Valid(data) {
-		return data, 0
-	}
+// legacy server have comments in GBK.
+func cleanComments(data []byte) []byte {
 	lines := strings.SplitAfter(string(data), "\n")
 	for i, line := range lines {
-		if utf8.ValidString(line) {
-			continue
+		if !utf8.ValidString(line) && utf8.ValidString(withoutComment(line)) {
+			lines[i] = strings.ToValidUTF8(line, "?")
 		}
-		if !utf8.ValidString(withoutComment(line)) {
-			return nil, i + 1
-		}
-		lines[i] = strings.ToValidUTF8(line, "?")
 	}
-	return []byte(strings.Join(lines, "")), 0
+	return []byte(strings.Join(lines, ""))
 }
 
 // withoutComment returns a line without its comment.

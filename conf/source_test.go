@@ -20,6 +20,15 @@ func asEditorsSave(text string) map[string]string {
 	}
 }
 
+func TestConfigurationWithCommentsInGBK(t *testing.T) {
+	for _, mark := range []string{"", "\ufeff"} {
+		text := mark + "; \xb6\xcb\xbf\xda\r[server]\rport = 24555 ; \xb6\xcb\xbf\xda\r"
+		if c := mustLoad(t, text, LoadOptions{}); c.Server.Port != 24555 {
+			t.Errorf("mark %q: port %d, want 24555", mark, c.Server.Port)
+		}
+	}
+}
+
 func TestConfigurationWithAnyLineEnds(t *testing.T) {
 	for name, text := range asEditorsSave("; a node\n[server]\n  \nport = 24555\n") {
 		if c := mustLoad(t, text, LoadOptions{}); c.Server.Port != 24555 {

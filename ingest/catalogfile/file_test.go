@@ -139,7 +139,7 @@ func TestMistakesNameTheirLine(t *testing.T) {
 		"formulas: {价: 1, a: &b ! c}":              "line 3: YAML tags",
 		"formulas:\n  a: 1\n  b: 2\n c: 3\n  d: 4": "line 6: did not find expected key",
 		"formulas:\n a: `b`":                       "line 4: found character",
-		"formulas:\n a: \xff":                      "line 4: invalid character",
+		"formulas:\n a: \xff":                      "line 4 is not UTF-8; save the file as UTF-8",
 		"indicators:\n x:\n  format: #,##0":        "line 5: format: the value is missing",
 		"screens: {s: {columns: [mean(x, 2d)]}}":   "with a comma in quotes",
 		"screens: {s: {params: {k: 000001}}}":      "line 3: k: 000001 is ambiguous",

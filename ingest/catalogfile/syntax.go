@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"sort"
 	"strings"
-	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
@@ -26,11 +25,14 @@ func parseYAML(from io.Reader) (*yaml.Node, error) {
 	if len(data) > maxFileBytes {
 		return nil, fmt.Errorf("the file is larger than %d MiB", maxFileBytes>>20)
 	}
-	data = textfile.Normalize(data)
+	data, err = textfile.Decode(data)
+	if err != nil {
+		return nil, err
+	}
 	number := 0
 	for line := range bytes.Lines(data) {
 		number++
-		if !utf8.Valid(line) || bytes.ContainsFunc(line, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' }) {
+		if bytes.ContainsFunc(line, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' }) {
 			return nil, fmt.Errorf("line %d: invalid character; save the file as UTF-8 text", number)
 		}
 		if pastedSpace.Match(line) {

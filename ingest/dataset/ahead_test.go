@@ -49,10 +49,7 @@ func TestReadAheadYieldsTheRecordsOfTheFile(t *testing.T) {
 			o.Mapping = mapping
 		}
 		open := func() *tableSource {
-			in, err := NewInput(strings.NewReader(text), false)
-			if err != nil {
-				t.Fatal(err)
-			}
+			in := NewInput(strings.NewReader(text))
 			src, err := NewCSV(in, o)
 			if err != nil {
 				t.Fatal(err)
@@ -73,10 +70,7 @@ func TestReadAheadYieldsTheRecordsOfTheFile(t *testing.T) {
 func TestReadAheadCanBeLeft(t *testing.T) {
 	text := "subject,report_date\n" + strings.Repeat("k,2023\n", 10_000)
 	for taken := range 5 {
-		in, err := NewInput(strings.NewReader(text), false)
-		if err != nil {
-			t.Fatal(err)
-		}
+		in := NewInput(strings.NewReader(text))
 		src, err := NewCSV(in, SourceOptions{})
 		if err != nil {
 			t.Fatal(err)

@@ -82,13 +82,13 @@ func newCSV(t testing.TB, text string, o dataset.SourceOptions) (dataset.Source,
 }
 
 // toUTF8 is what to do about text in another encoding.
-const toUTF8 = "specify the encoding of the file, for example: -encoding gb18030"
+const toUTF8 = "convert it to UTF-8 in the source"
 
 // noTime is why what is no time is refused.
 const noTime = "not a date or UTC seconds: use " + times.Forms
 
 func TestCSVCanonicalRows(t *testing.T) {
-	const text = "\xef\xbb\xbfsubject,report_date,report_type,declare_date,period,year,name,status,listing_date,category,topics," +
+	const text = "subject,report_date,report_type,declare_date,period,year,name,status,listing_date,category,topics," +
 		"tag.concept,income,1002,收入\r\n" +
 		`33:1,2023-12-31,0409,2024-03-01,596001,2023,"A, ""B""",213001,1999-01-02,stock,p;q,internet finance; 金融 ,1.5,-2e3,` + "\r\n" +
 		"33:1,2023-09-30,,,,,,,,,,,,,0\r\n" +
@@ -250,11 +250,11 @@ func TestCSVCutShortInItsArchive(t *testing.T) {
 	z.Flush() // what follows is in a block of its own
 	z.Write([]byte("33:2,0,1\n"))
 	z.Close()
-	in, err := dataset.NewInput(bytes.NewReader(packed.Bytes()[:packed.Len()-12]), true)
+	text, err := gzip.NewReader(bytes.NewReader(packed.Bytes()[:packed.Len()-12]))
 	if err != nil {
 		t.Fatal(err)
 	}
-	src, err := dataset.NewCSV(in, dataset.SourceOptions{Name: "a.csv.gz", Table: smallTable})
+	src, err := dataset.NewCSV(dataset.NewInput(text), dataset.SourceOptions{Name: "a.csv.gz", Table: smallTable})
 	for rows := 0; err == nil; rows++ {
 		if err = src.Next(&dataset.Record{}); err == nil && rows > 1 {
 			t.Fatal("the end is not noticed")

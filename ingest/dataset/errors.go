@@ -19,7 +19,7 @@ var (
 	ErrUnknownColumns = fmt.Errorf("%ws", ErrUnknownColumn)
 	// ErrNoColumn says that a file lacks a column that its mapping file names.
 	ErrNoColumn = errors.New("the file has no column")
-	// ErrFormat: the format is unknown, or is not the one that the name says.
+	// ErrFormat: the file cannot be read in its layout.
 	ErrFormat = errors.New("bad format")
 	// ErrMapping: a mapping file is invalid, or does not fit the file that it is used on.
 	ErrMapping = errors.New("bad mapping")

@@ -19,7 +19,8 @@ const SkipEmptyWord = "skip-empty"
 // Words are all of them.
 var Words = []Word{
 	{"format", "file `format`: csv, ndjson, json, xlsx, parquet, sqlite or companyfacts (default: detected from the content)"},
-	{"encoding", "text `encoding`: utf-8, utf-16, gb18030, big5, windows-1252, ... (default: UTF-8, or as the byte order mark indicates)"},
+	{"encoding", "text `encoding` of the files and of -keys: gb18030, big5, shift_jis, euc-kr, windows-1252, ... (default: UTF-8); " +
+		"a byte order mark overrides it"},
 	{"delimiter", "`character` between columns: ;, |, tab, ... (default: detected)"},
 	{"header", "for a file without a header: the comma-separated `names` of its columns, or none to select them as 'column 1', 'column 2', ..."},
 	{"decimal", "decimal `separator`: . or ,"},

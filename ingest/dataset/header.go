@@ -14,8 +14,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// toUTF8 says what to do about a file in another encoding.
-const toUTF8 = "specify the encoding of the file, for example: -encoding gb18030"
+// toUTF8 says what to do about invalid text in a database or a Parquet file, to which -encoding
+// does not apply.
+const toUTF8 = "convert it to UTF-8 in the source"
 
 // openNames reads the header of a file of names.
 func openNames(in Input) (s *scanner, header []string, err error) {

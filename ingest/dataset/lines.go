@@ -8,9 +8,6 @@ import (
 	"io"
 	"iter"
 	"slices"
-	"unicode/utf8"
-
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // LineDecoder decodes lines that name their own columns.
@@ -85,13 +82,6 @@ func (l *lineTable) findColumns(sample []byte) error {
 	return nil
 }
 
-func (l *lineTable) decode(line []byte) ([]Row, error) {
-	if !utf8.Valid(line) {
-		return nil, fmt.Errorf("%w; %s", protocol.ErrNotUTF8, toUTF8)
-	}
-	return l.decoder.Decode(line)
-}
-
 func (l *lineTable) names() (fields [][]byte) {
 	for _, name := range l.decoder.Names() {
 		fields = append(fields, []byte(name))
@@ -130,7 +120,7 @@ func (l *lineTable) Next(row *Row) error {
 // decodeFrom decodes a line, and the following ones if they complete its last row. Otherwise the
 // line is truncated, and they are not consumed.
 func (l *lineTable) decodeFrom(line []byte) ([]Row, error) {
-	rows, truncated := l.decode(line)
+	rows, truncated := l.decoder.Decode(line)
 	if !errors.Is(truncated, io.ErrUnexpectedEOF) {
 		return rows, truncated
 	}
@@ -150,7 +140,7 @@ func (l *lineTable) decodeFrom(line []byte) ([]Row, error) {
 // offset in the unconsumed input of s, and complete returns the offset of their end.
 func (l *lineTable) complete(s *scanner, text []byte, from int) ([]Row, int, error) {
 	for {
-		rows, err := l.decode(text)
+		rows, err := l.decoder.Decode(text)
 		if !errors.Is(err, io.ErrUnexpectedEOF) {
 			return rows, from, err
 		}

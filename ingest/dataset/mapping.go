@@ -5,7 +5,6 @@ import (
 	"io"
 	"os"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/kamaitachi/kamaitachi/conf/maps"
 	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
@@ -137,12 +136,16 @@ func parseMappingOf(text []byte, name string, words map[string]string, members *
 	if len(text) > MaxMappingBytes {
 		return nil, fmt.Errorf("%w %s: larger than %d bytes", ErrMapping, name, MaxMappingBytes)
 	}
+	text, err := textfile.Decode(text)
+	if err != nil {
+		return nil, fmt.Errorf("%w %s: %w", ErrMapping, name, err)
+	}
 	file, err := ini.LoadSources(ini.LoadOptions{
 		KeyValueDelimiters:         "=",
 		IgnoreContinuation:         true,
 		AllowShadows:               true, // so that a key that is given twice is seen
 		AllowDuplicateShadowValues: true,
-	}, textfile.Normalize(text))
+	}, text)
 	if err != nil {
 		return nil, fmt.Errorf("%w %s: %w", ErrMapping, name, err)
 	}
@@ -234,9 +237,6 @@ func (m *mappingParser) checkSection(s *ini.Section) error {
 		return fmt.Errorf("unknown section")
 	}
 	for _, k := range s.Keys() {
-		if !utf8.ValidString(k.Name() + k.Value()) {
-			return fmt.Errorf("%q = %q is not UTF-8; save the mapping as UTF-8", k.Name(), k.Value())
-		}
 		if len(k.ValueWithShadows()) > 1 {
 			return fmt.Errorf("%s is given twice", k.Name())
 		}

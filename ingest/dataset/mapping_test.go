@@ -29,10 +29,7 @@ func TestCSVNamesAllUnknownColumns(t *testing.T) {
 		{"s,d,v,w,p,q", `t.csv: unknown columns: "p", "q": mapping m.ini does not mention them; list each under [indicators] or [ignore]`, mapping},
 		{"s,d,v,w", `t.csv: unknown columns: "nothing", "nobody": table wide has no such indicators; -create adds them`, mapping},
 	} {
-		in, err := dataset.NewInput(strings.NewReader(c.header+"\n"), false)
-		if err != nil {
-			t.Fatal(err)
-		}
+		in := dataset.NewInput(strings.NewReader(c.header + "\n"))
 		_, err = dataset.NewCSV(in, dataset.SourceOptions{Name: "t.csv", Table: wideTable, Mapping: c.mapping})
 		if !errors.Is(err, dataset.ErrUnknownColumn) || err.Error() != c.want {
 			t.Errorf("%s: %v\nwant %s", c.header, err, c.want)
@@ -55,10 +52,7 @@ func TestMappingIgnoresColumnsWhateverTheirNames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		in, err := dataset.NewInput(strings.NewReader(",s,d,f,a,b,x,x\n0,k,2023,N/A, - ,-1,2,3\n"), false)
-		if err != nil {
-			t.Fatal(err)
-		}
+		in := dataset.NewInput(strings.NewReader(",s,d,f,a,b,x,x\n0,k,2023,N/A, - ,-1,2,3\n"))
 		src, err := dataset.NewCSV(in, dataset.SourceOptions{Name: "t.csv", Table: wideTable, Mapping: mapping})
 		if want != "" {
 			if err == nil || !strings.Contains(err.Error(), want) {
@@ -90,10 +84,7 @@ func TestMappingHints(t *testing.T) {
 		`s,d,"more, less"`:       `t.csv: unknown column "more, less"` + unmentioned,
 		`s,d,"junk, more",other`: "t.csv: bad mapping m.ini: the file has no column EURUSD, a",
 	} {
-		in, err := dataset.NewInput(strings.NewReader(header+"\n"), false)
-		if err != nil {
-			t.Fatal(err)
-		}
+		in := dataset.NewInput(strings.NewReader(header + "\n"))
 		_, err = dataset.NewCSV(in, dataset.SourceOptions{Name: "t.csv", Table: wideTable, Mapping: mapping})
 		if err == nil || err.Error() != want {
 			t.Errorf("%s: %v\nwant %s", header, err, want)
@@ -115,9 +106,5 @@ func TestIndicatorsMatchInAnyLetterCase(t *testing.T) {
 
 func input(tb testing.TB, text []byte) dataset.Input {
 	tb.Helper()
-	in, err := dataset.NewInput(bytes.NewReader(text), false)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	return in
+	return dataset.NewInput(bytes.NewReader(text))
 }

@@ -19,7 +19,7 @@ func newNDJSON(t testing.TB, text string, o dataset.SourceOptions) dataset.Sourc
 }
 
 func TestNDJSONRows(t *testing.T) {
-	const text = "\xef\xbb\xbf" + `{"subject":"33:1","report_date":"2023-12-31","report_type":"0409","declare_date":100000000,"period":"596001",` +
+	const text = `{"subject":"33:1","report_date":"2023-12-31","report_type":"0409","declare_date":100000000,"period":"596001",` +
 		`"year":2023,"name":"A\u00e9\n"}` + "\r\n" +
 		`{"subject":"33:1","report_date":"2023-12-31","report_type":"0409","declare_date":100000000,"period":"596001",` +
 		`"year":"2023","name":"A, \"B\" \u91d1","topics":["p","q"],"tag.concept":"internet finance; 金融","income":1.5,"1002":-2e3,"收入":null}` + "\n\n" +

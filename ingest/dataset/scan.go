@@ -6,8 +6,6 @@ import (
 	"errors"
 	"io"
 	"math/bits"
-
-	"github.com/kamaitachi/kamaitachi/internal/data/filekind"
 )
 
 // Sizes of a scanner's memory.
@@ -16,7 +14,6 @@ const (
 	emptyReads  = 100 // reads without data or error until io.ErrNoProgress
 	quote, sep  = '"', ','
 	lineFeed    = '\n'
-	byteOrder   = "\xef\xbb\xbf"
 	carriageRet = '\r'
 )
 
@@ -57,26 +54,19 @@ type scanner struct {
 	afterCR     bool // the last byte that was read is a CR
 }
 
-// newScanner returns a scanner of r, without the byte order mark that r may begin with. It fails if
-// r is not text.
+// newScanner returns a scanner of r that has loaded the sample of a Sampled input. It fails if
+// nothing can be read.
 func newScanner(r io.Reader) (*scanner, error) {
 	s := &scanner{r: r, buf: make([]byte, scanBuffer), maxFields: MaxColumns, sep: sep}
-	needed := filekind.HeadBytes
+	needed := 1
 	if in, ok := r.(Sampled); ok && in.SampleBytes() > 0 {
 		s.live, needed = in, in.SampleBytes()
 	}
 	for s.end < needed && s.err == nil {
 		s.load()
 	}
-	if s.err != nil && s.err != io.EOF && s.end < len(byteOrder) {
-		return nil, s.err // a longer text is read first, and its reader gets the error
-	}
-	head := s.buf[:min(s.end, filekind.HeadBytes)]
-	if err := checkKind(head); err != nil {
-		return nil, err
-	}
-	if bytes.HasPrefix(head, []byte(byteOrder)) {
-		s.start = len(byteOrder)
+	if s.end == 0 && s.err != io.EOF {
+		return nil, s.err
 	}
 	return s, nil
 }

@@ -9,8 +9,6 @@ import (
 	"testing/iotest"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/kamaitachi/kamaitachi/internal/data/filekind"
 )
 
 // scanAll returns the records of a stream until its end or its first error.
@@ -39,7 +37,7 @@ func scanAll(t testing.TB, r io.Reader) ([][]string, error) {
 
 // standardAll is scanAll by encoding/csv.
 func standardAll(text string) ([][]string, error) {
-	r := csv.NewReader(strings.NewReader(strings.TrimPrefix(text, byteOrder)))
+	r := csv.NewReader(strings.NewReader(text))
 	r.FieldsPerRecord = -1
 	var records [][]string
 	for {
@@ -58,7 +56,7 @@ func standardAll(text string) ([][]string, error) {
 var csvSeeds = []string{
 	"", "\n", "\r\n", "\r", "a", "a\n", "a,b\nc,d", "a,b\r\nc,d\r\n", ",\n,,", "a\n\n\r\nb",
 	`"a"`, `"a,b",c`, "\"a\nb\",c\nd", "\"a\r\nb\"\r\nc", `"a""b"`, `""`, `"",""`, `"""",x`, `"a"b`, `a"b`, `a,"b`, `"a`, "\"a\n",
-	"\"\n\n\"", "a,\"b\"\r", "\"a\r\"\n", "\xef\xbb\xbfa,b\n", "\xef\xbb\xbf\"a\",b", "é,营业\n", "a\rb,c\n", "\"a\rb\"\n", "\x00,\xff\n", ` "a"`,
+	"\"\n\n\"", "a,\"b\"\r", "\"a\r\"\n", "é,营业\n", "a\rb,c\n", "\"a\rb\"\n", "\x00,\xff\n", ` "a"`,
 	"\"a\nb\"x\n", "\"\"\"\n\"\"\"\n",
 }
 
@@ -91,9 +89,6 @@ func FuzzScanCSV(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		if checkKind([]byte(text[:min(len(text), filekind.HeadBytes)])) != nil {
-			return // encoding/csv takes any file for text
-		}
 		compareWithStandard(t, text)
 	})
 }
@@ -148,9 +143,6 @@ func TestScannerReaderErrors(t *testing.T) {
 	}
 	if _, err := scanAll(t, stuck{}); !errors.Is(err, io.ErrNoProgress) {
 		t.Errorf("a reader that gives nothing: %v", err)
-	}
-	if _, err := scanAll(t, strings.NewReader("\xff\xfea\x00")); !errors.Is(err, ErrFormat) {
-		t.Errorf("UTF-16: %v", err)
 	}
 }
 

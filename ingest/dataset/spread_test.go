@@ -40,10 +40,7 @@ func BenchmarkWideTable(b *testing.B) {
 // countRecords returns how many records a CSV has.
 func countRecords(b *testing.B, text string, mapping *Mapping) (n int) {
 	b.Helper()
-	in, err := NewInput(strings.NewReader(text), false)
-	if err != nil {
-		b.Fatal(err)
-	}
+	in := NewInput(strings.NewReader(text))
 	src, err := NewCSV(in, SourceOptions{Table: protocol.Table{Number: 1, Name: "t", Indicators: []protocol.Indicator{{ID: "a"}}}, Mapping: mapping})
 	if err != nil {
 		b.Fatal(err)

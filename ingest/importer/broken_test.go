@@ -2,7 +2,6 @@ package importer_test
 
 import (
 	"bytes"
-	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
@@ -63,10 +62,7 @@ func TestImportFailureSaysWhatIsStored(t *testing.T) {
 		for _, inFlight := range []int{1, 4} {
 			name := fmt.Sprintf("%d good, then %v, stored %v, %d at once", c.good, c.fault, c.stores, inFlight)
 			m := newModelSink(t)
-			in, err := dataset.NewInput(strings.NewReader(text.String()), false)
-			if err != nil {
-				t.Fatal(err)
-			}
+			in := dataset.NewInput(strings.NewReader(text.String()))
 			src, err := dataset.NewCSV(in, dataset.SourceOptions{Table: wideTable})
 			if err != nil {
 				t.Fatal(err)
@@ -94,11 +90,7 @@ func TestImportStopsAtBadDate(t *testing.T) {
 		}
 		fmt.Fprintf(&text, "33:%d,%s,%d\n", line, date, line)
 	}
-	var packed bytes.Buffer
-	w := gzip.NewWriter(&packed)
-	w.Write(text.Bytes())
-	w.Close()
-	src, err := newCSV(t, packed.String(), dataset.SourceOptions{})
+	src, err := newCSV(t, text.String(), dataset.SourceOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -130,10 +130,7 @@ func TestDryRunKeepsNoMoreThanItsLimit(t *testing.T) {
 
 // sourceOf returns the source of a CSV, or of an NDJSON.
 func sourceOf(t rapid.TB, text string) dataset.Source {
-	in, err := dataset.NewInput(strings.NewReader(text), false)
-	if err != nil {
-		t.Fatal(err)
-	}
+	in := dataset.NewInput(strings.NewReader(text))
 	open := dataset.NewCSV
 	if strings.HasPrefix(text, "{") {
 		open = dataset.NewNDJSON
@@ -233,12 +230,10 @@ func TestCSVColumnOfDeletedIndicator(t *testing.T) {
 		{`{"subject":"x","report_date":"2023","a":1}` + "\n", "a"},
 	} {
 		for _, create := range []bool{false, true} {
-			in, err := dataset.NewInput(strings.NewReader(c.text), false)
-			if err != nil {
-				t.Fatal(err)
-			}
+			in := dataset.NewInput(strings.NewReader(c.text))
 			o := dataset.SourceOptions{Name: "f", Table: table, Create: create}
 			var src dataset.Source
+			var err error
 			if strings.HasPrefix(c.text, "{") {
 				src, err = dataset.NewNDJSON(in, o)
 			} else {
@@ -256,10 +251,7 @@ func TestCSVColumnOfDeletedIndicator(t *testing.T) {
 	if err := m.apply(&protocol.Write{Remove: &protocol.Remove{Kind: protocol.RemoveIndicator, Table: "wide", Indicator: "a"}}); err != nil {
 		t.Fatal(err)
 	}
-	in, err := dataset.NewInput(strings.NewReader("subject,report_date,b\nx,2023,1\n"), false)
-	if err != nil {
-		t.Fatal(err)
-	}
+	in := dataset.NewInput(strings.NewReader("subject,report_date,b\nx,2023,1\n"))
 	src, err := dataset.NewCSV(in, dataset.SourceOptions{Table: table})
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,7 @@
 package importer_test
 
 import (
+	"compress/gzip"
 	"context"
 	"os"
 	"testing"
@@ -74,10 +75,11 @@ func TestMappingUSFilings(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	in, err := dataset.NewInput(f, false)
+	text, err := gzip.NewReader(f)
 	if err != nil {
 		t.Fatal(err)
 	}
+	in := dataset.NewInput(text)
 	src, err := dataset.NewCSV(in, dataset.SourceOptions{Name: path, Table: table, Mapping: mapping})
 	if err != nil {
 		t.Fatal(err)

@@ -23,9 +23,5 @@ func newCSV(t testing.TB, text string, o dataset.SourceOptions) (dataset.Source,
 
 func input(tb testing.TB, text []byte) dataset.Input {
 	tb.Helper()
-	in, err := dataset.NewInput(bytes.NewReader(text), false)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	return in
+	return dataset.NewInput(bytes.NewReader(text))
 }

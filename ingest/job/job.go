@@ -17,6 +17,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/formats/files"
 	"github.com/kamaitachi/kamaitachi/ingest/importer"
 	"github.com/kamaitachi/kamaitachi/ingest/library"
+	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
 	"github.com/kamaitachi/kamaitachi/internal/data/tablejson"
 	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
@@ -208,6 +209,10 @@ func (o *Options) About(table string) (*protocol.Table, error) {
 	text, err := os.ReadFile(o.Catalog)
 	if err != nil {
 		return nil, err
+	}
+	text, err = textfile.Decode(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", o.Catalog, err)
 	}
 	t, err := tablejson.ReadDescription(text)
 	if err != nil {

@@ -40,7 +40,7 @@ func (j *joinFile) flags(f *pflag.FlagSet) {
 		j.layout.Zone, err = time.LoadLocation(v)
 		return err
 	})
-	f.StringVar(&j.form.Encoding, "encoding", "", "the `encoding` of -rows, if it is not detected")
+	f.StringVar(&j.form.Encoding, "encoding", "", "the text `encoding` of -rows, as for import (default: UTF-8); a byte order mark overrides it")
 	f.StringVar(&j.form.Sheet, "sheet", "", "the `sheet` of -rows, if it is a workbook")
 }
 

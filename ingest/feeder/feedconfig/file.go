@@ -11,7 +11,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"gopkg.in/ini.v1"
 
@@ -79,7 +78,10 @@ func parse(text []byte) (feeds []Feed, err error) {
 	if len(text) > maxFileBytes {
 		return nil, fmt.Errorf("the file is larger than %d bytes", maxFileBytes)
 	}
-	text = textfile.Normalize(text)
+	text, err = textfile.Decode(text)
+	if err != nil {
+		return nil, err
+	}
 	file, err := ini.LoadSources(ini.LoadOptions{KeyValueDelimiters: "=", IgnoreContinuation: true, SpaceBeforeInlineComment: true,
 		AllowShadows: true, AllowDuplicateShadowValues: true, AllowNonUniqueSections: true}, spacedComment.ReplaceAll(text, []byte(" $1")))
 	if err != nil {
@@ -136,8 +138,6 @@ func appendSection(all []Feed, name string, s *ini.Section, isSource bool) ([]Fe
 	for _, k := range s.Keys() {
 		key, value := strings.ReplaceAll(strings.ToLower(withoutURL(k.Name())), "_", "-"), k.Value()
 		switch {
-		case !utf8.ValidString(k.Name() + value):
-			return nil, fmt.Errorf("%q is not UTF-8; save the file as UTF-8", key)
 		case seen[key] || len(k.ValueWithShadows()) > 1:
 			return nil, fmt.Errorf("%s is given twice", key)
 		case value == Undecided:

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -53,7 +54,7 @@ func detectFile(ctx context.Context, path string, stdin io.Reader, words map[str
 	}
 	open := s.Open
 	s.Open = func(o dataset.SourceOptions) (dataset.Source, error) {
-		o.Names, o.Path = beside(path), regular
+		o.Names, o.Path = beside(path, form.Encoding), regular
 		return open(o)
 	}
 	mapping, err := detect.Describe(s)
@@ -100,7 +101,7 @@ func (f *file) readSample(ctx context.Context, s *detect.Sample, kind dataset.Fo
 	if err != nil || kind != dataset.FormatJSON || s.Words["path"] != "" {
 		return "", err
 	}
-	return f.findNested(s, form.Path != "")
+	return f.findNested(s, &form)
 }
 
 // separators are the characters that may separate columns. Of two that fit equally well, the first
@@ -123,10 +124,7 @@ func (f *file) sampleText(s *detect.Sample, form *dataset.Form) ([]byte, error) 
 		if form.Delimiter != 0 && separator != form.Delimiter {
 			continue
 		}
-		in, err := dataset.NewInput(strings.NewReader(string(text)), false)
-		if err != nil {
-			return nil, err
-		}
+		in := dataset.NewInput(bytes.NewReader(text))
 		t, err := dataset.NewCSVTable(in, dataset.Form{Delimiter: separator, Names: dataset.NamesDates})
 		if err != nil {
 			return nil, err

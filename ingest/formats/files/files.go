@@ -5,6 +5,7 @@ package files
 
 import (
 	"archive/zip"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -22,14 +23,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/formats/parquetfile"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/sqlitedb"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/xlsx"
+	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
 )
 
 // Errors of Open.
 var (
 	// ErrForm: the file is of a form that is not read; the error says what makes one that is.
 	ErrForm = errors.New("bad format")
-	// ErrEncoding: the text is not in the encoding that was named, or in none that is certain.
-	ErrEncoding = errors.New("bad encoding")
 	// ErrBomb: the file grows beyond reason when it is unpacked.
 	ErrBomb = errors.New("the compression ratio is too high")
 )
@@ -64,7 +64,7 @@ func Open(ctx context.Context, path string, stdin io.Reader, o dataset.SourceOpt
 		return nil, named(o.Name, err)
 	}
 	if o.Names == nil {
-		o.Names = beside(path)
+		o.Names = beside(path, o.Mapping.Form().Encoding)
 	}
 	o.Waits, o.Path = f.at == nil, f.path
 	if o.Live && f.isStream(stdin) {
@@ -100,6 +100,9 @@ func (f *file) source(ctx context.Context, o *dataset.SourceOptions) (dataset.So
 	if err != nil {
 		return nil, named(o.Name, err)
 	}
+	if kind == dataset.FormatNDJSON && !o.Mapping.Empty() && f.sample == 0 {
+		kind = dataset.FormatJSON // A mapping needs the columns of all lines.
+	}
 	switch kind {
 	case dataset.FormatCSV, dataset.FormatNDJSON:
 		if err := f.decode(form.Encoding); err != nil {
@@ -112,10 +115,7 @@ func (f *file) source(ctx context.Context, o *dataset.SourceOptions) (dataset.So
 		if o.Mapping.Empty() {
 			return dataset.NewNDJSON(f, *o)
 		}
-		if f.sample > 0 {
-			return dataset.NewLines(f, jsonrows.NewLines(), *o)
-		}
-		kind = dataset.FormatJSON
+		return dataset.NewLines(f, jsonrows.NewLines(), *o)
 	case dataset.FormatSQLite:
 		if form.Query == "" {
 			return f.reference(ctx, o)
@@ -166,11 +166,6 @@ func (f *file) table(ctx context.Context, kind dataset.Format, form *dataset.For
 		f.closers = append(f.closers, t.Close)
 		return t, nil
 	}
-	if kind == dataset.FormatJSON || kind == dataset.FormatFacts {
-		if err := f.decodeJSON(form.Encoding); err != nil {
-			return nil, err
-		}
-	}
 	at, size, err := f.random()
 	if err != nil {
 		return nil, err
@@ -184,13 +179,19 @@ func (f *file) table(ctx context.Context, kind dataset.Format, form *dataset.For
 		return t, describe(t, o)
 	case dataset.FormatXLSX:
 		return f.workbook(at, size, form)
-	case dataset.FormatFacts:
-		return jsonrows.OpenFacts(withoutMark(at, size), size)
 	}
-	if form.Path == "" && jsonrows.IsKeyed(withoutMark(at, size), o.Mapping) {
+	encoding, err := encodingOf(form.Encoding)
+	if err != nil {
+		return nil, err
+	}
+	text := textfile.NewReader(io.NewSectionReader(at, 0, size), encoding)
+	if kind == dataset.FormatFacts {
+		return jsonrows.OpenFacts(text, size)
+	}
+	if form.Path == "" && jsonrows.IsKeyed(text, o.Mapping) {
 		form.Path = jsonrows.RootPath
 	}
-	return jsonrows.Open(withoutMark(at, size), size, form.Path)
+	return jsonrows.Open(at, size, encoding, form.Path)
 }
 
 // describe passes on what an export says of its table.
@@ -235,7 +236,7 @@ func IsEmpty(path string) bool {
 	if err == nil {
 		text, err = io.ReadAll(io.LimitReader(f.r, maxSize))
 	}
-	return errors.Join(err, f.close()) == nil && len(text) < maxSize && strings.Trim(string(text), "\ufeff \t\r\n\"") == ""
+	return errors.Join(err, f.close()) == nil && len(text) < maxSize && len(bytes.Trim(textfile.Normalize(text), " \t\n\"")) == 0
 }
 
 // workbook opens a sheet of a workbook.
@@ -253,23 +254,33 @@ func (f *file) workbook(at io.ReaderAt, size int64, form *dataset.Form) (dataset
 	return t, nil
 }
 
-// beside returns the function that opens a file of names in the directory of path.
-func beside(path string) func(string) (dataset.Input, error) {
+// beside returns the function that opens a file of names in the directory of path. encoding is the
+// value of -encoding.
+func beside(path, encoding string) func(string) (dataset.Input, error) {
 	dir := "."
 	if path != dataset.Stdin {
 		dir = filepath.Dir(path)
 	}
 	return func(name string) (dataset.Input, error) {
-		f, err := open(filepath.Join(dir, name), nil)
+		e, err := encodingOf(encoding)
 		if err != nil {
 			return nil, err
 		}
-		if _, err = f.find(&dataset.Form{Format: dataset.FormatCSV}); err == nil {
-			err = f.decode("")
-		}
-		if err != nil {
-			return nil, errors.Join(err, f.close())
-		}
-		return f, nil
+		return openNames(filepath.Join(dir, name), e)
 	}
+}
+
+func openNames(path string, e textfile.Encoding) (dataset.Input, error) {
+	f, err := open(path, nil)
+	if err != nil {
+		return nil, err
+	}
+	_, err = f.find(&dataset.Form{Format: dataset.FormatCSV})
+	if err == nil {
+		err = f.decodeFrom(e)
+	}
+	if err != nil {
+		return nil, errors.Join(err, f.close())
+	}
+	return f, nil
 }

@@ -177,8 +177,15 @@ func TestRefusedFiles(t *testing.T) {
 		words []string
 		want  string
 	}{
-		{"gbk.csv", []byte(chinese), nil, `line 2 is not UTF-8: -encoding gb18030 reads "营业 Gr`},
-		{"gbk.csv", []byte(chinese), []string{"encoding=big5"}, "line 2 has bytes that are not big5"},
+		{"gbk.csv", []byte(chinese), nil, "line 2 is not UTF-8; specify the file's encoding with -encoding, usually gb18030"},
+		{"gbk.csv", []byte(chinese), []string{"encoding=big5"}, "line 2 is not big5"},
+		{"unmarked.csv", []byte("s\x00u\x00b\x00\xe9\x00"), nil, "specify -encoding utf-16le or utf-16be"},
+		{"dump.csv", []byte("\ufeff-- MySQL dump \xe9\n"), nil, "it is SQL, not CSV"},
+		{"a.7z", []byte("7z\xbc\xaf\x27\x1c\x00\x04"), nil, "it is a 7z archive; unpack it first"},
+		{"a.ods", []byte("PK\x03\x04" + strings.Repeat("\x00", 26) + "mimetypeapplication/vnd.oasis"), nil, "it is an OpenDocument file"},
+		{"a.arrow", []byte("ARROW1\x00\x00"), nil, "it is Arrow; write it as Parquet"},
+		{"a.arrows", []byte("\xff\xff\xff\xff\x08"), []string{"format=parquet"}, "it is an Arrow stream"},
+		{"a.parquet", []byte("PAR1\x15\x04"), []string{"format=csv"}, "it is a Parquet file, not CSV; -format parquet reads it"},
 		{"a.csv", []byte(plain), []string{"encoding=klingon"}, "unknown -encoding klingon"},
 		{"old.xls", []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + strings.Repeat("\x00", 600)), nil, "save it as .xlsx or CSV"},
 		{"locked.xlsx", []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1E\x00n\x00c\x00r\x00y\x00p\x00t\x00e\x00d\x00P\x00a\x00c\x00k\x00a\x00g\x00e\x00"), nil,

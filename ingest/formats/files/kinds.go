@@ -32,20 +32,22 @@ func (f *file) find(form *dataset.Form) (dataset.Format, error) {
 	if err != nil {
 		return "", fmt.Errorf("unpack: %w", err)
 	}
-	if form.Format != "" {
+	if form.Format != "" && !isText(form.Format) {
 		return form.Format, nil
 	}
 	switch {
 	case f.isXLSX || isWorkbook(head):
-		return dataset.FormatXLSX, nil
+		return detected(dataset.FormatXLSX, "a workbook", form.Format)
 	case bytes.HasPrefix(head, []byte("PAR1")):
-		return dataset.FormatParquet, nil
+		return detected(dataset.FormatParquet, "a Parquet file", form.Format)
 	case filekind.IsSQLite(head):
-		return dataset.FormatSQLite, nil
+		return detected(dataset.FormatSQLite, "a SQLite database", form.Format)
 	case bytes.HasPrefix(head, []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1")):
 		return "", oldWorkbook(head)
+	case form.Format != "":
+		return form.Format, nil
 	}
-	text := bytes.ToLower(bytes.TrimLeft(head[:min(len(head), 256)], "\xef\xbb\xbf \t\r\n"))
+	text := bytes.ToLower(bytes.TrimSpace(textfile.Normalize(head[:min(len(head), 256)])))
 	for _, mark := range []string{"<html", "<!doctype", "<?xml", "<table"} {
 		if bytes.HasPrefix(text, []byte(mark)) {
 			return "", fmt.Errorf("%w: it is HTML or other markup, despite its name; open it in a spreadsheet and save it as "+
@@ -53,6 +55,43 @@ func (f *file) find(form *dataset.Form) (dataset.Format, error) {
 		}
 	}
 	return textFormat(head, f.name), nil
+}
+
+func isText(kind dataset.Format) bool {
+	return kind != dataset.FormatXLSX && kind != dataset.FormatParquet && kind != dataset.FormatSQLite
+}
+
+// detected returns the binary format of a file, or an error if a format of text is expected.
+func detected(kind dataset.Format, description string, expected dataset.Format) (dataset.Format, error) {
+	if expected != "" {
+		return "", fmt.Errorf("%w: it is %s, not %s; -format %s reads it", ErrForm, description, strings.ToUpper(string(expected)), kind)
+	}
+	return kind, nil
+}
+
+const saveAsParquet = "write it as Parquet instead: kamaitachi export FILE.parquet, or with pandas: to_parquet"
+
+// unsupported lists the formats that are recognized only to say what to do with them.
+var unsupported = []struct {
+	offset              int
+	mark                string
+	description, remedy string
+}{
+	{257, "ustar", "a tar archive", "unpack it first: tar xf FILE"},
+	{0, "7z\xbc\xaf\x27\x1c", "a 7z archive", "unpack it first: 7z x FILE"},
+	{30, "mimetypeapplication/vnd.oasis", "an OpenDocument file", "save it as .xlsx or CSV"},
+	{0, "ARROW1", "Arrow", saveAsParquet},
+	{0, "\xff\xff\xff\xff", "an Arrow stream", saveAsParquet},
+}
+
+// checkSupported returns an error if a file that begins with head has an unsupported format.
+func checkSupported(head []byte) error {
+	for _, u := range unsupported {
+		if len(head) > u.offset && bytes.HasPrefix(head[u.offset:], []byte(u.mark)) {
+			return fmt.Errorf("%w: it is %s; %s", ErrForm, u.description, u.remedy)
+		}
+	}
+	return nil
 }
 
 // isWorkbook reports whether a zip archive that begins so is a workbook: its first file is one that

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/jsonrows"
+	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
 )
 
 // The format, the header and the spellings of a file are detected in its first kilobytes, which a
@@ -87,6 +88,7 @@ func (f *file) settle(ctx context.Context, o dataset.SourceOptions, full bool) b
 	case errors.Is(err, errNeedsEnd):
 		return true
 	case err == nil, isJSON && (badRows || err == io.EOF): // the columns are known
+	case errors.Is(err, textfile.ErrEncoding): // No later line can repair it.
 	case err == io.EOF: // no more than a header
 		return full
 	case !isJSON && len(f.pipe.unread) >= headBytes: // a file is judged by no more
@@ -117,7 +119,7 @@ func (f *file) warnOnce(reason error) {
 // wholeLines returns a text up to its last line end.
 func wholeLines(text []byte) []byte {
 	ends := []string{"\n", "\r"}
-	if isUTF16(text) {
+	if textfile.IsUTF16(text) {
 		ends = []string{"\x00\n", "\x00\r"}
 		if text[0] == 0xff {
 			ends = []string{"\n\x00", "\r\x00"}
@@ -156,7 +158,7 @@ func try(ctx context.Context, name string, lines []byte, o dataset.SourceOptions
 		(form.Path != "" || jsonrows.IsDocument(text) || jsonrows.IsKeyed(bytes.NewReader(text), o.Mapping)) {
 		return kind, 0, errNeedsEnd
 	}
-	f.r, f.sample = bufio.NewReaderSize(bytes.NewReader(text), headBytes), len(text)
+	f.r, f.sample = bufio.NewReaderSize(bytes.NewReader(lines), headBytes), len(text)
 	o.OnRead, o.OnWarning = nil, nil
 	src, err := f.source(ctx, &o)
 	if err != nil {

@@ -51,9 +51,6 @@ func (f *file) textTable(form dataset.Form) (dataset.Table, error) {
 	if separator := s.Words["delimiter"]; separator != "" {
 		form.Delimiter = separator[0]
 	}
-	in, err := dataset.NewInput(io.MultiReader(bytes.NewReader(head), f.r), false)
-	if err != nil {
-		return nil, err
-	}
+	in := dataset.NewInput(io.MultiReader(bytes.NewReader(head), f.r))
 	return dataset.NewCSVTable(in, form)
 }

@@ -31,11 +31,7 @@ func textSource(text []byte, cut bool) func(dataset.SourceOptions) (dataset.Sour
 		text = text[:end]
 	}
 	return func(o dataset.SourceOptions) (dataset.Source, error) {
-		in, err := dataset.NewInput(bytes.NewReader(text), false)
-		if err != nil {
-			return nil, err
-		}
-		return dataset.NewCSV(in, o)
+		return dataset.NewCSV(dataset.NewInput(bytes.NewReader(text)), o)
 	}
 }
 
@@ -104,8 +100,8 @@ func (f *file) factsSource(ctx context.Context) func(dataset.SourceOptions) (dat
 
 // findNested looks for rows that a sample of JSON has flattened into columns. If the document is
 // one row with one object of dated rows, these become the sample. Otherwise it returns a warning,
-// or "" if there are none. keyed says that the rows are the members of the document.
-func (f *file) findNested(s *detect.Sample, keyed bool) (warning string, err error) {
+// or "" if there are none. A path in form says that the rows are the members of the document.
+func (f *file) findNested(s *detect.Sample, form *dataset.Form) (warning string, err error) {
 	if len(s.Rows) < 2 {
 		return "", nil
 	}
@@ -118,16 +114,20 @@ func (f *file) findNested(s *detect.Sample, keyed bool) (warning string, err err
 	if err != nil {
 		return "", err
 	}
+	encoding, err := encodingOf(form.Encoding)
+	if err != nil {
+		return "", err
+	}
 	const most = 8
 	var usable []string
 	for _, path := range paths[:min(len(paths), most)] {
 		ways := []string{path, "0." + path} // the document may be an array
-		if keyed {
+		if form.Path != "" {
 			ways = []string{s.Rows[1].Fields[0] + "." + path}
 		}
 		for _, way := range ways {
 			way = strings.TrimSuffix(way, ".")
-			t, err := jsonrows.Open(withoutMark(at, size), size, way)
+			t, err := jsonrows.Open(at, size, encoding, way)
 			if way == "" || err != nil {
 				continue
 			}

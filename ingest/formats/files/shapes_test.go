@@ -191,12 +191,6 @@ func TestEncodingsOfJSON(t *testing.T) {
 			t.Errorf("%q with %q: got %s, %v", c.text, c.options, got, err)
 		}
 	}
-	for _, rowsBefore := range []int{0, 2_000} {
-		text := "[" + strings.Repeat(row+",\n", rowsBefore) + latin + "]"
-		if _, err := readText(t, put(t, "a.json", []byte(text)), ""); !errors.Is(err, ErrEncoding) {
-			t.Errorf("invalid UTF-8 after %d rows: %v", rowsBefore, err)
-		}
-	}
 }
 
 func TestInvalidMappingValuesAreRejected(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/detect"
+	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
 )
 
 // OpenTable returns the reports of a table that is not a file, such as the result of a query.
@@ -19,8 +20,9 @@ func OpenTable(t dataset.Table, closeTable func() error, o dataset.SourceOptions
 	return &File{src, &file{closers: []func() error{closeTable}}}, nil
 }
 
-// OpenNames opens a mapping's file of names in the working directory.
-func OpenNames(name string) (dataset.Input, error) { return beside(dataset.Stdin)(name) }
+// OpenNames opens a mapping's file of names in the working directory, for rows of a database. These
+// have no -encoding.
+func OpenNames(name string) (dataset.Input, error) { return openNames(name, textfile.Encoding{}) }
 
 // DetectTable is Detect for a table that is not a file.
 func DetectTable(name string, t dataset.Table, words map[string]string, keys detect.Keys) (m *detect.Mapping, err error) {

@@ -30,7 +30,6 @@ const (
 	maxWindow    = 512 << 20 // memory of a zstd decoder
 	headBytes    = 64 << 10  // by which content is known
 	mostListed   = 8
-	tarMarkFrom  = 257
 	encryptedBit = 1
 )
 
@@ -44,7 +43,6 @@ type file struct {
 	read    *atomic.Int64 // bytes of the file on disk that were read
 	note    string        // see File.Note
 	isXLSX  bool          // the directory of the zip archive showed it to be a workbook
-	decoded bool          // see decode
 	last    byte          // that Read has returned
 	closers []func() error
 
@@ -171,11 +169,11 @@ func (f *file) unpack(sheet string) (bool, error) {
 		f.content(r, f.read.Load)
 		return true, nil
 	}
+	if err := checkSupported(head); err != nil {
+		return false, err
+	}
 	if bytes.HasPrefix(head, []byte("PK\x03\x04")) && !isWorkbook(head) {
 		return f.member(sheet)
-	}
-	if len(head) > tarMarkFrom+5 && string(head[tarMarkFrom:tarMarkFrom+5]) == "ustar" {
-		return false, fmt.Errorf("%w: it is a tar archive; unpack it first: tar xf FILE", ErrForm)
 	}
 	return false, nil
 }

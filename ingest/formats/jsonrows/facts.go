@@ -72,9 +72,9 @@ func IsFacts(head string) bool {
 // OpenFacts reads a document of companyfacts, as data.sec.gov/api/xbrl has them.
 func OpenFacts(in io.Reader, _ int64) (*Facts, error) {
 	f := &Facts{next: -1, fields: make([][]byte, len(FactColumns))}
-	r := newReader(in, nil)
+	r := newReader(in)
 	if err := f.company(r); err != nil {
-		return nil, fmt.Errorf("line %d: %w", r.line(), err)
+		return nil, r.withLine(err)
 	}
 	f.arrange()
 	f.total = int64(len(f.facts))

@@ -10,16 +10,13 @@ import (
 
 // find looks for the only list of objects or lists in the first document.
 func (t *Table) find() error {
-	if _, err := t.in.Seek(0, io.SeekStart); err != nil {
-		return err
-	}
-	t.r = newReader(t.in, nil)
+	t.rewind()
 	open, err := t.r.token()
 	if err == io.EOF {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("line %d: %w", t.r.line(), err)
+		return t.r.withLine(err)
 	}
 	if open == json.Delim('[') {
 		t.path = []string{""}
@@ -30,7 +27,7 @@ func (t *Table) find() error {
 	}
 	var found []string
 	if err := t.lookInto("", 0, &found); err != nil {
-		return fmt.Errorf("line %d: %w", t.r.line(), err)
+		return t.r.withLine(err)
 	}
 	switch len(found) {
 	case 0:

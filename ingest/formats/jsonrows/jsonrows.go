@@ -15,6 +15,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
 )
 
 // Errors of this package. They come wrapped with the line.
@@ -34,20 +35,21 @@ const (
 // Table is a dataset.Table over the rows of a document. Its first row names the columns, for which
 // the document is read twice.
 type Table struct {
-	in      io.ReadSeeker
-	size    int64
-	path    []string
-	r       *reader
-	columns map[string]int
-	names   []string
-	lists   bool // rows are lists
-	headed  bool // whose names stand elsewhere in the document, and not in the first row
-	named   bool
-	many    bool // the rows are in a list, and not one document after the other
-	keyed   bool // that list is an object, with a row under each key
-	texts   []text
-	buf     []byte
-	done    atomic.Int64
+	in       io.ReaderAt
+	size     int64
+	encoding textfile.Encoding
+	path     []string
+	r        *reader
+	columns  map[string]int
+	names    []string
+	lists    bool // rows are lists
+	headed   bool // whose names stand elsewhere in the document, and not in the first row
+	named    bool
+	many     bool // the rows are in a list, and not one document after the other
+	keyed    bool // that list is an object, with a row under each key
+	texts    []text
+	buf      []byte
+	done     atomic.Int64
 }
 
 // text is a value of a row.
@@ -58,8 +60,8 @@ type text struct {
 
 // Open finds the rows of a document. Without a path they are the one list of objects or lists that
 // it has, or else the documents themselves.
-func Open(in io.ReadSeeker, size int64, path string) (*Table, error) {
-	t := &Table{in: in, size: size, columns: map[string]int{}}
+func Open(in io.ReaderAt, size int64, encoding textfile.Encoding, path string) (*Table, error) {
+	t := &Table{in: in, size: size, encoding: encoding, columns: map[string]int{}}
 	if path == RootPath {
 		t.path = []string{""}
 	} else if path != "" {
@@ -76,7 +78,7 @@ func Open(in io.ReadSeeker, size int64, path string) (*Table, error) {
 			break
 		}
 		if err != nil {
-			return nil, fmt.Errorf("line %d: %w", t.r.line(), err)
+			return nil, t.r.withLine(err)
 		}
 		if t.lists {
 			break // the first one names the columns, or what stands before it
@@ -94,18 +96,22 @@ func Open(in io.ReadSeeker, size int64, path string) (*Table, error) {
 	return t, t.begin()
 }
 
+// rewind goes to the start of the document.
+func (t *Table) rewind() {
+	t.done.Store(0)
+	raw := &progress{io.NewSectionReader(t.in, 0, t.size), &t.done}
+	t.r = newReader(textfile.NewReader(raw, t.encoding))
+}
+
 // begin goes to the first row.
 func (t *Table) begin() error {
-	if _, err := t.in.Seek(0, io.SeekStart); err != nil {
-		return err
-	}
-	t.r = newReader(t.in, &t.done)
+	t.rewind()
 	t.many = false
 	if len(t.path) == 0 {
 		return nil
 	}
 	if err := t.descend(); err != nil {
-		return fmt.Errorf("line %d: %w", t.r.line(), err)
+		return t.r.withLine(err)
 	}
 	t.many = true
 	return nil

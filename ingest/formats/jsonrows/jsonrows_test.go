@@ -10,10 +10,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
 )
 
 func read(text, path string) (lines []string, err error) {
-	table, err := Open(strings.NewReader(text), int64(len(text)), path)
+	table, err := Open(strings.NewReader(text), int64(len(text)), textfile.Encoding{}, path)
 	if err != nil {
 		return nil, err
 	}
@@ -115,11 +116,11 @@ func FuzzDocuments(f *testing.F) {
 // value are remembered: a packed file of 250 KB can have 250 million.
 func TestSkippedValuesTakeNoMemory(t *testing.T) {
 	deep := `{"a":[` + strings.Repeat("[", 2*maxNested)
-	if _, err := Open(strings.NewReader(deep), int64(len(deep)), ""); !errors.Is(err, ErrSize) {
+	if _, err := Open(strings.NewReader(deep), int64(len(deep)), textfile.Encoding{}, ""); !errors.Is(err, ErrSize) {
 		t.Errorf("%v", err)
 	}
 	const lines = 1_000_000
-	r := newReader(strings.NewReader("["+strings.Repeat("1,\n", lines)+"1]"), nil)
+	r := newReader(strings.NewReader("[" + strings.Repeat("1,\n", lines) + "1]"))
 	open, err := r.token()
 	if err == nil {
 		err = r.skip(open)

@@ -21,7 +21,7 @@ const (
 // also be one row with columns such as bid.price, so the mapping must name a column that only the
 // rows have. Without a mapping, all rows must share a column.
 func IsKeyed(in io.Reader, m *dataset.Mapping) bool {
-	r := newReader(in, nil)
+	r := newReader(in)
 	if open, err := r.token(); err != nil || open != json.Delim('{') {
 		return false
 	}

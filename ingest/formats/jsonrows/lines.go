@@ -12,7 +12,8 @@ import (
 // IsDocument reports whether a text cannot be read line by line: its first value continues on the
 // next line, or contains the rows. A first line that is invalid is only a bad row.
 func IsDocument(text []byte) bool {
-	t := Table{in: bytes.NewReader(bytes.TrimLeft(text, "\ufeff \t\r\n"))}
+	text = bytes.TrimLeft(text, " \t\r\n")
+	t := Table{in: bytes.NewReader(text), size: int64(len(text))}
 	err := t.find()
 	return errors.Is(err, io.ErrUnexpectedEOF) || !errors.Is(err, ErrJSON) && (err != nil || t.path != nil || t.r.line() > 1)
 }
@@ -27,7 +28,7 @@ func NewLines() *Lines { return &Lines{Table{columns: map[string]int{}, named: t
 func (l *Lines) Decode(line []byte) (rows []dataset.Row, err error) {
 	t := &l.table
 	known := len(t.names)
-	t.r = newReader(bytes.NewReader(line), nil)
+	t.r = newReader(bytes.NewReader(line))
 	for {
 		var row dataset.Row
 		t.buf, t.lists = make([]byte, 0, len(t.buf)), false // the row keeps the buffer

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"sync/atomic"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
 )
 
 // reader reads the tokens of a document and knows their lines.
@@ -16,14 +18,25 @@ type reader struct {
 	read  int64   // bytes
 	ends  []int64 // of the lines behind the last token
 	lines int64   // before it
-	done  *atomic.Int64
 }
 
-func newReader(in io.Reader, done *atomic.Int64) *reader {
-	r := &reader{in: in, done: done}
+func newReader(in io.Reader) *reader {
+	r := &reader{in: in}
 	r.Decoder = json.NewDecoder((*counting)(r))
 	r.UseNumber()
 	return r
+}
+
+// progress counts the bytes that are read of a file, before they are decoded.
+type progress struct {
+	in   io.Reader
+	done *atomic.Int64
+}
+
+func (p *progress) Read(dst []byte) (int, error) {
+	n, err := p.in.Read(dst)
+	p.done.Add(int64(n))
+	return n, err
 }
 
 // counting is the input of the decoder.
@@ -42,9 +55,6 @@ func (c *counting) Read(p []byte) (int, error) {
 	}
 	c.left -= n
 	c.read += int64(n)
-	if c.done != nil {
-		c.done.Store(c.read)
-	}
 	return n, err
 }
 
@@ -60,6 +70,14 @@ func (r *reader) line() int64 {
 	return r.lines + 1
 }
 
+// withLine adds the line of the last token to an error, unless the error names its own line.
+func (r *reader) withLine(err error) error {
+	if errors.Is(err, textfile.ErrEncoding) {
+		return err
+	}
+	return fmt.Errorf("line %d: %w", r.line(), err)
+}
+
 // token returns the next token, or io.EOF between documents.
 func (r *reader) token() (json.Token, error) {
 	r.left = maxToken
@@ -67,7 +85,7 @@ func (r *reader) token() (json.Token, error) {
 	if len(r.ends) > maxEnds {
 		r.line()
 	}
-	if err == nil || err == io.EOF || errors.Is(err, ErrSize) {
+	if err == nil || err == io.EOF || errors.Is(err, ErrSize) || errors.Is(err, textfile.ErrEncoding) {
 		return t, err
 	}
 	return nil, fmt.Errorf("%w: %w", ErrJSON, err)

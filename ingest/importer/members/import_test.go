@@ -75,8 +75,7 @@ func (n *node) dump() string {
 func (n *node) load(csv string, o Options) (Summary, error) {
 	mapping, err := dataset.ReadMembersMapping("", nil, dataset.MemberDays{})
 	must(n.t, err)
-	in, err := dataset.NewInput(strings.NewReader(csv), false)
-	must(n.t, err)
+	in := dataset.NewInput(strings.NewReader(csv))
 	src, err := dataset.NewCSV(in, dataset.SourceOptions{Mapping: mapping})
 	must(n.t, err)
 	list, err := Read(n.t.Context(), src.(*dataset.MemberRows), 0, func(row *dataset.RowError) { n.t.Error(row) })

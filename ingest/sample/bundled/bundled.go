@@ -6,6 +6,7 @@ package bundled
 
 import (
 	"bytes"
+	"compress/gzip"
 	_ "embed"
 	"fmt"
 	"strings"
@@ -66,13 +67,11 @@ func original(table protocol.Table) (dataset.Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	in, err := dataset.NewInput(bytes.NewReader(reports), false)
+	text, err := gzip.NewReader(bytes.NewReader(reports))
 	if err != nil {
 		return nil, fmt.Errorf("bundled %s: %w", reportsFile, err)
 	}
-	return dataset.NewCSV(in, dataset.SourceOptions{
-		Name: reportsFile, Table: table, Mapping: mapping, Names: names, Size: int64(len(reports)),
-	})
+	return dataset.NewCSV(dataset.NewInput(text), dataset.SourceOptions{Name: reportsFile, Table: table, Mapping: mapping, Names: names})
 }
 
 // names opens the one file of names that there is.
@@ -80,5 +79,5 @@ func names(name string) (dataset.Input, error) {
 	if name != symbolsFile {
 		return nil, fmt.Errorf("%s is not bundled", name)
 	}
-	return dataset.NewInput(strings.NewReader(symbols), false)
+	return dataset.NewInput(strings.NewReader(symbols)), nil
 }

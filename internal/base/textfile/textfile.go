@@ -1,33 +1,66 @@
-// Package textfile normalizes the small text files that people edit by hand, so that their parsers
-// see UTF-8 with LF line ends whichever editor saved them.
+// Package textfile turns the bytes of a user's text into UTF-8. A byte order mark decides the
+// encoding, or else the user does, or else it is UTF-8. Nothing is guessed.
+//
+// Nodes link this package, so it must not import the tables of code pages. A caller that offers
+// code pages passes one in an Encoding.
 package textfile
 
 import (
 	"bytes"
-	"encoding/binary"
+	"errors"
+	"io"
 	"regexp"
-	"unicode/utf16"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/transform"
 )
+
+// ErrEncoding means that a text has bytes that are not valid in its encoding.
+var ErrEncoding = errors.New("bad encoding")
+
+// Encoding says how to read a text without a byte order mark. The zero value is UTF-8, for a text
+// whose encoding the user cannot choose.
+type Encoding struct {
+	// Charset is nil for UTF-8.
+	Charset encoding.Encoding
+	// Name is what errors call Charset.
+	Name string
+	// Remedy tells the user how to choose another encoding.
+	Remedy string
+}
+
+// NewReader returns the text of r in UTF-8, without a byte order mark. The reader returns the text
+// before the first invalid byte, and then an error that wraps ErrEncoding and names the line.
+func NewReader(r io.Reader, e Encoding) io.Reader {
+	return transform.NewReader(r, &checker{decoder: newDecoder(e)})
+}
+
+// Decode returns the content of a small file as NewReader does for the zero Encoding, with LF line
+// ends.
+func Decode(data []byte) ([]byte, error) {
+	text, err := io.ReadAll(NewReader(bytes.NewReader(data), Encoding{}))
+	if err != nil {
+		return nil, err
+	}
+	return withLF(text), nil
+}
+
+// Normalize is Decode without the check, for content that need not be text, such as a secret or
+// the first bytes of an unknown file. It leaves invalid UTF-8 as it is.
+func Normalize(data []byte) []byte {
+	if IsUTF16(data) && len(data)%2 == 1 { // These bytes only begin like UTF-16.
+		return withLF(data)
+	}
+	text, _, _ := transform.Bytes(newDecoder(Encoding{}), data) // The decoders never fail.
+	return withLF(text)
+}
+
+// IsUTF16 reports whether data begins with a byte order mark of UTF-16.
+func IsUTF16(data []byte) bool {
+	return bytes.HasPrefix(data, []byte("\xff\xfe")) || bytes.HasPrefix(data, []byte("\xfe\xff"))
+}
 
 // lineEnd matches CRLF and CR. Programs that convert line ends twice write CR CR LF.
 var lineEnd = regexp.MustCompile(`\r+\n|\r`)
 
-// Normalize removes a byte order mark, converts UTF-16 with one to UTF-8, and replaces CRLF and CR
-// with LF. It leaves invalid UTF-8 as it is, for the caller to report.
-func Normalize(data []byte) []byte {
-	switch {
-	case bytes.HasPrefix(data, []byte("\xff\xfe")) && len(data)%2 == 0:
-		data = fromUTF16(data, binary.LittleEndian)
-	case bytes.HasPrefix(data, []byte("\xfe\xff")) && len(data)%2 == 0:
-		data = fromUTF16(data, binary.BigEndian)
-	}
-	return lineEnd.ReplaceAllLiteral(bytes.TrimPrefix(data, []byte("\xef\xbb\xbf")), []byte("\n"))
-}
-
-func fromUTF16(data []byte, order binary.ByteOrder) []byte {
-	units := make([]uint16, len(data)/2)
-	for i := range units {
-		units[i] = order.Uint16(data[2*i:])
-	}
-	return []byte(string(utf16.Decode(units)))
-}
+func withLF(text []byte) []byte { return lineEnd.ReplaceAllLiteral(text, []byte("\n")) }

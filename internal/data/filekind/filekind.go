@@ -1,5 +1,5 @@
-// Package filekind recognizes files of other programs by their first bytes: SQLite databases, dumps
-// of databases, archives and workbooks. It says what a user can do with them.
+// Package filekind recognizes files of other programs by their first bytes: SQLite databases and
+// dumps of databases. It says what a user can do with them.
 package filekind
 
 import (
@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
+	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
 )
 
 // HeadBytes is the number of bytes at the beginning of a file that identify it.
@@ -27,71 +28,22 @@ const SQLAdvice = "load the dump into a database (sqlite3 finance.db < FILE) and
 // sqliteMark begins every SQLite database.
 const sqliteMark = "SQLite format 3\x00"
 
-// byteOrder is the byte order mark with which a text may begin.
-const byteOrder = "\xef\xbb\xbf"
-
 // sqlBeginnings are the first bytes of dumps of sqlite3, mysqldump and pg_dump, and of files of SQL
 // statements; case does not matter.
-var sqlBeginnings = []string{"pragma ", "begin transaction", "begin;", "create table", "insert into", "drop table", "-- ", "--\n", "--\r\n", "/*!"}
+var sqlBeginnings = []string{"pragma ", "begin transaction", "begin;", "create table", "insert into", "drop table", "-- ", "--\n", "/*!"}
 
 // IsSQLite reports whether head is the beginning of a SQLite database.
 func IsSQLite(head []byte) bool { return bytes.HasPrefix(head, []byte(sqliteMark)) }
 
 // IsSQL reports whether head is the beginning of an SQL file.
 func IsSQL(head []byte) bool {
-	head = bytes.ToLower(bytes.TrimLeft(bytes.TrimPrefix(head, []byte(byteOrder)), " \t\r\n"))
+	head = bytes.ToLower(bytes.TrimLeft(textfile.Normalize(head), " \t\n"))
 	for _, beginning := range sqlBeginnings {
 		if bytes.HasPrefix(head, []byte(beginning)) {
 			return true
 		}
 	}
 	return false
-}
-
-// notText are the kinds of files that hold no text, by their first bytes. The first entry that
-// matches counts.
-var notText = []struct {
-	from         int // offset of the mark
-	mark         string
-	kind, advice string
-}{
-	{4, "1AY&SY", "compressed with bzip2", "unpack it first: bunzip2 FILE; only gzip is read directly"},
-	{0, "\xfd7zXZ\x00", "compressed with xz", "unpack it first: unxz FILE; only gzip is read directly"},
-	{0, "\x28\xb5\x2f\xfd", "compressed with zstd", "unpack it first: unzstd FILE; only gzip is read directly"},
-	{0, "7z\xbc\xaf\x27\x1c", "a 7z archive", "unpack it first"},
-	{30, "[Content_Types].xml", workbook, saveSheet}, // names of the first entry of a zip archive
-	{30, "_rels/", workbook, saveSheet},
-	{30, "docProps/", workbook, saveSheet},
-	{30, "xl/", workbook, saveSheet},
-	{30, "mimetypeapplication/vnd.oasis", workbook, saveSheet},
-	{0, "PK\x03\x04", "a zip archive", "unpack it first: unzip FILE"},
-	{0, "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", workbook, saveSheet},
-	{0, "PAR1", "Parquet", "write it as CSV first, for example with pandas: read_parquet(FILE).to_csv(..., index=False)"},
-	{0, "ARROW1", "Arrow", saveParquet},
-	{0, "\xff\xff\xff\xff", "an Arrow stream", saveParquet},
-	{0, "\xff\xfe", "UTF-16", "convert it to UTF-8: iconv -f UTF-16 -t UTF-8 FILE"},
-	{0, "\xfe\xff", "UTF-16", "convert it to UTF-8: iconv -f UTF-16 -t UTF-8 FILE"},
-}
-
-const (
-	workbook  = "a spreadsheet workbook"
-	saveSheet = "save the sheet as CSV (UTF-8)"
-
-	saveParquet = "write it as Parquet instead: kamaitachi export FILE.parquet, or with pandas: to_parquet"
-)
-
-// NotText returns what a file is that begins so and holds no text in UTF-8, and what makes one of
-// it. The kind is "" for all other files.
-func NotText(head []byte) (kind, advice string) {
-	for _, k := range notText {
-		if len(head) > k.from && bytes.HasPrefix(head[k.from:], []byte(k.mark)) {
-			return k.kind, k.advice
-		}
-	}
-	if 3*bytes.Count(head, []byte{0}) > len(head) {
-		return "not text (it contains NUL bytes)", "if it is UTF-16, convert it to UTF-8: iconv -f UTF-16LE -t UTF-8 FILE"
-	}
-	return "", ""
 }
 
 // Head returns the first bytes of a regular file, at most HeadBytes; none where it cannot be read,

@@ -17,18 +17,3 @@ func TestKinds(t *testing.T) {
 		}
 	}
 }
-
-func TestNotText(t *testing.T) {
-	for head, want := range map[string]string{
-		"BZh91AY&SY\xc7R": "compressed with bzip2", "\xfd7zXZ\x00\x00": "compressed with xz", "\x28\xb5\x2f\xfd$": "compressed with zstd",
-		"PK\x03\x04\x14\x00\x00\x00\x00\x00C\xa8~]\x12<fa'\x00\x00\x00'\x00\x00\x00\x08\x00\x00\x0007_e.csv":                  "a zip archive",
-		"PK\x03\x04\x14\x00\x06\x00\x08\x00\x00\x00!\x00\x12<fa'\x00\x00\x00'\x00\x00\x00\x13\x00\x00\x00[Content_Types].xml": workbook,
-		"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1": workbook, "PAR1\x15\x04": "Parquet", "ARROW1\x00\x00": "Arrow", "\xff\xff\xff\xff\x08": "an Arrow stream", "\xff\xfes\x00": "UTF-16", "\xfe\xff\x00s": "UTF-16",
-		"s\x00u\x00b\x00": "not text (it contains NUL bytes)",
-		"":                "", "subject,report_date": "", "BZh9,PAR1": "", "PK,x": "", "\x00 may stand in a text": "", "\xef\xbb\xbfsubject": "",
-	} {
-		if kind, advice := NotText([]byte(head)); kind != want || (advice == "") != (want == "") {
-			t.Errorf("%q: %q, %q; want %q", head, kind, advice, want)
-		}
-	}
-}

@@ -1,6 +1,7 @@
 package expr_test
 
 import (
+	"compress/gzip"
 	"errors"
 	"io"
 	"maps"
@@ -94,10 +95,11 @@ func TestSingleQuartersOfRawFilings(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	in, err := dataset.NewInput(f, false)
+	text, err := gzip.NewReader(f)
 	if err != nil {
 		t.Fatal(err)
 	}
+	in := dataset.NewInput(text)
 	src, err := dataset.NewCSV(in, dataset.SourceOptions{Name: path, Table: table, Mapping: mapping})
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -40,13 +41,14 @@ func readUsers(file string) (*users, error) {
 
 // parseUsers reads the text of a users file.
 func parseUsers(text []byte, file string) (*users, error) {
+	text, err := textfile.Decode(text)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %s: %w", ErrUsersFile, file, err)
+	}
 	u := &users{byName: map[string]*User{}}
 	number := 0
 	for line := range bytes.Lines(text) {
 		number++
-		if !utf8.Valid(line) {
-			return nil, lineFault(file, number, "invalid UTF-8")
-		}
 		words := strings.Fields(string(line))
 		if len(words) == 0 || strings.HasPrefix(words[0], comment) {
 			continue

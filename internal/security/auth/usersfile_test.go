@@ -38,7 +38,7 @@ func TestAnErrorNamesFileLineAndCure(t *testing.T) {
 		{"alice read,peer " + hash + " tables=a", "restricts only the roles read and write"},
 		{"alice read " + hash + " tables=a b", "expected NAME"},
 		{"alice read " + hash + "\nalice write " + hash, "users:2: user alice appears twice"},
-		{"alice read \xff", "users:1: invalid UTF-8"},
+		{"alice read \xff", "users: bad encoding: line 1 is not UTF-8; save the file as UTF-8"},
 	} {
 		_, err := readUsers(usersFile(t, c.text))
 		if !errors.Is(err, ErrUsersFile) || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "s3cret") ||

@@ -113,7 +113,8 @@ var guards = []guard{
 	{"github.com/minio/...", []string{"server/stream/checkpoint/s3", "internal/test/s3test"}, false, "one package speaks to S3"},
 	{Module + "/server/stream/checkpoint/s3", []string{"cmd/internal/daemon/noded"}, true, "a program that embeds a node links S3 only if it asks for it"},
 	{"github.com/ulikunitz/xz/...", []string{"ingest/formats/files"}, false, "only the import command unpacks xz"},
-	{"golang.org/x/text/encoding/...", []string{"ingest/formats/files"}, false, "only the import command reads encodings other than UTF-8"},
+	{"golang.org/x/text/encoding/...", []string{"internal/base/textfile", "ingest/formats/files"}, false,
+		"one package decodes text, and one names the code pages"},
 }
 
 // matches reports whether path equals pattern, or lies inside it if pattern ends with "/...".

@@ -9,8 +9,9 @@ import (
 
 // readers are the libraries that read files of others, and the package that all our readers import.
 var readers = []string{
-	"github.com/parquet-go/parquet-go", "github.com/ulikunitz/xz", "golang.org/x/text/encoding/simplifiedchinese", "modernc.org/sqlite",
-	Module + "/ingest/dataset",
+	"github.com/parquet-go/parquet-go", "github.com/ulikunitz/xz", "modernc.org/sqlite", Module + "/ingest/dataset",
+	"golang.org/x/text/encoding/charmap", "golang.org/x/text/encoding/japanese", "golang.org/x/text/encoding/korean",
+	"golang.org/x/text/encoding/simplifiedchinese", "golang.org/x/text/encoding/traditionalchinese",
 }
 
 // TestNodesAndGatewaysDoNotLinkReadersOfFiles holds that the programs of one role, and the packages

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
 )
 
 // maxLine bounds a line of a pipe, in bytes.
@@ -19,8 +21,12 @@ type lines struct {
 }
 
 func newLines(r io.Reader) *lines {
-	s := bufio.NewScanner(r)
+	s := bufio.NewScanner(textfile.NewReader(r, textfile.Encoding{}))
 	s.Buffer(nil, maxLine)
+	// After an error, a Scanner returns the start of the line as a last line. It must not be run.
+	s.Split(func(data []byte, atEOF bool) (int, []byte, error) {
+		return bufio.ScanLines(data, atEOF && s.Err() == nil)
+	})
 	return &lines{scanner: s}
 }
 
@@ -54,10 +60,14 @@ func (l *lines) command(ctx context.Context) (text string, first int, err error)
 
 func (l *lines) line() (string, error) {
 	if !l.scanner.Scan() {
-		if err := l.scanner.Err(); err != nil {
+		switch err := l.scanner.Err(); {
+		case err == nil:
+			return "", io.EOF
+		case errors.Is(err, textfile.ErrEncoding):
+			return "", err // It names the line.
+		default:
 			return "", fmt.Errorf("line %d: %w", l.number+1, err)
 		}
-		return "", io.EOF
 	}
 	l.number++
 	return l.scanner.Text(), nil
