@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/dustin/go-humanize"
 )
 
 // Errors of Room and RoomFor, which wrap them.
@@ -228,7 +229,7 @@ func (d *Disk) short(num, den int64) bool {
 
 // logChange logs that the disk became low or has recovered. d.mu must be held.
 func (d *Disk) logChange() {
-	attrs := []any{"dir", d.o.Dir, "free", size(int64(d.space.AvailBytes)), "reserve", size(d.reserve)}
+	attrs := []any{"dir", d.o.Dir, "free", humanize.IBytes(d.space.AvailBytes), "reserve", humanize.IBytes(uint64(d.reserve))}
 	if d.files.short(leaveNum, leaveDen) {
 		attrs = append(attrs, "free_files", d.files.free, "reserve_files", d.files.reserve())
 	}
@@ -321,7 +322,7 @@ func (d *Disk) full() error {
 			"unrelated files there, never those of the data directory", ErrFull, d.o.Dir, d.files.free, d.files.reserve())
 	}
 	return fmt.Errorf("%w: %s has %s free, the reserve is %s; free up space there to resume writes", ErrFull, d.o.Dir,
-		size(int64(d.space.AvailBytes)), size(d.reserve))
+		humanize.IBytes(d.space.AvailBytes), humanize.IBytes(uint64(d.reserve)))
 }
 
 // Hold makes Room fail until release is called. The store calls it while it cannot be opened for
@@ -359,15 +360,4 @@ func (d *Disk) isLow() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.low
-}
-
-// size formats a number of bytes for people.
-func size(bytes int64) string {
-	switch {
-	case bytes >= 10<<30:
-		return fmt.Sprintf("%d GiB", bytes>>30)
-	case bytes >= 10<<20:
-		return fmt.Sprintf("%d MiB", bytes>>20)
-	}
-	return fmt.Sprintf("%d KiB", bytes>>10)
 }

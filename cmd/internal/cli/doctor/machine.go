@@ -1,8 +1,9 @@
 package doctor
 
 import (
-	"fmt"
 	"os"
+
+	"github.com/dustin/go-humanize"
 
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/internal/sys/procfile"
@@ -76,13 +77,4 @@ func (p *program) cgroup(limit int64) {
 }
 
 // size returns a number of bytes for people.
-func size(bytes int64) string {
-	unit, value := "B", float64(bytes)
-	for _, next := range []string{"KiB", "MiB", "GiB", "TiB"} {
-		if value < 1024 {
-			break
-		}
-		unit, value = next, value/1024
-	}
-	return fmt.Sprintf("%.3g %s", value, unit)
-}
+func size(bytes int64) string { return humanize.IBytes(uint64(bytes)) }

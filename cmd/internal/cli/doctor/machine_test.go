@@ -26,7 +26,7 @@ func TestMemoryLimitIsComparedWithTheCgroupOfTheProcess(t *testing.T) {
 		if c.level == "" && len(r.Findings) == 0 {
 			continue
 		}
-		if len(r.Findings) != 1 || r.Findings[0].Level != c.level || !strings.Contains(r.Findings[0].Found, "2 GiB") {
+		if len(r.Findings) != 1 || r.Findings[0].Level != c.level || !strings.Contains(r.Findings[0].Found, "2.0 GiB") {
 			t.Errorf("%+v: %+v", c, r.Findings)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
 	"github.com/kamaitachi/kamaitachi/internal/term/table"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -290,12 +292,4 @@ func duration(seconds float64) string {
 }
 
 // bytes returns a number of bytes in the unit that suits it.
-func bytes(n float64) string {
-	units := []string{"B", "KiB", "MiB", "GiB", "TiB"}
-	i := 0
-	for n >= 1000 && i < len(units)-1 {
-		n /= 1024
-		i++
-	}
-	return fmt.Sprintf("%.3g %s", n, units[i])
-}
+func bytes(n float64) string { return humanize.IBytes(uint64(n)) }

@@ -38,9 +38,9 @@ func TestPageShowsWhatHappenedSince(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, got, _ = strings.Cut(got, "\n\n") // what is wrong with the cluster stands before
-	const want = `NODE    ROLE   STATE  LAG  REQUESTS/S  FAILED/S  REFUSED/S  IN FLIGHT  DISK FREE           SYNC    MEMORY   DATA   UPTIME
-node a  slave  ready  3    100         10        10         2.0        1 GiB of 4 GiB  1.2 ms  512 MiB  3 MiB  1h1m1s
-node b  slave  ready  3    20          2.0       2.0        2.0        1 GiB of 4 GiB  1.2 ms  512 MiB  3 MiB  1h1m1s
+	const want = `NODE    ROLE   STATE  LAG  REQUESTS/S  FAILED/S  REFUSED/S  IN FLIGHT  DISK FREE               SYNC    MEMORY   DATA     UPTIME
+node a  slave  ready  3    100         10        10         2.0        1.0 GiB of 4.0 GiB  1.2 ms  512 MiB  3.0 MiB  1h1m1s
+node b  slave  ready  3    20          2.0       2.0        2.0        1.0 GiB of 4.0 GiB  1.2 ms  512 MiB  3.0 MiB  1h1m1s
 node c  slave  away
 
 CACHE HITS  REPLIES  BLOCKS  QUERIES WITHOUT DISK
