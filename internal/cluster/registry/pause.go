@@ -4,6 +4,8 @@ import (
 	"context"
 	"math/rand/v2"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 )
 
 // Bounds of the pauses between attempts.
@@ -19,17 +21,5 @@ type pauses struct{ next time.Duration }
 // once. It returns false if ctx has ended.
 func (p *pauses) wait(ctx context.Context) bool {
 	p.next = min(max(2*p.next, firstPause), mostPause)
-	return sleep(ctx, p.next/2+rand.N(p.next/2))
-}
-
-// sleep waits for d. It returns false if ctx has ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return pause.For(ctx, p.next/2+rand.N(p.next/2)) == nil
 }
