@@ -16,7 +16,7 @@ import (
 // s3Flags select the S3 server of backups and checkpoints, by the keys of [checkpoint].
 type s3Flags struct {
 	config  string
-	set     list
+	set     []string
 	streams Streams
 	warned  bool // of anonymous requests
 }
@@ -24,7 +24,7 @@ type s3Flags struct {
 func (s *s3Flags) define(f *pflag.FlagSet, streams Streams) {
 	s.streams = streams
 	f.StringVar(&s.config, "config", "", "for s3://: a node's configuration `file`, whose [checkpoint] has the server and its credentials")
-	f.Var(&s.set, "set", "for s3://: override a key: `section.key=value`; may be repeated")
+	f.StringArrayVar(&s.set, "set", nil, "for s3://: override a key: `section.key=value`; may be repeated")
 }
 
 // open returns the bucket at a location. It contacts no server.

@@ -22,9 +22,6 @@ import (
 // Streams are the standard streams, the environment and the name of the program.
 type Streams = command.Streams
 
-// list is a flag that may be repeated.
-type list = command.List
-
 // rootText begins with the first paragraph of the README.
 var rootText = command.Text{
 	Name: "kamaitachi", Args: "COMMAND [flags]", Short: "a distributed, durable cache for financial time series",

@@ -37,7 +37,7 @@ type deletion struct {
 	confirmation
 	w                      protocol.Remove
 	all, empty, sameDay    bool
-	whole, subjects, types list
+	whole, subjects, types []string
 	wholeTable             string
 	importID               string
 	listImports            bool
@@ -47,17 +47,17 @@ type deletion struct {
 func (d *deletion) flags(f *pflag.FlagSet, s Streams) {
 	d.confirmation.flags(f, s)
 	f.StringVar(&d.w.Table, "table", "", "`table` of the reports or the indicator, by name or number; required for them")
-	f.Var(&d.subjects, "subject", "only reports of this `subject`; may be repeated")
+	f.StringArrayVar(&d.subjects, "subject", nil, "only reports of this `subject`; may be repeated")
 	momentVar(f, &d.w.Range.From, "from", times.Lower, "only reports on or after this `date` or UTC second")
 	momentVar(f, &d.w.Range.To, "to", times.Upper, "only reports up to this `date` or UTC second")
-	f.Var(&d.types, "type", "only this report `type`; may be repeated")
+	f.StringArrayVar(&d.types, "type", nil, "only this report `type`; may be repeated")
 	momentVar(f, &d.w.Declared.From, "declared-from", times.Lower, "only reports declared on or after this `date` or UTC second")
 	momentVar(f, &d.w.Declared.To, "declared-to", times.Upper, "only reports declared up to this `date` or UTC second")
 	f.BoolVar(&d.w.Undeclared, "undeclared", false, "only reports without a declare date")
 	f.BoolVar(&d.empty, "empty", false, "only the reports of a daily table that have no value")
 	f.BoolVar(&d.sameDay, "same-day", false, "only the extra reports of a day in a daily table; the final report of each day stays")
 	f.BoolVar(&d.all, "all", false, "delete all reports of the table")
-	f.Var(&d.whole, "whole-subject", "delete this `subject`, its attributes and its reports in all tables; may be repeated")
+	f.StringArrayVar(&d.whole, "whole-subject", nil, "delete this `subject`, its attributes and its reports in all tables; may be repeated")
 	f.StringVar(&d.w.Indicator, "indicator", "", "delete the indicator with this `id` or code; its position is not reused")
 	f.StringVar(&d.wholeTable, "whole-table", "", "delete this `table`, by name or number, with its reports")
 	f.StringVar(&d.importID, "import", "", "delete the reports that the import with this `id` created and that have not changed since")

@@ -15,10 +15,10 @@ import (
 
 func doctorCommand(s Streams) *cobra.Command {
 	return command.New(doctorText, 0, func(f *pflag.FlagSet) command.Run {
-		var files, set list
-		f.Var(&files, "config", "configuration `file` of a program on this machine; may be repeated (default: the files in conf/ of a "+
+		var files, set []string
+		f.StringArrayVar(&files, "config", nil, "configuration `file` of a program on this machine; may be repeated (default: the files in conf/ of a "+
 			"cluster that has run here, else those of the installed package, else the built-in one of kamaitachi node)")
-		f.Var(&set, "set", "override a key: `section.key=value`; may be repeated")
+		f.StringArrayVar(&set, "set", nil, "override a key: `section.key=value`; may be repeated")
 		db := f.String("db", "", daemon.DataUsage)
 		asJSON := f.Bool("json", false, "print the findings as JSON")
 		timeout := f.Duration("timeout", doctor.DefaultTimeout, "stop waiting for a response after this `time`")

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/manpages"
 	"github.com/kamaitachi/kamaitachi/internal/term/child"
@@ -73,12 +74,14 @@ func exampleArgs(text string) (args []string) {
 
 // inertRoot returns a command line that checks commands, flags and arguments, and does nothing.
 func inertRoot() *cobra.Command {
+	var ignored pflag.FlagSet
+	ignored.String("ignored", "", "")
 	all := allCommands()
 	for _, c := range all {
 		c.RunE = func(*cobra.Command, []string) error { return nil }
 		for _, name := range []string{"token-file", "ca", "cert", "key", "insecure-skip-verify"} {
 			if f := c.Flags().Lookup(name); f != nil {
-				f.Value = &list{} // parsing them reads files and changes the environment
+				f.Value = ignored.Lookup("ignored").Value // parsing them reads files and changes the environment
 			}
 		}
 	}

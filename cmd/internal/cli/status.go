@@ -27,7 +27,7 @@ import (
 type where struct {
 	addresses []string
 	config    string
-	set       list
+	set       []string
 	timeout   time.Duration
 }
 
@@ -61,7 +61,7 @@ func (w *where) flags(f *pflag.FlagSet) {
 	})
 	f.StringVar(&w.config, "config", "", "configuration `file` with the etcd endpoints or the fixed peers "+
 		"(default: conf/"+conf.MasterFile+", or a built-in one)")
-	f.Var(&w.set, "set", "override a key: `section.key=value`; may be repeated")
+	f.StringArrayVar(&w.set, "set", nil, "override a key: `section.key=value`; may be repeated")
 	accessFlags(f)
 	f.DurationVar(&w.timeout, "timeout", 3*time.Second, "stop waiting for a node after this `time`")
 }

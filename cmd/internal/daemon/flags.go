@@ -15,7 +15,7 @@ import (
 type Program struct {
 	builtin      string
 	path         string
-	set          command.List
+	set          []string
 	print, check bool
 	child        bool
 }
@@ -25,7 +25,7 @@ type Program struct {
 func NewProgram(f *pflag.FlagSet, builtin string) *Program {
 	p := &Program{builtin: builtin}
 	f.StringVar(&p.path, "config", "", "configuration `file` (default: a built-in conf/"+builtin+")")
-	f.Var(&p.set, "set", "override a key: `section.key=value`; may be repeated")
+	f.StringArrayVar(&p.set, "set", nil, "override a key: `section.key=value`; may be repeated")
 	f.BoolVar(&p.print, "print-config", false, "print the configuration and the source of each value, and exit")
 	f.BoolVar(&p.check, "check-config", false, "check the configuration and exit")
 	f.BoolVar(&p.child, "until-input-ends", false, "exit when standard input ends, for a parent process")
@@ -39,7 +39,7 @@ const DataUsage = "data `directory`; overrides server.data_dir"
 // data, so the path of that follows dir too, unless -set names one.
 func (p *Program) KeepIn(dir string) {
 	if dir != "" {
-		p.set = append(command.List{"cache.snapshot_path=" + SnapshotBeside(dir)}, p.set...)
+		p.set = append([]string{"cache.snapshot_path=" + SnapshotBeside(dir)}, p.set...)
 		p.set = append(p.set, "server.data_dir="+dir)
 	}
 }

@@ -169,18 +169,3 @@ func Report(err error, program string, w io.Writer) int {
 	}
 	return code
 }
-
-// List is the value of a flag that may be repeated.
-type List []string
-
-// String implements pflag.Value.
-func (l *List) String() string { return fmt.Sprint(*l) }
-
-// Set implements pflag.Value: it appends v.
-func (l *List) Set(v string) error {
-	*l = append(*l, v)
-	return nil
-}
-
-// Type implements pflag.Value.
-func (l *List) Type() string { return "value" }
