@@ -36,7 +36,7 @@ func relatedGroups(t *testing.T, c record.Client) (polled, replicated *group) {
 
 func claimRelated(t *testing.T, g *group, want error) *record.Writer {
 	t.Helper()
-	w, err := g.lead.Record.Claim(t.Context(), "", nil)
+	w, err := g.lead.Record.Claim(t.Context(), "")
 	if err == nil {
 		err = g.fenceRelated(t.Context())
 	}

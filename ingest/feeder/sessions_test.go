@@ -36,7 +36,7 @@ func TestAStopOutranksASimultaneousRestart(t *testing.T) {
 	must(t, err)
 	f, err := Open(Options{Options: o}, sdk, log, nil)
 	must(t, err)
-	w, err := f.Record.Claim(t.Context(), "", nil)
+	w, err := f.Record.Claim(t.Context(), "")
 	must(t, err)
 	all.sessions = []*pipeline.Session{{Writer: w, Feed: f}}
 	truncated := fault.Stopf("truncated")

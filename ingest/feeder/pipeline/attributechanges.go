@@ -37,7 +37,7 @@ func (a *attributeChanges) originOf(row *dataset.Row) origin {
 	b, f := a.batch, a.batch.feed
 	unites := !b.Unique && a.unites
 	needsAll := unites || f.Members || f.repeats.watched() || b.session.Cursor.Shares && b.mapped.Effective.Given
-	if !needsAll || f.Tolerance.hidesRows() {
+	if !needsAll {
 		return origin{}
 	}
 	return origin{unsure: true, key: b.plan.spelling(row, a.field())}

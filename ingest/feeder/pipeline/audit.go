@@ -24,7 +24,6 @@ type Audit struct {
 	caughtUp  func() error // waits for the stream
 	keep      protocol.Retention
 	ofReports bool
-	visible   map[string]bool // the subjects of the rows, if row security may hide others; otherwise nil
 
 	faults, excused atomic.Int64
 	bad             badRows
@@ -133,9 +132,7 @@ func (a *Audit) PutTables(context.Context, *protocol.PutTables) error { return n
 // PutSubjects implements importer.Sink. A feed of reports does not own the attributes that it sets.
 func (a *Audit) PutSubjects(_ context.Context, w *protocol.PutSubjects) error {
 	for i := 0; i < len(w.Subjects) && !a.ofReports; i++ {
-		if key := w.Subjects[i].Key; a.visible == nil || a.visible[key] {
-			a.judge(key, 0)
-		}
+		a.judge(w.Subjects[i].Key, 0)
 	}
 	return a.caughtUp()
 }
@@ -148,9 +145,9 @@ func (a *Audit) Put(_ context.Context, w *protocol.Put) error {
 	return a.caughtUp()
 }
 
-// Remove implements importer.MirrorSink. Under row security, a report without a row is no fault.
+// Remove implements importer.MirrorSink.
 func (a *Audit) Remove(_ context.Context, _ string, removals []protocol.Removal) error {
-	for i := 0; i < len(removals) && a.visible == nil; i++ {
+	for i := range removals {
 		a.judge(removals[i].Subject, removals[i].ReportDate)
 	}
 	return a.caughtUp()
@@ -171,10 +168,6 @@ func (a *Audit) Run(ctx context.Context) error {
 		return err
 	}
 	a.ofReports = r.HasReports()
-	if f.Tolerance.hidesRows() {
-		a.visible = map[string]bool{}
-		r.seen = a.visible // a mirror reads all rows before it writes
-	}
 	_, err = f.mirror(ctx, r, a, -1, true)
 	a.bad, a.repeats = r.bad, r.repeats
 	if err == nil && a.hadRepeats { // the changes that have corrected them must still be rechecked

@@ -118,8 +118,8 @@ func (c *completeness) reviewSubjects(ctx context.Context, s *Session) (err erro
 }
 
 // needsSubjectRows reports whether an empty source of subjects is a loss. A list of members may
-// well have none, and row security may hide all rows from a query.
-func (f *Feed) needsSubjectRows() bool { return !f.Members && !f.Tolerance.hidesRows() }
+// well have none.
+func (f *Feed) needsSubjectRows() bool { return !f.Members }
 
 func (f *Feed) sourceHasRows(ctx context.Context) (found bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTime)

@@ -73,14 +73,13 @@ type Feed struct {
 	Policy *policy.Policy
 	Budget *budget.Budget // of PollLoad, which the feeds of a source share
 
-	Mapper    Mapper
-	Keys      Keys
-	Health    Health
-	Holds     Holds
-	Rejects   Rejects
-	Tolerance Tolerance
-	Hash      Hasher
-	Warn      Warnings
+	Mapper  Mapper
+	Keys    Keys
+	Health  Health
+	Holds   Holds
+	Rejects Rejects
+	Hash    Hasher
+	Warn    Warnings
 
 	bad     badRows
 	repeats repeats
@@ -107,7 +106,6 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 	Introduce([]*Feed{f})
 	f.Holds = Holds{o: &f.Options, record: f.Record, digest: f.Mapper.digest}
 	f.Rejects = Rejects{limit: o.MaxErrors, log: o.Log, record: f.Record, holds: &f.Holds, hash: &f.Hash, skipped: map[uint64]bool{}}
-	f.Tolerance = Tolerance{record: f.Record, warn: &f.Warn}
 	if o.ID != "" || o.References != "" {
 		f.Keys = Keys{directory: subjects.NewDirectory(cmp.Or(o.References, o.Name), f.Record.Subjects), assigns: o.ID != ""}
 		f.Keys.directory.Profiles, f.Keys.directory.Warn = f.stored.profiles, f.Warn.Once
@@ -122,7 +120,6 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 // Begin prepares the feed for a new session, before its source is checked.
 func (f *Feed) Begin() {
 	f.Record.Status.FallBehind(time.Now())
-	f.Tolerance.found = nil
 	f.Health.SetBusy(true)
 	f.Keys.Expire()
 }
@@ -144,9 +141,6 @@ func (f *Feed) Named(err error) error {
 func (f *Feed) Verify(ctx context.Context) (*importer.MirrorSummary, error) {
 	if _, err := f.Record.Load(ctx); err != nil && !errors.Is(err, fault.ErrFenced) { // any program may own the feed
 		return nil, err
-	}
-	if f.Record.Known().Tolerated.Has(RowSecurity) {
-		f.Tolerance.Tolerate(RowSecurity, "row-level security may hide rows from this comparison")
 	}
 	if err := f.previewSubjects(ctx); err != nil {
 		return nil, err

@@ -19,7 +19,6 @@ type Reader struct {
 	rows  *sqldb.Rows
 	Row   dataset.Row              // the last one that was read
 	OnRow func(*dataset.Row) error // may be nil
-	seen  map[string]bool          // collects the subjects of the records; may be nil
 	bad   badRows
 
 	partial   bool   // a poll has read only some rows from the source
@@ -42,10 +41,7 @@ func (f *Feed) Read(ctx context.Context, q source.Query) (*Reader, error) {
 }
 
 func (f *Feed) startQuery(ctx context.Context, q source.Query) (*sqldb.Rows, error) {
-	q.Unfiltered = f.Slot != "" && (q.Snapshot != "" || !f.Tolerance.hidesRows())
-	q.MayRound = func(column string) bool {
-		return f.Tolerance.Tolerate("float "+column, "the FLOAT column "+column+" has only six digits without a prepared statement; cast it to DOUBLE")
-	}
+	q.Unfiltered = f.Slot != ""
 	return f.Origin.Read(ctx, f.Relation(), q)
 }
 
@@ -150,9 +146,6 @@ func (r *Reader) Next(rec *dataset.Record) error {
 		if date, ok := r.newest[rec.Report.Subject]; !ok || date < rec.Report.ReportDate {
 			r.newest[strings.Clone(rec.Report.Subject)] = rec.Report.ReportDate
 		}
-	}
-	if r.seen != nil && !r.seen[rec.Report.Subject] {
-		r.seen[strings.Clone(rec.Report.Subject)] = true
 	}
 	return nil
 }

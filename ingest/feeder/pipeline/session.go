@@ -20,9 +20,6 @@ type Session struct {
 
 	// Merger is set by the feed's Stage for each attempt; nil = the feed has no stage.
 	Merger Merger
-	// Unsent is the number of rows whose changes the source does not send. They degrade the feed.
-	Unsent       int
-	UnsentReason string // "" = not known yet
 	// Delay says why polls are late; "" = they are not.
 	Delay string
 	// SourceDelay says why the source itself is late; "" = it is not.
@@ -44,7 +41,7 @@ func (s *Session) Claim(ctx context.Context, p *Plan) error {
 	if f.Stage != nil {
 		f.Record.QuoteTime, f.Record.QuoteHours = f.Stage.Marker(), f.QuoteHours
 	}
-	w, err := f.Record.Claim(ctx, table, f.Tolerance.found)
+	w, err := f.Record.Claim(ctx, table)
 	if err != nil {
 		return err
 	}
@@ -81,12 +78,9 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 	if len(next.Lost) > 0 {
 		reasons = append(reasons, s.Feed.losses.text(next.Lost, ""))
 	}
-	if s.Unsent > 0 && s.UnsentReason != "" {
-		reasons = append(reasons, s.UnsentReason)
-	}
-	next.Skipped = len(next.Lost) + s.Unsent
+	next.Skipped = len(next.Lost)
 	if s.Feed.Policy.ListsBadRows {
-		next.Skipped = len(next.Lost) + s.Feed.bad.count()
+		next.Skipped += s.Feed.bad.count()
 		if rows := s.Feed.bad.summary(); rows != "" {
 			reasons = append(reasons, rows)
 		}

@@ -164,7 +164,7 @@ func (s *sharing) asOwner(ctx context.Context, p *Plan) (o *members.Owner, share
 
 // reviewSharing requires a copy once another feed writes attributes that this feed has had alone.
 func (s *Session) reviewSharing(ctx context.Context, p *Plan) error {
-	if p.HasReports() || s.Cursor.Shares || s.Feed.Tolerance.hidesRows() {
+	if p.HasReports() || s.Cursor.Shares {
 		return nil
 	}
 	if _, shares, err := s.Feed.sharing.asOwner(ctx, p); err != nil || !shares {

@@ -20,8 +20,6 @@ type Policy struct {
 	ListsBadRows bool
 	// IgnoresTexts lets even the first copy ignore unmapped columns that are not numbers.
 	IgnoresTexts bool
-	// KeepsOldConditions lets a feed of release 0.2.0 follow a source that a new feed rejects.
-	KeepsOldConditions bool
 	// FingerprintsKeys adds id, references, tags and dated-by to the fingerprint in the cursor.
 	FingerprintsKeys bool
 	// SharesSlot gives all replicated feeds of the source one slot and one publication.
@@ -46,7 +44,7 @@ type Remedies struct {
 // For returns the policy of a feed. source is its section of a configuration file; "" = none.
 func For(source, feed string) *Policy {
 	if source == "" {
-		return &Policy{KeepsOldConditions: true, SlotOwner: feed, Remedies: flagRemedies()}
+		return &Policy{SlotOwner: feed, Remedies: flagRemedies()}
 	}
 	return &Policy{
 		Leases: true, FailsAlone: true, StoresHolds: true, TrustsSource: true,

@@ -73,8 +73,6 @@ type Cursor struct {
 	// Backfill is set for some time after a feed with a watermark has got new columns.
 	Backfill *Backfill `json:"backfill,omitempty"`
 
-	Upgraded  bool       `json:"upgraded,omitempty"` // release 0.2.0 set up the feed, and Tolerated is final
-	Tolerated Conditions `json:"tolerated,omitempty"`
 	feedstate.Findings
 }
 
@@ -107,10 +105,6 @@ func (c *Cursor) SkippedRows() int {
 
 // Inherited reports whether the cursor came from another cluster, in a backup.
 func (c *Cursor) Inherited(cluster string) bool { return c.Cluster != "" && c.Cluster != cluster }
-
-// AwaitsUpgrade reports whether release 0.2.0 has completed a copy, and no later release has
-// followed the source since.
-func (c *Cursor) AwaitsUpgrade() bool { return c.Compared != 0 && c.Definition == "" && !c.Upgraded }
 
 // Outage describes a replica that has lost its primary, so that a restart does not end its lag.
 type Outage struct {

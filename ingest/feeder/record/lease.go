@@ -25,9 +25,9 @@ func IsLive(f *protocol.Feed, now int64) bool {
 	return json.Unmarshal([]byte(f.Cursor), &c) == nil && !c.Released && !feedstate.Overdue(f, now)
 }
 
-// Claim takes over the feed, and stores the conditions that it tolerates. A feeder claims only
-// after it has checked its source, so that a misconfigured feeder does not displace a working one.
-func (r *Record) Claim(ctx context.Context, table string, tolerated []string) (w *Writer, err error) {
+// Claim takes over the feed. A feeder claims only after it has checked its source, so that a
+// misconfigured feeder does not displace a working one.
+func (r *Record) Claim(ctx context.Context, table string) (w *Writer, err error) {
 	d := r.o.Definition
 	err = r.update(ctx, func(stored *Stored) error { // the previous feeder may still be writing
 		if r.HeldByOther(stored) {
@@ -44,8 +44,6 @@ func (r *Record) Claim(ctx context.Context, table string, tolerated []string) (w
 		next := stored.State
 		next.Owner, next.Cluster, next.Released = r.owner, stored.Cluster, false
 		next.Session = max(next.Session, r.session) + 1
-		next.Upgraded = next.Upgraded || next.AwaitsUpgrade()
-		next.Tolerated = newConditions(tolerated)
 		next.QuoteTime, next.QuoteHours = r.QuoteTime, r.QuoteHours
 		err := w.move(ctx, &protocol.FeedWrite{Source: d.String()}, next)
 		if err == nil {

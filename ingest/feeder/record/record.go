@@ -119,9 +119,6 @@ func (r *Record) Load(ctx context.Context) (*Stored, error) {
 	case r.session > 0 && s.State.Owner != r.owner && s.State.Session >= r.session && !s.State.Inherited(s.Cluster):
 		return nil, fmt.Errorf("%w %s", fault.ErrTakenOver, r.o.Name)
 	}
-	if s.State.AwaitsUpgrade() && !r.o.Definition.Database.IsPostgres() && !s.readsRowsOf(r.o.Definition) {
-		s.State.Upgraded = true // only the name is old; on PostgreSQL, the publication shows that
-	}
 	r.known.Store(new(s.State))
 	return s, nil
 }

@@ -56,7 +56,7 @@ func (c *contested) feeder() *Record {
 }
 
 func (c *contested) claim() *Writer {
-	s, err := c.feeder().Claim(c.Context(), "", nil)
+	s, err := c.feeder().Claim(c.Context(), "")
 	c.must(err)
 	return s
 }
@@ -107,7 +107,7 @@ func TestAnOvertakenWriteSparesTheNewOwner(t *testing.T) {
 	for name, write := range map[string]func(*contested, *Writer){
 		"release": func(c *contested, old *Writer) { old.record.Release(c.Context()) },
 		"failure": func(c *contested, _ *Writer) { c.feeder().StoreFailure(c.Context(), errors.New("failed")) },
-		"claim":   func(c *contested, _ *Writer) { _, _ = c.feeder().Claim(c.Context(), "", nil) },
+		"claim":   func(c *contested, _ *Writer) { _, _ = c.feeder().Claim(c.Context(), "") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := contest(t, "market")

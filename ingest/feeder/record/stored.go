@@ -52,12 +52,6 @@ func (s *Stored) Slot() string {
 	return ""
 }
 
-// readsRowsOf reports whether the stored feed has the table or the query of a definition.
-func (s *Stored) readsRowsOf(d *Definition) bool {
-	old, err := ParseDefinition(s.Source)
-	return err == nil && old.From == d.From && old.Words["query"] == d.Words["query"]
-}
-
 func destinationName(table string) string {
 	if table == "" {
 		return "the attributes of subjects"

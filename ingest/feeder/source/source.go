@@ -57,7 +57,6 @@ type Query struct {
 	// These are as in sqldb.Query.
 	Snapshot   string
 	Unfiltered bool
-	MayRound   func(column string) bool
 }
 
 // Filter selects the rows of some dates and subjects. A source may also return other rows.

@@ -152,9 +152,9 @@ type Query struct {
 	Unfiltered bool
 	// Timeout is the time after which the server ends the query; 0 = never.
 	Timeout time.Duration
-	// MayRound reports whether a FLOAT column of MySQL may be read with six digits, if the server
-	// prepares no statements. nil = none may.
-	MayRound func(column string) bool
+	// MayRound lets FLOAT columns of MySQL be read with six digits, if the server prepares no
+	// statements.
+	MayRound bool
 }
 
 // Read starts a query. The context ends the whole read.

@@ -170,7 +170,7 @@ func queryAsText(ctx context.Context, conn driver.Conn, q Query, unprepared erro
 		return nil, err
 	}
 	for i, name := range rows.Columns() {
-		if rows.(driver.RowsColumnTypeDatabaseTypeName).ColumnTypeDatabaseTypeName(i) == "FLOAT" && (q.MayRound == nil || !q.MayRound(name)) {
+		if rows.(driver.RowsColumnTypeDatabaseTypeName).ColumnTypeDatabaseTypeName(i) == "FLOAT" && !q.MayRound {
 			return nil, fmt.Errorf("the FLOAT column %q loses digits without a prepared statement; cast it to DOUBLE: %w", name, unprepared)
 		}
 	}

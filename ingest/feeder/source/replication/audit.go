@@ -53,11 +53,8 @@ func (f *feedStream) rewritten() bool { return f.session.Cursor.Storage != f.cat
 
 func (f *feedStream) needsAudit() bool {
 	interval := f.feed.Compare
-	if f.feed.Tolerance.InUse() {
-		interval = cmp.Or(interval, toleratedCompare)
-	}
 	due := interval > 0 && time.Since(time.UnixMilli(f.session.Cursor.Compared)).Abs() >= interval
-	return !f.added.isOpen() && (due || f.rewritten() || f.feed.MustFindBadRows() || f.unlogged.needsAudit()) && time.Since(f.failedAt) > time.Minute
+	return !f.added.isOpen() && (due || f.rewritten() || f.feed.MustFindBadRows()) && time.Since(f.failedAt) > time.Minute
 }
 
 // tendAudit acts on an audit that has ended, and starts the one that has been due longest.
@@ -81,7 +78,6 @@ func (s *stream) tendAudit(ctx context.Context) error {
 	f := slices.MinFunc(due, func(a, b *feedStream) int { return cmp.Compare(a.session.Cursor.Compared, b.session.Cursor.Compared) })
 	reading, cancel := context.WithCancel(ctx)
 	a := &audit{target: f, catalog: f.catalog, cancel: cancel, Audit: f.batch.StartAudit(func() error { return s.catchUp(ctx) })}
-	f.unlogged.stayed = f.unlogged.empty
 	s.audit = a
 	streamed := f.xid
 	s.group.Go(func() error {
@@ -122,7 +118,6 @@ func (s *stream) conclude(ctx context.Context, a *audit) error {
 		f.session.Cursor.Repaired += faults
 		return s.abandon(ctx, f, fmt.Errorf("%w: a comparison has found differences", fault.ErrRestart))
 	}
-	f.unlogged.verified = f.unlogged.verified || f.unlogged.stayed
 	next := f.session.Cursor
 	next.Storage = f.catalog.storage()
 	return a.Accept(ctx, next)

@@ -23,7 +23,7 @@ type relation struct {
 	identity        []string // the columns of its replica identity
 	generated       string   // a letter for each generated one: see column
 	unlogged        bool
-	file            string // changes when it is truncated or rewritten; "" if it is unlogged
+	file            string // changes when it is truncated or rewritten
 	attached        string // changes when it is detached and attached again
 }
 
@@ -31,7 +31,6 @@ type column struct {
 	// version changes with every ALTER of the column, including one that keeps its type and
 	// rewrites its values, and with the labels of its enum.
 	version   string
-	number    string // survives a rename
 	generated string // s = stored, v = virtual, "" = it is not
 }
 
@@ -47,7 +46,7 @@ WITH RECURSIVE tree AS (
   SELECT $1::text::regclass::oid AS oid, 0 AS depth, '' AS attached
   UNION ALL SELECT inhrelid, depth + 1, pg_inherits.xmin::text FROM pg_inherits JOIN tree ON inhparent = tree.oid)
 SELECT c.oid, format('%I.%I', n.nspname, c.relname), c.relkind, a.attname, a.attgenerated, c.relpersistence,
-  CASE c.relpersistence WHEN 'p' THEN c.relfilenode END, attached
+  c.relfilenode, attached
 FROM tree JOIN pg_class c ON c.oid = tree.oid JOIN pg_namespace n ON n.oid = c.relnamespace
 LEFT JOIN pg_index i ON i.indrelid = c.oid AND i.indisvalid AND i.indimmediate
   AND (c.relreplident = 'd' AND i.indisprimary OR c.relreplident = 'i' AND i.indisreplident)
@@ -58,7 +57,7 @@ ORDER BY depth, c.oid, a.attnum`
 const columnsQuery = `
 SELECT attname, concat_ws(' ', attnum, atttypid, atttypmod, xmin, (
   WITH RECURSIVE types AS (SELECT atttypid AS id UNION SELECT greatest(typbasetype, typelem) FROM pg_type JOIN types ON oid = id)
-  SELECT md5(string_agg(e.xmin || enumlabel::text, ' ' ORDER BY e.oid)) FROM pg_enum e JOIN types ON enumtypid = id)), attgenerated, attnum
+  SELECT md5(string_agg(e.xmin || enumlabel::text, ' ' ORDER BY e.oid)) FROM pg_enum e JOIN types ON enumtypid = id)), attgenerated
 FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped`
 
 func (c *control) readCatalog(ctx context.Context, table string) (*catalog, error) {
@@ -83,7 +82,7 @@ func (c *control) readCatalog(ctx context.Context, table string) (*catalog, erro
 		return nil, err
 	}
 	for _, row := range rows {
-		cat.columns[row[0]] = column{version: row[1], generated: row[2], number: row[3]}
+		cat.columns[row[0]] = column{version: row[1], generated: row[2]}
 	}
 	cat.indexes, err = c.readIndexes(ctx, cat.table())
 	return cat, err
@@ -102,19 +101,11 @@ func (c *catalog) has(oid uint32) bool {
 	return slices.ContainsFunc(c.relations, func(r relation) bool { return numberOf(r.oid) == oid })
 }
 
-// clone returns a copy whose relations can be changed.
-func (c *catalog) clone() *catalog {
-	return &catalog{relations: slices.Clone(c.relations), columns: c.columns, indexes: c.indexes}
-}
-
 // versions returns the parts of the catalog whose change needs a new copy. Attaching or detaching a
 // partition sends no rows.
 func (c *catalog) versions(p *pipeline.Plan) (parts []string) {
 	for _, r := range c.relations {
 		parts = append(parts, r.oid+r.attached)
-		if r.unlogged { // nor does SET LOGGED
-			parts = append(parts, "unlogged")
-		}
 	}
 	for _, i := range p.Mapped {
 		parts = append(parts, c.columns[p.Fields[i].Name].version)

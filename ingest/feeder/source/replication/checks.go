@@ -164,7 +164,7 @@ func (c *catalog) nextPartition(needed []string) (problem string, harms bool) {
 
 // checkTable returns why a table cannot be replicated, and warns of what can go wrong later.
 func (r *replicator) checkTable(ctx context.Context, m *mappedTable) error {
-	cat, needed := m.checked, m.plan.Names(m.plan.Key)
+	cat, needed := m.catalog, m.plan.Names(m.plan.Key)
 	if err := cat.check(m.plan.Names(m.plan.Mapped)); err != nil {
 		return err
 	}

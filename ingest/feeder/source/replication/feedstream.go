@@ -13,11 +13,10 @@ import (
 // feedStream is the part of a stream that one feed applies, from joining the stream to leaving it.
 type feedStream struct {
 	*mappedTable
-	inputs   []*input  // for each of its tables
-	copied   *snapshot // while it applies a backlog, and so has no position; otherwise nil
-	batch    *pipeline.Batch
-	history  history
-	unlogged unloggedRows
+	inputs  []*input  // for each of its tables
+	copied  *snapshot // while it applies a backlog, and so has no position; otherwise nil
+	batch   *pipeline.Batch
+	history history
 
 	reason  error         // why it has left the stream
 	left    chan struct{} // closed then

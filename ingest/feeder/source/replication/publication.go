@@ -73,7 +73,7 @@ func (r *replicator) isPublished() bool {
 
 func (r *replicator) lacksGenerated(m *mappedTable) bool {
 	return r.server.version >= generatedPostgres && !r.publication.generated &&
-		slices.ContainsFunc(m.checked.relations, func(t relation) bool { return t.generated != "" })
+		slices.ContainsFunc(m.catalog.relations, func(t relation) bool { return t.generated != "" })
 }
 
 // canExtend reports whether adding and removing single tables makes the publication fit. Replacing
@@ -235,7 +235,7 @@ func (r *replicator) createPublication(ctx context.Context, tables []string, end
 // withdraw removes a table from the publication if its updates have come to fail because of it.
 func (r *replicator) withdraw(ctx context.Context, m *mappedTable) {
 	used := r.ownsPublication || m.feed.Record.Status.Advances() > 0
-	if !used || m.published == "" || !slices.ContainsFunc(m.checked.relations, r.server.blocksWrites) {
+	if !used || m.published == "" || !slices.ContainsFunc(m.catalog.relations, r.server.blocksWrites) {
 		return
 	}
 	table := m.catalog.table().name

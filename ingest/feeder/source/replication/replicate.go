@@ -96,11 +96,6 @@ func (r *replicator) inspect(ctx context.Context) ([]*pipeline.Session, error) {
 	if all[0].Err != nil && !r.lead.Policy.FailsAlone {
 		return nil, all[0].Err
 	}
-	if r.lead.Policy.KeepsOldConditions {
-		if err := r.exemptPublication(ctx); err != nil {
-			return nil, err
-		}
-	}
 	return all, r.connectReplication(ctx)
 }
 

@@ -94,9 +94,6 @@ func (s *session) attach(ctx context.Context, f *feedStream) {
 	if xid := f.xid; f.added != nil {
 		s.stream.group.Go(func() error { return s.proveAddition(ctx, f, xid) })
 	}
-	if len(f.catalog.unloggedPartitions()) > 0 {
-		s.stream.group.Go(func() error { return f.countUnlogged(ctx) })
-	}
 }
 
 // watch checks the definition of a feed's table, until the feed has left the stream.
@@ -172,7 +169,7 @@ func (s *session) adopt(f *feedStream, now *mappedTable) error {
 	}
 	for i, t := range now.tables() {
 		in := f.inputs[i]
-		in.catalog, in.checked, in.fields = t.catalog, t.checked, nil
+		in.catalog, in.fields = t.catalog, nil
 	}
 	return nil
 }

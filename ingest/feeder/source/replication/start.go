@@ -70,9 +70,6 @@ func (s *stream) addSession(ctx context.Context, one *pipeline.Session, slot *sl
 	if one.Err == nil {
 		st.first = s.mapped[slices.IndexFunc(s.mapped, func(other *mappedTable) bool { return other.feed == one.Feed })]
 		st.first.session = one
-		if len(st.first.catalog.unloggedPartitions()) > 0 { // the feed stays degraded until they are counted
-			one.Unsent = one.Cursor.SkippedRows()
-		}
 		st.why = st.first.whyCopy(slot, s.system)
 		if st.why != "" {
 			if err := st.widenFirst(ctx, slot); err != nil {

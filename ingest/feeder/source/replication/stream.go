@@ -163,11 +163,6 @@ func (s *stream) report(ctx context.Context, all, periodic bool) error {
 		return err
 	}
 	if periodic {
-		for _, f := range s.attached {
-			if err := f.reportUnlogged(ctx); err != nil {
-				return err
-			}
-		}
 		if err := s.tendAudit(ctx); err != nil {
 			return err
 		}

@@ -22,8 +22,7 @@ type mappedTable struct {
 	session   *pipeline.Session // nil until it is claimed
 	source    string            // the table, quoted
 	catalog   *catalog
-	checked   *catalog // without the conditions that the feed tolerates
-	published string   // the table's version in the publication; "" = it is not published
+	published string // the table's version in the publication; "" = it is not published
 	plan      *pipeline.Plan
 	added     *addition // the columns that the feed follows without a copy; may be nil
 
@@ -73,11 +72,8 @@ func (r *replicator) inspectTable(ctx, limited context.Context, f *pipeline.Feed
 	if old, known := r.tableOIDs.Swap(f, oid); known && old != oid && r.group != nil {
 		f.Health.NoteAbsence()
 	}
-	for _, t := range m.tables() {
-		if err := r.exempt(ctx, t); err != nil {
-			return nil, err
-		}
-		if r.delaysOthers() {
+	if r.delaysOthers() {
+		for _, t := range m.tables() {
 			if err := r.control.awaitReadable(ctx, t.catalog); err != nil {
 				return nil, err
 			}

@@ -144,7 +144,7 @@ func (c *channelReader) completeLinks(ctx context.Context, db *sqldb.Database, r
 
 // readChannels describes all channels, with the greatest of their lags; nil if there is none.
 func readChannels(ctx context.Context, db *sqldb.Database, sql string) (r *source.Replica, _ error) {
-	rows, err := db.Read(ctx, sqldb.Query{SQL: sql, MayRound: func(string) bool { return true }})
+	rows, err := db.Read(ctx, sqldb.Query{SQL: sql, MayRound: true})
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ func (s *server) Read(ctx context.Context, r source.Relation, q source.Query) (*
 	if err != nil {
 		return nil, err
 	}
-	return s.db.Read(ctx, sqldb.Query{SQL: sql, Snapshot: q.Snapshot, Unfiltered: q.Unfiltered, MayRound: q.MayRound})
+	return s.db.Read(ctx, sqldb.Query{SQL: sql, Snapshot: q.Snapshot, Unfiltered: q.Unfiltered})
 }
 
 // Sums implements source.Source.
