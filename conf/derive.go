@@ -106,6 +106,5 @@ func (c *Config) deriveDataDir() {
 	c.origins["server.data_dir"] = origin{source: sourceName(c.File, c.builtin) + " (by server.service_name and server.port)",
 		shown: "by server.service_name and server.port"}
 	c.Warnings = append(c.Warnings, sourceName(c.File, c.builtin)+": server.data_dir is not set; derived from service_name and "+
-		"port, it is "+
-		s.DataDir+" (if a version before 0.1.0 ran with this file, its data is in ./data/standalone)")
+		"port, it is "+s.DataDir)
 }

@@ -5,17 +5,14 @@ import (
 	"testing"
 )
 
-func TestAFileWinsAgainstANewerBuiltInMapping(t *testing.T) {
+func TestAFileWithTheNameOfABuiltInMappingNeedsAPath(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, name := range []string{"tushare", "tushare-daily"} {
 		if err := os.WriteFile(name, []byte("[file]\nsubject = own\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := os.Mkdir("tushare-adj-factor", 0o700); err != nil {
-		t.Fatal(err)
-	}
-	for name, want := range map[string]string{"tushare": "ts_code", "tushare-daily": "own", "tushare-adj-factor": "ts_code"} {
+	for name, want := range map[string]string{"tushare": "ts_code", "tushare-daily": "ts_code", "./tushare": "own", "./tushare-daily": "own"} {
 		m, err := LoadMapping(name)
 		if err != nil {
 			t.Fatal(err)

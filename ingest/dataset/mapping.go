@@ -95,19 +95,20 @@ func LoadMapping(name string) (*Mapping, error) { return ReadMapping(name, nil) 
 // ReadMapping is LoadMapping with words (see Words) that replace those of the mapping's section
 // [file]. Without a name there are only these.
 func ReadMapping(name string, words map[string]string) (*Mapping, error) {
-	if IsBuiltInMapping(name, ".") {
-		return ReadBuiltInMapping(name, words)
-	}
 	text, err := MappingText(name)
 	if err != nil {
 		return nil, err
 	}
-	return parseMapping(text, name, words)
+	m, err := parseMapping(text, name, words)
+	if err == nil {
+		m.builtIn = IsBuiltInMapping(name)
+	}
+	return m, err
 }
 
 // MappingText returns the text of the mapping that LoadMapping reads.
 func MappingText(name string) ([]byte, error) {
-	if text, _ := maps.Text(name); name == "" || IsBuiltInMapping(name, ".") {
+	if text, builtIn := maps.Text(name); name == "" || builtIn {
 		return text, nil
 	}
 	f, err := os.Open(name)

@@ -107,7 +107,7 @@ func (g *guess) strangers(v *vendors.Vendor) (ignored []string, err error) {
 		words["subject"] = "=subject"
 	}
 	maps.Copy(words, g.Words)
-	known, err := dataset.ReadBuiltInMapping(v.Name, words)
+	known, err := dataset.ReadMapping(v.Name, words)
 	if err != nil {
 		return nil, err
 	}

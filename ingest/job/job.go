@@ -161,7 +161,7 @@ func (j *Job) Load(ctx context.Context, stdin io.Reader) error {
 		err = errors.Join(err, j.closeSpool(path))
 	}
 	j.reportUndo(ctx, err != nil)
-	if errors.Is(err, dataset.ErrNoColumn) && len(j.paths) > 1 && !j.o.Members && !dataset.IsBuiltInMapping(j.o.Map, ".") {
+	if errors.Is(err, dataset.ErrNoColumn) && len(j.paths) > 1 && !j.o.Members && !dataset.IsBuiltInMapping(j.o.Map) {
 		err = fmt.Errorf("%w\nif only some files have the column of an indicator, add the line * = * under [indicators]", err)
 	}
 	if err != nil && j.followsWrites() && j.done < len(j.paths) {

@@ -294,9 +294,8 @@ func askSettings(*pflag.FlagSet, *asked) asker {
 		var catalog protocol.Catalog
 		err := c.Catalog(ctx, &catalog)
 		g := &grid{columns: []string{"table", "name", "series", "cadence", "keep", "report_types", "amendments", "splits", "per_share", "placement", "shares"}}
-		for _, s := range schema.Settings { // The columns of a later release appear only if a table uses it.
-			isUsed := func(t *protocol.Table) bool { return schema.UsesRelease(t, s.Since) }
-			if !slices.Contains(g.columns, s.Key) && slices.ContainsFunc(catalog.Tables, isUsed) {
+		for _, s := range schema.Settings {
+			if !slices.Contains(g.columns, s.Key) {
 				g.columns = append(g.columns, s.Key)
 			}
 		}

@@ -187,20 +187,20 @@ func TestSharesAreSetByMappingsExportsAndCatalogSet(t *testing.T) {
 	s.ok("catalog list -o csv", "!volume")
 	s.ok("import -create -table px "+file, "the kind of volume", "flow,shares")
 	s.ok("import -create -table copy " + file)
-	s.ok("catalog list -o csv", ",,everywhere,volume\n")
+	s.ok("catalog list -o csv", ",,everywhere,volume,")
 	s.ok("catalog set -table copy volume=per_share close=shares", "volume: flow, per_share", "close: none, shares")
-	s.ok("catalog list -o csv", ",volume,everywhere,close\n")
+	s.ok("catalog list -o csv", ",volume,everywhere,close,")
 }
 
 func TestPlacementIsSetByImportAndCatalogSet(t *testing.T) {
 	const rows = "subject,report_date,close\nA,2024-01-01,2\n"
 	s, mapping := newScript(t), filepath.Join(t.TempDir(), "map.ini")
 	s.pipe(rows, 0, "import - -create -table px -placement split", "placement split")
-	s.ok("catalog list -o csv", "per_share,placement,shares\n", ",split,\n")
+	s.ok("catalog list -o csv", "per_share,placement,shares,market_zone,local_midnights,rows_table\n", ",split,")
 	s.pipe(rows, 0, "import - -table px -placement split")
 	s.pipe(rows, 1, "import - -table px -placement everywhere", "catalog set -table px -placement everywhere")
 	s.ok("catalog set -table px -placement everywhere", "!placement")
-	s.ok("catalog list -o csv", "!,split,\n")
+	s.ok("catalog list -o csv", "!,split,")
 	s.ok("catalog set -table px -placement split", "placement split")
 	s.pipe("", 2, "catalog set -table px -placement sharded", "everywhere or split")
 	s.pipe(rows, 2, "import - -create -table other -placement sharded", "everywhere or split")

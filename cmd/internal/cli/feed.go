@@ -115,7 +115,7 @@ func (f *feedFlags) complete(set *pflag.FlagSet, args []string) (err error) {
 	if o.Database, err = sqldb.Parse(args[0]); err != nil {
 		return usageError("%v", err)
 	}
-	if o.Map, o.Words = f.mapping, f.words.given(); o.Map != "" && !dataset.IsBuiltInMapping(o.Map, ".") {
+	if o.Map, o.Words = f.mapping, f.words.given(); o.Map != "" && !dataset.IsBuiltInMapping(o.Map) {
 		if o.Map, err = filepath.Abs(o.Map); err != nil {
 			return err
 		}

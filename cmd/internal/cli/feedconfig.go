@@ -129,8 +129,13 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 	if err := checkHideMissing(&o.Definition, section); err != nil {
 		return nil, err
 	}
-	if feedconfig.IsRelativeMapping(one.mapping, f.config) {
-		one.mapping = filepath.Join(filepath.Dir(f.config), one.mapping)
+	if feedconfig.IsRelativeMapping(one.mapping) {
+		// A relative path would turn ./yahoo into the name of a built-in mapping.
+		config, err := filepath.Abs(f.config)
+		if err != nil {
+			return nil, err
+		}
+		one.mapping = filepath.Join(filepath.Dir(config), one.mapping)
 	}
 	if o.Yes = o.Yes || f.options.Yes; o.ID != "" || o.Members {
 		o.TableName, o.Create = noTable, true

@@ -20,7 +20,7 @@ func checkEveningQuote(t *testing.T, addr string) {
 	if got := must(t, "screen", "-table", "px", "-columns", "close", "-at", "2024-01-09", "-o", "csv", "-addr", addr); !strings.HasSuffix(got, ",101\n") {
 		t.Errorf("9 January:\n%s", got)
 	}
-	if got := must(t, "catalog", "list", "-o", "csv", "-addr", addr); !strings.Contains(got, ",America/New_York\n") {
+	if got := must(t, "catalog", "list", "-o", "csv", "-addr", addr); !strings.Contains(got, ",America/New_York,") {
 		t.Errorf("the catalog:\n%s", got)
 	}
 }
@@ -33,7 +33,7 @@ func TestRemedyOfARejectedMarketZone(t *testing.T) {
 	set := []string{"catalog", "set", "-table", "px", "-market-zone", "America/New_York", "-addr", addr}
 	status, _, errs := run(t, set...)
 	commands := regexp.MustCompile(`\(kamaitachi ([^)]+)\)`).FindAllStringSubmatch(errs, -1)
-	if status != 1 || len(commands) != 3 || strings.Contains(must(t, "catalog", "list", "-o", "csv", "-addr", addr), "market_zone") {
+	if status != 1 || len(commands) != 3 || strings.Contains(must(t, "catalog", "list", "-o", "csv", "-addr", addr), "America/New_York") {
 		t.Fatalf("status %d: %s", status, errs)
 	}
 	if !strings.Contains(errs, "exactly 00:00:00Z") {

@@ -63,7 +63,7 @@ func read(name string) (*Vendor, error) {
 	if v.NeedsSubject = value("subject", "column")+value("subject", "default")+value("file", "subject") == ""; v.NeedsSubject {
 		words["subject"] = "=subject"
 	}
-	v.Mapping, err = dataset.ReadBuiltInMapping(name, words)
+	v.Mapping, err = dataset.ReadMapping(name, words)
 	return v, err
 }
 

@@ -41,8 +41,8 @@ type Key struct {
 
 // IsRelativeMapping reports whether a value of the key map is a path from the directory of the
 // configuration file, rather than an absolute path or the name of a built-in mapping.
-func IsRelativeMapping(value, config string) bool {
-	return value != "" && !filepath.IsAbs(value) && !dataset.IsBuiltInMapping(value, filepath.Dir(config))
+func IsRelativeMapping(value string) bool {
+	return value != "" && !filepath.IsAbs(value) && !dataset.IsBuiltInMapping(value)
 }
 
 // Line returns the text of a key, which Read reads back. The comment may be "".

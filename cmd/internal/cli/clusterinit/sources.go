@@ -81,7 +81,7 @@ func (h *handover) inheritMapping(path string, feed feedconfig.Feed) error {
 		case k.Name != "map":
 		case filepath.IsAbs(k.Value):
 			h.notef("To do: put the mapping %s on the feeders' hosts. Only mappings beside %s are copied.", k.Value, path)
-		case !feedconfig.IsRelativeMapping(k.Value, path):
+		case !feedconfig.IsRelativeMapping(k.Value):
 		case filepath.Dir(k.Value) != ".":
 			return fmt.Errorf("%s: map = %s: move the mapping beside this file, so that both are installed", path, k.Value)
 		default:
