@@ -53,7 +53,7 @@ func importWrite(r *rand.Rand) *protocol.Write {
 	return &protocol.Write{Remove: &remove}
 }
 
-// Nodes differ in which lists of created reports they extend by parts, and 0.1.0 extends none.
+// Nodes differ in which lists of created reports they extend by parts.
 func TestPartsChangeNoOutcome(t *testing.T) {
 	for seed := range uint64(12) {
 		r := rand.New(rand.NewPCG(seed, 1))

@@ -29,11 +29,11 @@ type Batch struct {
 	// catalog is true if a table was put, most recently by the log entry catalogAt.
 	catalog   bool
 	catalogAt uint64
-	// created is true if a list of created reports changes, and parts if one gets a part.
-	created, parts bool
-	deletes        bool   // it deletes a range of keys
-	format         uint32 // that its records need; 0: any
-	times          []byte // of PutChangeTimes; empty: the stored times stay
+	// parts is true if a list of created reports gets a part.
+	parts   bool
+	deletes bool   // it deletes a range of keys
+	format  uint32 // that its records need; 0: any
+	times   []byte // of PutChangeTimes; empty: the stored times stay
 }
 
 // NewBatch returns an empty batch.
@@ -219,10 +219,6 @@ func (b *Batch) Commit(applied uint64, sync bool) error {
 	}
 	if damage := s.damage.Load(); damage != nil {
 		return fmt.Errorf("commit %d: %w", applied, *damage)
-	}
-	if b.created || b.format != 0 {
-		s.folding.Lock()
-		defer s.folding.Unlock()
 	}
 	s.committing.Lock()
 	defer s.committing.Unlock()

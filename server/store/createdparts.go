@@ -4,24 +4,17 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
-	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // A list of created reports may be followed by parts, so that extending it costs only what is
-// added. Release 0.1.0 cannot read them. Two rules keep it from meeting one:
-//
-//   - Checkpoint and Close fold all parts into their lists.
-//   - Until then the format record ends with partsFlag, so that it rejects a store that was killed.
+// added. The format record ends with partsFlag from the first part on.
 const (
 	partsFlag       = " with parts"
-	partSuffixBytes = 1 + 8   // NUL and the index
-	foldBatchBytes  = 1 << 20 // of one commit while folding
+	partSuffixBytes = 1 + 8 // NUL and the index
 )
 
 // CompareCreated orders a list of created reports: by report date, declare date and type.
@@ -39,7 +32,7 @@ func (b *Batch) AppendCreated(id protocol.ImportID, table uint32, subject string
 	if b.fail(checkName(subject)) || len(list) == 0 {
 		return
 	}
-	b.created, b.parts = true, true
+	b.parts = true
 	b.key = binary.BigEndian.AppendUint64(append(appendCreatedKey(b.key[:0], id, table, subject), 0), index)
 	b.value = appendCreated(b.value[:0], list)
 	b.set()
@@ -50,7 +43,6 @@ func (b *Batch) DeleteCreatedParts(id protocol.ImportID, table uint32, subject s
 	if b.fail(checkName(subject)) {
 		return
 	}
-	b.created = true
 	lower := append(appendCreatedKey(nil, id, table, subject), 0)
 	b.deleteRange(lower, successor(lower))
 }
@@ -131,70 +123,11 @@ func (s *Store) eachCreatedList(lower, upper []byte, fn func(*createdList) error
 }
 
 // putFormat writes the format in the batch that has the first part or that raises the format.
-// The caller must hold folding if the batch has either.
+// The caller must hold committing.
 func (b *Batch) putFormat() error {
 	s := b.store
 	if (!b.parts || s.parts) && b.format <= s.format.Load() {
 		return nil
 	}
 	return b.b.Set(keyFormat, formatRecord(max(b.format, s.format.Load()), b.parts || s.parts), nil)
-}
-
-// foldCreated rewrites every list that has parts as one record, if the store can write. Each commit
-// leaves the same lists, and the last one removes partsFlag, so it may be interrupted. The caller
-// must hold folding.
-func (s *Store) foldCreated() error {
-	if !s.parts || s.readOnly || s.damage.Load() != nil || s.disk.Room() != nil {
-		return nil
-	}
-	s.awaitBehind()
-	b := s.db.NewBatch()
-	defer func() { _ = b.Close() }() // it only frees memory
-	var value []byte
-	err := s.eachCreatedList(prefixCreated, createdEnd, func(l *createdList) error {
-		if !l.hasParts() {
-			return nil
-		}
-		list, err := l.decode()
-		for i, key := range l.keys {
-			s.replaced.Add(int64(len(l.values[i])))
-			if err == nil && len(key) > len(l.key) {
-				err = b.Delete(key, nil)
-			}
-		}
-		if err == nil {
-			value = appendCreated(value[:0], list)
-			err = b.Set(l.key, value, nil)
-		}
-		if err != nil || b.Len() < foldBatchBytes {
-			return err
-		}
-		full := b
-		defer full.Close()
-		b = s.db.NewBatch()
-		return s.commitFolded(full)
-	})
-	if err == nil {
-		err = b.Set(keyFormat, formatRecord(s.format.Load(), false), nil)
-	}
-	if err == nil {
-		err = s.commitFolded(b)
-	}
-	if err != nil {
-		return fmt.Errorf("fold the lists of imports: %w", err)
-	}
-	s.parts = false
-	return nil
-}
-
-// commitFolded commits a batch that changes neither the applied index nor what readers see, and so
-// need not be synced.
-func (s *Store) commitFolded(b *pebble.Batch) error {
-	s.committing.Lock()
-	defer s.committing.Unlock()
-	if err := s.putNote(b, s.applied.Load()); err != nil {
-		return err
-	}
-	s.dirty.Store(true)
-	return s.commit(b, false)
 }

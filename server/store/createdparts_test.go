@@ -2,7 +2,6 @@ package store
 
 import (
 	"bytes"
-	"errors"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -23,7 +22,7 @@ func createdOn(sum uint64, dates ...int64) (list []Created) {
 
 // writeParts writes lists with parts, and returns what they hold by subject.
 func writeParts(t *testing.T, s *Store) map[string][]Created {
-	long := make([]int64, 100_000) // more than one commit of a fold
+	long := make([]int64, 1000)
 	for i := range long {
 		long[i] = int64(i)
 	}
@@ -48,8 +47,8 @@ func writeParts(t *testing.T, s *Store) map[string][]Created {
 		"ab": createdOn(1, long...), "b": append(createdOn(1, 2, 4), createdOn(2, 5)...)}
 }
 
-// expectLists checks the lists of a store, and whether release 0.1.0 could read them.
-func expectLists(t *testing.T, s *Store, want map[string][]Created, folded bool) {
+// expectLists checks the lists of a store, and that it and its format record have parts.
+func expectLists(t *testing.T, s *Store, want map[string][]Created) {
 	t.Helper()
 	seen, parts := 0, false
 	must(t, s.EachCreated(partsImport, func(_ uint32, subject string, list []Created) error {
@@ -64,31 +63,28 @@ func expectLists(t *testing.T, s *Store, want map[string][]Created, folded bool)
 	}))
 	format, err := get(s.db, keyFormat)
 	must(t, err)
-	if rejected := errors.Is(checkFormat(format), ErrFormat); seen != len(want) || parts == folded || rejected == folded {
-		t.Errorf("%d lists, parts: %v, format %q; want %d lists, folded: %v", seen, parts, format, len(want), folded)
+	if seen != len(want) || !parts || !bytes.HasSuffix(format, []byte(partsFlag)) {
+		t.Errorf("%d lists, parts: %v, format %q; want %d lists with parts", seen, parts, format, len(want))
 	}
 }
 
-func TestPartsNeverLeaveTheStore(t *testing.T) {
+func TestPartsSurviveACloseAndACheckpoint(t *testing.T) {
 	for _, bulk := range []bool{false, true} {
 		o := memOptions(vfs.NewMem())
 		o.Bulk = bulk
 		s := mustOpen(t, "db", o)
 		want := writeParts(t, s)
-		expectLists(t, s, want, false)
+		expectLists(t, s, want)
 		dirs := []string{"db"}
 		if !bulk {
 			must(t, s.Checkpoint("copy"))
-			expectLists(t, s, want, true)
-			commit(t, s, 257, func(b *Batch) { b.AppendCreated(partsImport, 1, "b", 257, createdOn(2, 5)) })
-			expectLists(t, s, want, false)
 			dirs = append(dirs, "copy")
 		}
 		must(t, s.Close())
 		o.ReadOnly = true
 		for _, dir := range dirs {
 			s = mustOpen(t, dir, o)
-			expectLists(t, s, want, true)
+			expectLists(t, s, want)
 			must(t, s.Close())
 		}
 	}
@@ -103,30 +99,28 @@ func TestPartsSurviveACrash(t *testing.T) {
 	if r, err := verify("db", o); err != nil || r.ProblemCount != 0 {
 		t.Errorf("verify: %+v, %v", r, err)
 	}
-	for _, folded := range []bool{false, true} { // a start and a clean stop prepare a downgrade
-		s = mustOpen(t, "db", o)
-		expectLists(t, s, want, folded)
-		must(t, s.Close())
-	}
+	s = mustOpen(t, "db", o)
+	expectLists(t, s, want)
+	must(t, s.Close())
 }
 
 func TestKilledStoreWithPartsOpens(t *testing.T) {
-	o := memOptions(unpack(t, "../testdata/formats/parts/lone-killed.tar.gz"))
-	for _, killed := range []bool{true, false} {
-		s := mustOpen(t, "lone-killed", o)
-		imports, err := s.Imports()
-		if err != nil || len(imports) != 1 {
-			t.Fatalf("imports: %+v, %v", imports, err)
+	s := mustOpen(t, "lone-killed", memOptions(unpack(t, "../testdata/formats/parts/lone-killed.tar.gz")))
+	imports, err := s.Imports()
+	if err != nil || len(imports) != 1 {
+		t.Fatalf("imports: %+v, %v", imports, err)
+	}
+	lacking := imports[0].Created
+	must(t, s.EachCreated(imports[0].ID, func(table uint32, subject string, _ []Created) error {
+		list, parts, err := s.CreatedInParts(imports[0].ID, table, subject)
+		if !parts || len(list) < 1_000 {
+			t.Errorf("%d reports, parts: %v", len(list), parts)
 		}
-		must(t, s.EachCreated(imports[0].ID, func(table uint32, subject string, _ []Created) error {
-			list, parts, err := s.CreatedInParts(imports[0].ID, table, subject)
-			if imports[0].Created -= len(list); parts != killed || len(list) < 1_000 {
-				t.Errorf("killed %v: %d reports, parts: %v", killed, len(list), parts)
-			}
-			return err
-		}))
-		if must(t, s.Close()); imports[0].Created != 0 {
-			t.Errorf("killed %v: the lists lack %d reports", killed, imports[0].Created)
-		}
+		lacking -= len(list)
+		return err
+	}))
+	must(t, s.Close())
+	if lacking != 0 {
+		t.Errorf("the lists lack %d reports", lacking)
 	}
 }

@@ -189,12 +189,8 @@ func (s *Store) Checkpoint(dir string) error {
 		return err
 	}
 	defer s.done()
-	s.folding.Lock()
-	defer s.folding.Unlock()
-	if err := s.foldCreated(); err != nil {
-		return fmt.Errorf("copy %s to %s: %w", s.dir, dir, err)
-	}
-	defer s.reclaimLater()
+	s.copying.Lock()
+	defer s.copying.Unlock()
 	if err := s.beginManifest(); err != nil {
 		return fmt.Errorf("copy %s to %s: %w", s.dir, dir, err)
 	}

@@ -103,7 +103,6 @@ func (b *Batch) DeleteImport(id protocol.ImportID) {
 	if b.fail(nil) {
 		return
 	}
-	b.created = true
 	b.key = appendImportKey(b.key[:0], id)
 	b.err = b.b.Delete(b.key, nil)
 	lower := appendCreatedPrefix(nil, id)
@@ -112,7 +111,6 @@ func (b *Batch) DeleteImport(id protocol.ImportID) {
 
 // DeleteCreatedTable deletes an import's lists of created reports for a table.
 func (b *Batch) DeleteCreatedTable(id protocol.ImportID, table uint32) {
-	b.created = true
 	lower := appendCreatedKey(nil, id, table, "")
 	b.deleteRange(lower, behind(lower))
 }
@@ -135,7 +133,6 @@ func (b *Batch) PutCreated(id protocol.ImportID, table uint32, subject string, l
 	if b.fail(checkName(subject)) {
 		return
 	}
-	b.created = true
 	b.key = appendCreatedKey(b.key[:0], id, table, subject)
 	if len(list) == 0 {
 		b.err = b.b.Delete(b.key, nil)

@@ -27,11 +27,10 @@ func (s *Store) noteFlush() {
 }
 
 // startKeeper starts the goroutine that updates DURABLE after each flush and syncs SYNCED after
-// commits, and the goroutine that reclaims disk space.
+// commits.
 func (s *Store) startKeeper() {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	running.Go(func() { s.keepReclaiming(ctx) })
 	running.Go(func() {
 		due := time.NewTimer(syncEvery)
 		defer due.Stop()
@@ -136,11 +135,6 @@ func (s *Store) settle() {
 	}
 	s.stop()
 	defer s.syncPromises()
-	s.folding.Lock()
-	defer s.folding.Unlock()
-	if err := s.foldCreated(); err != nil {
-		s.log.Warn("closing with records that release 0.1.0 cannot read", "dir", s.dir, "error", err)
-	}
 	if !s.dirty.Load() || s.damage.Load() != nil {
 		return
 	}
@@ -156,5 +150,4 @@ func (s *Store) settle() {
 	if err := s.synced.promise(s.Applied()); err != nil {
 		s.log.Warn("closing", "dir", s.dir, "error", err)
 	}
-	s.reclaimOnClose()
 }

@@ -67,7 +67,6 @@ func open(dir string, o Options) (_ *Store, err error) {
 		readOnly: o.ReadOnly, bulk: o.Bulk}
 	s.idle.L = &s.mu
 	s.flushed = make(chan struct{}, 1)
-	s.folded = make(chan struct{}, 1)
 	defer func() {
 		if err != nil {
 			s.closeFiles()

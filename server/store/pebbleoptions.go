@@ -43,7 +43,6 @@ func (s *Store) pebbleOptions(o Options) *pebble.Options {
 	p.Levels[1].Compression = func() *sstable.CompressionProfile { return sstable.SnappyCompression }
 	if o.Bulk {
 		p.DisableWAL = true
-		p.Experimental.SpanPolicyFunc = splitAfterCreated
 		p.L0CompactionThreshold = int(bulkUnmerged / o.MemTableBytes)
 		p.L0StopWritesThreshold = 2 * p.L0CompactionThreshold
 	}

@@ -17,7 +17,8 @@ import (
 var reshardImport = protocol.ImportID{1}
 
 // wholeStore creates a store with an unsplit table 1, a split table 2, and an undoable import into
-// both. Only one subject has a report of the type "rare", and only a journal one of "gone".
+// both. Only one subject has a report of the type "rare", and only a journal one of "gone". Each
+// list of created reports has a part.
 func wholeStore(t *testing.T, dir string, o Options) {
 	t.Helper()
 	s := mustOpen(t, dir, o)
@@ -34,6 +35,7 @@ func wholeStore(t *testing.T, dir string, o Options) {
 				b.PutUndo(m.ID, table, key, UndoRecord{sequence, steps})
 				sequence, m.UndoBytes = sequence+1, m.UndoBytes+UndoKeyBytes(key)+len(steps)
 				b.PutCreated(m.ID, table, key, []Created{{Type: "d", Sum: uint64(i)}})
+				b.AppendCreated(m.ID, table, key, 7, []Created{{Type: "d", Sum: uint64(i + 1)}})
 			}
 		}
 		for i := range 40 {

@@ -94,19 +94,27 @@ func (s *Store) writeShare(value []byte, split bool) error {
 		return err
 	}
 	defer s.done()
-	s.folding.Lock()
-	defer s.folding.Unlock()
+	if err := s.commitShare(value, split); err != nil {
+		return err
+	}
+	return s.flush() // nothing would reveal the loss of this record from a damaged log
+}
+
+// commitShare writes the record of the share, and the format that it needs.
+func (s *Store) commitShare(value []byte, split bool) error {
+	s.committing.Lock()
+	defer s.committing.Unlock()
 	b := s.db.NewBatch()
 	defer b.Close()
 	format := s.formatAsShare(split)
 	if err := errors.Join(b.Set(keyShare, value, nil), b.Set(keyFormat, formatRecord(format, s.parts), nil)); err != nil {
 		return err
 	}
-	if err := s.write(b); err != nil {
+	if err := s.writeLocked(b); err != nil {
 		return err
 	}
 	s.format.Store(format)
-	return s.flush() // nothing would reveal the loss of this record from a damaged log
+	return nil
 }
 
 func describeShare(s *protocol.Share) string {

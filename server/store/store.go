@@ -48,15 +48,11 @@ type Store struct {
 	options      string      // name and checksum of Pebble's options file, for DURABLE
 	lossAccepted bool        // the operator accepts the loss of what cannot be read
 
-	// folding is held, before committing, to change lists of created reports and for a checkpoint.
-	folding sync.Mutex
-	parts   bool // such lists may have parts (createdparts.go); guarded by folding
-
-	replaced atomic.Int64  // bytes of the records that folding has replaced, until they are reclaimed
-	folded   chan struct{} // has a token when the keeper is to reclaim them (reclaim.go)
+	copying sync.Mutex // held by Checkpoint
 
 	committing sync.Mutex // held during a commit, so that the applied index only grows
 	note       []byte     // buffer for notes; guarded by committing
+	parts      bool       // Lists of created reports may have parts. It is guarded by committing.
 
 	merger *merger
 
