@@ -117,7 +117,7 @@ func (r *Remote) Limit(ctx context.Context, limits *importer.Limits) error {
 	if err != nil {
 		return fmt.Errorf("read the limits of the node: %w", err)
 	}
-	named := map[string]protocol.Stat{} // a gateway has none of these
+	named := map[string]protocol.Stat{} // A gateway has none of these.
 	for _, s := range stats {
 		named[s.Name] = s
 	}

@@ -38,7 +38,7 @@ func (g *group) reportFeed(ctx context.Context, f *pipeline.Feed, err error) tim
 		f.Health.Block(nil)
 		f.Log.Warn("waiting for the source's table", "error", err)
 		return max(f.Heartbeat, minBackoff)
-	case fault.IsPermanent(err) && !mayHeal:
+	case fault.IsPermanent(err) && !mayHeal && !fault.AwaitsNodes(err):
 		g.block(f, err)
 	default:
 		f.Health.Block(nil)

@@ -27,6 +27,8 @@ type engineCluster struct {
 	// frozenAt is the time of all writes and the master's present, once its clock has stepped back.
 	// It is 0 while that clock is right.
 	frozenAt atomic.Int64
+	// gated, if it is set, selects the writes that not all nodes are known to support.
+	gated atomic.Pointer[func(*protocol.Write) bool]
 }
 
 func must(t *testing.T, err error) {
@@ -53,6 +55,9 @@ func openEngine(t *testing.T) *engineCluster {
 func (e *engineCluster) commit(w *protocol.Write) error {
 	e.mutex.Lock()
 	defer e.mutex.Unlock()
+	if gated := e.gated.Load(); gated != nil && (*gated)(w) {
+		return protocol.Errorf(protocol.CodeUnsupported, "a node did not report its version")
+	}
 	w.Time = cmp.Or(e.frozenAt.Load(), time.Now().Unix())
 	if err := e.Check(w); err != nil {
 		return err

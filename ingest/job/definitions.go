@@ -118,8 +118,8 @@ func warnOfKeptTexts(report Messages, path string, described, table *protocol.Ta
 
 // isRejection reports whether the destination has answered that it does not take a write.
 func isRejection(err error) bool {
-	return slices.ContainsFunc([]error{protocol.ErrUnsupported, protocol.ErrForbidden, protocol.ErrBadRequest, protocol.ErrNotFound,
-		protocol.ErrUnknownIndicator}, func(kind error) bool { return errors.Is(err, kind) })
+	return slices.ContainsFunc([]error{protocol.ErrForbidden, protocol.ErrBadRequest, protocol.ErrNotFound, protocol.ErrUnknownIndicator},
+		func(kind error) bool { return errors.Is(err, kind) })
 }
 
 // definable returns the formulas that a table lacks and can have, and why it cannot have the

@@ -3,15 +3,12 @@ package job
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
-	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/ingest/importer"
 	"github.com/kamaitachi/kamaitachi/ingest/importer/members"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // validateMembers rejects the flags that contradict -members, or need it.
@@ -47,17 +44,12 @@ func (m membersFile) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	target := &conditionalTarget{Target: m.target}
-	sink := m.identity.sink(target)
+	sink := m.identity.sink(m.target)
 	sum, err := members.Import(ctx, list, members.Options{Subjects: limits.Subjects, Put: sink.PutSubjects, MaxRequest: limits.Pace.MaxRequest,
 		DryRun: m.o.DryRun, Mirror: m.mirrors(), Replace: m.o.Replace, Yes: m.o.Yes})
 	if err = cmp.Or(err, m.target.Sync()); err == nil {
 		m.summarize(list, &sum)
 		m.warn(list, &sum)
-	}
-	if target.rejected != nil {
-		m.report.Warnf(m.path, "if another writer changed these subjects during the import, that change may be lost, because the check "+
-			"for it was rejected: %v", target.rejected)
 	}
 	return err
 }
@@ -137,24 +129,4 @@ func (m membersFile) warn(list *members.List, sum *members.Summary) {
 	if list.Rejected > 0 && (m.mirrors() || m.o.Replace) && sum.Removed.N+sum.Shortened.N > 0 {
 		m.report.Warnf(m.path, "the %d rejected rows count as absent, so the removals include what was stored for them", list.Rejected)
 	}
-}
-
-// conditionalTarget drops the condition of writes of subjects if a gateway or a member of the
-// cluster does not support it. It is not safe for concurrent use.
-type conditionalTarget struct {
-	destination.Target
-	rejected error // why the writes have no condition
-}
-
-func (c *conditionalTarget) PutSubjects(ctx context.Context, w *protocol.PutSubjects) error {
-	plain := *w
-	plain.Expected = 0
-	if c.rejected == nil {
-		err := c.Target.PutSubjects(ctx, w)
-		if !errors.Is(err, protocol.ErrUnsupported) {
-			return err
-		}
-		c.rejected = err
-	}
-	return c.Target.PutSubjects(ctx, &plain)
 }

@@ -23,9 +23,10 @@ func (m *mirrorRun) run(ctx context.Context, src dataset.Source, o importer.Opti
 
 // Remove removes reports as a part of the import, so that undoing it restores them.
 func (m *mirrorRun) Remove(ctx context.Context, table string, removals []protocol.Removal) error {
-	return m.send(func(undoable bool) error {
-		return m.Feed(ctx, &protocol.FeedWrite{Removals: removals, Put: protocol.Put{Table: table, Import: m.id, Source: m.source, Undoable: undoable}})
-	})
+	put := protocol.Put{Table: table, Import: m.id, Source: m.source, Undoable: true}
+	err := m.Feed(ctx, &protocol.FeedWrite{Removals: removals, Put: put})
+	m.noteOutcome(err)
+	return err
 }
 
 // mirrorFile is transfer with -mirror.

@@ -9,7 +9,6 @@ import (
 	"os/user"
 	"path/filepath"
 	"slices"
-	"sync"
 	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
@@ -27,7 +26,6 @@ type importIdentity struct {
 	written atomic.Bool  // A write of any file succeeded, or may have.
 	current *importSink  // It is nil until the current file begins to write.
 	reports atomic.Int64 // This many reports were in the writes that succeeded.
-	support undoSupport
 }
 
 func newImportIdentity(paths []string) *importIdentity {
@@ -84,66 +82,33 @@ func sourceOf(paths []string) string {
 	return text
 }
 
-// undoSupport finds out with the first write of an import whether its writes can be undoable. They
-// cannot until a gateway and all members of the cluster support it.
-type undoSupport struct {
-	mu       sync.Mutex
-	known    bool
-	rejected error // why they cannot
-}
-
-// send calls write, and once more if it must not be undoable.
-func (u *undoSupport) send(write func(undoable bool) error) error {
-	u.mu.Lock()
-	if u.known {
-		u.mu.Unlock()
-		return write(u.rejected == nil)
-	}
-	defer u.mu.Unlock()
-	err := write(true)
-	if !errors.Is(err, protocol.ErrUnsupported) {
-		u.known = err == nil
-		return err
-	}
-	u.known, u.rejected = true, err
-	return write(false)
-}
-
 // Put writes reports with the id and source of the import.
 func (i *importSink) Put(ctx context.Context, w *protocol.Put) error {
-	w.Import, w.Source = i.id, i.source
-	return i.send(func(undoable bool) error {
-		w.Undoable = undoable
-		err := i.Target.Put(ctx, w)
-		if err == nil {
-			i.reports.Add(int64(len(w.Reports)))
-		}
-		return err
-	})
-}
-
-// send sends a write that belongs to the import whether or not it is undoable.
-func (i *importSink) send(write func(undoable bool) error) error {
-	err := i.support.send(write)
-	if !errors.Is(err, importer.ErrNotWritten) {
-		i.noteWritten()
+	w.Import, w.Source, w.Undoable = i.id, i.source, true
+	err := i.Target.Put(ctx, w)
+	if err == nil {
+		i.reports.Add(int64(len(w.Reports)))
 	}
+	i.noteOutcome(err)
 	return err
 }
 
-// PutSubjects writes attributes, which belong to the import only if it is undoable.
+// noteOutcome notes a write of reports, unless it has certainly failed.
+func (i *importSink) noteOutcome(err error) {
+	if !errors.Is(err, importer.ErrNotWritten) {
+		i.noteWritten()
+	}
+}
+
+// PutSubjects writes attributes with the id and source of the import.
 func (i *importSink) PutSubjects(ctx context.Context, w *protocol.PutSubjects) error {
-	return i.support.send(func(undoable bool) error {
-		marked := *w
-		if undoable {
-			marked.Import, marked.Source = i.id, i.source
-		}
-		err := i.Target.PutSubjects(ctx, &marked)
-		if undoable && err == nil {
-			i.noteWritten()
-		}
-		return err
-	})
+	marked := *w
+	marked.Import, marked.Source = i.id, i.source
+	err := i.Target.PutSubjects(ctx, &marked)
+	if err == nil {
+		i.noteWritten()
+	}
+	return err
 }
 
 // importedFiles names the files that the ID of the import covers. A file that has failed counts if
@@ -167,20 +132,11 @@ func (j *Job) importedFiles() string {
 // probably exceeded its limit.
 func (j *Job) reportUndo(ctx context.Context, failed bool) {
 	i, report, path := j.identity, j.report, j.importedFiles()
-	if rejected := i.support.rejected; rejected != nil {
-		reason := rejected.Error()
-		if e, ok := errors.AsType[*protocol.Error](rejected); ok {
-			reason = e.Message
-		}
-		report.Warnf(path, "imported without undo, because the attempt with it was rejected: %s", reason)
-	}
 	if !i.written.Load() {
 		return
 	}
 	state := protocol.UndoAvailable
-	if i.support.rejected != nil {
-		state = protocol.UndoNotRecorded
-	} else if !failed || j.undoLimit.budget.Exceeded() {
+	if !failed || j.undoLimit.budget.Exceeded() {
 		list, err := j.listImports(ctx)
 		if at := slices.IndexFunc(list, func(m protocol.Import) bool { return m.ID == i.id }); at >= 0 {
 			state = list[at].Undo

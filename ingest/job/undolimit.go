@@ -40,8 +40,7 @@ func (j *Job) listImports(ctx context.Context) ([]protocol.Import, error) {
 	return list, err
 }
 
-// budgetUndo returns the budget for the undo records of the file, or nil if the import is already
-// known to have no undo.
+// budgetUndo returns the budget for the undo records of the file.
 func (f *file) budgetUndo(ctx context.Context, pass *importer.Options, subjects importer.Lister) *importer.UndoBudget {
 	u := &f.undoLimit
 	if u.shards == 0 {
@@ -52,9 +51,6 @@ func (f *file) budgetUndo(ctx context.Context, pass *importer.Options, subjects 
 		u.budget.Empty = pass.Table.Number == 0 || hasNoReports(ctx, subjects, pass.Table.Name)
 	}
 	u.used += u.budget.NextFile() / u.shards
-	if f.identity.support.rejected != nil {
-		return nil
-	}
 	if !u.budget.Empty {
 		f.readUndoUse(ctx)
 	}

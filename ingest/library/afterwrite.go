@@ -46,7 +46,7 @@ func AfterWrite(ctx context.Context, source destination.Source, table string, wr
 // write, which only the command check reports, and an interruption by the user.
 func failureWarning(table string, failures []error) []string {
 	for _, err := range failures {
-		permanent := errors.Is(err, protocol.ErrForbidden) || errors.Is(err, protocol.ErrUnsupported) || errors.As(err, new(ambiguity))
+		permanent := errors.Is(err, protocol.ErrForbidden) || errors.As(err, new(ambiguity))
 		if !permanent && !errors.Is(err, context.Canceled) {
 			return []string{fmt.Sprintf("%v; try again with: kamaitachi check -table %s", err, shellword.Quote(table))}
 		}

@@ -37,9 +37,9 @@ func TestAFailedCheckIsReportedAndTheOthersRun(t *testing.T) {
 		want        []string
 		afterImport bool // The failure is worth a warning after each import.
 	}{
-		"a limit": {failing{"< 0.5", protocol.ErrTooLarge}, []string{"check pe did not run", "check margin: ", "E on 1970-01-02", "and 2 more"}, true},
-		"a table": {failing{"px ", protocol.ErrForbidden}, []string{"did not read table px", "check margin: "}, false},
-		"a zone":  {failing{"", protocol.ErrUnsupported}, []string{"checks did not run"}, false},
+		"a limit":     {failing{"< 0.5", protocol.ErrTooLarge}, []string{"check pe did not run", "check margin: ", "E on 1970-01-02", "and 2 more"}, true},
+		"a table":     {failing{"px ", protocol.ErrForbidden}, []string{"did not read table px", "check margin: "}, false},
+		"every query": {failing{"", protocol.ErrUnavailable}, []string{"checks did not run"}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			outcome := Check(t.Context(), c.node, catalog, Options{}, Scope{Table: "f"})

@@ -60,12 +60,9 @@ func IsPermanent(err error) bool {
 	return IsStop(err) || sqldb.IsRejection(err) || slices.ContainsFunc(permanentErrors, func(kind error) bool { return errors.Is(err, kind) })
 }
 
-// AwaitsNodes reports whether a node on a stream has rejected a write because another node does not
-// respond, as its version gate does.
-func AwaitsNodes(err error) bool {
-	rejection, ok := errors.AsType[*protocol.Error](err)
-	return ok && rejection.Detail == protocol.ShardUnavailable
-}
+// AwaitsNodes reports whether the cluster has rejected a write because not all its nodes are known
+// to support it. A new session meets the error again, until those nodes are upgraded and running.
+func AwaitsNodes(err error) bool { return errors.Is(err, protocol.ErrUnsupported) }
 
 // sharedError is a failure of something that all feeds of a group use.
 type sharedError struct{ error }

@@ -40,15 +40,17 @@ type Options struct {
 // Write stores updates of subjects.
 type Write func(context.Context, []protocol.SubjectUpdate) error
 
-// Hider hides and shows the subjects of one feed. Only Send and Behind are safe for concurrent use.
+// Hider hides and shows the subjects of one feed. Only Send is safe for concurrent use.
 type Hider struct {
 	o       Options
-	gate    gate
 	visible map[string]bool // the IDs whose subjects the last Apply left visible
 }
 
 // New returns the Hider of a feed.
 func New(o Options) *Hider { return &Hider{o: o} }
+
+// Resume begins a session, before which another feeder may have written.
+func (h *Hider) Resume() { h.visible = nil }
 
 // Rows says which IDs the source has. A bad row counts, if its ID can be read.
 type Rows struct {
@@ -166,8 +168,6 @@ func (h *Hider) Apply(ctx context.Context, write Write, rows Rows, hideMost bool
 	}
 	if err != nil {
 		h.visible = nil
-	} else if rows.Whole {
-		h.gate.catchUp()
 	}
 	return err
 }
@@ -182,11 +182,8 @@ func (h *Hider) unchangedBy(rows Rows) bool {
 	return !rows.Whole
 }
 
-// step writes a new plan, if the cluster accepts the tag. It shows only subjects that are settled.
+// step writes a new plan. It shows only subjects that are settled.
 func (h *Hider) step(ctx context.Context, write Write, rows Rows, hideMost bool) error {
-	if ok, err := h.Supported(ctx, write); !ok {
-		return err
-	}
 	p, err := h.Plan(ctx, rows)
 	if err != nil {
 		return err
@@ -222,7 +219,7 @@ func (h *Hider) Send(req *protocol.FeedWrite, send func(*protocol.FeedWrite) err
 			keys = append(keys, key)
 		}
 	}
-	if len(keys) == 0 || h.gate.closed() {
+	if len(keys) == 0 {
 		return send(req)
 	}
 	slices.Sort(keys)
@@ -231,18 +228,7 @@ func (h *Hider) Send(req *protocol.FeedWrite, send func(*protocol.FeedWrite) err
 	for _, key := range slices.Compact(keys) {
 		hiding.Subjects = append(hiding.Subjects, hidden.Update(key, h.o.Feed))
 	}
-	rejection := send(&hiding)
-	if rejection == nil {
-		h.gate.open.Store(true)
-	}
-	if !h.gate.mayRefuse(rejection) {
-		return rejection
-	}
-	err := send(req)
-	if err == nil { // so the tag was the cause
-		h.noteRejection(rejection)
-	}
-	return err
+	return send(&hiding)
 }
 
 // Release returns the updates after which a feed hides no subject.

@@ -5,8 +5,6 @@ import (
 	"log/slog"
 	"reflect"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
@@ -53,31 +51,5 @@ func TestPlanRespectsOtherOwners(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: %v, %v; want %v", name, got, err, c.want)
 		}
-	}
-}
-
-func TestARejectionIsRetriedAfterAPause(t *testing.T) {
-	for _, rejection := range []error{
-		protocol.Errorf(protocol.CodeUnsupported, "a node is too old"),
-		protocol.Errorf(protocol.CodeBadRequest, "subject 0: tag kind %q: %v", hidden.Kind, protocol.ErrNameComma),
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			h, writes := hiderOf(&protocol.Subject{Key: "a", Name: "1"}), 0
-			apply := func(result error, wantWrites int, wantBehind bool) {
-				t.Helper()
-				write := func(context.Context, []protocol.SubjectUpdate) error {
-					writes++
-					return result
-				}
-				err := h.Apply(t.Context(), write, Rows{Returned: map[string]bool{"1": true}, Whole: true}, false, func() error { return nil })
-				if err != nil || writes != wantWrites || h.Behind() != wantBehind {
-					t.Errorf("%v after %d writes; behind: %t", err, writes, h.Behind())
-				}
-			}
-			apply(rejection, 1, true)
-			apply(nil, 1, true)
-			time.Sleep(probeInterval)
-			apply(nil, 2, false)
-		})
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
-	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/hiding"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
 	"github.com/kamaitachi/kamaitachi/ingest/importer"
@@ -20,7 +19,7 @@ import (
 // attachHider prepares a new session of a feed that hides subjects, or refers to such a feed.
 func (f *Feed) attachHider(w *record.Writer) {
 	if f.hider != nil {
-		f.hider.Resume(w.Cursor.HidingWaits)
+		f.hider.Resume()
 	} else if f.Keys.Referenced != nil && f.Keys.Referenced.hider != nil {
 		w.Intercept = f.Keys.Referenced.hider.Send
 	}
@@ -93,23 +92,6 @@ func (s *Session) withHiding(ctx context.Context, rows hiding.Rows, settle func(
 	}
 	f.yesSpent = f.yesSpent || err == nil
 	return err
-}
-
-// reviewHiding finds out whether the cluster can hide subjects. It requires a copy once a cluster
-// that has refused is able to.
-func (s *Session) reviewHiding(ctx context.Context) error {
-	if s.Feed.hider == nil {
-		return nil
-	}
-	var supported bool
-	err := s.Feed.Keys.Use(ctx, func() (err error) {
-		supported, err = s.Feed.hider.Supported(ctx, s.UpdateSubjects)
-		return err
-	})
-	if !supported || !s.Feed.hider.Behind() {
-		return err
-	}
-	return s.RequireCopy(ctx, fmt.Errorf("%w: the cluster can now hide subjects", fault.ErrRestart))
 }
 
 // verifyHiding adds the subjects that are wrongly hidden or visible to a comparison.

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/ingest/feeder/hiding"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -105,25 +104,17 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 			reasons = append(reasons, reason)
 		}
 	}
-	next.HidingWaits = s.Feed.hider.Behind()
-	if next.HidingWaits {
-		next.Skipped++
-		reasons = append(reasons, hiding.Waiting)
-	}
 	return s.Explain(ctx, w, next, strings.Join(reasons, "; "))
 }
 
-// Review checks what may change without the source: the table, other feeds, the versions of nodes,
-// and the accepted loss of columns.
+// Review checks what may change without the source: the table, other feeds, and the accepted loss
+// of columns.
 func (s *Session) Review(ctx context.Context, p *Plan) error {
 	s.Feed.Holds.started.Store(true)
 	if err := s.ReviewTable(ctx); err != nil {
 		return err
 	}
 	if err := s.reviewSharing(ctx, p); err != nil {
-		return err
-	}
-	if err := s.reviewHiding(ctx); err != nil {
 		return err
 	}
 	return s.reviewLost(ctx, p)

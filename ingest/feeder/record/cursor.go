@@ -40,7 +40,8 @@ type Cursor struct {
 	// HidesMost says that the feed fails because it would hide more than half of its subjects.
 	// Unlike a hold, this ends when the rows are back.
 	HidesMost bool `json:"hides_most,omitempty"`
-	// HidingWaits says that the cluster cannot hide subjects yet. It counts once in Skipped.
+	// HidingWaits is stored only by feeders up to release 0.6.0. It says that missing subjects may
+	// be visible, and counts once in Skipped. A claim replaces it by the need for a copy.
 	HidingWaits bool `json:"hiding_waits,omitempty"`
 
 	// Keep is the shortest retention of the table since its last copy.
@@ -90,13 +91,9 @@ func QuoteHoursOf(f *protocol.Feed) quotes.Hours {
 	return c.QuoteHours
 }
 
-// SkippedRows returns Skipped without the vanished columns, the repeated rows, HidingWaits and
-// Emptied.
+// SkippedRows returns Skipped without the vanished columns, the repeated rows and Emptied.
 func (c *Cursor) SkippedRows() int {
 	rows := c.Skipped - len(c.Lost) - c.Repeated
-	if c.HidingWaits {
-		rows--
-	}
 	if c.Emptied != 0 {
 		rows--
 	}

@@ -18,3 +18,15 @@ func TestALargeCursorFitsAFeed(t *testing.T) {
 		t.Errorf("the cursor has %d bytes", size)
 	}
 }
+
+func TestAClaimRequiresACopyIfMissingSubjectsMayBeVisible(t *testing.T) {
+	c := contest(t, "")
+	old := c.claim()
+	next := old.Cursor
+	next.Position, next.Setup, next.HidingWaits, next.Skipped = "later", "setup", true, 3
+	c.must(old.move(t.Context(), &protocol.FeedWrite{}, next))
+	c.claim()
+	if got := c.stored().State; got.Position != "" || got.Setup != "" || got.HidingWaits || got.SkippedRows() != 2 {
+		t.Errorf("the cursor is %s", &got)
+	}
+}

@@ -29,31 +29,34 @@ func (i intercepted) PutTables(ctx context.Context, p *protocol.PutTables, _ ...
 	return i.Client.PutTables(ctx, p)
 }
 
-func TestRenamesAndCatalogChangesOfADeposedFeederFail(t *testing.T) {
+func TestRenamesAndCatalogChangesAreAlwaysFenced(t *testing.T) {
 	for name, write := range map[string]func(w *Writer, from, to string) error{
 		"rename": func(w *Writer, from, to string) error { return w.Rename(t.Context(), from, to) },
 		"catalog": func(w *Writer, _, to string) error {
 			return w.PutTables(t.Context(), &protocol.PutTables{Tables: []protocol.Table{{Name: to}}})
 		},
 	} {
-		for _, oldNode := range []bool{false, true} {
-			c, deposed := contest(t, ""), false
-			w := c.claim()
-			c.must(w.PutSubjects(t.Context(), &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{{Subject: protocol.Subject{Key: "a"}}}}))
-			w.record.o.Client = intercepted{c.sdk, func(fence protocol.Fence) error {
-				if deposed {
-					c.claim()
-				}
-				if oldNode && fence.Given() {
-					return protocol.ErrUnsupported
-				}
-				return nil
-			}}
-			c.must(write(w, "a", "b"))
-			deposed = true
-			if err := write(w, "b", "c"); !errors.Is(err, protocol.ErrCursorMismatch) {
-				t.Errorf("%s, old node %t: %v", name, oldNode, err)
+		c := contest(t, "")
+		w := c.claim()
+		c.must(w.PutSubjects(t.Context(), &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{{Subject: protocol.Subject{Key: "a"}}}}))
+		c.must(write(w, "a", "b"))
+
+		w.record.o.Client = intercepted{c.sdk, func(fence protocol.Fence) error {
+			if !fence.Given() {
+				t.Errorf("%s: a rejected write is repeated without its fence", name)
 			}
+			return protocol.ErrUnsupported
+		}}
+		if err := write(w, "b", "c"); !errors.Is(err, protocol.ErrUnsupported) {
+			t.Errorf("%s, rejected by the cluster: %v", name, err)
+		}
+
+		w.record.o.Client = intercepted{c.sdk, func(protocol.Fence) error {
+			c.claim()
+			return nil
+		}}
+		if err := write(w, "b", "c"); !errors.Is(err, protocol.ErrCursorMismatch) {
+			t.Errorf("%s, deposed: %v", name, err)
 		}
 	}
 }

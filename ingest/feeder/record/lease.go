@@ -44,6 +44,10 @@ func (r *Record) Claim(ctx context.Context, table string) (w *Writer, err error)
 		next := stored.State
 		next.Owner, next.Cluster, next.Released = r.owner, stored.Cluster, false
 		next.Session = max(next.Session, r.session) + 1
+		if next.HidingWaits {
+			next.Position, next.Setup, next.HidingWaits = "", "", false
+			next.Skipped--
+		}
 		next.QuoteTime, next.QuoteHours = r.QuoteTime, r.QuoteHours
 		err := w.move(ctx, &protocol.FeedWrite{Source: d.String()}, next)
 		if err == nil {

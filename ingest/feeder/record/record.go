@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -68,7 +67,6 @@ type Record struct {
 	known   atomic.Pointer[Cursor]
 
 	abandoned atomic.Pointer[string] // see noteOutcome
-	unfenced  sync.Once              // warns of a cluster that accepts no fence
 }
 
 // New returns the access of a new feeder. It sends no request.

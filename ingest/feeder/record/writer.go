@@ -87,8 +87,7 @@ func (w *Writer) send(ctx context.Context, req *protocol.FeedWrite, cursor strin
 		}
 		return w.Intercept(req, func(req *protocol.FeedWrite) error { return w.submit(ctx, req, cursor) })
 	})
-	// A write of subjects needs other nodes only at the version gate, which precedes the log.
-	if len(req.Put.Reports)+len(req.Removals) > 0 || len(req.Subjects) > 0 && !fault.AwaitsNodes(err) {
+	if len(req.Put.Reports)+len(req.Removals)+len(req.Subjects) > 0 {
 		w.noteOutcome(err)
 	}
 	if err == nil {
@@ -124,29 +123,14 @@ func (w *Writer) ReportRecovery(ctx context.Context) error {
 	return w.write(ctx, &protocol.FeedWrite{})
 }
 
-// fenced sends a request that expects the writer's cursor. Nodes and gateways before release 0.4.0
-// accept no fence, so there a separate write checks the cursor before each attempt.
-func (w *Writer) fenced(ctx context.Context, request func(protocol.Fence) error) (err error) {
+// fenced sends a request that expects the writer's cursor.
+func (w *Writer) fenced(ctx context.Context, request func(protocol.Fence) error) error {
 	w.mutex.RLock()
 	defer w.mutex.RUnlock()
-	defer func() { w.noteOutcome(err) }()
-	r := w.record
-	return r.o.Retry(ctx, func() error {
-		rejection := request(protocol.Fence{Feed: r.o.Name, Cursor: w.expected})
-		if !errors.Is(rejection, protocol.ErrUnsupported) {
-			return rejection
-		}
-		if err := w.send(ctx, &protocol.FeedWrite{}, w.expected); err != nil {
-			return err
-		}
-		if err := request(protocol.Fence{}); err != nil {
-			return err
-		}
-		r.unfenced.Do(func() {
-			r.o.Log.Warn("renames and catalog changes are not fenced until all nodes and gateways are upgraded", "reason", rejection)
-		})
-		return nil
-	})
+	fence := protocol.Fence{Feed: w.record.o.Name, Cursor: w.expected}
+	err := w.record.o.Retry(ctx, func() error { return request(fence) })
+	w.noteOutcome(err)
+	return err
 }
 
 // Rename changes the key of a subject.
@@ -204,7 +188,6 @@ func (w *Writer) Explain(ctx context.Context, req *protocol.FeedWrite, next Curs
 		return err
 	}
 	w.explained = reason
-	// Only a write without an error updates the time of the last success. Nodes of release 0.3.0
-	// and earlier also show the feed as failing until such a write.
+	// Only a write without an error updates the time of the last success.
 	return w.write(ctx, &protocol.FeedWrite{})
 }
