@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"math"
 	"slices"
 	"sync"
 )
@@ -22,8 +23,8 @@ type Entry struct {
 }
 
 // AppendTo appends the message: the time, and a list in which the operation of each write stands
-// before its message, and the surveys of all writes if one has any. Every write must write
-// something.
+// before its message, and the surveys and the levels of all writes if one has any. Every write
+// must write something.
 func (e *Entry) AppendTo(dst []byte) []byte {
 	dst, w := beginFields(dst)
 	dst = appendInt(dst, e.Time)
@@ -43,6 +44,16 @@ func (e *Entry) AppendTo(dst []byte) []byte {
 			dst = appendBin(dst, []byte(write.Survey))
 		}
 		w.wrote(dst, true)
+	} else {
+		dst = appendNil(dst)
+		w.wrote(dst, false)
+	}
+	if slices.ContainsFunc(e.Writes, func(w *Write) bool { return w.Level != 0 }) {
+		dst = appendArray(dst, len(e.Writes))
+		for _, write := range e.Writes {
+			dst = appendUint(dst, write.Level)
+		}
+		w.wrote(dst, true)
 	}
 	return w.finish(dst)
 }
@@ -52,7 +63,7 @@ func (e *Entry) AppendTo(dst []byte) []byte {
 func (e *Entry) Decode(payload []byte) error {
 	*e = Entry{Index: e.Index}
 	c := cursor{buf: payload, message: "Entry"}
-	f := c.fields(3)
+	f := c.fields(4)
 	if f.next(&c, "time") {
 		e.Time = c.int64()
 	}
@@ -76,6 +87,14 @@ func (e *Entry) Decode(payload []byte) error {
 		}
 		for _, w := range e.Writes {
 			w.Survey = string(c.bin())
+		}
+	}
+	if f.next(&c, "levels") {
+		if n := c.array(MaxEntryWrites); n != len(e.Writes) {
+			c.fail(CodeProtocol, "%d levels for %d writes", n, len(e.Writes))
+		}
+		for _, w := range e.Writes {
+			w.Level = c.uint(math.MaxUint16)
 		}
 	}
 	return c.end()

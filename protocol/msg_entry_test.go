@@ -44,7 +44,7 @@ func TestAnyEntryDecodesToWhatWasAppended(t *testing.T) {
 		want := &Entry{Time: rapid.Int64().Draw(t, "time")}
 		for range rapid.IntRange(0, 5).Draw(t, "writes") {
 			w := rapid.SampledFrom(sampleWrites()).Draw(t, "write")
-			w.Time = want.Time
+			w.Time, w.Level = want.Time, rapid.SampledFrom([]uint64{0, StrictLevel}).Draw(t, "level")
 			want.Writes = append(want.Writes, w)
 		}
 		payload := want.AppendTo(nil)
@@ -66,7 +66,7 @@ func TestAnyEntryDecodesToWhatWasAppended(t *testing.T) {
 }
 
 func TestAnEntryOfImpossibleWritesIsRefused(t *testing.T) {
-	newer := append([]byte{markFixArray | 4}, 1, markFixArray, markFixArray, 1)
+	newer := append([]byte{markFixArray | 5}, 1, markFixArray, markFixArray, markFixArray, 1)
 	for name, tt := range map[string]struct {
 		payload []byte
 		says    string
@@ -74,7 +74,7 @@ func TestAnEntryOfImpossibleWritesIsRefused(t *testing.T) {
 		"a read":           {[]byte{markFixArray | 2, 1, markFixArray | 2, byte(OpGet), markNil}, "GET is not a write"},
 		"an unknown write": {[]byte{markFixArray | 2, 1, markFixArray | 2, 23, markNil}, "operation 23 is not a write"},
 		"half a write":     {[]byte{markFixArray | 2, 1, markFixArray | 1, byte(OpPut)}, "without its message"},
-		"newer":            {newer, "4 fields, this version supports 3"},
+		"newer":            {newer, "5 fields, this version supports 4"},
 	} {
 		if err := new(Entry).Decode(tt.payload); !errors.Is(err, ErrProtocol) || !strings.Contains(err.Error(), tt.says) {
 			t.Errorf("%s: %v, want %q in it", name, err, tt.says)

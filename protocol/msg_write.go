@@ -157,6 +157,18 @@ type Write struct {
 	// write entered the log. Only log entries carry it, and only the engine reads it.
 	Survey string
 
+	// Level is the write level whose rules the write follows. The node that accepts the write sets
+	// it once all nodes support StrictLevel, and leaves it 0 before. Only log entries carry it.
+	Level uint64
+
 	// Removed is what a Remove or Rename did, filled when it is applied. It does not travel.
 	Removed Removed
 }
+
+// StrictLevel is the write level of release 0.7.0, whose rules reject a write that would be stored
+// otherwise than it was meant. Logs store the number.
+const StrictLevel = 20
+
+// Strict reports whether the rules of StrictLevel apply to the write. Any other write must have the
+// outcome and the effect that it had in release 0.6.0.
+func (w *Write) Strict() bool { return w.Level >= StrictLevel }

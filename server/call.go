@@ -121,6 +121,7 @@ func (n *Node) write(ctx context.Context, w *protocol.Write) (uint64, error) {
 	if err := n.leads(ctx); err != nil {
 		return 0, err
 	}
+	w.Level = n.writeLevel()
 	if err := n.check(ctx, w); err != nil {
 		if err = n.makeWay(ctx, w, err); err != nil {
 			return w.Answer(0, err)

@@ -27,6 +27,7 @@ func (s *streamMember) settle(ctx context.Context) {
 	if err := s.awaitBase(ctx); err != nil {
 		return // the node is closed
 	}
+	s.settling.Go(func() { s.upgrade(ctx) })
 	tick := time.NewTicker(numberEvery)
 	defer tick.Stop()
 	for served, due := false, true; ; {

@@ -60,6 +60,7 @@ func (n *Node) submitInSteps(request context.Context, w *protocol.Write) (uint64
 // versionGate is a log that nodes of other releases may apply too.
 type versionGate interface {
 	AllowLevel(ctx context.Context, level uint64) error
+	EnabledLevel() uint64
 }
 
 var _, _ versionGate = (*replica.Raft)(nil), (*stream.Log)(nil)

@@ -87,6 +87,7 @@ func (o *Options) streamOptions(st *state.State) stream.Options {
 	return stream.Options{
 		Driver: s.Driver, Machine: st, Shard: s.Shard, Shards: s.Shards, Queue: o.Log, Timeout: s.Timeout, MaxLag: s.MaxLag,
 		Admit: s.Admit, Abort: s.Abort, OnWait: s.OnWait, OnFailure: s.OnFailure, OnHold: o.sender.Hold,
+		Held: o.HoldRelease != "",
 		Gate: func(ctx context.Context, level uint64) error {
 			if len(o.Catalog) > 0 && len(st.Engine().Catalog().Tables) == 0 {
 				return nil // no node is ready, and so none can be asked, before the first catalog is written

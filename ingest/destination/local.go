@@ -73,7 +73,7 @@ func CatalogOf(e *engine.Engine) Catalog { return &Local{engine: e} }
 
 // write applies a write as the next log entry.
 func (l *Local) write(w *protocol.Write) error {
-	w.Time = time.Now().Unix()
+	w.Time, w.Level = time.Now().Unix(), protocol.StrictLevel
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	w, err := l.engine.Localize(w)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 
 	"github.com/hashicorp/raft"
 
@@ -29,20 +28,6 @@ func (r *Raft) baseEnabled() bool { return r.levels.enabled.Load() >= BaseLevel 
 // the previous release added. All others reject it without an effect, since its table has no name.
 func baseStamp() *protocol.Write {
 	return &protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{RowsTable: protocol.NoSetting}}}}
-}
-
-// enableBaseWhenDue enables BaseLevel, if this node is the master and all members respond.
-func (r *Raft) enableBaseWhenDue(servers raft.Configuration) {
-	absent := func(s raft.Server) bool {
-		p, _ := r.peers.get(string(s.ID))
-		return string(s.ID) != r.node.String() && (!p.fresh() || p.refusal != nil)
-	}
-	if r.baseEnabled() || slices.ContainsFunc(servers.Servers, absent) {
-		return
-	}
-	if err := r.enableLevel(r.ctx, BaseLevel); err != nil {
-		r.o.Logger.Debug("cannot enable the base level yet", "error", err)
-	}
 }
 
 // errNoOffer marks the failure to learn the level of a peer.

@@ -28,10 +28,9 @@ func TestANewFunctionHasTheLevelOfThisRelease(t *testing.T) {
 }
 
 func TestAHeldMemberBlocksALevelUntilItIsInUse(t *testing.T) {
-	c := three(t, withNewKind)
 	o := supporting(newLevel)
 	o.Learner, o.HoldRelease = true, string(upgradehold.Previous)
-	held := c.grow(o)
+	c, held := upgradedBut(t, o)
 	c.write(put("plain:1", 1))
 	wantAll(t, c.rejected("new:1"), held.NodeID(), "is held at release "+o.HoldRelease, "hold_release")
 	if held.UsedLevel() != replica.BaseLevel || c.master().UsedLevel() != replica.BaseLevel {

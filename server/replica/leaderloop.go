@@ -151,7 +151,7 @@ func (r *Raft) lookAfterOthers() {
 		r.correctAddress(servers)
 		r.recordMoves()
 		r.promote(r.members())
-		r.enableBaseWhenDue(r.members())
+		r.upgradeWhenDue(r.members())
 	})
 	if !started {
 		r.changing.Store(false)

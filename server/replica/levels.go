@@ -51,6 +51,9 @@ type levels struct {
 	mu       sync.Mutex    // serializes changes
 	required atomic.Uint64 // a program needs this level to open the directory
 	enabled  atomic.Uint64 // all members have stored this level as required
+
+	// nextAttempt is the earliest time at which upgradeWhenDue asks the members again.
+	nextAttempt time.Time
 }
 
 // supported returns the highest level that this program can apply.

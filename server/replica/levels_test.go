@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 )
@@ -40,6 +41,18 @@ func (c *cluster) restartAs(n *node, level uint64) *node {
 	return n
 }
 
+// upgradedBut returns three voters that were upgraded from the previous release, and a learner that
+// keeps its options.
+func upgradedBut(t *testing.T, o replica.RaftOptions) (*cluster, *node) {
+	c := three(t, func(o *replica.RaftOptions) { o.Log.Release = releaseOf(replica.BaseLevel) })
+	o.Learner = true
+	learner := c.grow(o)
+	for _, n := range c.nodes[:3] {
+		c.restartAs(n, newLevel)
+	}
+	return c, learner
+}
+
 // rejected returns the message with which the master rejects a write as unsupported.
 func (c *cluster) rejected(subject string) string {
 	c.t.Helper()
@@ -64,10 +77,8 @@ func wantAll(t *testing.T, text string, parts ...string) {
 }
 
 func TestNewKindWaitsForAllMembers(t *testing.T) {
-	c := three(t, withNewKind)
-	o := supporting(replica.BaseLevel)
-	o.Learner = true
-	old := c.grow(o)
+	c, old := upgradedBut(t, supporting(replica.BaseLevel))
+	c.write(put("plain:0", 1))
 
 	why := c.rejected("new:1")
 	wantAll(t, why, old.NodeID(), "too old: upgrade it")
@@ -89,13 +100,40 @@ func TestNewKindWaitsForAllMembers(t *testing.T) {
 	}
 }
 
+func TestANewClusterHasItsLevelBeforeTheFirstWrite(t *testing.T) {
+	c := lone(t, options())
+	for _, n := range []*node{c.master(), c.grow(options())} {
+		if n.EnabledLevel() != protocol.StrictLevel {
+			t.Errorf("a node has level %d", n.EnabledLevel())
+		}
+	}
+	held := options()
+	held.HoldRelease = string(upgradehold.Previous)
+	if level := lone(t, held).master().EnabledLevel(); level != replica.BaseLevel {
+		t.Errorf("a held cluster has level %d", level)
+	}
+}
+
+func TestTheLevelIsEnabledOnceAllMembersAreUpgraded(t *testing.T) {
+	c, old := upgradedBut(t, supporting(replica.BaseLevel))
+	c.rejected("new:1")
+	if level := c.master().EnabledLevel(); level != replica.BaseLevel {
+		t.Fatalf("a mixed cluster has level %d", level)
+	}
+	c.restartAs(old, newLevel)
+	for _, n := range c.nodes {
+		within(t, "the level is enabled", func() bool { return n.EnabledLevel() == newLevel })
+	}
+}
+
 // A member that supported a kind may have been downgraded since, and a new master has heard nothing
 // from it.
 func TestNewMasterAsksAllMembers(t *testing.T) {
-	c := three(t, withNewKind)
-	o := supporting(newLevel)
-	o.Learner = true
-	downgraded := c.restartAs(c.grow(o), replica.BaseLevel)
+	held := supporting(newLevel)
+	held.HoldRelease = string(upgradehold.Previous)
+	c, downgraded := upgradedBut(t, held)
+	downgraded.o.HoldRelease = ""
+	c.restartAs(downgraded, replica.BaseLevel)
 	first := c.master()
 	within(t, "another node leads", func() bool {
 		first.HandOver()

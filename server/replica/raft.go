@@ -242,7 +242,8 @@ func (r *Raft) begin() error {
 
 // form creates the log of a cluster with this node as the only member.
 func (r *Raft) form() error {
-	if err := r.raiseLevels(BaseLevel, BaseLevel); err != nil {
+	level := r.offered()
+	if err := r.raiseLevels(level, level); err != nil {
 		return err
 	}
 	servers := raft.Configuration{Servers: []raft.Server{{

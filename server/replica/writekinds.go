@@ -15,8 +15,8 @@ const (
 	// BaseLevel is the level of all writes that the previous release can apply. Every member must
 	// support it (base.go), so these writes wait for no member.
 	BaseLevel = upgradehold.PreviousLevel
-	// maxLevel is the level of this release. The first case of isNewKind makes it BaseLevel + 1.
-	maxLevel = BaseLevel
+	// maxLevel is the level of this release, which is BaseLevel or one more.
+	maxLevel = protocol.StrictLevel
 )
 
 // isNewKind reports whether the previous release cannot apply a write, or would apply it
@@ -59,7 +59,7 @@ func (r Release) WriteLevel(w *protocol.Write) uint64 {
 	if isNew(w) {
 		return r.MaxLevel()
 	}
-	return BaseLevel
+	return max(BaseLevel, w.Level)
 }
 
 // StoredLevel returns the level that a node needs for a store with these tables. A new kind of

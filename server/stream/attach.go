@@ -154,7 +154,11 @@ func (l *Log) begin(ctx context.Context) error {
 		return err
 	}
 	share := protocol.NewShare(0, l.o.Shards)
-	return l.o.Driver.Begin(ctx, l.header(kindGenesis).seal(share.AppendTo(newRecord(0))))
+	genesis := l.header(kindGenesis)
+	if !l.o.Held {
+		genesis.Level = uint16(l.o.Queue.Release.MaxLevel())
+	}
+	return l.o.Driver.Begin(ctx, genesis.seal(share.AppendTo(newRecord(0))))
 }
 
 func parseID(text string) (id, error) {

@@ -34,6 +34,9 @@ func (l *Log) AllowLevel(ctx context.Context, level uint64) error {
 // may be below the base level while the stream has only records of earlier releases.
 func (l *Log) UsedLevel() uint64 { return l.level.Load() }
 
+// EnabledLevel returns the highest level whose records need no gate. On a stream that is UsedLevel.
+func (l *Log) EnabledLevel() uint64 { return l.UsedLevel() }
+
 // noteLevel takes the level of a record that is applied. Later records repeat the highest, so a
 // node that restarts, or loads a checkpoint, learns it from the last one.
 func (l *Log) noteLevel(h *header) { l.raiseLevel(uint64(h.Level)) }

@@ -36,9 +36,11 @@ func TestANewKindOfWriteWaitsForAllNodes(t *testing.T) {
 	w := trial(t)
 	var options []server.Options
 	nodes, _ := w.serveTwoShards(func(all []server.Options) {
-		all[0].Log.Release, all[1].Log.Release.Level = nextRelease, replica.BaseLevel
+		all[0].Log.Release.Level, all[1].Log.Release.Level = replica.BaseLevel, replica.BaseLevel
 		options = all
 	})
+	options[0].Log.Release = nextRelease
+	nodes[0] = w.reopen(nodes[0], options[0])
 	w.wantError(w.define(nodes[0], "new"), protocol.ErrUnsupported, "too old", nodes[1].Addr().String())
 
 	options[1].Log.Release, options[1].HoldRelease = nextRelease, string(upgradehold.Previous)
@@ -63,6 +65,42 @@ func TestANewKindOfWriteWaitsForAllNodes(t *testing.T) {
 	// The level stays allowed without the other node, also after an ordinary write and a restart.
 	w.must(errors.Join(w.define(nodes[0], "later"), nodes[1].Close()))
 	w.must(w.define(w.reopen(nodes[0], options[0]), "new"))
+}
+
+// strict reports whether a node rejects a write of two different rows for one report.
+func (w *world) strict(n *server.Node) bool {
+	rows := []protocol.Report{{Subject: "a", Values: []float64{1}}, {Subject: "a", Values: []float64{2}}}
+	_, err := n.Put(w.Context(), &protocol.Put{Table: "px", Reports: rows})
+	if !errors.Is(err, protocol.ErrBadRequest) {
+		w.must(err)
+	}
+	return err != nil
+}
+
+func TestANewClusterHasTheNewRulesWhileANodeIsDown(t *testing.T) {
+	w := trial(t)
+	nodes, _ := w.serveTwoShards()
+	w.must(nodes[1].Close())
+	if !w.strict(nodes[0]) {
+		t.Error("the first write follows the old rules")
+	}
+}
+
+func TestAClusterGetsTheNewRulesWhenItsLastHoldEnds(t *testing.T) {
+	w := trial(t)
+	var options []server.Options
+	nodes, _ := w.serveTwoShards(func(all []server.Options) {
+		all[0].HoldRelease, all[1].HoldRelease = string(upgradehold.Previous), string(upgradehold.Previous)
+		options = all
+	})
+	for i := range nodes {
+		if w.strict(nodes[0]) || w.strict(nodes[1]) {
+			t.Fatal("a held cluster follows the new rules")
+		}
+		options[i].HoldRelease = ""
+		nodes[i] = w.reopen(nodes[i], options[i])
+	}
+	wait.Until(w, "the new rules apply", func() bool { return w.strict(nodes[0]) && w.strict(nodes[1]) })
 }
 
 func TestTheFirstCatalogDoesNotWaitForOtherShards(t *testing.T) {

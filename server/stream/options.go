@@ -51,6 +51,9 @@ type Options struct {
 	// Gate returns why not all nodes can read a write level, or nil. It is called before the first
 	// record of a level above the base level. Default: all levels are allowed.
 	Gate func(ctx context.Context, level uint64) error
+	// Held makes a stream that this node begins start at the base level. Default: it starts at the
+	// level of this release.
+	Held bool
 	// Abort ends an Open that waits for the service or for a checkpoint. Default: it waits forever.
 	Abort <-chan struct{}
 	// OnWait is told what Open waits for, and nil once it no longer does.

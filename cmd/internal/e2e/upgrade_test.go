@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"hash/crc32"
@@ -14,7 +15,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
@@ -182,6 +185,12 @@ func TestRollingUpgradeLosesNothing(t *testing.T) {
 		}
 	}
 	upgrade(last)
+	c.Within("the level of this release is enabled", func() bool {
+		rows := []protocol.Report{{Subject: "twice", Values: []float64{1}}, {Subject: "twice", Values: []float64{2}}}
+		_, err := sdk.Put(t.Context(), &protocol.Put{Reports: rows})
+		return errors.Is(err, protocol.ErrBadRequest)
+	})
+	checkOldClients()
 	stopOldClients()
 	stop()
 	writer.Wait()
@@ -197,8 +206,8 @@ func TestRollingUpgradeLosesNothing(t *testing.T) {
 	sameRows(t, c)
 }
 
-// While a member is down, a master of this version cannot enable the base level, and stamps its
-// entries. Nodes of the previous release apply them, and as master pass them on.
+// A master of this version cannot enable its level while a member is old. Nodes of the previous
+// release apply its entries, and as master pass them on.
 func TestMastersOfBothVersionsTakeTurns(t *testing.T) {
 	if *oldProgram == "" {
 		t.Skip("needs the program of an older version; run make upgrade")
@@ -226,7 +235,7 @@ func TestMastersOfBothVersionsTakeTurns(t *testing.T) {
 	sees(t, c.Client(), absent, put(t, c.Client(), "after", 2), "after", 2)
 
 	preferred.Start()
-	c.Within("the base level is enabled", func() bool { return preferred.Said("a write level is enabled") > 0 })
+	c.Within("the upgraded node leads again", func() bool { return preferred.Ready() && c.Master() == preferred })
 	must(t, "import", "-addr", c.Master().Native, "-undo", id, "-yes")
 	c.Level()
 	sameRows(t, c)
@@ -245,6 +254,9 @@ func TestSnapshotsPassBetweenVersions(t *testing.T) {
 			c := clustertest.New(t, clustertest.Options{Nodes: 2, Expect: 1,
 				Args: []string{"-set", "cluster.snapshot_entries=10", "-set", fmt.Sprint("cluster.trailing_entries=", trailing)}})
 			c.Nodes[old].Program = *oldProgram
+			if old == 1 { // otherwise a new cluster would not admit the previous release
+				c.Nodes[0].Args = append(c.Nodes[0].Args, "-set", "cluster.hold_release="+string(upgradehold.Previous))
+			}
 			master, joiner := c.Nodes[0], c.Nodes[1]
 			c.StartEtcd()
 			master.Start()

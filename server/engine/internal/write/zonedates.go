@@ -26,7 +26,7 @@ func Localize(c *model.Catalog, w *protocol.Write) (*protocol.Write, error) {
 	if err != nil {
 		return nil, err
 	}
-	local := &protocol.Write{Time: w.Time, Survey: surveyOf([]ZoneNote{noteOf(t)})}
+	local := &protocol.Write{Time: w.Time, Level: w.Level, Survey: surveyOf([]ZoneNote{noteOf(t)})}
 	switch {
 	case w.Put != nil:
 		local.Put = &convertFeed(market, t, protocol.FeedWrite{Put: *w.Put}).Put
