@@ -28,7 +28,7 @@ func (c *Client) Page(ctx context.Context, q protocol.Message, cursor string, r 
 	if op == 0 || reflect.TypeOf(r) != reflect.TypeOf(op.Operation().Reply()) {
 		return "", protocol.Errorf(protocol.CodeBadRequest, "a %T has no pages of the type %T", q, r)
 	}
-	return c.handler(opts).ReadPage(ctx, op, q, cursor, r)
+	return c.handler(opts).ReadPage(ctx, op, spellEmptyLists(q), cursor, r)
 }
 
 // ScreenPages returns the pages of a screen from its Offset on, each as long as its Limit, and all
@@ -115,7 +115,7 @@ func paged(q protocol.Query) (_ protocol.Query, next func(r *protocol.Result) bo
 // vain. A saved screen that is named without dates runs at its saved ones.
 func (c *Client) Backtest(ctx context.Context, q *protocol.Backtest, opts ...CallOption) iter.Seq2[*protocol.ScreenResult, error] {
 	return backtest(func(r *protocol.ScreenResult, each func(applied uint64) error) error {
-		q := q
+		q := spellEmptyLists(q)
 		if q.Saved != "" && len(q.Dates) == 0 { // the dates determine the number of responses
 			q = new(*q)
 			if err := c.ResolveSaved(ctx, q, opts...); err != nil {

@@ -17,8 +17,11 @@ import (
 // the whole panel: Timeouts.Request bounds the time for which the node may be silent.
 func (c *Client) Panel(ctx context.Context, q *protocol.Panel, opts ...CallOption) iter.Seq2[*protocol.PanelBatch, error] {
 	return func(yield func(*protocol.PanelBatch, error) bool) {
+		if isEmptyList(q.RowSubjects) {
+			return // A join without rows would be sent as a panel of all subjects.
+		}
 		var batch protocol.PanelBatch
-		_, err := c.t.Do(ctx, operation.Call{Op: protocol.OpPanel, Request: q, Response: &batch, Each: func() error {
+		_, err := c.t.Do(ctx, operation.Call{Op: protocol.OpPanel, Request: spellEmptyLists(q), Response: &batch, Each: func() error {
 			if !yield(&batch, nil) {
 				return errEnough
 			}

@@ -10,6 +10,7 @@ import (
 
 // Reads fill a result or listing that the caller owns and may use again; it is empty after an
 // error. A query is not kept, but the strings of its IDs are, as the names of the result's columns.
+// A list of subjects that is nil is absent, and an empty list selects none.
 
 // Query asks any query. The methods below it ask one kind each.
 func (c *Client) Query(ctx context.Context, q protocol.Query, r *protocol.Result, opts ...CallOption) error {
@@ -17,7 +18,7 @@ func (c *Client) Query(ctx context.Context, q protocol.Query, r *protocol.Result
 	if len(opts) > 0 {
 		how = merge(opts)
 	}
-	return failed(c.t.Query(ctx, q, r, how))
+	return failed(c.t.Query(ctx, spellEmptyLists(q), r, how))
 }
 
 // Snapshot asks for one report per subject, ranked and paged.
@@ -102,12 +103,17 @@ func (c *Client) Imports(ctx context.Context, l *protocol.ImportList, opts ...Ca
 // Catalog asks for all tables with their indicators.
 func (c *Client) Catalog(ctx context.Context, t *protocol.Catalog, opts ...CallOption) error {
 	_, err := c.call(ctx, protocol.OpTables, &empty, t, opts)
+	clearAbsentLists(t)
 	return err
 }
 
 // ResolveSaved replaces the saved screen that a request names by its fields, as a node would run
 // it. Without Saved it does nothing.
 func (c *Client) ResolveSaved(ctx context.Context, q protocol.Screening, opts ...CallOption) error {
+	if q.Question().Saved == "" {
+		return nil
+	}
+	*q.Question() = *spellEmptyLists(q.Question())
 	return c.handler(opts).ResolveSaved(ctx, q)
 }
 

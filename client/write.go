@@ -44,15 +44,21 @@ func (c *Client) PutTables(ctx context.Context, w *protocol.PutTables, opts ...C
 			if len(s.Screen.Filters) > 0 { // they nest too deeply for a node to decode and reject them
 				return 0, failed(s.Check())
 			}
+			if err := checkSavedLists(&s); err != nil {
+				return 0, err
+			}
 		}
 	}
 	return write(ctx, c, w, nil, opts)
 }
 
 // Remove deletes by condition: reports, whole subjects, an indicator, a table, or what an import
-// created. With w.Dry it returns what would go. Reports without a condition are all of the table:
-// an empty list of subjects is no condition.
+// created. With w.Dry it returns what would go. A delete of reports needs at least one subject in
+// w.Subjects, or w.AllSubjects.
 func (c *Client) Remove(ctx context.Context, w *protocol.Remove, opts ...CallOption) (done protocol.Removed, err error) {
+	if err := checkRemoveScope(w); err != nil {
+		return done, err
+	}
 	_, err = write(ctx, c, w, &done, opts)
 	return done, err
 }

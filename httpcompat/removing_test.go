@@ -12,6 +12,7 @@ func TestDeleteOfEveryReportSaysSo(t *testing.T) {
 		`"what":"reports"`:                               "must be true",
 		`"what":"reports","subjects":[]`:                 "the list is empty",
 		`"what":"reports","subjects":"","from":null`:     "the list is empty",
+		`"what":"reports","report_types":[],"to":"2023"`: "the list is empty",
 		`"what":"reports","all":false`:                   "must be true",
 		`"what":"reports","all":true,"from":"2023"`:      "omit it to delete only some",
 		`"what":"table","all":true`:                      "omit it to delete only some",

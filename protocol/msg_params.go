@@ -103,13 +103,3 @@ func Expressions(request Message) (all []string) {
 	}
 	return all
 }
-
-// Only returns a value for the field Subjects that selects exactly the given keys. Use it for a
-// list that may be empty, because a screen reads an empty list as all subjects.
-func Only(keys []string) []string {
-	if len(keys) == 0 {
-		// No subject has the empty key, so this list selects nothing.
-		return []string{""}
-	}
-	return keys
-}

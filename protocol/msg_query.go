@@ -97,6 +97,10 @@ const (
 // AskWith is all that a query may ask for; other bits are bad requests.
 const AskWith = WithSubjects | WithReports | WithSuperseded | WithMore | WithNumbers
 
+// NoSubject is a key that no subject has. On the wire an empty list counts as absent, so clients
+// and HTTP servers send a list of this key in its place. Applications do not need it.
+const NoSubject = ""
+
 // View is what every query says about the reports it looks at and the values it wants.
 type View struct {
 	Table       string   `wire:"table"`                    // name or number; "" = table 1
@@ -275,7 +279,7 @@ func (g *Get) Scope() (topic string, subjects []string) { return "", unsafe.Slic
 // (docs/internals/spec/semantics.md, rule 21).
 type Search struct {
 	Table    string   `wire:"table"`
-	Subjects []string `wire:"subjects,max=maxList"` // empty = all
+	Subjects []string `wire:"subjects,max=maxList"` // nil = all
 	Range    Range    `wire:"range"`
 	Offset   int      `wire:"offset"`
 	Limit    int      `wire:"limit"` // subjects; 0 = DefaultSearchLimit; at most MaxLimit; All = MaxLimit

@@ -22,9 +22,13 @@ type Remove struct {
 	Kind  RemoveKind `wire:"kind"`
 	Table string     `wire:"table"` // required, except for RemoveSubjects and RemoveImport
 
-	// Subjects are those to remove or, of RemoveReports, whose reports; none = of all subjects.
+	// Subjects lists the subjects to remove or, for RemoveReports, the subjects of the reports.
 	Subjects []string `wire:"subjects,max=MaxWriteRows"`
-	// The conditions of RemoveReports. What is not given, or empty, lets every report pass.
+	// AllSubjects takes the place of Subjects in a RemoveReports of every subject. The SDK requires
+	// one of the two. It is not encoded: on the wire and in the log, no Subjects means all.
+	AllSubjects bool
+	// These are the conditions of RemoveReports. A condition that is not given lets every report
+	// pass. The SDK rejects Types that is empty but not nil.
 	Range      Range    `wire:"range"`                  // of the report date
 	Types      []string `wire:"types,max=MaxWriteRows"` // report types
 	Declared   Range    `wire:"declared"`               // of the declare date; a report without one lies in no range

@@ -64,7 +64,7 @@ type Screen struct {
 	// tables. Nodes and gateways set it for a restricted user, so that the permission is checked
 	// against the definition that actually runs.
 	Permitted []string `wire:"permitted,max=maxList,feature=params"`
-	// Only, if it is not empty, keeps only the rows of these subjects. Unlike Subjects, it applies
+	// Only, if it is not nil, keeps only the rows of these subjects. Unlike Subjects, it applies
 	// after the functions of the universe, as Where does. It is allowed only in a screen at one
 	// date.
 	Only []string `wire:"only,max=maxList,feature=end_users"`

@@ -32,6 +32,11 @@ def names(value: Names) -> List[str]:
     return list(map(str, found))
 
 
+def subject_keys(subjects: Optional[Names]) -> List[str]:
+    """Returns subjects as the wire has them: None is an absent list, and an empty list is a key that no subject has."""
+    return [] if subjects is None else names(subjects) or [""]
+
+
 def view(ids: Sequence[str], table: Union[str, int], types: Names, known_at: Optional[Time], more: int) -> Dict[str, Any]:
     """Returns the group that says of which reports which figures are asked."""
     return {

@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any, Dict, Iterable, Optional, Tuple, Union
 
 from . import _answers as answers
-from ._asked import Columns, Expressions, Names, columns_of, expressions, names, selection, sort_key
+from ._asked import Columns, Expressions, Names, columns_of, expressions, names, selection, sort_key, subject_keys
 from ._calls import Request
 from ._pages import joined_by_date, paged
 from ._params import Params, encoded
@@ -244,8 +244,5 @@ def _universe(
         fields["selection"] = selection(topic, tag, keyword, exact)
     else:
         fields["topic"] = topic
-    if subjects is not None:
-        fields["subjects"] = names(subjects)
-        if not fields["subjects"]:
-            raise ValueError("subjects is empty: omit it to screen all subjects")
+    fields["subjects"] = subject_keys(subjects)
     return fields

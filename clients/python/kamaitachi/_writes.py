@@ -195,7 +195,7 @@ def remove(
     subjects: Optional[Names] = None,
     start: Optional[Time] = None,
     end: Optional[Time] = None,
-    report_types: Names = (),
+    report_types: Optional[Names] = None,
     declared_start: Optional[Time] = None,
     declared_end: Optional[Time] = None,
     undeclared: bool = False,
@@ -210,9 +210,11 @@ def remove(
     if what not in _REMOVABLE:
         raise ValueError(f"what is {what!r}: want {', '.join(_REMOVABLE)}")
     keys = None if subjects is None else names(subjects)
-    conditions = (keys, start, end, declared_start, declared_end, undeclared or None, names(report_types) or None)
-    if keys == []:
-        raise ValueError("subjects is empty: nothing is deleted, because omitting the condition would delete everything")
+    types = None if report_types is None else names(report_types)
+    conditions = (keys, start, end, declared_start, declared_end, undeclared or None, types)
+    for name, listed in (("subjects", keys), ("report_types", types)):
+        if listed == []:
+            raise ValueError(f"{name} is empty: nothing is deleted, because omitting the condition would delete everything")
     if what == "reports" and not all and conditions == (None,) * len(conditions):
         raise ValueError("without a condition, all reports of the table would be deleted: pass all=True to confirm")
     fields = {
@@ -220,7 +222,7 @@ def remove(
         "table": str(table),
         "subjects": keys,
         "range": bounds(start, end),
-        "types": names(report_types),
+        "types": types,
         "declared": bounds(declared_start, declared_end),
         "undeclared": int(undeclared),
         "indicator": indicator,

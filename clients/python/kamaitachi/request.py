@@ -17,7 +17,7 @@ from __future__ import annotations
 from typing import Any, Callable, Dict, Generator, Iterable, List, Mapping, Optional, Tuple, Union
 
 from . import _answers as answers
-from ._asked import MORE, SUPERSEDED, Names, first, limited, names, ranking, selection, view
+from ._asked import MORE, SUPERSEDED, Names, first, limited, names, ranking, selection, subject_keys, view
 from ._calls import Request
 from ._feeds import feeds
 from ._market import in_market, local_range, with_local_periods
@@ -93,7 +93,7 @@ def snapshot(
             raise ValueError("subjects and tag are both given: a tag selects from a topic")
         fields["selection"] = selection(topic, tag, keyword, exact)
         return paged(_ranking_page("SELECT_SNAPSHOT", fields, asked), offset, limit)
-    fields["subjects"], fields["topic"] = names(() if subjects is None else subjects), topic
+    fields["subjects"], fields["topic"] = subject_keys(subjects), topic
     return paged(_ranking_page("SNAPSHOT", fields, asked), offset, limit)
 
 
@@ -121,7 +121,7 @@ def period(
     ``superseded`` shows also what a later declaration of the same report has replaced.
     ``adjusted`` gives stored values and formulas in the shares of the query's last day, so that a split is no jump.
     """
-    asked, keys = names(ids), names(subjects)
+    asked, keys = names(ids), subject_keys(subjects)
     fields = {
         "view": view(asked, table, report_types, known_at, SUPERSEDED * superseded),
         "subjects": keys,
@@ -144,7 +144,7 @@ def recent(
     adjusted: bool = False,
 ) -> Request[Table]:
     """Asks for the newest reports of each subject, or for those of certain dates (periods). ``adjusted`` is as in period."""
-    asked, keys = names(ids), names(subjects)
+    asked, keys = names(ids), subject_keys(subjects)
     ends = [periods] if isinstance(periods, str) else list(periods)
     fields: Dict[str, Any] = {
         "view": view(asked, table, report_types, known_at, SUPERSEDED * superseded),
@@ -206,7 +206,7 @@ _PAGE = 1_000  # subjects with their reports
 
 
 def search(
-    subjects: Names = (),
+    subjects: Optional[Names] = None,
     *,
     start: Optional[Time] = None,
     end: Optional[Time] = None,
@@ -215,7 +215,7 @@ def search(
     """Asks for the reports of several subjects, or of all, with all indicators of a table: what it takes to
     load a table into pandas. It is fetched page by page, all at one applied index."""
     span = yield from local_range(str(table), start, end)
-    fields = {"table": str(table), "subjects": names(subjects), "range": bounds(**span), "limit": _PAGE}
+    fields = {"table": str(table), "subjects": subject_keys(subjects), "range": bounds(**span), "limit": _PAGE}
     read = answers.result(())
 
     def following(pages: List[Table]) -> Optional[Request[Table]]:

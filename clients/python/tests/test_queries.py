@@ -164,7 +164,14 @@ class Queries(unittest.TestCase):
         for wrong in ({"order": "up"}, {"at": "31.12.2015"}, {"at": 20151231}, {"subjects": "a", "tag": "concept"}):
             with self.subTest(wrong), self.assertRaises(ValueError):
                 self.client.snapshot("assets", topic="us_listed", **wrong)
-        with self.assertRaises(ValueError):
-            self.client.screen("assets > 1", subjects=[])
         with self.assertRaisesRegex(TypeError, "is not an expression"):
             self.client.screen("assets > 1", columns=[("a", "assets")])  # type: ignore[list-item]
+
+    def test_an_empty_list_selects_no_subject(self):
+        c = self.client
+        found = [c.search([]), c.screen("assets > 1", subjects=[]), c.snapshot("assets", subjects=[]), c.period("assets", []), c.recent("assets", [])]
+        self.assertEqual([len(table) for table in found], [0] * len(found))
+        with self.assertRaisesRegex(ValueError, "subjects is empty"):
+            c.save_screen("none", "assets > 1", subjects=[])
+        with self.assertRaisesRegex(ValueError, "report_types is empty"):
+            c.remove("reports", table=1, start="2015", report_types=[], dry_run=True)

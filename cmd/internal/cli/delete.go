@@ -99,6 +99,7 @@ func (d *deletion) what() error {
 	case !tabled && w.Table != "":
 		return usageError("-table applies only to reports and indicators")
 	}
+	w.AllSubjects = w.Kind == protocol.RemoveReports && d.subjects == nil
 	if w.Kind == protocol.RemoveSubjects {
 		w.Subjects = d.whole
 	}

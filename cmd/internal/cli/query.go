@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -191,7 +192,7 @@ func (a *asked) rankingFlags(f *pflag.FlagSet) {
 }
 
 func (a *asked) subjectFlag(f *pflag.FlagSet) {
-	listVar(f, &a.subjects, "subjects", "subject `keys`, comma separated")
+	subjectsVar(f, &a.subjects, "subject `keys`, comma separated")
 }
 
 func (a *asked) spanFlags(f *pflag.FlagSet) {
@@ -319,16 +320,38 @@ func askTables(*pflag.FlagSet, *asked) asker {
 	}
 }
 
-// listVar defines a flag with a comma separated list.
+// listVar defines a flag with a comma separated list. It rejects an empty list, such as an unset
+// variable of a script, which would otherwise select everything.
 func listVar(f *pflag.FlagSet, dst *[]string, name, usage string) {
 	f.Func(name, usage, func(v string) error {
-		for _, item := range strings.Split(v, ",") {
-			if item = strings.TrimSpace(item); item != "" {
-				*dst = append(*dst, item)
-			}
+		items := splitList(v)
+		if len(items) == 0 {
+			return errors.New("the list is empty, and so selects nothing; omit the flag for its default")
 		}
+		*dst = append(*dst, items...)
 		return nil
 	})
+}
+
+// subjectsVar defines the flag -subjects of a query, in which an empty list selects no subject.
+func subjectsVar(f *pflag.FlagSet, dst *[]string, usage string) {
+	f.Func("subjects", usage, func(v string) error {
+		if *dst == nil {
+			*dst = []string{}
+		}
+		*dst = append(*dst, splitList(v)...)
+		return nil
+	})
+}
+
+// splitList returns the items of a comma-separated list, without the blank ones.
+func splitList(text string) (items []string) {
+	for item := range strings.SplitSeq(text, ",") {
+		if trimmed := strings.TrimSpace(item); trimmed != "" {
+			items = append(items, trimmed)
+		}
+	}
+	return items
 }
 
 // momentVar defines a flag with a time in any form of package times. read selects the second that

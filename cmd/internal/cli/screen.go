@@ -108,7 +108,7 @@ func universeFlags(f *pflag.FlagSet, q *protocol.Screen) {
 func columnFlags(f *pflag.FlagSet, q *protocol.Screen) {
 	f.StringVar(&q.Table, "table", "", "`table` by name or number (default 1)")
 	f.StringVar(&q.Topic, "topic", "", "only subjects of this `topic`")
-	listVar(f, &q.Subjects, "subjects", "only these subject `keys`, comma separated")
+	subjectsVar(f, &q.Subjects, "only these subject `keys`, comma separated")
 	optionFlags(f, q)
 	f.BoolVar(&q.Today, "universe-now", false, "use the current names, topics and tags of subjects, not those as of that date")
 	f.Func("columns", "`columns`, comma separated: names, or NAME = EXPRESSION", func(v string) error {

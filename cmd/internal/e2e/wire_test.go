@@ -117,7 +117,7 @@ func (w *wired) Apply(write *protocol.Write) (uint64, error) {
 	case write.Subjects != nil:
 		return w.client.PutSubjects(ctx, write.Subjects)
 	case write.Remove != nil:
-		return w.removed(write)(w.client.Remove(ctx, write.Remove))
+		return w.removed(write)(w.client.Remove(ctx, oracletest.ForSDK(write.Remove)))
 	case write.Feed != nil:
 		return w.client.Feed(ctx, write.Feed)
 	case write.Rename != nil:

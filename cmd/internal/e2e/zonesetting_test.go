@@ -86,7 +86,7 @@ func TestPutRacesWithAMarketZoneOnJetStream(t *testing.T) {
 			t.Fatal(err)
 		}
 		span := protocol.Range{From: protocol.At(evening), To: protocol.At(evening)}
-		removed, err := s.nodes[0].Remove(t.Context(), &protocol.Remove{Kind: protocol.RemoveReports, Table: name, Range: span, Dry: round%4 < 2})
+		removed, err := s.nodes[0].Remove(t.Context(), &protocol.Remove{Kind: protocol.RemoveReports, Table: name, AllSubjects: true, Range: span, Dry: round%4 < 2})
 		if got := r.Heads[0].ReportDate; got != want || removed.Reports != 1 || err != nil {
 			t.Errorf("round %d: stored at %d, want %d; removed %d reports: %v", round, got, want, removed.Reports, err)
 		}

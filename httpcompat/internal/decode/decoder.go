@@ -116,7 +116,7 @@ func (d *Decoder) Remove(data []byte) (*protocol.Remove, error) {
 	switch {
 	case w.Kind == 0:
 		return nil, FieldError("what", "one of reports, subjects, indicator, table, import and expired is required")
-	case w.Kind == protocol.RemoveReports && !w.all && !w.Narrowed(): // an empty list of subjects is none
+	case w.Kind == protocol.RemoveReports && !w.all && !w.Narrowed():
 		return nil, FieldError("all", "must be true to delete every report of a table; no condition is given")
 	case w.all && (w.Kind != protocol.RemoveReports || w.Narrowed()):
 		return nil, FieldError("all", "cannot be combined with conditions, because it deletes every report of a table; omit it to "+

@@ -79,15 +79,15 @@ func acceptLegacyScope(query protocol.Query) {
 			q.Subjects = nil
 		}
 		if dates.Reversed(q.Range) && (q.Topic != "" || len(q.Subjects) > 0) {
-			q.Topic, q.Subjects, q.Range = "", protocol.Only(nil), protocol.Range{}
+			q.Topic, q.Subjects, q.Range = "", []string{protocol.NoSubject}, protocol.Range{}
 		}
 	case *protocol.Period:
 		if dates.Reversed(q.Range) && len(q.Subjects) > 0 {
-			q.Subjects, q.Range = protocol.Only(nil), protocol.Range{}
+			q.Subjects, q.Range = []string{protocol.NoSubject}, protocol.Range{}
 		}
 	case *protocol.Search:
 		if dates.Reversed(q.Range) {
-			q.Subjects, q.Range = protocol.Only(nil), protocol.Range{}
+			q.Subjects, q.Range = []string{protocol.NoSubject}, protocol.Range{}
 		}
 	}
 }

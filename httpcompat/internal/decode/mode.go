@@ -1,10 +1,6 @@
 package decode
 
-import (
-	"slices"
-
-	"github.com/kamaitachi/kamaitachi/protocol"
-)
+import "github.com/kamaitachi/kamaitachi/protocol"
 
 // Mode has the rules in which routes that share a body differ.
 type Mode struct {
@@ -33,16 +29,24 @@ func (r *reader) subjects(dst []string) []string {
 	if !r.V2 || r.Peek() == 'n' {
 		return r.List(dst)
 	}
-	return protocol.Only(r.List(dst))
-}
-
-// someSubjects is subjects where a request for none can only be a mistake.
-func (r *reader) someSubjects() []string {
-	keys := r.subjects(nil)
-	if slices.Equal(keys, protocol.Only(nil)) {
-		r.Fail("the list is empty, and so selects no subject")
+	keys := r.List(dst)
+	if len(keys) == 0 {
+		return []string{protocol.NoSubject}
 	}
 	return keys
+}
+
+// someOf reads a condition of a delete, where an empty list can only be a mistake. what names an
+// item of the list. null is the same as no field.
+func (r *reader) someOf(what string) []string {
+	if r.Null() {
+		return nil
+	}
+	items := r.List(nil)
+	if len(items) == 0 {
+		r.Fail("the list is empty, and so selects no %s", what)
+	}
+	return items
 }
 
 // params reads the parameters of a screen. A node checks their values.

@@ -22,10 +22,10 @@ type removeBody struct {
 var removeFields = map[string]func(*removeBody, *reader){
 	"what":         func(w *removeBody, r *reader) { w.Kind = readRemoveKind(r) },
 	"table":        func(w *removeBody, r *reader) { w.Table = r.name() },
-	"subjects":     func(w *removeBody, r *reader) { w.Subjects = r.someSubjects() },
+	"subjects":     func(w *removeBody, r *reader) { w.Subjects = r.someOf("subject") },
 	"from":         func(w *removeBody, r *reader) { w.Range.From = r.asFrom(r.time(times.Span.Lower)) },
 	"to":           func(w *removeBody, r *reader) { w.Range.To = r.asTo(r.time(times.Span.Upper)) },
-	"report_types": func(w *removeBody, r *reader) { w.Types = r.List(nil) },
+	"report_types": func(w *removeBody, r *reader) { w.Types = r.someOf("report type") },
 	"declared_from": func(w *removeBody, r *reader) {
 		w.Declared.From = r.bound(&r.bounds.DeclaredFrom, r.time(times.Span.Lower))
 	},

@@ -125,7 +125,8 @@ func (t *Table) remove(ctx context.Context, w *protocol.Remove, b *Bounds) error
 	reports := t.reportDates(ctx, w.Subjects)
 	if len(w.Subjects) == 0 { // a search would omit the hidden subjects
 		reports.count = func(span protocol.Range) (int, error) {
-			found, err := t.Backend.Remove(ctx, &protocol.Remove{Kind: protocol.RemoveReports, Table: t.Info.Name, Range: span, Dry: true})
+			dry := protocol.Remove{Kind: protocol.RemoveReports, Table: t.Info.Name, AllSubjects: true, Range: span, Dry: true}
+			found, err := t.Backend.Remove(ctx, &dry)
 			return found.Reports, err
 		}
 	}

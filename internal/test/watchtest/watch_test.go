@@ -230,7 +230,7 @@ func (h *history) send(w *protocol.Write) (o outcome) {
 	case w.Subjects != nil:
 		o.index, o.err = c.PutSubjects(ctx, w.Subjects)
 	case w.Remove != nil:
-		removed, o.err = c.Remove(ctx, w.Remove)
+		removed, o.err = c.Remove(ctx, oracletest.ForSDK(w.Remove))
 	case w.Rename != nil:
 		removed, o.err = c.Rename(ctx, w.Rename)
 	default:

@@ -138,7 +138,7 @@ func (w *world) putAndRemove(split bool, rounds *atomic.Int64) func() {
 	}
 	return func() {
 		_, putErr := w.sdk.Put(w.Context(), put)
-		done, err := w.sdk.Remove(w.Context(), &protocol.Remove{Kind: protocol.RemoveReports, Table: "scratch"})
+		done, err := w.sdk.Remove(w.Context(), &protocol.Remove{Kind: protocol.RemoveReports, Table: "scratch", AllSubjects: true})
 		if err = cmp.Or(putErr, err); err != nil || !done.Repeated && done.Reports != len(put.Reports) {
 			w.Errorf("a write: %+v, %v", done, err)
 		}

@@ -300,3 +300,10 @@ func badTables() []protocol.Table {
 		with(protocol.Indicator{ID: "fine"}, protocol.Indicator{ID: "finer", Code: "fine"}),
 	}
 }
+
+// ForSDK returns a delete of the log as a caller of the SDK states it.
+func ForSDK(r *protocol.Remove) *protocol.Remove {
+	stated := *r
+	stated.AllSubjects = r.Kind == protocol.RemoveReports && r.Subjects == nil
+	return &stated
+}

@@ -15,7 +15,7 @@ import (
 func unknownListed(a *Audit) protocol.Notice {
 	var unknown map[string]bool
 	for _, key := range a.Listed {
-		if _, ok := a.reader.Root.Find(key); !ok && key != "" { // protocol.Only writes an empty list as ""
+		if _, ok := a.reader.Root.Find(key); !ok && key != protocol.NoSubject {
 			if unknown == nil {
 				unknown = map[string]bool{}
 			}

@@ -69,10 +69,12 @@ func (s *Session) withoutOnly(q *protocol.Screen) (*protocol.Screen, error) {
 	for i, n := range listed {
 		keys[i] = u.Root.Key(n)
 	}
-	// Replace the definition of the universe by the list. The function protocol.Only, which is
-	// unrelated to the field, makes sure that an empty list selects no subjects instead of all.
+	// Replace the definition of the universe by the list. An empty list would select all subjects.
+	if len(keys) == 0 {
+		keys = []string{protocol.NoSubject}
+	}
 	rewritten.Topic = ""
 	rewritten.Selection = protocol.Selection{}
-	rewritten.Subjects = protocol.Only(keys)
+	rewritten.Subjects = keys
 	return &rewritten, err
 }
