@@ -165,9 +165,10 @@ func (c *Client) UpdateSubjects(ctx context.Context, subjects []protocol.Subject
 	return c.PutSubjects(ctx, w, opts...)
 }
 
-// NewSubjectUpdate returns the update that sets the attributes of s that are filled in. Topics
-// that are empty but not nil remove all topics, and a tag with an empty text removes its kind. To
-// clear a text, add its field to Set; to date the change, set Effective.
+// NewSubjectUpdate returns the update that sets the attributes of s that are filled in. Its topics
+// are added to the stored topics, and a tag with an empty text removes its kind. To clear a text,
+// add its field to Set. To date the change, set Effective. With Effective, or with the TopicMode
+// protocol.ReplaceTopics, topics that are not nil are the subject's whole list.
 func NewSubjectUpdate(s protocol.Subject) protocol.SubjectUpdate {
 	u := protocol.SubjectUpdate{Subject: s}
 	set := func(field protocol.SubjectField, filled bool) {
@@ -182,5 +183,8 @@ func NewSubjectUpdate(s protocol.Subject) protocol.SubjectUpdate {
 	set(protocol.FieldTopics, s.Topics != nil)
 	set(protocol.FieldTags, len(s.Tags) > 0)
 	set(protocol.FieldFiscalYearEnd, s.FiscalYearEnd != 0)
+	if s.Topics != nil {
+		u.TopicMode = protocol.AddUndatedTopics
+	}
 	return u
 }

@@ -67,6 +67,15 @@ func servePutSubjects(r *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
+	replace, err := queryBool(r.args(), "replace")
+	if err != nil {
+		return response{}, err
+	}
+	for i := range updates {
+		if u := &updates[i]; !replace && u.Set&protocol.FieldTopics != 0 {
+			u.TopicMode = protocol.AddUndatedTopics
+		}
+	}
 	w := &protocol.PutSubjects{Subjects: updates, Tell: true}
 	r.asked = w
 	ctx, cancel := r.writeContext()
@@ -108,12 +117,8 @@ func listQuery(args *fasthttp.Args, mode decode.Mode) (*protocol.ListSubjects, e
 	if q.At, err = queryAt(args, mode); err != nil {
 		return nil, err
 	}
-	switch history := string(args.Peek("history")); history {
-	case "", "false":
-	case "true":
-		q.History = true
-	default:
-		return nil, decode.FieldError("history", "%.40q is neither true nor false", history)
+	if q.History, err = queryBool(args, "history"); err != nil {
+		return nil, err
 	}
 	for name, value := range args.All() {
 		kind, isTag := strings.CutPrefix(string(name), protocol.TagPrefix)
@@ -126,6 +131,15 @@ func listQuery(args *fasthttp.Args, mode decode.Mode) (*protocol.ListSubjects, e
 		q.Tags = append(q.Tags, protocol.Tag{Kind: kind, Text: string(value)})
 	}
 	return q, nil
+}
+
+// queryBool returns a query parameter that is true or false; the default is false.
+func queryBool(args *fasthttp.Args, name string) (bool, error) {
+	text := string(args.Peek(name))
+	if text != "" && text != "true" && text != "false" {
+		return false, decode.FieldError(name, "%.40q is neither true nor false", text)
+	}
+	return text == "true", nil
 }
 
 // queryLimit returns the query parameter limit; 0 = there is none.

@@ -31,6 +31,7 @@ var features = []string{
 	FeatureMarketZone, FeatureExpectedSubjects, FeatureOmitInherited, FeatureFreshFormulas, FeatureEndUsers,
 	FeatureScreenDetails, FeatureCalendars, FeatureAdjusted, FeatureFilters, FeatureLocalMidnights, FeatureRowsTable,
 	"computed_keys", "tag_dates",
+	FeatureAddTopics,
 }
 
 // baseRelease is the oldest release of nodes and gateways that clients work with. Its features are

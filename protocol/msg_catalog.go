@@ -181,9 +181,9 @@ const (
 const AllSubjectFields = FieldName | FieldStatus | FieldListingDate | FieldCategory | FieldTopics | FieldTags | FieldFiscalYearEnd
 
 // SubjectUpdate creates a subject or changes the attributes named in Set; the others stay as they
-// are (or get the defaults of NewSubject). FieldTopics replaces all topics. FieldTags replaces the
-// tags of each kind that Tags mentions and leaves other kinds alone; a tag with an empty Text
-// removes its kind.
+// are (or get the defaults of NewSubject). FieldTopics changes the topics as TopicMode says.
+// FieldTags replaces the tags of each kind that Tags mentions and leaves other kinds alone; a tag
+// with an empty Text removes its kind.
 type SubjectUpdate struct {
 	Subject `wire:",inline"`
 	Set     SubjectField `wire:"set,at=1"`
@@ -191,6 +191,9 @@ type SubjectUpdate struct {
 	// given = from the beginning, where no dated version says otherwise. Another version of the day
 	// keeps what this one does not set; one that sets nothing removes the version of the day.
 	Effective Instant `wire:"effective"`
+	// TopicMode says whether Topics replace the stored topics, or are added. Only PutSubjects
+	// accepts a mode other than ReplaceTopics.
+	TopicMode TopicMode `wire:"topic_mode,feature=add_topics"`
 }
 
 // DefaultReportType is that of a table that is created without one.

@@ -60,11 +60,14 @@ func (n *Node) commit(ctx context.Context, c operation.Call) (index uint64, err 
 	case *protocol.Shadowed:
 		own := *w.Subjects
 		own.Tell, own.Shadowed = false, protocol.Shadowed{} // the log has only what is written
-		index, err = n.write(ctx, &protocol.Write{Subjects: &own})
+		index, err = n.putSubjects(ctx, &own)
 		if *response = (protocol.Shadowed{}); err == nil && w.Subjects.Tell {
 			response.Subjects = n.engine.Shadowed(w.Subjects)
 		}
 		return index, err
+	}
+	if w.Subjects != nil {
+		return n.putSubjects(ctx, w.Subjects)
 	}
 	return n.write(ctx, w)
 }

@@ -31,6 +31,7 @@ type nodeEngine interface {
 	Check(w *protocol.Write) error
 	Subjects(q *protocol.ListSubjects, l *protocol.SubjectList) error
 	Values(q *protocol.ListValues, l *protocol.ValueList) error
+	StoredSubject(key string) (*protocol.Subject, []protocol.SubjectVersion)
 	Shadowed(p *protocol.PutSubjects) []string
 	Catalog() *protocol.Catalog
 	Stats() engine.Stats

@@ -14,6 +14,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/ingest/importer"
 	"github.com/kamaitachi/kamaitachi/internal/data/filekind"
+	"github.com/kamaitachi/kamaitachi/internal/data/topics"
 	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
 	"github.com/kamaitachi/kamaitachi/internal/sys/private"
@@ -117,8 +118,21 @@ func (l *Local) PutTables(ctx context.Context, w *protocol.PutTables) error {
 	return l.write(&protocol.Write{Tables: w})
 }
 
-func (l *Local) PutSubjects(_ context.Context, w *protocol.PutSubjects) error {
-	return l.write(&protocol.Write{Subjects: w})
+func (l *Local) PutSubjects(ctx context.Context, w *protocol.PutSubjects) error {
+	_, err := topics.Put(ctx, w, topics.Destination{
+		Read: func(context.Context, *protocol.PutSubjects) (topics.Stored, error) { return l.storedSubject, nil },
+		Write: func(_ context.Context, w *protocol.PutSubjects) (uint64, error) {
+			return 0, l.write(&protocol.Write{Subjects: w})
+		},
+	})
+	return err
+}
+
+// storedSubject holds the lock, because a concurrent write may replace the engine.
+func (l *Local) storedSubject(key string) (*protocol.Subject, []protocol.SubjectVersion) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.engine.StoredSubject(key)
 }
 
 func (l *Local) Put(_ context.Context, w *protocol.Put) error {

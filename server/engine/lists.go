@@ -91,6 +91,17 @@ func (p *plan) listSubjects(q *protocol.ListSubjects, from []uint32, limit int, 
 	return nil
 }
 
+// StoredSubject returns the initial attributes and the dated versions of a subject, which are
+// immutable. initial is nil if the subject does not exist.
+func (e *Engine) StoredSubject(key string) (initial *protocol.Subject, dated []protocol.SubjectVersion) {
+	rt := e.current()
+	n, ok := rt.Find(key)
+	if !ok {
+		return nil, nil
+	}
+	return rt.Attributes(n)
+}
+
 // Shadowed returns the subjects of which a write without a day has set what a dated version says
 // otherwise today.
 func (e *Engine) Shadowed(p *protocol.PutSubjects) (keys []string) {

@@ -1881,7 +1881,7 @@ export interface components {
              * @description The month in which the fiscal year ends, 1 to 12; 0 removes it
              */
             fiscal_year_end?: number;
-            /** @description Replaces all topics */
+            /** @description Topics to add; with `effective` or `replace=true`, all topics of the subject */
             topics?: string[];
             /** @description A text or a list of texts for each kind of tag. Replaces only the given kinds; an empty list removes a kind */
             tags?: {
@@ -2893,7 +2893,10 @@ export interface operations {
     };
     put_subjects: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description `topics` replaces the subject's topics instead of adding to them */
+                replace?: boolean;
+            };
             header?: never;
             path?: never;
             cookie?: never;

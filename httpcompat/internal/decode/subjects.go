@@ -91,7 +91,7 @@ func readFiscalYearEnd(r *reader, u *protocol.SubjectUpdate) {
 	u.FiscalYearEnd, u.Set = uint8(month), u.Set|protocol.FieldFiscalYearEnd
 }
 
-// readTopics reads the list of all topics of a subject.
+// readTopics reads a list of topics.
 func readTopics(r *reader, u *protocol.SubjectUpdate) {
 	u.Topics, u.Set = nil, u.Set&^protocol.FieldTopics
 	if r.Null() || !r.Open('[', "a list of topics") {

@@ -369,7 +369,7 @@ func (t *Target) Apply(w *protocol.Write) (uint64, error) {
 		return send("DELETE", "/data/v1/delete/"+url.PathEscape(d.Subjects[0])+"/?tableId="+url.QueryEscape(tableOf(d.Table)), "")
 	}
 	if body, ok := subjectsBodyOf(w.Subjects); ok {
-		return send("POST", "/api/v2/subjects", body)
+		return send("POST", "/api/v2/subjects?replace=true", body)
 	}
 	if body, ok := tablesBodyOf(w.Tables); ok {
 		return send("POST", "/api/v2/tables", body)

@@ -41,8 +41,17 @@ func (t *Timeline) At(seconds int64) *protocol.Subject {
 
 // Covers reports whether a version up to a time sets any of what an update sets from the beginning.
 func (t *Timeline) Covers(u *protocol.SubjectUpdate, seconds int64) bool {
+	set := u.Set
+	if u.AddsTopics() {
+		// An added topic is in all versions, unless the subject has left it or joins it later.
+		current := t.At(seconds).Topics
+		if slices.ContainsFunc(u.Topics, func(topic string) bool { return !slices.Contains(current, topic) }) {
+			return true
+		}
+		set &^= protocol.FieldTopics
+	}
 	return slices.ContainsFunc(t.versions, func(v protocol.SubjectVersion) bool {
-		both := v.Set & u.Set
+		both := v.Set & set
 		if v.Effective.Seconds > seconds || both == 0 {
 			return false
 		}

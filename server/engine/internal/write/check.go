@@ -186,6 +186,10 @@ func checkUpdate(u *protocol.SubjectUpdate) error {
 	if u.Set&^protocol.AllSubjectFields != 0 {
 		return validate.BadRequest("subject %q: unknown attributes %#x", u.Key, u.Set)
 	}
+	if u.TopicMode != protocol.ReplaceTopics {
+		// A node resolves the mode of a PutSubjects before this check, so no log has one.
+		return validate.BadRequest("subject %q: only PUT_SUBJECTS can add topics", u.Key)
+	}
 	for _, t := range []struct{ what, text string }{
 		{"name", u.Name}, {"status", u.Status}, {"listing_date", u.ListingDate}, {"category", u.Category},
 	} {
