@@ -16,8 +16,8 @@ import (
 // Options are the flags of `catalog apply`.
 type Options struct {
 	DryRun bool // only check the file and show the difference
-	Prune  bool // remove the formulas and saved screens that the file lacks, in all tables
-	Yes    bool // allow a shorter retention and a split placement
+	Prune  bool // remove the formulas and saved screens that the file lacks, in the tables that it lists
+	Yes    bool // allow a shorter retention and a split placement, and let Prune reach all tables
 
 	// OnApplied receives the catalog before and after a change. May be nil.
 	OnApplied func(before, after []*protocol.Table)
@@ -47,6 +47,9 @@ func (f *File) Apply(ctx context.Context, to *destination.Remote, o Options, out
 	if err != nil {
 		return f.locate(err)
 	}
+	if unlisted := f.unlisted(before); o.Prune && !o.Yes && len(unlisted) > 0 {
+		fmt.Fprintf(out, "note: the file does not list the tables %q, so their formulas and saved screens stay; -yes prunes them too\n", unlisted)
+	}
 	d := compare(before, after)
 	if d.empty() {
 		fmt.Fprintln(out, "no changes")
@@ -71,7 +74,7 @@ func (f *File) Apply(ctx context.Context, to *destination.Remote, o Options, out
 		return f.locate(err)
 	}
 	fmt.Fprintf(out, "applied: %d added, %d changed, %d removed\n", d.added, d.changed, d.removed)
-	if err := f.verify(ctx, to.Client, o.Prune); err != nil {
+	if err := f.verify(ctx, to.Client, o); err != nil {
 		return fmt.Errorf("the file was applied, but the final check failed: %w", err)
 	}
 	if o.OnApplied != nil {
@@ -82,7 +85,7 @@ func (f *File) Apply(ctx context.Context, to *destination.Remote, o Options, out
 
 // checkedWrite returns the write for a catalog, or the error with which a node would reject it.
 func (f *File) checkedWrite(ctx context.Context, c *client.Client, catalog []*protocol.Table, o Options, out io.Writer) (*protocol.PutTables, error) {
-	w, err := f.write(catalog, o.Prune)
+	w, err := f.write(catalog, o)
 	if err != nil {
 		return nil, err
 	}
@@ -104,12 +107,12 @@ func (f *File) checkedWrite(ctx context.Context, c *client.Client, catalog []*pr
 
 // verify reports a concurrent change that the write did not override, such as a new formula that
 // it should have pruned.
-func (f *File) verify(ctx context.Context, c *client.Client, prune bool) error {
+func (f *File) verify(ctx context.Context, c *client.Client, o Options) error {
 	catalog, err := Fetch(ctx, c)
 	if err != nil {
 		return err
 	}
-	w, err := f.write(catalog, prune)
+	w, err := f.write(catalog, o)
 	if err != nil {
 		return err
 	}

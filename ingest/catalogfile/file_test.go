@@ -27,7 +27,7 @@ func writeOf(catalog []*protocol.Table, text string) (*protocol.PutTables, error
 	if err != nil {
 		return nil, err
 	}
-	return f.write(catalog, false)
+	return f.write(catalog, Options{})
 }
 
 func applied(catalog []*protocol.Table, text string) ([]*protocol.Table, error) {

@@ -12,7 +12,7 @@ import (
 
 // write returns the write that makes a catalog match the file. It repeats unchanged definitions, so
 // that two files which are applied at the same time cannot leave a mixture of their versions.
-func (f *File) write(catalog []*protocol.Table, prune bool) (*protocol.PutTables, error) {
+func (f *File) write(catalog []*protocol.Table, o Options) (*protocol.PutTables, error) {
 	tables := slices.Clone(f.tables)
 	for i := range tables {
 		t := &tables[i]
@@ -22,7 +22,7 @@ func (f *File) write(catalog []*protocol.Table, prune bool) (*protocol.PutTables
 		}
 	}
 	// Deletions come first, to make room within the limits of a table.
-	return &protocol.PutTables{Tables: byname.Adopt(append(f.deletions(catalog, prune), tables...), catalog)}, nil
+	return &protocol.PutTables{Tables: byname.Adopt(append(f.deletions(catalog, o), tables...), catalog)}, nil
 }
 
 // fit completes one setting of an indicator in a write. none is the value that resets the setting.
@@ -81,9 +81,24 @@ func (f *File) fitIndicators(t, stored *protocol.Table) error {
 	return nil
 }
 
-// deletions removes the screens that the file moves to another table, and with prune all formulas
-// and screens that it lacks.
-func (f *File) deletions(catalog []*protocol.Table, prune bool) (tables []protocol.Table) {
+// lists reports whether the file has a table.
+func (f *File) lists(table string) bool {
+	return slices.ContainsFunc(f.tables, func(t protocol.Table) bool { return t.Name == table })
+}
+
+// unlisted returns the tables that have formulas or saved screens, and that the file lacks.
+func (f *File) unlisted(catalog []*protocol.Table) (names []string) {
+	for _, t := range catalog {
+		if len(t.Formulas)+len(t.Screens) > 0 && !f.lists(t.Name) {
+			names = append(names, t.Name)
+		}
+	}
+	return names
+}
+
+// deletions removes the screens that the file moves to another table, and what Options.Prune asks
+// for.
+func (f *File) deletions(catalog []*protocol.Table, o Options) (tables []protocol.Table) {
 	formulas, screenTables := map[[2]string]bool{}, map[string]string{}
 	for _, t := range f.tables {
 		for _, formula := range t.Formulas {
@@ -95,6 +110,7 @@ func (f *File) deletions(catalog []*protocol.Table, prune bool) (tables []protoc
 	}
 	for _, stored := range catalog {
 		t := protocol.Table{Name: stored.Name}
+		prune := o.Prune && (o.Yes || f.lists(t.Name))
 		for _, formula := range stored.Formulas {
 			if prune && !formulas[[2]string{t.Name, formula.ID}] {
 				t.Formulas = append(t.Formulas, protocol.Formula{ID: formula.ID, Delete: true})

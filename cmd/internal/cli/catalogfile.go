@@ -52,8 +52,9 @@ func catalogApplyFlags(f *pflag.FlagSet, l link) command.Run {
 	l.flags(f)
 	var o catalogfile.Options
 	f.BoolVar(&o.DryRun, "dry-run", false, "check the file and show the difference; change nothing")
-	f.BoolVar(&o.Prune, "prune", false, "also remove the formulas and saved screens that the file lacks, in all tables")
-	f.BoolVar(&o.Yes, "yes", false, "allow a shorter retention, which drops reports, and a split placement")
+	f.BoolVar(&o.Prune, "prune", false, "also remove the formulas and saved screens that the file lacks, in the tables that it lists")
+	f.BoolVar(&o.Yes, "yes", false, "allow a shorter retention, which drops reports, and a split placement; with -prune: also prune the "+
+		"tables that the file does not list")
 	return func(ctx context.Context, args []string) error {
 		file, err := readCatalogFile(&l, args)
 		if err != nil {

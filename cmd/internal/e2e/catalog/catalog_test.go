@@ -158,7 +158,9 @@ func deploy(o operator) {
 	o.run(apply, definitions+"    keep: 1y", 0, "applied")
 	const moved = "tables: {finance: {screens: {best: {limit: 1}}}}"
 	o.run(apply, moved, 0, "1 added, 0 changed, 1 removed")
-	o.run(apply+"-prune", moved, 0, "- formula px.twice")
+	o.run(apply+"-prune", moved, 0, "-yes prunes them too\nno changes")
+	o.run(apply+"-prune -dry-run", "tables: {px: {}}", 0, "- formula px.twice")
+	o.run(apply+"-prune -yes", moved, 0, "- formula px.twice")
 	o.run("screen -table px -columns close", "", 0, "21")
 	o.run(apply, o.run("catalog library movers -adjusted", "", 0, "px.close"), 0, "applied: 2 added")
 	o.run("screen -saved movers", "", 0, "return_1d")
