@@ -91,8 +91,14 @@ func (f *fileDefinitions) write(ctx context.Context, report Messages, d Definer,
 		err = put(protocol.Table{Formulas: formulas}, fmt.Sprintf("new formulas: %v", ids))
 	}
 	for i := range wanted.Screens {
-		if owner, _, _ := protocol.FindSaved(tables, wanted.Screens[i].Name); err == nil && owner != tables[at] {
-			err = put(protocol.Table{Screens: wanted.Screens[i : i+1]}, "new saved screen: "+wanted.Screens[i].Name)
+		name := wanted.Screens[i].Name
+		switch owner, _, _ := protocol.FindSaved(tables, name); {
+		case err != nil, owner == tables[at]:
+		case owner != nil:
+			// A node would let a screen of the sample give way, and so move it to this table.
+			warn(fmt.Errorf("saved screen %q: table %q has a screen of that name", name, owner.Name))
+		default:
+			err = put(protocol.Table{Screens: wanted.Screens[i : i+1]}, "new saved screen: "+name)
 		}
 	}
 	return err
