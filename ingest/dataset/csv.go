@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -88,11 +89,13 @@ func (a *Assembler) Assemble(line int64, fields [][]byte, rec *Record) error {
 	return a.end(line, rec)
 }
 
-// fill uses the fields of a row.
+// fill uses the fields of a row. It goes on after a bad field that does not identify the row, so
+// that the error can have the row's identity.
 func (a *Assembler) fill(line int64, fields [][]byte) error {
 	if len(fields) != a.width {
 		return a.otherWidth(line, fields)
 	}
+	var first error
 	for _, i := range a.used {
 		field := fields[i]
 		for _, act := range a.actions[i] {
@@ -104,22 +107,29 @@ func (a *Assembler) fill(line int64, fields [][]byte) error {
 			default:
 				err = a.set(act, borrow(field))
 			}
-			if err != nil {
-				return a.badField(line, fields, field, act, err)
+			if err == nil {
+				continue
+			}
+			first = cmp.Or(first, a.badField(line, fields, field, act, err))
+			if act.kind.identifies() {
+				return first
 			}
 		}
 	}
 	for i := range a.joined {
 		parts, err := a.joinable(line, &a.joined[i], fields)
 		if err != nil {
-			return err
+			return cmp.Or(first, err)
 		}
 		text := a.joined[i].of(parts)
 		for _, act := range a.actions[a.width+i] {
 			if err := a.set(act, borrow(text)); err != nil {
-				return a.badField(line, fields, text, act, err)
+				return cmp.Or(first, a.badField(line, fields, text, act, err))
 			}
 		}
+	}
+	if first != nil {
+		return a.identified(first)
 	}
 	return nil
 }

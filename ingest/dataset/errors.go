@@ -72,6 +72,8 @@ type RowError struct {
 	// Skip is set where the mapping asks to skip such rows: they are counted apart and are no
 	// errors.
 	Skip bool
+	// Identity is what the row is about; nil = the row does not show that.
+	Identity *RowIdentity
 }
 
 // Error names the place, the value and the reason.

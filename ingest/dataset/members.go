@@ -190,7 +190,10 @@ func (m *MemberRows) Next(rec *Record) error {
 	if err := m.tableSource.Next(rec); err != nil {
 		return err
 	}
-	return m.complete(rec)
+	if err := m.complete(rec); err != nil {
+		return withIdentity(err, identityOf(rec))
+	}
+	return nil
 }
 
 // complete checks the record of the current row, and reads its days.

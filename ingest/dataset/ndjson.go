@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -17,6 +18,9 @@ import (
 // tags are lists of texts, or one text with ; between several. null, an empty text and an absent
 // name are "no value".
 type ndjsonSource struct {
+	// badValue is the first error of the line after which its identity can still be read.
+	badValue error
+
 	assembler
 	input   Input
 	size    int64
@@ -64,7 +68,12 @@ func (n *ndjsonSource) Next(rec *Record) error {
 	}
 	n.begin()
 	n.json.Reset(line)
-	if err := n.object(); err != nil {
+	n.badValue = nil
+	err = n.object()
+	if n.badValue != nil && err == nil {
+		return n.identified(n.badValue)
+	}
+	if err := cmp.Or(n.badValue, err); err != nil {
 		if row, ok := errors.AsType[*RowError](err); ok {
 			return row
 		}
@@ -120,15 +129,21 @@ func (n *ndjsonSource) member(name string) error {
 	}
 	act.row = n.row
 	text, err := n.value(act.kind)
+	consumed := err == nil || text != "" && !n.json.Failed()
 	if err == nil {
 		err = n.replaced()
 	}
 	if err == nil {
 		err = n.set(act, text)
 	}
-	if err != nil {
-		return n.bad(n.scan.line, act.column, text, err)
+	if err == nil {
+		return nil
 	}
+	err = n.bad(n.scan.line, act.column, text, err)
+	if !consumed || act.kind.identifies() {
+		return err
+	}
+	n.badValue = cmp.Or(n.badValue, err)
 	return nil
 }
 

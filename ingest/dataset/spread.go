@@ -37,6 +37,10 @@ func (t *tableSource) nextCell(rec *Record) error {
 		switch {
 		case err != nil:
 			err = t.badField(t.row.Line, t.row.Fields, t.row.Fields[s.field], &action{column: s.name}, err)
+			if t.assembleCell(s, protocol.Missing, rec) == nil {
+				err = withIdentity(err, identityOf(rec))
+			}
+			t.cell = cell + 1
 		case v != v:
 			continue
 		default:
@@ -70,7 +74,9 @@ func (t *tableSource) assembleCell(s *spread, v float64, rec *Record) error {
 		err = t.end(t.row.Line, rec)
 	}
 	if err != nil {
-		t.cell = len(t.spread) // the others of the row have the same fault
+		// The other cells of the row have the same fault, so the error is about several reports.
+		t.cell = len(t.spread)
+		return withIdentity(err, nil)
 	}
-	return err
+	return nil
 }

@@ -73,6 +73,9 @@ func (m membersFile) read(ctx context.Context) (*members.List, error) {
 	}
 	list, err := members.Read(ctx, src.Unwrap().(*dataset.MemberRows), m.o.MaxErrors, m.report.Reject)
 	m.report.EndRejects(m.path)
+	if err == nil {
+		err = list.CheckShape(m.o.MemberDays)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("the check stopped, %s: %w", importer.NothingWritten(m.followsWrites()), err)
 	}
@@ -96,8 +99,6 @@ func (m membersFile) summarize(list *members.List, sum *members.Summary) {
 	say(sum.Shortened, "%d memberships end or become shorter, such as %s")
 	say(sum.Removed, "%d members that the file lacks leave, such as %s")
 	say(sum.Unlisted, "%d members that the file lacks stay, such as %s; if the file is the whole list, add -mirror")
-	say(sum.Beside, "%d tags stay beside a new one of their kind, such as %s, and of and by read only the first in byte order; "+
-		"to replace a tag, add a row that ends it in the column to, or import without -members")
 	if !m.mirrors() { // a mirror is meant to keep the days before its list
 		say(sum.Longer, "%d memberships keep stored days outside their rows, such as %s; if the rows are their whole history, add -replace")
 	}
@@ -112,6 +113,7 @@ func (m membersFile) warn(list *members.List, sum *members.Summary) {
 			m.report.Warnf(m.path, "%s", text)
 		}
 	}
+	// A column of another name than from or to needs its flag anyway, so the flag may be a mistake.
 	if text := list.ShapeWarning(m.o.MemberDays, "-"); text != "" {
 		m.report.Warnf(m.path, "%s", text)
 	}
@@ -119,14 +121,7 @@ func (m membersFile) warn(list *members.List, sum *members.Summary) {
 		m.report.Warnf(m.path, "%d topics or tags have several spellings, such as %s, each with its own members; if they are the same, "+
 			"use one letter case and Unicode form", sum.Lookalikes.N, sum.Lookalikes.First)
 	}
-	if sum.Undated.N > 0 {
-		m.report.Warnf(m.path, "%d memberships lose their stored dates, such as %s, because rows without from apply to all past days; "+
-			"to keep the history, give the day of the list instead: -member-from =DATE (-undo restores the dates)", sum.Undated.N, sum.Undated.First)
-	}
 	if m.o.DryRun && !m.o.Yes && sum.NeedsYes() {
 		m.report.Warnf(m.path, "more than half of the members leave, so the import needs -yes")
-	}
-	if list.Rejected > 0 && (m.mirrors() || m.o.Replace) && sum.Removed.N+sum.Shortened.N > 0 {
-		m.report.Warnf(m.path, "the %d rejected rows count as absent, so the removals include what was stored for them", list.Rejected)
 	}
 }

@@ -44,7 +44,7 @@ func TestMembersOfMonthlyLists(t *testing.T) {
 	list("B C D", "=2024-06", 0, "1 members that the file lacks leave", "-mirror")
 	list("B", "=2024-07", 1, "lacks 2 of the 3 members", "-mirror")
 	list("B", "=2024-07", 0, "needs -yes", "-mirror", "-dry-run")
-	list("B C D", "", 0, "warning: 4 memberships lose their stored dates", "-mirror", "-dry-run")
+	list("B C D", "", 0, "(0 new, 0 changed, 3 unchanged)", "-mirror")
 	target.members("subject,topic,to\nC,large,2024-08-01\n", 0, "1 memberships end")
 	for day, want := range map[string]string{"2024-04-30": "", "2024-05-31": "A B C", "2024-07-31": "B C D", "2024-08-01": "B D"} {
 		wantMembers(t, n, "large", day, want)
@@ -105,9 +105,9 @@ func TestMembersRejectBadInput(t *testing.T) {
 	target.members(good, 0, "1 subjects are new")
 }
 
-func TestMembersCountTagsThatStayBesideANewOne(t *testing.T) {
+func TestMembersRejectATagBesideAStoredOne(t *testing.T) {
 	target, _ := nodeTarget(t, server.Options{})
-	const header, beside = "subject,topic,tag.currency,from,to\n", "1 tags stay beside a new one"
+	const header, beside = "subject,topic,tag.currency,from,to\n", "1 stored tags would stay beside a new one"
 	target.members(header+"A,x,fx:BGN,,\nB,x,fx:HRK,,2023-01-01\n", 0, "(4 new")
 	for rows, want := range map[string]bool{
 		"A,,fx:EUR,2026-01-01,\n":                        true,
@@ -115,9 +115,12 @@ func TestMembersCountTagsThatStayBesideANewOne(t *testing.T) {
 		"B,,fx:EUR,2023-01-01,\n":                        false,
 		"A,y,,,\n":                                       false,
 	} {
-		if out := target.members(header+rows, 0, "checked", "-dry-run"); strings.Contains(out, beside) != want {
-			t.Errorf("%q: %s", rows, out)
+		if want {
+			target.members(header+rows, 1, beside)
+			target.members(header+rows, 0, "(1 new", "-dry-run", "-yes")
+			rows += "A,,fx:BGN,,\n"
 		}
+		target.members(header+rows, 0, "checked", "-dry-run")
 	}
 }
 
@@ -170,7 +173,7 @@ func TestMembersThroughTheLastDayIn(t *testing.T) {
 	target.members(ranges, 2, "exclude each other", "-member-through", "to", "-member-to", "to")
 }
 
-func TestMembersWarnOfTheirShape(t *testing.T) {
+func TestMembersOfADoubtfulShapeNeedAFlag(t *testing.T) {
 	target, _ := nodeTarget(t, server.Options{})
 	for rows, want := range map[string]string{
 		"A,x,,2023-03-14 B,x,2023-03-15,":                             "-member-through",
@@ -185,7 +188,9 @@ func TestMembersWarnOfTheirShape(t *testing.T) {
 		"A,x,2020,2021 A,x,2022, B,x,2021,":                           "",
 		"A,x,2020, B,x,2021, C,x,2022, A,y,2022, A,x,2020, D,x,2023,": "",
 	} {
-		out := target.members("subject,topic,from,to\n"+strings.ReplaceAll(rows, " ", "\n"), 0, want, "-dry-run")
+		text := "subject,topic,from,to\n" + strings.ReplaceAll(rows, " ", "\n")
+		target.members(text, min(len(want), 1), want, "-dry-run")
+		out := target.members(text, 0, want, "-dry-run", "-member-from", "from", "-member-to", "to")
 		if strings.Contains(out, "warning") != (want != "") {
 			t.Errorf("%s: %s", rows, out)
 		}

@@ -32,10 +32,17 @@ type List struct {
 
 	subjects map[string]map[group][]stay // as the rows have them
 	groups   map[group]int64             // the earliest first day of each
+	dated    map[group]bool              // Some row of the group has a day.
+
+	// incomplete are the subjects of the rejected rows, and unidentified counts the rejected rows
+	// whose subject is unknown.
+	incomplete   map[string]bool
+	unidentified int
 }
 
 func newList() *List {
-	return &List{subjects: map[string]map[group][]stay{}, groups: map[group]int64{}}
+	return &List{subjects: map[string]map[group][]stay{}, groups: map[group]int64{}, dated: map[group]bool{},
+		incomplete: map[string]bool{}}
 }
 
 // Read reads a whole file. It passes bad rows to reject, and fails if there are more than
@@ -61,6 +68,11 @@ func Read(ctx context.Context, src *dataset.MemberRows, maxErrors int, reject fu
 			l.Skipped++
 		default:
 			l.Rejected++
+			if row.Identity != nil {
+				l.incomplete[row.Identity.Report.Subject] = true
+			} else {
+				l.unidentified++
+			}
 			reject(row)
 			if maxErrors >= 0 && l.Rejected > maxErrors {
 				return nil, fmt.Errorf("%w: %d, and at most %d may be skipped (-max-errors); the last is %s:%d",
@@ -73,7 +85,7 @@ func Read(ctx context.Context, src *dataset.MemberRows, maxErrors int, reject fu
 
 // stayOf returns the stay of a row. The first and the last day of the calendar are no bounds.
 func stayOf(from, to protocol.Instant) stay {
-	s := stay{beginning, never}
+	s := always
 	if from.Given && from.Seconds > protocol.MinTime {
 		s.from = from.Seconds
 	}
@@ -95,6 +107,9 @@ func (l *List) add(s protocol.Subject, days stay) {
 	}
 	for _, g := range groups {
 		rows[g] = append(rows[g], days)
+		if days != always {
+			l.dated[g] = true
+		}
 		if first, ok := l.groups[g]; !ok || days.from < first {
 			l.groups[g] = days.from
 		}

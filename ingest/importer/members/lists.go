@@ -97,6 +97,25 @@ func (l *List) ShapeWarning(read dataset.MemberDays, dash string) string {
 	return ""
 }
 
+// CheckShape rejects rows that look like whole lists, or like ranges that end on the last day in,
+// unless an option says how their days are meant.
+func (l *List) CheckShape(read dataset.MemberDays) error {
+	if read.AsOf+read.Through != "" {
+		return nil
+	}
+	days := l.firstDays()
+	if repeats := l.repeats(days); repeats.N > 0 && read.From == "" {
+		return fmt.Errorf("%w: %d rows add a member again that has not left, such as %s, and no row ends a membership; add "+
+			"-member-as-of from if the rows are a whole list for each date, or -member-from from if they are additions",
+			ErrAmbiguous, repeats.N, repeats.First)
+	}
+	if gaps := l.gaps(days); gaps.N > 0 && read.To == "" {
+		return fmt.Errorf("%w: %d memberships end on the day before others begin, such as %s; add -member-through to if that "+
+			"is the last day in, or -member-to to if it is the first day out", ErrAmbiguous, gaps.N, gaps.First)
+	}
+	return nil
+}
+
 // each visits the rows of all memberships, in the order of their subjects and groups.
 func (l *List) each(visit func(key string, g group, rows []stay)) {
 	for _, key := range slices.Sorted(maps.Keys(l.subjects)) {

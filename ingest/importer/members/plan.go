@@ -36,7 +36,8 @@ type Summary struct {
 	Created            Count // subjects
 	Shortened          Count // memberships of the list that lose days
 	Longer             Count // memberships of the list that keep stored days besides its own
-	Undated            Count // memberships whose stored dates give way to a list without any
+	Former             Count // memberships that have ended, and that the list has without a day
+	Leaving            Count // dated memberships that a mirror would end without knowing the day
 	Unlisted           Count // memberships without an end that the list lacks, and that are kept
 	Removed            Count // memberships that the list lacks, and that a mirror ends or removes
 	Beside             Count // tags that the list lacks, and that come to share days with a tag of their kind
@@ -137,21 +138,40 @@ func (p *plan) apply(key, kind string, all map[string]stays) (changed bool) {
 			first = beginning
 		}
 		stored := all[text]
-		if p.o.Mirror || p.o.Replace && rows[g] != nil {
-			all[text] = union(append(stored.before(first), rows[g]...))
-		} else {
-			all[text] = stored.amended(rows[g])
-		}
+		all[text] = p.wanted(key, g, first, stored)
 		if p.o.Mirror && !stored.before(first).covers(stored) {
 			p.sum.Mirrored++
-		}
-		if !p.o.Replace && first == beginning && stored.dated() && !all[text].dated() {
-			p.sum.Undated.add(key, g)
 		}
 		p.sum.count(key, g, rows[g], stored, all[text])
 		changed = changed || !slices.Equal(stored, all[text])
 	}
 	return changed
+}
+
+// wanted returns the days of a membership after the import. A mirror applies from the day first on.
+func (p *plan) wanted(key string, g group, first int64, stored stays) stays {
+	rows := p.list.subjects[key][g]
+	replaces := p.o.Mirror || p.o.Replace && rows != nil
+	if replaces && p.list.incomplete[key] && len(stored) > 0 {
+		return stored // a rejected row may have the days that the other rows lack
+	}
+	// Rows without days say who is a member now, which is no reason to erase stored dates.
+	keepsDates := !p.o.Replace && stored.dated()
+	switch {
+	case keepsDates && slices.Contains(rows, always):
+		if !stored.open() {
+			p.sum.Former.add(key, g)
+		}
+		return stored
+	case keepsDates && p.o.Mirror && !p.list.dated[g]:
+		if stored.open() {
+			p.sum.Leaving.add(key, g)
+		}
+		return stored
+	case replaces:
+		return union(append(stored.before(first), rows...))
+	}
+	return stored.amended(rows)
 }
 
 // countBeside counts the tags of a subject that stay although the list adds another of their kind.

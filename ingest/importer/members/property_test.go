@@ -1,6 +1,7 @@
 package members
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -33,18 +34,21 @@ type modelRow struct {
 	from, to int
 }
 
-// apply follows docs/internals/spec/semantics.md, rule 40, day by day.
-func (m model) apply(rows []modelRow, o Options) {
+// apply follows docs/internals/spec/semantics.md, rule 40, day by day. It reports whether the
+// rows are ambiguous; the model is then invalid.
+func (m model) apply(rows []modelRow, o Options) (ambiguous bool) {
 	for p, stored := range m {
 		var in [modelDays]bool
-		first := modelDays
+		first, groupHasDays, listedWithoutDays := modelDays, false, false
 		for _, r := range rows {
+			hasDays := r.from > 0 || r.to < modelDays
 			if r.group == p.group {
-				first = min(first, r.from)
+				first, groupHasDays = min(first, r.from), groupHasDays || hasDays
 			}
 			if r.pair != p {
 				continue
 			}
+			listedWithoutDays = listedWithoutDays || !hasDays
 			from := r.from
 			for d := 1; d < r.to && r.from == 0 && r.to < modelDays && !o.Mirror && !o.Replace; d++ {
 				if stored[d] && !stored[d-1] {
@@ -55,6 +59,11 @@ func (m model) apply(rows []modelRow, o Options) {
 				in[d] = true
 			}
 		}
+		dated := slices.Contains(stored[:], true) && slices.Contains(stored[:], false)
+		if dated && !o.Replace && (listedWithoutDays || o.Mirror && first < modelDays && !groupHasDays) {
+			ambiguous = ambiguous || listedWithoutDays != stored[modelDays-1]
+			continue
+		}
 		whole := o.Replace && (slices.Contains(in[:], true) || o.Mirror && first < modelDays)
 		result, ended := in, false
 		for d := range modelDays {
@@ -63,6 +72,7 @@ func (m model) apply(rows []modelRow, o Options) {
 		}
 		m[p] = result
 	}
+	return ambiguous
 }
 
 // observe queries the memberships and the names on every day.
@@ -158,8 +168,15 @@ func checkImports(t *testing.T, n *node, r *rand.Rand, count int) {
 	want, names := n.observe()
 	rows, csv := randomRows(r)
 	o := Options{Mirror: r.IntN(4) == 0, Replace: r.IntN(4) == 0, Yes: true, MaxRequest: r.IntN(2) * 120}
-	want.apply(rows, o)
+	ambiguous := want.apply(rows, o)
 	_, err := n.load(csv, o)
+	if ambiguous {
+		if !errors.Is(err, ErrAmbiguous) || n.writes > 0 {
+			t.Fatalf("%+v of\n%sinto\n%shas %d writes: %v", o, csv, before, n.writes, err)
+		}
+		checkImports(t, n, r, count)
+		return
+	}
 	must(t, err)
 	id, wrote := n.id, n.writes > 0
 	if got, gotNames := n.observe(); !maps.Equal(got, want) || gotNames != names {

@@ -16,6 +16,9 @@ const (
 // stay is a time of membership: the first day in and the first day out, in UTC seconds.
 type stay struct{ from, to int64 }
 
+// always is the stay of a row without days.
+var always = stay{beginning, never}
+
 // stays are the days of one membership. They are ordered, and neither overlap nor touch.
 type stays []stay
 
@@ -68,7 +71,7 @@ func (s stays) overlaps(other stays) bool {
 }
 
 // dated reports whether the membership ever begins or ends.
-func (s stays) dated() bool { return len(s) > 0 && s[0] != stay{beginning, never} }
+func (s stays) dated() bool { return len(s) > 0 && s[0] != always }
 
 // open reports whether the membership has no end.
 func (s stays) open() bool { return s.index(never-1) >= 0 }
