@@ -206,6 +206,13 @@ func IsAbsent(err error) bool {
 	return ok && (e.Number == noSuchTable || e.Number == invalidView)
 }
 
+// IsRowSecurity reports whether row security has failed a query with Query.Unfiltered. PostgreSQL
+// gives that error the code of any missing privilege, and translates its text.
+func IsRowSecurity(err error) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && e.Routine == "check_enable_rls"
+}
+
 // IsRejection reports whether an error is one that a retry cannot fix: a bad URL, a rejected login,
 // a missing privilege or object, or an invalid statement.
 func IsRejection(err error) bool {

@@ -33,7 +33,12 @@ func (s *server) Read(ctx context.Context, r source.Relation, q source.Query) (*
 	if err != nil {
 		return nil, err
 	}
-	return s.db.Read(ctx, sqldb.Query{SQL: sql, Snapshot: q.Snapshot, Unfiltered: q.Unfiltered})
+	rows, err := s.db.Read(ctx, sqldb.Query{SQL: sql, Snapshot: q.Snapshot, Unfiltered: q.Unfiltered})
+	if sqldb.IsRowSecurity(err) {
+		return nil, fmt.Errorf("%w; replication sends all rows, so give the feed's user the role attribute BYPASSRLS, "+
+			"or poll the visible rows instead (-poll 30s)", err)
+	}
+	return rows, err
 }
 
 // Sums implements source.Source.
