@@ -33,11 +33,11 @@ type MirrorOptions struct {
 	Subjects func(context.Context, *protocol.ListSubjects, *protocol.SubjectList) error
 	// Yes allows removing more than half of the table.
 	Yes bool
+	// Approve is called after the comparison and before the first write, and its error ends the
+	// mirror. It is not called in a dry run, and may be nil.
+	Approve func(*MirrorSummary) error
 	// MovesOn counts MirrorSummary.Succeeded, so that a source of latest values needs no Yes.
 	MovesOn bool
-	// Attributes says that the source has only attributes, and by Set and Tags which ones it maps.
-	// With nil, both are inferred from its rows.
-	Attributes *protocol.SubjectUpdate
 	// OnExcess receives each report or dated version that its subject has no room for. The mirror
 	// skips it as a rejected row, unless OnExcess fails. With nil, such a row fails the mirror.
 	OnExcess func(Excess) error
@@ -76,6 +76,8 @@ type MirrorSummary struct {
 	Expired         int  // reports of the source before the cutoff of the table's retention
 	SubjectsChanged int  // subjects of the source whose attributes differ
 	SubjectsCleared int  // with OfAttributes: subjects that the source lacks, and that lose attributes
+	// Cleared counts the values and attributes that the source lacks in the reports that it has.
+	Cleared Cleared
 	// Examples describe the first differences of each kind, and Removals those that remove
 	// something.
 	Examples, Removals []string
@@ -134,7 +136,11 @@ func Mirror(ctx context.Context, src dataset.Source, dst MirrorSink, o Options, 
 		}
 		defer func() { err = errors.Join(err, (*s).close()) }()
 	}
-	if err = m.plan(); err != nil {
+	err = m.plan()
+	if err == nil && !o.DryRun && mo.Approve != nil {
+		err = mo.Approve(&m.sum)
+	}
+	if err != nil {
 		m.sum.Written, m.sum.Subjects, m.sum.Changes, m.sum.Created, m.sum.Table = 0, 0, Changes{}, nil, nil
 	} else if !o.DryRun {
 		err = m.write()
@@ -177,7 +183,7 @@ func (m *mirror) plan() error {
 	}
 	s := &m.sum
 	m.markAttributes()
-	s.OfAttributes = m.mo.Only == nil && s.Written+s.Empty == 0 && (s.Described > 0 || m.mo.Attributes != nil || onlyAttributes(m.src))
+	s.OfAttributes = m.mo.Only == nil && s.Written+s.Empty == 0 && (s.Described > 0 || onlyAttributes(m.src))
 	err := m.findCutoff()
 	if err == nil {
 		err = m.compareAttributes()

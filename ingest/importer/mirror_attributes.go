@@ -123,15 +123,6 @@ func (m *mirror) mappedAttributes() (all mapped) {
 			include(&all.dated, u)
 		}
 	}
-	if declared := m.mo.Attributes; declared != nil {
-		dated := declared.Effective.Given || all.dated.Set != 0
-		if dated {
-			include(&all.dated, declared)
-		}
-		if !dated || all.initial.Set&protocol.DatedFields != 0 {
-			include(&all.initial, declared)
-		}
-	}
 	return all
 }
 
@@ -170,6 +161,7 @@ func (m *mirror) compareAttributes() error {
 		}
 		if len(updates) > 0 {
 			m.sum.CountSubject(s.Key, inSource)
+			m.sum.Cleared.addTopics(s, &a.initial)
 		}
 	}
 	err := m.eachStoredSubject(protocol.ListSubjects{At: protocol.At(protocol.MinTime), History: true},

@@ -316,6 +316,9 @@ func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted boo
 		}
 		if !sameValue(stored, read) {
 			r.values++
+			if protocol.IsMissing(read) {
+				d.sum.Cleared.AddValue(d.ids[j], &id)
+			}
 			if s.subject == d.last.Subject && compareRows(&id, &d.last) == 0 && isCut(read, stored) {
 				d.sum.Cut = fmt.Sprintf("%s of %s is %s, and was %s", d.ids[j], IdentityText(&id), digits(read), digits(stored))
 			}
@@ -328,6 +331,7 @@ func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted boo
 	}
 	if r.kind = kindSame; r.values > 0 || r.Period != h.Period || cmp.Or(r.Year, times.Year(r.ReportDate)) != h.Year {
 		r.kind = kindChanged
+		d.sum.Cleared.addLabels(h, &r.Report)
 		d.countUndo(&id, res, i, r)
 	}
 }

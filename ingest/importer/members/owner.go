@@ -9,8 +9,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Owner is one of several sources of the attributes of subjects. It changes only what it has
-// claimed or has rows for. A membership has the days that any owner gives it.
+// Owner is a source of the attributes of subjects. It replaces the values for which its rows have
+// other values, but resets only what it has claimed. A membership has the days that any owner gives
+// it.
 type Owner struct {
 	Name   string
 	Others []string               // the owners whose claims count
@@ -18,8 +19,10 @@ type Owner struct {
 	// Links says that the rows are memberships. The topics and tags that they name then have no
 	// members without a claim, as after an import with Mirror and Replace.
 	Links bool
-	// WasAlone says that the owner has written all subjects without claims until now.
+	// WasAlone says that the owner has written subjects without claims until now. It then takes the
+	// unclaimed values of the subjects that have rows, or a tag of the kind IDKind, for its own.
 	WasAlone bool
+	IDKind   string
 	// Linked and Versioned report whether any owner fills a canonical column with memberships, and
 	// with dated versions.
 	Linked, Versioned func(column string) bool
@@ -33,6 +36,7 @@ type Difference struct {
 	Stored    int              // subjects that have rows or lose something
 	Changed   []string         // subjects that differ from their rows
 	Cleared   []string         // subjects without rows that lose something
+	Deprived  []string         // subjects that lose memberships or versions which the owner has not given
 	Contested Count            // subjects that keep another owner's value
 	Rejected  map[string]error // subjects that stay as they are, because they would exceed a limit
 	// Writes remove the differences, and update the claims. Each is one request.
@@ -93,6 +97,9 @@ func (d *Difference) add(s *share, exists bool) {
 	}
 	if exists && (listed || differs) {
 		d.Stored++
+	}
+	if s.deprived {
+		d.Deprived = append(d.Deprived, key)
 	}
 	if s.contested {
 		d.Contested.add(key, group{})

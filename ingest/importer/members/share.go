@@ -19,6 +19,7 @@ type share struct {
 	stored, wanted history
 	update         protocol.SubjectUpdate // of the initial values that are not lists
 	contested      bool
+	deprived       bool // The subject loses something that the owner has not claimed.
 }
 
 func newShare(o *Owner, subject *protocol.Subject, versions []protocol.SubjectVersion, rows []Row, named storedGroups) *share {
@@ -47,11 +48,14 @@ func (s *share) apply() bool {
 	return s.update.Set != 0 || stepsOf(s.subject.Key, s.stored, s.wanted) != nil
 }
 
-// inherits reports whether the initial values without a claim are the owner's.
-func (s *share) inherits() bool { return s.owner.WasAlone && !s.owner.Mapped.Effective.Given }
+// wasWritten reports whether the owner has written the subject without claims.
+func (s *share) wasWritten() bool {
+	isID := func(t protocol.Tag) bool { return t.Kind == s.owner.IDKind }
+	return s.owner.WasAlone && (len(s.rows) > 0 || slices.ContainsFunc(s.subject.Tags, isID))
+}
 
-// described reports whether a row has the initial values of the subject.
-func (s *share) described() bool { return len(s.rows) > 0 && !s.rows[0].Effective.Given }
+// inherits reports whether the initial values without a claim are the owner's.
+func (s *share) inherits() bool { return s.wasWritten() && !s.owner.Mapped.Effective.Given }
 
 // applyField decides an initial value. The first owner that has a value keeps the attribute.
 func (s *share) applyField(f field) {
@@ -68,7 +72,7 @@ func (s *share) applyField(f field) {
 		return
 	case value != "":
 		s.after[f.name] = []string{""}
-	case taken, s.before[f.name] == nil && !s.described() && !s.inherits():
+	case taken, s.before[f.name] == nil && !s.inherits():
 		return
 	case len(others) > 0:
 		value = slices.Max(others)
@@ -106,7 +110,7 @@ func (s *share) applyList(kind string) {
 		h = history{beginning: h[beginning]}
 	}
 	all, own, before := h.memberships(kind), s.claimList(kind), s.before.memberships(kind)
-	replaces := !o.Links && (s.inherits() || s.described() && kind != topicKind)
+	replaces := !o.Links && (s.inherits() || len(own) > 0 && kind != topicKind)
 	for text, days := range all {
 		mirrored := s.named[group{Kind: kind, Text: text}] && !s.others.hasVersions(column)
 		if own[text] == nil && (before[text] != nil || mirrored || replaces && days.index(beginning) >= 0) {
@@ -117,6 +121,7 @@ func (s *share) applyList(kind string) {
 	for text, days := range own {
 		days = union(slices.Concat(days, others[text]))
 		changed = changed || !slices.Equal(days, all[text])
+		s.deprived = s.deprived || o.Links && before[text] == nil && !days.covers(all[text])
 		all[text] = days
 	}
 	if changed {
@@ -136,11 +141,15 @@ func (s *share) applyVersions() {
 	}
 	taken := slices.ContainsFunc(columns, s.others.hasVersions)
 	s.contested = s.contested || taken && has
-	if taken && (had || !has) || !has && !had && !o.WasAlone {
+	if taken && (had || !has) || !has && !had && !s.wasWritten() {
 		return
 	}
 	for _, day := range s.wanted.days()[1:] {
-		s.wanted.put(s.wanted[day].without(&o.Mapped))
+		v := s.wanted[day]
+		rest := v.without(&o.Mapped)
+		isReplaced := slices.ContainsFunc(dated, func(r Row) bool { return protocol.DayStart(r.Effective.Seconds) == day })
+		s.deprived = s.deprived || !had && !isReplaced && (rest.Set != v.Set || len(rest.Tags) != len(v.Tags))
+		s.wanted.put(rest)
 	}
 	for i := range dated {
 		s.wanted.put(s.wanted.on(protocol.DayStart(dated[i].Effective.Seconds)).with(&dated[i]))
