@@ -3,6 +3,7 @@ package feeder
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -28,7 +29,9 @@ import (
 // Options configure one feed. Open sets Mapping, Origin, Table, LikelyTable, Log and the hooks.
 type Options struct {
 	pipeline.Options
-	TableName string // or its number
+	// TableName is the name or number of the table. With "", a feed that exists keeps its table,
+	// and a new feed fills the table that has its name.
+	TableName string
 	Series    string // of a new table
 	Layout    job.Layout
 	QuotePoll time.Duration // between polls of the quotes; 0 = the default
@@ -54,7 +57,7 @@ func Open(o Options, c *client.Client, log *slog.Logger, report Reporter) (f *pi
 	remote := &destination.Remote{Client: c}
 	o.Origin = sqlsource.New(o.Database)
 	o.Log = log.With("feed", o.Name)
-	o.Table = func(ctx context.Context) (protocol.Table, error) { return o.table(ctx, remote) }
+	o.Table = func(ctx context.Context) (protocol.Table, error) { return o.table(ctx, remote, f.Record.KnownTable()) }
 	if o.ID == "" && !o.Members {
 		o.LikelyTable = o.TableName
 	}
@@ -82,18 +85,22 @@ type definer struct {
 	*record.Writer
 }
 
-// table returns the table of the feed, as it is or as -create will create it.
-func (o *Options) table(ctx context.Context, d *destination.Remote) (t protocol.Table, err error) {
+// table returns the table of the feed, as it is or as -create will create it. known is the table of
+// the feed's record.
+func (o *Options) table(ctx context.Context, d *destination.Remote, known string) (t protocol.Table, err error) {
 	var catalog protocol.Catalog
 	if err := destination.Patiently(ctx, func() error { return d.Client.Catalog(ctx, &catalog, client.Linearizable()) }); err != nil {
 		return t, err
 	}
-	at, err := destination.FindTable(catalog.Tables, o.TableName)
+	name := cmp.Or(o.TableName, known, o.Name)
+	at, err := destination.FindTable(catalog.Tables, name)
 	switch {
 	case err == nil:
 		t = *catalog.Tables[at]
 	case o.Create:
-		t, err = destination.NewTable(o.TableName)
+		t, err = destination.NewTable(name)
+	case o.TableName == "": // A feed of subjects needs no table, and only the columns show whether this is one.
+		t, err = protocol.Table{Name: name}, nil
 	default:
 		err = fmt.Errorf("%w; -create creates it", err)
 	}
@@ -137,15 +144,18 @@ func Check(ctx context.Context, feeds []*pipeline.Feed, log *slog.Logger, compar
 			return err
 		}
 	}
+	var stops []error
 	for _, f := range subjectsFirst(feeds) {
 		sum, err := f.Verify(ctx)
 		if err != nil {
 			return fmt.Errorf("%s: %w", f.Name, err)
 		}
 		compared(f.Name, sum)
-		if sum.NeedsYes() && !f.Holds.MayRemoveMost() {
-			return fmt.Errorf("%s: %w, so a copy needs -yes", f.Name, importer.ErrMassRemoval)
+		if err := f.Holds.CheckFirstCopy(sum); err != nil {
+			stops = append(stops, fmt.Errorf("%s: %w", f.Name, err))
+		} else if sum.NeedsYes() && !f.Holds.MayRemoveMost() {
+			stops = append(stops, fmt.Errorf("%s: %w, so a copy needs -yes", f.Name, importer.ErrMassRemoval))
 		}
 	}
-	return nil
+	return errors.Join(stops...)
 }

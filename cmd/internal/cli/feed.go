@@ -77,8 +77,8 @@ func (f *feedFlags) define(set *pflag.FlagSet, s Streams) {
 // defineKeys defines the flags of one feed, which are also the keys of a configuration file.
 func (f *feedFlags) defineKeys(set *pflag.FlagSet) {
 	o := &f.options
-	set.StringVar(&o.TableName, "table", "1", "`table` by name or number")
-	set.StringVar(&o.Name, "name", "", "`name` of the feed (default: -table if it is given, otherwise -from)")
+	set.StringVar(&o.TableName, "table", "", "`table` by name or number (default: the name of the feed)")
+	set.StringVar(&o.Name, "name", "", "`name` of the feed (default: -table, or else -from)")
 	set.StringVar(&o.From, "from", "", fromUsage)
 	f.words.define(set)
 	for _, name := range slices.Concat(fileWords, textWords) {
@@ -89,7 +89,8 @@ func (f *feedFlags) defineKeys(set *pflag.FlagSet) {
 	set.StringVar(&o.Alias, "alias", "", "read renamed columns under their old names: `NEW=OLD`, separated by commas")
 	set.BoolVar(&o.Create, "create", false, "create indicators for unknown columns, and the table if it is unknown")
 	layoutFlags(set, &o.Layout)
-	set.BoolVar(&o.Yes, "yes", false, "let a copy remove more than half of the table")
+	set.BoolVar(&o.Overwrite, "overwrite", false, "hand the table over: let the first copy remove the reports and values that the source lacks")
+	set.BoolVar(&o.Yes, "yes", false, "let a later copy remove more than half of the table")
 	set.BoolVar(&o.WaitForRows, "wait-for-rows", false, "if a copy or poll would remove more than half of the table, wait until the rows are back")
 	set.IntVar(&o.MaxErrors, "max-errors", 0, "skip up to this many bad rows; -1 = any number")
 	set.DurationVar(&o.Poll, "poll", 0, "poll at this `interval` (default: replicate a PostgreSQL table, and poll anything else every "+
@@ -124,17 +125,16 @@ func (f *feedFlags) complete(set *pflag.FlagSet, args []string) (err error) {
 	if o.Poll == 0 && (!o.Database.IsPostgres() || o.From == "" || o.Watermark != "") {
 		o.Poll, o.DefaultPoll = defaultPoll, true
 	}
-	if o.Name == "" && (set.Changed("table") || o.From == "") {
-		o.Name = o.TableName
-	}
 	if o.WaitForRows && o.Source == "" && !set.Changed("on-truncate") { // the wait protects the table
 		f.onTruncate = "copy"
 	}
-	o.Name, o.CopyOnTruncate = cmp.Or(o.Name, o.From), f.onTruncate == "copy"
+	o.Name, o.CopyOnTruncate = cmp.Or(o.Name, o.TableName, o.From), f.onTruncate == "copy"
 	if o.Poll == 0 && o.Source == "" && !set.Changed("compare") {
 		o.Compare = 0
 	}
 	switch err := protocol.CheckName(o.Name); {
+	case o.Name == "":
+		return usageError("specify -from; a query needs -table, or -name if its rows are the attributes of subjects")
 	case err != nil:
 		return usageError("%q cannot be the name of a feed: %v; specify -name", o.Name, err)
 	case o.Poll < 0 || o.Compare < 0 || o.Compare == 0 && o.Poll > 0 || o.Heartbeat < 10*time.Millisecond || o.Heartbeat > time.Hour:

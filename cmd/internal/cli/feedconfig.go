@@ -115,7 +115,7 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 		}
 	})
 	o.Name, o.Source, o.Create, o.MaxErrors, o.Heartbeat = section.Name, section.Source, true, -1, f.options.Heartbeat
-	o.TableName, one.onTruncate = section.Name, "copy"
+	one.onTruncate = "copy"
 	for _, k := range section.Keys {
 		if !slices.Contains(keys, k.Name) {
 			return nil, usageError("unknown key %q%s", k.Name, suggest.Hint(k.Name, slices.Values(keys)))
@@ -143,6 +143,7 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 	if o.DatedBy != "" || o.Quotes.From != "" {
 		o.Layout.Cadence = cmp.Or(o.Layout.Cadence, "day")
 	}
+	o.TableName = cmp.Or(o.TableName, section.Name)
 	series, err := protocol.ParseSeries(o.Series)
 	if err != nil {
 		return nil, usageError("series = %s: %v", o.Series, err)

@@ -48,7 +48,7 @@ var feedVerifyText = command.Text{
 var feedResumeText = command.Text{
 	Name: "resume", Args: "[flags] NAME", Short: "make a feed compare its table with its source, and lift a stop",
 	Long: "The feed repairs all differences. A feed of feed -config stops after a TRUNCATE with on-truncate = stop, after too many\n" +
-		"bad rows, and before a copy that needs -yes. Its feeder notices this command within a heartbeat, or at its next start.",
+		"bad rows, and before a copy that needs -yes or overwrite. Its feeder notices this command within a heartbeat, or at its next start.",
 	Examples: `
   # These need a feed:
   kamaitachi feed resume prices

@@ -34,7 +34,7 @@ const (
 		source database: from query rows-table` + mappingGroups
 
 	feedGroups = `
-		source database: from query heartbeat compare wait-for-rows
+		source database: from query heartbeat compare overwrite wait-for-rows
 		replication: slot on-truncate
 		polling: poll poll-load watermark overlap` + mappingGroups
 

@@ -15,6 +15,7 @@ const (
 	Truncated   Hold = "truncated"
 	BadRows     Hold = "bad rows"
 	MassRemoval Hold = "mass removal"
+	ForeignData Hold = "foreign data"
 )
 
 type holdError struct {

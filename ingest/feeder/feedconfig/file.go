@@ -144,6 +144,8 @@ func appendSection(all []Feed, name string, s *ini.Section, isSource bool) ([]Fe
 			return nil, fmt.Errorf("%s = %s: replace the question mark as its comment suggests", key, Undecided)
 		case !isSource && (key == "url" || key == "slot" || key == "heartbeat" || key == "poll-load"):
 			return nil, fmt.Errorf("%s belongs in the section of the source", key)
+		case isSource && key == "overwrite":
+			return nil, errors.New("overwrite belongs in the section of each feed whose table you hand over")
 		case key == "url":
 			f.URL = value
 		case key == "source" && !isSource:

@@ -36,7 +36,7 @@ func (a *attributeChanges) field() int {
 func (a *attributeChanges) originOf(row *dataset.Row) origin {
 	b, f := a.batch, a.batch.feed
 	unites := !b.Unique && a.unites
-	needsAll := unites || f.Members || f.repeats.watched() || b.session.Cursor.Shares && b.mapped.Effective.Given
+	needsAll := unites || f.Members || f.repeats.watched() || b.mapped.Effective.Given
 	if !needsAll {
 		return origin{}
 	}
@@ -129,16 +129,9 @@ func changesOf(subjects []*changedSubject) (changes []Change) {
 	return changes
 }
 
-// apply returns the changes that remain to be written. A feed that shares its attributes writes
-// them here: the cursor follows in a later write, and a replay gives the same result.
-func (a *attributeChanges) apply(ctx context.Context, changes []Change) ([]Change, error) {
+// apply writes changes. The cursor follows in a later write, and a replay gives the same result.
+func (a *attributeChanges) apply(ctx context.Context, changes []Change) error {
 	b, reread := a.batch, a.reread
-	if len(changes) == 0 || b.plan.HasReports() {
-		return changes, nil
-	}
-	if err := b.session.reviewSharing(ctx, b.plan); err != nil || !reread && !b.session.Cursor.Shares {
-		return changes, err
-	}
 	subjects := a.subjectsOf(changes)
 	a.reread, a.rows, a.badIDs = false, nil, nil
 	rows := map[string][]members.Row{}
@@ -153,16 +146,13 @@ func (a *attributeChanges) apply(ctx context.Context, changes []Change) ([]Chang
 	if a.areLists() {
 		endAtNextList(rows)
 	}
-	if !b.session.Cursor.Shares {
-		return changesOf(subjects), nil
-	}
-	return nil, b.session.editShare(ctx, func() (*members.Difference, error) { return a.compare(ctx, rows) })
+	return b.session.editShare(ctx, func() (*members.Difference, error) { return a.compare(ctx, rows) })
 }
 
 // compare compares the feed's part of some subjects with their rows.
 func (a *attributeChanges) compare(ctx context.Context, rows map[string][]members.Row) (*members.Difference, error) {
 	b, f := a.batch, a.batch.feed
-	owner, _, err := f.sharing.asOwner(ctx, b.plan)
+	owner, err := f.sharing.asOwner(ctx, b.plan)
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
@@ -22,31 +21,26 @@ type attributeCopy struct {
 	sum    importer.MirrorSummary
 }
 
-// mirror has the signature and the effect of importer.Mirror.
+// mirror has the signature of importer.Mirror. It mirrors the part of the subjects that the feed
+// owns.
 func (a *attributeCopy) mirror(ctx context.Context, src dataset.Source, sink importer.MirrorSink, o importer.Options,
 	m importer.MirrorOptions) (importer.MirrorSummary, error) {
 	if err := a.read(src, &o); err != nil {
 		return a.sum, err
 	}
-	r, linksTopics := a.reader, a.merge()
+	a.merge()
+	r := a.reader
 	if r.feed.MemberDays.AsOf != "" {
 		endAtNextList(a.rows)
 	} else if r.feed.Members {
 		r.feed.Warn.ofMemberships(a.rows, r.feed.MemberDays)
 	}
-	owner, shares, err := r.feed.sharing.asOwner(ctx, r.Plan)
+	owner, err := r.feed.sharing.asOwner(ctx, r.Plan)
 	if err != nil {
 		return a.sum, err
 	}
-	r.shares = shares || linksTopics
-	if r.shares {
-		err = a.mirrorShare(ctx, owner, sink, &o, m.Yes)
-		return a.sum, err
-	}
-	sum, err := importer.Mirror(ctx, &mergedRows{Source: src, rows: a.rows, keys: slices.Sorted(maps.Keys(a.rows))}, sink, o, m)
-	sum.Rows, sum.Skipped, sum.Guesses = a.sum.Rows, a.sum.Skipped, a.sum.Guesses
-	sum.Rejected += a.sum.Rejected
-	return sum, err
+	err = a.write(ctx, sink, func() (*members.Difference, error) { return a.compare(ctx, owner, o.MaxErrors, &m) })
+	return a.sum, err
 }
 
 // endAtNextList replaces the rows of whole lists, which must be all rows of the source, by the
@@ -91,17 +85,14 @@ func (a *attributeCopy) read(src dataset.Source, o *importer.Options) error {
 	}
 }
 
-// merge merges the rows of each subject. It reports whether they are those of a link table of
-// topics, which must leave other topics alone.
-func (a *attributeCopy) merge() (linksTopics bool) {
-	r, several := a.reader, false
+// merge merges the rows of each subject.
+func (a *attributeCopy) merge() {
+	r := a.reader
 	for key, rows := range a.rows {
 		merged, repeated := r.feed.merge(r.Plan, rows)
-		a.rows[key], several = merged, several || len(rows) > 1
+		a.rows[key] = merged
 		r.repeats.set(subjectID(key), repeated)
 	}
-	mapped := r.Attributes()
-	return several && r.feed.ID == "" && mapped.Set&^protocol.FieldTags == protocol.FieldTopics && !mapped.Effective.Given
 }
 
 // merge joins the rows of one subject, and counts those that cannot all be stored.
@@ -116,14 +107,12 @@ func (f *Feed) merge(p *Plan, rows []members.Row) ([]members.Row, repeat) {
 	return merged, repeat{d.Rows, " that differ in " + d.Column}
 }
 
-// mirrorShare mirrors the part of the subjects that the feed owns.
-func (a *attributeCopy) mirrorShare(ctx context.Context, owner *members.Owner, sink importer.MirrorSink, o *importer.Options, yes bool) error {
+// write passes the result of a comparison to a sink, which may be nil.
+func (a *attributeCopy) write(ctx context.Context, sink importer.MirrorSink, compare func() (*members.Difference, error)) error {
 	if keyed, writes := sink.(*keyedSink); writes {
-		return keyed.guard(func() error {
-			return keyed.editShare(ctx, func() (*members.Difference, error) { return a.compare(ctx, owner, o.MaxErrors, yes) })
-		})
+		return keyed.guard(func() error { return keyed.editShare(ctx, compare) })
 	}
-	d, err := a.compare(ctx, owner, o.MaxErrors, yes)
+	d, err := compare()
 	if err != nil || sink == nil {
 		return err
 	}
@@ -135,7 +124,7 @@ func (a *attributeCopy) mirrorShare(ctx context.Context, owner *members.Owner, s
 }
 
 // compare counts the differences, and fails if they may not be written.
-func (a *attributeCopy) compare(ctx context.Context, owner *members.Owner, maxErrors int, yes bool) (*members.Difference, error) {
+func (a *attributeCopy) compare(ctx context.Context, owner *members.Owner, maxErrors int, m *importer.MirrorOptions) (*members.Difference, error) {
 	f := a.reader.feed
 	d, err := owner.Compare(ctx, a.rows, true)
 	if err != nil {
@@ -154,11 +143,17 @@ func (a *attributeCopy) compare(ctx context.Context, owner *members.Owner, maxEr
 	for i, key := range slices.Concat(d.Changed, d.Cleared) {
 		a.sum.CountSubject(key, i < len(d.Changed))
 	}
-	if a.sum.NeedsYes() && !yes {
+	for _, key := range d.Deprived {
+		a.sum.Cleared.AddSubject(key)
+	}
+	if a.sum.NeedsYes() && !m.Yes {
 		return nil, fmt.Errorf("%w: the source lacks %d of the feed's %d subjects; nothing was written; if that is right, add -yes",
 			importer.ErrMassRemoval, len(d.Cleared), d.Stored)
 	}
-	return d, nil
+	if m.Approve == nil {
+		return d, nil
+	}
+	return d, m.Approve(&a.sum)
 }
 
 // editShare writes the result of a comparison, before any neighbor changes what that has read.
@@ -170,26 +165,4 @@ func (s *Session) editShare(ctx context.Context, compare func() (*members.Differ
 		err = s.PutSubjects(ctx, &protocol.PutSubjects{Subjects: d.Writes[i]})
 	}
 	return err
-}
-
-// mergedRows yields the merged rows of a source that has been read.
-type mergedRows struct {
-	dataset.Source
-	rows map[string][]members.Row
-	keys []string
-	next int // among the rows of the first key
-}
-
-// Next implements dataset.Source.
-func (m *mergedRows) Next(rec *dataset.Record) error {
-	if len(m.keys) == 0 {
-		return io.EOF
-	}
-	rows := m.rows[m.keys[0]]
-	*rec = dataset.Record{NoReport: true, Report: protocol.Report{Subject: m.keys[0]}, Attributes: rows[m.next].SubjectUpdate}
-	m.next++
-	if m.next == len(rows) {
-		m.keys, m.next = m.keys[1:], 0
-	}
-	return nil
 }

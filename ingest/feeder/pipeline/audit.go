@@ -168,7 +168,7 @@ func (a *Audit) Run(ctx context.Context) error {
 		return err
 	}
 	a.ofReports = r.HasReports()
-	_, err = f.mirror(ctx, r, a, -1, true)
+	_, err = f.mirror(ctx, r, a, -1, true, nil)
 	a.bad, a.repeats = r.bad, r.repeats
 	if err == nil && a.hadRepeats { // the changes that have corrected them must still be rechecked
 		return a.caughtUp()

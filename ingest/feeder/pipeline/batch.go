@@ -180,10 +180,13 @@ func (b *Batch) Store(ctx context.Context, changes []Change, position string, la
 }
 
 func (b *Batch) store(ctx context.Context, changes []Change, position string, last record.Commit) (err error) {
-	if changes, err = b.attributes.apply(ctx, changes); err != nil {
-		return err
+	if len(changes) > 0 && !b.plan.HasReports() {
+		if err := b.attributes.apply(ctx, changes); err != nil {
+			return err
+		}
+		changes = nil
 	}
-	changes = b.resolve(changes)
+	b.resolve(changes)
 	switch {
 	case len(changes) == 0:
 	case b.plan.IsLong():
@@ -239,8 +242,6 @@ func pack(w *protocol.FeedWrite, columns []string, changes []Change, limit int) 
 			return changes[i:]
 		}
 		switch r := &c.report; {
-		case c.subject != nil && c.removes:
-			w.Subjects = append(w.Subjects, c.subject.Cleared())
 		case c.subject != nil:
 			w.Subjects = append(w.Subjects, *c.subject)
 		case c.removes:

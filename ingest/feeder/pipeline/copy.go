@@ -15,8 +15,10 @@ import (
 // copyInFlight is the number of concurrent writes of a copy, as for an import.
 const copyInFlight = 8
 
-// mirror makes the table equal to the rows of a reader. Without a sink it only compares.
-func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, maxErrors int, yes bool) (*importer.MirrorSummary, error) {
+// mirror makes the table equal to the rows of a reader. Without a sink it only compares. yes and
+// approve are those of importer.MirrorOptions.
+func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, maxErrors int, yes bool,
+	approve func(*importer.MirrorSummary) error) (*importer.MirrorSummary, error) {
 	var last *dataset.RowError
 	rejected := 0
 	o := importer.Options{Table: r.table, MaxErrors: maxErrors, DryRun: sink == nil, InFlight: copyInFlight, BatchBytes: f.Record.WriteBytes(),
@@ -27,6 +29,12 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 		},
 		Stored: f.Record.Reports, OnBatch: f.OnBatch, Mapping: f.Mapping}
 	m := importer.MirrorOptions{Yes: yes, MovesOn: f.WaitForRows, Subjects: f.Record.Subjects, Parts: r.IsLong()}
+	if approve != nil {
+		m.Approve = func(sum *importer.MirrorSummary) error {
+			r.addEnded(sum)
+			return approve(sum)
+		}
+	}
 	r.restrict(&m)
 	m.OnExcess = func(e importer.Excess) error {
 		f.Rejects.noteExcess(&r.bad, e)
@@ -39,7 +47,6 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 	m.OnRepeat, m.Ordered, r.repeats.moves = r.repeatReport, r.ordered, f.Keys.Moves()
 	run := importer.Mirror
 	if !r.HasReports() {
-		m.Attributes = new(r.attributes())
 		run = (&attributeCopy{reader: r}).mirror
 	}
 	if f.Stage != nil {
@@ -50,6 +57,7 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 		m.Provisional, m.Newest = f.Stage.Marker(), protocol.Instant{Given: newest > protocol.MinTime, Seconds: newest}
 	}
 	sum, err := run(ctx, r.source(ctx), sink, o, m)
+	r.addEnded(&sum)
 	sum.Repeats, sum.FirstSuperseded = r.repeats.describe(maxLoggedRows), ""
 	r.contested = r.ordered && r.repeats.rows > 0
 	if errors.Is(err, importer.ErrTooManyErrors) && last != nil {
@@ -115,8 +123,8 @@ func (s *Session) Copy(ctx context.Context, why string, open func() (*Reader, er
 	}
 	s.noteCopied(&next, r, sum)
 	s.Feed.Holds.started.Store(true)
-	next.Approved, next.HidesMost = false, false
-	next.Shares = r.shares
+	next.Begun, next.Approved, next.HidesMost = false, false, false
+	next.Claims = !r.HasReports()
 	s.Feed.adoptRepeats(r)
 	s.Feed.Mapper.note(&next, r.Plan)
 	if s.Feed.References != "" {
@@ -137,6 +145,8 @@ func (s *Session) Staleness(p *Plan, setup string) string {
 		return "the feed has no complete copy, or was resumed"
 	case s.Cursor.Setup != setup:
 		return "the source, its columns or the mapping have changed"
+	case !p.HasReports() && !s.Cursor.Claims:
+		return "the feed has not recorded which attributes it has given"
 	case len(p.Created()) > 0:
 		return "the table lacks indicators"
 	case s.Feed.References != "" && s.Feed.Keys.directory.Misfiled() && s.Cursor.IDs != s.Feed.Keys.directory.Equality():

@@ -47,7 +47,8 @@ type Options struct {
 	QuoteHours quotes.Hours
 
 	Create         bool
-	Yes            bool // a copy may remove more than half of the table
+	Overwrite      bool // the first copy may remove and clear what others have stored
+	Yes            bool // a later copy may remove more than half of the table
 	WaitForRows    bool // a copy that would do so waits for the rows, unless an operator accepts it
 	CopyOnTruncate bool
 
@@ -155,7 +156,7 @@ func (f *Feed) Verify(ctx context.Context) (*importer.MirrorSummary, error) {
 	}
 	returned := map[string]bool{}
 	r.noteIDs(returned)
-	sum, err := f.mirror(ctx, r, nil, f.MaxErrors, true)
+	sum, err := f.mirror(ctx, r, nil, f.MaxErrors, true, nil)
 	if err == nil {
 		err = f.verifyHiding(ctx, returned, sum)
 	}

@@ -65,8 +65,13 @@ func (h *Holds) Held() error {
 			return nil
 		}
 		return h.Truncated(h.o.From)
-	case changed, c.Hold == fault.MassRemoval && h.o.WaitForRows: // the copy checks the cause again
+	case changed, c.Hold == fault.MassRemoval && (h.o.WaitForRows || c.Compared == 0): // the copy checks the cause again
 		return nil
+	case c.Hold == fault.ForeignData:
+		if h.o.Overwrite {
+			return nil
+		}
+		return h.foreignDataError("remove or clear stored data", "-dry-run counts it", h.record.KnownTable() != "")
 	case c.Hold == fault.BadRows:
 		return h.badRowError(errors.New("the source has had too many bad rows, which feed verify lists"))
 	}
@@ -89,10 +94,11 @@ func (h *Holds) massRemovalError(err error) error {
 	return fmt.Errorf("%w%s", err, h.record.Policy.AfterMassRemoval)
 }
 
-// MayRemoveMost reports whether the next copy may remove more than half of the table.
+// MayRemoveMost reports whether the next copy may remove more than half of the table. A first copy
+// has the stricter rule of CheckFirstCopy instead.
 func (h *Holds) MayRemoveMost() bool {
 	c := h.record.Known()
-	return h.acceptsLoss() || !h.o.WaitForRows && (h.o.Yes || c.Trusted && c.Definition == h.digest)
+	return c.Compared == 0 || h.acceptsLoss() || !h.o.WaitForRows && (h.o.Yes || c.Trusted && c.Definition == h.digest)
 }
 
 // acceptsLoss reports whether an operator has accepted whatever the next copy removes.

@@ -59,19 +59,36 @@ func (m *Mapper) init() (err error) {
 // NewPlan returns the plan of some columns. Once a feed has a copy, it ignores new columns that it
 // cannot use. A configured feed ignores those that are no numbers from the start.
 func (m *Mapper) NewPlan(ctx context.Context, columns []sqldb.Column) (*Plan, error) {
-	p, err := m.choosePlan(ctx, columns)
-	if err == nil {
-		p.ordered = !p.IsLong() && ordersBeyond(m.query, p.Names(p.Key))
-		m.footprint.Store(new(m.footprintOf(p)))
-	}
-	return p, err
-}
-
-func (m *Mapper) choosePlan(ctx context.Context, columns []sqldb.Column) (*Plan, error) {
 	table, err := m.o.Table(ctx)
 	if err != nil {
 		return nil, err
 	}
+	p, err := m.choosePlan(table, columns)
+	if table.Number == 0 && !m.o.Create {
+		err = withoutTable(table.Name, p, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	p.ordered = !p.IsLong() && ordersBeyond(m.query, p.Names(p.Key))
+	m.footprint.Store(new(m.footprintOf(p)))
+	return p, nil
+}
+
+// withoutTable returns the error of a plan for a table that does not exist and may not be created.
+// Only a feed of subjects can do without its table.
+func withoutTable(name string, p *Plan, err error) error {
+	cause := fmt.Sprintf("there is no table %q; -create creates it, and -table names another table", name)
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w; if the rows are reports: %s", err, cause)
+	case p.HasReports():
+		return fault.Stopf("%s", cause)
+	}
+	return nil
+}
+
+func (m *Mapper) choosePlan(table protocol.Table, columns []sqldb.Column) (*Plan, error) {
 	known := m.record.Known()
 	p, err := m.planWithout(table, columns, nil)
 	if err == nil && p.digest() == known.Columns || known.Compared == 0 && !m.record.Policy.IgnoresTexts {

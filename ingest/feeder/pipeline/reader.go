@@ -10,6 +10,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/source"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
+	"github.com/kamaitachi/kamaitachi/ingest/importer"
 )
 
 // Reader is the result of a query as a dataset.Source, with one record for each row.
@@ -26,7 +27,7 @@ type Reader struct {
 	contested bool   // ORDER BY has decided between rows of one identity
 
 	repeats repeats
-	shares  bool // the mirror has treated the feed as one of several owners
+	ended   importer.Cleared // see noteEnded
 
 	newest map[string]int64 // collects the last report date of each subject; may be nil
 }

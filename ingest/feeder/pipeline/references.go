@@ -49,7 +49,8 @@ func (s *Session) mirrorOnce(ctx context.Context, open func() (*Reader, error)) 
 	if sink.moves, err = s.Feed.Keys.load(ctx); err != nil {
 		return nil, nil, err
 	}
-	sum, err := s.Feed.mirror(ctx, r, sink, s.Feed.MaxErrors, s.Feed.Holds.MayRemoveMost())
+	approve := func(sum *importer.MirrorSummary) error { return s.approveCopy(ctx, sum) }
+	sum, err := s.Feed.mirror(ctx, r, sink, s.Feed.MaxErrors, s.Feed.Holds.MayRemoveMost(), approve)
 	return r, sum, sink.guard(func() error { return err })
 }
 

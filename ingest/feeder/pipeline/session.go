@@ -107,14 +107,10 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 	return s.Explain(ctx, w, next, strings.Join(reasons, "; "))
 }
 
-// Review checks what may change without the source: the table, other feeds, and the accepted loss
-// of columns.
+// Review checks what may change without the source: the table, and the accepted loss of columns.
 func (s *Session) Review(ctx context.Context, p *Plan) error {
 	s.Feed.Holds.started.Store(true)
 	if err := s.ReviewTable(ctx); err != nil {
-		return err
-	}
-	if err := s.reviewSharing(ctx, p); err != nil {
 		return err
 	}
 	return s.reviewLost(ctx, p)

@@ -3,19 +3,17 @@ package pipeline
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/source"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/subjects"
 	"github.com/kamaitachi/kamaitachi/ingest/importer/members"
 )
 
-// A feed of subjects owns the attributes that it maps for all subjects, as long as no other feed
-// writes them. Otherwise it shares them as a members.Owner, from its next copy on and for good.
+// A feed of subjects shares them with imports and with other feeds, so it is a members.Owner.
 
 // footprint is what a feed writes to subjects: its form, and then a digest of each canonical
 // column. It is "" for a feed of reports.
@@ -131,15 +129,15 @@ func (s *sharing) otherWriters(ctx context.Context) (map[string]record.Cursor, e
 	return cursors, nil
 }
 
-// asOwner returns the feed as one of several owners, and whether it must act as such.
-func (s *sharing) asOwner(ctx context.Context, p *Plan) (o *members.Owner, shares bool, _ error) {
+// asOwner returns the feed as an owner of attributes.
+func (s *sharing) asOwner(ctx context.Context, p *Plan) (*members.Owner, error) {
 	others, err := s.otherWriters(ctx)
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	known, own := s.record.Known(), s.mapper.footprintOf(p)
-	o = &members.Owner{Name: s.o.Name, Mapped: p.attributes(), Links: s.o.Members, WasAlone: known.Compared != 0 && !known.Shares,
-		Subjects: s.record.Subjects, MaxRequest: s.record.WriteBytes()}
+	o := &members.Owner{Name: s.o.Name, Mapped: p.attributes(), Links: s.o.Members, WasAlone: known.Compared != 0 && !known.Claims,
+		IDKind: subjects.IDKind(s.o.Name), Subjects: s.record.Subjects, MaxRequest: s.record.WriteBytes()}
 	all, columns := []footprint{own}, members.Columns(new(p.Attributes()))
 	for name, c := range others {
 		if c.Footprint == "" {
@@ -147,8 +145,7 @@ func (s *sharing) asOwner(ctx context.Context, p *Plan) (o *members.Owner, share
 		}
 		o.Others, all = append(o.Others, name), append(all, footprint(c.Footprint))
 		if own.collides(columns, footprint(c.Footprint)) {
-			shares = true
-			o.WasAlone = o.WasAlone && (c.Shares || c.Compared == 0) // or values without a claim may be the other feed's
+			o.WasAlone = o.WasAlone && (c.Claims || c.Compared == 0) // or values without a claim may be the other feed's
 		}
 	}
 	fills := func(form byte) func(string) bool {
@@ -159,16 +156,5 @@ func (s *sharing) asOwner(ctx context.Context, p *Plan) (o *members.Owner, share
 		return func(column string) bool { return filled[column] }
 	}
 	o.Linked, o.Versioned = fills(ofMemberships), fills(ofVersions)
-	return o, shares || known.Shares || s.o.Members, nil
-}
-
-// reviewSharing requires a copy once another feed writes attributes that this feed has had alone.
-func (s *Session) reviewSharing(ctx context.Context, p *Plan) error {
-	if p.HasReports() || s.Cursor.Shares {
-		return nil
-	}
-	if _, shares, err := s.Feed.sharing.asOwner(ctx, p); err != nil || !shares {
-		return err
-	}
-	return s.RequireCopy(ctx, fmt.Errorf("%w: another feed writes the same attributes of subjects", fault.ErrRestart))
+	return o, nil
 }

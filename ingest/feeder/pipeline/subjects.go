@@ -3,7 +3,6 @@ package pipeline
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
@@ -85,13 +84,10 @@ func (b *Batch) assign(ctx context.Context, changes []Change) error {
 }
 
 // resolve replaces the IDs in changes by the keys of their subjects.
-func (b *Batch) resolve(changes []Change) []Change {
+func (b *Batch) resolve(changes []Change) {
 	d := b.feed.Keys.directory
 	if d == nil {
-		return changes
-	}
-	if b.feed.ID != "" {
-		changes = slices.DeleteFunc(changes, func(c Change) bool { return !d.Has(c.subject.Key) }) // they came and went
+		return
 	}
 	for i := range changes {
 		if c := &changes[i]; c.subject != nil {
@@ -100,5 +96,4 @@ func (b *Batch) resolve(changes []Change) []Change {
 			c.report.Subject = d.Key(c.report.Subject)
 		}
 	}
-	return changes
 }

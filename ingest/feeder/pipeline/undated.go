@@ -95,13 +95,34 @@ func (u *undatedReader) Next(rec *dataset.Record) error {
 			return err
 		}
 		for i := range some {
-			history, _ := u.feed.stored.extend(u.Plan, all[some[i].report.Subject], some[i].report)
+			stored := all[some[i].report.Subject]
+			history, _ := u.feed.stored.extend(u.Plan, stored, some[i].report)
+			if len(stored) > 0 && len(history) > len(stored) {
+				u.noteEnded(&history[len(stored)-1], &history[len(stored)])
+			}
 			u.ready = append(u.ready, history...)
 		}
 		u.current = u.current[len(some):]
 	}
 	*rec, u.ready = dataset.Record{Report: u.ready[0]}, u.ready[1:]
 	return nil
+}
+
+// noteEnded counts the values of a subject's last report that its new report lacks. They stay in
+// the history, so a mirror sees no loss, but they are no longer current.
+func (u *undatedReader) noteEnded(last, next *protocol.Report) {
+	for i, value := range last.Values {
+		if !protocol.IsMissing(value) && protocol.IsMissing(next.Values[i]) {
+			u.ended.AddValue(u.Columns()[i], last)
+		}
+	}
+}
+
+// addEnded moves the counts of noteEnded into a summary.
+func (r *Reader) addEnded(sum *importer.MirrorSummary) {
+	sum.Cleared.Values += r.ended.Values
+	sum.Cleared.Example = cmp.Or(sum.Cleared.Example, r.ended.Example)
+	r.ended = importer.Cleared{}
 }
 
 // fill adds the rows to current, one for each subject, and then the subjects that have none.

@@ -39,12 +39,16 @@ type Remedies struct {
 	AfterTruncate    string
 	AfterBadRow      string
 	AfterMassRemoval string // continues the importer's message, which names -yes
+
+	// Overwrite says how to hand stored data over to the feed, and OtherTable how to leave its
+	// table alone.
+	Overwrite, OtherTable string
 }
 
 // For returns the policy of a feed. source is its section of a configuration file; "" = none.
 func For(source, feed string) *Policy {
 	if source == "" {
-		return &Policy{SlotOwner: feed, Remedies: flagRemedies()}
+		return &Policy{SlotOwner: feed, Remedies: flagRemedies(feed)}
 	}
 	return &Policy{
 		Leases: true, FailsAlone: true, StoresHolds: true, TrustsSource: true,
@@ -54,12 +58,14 @@ func For(source, feed string) *Policy {
 	}
 }
 
-func flagRemedies() Remedies {
+func flagRemedies(feed string) Remedies {
 	return Remedies{
 		Option:        func(name, value string) string { return "-" + name + " " + shellword.Quote(value) },
 		Restart:       "start the feeder again",
 		AfterTruncate: "start the feed again to copy the source, or use -on-truncate copy; add -yes if the source now lacks more than half of the rows",
 		AfterBadRow:   "correct the row and start the feed again, or skip bad rows with -max-errors",
+		Overwrite:     "start the feed again with -overwrite",
+		OtherTable:    "run kamaitachi feed drop " + shellword.Quote(feed) + " if the feed has started, and choose another -table",
 	}
 }
 
@@ -74,5 +80,7 @@ func fileRemedies(feed string) Remedies {
 			"or set on-truncate = copy" + section + ", and " + restart + " with -yes",
 		AfterBadRow:      "correct the row and run " + resume + ", or raise max-errors" + section + " and " + restart,
 		AfterMassRemoval: "; " + resume + " -yes allows it once",
+		Overwrite:        "set overwrite = true" + section + ", and " + restart,
+		OtherTable:       "set table = NAME" + section + " to fill another table",
 	}
 }

@@ -29,6 +29,9 @@ type Cursor struct {
 	Definition string   `json:"definition,omitempty"` // the digest of that of the last copy
 	Columns    string   `json:"columns,omitempty"`    // the digest of the names that it used
 	Described  []string `json:"described,omitempty"`  // the descriptive columns among them
+	// Begun says that the first copy has been allowed to write, so the table is the feed's although
+	// Compared is still 0.
+	Begun bool `json:"begun,omitempty"`
 	// Trusted lets a copy with the same definition remove more than half of the table.
 	Trusted bool `json:"trusted,omitempty"`
 	// Approved allows that once, with any definition, and accepts an empty table.
@@ -58,7 +61,7 @@ type Cursor struct {
 	Sets protocol.SubjectField `json:"sets,omitempty"`
 
 	Footprint string `json:"footprint,omitempty"` // the attributes that a feed of subjects writes
-	Shares    bool   `json:"shares,omitempty"`    // it owns only what it has claimed: see members.Owner
+	Claims    bool   `json:"shares,omitempty"`    // it has recorded what it has given: see members.Owner
 	Repeated  int    `json:"repeated,omitempty"`  // rows that give way to another of their identity; also in Skipped
 	Watched   bool   `json:"watched,omitempty"`   // rows have shared an identity at or since the last comparison
 

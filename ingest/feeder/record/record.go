@@ -65,6 +65,7 @@ type Record struct {
 	owner   string // the ID of this feeder
 	session int64  // of its last claim; 0 = none yet
 	known   atomic.Pointer[Cursor]
+	table   atomic.Pointer[string] // see KnownTable
 
 	abandoned atomic.Pointer[string] // see noteOutcome
 }
@@ -73,11 +74,16 @@ type Record struct {
 func New(o Options) *Record {
 	r := &Record{Policy: policy.For(o.Definition.Source, o.Name), o: o, owner: rand.Text()[:12]}
 	r.known.Store(&Cursor{})
+	r.table.Store(new(""))
 	return r
 }
 
 // Known returns the last cursor that was read or written. The caller must not change it.
 func (r *Record) Known() *Cursor { return r.known.Load() }
+
+// KnownTable returns the table of the record that was last read. It is "" for a new feed, and for a
+// feed of subjects.
+func (r *Record) KnownTable() string { return *r.table.Load() }
 
 // read returns the feed's record without its State.
 func (r *Record) read(ctx context.Context) (*Stored, error) {
@@ -118,6 +124,7 @@ func (r *Record) Load(ctx context.Context) (*Stored, error) {
 		return nil, fmt.Errorf("%w %s", fault.ErrTakenOver, r.o.Name)
 	}
 	r.known.Store(new(s.State))
+	r.table.Store(new(s.Table))
 	return s, nil
 }
 

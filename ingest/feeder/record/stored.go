@@ -19,7 +19,8 @@ type Stored struct {
 func (s *Stored) admits(table, slot string) error {
 	for _, other := range s.Others {
 		if table != "" && other.Table == table {
-			return fault.Stopf("the feed %s already fills the table %s, and each would remove the other's reports", other.Name, table)
+			return fault.Stopf("the feed %s already fills the table %s, and each would remove the other's reports; "+
+				"choose another table, use that feed's name, or run kamaitachi feed drop %s", other.Name, table, shellword.Quote(other.Name))
 		}
 	}
 	if s.Name == "" {

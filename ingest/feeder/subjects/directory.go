@@ -106,9 +106,6 @@ func (d *Directory) Use(ctx context.Context, use func() error) error {
 	return use()
 }
 
-// Has reports whether an ID has a subject. The caller is within Use.
-func (d *Directory) Has(id string) bool { return d.keys[id] != "" }
-
 // IDs returns the IDs that the source has or has had.
 func (d *Directory) IDs() iter.Seq[string] { return maps.Keys(d.wanted) }
 
@@ -118,7 +115,10 @@ func (d *Directory) WantedKey(s *protocol.Subject) string { return tagOf(s, d.Ke
 // Preview gives new IDs the subjects that Settle would give them, and writes nothing.
 func (d *Directory) Preview(wanted map[string]string) { d.want(wanted) }
 
-func (d *Directory) idTag() string { return d.feed + idSuffix }
+// IDKind returns the kind of the tag in which a feed stores the ID of each subject.
+func IDKind(feed string) string { return feed + idSuffix }
+
+func (d *Directory) idTag() string { return IDKind(d.feed) }
 
 // KeyTag returns the kind of the tag that has the wanted key.
 func (d *Directory) KeyTag() string { return d.feed + keySuffix }
