@@ -15,25 +15,40 @@ type mergedRange struct {
 	area
 	text []byte // of the first cell
 	kind cells.Type
+	role role
 }
+
+// role says what the text of a merged range is.
+type role uint8
+
+const (
+	// roleCells is a value for some cells of a table, so Options.Merged decides.
+	roleCells role = iota
+	// roleTitle is a text that is alone in its row, and is no footnote.
+	roleTitle
+	// roleFootnote is a text that is alone in its row, and spans several columns of a table above.
+	roleFootnote
+)
 
 // mergedRanges are the merged ranges of a sheet that have not ended yet.
 type mergedRanges struct {
 	ahead []area        // below the current row, ordered by first row
 	now   []mergedRange // in the current row
+	// inTable marks the columns that have had a cell of their own beside another, in an earlier row.
+	inTable []bool
 }
 
 // readMerged reads the merged ranges of a sheet. They are listed after the rows, which costs a
 // second pass through the XML, so it first searches the bytes for the tag name. That search also
 // verifies the checksum before any row is returned.
-func (b *book) readMerged(s *sheet, mode Merged) (list []area, err error) {
+func (b *book) readMerged(s *sheet) (list []area, err error) {
 	r, err := b.unpack(b.part(s.part))
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
 	search := finder{word: []byte("mergeCell")}
-	if _, err := io.Copy(&search, r); err != nil || !search.found || mode == MergedFirst {
+	if _, err := io.Copy(&search, r); err != nil || !search.found {
 		return nil, err
 	}
 	err = b.parse(s.part, func(p *parser, root element) {
@@ -96,10 +111,65 @@ func (t *Table) trackMerged() error {
 	return nil
 }
 
-// fillMerged gives every merged cell of the current row the value of its range.
+// findNotes gives a role to the ranges that start in the current row. Titles, section headings and
+// footnotes are merged only so that their text has room.
+func (t *Table) findNotes() {
+	m := &t.merged
+	if len(m.now) == 0 && len(m.ahead) == 0 {
+		return
+	}
+	filled := t.filledColumns()
+	if len(filled) > 1 {
+		m.inTable = append(m.inTable, make([]bool, max(0, len(t.fields)-len(m.inTable)))...)
+		for _, column := range filled {
+			m.inTable[column] = true
+		}
+		return
+	}
+	for i := range m.now {
+		r := &m.now[i]
+		if r.top != t.line || r.left == r.right || r.kind != cells.Text || len(r.text) == 0 {
+			continue
+		}
+		r.role = roleTitle
+		spanned := m.inTable[min(r.left, len(m.inTable)):min(r.right+1, len(m.inTable))]
+		if first := slices.Index(spanned, true); first >= 0 && slices.Contains(spanned[first+1:], true) {
+			r.role = roleFootnote
+		}
+	}
+}
+
+// filledColumns returns the columns of the current row that show a value. A merged range counts
+// once, since a workbook may keep hidden values in its other cells.
+func (t *Table) filledColumns() (columns []int) {
+	ranges := t.merged.now
+	for column := 0; column < len(t.fields) || len(ranges) > 0; column++ {
+		var text []byte
+		start := column
+		if len(ranges) > 0 && ranges[0].left <= column {
+			text, column, ranges = ranges[0].text, ranges[0].right, ranges[1:]
+		} else if column < len(t.fields) {
+			text = t.text[t.fields[column].from:t.fields[column].to]
+		}
+		if len(bytes.TrimSpace(text)) > 0 {
+			columns = append(columns, start)
+		}
+	}
+	return columns
+}
+
+// fillMerged gives the merged cells of the current row their values. A footnote has none.
 func (t *Table) fillMerged() error {
+	t.findNotes()
 	for _, r := range t.merged.now {
-		if t.o.Merged != MergedFill {
+		switch {
+		case r.role == roleFootnote:
+			clear(t.fields[min(r.left, len(t.fields)):min(r.right+1, len(t.fields))])
+			continue
+		case t.o.Merged == MergedFill:
+		case t.o.Merged == MergedFirst, r.role == roleTitle, len(r.text) == 0:
+			continue
+		default:
 			return fmt.Errorf("%w: %s; -merged fill gives each of them the value, -merged first gives it only "+
 				"to the first", ErrMerged, r.area)
 		}

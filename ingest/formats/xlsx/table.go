@@ -44,7 +44,7 @@ func (b *book) open(s *sheet, o Options) (_ *Table, err error) {
 		return nil, fmt.Errorf("its part %q is missing", s.part)
 	}
 	t := &Table{book: b, sheet: s, o: o}
-	if t.merged.ahead, err = b.readMerged(s, o.Merged); err != nil {
+	if t.merged.ahead, err = b.readMerged(s); err != nil {
 		return nil, err
 	}
 	r, err := b.unpack(f)
