@@ -18,7 +18,7 @@ const (
 
 // ahead reads a CSV by several goroutines: one cuts it into blocks of whole records, others read
 // these, and next returns the records in the order of the file. The source itself reads the end of
-// the file, and all that follows a quotation mark that is closed in no place where it may be.
+// the file, and all that follows a second header or a quotation mark that is not closed in time.
 type ahead struct {
 	src     *tableSource
 	size    int // of a block, in bytes
@@ -41,8 +41,8 @@ type block struct {
 	records []parsed
 	values  []float64 // of the records, as far as they fit
 	scratch []byte    // texts that had quotation marks
-	// rest is where a record begins that does not end in the block, on the line behind restLines;
-	// -1 = there is none.
+	// rest is where a record begins that does not end in the block or that ends the table, on the
+	// line behind restLines; -1 = there is none.
 	rest      int
 	restLines int64
 	ready     chan struct{} // has an item once the block is read
@@ -60,7 +60,7 @@ func ReadAhead(src Source) (next func() (*Record, error), stop func()) {
 	src = unwrap(src)
 	// Where columns are named by dates or subjects a block has a record of some 300 bytes for each
 	// value, which may have two.
-	if t, ok := src.(*tableSource); ok && t.csv != nil && !t.waits && t.spread == nil {
+	if t, ok := src.(*tableSource); ok && t.csv != nil && !t.waits && t.spread == nil && !t.sections.everyRow() {
 		a := newAhead(t, min(maxReaders, runtime.GOMAXPROCS(0)), blockBytes)
 		return a.next, a.halt
 	}
@@ -178,7 +178,7 @@ func (t *tableSource) clone() *tableSource {
 	a.report.Values, a.update.Topics, a.update.Tags, a.key, a.noTags = nil, nil, nil, nil, nil
 	a.types, a.periods, a.declared = interner{}, interner{}, declaration{}
 	csv := &csvTable{scan: &scanner{sep: t.csv.scan.sep, maxFields: t.csv.scan.maxFields, lasting: true, lenient: true}, canonical: t.csv.canonical}
-	return &tableSource{Assembler: &a, table: csv, csv: csv, cell: len(t.spread)}
+	return &tableSource{Assembler: &a, table: csv, csv: csv, cell: len(t.spread), sections: new(*t.sections)}
 }
 
 // readBlock reads the records of a block, which are valid until the block gets another text.
@@ -188,15 +188,17 @@ func (t *tableSource) readBlock(b *block) {
 	s.lines, s.scratch, s.open = b.lines, b.scratch[:0], false
 	b.values = slices.Grow(b.values[:0], (len(b.records)+1)*len(t.columns.ids)) // blocks have similar numbers of rows
 	b.records, b.rest, t.report.Values = b.records[:0], -1, b.values
+	t.sections.ended = 0 // If an earlier block has ended the table, this block is discarded.
 	for {
 		b.records = append(b.records, parsed{})
 		last := &b.records[len(b.records)-1]
-		if last.err = t.Next(&last.Record); last.err == io.EOF || s.open {
+		last.err = t.Next(&last.Record)
+		if last.err == io.EOF || s.open || t.sections.ended != 0 {
 			b.records = b.records[:len(b.records)-1]
 			break
 		}
 	}
-	if s.open {
+	if s.open || t.sections.ended != 0 {
 		b.rest, b.restLines = s.from, s.line-1
 	}
 	b.scratch = s.scratch

@@ -192,7 +192,7 @@ func (a *assembler) set(act *action, text string) (err error) {
 	case kindIndicator:
 		a.indicator = text
 	case kindEmpty:
-		return ErrUnnamed
+		return unnamedValue(act.column)
 	case kindSubject:
 		return a.subject(act, text)
 	case kindReportDate:

@@ -40,6 +40,9 @@ func (m *Mapping) compile(header []string, a *Assembler, o *SourceOptions) (err 
 	}
 	c := compilation{Mapping: m, a: a, header: header, parts: map[string]bool{}, seen: map[string]bool{}}
 	c.options()
+	if err := c.learnDates(); err != nil {
+		return err
+	}
 	a.typeWarnings = m.typeWarningsFor(&o.Table)
 	all := append(slices.Clip(header), c.join(header)...)
 	for i, name := range all {
@@ -71,11 +74,23 @@ func (c *compilation) options() {
 	a.skipNoSubject, a.skipNoDate, a.nulls = m.skipNoSubject, m.skipNoDate, m.nulls
 	a.numbers, a.comma, a.skipCommas = m.form.numbers, m.form.comma, m.form.Skip.Commas
 	a.attributesOnly = m.undated || m.canonical && m.constantKey == "" && !m.constantDate.given()
-	a.layout, a.pad = m.form.dates, m.form.pad
+	a.layout, a.spreadDates, a.pad = m.form.dates, m.form.dates, m.form.pad
 	a.mapping = m
 	a.uses[kindSubject] = a.constantKey != "" || m.form.Names == NamesSubjects
 	a.uses[kindReportDate] = m.constantDate.given() || m.form.Names == NamesDates
 	a.pivoted = m.named != ""
+}
+
+// learnDates lets dates in the header decide the order of day and month, as dates in rows do.
+func (c *compilation) learnDates() error {
+	if c.form.Names != NamesDates {
+		return nil
+	}
+	layout, ok := cells.LearnLayout(c.header)
+	if !ok {
+		return nil
+	}
+	return c.a.spreadDates.Prefer(layout)
 }
 
 // join finds the columns that the mapping joins: "Date + Time".
@@ -174,8 +189,8 @@ func (c *compilation) spreadColumn(i int, name string) (err error) {
 		if err := protocol.CheckName(s.subject); err != nil {
 			return fmt.Errorf("%w: column %q is not a valid subject: %w", ErrHeader, name, err)
 		}
-	} else if s.date, err = c.a.readDate(new(c.form.dates), cells.Text, name); err == nil {
-		s.shift = c.form.dates.Shift(cells.Text, name, s.date)
+	} else if s.date, err = c.a.readDate(new(c.a.spreadDates), cells.Text, name); err == nil {
+		s.shift = c.a.spreadDates.Shift(cells.Text, name, s.date)
 	} else {
 		if !c.ignoresAll {
 			c.noUse = append(c.noUse, name)

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -14,13 +15,15 @@ import (
 // mapping says. Sources with a reader of their own are built around it.
 type Assembler struct {
 	assembler
-	width      int         // fields of a row
-	actions    [][]*action // per field; those behind the fields of a row are of joined
-	used       []int       // the fields of a row that have any
-	joined     []joined
-	spread     []spread // the columns that are named by dates or subjects
-	skipCommas bool
-	asText     [][]byte // see joinable
+	width   int         // fields of a row
+	actions [][]*action // per field; those behind the fields of a row are of joined
+	used    []int       // the fields of a row that have any
+	joined  []joined
+	spread  []spread // the columns that are named by dates or subjects
+	// spreadDates is the layout of the dates that name columns.
+	spreadDates cells.Layout
+	skipCommas  bool
+	asText      [][]byte // see joinable
 }
 
 // joined is a column that a mapping makes of several, with a space between their texts.
@@ -261,6 +264,11 @@ func (a *assembler) checkCanonical(header, unknown []string) error {
 
 // unnamed returns the action of a column without a name, which must be empty.
 func unnamed(i int) *action { return &action{kind: kindEmpty, column: placeOf(i)} }
+
+// unnamedValue returns the reason why a column without a name cannot have a value.
+func unnamedValue(place string) error {
+	return fmt.Errorf("%w; name it, or ignore it: -ignore %s", ErrUnnamed, shellword.Quote(place))
+}
 
 // placeOf returns the name by which a mapping can call a column without one, or with that of
 // another.

@@ -302,7 +302,7 @@ func TestCSVHeaderErrors(t *testing.T) {
 		{"a;b|c", `bad header: the first line, "a;b|c", has semicolons and no comma: -delimiter ';' reads it`, dataset.ErrHeader},
 		{"subject,income", "bad header: there is no column report_date, which indicators need: each row is the report of one date; specify the date " +
 			"column: -date COLUMN, or the date of all rows: -date =2023-12-31", dataset.ErrHeader},
-		{"subject,,income", "bad header: column 2 has no name; name it, or ignore it: -ignore 'column 2' (pandas: to_csv(..., index=False))", dataset.ErrHeader},
+		{"subject,,income\na,1,2", "bad header: column 2 has no name; name it, or ignore it: -ignore 'column 2' (pandas: to_csv(..., index=False))", dataset.ErrHeader},
 		{"subject,subject", `bad header: column "subject" appears twice; rename one of them, or ignore it by position: -ignore 'column 2'`, dataset.ErrHeader},
 		{"subject,report_date,income,1001", `bad header: column "1001" maps to the same indicator as another column`, dataset.ErrHeader},
 		{"subject,\xff", `bad header: column 2, "\xff", is not UTF-8; ` + toUTF8, dataset.ErrHeader},

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
@@ -80,7 +81,7 @@ type RowError struct {
 func (r *RowError) Error() string {
 	text := r.File + ":" + strconv.FormatInt(r.Line, 10) + ": "
 	if r.Column != "" {
-		text += "column " + r.Column + ": "
+		text += "column " + strings.TrimPrefix(r.Column, "column ") + ": "
 	}
 	if r.Value != "" {
 		text += strconv.Quote(r.Value) + ": "

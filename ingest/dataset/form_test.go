@@ -48,7 +48,7 @@ func TestWords(t *testing.T) {
 		{"commas at the ends of lines", "subject,report_date,income\n33:1,2023,1,\n33:1,2022,2,,\n", []string{"skip=commas"},
 			[]string{day + "income=1", "33:1 @1672444800 income=2"}},
 		{"an empty column at the end", "subject,report_date,income,,\n33:1,2023,1,,\n33:1,2022,2,x,\n", []string{"percent=number"},
-			[]string{day + "income=1", `error test.csv:3: column column 4: "x": the column has no name, so it must be empty`}},
+			[]string{day + "income=1", `error test.csv:3: column 4: "x": the column has no name, so it must be empty; name it, or ignore it: -ignore 'column 4'`}},
 		{"words for no value", "subject,report_date,income,profit\n33:1,2023,x,-200\n33:1,2022,NA,1\n", []string{"missing=x,-200"},
 			[]string{day[:len(day)-1], "33:1 @1672444800 profit=1"}},
 		{"one subject", "DATE,income\n2023-12-31,.\n2022-12-31,5\n", []string{"subject==33:1", "date=DATE"},

@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -36,13 +37,10 @@ func openNames(in Input) (s *scanner, header []string, err error) {
 	return s, header, err
 }
 
-// headerOf returns the names of columns. Columns without a name behind the last one that has one
-// stay without: they must be empty. A column that the mapping calls by its place has that as name.
+// headerOf returns the names of columns. A column without a name, such as a margin or a gap between
+// groups, stays without and must be empty. A column that the mapping calls by its place has that as
+// name.
 func headerOf(fields [][]byte, m *Mapping) (header []string, err error) {
-	named := len(fields)
-	for named > 0 && len(trim(borrow(fields[named-1]))) == 0 {
-		named--
-	}
 	seen := map[string]bool{}
 	for i, f := range fields {
 		name := trim(string(f))
@@ -50,13 +48,11 @@ func headerOf(fields [][]byte, m *Mapping) (header []string, err error) {
 			name = placeOf(i)
 		}
 		switch {
-		case m != nil && (m.ignores(name) || name == "" && m.ignoresAll), name == "" && i >= named && named > 0:
-		case name == "":
-			return nil, fmt.Errorf("%w: column %d has no name; name it, or ignore it: -ignore %s (pandas: to_csv(..., "+
-				"index=False))", ErrHeader, i+1,
-				shellword.Quote(placeOf(i)))
+		case name == "" || m != nil && m.ignores(name):
 		case !utf8.ValidString(name):
 			return nil, fmt.Errorf("%w: column %d, %q, is not UTF-8; %s", ErrHeader, i+1, shown(name), toUTF8)
+		case seen[name] && header[i-1] == "" && name == cmp.Or(header...):
+			return nil, fmt.Errorf("%w: column %d repeats %q, so a second table begins there; %s", ErrHeader, i+1, shown(name), splitTables)
 		case seen[name]:
 			return nil, fmt.Errorf("%w: column %q appears twice; rename one of them, or ignore it by position: -ignore %s", ErrHeader,
 				shown(name), shellword.Quote(placeOf(i)))
@@ -65,6 +61,21 @@ func headerOf(fields [][]byte, m *Mapping) (header []string, err error) {
 		header = append(header, name)
 	}
 	return header, nil
+}
+
+// checkUnnamed refuses a column without a name, before the last named column, that has a value in
+// the first row. Values in later rows make only these rows bad.
+func checkUnnamed(header []string, rows []Row, m *Mapping) error {
+	if len(rows) == 0 || m != nil && (m.ignores("") || m.ignoresAll) {
+		return nil
+	}
+	for i, name := range header {
+		if name == "" && rows[0].text(i) != "" && cmp.Or(header[i:]...) != "" {
+			return fmt.Errorf("%w: column %d has no name; name it, or ignore it: -ignore %s (pandas: to_csv(..., index=False))",
+				ErrHeader, i+1, shellword.Quote(placeOf(i)))
+		}
+	}
+	return nil
 }
 
 // otherSeparators are what files separate columns with instead of commas, how a message calls it,

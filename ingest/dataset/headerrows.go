@@ -43,7 +43,8 @@ func (m *Mapping) provides(k kind) bool {
 	return !m.canonical || m.columnsOf(k) != nil
 }
 
-// keyColumns returns the names of the subject and date columns, by which the header is recognized.
+// keyColumns returns the names of the columns by which the header is recognized: those of the
+// subjects and the dates, or else that of the indicators.
 func (m *Mapping) keyColumns() (names []string) {
 	for _, name := range []string{subjectColumn, protocol.ReportDateField} {
 		if !m.provides(canonical[name]) {
@@ -52,6 +53,9 @@ func (m *Mapping) keyColumns() (names []string) {
 		for _, column := range m.columnsOf(canonical[name]) {
 			names = append(names, strings.Split(column, " + ")...)
 		}
+	}
+	if names == nil {
+		names = m.columnsOf(kindIndicator)
 	}
 	return slices.DeleteFunc(names, placeName.MatchString)
 }

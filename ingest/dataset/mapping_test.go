@@ -46,7 +46,7 @@ func TestMappingIgnoresColumnsWhateverTheirNames(t *testing.T) {
 		"[ignore]\ncolumns = x,\n": "",
 		"[ignore]\ncolumns = x\n":  "column 1 has no name",
 		"[ignore]\ncolumns =\n":    `column "x" appears twice`,
-		"":                         "column 1 has no name",
+		"":                         `column "x" appears twice`,
 	} {
 		mapping, err := dataset.ParseMapping([]byte(text+ignore), "m.ini")
 		if err != nil {

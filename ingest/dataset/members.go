@@ -71,6 +71,7 @@ func newMemberRows(t *tableSource, rows []Row, o SourceOptions) (Source, error) 
 	if t.csv != nil && !t.skipCommas {
 		t.csv.scan.maxFields = len(header)
 	}
+	t.watchSections(header, rows)
 	fields := slices.DeleteFunc([]int{m.from.field, m.to.field}, func(field int) bool { return field < 0 })
 	if layout, ok := cells.LearnLayout(t.textsIn(rows, fields)); ok {
 		err = t.layout.Prefer(layout)

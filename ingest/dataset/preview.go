@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"io"
 	"slices"
+
+	"github.com/kamaitachi/kamaitachi/ingest/dataset/cells"
 )
 
 // The sample at the start of a file decides its line ends, separator, header rows and spellings. It
@@ -81,6 +83,34 @@ func (r *Row) text(field int) string {
 		return ""
 	}
 	return trim(borrow(r.Fields[field]))
+}
+
+// name returns a field as the name of a column, or "" if it cannot be one.
+func (r *Row) name(field int) string {
+	name, _ := cells.TypeAt(r.Types, field).Text(r.text(field)) // An error comes with no text.
+	return name
+}
+
+// texts returns copies of all fields, without surrounding space.
+func (r *Row) texts() (texts []string) {
+	for _, f := range r.Fields {
+		texts = append(texts, trim(string(f)))
+	}
+	return texts
+}
+
+// firstFilled returns the first field of a row that is not blank, or 0.
+func firstFilled(r *Row) int {
+	return max(0, slices.IndexFunc(r.Fields, func(f []byte) bool { return trim(borrow(f)) != "" }))
+}
+
+// rejectedFields returns the fields of the last record, which was rejected, as a header would have
+// them: any number of them, after a byte order mark. It returns nil if the line is not valid CSV.
+func (s *scanner) rejectedFields() [][]byte {
+	line := bytes.TrimPrefix(s.only, []byte(byteOrderMark))
+	again := &scanner{buf: line, end: len(line), err: io.EOF, sep: s.sep, maxFields: MaxSpread, lenient: true}
+	fields, _ := again.readRecord() // An error comes with no fields.
+	return fields
 }
 
 // replayed is a table whose first results were read ahead.

@@ -119,6 +119,8 @@ type SourceOptions struct {
 	Names func(name string) (Input, error)
 	// Plain says that a program wrote the texts of a table, with a decimal point in numbers.
 	Plain bool
+	// Sheet says that a table is a sheet of a workbook, which may have several headers.
+	Sheet bool
 	// AssumeUTC reads a time of day without a zone as UTC, with a guess, instead of rejecting it.
 	AssumeUTC bool
 	// Exported says that Kamaitachi wrote the file, so that its times without a zone are UTC.

@@ -15,14 +15,16 @@ func (t *tableSource) nextCell(rec *Record) error {
 		}
 		if t.cell == len(t.spread) {
 			if err := t.nextRow(); err != nil {
+				return t.examine(err)
+			}
+			var err error
+			if len(t.row.Fields) != t.width {
+				err = t.otherWidth(t.row.Line, t.row.Fields)
+			}
+			if err = t.examine(err); err != nil {
 				return err
 			}
-			t.cell = 0
-			if len(t.row.Fields) != t.width {
-				t.cell = len(t.spread)
-				return t.otherWidth(t.row.Line, t.row.Fields)
-			}
-			t.cellTypes = t.row.Types
+			t.cell, t.cellTypes = 0, t.row.Types
 			t.bare = t.skipEmpty && t.spread[0].subject == "" && !t.lacks(kindSubject, t.row.Fields)
 		}
 		s := &t.spread[t.cell]

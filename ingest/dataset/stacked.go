@@ -12,8 +12,8 @@ import (
 )
 
 // stacked is a table whose header has a row of indicators and a row of subjects, as pandas writes a
-// frame with two column levels. The first column has the dates. It yields one row per date and
-// subject.
+// frame with two column levels. The first column that is not empty has the dates. It yields one
+// row per date and subject.
 //
 //	Price,Close,Close          report_date,subject,Close
 //	Ticker,A,B            =>   2024-01-02,A,10.5
@@ -24,8 +24,12 @@ type stacked struct {
 	numbers  cells.Numbers
 	header   [][]byte // nil once it was read
 	width    int      // of the source
+	head     []Row    // the header rows of the source
+	date     int      // the field of the dates
+	gaps     []int    // the fields without a name, which must be empty
 	subjects []string
 	fields   [][]int // per subject and indicator, the field of the source; 0 = none
+	hasData  bool    // a row below the header was read
 	keyed    bool    // the rows have a subject column
 	next     int     // index of the next subject of the current source row
 }
@@ -39,7 +43,8 @@ func namedLevels(rows []Row) Names {
 	if len(rows) < 2 {
 		return ""
 	}
-	return Levels(rows[0].text(0), rows[1].text(0))
+	at := firstFilled(&rows[0])
+	return Levels(rows[0].text(at), rows[1].text(at))
 }
 
 // Levels returns the order of two header rows that begin with these fields; "" if they are not
@@ -91,8 +96,11 @@ func stack(source *tableSource, rows []Row, order Names, m *Mapping) (*stacked, 
 	if len(rows) < 2 || len(rows[0].Fields) == 0 || len(rows[1].Fields) < 2 {
 		return nil, nil, fmt.Errorf("%w: -columns %s needs two header rows with a date column and a value column", ErrHeader, order)
 	}
-	head := rows[:2]
-	if len(rows) > 2 && len(rows[2].Fields) > 0 && blank(rows[2].Fields[1:]) && !strings.ContainsAny(rows[2].text(0), "0123456789") {
+	head, date := rows[:2], firstFilled(&rows[0])
+	for i := range rows[:min(len(rows), 3)] {
+		date = min(date, firstFilled(&rows[i]))
+	}
+	if len(rows) > 2 && len(rows[2].Fields) > date && blank(rows[2].Fields[date+1:]) && !strings.ContainsAny(rows[2].text(date), "0123456789") {
 		head = rows[:3] // the name of the index
 	}
 	if source.csv != nil {
@@ -108,6 +116,7 @@ func stack(source *tableSource, rows []Row, order Names, m *Mapping) (*stacked, 
 		own = *m
 	}
 	s := &stacked{source: source, numbers: own.form.numbers, width: max(len(rows[0].Fields), len(rows[1].Fields)), keyed: own.constantKey == ""}
+	s.head, s.date = head, date
 	indicators, err := s.readLevels(head, order, &own)
 	if err != nil {
 		return nil, nil, err
@@ -124,7 +133,14 @@ func stack(source *tableSource, rows []Row, order Names, m *Mapping) (*stacked, 
 func (s *stacked) readLevels(head []Row, order Names, m *Mapping) (indicators []string, err error) {
 	upper := ""
 	places := map[string]int{}
-	for i := 1; i < s.width; i++ {
+	for i := range s.width {
+		if i == s.date {
+			continue
+		}
+		if head[0].text(i) == "" && head[1].text(i) == "" {
+			upper, s.gaps = "", append(s.gaps, i)
+			continue
+		}
 		upper = cmp.Or(head[0].text(i), upper)
 		indicator, subject := upper, head[1].text(i)
 		if order == NamesSubjectsIndicators {
@@ -177,7 +193,7 @@ func (s *stacked) name(head []Row, indicators []string, m *Mapping) error {
 		if len(columns) == 0 && !m.canonical {
 			m.uses[key] = []*action{{kind: canonical[key], column: key, layout: m.form.dates}}
 		}
-		named := func(row Row) bool { return strings.EqualFold(row.text(0), columns[0]) }
+		named := func(row Row) bool { return strings.EqualFold(row.text(s.date), columns[0]) }
 		if len(columns) == 1 && (key == subjectColumn && m.absentKey != "" || slices.ContainsFunc(head, named)) {
 			keys[i] = columns[0]
 		}
@@ -213,24 +229,55 @@ func (s *stacked) Next(row *Row) error {
 	}
 }
 
-// read reads the next row of the source.
+// read reads the next row of the source, after any copies of the header rows.
 func (s *stacked) read() error {
 	t := s.source
 	err := t.read()
+	for err == nil && s.repeatsHead(&t.row) {
+		err = t.read()
+	}
 	switch n := len(t.row.Fields); {
 	case err != nil && t.csv != nil:
 		return t.unreadable(err)
-	case err == nil && (n < s.width && t.csv != nil || n > s.width && !blank(t.row.Fields[s.width:])):
+	case err != nil:
+		return err
+	case s.isOtherHead(&t.row):
+		return secondTable(t.row.Line)
+	case n < s.width && t.csv != nil || n > s.width && !blank(t.row.Fields[s.width:]):
 		return &RowError{Line: t.row.Line, Reason: fmt.Errorf("%w: %d instead of %d", ErrFields, n, s.width)}
 	}
-	return err
+	for _, i := range s.gaps {
+		if text := t.row.text(i); text != "" {
+			return &RowError{Line: t.row.Line, Column: placeOf(i), Value: shown(text), Reason: ErrUnnamed}
+		}
+	}
+	s.hasData = true
+	return nil
+}
+
+// repeatsHead reports whether a row is a copy of one of the header rows.
+func (s *stacked) repeatsHead(row *Row) bool {
+	return slices.ContainsFunc(s.head, func(head Row) bool {
+		return sameName(row.text(s.date), head.text(s.date)) && slices.Equal(row.texts()[1:], head.texts()[1:])
+	})
+}
+
+// isOtherHead reports whether a row below the data has names in place of its date and its values.
+func (s *stacked) isOtherHead(row *Row) bool {
+	label := row.text(s.date)
+	if !s.hasData || strings.ContainsAny(label, "0123456789") || len(row.Fields) <= s.date || blank(row.Fields[s.date+1:]) {
+		return false
+	}
+	isLevel := slices.ContainsFunc(s.head, func(head Row) bool { return label != "" && sameName(label, head.text(s.date)) })
+	return isLevel || len(row.Fields) == s.width && !slices.ContainsFunc(row.texts(), s.numbers.IsNumber) &&
+		slices.ContainsFunc(row.texts()[s.date+1:], func(text string) bool { return text != "" && !s.numbers.IsMissing(text) })
 }
 
 // fill sets row to the cells of one subject, and reports whether it has a value.
 func (s *stacked) fill(row *Row, subject int) (valued bool) {
 	from := &s.source.row
 	row.Line = from.Line
-	row.Fields, row.Types = append(row.Fields[:0], from.Fields[0]), append(row.Types[:0], cells.TypeAt(from.Types, 0))
+	row.Fields, row.Types = append(row.Fields[:0], from.Fields[s.date]), append(row.Types[:0], cells.TypeAt(from.Types, s.date))
 	if s.keyed {
 		row.Fields, row.Types = append(row.Fields, []byte(s.subjects[subject])), append(row.Types, cells.Text)
 	}

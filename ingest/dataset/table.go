@@ -39,6 +39,12 @@ type tableSource struct {
 	waits bool
 	lines *lineTable // the table, if it can gain columns
 	late  *lateSample
+
+	// laidOut says that the rows are those of a CSV or a sheet, which may have several headers.
+	laidOut bool
+	// spelled is the header as the file has it, or nil if the file has none.
+	spelled  []string
+	sections *sections
 }
 
 // NewTable returns a source of the reports of a table, whose columns are canonical or as o.Mapping
@@ -52,7 +58,7 @@ func NewTable(t Table, o SourceOptions) (Source, error) {
 	csv, isCSV := t.(*csvTable)
 	foreign := isCSV && csv.scan.sep != ',' || !isCSV && !o.Plain
 	if form.Names == NamesReports {
-		transposed, err := transpose(t)
+		transposed, err := transpose(t, o.Mapping)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", o.name(), err)
 		}
@@ -60,6 +66,7 @@ func NewTable(t Table, o SourceOptions) (Source, error) {
 	}
 	s := &tableSource{Assembler: &Assembler{assembler: assembler{file: o.name()}}, table: t, waits: o.Waits}
 	s.csv, _ = t.(*csvTable)
+	s.laidOut = (isCSV || o.Sheet) && form.Names != NamesReports
 	s.lines, _ = t.(*lineTable)
 	if s.lines != nil {
 		s.late = &lateSample{scan: s.lines.scan}
@@ -103,7 +110,10 @@ func (t *tableSource) start(rows []Row, o *SourceOptions, foreign bool) error {
 	}
 	corner := "" // the first name as the file has it; a mapping may replace it in header
 	if len(top) > 0 {
-		corner = strings.Clone(top[0].text(0))
+		corner = strings.Clone(top[0].text(firstFilled(&top[0])))
+	}
+	if err == nil {
+		err = checkUnnamed(header, rows, o.Mapping)
 	}
 	if err == nil && skip.Units {
 		rows, err = t.skipUnits(rows)
@@ -124,6 +134,7 @@ func (t *tableSource) start(rows []Row, o *SourceOptions, foreign bool) error {
 	if t.csv != nil && !skip.Commas {
 		t.csv.scan.maxFields = len(header)
 	}
+	t.watchSections(header, rows)
 	if t.late != nil {
 		t.late.begin(t.numbers, header, rows, o.OnWarning)
 		if err := t.undecidedColumn(header, o.Mapping); err != nil {
@@ -155,6 +166,7 @@ func (t *tableSource) header(m *Mapping) ([]string, error) {
 	if err := t.row.asNames(m); err != nil {
 		return nil, err
 	}
+	t.spelled = t.row.texts()
 	return headerOf(t.row.Fields, m)
 }
 
@@ -182,14 +194,31 @@ func (t *tableSource) Progress() (done, total int64) { return t.table.Progress()
 
 // Next returns the next report.
 func (t *tableSource) Next(rec *Record) error {
-	if t.spread != nil {
-		return t.nextCell(rec)
+	for {
+		var err error
+		if t.spread != nil {
+			err = t.nextCell(rec)
+		} else {
+			err = t.nextReport(rec)
+		}
+		if err != errNoRecord {
+			return err
+		}
 	}
+}
+
+// nextReport returns the report of the next row.
+func (t *tableSource) nextReport(rec *Record) error {
 	if err := t.nextRow(); err != nil {
-		return err
+		return t.examine(err)
 	}
 	t.cellTypes = t.row.Types
 	err := t.Assemble(t.row.Line, t.row.Fields, rec)
+	if err != nil || t.sections.everyRow() {
+		if outcome := t.examine(err); outcome != err {
+			return outcome
+		}
+	}
 	for err != nil && t.late.teach(t, err) {
 		err = t.Assemble(t.row.Line, t.row.Fields, rec)
 	}
@@ -266,10 +295,14 @@ func newCSVTable(in Input, size int64, f *Form) (*csvTable, error) {
 	return c, c.open(f)
 }
 
-// Next reads the next record that is not an empty line.
+// Next reads the next record that is not an empty line. With an error, the row has the fields of
+// that line if it may be the header of another table.
 func (c *csvTable) Next(row *Row) (err error) {
 	row.Fields, err = c.scan.readRecord()
 	row.Line = c.scan.line
+	if err != nil && (errors.Is(err, ErrFields) || errors.Is(err, ErrQuote)) {
+		row.Fields = c.scan.rejectedFields()
+	}
 	if c.canonical && err == nil && c.scan.apostrophe {
 		plain(row.Fields)
 	}

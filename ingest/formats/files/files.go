@@ -126,7 +126,7 @@ func (f *file) source(ctx context.Context, o *dataset.SourceOptions) (dataset.So
 		return nil, fmt.Errorf("%s: %w", o.Name, err)
 	}
 	o.Plain = kind == dataset.FormatJSON || kind == dataset.FormatFacts
-	o.AssumeUTC = assumesUTC(kind)
+	o.AssumeUTC, o.Sheet = assumesUTC(kind), kind == dataset.FormatXLSX
 	return dataset.NewTable(table, *o)
 }
 

@@ -50,6 +50,7 @@ func sampleTable(s *detect.Sample, t dataset.Table, kind dataset.Format) error {
 			rows = rows[1:]
 		}
 		o.Plain, o.AssumeUTC = kind == dataset.FormatJSON || kind == dataset.FormatAuto, assumesUTC(kind)
+		o.Sheet = kind == dataset.FormatXLSX
 		return dataset.NewTable(&replay{rows}, o)
 	}
 	if _, badRow := errors.AsType[*dataset.RowError](r.err); badRow || r.err == io.EOF {
