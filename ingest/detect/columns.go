@@ -44,6 +44,7 @@ func (g *guess) readColumns() {
 		findDates(c)
 	}
 	g.keepMarkedNumbers()
+	g.ignoreTableBeside()
 }
 
 // readNumber reads a text by the separators of n. NaN is no evidence for any separator: the value
@@ -65,7 +66,7 @@ func (g *guess) numbers() {
 		for _, text := range c.Texts {
 			if c.Words[text] == 0 {
 				texts = append(texts, text)
-			} else if !strings.Contains(text, ",") {
+			} else if mayMeanMissing(text) {
 				words = append(words, text)
 			}
 			if strings.ContainsAny(text, "%％") {
@@ -98,6 +99,13 @@ func (g *guess) numbers() {
 				"otherwise delete this line", c.Name, sentinel))
 		}
 	}
+}
+
+// mayMeanMissing reports whether a text among numbers can be proposed as a missing value. A text that
+// begins like a number, such as a code or a date, has information, and a sentence is a note.
+func mayMeanMissing(text string) bool {
+	const mostWords = 3
+	return !strings.Contains(text, ",") && (text[0] < '0' || text[0] > '9') && len(strings.Fields(text)) <= mostWords
 }
 
 // firstDifference describes a text that the first manner reads unlike another, or returns "".

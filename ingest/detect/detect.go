@@ -201,6 +201,7 @@ func (g *guess) findHeader() bool {
 		g.skip = append(g.skip, "units") // the import recognizes the label rows after the first
 		g.rows = g.rows[n:]
 	}
+	g.rows = firstTable(g.header, g.rows)
 	return true
 }
 
@@ -211,7 +212,7 @@ func (g *guess) nameColumns() bool {
 	for _, r := range g.rows[:min(len(g.rows), colkind.HeaderSample)] {
 		texts, width = append(texts, r.Fields), max(width, len(r.Fields))
 	}
-	switch cell, certain := colkind.DataInHeader(texts, []int{0}); {
+	switch cell, certain := colkind.DataInHeader(texts, []int{firstFilled(texts[0])}); {
 	case g.Words["header"] != "":
 	case certain:
 		g.say("header", dataset.NoHeader, "the first row is data; the names of the columns may replace none")
@@ -269,7 +270,8 @@ func (g *guess) twoRows() bool {
 	if len(g.Rows) < 2 || len(g.Rows[0].Fields) == 0 || len(g.Rows[1].Fields) == 0 {
 		return false
 	}
-	order := dataset.Levels(g.Rows[0].Fields[0], g.Rows[1].Fields[0])
+	corner := firstFilled(g.Rows[0].Fields)
+	order := dataset.Levels(g.Rows[0].field(corner), g.Rows[1].field(corner))
 	if order != "" {
 		g.say("columns", string(order), "the header has two rows")
 		g.rows, g.stacked = g.Rows[2:], true

@@ -32,6 +32,8 @@ func findDates(c *column) {
 		c.Layouts, c.Local = d.Layouts, d.Local
 	case c.Kind != colkind.Number:
 		return
+	case areDays(c, values):
+		values = slices.DeleteFunc(values, func(text string) bool { return c.Words[text] > 0 })
 	case (isDate || colkind.Names("month-of-year").Has(c.Header)) && colkind.AllWithin(values, "", 1900_01, 2100_12) && cells.ReadsAll("YYYYMM", values):
 		c.Layouts = []string{"YYYYMM"}
 	case isDate && colkind.AllWithin(values, "", 10_000, 80_000): // a spreadsheet's day numbers from 1927 to 2119
@@ -42,6 +44,13 @@ func findDates(c *column) {
 	if c.Kind, c.Values, c.Texts, c.Words = colkind.Date, values, values, nil; len(values) == 0 {
 		c.Kind = colkind.Empty
 	}
+}
+
+// areDays reports whether the numbers among some values of a column are several days such as
+// 20240131, which amounts hardly ever all are.
+func areDays(c *column, values []string) bool {
+	numbers := roles.Keep(values, func(text string) bool { return c.Words[text] == 0 })
+	return roles.Distinct(numbers) > 1 && len(roles.Keep(numbers, colkind.IsDay)) == len(numbers)
 }
 
 // keepMarkedNumbers finds the columns of numbers in which markers for missing values are too

@@ -105,14 +105,16 @@ func (g *guess) writeColumns(b *strings.Builder) (comments []string) {
 	return comments
 }
 
-// writeIgnored lists the unused columns. A canonical file uses all but dates and row numbers.
+// writeIgnored lists the unused columns. A canonical file uses all but dates, codes and row
+// numbers.
 func (g *guess) writeIgnored(b *strings.Builder, m *Mapping) {
 	var ignored []string
 	for _, c := range g.Columns {
 		if c.Used || c.Header == "" && c.Kind == colkind.Empty {
 			continue
 		}
-		if g.canonical && c.Kind != colkind.Date && (c.Kind != colkind.Label || !colkind.Pattern("index").MatchString(c.Header)) {
+		isCode := c.Kind == colkind.Code && indicator(c.Name) != ""
+		if g.canonical && c.Kind != colkind.Date && !isCode && (c.Kind != colkind.Label || !colkind.Pattern("index").MatchString(c.Header)) {
 			continue
 		}
 		if c.IsDates() && !g.list {

@@ -44,6 +44,8 @@ type Column struct {
 	Layouts []string       // of dates that need one; several = the dates are ambiguous
 	Local   bool           // dates have a time of day but no zone
 	Words   map[string]int // how often each text occurs that is no number
+
+	times int // The number of values that are typed as times.
 }
 
 // Add adds a field, with the type that its source gives it.
@@ -58,6 +60,7 @@ func (c *Column) Add(text string, t cells.Type) {
 		c.Texts = append(c.Texts, text)
 	case t.IsTime():
 		c.Kind = Date
+		c.times++
 	default:
 		c.Kind = max(c.Kind, Number)
 	}
@@ -87,7 +90,11 @@ func (c *Column) Classify() {
 		}
 	}
 	const rare = 10 // of so many fields in a column of numbers one may be a word
-	switch {
+	switch kind := c.kindOfDigits(); {
+	case 2*c.times >= len(c.Values):
+		c.Kind = Date
+	case kind == Code || kind == Label:
+		c.Kind = kind
 	case others*rare <= len(c.Values)-marks && (marks < len(c.Values) || !c.HasTextName()):
 		c.Kind = Number
 	default:

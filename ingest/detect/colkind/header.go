@@ -24,8 +24,11 @@ func DataInHeader(rows [][]string, keys []int) (cell string, certain bool) {
 			continue
 		}
 		kind := kindOf(top)
+		unlike := len(slices.DeleteFunc(slices.Clone(below), func(text string) bool { return kindOf(text) == kind }))
 		switch {
-		case len(below) > 0 && !slices.ContainsFunc(below, func(text string) bool { return kindOf(text) == kind }):
+		case len(below) > 0 && unlike == len(below):
+			return "", false
+		case kind == Date && 2*unlike > len(below): // The few dates below are those of further headers.
 			return "", false
 		case kind == Date:
 			day = cmp.Or(day, top)

@@ -1,6 +1,7 @@
 package colkind
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,6 +44,35 @@ func (c *Column) classifyNumbers() bool {
 		c.Kind = Code
 	}
 	return true
+}
+
+// letteredCode matches a code of digits and capitals, such as 2881A or 130A.
+var letteredCode = regexp.MustCompile(`^[0-9A-Z]*[0-9][0-9A-Z]*$`)
+
+// kindOfDigits returns the kind of a column in which most values are digits, and the others are
+// words or codes with letters. It returns Text for any other column. Words must be set.
+func (c *Column) kindOfDigits() Kind {
+	digits := Column{Header: c.Header}
+	lettered := false
+	for _, text := range c.Values {
+		switch {
+		case strings.Trim(text, "0123456789") == "":
+			digits.Values = append(digits.Values, text)
+		case letteredCode.MatchString(text):
+			lettered = lettered || c.Words[text] > 0
+		case c.Words[text] == 0:
+			return Text
+		}
+	}
+	if 2*len(digits.Values) <= len(c.Values) || !digits.classifyNumbers() {
+		return Text
+	}
+	const shortestCode = 4
+	width := len(digits.Values[0])
+	if digits.Kind == Number && lettered && width >= shortestCode && digits.All(func(text string) bool { return len(text) == width }) {
+		return Code
+	}
+	return digits.Kind
 }
 
 // isRowNumbers reports whether the integers of an index column number the rows. Filtering and
