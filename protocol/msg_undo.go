@@ -50,6 +50,5 @@ func (u UndoState) Reason() string {
 			" MiB that are kept for one import, or what is left of the " +
 			strconv.Itoa(MaxTotalUndoBytes>>30) + " GiB for all"
 	}
-	return "what it replaced was not recorded, which requires that the importing program and all nodes are " +
-		"newer than 0.1.0, and that all nodes respond the first time"
+	return "what it replaced was not recorded"
 }

@@ -98,8 +98,8 @@ func (n *Node) checkBackup(q *protocol.Backup) error {
 	case q.Hold && (q.At != 0 || q.Session != 0):
 		return protocol.Errorf(protocol.CodeBadRequest, "hold excludes at and session")
 	case n.share.Split() && !q.Hold && q.At == 0 && q.Session == 0:
-		return protocol.Errorf(protocol.CodeBadRequest, "this node holds only shard %d of %d; use kamaitachi backup, of version 0.2.0 or "+
-			"later, which merges all shards", n.share.Shard, n.share.Shards)
+		return protocol.Errorf(protocol.CodeBadRequest, "this node holds only shard %d of %d; use kamaitachi backup, "+
+			"which merges all shards", n.share.Shard, n.share.Shards)
 	}
 	return nil
 }

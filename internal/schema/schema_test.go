@@ -39,8 +39,8 @@ func TestASettingIsResetCopiedAndOmitted(t *testing.T) {
 		if got := s.Of(&copied).Text(); got != s.Default() || !reflect.DeepEqual(write, copied) {
 			t.Errorf("%s: the copy of a reset is %q, want %q", s.Key, got, s.Default())
 		}
-		if !schema.UsesRelease(&write, s.Since) {
-			t.Errorf("%s: a reset does not use release %s", s.Key, s.Since)
+		if !s.IsSet(&write) {
+			t.Errorf("%s: a reset changes nothing", s.Key)
 		}
 		s.Omit(&write)
 		if !reflect.DeepEqual(write, protocol.Table{}) {

@@ -2,7 +2,6 @@ package schema
 
 import (
 	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
@@ -12,53 +11,53 @@ import (
 // Settings are the settings of a table, in the order of the wire.
 var Settings = []Setting{
 	{
-		Key: "series", Title: "Series", Since: "0.1.0", AtCreation: true,
+		Key: "series", Title: "Series", AtCreation: true,
 		Help:  `report types that form one series, and the ` + "`months`" + ` that their flows span: "quarter:3m, annual:12m"`,
 		None:  "each type is its own series",
 		value: func(t *protocol.Table) any { return &t.Series }, check: checkWith(protocol.ParseSeries),
 	},
 	{
-		Key: "cadence", Title: "Cadence", Since: "0.1.0", AtCreation: true,
+		Key: "cadence", Title: "Cadence", AtCreation: true,
 		Help: "reporting `frequency`: quarter, month or day", Choices: []string{"quarter", "month", "day"},
 		value: func(t *protocol.Table) any { return &t.Cadence },
 	},
 	{
-		Key: "keep", Title: "Retention", Since: "0.2.0",
+		Key: "keep", Title: "Retention",
 		Help: "drop reports that are older than this `span` before the newest one, now and later: 90d, 18m, 8q, 10y", None: "keep all",
 		value: func(t *protocol.Table) any { return &t.Keep }, check: checkWith(protocol.ParseRetention),
 	},
 	{
-		Key: "report_types", Title: "Default report types", Since: "0.2.0",
+		Key: "report_types", Title: "Default report types",
 		Help: "report `types` for queries that name none, the preferred one first", None: "all",
 		value: func(t *protocol.Table) any { return &t.ReportTypes }, check: checkWith(protocol.ParseReportTypes),
 	},
 	{
-		Key: "amendments", Since: "0.2.0",
+		Key:  "amendments",
 		Help: "`rule` for a later declaration: merge inherits the values that it lacks, replace does not", Choices: []string{"replace", "merge"},
 		value: func(t *protocol.Table) any { return &t.Amendments },
 	},
 	{
-		Key: "splits", Title: "Splits", Since: "0.2.0",
+		Key: "splits", Title: "Splits",
 		Help: "`indicator` with the split ratios that adjust per-share values and share counts, such as px.split", None: "no adjustment",
 		value: func(t *protocol.Table) any { return &t.Splits },
 	},
 	{
-		Key: "placement", Since: "0.2.0", AtCreation: true, Final: true,
+		Key: "placement", AtCreation: true, Final: true,
 		Help: "`where` the reports are: everywhere, or split over the shards, which with several shards is final", Choices: []string{"everywhere", "split"},
 		value: func(t *protocol.Table) any { return &t.Placement },
 	},
 	{
-		Key: "market_zone", Title: "Market zone", Since: "0.4.0", AtCreation: true,
+		Key: "market_zone", Title: "Market zone", AtCreation: true,
 		Help: "IANA time `zone` whose calendar days are the table's days, such as America/New_York", None: "the days of UTC",
 		value: func(t *protocol.Table) any { return &t.MarketZone }, check: checkWith(marketzone.Load),
 	},
 	{
-		Key: "local_midnights", Since: "0.6.0", AtCreation: true, Migration: true,
+		Key: "local_midnights", AtCreation: true, Migration: true,
 		Help: "`true` if each report date stands for the start of its day in the market zone, as on the legacy server", Choices: []string{"false", "true"},
 		value: func(t *protocol.Table) any { return Flag{Set: &t.LocalMidnights, Clear: &t.NoLocalMidnights} },
 	},
 	{
-		Key: "rows_table", Since: "0.6.0", Migration: true, NamesTable: true,
+		Key: "rows_table", Migration: true, NamesTable: true,
 		Help: "for table 1: another `table` that the routes of /data/v1 use for the number 1", None: "table 1 itself",
 		value: func(t *protocol.Table) any { return &t.RowsTable },
 	},
@@ -75,8 +74,6 @@ type Setting struct {
 	// protocol.NoSetting, and None says what then applies.
 	Choices []string
 	None    string
-	// Since is the release that added it. Writes of it wait until all nodes run that release.
-	Since string
 	// AtCreation marks a setting that an import must give a new table before its first row.
 	AtCreation bool
 	// Final marks a setting that cannot always be changed back, so that a catalog file never resets
@@ -147,11 +144,6 @@ func (s Setting) Copy(to, from *protocol.Table) {
 
 // Omit makes a write leave the setting unchanged.
 func (s Setting) Omit(write *protocol.Table) { s.Copy(write, &protocol.Table{}) }
-
-// UsesRelease reports whether a table has, or a write changes, a setting that a release added.
-func UsesRelease(t *protocol.Table, release string) bool {
-	return slices.ContainsFunc(Settings, func(s Setting) bool { return s.Since == release && s.IsSet(t) })
-}
 
 // INIKeys returns the keys of the settings that INI files and mappings may give a new table.
 func INIKeys() (keys []string) {

@@ -45,8 +45,8 @@ func duplicateOf(node string, at raft.ServerAddress) error {
 
 // holder is a process that responds with a node's id.
 type holder struct {
-	node, native string
-	// Nodes of release 0.1.0 report neither of these.
+	node string
+	// A process that rejects the question reports neither its instance nor its address.
 	instance []byte
 	address  string
 }
@@ -72,9 +72,9 @@ func (r *Raft) holderAt(address raft.ServerAddress) *holder {
 	case err != nil:
 		return nil
 	case word != answerOK || len(answer) < idBytes:
-		return &holder{node: g.node.String(), native: g.native}
+		return &holder{node: g.node.String()}
 	}
-	return &holder{node: g.node.String(), native: g.native, instance: answer[:idBytes], address: string(answer[idBytes:])}
+	return &holder{node: g.node.String(), instance: answer[:idBytes], address: string(answer[idBytes:])}
 }
 
 // checkMove returns nil if a member may move to another address: no other process holds its id.
@@ -88,10 +88,6 @@ func (r *Raft) checkMove(ctx context.Context, s raft.Server, to string) error {
 		return fmt.Errorf("%w: node %s still accepts heartbeats at %s", ErrMember, node, s.Address)
 	case old == nil || old.address == to:
 		return ctx.Err()
-	case old.instance == nil && old.native != "":
-		if moved := r.probe(raft.ServerAddress(to), node); moved != nil && moved.instance == nil && moved.native == old.native {
-			return ctx.Err()
-		}
 	}
 	err := duplicateOf(node, s.Address)
 	r.lines.Warn("duplicate "+node, "rejected a node that has the id of a running member", "node", node, "member", s.Address, "rejected", to)

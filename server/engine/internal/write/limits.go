@@ -129,8 +129,7 @@ func checkVersions(rt *model.Root, p *protocol.PutSubjects) error {
 	return nil
 }
 
-// subjectFull returns a rejection with a detail of package subjectlimit. Feeders up to 0.4.0
-// parse the message instead, so its wording must stay.
+// subjectFull returns a rejection with a detail of package subjectlimit.
 func subjectFull(detail, format string, args ...any) error {
 	err := protocol.Errorf(protocol.CodeBadRequest, format, args...)
 	err.Detail = detail
