@@ -52,7 +52,8 @@ const (
 	continuationID = "\xff\xff\xff\xff"
 )
 
-// arrowHints reads an Arrow IPC schema message in base64.
+// arrowHints reads an Arrow IPC schema message in base64. The reader of arrow-go is not used,
+// because it allocates by the counts in the message, and a damaged count would end the process.
 func arrowHints(hints map[string]hint, text string) (err error) {
 	defer func() {
 		if fault := recover(); fault != nil { // flatbuffers checks no offset
