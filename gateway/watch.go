@@ -6,13 +6,12 @@ import (
 	"sync"
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
-	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Watches returns the watches of the gateway's clients. Equal queries share one watch on a node.
-func (g *Gateway) Watches() *wire.WatchHub { return g.watches }
+func (g *Gateway) Watches() *watch.Hub { return g.watches }
 
 // upstream is the watch.Source of a gateway. The transport resumes a watch on another node, never
 // at a lower index, and the hub turns that node's page into a difference.

@@ -26,8 +26,11 @@ type Backend interface {
 	Caller
 	Operations
 	// Watches returns the watches of the process, or nil while it starts.
-	Watches() *watch.Hub
+	Watches() *WatchHub
 }
+
+// WatchHub has the watches of a node or gateway.
+type WatchHub = watch.Hub
 
 // Caller executes every read and write. A write reaches the master from any node, and returns when
 // it is durable.

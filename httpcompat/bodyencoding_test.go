@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"golang.org/x/text/encoding/unicode"
 )
 
 // Where goodBodies has no body for a route, the two requests must fail with the same message.
@@ -30,16 +28,10 @@ func TestABodyMayBeginWithTheByteOrderMarkOfUTF8(t *testing.T) {
 
 func TestABodyInUTF16IsRejectedWithTheCause(t *testing.T) {
 	_, url := start(t, newModelBackend().load(t), quiet())
-	for _, order := range []unicode.Endianness{unicode.LittleEndian, unicode.BigEndian} {
-		for _, mark := range []unicode.BOMPolicy{unicode.UseBOM, unicode.IgnoreBOM} {
-			body, err := unicode.UTF16(order, mark).NewEncoder().String("{}")
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, r := range routesWithBodies(t) {
-				if got := send(t, r.method, url+r.target, body); !strings.Contains(got.body, "is in UTF-16; send it in UTF-8") {
-					t.Errorf("%s with %q: %s", r.path, body, got.body)
-				}
+	for _, body := range []string{"\xff\xfe{\x00}\x00", "{\x00}\x00", "\xfe\xff\x00{\x00}", "\x00{\x00}"} {
+		for _, r := range routesWithBodies(t) {
+			if got := send(t, r.method, url+r.target, body); !strings.Contains(got.body, "is in UTF-16; send it in UTF-8") {
+				t.Errorf("%s with %q: %s", r.path, body, got.body)
 			}
 		}
 	}

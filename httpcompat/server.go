@@ -195,7 +195,8 @@ func (s *Server) unreadable(c *fasthttp.RequestCtx, err error) {
 }
 
 // refuse responds to a request that did not reach Serve. fasthttp clears most requests that it
-// cannot read. Such a request has no path and no origin, so it gets envelope B without CORS headers.
+// cannot read. Such a request has no path and no origin, so it gets envelope B without CORS
+// headers.
 func (h *Handler) refuse(c *fasthttp.RequestCtx, code int, message string) {
 	t := h.begin(c, nil)
 	defer t.finish()

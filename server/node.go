@@ -14,6 +14,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/backup"
 	"github.com/kamaitachi/kamaitachi/server/cache"
@@ -51,7 +52,7 @@ type Node struct {
 	blocks    *cache.Store   // of series; nil = none are kept
 	warmStart *warmStart     // of the replies; nil = none are kept
 	workers   admission.Workers
-	watches   *wire.WatchHub
+	watches   *watch.Hub
 	sender    *backup.Sender
 	receiver  *backup.Receiver
 	started   time.Time

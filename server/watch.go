@@ -1,7 +1,6 @@
 package server
 
 import (
-	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 )
 
@@ -16,4 +15,4 @@ func newWatches(n *Node) *watch.Hub {
 }
 
 // Watches returns the watches of the node, for its other fronts.
-func (n *Node) Watches() *wire.WatchHub { return n.watches }
+func (n *Node) Watches() *watch.Hub { return n.watches }

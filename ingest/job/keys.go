@@ -33,7 +33,8 @@ func plainCode(code string) string {
 	return code
 }
 
-// readKeys reads the file of Options.Keys, in the encoding of the data. The first key of a code counts.
+// readKeys reads the file of Options.Keys, in the encoding of the data. The first key of a code
+// counts.
 func readKeys(ctx context.Context, path string, m *dataset.Mapping) (*subjectKeys, error) {
 	s := &subjectKeys{prefix: m.SubjectPrefix(), keys: map[string]string{}, unlisted: map[string]bool{}}
 	err := files.ReadTable(ctx, path, nil, dataset.Form{Encoding: m.Form().Encoding}, func(t dataset.Table) error {

@@ -47,7 +47,7 @@ func (d datedTable) write(rows ...string) string {
 	return d.send("rows", `"rows":[%s]`, strings.Join(rows, ","))
 }
 
-// save writes through the legacy route, which stores instants as earlier releases did on all routes.
+// save writes through the legacy route, which stores instants.
 func (d datedTable) save(date, declared string) {
 	d.Helper()
 	d.post("/data/v1/save?table="+d.name, "*/*", fmt.Sprintf(`{"id":"A","declare_date":%q,"data":{%q:[1]}}`, declared, date))

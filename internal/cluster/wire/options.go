@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/net/netloop"
 	"github.com/kamaitachi/kamaitachi/internal/net/sniff"
 	"github.com/kamaitachi/kamaitachi/internal/net/sockets"
+	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 	"github.com/kamaitachi/kamaitachi/internal/sys/maxprocs"
@@ -48,7 +49,7 @@ type Options struct {
 	// JSON says that the service takes requests with protocol.FlagJSON. Default false.
 	JSON bool
 	// Watches serves WATCH and UNWATCH. Default nil: they are unsupported.
-	Watches *WatchHub
+	Watches *watch.Hub
 	// Observe shows operators single requests. Default nil: none are shown.
 	Observe *reqtrace.Requests
 	// Logger receives messages for operators; errors of clients are logged as debug. Default

@@ -19,10 +19,6 @@ import (
 // request in flight until its first response, for which a goroutine waits. From then on it has no
 // goroutine and no token: the sender of its connection (watchsender.go) delivers its events.
 
-// WatchHub holds the watches of a node or gateway, for all its ports. Their method Watches returns
-// it.
-type WatchHub = watch.Hub
-
 // WatchOptions returns what the options say of a hub, and the shortest time between two
 // evaluations of a query. Nodes and gateways build their hubs from them.
 func (o *Options) WatchOptions() (_ watch.Options, interval time.Duration) {

@@ -24,6 +24,7 @@ var quotedElsewhere = []Exception{
 	{"ingest/check/finding.go: arguments", "the callers quote them"},
 	{"ingest/detect/vendor.go: g.argument()", "argument quotes it"},
 	{"ingest/detect/write.go: g.argument()", "argument quotes it"},
+	{"ingest/formats/files/kinds.go: kind", "a constant"},
 	{"ingest/formats/files/text.go: name", "it repeats an argument"},
 	{"ingest/dataset/stacked.go: NamesIndicatorsSubjects", "a constant"},
 	{"ingest/dataset/stacked.go: NamesSubjectsIndicators", "a constant"},

@@ -33,11 +33,12 @@ func (w *world) backdate(keys map[string]any) {
 	})
 }
 
-// stopsWithAnOldCursor checks that a stopped feed fails with a remedy and leaves its table as it is,
-// with each cursor that once excused a source. The table must equal the source.
+// stopsWithAnOldCursor checks that a stopped feed fails with a remedy and leaves its table as it
+// is, with each cursor that once excused a source. The table must equal the source.
 func (w *world) stopsWithAnOldCursor(remedy string, args ...string) {
 	w.Helper()
-	// Releases 0.4.0 to 0.6.0 stored the excused conditions as a Bloom filter. This one has them all.
+	// Releases 0.4.0 to 0.6.0 stored the excused conditions as a Bloom filter. This filter has
+	// them all.
 	excused := map[string]any{"upgraded": true, "tolerated": bytes.Repeat([]byte{0xff}, 16)}
 	for _, keys := range []map[string]any{nil, excused} {
 		w.backdate(keys)
