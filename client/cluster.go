@@ -105,5 +105,9 @@ type Counts struct {
 // Counts returns the counts since Open.
 func (c *Client) Counts() Counts { return Counts(c.t.Counts()) }
 
+// Epoch identifies the cluster's data, as a node reported it when the client last connected. Writes
+// keep the epoch, and a restore changes it. It is 0 if it is unknown.
+func (c *Client) Epoch() uint64 { return c.t.Epoch() }
+
 // Applied returns the highest applied index that any answer has shown.
 func (c *Client) Applied() uint64 { return c.t.Applied() }

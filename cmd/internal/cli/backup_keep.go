@@ -30,7 +30,7 @@ func (b *backupSchedule) flags(f *pflag.FlagSet) {
 }
 
 func (b *backupSchedule) check(given func(flag string) bool) error {
-	offline := slices.ContainsFunc([]string{"db", "checkpoints", "allow-inconsistent"}, given)
+	offline := slices.ContainsFunc([]string{"db", "checkpoints", "allow-inconsistent", "allow-missing-writes"}, given)
 	switch {
 	case given("keep") && b.keep < 1:
 		return usageError("-keep %d: expected at least 1", b.keep)
@@ -39,8 +39,8 @@ func (b *backupSchedule) check(given func(flag string) bool) error {
 	case b.list && (b.keep > 0 || offline):
 		return usageError("-list takes no backup: specify only the destination")
 	case b.keep > 0 && offline:
-		return usageError("-keep replaces old backups only by the current data of a running cluster; it excludes -db, -checkpoints " +
-			"and -allow-inconsistent")
+		return usageError("-keep replaces old backups only by the current data of a running cluster; it excludes -db, -checkpoints, " +
+			"-allow-inconsistent and -allow-missing-writes")
 	}
 	return nil
 }
@@ -81,7 +81,7 @@ func latestBackup(ctx context.Context, from *backupOrigin, destination string) (
 	if err != nil {
 		return backupset.History{}, err
 	}
-	cluster, err := (&runningBackup{from: from, current: true}).clusterID(ctx)
+	cluster, err := (&runningBackup{from: from}).clusterID(ctx)
 	if err != nil {
 		return backupset.History{}, err
 	}
@@ -95,7 +95,7 @@ func latestBackup(ctx context.Context, from *backupOrigin, destination string) (
 // add adds one backup. Once that is stored, failures are warnings: a scheduler that repeated the
 // run would replace the backups of earlier days by copies of this one.
 func (b *backupSchedule) add(ctx context.Context, from *backupOrigin, set *backupset.Set, s Streams) error {
-	began, r := time.Now(), &runningBackup{from: from, streams: s, current: true}
+	began, r := time.Now(), &runningBackup{from: from, streams: s}
 	added, err := set.Add(ctx, func(path string) (backup.Meta, error) { return r.take(ctx, path) })
 	if err != nil {
 		return err

@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -21,7 +20,7 @@ import (
 const (
 	// nodeTimeout bounds a short request of a backup. It outlasts an election.
 	nodeTimeout = 10 * time.Second
-	// staleTimeout bounds the check for stale data where its failure is only a warning.
+	// staleTimeout bounds the check for stale data if the user accepts such data.
 	staleTimeout = 3 * time.Second
 )
 
@@ -29,7 +28,6 @@ const (
 type runningBackup struct {
 	from    *backupOrigin
 	streams Streams
-	current bool       // data that may be stale is an error, not a warning
 	source  backupNode // of the latest attempt
 }
 
@@ -42,17 +40,16 @@ type backupNode struct {
 }
 
 // take writes a backup of the first node that has all acknowledged writes and delivers them.
-// Unless r.current, the other nodes are the last resort: they may be all that is left of a cluster.
+// With -allow-missing-writes, the other nodes are the last resort: they may be all that is left of
+// a cluster.
 func (r *runningBackup) take(ctx context.Context, path string) (m backup.Meta, err error) {
 	var failures []error
 	var stale []backupNode
 	for _, addr := range credentials.List(r.from.addr) {
 		n, err := r.probe(ctx, addr)
-		if n.stale != nil && !r.current {
+		if n.stale != nil {
 			stale = append(stale, n)
-			continue
-		}
-		if err = cmp.Or(err, n.stale); err == nil {
+		} else if err == nil {
 			for _, failure := range failures {
 				fmt.Fprintf(r.streams.Err, "warning: skipped a node: %v\n", failure)
 			}
@@ -60,11 +57,14 @@ func (r *runningBackup) take(ctx context.Context, path string) (m backup.Meta, e
 				return m, err
 			}
 		}
-		failures = append(failures, err)
+		failures = append(failures, cmp.Or(err, n.stale))
+	}
+	if len(stale) > 0 && !r.from.missingWrites {
+		return m, errMissingWrites(errors.Join(failures...), "add a current node to -addr")
 	}
 	slices.SortStableFunc(stale, func(a, b backupNode) int { return cmp.Compare(b.applied, a.applied) })
 	for _, n := range stale {
-		fmt.Fprintf(r.streams.Err, "warning: %v\n", n.stale)
+		fmt.Fprintf(r.streams.Err, "note: %v\n", n.stale)
 		if m, err = r.takeFrom(ctx, n, path); !otherNodeMayHelp(ctx, err) {
 			return m, err
 		}
@@ -97,15 +97,16 @@ func otherNodeMayHelp(ctx context.Context, err error) bool {
 // majority and has caught up.
 func (r *runningBackup) probe(ctx context.Context, addr string) (n backupNode, err error) {
 	n.addr = addr
-	patience := staleTimeout
-	if r.current {
-		patience = nodeTimeout
+	patience := nodeTimeout
+	if r.from.missingWrites {
+		patience = staleTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	err = r.with(ctx, addr, func(c *client.Client) (err error) {
-		if n.status, err = c.ClusterStatus(ctx); err != nil || n.status.Shards > 1 && !r.current {
-			return err // backupShards has its own warning
+		n.status, err = c.ClusterStatus(ctx)
+		if err != nil || n.status.Shards > 1 && r.from.sharesMayLackWrites() {
+			return err // backupShards says if it reads shards that may be stale.
 		}
 		n.applied = c.Applied()
 		ctx, cancel := context.WithTimeout(ctx, patience)
@@ -170,16 +171,5 @@ func (r *runningBackup) confirm(ctx context.Context, cluster string) error {
 
 // with connects to a node, with the credentials and the TLS of the given addresses.
 func (r *runningBackup) with(ctx context.Context, addr string, call func(*client.Client) error) error {
-	given := credentials.List(r.from.addr)
-	o := client.Options{Addresses: []string{addr}, Name: "kamaitachi backup", Timeouts: client.Timeouts{Request: backupTimeout}}
-	if token, ambient := credentials.Find("", given); !ambient {
-		o.Credentials.Token = token
-	}
-	o.TLS.On = slices.ContainsFunc(given, func(a string) bool { return strings.HasPrefix(a, credentials.SecureScheme) })
-	c, err := client.Connect(ctx, o)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	return call(c)
+	return nodeDialer{given: r.from.addr, name: "kamaitachi backup", timeout: backupTimeout}.with(ctx, addr, call)
 }

@@ -44,7 +44,11 @@ func (r *runningBackup) backupShards(ctx context.Context, status *protocol.Clust
 	}
 	index, err := b.hold(ctx)
 	if slices.ContainsFunc(logFailures, func(failure error) bool { return errors.Is(err, failure) }) && ctx.Err() == nil {
-		fmt.Fprintf(s.Err, "warning: the log cannot fix an index for the backup, so each shard is read at its own: %v\n", err)
+		cause := fmt.Errorf("the log cannot fix an index for the backup: %w", err)
+		if !r.from.sharesMayLackWrites() {
+			return backup.Meta{}, errMissingWrites(cause, "repair NATS")
+		}
+		fmt.Fprintf(s.Err, "note: each shard is read at its own index, because %v\n", cause)
 		return r.from.saveShares(ctx, path, s, func(to *rescue.Shares) error { return b.collect(ctx, to, s.Err) })
 	} else if err != nil {
 		return backup.Meta{}, err

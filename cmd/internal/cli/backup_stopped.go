@@ -26,6 +26,7 @@ type backupOrigin struct {
 	checkpoints, cluster     string
 	s3                       s3Flags
 	inconsistent, incomplete bool
+	missingWrites            bool
 }
 
 func (b *backupOrigin) flags(f *pflag.FlagSet, s Streams) {
@@ -35,7 +36,9 @@ func (b *backupOrigin) flags(f *pflag.FlagSet, s Streams) {
 		"only those that are newer")
 	f.StringVar(&b.cluster, "cluster-id", "", "with -checkpoints: the `id` of the cluster, if the location has several")
 	b.s3.define(f, s)
-	f.BoolVar(&b.inconsistent, "allow-inconsistent", false, "merge shards that are at different indexes")
+	f.BoolVar(&b.missingWrites, "allow-missing-writes", false, "save data that may lack acknowledged writes: of a node that is behind "+
+		"or cut off, or of a damaged directory")
+	f.BoolVar(&b.inconsistent, "allow-inconsistent", false, "merge shards that are at different indexes; for shards it implies -allow-missing-writes")
 	f.BoolVar(&b.incomplete, "allow-missing-shards", false, "with -db or -checkpoints: leave out the reports of shards of which there is no copy")
 }
 
@@ -53,10 +56,21 @@ func (b *backupOrigin) check(destination string) error {
 	return b.origin.check()
 }
 
+// sharesMayLackWrites reports whether the user accepts shards that may lack writes. Shards at
+// different indexes always do.
+func (b *backupOrigin) sharesMayLackWrites() bool { return b.missingWrites || b.inconsistent }
+
+// errMissingWrites rejects a backup that may lack acknowledged writes. remedy says how to get a
+// complete backup.
+func errMissingWrites(cause error, remedy string) error {
+	return fmt.Errorf("nothing was saved, because the backup may lack acknowledged writes; %s, or accept that with "+
+		"-allow-missing-writes: %w", remedy, cause)
+}
+
 // backupStopped writes a backup of directories and checkpoints. Its temporary copies lie beside it.
 func backupStopped(ctx context.Context, from *backupOrigin, path string, s Streams) (backup.Meta, error) {
 	if len(from.dirs) == 1 && from.checkpoints == "" && !from.incomplete {
-		return backupDir(ctx, &from.origin, path, s)
+		return backupDir(ctx, from, path, s)
 	}
 	whole := false // the last directory needs no others
 	m, err := from.saveShares(ctx, path, s, func(to *rescue.Shares) error {
@@ -73,19 +87,22 @@ func backupStopped(ctx context.Context, from *backupOrigin, path string, s Strea
 	})
 	if whole {
 		fmt.Fprintf(s.Out, "warning   only %s is read: it is not a shard, and has all data of its node\n", from.db)
-		return backupDir(ctx, &from.origin, path, s)
+		return backupDir(ctx, from, path, s)
 	}
 	return m, err
 }
 
 // backupDir writes a backup of a node that has all data.
-func backupDir(ctx context.Context, from *origin, path string, s Streams) (backup.Meta, error) {
+func backupDir(ctx context.Context, from *backupOrigin, path string, s Streams) (backup.Meta, error) {
 	c, err := from.openStopped(ctx, filepath.Dir(filepath.Clean(path)), s.Out)
 	if errors.Is(err, os.ErrNotExist) && strings.Contains(from.db, ",") {
 		err = fmt.Errorf("%w; for several directories, repeat -db", err)
 	}
 	if err != nil {
 		return backup.Meta{}, err
+	}
+	if len(c.Warnings) > 0 && !from.missingWrites {
+		return backup.Meta{}, errors.Join(errMissingWrites(errors.New(c.Warnings[0]), "back up another node"), c.Close())
 	}
 	m, err := c.Backup(path, s.Version)
 	if errors.Is(err, store.ErrDamaged) {
@@ -136,6 +153,8 @@ func (b *backupOrigin) saveShares(ctx context.Context, path string, s Streams, c
 	case behind && !b.inconsistent:
 		return m, errors.New("nothing was saved: the shards are not at the same point of the log; use newer copies, or accept the " +
 			"warnings with -allow-inconsistent")
+	case shares.Damage != "" && !b.sharesMayLackWrites():
+		return m, errMissingWrites(errors.New(shares.Damage), "use an intact copy of that shard")
 	}
 	return shares.Backup(ctx, s.Version)
 }

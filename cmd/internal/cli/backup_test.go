@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine"
+	"github.com/kamaitachi/kamaitachi/server/state"
+	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
 func TestBackupOverwritesNothing(t *testing.T) {
@@ -24,20 +27,44 @@ func TestBackupOverwritesNothing(t *testing.T) {
 	}
 }
 
+func TestABackupOfAMemberWithoutItsLogMustBeAskedFor(t *testing.T) {
+	addr := openMarket(t).Addr().String()
+	t.Chdir(t.TempDir())
+	expectRun(t, "backup whole.kama -addr "+addr, 0)
+	expectRun(t, "restore -db member whole.kama", 0)
+	st, err := state.Open("member", store.Options{}, engine.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(st.SetMember(), st.Close()); err != nil {
+		t.Fatal(err)
+	}
+	before, _ := filepath.Glob("*")
+	status, _, errs := run(t, nil, "backup", "-db", "member", "rest.kama")
+	if status != 1 || !strings.Contains(errs, "-allow-missing-writes: the log is missing") {
+		t.Errorf("status %d, %s", status, errs)
+	}
+	if after, _ := filepath.Glob("*"); len(after) != len(before) {
+		t.Errorf("the failed backup has left %q", after)
+	}
+	expectRun(t, "backup -db member rest.kama -allow-missing-writes", 0, "3 reports")
+}
+
 func TestBackupRejectsWrongSchedules(t *testing.T) {
 	env := []string{addrVariable + "=" + openMarket(t).Addr().String(), "KAMAITACHI_CHECKPOINT_ENDPOINT=http://127.0.0.1:1",
 		"KAMAITACHI_CHECKPOINT_REGION=r", "KAMAITACHI_CHECKPOINT_ACCESS_KEY=a", "KAMAITACHI_CHECKPOINT_SECRET_KEY=s3cret"}
 	t.Chdir(t.TempDir())
 	for args, want := range map[string]string{
-		"backup -keep 0 d":                    "at least 1",
-		"backup -every 1h d":                  "requires -keep",
-		"backup -keep 1 -db data d":           "running cluster",
-		"backup -keep 1 -list d":              "takes no backup",
-		"backup -keep 1 unmounted/d":          "no such file",
-		"backup -keep 1 gs://bucket/p":        "invalid location",
-		"backup -keep 1 s3://a:s3cret@bucket": "without credentials",
-		"backup s3://bucket":                  "expected an object",
-		"verify s3://bucket/p/":               "expected an object",
+		"backup -keep 0 d":                       "at least 1",
+		"backup -every 1h d":                     "requires -keep",
+		"backup -keep 1 -db data d":              "running cluster",
+		"backup -keep 1 -allow-missing-writes d": "running cluster",
+		"backup -keep 1 -list d":                 "takes no backup",
+		"backup -keep 1 unmounted/d":             "no such file",
+		"backup -keep 1 gs://bucket/p":           "invalid location",
+		"backup -keep 1 s3://a:s3cret@bucket":    "without credentials",
+		"backup s3://bucket":                     "expected an object",
+		"verify s3://bucket/p/":                  "expected an object",
 	} {
 		if status, _, err := run(t, env, strings.Fields(args)...); status == 0 || !strings.Contains(err, want) || strings.Contains(err, "s3cret") {
 			t.Errorf("%s: status %d, %s", args, status, err)

@@ -7,7 +7,8 @@ import "github.com/kamaitachi/kamaitachi/internal/term/command"
 var backupText = command.Text{
 	Name: "backup", Args: "[flags] PATH", Short: "back up all data of a running or stopped node",
 	Long: "Writes all tables, subjects, attributes and reports (every declaration) at one index, with checksums. PATH is a new file,\n" +
-		"s3://BUCKET/KEY, or a directory if it exists as one or ends with a slash. Writes continue during the backup.\n\nWith -keep, PATH " +
+		"s3://BUCKET/KEY, or a directory if it exists as one or ends with a slash. Writes continue during the backup.\nA backup that may lack " +
+		"acknowledged writes fails without -allow-missing-writes.\n\nWith -keep, PATH " +
 		"holds many backups. The oldest are removed only after the new one is verified. See docs/operate/backup.md.\n\nWith -db it reads the directory " +
 		"of a stopped node, including the entries that are only in its Raft log, and prints what it\nincluded. It needs no cluster and " +
 		"does not change the directory. A temporary copy of the store is created beside PATH.\n\nWith several shards it reads one " +
@@ -34,7 +35,8 @@ var restoreText = command.Text{
 		"new\ncluster; the others join with empty directories and copy everything from it. With -addr, the data of a running cluster " +
 		"are\nreplaced on all its nodes. PATH is fully verified first; a damaged backup changes nothing.\n\nA cluster on JetStream " +
 		"needs -addr and checkpoint.location. It may have any number of shards, whatever PATH came from.\n\nWith -latest, PATH is a " +
-		"destination of backup -keep. Any restore warns if the backup is empty, or of another cluster.",
+		"destination of backup -keep. If its newest backup is empty, it replaces no data: name a backup by its\n" +
+		"path. A backup of another cluster replaces data only if -cluster or its path names it.",
 	Examples: `
   kamaitachi backup monday.kama
   kamaitachi restore -db data/master monday.kama

@@ -46,7 +46,7 @@ const (
 		columns: tables role adjusted benchmark` + connectionGroup
 
 	backupGroups = `
-		stopped nodes and shards: db checkpoints cluster-id allow-inconsistent allow-missing-shards
+		stopped nodes and shards: db checkpoints cluster-id allow-missing-writes allow-inconsistent allow-missing-shards
 		S3: config set` + connectionGroup
 
 	benchGroups = `

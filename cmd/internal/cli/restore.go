@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/backupinfo"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/backupset"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/filekind"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
@@ -21,19 +23,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
-// restoreTimeout adds a second for each MiB of a backup: its last request verifies all of it, and
-// on JetStream reads it again for each shard.
-func restoreTimeout(bytes int64) time.Duration {
-	return backupTimeout + time.Duration(bytes>>20)*time.Second
-}
-
 // restoration is one run of the restore command.
 type restoration struct {
 	streams           Streams
 	db, addr, cluster string
 	force, latest     bool
 	s3                s3Flags
-	location          string // of the backup: a path or URL
+	// location is the path or URL of the backup. With -latest, set is the destination that has it.
+	location, set string
 }
 
 func restoreCommand(s Streams) *cobra.Command {
@@ -45,7 +42,8 @@ func restoreCommand(s Streams) *cobra.Command {
 		f.BoolVar(&r.force, "force", false, "replace existing data; -db keeps the old directory under another name, -addr keeps "+
 			"nothing: run kamaitachi backup first")
 		f.BoolVar(&r.latest, "latest", false, "restore the newest backup that backup -keep has added to PATH, a directory or s3://BUCKET/PREFIX")
-		f.StringVar(&r.cluster, "cluster", "", "with -latest: the `id` of the cluster that was backed up, or its first digits, if PATH has several")
+		f.StringVar(&r.cluster, "cluster", "", "with -latest: the `id` of the cluster that was backed up, or its first digits; "+
+			"required if PATH has several, or to replace the data of another cluster")
 		accessFlags(f)
 		r.s3.define(f, s)
 		return func(ctx context.Context, args []string) error {
@@ -82,7 +80,7 @@ func (r *restoration) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.location = history.Newest
+	r.set, r.location = r.location, history.Newest
 	err = r.restore(ctx)
 	if errors.Is(err, backup.ErrDamaged) && history.Previous != "" {
 		return fmt.Errorf("%w; to restore the backup before it, specify %s without -latest", err, history.Previous)
@@ -100,55 +98,78 @@ func (r *restoration) restore(ctx context.Context) error {
 	})
 }
 
-// announce prints what -latest has chosen, and the signs of a wrong choice. target is the id of the
-// cluster whose data will be replaced, or empty.
-func (r *restoration) announce(path, target string) error {
-	out, warnings := r.streams.Out, r.streams.Err
-	info, err := backupinfo.Read(path)
-	if err != nil {
+// chosenBackup is what is known of the backup before it is restored.
+type chosenBackup struct {
+	backupinfo.Info
+	// unreadable is why this program cannot look into the backup. Newer nodes may be able to.
+	unreadable error
+}
+
+// inspect reads the description of the backup, and prints it if -latest has chosen the backup.
+func (r *restoration) inspect(path string) (b chosenBackup, err error) {
+	b.Info, b.unreadable = backupinfo.Read(path)
+	if b.unreadable != nil {
 		if damage := backupset.CheckFile(path); damage != nil {
-			return damage
+			return b, damage
 		}
-		// The nodes may be newer than this program, and able to read it.
-		fmt.Fprintf(warnings, "warning: cannot tell whether %s is empty: %v\n", r.location, err)
 	}
-	if !strings.HasPrefix(info.Cluster, r.cluster) { // the name of a backup has only the start of the id
-		return fmt.Errorf("%s is a backup of cluster %s, not of -cluster %s", r.location, info.Cluster, r.cluster)
+	if !strings.HasPrefix(b.Cluster, r.cluster) { // the name of a backup has only the start of the id
+		return b, fmt.Errorf("%s is a backup of cluster %s, not of -cluster %s", r.location, b.Cluster, r.cluster)
 	}
 	if r.latest {
-		fmt.Fprintf(out, "backup    %s\ncluster   %s\ntime      %s\nsize      %d bytes\n", r.location, info.Cluster, info.Time.Format(time.RFC3339), info.Bytes)
+		fmt.Fprintf(r.streams.Out, "backup    %s\ncluster   %s\ntime      %s\nsize      %d bytes\n", r.location, b.Cluster,
+			b.Time.Format(time.RFC3339), b.Bytes)
 	}
-	if info.Empty {
-		fmt.Fprintf(warnings, "warning: %s is empty: it has no reports; if it was taken after a loss of data, restore an "+
-			"earlier backup (kamaitachi backup -list DIR)\n", r.location)
-	}
-	if target != "" && target != info.Cluster {
-		fmt.Fprintf(warnings, "warning: %s is a backup of another cluster, %s, and this cluster is %s. That is expected after a loss of all "+
-			"data, an earlier restore -db or a move; in any other case, check the backup and the destination\n", r.location, info.Cluster, target)
+	return b, nil
+}
+
+// objection returns why the backup must not replace any data of the cluster target, or nil. target
+// is empty if it is unknown. -force is part of every restore over data, and so does not show that
+// the user wants a backup which -latest has chosen. -cluster shows that only for the cluster.
+func (r *restoration) objection(b chosenBackup, target string) error {
+	const byName = "specify its path without -latest"
+	switch {
+	case !r.latest:
+		return nil
+	case b.unreadable != nil:
+		return fmt.Errorf("nothing was restored: this program cannot tell whether %s is empty (%v); to replace the data with it, %s",
+			r.location, b.unreadable, byName)
+	case b.Empty:
+		return fmt.Errorf("nothing was restored: %s is empty, and the destination has data; choose an earlier backup "+
+			"(kamaitachi backup -list %s) and %s, which also works for this backup", r.location, shellword.Operands(r.set), byName)
+	case r.cluster == "" && target != "" && target != b.Cluster:
+		return fmt.Errorf("nothing was restored: %s is a backup of another cluster, and the destination has data of cluster %s; "+
+			"to replace that data, add -cluster %s", r.location, target, shellword.Quote(b.Cluster))
 	}
 	return nil
 }
 
-// replacedCluster returns the cluster id of the directory that -force replaces. It is empty if the
-// directory is missing or damaged, which are the usual reasons for a restore.
-func (r *restoration) replacedCluster() string {
-	if !r.force {
-		return ""
+// replacedData returns the cluster id of the directory of -db, and whether it may hold subjects. A
+// damaged directory may, and its id is unknown.
+func (r *restoration) replacedData() (cluster string, holdsData bool) {
+	entries, err := os.ReadDir(r.db)
+	if errors.Is(err, os.ErrNotExist) || err == nil && len(entries) == 0 {
+		return "", false
 	}
 	st, err := store.Open(r.db, store.Options{ReadOnly: true, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
-		return ""
+		return "", true
 	}
 	defer st.Close()
-	return st.ClusterID()
+	return st.ClusterID(), backupinfo.MayHaveSubjects(st)
 }
 
 func (r *restoration) intoDirectory(path string) error {
 	if err := filekind.CheckDataDir(r.db); err != nil {
 		return err
 	}
-	if err := r.announce(path, r.replacedCluster()); err != nil {
+	b, err := r.inspect(path)
+	if err != nil {
 		return err
+	}
+	target, holdsData := r.replacedData()
+	if objection := r.objection(b, target); objection != nil && holdsData {
+		return objection
 	}
 	report, kept, err := backup.RestoreDir(path, r.db, r.force)
 	if errors.Is(err, backup.ErrNotEmpty) {
@@ -166,13 +187,13 @@ func (r *restoration) intoDirectory(path string) error {
 }
 
 func (r *restoration) intoCluster(ctx context.Context, path string) error {
-	contents, size, err := backup.Open(path)
+	b, err := r.inspect(path)
 	if err != nil {
 		return err
 	}
-	defer contents.Close()
-	c, err := client.Connect(ctx, client.Options{Addresses: credentials.List(r.addr), Name: "kamaitachi restore",
-		Timeouts: client.Timeouts{Request: restoreTimeout(size)}})
+	dialer := nodeDialer{given: r.addr, name: "kamaitachi restore", timeout: restoreTimeout(b.Bytes)}
+	c, err := client.Connect(ctx, client.Options{Addresses: credentials.List(r.addr), Name: dialer.name,
+		Timeouts: client.Timeouts{Request: dialer.timeout}})
 	if err != nil {
 		return err
 	}
@@ -181,17 +202,24 @@ func (r *restoration) intoCluster(ctx context.Context, path string) error {
 	if err != nil {
 		return askNode(r.addr, err)
 	}
-	if err := r.announce(path, status.ClusterID); err != nil {
-		return err
-	}
+	dialer.cluster = status.ClusterID
+	// A backup with an objection is sent without force. The master then accepts it only if the
+	// cluster is empty, and checks that again just before it replaces the data.
+	objection := r.objection(b, status.ClusterID)
+	restore := clusterRestore{dialer: dialer, status: status, path: path, force: r.force && objection == nil, progress: r.streams.Err}
 	began := time.Now()
-	show, finish := byteProgress(r.streams.Err, "restore")
-	applied, err := c.Restore(ctx, contents, r.force, func(done uint64) { show(done, uint64(size)) })
-	finish()
+	applied, err := restore.run(ctx, c)
+	if objection != nil && errors.Is(err, errHoldsData) {
+		return objection
+	}
 	if err != nil {
 		return askNode(r.addr, err)
 	}
-	fmt.Fprintf(r.streams.Out, "%s: restored into the cluster of %s in %.1f s, at index %d\n", r.location, shownAddress(r.addr),
-		time.Since(began).Seconds(), applied)
+	origin := ""
+	if b.Cluster != "" && b.Cluster != status.ClusterID {
+		origin = ", with the data of another cluster, " + b.Cluster
+	}
+	fmt.Fprintf(r.streams.Out, "%s: restored into the cluster of %s in %.1f s, at index %d%s\n", r.location, shownAddress(r.addr),
+		time.Since(began).Seconds(), applied, origin)
 	return nil
 }

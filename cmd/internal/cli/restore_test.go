@@ -39,12 +39,43 @@ func TestRestoreLatestAfterTheLossOfADisk(t *testing.T) {
 	expectRun(t, "restore -latest saved -cluster "+id[:12]+"x"+after, 1, "not of -cluster")
 	expectRun(t, "restore -latest empty"+after, 2, "single backup")
 	expectRun(t, "restore empty -cluster "+id+after, 2, "requires -latest")
-	expectRun(t, "restore empty"+after, 0, "warning: empty is empty")
-	expectRun(t, "restore -latest saved -cluster "+id+after, 0, "-000002-", "warning", "another cluster")
-	expectRun(t, "restore empty"+after, 1, "warning", "holds 3 subjects")
+	expectRun(t, "restore empty"+after, 0, "restored into")
+	expectRun(t, "restore -latest saved -cluster "+id+after, 0, "-000002-", "another cluster")
+	expectRun(t, "restore empty"+after, 1, "holds 3 subjects")
 
 	expectRun(t, "restore -db stopped -latest saved -cluster "+id[:8], 0, "of 3 subjects")
-	expectRun(t, "restore -db stopped -force empty", 0, "warning: empty is empty", "another cluster")
+	expectRun(t, "restore -db stopped -force empty", 0, "of 0 subjects")
+}
+
+func TestLatestReplacesDataOnlyWithABackupThatFits(t *testing.T) {
+	other := openMarket(t)
+	addr, fresh := " -addr "+openMarket(t).Addr().String(), " -addr "+openNode(t, nil).Addr().String()
+	t.Chdir(t.TempDir())
+	expectRun(t, "backup -keep 3 foreign -addr "+other.Addr().String(), 0)
+	expectRun(t, "backup own.kama"+addr, 0)
+	expectRun(t, "restore -db stopped own.kama", 0)
+	expectRun(t, "delete -yes -table finance -all"+addr, 0)
+	expectRun(t, "backup -keep 3 emptied"+addr, 0)
+	expectRun(t, "restore -force own.kama"+addr, 0)
+	emptied, _ := filepath.Glob("emptied/*")
+	own := strings.Split(emptied[0], "-")[3]
+
+	for _, to := range []string{addr, " -db stopped"} {
+		expectRun(t, "restore -force -latest emptied"+to, 1, "nothing was restored", "is empty", "backup -list emptied")
+		expectRun(t, "restore -force -latest emptied -cluster "+own+to, 1, "is empty")
+		expectRun(t, "restore -force -latest foreign"+to, 1, "nothing was restored", "add -cluster "+other.ClusterID())
+		expectRun(t, "export"+to, 0, "exported 3 reports")
+		expectRun(t, "restore -force -latest foreign -cluster "+other.ClusterID()+to, 0, "restored into")
+		expectRun(t, "restore -force "+emptied[0]+to, 0, "restored into")
+		expectRun(t, "export"+to, 0, "exported 0 reports")
+	}
+
+	// A destination without data accepts any backup.
+	expectRun(t, "backup -keep 3 nothing"+fresh, 0)
+	for _, to := range []string{fresh, " -db new"} {
+		expectRun(t, "restore -force -latest nothing"+to, 0, "restored into")
+		expectRun(t, "restore -force -latest foreign"+to, 0, "restored into")
+	}
 }
 
 func TestEmptyBackupsDoNotPushOutData(t *testing.T) {
@@ -53,7 +84,8 @@ func TestEmptyBackupsDoNotPushOutData(t *testing.T) {
 	expectRun(t, "backup -keep 1 fresh"+empty, 0)
 	expectRun(t, "backup -keep 1 fresh"+empty, 0, ": removed")
 	expectRun(t, "backup -keep 1 saved"+addr, 0)
-	expectRun(t, "restore -force -latest fresh"+addr, 0, "warning", "is empty")
+	fresh, _ := filepath.Glob("fresh/*")
+	expectRun(t, "restore -force "+fresh[0]+addr, 0, "restored into")
 	for range 3 {
 		expectRun(t, "backup -keep 1 saved"+addr, 0, "warning", "is empty", "-000001-")
 	}

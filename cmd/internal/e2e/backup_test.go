@@ -203,8 +203,12 @@ func TestScheduledBackupsWhileNodesFail(t *testing.T) {
 	if code, _, errs := run(t, keep...); code != 1 || !strings.Contains(errs, "may be stale") || second.Stats()["backup_time"] != before {
 		t.Errorf("of a minority: status %d, %s", code, errs)
 	}
-	if code, _, errs := run(t, "backup", "-addr", addr, dir+"/rescued.kama"); code != 0 || !strings.Contains(errs, "may be stale") {
+	single := []string{"backup", "-addr", addr, dir + "/rescued.kama"}
+	if code, _, errs := run(t, single...); code != 1 || !strings.Contains(errs, "-allow-missing-writes") {
 		t.Errorf("a single backup of a minority: status %d, %s", code, errs)
+	}
+	if code, _, errs := run(t, append(single, "-allow-missing-writes")...); code != 0 || !strings.Contains(errs, "may be stale") {
+		t.Errorf("a backup of a minority that was asked for: status %d, %s", code, errs)
 	}
 	restored := filepath.Join(t.TempDir(), "data")
 	must(t, "restore", "-db", restored, strings.TrimSpace(kept))

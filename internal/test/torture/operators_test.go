@@ -114,7 +114,7 @@ func (r *round) loseDisk() {
 func (r *round) backUp() {
 	n, dir := r.Nodes[r.rng.IntN(len(r.Nodes))], r.t.TempDir()
 	file := filepath.Join(dir, "backup.kama")
-	r.command("backup", "-addr", n.Native, file)
+	r.command("backup", "-allow-missing-writes", "-addr", n.Native, file) // The node may be cut off.
 	r.command("verify", file)
 	alone := clustertest.New(r.t, clustertest.Options{Nodes: 1, Alone: true, Dir: dir})
 	r.command("restore", "-db", alone.Nodes[0].Dir, file)

@@ -1,6 +1,9 @@
 package torture
 
 import (
+	"bytes"
+	"errors"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
@@ -83,6 +86,10 @@ func TestMasterCrashesWhileItRestoresABackup(t *testing.T) {
 	if out, err := exec.Command(clustertest.Program(t), "backup", "-addr", c.Nodes[0].Native, backup).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+	archive, err := os.ReadFile(backup)
+	if err != nil {
+		t.Fatal(err)
+	}
 	points := pointsOfBackups
 	if hasty() {
 		points = points[len(points)-2:]
@@ -95,12 +102,11 @@ func TestMasterCrashesWhileItRestoresABackup(t *testing.T) {
 		}
 		master := c.Master()
 		arm(t, master, p)
-		restoring := exec.Command(clustertest.Program(t), "restore", "-force", "-addr", master.Native, backup)
-		if err := restoring.Start(); err != nil {
-			t.Fatal(err)
+		// Unlike the command, the SDK does not repeat the restore, which would hide a wrong copy.
+		if _, err := sdk.Restore(t.Context(), bytes.NewReader(archive), true, nil); !errors.Is(err, protocol.ErrUnknownOutcome) {
+			t.Fatalf("a restore whose master ends when it has %q: %v", p, err)
 		}
 		c.Within("the master ends when it has "+string(p), func() bool { return !master.Running() })
-		_ = restoring.Wait() // its master is gone
 		for j := range 5 {
 			put("33:2", float64(j))
 		}
@@ -115,6 +121,25 @@ func TestMasterCrashesWhileItRestoresABackup(t *testing.T) {
 			}
 		}
 	}
+
+	// The command finds the next master by itself, and succeeds only when the data is back.
+	put("33:1", 100)
+	master := c.Master()
+	arm(t, master, crashpoint.SnapshotTaken)
+	out, err := exec.Command(clustertest.Program(t), "restore", "-force", "-addr", master.Native, backup).CombinedOutput()
+	if err != nil || !bytes.Contains(out, []byte("is sent again")) {
+		t.Fatalf("a restore during an election: %v: %s", err, out)
+	}
+	c.Within("the master ends", func() bool { return !master.Running() })
+	var r protocol.Result
+	q := &protocol.Snapshot{View: protocol.View{IDs: []string{"1001"}}, Subjects: []string{"33:1"}}
+	if err := sdk.Snapshot(t.Context(), q, &r, client.Linearizable()); err != nil || r.Rows() != 1 || r.Value(0, 0) != old {
+		t.Errorf("after a restore during an election the value is %v, %v; want %v", r.Values, err, old)
+	}
+	master.Start()
+	c.AwaitReady()
+	c.Level()
+
 	hashes := map[string]string{}
 	for _, n := range c.Nodes {
 		n.Stop()

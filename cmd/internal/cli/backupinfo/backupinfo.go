@@ -48,8 +48,13 @@ func Read(path string) (info Info, err error) {
 	return info, errors.Join(err, st.Close())
 }
 
-// errFound ends the search for a report.
-var errFound = errors.New("found a report")
+// errFound ends the search for a report or a subject.
+var errFound = errors.New("found a record")
+
+// MayHaveSubjects reports whether a store has a subject, or is too damaged to tell.
+func MayHaveSubjects(st *store.Store) bool {
+	return st.EachSubject(func(*protocol.Subject, []protocol.SubjectVersion) error { return errFound }) != nil
+}
 
 func isEmpty(st *store.Store) (bool, error) {
 	tables, err := st.Tables()

@@ -94,7 +94,7 @@ func (s *Shares) addCheckpoint(ctx context.Context, bucket checkpoint.Bucket, cl
 		return err
 	}
 	if err = errors.Join(st.Adopt(cluster), st.SetShare(share)); err == nil {
-		o := checkpoint.Options{Bucket: bucket, Logger: slog.New(warnings(s.warn))}
+		o := checkpoint.Options{Bucket: bucket, Logger: slog.New(warnings(s.noteDamage))}
 		err = checkpoint.New(o, st, dir, share).Recover(ctx, cluster, atLeast)
 	}
 	if err = errors.Join(err, st.Close()); err != nil {

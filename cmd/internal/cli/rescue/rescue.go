@@ -93,7 +93,8 @@ func (c *Copy) open(ctx context.Context, dir, parent string) error {
 	}
 	switch {
 	case errors.Is(err, store.ErrDamaged):
-		return fmt.Errorf("%w; to save what is readable, copy the directory, create the empty file %s in the copy, and read that", err, acceptLoss)
+		return fmt.Errorf("%w; to save what is readable, copy the directory, create the empty file %s in the copy, and read that "+
+			"(a backup then needs -allow-missing-writes)", err, acceptLoss)
 	case err != nil:
 		return err
 	case c.state.Applied() == 0 && len(c.Warnings) > 0:

@@ -27,6 +27,8 @@ var quiet = store.Options{Logger: slog.New(slog.DiscardHandler)}
 type Shares struct {
 	// Chosen has the copies by shard, with nil for a shard that has none.
 	Chosen []*Share
+	// Damage describes damage for which writes were left out, or is empty.
+	Damage string
 
 	path   string // of the backup
 	temp   string
@@ -61,6 +63,12 @@ func NewShares(path string, warn func(string)) (*Shares, error) {
 		}
 	}
 	return &Shares{path: path, warn: warn}, nil
+}
+
+// noteDamage reports damage for which writes are left out.
+func (s *Shares) noteDamage(text string) {
+	s.Damage = text
+	s.warn(text)
 }
 
 // Close removes the copies.
@@ -116,7 +124,7 @@ func (s *Shares) addDir(ctx context.Context, dir string) error {
 		return fmt.Errorf("copy the store to %s: %w", to, err)
 	}
 	if accepted {
-		s.warn(dir + " has the file " + acceptLoss + ", so commits that cannot be read are left out")
+		s.noteDamage(dir + " has the file " + acceptLoss + ", so commits that cannot be read are left out")
 	}
 	return s.add(ctx, &Share{From: dir, dir: to})
 }

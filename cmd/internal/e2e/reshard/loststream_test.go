@@ -77,7 +77,8 @@ func TestALostStreamIsRecoveredAsDocumented(t *testing.T) {
 	}
 
 	p.nats.Kill(0)
-	same("each shard is read at its own", "-addr", p.Nodes[1].Native)
+	rejected(t, "-allow-missing-writes", "-addr", p.Nodes[1].Native)
+	same("each shard is read at its own", "-addr", p.Nodes[1].Native, "-allow-missing-writes")
 	rejected(t, "a running node uses", "-db", p.Nodes[0].Dir, "-db", p.Nodes[1].Dir)
 	must(t, os.RemoveAll(p.nats.Dir(0)))
 	p.nats.Restart(0)
@@ -151,7 +152,7 @@ func TestShardsThatStoppedAtDifferentIndexes(t *testing.T) {
 	if err := ahead.Screen(t.Context(), &protocol.Screen{Table: "daily"}, new(protocol.ScreenResult)); !errors.Is(err, protocol.ErrUnavailable) {
 		t.Errorf("a screen of the split table: %v", err)
 	}
-	rejected(t, "-allow-inconsistent", "-addr", p.Nodes[0].Native)
+	rejected(t, "-allow-inconsistent", "-addr", p.Nodes[0].Native, "-allow-missing-writes")
 	path, hash := rescued(t, "shard 0 lacks writes of the import "+theImport.String(), "-addr", p.Nodes[0].Native, "-allow-inconsistent")
 	p.Nodes[0].Stop()
 	p.Nodes[1].Stop()

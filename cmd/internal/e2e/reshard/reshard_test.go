@@ -266,8 +266,9 @@ func TestShardsRestoreTheirLatestBackup(t *testing.T) {
 		run(t, 0, "verified backup", "backup", "-addr", c.Nodes[0].Native, "-keep", "1", dir)
 		return run(t, 0, says, "restore", "-force", "-addr", c.Nodes[1].Native, "-latest", dir)
 	}
-	backUpAndRestore("is empty")
+	backUpAndRestore("restored into")
 	fill(t, c.Client())
+	run(t, 1, "is empty", "restore", "-force", "-addr", c.Nodes[1].Native, "-latest", dir)
 	want := contentsOf(t, c.Client())
 	if out := backUpAndRestore("-000002-"); strings.Contains(out, "warning") {
 		t.Errorf("the cluster's own backup causes a warning:\n%s", out)
