@@ -10,17 +10,9 @@ type Growth struct {
 	Falling    int // the steps in which the income falls, as a total does only if it is restated
 }
 
-// minSteps is one whole year.
-const minSteps = 3
-
-// ShowsYearToDate reports whether the values are clearly year to date. Seasons make some steps of
-// such values small, and some steps of quarterly values large.
-func (g Growth) ShowsYearToDate() bool {
-	return g.SuggestsYearToDate() && g.Steps >= minSteps && 4*g.Cumulative >= 3*g.Steps
-}
-
-// SuggestsYearToDate reports whether most steps are cumulative, and hardly any falls.
-func (g Growth) SuggestsYearToDate() bool { return 2*g.Cumulative > g.Steps && 10*g.Falling <= g.Steps }
+// ShowsYearToDate reports whether most steps are cumulative, and hardly any falls. Seasons make
+// some steps of year-to-date values small, but they make many steps of single quarters fall.
+func (g Growth) ShowsYearToDate() bool { return 2*g.Cumulative > g.Steps && 10*g.Falling <= g.Steps }
 
 // Add counts the steps of one year, whose missing quarters are 0.
 func (g *Growth) Add(incomes [4]float64) {

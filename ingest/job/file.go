@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"time"
 
@@ -24,8 +25,7 @@ type file struct {
 	path        string
 	stdin       io.Reader
 	definitions fileDefinitions
-	legacy      legacyKinds
-	migrated    bool // the file is a database of the legacy server, and its table is prepared
+	migration   *migration // It is nil unless the file is a database of the legacy server.
 }
 
 // load finds the table and the mapping of the file, and imports it.
@@ -50,16 +50,20 @@ func (f *file) load(ctx context.Context) (err error) {
 		}
 	}
 	layout := f.o.Layout.With(o.Mapping)
-	if err := f.migrate(ctx, o.Mapping, &table, &layout); err != nil {
+	if err := f.planMigration(ctx, o.Mapping, &table, &layout); err != nil {
 		return err
 	}
-	return f.loadInto(ctx, table, layout, o)
+	err = f.loadInto(ctx, table, layout, o)
+	if errors.Is(err, errSpooled) {
+		return f.load(ctx)
+	}
+	return err
 }
 
 // readsTwice reports whether the import needs a copy of a stream.
 func (j *Job) readsTwice(m *dataset.Mapping) bool {
 	form := m.Form()
-	return j.o.Check || m.Adjusted() != nil || form.Format == dataset.FormatSQLite && form.Query == ""
+	return j.o.Check || j.o.hasLegacyFlag() || m.Adjusted() != nil || form.Format == dataset.FormatSQLite && form.Query == ""
 }
 
 // loadInto imports the file into a table, which may be new.
@@ -67,6 +71,9 @@ func (f *file) loadInto(ctx context.Context, table protocol.Table, layout Layout
 	pass := importer.Options{MaxErrors: f.o.MaxErrors, Replace: f.o.Replace, InFlight: InFlight,
 		Mapping: o.Mapping, Indicators: map[string]protocol.Indicator{},
 		Stored: f.target.Stored, Instants: f.target.Stored, OnReject: f.report.Reject, AfterOthers: f.followsWrites()}
+	if f.migration != nil {
+		maps.Copy(pass.Indicators, f.migration.indicators)
+	}
 	if o.Mapping != nil {
 		f.definitions.offered = o.Mapping.Formulas()
 		o.Mapping.Describe(&table)
@@ -96,11 +103,7 @@ func (f *file) loadInto(ctx context.Context, table protocol.Table, layout Layout
 	if f.o.Mirror {
 		write = f.mirrorFile
 	}
-	if err := write(ctx, o, pass); err != nil {
-		return err
-	}
-	f.legacy.settle(ctx, f.report, f.target, f.path, f.o.DryRun)
-	return nil
+	return write(ctx, o, pass)
 }
 
 // noteOnce prints a note, unless an earlier file or pass has had it.
@@ -119,9 +122,9 @@ func (f *file) warnOnce(topic, format string, args ...any) {
 	}
 }
 
-// noteBatch keeps leads for CheckClaims. The kinds of a legacy database have their own message.
+// noteBatch keeps leads for CheckClaims.
 func (f *file) noteBatch(put *protocol.Put) {
-	if !f.o.DryRun && f.legacy.ids == nil {
+	if !f.o.DryRun {
 		f.written.Add(put)
 	}
 }
@@ -153,6 +156,9 @@ func (f *file) transfer(ctx context.Context, o dataset.SourceOptions, pass impor
 	} else if f.o.DryRun {
 		pass.Limits = limits
 	}
+	if err := f.migration.begin(ctx); err != nil {
+		return err
+	}
 	pass.DryRun, pass.Pace = f.o.DryRun, limits.Pace
 	sink := f.identity.sink(retained.before(f.target))
 	var sum importer.Summary
@@ -161,6 +167,9 @@ func (f *file) transfer(ctx context.Context, o dataset.SourceOptions, pass impor
 	} else {
 		sum, _, err = f.pass(ctx, sink, "", o, pass)
 		f.report.EndRejects(f.path)
+	}
+	if errors.Is(err, errSpooled) {
+		return err
 	}
 	err = cmp.Or(err, f.target.Sync())
 	sum.Elapsed = time.Since(began)
@@ -177,7 +186,7 @@ func (f *file) transfer(ctx context.Context, o dataset.SourceOptions, pass impor
 // summarize reports the outcome of the file. A legacy database never has declare dates, so their
 // absence gets a note in place of the warning, whose remedy is to name their column.
 func (f *file) summarize(t *protocol.Table, sum *importer.Summary, err error) {
-	if f.migrated && sum.LooksAhead() {
+	if f.migration != nil && sum.LooksAhead() {
 		f.noteOnce("a legacy database has no declare dates, so backtests see each report from its report_date on")
 		sum.Undeclared = 0
 	}
@@ -216,17 +225,14 @@ func (f *file) pass(ctx context.Context, to destination.Target, what string, o d
 		return sum, nil, err
 	}
 	defer src.Close()
+	if err := f.attach(ctx, src); err != nil {
+		return sum, nil, err
+	}
 	if first := what != "" || !f.checksFirst(); first && src.Note() != "" {
 		f.report.Infof(f.path, "%s", src.Note())
 	}
 	pass.OnProgress = func(p importer.Progress) { meter.Show(p.Rows, p.Done, p.Total, p.Rejected) }
 	if err := f.definitions.describe(ctx, f.target, &pass); err != nil {
-		return sum, nil, err
-	}
-	if _, legacy := src.Source.(legacySource); legacy && !f.migrated {
-		f.warnOnce("piped database", "the dates of a legacy database in a pipe are examined only with -format sqlite; import it again with that flag")
-	}
-	if err := f.legacy.examine(ctx, f.target, src.Source, &pass.Table); err != nil {
 		return sum, nil, err
 	}
 	pass.OnFirstRow = func(subject string) {
@@ -257,7 +263,7 @@ const InFlight = 8
 
 // checksFirst reports whether a file is checked in full before its first row is written.
 func (f *file) checksFirst() bool {
-	return !f.o.Partial && (f.o.Check || readableTwice(f.path))
+	return !f.o.Partial && (f.o.Check || f.migration != nil || readableTwice(f.path))
 }
 
 // suggestCheck adds the remedy to the error of a stream that was written in part.

@@ -36,7 +36,8 @@ type Options struct {
 	Catalog string            // a file that describes what is created; "" = none
 	Layout  Layout
 
-	RowsTable   string // with a legacy database: the table that /data/v1 uses for the number 1; "" = unchanged
+	RowsTable   string // with a legacy database: the table that /data/v1 uses for the number 1, or none; "" = one of its own
+	KeepKinds   bool   // with a legacy database: its values are not year to date, even if they look so
 	Destination string // the flag -addr or -db with its quoted value, for the commands in messages
 
 	DryRun    bool
@@ -62,8 +63,8 @@ func (o *Options) Validate(paths []string) error {
 		return command.UsageError("-mirror takes one file, since each would remove the reports of the others; concatenate them")
 	case o.Keys == dataset.Stdin:
 		return command.UsageError("-keys needs a file, not standard input")
-	case o.Members && o.RowsTable != "":
-		return command.UsageError("-members and -rows-table exclude each other")
+	case o.Members && o.hasLegacyFlag():
+		return command.UsageError("-members excludes -rows-table and -keep-kinds")
 	case o.Mirror && o.Partial:
 		return command.UsageError("-mirror and -partial exclude each other")
 	}

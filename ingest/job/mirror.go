@@ -37,6 +37,9 @@ func (f *file) mirrorFile(ctx context.Context, o dataset.SourceOptions, pass imp
 	pass.DryRun, pass.Subjects = f.o.DryRun, pass.Limits.Subjects
 	pass.Undo = f.budgetUndo(ctx, &pass, pass.Subjects)
 	m := &mirrorRun{importSink: f.identity.sink(f.target), options: importer.MirrorOptions{Subjects: pass.Limits.Subjects, Yes: f.o.Yes}}
+	if err := f.migration.begin(ctx); err != nil {
+		return err
+	}
 	sum, _, err := f.pass(ctx, m, "mirror", o, pass)
 	f.report.EndRejects(f.path)
 	if err = cmp.Or(err, f.target.Sync()); err == nil || m.wrote.Load() {

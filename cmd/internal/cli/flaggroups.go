@@ -31,7 +31,7 @@ const (
 		bad and empty rows: skip-empty max-errors errors check partial` + connectionGroup
 
 	importGroups = `
-		source database: from query rows-table` + mappingGroups
+		source database: from query rows-table keep-kinds` + mappingGroups
 
 	feedGroups = `
 		source database: from query heartbeat compare overwrite wait-for-rows

@@ -55,8 +55,9 @@ func (i *importFlags) define(f *pflag.FlagSet, s Streams) {
 		"export -catalog wrote")
 	layoutFlags(f, &i.options.Layout)
 	f.Lookup("market-zone").Usage += "; for a legacy database: the zone of its midnights"
-	f.StringVar(&i.options.RowsTable, "rows-table", "", "for a legacy database: let /data/v1 use this `table` for the number 1, so that its "+
-		"saves and deletes leave the imported reports alone; the table is created if it is unknown")
+	f.StringVar(&i.options.RowsTable, "rows-table", "", "for a legacy database: the `table` that /data/v1 uses for the number 1; none = that of "+
+		"the reports (default: the table that it has, or else a new one, stock_data)")
+	f.BoolVar(&i.options.KeepKinds, "keep-kinds", false, "for a legacy database: leave the kinds of its indicators, even if the values look year to date")
 	f.BoolVar(&i.options.DryRun, "dry-run", false, "check every row and report what would change; write nothing")
 	f.BoolVar(&i.options.Replace, "replace", false, "replace stored reports entirely; by default values of columns that the file lacks are kept")
 	f.BoolVar(&i.options.Mirror, "mirror", false, "make the table equal to the file: replace reports entirely, and remove those that it lacks")

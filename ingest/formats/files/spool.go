@@ -47,6 +47,9 @@ func NewSpool(ctx context.Context, path string, stdin io.Reader) (*Spool, error)
 	return s, nil
 }
 
+// Spool returns a copy of a database that was opened from a stream, which cannot be opened again.
+func (f *File) Spool(ctx context.Context) (*Spool, error) { return NewSpool(ctx, f.file.path, nil) }
+
 func copyStream(to io.Writer, path string, stdin io.Reader) (int64, error) {
 	if path == dataset.Stdin {
 		return io.Copy(to, stdin)

@@ -3,7 +3,6 @@ package sqlitedb
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -25,27 +24,18 @@ type DatePair struct {
 	FirstRow int64 // the lowest rowid
 }
 
-// ReadDates returns the pairs in the order of their first rows. It leaves out rows without a valid
-// report_date, which the import dates by end_date or rejects.
-func ReadDates(ctx context.Context, path string) (pairs Dates, err error) {
-	if err := checkFile(path); err != nil {
-		return nil, err
-	}
-	db, err := openDatabase(path)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, db.Close()) }()
-	has, err := (&Source{db: db}).columns(ctx)
-	if err != nil || !slices.Contains(has, reportDate) {
-		return nil, err
+// readDates returns the pairs in the order of their first rows. It leaves out rows without a valid
+// report_date, which the import dates by end_date or rejects. has lists the columns of the table.
+func (s *Source) readDates(ctx context.Context, has []string) (pairs Dates, err error) {
+	if !slices.Contains(has, reportDate) {
+		return nil, nil
 	}
 	day := "NULL"
 	if slices.Contains(has, endDate) {
 		day = text(endDate)
 	}
 	query := fmt.Sprintf("SELECT %s, %s, count(*), min(rowid) FROM %s GROUP BY 1, 2 ORDER BY 4", text(reportDate), day, tableName)
-	rows, err := db.QueryContext(ctx, query)
+	rows, err := s.db.QueryContext(ctx, query)
 	if err != nil {
 		return nil, err
 	}
@@ -57,8 +47,7 @@ func ReadDates(ctx context.Context, path string) (pairs Dates, err error) {
 			return nil, err
 		}
 		if at := parseDate(instant.String); at.Given {
-			pair.Instant, pair.Day = at.Seconds, parseDate(day.String)
-			pair.Day.Seconds = protocol.DayStart(pair.Day.Seconds)
+			pair.Instant, pair.Day = at.Seconds, parseDay(day.String)
 			pairs = append(pairs, pair)
 		}
 	}
@@ -77,6 +66,16 @@ func parseDate(date string) protocol.Instant {
 	}
 	return protocol.At(seconds)
 }
+
+// parseDay reads an end_date, and drops its time of day.
+func parseDay(date string) protocol.Instant {
+	day := parseDate(date)
+	day.Seconds = protocol.DayStart(day.Seconds)
+	return day
+}
+
+// Count returns the number of rows.
+func (d Dates) Count() int { return d.where(func(DatePair) bool { return true }).Count }
 
 // HasDays reports whether any row has an end_date that can confirm a zone.
 func (d Dates) HasDays() bool {
@@ -116,11 +115,22 @@ func (d Dates) Misfits(zone marketzone.Zone) Rows {
 	})
 }
 
-// Disagreeing returns the rows that a market stores on another day than their end_date.
-func (d Dates) Disagreeing(market times.Market) Rows {
+// maxLead is the greatest number of seconds by which a day begins earlier in a zone than in UTC.
+const maxLead = 14 * 60 * 60
+
+// Contradictory returns the rows whose report_date is before their end_date has begun anywhere, or
+// after it has ended in UTC.
+func (d Dates) Contradictory() Rows {
 	return d.where(func(p DatePair) bool {
-		stored := market.ReportDate(times.Reading{Seconds: p.Instant})
-		return p.Day.Given && protocol.DayStart(stored) != p.Day.Seconds
+		return p.Day.Given && (p.Instant < p.Day.Seconds-maxLead || p.Instant >= p.Day.Seconds+protocol.SecondsPerDay)
+	})
+}
+
+// WithoutDay returns the rows that have no end_date, and whose report_date is a midnight neither in
+// a zone nor in UTC.
+func (d Dates) WithoutDay(zone marketzone.Zone) Rows {
+	return d.where(func(p DatePair) bool {
+		return !p.Day.Given && p.Instant != protocol.DayStart(p.Instant) && p.Instant != zone.Midnight(zone.Day(p.Instant))
 	})
 }
 

@@ -1,7 +1,6 @@
 package sqlitedb
 
 import (
-	"context"
 	"errors"
 	"io"
 	"math"
@@ -16,24 +15,17 @@ var quarterOf = map[string]int{"596004": 1, "596003": 2, "596002": 3, "596001": 
 
 const secondsPerMonth = 365.2425 / 12 * 24 * 60 * 60
 
-// Growth reads the operating income of the whole database, without advancing s. It ignores bad
-// rows. The profit comes from the same statement, but changes its sign too often to be evidence.
-func (s *Source) Growth(ctx context.Context) (g dataset.Growth, err error) {
-	o := s.options
-	o.OnWarning, o.OnRead = nil, nil
-	again, err := Open(ctx, s.path, o)
-	if err != nil {
-		return g, err
-	}
-	defer func() { err = errors.Join(err, again.Close()) }()
+// readGrowth reads the operating income of all rows. It ignores bad rows. The profit comes from the
+// same statement, but changes its sign too often to be evidence.
+func (s *Source) readGrowth() (g dataset.Growth, err error) {
 	type fiscalYear struct {
 		subject string
 		month   int // in which it begins, counted from 1970
 	}
-	years, column := map[fiscalYear][4]float64{}, slices.Index(again.Columns(), "operating_income")
+	years, column := map[fiscalYear][4]float64{}, slices.Index(s.Columns(), "operating_income")
 	var rec dataset.Record
 	for column >= 0 {
-		err := again.Next(&rec)
+		err := s.Next(&rec)
 		if errors.Is(err, io.EOF) {
 			break
 		}

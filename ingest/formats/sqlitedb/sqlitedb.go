@@ -21,6 +21,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/filekind"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/protocol"
 	_ "modernc.org/sqlite" // the driver "sqlite"
 )
 
@@ -35,23 +36,28 @@ var (
 // tableName is the table that is read.
 const tableName = "finance_data"
 
+// Indicators are the columns with values, which keep their names as indicators.
+var Indicators = []string{"operating_income", "parent_holder_net_profit"}
+
 // required are the columns that the table must have; end_date may replace report_date, and optional
 // ones may be missing.
 var (
-	required = []string{"subject_key", "operating_income", "parent_holder_net_profit"}
-	optional = []string{"stock_name", "year", "period", "category", "topic"}
+	required = append([]string{subjectKey}, Indicators...)
+	optional = []string{stockName, "year", "period", "category", "topic"}
 )
 
-// The columns of the report date.
+// The columns that are not merely passed on.
 const (
+	subjectKey = "subject_key"
+	stockName  = "stock_name"
 	reportDate = "report_date"
 	endDate    = "end_date"
 )
 
 // mappings has the mapping of each column, so that errors use the names of the database.
 var mappings = map[string]string{
-	"subject_key": "[subject]\ncolumn = subject_key\n", reportDate: "[report_date]\ncolumn = report_date\n",
-	"stock_name": "[attributes]\nname = stock_name\n", "category": "[attributes]\ncategory = category\n",
+	subjectKey: "[subject]\ncolumn = subject_key\n", reportDate: "[report_date]\ncolumn = report_date\n",
+	stockName: "[attributes]\nname = stock_name\n", "category": "[attributes]\ncategory = category\n",
 	"topic": "[attributes]\ntopics = topic\n", "year": "[year]\ncolumn = year\n", "period": "[period]\ncolumn = period\n",
 	"operating_income":         "[indicators]\noperating_income = operating_income\n",
 	"parent_holder_net_profit": "[indicators]\nparent_holder_net_profit = parent_holder_net_profit\n",
@@ -61,7 +67,6 @@ var mappings = map[string]string{
 type Source struct {
 	*dataset.Assembler
 	path    string
-	options dataset.SourceOptions
 	db      *handle
 	rows    *sql.Rows
 	ignored []string
@@ -71,6 +76,8 @@ type Source struct {
 	fields  [][]byte // texts of the header's columns
 	rowid   int64
 	total   int64
+
+	named map[string]bool // See KeepEmptyNames; nil = empty names are ignored.
 }
 
 // Open opens a database for reading. It uses Name, Table and Create of o. The context ends the
@@ -86,7 +93,7 @@ func Open(ctx context.Context, path string, o dataset.SourceOptions) (*Source, e
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
-	s := &Source{path: path, options: o, db: db}
+	s := &Source{path: path, db: db}
 	if err := s.open(ctx, o); err != nil {
 		db.Close()
 		return nil, fmt.Errorf("open %s: %w", path, err)
@@ -153,9 +160,7 @@ func text(column string) string { return "CAST(" + column + " AS TEXT)" }
 
 // isValue reports whether a column holds numbers. SQLite must not convert these to text, as it
 // would keep only 15 digits.
-func isValue(column string) bool {
-	return column == "operating_income" || column == "parent_holder_net_profit"
-}
+func isValue(column string) bool { return slices.Contains(Indicators, column) }
 
 // columns returns which columns the table has.
 func (s *Source) columns(ctx context.Context) (names []string, err error) {
@@ -224,7 +229,12 @@ func (s *Source) Progress() (done, total int64) { return s.rowid, s.total }
 // Close closes the database.
 func (s *Source) Close() error { return errors.Join(s.rows.Close(), s.db.Close()) }
 
-// Next returns the next row, in the order of rowids.
+// KeepEmptyNames makes an empty name the name of its subject, as it is on the legacy server, except
+// for the subjects in named. A name that is NULL is always ignored: that server then shows the key.
+func (s *Source) KeepEmptyNames(named map[string]bool) { s.named = named }
+
+// Next returns the next row, in the order of rowids. A row with a valid end_date has that day as
+// its report date.
 func (s *Source) Next(rec *dataset.Record) error {
 	if !s.rows.Next() {
 		if err := cmp.Or(s.db.verify(), s.rows.Err()); err != nil {
@@ -236,14 +246,14 @@ func (s *Source) Next(rec *dataset.Record) error {
 		return fmt.Errorf("%s: after row %d: %w", s.path, s.rowid, err)
 	}
 	s.rowid, _ = s.scanned[0].(int64)
+	hasName := false
 	for i, name := range s.header {
 		field := appendValue(s.fields[i][:0], s.scanned[2+i])
 		switch name {
 		case reportDate:
-			if field = appendDate(field[:0], field); len(field) == 0 {
-				field = appendValue(field, s.scanned[1])
-				field = appendDate(field[:0], field)
-			}
+			field = s.appendReportDate(field[:0], field)
+		case stockName:
+			hasName = s.scanned[2+i] != nil
 		case "topic":
 			for j := range field {
 				if field[j] == ',' { // in no topic, but between several
@@ -253,7 +263,27 @@ func (s *Source) Next(rec *dataset.Record) error {
 		}
 		s.fields[i] = field
 	}
-	return s.Assemble(s.rowid, s.fields, rec)
+	if err := s.Assemble(s.rowid, s.fields, rec); err != nil {
+		return err
+	}
+	// Under -keys, the database and the destination know a subject by different keys.
+	if hasName && s.named != nil && !s.named[string(s.fields[0])] && !s.named[rec.Report.Subject] {
+		rec.Attributes.Set |= protocol.FieldName
+	}
+	return nil
+}
+
+// appendReportDate appends the date of the current row. dst may be the memory of instant, which is
+// the text of its report_date.
+func (s *Source) appendReportDate(dst, instant []byte) []byte {
+	end, _ := s.scanned[1].(string)
+	if day := parseDay(end); day.Given {
+		return protocol.AppendDay(dst, day.Seconds)
+	}
+	if len(instant) == 0 {
+		return append(dst, end...) // The row is then rejected with that text.
+	}
+	return appendDate(dst, instant)
 }
 
 // appendValue appends what SQLite holds as CSV would write it; NULL is empty.
