@@ -73,6 +73,7 @@ type LoadOptions struct {
 	Modes []Mode   // modes that the program can run; empty = all
 
 	Builtin string // shipped file that is loaded without a path; "" = standalone.ini
+	WorkDir string // working directory of the program that is configured; "" = this one's
 }
 
 // Default returns the configuration of a standalone node with the default of every key.
@@ -124,6 +125,7 @@ func merge(data []byte, path, source string, o LoadOptions) (*Config, error) {
 	c.File, c.builtin = path, cmp.Or(o.Builtin, StandaloneFile)
 	l := loader{c: c, keys: c.keys()}
 	l.file(data, source)
+	c.keepClusterDir(o.WorkDir)
 	l.env(o.Env)
 	l.flags(o.Set)
 	l.awsSession(o.Env)

@@ -20,9 +20,9 @@ func TestShippedFilesAreTheManuals(t *testing.T) {
 		dataDir                   string
 	}{
 		{"standalone.ini", Standalone, 8080, 7080, PortOff, 1, "./data/standalone"},
-		{"master.ini", Master, 8080, 7080, 6080, 3, "./data/master"},
-		{"slave1.ini", Slave, 8081, 7081, 6081, 3, "./data/slave1"},
-		{"slave2.ini", Slave, 8082, 7082, 6082, 3, "./data/slave2"},
+		{"master.ini", Master, 8080, 7080, 6080, 3, "./data/master.db"},
+		{"slave1.ini", Slave, 8081, 7081, 6081, 3, "./data/slave1.db"},
+		{"slave2.ini", Slave, 8082, 7082, 6082, 3, "./data/slave2.db"},
 		{"gateway.ini", Gateway, 9000, 9100, PortOff, 1, "./data/standalone"},
 	} {
 		c, err := Load(test.file, LoadOptions{})

@@ -19,12 +19,12 @@ var backupText = command.Text{
 	Examples: `
   kamaitachi backup monday.kama                        # from the node on this machine
   kamaitachi verify monday.kama
-  kamaitachi restore -db data/master monday.kama       # see kamaitachi restore -h
+  kamaitachi restore -db data/master.db monday.kama       # see kamaitachi restore -h
   # These need other nodes, or S3:
   kamaitachi backup -addr 10.0.0.7:7080 /backups/monday/
   kamaitachi backup -keep 14 s3://bucket/backups       # for a timer
   kamaitachi backup -list s3://bucket/backups
-  kamaitachi backup -db data/slave1 survivor.kama      # from a stopped node
+  kamaitachi backup -db data/slave1.db survivor.kama      # from a stopped node
   kamaitachi backup -db shard0 -db shard1 all.kama     # from stopped shards
   kamaitachi backup -checkpoints s3://bucket/kamaitachi -config node.ini all.kama
 `}
@@ -39,7 +39,7 @@ var restoreText = command.Text{
 		"path. A backup of another cluster replaces data only if -cluster or its path names it.",
 	Examples: `
   kamaitachi backup monday.kama
-  kamaitachi restore -db data/master monday.kama
+  kamaitachi restore -db data/master.db monday.kama
   # These need an empty cluster, or -force:
   kamaitachi restore -addr localhost:7080 monday.kama
   kamaitachi restore -addr localhost:7080 s3://bucket/monday.kama
@@ -53,5 +53,5 @@ var verifyText = command.Text{
   kamaitachi backup monday.kama
   kamaitachi verify monday.kama
   # This needs a stopped node:
-  kamaitachi verify -db data/master
+  kamaitachi verify -db data/master.db
 `}

@@ -17,6 +17,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 )
 
+// defaultEtcdDir is also the directory of the etcd that `kamaitachi cluster up` starts.
+const defaultEtcdDir = "./data/etcd" + conf.ClusterDirSuffix
+
 // EtcdOptions are the options of `kamaitachi etcd`.
 type EtcdOptions struct {
 	Dir      string
@@ -41,7 +44,7 @@ type Etcd interface {
 func EtcdCommand(s Streams, start func(context.Context, EtcdOptions) (Etcd, error)) *cobra.Command {
 	c := command.New(etcdText, 0, func(f *pflag.FlagSet) command.Run {
 		var o EtcdOptions
-		f.StringVar(&o.Dir, "dir", "./data/etcd", "data `directory`")
+		f.StringVar(&o.Dir, "dir", defaultEtcdDir, "data `directory`; an existing ./data/etcd wins over the default")
 		f.StringVar(&o.Listen, "listen", "127.0.0.1:2379", "`address` for clients: host:port (port 0 = any free one), or unix:PATH")
 		f.IntVar(&o.Members, "members", 1, "`number` of members, all in this process; more than one needs a new directory")
 		f.StringVar(&o.Cert, "cert", "", "certificate `file` for TLS (default: no encryption)")
@@ -52,6 +55,9 @@ func EtcdCommand(s Streams, start func(context.Context, EtcdOptions) (Etcd, erro
 		f.StringVar(&config.Log.File, "log-file", "", "log to this `file`, which is rotated (default standard error)")
 		child := f.Bool("until-input-ends", false, "exit when standard input is closed, for a parent process")
 		return func(ctx context.Context, _ []string) error {
+			if !f.Changed("dir") {
+				o.Dir = conf.ClusterDir("", o.Dir)
+			}
 			if *child {
 				var cancel context.CancelFunc
 				ctx, cancel = daemon.UntilInputEnds(ctx, s.In)

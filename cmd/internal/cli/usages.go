@@ -92,7 +92,7 @@ var exportText = command.Text{
   kamaitachi export -topic us_listed -ids operating_income,1002 -from 2016 -superseded=false listed.csv
   kamaitachi export -subjects us:AAPL -format ndjson
   # This needs a stopped node:
-  kamaitachi export -db data/slave1 survivor.csv
+  kamaitachi export -db data/slave1.db survivor.csv
 `}
 
 var checkText = command.Text{

@@ -7,6 +7,7 @@
 //	conf/NAME.ini        the member's configuration, where there is one
 //	data/conf/NAME.ini   else a generated one, made by Up
 //	data/shards.json     the layout of a sharded cluster
+//	data/NAME.db         the data of etcd or of a node; an existing data/NAME wins, and shards use that
 //	data/NAME.pid        number of the process
 //	logs/NAME.log        what the member logs
 //	logs/NAME.out        its standard output and error

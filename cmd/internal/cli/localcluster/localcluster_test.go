@@ -47,12 +47,12 @@ func newDir(t *testing.T) (localcluster.Options, *testlog.Log) {
 	common := fmt.Sprintf("[etcd]\nendpoints = 127.0.0.1:%d\nttl = 3\n", p[0])
 	for name, text := range map[string]string{
 		"master": fmt.Sprintf("[server]\nmode = master\nbootstrap = true\nport = %d\nnative_port = %d\nreplication_port = %d\n"+
-			"service_name = m\ndata_dir = ./data/master\n[cache]\nsnapshot_path = ./data/master_snapshot.dat\n", p[1], p[2], p[3]),
+			"service_name = m\ndata_dir = ./data/master.db\n[cache]\nsnapshot_path = ./data/master_snapshot.dat\n", p[1], p[2], p[3]),
 		// slave2 gets the ports that follow.
 		"slave1": fmt.Sprintf("[server]\nmode = slave\nport = %d\nnative_port = %d\nreplication_port = %d\n"+
-			"service_name = s\ndata_dir = ./data/slave1\n[cache]\nsnapshot_path = ./data/slave1_snapshot.dat\n", p[4], p[7], p[9]),
+			"service_name = s\ndata_dir = ./data/slave1.db\n[cache]\nsnapshot_path = ./data/slave1_snapshot.dat\n", p[4], p[7], p[9]),
 		"slave2": fmt.Sprintf("[server]\nmode = slave\nport = %d\nnative_port = %d\nreplication_port = %d\n"+
-			"service_name = s2\ndata_dir = ./data/slave2\n[cache]\nsnapshot_path = ./data/slave2_snapshot.dat\n", p[5], p[8], p[10]),
+			"service_name = s2\ndata_dir = ./data/slave2.db\n[cache]\nsnapshot_path = ./data/slave2_snapshot.dat\n", p[5], p[8], p[10]),
 		"gateway": fmt.Sprintf("[server]\nmode = gateway\nport = %d\nnative_port = %d\nservice_name = g\n", p[11], p[12]),
 	} {
 		file := filepath.Join(dir, "conf", name+".ini")
@@ -200,12 +200,12 @@ func TestUpEndsWhatItStarted(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(o.Dir, "data"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(o.Dir, "data", "slave1"), []byte("no directory"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(o.Dir, "data", "slave1.db"), []byte("no directory"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	err := open(t, o).Up(context.Background())
 	if !errors.Is(err, localcluster.ErrNotReady) || !strings.Contains(err.Error(), "slave1") ||
-		!strings.Contains(err.Error(), "data/slave1") {
+		!strings.Contains(err.Error(), "data/slave1.db") {
 		t.Errorf("it ended with %v", err)
 	}
 	if running := open(t, o).Running(); len(running) != 0 {

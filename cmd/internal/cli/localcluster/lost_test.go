@@ -19,7 +19,7 @@ func TestUpPrintsTheRemedyForDeletedDataDirectories(t *testing.T) {
 	if err := errors.Join(open(t, o).Up(t.Context()), open(t, o).Down(t.Context())); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"master", "slave1"} {
+	for _, name := range []string{"master.db", "slave1.db"} {
 		if err := os.RemoveAll(filepath.Join(o.Dir, "data", name)); err != nil {
 			t.Fatal(err)
 		}

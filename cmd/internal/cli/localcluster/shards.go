@@ -35,7 +35,7 @@ func (c *Cluster) readLayout() error {
 		return fmt.Errorf("%s is damaged; delete it, and specify -shards", c.layoutFile())
 	}
 	o := &c.o
-	_, unsharded := os.Stat(c.path("data", nodeName(0)))
+	_, unsharded := os.Stat(c.dataDir(nodeName(0)))
 	switch o.Shards = cmp.Or(o.Shards, l.Shards); {
 	case o.Shards == 0 && o.Readers != 0:
 		return fmt.Errorf("%w: -readers requires -shards", ErrOptions)

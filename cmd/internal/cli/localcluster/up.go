@@ -45,8 +45,10 @@ func (c *Cluster) up(ctx context.Context) error {
 			return err
 		}
 	}
-	wanted := c.wanted()
-	for _, m := range wanted {
+	if err := c.finishReset(ctx); err != nil {
+		return err
+	}
+	for _, m := range c.wanted() {
 		if err := m.load(true); err != nil {
 			return err
 		}
@@ -121,7 +123,11 @@ func (c *Cluster) startEtcd(ctx context.Context) error {
 	if err := c.etcd.start(); err != nil {
 		return err
 	}
-	return c.etcd.await(ctx, func(ctx context.Context, _ string) (string, error) { return ask(ctx, web, etcdURL(endpoints[0])) }, "client "+endpoints[0])
+	get := func(ctx context.Context, _ string) (string, error) { return ask(ctx, web, etcdURL(endpoints[0])) }
+	if err := c.etcd.await(ctx, get, "client "+endpoints[0]); err != nil {
+		return err
+	}
+	return c.markEtcd()
 }
 
 func etcdURL(endpoint string) string { return "http://" + endpoint + "/version" }

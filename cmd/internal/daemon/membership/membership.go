@@ -178,8 +178,8 @@ func (m *Membership) join(ctx context.Context) {
 		} else if (m.c.Server.Bootstrap || m.c.BootstrapsWithData()) && !m.c.FixedPeers() && m.node.Applied() == 0 && ctx.Err() == nil {
 			t.warn("the node has not joined its cluster yet; it keeps trying", err, "asked", addresses,
 				"probable_cause", "the data directory is new, but etcd has a cluster from an earlier start, whose master is not running",
-				"to_keep_that_cluster", "start its nodes with their own data directories; the start scripts use -db data/master, "+
-					"data/slave1 and data/slave2. If it has lost its majority, see docs/operate/recovery.md",
+				"to_keep_that_cluster", "start its nodes with their own data directories; the start scripts use data/NAME.db, "+
+					"or an existing data/NAME. If it has lost its majority, see docs/operate/recovery.md",
 				"to_start_an_empty_cluster", "stop all nodes, run `kamaitachi member forget-cluster`, start them again with new directories "+
 					"and [server] bootstrap = true on the master, and restart the gateways")
 		} else if ctx.Err() == nil {

@@ -108,5 +108,5 @@ func TestKilledClusterKeepsAcknowledgedWrites(t *testing.T) {
 		wantRows(t, rows, "px", "-addr", addr)
 	}
 	kamaitachi(t, "cluster", "down")
-	kamaitachi(t, "verify", "-db", "data/slave1")
+	kamaitachi(t, "verify", "-db", "data/slave1.db")
 }

@@ -96,9 +96,9 @@ func TestManual(t *testing.T) {
 	start(t, "kamaitachi", "etcd", "-listen", local("127.0.0.1:2379"), "-log-file", "logs/etcd.log")
 	t.Setenv("KAMAITACHI_LOG_LEVEL", "error")
 	for _, s := range []*server{
-		start(t, "master", "-db", "data/master"),
-		start(t, "slave", "-config", "conf/slave1.ini", "-db", "data/slave1"),
-		start(t, "slave", "-config", "conf/slave2.ini", "-db", "data/slave2"),
+		start(t, "master", "-db", "data/master.db"),
+		start(t, "slave", "-config", "conf/slave1.ini", "-db", "data/slave1.db"),
+		start(t, "slave", "-config", "conf/slave2.ini", "-db", "data/slave2.db"),
 		start(t, "gateway"),
 	} {
 		s.awaitReady(t)
