@@ -33,7 +33,7 @@ func TestRemedyOfARejectedMarketZone(t *testing.T) {
 	set := []string{"catalog", "set", "-table", "px", "-market-zone", "America/New_York", "-addr", addr}
 	status, _, errs := run(t, set...)
 	commands := regexp.MustCompile(`\(kamaitachi ([^)]+)\)`).FindAllStringSubmatch(errs, -1)
-	if status != 1 || len(commands) != 3 || strings.Contains(must(t, "catalog", "list", "-o", "csv", "-addr", addr), "America/New_York") {
+	if status != 1 || len(commands) != 2 || strings.Contains(errs, "delete") || strings.Contains(must(t, "catalog", "list", "-o", "csv", "-addr", addr), "America/New_York") {
 		t.Fatalf("status %d: %s", status, errs)
 	}
 	if !strings.Contains(errs, "exactly 00:00:00Z") {
@@ -42,9 +42,10 @@ func TestRemedyOfARejectedMarketZone(t *testing.T) {
 	command := func(i int) []string {
 		return append(strings.Fields(strings.NewReplacer(`"`, "", "copy.csv", filepath.Join(dir, "copy.csv")).Replace(commands[i][1])), "-addr", addr)
 	}
-	for _, args := range [][]string{command(0), append(command(1), "-yes"), set, command(2)} {
-		must(t, args...)
-	}
+	wantOutput(t, 1, "is not a midnight in the zone", command(0)...)
+	must(t, command(1)...)
+	addr = start(t, t.TempDir()).addrs["native"] // The new table can have the same name there.
+	must(t, "import", filepath.Join(dir, "copy.csv"), "-table", "px", "-create", "-market-zone", "America/New_York", "-addr", addr)
 	checkEveningQuote(t, addr)
 }
 

@@ -13,6 +13,7 @@ import (
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
+	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -44,6 +45,9 @@ type Summary struct {
 // maxExamples is the number of obstacles that a Summary describes.
 const maxExamples = 20
 
+// maxInstants bounds the dates from which a zone is proposed. They are midnights of 27 years.
+const maxInstants = 10_000
+
 // maxWriteBytes is the estimated size at which a write is sent. It is far below the default
 // maximum of a request.
 const maxWriteBytes = 128 << 10
@@ -53,6 +57,8 @@ type repair struct {
 	target destination.Target
 	table  protocol.Table
 	market times.Market // The table has this market after the repair.
+
+	instants map[int64]bool // These are the distinct report dates that have a time of day.
 }
 
 // Run repairs a table. The summary is valid with an error too.
@@ -65,15 +71,14 @@ func Run(ctx context.Context, target destination.Target, o Options) (Summary, er
 		return Summary{}, fmt.Errorf("table %s has the market zone %s, not %s", table.Name, table.MarketZone, o.Zone)
 	}
 	settings := protocol.Table{Name: table.Name, MarketZone: o.Zone, LocalMidnights: true}
-	r := repair{target: target, table: table}
+	r := repair{target: target, table: table, instants: map[int64]bool{}}
 	if r.market, err = times.MarketOf(&settings); err != nil {
 		return Summary{}, err
 	}
 	found, err := r.pass(ctx, false)
 	switch {
 	case errors.Is(err, errStray):
-		return found, fmt.Errorf("%w; nothing was changed. Check -market-zone %s. If it is right, delete these reports, and import them "+
-			"with their days after the repair", err, o.Zone)
+		return found, fmt.Errorf("%w; nothing was changed. %s", err, r.strayRemedy(o.Zone))
 	case errors.Is(err, errConflict):
 		return found, fmt.Errorf("%w; nothing was changed. Import the right value at the time of the wrong one, and then run only "+
 			"repair-dates again", err)
@@ -89,6 +94,28 @@ func Run(ctx context.Context, target destination.Target, o Options) (Summary, er
 		return found, fmt.Errorf("set local midnights: %w", err)
 	}
 	return found, target.Sync()
+}
+
+// strayRemedy names the zone in which all dates are midnights, or else says how to correct dates.
+func (r *repair) strayRemedy(zone string) string {
+	misfits := func(z marketzone.Zone) (n int) {
+		for date := range r.instants {
+			if z.Midnight(z.Day(date)) != date {
+				n++
+			}
+		}
+		return n
+	}
+	table := shellword.Quote(r.table.Name)
+	if fitting := marketzone.Fitting(len(r.instants), misfits); fitting != "" && fitting != zone {
+		if r.table.MarketZone == "" {
+			return fmt.Sprintf("The zone that fits is %s: use -market-zone %[1]s", fitting)
+		}
+		return fmt.Sprintf("The zone that fits is %s: clear the table's zone (kamaitachi catalog set -table %s -market-zone none), and use "+
+			"-market-zone %[1]s", fitting, table)
+	}
+	return fmt.Sprintf("If -market-zone %s is right, export the table (kamaitachi export -table %s copy.csv), write the plain days of these "+
+		"reports into the copy, import it (kamaitachi import -mirror -table %[2]s copy.csv), and run repair-dates again", zone, table)
 }
 
 func (r *repair) putTable(ctx context.Context, t protocol.Table) error {
@@ -120,6 +147,11 @@ func (r *repair) pass(ctx context.Context, write bool) (Summary, error) {
 	for page, err := range destination.Reports(ctx, r.target, r.table.Name, asked) {
 		if err != nil {
 			return sum, err
+		}
+		for i := range page.Heads {
+			if date := page.Heads[i].ReportDate; times.Timed(protocol.At(date)) && len(r.instants) < maxInstants {
+				r.instants[date] = true
+			}
 		}
 		moves := movesOf(page, r.market)
 		for i := range moves {

@@ -77,8 +77,8 @@ func (d *draft) planSeries(p *joinPlan, slot int) error {
 	}
 	fromKey, toKey := d.next.Subject(p.from).Key, d.next.Subject(p.to).Key
 	if first, n := d.collisions(from, to); n > 0 {
-		return validate.BadRequest("subjects %q and %q both have the report %s in table %q (colliding reports in that table: %d); "+
-			"delete them from one subject, then join again", fromKey, toKey, d.describeReport(first), info.Name, n)
+		return validate.BadRequest("subjects %q and %q both have the report %s in table %q (colliding reports in that table: %d); import "+
+			"the values to keep as those of %[2]q, delete only these duplicates from %[1]q, then join again", fromKey, toKey, d.describeReport(first), info.Name, n)
 	}
 	total := from.Len() + to.Len()
 	if total > protocol.MaxSubjectRows {
