@@ -94,9 +94,13 @@ func (m *migration) tense(done, dryRun string) string {
 	return done
 }
 
-// catalogSet returns the beginning of a command that changes the table.
-func (m *migration) catalogSet() string {
-	return "kamaitachi catalog set " + m.o.Destination + " -table " + shellword.Quote(m.table.Name)
+// runCatalogSet returns the advice to change the table with some arguments of catalog set.
+func (m *migration) runCatalogSet(args string) string {
+	args = "-table " + shellword.Quote(m.table.Name) + " " + args
+	if strings.HasPrefix(m.o.Destination, "-db ") {
+		return "start a node on the directory, and run: kamaitachi catalog set " + args
+	}
+	return "run: kamaitachi catalog set " + m.o.Destination + " " + args
 }
 
 // planRows gives the rows of /data/v1 a table of their own, as they have on the legacy server.

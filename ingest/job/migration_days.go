@@ -91,8 +91,8 @@ func (m *migration) chooseZone(named string) (string, error) {
 	if fitting == marketzone.UTC {
 		change = "-local-midnights false"
 	}
-	return "", m.refuse("report_date is a midnight in %s, but table %s has the market zone %s. Import into another -table, or first run: %s %s",
-		fitting, m.table.Name, named, m.catalogSet(), change)
+	return "", m.refuse("report_date is a midnight in %s, but table %s has the market zone %s. Import into another -table, or first %s",
+		fitting, m.table.Name, named, m.runCatalogSet(change))
 }
 
 // checkNoInstants refuses a table that has a report date with a time of day, since the same report

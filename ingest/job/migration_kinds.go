@@ -43,9 +43,9 @@ func (m *migration) planKinds(ctx context.Context) error {
 		return fmt.Errorf("read the values of table %s: %w", m.table.Name, err)
 	}
 	if stored {
-		return m.refuse("%s, but table %s has values of %s under another kind. If those are year to date too, first run: %s %s\n"+
+		return m.refuse("%s, but table %s has values of %s under another kind. If those are year to date too, first %s\n"+
 			"If the database has single quarters, add -keep-kinds. If only the table has, import into another -table",
-			evidence, m.table.Name, strings.Join(existing, " or "), m.catalogSet(), shellword.Operands(kinds...))
+			evidence, m.table.Name, strings.Join(existing, " or "), m.runCatalogSet(shellword.Operands(kinds...)))
 	}
 	m.note("%s, so the kind of %s %s ytd; if they are single quarters, use catalog set to make it flow", evidence,
 		strings.Join(ids, " and "), m.tense("is now", "would become"))

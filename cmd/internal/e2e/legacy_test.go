@@ -29,17 +29,23 @@ func legacyFile(t *testing.T, incomes ...int) string {
 	return path
 }
 
-// importLegacy checks what an import says about year-to-date values, and returns the command that
-// it advises.
-func importLegacy(t *testing.T, want string, args ...string) []string {
+// importLegacy checks what an import says about year-to-date values.
+func importLegacy(t *testing.T, want string, args ...string) {
 	t.Helper()
-	status, out, errs := run(t, append([]string{"import", "-format", "sqlite"}, args...)...)
-	if out += errs; status != 0 || !strings.Contains(out, want) || want == "" && strings.Contains(out, "year to date") {
-		t.Fatalf("import %q: status %d, want %q:\n%s", args, status, want, out)
+	if out := wantOutput(t, 0, want, append([]string{"import"}, args...)...); want == "" && strings.Contains(out, "look year to date") {
+		t.Fatalf("import %q:\n%s", args, out)
 	}
-	_, command, _ := strings.Cut(out, "against the node: kamaitachi ")
+}
+
+// runAdvice runs the command that follows "run: " in the output of another.
+func runAdvice(t *testing.T, out string) {
+	t.Helper()
+	_, command, found := strings.Cut(out, "run: kamaitachi ")
+	if !found {
+		t.Fatalf("no command is advised:\n%s", out)
+	}
 	command, _, _ = strings.Cut(command, "\n")
-	return strings.Fields(command)
+	must(t, strings.Fields(strings.ReplaceAll(command, "'", ""))...)
 }
 
 func wantTrailing(t *testing.T, addr, table, want string) {
@@ -72,12 +78,16 @@ func TestLegacyImportLeavesOtherKindsAlone(t *testing.T) {
 	addr := start(t, t.TempDir()).addrs["native"]
 	importLegacy(t, "", "-addr", addr, "-dry-run", legacyFile(t, 100, 105, 110, 430))
 	importLegacy(t, "", "-addr", addr, "-dry-run", legacyFile(t, 100, 300, 50, 550))
-	importLegacy(t, "the evidence is weak", "-addr", addr, "-dry-run", legacyFile(t, 0, 200, 0, 400))
+	importLegacy(t, "would become ytd", "-addr", addr, "-dry-run", legacyFile(t, 0, 200, 0, 400))
 	importLegacy(t, "", "-addr", addr, legacyFile(t, 100, 110, 120, 130))
 	wantTrailing(t, addr, "finance", ",130,460,-46")
 
-	remedy := importLegacy(t, "already had values", "-addr", addr, legacyFile(t, 100, 200, 300, 400))
+	totals := legacyFile(t, 100, 200, 300, 400)
+	out := wantOutput(t, 1, "nothing was written", "import", "-addr", addr, totals)
+	wantTrailing(t, addr, "finance", ",130,460,-46")
+	importLegacy(t, "", "-addr", addr, "-keep-kinds", totals)
 	wantTrailing(t, addr, "finance", ",400,1000,-100")
-	must(t, append(remedy, "-addr", addr)...)
+	runAdvice(t, out)
+	importLegacy(t, "", "-addr", addr, totals)
 	wantTrailing(t, addr, "finance", ",400,400,-40")
 }

@@ -106,13 +106,11 @@ func TestAMigratedReportHasOneDay(t *testing.T) {
 	// The gateway now has a copy of the catalog that the import makes outdated.
 	gateway.wantReports(legacyPeriod, `"from":1,"unknown":1`, "")
 	wantOutput(t, 0, "would get the market zone Asia/Shanghai", "import", "-addr", addr, "-dry-run", file)
-	wantOutput(t, 0, "table 1 of /data/v1 is finance", "import", "-addr", addr, file)
+	wantOutput(t, 0, "now has the market zone", "import", "-addr", addr, "-rows-table", "none", file)
 	gateway.wantReports(legacyPeriod, fmt.Sprintf(`"from":%d,"to":%[1]d,"unknown":1`, fourthQuarter), "2023-12-31 1400")
 	gateway.want(http.MethodGet, "/data/v1/get/33:000001", "", "[1400,")
-	for range 2 {
-		if out := wantOutput(t, 0, "8 unchanged", "import", "-addr", addr, "-rows-table", "stock_data", file); strings.Contains(out, "erases") {
-			t.Errorf("an import with a rows table warns:\n%s", out)
-		}
+	for _, says := range []string{"is now the table stock_data,", "8 unchanged"} {
+		wantOutput(t, 0, says, "import", "-addr", addr, file)
 	}
 	for _, f := range []httpFront{gateway, {t, node.addrs["http"]}} {
 		checkSeparateRows(t, f)
@@ -162,7 +160,7 @@ func TestAGatewayDoesNotFetchTheCatalogForEachQuery(t *testing.T) {
 func TestAGatewayKeepsResultsWhileItConfirmsTheCatalog(t *testing.T) {
 	t.Parallel()
 	node := start(t, t.TempDir())
-	must(t, "import", "-addr", node.addrs["native"], "-rows-table", "stock_data", shanghaiDatabase(t))
+	must(t, "import", "-addr", node.addrs["native"], shanghaiDatabase(t))
 	gateway, writer := startGateway(t, []string{node.addrs["native"]}).addrs["http"], httpFront{t, node.addrs["http"]}
 	var clients sync.WaitGroup
 	for quarter, ids := range []string{"operating_income", "parent_holder_net_profit", "1001,operating_income", "parent_holder_net_profit,1001"} {

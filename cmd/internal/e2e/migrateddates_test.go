@@ -1,11 +1,12 @@
 package e2e_test
 
 import (
+	"bytes"
+	"compress/gzip"
 	"database/sql"
+	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -30,47 +31,108 @@ func changedDatabase(t *testing.T, statement string) string {
 	return path
 }
 
-func TestALegacyImportDecidesByBothDates(t *testing.T) {
+func TestALegacyImportStoresEachReportOnItsEndDate(t *testing.T) {
 	t.Parallel()
-	const shift = "update finance_data set report_date = report_date + "
+	const shift, noEndDate = "update finance_data set report_date = report_date + ", "alter table finance_data drop column end_date"
 	for _, c := range []struct{ statement, flags, says, zone string }{
-		{shift + "8 * 3600", "", "", ""},
+		{shift + "8 * 3600", "", "8 new", ""},
 		{shift + "0", "", "a midnight in Asia/Shanghai", "Asia/Shanghai"},
-		{"update finance_data set end_date = null where id = 1", "", "a midnight in Asia/Shanghai", "Asia/Shanghai"},
-		{"update finance_data set end_date = '1991-06-30', report_date = 678211200 where id = 1", "", "a midnight in Etc/GMT-8", "Etc/GMT-8"},
-		{shift + "-3600", "", "disagree in 8 rows", ""},
-		{shift + "-3600", "-market-zone Asia/Tokyo", "a midnight in Asia/Tokyo", "Asia/Tokyo"},
-		{shift + "8 * 3600 where id > 3", "", "disagree in 3 rows", ""},
-		{shift + "3 * 86400 where id = 5", "", "in all but 1 rows; row 5 has", ""},
-		{"alter table finance_data drop column end_date", "", "", ""},
-		{"alter table finance_data drop column end_date", "-market-zone Asia/Shanghai", "a midnight in Asia/Shanghai", "Asia/Shanghai"},
+		{"update finance_data set end_date = null where id = 1", "", "8 new", "Asia/Shanghai"},
+		{"insert into finance_data(subject_key, end_date, report_date, operating_income) values('x', '1991-06-30', 678211200, 1)", "",
+			"9 new", "Etc/GMT-8"},
+		{shift + "-3600", "", "8 new", "Etc/GMT-9"},
+		{shift + "-3600", "-market-zone Asia/Tokyo", "8 new", "Asia/Tokyo"},
+		{shift + "8 * 3600 where id = 5", "", "in 1 rows, report_date is not a midnight in Asia/Shanghai (row 5 has", "Asia/Shanghai"},
+		{shift + "8 * 3600 where id > 3", "", "in 3 rows, report_date is not a midnight in UTC", ""},
+		{shift + "id * 60", "-market-zone Asia/Shanghai", "in 8 rows", "Asia/Shanghai"},
+		{noEndDate, "-market-zone Asia/Shanghai", "8 new", "Asia/Shanghai"},
 	} {
 		dir := t.TempDir()
-		out := wantOutput(t, 0, c.says, append([]string{"import", "-db", dir, changedDatabase(t, c.statement)}, strings.Fields(c.flags)...)...)
-		if c.says == "" && (strings.Contains(out, "midnight") || strings.Contains(out, "disagree")) {
-			t.Errorf("%s:\n%s", c.statement, out)
-		}
-		described := filepath.Join(t.TempDir(), "finance.json")
-		must(t, "export", "-db", dir, "-catalog", described, filepath.Join(t.TempDir(), "finance.csv"))
+		wantOutput(t, 0, c.says, append([]string{"import", "-db", dir, changedDatabase(t, c.statement)}, strings.Fields(c.flags)...)...)
+		described, rows := filepath.Join(t.TempDir(), "finance.json"), filepath.Join(t.TempDir(), "finance.csv")
+		must(t, "export", "-db", dir, "-catalog", described, rows)
 		text := strings.Join(strings.Fields(string(read(t, described))), "")
 		if strings.Contains(text, `"market_zone":"`+c.zone+`","local_midnights":true`) != (c.zone != "") || c.zone == "" && strings.Contains(text, "market_zone") {
 			t.Errorf("%s: want the zone %q in %.300s", c.statement, c.zone, text)
 		}
+		for _, day := range []string{",2023-03-31,", ",2023-06-30,", ",2023-09-30,", ",2023-12-31,"} {
+			if exported := string(read(t, rows)); strings.Count(exported, day) != 2 {
+				t.Errorf("%s: want %s twice in:\n%s", c.statement, day, exported)
+			}
+		}
 	}
 }
 
-func TestTheRemediesOfUndecidedDatesWork(t *testing.T) {
+func TestARefusedMigrationWritesNothing(t *testing.T) {
 	t.Parallel()
 	node := start(t, t.TempDir())
 	addr, good := node.addrs["native"], shanghaiDatabase(t)
-	wantOutput(t, 1, "omit -market-zone", "import", "-addr", addr, "-market-zone", "America/New_York", good)
-	out := wantOutput(t, 0, "undo it first", "import", "-addr", addr, changedDatabase(t, "update finance_data set report_date = 1700000000 where id = 5"))
-	_, id, _ := strings.Cut(out, "import -undo ")
-	must(t, "import", "-addr", addr, "-yes", "-undo", strings.Fields(id)[0])
-	if out := wantOutput(t, 0, "8 new", "import", "-addr", addr, "-rows-table", "stock_data", good); strings.Contains(out, "warning") {
+	catalog := must(t, "catalog", "dump", "-addr", addr)
+	wantOutput(t, 1, "a midnight in Asia/Shanghai, not in America/New_York", "import", "-addr", addr, "-market-zone", "America/New_York", good)
+	for statement, says := range map[string]string{
+		"update finance_data set report_date = 1700000000 where id = 5":                  "different days in every zone: row 5 has",
+		"update finance_data set report_date = 1700000000, end_date = null where id = 5": "Give them an end_date",
+		"update finance_data set report_date = report_date + 60":                         "Name the zone of the market with -market-zone",
+		"update finance_data set operating_income = 'much' where id = 8":                 "much",
+		"alter table finance_data drop column end_date":                                  "add -market-zone Asia/Shanghai",
+	} {
+		wantOutput(t, 1, says, "import", "-addr", addr, changedDatabase(t, statement))
+	}
+	if now := must(t, "catalog", "dump", "-addr", addr); now != catalog {
+		t.Errorf("a refused import has changed the catalog:\n%s", now)
+	}
+	must(t, "catalog", "set", "-addr", addr, "-market-zone", "Asia/Tokyo")
+	runAdvice(t, wantOutput(t, 1, "has the market zone Asia/Tokyo", "import", "-addr", addr, good))
+	if out := wantOutput(t, 0, "8 new", "import", "-addr", addr, good); strings.Contains(out, "warning") {
 		t.Errorf("a correct import warns:\n%s", out)
 	}
 	checkMigratedReports(t, httpFront{t, node.addrs["http"]})
+}
+
+func TestAMigrationKeepsOtherTablesAndNames(t *testing.T) {
+	t.Parallel()
+	node := start(t, t.TempDir())
+	addr := node.addrs["native"]
+	own := fileIn(t, t.TempDir(), "own.csv", "subject,name,report_date,x\n33:000002,Vanke,2023-12-31,5\n33:000001,,2023-12-31,6\n")
+	must(t, "import", "-addr", addr, "-create", "-table", "stock_data", own)
+	file := changedDatabase(t, "insert into finance_data(subject_key, report_date, operating_income) values('33:3', 1703952000, 1)")
+	wantOutput(t, 0, "is now the table stock_data_2,", "import", "-addr", addr, file)
+	for _, p := range []*process{node, startGateway(t, []string{addr})} {
+		f := httpFront{t, p.addrs["http"]}
+		checkSeparateRows(t, f)
+		for key, name := range map[string]string{"33:000001": "", "33:000002": "Vanke", "33:3": "33:3"} {
+			for _, path := range []string{legacySnapshot, legacyPeriod} {
+				f.want(http.MethodPost, path, fmt.Sprintf(`{"subjects":%q}`, key), fmt.Sprintf(`"name":%q`, name))
+			}
+		}
+	}
+	wantOutput(t, 0, "33:000001,2023-12-31", "export", "-addr", addr, "-table", "stock_data")
+}
+
+func TestAWriterCannotMigrateHalfway(t *testing.T) {
+	t.Parallel()
+	users := filepath.Join(t.TempDir(), "users")
+	token := strings.TrimSpace(must(t, "user", "add", "-role", "read,write", "-token", users, "writer"))
+	addr := "kama://writer:" + token + "@" + start(t, t.TempDir(), "-set", "auth.users_file="+users).addrs["native"]
+	wantOutput(t, 1, "kamaitachi catalog set", "import", "-addr", addr, shanghaiDatabase(t))
+	if out := must(t, "export", "-addr", addr); strings.Contains(out, "33:000001") {
+		t.Errorf("reports were written:\n%s", out)
+	}
+}
+
+func TestTheRemedyOfAStrayDateDeletesNothing(t *testing.T) {
+	t.Parallel()
+	addr, dir := start(t, t.TempDir()).addrs["native"], t.TempDir()
+	must(t, "import", "-addr", addr, fileIn(t, dir, "old.csv",
+		"subject,report_date,operating_income\na,2023-06-29T16:00:00Z,2\na,2023-09-29T16:00:00Z,3\na,2023-12-30T15:00:00Z,4\n"))
+	repair := []string{"repair-dates", "-addr", addr, "-market-zone", "Asia/Shanghai"}
+	wantOutput(t, 1, "import -mirror -table finance copy.csv", repair...)
+	corrected := strings.Replace(must(t, "export", "-addr", addr), "2023-12-30T15:00:00Z", "2023-12-31", 1)
+	must(t, "import", "-addr", addr, "-mirror", fileIn(t, dir, "copy.csv", corrected))
+	must(t, repair...)
+	if out := must(t, "export", "-addr", addr); strings.Count(out, "\na,") != 3 || strings.Contains(out, ":00Z") {
+		t.Errorf("after the repair:\n%s", out)
+	}
 }
 
 // printedRepair returns the two commands of the repair in the output of an import. The backup goes
@@ -110,8 +172,11 @@ func TestThePrintedRepairMovesAndMergesReports(t *testing.T) {
 func checkRepair(t *testing.T, node *clustertest.Node) {
 	addr, front, file := node.Native, httpFront{t, node.HTTP}, shanghaiDatabase(t)
 	load := func(rows string) { must(t, "import", "-addr", addr, fileIn(t, t.TempDir(), "rows.csv", rows)) }
-	load(fmt.Sprintf("subject,report_date,operating_income\n33:000001,%d,1400\n", fourthQuarter))
-	backup, repair := printedRepair(t, wantOutput(t, 0, "has such dates already", "import", "-addr", addr, file))
+	// This query stores the instants of the database.
+	must(t, "import", "-addr", addr, file, "-query", "select subject_key as subject, report_date, year, period, operating_income, "+
+		"parent_holder_net_profit from finance_data")
+	must(t, "catalog", "set", "-addr", addr, "operating_income=ytd", "parent_holder_net_profit=ytd")
+	backup, repair := printedRepair(t, wantOutput(t, 1, "stores report dates as instants", "import", "-addr", addr, file))
 	front.wantReports(legacyPeriod, fmt.Sprintf(`"from":%d`, fourthQuarter), "2023-12-30 1400")
 	wantOutput(t, 1, "repair-dates", "catalog", "set", "-addr", addr, "-market-zone", "Asia/Shanghai", "-local-midnights", "true")
 
@@ -119,7 +184,8 @@ func checkRepair(t *testing.T, node *clustertest.Node) {
 	must(t, backup...)
 	before := must(t, "export", "-addr", addr)
 	for _, zone := range []string{"UTC", "Asia/Tokyo", "America/New_York"} {
-		wantOutput(t, 1, "8 report dates are not midnights", "repair-dates", "-addr", addr, "-market-zone", zone)
+		wantOutput(t, 1, "8 report dates are not midnights in the zone; nothing was changed. The zone that fits is Asia/Shanghai",
+			"repair-dates", "-addr", addr, "-market-zone", zone)
 	}
 	wantOutput(t, 1, "33:000002: operating_income is 1 at 2023-09-30, and 2300 at 2023-09-29T16:00:00Z", repair...)
 	if after := must(t, "export", "-addr", addr); after != before {
@@ -141,7 +207,7 @@ func checkRepair(t *testing.T, node *clustertest.Node) {
 func TestARestrictedUserOfMigratedReports(t *testing.T) {
 	t.Parallel()
 	dir, users := t.TempDir(), filepath.Join(t.TempDir(), "users")
-	must(t, "import", "-db", dir, "-rows-table", "stock_data", shanghaiDatabase(t))
+	must(t, "import", "-db", dir, shanghaiDatabase(t))
 	tokens := map[string]string{}
 	for _, table := range []string{"finance", "stock_data"} {
 		tokens[table] = strings.TrimSpace(must(t, "user", "add", "-role", "read,write", "-tables", table, "-token", users, table))
@@ -159,14 +225,20 @@ func TestARestrictedUserOfMigratedReports(t *testing.T) {
 
 func TestALegacyDatabaseInAPipeIsMigratedToo(t *testing.T) {
 	t.Parallel()
-	file, err := os.Open(shanghaiDatabase(t))
-	if err != nil {
+	plain := read(t, shanghaiDatabase(t))
+	var packed bytes.Buffer
+	packer := gzip.NewWriter(&packed)
+	if _, err := packer.Write(plain); errors.Join(err, packer.Close()) != nil {
 		t.Fatal(err)
 	}
-	defer file.Close()
-	cmd := exec.CommandContext(t.Context(), kamaitachi(t), "import", "-db", t.TempDir(), "-format", "sqlite", "-")
-	cmd.Stdin = io.MultiReader(file) // A reader that is no file becomes a pipe.
-	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "now has the market zone Asia/Shanghai") {
-		t.Errorf("%v:\n%s", err, out)
+	for flags, content := range map[string][]byte{"": plain, "-format sqlite": plain, "-mirror": plain, "-partial": packed.Bytes()} {
+		node := start(t, t.TempDir())
+		cmd := exec.CommandContext(t.Context(), kamaitachi(t), append([]string{"import", "-addr", node.addrs["native"], "-"}, strings.Fields(flags)...)...)
+		cmd.Stdin = bytes.NewReader(content)
+		if out, err := cmd.CombinedOutput(); err != nil || strings.Count(string(out), " rows:") != 1 {
+			t.Fatalf("%q: %v:\n%s", flags, err, out)
+		}
+		checkMigratedReports(t, httpFront{t, node.addrs["http"]})
+		checkSeparateRows(t, httpFront{t, node.addrs["http"]})
 	}
 }

@@ -63,7 +63,7 @@ func TestMigrationWithTheFilesOfTheLegacyServer(t *testing.T) {
 	site := newLegacySite(t)
 	master, slave, gateway := site.program("master", "master"), site.program("slave", "slave"), site.program("gateway", "gateway")
 	file := shanghaiDatabase(t)
-	must(t, "import", "-db", master.dataDir, "-format", "sqlite", "-rows-table", "stock_data", file)
+	must(t, "import", "-db", master.dataDir, file)
 	programs := []*legacyProgram{gateway, slave, master}
 	for _, p := range programs {
 		p.start()
@@ -93,7 +93,7 @@ func TestMigrationWithTheFilesOfTheLegacyServer(t *testing.T) {
 		checkMigratedReports(t, httpFront{t, fmt.Sprint("127.0.0.1:", p.port)})
 	}
 	checkSeparateRows(t, httpFront{t, fmt.Sprint("127.0.0.1:", gateway.port)})
-	again := must(t, "import", "-addr", fmt.Sprint("127.0.0.1:", slave.port-1000), "-format", "sqlite", "-rows-table", "stock_data", file)
+	again := must(t, "import", "-addr", fmt.Sprint("127.0.0.1:", slave.port-1000), file)
 	if !strings.Contains(again, "0 new, 0 changed, 8 unchanged") {
 		t.Errorf("the second import:\n%s", again)
 	}

@@ -16,8 +16,10 @@ type subject struct {
 	key  string
 	rows []*row // newest first; rows of one date are in the order of the database
 
-	// An import keeps the last attributes in the order of the database.
+	// An import keeps the last attributes in the order of the database. An empty name counts only
+	// if no row has another.
 	name, category, topic string
+	hasName               bool
 }
 
 // database is a database of the legacy server in memory.
@@ -42,7 +44,10 @@ func newDatabase(rows []row) (*database, error) {
 			d.byKey[s.key] = s
 		}
 		s.rows = append(s.rows, r)
-		s.name, s.category, s.topic = cmp.Or(r.Name.String, s.name), cmp.Or(r.Category.String, s.category), cmp.Or(r.Topic.String, s.topic)
+		if r.Name.Valid && (r.Name.String != "" || !s.hasName) {
+			s.name, s.hasName = r.Name.String, r.Name.String != ""
+		}
+		s.category, s.topic = cmp.Or(r.Category.String, s.category), cmp.Or(r.Topic.String, s.topic)
 	}
 	topics := map[string]bool{}
 	for _, key := range slices.Sorted(maps.Keys(d.byKey)) {

@@ -112,6 +112,18 @@ func TestAMigratedNodeHasOnlyKnownDifferences(t *testing.T) {
 	}
 }
 
+func TestAnEmptyNameIsNoKnownDifference(t *testing.T) {
+	t.Parallel()
+	empty := legacyDatabase(t, 8, "update finance_data set stock_name = ''")
+	if report, output := compare(t, empty, empty, empty); report.Unexpected() > 0 || report.equal < 250 || strings.Contains(output, "known: names") {
+		t.Errorf("a migrated node:\n%s", output)
+	}
+	keys := legacyDatabase(t, 8, "update finance_data set stock_name = null")
+	if report, output := compare(t, empty, empty, keys); report.Unexpected() == 0 {
+		t.Errorf("a node that returns keys as names:\n%s", output)
+	}
+}
+
 func TestAnUntidyDatabaseProvokesEachClass(t *testing.T) {
 	t.Parallel()
 	path := legacyDatabase(t, 8, untidy)
