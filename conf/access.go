@@ -116,9 +116,9 @@ func (w wordsSetting) valid() bool {
 	return !slices.ContainsFunc(*w.p, func(s string) bool { return s == "" || strings.ContainsAny(s, " \t,\"'`;#") || !isLine(s) })
 }
 
-// validateAccess returns an *Error where a port beyond loopback would ask for no credentials
-// although nobody has said that this is meant, or where a program has not what it needs to be
-// asked.
+// validateAccess returns an *Error if a port beyond loopback would ask for no credentials, or take
+// them unencrypted, and no key says that this is meant. It also requires the token with which a
+// program forwards requests.
 func (c *Config) validateAccess() error {
 	s, a := &c.Server, &c.Auth
 	passesOn := s.Mode.replicated() || s.Mode == Gateway
@@ -126,9 +126,13 @@ func (c *Config) validateAccess() error {
 	case a.UsersFile != "" && a.TokenFile == "" && passesOn:
 		return &Error{Section: "auth", Key: "token_file", Err: fmt.Errorf("%w: nodes with users_file also require a token from a %s; "+
 			"create one with `kamaitachi user add -role peer -token-file FILE %s %s`", ErrConflict, s.Mode, shellword.Quote(a.UsersFile), shellword.Quote(string(s.Mode)))}
-	case s.Loopback() || s.Insecure:
+	case s.Loopback():
 		return nil
-	case a.UsersFile == "":
+	case a.UsersFile != "" && c.TLS.CertFile == "" && !c.TLS.AllowPlaintext:
+		return s.errorAt("bind", s.Bind, "%w: it is not a loopback address, and credentials would cross the network unencrypted; in "+
+			"[tls], set cert_file and key_file, which `kamaitachi cert` creates; or, behind a TLS proxy or on a trusted network, set "+
+			"allow_plaintext = true", ErrInsecure)
+	case a.UsersFile == "" && !s.Insecure:
 		return s.errorAt("bind", s.Bind, "%w: it is not a loopback address, and authentication is off; run `kamaitachi user add -role "+
 			"read,write,admin users NAME`, and add the two lines \"[auth]\" and \"users_file = users\"; or, on a trusted network, set "+
 			"insecure = true", ErrInsecure)
@@ -136,18 +140,10 @@ func (c *Config) validateAccess() error {
 	return nil
 }
 
-// warnOfAccess adds what an operator should know of ports beyond loopback.
+// warnOfAccess warns of ports beyond loopback that ask for no credentials.
 func (c *Config) warnOfAccess() {
-	s := &c.Server
-	if s.Loopback() {
-		return
-	}
-	if c.Auth.UsersFile == "" && s.Insecure {
+	if s := &c.Server; !s.Loopback() && s.Insecure && c.Auth.UsersFile == "" {
 		c.Warnings = append(c.Warnings, "insecure = true: anyone who can reach "+s.Bind+" can read and write everything; set [auth] "+
 			"users_file to require credentials")
-	}
-	if c.TLS.CertFile == "" {
-		c.Warnings = append(c.Warnings, "credentials and data are sent unencrypted to "+s.Bind+"; add the three lines "+
-			"\"[tls]\", \"cert_file = FILE\" and \"key_file = FILE\"")
 	}
 }

@@ -1,7 +1,10 @@
 package conf
 
 import (
+	"cmp"
 	"fmt"
+	"path"
+	"regexp"
 	"strings"
 )
 
@@ -92,19 +95,39 @@ func (c *Config) deriveDataDir() {
 	s := &c.Server
 	_, named := c.given("server.service_name")
 	_, ported := c.given("server.port")
-	if _, known := c.origins["server.data_dir"]; known || s.Mode == Gateway || !named && !(ported && s.Port.Fixed()) {
+	if _, known := c.origins[dataDirKey]; known || s.Mode == Gateway || !named && !(ported && s.Port.Fixed()) {
 		return
 	}
-	name := strings.Trim(strings.NewReplacer("/", "-", `\`, "-").Replace(s.ServiceName), ". ")
-	if name == "" {
-		name = string(s.Mode)
-	}
+	name := s.dirName()
 	if s.Port.Fixed() {
 		name = fmt.Sprintf("%s-%d", name, s.Port)
 	}
 	s.DataDir = "./data/" + name
-	c.origins["server.data_dir"] = origin{source: sourceName(c.File, c.builtin) + " (by server.service_name and server.port)",
-		shown: "by server.service_name and server.port"}
-	c.Warnings = append(c.Warnings, sourceName(c.File, c.builtin)+": server.data_dir is not set; derived from service_name and "+
-		"port, it is "+s.DataDir)
+	c.origins[dataDirKey] = origin{source: sourceName(c.File, c.builtin) + " (" + byNameAndPort + ")", shown: byNameAndPort}
+}
+
+const (
+	dataDirKey    = "server.data_dir"
+	byNameAndPort = "by server.service_name and server.port"
+)
+
+// dirName returns the service name as the name of a directory.
+func (s *Server) dirName() string {
+	return cmp.Or(strings.Trim(strings.NewReplacer("/", "-", `\`, "-").Replace(s.ServiceName), ". "), string(s.Mode))
+}
+
+// DataDirGiven reports whether a file, the environment or a flag sets the data directory. Otherwise
+// the directory changes with the service name and the port.
+func (c *Config) DataDirGiven() bool {
+	from, set := c.origins[dataDirKey]
+	return set && from.shown != byNameAndPort
+}
+
+// endsWithPort matches the name of a directory that was derived from a service name and a port.
+var endsWithPort = regexp.MustCompile(`.-[0-9]{1,5}$`)
+
+// MayHaveDerived reports whether a directory of this name could have been the node's data directory
+// before its service name or its port changed.
+func (c *Config) MayHaveDerived(name string) bool {
+	return endsWithPort.MatchString(name) || name == c.Server.dirName() || name == path.Base(Default().Server.DataDir)
 }

@@ -20,11 +20,11 @@ func TestLoadReadsFilesOfTheReference(t *testing.T) {
 	if c.Cache.MaxBytes != 256<<20 || c.Cache.SnapshotInterval != 10*time.Minute || c.Cache.SnapshotPath != "./data/slave1_snapshot.dat" {
 		t.Errorf("loaded %+v", c.Cache)
 	}
-	if len(c.Warnings) != 4 {
+	if len(c.Warnings) != 3 {
 		t.Errorf("warnings %q", c.Warnings)
 	}
 	for i, want := range []string{"[database] is ignored", `[cache] max_bytes = "0" means the default, 256MiB`,
-		`[cache] snapshot_interval = "0s" means the default, 10m`, "derived from service_name and port, it is ./data/kamaitachi-slave1-18081"} {
+		`[cache] snapshot_interval = "0s" means the default, 10m`} {
 		if i < len(c.Warnings) && !strings.Contains(c.Warnings[i], want) {
 			t.Errorf("warning %d is %q, want %q", i, c.Warnings[i], want)
 		}

@@ -15,15 +15,21 @@ import (
 var serviceLinkSchemes = []string{"tcp://", "udp://", "sctp://"}
 
 // serviceLinkName matches the names of the other variables that such a service sets.
-var serviceLinkName = regexp.MustCompile(`_(SERVICE_HOST|SERVICE_PORT(_[A-Z0-9_]+)?|PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)$`)
+// A Docker link also passes on the variables of its container, after _ENV_.
+var serviceLinkName = regexp.MustCompile(`_(SERVICE_HOST|SERVICE_PORT(_[A-Z0-9_]+)?|PORT_[0-9]+_(TCP|UDP|SCTP)(_[A-Z_]+)?|ENV_.+)$`)
+
+// dockerLinkName matches the variable that holds the name of a Docker link, such as
+// KAMAITACHI_SERVER_NAME=/web/db.
+var dockerLinkName = regexp.MustCompile(`^[^=]+_NAME=/[^/]+/[^/]+$`)
 
 // askersVariables are for commands like `kamaitachi query`: how to reach a node. They belong to no
 // key.
 var askersVariables = []string{"KAMAITACHI_ADDR", "KAMAITACHI_URLS", credentials.Variable, "KAMAITACHI_TLS_SKIP_VERIFY"}
 
-// env reads the values of the environment. A variable for an unknown key causes a warning and not
-// an error, because other programs set such names too. Variables that Kubernetes and Docker set for
-// a service are ignored with one warning.
+// env reads the values of the environment. A variable that begins with a section's name must name a
+// key, as in a file. Any other unknown variable causes only a warning, because other programs set
+// such names too. Variables that Kubernetes and Docker set for a service are ignored with one
+// warning.
 func (l *loader) env(environ []string) {
 	var links []string // names of variables that a service sets
 	for _, entry := range environ {
@@ -39,8 +45,11 @@ func (l *loader) env(environ []string) {
 		case i >= 0:
 			k := &l.keys[i]
 			l.assign(k.Section, k.Name, value, origin{source: "environment " + name, shown: "environment " + name})
-		case isServiceLink(value) || serviceLinkName.MatchString(name):
+		case isServiceLink(value) || serviceLinkName.MatchString(name) || dockerLinkName.MatchString(entry):
 			links = append(links, shorten(name))
+		case slices.ContainsFunc(l.keys, func(k Key) bool { return strings.HasPrefix(name, envPrefix+strings.ToUpper(k.Section)+"_") }):
+			near := closest(name, l.keys, (*Key).envName)
+			l.fault(&Error{Source: "environment " + oneLine(name), Err: fmt.Errorf("%w; did you mean %s?", ErrUnknownKey, near.envName())})
 		default:
 			near := closest(name, l.keys, (*Key).envName)
 			l.c.Warnings = append(l.c.Warnings,

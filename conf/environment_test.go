@@ -14,6 +14,7 @@ func serviceVariables(service string) []string {
 		"_SERVICE_HOST=10.0.0.1", "_SERVICE_PORT=8080", "_SERVICE_PORT_HTTP=8080", "_PORT=tcp://10.0.0.1:8080",
 		"_PORT_8080_TCP=tcp://10.0.0.1:8080", "_PORT_8080_TCP_PROTO=tcp", "_PORT_8080_TCP_PORT=8080",
 		"_PORT_8080_TCP_ADDR=10.0.0.1", "_PORT_53_UDP=udp://10.0.0.1:53", "_PORT_53_UDP_PORT=53", "_NAME=/web/db", "_ENV_PATH=/bin",
+		"_PORT_9000_TCP_PORT_START=9000", "_PORT_9000_TCP_END=tcp://10.0.0.1:9100",
 	} {
 		env = append(env, name+v)
 	}

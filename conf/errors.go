@@ -25,7 +25,7 @@ var (
 	ErrBadValue = errors.New("bad value")
 	// ErrConflict: the value contradicts another one.
 	ErrConflict = errors.New("conflict")
-	// ErrInsecure: a listener beyond loopback, without credentials.
+	// ErrInsecure: a listener beyond loopback, without credentials or without encryption.
 	ErrInsecure = errors.New("insecure")
 	// ErrUnsupported: the key is reserved for a later version.
 	ErrUnsupported = errors.New("not supported by this version")

@@ -286,20 +286,46 @@ func TestDatabaseSectionOfTheReferenceIsIgnoredWithOneWarning(t *testing.T) {
 	}
 }
 
-func TestEnvironmentWithoutAKeyIsAWarning(t *testing.T) {
-	c := mustLoad(t, "", LoadOptions{Env: []string{"KAMAITACHI_ADDR=localhost:7080", "KAMAITACHI_SERVER_PROT=1", "OTHER_SERVER_PROT=1", "broken"}})
-	want := "environment KAMAITACHI_SERVER_PROT matches no key; did you mean KAMAITACHI_SERVER_PORT?"
+func TestAVariableOfASectionMustNameAKey(t *testing.T) {
+	for name, meant := range map[string]string{"KAMAITACHI_AUTH_USER_FILE": "KAMAITACHI_AUTH_USERS_FILE", "KAMAITACHI_SERVER_PROT": "KAMAITACHI_SERVER_PORT",
+		"KAMAITACHI_ETCD_PASWORD": "KAMAITACHI_ETCD_PASSWORD", "KAMAITACHI_TLS_CERTFILE": "KAMAITACHI_TLS_CERT_FILE"} {
+		_, err := loadText(t, "", LoadOptions{Env: []string{name + "=secret"}})
+		if want := "environment " + name + ": unknown key; did you mean " + meant + "?"; !errors.Is(err, ErrUnknownKey) || err.Error() != want {
+			t.Errorf("%v, want %s", err, want)
+		}
+	}
+	c := mustLoad(t, "", LoadOptions{Env: []string{"KAMAITACHI_ADDR=localhost:7080", "KAMAITACHI_TOKEN=t", "KAMAITACHI_URLS=u", "KAMAITACHI_TLS_SKIP_VERIFY=1",
+		"KAMAITACHI_SEVER_PORT=1", "OTHER_SERVER_PROT=1", "broken"}})
+	want := "environment KAMAITACHI_SEVER_PORT matches no key; did you mean KAMAITACHI_SERVER_PORT?"
 	if len(c.Warnings) != 1 || c.Warnings[0] != want {
 		t.Errorf("warnings are %q, want %q", c.Warnings, want)
+	}
+	mustLoad(t, "", LoadOptions{Env: []string{"KAMAITACHI_HISTORY=off", "KAMAITACHI_SECRET=s", "KAMAITACHI_SHARED_DATA=d", "KAMAITACHI_TEST_STRICT=1"}})
+}
+
+func TestCredentialsBeyondLoopbackNeedTLSOrAKey(t *testing.T) {
+	const open = "[server]\nbind = 0.0.0.0\n[auth]\nusers_file = users\n"
+	const gateway = "token_file = token\n[server]\nmode = gateway\n"
+	for more, allowed := range map[string]bool{
+		"": false, "[server]\ninsecure = true": false, gateway + "[tls]\nca_file = ca": false,
+		"[tls]\nallow_plaintext = true": true, "[tls]\ncert_file = cert\nkey_file = key": true, gateway + "[tls]\nallow_plaintext = true": true,
+	} {
+		c, err := loadText(t, open+more, LoadOptions{})
+		if allowed && (err != nil || len(c.Warnings) > 0) || !allowed && (!errors.Is(err, ErrInsecure) || !strings.Contains(err.Error(), "allow_plaintext")) {
+			t.Errorf("%q: %v", more, err)
+		}
+	}
+	mustLoad(t, "[auth]\nusers_file = users", LoadOptions{})
+	if _, err := loadText(t, "[server]\nbind = 0.0.0.0\n[tls]\nallow_plaintext = true", LoadOptions{}); !errors.Is(err, ErrInsecure) {
+		t.Errorf("allow_plaintext without users: %v", err)
 	}
 }
 
 func TestInsecureAllowsListeningBeyondLoopback(t *testing.T) {
 	c := mustLoad(t, "[server]\nbind = 0.0.0.0\ninsecure = true", LoadOptions{})
-	if len(c.Warnings) != 2 || !strings.Contains(c.Warnings[0], "can read and write everything") || !strings.Contains(c.Warnings[1], "key_file = FILE") {
+	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "can read and write everything") {
 		t.Errorf("warnings are %q", c.Warnings)
 	}
-	mustLoad(t, "[server]\nbind = 0.0.0.0\n[auth]\nusers_file = users", LoadOptions{})
 	if got := c.Server.NativePort.Addr(c.Server.Bind); got != "0.0.0.0:7080" {
 		t.Errorf("native address is %s, want 0.0.0.0:7080", got)
 	}

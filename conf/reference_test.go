@@ -25,7 +25,8 @@ A node or gateway reads one ini file, ` + "`-config FILE`" + `. Each key takes i
 It contacts no server and reads no data. [doctor](../operate/cluster.md#diagnose-problems) also checks the ports, the limits of the process and the data.
 
 An unknown section or key, a duplicate key or an invalid value is an error that names the file, section and key.
-A ` + "`KAMAITACHI_...`" + ` variable that matches no key causes a warning. ` + "`KAMAITACHI_ADDR`" + ` and ` + "`KAMAITACHI_TOKEN`" + ` are not
+So is a variable that begins with a section's name and matches no key, such as ` + "`KAMAITACHI_AUTH_USER_FILE`" + `.
+Any other unknown ` + "`KAMAITACHI_...`" + ` variable causes a warning. ` + "`KAMAITACHI_ADDR`" + ` and ` + "`KAMAITACHI_TOKEN`" + ` are not
 configuration keys: they give the node address and credentials to commands such as ` + "`kamaitachi query`" + `.
 Variables that Kubernetes or Docker set for a service (a value that begins with ` + "`tcp://`" + `, or a name such as
 ` + "`KAMAITACHI_SERVER_SERVICE_HOST`" + `) are ignored with a warning.

@@ -43,7 +43,7 @@ func (s *Server) keys() []Key {
 		{Name: "mode", Default: "standalone", Doc: "Role of the program.",
 			setting: choiceSetting[Mode]{&s.Mode, []Mode{Standalone, Master, Slave, Gateway}}},
 		{Name: "bind", Default: "localhost", Doc: "Address of every listener: an IP address, or `localhost` for both 127.0.0.1 and ::1. " +
-			"A non-loopback address requires `[auth] users_file` or `insecure = true`.",
+			"A non-loopback address requires `[auth] users_file` and `[tls]`, or `insecure = true` without users.",
 			setting: textSetting{&s.Bind, true, "an IP address or localhost"}},
 		{Name: "insecure", Default: "false", Doc: "Allow listening on a non-loopback address without authentication: anyone who can " +
 			"reach the port can read and write everything. A warning is logged at each start.",
@@ -76,7 +76,8 @@ func (s *Server) keys() []Key {
 			"standalone data, and `cluster.id` is empty. An explicit `false` forbids that too.",
 			setting: boolSetting{&s.Bootstrap}},
 		{Name: "data_dir", Default: "./data/standalone", Doc: "Directory of the node's data; `-db` overrides it. A gateway has none. If " +
-			"it is not set but `service_name` or `port` is, it is `./data/SERVICE_NAME-PORT`, with a warning.",
+			"it is not set but `service_name` or `port` is, it is `./data/SERVICE_NAME-PORT`. Without this key, a standalone " +
+			"node refuses to start in a new directory while another such directory has data that no node uses.",
 			setting: textSetting{&s.DataDir, true, "a directory"}},
 	}
 }

@@ -29,7 +29,7 @@ func (c *Config) warnOfServiceAddr() {
 	remedy := "set [server] service_addr to an address with the host " + s.Bind
 	if len(advertised) == 0 {
 		remedy = "to accept connections from other machines, set [server] bind to that host's IP address or to 0.0.0.0, and set " +
-			"[auth] users_file or, on a trusted network, [server] insecure = true"
+			"[auth] users_file and [tls] or, on a trusted network, [server] insecure = true"
 	}
 	c.Warnings = append(c.Warnings, fmt.Sprintf("service_addr = %s is unreachable, because the program listens only on bind = %s; %s",
 		s.ServiceAddr, s.Bind, remedy))

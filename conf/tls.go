@@ -8,7 +8,13 @@ type TLS struct {
 	ClientCAFile      string // "" = clients need no certificate
 	CAFile            string // "" = what the system trusts
 	MinVersion        TLSVersion
+	// AllowPlaintext lets ports beyond loopback accept credentials without a certificate.
+	AllowPlaintext bool
 }
+
+// WithoutListeners is an entry of LoadOptions.Set for a command that reads a node's file but opens
+// no port, so that the command also works with the file of a node that is not upgraded yet.
+const WithoutListeners = "tls.allow_plaintext=true"
 
 // TLSVersion is a version of TLS, as a file has it.
 type TLSVersion string
@@ -34,6 +40,9 @@ func (t *TLS) keys() []Key {
 			setting: textSetting{&t.ClientCAFile, false, "a file"}},
 		{Name: "min_version", Default: string(TLS12), Doc: "Minimum TLS version.",
 			setting: choiceSetting[TLSVersion]{&t.MinVersion, []TLSVersion{TLS12, TLS13}}},
+		{Name: "allow_plaintext", Default: "false", Doc: "Allow `[auth] users_file` on a non-loopback address without `cert_file`. " +
+			"Credentials and data then cross the network unencrypted, so set it only behind a TLS proxy or on a trusted network.",
+			setting: boolSetting{&t.AllowPlaintext}},
 	}
 }
 

@@ -45,6 +45,7 @@ spec:
             - -set=etcd.last_known=
             - -set=auth.users_file=/run/kamaitachi/users
             - -set=auth.token_file=/run/kamaitachi/peer.token
+            - -set=tls.allow_plaintext=true
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           resources:

@@ -30,7 +30,7 @@ func (s *s3Flags) define(f *pflag.FlagSet, streams Streams) {
 // open returns the bucket at a location. It contacts no server.
 func (s *s3Flags) open(location string) (checkpoint.Bucket, error) {
 	load := func(set ...string) (*conf.Config, error) {
-		return conf.Load(s.config, conf.LoadOptions{Env: s.streams.Env, Set: slices.Concat(s.set, set)})
+		return conf.Load(s.config, conf.LoadOptions{Env: s.streams.Env, Set: slices.Concat(s.set, set, []string{conf.WithoutListeners})})
 	}
 	c, err := load("checkpoint.location=")
 	if err != nil { // the file may leave these keys to the node's command line

@@ -44,7 +44,7 @@ func (w *where) asker(s Streams) (*clusterview.Asker, error) {
 			w.config = file
 		}
 	}
-	c, err := conf.Load(w.config, conf.LoadOptions{Env: s.Env, Set: w.set, Builtin: conf.MasterFile})
+	c, err := conf.Load(w.config, conf.LoadOptions{Env: s.Env, Set: append([]string{conf.WithoutListeners}, w.set...), Builtin: conf.MasterFile})
 	if err != nil {
 		return nil, fmt.Errorf("load the configuration of the cluster: %w", err)
 	}

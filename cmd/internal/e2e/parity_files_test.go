@@ -20,7 +20,7 @@ import (
 func TestParityOfConfigurationFiles(t *testing.T) {
 	t.Parallel()
 	node := startWithFile(t, "standalone", -1000, "", `[cache] max_bytes = "0" means the default`, `[cache] snapshot_interval = "0s" means the default`,
-		"[database] is ignored", "derived from service_name and port, it is ./data/kamaitachi-x-")
+		"[database] is ignored")
 	gateway := startWithFile(t, "gateway", +100, fmt.Sprintf("[gateway]\nnodes = %q\n", node), "[database] is ignored")
 	if out := must(t, "query", "tables", "-addr", gateway); !strings.Contains(out, "finance") {
 		t.Errorf("tables through the gateway: %s", out)

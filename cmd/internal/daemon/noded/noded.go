@@ -92,13 +92,16 @@ func announce(r *daemon.Running, s command.Streams, f *daemon.Fronts) {
 	}
 }
 
-// CheckDataDir returns an error if the data directory is a database file. The error has the remedy
-// that suits the node's mode.
+// CheckDataDir returns an error if the data directory is a database file, or if it is new only
+// because the node's name or port has changed. The error has the remedy that suits the node's mode.
 func CheckDataDir(c *conf.Config) error {
 	if c.Server.Mode == conf.Slave && !c.OnJetStream() {
 		return filekind.CheckSlaveDir(c.Server.DataDir)
 	}
-	return filekind.CheckDataDir(c.Server.DataDir)
+	if err := filekind.CheckDataDir(c.Server.DataDir); err != nil {
+		return err
+	}
+	return checkDerivedDir(c)
 }
 
 // prepareFiles checks the data directory and restricts the node's files to their owner.
