@@ -19,7 +19,7 @@ func (f *front) hide(ctx context.Context, client *wire.Conn, op protocol.Op, pay
 		return nil, protocol.Errorf(protocol.CodeInternal, "a node's response to %s is malformed: %v", op, err)
 	}
 	u, _ := client.Identity().(*auth.User)
-	if err := u.Hide(ctx, response, operation.Handler(f.g.Call).Catalog); err != nil {
+	if err := u.Hide(ctx, response, operation.Handler(f.g.Call)); err != nil {
 		return nil, err
 	}
 	return response.AppendTo(nil), nil

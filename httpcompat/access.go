@@ -172,7 +172,7 @@ func (a *access) call(ctx context.Context, c operation.Call) (uint64, error) {
 	}
 	applied, err := a.server.Call(ctx, c)
 	if err == nil && auth.Hides(c.Op) {
-		err = a.user.Hide(ctx, c.Response, a.direct.Catalog)
+		err = a.user.Hide(ctx, c.Response, a.direct)
 	}
 	return applied, err
 }

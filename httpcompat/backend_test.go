@@ -119,7 +119,7 @@ func (mb *modelBackend) read(m *oracle.Model, c operation.Call) error {
 		table := *m.Catalog().Tables[0]
 		table.Screens = mb.screens
 		*r = protocol.Resolution{Applied: m.Applied(), Request: c.Request.(*protocol.Resolve).Request}
-		return r.Request.ResolveSaved([]*protocol.Table{&table})
+		return r.Request.ResolveSaved([]*protocol.Table{&table}, nil)
 	case *protocol.Catalog:
 		*r = *m.Catalog()
 	case *protocol.ImportList:

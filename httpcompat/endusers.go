@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"net/url"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
@@ -129,29 +128,5 @@ func runForEndUser(r *request, asked *protocol.Backtest, result *screenResult) (
 	case !cursor.Given && asked.Limit < 1:
 		res.truncated = rows // the user did not choose where the page ends
 	}
-	return res, nil
-}
-
-// serveEndUserSearch is GET /api/v2/subjects.
-func serveEndUserSearch(r *request) (response, error) {
-	q, err := listQuery(r.args(), r.route.mode)
-	if err == nil {
-		q, err = enduser.Search(q, r.args().Has("q"))
-	}
-	if err != nil {
-		return response{}, err
-	}
-	var list protocol.SubjectList
-	if strings.TrimSpace(q.Query) == "" { // an empty search box, for which a node would list all subjects
-		return response{content: subjectsContent(&list, false)}, nil
-	}
-	ctx, cancel := r.readContext()
-	defer cancel()
-	res, err := r.read(ctx, endUserBackend(r), protocol.OpSubjects, q, &list)
-	if err != nil {
-		return response{}, r.backend.endUser.Redact(err)
-	}
-	r.backend.endUser.CountRows(len(list.Subjects))
-	res.content = subjectsContent(enduser.RedactSubjects(&list), false)
 	return res, nil
 }

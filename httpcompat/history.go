@@ -35,7 +35,7 @@ func serveEndUserHistory(r *request) (response, error) {
 		return response{}, err
 	}
 	user := r.backend.endUser
-	named, err := user.History(body.Saved, body.Params)
+	named, err := user.History(body.Saved, body.Subject, body.Params)
 	if err != nil {
 		return response{}, err
 	}

@@ -47,7 +47,7 @@ func (m modelSource) follow(ctx context.Context, f *watch.Feed) (err error) {
 		err = m.b.calls().Query(ctx, q, &r)
 		page = protocol.RankingPage(&r)
 	} else if q := *f.Query().(*protocol.Screen); q.Saved != "" {
-		err = q.ResolveSaved(nil) // the model has none
+		err = q.ResolveSaved(nil, nil) // the model has none
 	} else {
 		err = m.b.calls().Screen(ctx, &q, page)
 	}

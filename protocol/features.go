@@ -32,6 +32,7 @@ var features = []string{
 	FeatureScreenDetails, FeatureCalendars, FeatureAdjusted, FeatureFilters, FeatureLocalMidnights, FeatureRowsTable,
 	"computed_keys", "tag_dates",
 	FeatureAddTopics,
+	FeatureGrants,
 }
 
 // baseRelease is the oldest release of nodes and gateways that clients work with. Its features are
@@ -117,6 +118,14 @@ func (o Op) RequestFeatures(m Message) FeatureSet {
 		// A query that cannot be opened needs no feature, because every node rejects it.
 		if query, err := m.Open(); err == nil {
 			values = m.Op.RequestFeatures(query)
+		}
+	case *Page:
+		if query, err := m.Open(); err == nil {
+			values = m.Op.RequestFeatures(query)
+		}
+	default:
+		if isForEndUser(m) {
+			values = FeatureSetOf(FeatureGrants)
 		}
 	}
 	return values | requestGates[o].used(m)

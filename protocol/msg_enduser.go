@@ -5,14 +5,16 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 )
 
 // This file restricts the requests of end users. An end user may run a saved screen, but must learn
 // nothing beyond its results. The request may therefore sort only by the screen's columns, and set
-// only parameters that cannot redirect the screen to other data. Errors do not quote the
-// definition.
+// only parameters that cannot redirect the screen to other data. It cannot change which rows
+// top_per keeps. Neither errors nor the names of columns quote the definition.
 
 // FeatureEndUsers is the HELLO feature for Screen.Only, Screen.EndUserRows, Page.EndUser and
 // Page.MaxCursors. An end user is a customer of an application, who may run saved screens but must
@@ -56,6 +58,14 @@ func restrictToEndUser(request Screen, t *Table, saved *Screen) (Screen, error) 
 	if PageLimit(cmp.Or(request.Limit, saved.Limit), DefaultLimit, MaxLimit) > request.EndUserRows {
 		request.Limit = request.EndUserRows
 	}
+	if saved.TopPer.By != "" && len(request.Only)+len(request.Filters)+len(request.Sort) > 0 {
+		// The saved sort follows the end user's sort, and alone decides which rows top_per keeps.
+		request.TopPerFirst, request.TopPerSkips = true, len(request.Sort)
+		request.Sort = append(request.Sort, saved.Sort...)
+		if len(request.Sort) > MaxScreenKeys {
+			return Screen{}, endUserError(CodeBadRequest, "sort: found %d keys, which are too many for this screen", request.TopPerSkips)
+		}
+	}
 	// Drop the parameters that only the saved sort uses. They would be rejected as unused, and the
 	// end user cannot know which they are.
 	if len(request.Sort) > 0 {
@@ -67,6 +77,45 @@ func restrictToEndUser(request Screen, t *Table, saved *Screen) (Screen, error) 
 	// Screen.override accepts only the fields that any request may set.
 	request.EndUserRows = 0
 	return request, nil
+}
+
+// withNeutralNames returns the columns of a saved screen as an end user sees them. A column without
+// a name would be named after its expression, so it is named after its position instead. A column
+// that is only the name of an indicator, a formula or an attribute keeps that name.
+func withNeutralNames(t *Table, saved *Screen) []ScreenColumn {
+	columns := slices.Clone(saved.Columns)
+	for i, c := range columns {
+		if c.As != "" || isID(t, c.Of) || isName(c.Of) {
+			continue
+		}
+		// The new name must neither repeat a column's name, nor hide a name in an expression.
+		name := "column_" + strconv.Itoa(i+1)
+		for slices.ContainsFunc(columns, func(other ScreenColumn) bool { return other.As == name }) ||
+			slices.ContainsFunc(Expressions(saved), func(text string) bool { return strings.Contains(text, name) }) {
+			name += "_"
+		}
+		columns[i].As = name
+	}
+	return columns
+}
+
+// isID reports whether a text is the ID or the code of an indicator or a formula of a table.
+func isID(t *Table, text string) bool {
+	matches := func(in Indicator) bool { return !in.Retired && (in.ID == text || in.Code == text) }
+	return t.Formula(text) != nil || slices.ContainsFunc(t.Indicators, matches)
+}
+
+// isName reports whether an expression is one name, with or without its table.
+func isName(expression string) bool {
+	var t lex.Token
+	for tokens := lex.New(expression); ; {
+		if tokens.Next(&t) != nil || t.Kind != lex.Name && t.Kind != lex.Quoted || tokens.Next(&t) != nil {
+			return false
+		}
+		if !t.Is(".") {
+			return t.Kind == lex.End
+		}
+	}
 }
 
 // usedParams returns the parameters that the expressions of a screen use. It passes params to
@@ -90,9 +139,7 @@ func sortKeyOf(t *Table, c ScreenColumn) string {
 	}
 	// An unnamed column may consist of the ID of an indicator or a formula, which must be quoted to
 	// be read as one name. Any other column is sorted by its expression.
-	isID := slices.ContainsFunc(t.Indicators, func(in Indicator) bool { return in.ID == name && !in.Retired }) ||
-		slices.ContainsFunc(t.Formulas, func(f Formula) bool { return f.ID == name })
-	if c.As == "" && isID {
+	if c.As == "" && isID(t, name) {
 		return "`" + name + "`"
 	}
 	return c.Of

@@ -8,7 +8,7 @@ import (
 func resolveForEndUser(saved, request Screen) (Screen, error) {
 	request.Saved, request.EndUserRows = "s", 100
 	table := &Table{Name: "px", Indicators: []Indicator{{ID: "a-b"}}, Screens: []SavedScreen{{Name: "s", Screen: saved}}}
-	err := request.ResolveSaved([]*Table{table})
+	err := request.ResolveSaved([]*Table{table}, nil)
 	return request, err
 }
 
@@ -30,7 +30,7 @@ func TestEndUsersChooseNoSubjectOrTag(t *testing.T) {
 
 func TestEndUsersSortByColumns(t *testing.T) {
 	saved := Screen{Limit: All, Columns: []ScreenColumn{{Of: "close"}, {As: "gain", Of: "x - 1"}, {As: "p/e", Of: "close / eps"}, {Of: "a-b"}, {Of: "2 * x"}}}
-	for name, want := range map[string]string{"close": "close", "gain": "gain", "p/e": "close / eps", "a-b": "`a-b`", "2 * x": "2 * x", "eps": "", "x - 1": "", "-close": ""} {
+	for name, want := range map[string]string{"close": "close", "gain": "gain", "p/e": "close / eps", "a-b": "`a-b`", "column_5": "column_5", "2 * x": "", "eps": "", "x - 1": "", "-close": ""} {
 		q, err := resolveForEndUser(saved, Screen{Sort: []ScreenKey{{Of: name}}})
 		if want == "" && !errors.Is(err, ErrForbidden) || want != "" && (err != nil || q.Sort[0].Of != want || q.Limit != 100) {
 			t.Errorf("%s: %+v, %v", name, q, err)

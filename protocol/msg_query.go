@@ -322,6 +322,9 @@ type ListSubjects struct {
 	// by how well they do (docs/internals/spec/semantics.md, rule 36). It has at most MaxKeyLen
 	// bytes, and excludes After.
 	Query string `wire:"q,feature=search"`
+	// Permitted keeps only the subjects that have a report in one of these tables; empty = all.
+	// Nodes and gateways set it for a restricted user. It is ignored if MinReports is positive.
+	Permitted []string `wire:"permitted,max=maxList,feature=grants"`
 }
 
 // FeatureSearch is the feature of HELLO of nodes that accept ListSubjects.Query.

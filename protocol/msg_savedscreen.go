@@ -35,9 +35,9 @@ type SavedScreen struct {
 	Dates []int64   `wire:"dates,max=MaxBacktestDates"`
 	Known Knowledge `wire:"known"`
 	Lag   int       `wire:"lag"`
-	// Screen must leave Table, Saved, Notices, Permitted, Only, EndUserRows, Filters and Select
-	// unset. It always reads the table that holds it. Its fields are encoded inline, because a
-	// catalog would otherwise exceed MaxDepth.
+	// Screen must leave Table, Saved, Notices, Permitted, Only, EndUserRows, Filters, Select,
+	// TopPerFirst and TopPerSkips unset. It always reads the table that holds it. Its fields are
+	// encoded inline, because a catalog would otherwise exceed MaxDepth.
 	Screen Screen `wire:",inline"`
 }
 
@@ -69,6 +69,8 @@ func (s *SavedScreen) Check() error {
 		return Errorf(CodeBadRequest, "table, saved and notices cannot be part of a saved screen")
 	case len(q.Only) > 0 || q.EndUserRows != 0:
 		return Errorf(CodeBadRequest, "only and end_user_rows cannot be part of a saved screen")
+	case q.TopPerFirst || q.TopPerSkips != 0:
+		return Errorf(CodeBadRequest, "top_per_first and top_per_skips cannot be part of a saved screen")
 	case len(q.Filters)+len(q.Select) > 0:
 		return Errorf(CodeBadRequest,
 			"filters and select cannot be part of a saved screen; send them with each request, or save where and columns")
@@ -118,13 +120,17 @@ func FindSaved(tables []*Table, name string) (*Table, *SavedScreen, error) {
 	return nil, nil, Errorf(CodeNotFound, "unknown saved screen %.80q%s", name, suggest.Hint(name, slices.Values(names)))
 }
 
+// Today returns the first second of the current day in the market zone of a table, as a report date
+// of that day.
+type Today func(*Table) int64
+
 // ResolveSaved replaces a request that names a saved screen with the definition of that screen.
 // Whatever the request sets, such as dates, offset and limit, overrides the definition. A request
 // without Saved is unchanged.
 //
 // The result is a single screen if it has no Dates, and it shares memory with the tables. It keeps
 // the request's Filters and Select. With Select, it drops the columns that are not needed.
-func (b *Backtest) ResolveSaved(tables []*Table) error {
+func (b *Backtest) ResolveSaved(tables []*Table, today Today) error {
 	if b.Saved == "" {
 		return nil
 	}
@@ -135,14 +141,15 @@ func (b *Backtest) ResolveSaved(tables []*Table) error {
 	if b.Table != "" && b.Table != t.Name && b.Table != strconv.FormatUint(uint64(t.Number), 10) {
 		return Errorf(CodeBadRequest, "saved screen %q is about table %q, not %.80q", b.Saved, t.Name, b.Table)
 	}
+	q := saved.Screen
 	if b.EndUserRows > 0 {
-		confined, err := restrictToEndUser(b.Screen, t, &saved.Screen)
+		q.Columns = withNeutralNames(t, &q)
+		confined, err := restrictToEndUser(b.Screen, t, &q)
 		if err != nil {
 			return err
 		}
 		b.Screen = confined
 	}
-	q := saved.Screen
 	if err := q.override(&b.Screen); err != nil {
 		return err
 	}
@@ -164,11 +171,17 @@ func (b *Backtest) ResolveSaved(tables []*Table) error {
 	if q.KnownAt.Given && b.Known == KnownUnsaid {
 		b.Known = KnownByDay
 	}
-	// A backtest applies Known at each of its dates, and a screen without a date knows everything.
-	if len(b.Dates) > 0 || !q.At.Given {
-		return nil
+	switch {
+	case len(b.Dates) > 0:
+		// A backtest applies Known at each of its dates.
+	case q.At.Given:
+		return b.SetKnowledge(b.Known, b.Lag)
+	case b.Known == KnownAtDate && b.Lag < 0:
+		// Without a date, a delay counts from the end of today. Any other relative limit lies in
+		// the future, so it hides nothing.
+		b.KnownAt = At(today(t) + int64(b.Lag+1)*SecondsPerDay - 1)
 	}
-	return b.SetKnowledge(b.Known, b.Lag)
+	return nil
 }
 
 // override applies a request to the definition s of a saved screen: its sort, universe, parameters,
@@ -180,6 +193,7 @@ func (s *Screen) override(by *Screen) error {
 	rest.At, rest.KnownAt, rest.Offset, rest.Limit = Instant{}, Instant{}, 0, 0
 	rest.Topic, rest.Subjects, rest.Selection = "", nil, Selection{}
 	rest.Sort, rest.Only, rest.Filters, rest.Select = nil, nil, nil, nil
+	rest.TopPerFirst, rest.TopPerSkips = false, 0
 	if !bytes.Equal(rest.AppendTo(nil), new(Screen).AppendTo(nil)) {
 		return Errorf(CodeBadRequest,
 			"saved screen %q: only at, known_at, offset, limit, sort, universe and params can be overridden",
@@ -192,6 +206,7 @@ func (s *Screen) override(by *Screen) error {
 		s.Topic, s.Subjects, s.Selection = by.Topic, by.Subjects, by.Selection
 	}
 	s.Only, s.Filters, s.Select = by.Only, by.Filters, by.Select
+	s.TopPerFirst, s.TopPerSkips = by.TopPerFirst, by.TopPerSkips
 	given := by.Params
 	if len(s.Select) > 0 {
 		s.Columns = s.neededColumns()
@@ -203,9 +218,9 @@ func (s *Screen) override(by *Screen) error {
 
 // ResolveSaved is like Backtest.ResolveSaved, for a request at one date. It fails if the result
 // would have several dates.
-func (s *Screen) ResolveSaved(tables []*Table) error {
+func (s *Screen) ResolveSaved(tables []*Table, today Today) error {
 	b := Backtest{Screen: *s}
-	if err := b.ResolveSaved(tables); err != nil {
+	if err := b.ResolveSaved(tables, today); err != nil {
 		return err
 	}
 	if len(b.Dates) > 0 {

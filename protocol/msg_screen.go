@@ -79,6 +79,11 @@ type Screen struct {
 	// Select names the columns to return, in this order. An empty list returns all columns.
 	// Resolving a saved screen drops the other columns, unless an expression or a filter uses them.
 	Select []string `wire:"select,max=MaxIndicators,feature=filters"`
+	// TopPerFirst makes TopPer choose its rows before Only and Filters apply, and without the first
+	// TopPerSkips sort keys. Resolving an end user's request sets both fields. They are allowed
+	// only in a screen at one date that is not prepared.
+	TopPerFirst bool `wire:"top_per_first,feature=grants"`
+	TopPerSkips int  `wire:"top_per_skips,feature=grants"`
 }
 
 // FeatureOptions is the HELLO feature of nodes that accept Screen.Among, Screen.Fresh and

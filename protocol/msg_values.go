@@ -14,6 +14,9 @@ type ListValues struct {
 	Limit int    `wire:"limit"` // values; 0 = DefaultSearchLimit; at most MaxLimit; All = MaxLimit
 	// At is the moment whose topics and tags count; not given = now.
 	At Instant `wire:"at"`
+	// Permitted counts only the subjects that have a report in one of these tables; empty = all.
+	// Nodes and gateways set it for a restricted user.
+	Permitted []string `wire:"permitted,max=maxList,feature=grants"`
 }
 
 var listValuesLayout = layoutOf[ListValues]()

@@ -171,7 +171,7 @@ func costOfScreen(e nodeEngine, q *protocol.Screen, limit int) int {
 
 func costSubjects(_ nodeEngine, _ *scratch, m protocol.Message) int {
 	q := m.(*protocol.ListSubjects)
-	if len(q.Tags) > 0 || q.Topic != "" || q.MinReports > 0 || q.Query != "" {
+	if len(q.Tags) > 0 || q.Topic != "" || q.MinReports > 0 || q.Query != "" || len(q.Permitted) > 0 {
 		return forWorkers
 	}
 	limit := protocol.PageLimit(q.Limit, protocol.DefaultSearchLimit, protocol.MaxLimit)

@@ -171,7 +171,7 @@ func (s *scratch) answer(ctx context.Context, n *Node, op protocol.Op, m protoco
 	applied, err := to.Call(ctx, c)
 	if err == nil && auth.Hides(op) && s.conn != nil {
 		u, _ := s.conn.Identity().(*auth.User)
-		err = u.Hide(ctx, c.Response, n.Catalog)
+		err = u.Hide(ctx, c.Response, n)
 	}
 	return c.Response, applied, err
 }

@@ -180,6 +180,9 @@ func (o Options) withDefaults() Options {
 		o.Disk.Logger = o.Logger
 	}
 	o.Disk.Dir = o.Dir
+	if guard := o.Guard; guard != nil {
+		o.Engine.PrivateNames = func() bool { return auth.Restricts(guard) }
+	}
 	if o.Engine.MaxLongQueries == 0 && o.Limits.MaxQueueAge > 0 {
 		o.Engine.MaxLongQueries = running.DefaultMaxLong
 	}

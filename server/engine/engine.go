@@ -88,6 +88,9 @@ type Options struct {
 	KeepRoots time.Duration
 	// Clock says which day it is. Default: the clock of the machine.
 	Clock interface{ Now() time.Time }
+	// PrivateNames reports whether some reader may not see all subjects. Errors and notices then
+	// suggest no keys, topics or kinds of tags. Default: all readers may.
+	PrivateNames func() bool
 
 	blockRows, draftBytes int // of tests; see series.Shapes.SetBlockRows and write.Config
 }
@@ -170,7 +173,7 @@ func Open(st *store.Store, o Options) (*Engine, error) {
 	if o.Clock != nil {
 		e.clock = o.Clock.Now
 	}
-	shared := new(model.Dictionaries)
+	shared := &model.Dictionaries{PrivateNames: o.PrivateNames}
 	shared.Shapes.SetBlockRows(o.blockRows)
 	e.pager = series.NewPager(o.Blocks, &shared.Shapes, e.readSeries)
 	e.derived = derived.NewManager(o.viewLimits(), &e.root, e.settle, e.pager, &shared.Shapes)

@@ -20,9 +20,16 @@ func (e *Engine) Subjects(q *protocol.ListSubjects, l *protocol.SubjectList) err
 	return e.run(context.Background(), &request{op: protocol.OpSubjects, message: q, response: l})
 }
 
-// subjects is Subjects at one root. enough has the keys of the subjects that satisfy MinReports if
-// all shards have counted them, and is otherwise nil.
-func (e *Engine) subjects(rt *derived.Root, q *protocol.ListSubjects, enough map[string]int, l *protocol.SubjectList) error {
+// list executes a request for subjects or values, whose scope is resolved.
+func (r *request) list(e *Engine, rt *derived.Root, scope *listScope) error {
+	if q, ok := r.message.(*protocol.ListValues); ok {
+		return listValues(rt, q, scope, r.response.(*protocol.ValueList))
+	}
+	return e.subjects(rt, r.message.(*protocol.ListSubjects), scope, r.response.(*protocol.SubjectList))
+}
+
+// subjects is Subjects at one root.
+func (e *Engine) subjects(rt *derived.Root, q *protocol.ListSubjects, scope *listScope, l *protocol.SubjectList) error {
 	l.Applied, l.Subjects, l.History, l.Numbers = rt.Applied(), l.Subjects[:0], l.History[:0], l.Numbers[:0]
 	if q.Numbered {
 		l.Numbers = protocol.AppendEpoch(l.Numbers, rt.NumberEpoch())
@@ -40,15 +47,9 @@ func (e *Engine) subjects(rt *derived.Root, q *protocol.ListSubjects, enough map
 	if err != nil {
 		return err
 	}
-	if enough != nil {
-		from = slices.DeleteFunc(slices.Clone(from), func(n uint32) bool { return enough[rt.Key(n)] == 0 })
-	} else if q.MinReports > 0 {
-		if slot, ok := rt.Catalog().Find(q.Table); ok && rt.Partial(slot) {
-			return errSplit
-		}
-		if from, err = rt.WithReports(from, q.Table, q.MinReports); err != nil {
-			return err
-		}
+	from, err = scope.keep(&rt.Root, from)
+	if err != nil {
+		return err
 	}
 	for _, t := range q.Tags {
 		if t.Kind == "" {

@@ -127,16 +127,18 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 		return r.screening(rt, sc, j)
 	case *protocol.Performance:
 		return r.returns(rt, sc, j != nil)
-	case *protocol.SubjectList:
-		if j != nil {
-			return j.subjects()
+	case *protocol.SubjectList, *protocol.ValueList:
+		scope, err := scopeOf(&rt.Root, r.message)
+		switch {
+		case err != nil:
+			return err
+		case j != nil:
+			return j.listInScope(&scope)
 		}
-		return e.subjects(rt, r.message.(*protocol.ListSubjects), nil, response)
-	case *protocol.ValueList:
-		return listValues(rt, r.message.(*protocol.ListValues), response)
+		return r.list(e, rt, &scope)
 	case *protocol.Resolution:
 		*response = protocol.Resolution{Applied: rt.Applied(), Request: r.message.(*protocol.Resolve).Request}
-		return response.Request.ResolveSaved(rt.Catalog().CopyTables())
+		return response.Request.ResolveSaved(rt.Catalog().CopyTables(), sc.today(rt))
 	case *protocol.LongQueries:
 		*response = protocol.LongQueries{Applied: rt.Applied(), Queries: e.longQueries(r.message)}
 	case *protocol.Catalog:
@@ -158,7 +160,7 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 // screening executes a screen, or a request of its kind.
 func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 	const manyColumns = 1_000 // compiling them takes tens of milliseconds
-	asked, err := fillSaved(rt, r.message.(protocol.Screening))
+	asked, err := fillSaved(rt, sc, r.message.(protocol.Screening))
 	if err == nil && len(asked.Question().Columns) > manyColumns {
 		err = sc.query.Lengthy()
 	}

@@ -35,7 +35,7 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 	if !held && rt.Share() != nil {
 		return errSplit
 	}
-	resolved, err := resolveSaved(rt, r.message.(protocol.Screening))
+	resolved, err := resolveSaved(rt, sc, r.message.(protocol.Screening))
 	if err != nil {
 		return err
 	}

@@ -15,8 +15,8 @@ import (
 )
 
 // resolveSaved is fillSaved, and also checks the parameters.
-func resolveSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, error) {
-	q, err := fillSaved(rt, q)
+func resolveSaved(rt *derived.Root, sc *scratch, q protocol.Screening) (protocol.Screening, error) {
+	q, err := fillSaved(rt, sc, q)
 	if err != nil {
 		return nil, err
 	}
@@ -25,7 +25,7 @@ func resolveSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, e
 
 // fillSaved returns a request, or a copy in which the saved screen that it names is filled in.
 // The screen and the data are thus of one root.
-func fillSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, error) {
+func fillSaved(rt *derived.Root, sc *scratch, q protocol.Screening) (protocol.Screening, error) {
 	if err := screen.CheckFilters(q); err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func fillSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, erro
 		return nil, notSaved(&q.Screen, "groups")
 	case *protocol.Panel: // it has its own dates and knowledge, and all matches
 		b, own := protocol.Backtest{Screen: q.Screen, Dates: []int64{0}, Known: protocol.KnownLatest}, *q
-		if err := b.ResolveSaved(rt.Catalog().CopyTables()); err != nil {
+		if err := b.ResolveSaved(rt.Catalog().CopyTables(), sc.today(rt)); err != nil {
 			return nil, err
 		}
 		own.Screen = b.Screen
@@ -50,10 +50,15 @@ func fillSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, erro
 		}
 	}
 	own := operation.Copy(q)
-	if err := own.(interface{ ResolveSaved([]*protocol.Table) error }).ResolveSaved(rt.Catalog().CopyTables()); err != nil {
+	if err := own.(savedResolver).ResolveSaved(rt.Catalog().CopyTables(), sc.today(rt)); err != nil {
 		return nil, err
 	}
 	return own, nil
+}
+
+// savedResolver is a request that can name a saved screen.
+type savedResolver interface {
+	ResolveSaved([]*protocol.Table, protocol.Today) error
 }
 
 // notSaved rejects a saved screen in a kind of request that cannot run one.

@@ -159,7 +159,7 @@ func (j *job) beginScreen(s *screen.Session, asked protocol.Screening) (screen.P
 	subjects := j.root.AllSubjects()
 	switch q := asked.Question(); {
 	case q.Notices || j.op == protocol.OpPanel: // those look at the whole table
-	case len(q.Only) > 0 && s.Independent(q):
+	case len(q.Only) > 0 && !q.TopPerFirst && s.Independent(q):
 		subjects = j.root.FindAll(&j.sc.Resolver, q.Only)
 	case len(q.Subjects) > 0:
 		subjects = j.root.FindAll(&j.sc.Resolver, q.Subjects)

@@ -109,24 +109,20 @@ func (b *borrowed) decodeRows(in *partial.Reader) (rows []protocol.Report, err e
 	return rows, in.Close()
 }
 
-// subjects is the plan of a list of the subjects that have a minimum of reports in a split table.
-func (j *job) subjects() error {
-	q, all := j.message.(*protocol.ListSubjects), j.root.AllSubjects()
-	slot, err := j.root.Catalog().Slot(q.Table)
-	if err == nil {
-		err = j.begin(new(model.Reads), all, nil)
-	}
-	if err != nil {
+// listInScope is the plan of a list whose scope has a split table.
+func (j *job) listInScope(scope *listScope) error {
+	all := j.root.AllSubjects()
+	if err := j.begin(new(model.Reads), all, nil); err != nil {
 		return err
 	}
-	enough := map[string]int{}
+	scope.counted = map[string]int{}
 	for _, n := range all {
-		if reports := int(j.root.Table(slot).Summary(n).Reports); reports >= q.MinReports {
-			enough[j.root.Key(n)] = reports
+		if scope.has(&j.root.Root, n) {
+			scope.counted[j.root.Key(n)] = 1
 		}
 	}
-	if err := j.x.Collect("subjects", func(f *partial.Fold) { f.Counts(&enough) }); err != nil || !j.x.Leads() {
+	if err := j.x.Collect("subjects", func(f *partial.Fold) { f.Counts(&scope.counted) }); err != nil || !j.x.Leads() {
 		return err
 	}
-	return j.sc.engine.subjects(j.root, q, enough, j.response.(*protocol.SubjectList))
+	return j.list(j.sc.engine, j.root, scope)
 }

@@ -56,6 +56,15 @@ func (p *plan) day(e *Engine) int64 {
 	return p.today
 }
 
+// today returns the days from which the delays of saved screens count. All shards of a job get the
+// same days.
+func (s *scratch) today(rt *derived.Root) protocol.Today {
+	return func(t *protocol.Table) int64 {
+		slot, _ := rt.Catalog().Find(t.Name) // The table is of this catalog.
+		return rt.Catalog().Today(slot, (*screenSource)(s).Now(), s.zoneDays)
+	}
+}
+
 // resolveDay resolves on which day the attributes of subjects count.
 func (p *plan) resolveDay(e *Engine, timestamp, known protocol.Instant) {
 	if p.Root.ZonedAttributes() && !timestamp.Given && !known.Given {

@@ -177,6 +177,9 @@ func transcriptQueries(s *sharded) []namedQuery {
 		{"explanation", &protocol.Explain{Screen: protocol.Screen{Table: "px", Where: "rank(close) < 3", Among: "close > 0"}, Subject: other}},
 		{"history of a formula of the universe", &protocol.Recent{View: protocol.View{Table: "px", IDs: []string{"place"}}, Subjects: []string{own}, Limit: 1}},
 		{"notices of windows and series", &protocol.Screen{Table: "finance", Where: "sum(px.close, 1y) > ttm(eps)", Notices: true}},
+		{"top_per before a list", &protocol.Screen{Table: "px", Sort: by("close"), TopPer: protocol.TopPer{By: `tag("g")`, Limit: 1}, TopPerFirst: true,
+			Only: []string{own, other}}},
+		{"values of permitted tables", &protocol.ListValues{Of: "tag.g", Permitted: []string{"px"}}},
 		{"ranks inside a window", &protocol.Screen{Table: "px", Where: "sum(rank(close), 2d) < 6"}},
 		{"notice of missing data", &protocol.Screen{Table: "px", Where: "mean(close, 5d) > 0", Notices: true}},
 	}

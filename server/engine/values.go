@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"maps"
 	"slices"
 
@@ -13,10 +14,10 @@ import (
 
 // Values lists topics, or the texts of a kind of tag, in order, with how many subjects carry each.
 func (e *Engine) Values(q *protocol.ListValues, l *protocol.ValueList) error {
-	return listValues(e.current(), q, l)
+	return e.run(context.Background(), &request{op: protocol.OpValues, message: q, response: l})
 }
 
-func listValues(rt *derived.Root, q *protocol.ListValues, l *protocol.ValueList) error {
+func listValues(rt *derived.Root, q *protocol.ListValues, scope *listScope, l *protocol.ValueList) error {
 	l.Applied, l.Values = rt.Applied(), l.Values[:0]
 	_, limit, err := validate.Page(0, q.Limit, protocol.DefaultSearchLimit, protocol.MaxLimit)
 	if err != nil {
@@ -35,13 +36,17 @@ func listValues(rt *derived.Root, q *protocol.ListValues, l *protocol.ValueList)
 	if err != nil {
 		return err
 	}
+	from, err = scope.keep(&rt.Root, from)
+	if err != nil {
+		return err
+	}
 	carried := map[string]int{}
 	switch {
 	case day.Past:
 		for _, n := range from {
 			countValues(carried, rt.SubjectAt(n, q.At.Seconds), kind)
 		}
-	case kind == "" && q.Topic == "":
+	case kind == "" && q.Topic == "" && !scope.limits():
 		for topic, of := range rt.AllTopics() {
 			carried[topic] = len(of)
 		}

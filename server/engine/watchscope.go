@@ -21,7 +21,7 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 	var err error
 	q, isScreen := query.(*protocol.Screen)
 	if isScreen {
-		q, err = resolveWatched(rt, q)
+		q, err = t.resolveWatched(rt, q, scope)
 		scope.Query = q
 	} else {
 		q, reads, err = rankingAsScreen(rt, sc, query.(protocol.Query))
@@ -46,24 +46,35 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 	// With Only, the list of a watch is not its universe: all lists see the same values, but other
 	// subjects can change them.
 	independent, filtered := s.Independent(q), len(q.Only) > 0
-	scope.Shared = scope.Shared || filtered && (!independent || q.Selection != protocol.Selection{})
+	scope.Shared = scope.Shared || filtered && (!independent || q.TopPerFirst || q.Selection != protocol.Selection{})
 	scope.Separable = q.TopPer == protocol.TopPer{} && (independent || filtered)
 	scope.Covers = t.covers(catalog.Zone(slot), q.Topic, q.Subjects)
+	if q.KnownAt.Given { // A delayed screen has the members of an earlier day.
+		scope.Shared, scope.Covers = true, nil
+	}
 	tables := rt.TableNames(slot, reads.Tables)
 	scope.Staleness = func() protocol.Staleness { return t.e.stalenessOf(t.e.root.Load().Feeds(), tables) }
 	return scope, nil
 }
 
-// resolveWatched fills in the saved screen of a watch, which must be about the newest data.
-func resolveWatched(rt *derived.Root, q *protocol.Screen) (*protocol.Screen, error) {
+// resolveWatched fills in the saved screen of a watch, which must not have a fixed date. If the
+// screen is delayed, the scope becomes invalid when the day ends.
+func (t *tracker) resolveWatched(rt *derived.Root, q *protocol.Screen, scope *impact.Scope) (*protocol.Screen, error) {
 	if q.Saved == "" {
 		return q, nil
 	}
 	b := protocol.Backtest{Screen: *q}
-	if err := b.ResolveSaved(rt.Catalog().CopyTables()); err != nil {
+	today := func(table *protocol.Table) int64 {
+		slot, _ := rt.Catalog().Find(table.Name) // The table is of this catalog.
+		zone, sameCatalog := rt.Catalog().Zone(slot), scope.Valid
+		day := zone.Day(t.e.now())
+		scope.Valid = func() bool { return sameCatalog() && zone.Day(t.e.now()) == day }
+		return day
+	}
+	if err := b.ResolveSaved(rt.Catalog().CopyTables(), today); err != nil {
 		return nil, err
 	}
-	if len(b.Dates) > 0 || b.At.Given || b.KnownAt.Given {
+	if len(b.Dates) > 0 || b.At.Given || b.KnownAt.Given && b.Known != protocol.KnownAtDate {
 		return nil, validate.BadRequest("a watch follows the newest data, but saved screen %q has a date", q.Saved)
 	}
 	return &b.Screen, nil

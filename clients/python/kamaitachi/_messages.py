@@ -225,9 +225,11 @@ SELECT_PERIOD = Message("SelectPeriod", "selection Selection, view View, ranking
 GET = Message("Get", "table str, subject str")
 SEARCH = Message("Search", "table str, subjects [str], range Range, offset i64, limit i64")
 LIST_SUBJECTS = Message(
-    "ListSubjects", "topic str, tags [Tag], after str, limit i64, at instant, history u8, numbered u8, min_reports i64, table str, q str"
+    "ListSubjects",
+    "topic str, tags [Tag], after str, limit i64, at instant, history u8, numbered u8, min_reports i64, table str, q str,"
+    " permitted [str]",
 )
-LIST_VALUES = Message("ListValues", "of str, topic str, after str, limit i64, at instant")
+LIST_VALUES = Message("ListValues", "of str, topic str, after str, limit i64, at instant, permitted [str]")
 SCREEN_COLUMN = Message("ScreenColumn", "as str, of str")
 SCREEN_KEY = Message("ScreenKey", "of str, order i8")
 SCREEN_FILTER = Message("ScreenFilter", "column str, min num, max num, from str, to str, in [str], contains str")
@@ -236,7 +238,8 @@ SCREEN = Message(
     "Screen",
     "table str, where str, columns [ScreenColumn], sort [ScreenKey], topic str, subjects [str], selection Selection, at instant,"
     " known_at instant, top_per TopPer, offset i64, limit i64, universe_at u8, among str, fresh str, report_types [str], notices u8,"
-    " saved str, params str, permitted [str], only [str], end_user_rows i64, filters [ScreenFilter], select [str]",
+    " saved str, params str, permitted [str], only [str], end_user_rows i64, filters [ScreenFilter], select [str],"
+    " top_per_first u8, top_per_skips i64",
 )
 BACKTEST = Message("Backtest", "screen Screen, dates [i64], known u8, lag i64")
 RESOLVE = Message("Resolve", "backtest Backtest")

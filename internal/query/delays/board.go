@@ -56,8 +56,7 @@ func (b *Board) Judge(request protocol.Message) protocol.Staleness {
 	if !ok || own == nil {
 		return b.subjects
 	}
-	zone, _ := marketzone.Load(own.MarketZone) // without its data, the days are those of UTC
-	w := walk{board: b, horizon: Horizon(request), today: zone.Day(b.now), verdict: b.subjects}
+	w := walk{board: b, horizon: Horizon(request), today: b.today(own), verdict: b.subjects}
 	w.table(own)
 	for _, name := range namedColumns(request) {
 		if IsAdjusted(request) {
@@ -79,6 +78,12 @@ func (b *Board) Judge(request protocol.Message) protocol.Staleness {
 	return w.verdict
 }
 
+// today implements protocol.Today.
+func (b *Board) today(t *protocol.Table) int64 {
+	zone, _ := marketzone.Load(t.MarketZone) // without its data, the days are those of UTC
+	return zone.Day(b.now)
+}
+
 // resolved fills in the saved screen that a request still names.
 func (b *Board) resolved(request protocol.Message) protocol.Message {
 	var q protocol.Backtest
@@ -88,7 +93,7 @@ func (b *Board) resolved(request protocol.Message) protocol.Message {
 	case *protocol.Backtest:
 		q = *m
 	}
-	if q.Saved == "" || q.ResolveSaved(b.tables) != nil {
+	if q.Saved == "" || q.ResolveSaved(b.tables, b.today) != nil {
 		return request
 	}
 	return &q

@@ -17,8 +17,8 @@ type Check struct {
 	// file spells differently, or lacks. Without it, spellings must match, and saved screens are
 	// forbidden.
 	Catalog func() (*protocol.Catalog, error)
-	// Changed reports that Permit has set Screen.Permitted. The caller must execute the changed
-	// request.
+	// Changed reports that Permit has set the request's field Permitted. The caller must execute
+	// the changed request.
 	Changed bool
 
 	known *protocol.Catalog
@@ -34,6 +34,15 @@ func (c *Check) request(u *User, op protocol.Op, m protocol.Message) error {
 		return c.wrapped(u, op, m.Open, &m.Query)
 	case *protocol.Resolve:
 		return c.request(u, op, &m.Request)
+	case *protocol.ListValues:
+		m.Permitted, c.Changed = slices.Clone(u.Tables), true
+		return nil
+	case *protocol.ListSubjects:
+		if m.MinReports > 0 { // The list has only subjects of this table.
+			return c.table(u, cmp.Or(m.Table, "1"))
+		}
+		m.Permitted, c.Changed = slices.Clone(u.Tables), true
+		return nil
 	}
 	table, ok := tableOf(m)
 	q, _ := m.(protocol.Screening)
@@ -65,8 +74,7 @@ func (c *Check) request(u *User, op protocol.Op, m protocol.Message) error {
 // wrapped checks the query inside a request.
 func (c *Check) wrapped(u *User, op protocol.Op, open func() (protocol.Message, error), encoded *[]byte) error {
 	query, err := open()
-	switch query.(type) {
-	case nil, *protocol.ListSubjects, *protocol.ListValues: // of no table
+	if query == nil {
 		return err
 	}
 	if err = cmp.Or(err, c.request(u, op, query)); c.Changed {
@@ -116,20 +124,48 @@ func tableOf(m protocol.Message) (table string, ok bool) {
 }
 
 // Hides reports whether Hide may change the response of an operation.
-func Hides(op protocol.Op) bool { return op == protocol.OpFeeds || op == protocol.OpTables }
+func Hides(op protocol.Op) bool {
+	return op == protocol.OpFeeds || op == protocol.OpTables || op == protocol.OpExplain
+}
+
+// Source reads what Hide needs to know, without restrictions.
+type Source interface {
+	Catalog(context.Context, *protocol.Catalog) error
+	Subjects(context.Context, *protocol.ListSubjects, *protocol.SubjectList) error
+}
 
 // Hide removes from a response what the user may not see: of feeds, see HideFeeds; of the catalog,
-// the definitions of other tables, unless the user may change them.
-func (u *User) Hide(ctx context.Context, response protocol.Message, catalog func(context.Context, *protocol.Catalog) error) error {
+// the definitions of other tables, unless the user may change them. It fails for the explanation of
+// a subject that the user may not see.
+func (u *User) Hide(ctx context.Context, response protocol.Message, source Source) error {
 	switch r := response.(type) {
 	case *protocol.FeedList:
-		return u.HideFeeds(ctx, r, catalog)
+		return u.HideFeeds(ctx, r, source.Catalog)
+	case *protocol.Explanation:
+		// A subject with a report in the screen's table is in a permitted table.
+		if u != nil && len(u.Tables) > 0 && !r.Reported {
+			return u.checkSubject(ctx, r.Subject.Subject, source)
+		}
 	case *protocol.Catalog:
 		if u != nil && len(u.Tables) > 0 && u.Roles&protocol.RoleAdmin == 0 {
 			r.Restrict(u.Tables)
 		}
 	}
 	return nil
+}
+
+// checkSubject returns the error for an unknown subject, unless the subject has a report in one of
+// the user's tables.
+func (u *User) checkSubject(ctx context.Context, key string, source Source) error {
+	var found protocol.SubjectList
+	// A search puts the subjects with this key first.
+	if err := source.Subjects(ctx, &protocol.ListSubjects{Query: key, Permitted: u.Tables}, &found); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(found.Subjects, func(s *protocol.Subject) bool { return s.Key == key }) {
+		return nil
+	}
+	return protocol.Errorf(protocol.CodeNotFound, "unknown subject %q", key)
 }
 
 // Restricts reports whether a guard has a user who is restricted to tables.

@@ -63,11 +63,10 @@ func audited(op protocol.Op) bool {
 }
 
 // ofTables reports whether a user with Tables may ask an operation or not by what its message says.
-// What is asked by prepared query was looked at when that was prepared; lists of subjects and their
-// topics and tags are of no table.
+// What is asked by prepared query was looked at when that was prepared.
 func ofTables(op protocol.Op) bool {
 	switch op {
-	case protocol.OpHello, protocol.OpPing, protocol.OpExecute, protocol.OpExecuteScreen, protocol.OpForget, protocol.OpSubjects, protocol.OpValues,
+	case protocol.OpHello, protocol.OpPing, protocol.OpExecute, protocol.OpExecuteScreen, protocol.OpForget,
 		protocol.OpTables, protocol.OpUnwatch, protocol.OpAbort, protocol.OpStats, protocol.OpCluster, protocol.OpFeeds:
 		return false
 	}

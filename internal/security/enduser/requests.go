@@ -10,9 +10,9 @@ import (
 // maxMatches is the maximum number of subjects that a search returns.
 const maxMatches = 20
 
-// same compares encodings, so a field that a later version adds to a message is denied until it is
-// allowed here.
-func same(a, b protocol.Message) bool { return bytes.Equal(a.AppendTo(nil), b.AppendTo(nil)) }
+// Same reports whether two messages are equal. It compares encodings, so a field that a later
+// version adds to a message is denied until it is allowed here.
+func Same(a, b protocol.Message) bool { return bytes.Equal(a.AppendTo(nil), b.AppendTo(nil)) }
 
 // Screen returns the screen to run for a request, or why the user may not send it. The parameters
 // and the sort depend on the definition, so the node that resolves the screen checks them.
@@ -25,7 +25,7 @@ func (u *User) Screen(q *protocol.Backtest) (*protocol.Screen, error) {
 		return nil, publicError(protocol.CodeForbidden, "saved: an end user may run only saved screens")
 	case !slices.Contains(u.screens, q.Saved):
 		return nil, publicError(protocol.CodeForbidden, "saved: the token does not name the screen %.80q", q.Saved)
-	case !same(q, &protocol.Backtest{Screen: allowed}):
+	case !Same(q, &protocol.Backtest{Screen: allowed}):
 		return nil, publicError(protocol.CodeForbidden, "an end user may set only saved, params, filters, select, sort, offset, limit, cursor, notices and universe.subjects")
 	case q.Offset < protocol.All:
 		return nil, publicError(protocol.CodeBadRequest, "offset: found %d, expected at least 0", q.Offset)
@@ -39,11 +39,27 @@ func (u *User) Screen(q *protocol.Backtest) (*protocol.Screen, error) {
 }
 
 // History returns the screen whose past rows a request may read, or why the user may not send it.
-func (u *User) History(saved string, params protocol.Params) (*protocol.Screen, error) {
-	if !slices.Contains(u.history, any(saved)) {
+func (u *User) History(saved, subject string, params protocol.Params) (*protocol.Screen, error) {
+	if saved == "" || !slices.Contains(u.history, any(saved)) {
 		return nil, publicError(protocol.CodeForbidden, "saved: the token's claim history is not a list that names the screen %.80q", saved)
 	}
-	return &protocol.Screen{Saved: saved, Params: params, EndUserRows: u.Limits().Rows}, nil
+	return &protocol.Screen{Saved: saved, Params: params, Only: []string{subject}, EndUserRows: u.Limits().Rows}, nil
+}
+
+// Granted returns a request for each saved screen that the token names in either claim.
+func (u *User) Granted() (requests []protocol.Screen) {
+	names := slices.Clone(u.screens)
+	for _, claimed := range u.history {
+		if name, ok := claimed.(string); ok && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	for _, name := range names {
+		if name != "" { // A request without a name would be a screen of all subjects.
+			requests = append(requests, protocol.Screen{Saved: name, EndUserRows: u.Limits().Rows})
+		}
+	}
+	return requests
 }
 
 // Watch returns the watch of a query, or why the user may not open it.
@@ -65,7 +81,7 @@ func (u *User) Watch(query protocol.Message) (*protocol.Watch, error) {
 // Search returns the search to run for a request, or why an end user may not send it.
 func Search(q *protocol.ListSubjects, hasQuery bool) (*protocol.ListSubjects, error) {
 	allowed := &protocol.ListSubjects{Query: q.Query, Limit: q.Limit}
-	if !hasQuery || !same(q, allowed) {
+	if !hasQuery || !Same(q, allowed) {
 		return nil, publicError(protocol.CodeForbidden, "an end user may only search, with the parameters q and limit")
 	}
 	if q.Limit < 1 || q.Limit > maxMatches {

@@ -63,6 +63,9 @@ type Dictionaries struct {
 	Types, Periods Dictionary
 	Shapes         series.Shapes
 
+	// PrivateNames is engine.Options.PrivateNames (privatenames.go).
+	PrivateNames func() bool
+
 	keys keySets // not a table, but shared in the same way
 }
 

@@ -132,22 +132,16 @@ func (r *Root) MaxTags(key string) int {
 	return most
 }
 
-// WithReports returns the subjects of a list that have at least so many reports in a table.
-func (r *Root) WithReports(subjects Members, table string, least int) (Members, error) {
-	slot, err := r.catalog.Slot(table)
-	if err != nil {
-		return nil, err
-	}
-	return slices.DeleteFunc(slices.Clone(subjects), func(n uint32) bool { return int(r.tables[slot].Summary(n).Reports) < least }), nil
-}
-
 // keyNeighbours is how many keys before and behind an unknown one are compared with it.
 const keyNeighbours = 1_000
 
-// KeysNear returns the keys of visible subjects around one in their order.
+// KeysNear returns the keys of visible subjects around one in their order, for a suggestion.
 func (r *Root) KeysNear(key string) iter.Seq[string] {
 	at := sort.Search(len(r.all), func(i int) bool { return r.Key(r.all[i]) >= key })
 	return func(yield func(string) bool) {
+		if !r.SuggestsNames() {
+			return
+		}
 		for _, n := range r.all[max(at-keyNeighbours, 0):min(at+keyNeighbours, len(r.all))] {
 			if !r.Hidden(n) && !yield(r.Key(n)) {
 				return

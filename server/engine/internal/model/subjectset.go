@@ -57,7 +57,11 @@ func (r *Root) Matching(ss *SubjectSet, topic Members, sc *Resolver) Members {
 func (r *Root) Topic(name string) (Members, error) {
 	m, ok := r.topics[name]
 	if !ok && !r.hidden.hasTopic(name) && !r.ever(name) && !r.awaitsSubjects {
-		return nil, protocol.Errorf(protocol.CodeNotFound, "unknown topic %q%s", name, suggest.Hint(name, maps.Keys(r.topics)))
+		hint := ""
+		if r.SuggestsNames() {
+			hint = suggest.Hint(name, maps.Keys(r.topics))
+		}
+		return nil, protocol.Errorf(protocol.CodeNotFound, "unknown topic %q%s", name, hint)
 	}
 	return m, nil
 }

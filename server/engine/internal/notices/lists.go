@@ -36,6 +36,9 @@ func unknownListed(a *Audit) protocol.Notice {
 // KeyHint returns the end of a message that suggests a visible subject for an unknown key, or "".
 // A key that differs only in its case, or lacks its prefix, is found among any number of subjects.
 func KeyHint(rt *model.Root, key string) string {
+	if !rt.SuggestsNames() {
+		return ""
+	}
 	for _, n := range rt.VisibleSubjects() {
 		if _, bare, ok := strings.Cut(rt.Key(n), ":"); ok && strings.EqualFold(bare, key) || strings.EqualFold(rt.Key(n), key) {
 			return `; did you mean "` + rt.Key(n) + `"?`

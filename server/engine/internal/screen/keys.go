@@ -106,6 +106,9 @@ func (a *auditRecord) inspectKeysByDay(u *universe, r *Ranking, usages []expr.Us
 // KeyHint implements notices.Cache. It returns a suggestion for a key that names no subject. The
 // suggestion is cached, because a list or a formula repeats the same key in every request.
 func (u *universe) KeyHint(key string) string {
+	if !u.Root.SuggestsNames() {
+		return "" // The cache may have a hint from before a user was restricted.
+	}
 	id := binary.AppendUvarint(binary.AppendUvarint(nil, u.Root.Epoch()), u.Root.SubjectsVersion())
 	hint, err := u.service.keyHints.get(append(id, key...), func() (string, error) {
 		// The search for similar keys is too slow for a quick screen (see quick.go).

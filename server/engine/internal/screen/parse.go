@@ -325,7 +325,7 @@ func (s screenCatalog) Indicators(slot int) iter.Seq[string] {
 // the first subject. A screen may be saved before any subjects exist, so in that case every kind is
 // accepted (see model.Root.AwaitsSubjects).
 func (s screenCatalog) HasTagKind(kind string) bool {
-	for found := range s.TagKinds() {
+	for found := range s.allTagKinds() {
 		if found == kind {
 			return true
 		}
@@ -333,8 +333,16 @@ func (s screenCatalog) HasTagKind(kind string) bool {
 	return s.root.AwaitsSubjects()
 }
 
-// TagKinds returns the kinds of all current and past tags. It may yield a kind more than once.
+// TagKinds returns the kinds that an error may suggest.
 func (s screenCatalog) TagKinds() iter.Seq[string] {
+	if !s.root.SuggestsNames() {
+		return slices.Values([]string(nil))
+	}
+	return s.allTagKinds()
+}
+
+// allTagKinds returns the kinds of all current and past tags. It may yield a kind more than once.
+func (s screenCatalog) allTagKinds() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, n := range s.root.AllSubjects() {
 			tags := s.root.Subject(n).Tags

@@ -57,13 +57,7 @@ func (p Plan) cutNotice(q *protocol.Screen, group *expr.GroupKey) (_ protocol.No
 	}
 
 	ranked := page.shardCandidates(&widenedTopPer, group, new(protocol.ScreenResult))
-	if p.Shards == nil {
-		// Only a merge fills in ranked.Rows, so a single node merges its own candidates as if it
-		// were the only shard.
-		err = ranked.Merge([][]byte{ranked.Encode()})
-	} else {
-		err = p.Shards.MergePage(&ranked)
-	}
+	err = p.mergeCandidates(&ranked)
 	// Matches that lack the first sort key all sort last, and do not count as ties.
 	lacksSortKey := func(r partial.Row) bool {
 		return limits.Sorted && r.LacksFirstKey(page.sortKeys[0].typ == expr.Text)

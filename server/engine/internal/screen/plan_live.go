@@ -28,6 +28,10 @@ func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal,
 	hasPreviousRun := live.valid
 	// The page stays invalid if this run fails.
 	live.valid = false
+	if q.TopPerFirst {
+		*live = LivePage{}
+		return nil, p.Screen(q, r)
+	}
 	q, group, program, err := p.prepareScreen(q, r)
 	if err != nil {
 		return nil, err

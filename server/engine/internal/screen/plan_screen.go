@@ -20,6 +20,9 @@ import (
 
 // Screen runs a screen at one date, and stores the result in r.
 func (p Plan) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
+	if q.TopPerFirst {
+		return p.screenTopFirst(q, r)
+	}
 	q, group, program, err := p.prepareScreen(q, r)
 	if err != nil {
 		return err
@@ -164,6 +167,9 @@ func (p Plan) Execute(prepared *Prepared, change *protocol.ScreenChange, done *i
 	if change.Whose > protocol.UniverseOfToday {
 		return validate.BadRequest("universe_at: found %d, expected 0 to %d", change.Whose, protocol.UniverseOfToday)
 	}
+	if prepared.Query.TopPerFirst {
+		return validate.BadRequest("top_per_first: not allowed in a prepared screen")
+	}
 	if len(change.Dates) > 0 {
 		q := change.Backtest(prepared.Query)
 		return p.Backtest(&q, done, r, send)
@@ -193,12 +199,7 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, machines *screenMa
 	if group == nil && offset <= maxBest && offset+limit < s.universe.members.size() {
 		need = offset + limit
 	}
-	s.page.begin(program.picks, s.compiler.firstKey(), s.compiler.sorts, need)
-	s.audit.begin()
-	if err := p.computeFunctions(&s.universe, machines.picks, s.compiler.pickConstants()); err != nil {
-		return err
-	}
-	if err := s.pick(machines.picks, group, r); err != nil {
+	if err := p.pickMatches(program, machines, group, need, r); err != nil {
 		return err
 	}
 	// If the rows become the holdings of a portfolio, a notice says when a tie decides which
@@ -224,6 +225,19 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, machines *screenMa
 		r.Notices = append(r.Notices, cutNotice)
 	}
 	return err
+}
+
+// pickMatches evaluates the condition and the sort keys for the narrowed universe, and collects the
+// page's candidates. need is as for candidateSet.begin.
+func (p Plan) pickMatches(program *screenProgram, machines *screenMachines, group *expr.GroupKey, need int,
+	r *protocol.ScreenResult) error {
+	s := p.Session
+	s.page.begin(program.picks, s.compiler.firstKey(), s.compiler.sorts, need)
+	s.audit.begin()
+	if err := p.computeFunctions(&s.universe, machines.picks, s.compiler.pickConstants()); err != nil {
+		return err
+	}
+	return s.pick(machines.picks, group, r)
 }
 
 // computeColumns computes the output columns for this node's rows of the page, and stores them in

@@ -136,6 +136,9 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	if len(q.Only) > 0 {
 		return names, validate.BadRequest("only: allowed only in a screen at one date")
 	}
+	if q.TopPerFirst || q.TopPerSkips != 0 {
+		return names, validate.BadRequest("top_per_first: allowed only in a screen at one date, and required by top_per_skips")
+	}
 	if err := validate.Instant("at", q.At); err != nil {
 		return names, err
 	}
