@@ -38,6 +38,7 @@ func (q queueServer) check(err error) {
 func startQueueServer(t *testing.T, rowsPerMinute int) queueServer {
 	q, o := queueServer{T: t, backend: newModelBackend().load(t)}, quiet()
 	q.backend.entered, q.backend.leave = make(chan struct{}, 100), make(chan struct{})
+	q.backend.screens = []protocol.SavedScreen{{Name: "movers"}}
 	users, secrets := filepath.Join(t.TempDir(), "users"), filepath.Join(t.TempDir(), "secrets")
 	q.check(os.WriteFile(secrets, endUserSecret, 0o600))
 	_, err := auth.Add(users, auth.NewUser{Name: "root", Roles: protocol.AllRoles})
