@@ -5,47 +5,59 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// A list of subjects that is empty but not nil selects none. The wire does not tell such a list
-// from an absent one, so every method passes its request through this file before it is encoded.
-// Package transport cannot do that: gateways give it decoded requests, whose absent lists are empty
-// slices that are being reused.
+// A list of subjects, report types or periods that is empty but not nil selects none. The wire does
+// not tell such a list from an absent one, so every method passes its request through this file
+// before it is encoded. Package transport cannot do that: gateways give it decoded requests, whose
+// absent lists are empty slices that are being reused.
 
 // isEmptyList reports whether a list is present and empty.
-func isEmptyList(list []string) bool { return list != nil && len(list) == 0 }
+func isEmptyList[T any](list []T) bool { return list != nil && len(list) == 0 }
 
-// subjectLists returns the lists by which a request selects subjects. Either may be nil.
-func subjectLists(request protocol.Message) [2]*[]string {
+// selectingLists returns the lists of subjects and report types of a request. Unused places are
+// nil.
+func selectingLists(request protocol.Message) [3]*[]string {
 	switch q := request.(type) {
 	case *protocol.Snapshot:
-		return unlessNumbered(&q.View, &q.Subjects)
+		return listsOfView(&q.View, &q.Subjects)
 	case *protocol.Period:
-		return unlessNumbered(&q.View, &q.Subjects)
+		return listsOfView(&q.View, &q.Subjects)
 	case *protocol.Recent:
-		return unlessNumbered(&q.View, &q.Subjects)
+		return listsOfView(&q.View, &q.Subjects)
+	case *protocol.SelectSnapshot:
+		return listsOfView(&q.View, nil)
+	case *protocol.SelectPeriod:
+		return listsOfView(&q.View, nil)
 	case *protocol.Search:
-		return [2]*[]string{&q.Subjects}
+		return [3]*[]string{&q.Subjects}
 	case protocol.Screening:
-		return [2]*[]string{&q.Question().Subjects, &q.Question().Only}
+		s := q.Question()
+		return [3]*[]string{&s.Subjects, &s.Only, &s.ReportTypes}
 	}
-	return [2]*[]string{}
+	return [3]*[]string{}
 }
 
-// unlessNumbered returns the list of a query, unless the numbers of subjects take its place.
-func unlessNumbered(v *protocol.View, subjects *[]string) [2]*[]string {
+// listsOfView leaves out the subjects if their numbers take their place.
+func listsOfView(v *protocol.View, subjects *[]string) [3]*[]string {
 	if len(v.Numbers) > 0 {
-		return [2]*[]string{}
+		subjects = nil
 	}
-	return [2]*[]string{subjects}
+	return [3]*[]string{subjects, &v.ReportTypes}
 }
 
-// spellEmptyLists returns the request, or a copy in which each empty list of subjects is replaced
-// by a list that selects none on the wire.
+// spellEmptyLists returns the request, or a copy in which each empty list is replaced by a list
+// that selects none on the wire. Neither a subject nor a report type has the empty name.
 func spellEmptyLists[M protocol.Message](request M) M {
-	for i, list := range subjectLists(request) {
+	for i, list := range selectingLists(request) {
 		if list != nil && isEmptyList(*list) {
 			request = operation.Copy(request)
-			*subjectLists(request)[i] = []string{protocol.NoSubject}
+			*selectingLists(request)[i] = []string{protocol.NoSubject}
 		}
+	}
+	// No date is impossible, so a query of no periods asks for no report type instead.
+	if q, ok := any(request).(*protocol.Recent); ok && isEmptyList(q.Periods) {
+		none := *q
+		none.ReportTypes = []string{""}
+		return any(&none).(M)
 	}
 	return request
 }
@@ -74,13 +86,18 @@ func checkSavedLists(s *protocol.SavedScreen) error {
 	return nil
 }
 
-// clearAbsentLists makes the absent lists of a catalog's saved screens nil. Decoding into a used
-// catalog leaves them empty, and the screens could then be neither run nor saved again.
+// clearAbsentLists makes those absent lists of a catalog nil that a caller may put into a request.
+// Decoding into a used catalog leaves them empty, and they would then select nothing.
 func clearAbsentLists(catalog *protocol.Catalog) {
 	for _, table := range catalog.Tables {
+		if len(table.ReportTypes) == 0 {
+			table.ReportTypes = nil
+		}
 		for i := range table.Screens {
-			if q := &table.Screens[i].Screen; len(q.Subjects) == 0 {
-				q.Subjects = nil
+			for _, list := range selectingLists(&table.Screens[i].Screen) {
+				if len(*list) == 0 {
+					*list = nil
+				}
 			}
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 // Reads fill a result or listing that the caller owns and may use again; it is empty after an
 // error. A query is not kept, but the strings of its IDs are, as the names of the result's columns.
-// A list of subjects that is nil is absent, and an empty list selects none.
+// A nil list of subjects, report types or periods is absent, and an empty list selects none.
 
 // Query asks any query. The methods below it ask one kind each.
 func (c *Client) Query(ctx context.Context, q protocol.Query, r *protocol.Result, opts ...CallOption) error {

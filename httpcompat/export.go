@@ -81,6 +81,9 @@ func exportOptions(args *fasthttp.Args, mode decode.Mode, bounds *decode.Bounds)
 	if args.Has("subjects") && len(o.Subjects) == 0 {
 		return o, decode.FieldError("subjects", "the list is empty, and so selects no subject")
 	}
+	if args.Has("report_type") && len(o.ReportTypes) == 0 {
+		return o, decode.FieldError("report_type", "the list is empty, and so selects no report type")
+	}
 	var known decode.Bound
 	for _, at := range []struct {
 		name  string

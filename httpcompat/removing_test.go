@@ -5,6 +5,15 @@ import (
 	"testing"
 )
 
+func TestAnExportRejectsEmptyLists(t *testing.T) {
+	_, url := start(t, newModelBackend().load(t), quiet())
+	for _, name := range []string{"subjects", "report_type"} {
+		if r := send(t, "GET", url+"/api/v2/export?"+name+"=", ""); !strings.Contains(r.body, "the list is empty") {
+			t.Errorf("%s: %s", name, r.body)
+		}
+	}
+}
+
 // TestDeleteOfEveryReportSaysSo holds that conditions which turn out empty delete nothing.
 func TestDeleteOfEveryReportSaysSo(t *testing.T) {
 	_, url := start(t, newModelBackend().load(t), quiet())

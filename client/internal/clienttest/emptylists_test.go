@@ -8,21 +8,24 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-func TestAnEmptyListSelectsNoSubject(t *testing.T) {
+func TestAnEmptyListSelectsNothing(t *testing.T) {
 	const subjects = 5
 	c := open(t, client.Options{Addresses: []string{realCluster(t, 1, subjects)[0].o.Listen}})
 	ctx, none, view := t.Context(), []string{}, protocol.View{IDs: []string{"x"}}
+	one := []string{"33:000001"}
 	for _, q := range []protocol.Query{
 		&protocol.Search{Subjects: none},
 		&protocol.Snapshot{View: view, Subjects: none},
 		&protocol.Period{View: view, Subjects: none},
 		&protocol.Recent{View: view, Subjects: none},
+		&protocol.Recent{View: view, Subjects: one, Periods: []int64{}},
+		&protocol.Period{View: protocol.View{IDs: view.IDs, ReportTypes: none}, Subjects: one},
 	} {
 		var r protocol.Result
 		if err := c.Query(ctx, q, &r); err != nil || r.Rows() != 0 {
 			t.Errorf("%T: %d rows, %v", q, r.Rows(), err)
 		}
-		if _, list := q.Scope(); len(list) != 0 {
+		if _, list := q.Scope(); len(list) != 0 && list[0] != one[0] {
 			t.Errorf("the caller's %T was changed: %q", q, list)
 		}
 	}
@@ -60,7 +63,10 @@ func TestAnEmptyListSelectsNoSubject(t *testing.T) {
 		for i, test := range []struct {
 			q    protocol.Screen
 			rows int
-		}{{protocol.Screen{}, subjects}, {protocol.Screen{Subjects: none}, 0}, {protocol.Screen{Only: none}, 0}} {
+		}{
+			{protocol.Screen{}, subjects}, {protocol.Screen{Subjects: none}, 0}, {protocol.Screen{Only: none}, 0},
+			{protocol.Screen{ReportTypes: none}, 0},
+		} {
 			if r, err := run(&test.q); err != nil || len(r.Rows) != test.rows {
 				t.Errorf("%s %d: %+v, %v; want %d rows", name, i, r, err, test.rows)
 			}

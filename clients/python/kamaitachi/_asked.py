@@ -32,17 +32,17 @@ def names(value: Names) -> List[str]:
     return list(map(str, found))
 
 
-def subject_keys(subjects: Optional[Names]) -> List[str]:
-    """Returns subjects as the wire has them: None is an absent list, and an empty list is a key that no subject has."""
-    return [] if subjects is None else names(subjects) or [""]
+def selected(listed: Optional[Names]) -> List[str]:
+    """Returns subjects or report types as the wire has them: None is absent, and an empty list is a name that nothing has."""
+    return [] if listed is None else names(listed) or [""]
 
 
-def view(ids: Sequence[str], table: Union[str, int], types: Names, known_at: Optional[Time], more: int) -> Dict[str, Any]:
+def view(ids: Sequence[str], table: Union[str, int], types: Optional[Names], known_at: Optional[Time], more: int) -> Dict[str, Any]:
     """Returns the group that says of which reports which figures are asked."""
     return {
         "table": str(table),
         "ids": list(ids),
-        "report_types": names(types),
+        "report_types": selected(types),
         "known_at": upper(known_at),
         "with": _NAMES | _REPORTS | more,
     }

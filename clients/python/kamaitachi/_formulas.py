@@ -9,7 +9,7 @@ from typing import Any, Dict, Generator, Iterable, List, Optional, Sequence, Tup
 
 from . import _answers as answers
 from . import _filters
-from ._asked import Expressions, Names, expressions, names, sort_key, subject_keys
+from ._asked import Expressions, Names, expressions, names, selected, sort_key
 from ._calls import Request
 from ._columns import texts
 from ._notices import warn
@@ -88,8 +88,9 @@ def save_screen(
     A ``known_at`` that is relative to ``at`` follows the date that ``run_saved`` gives.
     """
     fields = {**(screen(where, **arguments).fields or {}), "name": name, "title": title, "notices": 0}
-    if fields["subjects"] == subject_keys(()):
-        raise ValueError("subjects is empty: omit it to screen all subjects")
+    for key in ("subjects", "report_types"):
+        if fields[key] == selected(()):
+            raise ValueError(f"{key} is empty, so the saved screen would never have a row: omit it")
     fields.update(_known(known_at), dates=_dates(dates, every), limit=-1 if limit is None else limit)
     tables = yield _tables()
     owner = _table(tables, fields.pop("table"))["name"]
@@ -220,7 +221,7 @@ def overrides(
     select: Expressions = (),
 ) -> Fields:
     """Returns the fields that replace those of a saved screen. An empty list of subjects selects none."""
-    keys = subject_keys(subjects)
+    keys = selected(subjects)
     narrowed = {"filters": _filters.encoded(filters), "select": list(map(str, expressions(select)))}
     return {"params": encoded(params), "sort": [sort_key(key) for key in expressions(sort)], "topic": topic, "subjects": keys, **narrowed}
 

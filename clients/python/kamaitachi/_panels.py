@@ -50,7 +50,7 @@ def panel(
     universe_now: bool = False,
     among: str = "",
     fresh: str = "",
-    report_types: Names = (),
+    report_types: Optional[Names] = None,
     params: Params = None,
     saved: str = "",
 ) -> Request[Panel]:

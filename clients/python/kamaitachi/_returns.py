@@ -62,7 +62,7 @@ def returns(
     table: Union[str, int] = "",
     among: str = "",
     fresh: str = "",
-    report_types: Names = (),
+    report_types: Optional[Names] = None,
     every: str = "",
     params: Params = None,
     weight: str = "",

@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any, Dict, Iterable, Optional, Tuple, Union
 
 from . import _answers as answers
-from ._asked import Columns, Expressions, Names, columns_of, expressions, names, selection, sort_key, subject_keys
+from ._asked import Columns, Expressions, Names, columns_of, expressions, selected, selection, sort_key
 from ._calls import Request
 from ._pages import joined_by_date, paged
 from ._params import Params, encoded
@@ -34,7 +34,7 @@ def screen(
     table: Union[str, int] = "",
     among: str = "",
     fresh: str = "",
-    report_types: Names = (),
+    report_types: Optional[Names] = None,
     params: Params = None,
 ) -> Request[Table]:
     """Asks which subjects satisfy a condition, ranked, with computed columns (docs/reference/queries.md).
@@ -82,7 +82,7 @@ def backtest(
     table: Union[str, int] = "",
     among: str = "",
     fresh: str = "",
-    report_types: Names = (),
+    report_types: Optional[Names] = None,
     every: str = "",
     params: Params = None,
 ) -> Request[Table]:
@@ -138,7 +138,7 @@ def groups(
     table: Union[str, int] = "",
     among: str = "",
     fresh: str = "",
-    report_types: Names = (),
+    report_types: Optional[Names] = None,
     dates: Union[str, Iterable[Time], None] = None,
     every: str = "",
     params: Params = None,
@@ -187,7 +187,7 @@ def explain(
     table: Union[str, int] = "",
     among: str = "",
     fresh: str = "",
-    report_types: Names = (),
+    report_types: Optional[Names] = None,
     params: Params = None,
 ) -> Request[Table]:
     """Asks why a subject satisfies the condition of a screen, or not: a row for each part of its expressions, with
@@ -204,12 +204,12 @@ def _page(fields: Dict[str, Any], offset: int, limit: int) -> Dict[str, Any]:
     return {**fields, "offset": offset, "limit": limit, "notices": 1}
 
 
-def _options(fields: Dict[str, Any], among: str, fresh: str, report_types: Names, params: Params) -> None:
+def _options(fields: Dict[str, Any], among: str, fresh: str, report_types: Optional[Names], params: Params) -> None:
     """Adds the options to the fields of a screen."""
     for name, value in (("among", among), ("fresh", fresh)):
         if not isinstance(value, str):
             raise TypeError(f"{name} is {value!r}: want a string")
-    fields.update(among=among, fresh=fresh, report_types=names(report_types), params=encoded(params))
+    fields.update(among=among, fresh=fresh, report_types=selected(report_types), params=encoded(params))
 
 
 def _known_at(at: Optional[Time], known_at: Optional[Time]) -> Optional[int]:
@@ -244,5 +244,5 @@ def _universe(
         fields["selection"] = selection(topic, tag, keyword, exact)
     else:
         fields["topic"] = topic
-    fields["subjects"] = subject_keys(subjects)
+    fields["subjects"] = selected(subjects)
     return fields

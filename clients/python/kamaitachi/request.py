@@ -5,7 +5,8 @@ Client.pipeline, which sends many requests without waiting for each answer::
 
     months = client.pipeline(request.snapshot("revenue", topic="us_listed", at=m, known_at=m) for m in ends)
 
-Names (ids, subjects, report_types) are a list, or a text with commas. Times are whatever kamaitachi.times
+Names (ids, subjects, report_types) are a list, or a text with commas; an empty list selects none.
+Times are whatever kamaitachi.times
 reads: texts, dates, datetimes, Timestamps. ``table`` is a name or a number; "" is table 1.
 
 ``limit=None`` is all rows. A result of more than 10,000 rows is fetched page by page, all at one applied index.
@@ -17,7 +18,7 @@ from __future__ import annotations
 from typing import Any, Callable, Dict, Generator, Iterable, List, Mapping, Optional, Tuple, Union
 
 from . import _answers as answers
-from ._asked import MORE, SUPERSEDED, Names, first, limited, names, ranking, selection, subject_keys, view
+from ._asked import MORE, SUPERSEDED, Names, first, limited, names, ranking, selected, selection, view
 from ._calls import Request
 from ._feeds import feeds
 from ._market import in_market, local_range, with_local_periods
@@ -69,7 +70,7 @@ def snapshot(
     known_at: Optional[Time] = None,
     start: Optional[Time] = None,
     end: Optional[Time] = None,
-    report_types: Names = (),
+    report_types: Optional[Names] = None,
     table: Union[str, int] = "",
 ) -> Request[Table]:
     """Asks for one report of each subject, the newest one, ranked by a field.
@@ -93,7 +94,7 @@ def snapshot(
             raise ValueError("subjects and tag are both given: a tag selects from a topic")
         fields["selection"] = selection(topic, tag, keyword, exact)
         return paged(_ranking_page("SELECT_SNAPSHOT", fields, asked), offset, limit)
-    fields["subjects"], fields["topic"] = subject_keys(subjects), topic
+    fields["subjects"], fields["topic"] = selected(subjects), topic
     return paged(_ranking_page("SNAPSHOT", fields, asked), offset, limit)
 
 
@@ -112,7 +113,7 @@ def period(
     end: Optional[Time] = None,
     known_at: Optional[Time] = None,
     superseded: bool = False,
-    report_types: Names = (),
+    report_types: Optional[Names] = None,
     table: Union[str, int] = "",
     adjusted: bool = False,
 ) -> Request[Table]:
@@ -121,7 +122,7 @@ def period(
     ``superseded`` shows also what a later declaration of the same report has replaced.
     ``adjusted`` gives stored values and formulas in the shares of the query's last day, so that a split is no jump.
     """
-    asked, keys = names(ids), subject_keys(subjects)
+    asked, keys = names(ids), selected(subjects)
     fields = {
         "view": view(asked, table, report_types, known_at, SUPERSEDED * superseded),
         "subjects": keys,
@@ -136,16 +137,18 @@ def recent(
     subjects: Names,
     *,
     limit: Optional[int] = 8,
-    periods: Iterable[Time] = (),
+    periods: Optional[Iterable[Time]] = None,
     known_at: Optional[Time] = None,
     superseded: bool = False,
-    report_types: Names = (),
+    report_types: Optional[Names] = None,
     table: Union[str, int] = "",
     adjusted: bool = False,
 ) -> Request[Table]:
     """Asks for the newest reports of each subject, or for those of certain dates (periods). ``adjusted`` is as in period."""
-    asked, keys = names(ids), subject_keys(subjects)
-    ends = [periods] if isinstance(periods, str) else list(periods)
+    asked, keys = names(ids), selected(subjects)
+    ends = [periods] if isinstance(periods, str) else list(() if periods is None else periods)
+    if periods is not None and not ends:
+        report_types = ()  # No date is impossible, so a query of no periods asks for no report type instead.
     fields: Dict[str, Any] = {
         "view": view(asked, table, report_types, known_at, SUPERSEDED * superseded),
         "subjects": keys,
@@ -154,7 +157,7 @@ def recent(
         "adjusted": int(adjusted),
     }
     if fields["limit"] == -1 and not fields["periods"]:  # RECENT stops at 1,000 reports; PERIOD has all, in the same order
-        types = fields["view"]["report_types"]
+        types = fields["view"]["report_types"] or None
         return period(asked, keys, known_at=known_at, superseded=superseded, report_types=types, table=table, adjusted=adjusted)
     return with_local_periods(Request("RECENT", fields, answers.result(asked), first(keys)), ends)
 
@@ -174,7 +177,7 @@ def select_period(
     start: Optional[Time] = None,
     end: Optional[Time] = None,
     known_at: Optional[Time] = None,
-    report_types: Names = (),
+    report_types: Optional[Names] = None,
     table: Union[str, int] = "",
 ) -> Request[Table]:
     """Ranks, report date by report date, the subjects of a topic that have a tag. offset and limit count in
@@ -215,7 +218,7 @@ def search(
     """Asks for the reports of several subjects, or of all, with all indicators of a table: what it takes to
     load a table into pandas. It is fetched page by page, all at one applied index."""
     span = yield from local_range(str(table), start, end)
-    fields = {"table": str(table), "subjects": subject_keys(subjects), "range": bounds(**span), "limit": _PAGE}
+    fields = {"table": str(table), "subjects": selected(subjects), "range": bounds(**span), "limit": _PAGE}
     read = answers.result(())
 
     def following(pages: List[Table]) -> Optional[Request[Table]]:

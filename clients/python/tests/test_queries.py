@@ -170,6 +170,8 @@ class Queries(unittest.TestCase):
     def test_an_empty_list_selects_no_subject(self):
         c = self.client
         found = [c.search([]), c.screen("assets > 1", subjects=[]), c.snapshot("assets", subjects=[]), c.period("assets", []), c.recent("assets", [])]
+        found += [c.screen("assets > 1", report_types=[]), c.period("assets", "us:AAPL", report_types=[]), c.recent("assets", "us:AAPL", periods=[])]
+        self.assertTrue(len(c.recent("assets", "us:AAPL")))
         self.assertEqual([len(table) for table in found], [0] * len(found))
         with self.assertRaisesRegex(ValueError, "subjects is empty"):
             c.save_screen("none", "assets > 1", subjects=[])

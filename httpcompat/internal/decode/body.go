@@ -30,6 +30,7 @@ type body struct {
 	superseded                 bool      // every declaration is shown
 	adjusted                   bool      // for splits
 	usual                      bool      // the query names no indicators, and asks for the usual ones
+	noPeriods                  bool      // The list of periods is present and empty.
 	beyondMaximum              bool      // the limit was above the maximum, and is now protocol.All
 }
 
@@ -80,7 +81,7 @@ var viewFields = fieldSet{
 	"indicators":      func(b *body, r *reader) { b.indicators = r.List(b.indicators) },
 	"indicator_codes": func(b *body, r *reader) { b.codes = r.List(b.codes) },
 	"report_type":     func(b *body, r *reader) { b.reportType = r.OptionalText() },
-	"report_types":    func(b *body, r *reader) { b.reportTypes = r.List(b.reportTypes) },
+	"report_types":    func(b *body, r *reader) { b.reportTypes = r.reportTypes(b.reportTypes) },
 	"known_at":        func(b *body, r *reader) { b.knownAt = r.asKnownAt(r.timeOrZero(times.Span.Upper)) },
 	"table":           func(b *body, r *reader) { b.table = r.name() },
 	"method":          func(b *body, r *reader) { b.readMethod(r) },

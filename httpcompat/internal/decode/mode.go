@@ -4,7 +4,7 @@ import "github.com/kamaitachi/kamaitachi/protocol"
 
 // Mode has the rules in which routes that share a body differ.
 type Mode struct {
-	V2      bool // unknown fields are errors, and an empty list of subjects selects none
+	V2      bool // unknown fields are errors, and an empty list selects nothing
 	Notices bool // the default of that field in a screen
 	Paged   bool // a ranking may have a cursor
 	Legacy  bool // the legacy server has the route, and what works there must work here (legacy.go)
@@ -34,6 +34,26 @@ func (r *reader) subjects(dst []string) []string {
 		return []string{protocol.NoSubject}
 	}
 	return keys
+}
+
+// reportTypes reads the report types of a query. Forms send an empty text for "not given", so only
+// an empty array selects none.
+func (r *reader) reportTypes(dst []string) []string {
+	types, none := r.listOrNone(dst)
+	if none {
+		return []string{noReportType}
+	}
+	return types
+}
+
+// noReportType is a name that no report type has.
+const noReportType = ""
+
+// listOrNone reads a list, and reports whether it is an empty array that selects nothing.
+func (r *reader) listOrNone(dst []string) (items []string, none bool) {
+	isArray := r.Peek() == '['
+	items = r.List(dst)
+	return items, r.V2 && isArray && len(items) == 0
 }
 
 // someOf reads a condition of a delete, where an empty list can only be a mistake. what names an

@@ -62,7 +62,7 @@ var (
 		"adjusted":   func(b *body, r *reader) { b.adjusted = r.OptionalBool() },
 	})
 	recentFields = union(viewFields, subjectFields, fieldSet{
-		"periods":    func(b *body, r *reader) { b.periods = r.List(b.periods) },
+		"periods":    func(b *body, r *reader) { b.periods, b.noPeriods = r.listOrNone(b.periods) },
 		"limit":      rankingFields["limit"],
 		"superseded": periodFields["superseded"],
 		"adjusted":   periodFields["adjusted"],
@@ -135,6 +135,9 @@ func (b *body) recent(q *protocol.Recent) (err error) {
 	}
 	if b.superseded {
 		q.With |= protocol.WithSuperseded
+	}
+	if b.noPeriods {
+		q.ReportTypes = []string{noReportType}
 	}
 	for _, text := range b.periods {
 		end, err := times.Date(text)

@@ -158,7 +158,7 @@ func readOption(r *reader, field any) {
 	case *string:
 		*field = r.OptionalText()
 	case *[]string:
-		*field = r.List(nil)
+		*field = r.reportTypes(nil)
 	case *protocol.Params:
 		*field = r.params()
 	case *bool:

@@ -151,6 +151,8 @@ func checkConventions(w web) {
 	for _, path := range []string{"snapshot", "period", "recent"} {
 		w.want(200, "POST "+path+` {"ids":"1001","subjects":[]}`, `{"data":[]}`)
 	}
+	w.want(200, `POST snapshot {"ids":"1001","topic":"stock_a_listing_pool","report_types":[]}`, `{"data":[]}`)
+	w.want(200, `POST screen {"report_types":[]}`, `"data":[]`)
 	w.want(200, `POST screen {"saved":"s","universe":{"subjects":[]}}`, `"data":[],"notices":[]`)
 	w.want(200, `POST screen {"at":"2023"}`, `"code":"look_ahead"`)
 	for request, want := range map[string]bool{`POST screen {}`: true, "GET export": true, `POST /data/v1/search {}`: false,
