@@ -105,7 +105,7 @@ const NoSubject = ""
 type View struct {
 	Table       string   `wire:"table"`                    // name or number; "" = table 1
 	IDs         []string `wire:"ids,max=maxList"`          // indicator ids or codes, or fields that RowField knows; at least one. Repetitions count once (docs/internals/spec/semantics.md, rule 7)
-	ReportTypes []string `wire:"report_types,max=maxList"` // only these; empty = all
+	ReportTypes []string `wire:"report_types,max=maxList"` // only these; nil = the default types
 	KnownAt     Instant  `wire:"known_at"`                 // only what had been declared by then (docs/internals/spec/semantics.md, rules 2, 4)
 	With        With     `wire:"with"`
 	Numbers     Numbers  `wire:"numbers"` // in place of the query's Subjects
