@@ -152,7 +152,7 @@ func (i *inquiry) days(ctx context.Context) (found []Finding, err error) {
 			fmt.Sprintf("the daily table %s has %s: %s, such as %s on %s. %s, run", i.table.Name, problem, i.share(t, "reports"),
 				t.example.Subject, times.Format(t.example.ReportDate), advice)))
 	}
-	forEmpty, forExtra := "Import with -skip-empty", "A new table with -market-zone stores one report a day"
+	forEmpty, forExtra := "Imports skip such rows", "A new table with -market-zone stores one report a day"
 	if fed {
 		forEmpty, forExtra = "Give the feed skip-empty, or it restores them", "Leave them out of the feed's query, or it restores them"
 	}

@@ -96,6 +96,7 @@ type assembler struct {
 	skipNoSubject  bool
 	skipNoDate     bool
 	skipEmpty      bool
+	marksAbsent    bool
 	nulls          []string          // texts that stand for an empty field
 	attributesOnly bool              // rows without report_date may describe their subject
 	bareSubjects   bool              // in a list of subjects, a row may have no attribute
@@ -196,7 +197,7 @@ func (a *assembler) set(act *action, text string) (err error) {
 	case kindSubject:
 		return a.subject(act, text)
 	case kindReportDate:
-		a.dated, a.zero = true, text == "0"
+		a.dated, a.zero = true, text == "0" || text == "0.0"
 		a.dates.row.report, a.shift.ReportDate, err = a.time(act, text)
 	case kindKnownBy:
 		return a.setDeclared(act, text)

@@ -54,6 +54,7 @@ func NewConverter(names []string, spare string, o SourceOptions) (*Converter, er
 		return nil, err
 	}
 	a.bareSubjects = true
+	a.dates.ownDays = false // Each row of a database must keep an identity of its own.
 	c := &Converter{Assembler: a}
 	if o.Mapping.IsLong() {
 		a.skipEmpty = false // an empty row clears one value; feeds drop reports that have none

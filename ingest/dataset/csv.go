@@ -73,6 +73,9 @@ func (a *assembler) OnlyAttributes() bool { return a.uses[kindSubject] && !a.use
 // Keep is that of Source.
 func (a *assembler) Keep() protocol.Keep {
 	keep := protocol.Merge
+	if a.marksAbsent { // A row may lack the keys of these labels too.
+		return keep
+	}
 	if a.uses[kindPeriod] || a.period != "" {
 		keep &^= protocol.KeepPeriod
 	}

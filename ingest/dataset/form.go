@@ -16,6 +16,19 @@ type Word struct{ Name, Usage string }
 // SkipEmptyWord is the only word whose value is true or false. See Record.Empty.
 const SkipEmptyWord = "skip-empty"
 
+// DuplicatesWord is the word whose values are Duplicates.
+const DuplicatesWord = "duplicates"
+
+// Duplicates says what rows mean that seem to be one report. By default, a file with such rows is
+// rejected.
+type Duplicates string
+
+// The meanings of such rows.
+const (
+	DuplicatesLast Duplicates = "last" // The last of the rows of one identity wins.
+	DuplicatesKeep Duplicates = "keep" // A row that is some hours beside a stored report is another report.
+)
+
 // Words are all of them.
 var Words = []Word{
 	{"format", "file `format`: csv, ndjson, json, xlsx, parquet, sqlite or companyfacts (default: detected from the content)"},
@@ -31,7 +44,10 @@ var Words = []Word{
 	{"date-layout", "`layout` of dates: DD/MM/YYYY, M/D/YY, YYYY年MM月DD日, D-MMM-YYYY, seconds, ..."},
 	{"pivot", "first two-digit `year` of the 1900s (default: 69)"},
 	{"time-zone", "time `zone` of times that have none: UTC, Asia/Shanghai, ... (default: the market zone of the table)"},
-	{"skip", "`what` to skip: a number of leading lines, units (the line after the header), notes (lines without a subject or date), " +
+	{"days", "`day` of a time whose offset puts it on another day than UTC: local (default) or utc"},
+	{DuplicatesWord, "`rule` for rows that seem to be one report: last lets the last row of an identity win, and keep stores rows that " +
+		"are some hours beside stored reports (default: reject the file)"},
+	{"skip", "`what` to skip: a number of leading lines, units (the line after the header), notes (lines without a subject or date, and totals), " +
 		"commas (at the ends of lines)"},
 	{SkipEmptyWord, "store no report for a row without any value, such as a day without trading; its attributes still apply"},
 	{"sheet", "`name` of the sheet of a workbook, or of the file in a zip archive"},
@@ -41,7 +57,8 @@ var Words = []Word{
 	{"columns", "`meaning` of the column names: indicators (default), dates, subjects, reports (a transposed file), or for two " +
 		"header rows indicators,subjects or subjects,indicators"},
 	{"subject", "`column` with the subjects, or =TEXT for all rows, in which " + FileSubject + " is the name of the file"},
-	{"pad", "pad numeric subject codes with zeros to this `width`: 6 turns 931 into 000931"},
+	{"pad", "pad numeric subject codes with zeros to this `width`: 6 turns 931 into 000931, and 0 takes every key as it is " +
+		"written, even if it resembles another"},
 	{"date", "`column` with the report dates, or =DATE for all rows; two columns are written 'A + B'"},
 	{"declare-date", "`column` with the publication dates, or =DATE for all rows; of several (A,B), the first that has a date is used"},
 	{"report-type", "`column` with the report types, or =TYPE for all rows"},
@@ -107,6 +124,10 @@ type Form struct {
 	Path      string
 	Names     Names // "" = NamesIndicators
 
+	Duplicates Duplicates
+	ExactKeys  bool // A subject key is meant as written, even if it resembles another or a total.
+
+	utcDays bool // A time counts for its UTC day, whatever its offset is.
 	numbers cells.Numbers
 	dates   cells.Layout
 	clock   cells.Clock
@@ -156,9 +177,15 @@ func (f *Form) set(word, text string) (err error) {
 	case "suffix":
 		return choose(&f.numbers.Suffix, text, []cells.Suffix{cells.SuffixScale, cells.SuffixFlags})
 	case "pad":
-		if f.pad, err = strconv.Atoi(text); err != nil || f.pad < 1 || f.pad > maxPad {
-			err = fmt.Errorf("expected a width from 1 to %d", maxPad)
+		if f.pad, err = strconv.Atoi(text); err != nil || f.pad < 0 || f.pad > maxPad {
+			err = fmt.Errorf("expected a width from 0 to %d", maxPad)
 		}
+		f.ExactKeys = f.pad == 0
+	case DuplicatesWord:
+		return choose(&f.Duplicates, text, []Duplicates{DuplicatesLast, DuplicatesKeep})
+	case "days":
+		f.utcDays = text == "utc"
+		return choose(new(string), text, []string{"local", "utc"})
 	case "encoding":
 		f.Encoding = text
 	case "header":

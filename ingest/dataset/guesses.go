@@ -18,7 +18,6 @@ const (
 	guessFlags
 	guessDecimal
 	guessPoint
-	guessHeader
 	guessListing
 	guessKinds
 )
@@ -47,7 +46,6 @@ var guessTexts = Guesses{
 	guessDecimal: "the decimal separator is taken from %.60q in an ignored column; specify it with -decimal",
 	guessPoint:   "%.60q in an ignored column suggests another decimal separator than the values are read with; specify it with -decimal",
 
-	guessHeader: "the first row is read as the header and not imported, but %.60q in it looks like data; " + headerAdvice,
 	guessListing: "listing dates such as %.60q are ambiguous or no day, so listing_date is missing for them in expressions; write them " +
 		"as 2009-10-30, or specify the layout of all the file's dates with -date-layout",
 }

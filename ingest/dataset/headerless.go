@@ -10,7 +10,8 @@ import (
 // NoHeader is the value of the word header for a file whose columns are known only by position.
 const NoHeader = "none"
 
-const headerAdvice = "if the file has no header, add -header none, or give the names of its columns: -header A,B,C"
+const headerAdvice = "if the file has no header, add -header none, or give the names of its columns: -header A,B,C; if that row is " +
+	"a header, add -skip 1 too"
 
 // readNames returns the names of the columns, and the preview after them. rows is the preview from
 // the header on.
@@ -71,14 +72,15 @@ func dataInHeader(rows []Row, m *Mapping) string {
 	return ""
 }
 
-// noteHeader adds a cell of dataInHeader to the error of opening a file, or else to its warnings.
+// noteHeader adds a cell of dataInHeader to the error of opening a file, or makes it one: the
+// row would be lost.
 func (t *tableSource) noteHeader(cell string, err error) error {
 	switch {
 	case cell == "":
 	case err != nil:
 		return fmt.Errorf("%w; the header has %.60q, which looks like data; %s", err, cell, headerAdvice)
 	default:
-		t.guess(guessHeader, cell)
+		return fmt.Errorf("%s: %w: the first row would not be imported, but %.60q in it looks like data; %s", t.file, ErrHeader, cell, headerAdvice)
 	}
 	return err
 }

@@ -29,17 +29,11 @@ func NeedsEnd(src Source) bool {
 	return long
 }
 
-// GainsColumns reports whether a source discovers columns row by row that it would have from the
-// start if it read a file.
-func GainsColumns(src Source) bool {
-	t, ok := unwrap(src).(*tableSource)
-	return ok && t.lines != nil
-}
-
 // HasKeys reports whether any row of a source, even a bad row, can add columns.
 func HasKeys(src Source) bool {
 	_, isNDJSON := unwrap(src).(*ndjsonSource)
-	return isNDJSON || GainsColumns(src)
+	t, isTable := unwrap(src).(*tableSource)
+	return isNDJSON || isTable && t.lines != nil
 }
 
 // unwrap returns a source without its file.
@@ -114,7 +108,7 @@ func (l *lateSample) read(t *tableSource) error {
 	if t.lines != nil && (err == nil && len(t.row.Fields) > t.width || err == io.EOF && t.lines.widest.width > t.width) {
 		wider := t.lines.widest
 		if conflict := wider.extends(t.Assembler); conflict == nil {
-			wider.numbers, wider.guesses = t.numbers, t.guesses
+			wider.numbers, wider.guesses, wider.marksAbsent = t.numbers, t.guesses, t.marksAbsent
 			t.Assembler, l.learned = wider, 0
 		} else if err == nil {
 			return t.bad(t.row.Line, "", "", conflict)

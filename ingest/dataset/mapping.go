@@ -83,6 +83,19 @@ func (m *Mapping) mentions(column string) bool {
 	return isIndicator || m.uses[column] != nil || m.isAlternative(column) || strings.Contains(m.ignored, joinedList(column))
 }
 
+// MapsTo reports whether the mapping, which may be nil, names an indicator as that of a column.
+func (m *Mapping) MapsTo(id string) bool {
+	if m == nil {
+		return false
+	}
+	for _, mapped := range m.indicators {
+		if mapped == id {
+			return true
+		}
+	}
+	return m.valueID == id
+}
+
 // join names the file with the names of subjects.
 type join struct {
 	file, key, name string

@@ -25,7 +25,7 @@ func fileKeys() string {
 }
 
 // openingWords are the words that leave the columns and cells of a file canonical.
-const openingWords = "format encoding sheet merged query path " + SkipEmptyWord
+const openingWords = "format encoding sheet merged query path days " + DuplicatesWord + " " + SkipEmptyWord
 
 // readForm reads the words that say how the cells of the file are found and written.
 func (m *mappingParser) readForm(s section) error {
@@ -41,7 +41,7 @@ func (m *mappingParser) readForm(s section) error {
 		if !ok {
 			continue
 		}
-		m.plain = m.plain && hasWord(openingWords, w.Name)
+		m.plain = m.plain && (hasWord(openingWords, w.Name) || w.Name == "pad" && text == "0")
 		if err := m.form.set(w.Name, text); err != nil {
 			return fmt.Errorf("%s: %w", m.called(w.Name), err)
 		}

@@ -46,7 +46,7 @@ func ReadMembersMapping(name string, words map[string]string, days MemberDays) (
 
 const (
 	memberSections = "file rows subject constants attributes optional ignore"
-	reportWords    = "decimal thousands percent suffix columns declare-date report-type indicator value " + SkipEmptyWord
+	reportWords    = "decimal thousands percent suffix columns declare-date report-type indicator value days " + DuplicatesWord + " " + SkipEmptyWord
 )
 
 // memberOptions rejects the options that a file of memberships has no use for.

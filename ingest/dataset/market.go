@@ -47,6 +47,8 @@ type Timing struct {
 	Timed bool
 	// MovedBack is set if the report date is a cells.UTCMidnight that became the day before.
 	MovedBack bool
+	// Moved is set if the report date is a time that was moved to the day of its own offset.
+	Moved bool
 }
 
 // Add adds the timing of another value of the same report.
@@ -75,6 +77,8 @@ type dating struct {
 	wall          *time.Location // see cells.Clock.Default
 	constant, row rowDates
 	utc           utcDates
+	utcDays       bool // The user has asked for UTC days.
+	ownDays       bool // Times move to the day of their offset.
 }
 
 func newDating(o *SourceOptions) (d dating, err error) {
@@ -84,6 +88,8 @@ func newDating(o *SourceOptions) (d dating, err error) {
 	if d.wall = d.Zone.Location(); o.Exported {
 		d.wall = time.UTC
 	}
+	d.utcDays = o.Mapping.Form().utcDays
+	d.ownDays = !d.utcDays
 	if o.Mapping == nil {
 		return d, nil
 	}
@@ -138,7 +144,7 @@ func (d *dating) convert(r *protocol.Report) Timing {
 func (d *dating) misdated() (date cells.Date, kind int, found bool) {
 	date = d.row.report
 	switch {
-	case d.Daily:
+	case d.Daily, d.utcDays:
 		return date, 0, false
 	case d.Zone.Given():
 		return date, guessNotDaily, date.Kind == cells.Moment && d.Zone.Day(date.Seconds) != protocol.DayStart(date.Seconds)
@@ -188,10 +194,12 @@ func (a *assembler) storeDates() (Timing, *fault) {
 	if !a.dates.timed(&a.report) {
 		return Timing{}, nil
 	}
+	moved := a.dates.ownDays && a.moveToOwnDays()
 	if date, kind, found := a.dates.misdated(); found && (a.guesses == nil || a.guesses[kind] == "") {
 		a.guess(kind, date.String())
 	}
 	timing := a.dates.convert(&a.report)
+	timing.Moved = moved
 	switch r := &a.report; {
 	case r.ReportDate < protocol.MinTime || r.ReportDate > protocol.MaxTime:
 		return timing, &fault{column: protocol.ReportDateField, reason: times.ErrRange}
@@ -199,6 +207,25 @@ func (a *assembler) storeDates() (Timing, *fault) {
 		return timing, &fault{column: declareDateColumn, reason: times.ErrRange}
 	}
 	return timing, nil
+}
+
+// moveToOwnDays puts the times of the current report that no market zone converts on the days of
+// their own offsets, and reports whether the report date has moved. A declare time never moves back,
+// since the report would be known too early.
+func (a *assembler) moveToOwnDays() (moved bool) {
+	row, r := &a.dates.row, &a.report
+	if !a.dates.Zone.Given() && row.declare.OnOtherDay() && row.declare.OnOwnDay() > r.DeclareDate.Seconds {
+		own := row.declare.OnOwnDay()
+		a.shift.DeclareDate = int32(r.DeclareDate.Seconds - own)
+		row.declare, r.DeclareDate.Seconds = cells.Date{Seconds: own}, own
+	}
+	if a.dates.Daily || !row.report.OnOtherDay() {
+		return false
+	}
+	own := row.report.OnOwnDay()
+	a.shift.ReportDate = int32(r.ReportDate - own)
+	row.report, r.ReportDate = cells.Date{Seconds: own}, own
+	return true
 }
 
 // DayWarning returns the warning about dates that are not stored on their local day; "" = none. g

@@ -15,8 +15,8 @@ import (
 
 // ndjsonSource reads one JSON object a line, with the names of canonical CSV. Values are numbers;
 // report_date and declare_date are texts in any form of package times, or UTC seconds; topics and
-// tags are lists of texts, or one text with ; between several. null, an empty text and an absent
-// name are "no value".
+// tags are lists of texts, or one text with ; between several. null and an empty text are
+// "no value", and so is an absent name without SourceOptions.MarksAbsent.
 type ndjsonSource struct {
 	// badValue is the first error of the line after which its identity can still be read.
 	badValue error
@@ -36,7 +36,7 @@ type ndjsonSource struct {
 // table does not have makes its row bad, unless o.Create is set.
 func NewNDJSON(in Input, o SourceOptions) (Source, error) {
 	s := &ndjsonSource{input: in, size: o.Size, actions: map[string]*action{}}
-	s.file, s.edit = o.name(), o.Edit
+	s.file, s.edit, s.marksAbsent = o.name(), o.Edit, o.MarksAbsent
 	s.columns, s.uses = newColumns(&o.Table, o.Create), map[kind]bool{}
 	s.attributesOnly, s.skipEmpty = true, o.Mapping.Form().SkipEmpty
 	for _, name := range o.Columns {
@@ -79,7 +79,11 @@ func (n *ndjsonSource) Next(rec *Record) error {
 		}
 		return n.bad(n.scan.line, "", "", err)
 	}
-	return n.end(n.scan.line, rec)
+	err = n.end(n.scan.line, rec)
+	if err == nil && n.marksAbsent {
+		n.markAbsent(rec.Report.Values)
+	}
+	return err
 }
 
 // object reads the one object of a line.

@@ -39,6 +39,7 @@ type pivot struct {
 	of      *group
 	seen    []int // per indicator the number of the last report that has it
 
+	recases    bool      // A name matches an indicator of the table in another letter case.
 	keepsEmpty bool      // a row without a value declares its report too
 	inherits   bool      // the destination merges declarations that have only what changed
 	changes    []float64 // the values of current that the report of has changed, if inherits is set
@@ -265,6 +266,9 @@ func (p *pivot) slotOf(name string) (int, error) {
 	}
 	if !listed {
 		id = m.ownName(p.plainName(name), p.columns)
+	}
+	if !listed && p.recases && !m.ignoresAll {
+		id = cmp.Or(p.columns.otherCase(id), id)
 	}
 	slot := -1
 	switch {

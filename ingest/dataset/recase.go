@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"cmp"
 	"maps"
 	"regexp"
 	"slices"
@@ -55,13 +56,9 @@ func (c *columns) otherCase(name string) (match string) {
 	return match
 }
 
-// OtherCase returns the only indicator of a table whose name differs from a new one just in letter
-// case, or "".
-func OtherCase(t *protocol.Table, name string) string { return newColumns(t, false).otherCase(name) }
-
 // recasing renames the columns of a header to the spelling that the mapping, the canonical format
-// or the table has. An exact match always wins. A name such as Year or PE can also be a new
-// indicator, so it is renamed only if the file rules that out.
+// or the table has. An exact match always wins. A name such as Year can also be a new indicator,
+// so it becomes a reserved column only if the file rules that out.
 type recasing struct {
 	header  []string
 	rows    []Row // the first data rows
@@ -103,7 +100,7 @@ func recase(header []string, rows []Row, o *SourceOptions) {
 		if _, isReserved := canonical[name]; isReserved || m.mentions(name) || !m.canonical && !m.ownNames {
 			continue
 		}
-		if known := r.columns.otherCase(name); known != "" && (r.foreign || !o.Create && !m.ignoresAll) && !slices.Contains(header, known) {
+		if known := r.columns.otherCase(name); known != "" && (r.foreign || !m.ignoresAll) && !slices.Contains(header, known) {
 			header[i] = known
 		}
 	}
@@ -162,8 +159,5 @@ func (n *ndjsonSource) recased(name string) string {
 		n.foreign = n.foreign || canonical[reserved] == kindSubject
 		return reserved
 	}
-	if known != "" && (n.foreign || !n.columns.create) {
-		return known
-	}
-	return name
+	return cmp.Or(known, name)
 }

@@ -56,7 +56,8 @@ type Record struct {
 }
 
 // Shift has, for each date that is a local midnight read as a calendar day, the seconds from that
-// day's start in UTC to the midnight.
+// day's start in UTC to the midnight. For a time that was moved to the day of its offset, it has the
+// seconds from there to its instant.
 type Shift struct{ ReportDate, DeclareDate int32 }
 
 // CloneAttributes returns a copy of a record's attributes that stays valid after Source.Next.
@@ -117,6 +118,8 @@ type SourceOptions struct {
 	// Names opens the file of names of a mapping, by the name in the mapping. Default: none, and a
 	// mapping that needs one is an error.
 	Names func(name string) (Input, error)
+	// MarksAbsent tells the keys that a JSON object lacks from those that are null: see IsAbsent.
+	MarksAbsent bool
 	// Plain says that a program wrote the texts of a table, with a decimal point in numbers.
 	Plain bool
 	// Sheet says that a table is a sheet of a workbook, which may have several headers.

@@ -54,7 +54,6 @@ func shapeOf(text string) string {
 // relearn learns from all rows of the sample so far, and finds the returned rows that this changes.
 func (l *lateSample) relearn(t *tableSource) error {
 	before := t.numbers
-	l.numbers.Flagged = t.numbers.Flagged
 	t.numbers = l.numbers
 	if err := t.learn(l.rows); err != nil {
 		return err

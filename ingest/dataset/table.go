@@ -90,7 +90,7 @@ func NewTable(t Table, o SourceOptions) (Source, error) {
 	}
 	if s.pivoted {
 		p := newPivot(s)
-		p.keepsEmpty, p.inherits = isFilings, prepareChanges(s.mapping, &o)
+		p.keepsEmpty, p.inherits, p.recases = isFilings, prepareChanges(s.mapping, &o), true
 		return p, nil
 	}
 	return s, nil
@@ -126,7 +126,8 @@ func (t *tableSource) start(rows []Row, o *SourceOptions, foreign bool) error {
 	if err = t.noteHeader(data, err); err != nil {
 		return err
 	}
-	t.numbers.Foreign, t.cell = foreign, len(t.spread)
+	t.numbers.Foreign, t.numbers.NeedsSuffix, t.cell = foreign, true, len(t.spread)
+	t.marksAbsent = o.MarksAbsent && t.csv == nil && !t.pivoted && t.spread == nil
 	t.numbers.LearnHeader(corner)
 	if rows, err = t.skipLabels(rows, skip.Units); err != nil {
 		return err
@@ -221,6 +222,9 @@ func (t *tableSource) nextReport(rec *Record) error {
 	}
 	for err != nil && t.late.teach(t, err) {
 		err = t.Assemble(t.row.Line, t.row.Fields, rec)
+	}
+	if err == nil && t.marksAbsent {
+		t.markAbsent(rec.Report.Values)
 	}
 	return err
 }

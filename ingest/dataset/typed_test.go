@@ -93,8 +93,9 @@ func TestCellsAreConverted(t *testing.T) {
 
 		{threeColumns, "a|2024-01-04 00:00:00+09:00|1", "", "a 2024-01-04 [1]"},
 		{threeColumns, "a|2024-01-04T00:00:00.000-05:00|1", inTokyo, "a 2024-01-04 [1]"},
-		{threeColumns, "a|2024-01-04 08:00:00+09:00|1", "", "a 2024-01-03T23:00:00Z [1]"},
-		{threeColumns, "a|2024-01-03T15:00:00Z|1", inTokyo, "a 2024-01-03T15:00:00Z [1]"},
+		{threeColumns, "a|2024-01-04 08:00:00+09:00|1", "", "a 2024-01-04 [1]"},
+		{threeColumns, "a|2024-01-04 08:00:00+09:00|1", "days = utc", "a 2024-01-03T23:00:00Z [1]"},
+		{threeColumns, "a|2024-01-03T15:00:00Z|1", inTokyo + "\ndays = utc", "a 2024-01-03T15:00:00Z [1]"},
 		{threeColumns, "a|4/1/2024 00:00|1", inTokyo + "\ndate-layout = D/M/YYYY hh:mm", "a 2024-01-04 [1]"},
 		{threeColumns, "a|4/1/2024 00:00 +0900|1", "date-layout = D/M/YYYY hh:mm Z", "a 2024-01-04 [1]"},
 		{threeColumns, "a|1704294000|1", inTokyo, "a 2024-01-04 [1]"},

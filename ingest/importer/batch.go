@@ -38,6 +38,8 @@ const (
 	rowRepeated                        // it repeats a report
 	rowSuperseded                      // it replaces a report with other values
 	rowOrdered                         // it may have the identity of an earlier one
+	rowTimed                           // A market zone has merged its time into a day.
+	rowMoved                           // See dataset.Timing.Moved.
 )
 
 // place is where a batch lies in its file.
@@ -140,22 +142,27 @@ func (b *batch) attachValues() {
 func (b *batch) reports() int { return len(b.put.Reports) - b.superseded - b.repeated }
 
 // send writes the batch: subjects first, so that no report appears without the name of its subject.
-// Meanwhile compare looks at the stored reports. After an error unknown is the number of reports
-// that may be stored all the same.
-func (b *batch) send(ctx context.Context, sink Sink, pace *Pace, compare func() error) (unknown int, err error) {
+// Meanwhile prepare looks at the stored reports, and returns the writes of the batch's reports.
+// After an error unknown is the number of reports that may be stored all the same.
+func (b *batch) send(ctx context.Context, sink Sink, pace *Pace, prepare func() ([]*protocol.Put, error)) (unknown int, err error) {
 	var described error
 	var describing sync.WaitGroup
 	if len(b.subjects.Subjects) > 0 {
 		describing.Go(func() { described = pace.putSubjects(ctx, sink, &b.subjects) })
 	}
-	err = compare()
+	puts, err := prepare()
 	describing.Wait()
 	if err = cmp.Or(described, err); err != nil {
 		return 0, err
 	}
-	sent, err := pace.put(ctx, sink, &b.put)
-	if err != nil && (sent > 0 || !errors.Is(err, ErrNotWritten)) {
-		unknown = b.reports()
+	for n, put := range puts {
+		sent, err := pace.put(ctx, sink, put)
+		if err != nil && (n+sent > 0 || !errors.Is(err, ErrNotWritten)) {
+			unknown = b.reports()
+		}
+		if err != nil {
+			return unknown, err
+		}
 	}
-	return unknown, err
+	return 0, nil
 }

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
@@ -79,18 +78,23 @@ func (c *comparison) timelineKey(subject, typ string) timelineKey {
 	return timelineKey{subject, cmp.Or(typ, c.im.seen.identities.defaultType)}
 }
 
-// anyTimeOfDay reports whether a report of the batch or a stored one is not dated by days alone.
-func (c *comparison) anyTimeOfDay() bool {
+// hasTimes reports whether one of some reports is not dated by days alone.
+func hasTimes(reports []protocol.Report) bool {
+	for n := range reports {
+		if r := &reports[n]; (reportDates{r.ReportDate, r.DeclareDate}).hasTimeOfDay() {
+			return true
+		}
+	}
+	return false
+}
+
+// hasStoredTimes is hasTimes for the stored reports.
+func (c *comparison) hasStoredTimes() bool {
 	for _, res := range c.stored {
 		for i := range res.Heads {
 			if (reportDates{res.Heads[i].ReportDate, res.Heads[i].DeclareDate}).hasTimeOfDay() {
 				return true
 			}
-		}
-	}
-	for i := range c.put.Reports {
-		if r := &c.put.Reports[i]; (reportDates{r.ReportDate, r.DeclareDate}).hasTimeOfDay() {
-			return true
 		}
 	}
 	return false
@@ -119,34 +123,87 @@ func (c *comparison) timelines() (stored, batch map[timelineKey]timeline) {
 	return stored, batch
 }
 
-// countBeside counts the new reports of the batch that are a few hours beside a stored one which
-// the batch does not have. Intraday series, whose reports are meant to be hours apart, are exempt.
-func (c *comparison) countBeside(changes *Changes) {
-	var fresh []int
-	for _, row := range c.rows {
-		if !row.now.stored {
-			fresh = append(fresh, row.last)
-		}
+// shiftedPair is a new report of a batch, and a stored report that is a few hours beside it.
+type shiftedPair struct {
+	report *protocol.Report
+	stored reportDates
+}
+
+// shiftedPairs returns the pairs whose stored report the batch does not have. Intraday series, whose
+// reports are meant to be hours apart, have none.
+func (c *comparison) shiftedPairs() (pairs []shiftedPair) {
+	if c.stored == nil || !c.hasStoredTimes() && !hasTimes(c.put.Reports) {
+		return nil
 	}
-	if len(fresh) == 0 || c.stored == nil || !c.anyTimeOfDay() {
-		return
-	}
-	slices.Sort(fresh)
 	stored, batch := c.timelines()
-	for _, n := range fresh {
+	for n := range c.put.Reports {
 		r := &c.put.Reports[n]
 		key, own := c.timelineKey(r.Subject, r.Type), reportDates{r.ReportDate, r.DeclareDate}
-		if batch[key].intraday(own.date) {
+		if row := c.rows[c.hash(r.Subject, r.Type, own.date, own.declared)]; row.now.stored || row.last != n || batch[key].intraday(own.date) {
 			continue
 		}
 		for _, old := range stored[key].around(own.date) {
-			if !own.shiftOf(old) || old.date != own.date && stored[key].intraday(old.date) || c.rows[c.hash(r.Subject, r.Type, old.date, old.declared)] != nil {
-				continue
+			isIntraday := old.date != own.date && stored[key].intraday(old.date)
+			if own.shiftOf(old) && !isIntraday && c.rows[c.hash(r.Subject, r.Type, old.date, old.declared)] == nil {
+				pairs = append(pairs, shiftedPair{r, old})
+				break
 			}
-			if changes.Beside++; changes.Beside == 1 {
-				changes.FirstBeside = fmt.Sprintf("%s, %s, beside %s", r.Subject, own, old)
-			}
-			break
 		}
 	}
+	return pairs
+}
+
+// judgeBeside rejects a batch whose rows are stored under other times. A later quote is also a few
+// hours beside a stored report, so either a subject must have several rows with the same shift, or
+// most rows must have the stored values. The latter says nothing about the single quote of a pipe.
+func (c *comparison) judgeBeside() error {
+	pairs := c.shiftedPairs()
+	if len(pairs) == 0 {
+		return nil
+	}
+	type shift struct {
+		subject        string
+		date, declared int64
+	}
+	shifts, equal := map[shift]int64{}, c.countEqual(pairs)
+	found := 2*equal > len(pairs) && !c.im.judge.Stream
+	for _, p := range pairs {
+		r := p.report
+		key := shift{r.Subject, r.ReportDate - p.stored.date, r.DeclareDate.Seconds - p.stored.declared.Seconds}
+		date, again := shifts[key]
+		shifts[key], found = r.ReportDate, found || again && date != r.ReportDate
+	}
+	if !found {
+		return nil
+	}
+	r := pairs[0].report
+	return ambiguous("%d rows seem to be stored already, as read in another time zone, such as %s, %s, beside %s; give the zone of the "+
+		"earlier import with -time-zone, or delete its reports if that zone was wrong; if they are different reports, add -duplicates keep",
+		len(pairs), r.Subject, reportDates{r.ReportDate, r.DeclareDate}, pairs[0].stored)
+}
+
+// countEqual counts the pairs whose stored report has all values of the new report.
+func (c *comparison) countEqual(pairs []shiftedPair) (equal int) {
+	rows := map[uint64]*protocol.Report{}
+	for _, p := range pairs {
+		rows[c.hash(p.report.Subject, p.report.Type, p.stored.date, p.stored.declared)] = p.report
+	}
+	for _, res := range c.stored {
+		for n, h := range res.Heads {
+			r := rows[c.hash(res.Subjects[n].Key, h.Type, h.ReportDate, h.DeclareDate)]
+			if r == nil {
+				continue
+			}
+			same := 0
+			for j, column := range c.columns {
+				if valueAt(r.Values, column) == res.Value(n, j) {
+					same++
+				}
+			}
+			if same > 0 && same == valuesIn([]protocol.Report{*r}) {
+				equal++
+			}
+		}
+	}
+	return equal
 }

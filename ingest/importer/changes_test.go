@@ -25,13 +25,13 @@ func TestImportAgainstModel(t *testing.T) {
 		for range rapid.IntRange(1, 5).Draw(t, "imports") {
 			replace := rapid.Bool().Draw(t, "replace")
 			f := randomFile(t)
-			load, checked := m.load, rapid.Bool().Draw(t, "checked")
-			if checked {
+			load := m.load
+			if rapid.Bool().Draw(t, "checked") {
 				load = m.loadChecked
 			}
-			next, want, differ, alike := f.naively(naive, replace, checked)
+			next, want, differ, alike := f.naively(naive, replace)
 			dry, err := load(t, f.text, importer.Options{Replace: replace, DryRun: true, BatchRows: randomBatch})
-			if err != nil || dry.Changes != want {
+			if err != nil || dry.Changes != want && !(f.isJSON && !replace && differ+alike > 0) {
 				t.Fatalf("dry run of\n%s\nreplace %v: %+v, %v; want %+v", f.text, replace, dry.Changes, err, want)
 			}
 			s, err := load(t, f.text, importer.Options{Replace: replace, BatchRows: randomBatch, InFlight: 3})
@@ -52,8 +52,9 @@ func TestImportAgainstModel(t *testing.T) {
 
 // fileOf is a file of rows, as text and as the model reads it.
 type fileOf struct {
-	text string
-	rows []fileRow
+	text   string
+	isJSON bool
+	rows   []fileRow
 }
 
 // fileRow is a row of it.
@@ -69,6 +70,7 @@ func randomFile(t *rapid.T) (f fileOf) {
 		columns = append(slices.Clone(columns), "period")
 	}
 	lines := rapid.Bool().Draw(t, "ndjson")
+	f.isJSON = lines
 	if !lines {
 		f.text = "subject,report_date," + strings.Join(columns, ",") + "\n"
 	}
@@ -103,22 +105,12 @@ func randomFile(t *rapid.T) (f fileOf) {
 }
 
 // naively writes the rows one after the other over what is stored, and compares what is stored then
-// with what was. A column is the file's from the first batch on that has it; after a check the
-// indicators are all known. A row differs from the last one of its identity or is alike.
-func (f *fileOf) naively(stored map[string][]string, replace, checked bool) (next map[string][]string, c importer.Changes, differ, alike int) {
+// with what was. A key that a row lacks keeps its value, and so does an empty period in JSON. A row
+// differs from the last one of its identity or is alike.
+func (f *fileOf) naively(stored map[string][]string, replace bool) (next map[string][]string, c importer.Changes, differ, alike int) {
 	next, c.Counted = maps.Clone(stored), true
-	known, last := map[string]bool{}, map[string]string{}
+	last := map[string]string{}
 	for _, row := range f.rows {
-		for column := range row.cells {
-			known[column] = checked && column != "period"
-		}
-	}
-	for i, row := range f.rows {
-		for _, ahead := range f.rows[i:min(i/randomBatch*randomBatch+randomBatch, len(f.rows))] {
-			for column := range ahead.cells {
-				known[column] = true
-			}
-		}
 		now := []string{"", "-", "-", "-"}
 		if old, ok := next[row.key]; ok && !replace {
 			now = slices.Clone(old)
@@ -127,7 +119,8 @@ func (f *fileOf) naively(stored map[string][]string, replace, checked bool) (nex
 		said := ""
 		for at, column := range []string{"period", "a", "b", "c"} {
 			v := row.cells[column]
-			if said += v + ","; !known[column] {
+			said += v + ","
+			if _, has := row.cells[column]; !has || f.isJSON && at == 0 && v == "" {
 				continue
 			}
 			if now[at] = v; v == "" && at > 0 {

@@ -15,17 +15,13 @@ import (
 // the file repeats it: its state after the import is compared with the state before. The comparison
 // precedes each write, so concurrent writes of other clients can make the counts wrong.
 type Changes struct {
-	Counted bool // false: there is no Options.Stored to ask
-	Inexact bool // the memory for stored states did not suffice (maxOriginals, Options.MaxIdentities)
-	New     int  // reports whose identity was not stored
-	Changed int  // stored reports that differ afterwards
-	Same    int  // stored reports that are equal afterwards
-	Values  int  // values that were added, removed or changed, including those of new reports
-	// Beside counts the new reports that are a few hours beside a stored one, which is probably the
-	// same report in another time zone; FirstBeside describes one such pair.
-	Beside      int
-	FirstBeside string
-	Hiding      string // as in Summary, where a stored declaration is involved
+	Counted bool   // false: there is no Options.Stored to ask
+	Inexact bool   // the memory for stored states did not suffice (maxOriginals, Options.MaxIdentities)
+	New     int    // reports whose identity was not stored
+	Changed int    // stored reports that differ afterwards
+	Same    int    // stored reports that are equal afterwards
+	Values  int    // values that were added, removed or changed, including those of new reports
+	Hiding  string // as in Summary, where a stored declaration is involved
 }
 
 func (c *Changes) add(o *Changes) {
@@ -35,9 +31,6 @@ func (c *Changes) add(o *Changes) {
 	c.Changed += o.Changed
 	c.Same += o.Same
 	c.Values += o.Values
-	if c.Beside += o.Beside; c.FirstBeside == "" {
-		c.FirstBeside = o.FirstBeside
-	}
 }
 
 // compareSubjects is the number of subjects in one query for stored reports. If their reports are
@@ -76,30 +69,30 @@ type comparison struct {
 	undo     *UndoBudget // It is nil if undo records are not counted.
 	byColumn []int       // See placeOf.
 
+	isSparse  bool // Some rows lack columns.
 	inherited bool // stored may have inherited values that follow splits (eachDeclared)
 }
 
-// compare counts what a write of the batch changes.
-func (i *importer) compare(b *batch) error {
+// compare counts what a write of the batch changes. It returns nil if nothing was compared.
+func (i *importer) compare(b *batch, isSparse bool) (*comparison, error) {
 	if i.o.Stored == nil || len(b.put.Reports) == 0 {
-		return nil
+		return nil, nil
 	}
 	b.changes.Counted = true
-	c := comparison{im: i, query: i.o.Stored, put: &b.put, at: map[int]int{}}
+	c := comparison{im: i, query: i.o.Stored, put: &b.put, at: map[int]int{}, isSparse: isSparse}
 	if i.o.Undo.watchesReports() {
 		c.undo = i.o.Undo
 	}
 	c.choose()
 	if err := c.askStored(); err != nil {
-		return fmt.Errorf("compare with the stored data: %w", err)
+		return nil, fmt.Errorf("compare with the stored data: %w", err)
 	}
 	if i.o.Unique {
 		c.countUnstored(&b.changes)
 	}
 	c.match()
-	c.countBeside(&b.changes)
 	if err := c.findHiding(&b.changes); err != nil {
-		return fmt.Errorf("compare with the stored declarations: %w", err)
+		return nil, fmt.Errorf("compare with the stored declarations: %w", err)
 	}
 	i.ledger.mu.Lock()
 	defer i.ledger.mu.Unlock()
@@ -109,7 +102,7 @@ func (i *importer) compare(b *batch) error {
 	if c.undo != nil {
 		c.undo.judge(c.undo.spent.bytes)
 	}
-	return nil
+	return &c, nil
 }
 
 // countUnstored counts the reports of subjects for which nothing stored was found as new, and
@@ -265,12 +258,16 @@ func (c *comparison) count(hash uint64, row *candidate, changes *Changes) {
 	before := row.now
 	old, again := l.tally(hash)
 	if again && !c.im.o.DryRun {
+		before.values = slices.Clone(before.values)
 		changes.Inexact = !l.original(hash, old, c, &before) || changes.Inexact
+	}
+	if again && c.im.o.DryRun && c.isSparse { // A dry run cannot see what the earlier rows have left.
+		changes.Inexact = true
 	}
 	if !before.stored {
 		before.values = c.none()
 	}
-	after := c.after(&c.put.Reports[row.last], &before)
+	after := c.after(&c.put.Reports[row.last], &before, &row.now)
 	now := tally{kind: kindSame}
 	for i, v := range after.values {
 		if was := before.values[i]; v != was && (v == v || was == was) {
@@ -303,17 +300,16 @@ func (c *comparison) count(hash uint64, row *candidate, changes *Changes) {
 	}
 }
 
-// after returns the stored state of a report after its row is written. Earlier rows of the file do
-// not matter: a source may gain columns but never loses one, so this row overwrites all that they
-// wrote.
-func (c *comparison) after(r *protocol.Report, before *standing) standing {
+// after returns the stored state of a report after its row is written. before precedes the import,
+// and now includes its earlier batches, whose values stay where this row lacks their keys.
+func (c *comparison) after(r *protocol.Report, before, now *standing) standing {
 	keep := c.put.Keep
 	after := standing{stored: true, period: r.Period, year: r.Year, values: c.none()}
 	if keep&protocol.KeepPeriod != 0 && after.period == "" {
-		after.period = before.period
+		after.period = now.period
 	}
 	if keep&protocol.KeepYear != 0 && after.year == 0 {
-		after.year = before.year
+		after.year = now.year
 	}
 	if after.year == 0 {
 		after.year = times.Year(r.ReportDate)
@@ -321,6 +317,11 @@ func (c *comparison) after(r *protocol.Report, before *standing) standing {
 	copy(after.values, r.Values)
 	if keep&protocol.KeepColumns != 0 {
 		copy(after.values[len(c.put.IDs):], before.values[len(c.put.IDs):])
+		for column := range c.put.IDs {
+			if isAbsent(r, column) {
+				after.values[column] = valueAt(now.values, column)
+			}
+		}
 	}
 	return after
 }

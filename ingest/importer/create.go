@@ -14,7 +14,6 @@ import (
 // create adds the columns that are new since the last call to the table, as indicators, and gives
 // a new table its settings.
 func (i *importer) create() error {
-	i.judgeDates()
 	if err := i.confirmDaily(); err != nil {
 		return err
 	}

@@ -39,12 +39,33 @@ func (m *mixedCurrencies) describe(u *protocol.SubjectUpdate) {
 	}
 }
 
-// add compares the currencies of a row with those of earlier rows.
-func (m *mixedCurrencies) add(rec *dataset.Record) {
+// addCurrencies notes the currencies of a row. With an Intent, a mix of them is an error.
+func (i *importer) addCurrencies(rec *dataset.Record) error {
+	m := &i.losses.currencies
+	tag, described := m.tags[rec.Report.Subject]
+	if i.judge == nil {
+		m.add(rec, tag)
+		return nil
+	}
+	if !described {
+		stored, _, err := i.judge.Keys.find(i.ctx, rec.Report.Subject)
+		if err != nil {
+			return err
+		}
+		tag = stored.currency
+	}
+	m.add(rec, tag)
+	if len(m.mixed) > 0 {
+		return ambiguous("line %d: %s", rec.Line, m.warning(i.src.Columns()))
+	}
+	return nil
+}
+
+// add compares the currencies of a row with those of earlier rows whose subjects have a currency tag.
+func (m *mixedCurrencies) add(rec *dataset.Record, tag string) {
 	if m.signs == nil {
 		m.signs, m.mixed = map[taggedColumn][]string{}, map[int][2]string{}
 	}
-	tag := m.tags[rec.Report.Subject]
 	for _, c := range rec.Currencies {
 		key := taggedColumn{tag, c.Column}
 		signs := m.signs[key]

@@ -6,7 +6,8 @@
 // Import reads the source once. For each batch of rows it
 //
 //  1. copies the rows, and hashes their identities to detect repeated reports (track.go);
-//  2. creates the indicators that the source has discovered (create.go);
+//  2. rejects probable mistakes (intent.go), and creates the indicators that the source has
+//     discovered (create.go);
 //  3. groups the rows of many batches by subject, if the file has another order (window.go);
 //  4. queries the stored reports to count new, changed and equal ones (compare.go);
 //  5. writes attributes and then reports, split to fit the limits of the node (pace.go).

@@ -15,16 +15,15 @@ import (
 )
 
 // This file finds reports and values that queries will not see: those of a type that is not among
-// the table's defaults or that loses against another, and those that a later declaration lacks.
+// the table's defaults, and those that a later declaration lacks.
 
 // sighting is a recent report of the file.
 type sighting struct {
 	key      uint64 // never 0
 	declared protocol.Instant
-	values   uint64 // bit i%64 is set if column i has a value
-	typ      string
-	count    int     // of its values, which may share bits
-	_        [8]byte // a sighting fills one cache line
+	values   uint64   // bit i%64 is set if column i has a value
+	count    int      // of its values, which may share bits
+	_        [24]byte // a sighting fills one cache line
 }
 
 // sightings remembers the last report of a hash in a fixed number of slots. In a large file it
@@ -63,53 +62,41 @@ func (s *sightings) prefetch(keys []uint64) {
 	prefetch.Indexed(unsafe.Pointer(&(*s)[0]), unsafe.Sizeof(sighting{}), slots[:len(keys)])
 }
 
-// hiddenReports is the state of watchTypes and watchAmendments.
-type hiddenReports struct{ byDate, byType sightings }
-
 // watchHidden examines up to examinedAtOnce reports.
 func (i *importer) watchHidden(reports []protocol.Report) {
-	var byDate, byType [examinedAtOnce]uint64
+	for n := range reports {
+		i.countType(&reports[n])
+	}
+	if i.table.Amendments == protocol.AmendmentsMerge {
+		return
+	}
+	var keys [examinedAtOnce]uint64
 	var subject, typ uint64
-	noType := xxhash.Sum64String("")
 	for n := range reports {
 		r := &reports[n]
 		if n == 0 || r.Subject != reports[n-1].Subject || r.Type != reports[n-1].Type {
 			subject, typ = xxhash.Sum64String(r.Subject), xxhash.Sum64String(cmp.Or(r.Type, i.seen.defaultType))
 		}
-		byDate[n], byType[n] = sightingKey(subject, r.ReportDate, noType), sightingKey(subject, r.ReportDate, typ)
+		keys[n] = sightingKey(subject, r.ReportDate, typ)
 	}
-	i.hidden.byDate.prefetch(byDate[:len(reports)])
-	i.hidden.byType.prefetch(byType[:len(reports)])
+	i.hidden.prefetch(keys[:len(reports)])
 	for n := range reports {
-		i.watchTypes(&reports[n], byDate[n])
-		i.watchAmendments(&reports[n], byType[n])
+		i.watchAmendments(&reports[n], keys[n])
 	}
 }
 
-// watchTypes notes a report whose type queries will not take by default.
-func (i *importer) watchTypes(r *protocol.Report, key uint64) {
+// countType counts a report by whether its type is among the table's default types.
+func (i *importer) countType(r *protocol.Report) {
 	typ := cmp.Or(r.Type, i.seen.identities.defaultType)
-	if slices.Contains(i.table.ReportTypes, typ) {
+	switch {
+	case len(i.table.ReportTypes) == 0:
+	case slices.Contains(i.table.ReportTypes, typ):
 		i.sum.Listed++
-		return
-	}
-	if len(i.table.ReportTypes) > 0 {
-		if i.sum.Unlisted++; len(i.sum.UnlistedTypes) < protocol.MaxReportTypes && !slices.Contains(i.sum.UnlistedTypes, typ) {
+	default:
+		i.sum.Unlisted++
+		if len(i.sum.UnlistedTypes) < protocol.MaxReportTypes && !slices.Contains(i.sum.UnlistedTypes, typ) {
 			i.sum.UnlistedTypes = append(i.sum.UnlistedTypes, typ)
 		}
-	}
-	if r.Type == "" || i.sum.Rivals != nil {
-		return
-	}
-	before, ok := i.hidden.byDate.swap(sighting{key: key, typ: typ, declared: r.DeclareDate})
-	if !ok || before.typ == typ {
-		return
-	}
-	if series, err := protocol.ParseSeries(i.table.Series); err == nil && series.Has(typ) && series.Has(before.typ) {
-		return
-	}
-	if i.sum.Rivals = []string{before.typ, typ}; cmp.Or(compareDeclared(before.declared, r.DeclareDate), cmp.Compare(before.typ, typ)) > 0 {
-		slices.Reverse(i.sum.Rivals)
 	}
 }
 
@@ -126,7 +113,7 @@ func compareDeclared(a, b protocol.Instant) int {
 // watchAmendments notes a report that lacks values of an earlier declaration in the file, or has
 // values that a later one lacks.
 func (i *importer) watchAmendments(r *protocol.Report, key uint64) {
-	if !r.DeclareDate.Given || i.sum.Hiding != "" || i.table.Amendments == protocol.AmendmentsMerge {
+	if !r.DeclareDate.Given || i.sum.Hiding != "" {
 		return
 	}
 	now := sighting{key: key, declared: r.DeclareDate}
@@ -136,7 +123,7 @@ func (i *importer) watchAmendments(r *protocol.Report, key uint64) {
 			now.count++
 		}
 	}
-	earlier, ok := i.hidden.byType.swap(now)
+	earlier, ok := i.hidden.swap(now)
 	if earlier.declared.Seconds > now.declared.Seconds {
 		earlier, now = now, earlier
 	}
@@ -244,7 +231,9 @@ func (c *comparison) declarationsAfter(all []declaration, rows []*protocol.Repor
 			clear(all[at].has)
 		}
 		for column, id := range ids {
-			all[at].has[id] = column < len(r.Values) && !protocol.IsMissing(r.Values[column])
+			if !isAbsent(r, column) {
+				all[at].has[id] = !protocol.IsMissing(r.Values[column])
+			}
 		}
 	}
 	return all

@@ -40,6 +40,10 @@ type Options struct {
 	// them that the table lacks are created with the first write, described so and in this order.
 	// nil = nothing is known.
 	About *protocol.Table
+	// Intent rejects what is probably a mistake. With nil, the rows are stored as they are.
+	Intent *Intent
+	// MergesAmendments makes merge the rule of a new table, unless Table or About decides it.
+	MergesAmendments bool
 	// MaxErrors is how many bad rows are skipped; one more ends the import. Negative = any number.
 	// Default 0.
 	MaxErrors int
@@ -85,9 +89,6 @@ type Options struct {
 	// subject, and how long they are held; default 64 MiB and 3 s.
 	WindowBytes int
 	WindowTime  time.Duration
-	// SpanKeys is the number of identities of a pipe's reports that stay in memory (see span).
-	// Further identities go to a temporary file. Default 200,000.
-	SpanKeys int
 	// Unique says that no two rows of the source have the same identity, as a dry run has found
 	// (Summary.Unique). They are then not tracked again. It excludes Limits.
 	Unique bool
@@ -120,7 +121,7 @@ func (o *Options) Validate() error {
 	}{
 		{"BatchRows", o.BatchRows, protocol.MaxWriteRows}, {"BatchBytes", o.BatchBytes, 1 << 30},
 		{"InFlight", o.InFlight, MaxInFlight}, {"MaxIdentities", o.MaxIdentities, 1 << 32},
-		{"WindowBytes", o.WindowBytes, 1 << 30}, {"SpanKeys", o.SpanKeys, 1 << 30},
+		{"WindowBytes", o.WindowBytes, 1 << 30},
 	} {
 		if v.value < 0 || v.value > v.maximum {
 			return fmt.Errorf("%w: %s = %d: expected 0 (the default) to %d", dataset.ErrOptions, v.name, v.value, v.maximum)
@@ -139,7 +140,7 @@ func (o Options) withDefaults() Options {
 		standby int
 	}{
 		{&o.BatchRows, DefaultBatchRows}, {&o.BatchBytes, DefaultBatchBytes}, {&o.InFlight, DefaultInFlight},
-		{&o.MaxIdentities, DefaultMaxIdentities}, {&o.WindowBytes, DefaultWindowBytes}, {&o.SpanKeys, defaultSpanKeys},
+		{&o.MaxIdentities, DefaultMaxIdentities}, {&o.WindowBytes, DefaultWindowBytes},
 	} {
 		if *v.value == 0 {
 			*v.value = v.standby
@@ -172,11 +173,8 @@ func run(ctx context.Context, src dataset.Source, sink Sink, o Options, hand fun
 	}
 	im := newImporter(ctx, src, sink, o.withDefaults())
 	err := hand(im)
-	err = cmp.Or(err, im.releaseWindow(), im.span.written.reset()) // the rows before a bad one are written too
+	err = cmp.Or(err, im.releaseWindow()) // the rows before a bad one are written too
 	im.inFlight.Wait()
-	if err == nil && im.failed() == nil {
-		im.sum.Lookalikes = im.lookalikes()
-	}
 	im.cancel()
 	if err == nil {
 		err = o.Limits.finish(ctx, &o.Table, &im.seen.reports)
@@ -207,10 +205,10 @@ type importer struct {
 	sum    Summary // except for what mu guards
 	seen   tracker
 	ledger ledger
-	zeros  lostZeros
+	judge  *judge // It is nil without Options.Intent.
 	losses losses
 	dates  dateSample
-	hidden hiddenReports
+	hidden sightings
 	hiding atomic.Bool     // a batch has Changes.Hiding
 	put    int             // number of the source's created columns that the sink has
 	about  *protocol.Table // of the options, until it is written
@@ -234,7 +232,6 @@ type importer struct {
 
 	live    bool  // the source is a pipe that may stay open
 	badRow  int64 // line of the last bad row since the last flush; 0 = none
-	span    span  // zero unless the rows of a pipe are merged
 	window  window
 	handed  place // of the last batch that was handed over; guarded by window.mu
 	batches int   // how many were, likewise
@@ -249,7 +246,7 @@ type importer struct {
 
 func newImporter(ctx context.Context, src dataset.Source, sink Sink, o Options) *importer {
 	im := &importer{src: src, sink: sink, o: o, about: o.About, free: make(chan *batch, o.InFlight+1), ahead: map[int]place{}}
-	im.table = Planned(o.Table, o.About)
+	im.table, im.judge = o.planned(), newJudge(&o)
 	if o.Survey != nil {
 		im.surveyed = o.Survey.cadence(&im.table)
 	}
@@ -267,17 +264,21 @@ func newImporter(ctx context.Context, src dataset.Source, sink Sink, o Options) 
 func (i *importer) read() error {
 	pipe, ok := i.src.(interface{ OnWait(flush func() error) bool })
 	i.live = ok && pipe.OnWait(i.drain) && !i.o.DryRun
-	if i.live && !i.o.Replace {
-		i.span = newSpan(i.src, &i.o)
-	}
 	next, stop := dataset.ReadAhead(i.src)
 	defer stop()
 	for {
 		rec, err := next()
+		if err == io.EOF {
+			if err := i.judge.judgeEnd(); err != nil {
+				return err
+			}
+			return i.flushRead()
+		}
+		if err == nil && i.judge != nil {
+			err = i.judgeRow(rec)
+		}
 		if err == nil {
 			err = i.add(rec)
-		} else if err == io.EOF {
-			return i.flushRead()
 		} else if row, ok := errors.AsType[*dataset.RowError](err); ok {
 			err = i.reject(row)
 		}
@@ -308,38 +309,58 @@ func (i *importer) add(rec *dataset.Record) error {
 		i.losses.describe(i.ctx, &b.subjects.Subjects[len(b.subjects.Subjects)-1])
 	}
 	if rec.Currencies != nil {
-		i.losses.currencies.add(rec)
+		if err := i.addCurrencies(rec); err != nil {
+			return err
+		}
 	}
 	if rec.Dropped != "" {
 		i.losses.lists.dropped.set(strings.Clone(rec.Report.Subject), rec.Dropped)
 	}
-	if i.table.MarketZone != "" && !rec.NoReport && i.outdated(rec) {
-		return nil
+	switch {
+	case rec.NoReport:
+		i.addDescribed(rec.Report.Subject)
+	case !i.holdsBack(rec):
+		i.addReport(rec)
 	}
-	fresh := i.seen.subject(rec.Report.Subject)
-	if rec.NoReport {
-		if b.described++; fresh {
-			b.fresh++
-		}
-	} else {
-		i.suspect(rec)
-		if rec.Shift != (dataset.Shift{}) && i.o.Instants != nil {
-			i.shifted = append(i.shifted, shiftedRow{len(b.put.Reports), rec.Shift})
-		}
-		var flags rowFlags
-		if fresh {
-			flags = rowFresh
-		}
-		b.addReport(&rec.Report, i.seen.last.text, flags)
-		i.lines = append(i.lines, rec.Line)
-		if i.collect != nil && i.table.MarketZone != "" {
-			i.recency = append(i.recency, rec.Timing.Recency)
-		}
-	}
-	if b.full(&i.o) || i.span.endsWith(b, &i.o) {
+	if b.full(&i.o) || i.judge.heldBack() >= i.o.BatchRows {
 		return i.flushRead()
 	}
 	return nil
+}
+
+// addDescribed counts a row that only describes its subject.
+func (i *importer) addDescribed(subject string) {
+	i.current.described++
+	if i.seen.subject(subject) {
+		i.current.fresh++
+	}
+}
+
+// addReport adds the report of a row to the current batch, unless its day has had a later time.
+func (i *importer) addReport(rec *dataset.Record) {
+	if i.table.MarketZone != "" && i.outdated(rec) {
+		return
+	}
+	b := i.current
+	var flags rowFlags
+	if i.seen.subject(rec.Report.Subject) {
+		flags |= rowFresh
+	}
+	if rec.Timing.Recency != 0 {
+		flags |= rowTimed
+	}
+	if rec.Timing.Moved {
+		flags |= rowMoved
+	}
+	i.suspect(rec)
+	if rec.Shift != (dataset.Shift{}) && i.o.Instants != nil {
+		i.shifted = append(i.shifted, shiftedRow{len(b.put.Reports), rec.Shift})
+	}
+	b.addReport(&rec.Report, i.seen.last.text, flags)
+	i.lines = append(i.lines, rec.Line)
+	if i.collect != nil && i.table.MarketZone != "" {
+		i.recency = append(i.recency, rec.Timing.Recency)
+	}
 }
 
 // reject counts a bad row.

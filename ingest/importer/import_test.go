@@ -89,7 +89,7 @@ func (m *modelSink) rows(t rapid.TB, subjects ...string) map[string][]string {
 // load imports a CSV, or an NDJSON.
 func (m *modelSink) load(t rapid.TB, text string, o importer.Options) (importer.Summary, error) {
 	o.Table, o.Stored = wideTable, m.stored
-	return importer.Import(context.Background(), sourceOf(t, text), m, o)
+	return importer.Import(context.Background(), sourceFor(t, text, &o), m, o)
 }
 
 // loadChecked is load as the command does it: a dry run first, and then what that has kept.
@@ -98,7 +98,7 @@ func (m *modelSink) loadChecked(t rapid.TB, text string, o importer.Options) (im
 	o.Table = wideTable
 	check := o
 	check.DryRun, check.Keep = true, &read
-	if s, err := importer.Import(context.Background(), sourceOf(t, text), nil, check); err != nil || !read.Whole() {
+	if s, err := importer.Import(context.Background(), sourceFor(t, text, &o), nil, check); err != nil || !read.Whole() {
 		t.Fatalf("%+v, %v, whole: %v", s, err, read.Whole())
 	}
 	o.Stored = m.stored
@@ -130,12 +130,16 @@ func TestDryRunKeepsNoMoreThanItsLimit(t *testing.T) {
 
 // sourceOf returns the source of a CSV, or of an NDJSON.
 func sourceOf(t rapid.TB, text string) dataset.Source {
+	return sourceFor(t, text, &importer.Options{Replace: true})
+}
+
+func sourceFor(t rapid.TB, text string, o *importer.Options) dataset.Source {
 	in := dataset.NewInput(strings.NewReader(text))
 	open := dataset.NewCSV
 	if strings.HasPrefix(text, "{") {
 		open = dataset.NewNDJSON
 	}
-	src, err := open(in, dataset.SourceOptions{Name: "t.csv", Table: wideTable})
+	src, err := open(in, dataset.SourceOptions{Name: "t.csv", Table: wideTable, MarksAbsent: !o.Replace})
 	if err != nil {
 		t.Fatal(err)
 	}

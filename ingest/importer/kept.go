@@ -23,8 +23,7 @@ type Kept struct {
 	batches          []*batch
 	columns, created []string
 	about            *protocol.Table
-	sum              Summary   // of the dry run
-	zeros            lostZeros // likewise
+	sum              Summary // of the dry run
 	bytes            int
 	whole            bool
 }
@@ -57,7 +56,7 @@ func (b *batch) successor() *batch {
 
 // finish ends the dry run.
 func (k *Kept) finish(i *importer, sum *Summary) {
-	k.columns, k.created, k.sum, k.about, k.zeros = i.src.Columns(), i.src.Created(), *sum, i.o.About, i.zeros
+	k.columns, k.created, k.sum, k.about = i.src.Columns(), i.src.Created(), *sum, i.o.About
 	k.whole = !k.full()
 }
 
@@ -75,7 +74,7 @@ func (k *Kept) Import(ctx context.Context, sink Sink, o Options) (Summary, error
 // replay hands over the batches of a dry run.
 func (i *importer) replay(k *Kept) error {
 	i.o.Unique = k.sum.Unique()
-	i.sum, i.zeros, i.window.replaying = k.sum, k.zeros, true
+	i.sum, i.window.replaying = k.sum, true
 	src := i.src.(*keptSource)
 	for n, b := range k.batches {
 		k.batches[n] = nil // its memory is free once it is written

@@ -112,7 +112,7 @@ func (l *Limits) checkBatch(ctx context.Context, b *batch) error {
 		l.values += valuesIn(b.put.Reports)
 	}
 	sizes := Pace{MaxRequest: l.Pace.MaxRequest}
-	_, err := b.send(ctx, discard{}, &sizes, func() error { return nil })
+	_, err := b.send(ctx, discard{}, &sizes, func() ([]*protocol.Put, error) { return []*protocol.Put{&b.put}, nil })
 	return err
 }
 

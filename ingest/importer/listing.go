@@ -156,3 +156,9 @@ func (s *storedTopics) load(ctx context.Context, after string) (keyRange, error)
 	}
 	return keyRange{after: after}, nil
 }
+
+// HasReports reports whether a table has a report.
+func (l Lister) HasReports(ctx context.Context, table string) (bool, error) {
+	page, err := l.page(ctx, &protocol.ListSubjects{Table: table, MinReports: 1, Limit: 1})
+	return len(page.Subjects) > 0, err
+}

@@ -128,7 +128,7 @@ func Mirror(ctx context.Context, src dataset.Source, dst MirrorSink, o Options, 
 		return MirrorSummary{}, fmt.Errorf("%w: a mirror needs Stored and Subjects", dataset.ErrOptions)
 	}
 	start := time.Now()
-	m := &mirror{ctx: ctx, src: src, dst: dst, o: o, mo: mo, table: Planned(o.Table, o.About), described: map[string]*attributes{}}
+	m := &mirror{ctx: ctx, src: src, dst: dst, o: o, mo: mo, table: o.planned(), described: map[string]*attributes{}}
 	m.rows = grouper{limit: cmp.Or(mo.SortBytes, defaultSortBytes), held: map[string][]byte{}}
 	for _, s := range []**spill{&m.rows.spill, &m.puts, &m.removals} {
 		if *s, err = newSpill(mo.TempDir); err != nil {
@@ -192,6 +192,8 @@ func (m *mirror) plan() error {
 		err = m.compareReports()
 	}
 	switch {
+	case errors.Is(err, ErrAmbiguous):
+		return fmt.Errorf("%s: %w", NothingWritten(m.o.AfterOthers), err)
 	case err != nil:
 		return fmt.Errorf("compare with the stored data, nothing was written: %w", err)
 	case m.o.DryRun || m.mo.Yes || !s.NeedsYes():
@@ -290,11 +292,12 @@ func (m *mirror) write() error {
 // put creates what the table lacks, and writes the attributes and reports that differ.
 func (m *mirror) put() error {
 	o := m.o
-	o.Replace, o.Unique, o.Stored, o.Limits = true, true, nil, nil
+	o.Replace, o.Unique, o.Stored, o.Limits, o.Intent = true, true, nil, nil, nil
 	src := &keptSource{kept: &Kept{columns: m.src.Columns(), created: m.src.Created()}}
 	src.kept.sum.Rows = m.sum.Changes.New + m.sum.Changes.Changed
 	done, err := run(m.ctx, src, m.dst, o, func(i *importer) error {
-		i.sum.Cadence, i.sum.Listed = m.sum.Cadence, m.sum.Listed // they decide the settings of a new table
+		// These findings decide the settings of the table.
+		i.sum.Cadence, i.sum.Listed, i.sum.PreferredTypes = m.sum.Cadence, m.sum.Listed, m.sum.PreferredTypes
 		if err := i.sendUpdates(m.updates); err != nil {
 			return err
 		}

@@ -132,7 +132,10 @@ func (d *differ) add(subject string, data []byte) error {
 		}
 		d.all = append(d.all, sourceRow{Report: r, seen: r.Values, recency: recency})
 	}
-	rows := d.distinct(d.all[from:])
+	rows, err := d.distinct(d.all[from:])
+	if err != nil {
+		return err
+	}
 	if len(rows) > protocol.MaxSubjectRows && d.mo.OnExcess == nil {
 		return fmt.Errorf("%w: subject %q has %d reports, at most %d are allowed", ErrLimit, subject, len(rows), protocol.MaxSubjectRows)
 	}
@@ -148,7 +151,7 @@ func (d *differ) add(subject string, data []byte) error {
 
 // distinct sorts the rows of a subject, and returns the last one of each identity that the table
 // keeps.
-func (d *differ) distinct(rows []sourceRow) []sourceRow {
+func (d *differ) distinct(rows []sourceRow) ([]sourceRow, error) {
 	order := func(a, b sourceRow) int { return compareRows(&a.Report, &b.Report) }
 	if !slices.IsSortedFunc(rows, order) {
 		places := make([]int, len(rows)) // rows are too large to be moved by a stable sort
@@ -174,13 +177,17 @@ func (d *differ) distinct(rows []sourceRow) []sourceRow {
 		case d.mo.Parts && rows[i+1].join(r):
 		case sameContent(&r.Report, &rows[i+1].Report):
 			s.Repeated++
+		case d.o.rejectsConflicts() && r.recency|rows[i+1].recency == 0:
+			return nil, newConflict(&r.Report, 0)
+		case d.o.Mapping.Form().Duplicates == dataset.DuplicatesLast:
+			s.Superseded++
 		default:
 			if s.Superseded++; s.FirstSuperseded == "" {
 				s.FirstSuperseded = "a row of " + IdentityText(&r.Report)
 			}
 		}
 	}
-	return kept
+	return kept, nil
 }
 
 // join adds the values that only an earlier part of the report has, and reports whether the parts
@@ -424,5 +431,9 @@ func (d *differ) finish(s *sourceSeries) {
 
 // IdentityText names the identity of a report.
 func IdentityText(r *protocol.Report) string {
-	return fmt.Sprintf("%s, %s, report_type %s", r.Subject, reportDates{r.ReportDate, r.DeclareDate}, r.Type)
+	text := fmt.Sprintf("%s, %s", r.Subject, reportDates{r.ReportDate, r.DeclareDate})
+	if r.Type != "" {
+		text += ", report_type " + r.Type
+	}
+	return text
 }

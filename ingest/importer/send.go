@@ -1,6 +1,10 @@
 package importer
 
-import "cmp"
+import (
+	"cmp"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
 
 // examinedAtOnce is the number of reports that flushRead examines together. Each is looked up in
 // hash tables that exceed a core's cache, and prefetching their slots lets the misses overlap.
@@ -8,12 +12,17 @@ const examinedAtOnce = 32
 
 // flushRead is flush for rows that come from the source. It first compares them with earlier rows.
 func (i *importer) flushRead() error {
+	if err := i.settleEmpty(); err != nil {
+		return err
+	}
 	b := i.current
 	b.attachValues()
 	for first := 0; first < len(b.put.Reports); first += examinedAtOnce {
 		some := b.put.Reports[first:min(first+examinedAtOnce, len(b.put.Reports))]
 		if !i.o.Unique {
-			i.track(some, first)
+			if err := i.track(some, first); err != nil {
+				return err
+			}
 		}
 		i.watchHidden(some)
 	}
@@ -24,7 +33,7 @@ func (i *importer) flushRead() error {
 // drain writes all rows that were read, while the source waits for input. It waits for the outcome,
 // so that a failure ends the import even if no further row arrives.
 func (i *importer) drain() error {
-	if len(i.current.put.Reports)+i.current.described > 0 {
+	if len(i.current.put.Reports)+i.current.described+i.judge.heldBack() > 0 {
 		if err := i.flushRead(); err != nil {
 			return err
 		}
@@ -37,24 +46,22 @@ func (i *importer) drain() error {
 
 // flush hands the current batch over and takes an empty one.
 func (i *importer) flush() (err error) {
-	if err := i.create(); err != nil {
-		return err
-	}
 	b := i.current
 	if err := i.adoptInstants(b); err != nil {
 		return err
 	}
 	b.finish(i.src.Columns(), i.keep())
-	if err := i.extendSpan(b); err != nil {
+	i.judgeDates()
+	if err := i.judgeBatch(b); err != nil {
+		return err
+	}
+	if err := i.create(); err != nil {
 		return err
 	}
 	if i.o.OnBatch != nil {
 		i.o.OnBatch(&b.put)
 	}
 	b.place = place{rows: i.sum.Rows, line: i.line, rejected: i.sum.Rejected, skipped: i.sum.Skipped}
-	if !i.window.replaying {
-		i.zeros.add(b)
-	}
 	if i.o.DryRun {
 		i.current, err = i.check(b)
 	} else {
@@ -76,8 +83,8 @@ func (i *importer) number(b *batch) {
 func (i *importer) check(b *batch) (*batch, error) {
 	i.number(b)
 	err := cmp.Or(i.ctx.Err(), i.o.Limits.checkBatch(i.ctx, b))
-	if err == nil {
-		err = i.compare(b)
+	if err == nil && i.o.Stored != nil {
+		_, err = i.prepare(b)
 	}
 	if err == nil {
 		err = i.forecastUndo(b)
@@ -118,7 +125,7 @@ func (i *importer) dispatch(b *batch) (empty *batch, err error) {
 // so that their outcome is known.
 func (i *importer) send(b *batch) {
 	b.put.Table = i.o.Table.Name
-	unknown, err := b.send(i.ctx, i.sink, &i.o.Pace, func() error { return i.compare(b) })
+	unknown, err := b.send(i.ctx, i.sink, &i.o.Pace, func() ([]*protocol.Put, error) { return i.prepare(b) })
 	if err != nil {
 		i.mu.Lock()
 		if i.err == nil {
@@ -131,6 +138,19 @@ func (i *importer) send(b *batch) {
 	}
 	b.reset()
 	i.free <- b
+}
+
+// prepare counts what a batch changes, and returns the writes of its reports.
+func (i *importer) prepare(b *batch) ([]*protocol.Put, error) {
+	sparse := isSparse(&b.put)
+	if sparse {
+		i.joinRows(b)
+	}
+	c, err := i.compare(b, sparse)
+	if err != nil || !sparse {
+		return []*protocol.Put{&b.put}, err
+	}
+	return i.parts(b, c), nil
 }
 
 func (i *importer) acknowledge(b *batch) {

@@ -27,10 +27,32 @@ func Planned(t protocol.Table, about *protocol.Table) protocol.Table {
 	return t
 }
 
+// planned is Planned with the default of MergesAmendments.
+func (o *Options) planned() protocol.Table {
+	t := Planned(o.Table, o.About)
+	if o.MergesAmendments && t.Number == 0 && o.About == nil {
+		t.Amendments = cmp.Or(t.Amendments, protocol.AmendmentsMerge)
+	}
+	return t
+}
+
+// preferTypes gives an existing table the default report types that the rows have shown it to need.
+func (i *importer) preferTypes() error {
+	if i.sum.PreferredTypes == nil || i.typed {
+		return nil
+	}
+	i.typed = true
+	_, err := i.trySetting("report_types", protocol.Table{ReportTypes: i.sum.PreferredTypes})
+	return err
+}
+
 // configure writes the settings of a table that the import has created, as far as the rows have
 // shown them since the last call.
 func (i *importer) configure() error {
-	if i.table.Number != 0 || !i.exists {
+	if i.table.Number != 0 {
+		return i.preferTypes()
+	}
+	if !i.exists {
 		return nil
 	}
 	want, have := &i.table, &i.configured

@@ -16,15 +16,15 @@ type Summary struct {
 	Rows       int // rows read, good and bad
 	Written    int // acknowledged reports that no later row of the file replaced; in a dry run those that would be written
 	Superseded int // reports that a later row of the same identity replaced
-	// FirstSuperseded is the first row that has the identity of an earlier one and other values; ""
-	// = there is none.
+	// FirstSuperseded is the first row that has the identity of an earlier one and other values,
+	// unless the user has asked for the last row; "" = there is none.
 	FirstSuperseded string
 	Repeated        int // likewise, where the later row is equal
 	Unknown         int // reports of failed writes that may be stored all the same
 	Described       int // rows that only describe a subject
 	Rejected        int // bad rows
 	Skipped         int // rows that the mapping skips
-	Empty           int // rows that skip-empty left out: Described with attributes, else Skipped
+	Empty           int // rows without a value that were left out: Described with attributes, else Skipped
 	Subjects        int // distinct subjects of the written rows
 	Changes         Changes
 	// Early counts the reports that are declared before the day of their report date; FirstEarly is
@@ -45,9 +45,8 @@ type Summary struct {
 	// types, if it has any. UnlistedTypes are some of the other types.
 	Listed, Unlisted int
 	UnlistedTypes    []string
-	// Rivals are two report types, not of one series, that a subject has for one date and of which
-	// the table lists neither. Without default types, queries take the second.
-	Rivals []string
+	// PreferredTypes is Intent.PreferredTypes, if the table needs them.
+	PreferredTypes []string
 	// Hiding describes a declaration that lacks values of an earlier one; "" = none was found.
 	Hiding string
 	// MarketDays is zero unless the table has a market zone.
@@ -65,16 +64,11 @@ type Summary struct {
 	// them.
 	ZeroDates     int
 	FirstZeroDate string
-	// Overwritten counts the values that a file with a row for each value has twice, and
-	// differently; FirstOverwritten is the first report of them.
-	Overwritten      int
-	FirstOverwritten string
-	Lookalikes       []string // warnings about subjects and indicators that exist under another spelling
-	Losses           []string // warnings about replaced topics and tags, and mixed currencies
-	Created          []string
-	Prefix           Prefix // the part of the file whose good rows are all written
-	Uncounted        bool   // MaxIdentities was reached: Superseded and Repeated may be too low, and Written too high
-	Elapsed          time.Duration
+	Losses        []string // warnings about replaced topics and tags, and mixed currencies
+	Created       []string
+	Prefix        Prefix // the part of the file whose good rows are all written
+	Uncounted     bool   // MaxIdentities was reached: Superseded and Repeated may be too low, and Written too high
+	Elapsed       time.Duration
 }
 
 // NothingWritten says that a failed file has changed nothing. See Options.AfterOthers.
@@ -109,7 +103,8 @@ func (s *Summary) broken(o *Options, err error) string {
 	default:
 		text += fmt.Sprintf("%d reports in total", s.Written)
 	}
-	if s.Written+s.Unknown > 0 && !errors.Is(err, ErrTooManyErrors) && !errors.Is(err, ErrLimit) && !errors.Is(err, protocol.ErrBadRequest) {
+	recurs := errors.Is(err, ErrTooManyErrors) || errors.Is(err, ErrAmbiguous) || errors.Is(err, ErrLimit) || errors.Is(err, protocol.ErrBadRequest)
+	if s.Written+s.Unknown > 0 && !recurs {
 		text += "; run the same command again to complete it"
 	}
 	return text

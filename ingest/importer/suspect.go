@@ -37,11 +37,8 @@ func (i *importer) suspect(rec *dataset.Record) {
 			i.sum.FirstLate = described(rec)
 		}
 	}
-	if rec.Overwritten > 0 {
-		if i.sum.Overwritten == 0 {
-			i.sum.FirstOverwritten = described(rec)
-		}
-		i.sum.Overwritten += rec.Overwritten
+	if rec.Overwritten > 0 && i.sum.FirstSuperseded == "" && i.o.Mapping.Form().Duplicates != dataset.DuplicatesLast {
+		i.sum.FirstSuperseded = described(rec)
 	}
 	if rec.ZeroDate {
 		if i.sum.ZeroDates++; i.sum.ZeroDates == 1 {

@@ -7,7 +7,6 @@ import (
 	"math"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -33,7 +32,7 @@ func newTracker(o *Options, ids identities) tracker {
 
 // track compares up to examinedAtOnce reports with the earlier ones of the file. They begin at row
 // first of the current batch.
-func (i *importer) track(reports []protocol.Report, first int) {
+func (i *importer) track(reports []protocol.Report, first int) error {
 	var subjects, hashes [examinedAtOnce]uint64
 	var subject hashedText
 	t := &i.seen
@@ -52,13 +51,29 @@ func (i *importer) track(reports []protocol.Report, first int) {
 			i.current.flag(first+n, rowRepeated|rowOrdered)
 		case known:
 			i.current.flag(first+n, rowSuperseded|rowOrdered)
-			if i.sum.FirstSuperseded == "" {
-				i.sum.FirstSuperseded = described(&dataset.Record{Line: i.lines[first+n], Report: *r})
+			if err := i.supersede(r, i.lines[first+n], i.current.flags[first+n]); err != nil {
+				return err
 			}
 		case t.reports.full():
 			i.current.flag(first+n, rowOrdered)
 		}
 	}
+	return nil
+}
+
+// identity returns the hash of a report's identity.
+func (i *importer) identity(r *protocol.Report) uint64 {
+	ids := &i.seen.identities
+	return ids.hash(ids.text(r.Subject), ids.text(cmp.Or(r.Type, ids.defaultType)), r.ReportDate, r.DeclareDate)
+}
+
+// lastRows returns the place of the last of some rows that has each identity.
+func (i *importer) lastRows(reports []protocol.Report) map[uint64]int {
+	last := make(map[uint64]int, len(reports))
+	for n := range reports {
+		last[i.identity(&reports[n])] = n
+	}
+	return last
 }
 
 // report reports whether there was a report whose identity has the same hash, and whether the last

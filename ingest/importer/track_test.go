@@ -15,7 +15,7 @@ func TestFindingsDoNotDependOnBatches(t *testing.T) {
 	for i := range 70 {
 		fmt.Fprintf(&text, "%d,2022,2023-02-01,x,1,2\n", i)
 	}
-	text.WriteString("1,2022,2023-02-01,x,1,2\n2,2022,2023-02-01,x,1,3\n3,2022,2023-03-01,x,1,\n4,2022,2023-02-01,y,1,2\n005,2022,,x,1,2\n")
+	text.WriteString("1,2022,2023-02-01,x,1,2\n2,2022,2023-02-01,x,1,3\n3,2022,2023-03-01,x,1,\n")
 	for _, rows := range []int{1, 33, 71, 1_000} {
 		for _, kept := range []bool{false, true} {
 			m := newModelSink(t)
@@ -25,7 +25,7 @@ func TestFindingsDoNotDependOnBatches(t *testing.T) {
 			}
 			s, err := load(t, text.String(), importer.Options{BatchRows: rows})
 			if err != nil || s.Repeated != 1 || s.Superseded != 1 || !strings.HasPrefix(s.FirstSuperseded, "line 73: 2,") ||
-				!strings.HasPrefix(s.Hiding, "3,") || fmt.Sprint(s.Rivals) != "[x y]" || !strings.Contains(fmt.Sprint(s.Lookalikes), "5 and 005") {
+				!strings.HasPrefix(s.Hiding, "3,") {
 				t.Errorf("batches of %d, kept %v: %+v, %v", rows, kept, s, err)
 			}
 		}

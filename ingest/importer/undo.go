@@ -240,7 +240,7 @@ func (i *importer) forecastChanges(b *batch) error {
 	c.match()
 	for _, row := range c.rows {
 		if r := &b.put.Reports[row.last]; row.now.stored {
-			after := c.after(r, &row.now)
+			after := c.after(r, &row.now, &row.now)
 			c.noteChanged(&i.forecast.reports, r, &row.now, &after)
 		}
 	}

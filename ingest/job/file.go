@@ -96,6 +96,9 @@ func (f *file) loadInto(ctx context.Context, table protocol.Table, layout Layout
 	if err := f.restoreAsTraded(ctx, &o, &pass); err != nil {
 		return err
 	}
+	if err := f.stateIntent(ctx, &o, &pass); err != nil {
+		return err
+	}
 	pass.Latest = &f.latest
 	defer f.latest.NextFile()
 	f.table, pass.OnBatch = table.Name, f.noteBatch
@@ -103,7 +106,7 @@ func (f *file) loadInto(ctx context.Context, table protocol.Table, layout Layout
 	if f.o.Mirror {
 		write = f.mirrorFile
 	}
-	return write(ctx, o, pass)
+	return f.locateConflict(ctx, write(ctx, o, pass), o)
 }
 
 // noteOnce prints a note, unless an earlier file or pass has had it.
@@ -153,6 +156,9 @@ func (f *file) transfer(ctx context.Context, o dataset.SourceOptions, pass impor
 		}
 		o.Columns, pass.OnReject = columns, nil // the check has reported bad rows
 		pass.Unique = checked.Unique()
+		if pass.Intent != nil {
+			pass.Intent.Checked = true
+		}
 	} else if f.o.DryRun {
 		pass.Limits = limits
 	}
@@ -189,6 +195,9 @@ func (f *file) summarize(t *protocol.Table, sum *importer.Summary, err error) {
 	if f.migration != nil && sum.LooksAhead() {
 		f.noteOnce("a legacy database has no declare dates, so backtests see each report from its report_date on")
 		sum.Undeclared = 0
+	}
+	if f.o.Layout.Amendments != "" { // The user has chosen the rule.
+		sum.Hiding = ""
 	}
 	f.report.Summary(f.path, t, sum, err)
 }

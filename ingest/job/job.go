@@ -109,6 +109,7 @@ type Job struct {
 
 	limits    *importer.Limits // shared by the files of a dry run
 	latest    importer.Latest
+	subjects  importer.Keys
 	wouldLose shipped.Definitions
 
 	table   string // the name of Options.Table

@@ -13,7 +13,7 @@ import (
 )
 
 // Layout is the settings of a new table that flags choose; "" = not chosen.
-type Layout struct{ Cadence, Placement, MarketZone string }
+type Layout struct{ Cadence, Placement, MarketZone, Amendments, ReportTypes string }
 
 // With returns the layout with the market zone of a mapping, which may be nil, unless a flag has
 // chosen the zone.
@@ -24,7 +24,8 @@ func (l Layout) With(m *dataset.Mapping) Layout {
 
 // Apply gives a new table the settings, and checks that an existing table has them.
 func (l Layout) Apply(t *protocol.Table) error {
-	return cmp.Or(applyChoice(t, "cadence", l.Cadence), applyChoice(t, "placement", l.Placement), l.applyMarketZone(t))
+	return cmp.Or(applyChoice(t, "cadence", l.Cadence), applyChoice(t, "placement", l.Placement), l.applyMarketZone(t),
+		applyChoice(t, "amendments", l.Amendments), applyChoice(t, "report_types", l.ReportTypes))
 }
 
 // applyMarketZone is applyChoice for -market-zone.
@@ -59,9 +60,9 @@ func applyChoice(t *protocol.Table, key, choice string) error {
 	}
 	if t.Number == 0 {
 		s.Copy(t, chosen)
-	} else if has := cmp.Or(s.Of(t).Text(), s.Default()); has != choice {
+	} else if has := cmp.Or(s.Of(t).Text(), s.Default()); has != cmp.Or(s.Of(chosen).Text(), s.Default()) {
 		return fmt.Errorf("table %q has the %s %s; -%s applies to a new table, and kamaitachi catalog set -table %s -%[4]s %[6]s changes an existing one",
-			t.Name, key, has, s.Flag(), shellword.Quote(t.Name), shellword.Quote(choice))
+			t.Name, key, cmp.Or(has, protocol.NoSetting), s.Flag(), shellword.Quote(t.Name), shellword.Quote(choice))
 	}
 	return nil
 }

@@ -23,12 +23,12 @@ func (f *fileDefinitions) describe(ctx context.Context, d destination.Target, o 
 		return nil
 	}
 	var limits importer.Limits
-	var list protocol.SubjectList
 	if err := d.Limit(ctx, &limits); err != nil {
 		return err
 	}
-	err := limits.Subjects(ctx, &protocol.ListSubjects{Table: o.Table.Name, MinReports: 1, Limit: 1}, &list)
-	if f.wasEmpty = err == nil && len(list.Subjects) == 0; isRejection(err) {
+	hasReports, err := importer.Lister(limits.Subjects).HasReports(ctx, o.Table.Name)
+	f.wasEmpty = err == nil && !hasReports
+	if isRejection(err) {
 		return nil // settle then names the settings instead of applying them
 	}
 	return err

@@ -18,6 +18,7 @@ import (
 // newTable is what all files of a job say of the table that the job creates.
 type newTable struct {
 	survey    importer.Survey
+	isExport  bool           // A file describes its table.
 	described protocol.Table // It has each setting from the first export that describes it.
 }
 
@@ -52,7 +53,9 @@ func (j *Job) surveyFiles(ctx context.Context, stdin io.Reader) error {
 		n.survey.Wanted = adjusted.Splits
 	}
 	if about == nil {
-		o.OnAbout = func(t *protocol.Table) { n.described = importer.Planned(n.described, byname.Renamed(t, table.Name)) }
+		o.OnAbout = func(t *protocol.Table) {
+			n.described, n.isExport = importer.Planned(n.described, byname.Renamed(t, table.Name)), true
+		}
 	}
 	var unreadable error
 	for _, path := range j.paths {

@@ -53,7 +53,7 @@ func TestDefaultReportTypesChooseAmongSeveral(t *testing.T) {
 	s.ok("query recent -o csv -table t09 -subjects 000909.SZ -ids revenue -report-type ytd_before_adjustment", ",700\n")
 	s.ok("export -table t09", ",650\n", ",700\n")
 
-	load("10_consolidated_and_parent.csv", "-subject Stkcd -date Accper -report-type Typrep", "types A and B for one date, and rankings and screens take B")
+	load("10_consolidated_and_parent.csv", "-subject Stkcd -date Accper -report-type Typrep -report-types B,A", "report types B,A")
 	s.ok("screen -o csv -table t10 -columns report_type,revenue", ",B,30\n")
 	s.ok("catalog set -table t10 -report-types A,B", "report types A,B")
 	s.ok("screen -o csv -table t10 -columns report_type,revenue", ",A,900\n")
@@ -78,7 +78,7 @@ func TestDefaultReportTypesChooseAmongSeveral(t *testing.T) {
 func TestAmendmentsHideOrInheritValues(t *testing.T) {
 	const header, warning = "subject,report_date,declare_date,", "a later declaration hides the values"
 	s := newScript(t)
-	s.ok("import "+mappedFile(t, "43_partial_restatement.csv")+" -create -table t", "!warning")
+	s.ok("import "+mappedFile(t, "43_partial_restatement.csv")+" -create -table t -amendments replace", "!warning")
 	s.pipe(header+"revenue,profit\nus:PR1,2023-12-31,2024-04-01,100,9\n", 0, "import - -table t", "!warning")
 	s.pipe(header+"profit\nus:PR1,2023-12-31,2024-06-01,8\n", 0, "import - -table t", warning, "us:PR1, report_date 2023-12-31, declare_date 2024-06-01")
 	s.ok("screen -o csv -table t -columns revenue,profit", ",,8\n")
@@ -89,7 +89,8 @@ func TestAmendmentsHideOrInheritValues(t *testing.T) {
 	s.ok("screen -o csv -table t -columns revenue,profit -known-at 2024-05-31", ",101,9\n")
 	s.ok("delete -table t -declared-from 2024-04-01 -declared-to 2024-05-01 -yes", "deleted 2 reports with 3 values")
 	s.ok("screen -o csv -table t -columns revenue,profit", ",100,8\n")
-	s.pipe(header+"a,b\nA,2023,2024-06-01,,2\nA,2023,2024-03-01,1,1\n", 0, "import - -create -table infile", warning, "declare_date 2024-06-01")
+	s.pipe(header+"a,b\nB,2023,2024-06-01,1,2\n", 0, "import - -create -table infile -amendments replace")
+	s.pipe(header+"a,b\nA,2023,2024-06-01,,2\nA,2023,2024-03-01,1,1\n", 0, "import - -table infile", warning, "declare_date 2024-06-01")
 }
 
 // dailyRows returns a file with a report for each subject and day, ordered by day.

@@ -97,7 +97,7 @@ func (m *marketNode) corrects(said string, remedies int, rule, table, of string,
 }
 
 // importBars imports a row for each bar, given the company's last bar.
-func (m *marketNode) importBars(column string, row func(b, last *generator.Bar) (date int64, value any)) string {
+func (m *marketNode) importBars(column string, row func(b, last *generator.Bar) (date int64, value any), flags ...string) string {
 	m.t.Helper()
 	var text strings.Builder
 	fmt.Fprintln(&text, "subject,report_date,"+column)
@@ -108,7 +108,7 @@ func (m *marketNode) importBars(column string, row func(b, last *generator.Bar) 
 			}
 		}
 	}
-	return m.output(text.String(), 0, "", "import", "-", "-table", "px", "-create")
+	return m.output(text.String(), 0, "", append([]string{"import", "-", "-table", "px", "-create"}, flags...)...)
 }
 
 func TestRemediesGiveTheTruePricesOfTheRealisticMarket(t *testing.T) {
@@ -125,12 +125,15 @@ func TestRemediesGiveTheTruePricesOfTheRealisticMarket(t *testing.T) {
 	said = m.output("", 0, "is not per_share", "import", "-table", "px", filepath.Join(m.dir, "px.csv"))
 	m.corrects(said, 1, check.RuleAdjusted, "px", of, truth)
 
-	said = m.importBars("close", func(b, _ *generator.Bar) (int64, any) {
-		if b.Day/protocol.SecondsPerDay%28 == 1 { // a Friday
-			return b.Day + protocol.SecondsPerDay, ""
-		}
-		return 0, nil
-	})
+	// An import stores an empty row only in place of a stored report.
+	for _, value := range []string{"1", ""} {
+		said = m.importBars("close", func(b, _ *generator.Bar) (int64, any) {
+			if b.Day/protocol.SecondsPerDay%28 == 1 { // a Friday
+				return b.Day + protocol.SecondsPerDay, value
+			}
+			return 0, nil
+		}, "-replace")
+	}
 	m.corrects(said, 1, check.RuleEmpty, "px", of, truth)
 	said = m.importBars("close", func(b, last *generator.Bar) (int64, any) {
 		if b == last {

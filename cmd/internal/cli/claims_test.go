@@ -70,13 +70,13 @@ func TestASampleFindsTheOnlySubjectWithEvidence(t *testing.T) {
 	for n := range 1500 {
 		rows.WriteString(datedRows(fmt.Sprint("S", n), "day", "50, 51,"))
 	}
-	rows.WriteString("S701,2020-01-03,25,2\nS702,2020-01-03,,\nS703,2020-01-02T15:31:07Z,52,\n")
+	rows.WriteString("S701,2020-01-03,25,2\nS703,2020-01-02T15:31:07Z,52,\n")
 	mapping := tempFile(t, "m.ini", "[subject]\ncolumn = subject\n[report_date]\ncolumn = report_date\n[indicators]\n* = *\n[table]\nsplits = t.s\n")
 	onlineAndOffline(t, func(t *testing.T, target importTarget) {
 		load := []string{"import", tempFile(t, "px.csv", rows.String()), "-create", "-table", "t", "-cadence", "day", "-map", mapping}
 		target.remedy(target.output("", 0, "", append(load, "-dry-run")...), 0)
 		for _, mirror := range []string{"-mirror=false", "-mirror"} {
-			if said := target.output("", 0, "", append(load, mirror)...); len(printedRemedy.FindAllString(said, -1)) != 3 {
+			if said := target.output("", 0, "", append(load, mirror)...); len(printedRemedy.FindAllString(said, -1)) != 2 {
 				t.Error(said)
 			}
 		}
@@ -103,10 +103,10 @@ func TestOneOddSubjectDoesNotChangeTheCatalog(t *testing.T) {
 
 func TestDeleteKeepsTheFinalReportOfADay(t *testing.T) {
 	target, n := nodeTarget(t, server.Options{})
-	said := target.output(`subject,report_date,declare_date,report_type,close,paid
+	target.output(`subject,report_date,declare_date,report_type,close,paid
 dated,2020-01-02,,a,1,
 dated,2020-01-02T15:00:01Z,,a,99,
-timed,2020-01-02,,a,,
+timed,2020-01-02,,a,7,
 timed,2020-01-02T15:00:01Z,,a,99,
 timed,2020-01-02T16:00:01Z,,a,1,
 types,2020-01-02,,a,1,
@@ -115,7 +115,9 @@ withdrawn,2020-01-02,2020-01-02,a,1,
 withdrawn,2020-01-02,2020-01-03,a,,
 parts,2020-01-02,,a,1,
 parts,2020-01-02T15:00:01Z,,a,,1
-`, 0, "first import their values", "import", "-", "-create", "-table", "t", "-cadence", "day")
+`, 0, "first import their values", "import", "-", "-create", "-table", "t", "-cadence", "day", "-amendments", "replace")
+	target.output("subject,report_date,report_type,close\ntimed,2020-01-02,a,\n", 0, "", "import", "-", "-table", "t", "-replace")
+	said := target.output("", 0, "", "check", "-table", "t")
 	target.output("", 0, "would delete 2 reports with 1 values", "delete", "-table", "t", "-empty", "-same-day", "-subject", "timed", "-dry-run")
 	target.output("", 2, "omit -declared-from", "delete", "-table", "t", "-empty", "-undeclared")
 	target.remedy(said, 2)
@@ -151,7 +153,7 @@ withdrawn,2020-01-02T16:00:01Z,2020-01-04,,
 event,2020-01-02,,,4
 event,2020-01-02T15:00:01Z,,99,
 event,2020-01-02T21:00:01Z,,1,
-`, 0, "", "import", "-", "-create", "-table", "t", "-cadence", "day"), 1)
+`, 0, "", "import", "-", "-create", "-table", "t", "-cadence", "day", "-amendments", "replace"), 1)
 	target.output("", 0, "7 reports with 8 values", "delete", "-table", "t", "-all", "-dry-run")
 	if out := target.output("", 0, "", "export", "-table", "t", "-superseded"); strings.Contains(out, ",99") {
 		t.Error(out)

@@ -80,7 +80,7 @@ func (f *feedFlags) defineKeys(set *pflag.FlagSet) {
 	set.StringVar(&o.TableName, "table", "", "`table` by name or number (default: the name of the feed)")
 	set.StringVar(&o.Name, "name", "", "`name` of the feed (default: -table, or else -from)")
 	set.StringVar(&o.From, "from", "", fromUsage)
-	f.words.define(set)
+	f.words.define(set, "duplicates", "days")
 	for _, name := range slices.Concat(fileWords, textWords) {
 		set.Lookup(name).Hidden = true
 	}

@@ -23,12 +23,12 @@ const (
 		as-of join: rows on date-layout time-zone sheet encoding` + queryGroups
 
 	mappingGroups = `
-		target table: table create cadence market-zone placement catalog db
+		target table: table create cadence market-zone placement amendments report-types catalog db
 		columns: map detect subject keys date declare-date report-type topic indicator value columns ignore alias
 		members of topics and tags: members member-from member-to member-through member-as-of
-		dates, numbers and names: date-layout time-zone pivot decimal thousands percent suffix missing pad comma
+		dates, numbers and names: date-layout time-zone days pivot decimal thousands percent suffix missing pad comma
 		file layout: format encoding delimiter header sheet path skip merged
-		bad and empty rows: skip-empty max-errors errors check partial` + connectionGroup
+		bad and empty rows: duplicates skip-empty max-errors errors check partial` + connectionGroup
 
 	importGroups = `
 		source database: from query rows-table keep-kinds` + mappingGroups

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/ingest/job"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
@@ -44,7 +45,9 @@ func (i *importFlags) define(f *pflag.FlagSet, s Streams) {
 	addrFlag(f, s, &i.addr)
 	f.StringVar(&i.db, "db", "", "load into this data `directory` of a stopped node, instead of -addr")
 	f.StringVar(&i.options.Table, "table", "1", "`table` by name or number")
-	i.words.define(f)
+	i.words.define(f, dataset.SkipEmptyWord)
+	choices(f, dataset.DuplicatesWord, string(dataset.DuplicatesLast), string(dataset.DuplicatesKeep))
+	choices(f, "days", "local", "utc")
 	f.StringVar(&i.sources.From, "from", "", fromUsage)
 	f.StringVar(&i.options.Map, "map", "", "column `mapping`: a file, or the name of a built-in one, such as tushare; -detect recognizes their vendors")
 	f.StringVar(&i.options.Keys, "keys", "", "translate the codes of the rows into subjects by this `file` of two columns, or by the SEC's "+
@@ -54,6 +57,11 @@ func (i *importFlags) define(f *pflag.FlagSet, s Streams) {
 	f.StringVar(&i.options.Catalog, "catalog", "", "with -create: the description of the indicators, formulas and saved screens, from a `file` that "+
 		"export -catalog wrote")
 	layoutFlags(f, &i.options.Layout)
+	f.StringVar(&i.options.Layout.Amendments, "amendments", "", "with -create: `rule` of a new table for a later declaration: merge "+
+		"(default) inherits the values that it lacks, replace does not")
+	choices(f, "amendments", schema.Find("amendments").Choices...)
+	f.StringVar(&i.options.Layout.ReportTypes, "report-types", "", "with -create: the report `types` that queries of a new table see, the "+
+		"preferred one first")
 	f.Lookup("market-zone").Usage += "; for a legacy database: the zone of its midnights"
 	f.StringVar(&i.options.RowsTable, "rows-table", "", "for a legacy database: the `table` that /data/v1 uses for the number 1; none = that of "+
 		"the reports (default: the table that it has, or else a new one, stock_data)")

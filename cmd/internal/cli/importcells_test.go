@@ -66,9 +66,9 @@ func TestCellsWithUnitsSeparatorsAndFooters(t *testing.T) {
 		{"2023,,-2.5 BP|2024,,3‰", "", "!flags", "-0.00025 0.003"},
 		{"2023,,45 bp|2024,,4 p", "-suffix flags", "!flags", "45 4"},
 		{"2023,,45 bp|2024,,: c", "", "!flags", "45 "},
-		{"2023,,1|2024,,3 pc", "", `"3 pc"`, "1 3"},
-		{"2023,,1|2024,,3 pc", "-indicator =x -value x", `"3 pc"`, "1 3"},
-		{"2023,,1|2024,,3 pc", "-mirror", `"3 pc"`, "1 3"},
+		{"2023,,1|2024,,3 pc", "", `"3 pc"`, ""},
+		{"2023,,1|2024,,3 pc", "-indicator =x -value x", `"3 pc"`, ""},
+		{"2023,,1|2024,,3 pc", "-mirror", `"3 pc"`, ""},
 
 		{`2023,"9,41M",104.250|2024,"-0,37%",98.730`, "", `"9,41M"`, "104250 98730"},
 		{`2023,0.25,"1,234"|2024,,5`, "", "-decimal", "1234 5"},
@@ -123,7 +123,7 @@ func TestAnExportKeepsOrNamesEverySetting(t *testing.T) {
 	s.pipe(rows, 0, "import - -create -table t -placement split")
 	s.ok("catalog set -table t -splits t.split -amendments merge -keep 9y -report-types 0408 -series 0408:12m -cadence month eps=flow,per_share")
 	s.ok("export -table t " + path)
-	s.pipe(rows, 0, "import - -create -table used")
+	s.pipe(rows, 0, "import - -create -table used -amendments replace")
 	s.pipe(rows, 0, "import - -create -table empty")
 	s.ok("delete -table empty -all -yes")
 	for _, table := range []string{"new", "empty"} {

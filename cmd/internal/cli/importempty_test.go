@@ -25,10 +25,10 @@ func (i importTarget) exported(table, column string) (cells []string) {
 }
 
 // In each file, an empty row follows a close of 0, and gives the subject the name New.
-func TestSkipEmptyInEachLayout(t *testing.T) {
+func TestEmptyRowsInEachLayout(t *testing.T) {
 	const valued = `{"subject":"@","report_date":"2024-03-04","name":"Old","close":0}`
 	const empty = `{"subject":"@","report_date":"2024-03-05","name":"New","close":null}`
-	mapping := tempFile(t, "m.ini", "[file]\nskip-empty = true\nsubject = s\ndate = d\nmissing = x\nignore = id\n[attributes]\nname = n\n[indicators]\nc = close\n")
+	mapping := tempFile(t, "m.ini", "[file]\nsubject = s\ndate = d\nmissing = x\nignore = id\n[attributes]\nname = n\n[indicators]\nc = close\n")
 	onlineAndOffline(t, func(t *testing.T, target importTarget) {
 		for n, c := range [][2]string{
 			{"subject,report_date,name,close,v\n@,2024-03-04,Old,0,\n@,2024-03-05,New,NA,\n@,2024-03-04,,,\n", ""},
@@ -41,11 +41,14 @@ func TestSkipEmptyInEachLayout(t *testing.T) {
 			{"subject,@,@\nreport_date,2024-03-04,2024-03-05\nname,Old,New\nclose,0,\n", "-columns reports"},
 			{"subject,report_date,name,close\n@,2024-03-04T10:00:00+09:00,Old,0\n@,2024-03-04T16:00:00+09:00,New,\n", "-market-zone Asia/Tokyo"},
 		} {
-			table, option := fmt.Sprint("t", n), "-skip-empty"
-			if c[1] == "-map" {
-				option = mapping
+			table := fmt.Sprint("t", n)
+			args := strings.Fields("import - -create -cadence day -table " + table + " " + c[1])
+			switch {
+			case c[1] == "-map":
+				args = append(args, mapping)
+			case strings.Contains(c[1], "-indicator"): // These layouts ignore the attributes of empty cells without the key.
+				args = append(args, "-map", tempFile(t, "skip.ini", "[file]\nskip-empty = true\n"))
 			}
-			args := append(strings.Fields("import - -create -cadence day -table "+table+" "+c[1]), option)
 			target.output(strings.ReplaceAll(c[0], "@", table), 0, "1 reports of 1 subjects", args...)
 			if got := append(target.exported(table, "close"), target.exported(table, "name")...); !slices.Equal(got, []string{"0", "New"}) {
 				t.Errorf("%q %s: stored %q", c[0], c[1], got)
@@ -54,7 +57,7 @@ func TestSkipEmptyInEachLayout(t *testing.T) {
 	})
 }
 
-func TestSkipEmptyRemovesStoredReportsOnlyInAMirror(t *testing.T) {
+func TestEmptyRowsOfDailyTables(t *testing.T) {
 	const header = "subject,report_date,name,close\n"
 	const rows = header + "A,2024-03-04,,1\nA,2024-03-05,,\nA,2024-03-06,,3\n"
 	onlineAndOffline(t, func(t *testing.T, target importTarget) {
@@ -63,18 +66,23 @@ func TestSkipEmptyRemovesStoredReportsOnlyInAMirror(t *testing.T) {
 			status       int
 			says, closes string
 		}{
-			{rows, "-skip-empty=false", 0, "0 skipped", "1,,3"},
-			{header + "A,2024-03-04,,\n", "-skip-empty -replace", 0, "1 skipped", "1,,3"},
-			{header + "A,never,,\n", "-skip-empty", 1, "never", "1,,3"},
-			{rows, "-skip-empty -mirror", 0, "removed 1 of 3", "1,3"},
-			{header + "A,2024-03-04,Name,\n", "-skip-empty -mirror", 1, "lacks 2 of the 2 reports", "1,3"},
+			{rows, "", 0, "1 skipped", "1,3"},
+			{header + "A,2024-03-04,,\n", "", 0, "1 skipped", "1,3"},
+			{header + "A,never,,\n", "", 1, "never", "1,3"},
+			{header + "A,2024-03-04,,\nA,2024-03-05,,\n", "-replace", 0, "1 skipped", ",3"},
+			{"subject,report_date,declare_date,close\nA,2024-03-05,2024-03-05,\n", "", 0, "0 skipped", ",,3"},
+			{rows, "-mirror", 0, "removed 1 of 3", "1,3"},
+			{header + "A,2024-03-04,Name,\n", "-mirror", 1, "lacks 2 of the 2 reports", "1,3"},
 		} {
 			target.output(c.text, c.status, c.says, strings.Fields("import - -create -table t "+c.flags)...)
 			if got := strings.Join(target.exported("t", "close"), ","); got != c.closes {
 				t.Errorf("%s: stored %s, want %s", c.flags, got, c.closes)
 			}
 		}
-		target.members("subject,topic\nA,x\n", 1, "does not apply to -members", "-skip-empty")
+		target.output(header+"A,2023Q1,,\nA,2023Q2,,1\nA,2023Q3,,\nA,2023Q3,,2\nA,2023Q4,,\n", 0, "4 reports", "import", "-", "-create", "-table", "q")
+		if got := strings.Join(target.exported("q", "close"), ","); got != ",1,2," {
+			t.Errorf("a quarterly table has %s", got)
+		}
 		target.output(rows, 1, "expected true or false", "import", "-", "-map", tempFile(t, "m.ini", "[file]\nskip-empty = maybe\n"))
 	})
 }

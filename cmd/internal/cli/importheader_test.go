@@ -7,13 +7,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/server"
 )
 
-func TestImportWarnsOfDataInTheHeader(t *testing.T) {
+func TestImportRejectsDataInTheHeader(t *testing.T) {
 	target, _ := nodeTarget(t, server.Options{})
 	const list, figures = "-members|-topic|=x|-subject|column 1|-ignore|*", "-table|t|-create|-subject|column 1"
 	const prices = figures + "|-date|column 2|-indicator|=close|-value|column 3"
 	for _, c := range []struct {
 		rows, flags string
-		warns       bool
+		rejected    bool
 	}{
 		{"A,2023-01-02, B,2023-01-02,2024-01-02", list, true},
 		{"AAPL MSFT", list, true},
@@ -30,12 +30,12 @@ func TestImportWarnsOfDataInTheHeader(t *testing.T) {
 		{",0.25,0.5 2024-01-02,4.5,4.75", "-table|t|-create|-subject|=us|-date|column 1", false},
 	} {
 		text, args := strings.ReplaceAll(c.rows, " ", "\n")+"\n", append([]string{"import", "-", "-dry-run"}, strings.Split(c.flags, "|")...)
-		if out := target.output(text, 0, "checked 1 rows", args...); strings.Contains(out, "-header none") != c.warns {
-			t.Errorf("%s: %s", c.rows, out)
-		}
-		if !c.warns {
+		if !c.rejected {
+			target.output(text, 0, "checked 1 rows", args...)
 			continue
 		}
+		target.output(text, 1, "-header none", args...)
+		target.output(text, 0, "checked 1 rows", append(args, "-header", "none", "-skip", "1")...)
 		if out := target.output(text, 0, "checked 2 rows", append(args, "-header", "none")...); strings.Contains(out, "header") {
 			t.Errorf("%s: %s", c.rows, out)
 		}

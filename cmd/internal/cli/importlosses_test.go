@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -40,27 +39,6 @@ func TestImportWarnsOfReplacedTopicsAndTags(t *testing.T) {
 		target.output("", 0, "", "import", "-table", "t", "-create", csvOf(t, "subject,topics", "s%d,x", 0, 3_500))
 		target.output("", 0, "3000 subjects lose", "import", "-table", "t", "-create", csvOf(t, "subject,topics", "s%d,y", 500, 4_000))
 	})
-}
-
-func TestImportWarnsOfMixedCurrencies(t *testing.T) {
-	target, _ := nodeTarget(t, server.Options{})
-	const wide, long = "subject,report_date,x,y\n", "subject,report_date,id,v\n"
-	const mixed = `mixed currencies in y ("£" and "$")`
-	target.warnsOnce(wide+"A,2024,$1,£1\nB,2024,2 USD,$2\n", mixed)
-	target.warnsOnce(wide+"A,2024,$1,¥1\nB,2024,US$2,2元\nC,2024,3,$-\n", "")
-	target.warnsOnce(wide+"A,2024,1,¥1\nB,2024,1,2 JPY\nC,2024,1,CNY 3\n", `("JPY" and "CNY")`)
-	target.warnsOnce("subject,report_date,tag.currency,y\nA,2024,fx:GBP,£1\nB,2024,fx:USD,$2\nA,2025,,£1\n", "")
-	target.warnsOnce("subject,report_date,tag.currency,y\nA,2024,fx:GBP,£1\nA,2025,fx:GBP,$2\n", mixed)
-	target.warnsOnce(long+"A,2024,x,$1\nA,2024,y,£1\nB,2024,y,2\n", "", "-indicator", "id", "-value", "v")
-	target.warnsOnce(long+"A,2024,x,$1\nA,2024,y,£1\nB,2024,y,$2\n", mixed, "-indicator", "id", "-value", "v")
-	target.warnsOnce("report_date,A,B\n2024,£1,$2\n", mixed, "-columns", "subjects", "-indicator", "=y")
-	target.warnsOnce(`[{"subject":"A","report_date":"2024","y":"£1"},{"subject":"B","report_date":"2024","y":"$2"}]`, mixed)
-
-	blocks := []byte(wide + "A,2024,1,£1\n") // several goroutines read them
-	for i := range 20_000 {
-		blocks = fmt.Appendf(blocks, "C,%d,1,1\n", 1_000_080_000+i*86_400)
-	}
-	target.warnsOnce(string(blocks)+"B,2024,1,$2\n", mixed)
 }
 
 func TestImportWarnsOfTopicsAndTagsThatLongFormatDrops(t *testing.T) {

@@ -3,10 +3,8 @@ package cli
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/importer"
 	"github.com/kamaitachi/kamaitachi/internal/term/progress"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -78,6 +76,9 @@ func (i *importReport) Summary(path string, t *protocol.Table, sum *importer.Sum
 		}
 		fmt.Fprintf(i.Out, "%s: new table %s: %s\n", path, t.Name, text)
 	}
+	if sum.PreferredTypes != nil && err == nil && !i.dryRun {
+		fmt.Fprintf(i.Out, "%s: table %s: set -report-types to %q\n", path, t.Name, strings.Join(sum.PreferredTypes, ","))
+	}
 	i.warn(i.Err, path, sum, err)
 	for _, text := range sum.Unset {
 		remedy := "catalog set"
@@ -94,13 +95,9 @@ func (i *importReport) Summary(path string, t *protocol.Table, sum *importer.Sum
 // warnOfHidden warns about reports and values that are stored in a table, but that queries do not
 // see.
 func warnOfHidden(w io.Writer, path string, t *protocol.Table, sum *importer.Summary) {
-	switch {
-	case len(t.ReportTypes) > 0 && sum.Unlisted > 0:
+	if len(t.ReportTypes) > 0 && sum.Unlisted > 0 {
 		fmt.Fprintf(w, "%s: warning: %d reports have types that only a query which names them sees (%s); the table's default types are "+
 			"%s (catalog set -report-types)\n", path, sum.Unlisted, strings.Join(sum.UnlistedTypes, ", "), strings.Join(t.ReportTypes, ", "))
-	case len(t.ReportTypes) == 0 && sum.Rivals != nil:
-		fmt.Fprintf(w, "%s: warning: a subject has reports of the types %s and %s for one date, and rankings and screens take %[3]s; "+
-			"choose with catalog set -report-types, the preferred type first\n", path, sum.Rivals[0], sum.Rivals[1])
 	}
 	if sum.Hiding != "" {
 		fmt.Fprintf(w, "%s: warning: a later declaration hides the values of an earlier one that it lacks, such as %s; "+
@@ -127,24 +124,8 @@ func (i *importReport) warn(w io.Writer, path string, sum *importer.Summary, err
 		fmt.Fprintf(w, "%s: warning: rows of one report (same subject, report_date, report_type, declare_date) differ, and the last one "+
 			"wins; the first that replaces another is on %s\n", path, sum.FirstSuperseded)
 	}
-	if c := &sum.Changes; c.Beside > 0 {
-		fmt.Fprintf(w, "%s: warning: %d new reports are a few hours beside stored ones, such as %s; if these are the same reports "+
-			"read in another time zone, delete the older ones (kamaitachi delete)\n", path, c.Beside, c.FirstBeside)
-	}
-	if sum.Overwritten > 0 {
-		fmt.Fprintf(w, "%s: warning: %d values appear twice in the file and differ; the last one wins; the first is in the "+
-			"report of %s\n", path,
-			sum.Overwritten, sum.FirstOverwritten)
-	}
-	for _, warning := range slices.Concat(sum.Lookalikes, sum.Losses) {
+	for _, warning := range sum.Losses {
 		fmt.Fprintf(w, "%s: warning: %s\n", path, warning)
-	}
-	for _, name := range sum.Created {
-		if column := dataset.LikeColumn(name); column != "" {
-			fmt.Fprintf(w, "%s: warning: %q is a new indicator; if you meant %s, rename the column, delete the indicator and import the "+
-				"file again\n",
-				path, name, column)
-		}
 	}
 	if err == nil && sum.Rows == 0 {
 		fmt.Fprintf(w, "%s: warning: the file has a header but no rows\n", path)

@@ -115,7 +115,9 @@ func TestOneHiddenValueOfAWideFileWarns(t *testing.T) {
 	for i := range 64 {
 		header += fmt.Sprint(",v", i)
 	}
-	newScript(t).pipe(header+"\nA,2023,2024-02-01,8"+values+"\nA,2023,2024-08-01,"+values+"\n", 0, "import - -create -table t", "-amendments merge")
+	s := newScript(t)
+	s.pipe(header+"\nB,2023,2024-02-01,8"+values+"\n", 0, "import - -create -table t -amendments replace")
+	s.pipe(header+"\nA,2023,2024-02-01,8"+values+"\nA,2023,2024-08-01,"+values+"\n", 0, "import - -table t", "-amendments merge")
 }
 
 func TestChangesOnlyKeepsFilingDays(t *testing.T) {

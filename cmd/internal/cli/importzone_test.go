@@ -65,7 +65,8 @@ func TestLatestTimeOfADayWins(t *testing.T) {
 func TestImportTakesAMarketZone(t *testing.T) {
 	z := zoneSession{t, openPrices(t)}
 	evening := z.file(closeHeader, "a,2024-01-09 19:30:00,1")
-	z.says("import -table utc -create -cadence day -time-zone America/New_York"+evening, "another day in UTC", "2024-01-09T19:30:00-05:00")
+	z.says("import -table utc -create -cadence day -time-zone America/New_York"+evening, "!warning")
+	z.says("export -table utc", "a,2024-01-09T23:59:59Z")
 	z.says("import -table utc -time-zone Europe/Paris"+evening, "!another day")
 	z.says("import -table utc"+newYork+evening, "is none, not America/New_York")
 	z.says("import -table t -create -market-zone NYC"+evening, "unknown market zone")
@@ -75,7 +76,8 @@ func TestImportTakesAMarketZone(t *testing.T) {
 	z.says("import -table t -date =2024-01-09T19:00:00-05:00"+z.file("subject,close", "a,1"), "1 unchanged")
 	quarters := z.file(closeHeader, "a,2023-09-30 23:00:00,1", "a,2023-12-31 23:00:00,1")
 	z.says("import -table q"+newYork+quarters, "with -cadence", "nothing was written")
-	z.says("import -table q -cadence quarter"+newYork+quarters, "only a daily table")
+	z.says("import -table q -cadence quarter"+newYork+quarters, "!only a daily table")
+	z.says("export -table q", "a,2023-12-31T23:59:59Z")
 }
 
 func TestExportKeepsTheZoneAndItsTimes(t *testing.T) {

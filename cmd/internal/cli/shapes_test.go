@@ -111,7 +111,7 @@ func TestMappingsDocumentEveryWord(t *testing.T) {
 		}
 	}
 	for _, w := range documentedWords() {
-		if !listed[w] {
+		if !listed[w] && w != "skip-empty" { // Only mappings and feeds have that key.
 			t.Errorf("docs/reference/import-options.md does not have the file option %s", w)
 		}
 	}

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"slices"
+
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
@@ -10,12 +12,15 @@ import (
 // mapping, with the same values.
 type wordFlags struct{ flags *pflag.FlagSet }
 
-func (w *wordFlags) define(f *pflag.FlagSet) {
+// define defines all flags except those without a meaning for the command.
+func (w *wordFlags) define(f *pflag.FlagSet, except ...string) {
 	w.flags = f
 	for _, word := range dataset.Words {
-		if word.Name == dataset.SkipEmptyWord {
+		switch {
+		case slices.Contains(except, word.Name):
+		case word.Name == dataset.SkipEmptyWord:
 			f.Bool(word.Name, false, word.Usage)
-		} else {
+		default:
 			f.String(word.Name, "", word.Usage)
 		}
 	}
@@ -35,7 +40,7 @@ func (w *wordFlags) define(f *pflag.FlagSet) {
 func (w *wordFlags) given() map[string]string {
 	words := map[string]string{}
 	for _, word := range dataset.Words {
-		if f := w.flags.Lookup(word.Name); f.Changed {
+		if f := w.flags.Lookup(word.Name); f != nil && f.Changed {
 			words[word.Name] = f.Value.String()
 		}
 	}

@@ -29,6 +29,13 @@ func (d Date) OnOtherDay() bool {
 	return d.Offset != 0 && protocol.DayStart(d.Seconds+int64(d.Offset)) != protocol.DayStart(d.Seconds)
 }
 
+// OnOwnDay returns the second that is nearest to the date among those of the UTC day that has its
+// local date. So times keep their order.
+func (d Date) OnOwnDay() int64 {
+	day := protocol.DayStart(d.Seconds + int64(d.Offset))
+	return min(max(d.Seconds, day), day+protocol.SecondsPerDay-1)
+}
+
 // moment returns the Moment of a wall-clock time at an offset.
 func moment(wall, offset int64) (Date, error) {
 	seconds, err := inRange(wall - offset)

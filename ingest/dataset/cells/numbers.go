@@ -38,6 +38,8 @@ type Numbers struct {
 	// Foreign says that the text may come from where people write decimal commas, so that 1.234
 	// may be a thousand.
 	Foreign bool
+	// NeedsSuffix rejects letters after a number, unless Suffix says what they are.
+	NeedsSuffix bool
 	// Flagged receives the first text whose letters were dropped as flags without SuffixFlags.
 	Flagged string
 	// Currency receives the sign or code of each number that has one. The caller clears it.
@@ -210,6 +212,10 @@ func (n *Numbers) local(text string) (float64, error) {
 	}
 	if err := n.checkScale(&s); err != nil {
 		return 0, err
+	}
+	if s.flagged && n.Suffix != SuffixFlags && n.NeedsSuffix {
+		return 0, fmt.Errorf("%w: its letters can be a unit, which needs converted values, or an observation flag, which -suffix flags "+
+			"drops", ErrTwoNumbers)
 	}
 	if s.flagged && n.Suffix != SuffixFlags && n.Flagged == "" {
 		n.Flagged = strings.Clone(text)

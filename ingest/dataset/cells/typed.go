@@ -38,6 +38,8 @@ const (
 	Unusable
 	// Money is a Number that a workbook displays with a currency. See AppendMoney.
 	Money
+	// Absent is the empty cell of a key that a JSON object lacks.
+	Absent
 )
 
 // Reasons for which a typed cell is rejected.

@@ -103,6 +103,7 @@ func (f *file) source(ctx context.Context, o *dataset.SourceOptions) (dataset.So
 	if kind == dataset.FormatNDJSON && !o.Mapping.Empty() && f.sample == 0 {
 		kind = dataset.FormatJSON // A mapping needs the columns of all lines.
 	}
+	o.MarksAbsent = o.MarksAbsent && (kind == dataset.FormatNDJSON || kind == dataset.FormatJSON)
 	switch kind {
 	case dataset.FormatCSV, dataset.FormatNDJSON:
 		if err := f.decode(form.Encoding); err != nil {

@@ -86,7 +86,7 @@ func importPipe(ctx context.Context, t *testing.T, words map[string]string, chan
 	t.Cleanup(func() { w.Close() })
 	p := &pipedImport{PipeWriter: w, done: make(chan error, 1), cells: map[string]string{}}
 	table := protocol.Table{Name: "t", Number: 1, Indicators: []protocol.Indicator{{ID: "a"}, {ID: "b"}}}
-	o := pipeOptions{dataset.SourceOptions{Table: table, Mapping: m, Live: true, OnWarning: p.warn},
+	o := pipeOptions{dataset.SourceOptions{Table: table, Mapping: m, Live: true, MarksAbsent: true, OnWarning: p.warn},
 		importer.Options{Table: table, MaxErrors: -1, OnWarning: p.warn}}
 	for _, change := range changes {
 		change(&o)

@@ -49,8 +49,8 @@ func TestSlowPipeStoresTheSameAsInputThatIsReadWhole(t *testing.T) {
 		warning string
 		parts   []string
 	}{
-		"late key": {tickWords, `["b"]`, []string{first, tick("Y", "2024", `"a":2`) + tick("Z", "2024", `"b":3`)}},
-		"late canonical key": {nil, `["b"]`, []string{`{"subject":"X","report_date":"2024","a":1}` + "\n",
+		"late key": {tickWords, "", []string{first, tick("Y", "2024", `"a":2`) + tick("Z", "2024", `"b":3`)}},
+		"late canonical key": {nil, "", []string{`{"subject":"X","report_date":"2024","a":1}` + "\n",
 			`{"subject":"Y","report_date":"2024","b":1}` + "\n"}},
 		"needed key":      {tickWords, "-date", []string{`{"s":"W"}` + "\n", `{"s":"V"}` + "\n", first}},
 		"long line":       {tickWords, "", []string{first, tick("Y", "2024", padding+`"a":2`)}},
@@ -87,15 +87,15 @@ func TestSlowPipeStoresTheSameAsInputThatIsReadWhole(t *testing.T) {
 	}
 }
 
-func TestLateKeyClearsAllEarlierRowsWhateverTheBatches(t *testing.T) {
+func TestAbsentKeyClearsNothingWhateverTheBatches(t *testing.T) {
 	for _, pause := range []time.Duration{0, time.Second} {
 		synctest.Test(t, func(t *testing.T) {
-			p := importPipe(t.Context(), t, tickWords, func(o *pipeOptions) { o.SpanKeys = 2 })
+			p := importPipe(t.Context(), t, tickWords)
 			fmt.Fprint(p, tick("W", "2024", `"a":1`))
 			time.Sleep(time.Second)
-			p.send(t, pause, tick("X", "2024", `"a":2`), tick("Y", "2024", `"a":3`), tick("Z", "2024", `"b":4`))
-			p.expectWarning(t, `["b"]`)
-			if got := fmt.Sprint(p.cells); got != "map[W.a:1 W.b:cleared X.a:2 X.b:cleared Y.a:3 Y.b:cleared Z.a:cleared Z.b:4]" {
+			p.send(t, pause, tick("X", "2024", `"a":2`), tick("Y", "2024", `"a":3,"b":null`), tick("Z", "2024", `"b":4`))
+			p.expectWarning(t, "")
+			if got := fmt.Sprint(p.cells); got != "map[W.a:1 X.a:2 Y.a:3 Y.b:cleared Z.b:4]" {
 				t.Errorf("pauses of %s: %s", pause, got)
 			}
 		})

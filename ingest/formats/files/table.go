@@ -13,6 +13,7 @@ import (
 // Closing the File, or an error, calls closeTable.
 func OpenTable(t dataset.Table, closeTable func() error, o dataset.SourceOptions) (*File, error) {
 	o.Names, o.Plain = OpenNames, true
+	o.MarksAbsent = false // Each row has all columns.
 	src, err := dataset.NewTable(t, o)
 	if err != nil {
 		return nil, errors.Join(err, closeTable())

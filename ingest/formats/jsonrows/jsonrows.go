@@ -213,7 +213,13 @@ func (t *Table) Next(row *dataset.Row) error {
 		return err
 	}
 	row.Fields = append(row.Fields, make([][]byte, len(t.names))...)
-	row.Types = append(row.Types, make([]cells.Type, len(t.names))...)
+	lacking := cells.Absent
+	if t.lists {
+		lacking = cells.Text
+	}
+	for range t.names {
+		row.Types = append(row.Types, lacking)
+	}
 	for _, v := range t.texts {
 		if v.column >= len(row.Fields) {
 			return fmt.Errorf("%w: it has more than the %d values that the first array names", ErrRow, len(row.Fields))

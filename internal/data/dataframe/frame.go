@@ -32,6 +32,9 @@ type Column struct {
 	Lists    [][]string
 	// About describes an indicator: code, title, unit and kind. nil = nothing is known.
 	About *protocol.Indicator
+	// WritesNull makes NDJSON write null where there is no value. An import keeps the stored value
+	// of a key that a line lacks.
+	WritesNull bool
 }
 
 // Frame is a table of columns.

@@ -11,7 +11,7 @@ import (
 type ndjson struct{ names [][]byte }
 
 // NewNDJSON returns an encoder of NDJSON: an object a line, which has no member where there is no
-// value.
+// value, except for Column.WritesNull.
 func NewNDJSON() Encoder { return &ndjson{} }
 
 func (n *ndjson) Begin(dst []byte, f *Frame) []byte {
@@ -33,7 +33,12 @@ func (n *ndjson) Append(dst []byte, f *Frame) []byte {
 			}
 			dst = append(dst, n.names[i]...)
 			named := len(dst)
-			if dst = f.Columns[i].appendJSON(dst, row); len(dst) == named {
+			dst = f.Columns[i].appendJSON(dst, row)
+			switch {
+			case len(dst) > named:
+			case f.Columns[i].WritesNull:
+				dst = append(dst, "null"...)
+			default:
 				dst = dst[:before]
 			}
 		}

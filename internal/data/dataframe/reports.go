@@ -66,7 +66,7 @@ func NewReports(l Layout) *Reports {
 	}
 	r.values = len(r.Columns)
 	for i := range l.Indicators {
-		r.add(Column{Name: l.Indicators[i].ID, Type: Number, About: &l.Indicators[i]})
+		r.add(Column{Name: l.Indicators[i].ID, Type: Number, About: &l.Indicators[i], WritesNull: true})
 	}
 	return r
 }
