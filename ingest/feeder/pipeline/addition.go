@@ -6,7 +6,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/source"
-	"github.com/kamaitachi/kamaitachi/ingest/importer/members"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -29,10 +28,10 @@ func (a *Addition) Names() []string { return a.Before.Names(a.Fields) }
 // FindAddition returns the columns that a plan adds to those of the cursor. It returns nil if there
 // are none, or if they would change the table even without values. The caller must still check that
 // the cursor fits Addition.Before.
-func (s *Session) FindAddition(ctx context.Context, p *Plan) (*Addition, error) {
+func (s *Session) FindAddition(p *Plan) *Addition {
 	a := &Addition{Fields: p.addedTo(s.Cursor.Columns)}
 	if len(a.Fields) == 0 || s.Feed.Members { // an empty column of a link table may change how all rows are read
-		return nil, nil
+		return nil
 	}
 	var ignored []string
 	for i, c := range p.Fields {
@@ -42,15 +41,15 @@ func (s *Session) FindAddition(ctx context.Context, p *Plan) (*Addition, error) 
 	}
 	a.Before, _ = s.Feed.Mapper.planWithout(p.table, p.Fields, ignored) // it fails if the mapping needs a new column
 	if a.Before == nil || a.Before.HasReports() != p.HasReports() || !slices.Equal(a.Before.subject, p.subject) {
-		return nil, nil
+		return nil
 	}
 	if !slices.Equal(a.Before.Key, p.Key) && s.Cursor.Skipped > 0 { // bad and repeated rows are known by their identity
-		return nil, nil
+		return nil
 	}
-	if resets, err := s.resetsAttributes(ctx, a.Before, p); resets || err != nil {
-		return nil, err
+	if a.Before.Attributes().Effective.Given != p.Attributes().Effective.Given { // dated versions replace the initial values
+		return nil
 	}
-	return a, nil
+	return a
 }
 
 // addedTo returns the used fields without which a plan has a digest; nil if it finds none. A
@@ -80,21 +79,6 @@ func (p *Plan) addedTo(digest string) []int {
 		}
 	}
 	return nil
-}
-
-// resetsAttributes reports whether empty new columns would reset attributes that subjects have got
-// elsewhere, or would replace initial values by dated versions.
-func (s *Session) resetsAttributes(ctx context.Context, before, after *Plan) (bool, error) {
-	old, all := before.Attributes(), after.Attributes()
-	if old.Effective.Given != all.Effective.Given {
-		return true, nil
-	}
-	added := slices.DeleteFunc(members.Columns(&all), func(name string) bool { return slices.Contains(members.Columns(&old), name) })
-	if len(added) == 0 {
-		return false, nil
-	}
-	stored, err := s.Feed.losses.storedAttributes(ctx)
-	return slices.ContainsFunc(added, func(name string) bool { return slices.Contains(stored, name) }), err
 }
 
 // Widen creates the indicators of a plan's new columns, and returns the plan for the table that has

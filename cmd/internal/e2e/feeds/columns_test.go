@@ -157,7 +157,7 @@ func checkEmptyAttributes(w *world, keys string) {
 		w.Errorf("%d copies", f.copies())
 	}
 
-	// The feed owns what it maps, so an empty column resets what another writer has set.
+	// An empty column leaves what another writer has set.
 	w.run(0, words("import "+w.file("subject,tag.size\nb,large\n")+" -format csv"))
 	w.prints("query subjects -o json", "large")
 	column := "`tag.size`"
@@ -165,7 +165,12 @@ func checkEmptyAttributes(w *world, keys string) {
 		column = `"tag.size"`
 	}
 	w.db.Exec("ALTER TABLE firms ADD " + column + " text")
-	w.cluster.Within("the tag is reset", func() bool { return !strings.Contains(w.run(0, words("query subjects -o json")), "large") })
+	w.cluster.Within("the feed follows the column", func() bool { return strings.Count(f.log(), followsColumns) == 2 })
+	w.verifies("firms")
+	w.run(0, words("query subjects -o json"), "large")
+	if f.copies() != 1 {
+		w.Errorf("%d copies", f.copies())
+	}
 }
 
 func TestAnEmptyAttributeNeedsNoCopy(t *testing.T) {

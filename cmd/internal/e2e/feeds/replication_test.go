@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -233,7 +234,8 @@ func TestAttributesOfSubjectsAreFed(t *testing.T) {
 					var list protocol.SubjectList
 					err, got := w.sdk.Subjects(t.Context(), &protocol.ListSubjects{}, &list), ""
 					for _, s := range list.Subjects {
-						got += fmt.Sprint(s.Name, s.Topics, s.Tags)
+						tags := slices.DeleteFunc(s.Tags, func(tag protocol.Tag) bool { return tag.Kind == "names_owns" })
+						got += fmt.Sprint(s.Name, s.Topics, tags)
 					}
 					if err != nil || got != want {
 						return fmt.Errorf("got %s, %w; want %s", got, err, want)

@@ -19,11 +19,12 @@ func (p *poller) widen(ctx context.Context) error {
 		p.resumeChecksums(p.plan, nil)
 		return nil
 	}
-	a, err := p.session.FindAddition(ctx, p.plan)
+	a := p.session.FindAddition(p.plan)
 	if a == nil || !p.fitsCursor(a.Before) {
-		return err
+		return nil
 	}
 	p.addition = a
+	var err error
 	p.plan, err = p.session.Widen(ctx, p.plan)
 	return err
 }

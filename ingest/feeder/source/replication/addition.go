@@ -65,7 +65,8 @@ func (s *stream) widen(ctx context.Context, m *mappedTable, a *pipeline.Addition
 // widenFirst lets a feed start from its position if its cursor lacks only new columns.
 func (s *session) widenFirst(ctx context.Context, slot *slot) error {
 	m := s.first
-	a, err := s.FindAddition(ctx, m.plan)
+	var err error
+	a := s.FindAddition(m.plan)
 	if a != nil && m.before(a).whyCopy(slot, s.stream.system) == "" {
 		if err = s.stream.widen(ctx, m, a); err == nil {
 			s.why = ""
@@ -114,10 +115,7 @@ func (s *session) followAddition(ctx context.Context, old *feedStream, now *mapp
 
 // replace is followAddition for a feed that has written all its changes.
 func (s *session) replace(ctx context.Context, old *feedStream, now *mappedTable) error {
-	a, err := s.FindAddition(ctx, now.plan)
-	if err != nil {
-		return err
-	}
+	a := s.FindAddition(now.plan)
 	if a == nil || s.Staleness(a.Before, now.before(a).setup(s.storedSystem())) != "" {
 		return errAltered
 	}
