@@ -268,7 +268,7 @@ PUT = Message(
 SUBJECT_UPDATE = Message(
     "SubjectUpdate",
     "key str, set u8, name str, status str, listing_date str, category str, topics [str], tags [Tag], fiscal_year_end u8,"
-    " effective instant",
+    " effective instant, topic_mode u8",
 )
 PUT_SUBJECTS = Message("PutSubjects", "subjects [SubjectUpdate], client bin, sequence u64, tell u8, import bin, source str, expected u64")
 SHADOWED = Message("Shadowed", "subjects [str]")

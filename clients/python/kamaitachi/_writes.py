@@ -20,10 +20,10 @@ from ._calls import Request
 from ._create import prepare_table
 from ._distinct import distinct, numbered
 from ._frames import columns_of, given_columns
+from ._lists import Lists
 from ._market import in_market
 from ._messages import SUBJECT_UPDATE, TABLE, Message
 from ._msgpack import Packed, array_of, pack
-from ._replaced import ReplacedLists
 from ._reports import REPORT_COLUMNS, Reports
 from .errors import Error, ForbiddenError, TooLargeError
 from .table import Table
@@ -58,8 +58,8 @@ def put(
     """Writes reports, and returns the applied index that shows them once they are durable.
 
     ``subject`` and ``report_date`` are required columns; ``report_type``, ``declare_date``, ``period`` and ``year`` are
-    optional. The columns of ``put_subjects``, such as ``name``, ``topics`` and ``tag.KIND``, update the subjects, as in an
-    import. Every other column is an indicator of the table, by id or code; None, NaN and pandas' NA are missing
+    optional. The columns of ``put_subjects``, such as ``name``, ``topics`` and ``tag.KIND``, update the subjects, and
+    ``replace`` applies to their topics too. Every other column is an indicator of the table, by id or code; None, NaN and pandas' NA are missing
     values. A stored report of the same subject, dates and type keeps the values of other columns, unless ``replace`` is
     set. ``create`` adds indicators for unknown columns, and the table if it is unknown. ``skip_empty`` writes no report for a row
     without any value, such as a day without trading; its attributes still apply.
@@ -91,7 +91,7 @@ def put(
     # Every row is converted before the first write, so that an invalid one leaves nothing behind.
     reports = Reports(columns, ids, skip_empty)
     packed = yield from reports.packed(str(table))
-    updates = yield from _subject_updates(attributes.changes(reports.subjects, given, described))
+    updates = _subject_updates(attributes.changes(reports.subjects, given, described), replace)
 
     applied = yield from prepare_table(str(table), ids if create else None, cadence, reports.dates.are_daily())
     fields = {"table": str(table), "ids": ids, "keep": 0 if replace else _KEEP_ALL}
@@ -107,15 +107,16 @@ def put(
         raise
 
 
-def put_subjects(rows: Rows) -> Writing:
+def put_subjects(rows: Rows, *, replace: bool = False) -> Writing:
     """Creates and changes subjects, and returns the applied index that shows it.
 
     Each has a ``subject`` (its key) and whichever of these are to change: ``name``, ``status``, ``listing_date``,
-    ``category``, ``topics`` (a list, which replaces all), ``tags`` (from kind to a text or a list of texts, each of which
+    ``category``, ``topics`` (a list), ``tags`` (from kind to a text or a list of texts, each of which
     replaces those of its kind) or columns ``tag.KIND``, ``fiscal_year_end`` (a month), and ``effective``, the day from which
     on it counts. What is None or absent stays.
 
-    It warns before it writes if a subject loses a topic, or if rows replace each other's topics or tags.
+    Topics are added, and stored memberships keep their dates. With ``replace`` or ``effective``, the topics of a subject's rows
+    are its whole list. It warns before it writes if rows replace each other's tags.
     """
     columns = columns_of(rows)
     if not columns:
@@ -123,26 +124,33 @@ def put_subjects(rows: Rows) -> Writing:
     unknown = [name for name in columns if name != "subject" and not attributes.describes_subject(name)]
     if unknown or "subject" not in columns:
         raise ValueError(f"subjects have no column {unknown[0]!r}" if unknown else "rows have no column 'subject'")
-    updates = yield from _subject_updates(enumerate(dict(zip(columns, values)) for values in zip(*columns.values())))
+    updates = _subject_updates(enumerate(dict(zip(columns, values)) for values in zip(*columns.values())), replace)
     return (yield from _update_subjects(updates))
 
 
-def _subject_updates(rows: Iterable[Tuple[int, Dict[str, Any]]]) -> Generator[Request[Any], Any, List[bytes]]:
-    """Returns the packed updates of numbered rows, and warns of the topics and tags that they take away."""
+class _Updates(NamedTuple):
+    """Packed updates of subjects, and the feature that a node needs for them."""
+
+    packed: List[bytes]
+    needs: str
+
+
+def _subject_updates(rows: Iterable[Tuple[int, Dict[str, Any]]], replace: bool) -> _Updates:
+    """Returns the updates of numbered rows, and warns of the tags that they take from each other."""
     packed: List[bytes] = []
-    replaced = ReplacedLists()
+    lists = Lists(replace)
     for row, values in rows:
         try:
             update = attributes.update(values)
+            lists.complete(update)
             packed.append(_packed(SUBJECT_UPDATE, update))
         except (ValueError, TypeError, OverflowError) as error:
             raise numbered(row, error) from None
-        replaced.add(update)
-    yield from replaced.warn()
-    return packed
+    lists.warn()
+    return _Updates(packed, lists.needs)
 
 
-def _update_subjects(packed: List[bytes]) -> Writing:
+def _update_subjects(updates: _Updates) -> Writing:
     def shadowed(answer: Dict[str, Any], applied: int) -> int:
         if answer["subjects"]:
             some = ", ".join(answer["subjects"][:3])
@@ -150,7 +158,10 @@ def _update_subjects(packed: List[bytes]) -> Writing:
             warnings.warn(message, stacklevel=2)
         return applied
 
-    return (yield from _in_parts(packed, lambda part: Request("PUT_SUBJECTS", {"subjects": part, "tell": 1}, shadowed)))
+    def request(part: List[bytes]) -> Request[int]:
+        return Request("PUT_SUBJECTS", {"subjects": part, "tell": 1}, shadowed, needs=updates.needs)
+
+    return (yield from _in_parts(updates.packed, request))
 
 
 def put_tables(tables: Iterable[Mapping[str, Any]]) -> Writing:

@@ -1,4 +1,4 @@
-"""Empty rows, replaced topics, and the imports of a local client."""
+"""Empty rows, added topics, and the imports of a local client."""
 
 import asyncio
 import contextlib
@@ -11,7 +11,6 @@ from unittest import mock
 
 import kamaitachi
 import pandas as pd
-from kamaitachi import _writes
 
 from .node import PROGRAM
 
@@ -62,51 +61,56 @@ class Loading(unittest.TestCase):
             self.client.put(rows, table="ny", skip_empty=True)
         self.assertEqual(self.closes("ny", "N"), [7])
 
-    def test_replaced_topics_and_tags(self):
+    def topics(self, key, **view):
+        found = self.client.subjects(**view)
+        return dict(zip(found["subject"], found["topics"]))[key]
+
+    def test_topics_are_added_unless_they_are_replaced(self):
+        for rows, replace, want in (
+            ([{"topics": "x"}, {"topics": "y"}], False, ["x", "y"]),
+            ([{"topics": ["z"]}], False, ["x", "y", "z"]),
+            ([{"topics": []}], False, ["x", "y", "z"]),
+            ([{"topics": "a"}, {"topics": "b"}], True, ["a", "b"]),
+            ([{"topics": []}], True, []),
+            ([{"topics": "c", "effective": "2021-01-01"}, {"topics": "d", "effective": "2021-01-01"}], False, ["c", "d"]),
+            ([{"topics": "c;e"}], False, ["c", "d", "e"]),
+        ):
+            with self.subTest(rows), self.warns():
+                self.client.put_subjects([{"subject": "T", **row} for row in rows], replace=replace)
+                self.assertEqual(self.topics("T"), want)
+        self.assertEqual(self.topics("T", at="2020"), ["e"])
+
+    def test_replaced_tags(self):
         for rows, pattern in (
-            ([{"topics": "x"}, {"topics": "x;y"}], ""),
-            ([{"topics": "y"}], "1 subjects lose a topic, such as 'x' of 'T'"),
-            ([{"topics": "y;z"}], ""),
-            ([{"topics": []}], ""),
-            ([{"topics": "x"}, {"topics": "y"}], "replace each other's topics or tags, such as 'x'"),
             ([{"tag.j": "x", "effective": "2018-01-01"}, {"tag.k": "y", "effective": "2018-01-01"}], ""),
             ([{"tag.j": "x", "effective": "2018-01-01"}, {"tag.j": "z", "effective": "2019-01-01"}], ""),
-            ([{"tag.m": "x"}, {"tags": {"m": "y"}}], "replace each other's"),
-            ([{"topics": "y;z", "effective": "2021-01-01"}], ""),
-            ([{"topics": "y", "effective": "2020-01-01"}], ""),
-            ([{"topics": "y", "effective": "2022-01-01"}], "such as 'z'"),
+            ([{"tag.m": "x"}, {"tags": {"m": "y"}}], "replace each other's tags, such as 'x'"),
         ):
             with self.subTest(rows), self.warns(pattern):
-                self.client.put_subjects([{"subject": "T", **row} for row in rows])
+                self.client.put_subjects([{"subject": "U", **row} for row in rows])
 
-    def test_many_subjects_put_and_asyncio(self):
-        keys = [f"é{n}" for n in range(600)]
-        self.client.put_subjects({"subject": keys, "topics": ["old"] * 600})
-        with warnings.catch_warnings(), self.assertRaisesRegex(UserWarning, "1 subjects lose"):
-            warnings.simplefilter("error", UserWarning)  # which stops the write
-            self.client.put([{"subject": keys[0], "report_date": "2024", "assets": 1, "topics": "new"}])
+    def test_topics_of_put_and_asyncio(self):
+        row = {"subject": "V", "report_date": "2024", "assets": 1}
+        self.client.put([{**row, "topics": "old"}])
+        self.client.put([{**row, "topics": "new"}])
 
-        async def replace():
+        async def add():
             async with kamaitachi.AsyncClient(self.client.address, token=self.client.token, tls=False) as client:
-                await client.put_subjects({"subject": keys[::3], "topics": ["new"] * 200})
+                await client.put_subjects([{"subject": "V", "topics": "async"}])
 
-        with self.warns("200 subjects lose"):
-            asyncio.run(replace())
-
-    def test_a_failed_check_does_not_stop_the_write(self):
-        for error, pattern in ((kamaitachi.ForbiddenError(), ""), (kamaitachi.OverloadedError(), "cannot check")):
-            steps = _writes.put_subjects([{"subject": "A", "topics": "x"}])
-            self.assertTrue(next(steps).linearizable)
-            with self.warns(pattern):
-                self.assertEqual(steps.throw(error).operation, "PUT_SUBJECTS")
+        asyncio.run(add())
+        self.assertEqual(self.topics("V"), ["async", "new", "old"])
+        self.client.put([{**row, "topics": "only"}], replace=True)
+        self.assertEqual(self.topics("V"), ["only"])
 
     def test_members_keep_other_topics(self):
         self.client.put_subjects([{"subject": "M", "topics": "large"}])
         with self.warns():
             self.client.import_file(self.file("科技 $x; 1.csv", "subject,a,b\nM,,\n"), members=True, topic="=tech", ignore=["a", "b"])
         self.assertCountEqual(self.client.subjects("tech")["topics"][0], ["large", "tech"])
-        with self.warns("lose a topic"):
-            self.client.import_file(self.file("topics.csv", "subject,topics\nM,tech\n"), dry_run=False, from_=None)
+        with self.warns():
+            self.client.import_file(self.file("topics.csv", "subject,topics\nM,oil\n"), dry_run=False, from_=None)
+        self.assertEqual(self.topics("M"), ["large", "oil", "tech"])
 
     def test_mapping(self):
         prices = self.file("px.csv", "ticker,date,close\nP,2024-03-04,10.5\nP,2024-03-05,\nQ,2024-03-05,3.5\n")
