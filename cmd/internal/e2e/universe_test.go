@@ -56,3 +56,15 @@ func TestTheUniverseIsThatOfTheDay(t *testing.T) {
 	must(t, "subject", "rename", "-addr", native, "-yes", "B", "B2")
 	check("after a rename", native)
 }
+
+func TestAPostOfSubjectsAddsTopicsUnlessItReplaces(t *testing.T) {
+	t.Parallel()
+	http := start(t, t.TempDir()).addrs["http"]
+	for _, c := range [][3]string{{"", `"sp500"`, `["sp500"]`}, {"", `"ndx"`, `["ndx","sp500"]`}, {"", "", `["ndx","sp500"]`},
+		{"?replace=true", `"dow"`, `["dow"]`}} {
+		ask(t, http, "POST /api/v2/subjects"+c[0], `[{"subject":"A","topics":[`+c[1]+`]}]`)
+		if _, got := ask(t, http, "GET /api/v2/subjects", ""); !strings.Contains(got, `"topics":`+c[2]) {
+			t.Errorf("after %q: %s", c, got)
+		}
+	}
+}
