@@ -74,3 +74,12 @@ func checkTagKind(kind string) error {
 	}
 	return protocol.CheckName(kind)
 }
+
+// ConstantTopics returns the topics that a mapping, which may be nil, gives to each row that has
+// none of its own.
+func (m *Mapping) ConstantTopics() []string {
+	if m == nil {
+		return nil
+	}
+	return m.constants.Topics
+}

@@ -134,13 +134,24 @@ func (g *group) fill(rec *Record) {
 	rec.Attributes.Key = g.subject
 }
 
-// lacking returns a topic or tag of a later row that the report's attributes lack, or "".
-func (g *group) lacking(row *protocol.SubjectUpdate) string {
+// addTopics gives the report's attributes the topics of a later row.
+func (g *group) addTopics(row *protocol.SubjectUpdate) {
 	for _, topic := range row.Topics {
-		if g.attributes == nil || !slices.Contains(g.attributes.Topics, topic) {
-			return topic
+		if g.attributes != nil && slices.Contains(g.attributes.Topics, topic) {
+			continue
 		}
+		own := protocol.SubjectUpdate{Effective: row.Effective}
+		if g.attributes != nil {
+			own = *g.attributes // other reports of the subject may share it
+		}
+		own.Topics = append(slices.Clip(own.Topics), strings.Clone(topic))
+		own.Set |= protocol.FieldTopics
+		g.attributes, g.describes = &own, true
 	}
+}
+
+// lacking returns a tag of a later row that the report's attributes lack, or "".
+func (g *group) lacking(row *protocol.SubjectUpdate) string {
 	for _, tag := range row.Tags {
 		if tag.Text != "" && (g.attributes == nil || !slices.Contains(g.attributes.Tags, tag)) {
 			return tag.Text
@@ -176,6 +187,7 @@ func (p *pivot) add(rec *Record) error {
 		}
 		p.places[p.groups[place].identity] = place
 	} else if g := &p.groups[place]; rec.Attributes.Set&(protocol.FieldTopics|protocol.FieldTags) != 0 {
+		g.addTopics(&rec.Attributes)
 		if item := g.lacking(&rec.Attributes); item != "" && p.dropped[g.subject] == "" {
 			p.dropped[g.subject] = strings.Clone(item)
 		}

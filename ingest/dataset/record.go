@@ -47,8 +47,8 @@ type Record struct {
 	// Overwritten is the number of values of the report that the file has twice, and differently,
 	// in a form with a row for each value. The last one counts.
 	Overwritten int
-	// Dropped is a topic or tag of the subject that is ignored in such a form, because only the
-	// first row of a report gives attributes; "" = none. It may be kept.
+	// Dropped is a tag of the subject that is ignored in such a form, because only the first row
+	// of a report gives tags; "" = none. It may be kept.
 	Dropped string
 	// Currencies are those that the values were written with. In a form with a row for each value,
 	// the first report of a subject has those of all its reports.
@@ -62,7 +62,7 @@ type Shift struct{ ReportDate, DeclareDate int32 }
 
 // CloneAttributes returns a copy of a record's attributes that stays valid after Source.Next.
 func CloneAttributes(u *protocol.SubjectUpdate) protocol.SubjectUpdate {
-	own := protocol.SubjectUpdate{Set: u.Set, Effective: u.Effective, Subject: protocol.Subject{
+	own := protocol.SubjectUpdate{Set: u.Set, Effective: u.Effective, TopicMode: u.TopicMode, Subject: protocol.Subject{
 		Key: strings.Clone(u.Key), Name: strings.Clone(u.Name), Status: strings.Clone(u.Status),
 		ListingDate: strings.Clone(u.ListingDate), Category: strings.Clone(u.Category),
 		Topics: slices.Clone(u.Topics), Tags: slices.Clone(u.Tags), FiscalYearEnd: u.FiscalYearEnd,

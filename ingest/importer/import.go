@@ -59,7 +59,8 @@ type Options struct {
 	// Pace divides the writes; a dry run finds it (Limits.Pace).
 	Pace Pace
 	// Replace replaces stored reports entirely. By default a report is merged with the stored one
-	// of its identity, which keeps the values of columns that the source does not have.
+	// of its identity, which keeps the values of columns that the source does not have. Replace
+	// also makes the topics of a subject's rows its whole list.
 	Replace bool
 	// Stored queries the destination of the rows, so that the summary can count what the import
 	// changes (Changes). Up to InFlight goroutines call it. nil = nothing is counted.
@@ -77,8 +78,9 @@ type Options struct {
 	// Forecast is like Stored, for a dry run without Stored. It is used only if the source is so
 	// large that it might exceed Undo. May be nil.
 	Forecast func(ctx context.Context, q *protocol.Period, r *protocol.Result) error
-	// Subjects lets the import warn of the topics and tags that it replaces. May be nil.
-	Subjects Lister
+	// StoredAtEnd is like Stored, and lets the import reject a source that seems to end in the
+	// middle of a number (ErrTruncated). May be nil.
+	StoredAtEnd func(ctx context.Context, q *protocol.Period, r *protocol.Result) error
 	// BatchRows is the maximum number of rows of one write; default 4,096, at most
 	// protocol.MaxWriteRows.
 	BatchRows int
@@ -207,6 +209,7 @@ type importer struct {
 	ledger ledger
 	judge  *judge // It is nil without Options.Intent.
 	losses losses
+	topics *topicRules // It is nil in the mirror of a feed.
 	dates  dateSample
 	hidden sightings
 	hiding atomic.Bool     // a batch has Changes.Hiding
@@ -223,6 +226,7 @@ type importer struct {
 	configured protocol.Table // the settings that it has written
 
 	current  *batch
+	last     protocol.Report    // The last report of the batches before current.
 	lines    []int64            // of the reports of current
 	recency  []dataset.Recency  // of those reports, for collect in a market zone
 	shifted  []shiftedRow       // of current
@@ -256,7 +260,8 @@ func newImporter(ctx context.Context, src dataset.Source, sink Sink, o Options) 
 	for range o.InFlight {
 		im.free <- &batch{}
 	}
-	im.current, im.losses = &batch{}, newLosses(&o)
+	im.current, im.losses = &batch{}, newLosses()
+	im.topics = &topicRules{constant: o.Mapping.ConstantTopics(), replace: o.Replace, lists: map[string]map[int64][]string{}}
 	return im
 }
 
@@ -269,7 +274,7 @@ func (i *importer) read() error {
 	for {
 		rec, err := next()
 		if err == io.EOF {
-			if err := i.judge.judgeEnd(); err != nil {
+			if err := cmp.Or(i.checkEnd(), i.judge.judgeEnd()); err != nil {
 				return err
 			}
 			return i.flushRead()
@@ -306,7 +311,11 @@ func (i *importer) add(rec *dataset.Record) error {
 	if changed, again := i.seen.attributes(&rec.Attributes); changed {
 		b.ordered = b.ordered || again
 		b.addSubject(&rec.Attributes)
-		i.losses.describe(i.ctx, &b.subjects.Subjects[len(b.subjects.Subjects)-1])
+		u := &b.subjects.Subjects[len(b.subjects.Subjects)-1]
+		own := updateBytes(u)
+		i.topics.apply(u)
+		b.bytes += updateBytes(u) - own
+		i.losses.describe(u)
 	}
 	if rec.Currencies != nil {
 		if err := i.addCurrencies(rec); err != nil {
@@ -314,7 +323,7 @@ func (i *importer) add(rec *dataset.Record) error {
 		}
 	}
 	if rec.Dropped != "" {
-		i.losses.lists.dropped.set(strings.Clone(rec.Report.Subject), rec.Dropped)
+		i.losses.tags.dropped[strings.Clone(rec.Report.Subject)] = rec.Dropped
 	}
 	switch {
 	case rec.NoReport:

@@ -42,6 +42,7 @@ type load struct {
 	rows     int // with a report
 	distinct int // identities among them
 	changes  []attributeChange
+	topics   []protocol.SubjectUpdate
 }
 
 // identities returns the hash functions of an import: the same for all that share l, which may be

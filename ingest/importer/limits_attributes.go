@@ -1,11 +1,12 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"unicode/utf8"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/topics"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -21,15 +22,9 @@ type tagCount struct {
 	n    int
 }
 
-// undated is the day of a subject's initial attributes.
-const undated = math.MinInt64
-
 // changeOf returns the change that sets tags from a day on.
 func changeOf(effective protocol.Instant, tags []protocol.Tag) attributeChange {
-	c := attributeChange{day: undated}
-	if effective.Given {
-		c.day = protocol.DayStart(effective.Seconds)
-	}
+	c := attributeChange{day: dayOf(effective)}
 	for _, tag := range tags {
 		i := len(c.tags) - 1
 		for i >= 0 && c.tags[i].kind != tag.Kind {
@@ -45,18 +40,25 @@ func changeOf(effective protocol.Instant, tags []protocol.Tag) attributeChange {
 	return c
 }
 
-// note records an update if it counts towards a limit. It keeps the kinds of its tags.
+// note records an update if it counts towards a limit. It keeps its topics, and the kinds of its tags.
 func (l *load) note(u *protocol.SubjectUpdate) {
+	if u.Set&protocol.FieldTopics != 0 {
+		l.topics = append(l.topics, protocol.SubjectUpdate{Subject: protocol.Subject{Topics: u.Topics},
+			Set: protocol.FieldTopics, Effective: u.Effective, TopicMode: u.TopicMode})
+	}
 	if u.Set&protocol.FieldTags != 0 || u.Effective.Given && u.Set&protocol.DatedFields != 0 {
 		l.changes = append(l.changes, changeOf(u.Effective, u.Tags))
 	}
 }
 
-// checkAttributes checks the numbers of tags and dated versions of each subject.
+// checkAttributes checks the numbers of topics, tags and dated versions of each subject.
 func (l *Limits) checkAttributes(ctx context.Context) error {
-	keys := l.keys(func(s *load) bool { return len(s.changes) > 0 })
-	stored := map[*load][]attributeChange{}
+	keys := l.keys(func(s *load) bool { return len(s.changes)+len(s.topics) > 0 })
+	stored, histories := map[*load][]attributeChange{}, map[*load]*topics.History{}
 	err := l.eachSubject(ctx, keys, func(s *load, versions []protocol.SubjectVersion) {
+		if len(s.topics) > 0 {
+			histories[s] = topics.HistoryOf(versions[0].Topics, versions[1:])
+		}
 		for i := range versions {
 			stored[s] = append(stored[s], changeOf(versions[i].Effective, versions[i].Tags))
 		}
@@ -66,9 +68,23 @@ func (l *Limits) checkAttributes(ctx context.Context) error {
 			break
 		}
 		s := l.loads[l.ids.text(key)]
-		err = l.checkChanges(s, stored[s])
+		err = cmp.Or(l.checkChanges(s, stored[s]), s.checkTopics(histories[s]))
 	}
 	return err
+}
+
+// checkTopics applies the topics of a subject to its stored ones, which are nil for a new subject.
+func (l *load) checkTopics(h *topics.History) error {
+	if h == nil {
+		h = topics.HistoryOf(nil, nil)
+	}
+	for i := range l.topics {
+		h.Apply(&l.topics[i])
+		if n := h.MaxTopics(); n > protocol.MaxTopics {
+			return fmt.Errorf("%w: subject %q would have %d topics, at most %d are allowed", ErrLimit, l.key, n, protocol.MaxTopics)
+		}
+	}
+	return nil
 }
 
 // checkChanges applies the changes of a subject to its stored ones, in order.
@@ -105,7 +121,7 @@ func (l *Limits) checkChanges(s *load, stored []attributeChange) (err error) {
 // subjectsPage is the number of subjects that one query lists.
 const subjectsPage = 1_000
 
-// eachSubject calls fn for those of the sorted keys that are stored, with their initial tags and
+// eachSubject calls fn for those of the sorted keys that are stored, with their initial lists and
 // their dated versions. It skips the pages that have none of the keys.
 func (l *Limits) eachSubject(ctx context.Context, keys []string, fn func(*load, []protocol.SubjectVersion)) error {
 	q := protocol.ListSubjects{History: true, Limit: subjectsPage}
@@ -119,7 +135,7 @@ func (l *Limits) eachSubject(ctx context.Context, keys []string, fn func(*load, 
 		for s, versions := range withHistory(page) {
 			q.After = s.Key
 			if len(versions) == 0 {
-				versions = []protocol.SubjectVersion{{Tags: s.Tags}}
+				versions = []protocol.SubjectVersion{{Topics: s.Topics, Tags: s.Tags}}
 			}
 			for ; len(keys) > 0 && keys[0] <= s.Key; keys = keys[1:] {
 				if keys[0] == s.Key {

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -86,75 +84,6 @@ func withHistory(page *protocol.SubjectList) iter.Seq2[*protocol.Subject, []prot
 			history = history[n:]
 		}
 	}
-}
-
-// storedTopics looks up the topics of subjects. It keeps whole pages, so that an import lists the
-// subjects about once, in whichever order it names them.
-type storedTopics struct {
-	list   Lister
-	topics map[string]listHistory // of the subjects of the pages that have any
-	pages  []keyRange             // ordered by after
-	since  time.Time
-}
-
-// keyRange is the keys of a page. last is "" if no subject follows the page.
-type keyRange struct{ after, last string }
-
-// maxPageAge bounds how long pages are kept, since a pipe may stay open.
-const maxPageAge = time.Minute
-
-// of returns the stored topics of a subject.
-func (s *storedTopics) of(ctx context.Context, key string) (listHistory, error) {
-	if time.Since(s.since) > maxPageAge {
-		s.topics, s.pages, s.since = map[string]listHistory{}, nil, time.Now()
-	}
-	for {
-		_, size := utf8.DecodeLastRuneInString(key)
-		after := key[:len(key)-size]
-		at, _ := slices.BinarySearchFunc(s.pages, key, func(r keyRange, key string) int { return strings.Compare(r.after, key) })
-		if at > 0 {
-			last := s.pages[at-1].last
-			if last == "" || key <= last {
-				return s.topics[key], nil
-			}
-			after = max(after, last)
-		}
-		if len(s.pages) == 0 {
-			after = "" // one request then answers for a small or empty destination
-		}
-		page, err := s.load(ctx, after)
-		if err != nil {
-			return nil, err
-		}
-		s.pages = slices.Insert(s.pages, at, page)
-	}
-}
-
-// load reads the page after a key.
-func (s *storedTopics) load(ctx context.Context, after string) (keyRange, error) {
-	q := protocol.ListSubjects{After: after, History: true, Limit: subjectsPage}
-	page, err := s.list.page(ctx, &q)
-	if err != nil {
-		return keyRange{}, err
-	}
-	for subject, history := range withHistory(page) {
-		var topics listHistory
-		if len(history) == 0 && len(subject.Topics) > 0 {
-			topics.on(undated).setTopics(subject.Topics)
-		}
-		for i := range history {
-			if v := &history[i]; v.Set&protocol.FieldTopics != 0 {
-				topics.on(versionDay(v.Effective)).setTopics(v.Topics)
-			}
-		}
-		if topics != nil {
-			s.topics[subject.Key] = topics
-		}
-	}
-	if n := len(page.Subjects); n >= q.Limit {
-		return keyRange{after, page.Subjects[n-1].Key}, nil
-	}
-	return keyRange{after: after}, nil
 }
 
 // HasReports reports whether a table has a report.

@@ -1,30 +1,26 @@
 package importer
 
-import (
-	"context"
+import "github.com/kamaitachi/kamaitachi/protocol"
 
-	"github.com/kamaitachi/kamaitachi/protocol"
-)
-
-// losses warns of what valid rows lose when they are imported: topics, tags and currencies.
+// losses warns of what valid rows lose when they are imported: tags and currencies.
 type losses struct {
-	lists      replacedLists
+	tags       replacedTags
 	currencies mixedCurrencies
 	sent       map[int]string // the warning of each kind that a pipe has given early
 }
 
-func newLosses(o *Options) losses {
-	return losses{lists: newReplacedLists(o.Subjects), sent: map[int]string{}}
+func newLosses() losses {
+	return losses{tags: newReplacedTags(), sent: map[int]string{}}
 }
 
 // describe takes the attributes of a row before they are written, and keeps their strings.
-func (l *losses) describe(ctx context.Context, u *protocol.SubjectUpdate) {
-	l.lists.add(ctx, u)
+func (l *losses) describe(u *protocol.SubjectUpdate) {
+	l.tags.add(u)
 	l.currencies.describe(u)
 }
 
 func (l *losses) byKind(columns []string) []string {
-	return append(l.lists.warnings(), l.currencies.warning(columns))
+	return append(l.tags.warnings(), l.currencies.warning(columns))
 }
 
 // warnEarly gives each kind of warning once, since a pipe may never end. warn may be nil.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
@@ -31,7 +30,11 @@ type MirrorOptions struct {
 	// Subjects queries the destination. It is required, like Options.Stored, and both must see all
 	// earlier writes.
 	Subjects func(context.Context, *protocol.ListSubjects, *protocol.SubjectList) error
-	// Yes allows removing more than half of the table.
+	// OfFile says that a user imports the source. Its rows' topics then add up, the mapping's
+	// constant topics remove no others, and what is stored for a rejected row stays. Otherwise each
+	// row is the current state of a database's row.
+	OfFile bool
+	// Yes allows removing more than half of the table, and removals despite ErrUnidentified.
 	Yes bool
 	// Approve is called after the comparison and before the first write, and its error ends the
 	// mirror. It is not called in a dry run, and may be nil.
@@ -81,9 +84,6 @@ type MirrorSummary struct {
 	// Examples describe the first differences of each kind, and Removals those that remove
 	// something.
 	Examples, Removals []string
-	// Cut describes the last value of a source that ends within a number, if the stored value
-	// has the same digits and more. A missing line end alone is too common to mean truncation.
-	Cut string
 	// Repeats is for the caller that sets MirrorOptions.OnRepeat.
 	Repeats Repeats
 }
@@ -166,7 +166,8 @@ type mirror struct {
 	described map[string]*attributes
 	marks     map[string]mark // for MirrorOptions.Imprint
 	cutoff    int64           // older reports are not kept
-	last      protocol.Report // the identity of the source's last report, if that may be truncated
+	skipped   skippedRows
+	emptied   int // The reports that lose a value, counted only if rows were skipped.
 
 	undo           undoSize
 	updates        []protocol.SubjectUpdate
@@ -196,9 +197,10 @@ func (m *mirror) plan() error {
 		return fmt.Errorf("%s: %w", NothingWritten(m.o.AfterOthers), err)
 	case err != nil:
 		return fmt.Errorf("compare with the stored data, nothing was written: %w", err)
+	case !m.mo.Yes && m.skipped.unidentified > 0 && s.Removed+s.SubjectsCleared+m.emptied > 0:
+		return m.skipped.unidentifiedError(s.Removed + s.SubjectsCleared + m.emptied)
 	case m.o.DryRun || m.mo.Yes || !s.NeedsYes():
-		m.o.Undo.judge(m.undo.bytes + attributeBytes(m.updates))
-		return nil
+		return m.o.Undo.admit(&m.undo, attributeBytes(m.updates))
 	case s.OfAttributes:
 		return fmt.Errorf("%w: the source lacks %d of the %d subjects that have its attributes; nothing was written; if that is right, add -yes",
 			ErrMassRemoval, s.SubjectsCleared, s.Stored)
@@ -222,15 +224,16 @@ func (m *mirror) read() (err error) {
 	o := m.o
 	o.DryRun, o.Replace, o.Stored, o.Keep, o.CountDays = true, true, nil, nil, m.table.Keep != ""
 	o.Unique = true // repeated identities are found in the grouped rows, without memory for each
+	if m.mo.OfFile {
+		o.OnReject = m.noteRejected
+	}
 	m.sum.Summary, err = run(m.ctx, m.src, nil, o, func(i *importer) error {
+		if !m.mo.OfFile {
+			i.topics = nil
+		}
 		i.collect = func(b *batch) error {
 			for n := range b.subjects.Subjects {
 				m.describe(&b.subjects.Subjects[n])
-			}
-			if n := len(b.put.Reports); n > 0 {
-				r := &b.put.Reports[n-1]
-				m.last = protocol.Report{Subject: strings.Clone(r.Subject), ReportDate: r.ReportDate, DeclareDate: r.DeclareDate,
-					Type: strings.Clone(cmp.Or(r.Type, m.table.DefaultReportType, protocol.DefaultReportType))}
 			}
 			recency := i.recency
 			i.recency = recency[:0]
@@ -238,9 +241,6 @@ func (m *mirror) read() (err error) {
 		}
 		return i.read()
 	})
-	if f, ok := m.src.(interface{ EndsInNumber() bool }); err != nil || !ok || !f.EndsInNumber() {
-		m.last = protocol.Report{}
-	}
 	if o.Limits != nil {
 		m.o.Pace = o.Limits.Pace
 	}

@@ -13,6 +13,7 @@ import (
 type attributes struct {
 	initial protocol.SubjectUpdate
 	days    map[int64]*protocol.SubjectUpdate
+	added   []protocol.SubjectUpdate // The updates that only add topics.
 }
 
 // describe adds a row's attributes. It keeps their strings.
@@ -22,6 +23,7 @@ func (m *mirror) describe(u *protocol.SubjectUpdate) {
 		a = &attributes{}
 		a.initial.Key, m.described[u.Key] = u.Key, a
 	}
+	a.takeAdded(u)
 	if !u.Effective.Given {
 		overlay(&a.initial, u, u.Set)
 		return
@@ -152,6 +154,16 @@ func (m *mirror) compareAttributes() error {
 		}
 		delete(m.described, s.Key)
 		updates := owned.updates(a, s, versions)
+		switch {
+		case m.skipped.subjects[s.Key] && !inSource:
+			updates = nil
+		case m.skipped.subjects[s.Key]:
+			// The rejected row may have what the other rows lack, so they only set attributes.
+			updates = new(mapped).updates(a, s, versions)
+		case !inSource:
+			updates = m.withoutConstant(updates, s, &owned)
+		}
+		updates = a.withAdded(updates, s, versions)
 		if !stored && len(updates) == 0 {
 			updates = append(updates, a.initial) // it creates the subject
 		}

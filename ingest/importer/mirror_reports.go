@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"sort"
-	"strconv"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
@@ -303,6 +302,9 @@ func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted boo
 		return
 	}
 	s.stored++
+	if !found && d.skipped.has(&id) {
+		return
+	}
 	if !found {
 		if s.removed++; s.removed == 1 || h.ReportDate > s.lastRemoved {
 			s.lastRemoved = h.ReportDate
@@ -316,6 +318,7 @@ func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted boo
 	}
 	r := &s.rows[at]
 	d.preferStored(r, res, i)
+	d.protectValues(r, &id, res, i)
 	for j, column := range d.columns {
 		stored, read := res.Value(i, j), valueAt(r.seen, column)
 		if omitted && d.flagged[j] {
@@ -325,9 +328,6 @@ func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted boo
 			r.values++
 			if protocol.IsMissing(read) {
 				d.sum.Cleared.AddValue(d.ids[j], &id)
-			}
-			if s.subject == d.last.Subject && compareRows(&id, &d.last) == 0 && isCut(read, stored) {
-				d.sum.Cut = fmt.Sprintf("%s of %s is %s, and was %s", d.ids[j], IdentityText(&id), digits(read), digits(stored))
 			}
 		}
 	}
@@ -359,18 +359,17 @@ func (d *differ) countUndo(id *protocol.Report, res *protocol.Result, i int, r *
 		}
 		if r == nil {
 			values++
-		} else if read := valueAt(r.seen, column); read != stored && !protocol.IsMissing(read) {
-			values++ // The record has both values.
+			d.undo.overwrites = true
+		} else if read := valueAt(r.seen, column); read != stored {
+			d.undo.overwrites = true
+			if !protocol.IsMissing(read) {
+				values++ // The record has both values.
+			}
 		}
 	}
 	id.Period = res.Heads[i].Period
 	d.undo.add(id.Subject, recordBytes(&d.table, id, states, len(d.ids), values))
 }
-
-func digits(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
-
-// isCut reports whether a number is written as the start of a different one.
-func isCut(part, whole float64) bool { return strings.HasPrefix(digits(whole), digits(part)) }
 
 // sortFind returns the position of an identity in sorted rows.
 func sortFind(rows []sourceRow, id *protocol.Report) (at int, found bool) {

@@ -2,6 +2,7 @@ package importer
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -25,6 +26,10 @@ func (i *importer) flushRead() error {
 			}
 		}
 		i.watchHidden(some)
+	}
+	if n := len(b.put.Reports); n > 0 {
+		i.last = b.put.Reports[n-1]
+		i.last.Values = slices.Clone(i.last.Values)
 	}
 	i.lines = i.lines[:0]
 	return i.flush()

@@ -34,16 +34,22 @@ type UndoBudget struct {
 	// OnExceed is called at most once, before the write whose records probably exceed Room. If the
 	// file has a dry run with Options.Forecast, it is called during that dry run.
 	OnExceed func()
+	// Refuse returns the error that ends a dry run or a mirror, in place of OnExceed, if the import
+	// also overwrites stored values. With nil, no import is refused.
+	Refuse func() error
 
 	mu       sync.Mutex
 	exceeded bool
-	spent    undoSize
-	ids      identities
-	own      hashSet // The reports that the import has created; changing them needs no record.
+	// overwrote says that an earlier file has overwritten values, which only the undo restores.
+	overwrote bool
+	spent     undoSize
+	ids       identities
+	own       hashSet // The reports that the import has created; changing them needs no record.
 }
 
 // NextFile ends the current file, and returns the estimated bytes of the reports that it replaced.
 func (u *UndoBudget) NextFile() (spent int) {
+	u.overwrote = u.overwrote || u.spent.overwrites
 	spent, u.spent = u.spent.bytes, undoSize{}
 	return spent
 }
@@ -74,6 +80,16 @@ func (u *UndoBudget) judge(bytes int) {
 	}
 }
 
+// admit is judge before anything is written, for the records of reports and some further bytes.
+func (u *UndoBudget) admit(reports *undoSize, further int) error {
+	bytes := reports.bytes + further
+	if u != nil && u.Refuse != nil && (reports.overwrites || u.overwrote) && bytes > 0 && !u.fits(bytes) {
+		return u.Refuse()
+	}
+	u.judge(bytes)
+	return nil
+}
+
 // hash returns the hash of a report's identity. The caller holds mu.
 func (u *UndoBudget) hash(t *protocol.Table, r *protocol.Report) uint64 {
 	if u.own.limit == 0 {
@@ -86,6 +102,9 @@ func (u *UndoBudget) hash(t *protocol.Table, r *protocol.Report) uint64 {
 type undoSize struct {
 	bytes    int
 	subjects map[string]bool
+	// overwrites says that a stored value is changed or removed. Filling a gap needs a record too,
+	// but loses nothing.
+	overwrites bool
 }
 
 // add counts a record of a report, and the key of its subject once.
@@ -133,7 +152,7 @@ func (c *comparison) noteCreated(r *protocol.Report) {
 // noteChanged adds the undo record of a stored report to a size, unless the report stays the same
 // or the import has created it.
 func (c *comparison) noteChanged(size *undoSize, r *protocol.Report, before, after *standing) {
-	values, width := 0, 0
+	values, width, overwrites := 0, 0, false
 	for column, is := range after.values {
 		was := before.values[column]
 		if sameValue(was, is) {
@@ -141,6 +160,7 @@ func (c *comparison) noteChanged(size *undoSize, r *protocol.Report, before, aft
 		}
 		width = max(width, c.placeOf(column)+1)
 		values++
+		overwrites = overwrites || !protocol.IsMissing(was)
 		if !protocol.IsMissing(was) && !protocol.IsMissing(is) {
 			values++
 		}
@@ -153,6 +173,7 @@ func (c *comparison) noteChanged(size *undoSize, r *protocol.Report, before, aft
 	defer u.mu.Unlock()
 	if !u.own.has(u.hash(&c.im.table, r)) {
 		size.add(r.Subject, recordBytes(&c.im.table, r, 2, width, values))
+		size.overwrites = size.overwrites || overwrites
 	}
 }
 
@@ -198,17 +219,19 @@ func (i *importer) forecastUndo(b *batch) error {
 		}
 		f.exact = true
 	}
-	u.judge(f.reports.bytes + f.attributes)
 	for _, next := range pending {
-		if len(next.put.Reports) == 0 || !u.watchesReports() {
+		// Beyond the limit, a later batch may still be the first that overwrites a value.
+		if len(next.put.Reports) == 0 || u.Empty || u.Refuse == nil && u.Exceeded() {
 			continue
 		}
 		if err := i.forecastChanges(next); err != nil {
 			return fmt.Errorf("compare with the stored data: %w", err)
 		}
-		u.judge(f.reports.bytes + f.attributes)
+		if err := u.admit(&f.reports, f.attributes); err != nil {
+			return err
+		}
 	}
-	return nil
+	return u.admit(&f.reports, f.attributes)
 }
 
 // undoBound returns the size of the undo records of a batch that changes every value.

@@ -99,6 +99,9 @@ func (f *file) loadInto(ctx context.Context, table protocol.Table, layout Layout
 	if err := f.stateIntent(ctx, &o, &pass); err != nil {
 		return err
 	}
+	if !f.o.Yes {
+		pass.StoredAtEnd = f.target.Stored
+	}
 	pass.Latest = &f.latest
 	defer f.latest.NextFile()
 	f.table, pass.OnBatch = table.Name, f.noteBatch
@@ -142,7 +145,7 @@ func (f *file) transfer(ctx context.Context, o dataset.SourceOptions, pass impor
 	if err != nil {
 		return err
 	}
-	pass.Subjects, pass.Undo = limits.Subjects, f.budgetUndo(ctx, &pass, limits.Subjects)
+	pass.Undo = f.budgetUndo(ctx, &pass, limits.Subjects)
 	var read importer.Kept
 	began := time.Now()
 	if f.checksFirst() {

@@ -43,7 +43,8 @@ type Options struct {
 	DryRun    bool
 	Replace   bool // stored reports lose the values that the file lacks
 	Mirror    bool // the table also loses the reports that the file lacks
-	Yes       bool // a mirror may remove more than half of the table
+	Yes       bool // confirms what looks like a loss, such as a mirror that removes more than half of the table
+	NoUndo    bool // values may be overwritten although the undo's limit is exceeded
 	Partial   bool // rows are written without a check of the whole file
 	Check     bool // a pipe is copied, so that it can be checked first
 	MaxErrors int  // bad rows that may be skipped; -1 = any number

@@ -34,9 +34,10 @@ func (f *file) mirrorFile(ctx context.Context, o dataset.SourceOptions, pass imp
 	if pass.Limits, err = f.limitsFor(ctx); err != nil {
 		return err
 	}
-	pass.DryRun, pass.Subjects = f.o.DryRun, pass.Limits.Subjects
-	pass.Undo = f.budgetUndo(ctx, &pass, pass.Subjects)
-	m := &mirrorRun{importSink: f.identity.sink(f.target), options: importer.MirrorOptions{Subjects: pass.Limits.Subjects, Yes: f.o.Yes}}
+	pass.DryRun = f.o.DryRun
+	pass.Undo = f.budgetUndo(ctx, &pass, pass.Limits.Subjects)
+	options := importer.MirrorOptions{Subjects: pass.Limits.Subjects, OfFile: true, Yes: f.o.Yes}
+	m := &mirrorRun{importSink: f.identity.sink(f.target), options: options}
 	if err := f.migration.begin(ctx); err != nil {
 		return err
 	}

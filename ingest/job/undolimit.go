@@ -2,12 +2,16 @@ package job
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/ingest/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
+
+// ErrUndoLimit means that an import would overwrite values for good, without Options.NoUndo.
+var ErrUndoLimit = errors.New("the import could not be undone")
 
 // undoLimit follows how much of its limit the undo of a job has used.
 type undoLimit struct {
@@ -55,7 +59,10 @@ func (f *file) budgetUndo(ctx context.Context, pass *importer.Options, subjects 
 		f.readUndoUse(ctx)
 	}
 	u.budget.Room, u.budget.Continues = (u.limit-u.used)*u.shards, f.continues()
-	u.budget.OnExceed = f.warnOfUndoLimit
+	u.budget.OnExceed, u.budget.Refuse = f.warnOfUndoLimit, f.undoLimitError
+	if f.o.NoUndo {
+		u.budget.OnExceed, u.budget.Refuse = func() {}, nil
+	}
 	return &u.budget
 }
 
@@ -88,15 +95,25 @@ func (f *file) readUndoUse(ctx context.Context) {
 	u.limit = min(u.own, left)
 }
 
-func (f *file) warnOfUndoLimit() {
-	lost, remedy := "the import cannot be undone", "take a backup first, or import smaller files with one command each"
+// mebibytes returns the room for the import's undo records on all shards.
+func (u *undoLimit) mebibytes() int { return max(u.limit, 0) * u.shards >> 20 }
+
+func (f *file) undoLimitError() error {
+	remedy := "import smaller files with one command each"
 	if f.done > 0 {
-		lost = fmt.Sprintf("the import cannot be undone, including the %s before this one", countFiles(f.done))
-		remedy = "take a backup first, or import the files from this one on with another command"
+		remedy = "import the files from this one on with another command"
 	}
-	if !f.o.DryRun {
-		remedy = "-dry-run shows this without writing"
+	return fmt.Errorf("%w: it overwrites stored values, and with %s its changes exceed the %d MiB that are kept for an undo; %s, "+
+		"or take a backup and add -no-undo", ErrUndoLimit, f.path, f.undoLimit.mebibytes(), remedy)
+}
+
+// warnOfUndoLimit is for the files that go on: those that are not checked first, and those that
+// overwrite no value.
+func (f *file) warnOfUndoLimit() {
+	lost := "the import cannot be undone"
+	if f.done > 0 {
+		lost += fmt.Sprintf(", including the %s before this one", countFiles(f.done))
 	}
-	f.report.Warnf(f.path, "with this file, what the import replaces will probably exceed the %d MiB that are kept for its undo; then %s; %s",
-		max(f.undoLimit.limit, 0)*f.undoLimit.shards>>20, lost, remedy)
+	f.report.Warnf(f.path, "with this file, the changes of the import will probably exceed the %d MiB that are kept for its undo; then %s",
+		f.undoLimit.mebibytes(), lost)
 }

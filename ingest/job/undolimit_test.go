@@ -2,6 +2,7 @@ package job
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,7 +17,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// undoWatcher is a data directory, and a Reporter that notes the warnings about the undo's limit.
+// undoWatcher is a data directory, and a Reporter that notes the warnings and errors about the undo's limit.
 type undoWatcher struct {
 	destination.Target
 	t        *testing.T
@@ -84,20 +85,23 @@ func (u *undoWatcher) files(values string) []string {
 	return []string{u.file("a", "x,y", values), u.file("b", "x,y", values), u.file("c", "x,y", values)}
 }
 
-// load imports files under a limit that only the forecast knows, and returns the warnings.
+// load imports files under a limit that only the forecast knows, and returns the warnings and
+// the refusal.
 func (u *undoWatcher) load(o Options, limit int, paths ...string) string {
 	u.t.Helper()
 	list, _ := u.Target.Imports(u.t.Context())
 	o.Table, o.Create, o.Yes, u.warned, u.before = "t", true, true, nil, len(list)
 	job := New(o, paths, &Sources{}, u, u)
 	job.undoLimit.own = limit
-	if err := job.Load(u.t.Context(), nil); err != nil {
+	if err := job.Load(u.t.Context(), nil); errors.Is(err, ErrUndoLimit) {
+		u.warned = append(u.warned, fmt.Sprint("refused ", filepath.Base(paths[job.done]), " after ", u.current().Reports))
+	} else if err != nil {
 		u.t.Fatal(err)
 	}
 	return strings.Join(u.warned, ", ")
 }
 
-func TestTheUndoLimitIsAnnouncedBeforeItsFile(t *testing.T) {
+func TestTheUndoLimitStopsBeforeItsFile(t *testing.T) {
 	u := newUndoWatcher(t)
 	u.load(Options{Layout: Layout{Placement: "split"}}, protocol.MaxUndoBytes, u.files("1,1")...)
 	u.load(Options{}, protocol.MaxUndoBytes, u.files("2,2")...)
@@ -110,12 +114,13 @@ func TestTheUndoLimitIsAnnouncedBeforeItsFile(t *testing.T) {
 		want          string
 	}{
 		{name: "enough room", limit: size * 106 / 100},
-		{name: "the last file", limit: size * 99 / 100, want: "c after 10000"},
-		{name: "the middle file", limit: size / 2, want: "b after 5000"},
-		{name: "a restricted user", limit: size / 2, unlisted: true, want: "b after 5000"},
-		{name: "a dry run", o: Options{DryRun: true}, limit: size / 2, want: "b after 0"},
+		{name: "the last file", limit: size * 99 / 100, want: "refused c after 10000"},
+		{name: "the middle file", limit: size / 2, want: "refused b after 5000"},
+		{name: "a restricted user", limit: size / 2, unlisted: true, want: "refused b after 5000"},
+		{name: "a dry run", o: Options{DryRun: true}, limit: size / 2, want: "refused b after 0"},
 		{name: "a dry run with enough room", o: Options{DryRun: true}, limit: size * 106 / 100},
 		{name: "three shards", o: Options{DryRun: true}, limit: size / 2, shards: 3},
+		{name: "without undo", o: Options{NoUndo: true}, limit: size / 100},
 		{name: "no check", o: Options{Partial: true}, limit: size / 100, want: "a after 0"},
 	} {
 		u.shards, u.unlisted = max(c.shards, 1), c.unlisted
@@ -142,7 +147,17 @@ func TestReportsThatNeedNoUndoRecordAreNoWarning(t *testing.T) {
 	}
 }
 
-func TestAMirrorAnnouncesTheUndoLimitBeforeItWrites(t *testing.T) {
+func TestAnImportThatOverwritesNothingPassesTheUndoLimit(t *testing.T) {
+	u := newUndoWatcher(t)
+	if got := u.load(Options{}, 100, u.file("a", "x,name", "1,Alder")); got != "a after 0" {
+		t.Errorf("a first load with names: %q", got)
+	}
+	if got := u.load(Options{}, 10_000, u.file("a", "y", "2")); got != "a after 0" {
+		t.Errorf("a new column: %q", got)
+	}
+}
+
+func TestAMirrorStopsAtTheUndoLimitBeforeItWrites(t *testing.T) {
 	u := newUndoWatcher(t)
 	mirror := func(limit int) string {
 		u.load(Options{}, protocol.MaxUndoBytes, u.files("1,1")...)
@@ -150,7 +165,7 @@ func TestAMirrorAnnouncesTheUndoLimitBeforeItWrites(t *testing.T) {
 	}
 	mirror(protocol.MaxUndoBytes)
 	size := u.current().UndoBytes
-	if fits, exceeds := mirror(size*106/100), mirror(size*99/100); fits != "" || exceeds != "a after 0" {
+	if fits, exceeds := mirror(size*106/100), mirror(size*99/100); fits != "" || exceeds != "refused a after 0" {
 		t.Errorf("with enough room, warned of %q; without, of %q", fits, exceeds)
 	}
 }

@@ -67,7 +67,8 @@ func (i *importFlags) define(f *pflag.FlagSet, s Streams) {
 		"the reports (default: the table that it has, or else a new one, stock_data)")
 	f.BoolVar(&i.options.KeepKinds, "keep-kinds", false, "for a legacy database: leave the kinds of its indicators, even if the values look year to date")
 	f.BoolVar(&i.options.DryRun, "dry-run", false, "check every row and report what would change; write nothing")
-	f.BoolVar(&i.options.Replace, "replace", false, "replace stored reports entirely; by default values of columns that the file lacks are kept")
+	f.BoolVar(&i.options.Replace, "replace", false, "replace stored reports and topics entirely; by default the columns and topics that the "+
+		"file lacks are kept")
 	f.BoolVar(&i.options.Mirror, "mirror", false, "make the table equal to the file: replace reports entirely, and remove those that it lacks")
 	f.BoolVar(&i.options.Members, "members", false, "read rows of subject, topic or tag.KIND, and optionally from and to; keep all other "+
 		"topics and tags")
@@ -82,7 +83,9 @@ func (i *importFlags) define(f *pflag.FlagSet, s Streams) {
 	f.StringVar(&i.errors, "errors", "", "write every bad row to this `file`; the first 20 and counts by reason are printed")
 	f.StringVar(&i.undo, "undo", "", "undo the import with this `id`: remove what it added, and restore what it changed or removed")
 	f.BoolVar(&i.list, "list", false, "list the most recent imports, and import nothing")
-	f.BoolVar(&i.options.Yes, "yes", false, "do not ask for confirmation; with -mirror: allow removing more than half of the table")
+	f.BoolVar(&i.options.Yes, "yes", false, "do not ask for confirmation; accept what looks like a loss, such as a truncated file, or a "+
+		"mirror that removes more than half of the table")
+	f.BoolVar(&i.options.NoUndo, "no-undo", false, "overwrite stored values even if the import is too large to be undone")
 }
 
 func importCommand(s Streams) *cobra.Command {

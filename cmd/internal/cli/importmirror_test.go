@@ -2,7 +2,9 @@ package cli
 
 import (
 	"bytes"
+	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -64,19 +66,71 @@ func TestMirrorMakesTheTableEqualToTheFile(t *testing.T) {
 	})
 }
 
-func TestMirrorWarnsOfACutNumber(t *testing.T) {
+func TestMirrorKeepsTheReportOfASkippedRow(t *testing.T) {
+	const wide, long = "x,subject,report_date\n1,A,2023\n", "subject,report_date,id,v\nA,2023,x,1\nB,2023,y,5\n"
+	const lines = `{"x":1,"subject":"A","report_date":"2023"}` + "\n"
+	target, _ := nodeTarget(t, server.Options{})
+	for n, c := range []struct {
+		good, bad, unreadable string
+		flags                 []string
+	}{
+		{wide + "21,B,2023\n", wide + "2?1,B,2023\n", wide + "21,B,20?3\n", nil},
+		{lines + `{"x":21,"subject":"B","report_date":"2023"}` + "\n", lines + `{"x":"2?1","subject":"B","report_date":"2023"}` + "\n",
+			lines + `{"x":21,"subj` + "\n", nil},
+		{long + "B,2023,x,21\n", long + "B,2023,x,2?1\n", long + "B,20?3,x,21\n", []string{"-indicator", "id", "-value", "v"}},
+		{"report_date,A,B\n2023,1,21\n", "report_date,A,B\n2023,1,2?1\n", "report_date,A,B\n2023,1,\n20?3,,21\n",
+			[]string{"-columns", "subjects", "-indicator", "=x"}},
+	} {
+		table := fmt.Sprint("t", n)
+		mirror := func(text string, status int, want string, args ...string) {
+			t.Helper()
+			target.output(text, status, want, slices.Concat([]string{"import", "-", "-table", table, "-create", "-mirror", "-max-errors", "1"}, c.flags, args)...)
+		}
+		export := func() string {
+			return target.output("", 0, "", "query", "period", "-table", table, "-subjects", "A,B", "-ids", "x", "-from", "2000", "-o", "csv")
+		}
+		mirror(c.good, 0, "")
+		before := export()
+		mirror(c.bad, 0, "1 rejected")
+		mirror(c.unreadable, 1, "add -yes")
+		if after := export(); after != before || !strings.Contains(after, "21") {
+			t.Errorf("%q: the table has\n%s\nwant\n%s", c.bad, after, before)
+		}
+		mirror(c.unreadable, 0, "1 rejected", "-yes")
+		if after := export(); strings.Contains(after, ",21") {
+			t.Errorf("%q with -yes: the table has\n%s", c.unreadable, after)
+		}
+	}
+}
+
+func TestMirrorKeepsTheAttributesOfASkippedRow(t *testing.T) {
+	const rows = "subject,name,fiscal_year_end\nA,Alder,6\n"
+	target, _ := nodeTarget(t, server.Options{})
+	target.output(rows+"B,Birch,3\n", 0, "", "import", "-", "-table", "t", "-create")
+	target.output(rows+"B,Birch,33\n", 0, "removed those of 0", "import", "-", "-table", "t", "-create", "-mirror", "-max-errors", "1")
+	target.output("", 0, "Birch", "query", "subjects")
+}
+
+func TestACutNumberIsRejected(t *testing.T) {
 	const start = "subject,report_date,x\nB,2023-12-31,"
 	target, _ := nodeTarget(t, server.Options{})
 	target.output(start+"77\nA,2023-12-31,123.45\n", 0, "", "import", "-", "-table", "t", "-create")
-	for rest, warns := range map[string]bool{
+	for rest, cut := range map[string]bool{
 		"77\nA,2023-12-31,12": true, "77\nA,2023-12-31,123.4": true, "77\nA,2023-12-31,12\n": false, "77\nA,2023-12-31,123.45": false,
 		"77\nA,2023-12-31,99": false, "7\nA,2023-12-31,123.45": false, "77\nA,2023-12-31,123.45\nC,2023-12-31,1": false,
 	} {
-		out := target.output(start+rest, 0, "", "import", "-", "-table", "t", "-mirror", "-dry-run")
-		if strings.Contains(out, "may be truncated") != warns || warns && !strings.Contains(out, "and was 123.45") {
-			t.Errorf("%q: %s", rest, out)
+		status, want := 0, "checked"
+		if cut {
+			status, want = 1, "but 123.45 is stored"
+		}
+		for _, flags := range [][]string{{"-", "-mirror"}, {"-"}, {tempFile(t, "rows", start+rest)}} {
+			args := append([]string{"import", "-table", "t", "-dry-run"}, flags...)
+			target.output(start+rest, status, want, args...)
+			target.output(start+rest, 0, "checked", append(args, "-yes")...)
 		}
 	}
+	target.output(start+"77\nA,2023-12-31,12", 1, "truncated", "import", "-", "-table", "t")
+	target.output("", 0, "123.45", "export", "-table", "t")
 }
 
 func TestStatusShowsFeeds(t *testing.T) {

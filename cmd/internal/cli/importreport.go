@@ -197,12 +197,6 @@ func warnOfMirror(w io.Writer, path string, unconfirmed bool, sum *importer.Mirr
 	if unconfirmed && sum.NeedsYes() {
 		fmt.Fprintf(w, "%s: warning: that is more than half, so the import needs -yes\n", path)
 	}
-	if sum.Rejected > 0 && sum.Removed+sum.SubjectsCleared > 0 {
-		fmt.Fprintf(w, "%s: warning: the %d rejected rows count as absent, so the removals include what was stored for them\n", path, sum.Rejected)
-	}
-	if sum.Cut != "" {
-		fmt.Fprintf(w, "%s: warning: the file may be truncated: its last line has no line end, and %s\n", path, sum.Cut)
-	}
 	if sum.Expired > 0 {
 		fmt.Fprintf(w, "%s: warning: %d of these reports are not kept: they are before the cutoff of the table's retention\n", path, sum.Expired)
 	}

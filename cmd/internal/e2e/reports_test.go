@@ -33,6 +33,10 @@ func (b both) PutTables(_ context.Context, w *protocol.PutTables) error {
 }
 
 func (b both) PutSubjects(_ context.Context, w *protocol.PutSubjects) error {
+	for i := range w.Subjects {
+		// The oracle cannot add topics. The node is new, and all rows have the same topic.
+		w.Subjects[i].TopicMode = protocol.ReplaceTopics
+	}
 	return b.write(&protocol.Write{Subjects: w})
 }
 
