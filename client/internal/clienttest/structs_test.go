@@ -118,8 +118,8 @@ func TestUpdateSubjectsSetsWhatIsFilledIn(t *testing.T) {
 	first := row{"同花顺", "halted", "fund", new(date(2009, 12, 25)), []string{"pool"}, []string{"ai"}, new(true)}
 	second := row{Name: bothShares[1], Status: protocol.DefaultStatus, Category: protocol.DefaultCategory}
 	expectFetched(t, c, screen, first, second)
-	update(protocol.Subject{Topics: []string{}})
-	first.Topics = nil
+	update(protocol.Subject{Topics: []string{"tech"}})
+	first.Topics = []string{"pool", "tech"}
 	expectFetched(t, c, screen, first, second)
 	if u := client.NewSubjectUpdate(protocol.Subject{Key: "k", FiscalYearEnd: 6}); u.Set != protocol.FieldFiscalYearEnd {
 		t.Errorf("Set is %b", u.Set)
