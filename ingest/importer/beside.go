@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -161,6 +163,9 @@ func (c *comparison) judgeBeside() error {
 	if len(pairs) == 0 {
 		return nil
 	}
+	if err := c.judgeTwins(pairs); err != nil {
+		return err
+	}
 	type shift struct {
 		subject        string
 		date, declared int64
@@ -178,8 +183,34 @@ func (c *comparison) judgeBeside() error {
 	}
 	r := pairs[0].report
 	return ambiguous("%d rows seem to be stored already, as read in another time zone, such as %s, %s, beside %s; give the zone of the "+
-		"earlier import with -time-zone, or delete its reports if that zone was wrong; if they are different reports, add -duplicates keep",
+		"earlier import with -time-zone, or undo that import if its zone was wrong; if they are different reports, add -duplicates keep",
 		len(pairs), r.Subject, reportDates{r.ReportDate, r.DeclareDate}, pairs[0].stored)
+}
+
+// judgeTwins rejects a plain day beside a report that is stored at the local midnight of that day,
+// whatever their values. Only a daily table can have two reports that are so close.
+func (c *comparison) judgeTwins(pairs []shiftedPair) error {
+	table := &c.im.table
+	if table.Cadence == protocol.CadenceDay {
+		return nil
+	}
+	for _, p := range pairs {
+		day, instant := p.report.ReportDate, p.stored.date
+		if times.Timed(protocol.At(day)) || !times.Timed(protocol.At(instant)) {
+			continue
+		}
+		zone := marketzone.Fitting(1, func(z marketzone.Zone) int {
+			if z.Midnight(day) == instant {
+				return 0
+			}
+			return 1
+		})
+		return ambiguous("the row of %s for %s would be a second report beside the stored one at %s. If the table stores local midnights as "+
+			"instants, take a backup, and move them to their days: kamaitachi repair-dates -table %s -market-zone %s; otherwise give the "+
+			"zone of the earlier import with -time-zone; if they are different reports, add -duplicates keep",
+			p.report.Subject, times.Format(day), times.Format(instant), shellword.Quote(table.Name), cmp.Or(table.MarketZone, zone, "ZONE"))
+	}
+	return nil
 }
 
 // countEqual counts the pairs whose stored report has all values of the new report.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
+	"github.com/kamaitachi/kamaitachi/ingest/formats/sqlitedb"
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
@@ -45,8 +46,12 @@ func (m *migration) planDays(ctx context.Context, layout *Layout) error {
 	if rows := dates.Misfits(zone); rows.Count > 0 {
 		m.note("in %d rows, report_date is not a midnight in %s (%v); they are stored on their end_date too", rows.Count, name, rows)
 	}
-	if name == marketzone.UTC || m.table.LocalMidnights {
+	timed := dates.Timed()
+	switch {
+	case m.table.LocalMidnights, name == marketzone.UTC && len(timed) == 0:
 		return nil
+	case name == marketzone.UTC: // An earlier import may have stored the other rows as instants.
+		return m.checkNoInstants(ctx, cmp.Or(timed.Zone(), "ZONE"))
 	}
 	if err := m.checkNoInstants(ctx, name); err != nil {
 		return err
@@ -65,22 +70,22 @@ func (m *migration) planDays(ctx context.Context, layout *Layout) error {
 // flag names, unless most rows are midnights in another.
 func (m *migration) chooseZone(named string) (string, error) {
 	dates := m.survey.Dates
-	misfits := func(zone marketzone.Zone) int { return dates.Misfits(zone).Count }
 	if dates.Count() == 0 {
 		return marketzone.UTC, nil
 	}
-	fitting := marketzone.Fitting(dates.Count(), misfits)
+	fitting := dates.Zone()
 	zone, err := marketzone.Load(named)
 	switch {
 	case err != nil:
 		return "", err
 	case named == "" && fitting == "":
-		return "", m.refuse("no usual zone has its midnights at the report dates: %v. Name the zone of the market with -market-zone", dates.Timed())
+		return "", m.refuse("no usual zone has its midnights at the report dates: %v. Name the zone of the market with -market-zone",
+			sqlitedb.Rows{First: dates[0]})
 	case named == "" && fitting != marketzone.UTC && !dates.HasDays():
 		return "", m.refuse("report_date is a midnight in %s, but no end_date confirms the day. If that zone is right, add -market-zone %[1]s", fitting)
 	case named == "":
 		return fitting, nil
-	case fitting == "" || 2*misfits(zone) < dates.Count():
+	case fitting == "" || 2*dates.Misfits(zone).Count < dates.Count():
 		return named, nil
 	case fitting == marketzone.UTC && !m.table.LocalMidnights: // A zone alone changes neither days nor Unix times.
 		return fitting, nil
@@ -106,7 +111,7 @@ func (m *migration) checkNoInstants(ctx context.Context, zone string) error {
 			return fmt.Errorf("read the dates of table %s: %w", m.table.Name, err)
 		}
 		if slices.ContainsFunc(page.Heads, func(h protocol.Head) bool { return times.Timed(protocol.At(h.ReportDate)) }) {
-			return m.refuse("report_date is a midnight in %s, but table %s stores report dates as instants. To move them to their days, stop "+
+			return m.refuse("the database has midnights in %s, but table %s stores report dates as instants. To move them to their days, stop "+
 				"its writers and run as an admin: kamaitachi backup %s before-repair.kama && kamaitachi repair-dates %[3]s -table %s -market-zone %s",
 				zone, m.table.Name, m.o.Destination, shellword.Quote(m.table.Name), shellword.Quote(zone))
 		}

@@ -216,6 +216,8 @@ func TestImportRejectsRowsOfAnotherZone(t *testing.T) {
 	}
 	const morning = xHeader + "A,2024-01-08T15:00:00Z,1 A,2024-01-09T15:00:00Z,1"
 	runIntentCases(t, append(cases,
+		intentCase{name: "a day beside its midnight", before: xHeader + "A,2023-09-29T16:00:00Z,3 A,2023-12-30T16:00:00Z,4",
+			rows: "subject,report_date,y A,2023-12-31,2", rejection: "repair-dates -table t -market-zone Asia/Shanghai"},
 		intentCase{name: "a later quote", before: morning, rows: xHeader + "A,2024-01-09T21:00:00Z,2", column: "x", want: "1,1,2"},
 		intentCase{name: "a corrected history", before: morning, rows: xHeader + "A,2024-01-08T20:00:00Z,2 A,2024-01-09T20:00:00Z,2", rejection: "-time-zone"}))
 }

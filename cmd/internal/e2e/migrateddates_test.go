@@ -89,6 +89,13 @@ func TestARefusedMigrationWritesNothing(t *testing.T) {
 	checkMigratedReports(t, httpFront{t, node.addrs["http"]})
 }
 
+func TestAMigrationAddsNoTwinsToAFewInstants(t *testing.T) {
+	t.Parallel()
+	dir, file := t.TempDir(), changedDatabase(t, "update finance_data set report_date = report_date + 8 * 3600 where id != 4")
+	must(t, "import", "-db", dir, fileIn(t, t.TempDir(), "old.csv", fmt.Sprintf("subject,report_date,assets\n33:000001,%d,1\n", fourthQuarter)))
+	wantOutput(t, 1, "-table finance -market-zone Asia/Shanghai", "import", "-db", dir, file)
+}
+
 func TestAMigrationKeepsOtherTablesAndNames(t *testing.T) {
 	t.Parallel()
 	node := start(t, t.TempDir())
@@ -171,7 +178,9 @@ func TestThePrintedRepairMovesAndMergesReports(t *testing.T) {
 
 func checkRepair(t *testing.T, node *clustertest.Node) {
 	addr, front, file := node.Native, httpFront{t, node.HTTP}, shanghaiDatabase(t)
-	load := func(rows string) { must(t, "import", "-addr", addr, fileIn(t, t.TempDir(), "rows.csv", rows)) }
+	load := func(rows string) {
+		must(t, "import", "-addr", addr, "-duplicates", "keep", fileIn(t, t.TempDir(), "rows.csv", rows))
+	}
 	// This query stores the instants of the database.
 	must(t, "import", "-addr", addr, file, "-query", "select subject_key as subject, report_date, year, period, operating_income, "+
 		"parent_holder_net_profit from finance_data")

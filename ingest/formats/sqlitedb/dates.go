@@ -102,9 +102,14 @@ func (d Dates) where(condition func(DatePair) bool) (rows Rows) {
 	return rows
 }
 
-// Timed returns the rows whose report_date is not a midnight in UTC.
-func (d Dates) Timed() Rows {
-	return d.where(func(p DatePair) bool { return p.Instant != protocol.DayStart(p.Instant) })
+// Timed returns the pairs whose report_date is not a midnight in UTC.
+func (d Dates) Timed() Dates {
+	return slices.DeleteFunc(slices.Clone(d), func(p DatePair) bool { return p.Instant == protocol.DayStart(p.Instant) })
+}
+
+// Zone returns the name of the zone in which the report dates are midnights, or "" if none fits.
+func (d Dates) Zone() string {
+	return marketzone.Fitting(d.Count(), func(zone marketzone.Zone) int { return d.Misfits(zone).Count })
 }
 
 // Misfits returns the rows whose report_date is not the midnight of their end_date in a zone.
