@@ -18,8 +18,9 @@ type subject struct {
 
 	// An import keeps the last attributes in the order of the database. An empty name counts only
 	// if no row has another.
-	name, category, topic string
-	hasName               bool
+	name, category string
+	hasName        bool
+	topics         []string // An import adds up the topics of all rows.
 }
 
 // database is a database of the legacy server in memory.
@@ -47,15 +48,18 @@ func newDatabase(rows []row) (*database, error) {
 		if r.Name.Valid && (r.Name.String != "" || !s.hasName) {
 			s.name, s.hasName = r.Name.String, r.Name.String != ""
 		}
-		s.category, s.topic = cmp.Or(r.Category.String, s.category), cmp.Or(r.Topic.String, s.topic)
+		s.category = cmp.Or(r.Category.String, s.category)
+		if topic := r.Topic.String; topic != "" && !slices.Contains(s.topics, topic) {
+			s.topics = append(s.topics, topic)
+		}
 	}
 	topics := map[string]bool{}
 	for _, key := range slices.Sorted(maps.Keys(d.byKey)) {
 		s := d.byKey[key]
 		slices.SortStableFunc(s.rows, func(a, b *row) int { return cmp.Compare(b.ReportDate, a.ReportDate) })
 		d.subjects = append(d.subjects, s)
-		if s.topic != "" {
-			topics[s.topic] = true
+		for _, topic := range s.topics {
+			topics[topic] = true
 		}
 	}
 	d.topics = slices.Sorted(maps.Keys(topics))

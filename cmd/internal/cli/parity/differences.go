@@ -42,7 +42,7 @@ var differences = []struct {
 	{blankText, "blank text", "a NULL in a text column fails the request on the legacy server; Kamaitachi derives the day and the year"},
 	{repeatedRows, "repeated rows", "the legacy server returns all rows of a day; Kamaitachi has the last"},
 	{nullValues, "NULL values", "they are 0 in a period and first in an ascending sort on the legacy server; Kamaitachi omits them, and sorts them last"},
-	{rowAttributes, "names, categories and topics", "each row has its own on the legacy server; Kamaitachi has the last of each subject"},
+	{rowAttributes, "names, categories and topics", "each row has its own on the legacy server; Kamaitachi has them for the whole subject"},
 }
 
 // has reports whether the set includes a difference.

@@ -63,11 +63,10 @@ func (m model) counts(q *request, s *subject, r *row) bool {
 	if q.Timestamp != 0 && r.ReportDate > q.Timestamp && !m.as.has(ignoredTimestamp) {
 		return false
 	}
-	topic := s.topic
 	if m.as.has(rowAttributes) {
-		topic = r.Topic.String
+		return q.Topic == "" || q.Topic == r.Topic.String
 	}
-	return q.Topic == "" || q.Topic == topic
+	return q.Topic == "" || slices.Contains(s.topics, q.Topic)
 }
 
 // compare orders two rows of a snapshot.

@@ -30,7 +30,7 @@ func check(t *testing.T, err error) {
 // untidy gives a database each difference that lies in the data.
 const untidy = `
 	update finance_data set operating_income = null where subject_key = '33:03';
-	update finance_data set stock_name = '' where subject_key = '33:04';
+	update finance_data set stock_name = '' where subject_key = '33:04' and period = '596001';
 	update finance_data set topic = 'old', category = 'fund' where subject_key = '33:05' and period = '596004';
 	update finance_data set year = null where subject_key = '33:06' and period = '596002';
 	insert into finance_data select * from finance_data where subject_key = '33:07'`
