@@ -19,6 +19,7 @@ type member struct {
 	c      *Cluster
 	name   string // "etcd", "master", "slave1", ..., "gateway"
 	config *conf.Config
+	dir    string        // It is the data directory of a node whose configuration sets none, or "".
 	done   chan struct{} // closed when the process that this call started has ended; nil = it started none
 }
 
@@ -86,7 +87,20 @@ func (m *member) load(write bool) error {
 		}
 	}
 	m.config, err = conf.Load(path, options)
+	if err == nil && m != m.c.gateway && m.c.nats == nil && !m.config.DataDirGiven() {
+		m.chooseDir()
+	}
 	return err
+}
+
+// chooseDir gives a node whose configuration sets no data directory the usual one of its name. The
+// directory that the node derives by itself stays if it has the node's data.
+func (m *member) chooseDir() {
+	usual := m.c.dataDir(m.name)
+	if m.hasJoined() || !isMissing(m.c.resolve(m.config.Server.DataDir)) && isMissing(usual) {
+		return
+	}
+	m.dir, m.config.Server.DataDir = usual, usual
 }
 
 // settings returns the values that the command line of the member sets besides its file.
@@ -94,6 +108,9 @@ func (m *member) settings() []string {
 	set := []string{"log.file=" + m.logFile()}
 	if m != m.c.gateway && m.c.nats == nil {
 		set = append(set, "server.expect="+strconv.Itoa(m.c.o.Nodes))
+	}
+	if m.dir != "" {
+		set = append(set, "server.data_dir="+m.dir)
 	}
 	return set
 }

@@ -32,6 +32,13 @@ func askGateway(t *testing.T, o localcluster.Options, method, path, body string)
 func upWithARow(t *testing.T) localcluster.Options {
 	t.Helper()
 	o, _ := newDir(t)
+	// The files of the legacy server set no data directory.
+	file := filepath.Join(o.Dir, "conf", "slave1.ini")
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, file, strings.Replace(string(text), "data_dir = ./data/slave1.db\n", "", 1))
 	o.Gateway = true
 	if err := open(t, o).Up(t.Context()); err != nil {
 		t.Fatal(err)
