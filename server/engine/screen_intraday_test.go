@@ -100,6 +100,26 @@ func TestIntradayFollowsTheReachOfWindows(t *testing.T) {
 	expectIntraday(t, s, barScreen("average", 9), 0)
 }
 
+func TestWindowsOverSeveralReportsOfADayAreMissing(t *testing.T) {
+	s := barShards(t)
+	for column, want := range map[string]string{
+		"sum(x, last 1d)": "A", "count(x > 0, last 5d)": "A B", "mean(x, 4d)": "A", "max(x, 5d)": "A B", "max(x, 1w)": "A B", "cumsum(x)": "A B",
+		"ago(mean(x, 2d), 3d)": "B", "last(x, 9d)": "", "ago(x, 4d)": "", "sum(if(x > 1, x, missing), last 1d)": "A",
+	} {
+		for _, key := range strings.Fields("A B C D") {
+			q := barScreen("x", 9)
+			q.Where, q.Subjects = "("+column+") is missing", []string{key}
+			a := oracletest.Ask(s, q, nil)
+			if a.Err != nil {
+				t.Fatal(column, a.Err)
+			}
+			if got := len(a.Screen.Rows) == 1; got != strings.Contains(want, key) {
+				t.Errorf("%s of %s: missing is %t", column, key, got)
+			}
+		}
+	}
+}
+
 func TestAllKindsOfQueriesRaiseIntraday(t *testing.T) {
 	s, view := barShards(t), protocol.View{Table: "px", IDs: []string{"x", "average"}}
 	if err := s.Reopen(); err != nil {

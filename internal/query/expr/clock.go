@@ -257,10 +257,11 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 	case err != nil, w.walk.Kind != Counted:
 		// Either the span is invalid, or the kind of the walk already determines its one step.
 	case n.fn.Window:
+		w.walk.OneADay, w.marksCrowded = n.fn.id != fnLast, n.isZeroIfEmpty()
 		err = c.planWindow(n, w)
 	case n.fn.id == fnCumsum:
 		w.fn, w.function = fnCumsum, n.fn
-		w.minValues = 1
+		w.minValues, w.walk.OneADay = 1, true
 		w.walk.Reports, w.walk.Count = 1, wholeHistory
 	case n.fn.id == fnStreak:
 		w.fn = fnStreak

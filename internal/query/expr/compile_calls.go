@@ -16,16 +16,21 @@ func (c *compiler) spellingHint(name string, names iter.Seq[string]) string {
 	return suggest.Hint(name, names)
 }
 
+// isZeroIfEmpty reports whether a call is 0 without values, as sum(dividend, last 1y) is if no
+// dividend was paid. That does not apply if the call demands a minimum number of values (n.count).
+func (n *node) isZeroIfEmpty() bool {
+	return n.last && n.count == 0 && (n.fn.id == fnSum || n.fn.id == fnCount)
+}
+
 // compileCall compiles a function call.
 func (c *compiler) compileCall(n *node, ctx evalContext) (compiledValue, error) {
 	switch n.fn.Family {
 	case syntax.OfPeriods:
 		v, err := c.derive(n, ctx)
-		// sum(dividend, last 1y) is 0 if no dividend was paid, and so is count. That does not apply
-		// if the call demands a minimum number of values (n.count).
-		zeroIfEmpty := n.last && n.count == 0 && (n.fn.id == fnSum || n.fn.id == fnCount)
-		if err == nil && zeroIfEmpty {
-			v.id = c.emitSelect(ctx, Number, c.emitIsMissing(v, ctx), c.immediate(0, ctx), v.id)
+		if err == nil && n.isZeroIfEmpty() {
+			isCrowded := c.emit(ctx, codeEqual, Condition, v.id, c.immediate(crowded, ctx))
+			total := c.emitSelect(ctx, Number, c.emitIsMissing(v, ctx), c.immediate(0, ctx), v.id)
+			v.id = c.emitSelect(ctx, Number, isCrowded, c.missingValue(Number, ctx).id, total)
 		}
 		if err == nil && n.fn.id == fnCross {
 			// compileCross yields 1 or 0, because a derived column holds only numbers.

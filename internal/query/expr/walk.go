@@ -60,6 +60,9 @@ type Walk struct {
 	// Whole is true if the history must cover the whole window of a Dated walk. There must then be
 	// a report on or before the day that precedes the window.
 	Whole bool
+	// OneADay is true if a row gets no window where a step has an earlier report on its day. A step
+	// is the last report of its day, so a sum or an extreme would leave the others out.
+	OneADay bool
 	// Last is set for a walk that counts back from the row's own day instead of from step 0. It is
 	// the 1y in mean(x, last 1y).
 	Last Span
@@ -113,6 +116,8 @@ type Steps interface {
 	Len() int
 	// Windows returns the windows of the rows that have a step 0.
 	Windows() []Window
+	// Crowded returns the rows that have no window because of Walk.OneADay.
+	Crowded() []int32
 	// Block returns the rows from i * BlockSize on. Blocks are requested in order, from 0.
 	Block(i int) Block
 	// Column fills dst with the values that Source.Numbers would return for all blocks. Rows that

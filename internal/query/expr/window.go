@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"math"
 	"slices"
 )
 
@@ -36,6 +37,9 @@ type window struct {
 	// nth is the step whose value fnAgo takes, counted from 0. A negative value selects the oldest
 	// step instead: with -3, the oldest step of a window that has more than 3 steps.
 	nth int
+	// marksCrowded is true if the rows of Steps.Crowded get the result crowded, to tell them from
+	// the rows whose window is empty.
+	marksCrowded bool
 	// firstDirect is true if the newest window of a chain of overlapping windows is computed
 	// directly instead of by sliding. A tick recomputes that window alone, and both results must
 	// have the same rounding.
@@ -49,9 +53,13 @@ type window struct {
 	keyItem int
 }
 
+// crowded stands for a missing sum or count that must not become 0. compileCall replaces it.
+const crowded = math.MaxFloat64
+
 // pickStep returns a window without arguments that picks step k of w.
 func (w *window) pickStep(k int) *window {
 	picker := &window{walk: w.walk, daily: w.daily, fn: fnAgo}
+	picker.walk.OneADay = false
 	if w.walk.Kind == Counted {
 		picker.walk.Skip, picker.walk.Count = k, 1
 	} else {
@@ -71,7 +79,7 @@ func (w *window) describe(dst []byte) []byte {
 	if w.function != nil {
 		dst = append(dst, w.function.Name...)
 	}
-	return fmt.Appendf(dst, "%v %q %d %d %v %d;", walk, w.walk.Subject, w.fn, w.minValues, w.param, w.nth)
+	return fmt.Appendf(dst, "%v %q %d %d %v %d %t;", walk, w.walk.Subject, w.fn, w.minValues, w.param, w.nth, w.marksCrowded)
 }
 
 // identity returns a text that is equal for equal windows of one program.
@@ -155,6 +163,11 @@ func (m *Machine) walk(w *window, state *windowState, rows Walker, wanted []bool
 	for first := 0; first < len(dst); {
 		var steps Steps
 		steps, first = rows.Walk(&state.walk, first, wanted)
+		if w.marksCrowded {
+			for _, row := range steps.Crowded() {
+				dst[row] = crowded
+			}
+		}
 		if len(steps.Windows()) == 0 {
 			continue
 		}

@@ -210,7 +210,7 @@ func (h *history) under(cut screen.Cut) []*screen.Report {
 
 func (h *history) report(r *protocol.Report, c *calendar) *screen.Report {
 	out := &screen.Report{Texts: map[string]string{"report_type": r.Type, "period": r.Period},
-		Day: dayNumber(r.ReportDate), Year: int(headOf(r).Year)}
+		Day: dayNumber(r.ReportDate), Second: int(r.ReportDate - protocol.DayStart(r.ReportDate)), Year: int(headOf(r).Year)}
 	c.place(r, out)
 	if r.DeclareDate.Given {
 		out.Declare = new(dayNumber(r.DeclareDate.Seconds))

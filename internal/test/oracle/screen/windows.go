@@ -14,6 +14,9 @@ func (r row) overTime(t *term) any {
 	if t.what == "sq" || t.what == "ttm" {
 		return zero.flow(t)
 	}
+	if (t.isWindow() && t.what != "last" || t.what == "cumsum") && slices.ContainsFunc(zero.windowReports(t), zero.sharesDay) {
+		return nil
+	}
 	if t.isWindow() {
 		return zero.window(t)
 	}
@@ -48,6 +51,13 @@ func (r row) overTime(t *term) any {
 		base = r.apply(func(v []float64) float64 { return math.Abs(v[0]) }, base)
 	}
 	return r.arithmetic("/", r.arithmetic("-", values[0], values[1]), base)
+}
+
+// sharesDay reports whether a report, which may be nil, follows another of its series on its day.
+func (r row) sharesDay(report *Report) bool {
+	return report != nil && slices.ContainsFunc(r.history, func(other *Report) bool {
+		return other.Series == report.Series && other.Day == report.Day && other.Second < report.Second
+	})
 }
 
 func isMissing(v any) bool { return v == nil }

@@ -121,6 +121,7 @@ type Report struct {
 	Value   func(indicator string) float64 // adjusted for splits; NaN if it is missing
 	Texts   map[string]string              // report_type, period
 	Day     int
+	Second  int // It is the time of day of the report date.
 	Declare *int
 	Year    int
 	Series  string // reports of one series form a sequence

@@ -11,7 +11,7 @@ import (
 )
 
 // countIntraday counts the subjects for which a function over time meets several report dates in
-// one day, of which it reads only the last.
+// one day. A window is then missing, and other functions read only the last report.
 func countIntraday(a *Audit, f *findings) {
 	if len(a.Reaches) == 0 {
 		return
@@ -91,6 +91,6 @@ func intraday(a *Audit) protocol.Notice {
 	if !found {
 		return protocol.Notice{}
 	}
-	return notice(protocol.NoticeIntraday, max(a.findings.intraday, 1), "%s, and reads only the last; minute bars are not supported, so "+
-		"aggregate them to one report a day, or import quotes into a table with a market zone (-market-zone)", example)
+	return notice(protocol.NoticeIntraday, max(a.findings.intraday, 1), "%s; a window over such a day is missing, and other functions read its last report; minute bars "+
+		"are not supported, so aggregate them to one report a day, or import quotes into a table with a market zone (-market-zone)", example)
 }

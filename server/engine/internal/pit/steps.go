@@ -29,6 +29,8 @@ type steps struct {
 	reservedBytes int
 	// windows assigns these steps to the rows from which the walk began.
 	windows []expr.Window
+	// crowded holds the rows that have no window because of expr.Walk.OneADay.
+	crowded []int32
 	// impliedWindows counts the windows of several steps that Window.More implies, and that are
 	// therefore not stored. Package expr may expand these windows, so they count toward
 	// reservedBytes.
@@ -115,6 +117,7 @@ const maxKeptRuns = 1 << 14
 func (s *steps) reset(r *Reader, table *Table) {
 	s.reader, s.table = r, table
 	s.runs, s.views, s.windows = s.runs[:0], s.views[:0], s.windows[:0]
+	s.crowded = s.crowded[:0]
 	s.rows, s.reservedBytes, s.impliedWindows = 0, 0, 0
 	s.current = nil
 	s.hindsight = false
@@ -236,6 +239,9 @@ func (s *steps) Len() int { return s.rows }
 
 // Windows implements expr.Steps.
 func (s *steps) Windows() []expr.Window { return s.windows }
+
+// Crowded implements expr.Steps.
+func (s *steps) Crowded() []int32 { return s.crowded }
 
 // Column implements expr.Steps. It reads all runs as one block, which may be longer than
 // expr.BlockSize.

@@ -74,6 +74,11 @@ type walker struct {
 	unsorted []windowStart
 	// cells holds the position of the report in each cell of the current lane.
 	cells []int32
+	// checksDays is true if the series may have days that expr.Walk.OneADay forbids.
+	checksDays bool
+	// crowdedCells[i] is the number of cells before cells[i] whose day has several reports. It is
+	// filled on demand.
+	crowdedCells []int32
 	// axis holds the positions of consecutive reports, one for each day. See walkAxis.
 	axis []int32
 	// dates holds two buffers for report dates. Only matchingDates uses the second buffer.
@@ -262,6 +267,7 @@ func (w *walker) goesByReports() bool { return w.spec.Reports > 0 || w.spec.Kind
 
 // walkLanes adds the steps of a Counted or Dated walk in the general case.
 func (w *walker) walkLanes() {
+	w.checksDays = w.spec.OneADay && w.reader.Root.Table(w.spec.Table).Intraday() && w.cursor.Intraday()
 	w.starts = w.starts[:0]
 	for _, s := range w.startRanges {
 		for i := range s.length {
@@ -390,7 +396,7 @@ func (w *walker) walkLane(starts []windowStart) {
 			firstCell = s.cell + skip
 			firstRow = int32(out.rows)
 			windowFrom = 0
-			w.cells = w.cells[:0]
+			w.cells, w.crowdedCells = w.cells[:0], w.crowdedCells[:0]
 		}
 		// Find the steps that the window still lacks.
 		for end := windowFrom + int64(s.count); int64(len(w.cells)) < end; {
@@ -419,7 +425,12 @@ func (w *walker) walkLane(starts []windowStart) {
 			})
 		}
 		// The window is shorter than s.count if the history has ended.
-		if windowTo := min(windowFrom+int64(s.count), int64(len(w.cells))); windowTo > windowFrom {
+		windowTo := min(windowFrom+int64(s.count), int64(len(w.cells)))
+		switch {
+		case windowTo <= windowFrom:
+		case w.checksDays && w.isCrowded(table, windowFrom, windowTo):
+			out.crowded = append(out.crowded, s.row)
+		default:
 			out.windows = append(out.windows, expr.Window{
 				Row:  s.row,
 				From: firstRow + int32(windowFrom),
@@ -428,6 +439,25 @@ func (w *walker) walkLane(starts []windowStart) {
 		}
 	}
 	w.checkSteps()
+}
+
+// isCrowded reports whether one of the cells [from, to) has a report that follows another visible
+// report of its sequence on the same day.
+func (w *walker) isCrowded(table *Table, from, to int64) bool {
+	if len(w.crowdedCells) == 0 {
+		w.crowdedCells = append(w.crowdedCells, 0)
+	}
+	for cell := len(w.crowdedCells) - 1; int64(cell) < to; cell++ {
+		count, position := w.crowdedCells[cell], int(w.cells[cell])
+		if position != noReport {
+			r := w.cursor.Report(position)
+			if w.nextInSequence(table, r, position+1, protocol.DayStart(r.Date), r.Date-1) != noReport {
+				count++
+			}
+		}
+		w.crowdedCells = append(w.crowdedCells, count)
+	}
+	return w.crowdedCells[to] > w.crowdedCells[from]
 }
 
 // reserveMemory charges the batch so far, and the values that will be computed for it, to the
