@@ -39,10 +39,14 @@ func readKeys(ctx context.Context, path string, m *dataset.Mapping) (*subjectKey
 	s := &subjectKeys{prefix: m.SubjectPrefix(), keys: map[string]string{}, unlisted: map[string]bool{}}
 	err := files.ReadTable(ctx, path, nil, dataset.Form{Encoding: m.Form().Encoding}, func(t dataset.Table) error {
 		var row dataset.Row
-		if err := t.Next(&row); err != nil && err != io.EOF {
+		isData, err := findPair(t, &row)
+		if err != nil {
 			return err
 		}
 		fields, err := keyFields(&row, m.KeyFields())
+		if err == nil && isData {
+			err = s.add(&row, fields)
+		}
 		for err == nil {
 			if err = t.Next(&row); err == nil {
 				err = s.add(&row, fields)
@@ -59,8 +63,38 @@ func readKeys(ctx context.Context, path string, m *dataset.Mapping) (*subjectKey
 	return s, nil
 }
 
+// findPair reads the first row with several cells, below any titles. That row is the header, unless
+// it follows one whose first column has no name, as pandas writes it.
+func findPair(t dataset.Table, row *dataset.Row) (isData bool, err error) {
+	followsHeader := false
+	for {
+		switch err := t.Next(row); {
+		case err == io.EOF:
+			*row = dataset.Row{}
+			return false, nil
+		case err != nil:
+			return false, err
+		}
+		filled := filledFields(row)
+		if len(filled) > 1 {
+			return followsHeader && filled[0] == 0, nil
+		}
+		followsHeader = followsHeader || slices.Equal(filled, []int{1})
+	}
+}
+
+// filledFields returns the positions of the cells of a row that are not blank.
+func filledFields(row *dataset.Row) (fields []int) {
+	for i, f := range row.Fields {
+		if strings.TrimSpace(string(f)) != "" {
+			fields = append(fields, i)
+		}
+	}
+	return fields
+}
+
 // keyFields returns the positions of the code and the key: those of the columns that the mapping
-// names, or else the only two.
+// names, or else the only two that have a name.
 func keyFields(header *dataset.Row, named []string) (fields [2]int, err error) {
 	expected := "two columns, the code and the subject"
 	if named != nil {
@@ -72,10 +106,17 @@ func keyFields(header *dataset.Row, named []string) (fields [2]int, err error) {
 		}
 		expected += fmt.Sprintf(", or the columns %s and %s", named[0], named[1])
 	}
-	if len(header.Fields) != 2 {
+	filled := filledFields(header)
+	if len(filled) != 2 {
 		return fields, fmt.Errorf("%w: expected %s", dataset.ErrHeader, expected)
 	}
-	return [2]int{0, 1}, nil
+	isNamed := func(i int, name string) bool {
+		return strings.EqualFold(strings.TrimSpace(string(header.Fields[filled[i]])), name)
+	}
+	if isNamed(0, "subject") && isNamed(1, "code") {
+		slices.Reverse(filled)
+	}
+	return [2]int(filled), nil
 }
 
 // add reads a row. A code without a key stays unlisted.
