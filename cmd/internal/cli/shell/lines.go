@@ -2,6 +2,7 @@ package shell
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -23,9 +24,21 @@ type lines struct {
 func newLines(r io.Reader) *lines {
 	s := bufio.NewScanner(textfile.NewReader(r, textfile.Encoding{}))
 	s.Buffer(nil, maxLine)
-	// After an error, a Scanner returns the start of the line as a last line. It must not be run.
+	afterCR := false // A line ends at its CR, so that it never waits for an LF that may not come.
 	s.Split(func(data []byte, atEOF bool) (int, []byte, error) {
-		return bufio.ScanLines(data, atEOF && s.Err() == nil)
+		start := 0
+		if afterCR && bytes.HasPrefix(data, []byte("\n")) {
+			start = 1
+		}
+		if i := bytes.IndexAny(data[start:], "\r\n"); i >= 0 {
+			afterCR = data[start+i] == '\r'
+			return start + i + 1, data[start : start+i], nil
+		}
+		// After an error, the start of a line remains. It must not be run.
+		if atEOF && s.Err() == nil && len(data) > start {
+			return len(data), data[start:], nil
+		}
+		return 0, nil, nil
 	})
 	return &lines{scanner: s}
 }
