@@ -203,6 +203,13 @@ func (c *compilation) spreadColumn(i int, name string) (err error) {
 
 // check returns why the columns of the file and those of the mapping do not fit.
 func (c *compilation) check(header []string) error {
+	if c.name == "" && c.form.Names == NamesDates && len(c.noUse) > 0 {
+		// A column that is not a date may be the one that an option names in another spelling.
+		absent := slices.DeleteFunc(slices.Sorted(maps.Keys(c.uses)), func(name string) bool { return c.seen[name] })
+		if len(absent) > 0 {
+			return c.lacking(absent, header)
+		}
+	}
 	if err := c.unmentioned(c.noUse); err != nil {
 		return err
 	}

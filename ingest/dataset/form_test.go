@@ -118,6 +118,7 @@ func TestWordsThatDoNotFit(t *testing.T) {
 		{"subject,report_date,a,b\n", "indicator=a", "-indicator a: specify the value column: -value COLUMN"},
 		{"subject,report_date,a,b,c\n", "indicator=a value=b", `"c": each row has a single value, in another column; ignore these: -ignore c`},
 		{"subject,2022,x\n", "columns=dates indicator==income", `"x": not a date; ignore such columns (-ignore)`},
+		{"Kode,2022\n", "columns=dates indicator==income subject=code", `there is no column "code" among "Kode", "2022"`},
 		{"subject\n", "decimal=;", "-decimal ;: expected one of . ,"},
 		{"subject\n", "thousands=x", "-thousands x: expected one of . , space '"},
 		{"subject\n", "percent=x", "-percent x: expected fraction or number"},
@@ -132,6 +133,16 @@ func TestWordsThatDoNotFit(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v\nwant %s", c.words, err, c.want)
 		}
+	}
+}
+
+func TestAnEmptyMappingFileIsRefused(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "m.ini")
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := dataset.LoadMapping(path); !errors.Is(err, dataset.ErrMapping) || !strings.Contains(err.Error(), "the file is empty") {
+		t.Error(err)
 	}
 }
 

@@ -136,6 +136,9 @@ func MappingText(name string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMapping, err)
 	}
+	if len(text) == 0 { // A failed import -detect leaves such a file, which would mean the canonical format.
+		return nil, fmt.Errorf("%w %s: the file is empty; import -detect prints a mapping", ErrMapping, name)
+	}
 	return text, nil
 }
 
