@@ -131,7 +131,7 @@ func (t *tableSource) endedReason() error {
 	return fmt.Errorf("%w on line %d; %s", ErrSecondHeader, s.ended, remedy)
 }
 
-// secondTable returns the final error about a second header, in a layout whose rows are not reports.
+// secondTable returns the final error about a second header, where rows are not reports.
 func secondTable(line int64) error {
 	return fmt.Errorf("%w on line %d; %s", ErrSecondHeader, line, splitTables)
 }

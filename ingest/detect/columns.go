@@ -101,8 +101,8 @@ func (g *guess) numbers() {
 	}
 }
 
-// mayMeanMissing reports whether a text among numbers can be proposed as a missing value. A text that
-// begins like a number, such as a code or a date, has information, and a sentence is a note.
+// mayMeanMissing reports whether a text among numbers can be proposed as a missing value. A text
+// that begins like a number, such as a code or a date, has information, and a sentence is a note.
 func mayMeanMissing(text string) bool {
 	const mostWords = 3
 	return !strings.Contains(text, ",") && (text[0] < '0' || text[0] > '9') && len(strings.Fields(text)) <= mostWords

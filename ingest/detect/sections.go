@@ -45,8 +45,8 @@ func firstFilled(fields []string) int {
 	return max(0, slices.IndexFunc(fields, func(f string) bool { return f != "" }))
 }
 
-// ignoreTableBeside leaves out a table that stands to the right of the first, after an empty column,
-// unless both have the same first column. Its values would get the dates of the first table.
+// ignoreTableBeside leaves out a table to the right of the first, after an empty column, unless
+// both have the same first column. Its values would get the dates of the first table.
 func (g *guess) ignoreTableBeside() {
 	corner := firstFilled(g.header)
 	for i := corner + 2; i < len(g.header); i++ {

@@ -34,7 +34,7 @@ const (
 type mergedRanges struct {
 	ahead []area        // below the current row, ordered by first row
 	now   []mergedRange // in the current row
-	// inTable marks the columns that have had a cell of their own beside another, in an earlier row.
+	// inTable marks the columns that had a cell of their own beside another in an earlier row.
 	inTable []bool
 }
 

@@ -63,8 +63,8 @@ func IsWorkbook(z *zip.Reader) bool {
 		slices.ContainsFunc(z.File, func(f *zip.File) bool { return strings.HasPrefix(partKey(f.Name), "xl/") })
 }
 
-// Merged specifies the value of the cells of a merged range after the first. A text that is alone in
-// its row needs no such choice, and is left out if it spans columns of a table above it.
+// Merged specifies the value of the cells of a merged range after the first. A text that is alone
+// in its row needs no such choice, and is left out if it spans columns of a table above it.
 type Merged string
 
 // The treatments of merged cells.
