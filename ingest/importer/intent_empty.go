@@ -20,11 +20,10 @@ type emptyRow struct {
 	describes bool
 }
 
-// isEmpty reports whether a row has columns of values, but neither a value nor a declare date.
+// isEmpty reports whether a row has a report with neither a value nor a declare date.
 func isEmpty(rec *dataset.Record) bool {
 	r := &rec.Report
-	return !rec.NoReport && !r.DeclareDate.Given && len(r.Values) > 0 &&
-		!slices.ContainsFunc(r.Values, func(v float64) bool { return !math.IsNaN(v) })
+	return !rec.NoReport && !r.DeclareDate.Given && !slices.ContainsFunc(r.Values, func(v float64) bool { return !math.IsNaN(v) })
 }
 
 // infersCadence reports whether the dates of the rows decide the cadence of the table.
