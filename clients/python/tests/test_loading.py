@@ -63,7 +63,7 @@ class Loading(unittest.TestCase):
 
     def topics(self, key, **view):
         found = self.client.subjects(**view)
-        return dict(zip(found["subject"], found["topics"]))[key]
+        return dict(zip(found["subject"], found["topics"]))[key] or []
 
     def test_topics_are_added_unless_they_are_replaced(self):
         for rows, replace, want in (
