@@ -21,7 +21,7 @@ const (
 )
 
 // AddsTopics reports whether the update keeps the stored topics and adds its own.
-func (u *SubjectUpdate) AddsTopics() bool {
-	adds := u.TopicMode == AddTopics || u.TopicMode == AddUndatedTopics && !u.Effective.Given
-	return adds && u.Set&FieldTopics != 0
+func (s *SubjectUpdate) AddsTopics() bool {
+	adds := s.TopicMode == AddTopics || s.TopicMode == AddUndatedTopics && !s.Effective.Given
+	return adds && s.Set&FieldTopics != 0
 }

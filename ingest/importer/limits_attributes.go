@@ -40,7 +40,7 @@ func changeOf(effective protocol.Instant, tags []protocol.Tag) attributeChange {
 	return c
 }
 
-// note records an update if it counts towards a limit. It keeps its topics, and the kinds of its tags.
+// note records an update if it counts towards a limit. It keeps its topics and tag kinds.
 func (l *load) note(u *protocol.SubjectUpdate) {
 	if u.Set&protocol.FieldTopics != 0 {
 		l.topics = append(l.topics, protocol.SubjectUpdate{Subject: protocol.Subject{Topics: u.Topics},

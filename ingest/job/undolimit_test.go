@@ -17,7 +17,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// undoWatcher is a data directory, and a Reporter that notes the warnings and errors about the undo's limit.
+// undoWatcher is a data directory, and a Reporter that notes the warnings about the undo's limit.
 type undoWatcher struct {
 	destination.Target
 	t        *testing.T
