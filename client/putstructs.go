@@ -31,7 +31,8 @@ func PutStructs[T any](ctx context.Context, c *Client, table string, rows []T, o
 // written.
 //
 // A time.Time at midnight in its own location stands for that calendar day (see Day), and any other
-// for its second. A zero one is not given.
+// for its second. If that second has another day in UTC, Client.Put stores the report on the day of
+// the time's location, unless the table's market zone decides. A zero time is not given.
 func NewPut[T any](table string, rows []T) (*protocol.Put, error) {
 	fields, err := writtenFields(reflect.TypeFor[T]())
 	if err != nil {
@@ -49,6 +50,14 @@ func NewPut[T any](table string, rows []T) (*protocol.Put, error) {
 		for j := range fields {
 			if err := fields[j].write(reflect.Indirect(row.FieldByIndex(fields[j].index)), report); err != nil {
 				return nil, fmt.Errorf("row %d: %w", i, err)
+			}
+		}
+		for j := range fields {
+			if fields[j].kind != protocol.ValueDate {
+				continue
+			}
+			if v := reflect.Indirect(row.FieldByIndex(fields[j].index)); v.IsValid() {
+				noteOffset(w, report.Subject, v.Interface().(time.Time))
 			}
 		}
 	}

@@ -17,8 +17,13 @@ import (
 
 // Put writes reports into one table, all or none. A report replaces the stored one of its identity
 // whole; with w.Keep = protocol.Merge it keeps the values of the columns that w.IDs does not name,
-// and period and year where it says none.
+// and period and year where it says none. The node rejects rows that would not be stored as they
+// are meant, such as two different rows of one report (docs/reference/writes.md).
 func (c *Client) Put(ctx context.Context, w *protocol.Put, opts ...CallOption) (index uint64, err error) {
+	w, err = c.onOwnDays(ctx, w, opts)
+	if err != nil {
+		return 0, err
+	}
 	return write(ctx, c, w, nil, opts)
 }
 

@@ -46,15 +46,15 @@ func convertBounds(ctx context.Context, r *request, op protocol.Op, m protocol.M
 	return err
 }
 
-// convertRows converts the dates of the decoded reports, and returns a warning or "".
-func convertRows(ctx context.Context, r *request, w *protocol.Put) (warning string, err error) {
+// convertRows converts the dates of the decoded reports.
+func convertRows(ctx context.Context, r *request, w *protocol.Put) error {
 	read := r.decoder.RowDates()
 	if read == nil {
-		return "", nil
+		return nil
 	}
 	table, err := datesOf(ctx, r, protocol.OpPut, w)
 	if table == nil {
-		return "", err
+		return err
 	}
 	return table.Put(ctx, w, read)
 }

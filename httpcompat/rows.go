@@ -18,16 +18,12 @@ func servePutRows(r *request) (response, error) {
 	r.asked = w
 	ctx, cancel := r.writeContext()
 	defer cancel()
-	text := fmt.Appendf(nil, `{"count":%d`, len(w.Reports))
-	warning, err := convertRows(ctx, r, w)
-	if err != nil {
+	count := len(w.Reports)
+	if err := convertRows(ctx, r, w); err != nil {
 		return response{}, err
 	}
-	if warning != "" {
-		text = render.AppendField(text, `,"warning":`, warning)
-	}
 	applied, err := r.backend.Put(ctx, w)
-	return acknowledged(applied, fmt.Appendf(text, `},"applied_index":%d`, applied)), err
+	return acknowledged(applied, fmt.Appendf(nil, `{"count":%d},"applied_index":%d`, count, applied)), err
 }
 
 // serveGet is GET /data/v1/get/SUBJECT.

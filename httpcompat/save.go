@@ -28,7 +28,7 @@ func serveSave(r *request) (response, error) {
 	if w.Table, err = r.writtenRowsTable(ctx, table); err != nil {
 		return response{}, err
 	}
-	if _, err := convertRows(ctx, r, w); err != nil { // the response has no place for a warning
+	if err := convertRows(ctx, r, w); err != nil {
 		return response{}, err
 	}
 	applied, err := save(ctx, r.backend, w)
@@ -38,7 +38,7 @@ func serveSave(r *request) (response, error) {
 // save writes reports. If they have more values than the table has columns, and saves named all
 // columns of the table, it adds columns first (http-compatibility.md, Parity).
 func save(ctx context.Context, a *access, w *protocol.Put) (applied uint64, err error) {
-	applied, err = a.Put(ctx, w)
+	applied, err = putAsGiven(ctx, a, w)
 	if !errors.Is(err, protocol.ErrBadRequest) {
 		return applied, err
 	}
@@ -57,7 +57,16 @@ func save(ctx context.Context, a *access, w *protocol.Put) (applied uint64, err 
 	}
 	// The write is repeated even if no column is missing now, because a concurrent save may have
 	// added the columns since the rejection.
-	return a.Put(ctx, w)
+	return putAsGiven(ctx, a, w)
+}
+
+// putAsGiven writes reports even if the node doubts that they are meant, as the legacy server did.
+func putAsGiven(ctx context.Context, a *access, w *protocol.Put) (applied uint64, err error) {
+	applied, err = a.Put(ctx, w)
+	if protocol.IsAmbiguous(err) {
+		return a.Feed(ctx, &protocol.FeedWrite{Put: *w})
+	}
+	return applied, err
 }
 
 // hasNamedColumns reports whether a table has a column whose id is not from a save.

@@ -200,8 +200,8 @@ func (l *layout) add(s reflect.StructField, parent []int, prefix string) {
 		l.fields[at-1].bits = append(l.fields[at-1].bits, f.index)
 		return
 	}
-	f.setType(s.Type)
 	if encoded {
+		f.setType(s.Type)
 		l.fields = slices.Insert(l.fields, at, f)
 	} else {
 		l.local = append(l.local, f)

@@ -62,6 +62,16 @@ type Put struct {
 	// Undoable keeps what the Put replaces, so that its import can be undone (Remove.Undo). It
 	// requires Import.
 	Undoable bool `wire:"undoable,feature=undo"`
+	// Offsets describes the dates of Reports that have another day in UTC than on their own clocks.
+	// client.NewPut sets it, and the client stores those dates on their own days. It does not travel.
+	Offsets []TimeOffset
+}
+
+// TimeOffset says that a subject's report date or declare date, in UTC seconds, was given on a
+// clock that is Offset seconds ahead of UTC.
+type TimeOffset struct {
+	Subject         string
+	Seconds, Offset int64
 }
 
 // Op returns OpPut.

@@ -130,6 +130,9 @@ func (n *Node) write(ctx context.Context, w *protocol.Write) (uint64, error) {
 			return w.Answer(0, err)
 		}
 	}
+	if err := n.engine.Admit(ctx, w, n.member.catchUp); err != nil {
+		return w.Answer(0, err)
+	}
 	index, err := n.submitInSteps(ctx, w)
 	if err == nil {
 		n.dropExpired(ctx)

@@ -29,6 +29,7 @@ type nodeEngine interface {
 	Epoch() uint64
 	WaitApplied(ctx context.Context, index uint64) error
 	Check(w *protocol.Write) error
+	Admit(ctx context.Context, w *protocol.Write, catchUp func(context.Context) error) error
 	Subjects(q *protocol.ListSubjects, l *protocol.SubjectList) error
 	Values(q *protocol.ListValues, l *protocol.ValueList) error
 	StoredSubject(key string) (*protocol.Subject, []protocol.SubjectVersion)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/internal/base/keycode"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -289,7 +290,7 @@ func (a *assembler) subject(act *action, text string) error {
 	}
 	text = a.plainName(cells.Key(text))
 	if a.pad > 0 || strings.HasPrefix(text, "=") {
-		text = PadCode(unwrappedCode(text), a.pad)
+		text = keycode.Pad(unwrappedCode(text), a.pad)
 	}
 	if act.prefix != "" {
 		key := a.key[:0]

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/internal/base/keycode"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -185,7 +186,7 @@ func (c *compilation) indicator(column, id string) (*action, error) {
 func (c *compilation) spreadColumn(i int, name string) (err error) {
 	s := spread{field: i, name: name}
 	if c.form.Names == NamesSubjects {
-		s.subject = PadCode(c.a.plainName(cells.Key(name)), c.form.pad)
+		s.subject = keycode.Pad(c.a.plainName(cells.Key(name)), c.form.pad)
 		if err := protocol.CheckName(s.subject); err != nil {
 			return fmt.Errorf("%w: column %q is not a valid subject: %w", ErrHeader, name, err)
 		}

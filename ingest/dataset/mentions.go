@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/keycode"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -33,7 +34,7 @@ func (m *Mapping) SubjectColumn() (column string, key func(code string) string) 
 			}
 		}
 	}
-	return column, func(code string) string { return prefix + PadCode(code, pad) }
+	return column, func(code string) string { return prefix + keycode.Pad(code, pad) }
 }
 
 // Expects reports whether the mapping, the canonical format or a table says what a column is, in

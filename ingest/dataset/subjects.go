@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/keycode"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -57,12 +58,12 @@ func (m *Mapping) constantSubject(header []string, path string) (string, error) 
 		key = m.absentKey
 	}
 	if !strings.Contains(key, FileSubject) {
-		return PadCode(key, m.form.pad), nil
+		return keycode.Pad(key, m.form.pad), nil
 	}
 	if path == "" {
 		return "", fmt.Errorf("%w: the subject is the name of the file, but this source is not a regular file; specify it: -subject =KEY", ErrMapping)
 	}
-	key = strings.ReplaceAll(key, FileSubject, PadCode(Stem(path), m.form.pad))
+	key = strings.ReplaceAll(key, FileSubject, keycode.Pad(Stem(path), m.form.pad))
 	if err := protocol.CheckName(key); err != nil {
 		return "", fmt.Errorf("%w: the name of the file gives the invalid subject %q: %w", ErrMapping, key, err)
 	}

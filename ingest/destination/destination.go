@@ -26,6 +26,7 @@ type Target interface {
 	Catalog
 	Undoer
 	Feed(ctx context.Context, w *protocol.FeedWrite) error
+	Feeds(ctx context.Context) ([]protocol.Feed, error)
 	Stored(ctx context.Context, q *protocol.Period, res *protocol.Result) error
 	Expired(ctx context.Context, dry *protocol.Remove) (protocol.Removed, error)
 	Limit(ctx context.Context, limits *importer.Limits) error // adds what is known of its limits

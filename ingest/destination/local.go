@@ -81,6 +81,9 @@ func (l *Local) write(w *protocol.Write) error {
 	if err == nil {
 		err = l.cover(w)
 	}
+	if err == nil {
+		err = l.engine.Admit(context.Background(), w, func(context.Context) error { return nil })
+	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", importer.ErrNotWritten, err)
 	}
@@ -169,6 +172,8 @@ func notDurable(err error) error {
 func (l *Local) Feed(_ context.Context, w *protocol.FeedWrite) error {
 	return l.write(&protocol.Write{Feed: w})
 }
+
+func (l *Local) Feeds(context.Context) ([]protocol.Feed, error) { return l.engine.Feeds().Feeds, nil }
 
 func (l *Local) Limit(_ context.Context, limits *importer.Limits) error {
 	limits.Subjects = func(_ context.Context, q *protocol.ListSubjects, list *protocol.SubjectList) error {

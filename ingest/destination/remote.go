@@ -100,6 +100,13 @@ func (r *Remote) Feed(ctx context.Context, w *protocol.FeedWrite) error {
 	}))
 }
 
+// Feeds lists the feeds that the user may see. It sees all earlier writes.
+func (r *Remote) Feeds(ctx context.Context) ([]protocol.Feed, error) {
+	var list protocol.FeedList
+	err := Patiently(ctx, func() error { return r.Client.Feeds(ctx, &list, client.Linearizable()) })
+	return list.Feeds, err
+}
+
 func (r *Remote) Limit(ctx context.Context, limits *importer.Limits) error {
 	limits.Subjects = func(ctx context.Context, q *protocol.ListSubjects, list *protocol.SubjectList) error {
 		return Patiently(ctx, func() error { return r.Client.Subjects(ctx, q, list, client.Linearizable()) })

@@ -40,6 +40,8 @@ type Intent struct {
 	// PreferredTypes become the default report types of an existing table without any, if the rows
 	// need them.
 	PreferredTypes []string
+	// Owned is the rejection of any report, if the table belongs to a feed.
+	Owned error
 }
 
 // judge is the state of an import that has an Intent.
@@ -99,6 +101,9 @@ func (i *importer) judgeRow(rec *dataset.Record) error {
 func (i *importer) judgeBatch(b *batch) error {
 	if i.judge == nil || i.window.replaying {
 		return nil
+	}
+	if i.judge.Owned != nil && len(b.put.Reports) > 0 {
+		return i.judge.Owned
 	}
 	if err := cmp.Or(i.judgeIndicators(b), i.judgeTypes(b)); err != nil {
 		return err

@@ -29,7 +29,9 @@ func (i *importer) storedAround(b *batch, reports []protocol.Report) (*compariso
 // with stored reports of another type.
 func (i *importer) judgeStored(b *batch) error {
 	j, reports := i.judge, b.put.Reports
-	if !j.comparesAll && !hasTimes(reports) {
+	mayCorrect := i.mayCorrect(reports)
+	// Daily tables are large and seldom have declare dates, so there a correction needs a sign too.
+	if !j.comparesAll && !hasTimes(reports) && (!mayCorrect || i.table.Cadence == protocol.CadenceDay) {
 		reports = j.sample(reports)
 	}
 	if len(reports) == 0 {
@@ -39,7 +41,7 @@ func (i *importer) judgeStored(b *batch) error {
 	if err != nil {
 		return err
 	}
-	if !j.comparesAll && (c.hasStoredTimes() || len(i.table.ReportTypes) == 0 && c.hasOtherTypes()) {
+	if !j.comparesAll && (c.hasStoredTimes() || mayCorrect && c.hasDeclared() || len(i.table.ReportTypes) == 0 && c.hasOtherTypes()) {
 		j.comparesAll = true
 		if len(reports) < len(b.put.Reports) {
 			return i.judgeStored(b)
@@ -48,7 +50,7 @@ func (i *importer) judgeStored(b *batch) error {
 	if j.form.Duplicates != dataset.DuplicatesKeep {
 		err = c.judgeBeside()
 	}
-	return cmp.Or(err, c.judgeStoredRivals())
+	return cmp.Or(err, c.judgeStoredRivals(), c.judgeUndeclared())
 }
 
 // sample returns those of some reports that are among the first of their type.

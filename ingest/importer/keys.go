@@ -8,7 +8,7 @@ import (
 	"golang.org/x/text/cases"
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/kamaitachi/kamaitachi/ingest/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/base/keycode"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -36,13 +36,7 @@ type knownKey struct {
 // foldedKey returns a key without what spreadsheets and keyboards change: the leading zeros of its
 // numeric code, its letter case, its width and its Unicode form.
 func foldedKey(key string) string {
-	key = cases.Fold().String(norm.NFKC.String(key))
-	from, to := dataset.CodeBounds(key)
-	zeros := 0
-	for from+zeros < to-1 && key[from+zeros] == '0' {
-		zeros++
-	}
-	return key[:from] + key[from+zeros:]
+	return keycode.Unpad(cases.Fold().String(norm.NFKC.String(key)))
 }
 
 // Admit reports whether a key is not stored. It returns ErrAmbiguous if such a key resembles another.
@@ -66,11 +60,11 @@ func (k *Keys) twinError(key, other string) error {
 	if k.known[other].isNew {
 		twin = fmt.Sprintf("%q in an earlier row", other)
 	}
-	from, to := dataset.CodeBounds(key)
-	otherFrom, otherTo := dataset.CodeBounds(other)
+	from, to := keycode.Bounds(key)
+	otherFrom, otherTo := keycode.Bounds(other)
 	width := max(to-from, otherTo-otherFrom)
 	switch {
-	case dataset.PadCode(key, width) != dataset.PadCode(other, width):
+	case keycode.Pad(key, width) != keycode.Pad(other, width):
 		return ambiguous("the new subject %q differs from %s only in letter case, width, Unicode form or leading zeros; if they are the "+
 			"same, use one spelling, or translate it with -keys; %s", key, twin, distinct)
 	case len(key) > len(other) && !k.known[other].isNew:

@@ -170,6 +170,7 @@ func (f *file) transfer(ctx context.Context, o dataset.SourceOptions, pass impor
 	}
 	pass.DryRun, pass.Pace = f.o.DryRun, limits.Pace
 	sink := f.identity.sink(retained.before(f.target))
+	sink.copies = f.migration != nil
 	var sum importer.Summary
 	if read.Whole() {
 		sum, err = f.write(ctx, sink, &read, pass)

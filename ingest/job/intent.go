@@ -9,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/importer"
+	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -29,6 +30,11 @@ func (f *file) stateIntent(ctx context.Context, o *dataset.SourceOptions, pass *
 	pass.MergesAmendments = f.created == nil || !f.created.isExport
 	pass.Intent = &importer.Intent{File: f.path, Keys: &f.subjects, Checked: f.o.Mirror, EmptyClears: f.o.Replace && !f.o.Mirror,
 		Stream: !readableTwice(f.path) && !f.o.Check && !f.o.Mirror}
+	feeds, err := f.target.Feeds(ctx)
+	if err != nil {
+		return fmt.Errorf("list the feeds: %w", err)
+	}
+	pass.Intent.Owned = feedstate.CheckUnowned(feeds, pass.Table.Name)
 	var mapped protocol.Table
 	if o.Mapping != nil {
 		o.Mapping.Describe(&mapped)

@@ -41,6 +41,7 @@ func (f *file) mirrorFile(ctx context.Context, o dataset.SourceOptions, pass imp
 	if err := f.migration.begin(ctx); err != nil {
 		return err
 	}
+	m.copies = true
 	sum, _, err := f.pass(ctx, m, "mirror", o, pass)
 	f.report.EndRejects(f.path)
 	if err = cmp.Or(err, f.target.Sync()); err == nil || m.wrote.Load() {

@@ -39,6 +39,9 @@ type importSink struct {
 	destination.Target
 	*importIdentity
 	wrote atomic.Bool // A write of this file succeeded, or may have.
+	// copies says that the table is to have the reports of the source as they are, as for a mirror or
+	// a legacy database, even if the node takes one for a correction without a declare date.
+	copies bool
 }
 
 func (i *importIdentity) sink(d destination.Target) *importSink {
@@ -86,6 +89,9 @@ func sourceOf(paths []string) string {
 func (i *importSink) Put(ctx context.Context, w *protocol.Put) error {
 	w.Import, w.Source, w.Undoable = i.id, i.source, true
 	err := i.Target.Put(ctx, w)
+	if i.copies && protocol.IsAmbiguous(err) {
+		err = i.Feed(ctx, &protocol.FeedWrite{Put: *w})
+	}
 	if err == nil {
 		i.reports.Add(int64(len(w.Reports)))
 	}

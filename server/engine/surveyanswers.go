@@ -14,12 +14,13 @@ import (
 type question int
 
 const (
-	askRoom     question = iota // table, then keys with their new reports -> Headroom.Longest
-	askInspect                  // whether the oldest date is needed, write -> write.Survey
-	askCounts                   // index, ID of the survey -> protocol.Removed
-	askPreview                  // write -> protocol.Removed
-	askImports                  // -> protocol.ImportList
-	askFindings                 // time -> lateness.Finding of each calendar; asked only once all nodes have calendars
+	askRoom       question = iota // table, then keys with their new reports -> Headroom.Longest
+	askInspect                    // whether the oldest date is needed, write -> write.Survey
+	askCounts                     // index, ID of the survey -> protocol.Removed
+	askPreview                    // write -> protocol.Removed
+	askImports                    // -> protocol.ImportList
+	askFindings                   // time -> lateness.Finding of each calendar; asked only once all nodes have calendars
+	askUndeclared                 // write -> write.DeclaredTables.Numbers; asked only for strict writes
 	questions
 )
 
@@ -58,6 +59,8 @@ func (e *Engine) answerSurvey(_ context.Context, q []byte) (_ []byte, err error)
 		err = e.answerPreview(r, &answer)
 	case askFindings:
 		err = e.answerFindings(r, &answer)
+	case askUndeclared:
+		err = e.answerUndeclared(r, &answer)
 	default:
 		answer.Bytes(e.Imports().AppendTo(nil))
 		err = r.Close()

@@ -46,12 +46,18 @@ class Market(NamedTuple):
         return (instant + self._offset(instant)) // DAY * DAY if time.timed else instant
 
     def report_date(self, time: Reading) -> int:
-        """Returns the stored form of a report date."""
-        return self.day(time) if self.daily else self.instant(time)
+        """Returns the stored form of a report date. Unless the zone decides, a time moves to the nearest second of its own day."""
+        if self.daily:
+            return self.day(time)
+        return min(max(self.instant(time), time.day), time.day + DAY - 1)
 
     def declare_date(self, time: Reading) -> int:
         """Returns the stored form of a declare date, which never moves back."""
         return max(self.instant(time), self.day(time))
+
+    def written_declare_date(self, time: Reading) -> int:
+        """Returns declare_date for a write. Without a zone, a time is not known before the day of its own offset."""
+        return self.declare_date(time) if self.zone else max(time.date, time.day)
 
 
 def market_of(table: str) -> Request[Market]:

@@ -11,7 +11,6 @@ from ._distinct import Distinct, constant, distinct
 from ._figures import packed_figures
 from ._messages import REPORT
 from ._msgpack import array_head, pack
-from ._notices import warn_caller
 from ._row_dates import RowDates
 from ._scalars import text, whole
 
@@ -53,19 +52,20 @@ class Reports:
         written = [
             (row, identities[row] if identity is None else _HEAD + b"".join(map(pack, identity)), contents[row]) for row, identity in placed
         ]
-        self._warn_of_conflicts(written)
+        self._reject_conflicts(written)
         return [identity + content for _, identity, content in written]
 
-    def _warn_of_conflicts(self, written: Iterable[Tuple[int, bytes, bytes]]) -> None:
-        latest: Dict[bytes, Tuple[int, bytes]] = {}
-        found: List[str] = []
+    def _reject_conflicts(self, written: Iterable[Tuple[int, bytes, bytes]]) -> None:
+        """The node checks only one request, and a put may need several."""
+        first: Dict[bytes, Tuple[int, bytes]] = {}
         for row, identity, content in written:
-            earlier, before = latest.get(identity, (row, content))
+            earlier, before = first.setdefault(identity, (row, content))
             if before != content:
-                found.append(f"rows {earlier} and {row}, of {self.subjects[row]!r}")
-            latest[identity] = row, content
-        if found:
-            warn_caller(UserWarning(f"duplicate rows of one report differ, and the last one wins: {found[0]} ({len(found)} in all)"))
+                raise ValueError(
+                    f"rows {earlier} and {row} give different values to one report of {self.subjects[row]!r}: keep only one of them, "
+                    "as with drop_duplicates(keep='last'), or tell them apart by report_type or declare_date; "
+                    "several times of one day need UTC, or a table with a market_zone"
+                )
 
 
 def _joined(head: bytes, columns: Sequence[Distinct[Any]]) -> Iterable[bytes]:

@@ -9,10 +9,9 @@ from typing import Any, Dict, Generator, List, Optional, Sequence, Set, Tuple
 from ._calls import Request
 from ._distinct import Distinct
 from ._market import Identity, Market, market_of, stored_near
-from ._notices import warn_caller
 from ._scalars import calendar_value
 from .errors import ForbiddenError
-from .times import DAY, Reading, day_of, moment_of, reader
+from .times import DAY, Reading, moment_of, reader
 
 #: The number of a row, and a report that it writes; None = the report of its converted dates.
 Placed = Tuple[int, Optional[Identity]]
@@ -60,11 +59,12 @@ class RowDates:
         market = self._market
         if naive and not market.zone:
             example = moment_of(naive.date).replace(tzinfo=None)
-            _warn(f"times without a zone, such as {example}, are stored as UTC; give them one, as with tz_localize")
-        if (misread or naive) and not market.daily:
-            self._warn_of_other_days()
+            raise ValueError(
+                f"the time {example} has no zone, so its day is ambiguous: give the times one, as with tz_localize, "
+                "or use a table with a market_zone"
+            )
         kinds = self._kinds.map(lambda kind: kind or market.default_type)
-        declared = self._declared.map(lambda time: market.declare_date(time) if time else None)
+        declared = self._declared.map(lambda time: market.written_declare_date(time) if time else None)
         self.identities = (self._subjects, self._reported.map(market.report_date), kinds, declared)
 
     def place(self, table: str, repeats: bool, rows: Sequence[int]) -> Generator[Request[Any], Any, Optional[List[Placed]]]:
@@ -78,7 +78,7 @@ class RowDates:
         return [(row, None) for row in rows] if repeats else None
 
     def _latest(self, among: Sequence[int]) -> Sequence[int]:
-        """Returns the rows with the latest time of each report. A day precedes all its times."""
+        """Returns the rows with the latest time of each report. A day precedes all its times, and of equal quotes the last one wins."""
 
         def order(time: Optional[Reading]) -> float:
             return self._market.instant(time) if time and time.timed else -math.inf
@@ -88,21 +88,9 @@ class RowDates:
         latest: Dict[Identity, Tuple[float, float]] = {}
         for identity, times in rows:
             latest[identity] = max(times, latest.get(identity, times))
-        merged = [row for row, (identity, times) in zip(among, rows) if times < latest[identity]]
-        if merged:
-            _warn(f"rows of one day in the market zone are merged, and the latest time wins over row {merged[0]} ({len(merged)} in all)")
-        return [row for row, (identity, times) in zip(among, rows) if times == latest[identity]]
-
-    def _warn_of_other_days(self) -> None:
-        """A declare time that counts on a later day needs no warning: it is never seen too early, and a zone would not move it."""
-        market = self._market
-        moved = self._reported.find(lambda time: time.day != market.instant(time) // DAY * DAY)
-        early = self._declared.find(lambda time: time and time.date < time.day and not market.zone)
-        for row, column, remedy in ((moved, self._reported, ' and the cadence "day"'), (early, self._declared, "")):
-            if row is not None and (time := column[row]):
-                stored = day_of(market.instant(time))
-                _warn(f"row {row}: a time on {day_of(time.day)} counts as {stored}, its day in UTC; use a table with a market_zone{remedy}")
-                return
+        kept = [(row, identity) for row, (identity, times) in zip(among, rows) if times == latest[identity]]
+        last = {identity: row for row, identity in kept}
+        return [row for row, identity in kept if row == last[identity] or not (self._market.daily and self._reported[row].timed)]
 
     def _stored_at_instants(self, table: str) -> Generator[Request[Any], Any, Set[Identity]]:
         """Returns the stored reports near the rows, if any of them is at the instant of a local midnight that a row has.
@@ -136,7 +124,3 @@ class RowDates:
                 found = {form for form in found if form[1] == reported.midnight}
             adopted += [(row, form) for form in sorted(found)] if found else [(row, None)]
         return adopted
-
-
-def _warn(text: str) -> None:
-    warn_caller(UserWarning(text))

@@ -62,7 +62,7 @@ def put(
     ``replace`` applies to their topics too. Every other column is an indicator of the table, by id or code; None, NaN and pandas' NA are missing
     values. A stored report of the same subject, dates and type keeps the values of other columns, unless ``replace`` is
     set. ``create`` adds indicators for unknown columns, and the table if it is unknown. ``skip_empty`` writes no report for a row
-    without any value, such as a day without trading; its attributes still apply.
+    without any value, in a table of any cadence; its attributes still apply.
 
     The ``date`` of a panel serves as ``report_date``. ``cadence`` is that of the table: "day", "month", or "quarter", which a new
     table has by default. Without it, daily rows for a table that is not daily raise a warning.
@@ -70,9 +70,10 @@ def put(
     Reports that fit into one request, about a megabyte, take effect all or none; more are written in parts, in order.
     Subjects are updated after the reports. Returns 0 if there is nothing to write.
 
-    A time of day without a zone is UTC, and of different rows for one report the last wins. Both raise a warning.
-    In a table with a market zone such a time is local. If that table is daily, a report date with a time is stored as its
-    day in the zone, and the latest time of a day wins.
+    Different rows for one report raise ValueError, and so does a time of day without a zone, unless the table has a market
+    zone, in which it is local. If such a table is daily, a report date with a time is stored as its day in the zone, and the
+    latest time of a day wins. In other tables a time is stored on the day of its own offset. A daily table skips rows without any
+    value. The node rejects a correction that lacks its ``declare_date``, and a new code that differs from another only in zeros.
     """
     columns = given_columns(rows)
     if not columns:

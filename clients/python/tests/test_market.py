@@ -44,7 +44,7 @@ class Market(unittest.TestCase):
         self.create(market_zone="America/New_York")
         self.assertIn("America/New_York", self.client.settings()["market_zone"])
         times = pd.to_datetime(["2024-01-09 19:00", "2024-01-09 10:00", "2024-01-10 19:30"]).tz_localize("America/New_York")
-        self.assertIn("the latest time wins over row 1", self.put(times, [2, 1, 3]))
+        self.assertEqual(self.put(times.append(times[2:]), [2, 1, 0, 3]), "")
         self.assertEqual(self.stored(), [(9, 2), (10, 3)])
         self.assertEqual(self.put(times[1:], [4, 3]), "")
         span: Any = {"start": times[0], "end": times[0], "table": "market"}
@@ -68,12 +68,18 @@ class Market(unittest.TestCase):
         self.assertEqual(self.put(evening, [1]), "")
         self.assertEqual(self.stored(), [(9, 1)])
         self.client.put_tables([{"name": "market", "cadence": "quarter"}])
-        self.assertIn("2024-01-09 counts as 2024-01-10", self.put(evening, [1]))
+        self.put(evening, [2])
+        self.assertEqual(self.stored(), [(9, 1), (9, 2)])
 
-    def test_another_day_in_utc_is_a_warning(self) -> None:
+    def test_a_time_is_stored_on_the_day_of_its_offset(self) -> None:
         self.create()
-        self.assertEqual(self.put(["2024-01-09T16:00:00-05:00"], [1]), "")
-        self.assertIn("2024-01-09 counts as 2024-01-10", self.put(["2024-01-09T19:00:00-05:00"], [1]))
+        self.assertEqual(self.put(["2024-01-08T16:00:00-05:00", "2024-01-09T19:30:00-05:00", "2024-01-11T07:30:00+08:00"], [1, 2, 3]), "")
+        self.assertEqual(self.stored(), [(8, 1), (9, 2), (11, 3)])
+        with self.assertRaisesRegex(ValueError, "market_zone"):
+            self.put(["2024-01-09T19:30:00-05:00", "2024-01-09T20:30:00-05:00"], [4, 5])
+        filing = {"subject": "us:IBM", "report_date": "2023-12-31", "declare_date": "2024-01-05T07:30:00+08:00", "v": 6}
+        self.client.put([filing], table="market")
+        self.assertEqual(self.client.get("us:IBM", table="market")["declare_date"][0].day, 5)
 
     def test_midnights_are_the_days_of_panels_and_joins(self) -> None:
         self.create()

@@ -1,3 +1,4 @@
+import { localMidnight } from "./dates.js"
 import { connected, errorOf, KamaitachiError } from "./errors.js"
 import { bind, type Bindable } from "./expression.js"
 import type { paths } from "./schema.js"
@@ -38,8 +39,10 @@ type ResponseOf<O> = O extends { responses: { 200: Json<infer T> } } ? T : never
 type BodyOf<O> = O extends { requestBody: Json<infer T> } ? T : object
 type PathOf<M extends "get" | "post"> = { [P in keyof paths]: [ResponseOf<paths[P][M]>] extends [never] ? never : P }[keyof paths]
 
-// JSON would turn these into null, which clears a stored value.
-function finite(name: string, value: unknown): unknown {
+// JSON would turn a local midnight into an instant of another day, and NaN into null, which clears a stored value.
+function encode(this: Record<string, unknown>, name: string, value: unknown): unknown {
+  const given = this[name]
+  if (given instanceof Date) return localMidnight(given) ?? value
   if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${name} is ${value}; use null for a missing value`)
   return value
 }
@@ -194,7 +197,7 @@ export class Client {
   async #sendOnce(path: string, { body, headers, signal }: RequestOptions): Promise<Served> {
     const init: RequestInit = body === undefined
       ? { signal, headers: { ...this.#headers, ...headers } }
-      : { signal, headers: { "Content-Type": "application/json", ...this.#headers, ...headers }, method: "POST", body: JSON.stringify(body, finite) }
+      : { signal, headers: { "Content-Type": "application/json", ...this.#headers, ...headers }, method: "POST", body: JSON.stringify(body, encode) }
     const served = await this.#servers.send(path, init)
     if (served.response.status >= 400) throw await errorOf(served.response)
     return served

@@ -1,6 +1,8 @@
+import { dayOf } from "./dates.js"
+
 type Item = number | string | Date | { date: string }
 
-/** The value of a parameter. A Date stands for its UTC day. */
+/** The value of a parameter. A Date at local midnight stands for that day, and any other Date for its UTC day. */
 export type Param = Item | boolean | null | readonly Item[]
 
 /** An expression with its values, which are sent apart from its text. */
@@ -28,7 +30,7 @@ export type Bindable<T> = {
 
 function encoded(value: Param): unknown {
   if (value === undefined) throw new TypeError("a parameter is undefined; use null for a missing value")
-  if (value instanceof Date) return { date: value.toISOString().slice(0, 10) }
+  if (value instanceof Date) return { date: dayOf(value) }
   return Array.isArray(value) ? value.map(encoded) : value
 }
 

@@ -582,7 +582,7 @@ export interface components {
         Count: {
             /** Format: int64 */
             count: number;
-            /** @description A warning about the write, such as a row that counts on another day than its local day because the table has no market zone */
+            /** @description A warning about a write of tables, such as a title that an existing indicator did not take */
             warning?: string;
         };
         /** @description A date as the value of a parameter */

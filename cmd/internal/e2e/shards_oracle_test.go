@@ -114,7 +114,7 @@ func (s *shardedNodes) Skips(w *protocol.Write) bool {
 func (s *shardedNodes) Apply(w *protocol.Write) (uint64, error) {
 	own := oracletest.Placed(w, func(table string) bool { return table != "macro" })
 	index, err := s.wired.Apply(own)
-	w.Removed = own.Removed
+	w.Removed, w.Level = own.Removed, own.Level
 	for _, n := range s.nodes {
 		if err := n.WaitApplied(context.Background(), index); err != nil && !errors.Is(err, server.ErrClosed) {
 			panic(err)

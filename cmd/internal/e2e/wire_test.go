@@ -109,6 +109,7 @@ func (w *wired) Reopen() error {
 func (w *wired) Apply(write *protocol.Write) (uint64, error) {
 	ctx := context.Background()
 	w.clock.Store(write.Time)
+	write.Level = protocol.StrictLevel
 	switch {
 	case write.Put != nil:
 		return w.client.Put(ctx, write.Put)

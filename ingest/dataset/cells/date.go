@@ -1,6 +1,9 @@
 package cells
 
-import "github.com/kamaitachi/kamaitachi/protocol"
+import (
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
 
 // Date is a report or declare date as a cell has it. Its seconds alone cannot tell a day from 19:00
 // in New York, which is also 00:00:00Z.
@@ -32,8 +35,7 @@ func (d Date) OnOtherDay() bool {
 // OnOwnDay returns the second that is nearest to the date among those of the UTC day that has its
 // local date. So times keep their order.
 func (d Date) OnOwnDay() int64 {
-	day := protocol.DayStart(d.Seconds + int64(d.Offset))
-	return min(max(d.Seconds, day), day+protocol.SecondsPerDay-1)
+	return times.Reading{Seconds: d.Seconds, Offset: int64(d.Offset)}.OnOwnDay()
 }
 
 // moment returns the Moment of a wall-clock time at an offset.

@@ -101,14 +101,40 @@ func (r RowDates) order() (order [2]int64) {
 func KeepLatest(reports []protocol.Report, read []RowDates, defaultType string) []protocol.Report {
 	latest, kept := make(map[protocol.Removal][2]int64, len(reports)), reports[:0]
 	for i, r := range reports {
-		id := protocol.Removal{Subject: r.Subject, ReportDate: r.ReportDate, Type: cmp.Or(r.Type, defaultType)}
-		if r.DeclareDate.Given {
-			id.DeclareDate = r.DeclareDate
-		}
-		order := read[i].order()
+		id, order := identityOf(&r, defaultType), read[i].order()
 		if before, seen := latest[id]; !seen || slices.Compare(order[:], before[:]) >= 0 {
 			latest[id], kept = order, append(kept, r)
 		}
 	}
 	return kept
+}
+
+// OnlyLatest removes, in place, all converted reports of an identity but those of its latest time.
+// Of quotes with equal times, the last one stays. Rows that were given the same day all stay, so
+// that the node can reject them if they differ.
+func (m Market) OnlyLatest(reports []protocol.Report, read []RowDates, defaultType string) []protocol.Report {
+	latest := make(map[protocol.Removal]int, len(reports))
+	for i := range reports {
+		id := identityOf(&reports[i], defaultType)
+		order, before := read[i].order(), read[latest[id]].order()
+		if _, seen := latest[id]; !seen || slices.Compare(order[:], before[:]) >= 0 {
+			latest[id] = i
+		}
+	}
+	kept := reports[:0]
+	for i, r := range reports {
+		last, isQuote := latest[identityOf(&r, defaultType)], m.Daily && !read[i].Report.IsDay()
+		if i == last || !isQuote && read[i].order() == read[last].order() {
+			kept = append(kept, r)
+		}
+	}
+	return kept
+}
+
+func identityOf(r *protocol.Report, defaultType string) protocol.Removal {
+	id := protocol.Removal{Subject: r.Subject, ReportDate: r.ReportDate, Type: cmp.Or(r.Type, defaultType)}
+	if r.DeclareDate.Given {
+		id.DeclareDate = r.DeclareDate
+	}
+	return id
 }

@@ -21,6 +21,13 @@ func Offset(text string) int64 {
 // Day returns the calendar day on the clock of the text.
 func (r Reading) Day() int64 { return protocol.DayStart(r.Seconds + r.Offset) }
 
+// OnOtherDay reports whether Day differs from the day of the instant in UTC.
+func (r Reading) OnOtherDay() bool { return r.Day() != protocol.DayStart(r.Seconds) }
+
+// OnOwnDay returns the report date of a time whose day no market zone decides: the second of Day
+// that is nearest to the instant, so that times keep their order.
+func (r Reading) OnOwnDay() int64 { return min(r.Forward(), r.WholeDay().Upper()) }
+
 // Forward returns the later of the instant and the start of Day. A midnight east of Greenwich thus
 // moves to its calendar day, and no time moves back.
 func (r Reading) Forward() int64 { return max(r.Seconds, r.Day()) }

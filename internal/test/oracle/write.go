@@ -14,7 +14,14 @@ import (
 // that the entry never had one. Nothing of w is kept.
 func (m *Model) Apply(index uint64, w *protocol.Write) error {
 	m.applied = max(m.applied, index)
+	if w.Strict() {
+		if err := m.unowned(w); err != nil {
+			return err
+		}
+	}
 	switch {
+	case w.Put != nil && w.Strict():
+		return m.putStrict(index, w.Put, w.Time)
 	case w.Put != nil:
 		return m.put(index, w.Put, w.Time)
 	case w.Delete != nil:

@@ -69,6 +69,7 @@ func TestTypeScriptClient(t *testing.T) {
 	run(t, app, nil, source+"/node_modules/.bin/tsc", "--strict", "--module", "nodenext", "--target", "es2022", "example.ts")
 	run(t, app, nil, "node", "example.js")
 	run(t, app, nil, "node", "stale.test.mjs")
+	run(t, app, nil, "node", "dates.test.mjs")
 
 	var nodes []any
 	for _, n := range c.Nodes {

@@ -58,10 +58,17 @@ func (f *feeder) hasRead(rows int) {
 func (w *world) tamper(subject string) {
 	w.Helper()
 	const lastDayOf2023 = 1_703_980_800
-	put := &protocol.Put{Table: "fin", IDs: w.ids, Reports: []protocol.Report{{Subject: subject, ReportDate: lastDayOf2023, Values: []float64{-1}}}}
-	if _, err := w.sdk.Put(w.Context(), put); err != nil {
-		w.Fatal(err)
-	}
+	// Only its feed may write into the table, so the write takes the feed's name and keeps its cursor.
+	write := &protocol.FeedWrite{Name: "fin", Cursor: "unknown",
+		Put: protocol.Put{Table: "fin", IDs: w.ids, Reports: []protocol.Report{{Subject: subject, ReportDate: lastDayOf2023, Values: []float64{-1}}}}}
+	w.eventually(func() error {
+		_, err := w.sdk.Feed(w.Context(), write)
+		if cursor, ok := protocol.StoredCursor(err); ok {
+			write.Expected, write.Cursor = cursor, cursor
+			_, err = w.sdk.Feed(w.Context(), write)
+		}
+		return err
+	})
 }
 
 func checkChangedSubjects(w *world) {

@@ -147,9 +147,7 @@ func TestComparisonRepairsOnlyTrueDifferences(t *testing.T) {
 	if stop(); f.copies() != 1 {
 		t.Fatal("a change during a comparison counts as a difference")
 	}
-	if _, err := w.sdk.Put(t.Context(), &protocol.Put{Table: "fin", IDs: w.ids, Reports: []protocol.Report{{Subject: "y", Values: []float64{1}}}}); err != nil {
-		t.Fatal(err)
-	}
+	w.tamper("y")
 	w.eventually(w.difference)
 	w.metric(`feed_repaired_total{feed="fin"}`, func(v float64) bool { return v == 1 })
 }

@@ -108,6 +108,7 @@ func TestHidingOutlivesItsFeed(t *testing.T) {
 	w.run(0, words("feed drop listing"), "stay hidden: 4", "feed unhide listing")
 	w.run(0, words("import -format csv -mirror -yes "+w.file("subject,name,\"tag.hidden,by\"\nb,B,\nc,C,listing\n")))
 	w.screensOnly("a")
+	w.run(0, words("feed drop px"))
 	for _, name := range words("px.csv px.ndjson px.parquet") {
 		path := filepath.Join(t.TempDir(), name)
 		w.run(0, words("export -table px "+path))

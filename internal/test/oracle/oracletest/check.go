@@ -126,6 +126,7 @@ func (s *session) write(w *protocol.Write) {
 	s.history = append(s.history, w)
 	loan := lend(w)
 	index, err := s.target.Apply(loan.write)
+	w.Level = loan.write.Level
 	if err == nil && index <= s.last {
 		s.fail(fmt.Sprintf("the last write was given index %d after %d", index, s.last))
 	}

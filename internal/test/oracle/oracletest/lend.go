@@ -19,7 +19,7 @@ type loan struct {
 
 // lend copies w.
 func lend(w *protocol.Write) *loan {
-	l := &loan{write: &protocol.Write{Time: w.Time}}
+	l := &loan{write: &protocol.Write{Time: w.Time, Level: w.Level}}
 	switch {
 	case w.Put != nil:
 		l.write.Put = l.put(w.Put)

@@ -87,6 +87,7 @@ func race(target Target, writes []*protocol.Write, queries [][]Query) (seen []*o
 		}
 		loan := lend(w)
 		index, err := target.Apply(loan.write)
+		w.Level = loan.write.Level
 		loan.takeBack()
 		entries = append(entries, entry{w, index, err})
 	}

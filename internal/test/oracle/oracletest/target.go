@@ -25,7 +25,8 @@ type Reader interface {
 type Target interface {
 	// Apply orders and applies one write and returns its index, which is greater than those before;
 	// answers show it in Applied from then on. Refused writes may return the index that they used
-	// up, or 0. Nothing of w may be kept: the harness overwrites it when Apply returns.
+	// up, or 0. Nothing of w may be kept: the harness overwrites it when Apply returns. Apply sets
+	// w.Level if it applies the write at a level, as a node does, and the model then does the same.
 	Apply(w *protocol.Write) (index uint64, err error)
 	Reader
 }

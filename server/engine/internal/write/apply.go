@@ -1,6 +1,7 @@
 package write
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -162,7 +163,7 @@ func (d *draft) write(w *protocol.Write) error {
 	if logstep.Is(w) && !d.preview { // a dry run comes from a client
 		return d.step(w.Remove)
 	}
-	if err := checkFence(d.next, w.Fence()); err != nil {
+	if err := cmp.Or(checkFence(d.next, w.Fence()), checkOwner(d.next, w)); err != nil {
 		return err
 	}
 	if d.next.Share() != nil {
@@ -183,6 +184,8 @@ func (d *draft) execute(w *protocol.Write) error {
 		d.w.outdateRetention()
 	}
 	switch {
+	case w.Put != nil && w.Strict():
+		return d.putStrict(w.Put, w.Time)
 	case w.Put != nil:
 		return d.putRetained(w.Put, w.Time)
 	case w.Delete != nil:

@@ -14,7 +14,7 @@ import (
 
 // Check returns why a new write would be refused at a root, or nil.
 func Check(rt *model.Root, w *protocol.Write) error {
-	if err := checkFence(rt, w.Fence()); err != nil {
+	if err := cmp.Or(checkFence(rt, w.Fence()), checkOwner(rt, w)); err != nil {
 		return err
 	}
 	switch {

@@ -44,6 +44,10 @@ type staged struct {
 	restamp bool
 	// anywhere says that reports may have come to inherit values at other dates than of edits.
 	anywhere bool
+	// declared says that the draft has written a report with a declare date.
+	declared bool
+	// undeclared says that edits has a report without a declare date.
+	undeclared bool
 	// Of the first settled edits, replaced are known to replace a report (draft.settleRows).
 	settled, replaced int
 }
@@ -89,6 +93,7 @@ func (s *staged) add(r series.Report, values []float64, time int64) {
 		s.latest = r.Date
 	}
 	s.edits = append(s.edits, edit)
+	s.declared, s.undeclared = s.declared || r.Declare != series.NoDate, s.undeclared || r.Declare == series.NoDate
 	if s.last != nil {
 		s.last[r.ID()] = edit
 	}
@@ -110,7 +115,7 @@ func (s *staged) forget() { *s = staged{} }
 // replace replaces the staged state by the series of a cursor, which may have none.
 func (s *staged) replace(by series.Cursor) {
 	whole := by.Detach()
-	*s = staged{whole: whole, base: whole.Summary(0), restamp: s.restamp || len(s.edits) > 0, anywhere: true}
+	*s = staged{whole: whole, base: whole.Summary(0), restamp: s.restamp || len(s.edits) > 0, anywhere: true, declared: s.declared}
 	if by.Exists() {
 		s.stamp = by.Stamp()
 	}
@@ -139,12 +144,13 @@ func (t *tableEdit) finish(d *draft, slot int) error {
 	info := d.next.Catalog().Table(slot)
 	next := d.build.EditTable(slot)
 	slices.Sort(t.numbers)
-	first := int64(series.Latest)
+	first, declared := int64(series.Latest), false
 	for i, number := range t.numbers {
 		if i%prefetchedSeries == 0 {
 			t.prefetch(t.numbers[i:min(i+prefetchedSeries, len(t.numbers))])
 		}
 		staged := t.series[number]
+		declared = declared || staged.declared
 		first = min(first, staged.firstChanged(t.base.Summary(number).Reports))
 		base, err := d.baseOf(slot, number, staged)
 		if err != nil {
@@ -169,6 +175,9 @@ func (t *tableEdit) finish(d *draft, slot int) error {
 			d.batch.PutStamp(info.Number, key, after.Stamp())
 		}
 		d.reader.ReleaseAll()
+	}
+	if declared {
+		d.w.Declared.add(info.Number)
 	}
 	if first != series.Latest {
 		d.build.NoteEdit(slot, first)

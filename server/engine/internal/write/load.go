@@ -36,6 +36,7 @@ type loader struct {
 
 	retained map[int]*retained // by slot
 	residue  residue
+	declared map[uint32]bool // It has the tables with a report that has a declare date.
 }
 
 // tables loads all tables, part by part.
@@ -137,8 +138,12 @@ func (l *loading) subject(key string, stamp protocol.Stamp, rows []protocol.Repo
 	if err != nil {
 		return fmt.Errorf("table %d, subject %q: %w", l.info.Number, key, err)
 	}
+	declared := slices.ContainsFunc(rows, isDeclared)
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if declared {
+		l.declared[l.info.Number] = true
+	}
 	l.noteDates(l.reader.Open(s))
 	l.noteResidue(n, l.reader.Open(s))
 	l.build.EditTable(l.slot).Set(n, l.reader.Open(s), origins, l.rt.Applied())

@@ -101,6 +101,9 @@ func (d *draft) noteWritten(w *protocol.Write) {
 		if partial && (w.Feed != nil && len(w.Feed.Removals) > 0 || d.next.Catalog().Table(slot).Keep == "" && hasFuture(p, w.Time)) {
 			mark(&written.Removed)
 		}
+		if partial && slices.ContainsFunc(p.Reports, isDeclared) {
+			d.w.Declared.add(d.next.Catalog().Table(slot).Number)
+		}
 		d.share.growth += len(p.Reports)
 	case w.Subjects != nil:
 		id = w.Subjects.Import
@@ -113,6 +116,9 @@ func (d *draft) noteWritten(w *protocol.Write) {
 	}
 	if isUndo(w) || isJoin(w) {
 		d.share.growth += protocol.MaxSubjectRows
+	}
+	if isUndo(w) {
+		d.w.Declared.forgetShards()
 	}
 	if id.Given() {
 		written.Imports[id], d.share.written = d.index, true

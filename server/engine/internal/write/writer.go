@@ -63,6 +63,7 @@ type Writer struct {
 	backlog  atomic.Pointer[string] // the name of a table with expired reports; nil = none
 
 	Headroom  Headroom
+	Declared  DeclaredTables
 	Changes   ChangeTimes
 	sharing   sharing
 	outcomes  outcomes
@@ -92,7 +93,7 @@ func (w *Writer) load(st *store.Store) (*loader, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &loader{w: w, rt: b.Root(), build: b, store: st, retained: map[int]*retained{}, residue: residue{}}
+	l := &loader{w: w, rt: b.Root(), build: b, store: st, retained: map[int]*retained{}, residue: residue{}, declared: map[uint32]bool{}}
 	if err := l.tables(); err != nil {
 		return nil, err
 	}
@@ -141,6 +142,7 @@ func (w *Writer) Load(st *store.Store) error {
 	w.repeats.Replace(remembered)
 	w.retained, w.sharing = l.retained, shared
 	w.residue, w.exams, w.importTables = l.residue, map[protocol.ImportID]*exam{}, importTables
+	w.Declared.reset(l.declared)
 	w.noteUnpurged()
 	w.Headroom.setLongest(w.lengths.total())
 	w.noteBacklog(l.rt.Catalog())
