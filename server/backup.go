@@ -34,8 +34,8 @@ func (r restoring) Replaceable(ctx context.Context, force bool) error {
 		return err
 	}
 	if s := r.n.engine.Stats(); !force && r.holdsData() {
-		return protocol.Errorf(protocol.CodeBadRequest, "the cluster holds %d subjects and %d reports, %s: "+
-			"restore into an empty one, or save the data (kamaitachi backup) and then force it", s.Subjects, s.Reports, backup.WouldReplace)
+		return protocol.Errorf(protocol.CodeBadRequest, "the cluster holds %d subjects and %d reports, which a restore would replace: "+
+			"restore into an empty one, or save the data (kamaitachi backup) and then force it", s.Subjects, s.Reports)
 	}
 	return nil
 }

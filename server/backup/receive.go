@@ -19,10 +19,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
-// WouldReplace is part of the message with which a cluster that has data rejects a restore without
-// force. It must not change: the command line recognizes that rejection by it, in every release.
-const WouldReplace = "which a restore would replace"
-
 // Target is the cluster into which a backup is restored.
 type Target interface {
 	// Replaceable returns why the data cannot be replaced now, or nil. Without force the cluster

@@ -206,9 +206,9 @@ func (r *restoration) intoCluster(ctx context.Context, path string) error {
 	// A backup with an objection is sent without force. The master then accepts it only if the
 	// cluster is empty, and checks that again just before it replaces the data.
 	objection := r.objection(b, status.ClusterID)
-	restore := clusterRestore{dialer: dialer, status: status, path: path, force: r.force && objection == nil, progress: r.streams.Err}
+	sender := restoreSender{dialer: dialer, status: status, path: path, force: r.force && objection == nil, progress: r.streams.Err}
 	began := time.Now()
-	applied, err := restore.run(ctx, c)
+	applied, err := sender.run(ctx, c)
 	if objection != nil && errors.Is(err, errHoldsData) {
 		return objection
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
@@ -31,8 +30,8 @@ func restoreTimeout(bytes int64) time.Duration {
 	return backupTimeout + time.Duration(bytes>>20)*time.Second
 }
 
-// clusterRestore sends one backup to a running cluster, until the cluster confirms it.
-type clusterRestore struct {
+// restoreSender sends one backup to a running cluster, until the cluster confirms it.
+type restoreSender struct {
 	dialer nodeDialer
 	// status describes the cluster before the restore.
 	status   *protocol.ClusterStatus
@@ -44,7 +43,7 @@ type clusterRestore struct {
 // run restores the backup through c, and returns the index of the data. If the master fails or is
 // replaced during the last step, nobody can tell the outcome. The backup is then sent again, which
 // has the same result whether or not the first attempt took effect.
-func (r *clusterRestore) run(ctx context.Context, c *client.Client) (uint64, error) {
+func (r *restoreSender) run(ctx context.Context, c *client.Client) (uint64, error) {
 	// Without force, a repetition is rejected if the first attempt took effect, but also if
 	// somebody has written meanwhile. Only a restore changes the epoch, which tells the two apart.
 	var before uint64
@@ -84,7 +83,7 @@ func errUnconfirmed(cause error) error {
 }
 
 // confirmByEpoch decides whether the data for which a repetition was rejected is the backup.
-func (r *clusterRestore) confirmByEpoch(ctx context.Context, before uint64, rejection error) (uint64, error) {
+func (r *restoreSender) confirmByEpoch(ctx context.Context, before uint64, rejection error) (uint64, error) {
 	node, err := r.awaitCurrentNode(ctx)
 	switch {
 	case err != nil:
@@ -96,7 +95,7 @@ func (r *clusterRestore) confirmByEpoch(ctx context.Context, before uint64, reje
 }
 
 // send makes one attempt.
-func (r *clusterRestore) send(ctx context.Context, c *client.Client) (uint64, error) {
+func (r *restoreSender) send(ctx context.Context, c *client.Client) (uint64, error) {
 	contents, size, err := backup.Open(r.path)
 	if err != nil {
 		return 0, err
@@ -104,8 +103,13 @@ func (r *clusterRestore) send(ctx context.Context, c *client.Client) (uint64, er
 	defer contents.Close()
 	show, finish := byteProgress(r.progress, "restore")
 	defer finish()
-	applied, err := c.Restore(ctx, contents, r.force, func(done uint64) { show(done, uint64(size)) })
-	if errors.Is(err, protocol.ErrBadRequest) && strings.Contains(err.Error(), backup.WouldReplace) {
+	begun := false
+	applied, err := c.Restore(ctx, contents, r.force, func(done uint64) {
+		begun = true
+		show(done, uint64(size))
+	})
+	// The archive has been checked, so only existing data makes its first part a bad request.
+	if !r.force && !begun && errors.Is(err, protocol.ErrBadRequest) {
 		return 0, fmt.Errorf("%w: %w", errHoldsData, err)
 	}
 	return applied, err
@@ -118,7 +122,7 @@ type currentNode struct {
 }
 
 // awaitCurrentNode repeats findCurrentNode for electionWait.
-func (r *clusterRestore) awaitCurrentNode(ctx context.Context) (currentNode, error) {
+func (r *restoreSender) awaitCurrentNode(ctx context.Context) (currentNode, error) {
 	began := time.Now()
 	for {
 		node, err := r.findCurrentNode(ctx)
@@ -135,7 +139,7 @@ func (r *clusterRestore) awaitCurrentNode(ctx context.Context) (currentNode, err
 
 // findCurrentNode tries the given addresses, and then those of the other nodes, since the user may
 // have named only the master that has failed.
-func (r *clusterRestore) findCurrentNode(ctx context.Context) (currentNode, error) {
+func (r *restoreSender) findCurrentNode(ctx context.Context) (currentNode, error) {
 	addresses := credentials.List(r.dialer.given)
 	for _, n := range r.status.Nodes {
 		if n.Native != "" && !slices.Contains(addresses, n.Native) {
@@ -155,7 +159,7 @@ func (r *clusterRestore) findCurrentNode(ctx context.Context) (currentNode, erro
 
 // probe waits until a node has caught up. A node tells its epoch when a client connects, so reading
 // the epoch takes a second connection.
-func (r *clusterRestore) probe(ctx context.Context, addr string) (currentNode, error) {
+func (r *restoreSender) probe(ctx context.Context, addr string) (currentNode, error) {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	node := currentNode{addr: addr}
