@@ -146,13 +146,13 @@ func TestAnUntidyDatabaseProvokesEachClass(t *testing.T) {
 func TestOtherDifferencesAreUnexpected(t *testing.T) {
 	t.Parallel()
 	path, other := legacyDatabase(t, 8, untidy), legacyDatabase(t, 8, untidy+"; update finance_data set parent_holder_net_profit = 1 where subject_key = '33:07'")
-	instant := filepath.Join(t.TempDir(), "instant.csv")
-	check(t, os.WriteFile(instant, []byte("subject,report_date,operating_income\n33:01,1703952000,4\n"), 0o600))
+	const instants = "select subject_key as subject, stock_name as name, report_date, year, period, operating_income, parent_holder_net_profit, " +
+		"topic as topics from finance_data"
 	for want, c := range map[string]struct {
 		served   string
 		imported []string
 	}{
-		"period data":                 {path, []string{instant, path}}, // The table keeps instants, so each end_date is a day early.
+		"period data":                 {path, []string{"-duplicates", "last", "-query", instants, path}}, // Each end_date is a day early.
 		"snapshot data":               {path, []string{other}},
 		"period of the legacy server": {other, []string{path}},
 	} {
