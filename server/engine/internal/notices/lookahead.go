@@ -67,12 +67,12 @@ func lookAhead(a *Audit, use *expr.Usage, t *tableFindings) protocol.Notice {
 
 // undeclaredRemedy returns how to keep reports without declare dates from being read too early. A
 // single screen may stand for a later day than at, but the dates of a panel or a backtest are
-// fixed. An import alone would add versions, and leave the undeclared versions visible.
+// fixed.
 func undeclaredRemedy(a *Audit) string {
 	if !a.Simulated {
 		return fmt.Sprintf("import their declare dates, or set known_at %d days after at", filingDelay)
 	}
-	remedy := fmt.Sprintf("delete them and import them with declare dates, if necessary %d days after their report dates", filingDelay)
+	remedy := fmt.Sprintf("import them again with declare dates, if necessary %d days after their report dates", filingDelay)
 	if slices.ContainsFunc(a.Tables, a.daily) { // known_at would delay the prices too
 		return remedy
 	}
