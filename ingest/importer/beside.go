@@ -208,7 +208,8 @@ func (c *comparison) judgeTwins(pairs []shiftedPair) error {
 		return ambiguous("the row of %s for %s would be a second report beside the stored one at %s. If the table stores local midnights as "+
 			"instants, take a backup, and move them to their days: kamaitachi repair-dates -table %s -market-zone %s; otherwise give the "+
 			"zone of the earlier import with -time-zone; if they are different reports, add -duplicates keep",
-			p.report.Subject, times.Format(day), times.Format(instant), shellword.Quote(table.Name), cmp.Or(table.MarketZone, zone, "ZONE"))
+			p.report.Subject, times.Format(day), times.Format(instant), shellword.Quote(table.Name),
+			shellword.Quote(cmp.Or(table.MarketZone, zone, "ZONE")))
 	}
 	return nil
 }

@@ -95,12 +95,12 @@ func (m *migration) tense(done, dryRun string) string {
 }
 
 // runCatalogSet returns the advice to change the table with some arguments of catalog set.
-func (m *migration) runCatalogSet(args string) string {
-	args = "-table " + shellword.Quote(m.table.Name) + " " + args
+func (m *migration) runCatalogSet(args ...string) string {
+	args = append([]string{"-table", m.table.Name}, args...)
 	if strings.HasPrefix(m.o.Destination, "-db ") {
-		return "start a node on the directory, and run: kamaitachi catalog set " + args
+		return "start a node on the directory, and run: kamaitachi catalog set " + shellword.Join(args...)
 	}
-	return "run: kamaitachi catalog set " + m.o.Destination + " " + args
+	return "run: kamaitachi catalog set " + m.o.Destination + " " + shellword.Join(args...)
 }
 
 // planRows gives the rows of /data/v1 a table of their own, as they have on the legacy server.

@@ -16,7 +16,7 @@ import (
 )
 
 // Each report of a legacy database is stored on its end_date. Legacy clients select it by the Unix
-// time report_date, so the table needs local midnights in the zone in which those times begin a day.
+// time report_date, so the table needs local midnights in the zone of those times.
 
 // planDays gives the table the zone of the database's midnights, or refuses the database.
 func (m *migration) planDays(ctx context.Context, layout *Layout) error {
@@ -82,7 +82,8 @@ func (m *migration) chooseZone(named string) (string, error) {
 		return "", m.refuse("no usual zone has its midnights at the report dates: %v. Name the zone of the market with -market-zone",
 			sqlitedb.Rows{First: dates[0]})
 	case named == "" && fitting != marketzone.UTC && !dates.HasDays():
-		return "", m.refuse("report_date is a midnight in %s, but no end_date confirms the day. If that zone is right, add -market-zone %[1]s", fitting)
+		return "", m.refuse("report_date is a midnight in %s, but no end_date confirms the day. If that zone is right, add -market-zone %s",
+			fitting, shellword.Quote(fitting))
 	case named == "":
 		return fitting, nil
 	case fitting == "" || 2*dates.Misfits(zone).Count < dates.Count():
@@ -92,12 +93,12 @@ func (m *migration) chooseZone(named string) (string, error) {
 	case m.table.MarketZone == "":
 		return "", m.refuse("report_date is a midnight in %s, not in %s; omit -market-zone", fitting, named)
 	}
-	change := "-market-zone " + fitting
+	change := []string{"-market-zone", fitting}
 	if fitting == marketzone.UTC {
-		change = "-local-midnights false"
+		change = []string{"-local-midnights", "false"}
 	}
 	return "", m.refuse("report_date is a midnight in %s, but table %s has the market zone %s. Import into another -table, or first %s",
-		fitting, m.table.Name, named, m.runCatalogSet(change))
+		fitting, m.table.Name, named, m.runCatalogSet(change...))
 }
 
 // checkNoInstants refuses a table that has a report date with a time of day, since the same report

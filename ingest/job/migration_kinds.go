@@ -9,7 +9,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/sqlitedb"
-	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -45,7 +44,7 @@ func (m *migration) planKinds(ctx context.Context) error {
 	if stored {
 		return m.refuse("%s, but table %s has values of %s under another kind. If those are year to date too, first %s\n"+
 			"If the database has single quarters, add -keep-kinds. If only the table has, import into another -table",
-			evidence, m.table.Name, strings.Join(existing, " or "), m.runCatalogSet(shellword.Operands(kinds...)))
+			evidence, m.table.Name, strings.Join(existing, " or "), m.runCatalogSet(kinds...))
 	}
 	m.note("%s, so the kind of %s %s ytd; if they are single quarters, use catalog set to make it flow", evidence,
 		strings.Join(ids, " and "), m.tense("is now", "would become"))

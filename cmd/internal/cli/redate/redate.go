@@ -109,13 +109,13 @@ func (r *repair) strayRemedy(zone string) string {
 	table := shellword.Quote(r.table.Name)
 	if fitting := marketzone.Fitting(len(r.instants), misfits); fitting != "" && fitting != zone {
 		if r.table.MarketZone == "" {
-			return fmt.Sprintf("The zone that fits is %s: use -market-zone %[1]s", fitting)
+			return fmt.Sprintf("The zone that fits is %s: use -market-zone %s", fitting, shellword.Quote(fitting))
 		}
 		return fmt.Sprintf("The zone that fits is %s: clear the table's zone (kamaitachi catalog set -table %s -market-zone none), and use "+
-			"-market-zone %[1]s", fitting, table)
+			"-market-zone %s", fitting, table, shellword.Quote(fitting))
 	}
 	return fmt.Sprintf("If -market-zone %s is right, export the table (kamaitachi export -table %s copy.csv), write the plain days of these "+
-		"reports into the copy, import it (kamaitachi import -mirror -table %[2]s copy.csv), and run repair-dates again", zone, table)
+		"reports into the copy, import it (kamaitachi import -mirror -table %[2]s copy.csv), and run repair-dates again", shellword.Quote(zone), table)
 }
 
 func (r *repair) putTable(ctx context.Context, t protocol.Table) error {

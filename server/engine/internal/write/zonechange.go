@@ -169,8 +169,8 @@ func (z zoneChange) rejection(table, subject, field string, date int64) error {
 			table, z.to.Zone, field, times.Format(date), subject, shellword.Quote(table), shellword.Quote(z.to.Zone))
 	}
 	return validate.BadRequest("table %[1]q has dates that the market zone %[2]s would move, such as the %[3]s %[4]s of %[5]q; nothing was "+
-		"changed. If they are midnights in that zone, take a backup and move them (kamaitachi repair-dates -table %[6]s -market-zone %[2]s). "+
-		"Otherwise import the original files into a new table, with -create -market-zone %[2]s. Without them, import a copy (kamaitachi "+
+		"changed. If they are midnights in that zone, take a backup and move them (kamaitachi repair-dates -table %[6]s -market-zone %[7]s). "+
+		"Otherwise import the original files into a new table, with -create -market-zone %[7]s. Without them, import a copy (kamaitachi "+
 		"export -table %[6]s copy.csv), but a time of exactly 00:00:00Z, such as 19:00 in New York in winter, then stays on its UTC day",
-		table, z.to.Zone, field, times.Format(date), subject, shellword.Quote(table))
+		table, z.to.Zone, field, times.Format(date), subject, shellword.Quote(table), shellword.Quote(z.to.Zone))
 }
