@@ -107,13 +107,15 @@ func isID(t *Table, text string) bool {
 
 // isName reports whether an expression is one name, with or without its table.
 func isName(expression string) bool {
-	var t lex.Token
-	for tokens := lex.New(expression); ; {
-		if tokens.Next(&t) != nil || t.Kind != lex.Name && t.Kind != lex.Quoted || tokens.Next(&t) != nil {
+	var name, after lex.Token
+	tokens := lex.New(expression)
+	for {
+		err := cmp.Or(tokens.Next(&name), tokens.Next(&after))
+		if err != nil || name.Kind != lex.Name && name.Kind != lex.Quoted {
 			return false
 		}
-		if !t.Is(".") {
-			return t.Kind == lex.End
+		if !after.Is(".") {
+			return after.Kind == lex.End
 		}
 	}
 }
