@@ -91,7 +91,7 @@ def stored_near(table: str, subjects: Sequence[str], dates: Sequence[int]) -> Ge
         return list(zip(*(columns[name].stored for name in ("subject", "report_date", "report_type", "declare_date"))))
 
     span = {"from": max(min(dates) - DAY, MIN_TIME), "to": min(max(dates) + DAY, MAX_TIME)}
-    fields = {"view": view(["report_date"], table, (), None, SUPERSEDED), "range": span}
+    fields = {"view": view(["report_date"], table, None, None, SUPERSEDED), "range": span}
     step = max(1, min(_SUBJECTS, _SUBJECT_DAYS * DAY // (span["to"] - span["from"])))
     found: Set[Identity] = set()
     while subjects:

@@ -52,7 +52,9 @@ class Loading(unittest.TestCase):
         self.assertEqual(self.client.subjects(q="Bee")["subject"], ["B"])
         self.assertEqual(self.client.put([{"subject": "B", "report_date": days[0], "close": None}], table="lists", skip_empty=True), 0)
         self.client.put(rows, table="lists")
-        self.assertEqual(len(self.closes("lists", "B")), 3)
+        self.assertEqual(len(self.closes("lists", "B")), 2)  # A daily table skips the empty row by itself.
+        self.client.put(rows, table="quarterly", create=True, cadence="quarter")
+        self.assertEqual(len(self.closes("quarterly", "B")), 3)
 
     def test_an_empty_row_does_not_win_its_day(self):
         self.client.put_tables([{"name": "ny", "cadence": "day", "market_zone": "America/New_York", "indicators": ["close"]}])
