@@ -47,6 +47,7 @@ load() {
 	for i in acked:2 acked:24 33:00000003; do send -XDELETE "$at:$HTTP/data/v1/delete/$i?tableId=1"; done
 	send -XPOST -d '{"id":"acked:24","data":{"1672502400":[1024]}}' "$at:$HTTP/data/v1/save?id=1"
 	load_version3 "$at"
+	load_level20 "$at"
 }
 
 # load_version3 ADDRESS: writes what needs version 3 of the table and subject records.
@@ -60,6 +61,15 @@ load_version3() {
 	send -XPOST -d '[{"subject":"price:001","name":"New name","category":"fund","tags":{"sector":["cloud","retail"]},"effective":"2024-02-01"},
 		{"subject":"price:003","topics":["index"],"effective":"2024-01-20"}]' "$api/subjects"
 	send -XPOST -d '[{"subject":"price:001","status":"delisted","topics":[],"effective":"2024-03-01"}]' "$api/subjects"
+}
+
+# load_level20 ADDRESS: writes what has another effect at write level 20: an empty row of a daily table, and a row that replaces its
+# copy without a declare date.
+load_level20() {
+	local rows=$1:$HTTP/api/v2/rows
+	send -XPOST -d '{"table":"prices","rows":[{"subject":"price:004","report_date":"2024-04-01","close":null},
+		{"subject":"price:004","report_date":"2024-04-02","close":7}]}' "$rows"
+	send -XPOST -d '{"table":"prices","rows":[{"subject":"price:004","report_date":"2024-04-02","declare_date":"2024-04-03","close":7}]}' "$rows"
 }
 
 # expect ADDRESS: notes what the node there answers, which must be what every node before it did.
