@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -100,6 +101,19 @@ func markSample(dir string) error {
 	return errors.Join(durable.WriteFile(vfs.Default, filepath.Join(dir, samplemarker.Name), nil), durable.SyncDir(vfs.Default, dir))
 }
 
+// sampleSink writes the sample as an import. A node would reject other writes of it, since some of
+// its rows correct the rows before them.
+type sampleSink struct {
+	destination.Target
+	id protocol.ImportID
+}
+
+// Put implements importer.Sink.
+func (s *sampleSink) Put(ctx context.Context, w *protocol.Put) error {
+	w.Import, w.Source = s.id, sampleSource
+	return s.Target.Put(ctx, w)
+}
+
 // importBundled imports the filings that ship with the program, and prints a summary.
 func importBundled(ctx context.Context, to destination.Target, out io.Writer) error {
 	table, err := destination.TableOf(ctx, to, "1", false)
@@ -110,7 +124,9 @@ func importBundled(ctx context.Context, to destination.Target, out io.Writer) er
 	if err != nil {
 		return err
 	}
-	sum, err := importer.Import(ctx, src, to, importer.Options{Table: table, InFlight: job.InFlight})
+	sink := &sampleSink{Target: to}
+	rand.Read(sink.id[:]) // It never fails, but ends the process instead.
+	sum, err := importer.Import(ctx, src, sink, importer.Options{Table: table, InFlight: job.InFlight})
 	if err != nil {
 		return err
 	}

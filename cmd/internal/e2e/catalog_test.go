@@ -31,7 +31,7 @@ func TestTheCatalogSaysWhatIndicatorsMeasure(t *testing.T) {
 		t.Errorf("the import made %s", got)
 	}
 	said := must(t, "catalog", "set", "-addr", native, "-table", "us", "-cadence", "quarter", "cash=stock")
-	if said != "table us: series quarter:3m, annual:12m, cadence quarter\ncash: stock\n" {
+	if said != "table us: series quarter:3m, annual:12m, cadence quarter, amendments merge\ncash: stock\n" {
 		t.Errorf("catalog set says %q", said)
 	}
 	if status, _, errs := run(t, "catalog", "set", "-addr", native, "-table", "us", "revenu=ytd"); status == 0 || !strings.Contains(errs, `did you mean "revenue"?`) {
