@@ -90,7 +90,7 @@ func TestNamesAreExactInDataAndSafeInTables(t *testing.T) {
 	}
 	exported := outputOf(t, env, "export")
 	other := []string{addrVariable + "=" + openMarket(t).Addr().String()}
-	outputOf(t, other, "import", tempFile(t, "e.csv", exported))
+	outputOf(t, other, "import", "-replace", tempFile(t, "e.csv", exported))
 	if out := outputOf(t, other, "query", "subjects", "-o", "json"); !strings.Contains(out, `"`+s.Name+`"`) || !strings.Contains(out, `"-t;-u"`) {
 		t.Errorf("export and import changed the subject: %s", out)
 	}
