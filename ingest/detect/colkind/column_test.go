@@ -32,3 +32,15 @@ func TestATypedTimeIsADate(t *testing.T) {
 		t.Errorf("got %+v", c)
 	}
 }
+
+func TestTypedDatesBesideAWordAreDates(t *testing.T) {
+	c := Column{Header: "maturity"}
+	for range 20 {
+		c.Add("2030-01-31", cells.Local)
+	}
+	c.Add("perpetual", cells.Text)
+	c.Classify()
+	if c.Kind != Date {
+		t.Errorf("the kind is %d", c.Kind)
+	}
+}
