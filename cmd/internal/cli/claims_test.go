@@ -117,7 +117,7 @@ parts,2020-01-02,,a,1,
 parts,2020-01-02T15:00:01Z,,a,,1
 `, 0, "first import their values", "import", "-", "-create", "-table", "t", "-cadence", "day", "-amendments", "replace")
 	target.output("subject,report_date,report_type,close\ntimed,2020-01-02,a,\n", 0, "", "import", "-", "-table", "t", "-replace")
-	said := target.output("", 0, "", "check", "-table", "t")
+	said := target.output("", 1, "rows without any value", "check", "-table", "t")
 	target.output("", 0, "would delete 2 reports with 1 values", "delete", "-table", "t", "-empty", "-same-day", "-subject", "timed", "-dry-run")
 	target.output("", 2, "omit -declared-from", "delete", "-table", "t", "-empty", "-undeclared")
 	target.remedy(said, 2)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -194,6 +195,8 @@ func reportLines(t *testing.T, export string) []string {
 		if fields["report_date"] == nil {
 			continue
 		}
+		// Older versions omit the missing values that an export now writes as null.
+		maps.DeleteFunc(fields, func(_ string, v any) bool { return v == nil })
 		for _, date := range []string{"report_date", "declare_date"} {
 			if text, ok := fields[date].(string); ok {
 				fields[date] = seconds(t, text)

@@ -36,7 +36,7 @@ func TestImportCountsRepeatedRowsOnce(t *testing.T) {
 		{"-dry-run " + periods, "(0 new, 1 changed, 0 unchanged; 0 values changed)", ""},
 		{periods, "(0 new, 1 changed, 0 unchanged; 0 values changed)", "1 reports, 0 created, 1 changed"}, // and no value is lost
 	} {
-		out := must(t, append([]string{"import", "-addr", native}, strings.Fields(step.args)...)...)
+		out := must(t, append([]string{"import", "-addr", native, "-duplicates", "last"}, strings.Fields(step.args)...)...)
 		if !strings.Contains(out, step.says) {
 			t.Errorf("import %s says %s, want %s", step.args, out, step.says)
 		}
