@@ -65,7 +65,8 @@ func (d datedTable) has(from, to, want string) {
 	for _, row := range rows[1:] {
 		got = append(got, row[slices.Index(rows[0], "close")])
 	}
-	if asJSON := d.send("period", "%s", fields); strings.Join(got, " ") != want || strings.Count(asJSON, `"close"`) != len(got) {
+	values := len(strings.Fields(want)) // JSON omits a missing value.
+	if asJSON := d.send("period", "%s", fields); strings.Join(got, " ") != want || strings.Count(asJSON, `"close"`) != values {
 		d.Errorf("from %q to %q: got %v and %s, want %s", from, to, got, asJSON, want)
 	}
 }

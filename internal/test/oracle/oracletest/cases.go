@@ -217,3 +217,10 @@ func ask(q Query, want ...string) Step { return Step{Query: q, Want: strings.Joi
 
 // seeing is the view of some ids or codes.
 func seeing(ids string) protocol.View { return protocol.View{IDs: list(ids)} }
+
+// imported makes the step's put that of an import, whose program has decided that repeated rows and
+// similar keys are meant. A node would reject them in another put.
+func (s Step) imported() Step {
+	s.Write.Put.Import = protocol.ImportID{15: 1}
+	return s
+}

@@ -122,16 +122,16 @@ func identityCases() []Case {
 				"a 2023-12-31 #z y2023 | - 6 -", "a 2023-12-30 #0408 y2023 | - 7 -", "--"),
 		),
 		history("rule 3: of one identity twice in a merge each is written upon the one before, and so after a delete",
-			putInto("1", list("1001 1002"), "a 2023-12-31 1 2", "a 2023-12-31 - 3").keeping(protocol.Merge),
-			putInto("1", list("assets"), "a 2023-12-31 4", "a 2023-12-31 5").keeping(protocol.Merge),
+			putInto("1", list("1001 1002"), "a 2023-12-31 1 2", "a 2023-12-31 - 3").keeping(protocol.Merge).imported(),
+			putInto("1", list("assets"), "a 2023-12-31 4", "a 2023-12-31 5").keeping(protocol.Merge).imported(),
 			ask(&protocol.Get{Subject: "a"}, fullWidth, "a 2023-12-31 #0408 y2023 | - 3 5", "-- 100 100"),
 			remove("", "a"), putInto("1", list("assets"), "a 2023-12-31 6").keeping(protocol.Merge).at(300),
 			ask(&protocol.Get{Subject: "a"}, fullWidth, "a 2023-12-31 #0408 y2023 | - - 6", "-- 300 300"),
 			put("a 2023-12-31 1").keeping(protocol.Merge+1).bad(),
 		),
 		manyMerges(),
-		history("rule 3: of one identity twice in a put the last wins",
-			put("a 2023-12-31 1 2", "b 2023-12-31 7", "a 2023-12-31 #0408 3"),
+		history("rule 3: of one identity twice in a put of an import the last wins",
+			put("a 2023-12-31 1 2", "b 2023-12-31 7", "a 2023-12-31 #0408 3").imported(),
 			ask(&protocol.Snapshot{View: seeing("1001 1002"), Subjects: list("a b")}, "= 1001 1002", "b | 7 -", "a | 3 -"),
 		),
 	}
@@ -149,7 +149,7 @@ func manyMerges() Case {
 		want = append(want, fmt.Sprintf("a 20%d-12-31 #0408 pFY y20%d | %d", day, day, 40+day))
 	}
 	return history("rule 3: many reports of one subject in a merge, each twice",
-		put(lines...).keeping(protocol.Merge),
+		put(lines...).keeping(protocol.Merge).imported(),
 		ask(&protocol.Period{View: seeing("1001"), Subjects: list("a")}, append(append([]string{"= 1001"}, want...), "--")...))
 }
 
@@ -221,7 +221,7 @@ func defaultTypeCases() []Case {
 				"= 1001", "a 2023-12-31 #annual y2023 | 2", "--"),
 		),
 		history("rule 6: a report without a declare date has none",
-			put("a 2023-12-31 1", "a 2023-12-31 #0408 2", "a 2023-12-31 @2023-12-31 3"),
+			put("a 2023-12-31 1", "a 2023-12-31 #0408 2", "a 2023-12-31 @2023-12-31 3").imported(),
 			ask(&protocol.Snapshot{View: protocol.View{IDs: list("1001"), With: protocol.WithReports}, Subjects: list("a")},
 				"= 1001", "a 2023-12-31 #0408 @2023-12-31 y2023 | 3"),
 			ask(&protocol.Snapshot{View: knownAt("2023-12-30"), Subjects: list("a")}, "= 1001"),
