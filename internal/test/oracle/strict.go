@@ -100,9 +100,13 @@ func (c *check) lostZeros(m *Model, p *protocol.Put) {
 	}
 }
 
-// versionsOf returns the stored reports with the subject, date and type of a row.
+// versionsOf returns the reports with the subject, date and type of a row, without inherited values.
 func (m *Model) versionsOf(t *protocol.Table, r *protocol.Report) (undated *protocol.Report, dated []protocol.Report) {
-	for _, o := range m.reportsOf(t, r.Subject) {
+	s := m.series[seriesKey{t.Number, r.Subject}]
+	if s == nil {
+		return nil, nil
+	}
+	for _, o := range s.reports {
 		switch {
 		case o.ReportDate != r.ReportDate || o.Type != cmp.Or(r.Type, t.DefaultReportType):
 		case o.DeclareDate.Given:
