@@ -343,7 +343,7 @@ func RestoreDir(path, dir string, force bool) (report store.Report, kept string,
 		return report, "", errors.Join(err, os.RemoveAll(part))
 	}
 	if occupied != nil {
-		kept = dir + time.Now().UTC().Format(".before-restore-20060102150405")
+		kept = nameForOldDir(dir)
 		if err := os.Rename(dir, kept); err != nil {
 			return report, "", errors.Join(err, os.RemoveAll(part))
 		}
@@ -351,6 +351,18 @@ func RestoreDir(path, dir string, force bool) (report store.Report, kept string,
 		return report, "", errors.Join(err, os.RemoveAll(part))
 	}
 	return report, kept, durable.Rename(vfs.Default, part, dir)
+}
+
+// nameForOldDir returns an unused name for a directory that a restore replaces. Several restores
+// can fall into one second.
+func nameForOldDir(dir string) string {
+	stamped := dir + time.Now().UTC().Format(".before-restore-20060102150405")
+	for name, n := stamped, 2; ; n++ {
+		if _, err := os.Lstat(name); err != nil {
+			return name
+		}
+		name = fmt.Sprintf("%s-%d", stamped, n)
+	}
 }
 
 // restoreInto unpacks and checks a backup and gives it new ids.
