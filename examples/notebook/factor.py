@@ -29,6 +29,8 @@ late = late.rename(columns={"symbol": "ticker", "end_date": "formdate", "crawl_d
 filings = pd.concat([early, late])[["ticker", "formdate", "filedate", "net_income", "assets"]]
 filings = filings.rename(columns={"ticker": "subject", "formdate": "report_date", "filedate": "declare_date"})
 filings["subject"] = "us:" + filings.subject
+# The sources have a few reports twice, with different values. put rejects that, so keep the last row of each.
+filings = filings.drop_duplicates(["subject", "report_date", "declare_date"], keep="last")
 
 indicators = [{"id": "net_income", "kind": "flow"}, {"id": "assets", "kind": "stock"}]
 client.put_tables([{"name": "factor", "default_report_type": "annual", "series": "annual:12m", "indicators": indicators}])
