@@ -62,10 +62,11 @@ func TestRemedyOfAZoneChangeWorksInAShell(t *testing.T) {
 	change := "kamaitachi catalog set -market-zone America/New_York -table " + table
 	rejection := s.typed("", 1, change)
 	s.typed("", 0, s.printed(rejection, `\((kamaitachi export .*?)\)`))
-	s.typed("", 0, s.printed(rejection, `\((kamaitachi delete .*?)\)`)+" -yes")
-	s.typed("", 0, change)
-	s.typed("", 0, s.printed(rejection, `\((kamaitachi import .*?)\)`))
-	if out := s.typed("", 0, "kamaitachi export -table "+table); !strings.Contains(out, "a,2024-01-09,") {
+	if out := s.typed("", 1, s.printed(rejection, `\((kamaitachi repair-dates .*?)\)`)); !strings.Contains(out, "is not a midnight") {
+		t.Errorf("repair-dates has not read the table:\n%s", out)
+	}
+	s.typed("", 0, "kamaitachi import copy.csv -table zoned "+s.printed(rejection, `with (-create -market-zone \S+)\.`))
+	if out := s.typed("", 0, "kamaitachi export -table zoned"); !strings.Contains(out, "a,2024-01-09,") {
 		t.Errorf("the report is not on its day in New York:\n%s", out)
 	}
 }
