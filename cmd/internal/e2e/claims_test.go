@@ -10,12 +10,12 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/test/natstest"
 )
 
-// adjustedBars returns a file of 20 subjects, each with a split that its price ignores and an
-// empty row.
-func adjustedBars(t *testing.T) string {
+// adjustedBars returns a file of 20 subjects, each with a split that its price ignores. An
+// empty lastClose gives each an empty row, which -replace stores over an earlier report.
+func adjustedBars(t *testing.T, lastClose string) string {
 	rows := "subject,report_date,close,split\n"
 	for i := range 20 {
-		rows += fmt.Sprintf("s:%d,2020-01-02,50,\ns:%[1]d,2020-01-03,51,2\ns:%[1]d,2020-01-06,,\n", i)
+		rows += fmt.Sprintf("s:%d,2020-01-02,50,\ns:%[1]d,2020-01-03,51,2\ns:%[1]d,2020-01-06,%s,\n", i, lastClose)
 	}
 	file := filepath.Join(t.TempDir(), "px.csv")
 	if err := os.WriteFile(file, []byte(rows), 0o600); err != nil {
@@ -38,7 +38,8 @@ func TestClaimsThroughAGatewayOnShards(t *testing.T) {
 	shards := openShardedNodes(natstest.Start(t, 1), 2)
 	defer shards.Close()
 	px := " -table px -addr " + startGateway(t, []string{shards.peers[0].Native, shards.peers[1].Native}).addrs["native"]
-	warnsOfClaim(t, 0, "20 of 60 sampled reports", "import -create -cadence day -placement split"+px, adjustedBars(t))
+	warnsOfClaim(t, 0, "", "import -create -cadence day -placement split"+px, adjustedBars(t, "51"))
+	warnsOfClaim(t, 0, "20 of 60 sampled reports", "import -replace"+px, adjustedBars(t, ""))
 	warnsOfClaim(t, 0, "20 of 20 sampled splits", "catalog set -splits split close=per_share"+px)
 	warnsOfClaim(t, 0, "20 of 60 reports", "check"+px)
 	warnsOfClaim(t, 0, "", "delete -empty -yes"+px)
@@ -49,7 +50,7 @@ func TestClaimsThroughAGatewayOnShards(t *testing.T) {
 
 func TestClaimsNeedNoFurtherPermission(t *testing.T) {
 	t.Parallel()
-	dir, file := t.TempDir(), adjustedBars(t)
+	dir, file := t.TempDir(), adjustedBars(t, "51")
 	db, users := filepath.Join(dir, "db"), filepath.Join(dir, "users")
 	for _, table := range []string{"px", "other"} {
 		must(t, "import", "-db", db, "-create", "-cadence", "day", "-table", table, file)
@@ -59,7 +60,7 @@ func TestClaimsNeedNoFurtherPermission(t *testing.T) {
 	must(t, "user", "add", "-role", "read,write", "-tables", "px", as("reader"), users, "reader")
 	px := " -table px -addr " + start(t, db, "-set", "auth.users_file="+users).addrs["native"]
 	warnsOfClaim(t, 0, "", "catalog set -splits other.split close=per_share"+px, as("writer"))
-	warnsOfClaim(t, 0, "without any value", "import"+px, as("reader"), file)
+	warnsOfClaim(t, 0, "without any value", "import -replace"+px, as("reader"), adjustedBars(t, ""))
 	warnsOfClaim(t, 0, "", "delete -empty -yes"+px, as("reader"))
 	warnsOfClaim(t, 0, "not fully checked", "check"+px, as("reader"))
 	warnsOfClaim(t, 1, "may not use", "check -rules adjusted"+px, as("reader"))

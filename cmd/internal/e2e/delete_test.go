@@ -13,7 +13,7 @@ func deletedMarket(t *testing.T) (dir string, node *process) {
 	dir = t.TempDir()
 	file := filepath.Join(dir, "rows.csv")
 	rows := "subject,report_date,report_type,declare_date,operating_income,net_profit\n" +
-		"33:1,2022-12-31,0408,2023-04-01,1,10\n33:1,2023-12-31,0408,,2,20\n33:1,2023-12-31,0409,2024-04-01,3,30\n33:2,2023-12-31,0408,,4,40\n"
+		"33:1,2022-12-31,0408,2023-04-01,1,10\n33:1,2023-12-31,0408,,2,20\n33:1,2023-09-30,0409,2024-04-01,3,30\n33:2,2023-12-31,0408,,4,40\n"
 	if err := os.WriteFile(file, []byte(rows), 0o600); err != nil {
 		t.Fatal(err)
 	}

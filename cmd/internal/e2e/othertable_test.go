@@ -8,7 +8,7 @@ import (
 
 func TestTheHintOfATableRevealsNoForbiddenFormula(t *testing.T) {
 	t.Parallel()
-	dir, file := t.TempDir(), adjustedBars(t)
+	dir, file := t.TempDir(), adjustedBars(t, "")
 	db, users := filepath.Join(dir, "db"), filepath.Join(dir, "users")
 	reader, admin := "-token-file="+filepath.Join(dir, "reader"), "-token-file="+filepath.Join(dir, "admin")
 	for _, table := range []string{"px", "secret"} {

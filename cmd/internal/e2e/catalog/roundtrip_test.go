@@ -209,7 +209,7 @@ func TestAnExportNamesOnlyTheSettingsOfItsTable(t *testing.T) {
 	o.run(load, prices, 0, "")
 	dir := t.TempDir()
 	o.run("export -table px "+filepath.Join(dir, "px.csv")+" -catalog "+filepath.Join(dir, "px.json"), "", 0, "")
-	const want = `{"name":"px","default_report_type":"0408","cadence":"day","indicators":[{"id":"close"}]}` + "\n"
+	const want = `{"name":"px","default_report_type":"0408","cadence":"day","amendments":"merge","indicators":[{"id":"close"}]}` + "\n"
 	if got, err := os.ReadFile(filepath.Join(dir, "px.json")); err != nil || string(got) != want {
 		t.Errorf("the description is %s (%v), want %s", got, err, want)
 	}
