@@ -165,7 +165,9 @@ func checkStoredIDs(w *world) {
 	w.db.Exec("UPDATE s0 SET subject = 'z' WHERE subject = 'a'")
 	f := w.launch("-config", config).says("from=a to=z")
 	check()
-	if n := strings.Count(f.log(), "renamed a subject"); n != 1 || f.copies() != strings.Count(f.log(), "another spelling") || f.copies() > 4 {
+	// Each feed of subjects copies once if the old release has stored no claims.
+	respelled, claimed := strings.Count(f.log(), "another spelling"), strings.Count(f.log(), "which attributes it has given")
+	if n := strings.Count(f.log(), "renamed a subject"); n != 1 || f.copies() != respelled+claimed || respelled > 4 || claimed > cases {
 		w.Errorf("%d renames and %d copies", n, f.copies())
 	}
 }
