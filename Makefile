@@ -13,10 +13,10 @@ BUILD        = go build -ldflags '$(STAMP)' -o bin/
 # scripts/licenses.sh covers the modules that a program with these tags links. archtest keeps all copies of the list equal.
 RELEASE_TAGS := grpcnotrace,arrow_json_stdlib
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.11.0
-GOLANGCI    := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+GOLANGCI    := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 # Prints a line for each package as it is done, and the whole output of what failed; SUM_ARGS go to it.
 GOTESTSUM   := gotest.tools/gotestsum@v1.13.0
-GORELEASER  := go run github.com/goreleaser/goreleaser/v2@v2.15.1
+GORELEASER  := go run github.com/goreleaser/goreleaser/v2@v2.20.7
 SUMMARY      = scripts/leftovers.sh go run $(GOTESTSUM) --format pkgname --jsonfile-timing-events bin/tests.json $(SUM_ARGS)
 SUM          = mkdir -p bin && $(SUMMARY)
 # go test -v, with the output of failures repeated at the end.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs ESLint on new console files, tests included, and tsc on new console source. It needs Node.js 20.19 or later.
+# Runs ESLint on new console files, tests included, and tsc on new console source. It needs Node.js 26.
 set -euo pipefail
 cd "$(dirname "$0")/../console"
 

@@ -38,7 +38,7 @@ jobs:
       matrix:
         command: ${{ fromJSON(needs.plan.outputs.commands) }}
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --init --privileged # the fault tests need FUSE and network namespaces
     steps:
       - uses: actions/checkout@v4
@@ -84,7 +84,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: go build -o bin/ ./cmd/...
       - run: go test -short -vet=off ./internal/sys/durable ./internal/sys/oserr ./internal/net/goloop ./server/engine/internal/rank ./internal/query/expr
@@ -99,6 +99,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true # findings in the standard library depend on its patch release
       - run: make vulncheck

@@ -1,6 +1,6 @@
 # The program alone: static, without a shell, as a user without rights. From the top of the repository:
 #   docker build -f deploy/docker/Dockerfile -t kamaitachi .
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

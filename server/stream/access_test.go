@@ -61,7 +61,7 @@ func TestCredentialsFile(t *testing.T) {
 		public, token string
 	}
 	issue := func(prefix nkeys.PrefixByte, issuer *identity, claims string) *identity {
-		key, err := nkeys.CreatePair(prefix)
+		key, err := nkeys.CreatePair(prefix, nkeys.AlgEd25519)
 		must(err)
 		id := &identity{KeyPair: key}
 		id.public, err = key.PublicKey()

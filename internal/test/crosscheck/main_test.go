@@ -11,7 +11,7 @@ func TestUnixOnlyCallIsFoundInSourceAndTests(t *testing.T) {
 	for _, name := range []string{"kill.go", "kill_test.go"} {
 		dir := t.TempDir()
 		for file, text := range map[string]string{
-			"go.mod": "module example\n\ngo 1.26\n",
+			"go.mod": "module example\n\ngo 1.27\n",
 			"doc.go": "package example\n",
 			name:     "package example\n\nimport \"syscall\"\n\nfunc stop() error { return syscall.Kill(1, 0) }\n",
 		} {

@@ -35,7 +35,7 @@ const (
 )
 
 const install = "install nats-server 2.11 or later (Debian 12's is too old) with\n\n" +
-	"  go install github.com/nats-io/nats-server/v2@v2.15.3\n\n" +
+	"  go install github.com/nats-io/nats-server/v2@v2.15.4\n\n" +
 	"and add $(go env GOPATH)/bin to PATH, or download it from https://github.com/nats-io/nats-server/releases"
 
 // Find returns the path of the nats-server on the PATH. Its errors explain how to install one.
