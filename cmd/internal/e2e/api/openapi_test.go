@@ -94,7 +94,7 @@ func testResponses(t *testing.T, prepare func(*clustertest.Cluster)) {
 	try(node, "POST sample?dry_run=true")
 	run(t, c.Dir, []string{"KAMAITACHI_ADDR=" + c.Nodes[0].Native}, "sh", "-c", `"$0" generate -subjects 30 | "$0" import - &&
 "$0" generate -subjects 30 -daily | "$0" import - -create -table px -cadence day`, clustertest.Program(t))
-	_, err := c.Client().Feed(t.Context(), &protocol.FeedWrite{Name: "pg", Cursor: "1", Put: protocol.Put{Table: "px"}})
+	_, err := c.Client().Feed(t.Context(), &protocol.FeedWrite{Name: "pg", Cursor: "1", Put: protocol.Put{Table: "table3"}})
 	check(t, err)
 	const (
 		listed   = `"ids":"1001,name","subjects":"33:00000001,33:00000002"`

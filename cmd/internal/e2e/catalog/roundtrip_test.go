@@ -45,6 +45,8 @@ var exceptions = map[string]struct{ lostIn, reason string }{
 	"Screens.Screen.EndUserRows": {"", onlyInRequests},
 	"Screens.Screen.Filters":     {"", onlyInRequests},
 	"Screens.Screen.Select":      {"", onlyInRequests},
+	"Screens.Screen.TopPerFirst": {"", onlyInRequests},
+	"Screens.Screen.TopPerSkips": {"", onlyInRequests},
 }
 
 // walk records for each field below a value whether some instance of it is set.

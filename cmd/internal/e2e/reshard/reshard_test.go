@@ -101,15 +101,18 @@ func put(t *testing.T, sdk *client.Client, p *protocol.Put) {
 	must(t, err)
 }
 
-// fill writes a split and an unsplit table, a feed, and more imports than a new log has entries.
+// fill writes a split and an unsplit table, the split table of a feed, and more imports than a new
+// log has entries.
 func fill(t *testing.T, sdk *client.Client) {
 	columns := []protocol.Indicator{{ID: "v"}}
 	_, err := sdk.PutTables(t.Context(), &protocol.PutTables{Tables: []protocol.Table{
-		{Name: "daily", Indicators: columns, Placement: protocol.PlacementSplit}, {Name: "yearly", Indicators: columns}}})
+		{Name: "daily", Indicators: columns, Placement: protocol.PlacementSplit}, {Name: "yearly", Indicators: columns},
+		{Name: "fed", Indicators: columns, Placement: protocol.PlacementSplit}}})
 	must(t, err)
 	put(t, sdk, day("yearly", 1, 1))
 	put(t, sdk, day("daily", 1, 1))
-	_, err = sdk.Feed(t.Context(), &protocol.FeedWrite{Name: "prices", Cursor: "7", Put: *day("daily", 2, 2)})
+	put(t, sdk, day("daily", 2, 2))
+	_, err = sdk.Feed(t.Context(), &protocol.FeedWrite{Name: "prices", Cursor: "7", Put: *day("fed", 2, 2)})
 	must(t, err)
 	for id := byte(9); id > 1; id-- {
 		put(t, sdk, unchanged(id))
@@ -144,7 +147,7 @@ func contentsOf(t *testing.T, sdk *client.Client) (c contents) {
 	for i := range subjects {
 		keys = append(keys, key(i))
 	}
-	for _, table := range []string{"daily", "yearly"} {
+	for _, table := range []string{"daily", "yearly", "fed"} {
 		var r protocol.Result
 		must(t, sdk.Period(t.Context(), &protocol.Period{Subjects: keys, View: protocol.View{Table: table, IDs: []string{"v"}}}, &r, client.Linearizable()))
 		for i, h := range r.Heads {
@@ -185,7 +188,7 @@ func move(t *testing.T, from *clustertest.Cluster, through ...func() *clustertes
 	undone := contentsOf(t, sdk)
 	importMore(t, sdk)
 	want := contentsOf(t, sdk)
-	if len(want.Reports) != 4*subjects || len(want.Imports) != 9 || len(want.Feeds) != 1 {
+	if len(want.Reports) != 5*subjects || len(want.Imports) != 9 || len(want.Feeds) != 1 {
 		t.Fatalf("the first cluster has %+v", want)
 	}
 	path, hash := backUp(t, from.Nodes[from.Level()%uint64(len(from.Nodes))])
