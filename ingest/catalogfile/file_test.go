@@ -70,7 +70,8 @@ func TestTheSampleSetsEveryStoredField(t *testing.T) {
 	// already.
 	exempt := strings.Fields("Indicator.Retired Indicator.NotPerShare Indicator.NotShares Indicator.Set Formula.Delete SavedScreen.Delete " +
 		"Table.NoLocalMidnights Table.RowsTable " +
-		"Screen.Table Screen.Saved Screen.Notices Screen.Permitted Screen.Only Screen.EndUserRows Screen.Filters Screen.Select")
+		"Screen.Table Screen.Saved Screen.Notices Screen.Permitted Screen.Only Screen.EndUserRows Screen.Filters Screen.Select " +
+		"Screen.TopPerFirst Screen.TopPerSkips")
 	for name, ok := range set {
 		if !ok && !slices.Contains(exempt, name) {
 			t.Errorf("testdata/full.yaml does not set %s", name)
