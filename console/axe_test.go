@@ -8,7 +8,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 )
 
@@ -32,9 +31,6 @@ const findFaults = `axe.run(document, {resultTypes: ["violations"]}).then(found 
 	.filter(v => v.impact === "serious" || v.impact === "critical")
 	.map(v => v.id + ": " + v.nodes[0].html.slice(0, 200) + " " + v.nodes[0].failureSummary))`
 
-// awaited makes an evaluation wait for its promise.
-func awaited(e *runtime.EvaluateParams) *runtime.EvaluateParams { return e.WithAwaitPromise(true) }
-
 // accessible fails the test for each serious fault of accessibility that the page has now.
 func (p *page) accessible(what string) {
 	p.t.Helper()
@@ -42,14 +38,10 @@ func (p *page) accessible(what string) {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	var loaded bool
-	p.do(chromedp.Evaluate("typeof axe === 'object'", &loaded))
-	if !loaded {
-		p.do(chromedp.Evaluate(script+"; 0", nil))
+	if !value[bool](p, "typeof axe === 'object'") {
+		p.do(evaluate(script + "; 0"))
 	}
-	var faults []string
-	p.do(chromedp.Evaluate(findFaults, &faults, awaited))
-	for _, fault := range faults {
+	for _, fault := range result(p, chromedp.Evaluate[[]string](findFaults, chromedp.EvalAwaitPromise)) {
 		p.t.Errorf("%s: %s", what, fault)
 	}
 }
@@ -58,8 +50,8 @@ func (p *page) accessible(what string) {
 func (p *page) choose(theme, language string) {
 	p.t.Helper()
 	for i, value := range []string{theme, language} {
-		p.do(chromedp.Evaluate(strings.NewReplacer("INDEX", string(rune('0'+i)), "VALUE", value).Replace(
-			`(() => { const s = document.querySelectorAll("header select")[INDEX]; s.value = "VALUE"; s.dispatchEvent(new Event("change", {bubbles: true})) })()`), nil))
+		p.do(evaluate(strings.NewReplacer("INDEX", string(rune('0'+i)), "VALUE", value).Replace(
+			`(() => { const s = document.querySelectorAll("header select")[INDEX]; s.value = "VALUE"; s.dispatchEvent(new Event("change", {bubbles: true})) })()`)))
 	}
 }
 

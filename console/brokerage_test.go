@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -120,14 +119,14 @@ func (b brokerage) testPhone(p *page) {
 // startsWith points at the left end of a chart, until its legend has some values.
 func (p *page) startsWith(chart, want string) {
 	p.t.Helper()
-	p.do(chromedp.WaitVisible(chart+" canvas", chromedp.ByQuery))
+	p.do(chromedp.WaitVisible(chromedp.CSS(chart + " canvas")))
 	got := ""
 	for limit, i := time.Now().Add(20*time.Second), 0; got != want; i++ {
 		if time.Now().After(limit) {
 			p.t.Fatalf("%s starts with %q, want %q", chart, got, want)
 		}
 		corner := value[[2]float64](p, fmt.Sprintf(`(e => (e.scrollIntoView({block: "center"}), (b => [b.x, b.y])(e.getBoundingClientRect())))(document.querySelector(%q))`, chart+" .canvas"))
-		p.do(input.DispatchMouseEvent(input.MouseMoved, corner[0]+10, corner[1]+40+float64(i%2)))
+		p.do(chromedp.MouseEvent(chromedp.MouseMoved, corner[0]+10, corner[1]+40+float64(i%2)))
 		got = value[string](p, all(chart+" .legend li:not(.filing) b", "textContent"))
 	}
 }

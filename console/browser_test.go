@@ -175,22 +175,15 @@ var options = append(chromedp.DefaultExecAllocatorOptions[:],
 // browser is the one of all tests. end ends it.
 var browser, end = func() (context.Context, func()) {
 	allocator, stop := chromedp.NewExecAllocator(context.Background(), options...)
-	ctx, cancel := chromedp.NewContext(allocator, chromedp.WithErrorf(logUnexpected))
+	ctx, cancel := chromedp.NewContext(allocator)
 	return ctx, func() {
 		cancel()
 		stop()
 	}
 }()
 
-// logUnexpected prints the errors of chromedp, except that it does not know the event of a dialog.
-func logUnexpected(format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); !strings.Contains(text, "EventTopLayerElementsUpdated") {
-		fmt.Fprintln(os.Stderr, text)
-	}
-}
-
 // started starts the browser once.
-var started = sync.OnceValue(func() error { return chromedp.Run(browser) })
+var started = sync.OnceValue(func() error { return chromedp.Do(browser) })
 
 func TestMain(m *testing.M) {
 	flag.Parse()
@@ -206,35 +199,56 @@ func browse(t *testing.T, base, hash string) *page {
 	if err := started(); err != nil {
 		t.Fatal(err)
 	}
-	asked := cdp.WithExecutor(browser, chromedp.FromContext(browser).Browser)
-	own, err := target.CreateBrowserContext().Do(asked)
+	own, err := chromedp.CallBrowser(browser, target.CreateBrowserContext, target.CreateBrowserContextParams{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := target.DisposeBrowserContext(own).Do(asked); err != nil {
+		params := target.DisposeBrowserContextParams{BrowserContextID: own.BrowserContextID}
+		if _, err := chromedp.CallBrowser(browser, target.DisposeBrowserContext, params); err != nil {
 			t.Error(err)
 		}
 	})
-	tab, err := target.CreateTarget("about:blank").WithBrowserContextID(own).WithNewWindow(true).WithWidth(1440).WithHeight(900).Do(asked)
+	tab, err := chromedp.CallBrowser(browser, target.CreateTarget, target.CreateTargetParams{
+		URL: "about:blank", BrowserContextID: own.BrowserContextID, NewWindow: new(true), Width: 1440, Height: 900,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := chromedp.NewContext(browser, chromedp.WithTargetID(tab))
+	ctx, cancel := chromedp.NewContext(browser, chromedp.WithTargetID(tab.TargetID))
 	t.Cleanup(cancel)
 	p := &page{t: t, ctx: ctx, base: base}
-	chromedp.ListenTarget(ctx, p.hear)
+	// This call attaches to the tab, which closes with ctx.
+	if err := chromedp.Listen(ctx, p.hear); err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(func() {
 		for _, text := range p.said() {
 			t.Errorf("the browser's console has %s", text)
 		}
 	})
-	keep := chromedp.ActionFunc(func(ctx context.Context) error {
-		_, err := cdppage.AddScriptToEvaluateOnNewDocument(keepAnswers).Do(ctx)
+	p.do(command(log.Enable, cdp.Empty{}), command(runtime.Enable, cdp.Empty{}), onEachLoad(keepAnswers),
+		chromedp.Navigate(base+"/console/"+hash))
+	return p
+}
+
+// action is a step in a page that has no result.
+type action = chromedp.Action[chromedp.Void]
+
+// command sends a command of the DevTools protocol, and discards its result.
+func command[P, R any](c cdp.Command[P, R], params P) action {
+	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+		_, err := cdp.Call(ctx, tab, c, params)
 		return err
 	})
-	p.do(log.Enable(), runtime.Enable(), keep, chromedp.Navigate(base+"/console/"+hash))
-	return p
+}
+
+// evaluate runs JavaScript, and discards its value.
+var evaluate = chromedp.Evaluate[chromedp.Void]
+
+// onEachLoad runs JavaScript in each document that the tab loads later, before its own scripts.
+func onEachLoad(script string) action {
+	return command(cdppage.AddScriptToEvaluateOnNewDocument, cdppage.AddScriptToEvaluateOnNewDocumentParams{Source: script})
 }
 
 // keepAnswers lets a test see what the page was answered: the newest texts by path, as many as
@@ -256,16 +270,16 @@ func (p *page) hear(event any) {
 	text := ""
 	switch e := event.(type) {
 	case *runtime.EventExceptionThrown:
-		text = e.ExceptionDetails.Error()
+		text = (&chromedp.ExceptionError{ExceptionDetails: e.ExceptionDetails}).Error()
 	case *runtime.EventConsoleAPICalled:
-		if e.Type == runtime.APITypeError || e.Type == runtime.APITypeWarning {
+		if e.Type == runtime.ConsoleAPICalledTypeError || e.Type == runtime.ConsoleAPICalledTypeWarning {
 			text = fmt.Sprintf("%s: %s", e.Type, e.Args[0].Value)
 		}
 	case *log.EventEntryAdded:
 		if strings.Contains(e.Entry.URL, "/api/v2/") && strings.Contains(e.Entry.Text, "status of 400") {
 			return // the page has the server check what is being typed, and shows the result
 		}
-		if e.Entry.Level == log.LevelError || e.Entry.Level == log.LevelWarning {
+		if e.Entry.Level == log.EntryLevelError || e.Entry.Level == log.EntryLevelWarning {
 			text = fmt.Sprintf("%s %s", e.Entry.Text, e.Entry.URL)
 		}
 	}
@@ -286,25 +300,28 @@ func (p *page) said() []string {
 }
 
 // do carries out actions, each of which waits for what it needs.
-func (p *page) do(actions ...chromedp.Action) {
+func (p *page) do(actions ...action) {
 	p.t.Helper()
-	// The first call opens the tab, which closes with its context.
-	if err := chromedp.Run(p.ctx); err != nil {
-		p.t.Fatal(err)
-	}
+	result(p, chromedp.Steps(actions...))
+}
+
+// result carries out an action, and returns its result.
+func result[T any](p *page, a chromedp.Action[T]) T {
+	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, 30*time.Second)
 	defer cancel()
-	if err := chromedp.Run(ctx, actions...); err != nil {
-		var html string
-		_ = chromedp.Run(p.ctx, chromedp.Evaluate(`document.body.innerText`, &html)) // for the message alone
-		p.t.Fatalf("%v; the browser says %q; the page is\n%.1500s", err, p.said(), html)
+	v, err := chromedp.Run(ctx, a)
+	if err != nil {
+		text, _ := chromedp.Run(p.ctx, chromedp.Evaluate[string](`document.body.innerText`)) // for the message alone
+		p.t.Fatalf("%v; the browser says %q; the page is\n%.1500s", err, p.said(), text)
 	}
+	return v
 }
 
 // until waits until an expression of JavaScript is true.
 func (p *page) until(expression string) {
 	p.t.Helper()
-	p.do(chromedp.Poll(expression, nil, chromedp.WithPollingTimeout(20*time.Second)))
+	p.do(chromedp.Poll[chromedp.Void](expression, chromedp.WithPollingTimeout(20*time.Second)))
 }
 
 // becomes waits until an expression of JavaScript has a value, and returns the value that it has at
@@ -321,20 +338,20 @@ func (p *page) becomes(expression, want string) (got string) {
 // click clicks the button or link with a text.
 func (p *page) click(text string) {
 	p.t.Helper()
-	p.do(chromedp.Click(fmt.Sprintf(`//button[normalize-space()=%q] | //a[normalize-space()=%q]`, text, text), chromedp.BySearch))
+	p.do(chromedp.Click(fmt.Sprintf(`//button[normalize-space()=%q] | //a[normalize-space()=%q]`, text, text)))
 }
 
 // resize sets the size of the window.
 func (p *page) resize(width, height int64) {
 	p.t.Helper()
-	p.do(emulation.SetDeviceMetricsOverride(width, height, 1, false))
+	p.do(command(emulation.SetDeviceMetricsOverride,
+		emulation.SetDeviceMetricsOverrideParams{Width: width, Height: height, DeviceScaleFactor: 1}))
 }
 
 // value returns the value of an expression of JavaScript.
-func value[T any](p *page, expression string) (v T) {
+func value[T any](p *page, expression string) T {
 	p.t.Helper()
-	p.do(chromedp.Evaluate(expression, &v))
-	return v
+	return result(p, chromedp.Evaluate[T](expression))
 }
 
 // ask sends a request to the node and reads its answer.

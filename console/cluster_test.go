@@ -313,7 +313,7 @@ func TestACluster(t *testing.T) {
 	if s := p.numbersAreAnswers(); len(s.Nodes) != 3 || len(s.Imports) != 1 {
 		t.Errorf("the page shows %v and %v", s.Nodes, s.Imports)
 	}
-	p.do(chromedp.Evaluate(busy, nil))
+	p.do(evaluate(busy))
 	p.agrees((*shownCluster).wrongRates)
 	p.do(chromedp.Navigate(c.nodes[0].http + "/console/#/cluster"))
 	p.do(chromedp.WaitVisible(".nodes li"))

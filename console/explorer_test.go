@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -24,8 +23,8 @@ func (p *page) write(selector, text string) {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	p.do(chromedp.WaitVisible(selector), chromedp.Evaluate(fmt.Sprintf(
-		`(() => { const f = document.querySelector(%q); f.value = %s; f.dispatchEvent(new Event("input", {bubbles: true})) })()`, selector, quoted), nil))
+	p.do(chromedp.WaitVisible(selector), evaluate(fmt.Sprintf(
+		`(() => { const f = document.querySelector(%q); f.value = %s; f.dispatchEvent(new Event("input", {bubbles: true})) })()`, selector, quoted)))
 }
 
 func (n node) testText(t *testing.T) {
@@ -51,7 +50,7 @@ func (n node) testText(t *testing.T) {
 		}
 	}
 	p.write("textarea.text", `kamaitachi screen "eps_basic > 5" -topic us_listed -columns=eps_basic -limit 7`)
-	p.do(chromedp.Focus("textarea.text"), chromedp.KeyEvent(kb.Enter, chromedp.KeyModifiers(input.ModifierCtrl)))
+	p.do(chromedp.Focus("textarea.text"), chromedp.KeyEvent(kb.Enter, chromedp.KeyModifiers(chromedp.ModifierCtrl)))
 	p.until(`document.querySelectorAll(".rows tr[data-row]").length === 7`)
 	p.click("Form")
 	if got := value[string](p, `document.querySelector("textarea").value`); got != "eps_basic > 5" {
@@ -108,11 +107,11 @@ func (n node) testKept(t *testing.T) {
 // testSaved compares saved files with what the endpoint answers.
 func (n node) testSaved(t *testing.T) {
 	p := n.open(t, link("kind=ranking&topic=us_listed&ids=assets,report_date&field=assets&limit=3"))
-	p.do(chromedp.WaitVisible(".rows tr[data-row]"), chromedp.Evaluate(`(() => {
+	p.do(chromedp.WaitVisible(".rows tr[data-row]"), evaluate(`(() => {
 		window.saved = ""
 		URL.createObjectURL = blob => { blob.arrayBuffer().then(b => { saved = btoa(String.fromCharCode(...new Uint8Array(b))) }); return "#/explorer" }
 		HTMLAnchorElement.prototype.click = function () { window.named = this.download }
-	})()`, nil))
+	})()`))
 	for name, accept := range map[string]string{"csv": "text/csv", "json": "application/json", "arrow": "application/vnd.apache.arrow.stream"} {
 		request, err := http.NewRequest(http.MethodPost, n.http+"/api/v2/snapshot", strings.NewReader(`{"topic":"us_listed","ids":"assets,report_date","field":"assets","limit":3}`))
 		if err != nil {
@@ -128,7 +127,7 @@ func (n node) testSaved(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p.do(chromedp.Evaluate(`saved = ""; 0`, nil))
+		p.do(evaluate(`saved = ""; 0`))
 		p.click(name)
 		p.until(`saved !== ""`)
 		got, err := base64.StdEncoding.DecodeString(value[string](p, "saved"))
@@ -140,7 +139,7 @@ func (n node) testSaved(t *testing.T) {
 
 func (n node) testLink(t *testing.T) {
 	p := n.open(t, link("kind=ranking&topic=us_listed&ids=assets&field=assets&limit=3&at=2016-03-31"))
-	p.do(chromedp.WaitVisible(".rows tr[data-row]"), chromedp.Evaluate(`navigator.clipboard.writeText = async text => { window.copied = text }`, nil))
+	p.do(chromedp.WaitVisible(".rows tr[data-row]"), evaluate(`navigator.clipboard.writeText = async text => { window.copied = text }`))
 	want := p.shownRows()
 	p.click("Copy link")
 	p.until("window.copied")
@@ -162,9 +161,8 @@ func (n node) testPhone(t *testing.T) {
 			p.fresh(hash)
 			p.do(chromedp.WaitVisible(".chart .canvas, .rows tr[data-row]"))
 			p.choose("", language)
-			var wide []string
-			p.do(chromedp.Evaluate(fmt.Sprintf(`document.documentElement.scrollWidth <= %d ? [] : [...document.querySelectorAll("body *")]
-				.filter(e => e.getBoundingClientRect().right > %d).map(e => e.outerHTML.slice(0, 80)).slice(0, 5)`, width, width), &wide))
+			wide := value[[]string](p, fmt.Sprintf(`document.documentElement.scrollWidth <= %d ? [] : [...document.querySelectorAll("body *")]
+				.filter(e => e.getBoundingClientRect().right > %d).map(e => e.outerHTML.slice(0, 80)).slice(0, 5)`, width, width))
 			if len(wide) > 0 {
 				t.Errorf("%s in %s is wider than a phone: %q", hash, language, wide)
 			}

@@ -21,7 +21,7 @@ const feedsInEachState = `{
 func TestOldReportsOfAFeederAreNotShownAsCurrent(t *testing.T) {
 	t.Parallel()
 	p := browse(t, start(t).http, "")
-	p.do(chromedp.WaitVisible(".welcome"), chromedp.Evaluate(feedsInEachState, nil))
+	p.do(chromedp.WaitVisible(".welcome"), evaluate(feedsInEachState))
 	p.visit("#/data")
 	const (
 		asOf     = " as of 2024-01-02 16:03:52"

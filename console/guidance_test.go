@@ -113,8 +113,8 @@ func (n node) testTables(t *testing.T) {
 	run(t, "subject,report_date,topics,height\nhill:1,2023-12-31,hills,300\nhill:2,2023-12-31,hills,500\n", "import", "-addr", n.native, "-table", "mine", "-create", "-")
 	p := n.open(t, link("kind=ranking&topic=us_listed&ids=assets&field=assets&limit=5"))
 	choose := func(table string) {
-		p.do(chromedp.WaitVisible(".fields select"), chromedp.Evaluate(fmt.Sprintf(
-			`(() => { const s = document.querySelector(".fields select"); s.value = %q; s.dispatchEvent(new Event("change", {bubbles: true})) })()`, table), nil))
+		p.do(chromedp.WaitVisible(".fields select"), evaluate(fmt.Sprintf(
+			`(() => { const s = document.querySelector(".fields select"); s.value = %q; s.dispatchEvent(new Event("change", {bubbles: true})) })()`, table)))
 	}
 	const topics = `[...document.querySelectorAll(".fields select")[1].options].map(o => o.text).join()`
 	choose("mine")

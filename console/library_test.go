@@ -69,8 +69,8 @@ func (n node) testAmounts(t *testing.T) {
 	p.has(all(marketCaps+" + td", "textContent"), "27.1B|4M")
 
 	p.click("Export")
-	p.do(chromedp.Evaluate(`HTMLAnchorElement.prototype.click = function () { window.savedAs = this.download }
-		URL.createObjectURL = blob => { blob.text().then(text => { window.saved = text }); return "blob:" }; 0`, nil))
+	p.do(evaluate(`HTMLAnchorElement.prototype.click = function () { window.savedAs = this.download }
+		URL.createObjectURL = blob => { blob.text().then(text => { window.saved = text }); return "blob:" }; 0`))
 	p.click("csv")
 	p.until(`window.savedAs === "screen.csv" && window.saved?.includes(",769123456700,27060000000,")`)
 
@@ -93,7 +93,7 @@ func (n node) testNoticeLine(t *testing.T) {
 		p.says(".notice-line summary", "2 notices: Not yet known on that date · A window of one step")
 		p.has(oneLine, "true")
 		p.has(visible, "")
-		p.do(chromedp.SendKeys(".notice-line summary", kb.Enter, chromedp.ByQuery))
+		p.do(chromedp.SendKeys(chromedp.CSS(".notice-line summary"), kb.Enter))
 		p.has(visible, "look_ahead,one_step")
 		p.accessible("open notices")
 

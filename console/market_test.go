@@ -172,7 +172,8 @@ func (m market) testMarks(p *page) {
 	p.has(hues, "red,green")
 	p.choose("", "en")
 	for _, c := range [][2]string{{"no-preference", "updated"}, {"reduce", "none"}} {
-		p.do(emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-reduced-motion", Value: c[0]}}))
+		features := []*emulation.MediaFeature{{Name: "prefers-reduced-motion", Value: c[0]}}
+		p.do(command(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: features}))
 		p.has(`getComputedStyle(document.querySelector("[data-tick]")).animationName`, c[1])
 	}
 }

@@ -61,7 +61,7 @@ func TestATableWithAFeedIsLive(t *testing.T) {
 	m.run(t, "subject,report_date,eps\nx:A,2023-03-31,1\nx:A,2023-06-30,2\nx:B,2023-06-30,3\n", "import", "-create", "-table", "filings", "-")
 	p := browse(t, m.http, blank)
 	p.signIn(m.root)
-	p.do(chromedp.Evaluate(fedFilings, nil))
+	p.do(evaluate(fedFilings))
 	is := func(state string) {
 		t.Helper()
 		p.has(all(".switch", "dataset.live"), state)

@@ -83,7 +83,7 @@ func (n node) testData(p *page) {
 	p.visit(screener("columns=assets&limit=1"))
 	p.click("Columns")
 	p.has(all(".options .group", "textContent"), "Formulas|Indicators|Attributes") // not the empty table
-	p.do(chromedp.Evaluate(aFeed, nil))
+	p.do(evaluate(aFeed))
 	p.visit("#/data")
 	p.has(all(".feeds td", "textContent"), "pg|finance|postgres://db/app|failing no <b>slot</b>|2 min|4 KiB|never")
 	p.accessible("imports and feeds")

@@ -73,8 +73,8 @@ func (p *page) take(name string) {
 		for _, theme := range []string{"dark", "light"} {
 			p.choose(theme, v.language)
 			p.resize(v.width, 900)
-			var picture []byte
-			p.do(chromedp.Sleep(500*time.Millisecond), chromedp.CaptureScreenshot(&picture))
+			p.do(chromedp.Sleep(500 * time.Millisecond))
+			picture := result(p, chromedp.CaptureScreenshot())
 			if err := os.WriteFile(filepath.Join(*pictures, "console-"+name+"-"+theme+v.suffix+".png"), picture, 0o644); err != nil {
 				p.t.Fatal(err)
 			}

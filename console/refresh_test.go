@@ -62,7 +62,7 @@ func (n node) openTrends(t *testing.T) *page {
 	p := browse(t, n.http, screener("table=px&columns=close&sort=close desc&where=close > 1&live=yes"))
 	p.do(chromedp.WaitVisible("[data-live=live]"), chromedp.WaitVisible(".chip .bars"))
 	p.has(trendOfA, "200,210,217")
-	p.do(chromedp.Evaluate(observeRefreshes, nil))
+	p.do(evaluate(observeRefreshes))
 	return p
 }
 

@@ -277,17 +277,17 @@ func (n node) testTyping(t *testing.T) {
 	for _, c := range []struct{ field, text, column, marked string }{
 		{"1", "net_profit > 利润 and 1", "14", "利"}, {"2", "report_date, x = eps_basic + ", "29", " "}, {"3", "assets desc, foo asc", "14", "f"},
 	} {
-		p.do(chromedp.Evaluate(fmt.Sprintf(`(() => {
+		p.do(evaluate(fmt.Sprintf(`(() => {
 			const all = document.querySelectorAll("textarea")
 			const set = (i, text) => { all[i].value = text; all[i].dispatchEvent(new Event("input", {bubbles: true})) }
 			set(%s - 1, "")
 			all[%s - 1].focus()
-		})()`, c.field, c.field), nil), chromedp.KeyEvent(c.text))
+		})()`, c.field, c.field)), chromedp.KeyEvent(c.text))
 		p.until(fmt.Sprintf(`document.querySelector("[data-figure=column]")?.textContent === %q`, c.column))
 		if got := value[string](p, `document.querySelector("mark").textContent`); got != c.marked {
 			t.Errorf("%s in field %s: %q is marked, want %q", c.text, c.field, got, c.marked)
 		}
-		p.do(chromedp.Evaluate(fmt.Sprintf(`(() => { const a = document.querySelectorAll("textarea")[%s - 1]; a.value = ""; a.dispatchEvent(new Event("input", {bubbles: true})) })()`, c.field), nil))
+		p.do(evaluate(fmt.Sprintf(`(() => { const a = document.querySelectorAll("textarea")[%s - 1]; a.value = ""; a.dispatchEvent(new Event("input", {bubbles: true})) })()`, c.field)))
 		p.until(`document.querySelector("mark") === null`)
 	}
 }
@@ -296,7 +296,7 @@ func (n node) testManyRows(t *testing.T) {
 	p := n.open(t, link("kind=ranking&topic=stock_a_listing_pool&ids=operating_income&field=operating_income&limit=5000"))
 	p.do(chromedp.WaitVisible(".rows tr[data-row]"))
 	for _, part := range []float64{0, 0.2, 0.5, 0.9, 1, 0.3} {
-		p.do(chromedp.Evaluate(fmt.Sprintf(`(() => { const r = document.querySelector(".rows"); r.scrollTop = %v * (r.scrollHeight - r.clientHeight) })()`, part), nil))
+		p.do(evaluate(fmt.Sprintf(`(() => { const r = document.querySelector(".rows"); r.scrollTop = %v * (r.scrollHeight - r.clientHeight) })()`, part)))
 		first := int(part * 4970)
 		p.until(fmt.Sprintf(`[...document.querySelectorAll(".rows tr[data-row]")].some(tr => Math.abs(tr.dataset.row - %d) < 30)`, first))
 		if rows := value[int](p, `document.querySelectorAll("tr").length`); rows > 100 {

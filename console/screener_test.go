@@ -309,6 +309,6 @@ func (n node) testScreenerOnPhone(p *page) {
 }
 
 // removeFirstChip uses the keyboard, because the button moves when the chip's histogram arrives.
-func removeFirstChip() chromedp.Action {
-	return chromedp.SendKeys(".chip .remove", kb.Enter, chromedp.ByQuery)
+func removeFirstChip() action {
+	return chromedp.SendKeys(chromedp.CSS(".chip .remove"), kb.Enter)
 }

@@ -73,14 +73,14 @@ func (n node) testSlider(t *testing.T) {
 		{"at", "2016-06-30", ""}, {"at", "2016-03-31", ""}, {"known", "2016-03-31", "2016-04-30"}, {"known", "2016-03-31", "2016-05-31"}, {"at", "2016-06-30", "2016-05-31"}, {"at", "", "2016-05-31"},
 	} {
 		to := map[string]string{"at": c.at, "known": c.known}[c.slider]
-		p.do(chromedp.Evaluate(fmt.Sprintf(`(() => {
+		p.do(evaluate(fmt.Sprintf(`(() => {
 			const slider = document.querySelector("input[type=range][name=%s]")
 			const days = [], last = +slider.max
 			const to = %q
 			const first = slider.dataset.first.split("-").map(Number), months = +slider.dataset.months
 			slider.value = to === "" ? last : ((+to.slice(0, 4) - first[0]) * 12 + +to.slice(5, 7) - first[1]) / months
 			slider.dispatchEvent(new Event("input", {bubbles: true}))
-		})()`, c.slider, to), nil))
+		})()`, c.slider, to)))
 		now := n.ranking(t, c.at, c.known)
 		marks, left := moves(was, now)
 		want := strings.Join([]string{strings.Join(now, ","), strings.Join(marks, ","), strings.Join(left, ",")}, " | ")

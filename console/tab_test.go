@@ -13,11 +13,11 @@ const blank = "#/subject"
 // visit follows a link within the page.
 func (p *page) visit(hash string) {
 	p.t.Helper()
-	p.do(chromedp.Evaluate(fmt.Sprintf(`new Promise(done => {
+	p.do(evaluate(fmt.Sprintf(`new Promise(done => {
 		history.replaceState(null, "", "#/")
 		addEventListener("hashchange", () => setTimeout(done, 20), {once: true})
 		location.hash = %q
-	})`, hash), nil, awaited))
+	})`, hash), chromedp.EvalAwaitPromise))
 }
 
 // fresh opens a link without the state of the part that was shown.

@@ -1,10 +1,8 @@
 package main
 
 import (
-	"context"
 	"fmt"
 
-	cdppage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -56,7 +54,7 @@ func (m market) testDamagedLists(p *page) {
 	const partly = `[null,{"name":"Old","subjects":["x:A",7,"a,b","x:GONE"]}]`
 	for _, c := range [][2]string{{"{broken", "My watchlist (0)"}, {partly, "Old (2)"}} {
 		// The event is that of a write by another tab.
-		p.do(chromedp.Evaluate(fmt.Sprintf(`localStorage.watchlists = %q; dispatchEvent(new StorageEvent("storage"))`, c[0]), nil))
+		p.do(evaluate(fmt.Sprintf(`localStorage.watchlists = %q; dispatchEvent(new StorageEvent("storage"))`, c[0])))
 		p.has(listTabs, c[1])
 		p.do(chromedp.WaitVisible(".watchlists > .notice"))
 	}
@@ -70,11 +68,8 @@ func (m market) testDamagedLists(p *page) {
 
 func (m market) testBlockedStorage(p *page) {
 	p.visit("#/subject?key=x:B")
-	p.do(chromedp.ActionFunc(func(ctx context.Context) error {
-		_, err := cdppage.AddScriptToEvaluateOnNewDocument(`for (const name of ["localStorage", "sessionStorage"])
-			Object.defineProperty(window, name, {get() { throw new DOMException("blocked", "SecurityError") }})`).Do(ctx)
-		return err
-	}), chromedp.Reload())
+	p.do(onEachLoad(`for (const name of ["localStorage", "sessionStorage"])
+			Object.defineProperty(window, name, {get() { throw new DOMException("blocked", "SecurityError") }})`), chromedp.Reload())
 	p.signIn(m.restricted)
 	p.press(".star")
 	p.do(chromedp.WaitVisible(".unsaved"))
