@@ -14,11 +14,6 @@ function sign(seconds, sub = randomUUID()) {
   return `${text}.${createHmac("sha256", secret).update(text).digest("base64url")}`
 }
 
-function deferred() {
-  let resolve
-  return Object.assign(new Promise(done => resolve = done), { resolve })
-}
-
 const tick = async () => (await admin.putRows({ table: "px", rows: [{ subject: "a", report_date: "2024-01-02", close: Math.random() }] })).applied_index
 await admin.post("/api/v2/tables", [{ name: "px", cadence: "day", indicators: [{ id: "close" }], screens: [{ name: "quotes", columns: ["close"] }] }])
 await tick()
@@ -70,7 +65,7 @@ describe("tokens", { concurrency: true, timeout: 120_000 }, () => {
   })
 
   test("an aborted request leaves the renewal to the others", async () => {
-    const token = deferred(), stop = new AbortController(), client = new Client({ url: node, getToken: () => token })
+    const token = Promise.withResolvers(), stop = new AbortController(), client = new Client({ url: node, getToken: () => token.promise })
     const aborted = client.screen(screen, { signal: stop.signal }), other = client.screen(screen)
     stop.abort()
     await assert.rejects(aborted, { name: "AbortError" })
@@ -79,7 +74,7 @@ describe("tokens", { concurrency: true, timeout: 120_000 }, () => {
   })
 
   test("a function that fails or hangs is called again", async () => {
-    const attempts = [() => assert.fail("offline"), () => undefined, () => "<p>Sign in</p>", deferred, () => `${sign(lasting)}\n`]
+    const attempts = [() => assert.fail("offline"), () => undefined, () => "<p>Sign in</p>", () => new Promise(() => {}), () => `${sign(lasting)}\n`]
     const client = new Client({ url: node, getToken: () => attempts.shift()() })
     for (const message of [/offline/, /not a token/, /not a token/, /10 seconds/]) await assert.rejects(client.screen(screen), { status: 0, message })
     assert.equal((await client.screen(screen)).total, 1)
