@@ -28,7 +28,7 @@ func AppendText(dst []byte, s string) []byte {
 		char, size := utf8.DecodeRuneInString(s[i:])
 		switch {
 		case char == utf8.RuneError && size == 1:
-			dst = append(append(dst, s[start:i]...), `\ufffd`...)
+			dst = utf8.AppendRune(append(dst, s[start:i]...), utf8.RuneError)
 		case char == '\u2028' || char == '\u2029': // not allowed in JavaScript
 			dst = append(append(dst, s[start:i]...), `\u202`...)
 			dst = append(dst, hexDigits[char&0xf])

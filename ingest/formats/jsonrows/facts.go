@@ -114,12 +114,12 @@ func (f *Facts) concept(r *reader, taxonomy, concept string) error {
 			} else if open != json.Delim('[') {
 				return fmt.Errorf("%w: %s has no array of values", ErrRow, concept)
 			}
-			for r.More() {
+			for r.more() {
 				own := fact{taxonomy: taxonomy, concept: concept, unit: unit}
 				if r.left = maxToken; len(f.facts) == maxFacts {
 					return fmt.Errorf("%w: more than %d values", ErrSize, maxFacts)
 				}
-				if err := r.Decode(&own); err != nil {
+				if err := r.decode(&own); err != nil {
 					return fmt.Errorf("%w: %s: %w", ErrJSON, concept, err)
 				}
 				f.facts = append(f.facts, own)
@@ -139,7 +139,7 @@ func members(r *reader, do func(name string) error) error {
 	if open != json.Delim('{') {
 		return fmt.Errorf("%w: expected an object, got %v", ErrRow, open)
 	}
-	for r.More() {
+	for r.more() {
 		token, err := r.inside()
 		if err != nil {
 			return err

@@ -42,7 +42,7 @@ func (t *Table) find() error {
 
 // lookInto adds the paths of lists with objects or lists in them.
 func (t *Table) lookInto(prefix string, depth int, found *[]string) error {
-	for t.r.More() {
+	for t.r.more() {
 		token, err := t.r.inside()
 		if err != nil {
 			return err
@@ -59,7 +59,7 @@ func (t *Table) lookInto(prefix string, depth int, found *[]string) error {
 			}
 			continue
 		case value == json.Delim('['):
-			if !t.r.More() {
+			if !t.r.more() {
 				break
 			}
 			first, err := t.r.inside()
@@ -72,7 +72,7 @@ func (t *Table) lookInto(prefix string, depth int, found *[]string) error {
 			if err := t.r.skip(first); err != nil {
 				return err
 			}
-			for t.r.More() {
+			for t.r.more() {
 				element, err := t.r.inside()
 				if err != nil {
 					return err

@@ -144,7 +144,7 @@ func (t *Table) descend() error {
 
 // step goes to a member of an object, or to an element of a list by its number.
 func (t *Table) step(open json.Token, name string, last bool) error {
-	for i := 0; t.r.More(); i++ {
+	for i := 0; t.r.more(); i++ {
 		key := strconv.Itoa(i)
 		if open == json.Delim('{') {
 			token, err := t.r.inside()
@@ -175,7 +175,7 @@ func (t *Table) step(open json.Token, name string, last bool) error {
 
 // header reads the names of columns that stand beside the rows.
 func (t *Table) header() error {
-	for t.r.More() {
+	for t.r.more() {
 		token, err := t.r.inside()
 		if err != nil {
 			return err
@@ -232,7 +232,7 @@ func (t *Table) Next(row *dataset.Row) error {
 // row reads the values of the next row.
 func (t *Table) row() error {
 	t.texts, t.buf = t.texts[:0], t.buf[:0]
-	if t.many && !t.r.More() {
+	if t.many && !t.r.more() {
 		if _, err := t.r.inside(); err != nil {
 			return err
 		}
@@ -250,7 +250,7 @@ func (t *Table) row() error {
 		return t.object("", 0)
 	case json.Delim('['):
 		t.lists = true
-		for i := 0; t.r.More(); i++ {
+		for i := 0; t.r.more(); i++ {
 			if err := t.value(i, "", 0); err != nil {
 				return err
 			}
@@ -266,7 +266,7 @@ func (t *Table) object(prefix string, depth int) error {
 	if depth == maxDepth {
 		return fmt.Errorf("%w: objects are nested %d deep", ErrRow, depth)
 	}
-	for t.r.More() {
+	for t.r.more() {
 		token, err := t.r.inside()
 		if err != nil {
 			return err
@@ -317,7 +317,7 @@ func (t *Table) value(column int, name string, depth int) error {
 
 // list reads a list of texts, which become one with semicolons between.
 func (t *Table) list(name string) error {
-	for first := true; t.r.More(); first = false {
+	for first := true; t.r.more(); first = false {
 		token, err := t.r.inside()
 		if err != nil {
 			return err

@@ -1,7 +1,9 @@
 package jsonrows
 
 import (
+	"cmp"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
@@ -12,18 +14,19 @@ import (
 
 // reader reads the tokens of a document and knows their lines.
 type reader struct {
-	*json.Decoder
-	in    io.Reader
-	left  int     // bytes that may be read until the next token
-	read  int64   // bytes
-	ends  []int64 // of the lines behind the last token
-	lines int64   // before it
+	decoder *jsontext.Decoder
+	in      io.Reader
+	failure error   // It is why the input could not be read, unless that is its end.
+	left    int     // bytes that may be read until the next token
+	read    int64   // bytes
+	ends    []int64 // of the lines behind the last token
+	lines   int64   // before it
 }
 
 func newReader(in io.Reader) *reader {
 	r := &reader{in: in}
-	r.Decoder = json.NewDecoder((*counting)(r))
-	r.UseNumber()
+	// A repeated key, and an escape of half a surrogate pair, do not make a document invalid.
+	r.decoder = jsontext.NewDecoder((*counting)(r), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	return r
 }
 
@@ -45,9 +48,13 @@ type counting reader
 // Read notes where lines end, and refuses more than one token may need.
 func (c *counting) Read(p []byte) (int, error) {
 	if c.left <= 0 {
-		return 0, fmt.Errorf("%w: a string of more than %d bytes", ErrSize, maxToken)
+		c.failure = fmt.Errorf("%w: a string of more than %d bytes", ErrSize, maxToken)
+		return 0, c.failure
 	}
 	n, err := c.in.Read(p[:min(len(p), c.left)])
+	if err != nil && err != io.EOF {
+		c.failure = err
+	}
 	for i, b := range p[:n] {
 		if b == '\n' {
 			c.ends = append(c.ends, c.read+int64(i)+1)
@@ -60,7 +67,7 @@ func (c *counting) Read(p []byte) (int, error) {
 
 // line returns the line of the last token.
 func (r *reader) line() int64 {
-	at := r.InputOffset()
+	at := r.decoder.InputOffset()
 	i := 0
 	for i < len(r.ends) && r.ends[i] < at {
 		i++
@@ -78,20 +85,61 @@ func (r *reader) withLine(err error) error {
 	return fmt.Errorf("line %d: %w", r.line(), err)
 }
 
-// token returns the next token, or io.EOF between documents.
+// more reports whether the current array or object has another element. After false, the next token
+// is its end, or the error that has kept more from reading it.
+func (r *reader) more() bool {
+	kind := r.decoder.PeekKind()
+	return kind != jsontext.KindInvalid && kind != jsontext.KindEndArray && kind != jsontext.KindEndObject
+}
+
+// token returns the next token, or io.EOF between documents. A number is a json.Number.
 func (r *reader) token() (json.Token, error) {
 	r.left = maxToken
-	t, err := r.Token()
+	t, err := r.decoder.ReadToken()
 	if len(r.ends) > maxEnds {
 		r.line()
 	}
-	if err == nil || err == io.EOF || errors.Is(err, ErrSize) || errors.Is(err, textfile.ErrEncoding) {
-		return t, err
+	if err != nil {
+		return nil, r.explain(err)
 	}
-	return nil, fmt.Errorf("%w: %w", ErrJSON, err)
+	switch kind := t.Kind(); kind {
+	case jsontext.KindNull:
+		return nil, nil
+	case jsontext.KindFalse, jsontext.KindTrue:
+		return t.Bool(), nil
+	case jsontext.KindString:
+		return t.String(), nil
+	case jsontext.KindNumber:
+		return json.Number(t.String()), nil
+	default:
+		return json.Delim(kind), nil
+	}
 }
 
-// inside is token where a document cannot end.
+// decode reads the next value into v.
+func (r *reader) decode(v any) error {
+	value, err := r.decoder.ReadValue()
+	if err != nil {
+		return r.explain(err)
+	}
+	return json.Unmarshal(value, v)
+}
+
+// explain turns an error of the decoder into one of this package.
+func (r *reader) explain(err error) error {
+	syntax, isSyntax := errors.AsType[*jsontext.SyntacticError](err)
+	switch {
+	case !isSyntax:
+		return cmp.Or(r.failure, err)
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return io.ErrUnexpectedEOF
+	case r.decoder.StackDepth() >= maxNested:
+		return fmt.Errorf("%w: more than %d nested arrays and objects", ErrSize, maxNested)
+	}
+	return fmt.Errorf("%w: %w", ErrJSON, syntax.Err)
+}
+
+// inside returns the next token at a place where a document cannot end.
 func (r *reader) inside() (json.Token, error) {
 	t, err := r.token()
 	if err == io.EOF {
@@ -102,7 +150,7 @@ func (r *reader) inside() (json.Token, error) {
 
 const (
 	maxEnds   = 1 << 16 // of lines that are noted before they are counted
-	maxNested = 10_000  // lists and objects in a value that is skipped, as encoding/json has it
+	maxNested = 10_000  // It is the decoder's limit of nested arrays and objects.
 )
 
 // skip reads to the end of a value that began with a token.
@@ -111,9 +159,7 @@ func (r *reader) skip(t json.Token) error {
 	for {
 		switch t {
 		case json.Delim('{'), json.Delim('['):
-			if depth++; depth > maxNested {
-				return fmt.Errorf("%w: more than %d nested arrays and objects", ErrSize, maxNested)
-			}
+			depth++
 		case json.Delim('}'), json.Delim(']'):
 			depth--
 		}
