@@ -7,11 +7,8 @@ package functionhelp
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
@@ -71,8 +68,8 @@ func Glossary() *command.Glossary {
 }
 
 // normalize returns the name in a text such as TTM, ttm() or ttm(revenue).
-func normalize(query string) string {
-	name, _, _ := strings.Cut(query, "(")
+func normalize(text string) string {
+	name, _, _ := strings.Cut(text, "(")
 	return strings.ToLower(strings.TrimSpace(name))
 }
 
@@ -129,10 +126,20 @@ func (f *function) explain(g *group) string {
 // plain returns Markdown without the marks of its code spans.
 func plain(markdown string) string { return strings.ReplaceAll(markdown, "`", "") }
 
-// padding matches the spaces with which text.WrapSoft fills a line.
-var padding = regexp.MustCompile(` +\n`)
-
 // wrap returns a paragraph of Markdown as plain lines of at most width columns.
 func wrap(markdown string) string {
-	return padding.ReplaceAllString(text.WrapSoft(plain(markdown), width)+"\n", "\n")
+	var b strings.Builder
+	line := ""
+	for word := range strings.FieldsSeq(plain(markdown)) {
+		switch {
+		case line == "":
+			line = word
+		case len(line)+1+len(word) > width:
+			b.WriteString(line + "\n")
+			line = word
+		default:
+			line += " " + word
+		}
+	}
+	return b.String() + line + "\n"
 }
