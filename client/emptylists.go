@@ -83,6 +83,9 @@ func checkSavedLists(s *protocol.SavedScreen) error {
 	if isEmptyList(s.Screen.Subjects) {
 		return badRequest("saved screen %q: subjects: the list is empty; omit it to screen all subjects", s.Name)
 	}
+	if isEmptyList(s.Screen.ReportTypes) {
+		return badRequest("saved screen %q: report_types: the list is empty; omit it to screen the table's default types", s.Name)
+	}
 	return nil
 }
 

@@ -14,6 +14,16 @@ func TestAnExportRejectsEmptyLists(t *testing.T) {
 	}
 }
 
+func TestASavedScreenRejectsEmptyLists(t *testing.T) {
+	_, url := start(t, newModelBackend().load(t), quiet())
+	for _, field := range []string{`"universe":{"subjects":[]}`, `"report_types":[]`} {
+		r := send(t, "POST", url+"/api/v2/tables", `[{"name":"finance","screens":[{"name":"s",`+field+`}]}]`)
+		if r.status != 400 || !strings.Contains(r.body, "would never have a row") {
+			t.Errorf("%s: %d %s", field, r.status, r.body)
+		}
+	}
+}
+
 // TestDeleteOfEveryReportSaysSo holds that conditions which turn out empty delete nothing.
 func TestDeleteOfEveryReportSaysSo(t *testing.T) {
 	_, url := start(t, newModelBackend().load(t), quiet())

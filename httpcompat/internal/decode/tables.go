@@ -1,6 +1,8 @@
 package decode
 
 import (
+	"slices"
+
 	"github.com/kamaitachi/kamaitachi/internal/data/tablejson"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -35,6 +37,10 @@ func (r *reader) savedScreen() protocol.SavedScreen {
 	if b.saved.Name == "" {
 		r.Field = "screens"
 		r.Fail("the screen's name is required")
+	}
+	if slices.Equal(b.Subjects, []string{protocol.NoSubject}) || slices.Equal(b.ReportTypes, []string{noReportType}) {
+		r.Field = "screens"
+		r.Fail("screen %q has an empty list of subjects or report types, so it would never have a row; omit the list to select all", b.saved.Name)
 	}
 	if err := b.expandRanges(); err != nil {
 		r.Fail("%v", err)

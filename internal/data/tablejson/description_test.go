@@ -25,6 +25,18 @@ func TestDescriptionOfATableIsReadBack(t *testing.T) {
 	}
 }
 
+func TestAScreenOfNoSubjectIsNotReadBackAsOneOfAll(t *testing.T) {
+	none := []string{protocol.NoSubject}
+	table := &protocol.Table{Name: "t", Screens: []protocol.SavedScreen{{Name: "s", Screen: protocol.Screen{Subjects: none}}}}
+	got, err := tablejson.ReadDescription(tablejson.Describe(table))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(none, got.Screens[0].Screen.Subjects); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestADescriptionClearsNoSetting(t *testing.T) {
 	got, err := tablejson.ReadDescription([]byte(`{"cadence":"quarter","keep":"none","report_types":[],"local_midnights":false,"calendars":[]}`))
 	if err != nil {

@@ -243,8 +243,12 @@ func (r reader) text(f field) string {
 func (r reader) texts(f field, list *[]string) {
 	isList := r.Peek() == '['
 	*list = r.List(nil)
-	if isList && len(*list) == 0 && f.Clearable {
+	switch {
+	case !isList || len(*list) > 0:
+	case f.Clearable:
 		*list = []string{protocol.NoSetting}
+	case f.Group == "universe":
+		*list = []string{protocol.NoSubject}
 	}
 	if err := f.Validate(); err != nil {
 		r.Fail("%v", err)

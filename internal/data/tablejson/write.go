@@ -136,7 +136,9 @@ func valueOf(f field) (value any, given bool) {
 		return v, *v != 0
 	case schema.Flag:
 		return v.Set, f.Text() != ""
-	case *[]string, *bool, *int, *protocol.Params:
+	case *[]string:
+		return v, len(*v) > 0 // A list of the empty key selects nothing, so it must not be omitted.
+	case *bool, *int, *protocol.Params:
 		return v, f.Text() != ""
 	}
 	return f.Text(), f.Text() != ""
