@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 
 	"github.com/spf13/pflag"
@@ -59,6 +60,9 @@ func (p *Program) Run(ctx context.Context, s command.Streams, modes []conf.Mode,
 	case p.print:
 		return c.Print(termtext.Data(s.Out))
 	case p.check:
+		for _, warning := range c.Warnings {
+			fmt.Fprintf(s.Err, "warning: %s\n", warning)
+		}
 		return service.Check(c).report(s)
 	}
 	if p.child {
