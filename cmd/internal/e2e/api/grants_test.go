@@ -84,6 +84,7 @@ func TestUsersSeeOnlyWhatWasGranted(t *testing.T) {
 	for _, address := range []string{r.cluster.Nodes[0].HTTP, r.cluster.Nodes[1].HTTP, g.HTTP} {
 		r.cluster.Within("the user is known", func() bool { return web{t, address, token}.send("GET whoami").StatusCode == 200 })
 	}
+	r.want(400, `POST rows {"table":"quotes","rows":[{"subject":"private:017","report_date":"2024-01-02","last":1}]}`, "differs from another subject")
 	r.write(`POST subjects?replace=true [{"subject":"s01","topics":["shown"],"tags":{"private_kind":[]}},{"subject":"s02","topics":[],"tags":{"private_kind":[]}}]`)
 	for name, front := range map[string][2]string{"node": {r.cluster.Nodes[0].HTTP, r.cluster.Nodes[0].Native}, "gateway": {g.HTTP, g.Native}} {
 		t.Run(name, func(t *testing.T) {

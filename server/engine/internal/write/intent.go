@@ -2,6 +2,7 @@ package write
 
 import (
 	"cmp"
+	"strconv"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/keycode"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
@@ -93,8 +94,12 @@ func checkCodes(rt *model.Root, reports []protocol.Report) error {
 			twin = storedTwin(rt, short)
 		}
 		if twin != "" && twin != key {
-			return ambiguous("the new subject %q differs from %q only in leading zeros; if they are the same, use one spelling, and keep "+
-				"codes as text; if they are different, create the subject before you write its reports", key, twin)
+			other := "another subject"
+			if rt.SuggestsNames() {
+				other = strconv.Quote(twin)
+			}
+			return ambiguous("the new subject %q differs from %s only in leading zeros; if they are the same, use one spelling, and keep "+
+				"codes as text; if they are different, create the subject before you write its reports", key, other)
 		}
 		if added == nil {
 			added = map[string]string{}
