@@ -133,7 +133,7 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 		case err != nil:
 			return err
 		case j != nil:
-			return j.listInScope(&scope)
+			return j.listInScope(scope)
 		}
 		return r.list(e, rt, &scope)
 	case *protocol.Resolution:

@@ -110,7 +110,7 @@ func (b *borrowed) decodeRows(in *partial.Reader) (rows []protocol.Report, err e
 }
 
 // listInScope is the plan of a list whose scope has a split table.
-func (j *job) listInScope(scope *listScope) error {
+func (j *job) listInScope(scope listScope) error {
 	all := j.root.AllSubjects()
 	if err := j.begin(new(model.Reads), all, nil); err != nil {
 		return err
@@ -124,5 +124,5 @@ func (j *job) listInScope(scope *listScope) error {
 	if err := j.x.Collect("subjects", func(f *partial.Fold) { f.Counts(&scope.counted) }); err != nil || !j.x.Leads() {
 		return err
 	}
-	return j.list(j.sc.engine, j.root, scope)
+	return j.list(j.sc.engine, j.root, &scope)
 }
