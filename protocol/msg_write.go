@@ -63,7 +63,8 @@ type Put struct {
 	// requires Import.
 	Undoable bool `wire:"undoable,feature=undo"`
 	// Offsets describes the dates of Reports that have another day in UTC than on their own clocks.
-	// client.NewPut sets it, and the client stores those dates on their own days. It does not travel.
+	// client.NewPut sets it, and the client stores those dates on their own days. It does not
+	// travel.
 	Offsets []TimeOffset
 }
 

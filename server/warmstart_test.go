@@ -237,7 +237,7 @@ func TestASnapshotOfAnotherStateIsNotRead(t *testing.T) {
 		n.close()
 		o.ReplyBytes = 256 << 20
 		n = openWarm(t, o)
-		n.cold("maxBytes")
+		n.cold("number of bucket chunks")
 		n.hits(1, 10)
 	})
 }

@@ -210,8 +210,8 @@ func (a *assembler) storeDates() (Timing, *fault) {
 }
 
 // moveToOwnDays puts the times of the current report that no market zone converts on the days of
-// their own offsets, and reports whether the report date has moved. A declare time never moves back,
-// since the report would be known too early.
+// their own offsets, and reports whether the report date has moved. A declare time never moves
+// back, since the report would be known too early.
 func (a *assembler) moveToOwnDays() (moved bool) {
 	row, r := &a.dates.row, &a.report
 	if !a.dates.Zone.Given() && row.declare.OnOtherDay() && row.declare.OnOwnDay() > r.DeclareDate.Seconds {

@@ -56,8 +56,8 @@ type Record struct {
 }
 
 // Shift has, for each date that is a local midnight read as a calendar day, the seconds from that
-// day's start in UTC to the midnight. For a time that was moved to the day of its offset, it has the
-// seconds from there to its instant.
+// day's start in UTC to the midnight. For a time that was moved to the day of its offset, it has
+// the seconds from there to its instant.
 type Shift struct{ ReportDate, DeclareDate int32 }
 
 // CloneAttributes returns a copy of a record's attributes that stays valid after Source.Next.

@@ -27,8 +27,8 @@ func isSparse(put *protocol.Put) bool {
 	})
 }
 
-// joinRows gives each row of a sparse batch what it lacks of the earlier rows of its report, so that
-// only the last row of a report needs to be written.
+// joinRows gives each row of a sparse batch what it lacks of the earlier rows of its report, so
+// that only the last row of a report needs to be written.
 func (i *importer) joinRows(b *batch) {
 	last := make(map[uint64]*protocol.Report, len(b.put.Reports))
 	for n := range b.put.Reports {

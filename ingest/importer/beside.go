@@ -131,8 +131,8 @@ type shiftedPair struct {
 	stored reportDates
 }
 
-// shiftedPairs returns the pairs whose stored report the batch does not have. Intraday series, whose
-// reports are meant to be hours apart, have none.
+// shiftedPairs returns the pairs whose stored report the batch does not have. Intraday series,
+// whose reports are meant to be hours apart, have none.
 func (c *comparison) shiftedPairs() (pairs []shiftedPair) {
 	if c.stored == nil || !c.hasStoredTimes() && !hasTimes(c.put.Reports) {
 		return nil

@@ -61,7 +61,8 @@ func (i *importer) addCurrencies(rec *dataset.Record) error {
 	return nil
 }
 
-// add compares the currencies of a row with those of earlier rows whose subjects have a currency tag.
+// add compares the currencies of a row with those of earlier rows whose subjects have a currency
+// tag.
 func (m *mixedCurrencies) add(rec *dataset.Record, tag string) {
 	if m.signs == nil {
 		m.signs, m.mixed = map[taggedColumn][]string{}, map[int][2]string{}

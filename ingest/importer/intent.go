@@ -30,7 +30,8 @@ type Intent struct {
 	File string
 	// Keys has the stored subjects, and those of the import's earlier files. It is required.
 	Keys *Keys
-	// Stream says that rows are written as they arrive, so that a later row corrects an earlier row.
+	// Stream says that rows are written as they arrive, so that a later row corrects an earlier
+	// row.
 	Stream bool
 	// Checked says that the rows need no comparison with the stored reports, because a dry run has
 	// made it, or because a mirror removes those reports.

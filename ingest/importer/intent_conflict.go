@@ -38,7 +38,8 @@ func (c *ConflictError) Error() string {
 // Unwrap returns ErrAmbiguous.
 func (c *ConflictError) Unwrap() error { return ErrAmbiguous }
 
-// rejectsConflicts reports whether rows of one report must be equal. The options may lack an Intent.
+// rejectsConflicts reports whether rows of one report must be equal. The options may lack an
+// Intent.
 func (o *Options) rejectsConflicts() bool {
 	return o.Intent != nil && !o.Intent.Stream && o.Mapping.Form().Duplicates != dataset.DuplicatesLast
 }

@@ -45,7 +45,8 @@ func (i *importer) judgeTypes(b *batch) error {
 	return nil
 }
 
-// judgeUntyped rejects a row without a type if the table's default types hide the type that it gets.
+// judgeUntyped rejects a row without a type if the table's default types hide the type that it
+// gets.
 func (i *importer) judgeUntyped(b *batch) error {
 	t, given := &i.table, i.seen.defaultType
 	if slices.Contains(t.ReportTypes, given) || t.Number == 0 && i.sum.Listed == 0 {

@@ -39,7 +39,8 @@ func foldedKey(key string) string {
 	return keycode.Unpad(cases.Fold().String(norm.NFKC.String(key)))
 }
 
-// Admit reports whether a key is not stored. It returns ErrAmbiguous if such a key resembles another.
+// Admit reports whether a key is not stored. It returns ErrAmbiguous if such a key resembles
+// another.
 func (k *Keys) Admit(ctx context.Context, key string) (isNew bool, err error) {
 	known, ok, err := k.find(ctx, key)
 	if ok || err != nil {

@@ -39,8 +39,8 @@ type importSink struct {
 	destination.Target
 	*importIdentity
 	wrote atomic.Bool // A write of this file succeeded, or may have.
-	// copies says that the table is to have the reports of the source as they are, as for a mirror or
-	// a legacy database, even if the node takes one for a correction without a declare date.
+	// copies says that the table is to have the reports of the source as they are, as for a mirror
+	// or a legacy database, even if the node takes one for a correction without a declare date.
 	copies bool
 }
 

@@ -9,9 +9,9 @@ import (
 )
 
 // Admit rejects a checked write that would probably not be stored as it is meant, with an error for
-// which protocol.IsAmbiguous is true. Apply does not check this again. Before Admit judges by stored
-// data, it calls catchUp, which must return when the engine has all acknowledged writes. Like Check,
-// it returns *protocol.Repeated if the write was applied before.
+// which protocol.IsAmbiguous is true. Apply does not check this again. Before Admit judges by
+// stored data, it calls catchUp, which must return when the engine has all acknowledged writes.
+// Like Check, it returns *protocol.Repeated if the write was applied before.
 func (e *Engine) Admit(ctx context.Context, w *protocol.Write, catchUp func(context.Context) error) error {
 	if !w.Strict() || w.Put == nil {
 		return nil

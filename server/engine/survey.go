@@ -13,8 +13,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/write"
 )
 
-// On a shard, a write takes these steps: Check; Admit; Localize; Survey, if NeedsSurvey; the log and
-// Apply; Total. With a full copy the methods of this file involve no other node.
+// On a shard, a write takes these steps: Check; Admit; Localize; Survey, if NeedsSurvey; the log
+// and Apply; Total. With a full copy the methods of this file involve no other node.
 
 // ErrStaleSurvey is the outcome of a write that changed nothing because its survey is missing or
 // out of date. The caller should survey it again and retry.

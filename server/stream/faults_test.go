@@ -48,7 +48,7 @@ func TestABadRecordStopsNodesBeforeIt(t *testing.T) {
 		"a newer format":   {add(atVersion, 1), stream.ErrNewer, "upgrade"},
 		"a newer kind":     {add(atKind, 50), stream.ErrNewer, "upgrade"},
 		"a newer write":    {add(atLevel, 1), stream.ErrNewer, "write level"},
-		"a newer field":    {func(r []byte) []byte { return reseal(append(r[:atPayload], 0x94, 0, 0xc0, 0xc0, 1)) }, stream.ErrNewer, "upgrade"},
+		"a newer field":    {func(r []byte) []byte { return reseal(append(r[:atPayload], 0x95, 0, 0xc0, 0xc0, 0xc0, 1)) }, stream.ErrNewer, "upgrade"},
 		"another cluster":  {add(atCluster, 1), stream.ErrForeign, "belongs to cluster"},
 		"another program":  {func([]byte) []byte { return []byte("hello") }, stream.ErrForeign, "not a Kamaitachi record"},
 		"another history":  {add(atChain, 1), stream.ErrRecreated, "another history"},

@@ -18,34 +18,34 @@ type intentCase struct {
 	column, want  string // The cells of a column afterwards.
 }
 
-func (c intentCase) run(t *testing.T) {
+func (i intentCase) run(t *testing.T) {
 	target, _ := nodeTarget(t, server.Options{})
 	load := func(rows string, status int, says, flags string) {
 		t.Helper()
 		file := tempFile(t, "rows", strings.NewReplacer(" ", "\n", "~", " ").Replace(rows)+"\n")
 		target.output("", status, says, append([]string{"import", file}, strings.Fields("-table t -create "+flags)...)...)
 	}
-	if c.before != "" {
-		load(c.before, 0, "", strings.ReplaceAll(c.flags, "-mirror", ""))
+	if i.before != "" {
+		load(i.before, 0, "", strings.ReplaceAll(i.flags, "-mirror", ""))
 	}
-	if c.rejection != "" {
+	if i.rejection != "" {
 		state := func() string {
 			_, export, _ := run(t, nil, append([]string{"export", "-table", "t"}, target.flags...)...)
 			return export
 		}
 		before := state()
-		load(c.rows, 1, c.rejection, c.flags)
-		load(c.rows, 1, c.rejection, c.flags+" -dry-run")
+		load(i.rows, 1, i.rejection, i.flags)
+		load(i.rows, 1, i.rejection, i.flags+" -dry-run")
 		if after := state(); after != before {
 			t.Errorf("the rejected file has changed the table from\n%s\nto\n%s", before, after)
 		}
-		if c.remedy == "" {
+		if i.remedy == "" {
 			return
 		}
 	}
-	load(c.rows, 0, "", c.flags+" "+c.remedy)
-	if got := strings.Join(target.exported("t", c.column), ","); got != c.want {
-		t.Errorf("%s is %s, want %s", c.column, got, c.want)
+	load(i.rows, 0, "", i.flags+" "+i.remedy)
+	if got := strings.Join(target.exported("t", i.column), ","); got != i.want {
+		t.Errorf("%s is %s, want %s", i.column, got, i.want)
 	}
 }
 

@@ -38,6 +38,7 @@ var wallClocks = []Exception{
 	{"server/engine/internal/notices/sameday.go", "the time of a row of a join, for people"},
 	{"internal/cluster/wire/observe.go", "the time of a request, for people"},
 	{"internal/telemetry/reqtrace/span.go", "the time of a span, for people"},
+	{"client/putdays.go", "dates of reports, which are data"},
 	{"client/time.go", "dates of reports, which are data"},
 	{"internal/cluster/transport/conn_handshake.go", "a deadline in the past, which ends a handshake at once"},
 	{"server/backup/send.go", "the time of a backup, for people"},

@@ -20,9 +20,10 @@ var belowTheWriter = []string{"protocol", "internal/data/...", "ingest/dataset/.
 
 // limits do not apply to tests, which may use real parts.
 var limits = []limit{
-	{"client/...", []string{"protocol", "internal/cluster/...", "internal/query/operation", "internal/security/..."}, "the SDK links no server"},
+	{"client/...", []string{"protocol", "internal/cluster/...", "internal/data/tableref", "internal/data/times", "internal/query/operation",
+		"internal/security/..."}, "the SDK links no server"},
 	{"client", []string{"protocol", "client/internal/hooks", "internal/cluster/breaker", "internal/cluster/transport", "internal/query/operation",
-		"internal/security/..."}, "the SDK links etcd only through client/etcdv3"},
+		"internal/data/tableref", "internal/data/times", "internal/security/..."}, "the SDK links etcd only through client/etcdv3"},
 	{"client/internal/hooks", []string{"internal/cluster/transport"}, "it only declares variables for the SDK's tests"},
 	{"examples/...", []string{"client/...", "embedding", "gateway", "httpcompat", "protocol", "server"}, "examples import what an application can"},
 	{"embedding", []string{"internal/..."}, "it only names the types of options"},

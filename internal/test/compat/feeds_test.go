@@ -1,11 +1,13 @@
 package compat
 
 import (
+	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -59,7 +61,7 @@ func storedByFeeds(t *testing.T, address string) (stored []string) {
 		}
 		// The end of the range leaves out the reports that dated-by stores at today's date.
 		rows := get(t, address, "/api/v2/export?format=csv&to=2025&table="+table.Name)
-		lines := strings.Split(strings.TrimSpace(rows), "\n")
+		lines := strings.Split(strings.TrimSpace(withoutNewClaims(t, rows)), "\n")
 		for _, line := range lines {
 			stored = append(stored, table.Name+": "+line)
 		}
@@ -74,6 +76,23 @@ func storedByFeeds(t *testing.T, address string) (stored []string) {
 		}
 	}
 	return stored
+}
+
+// withoutNewClaims removes from an export the tags in which the feeds of subjects record what they
+// have given. The release of the feed file stored them only for feeds that shared an attribute.
+func withoutNewClaims(t *testing.T, export string) string {
+	t.Helper()
+	rows, err := csv.NewReader(strings.NewReader(export)).ReadAll()
+	check(t, err)
+	for _, tag := range []string{"tag.companies_owns", "tag.listings_owns"} {
+		column := slices.Index(rows[0], tag)
+		for i := 0; column >= 0 && i < len(rows); i++ {
+			rows[i] = slices.Delete(rows[i], column, column+1)
+		}
+	}
+	var out strings.Builder
+	check(t, csv.NewWriter(&out).WriteAll(rows))
+	return out.String()
 }
 
 // quoteTime is the time of both quotes in feeds.sql.

@@ -185,7 +185,7 @@ func TestFullDiskAtStartOfMember(t *testing.T) {
 			}
 			status, body := n.Get("/readyz?verbose")
 			return status == 503 && strings.Contains(body, "[-]data failed: the node is opening its data and waiting for disk space: the disk is full: ") &&
-				strings.Contains(body, n.Dir+" has 0 KiB free")
+				strings.Contains(body, n.Dir+" has 0 B free")
 		})
 		if status, body := read(n, "s7"); status != 503 || !strings.Contains(body, "waiting for disk space") {
 			t.Errorf("a read of a node that waits: %d %s", status, body)

@@ -77,7 +77,8 @@ func (c *check) conflicts(t *protocol.Table, columns []int, p *protocol.Put) {
 	}
 }
 
-// paddedCode matches a key with a numeric code: its prefix, its zeros, its other digits, its suffix.
+// paddedCode matches a key with a numeric code: its prefix, its zeros, its other digits, its
+// suffix.
 var paddedCode = regexp.MustCompile(`(?s)^(.*:)?(0*)([0-9]+)(\.[^:]*)?$`)
 
 // maxCodeWidth is the width of the widest stored code with zeros that a new key is compared with.
@@ -100,7 +101,8 @@ func (c *check) lostZeros(m *Model, p *protocol.Put) {
 	}
 }
 
-// versionsOf returns the reports with the subject, date and type of a row, without inherited values.
+// versionsOf returns the reports with the subject, date and type of a row, without inherited
+// values.
 func (m *Model) versionsOf(t *protocol.Table, r *protocol.Report) (undated *protocol.Report, dated []protocol.Report) {
 	s := m.series[seriesKey{t.Number, r.Subject}]
 	if s == nil {

@@ -78,7 +78,9 @@ func (s *state) apply(d *done) error {
 	case newDay:
 		s.model.Now.Seconds += protocol.SecondsPerDay
 	default:
-		return s.model.Apply(d.index, d.write)
+		strict := *d.write
+		strict.Level = protocol.StrictLevel // The nodes set the level of the writes that they accept.
+		return s.model.Apply(d.index, &strict)
 	}
 	return nil
 }

@@ -58,7 +58,8 @@ func (f *feeder) hasRead(rows int) {
 func (w *world) tamper(subject string) {
 	w.Helper()
 	const lastDayOf2023 = 1_703_980_800
-	// Only its feed may write into the table, so the write takes the feed's name and keeps its cursor.
+	// Only its feed may write into the table, so the write takes the feed's name and keeps its
+	// cursor.
 	write := &protocol.FeedWrite{Name: "fin", Cursor: "unknown",
 		Put: protocol.Put{Table: "fin", IDs: w.ids, Reports: []protocol.Report{{Subject: subject, ReportDate: lastDayOf2023, Values: []float64{-1}}}}}
 	w.eventually(func() error {

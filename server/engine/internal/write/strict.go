@@ -8,8 +8,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// putStrict applies a Put of protocol.StrictLevel. Its additional effects depend only on the reports
-// of one subject, and never add or remove a report date, so all shards agree on the outcome.
+// putStrict applies a Put of protocol.StrictLevel. Its additional effects depend only on the
+// reports of one subject, and never add or remove a report date, so all shards agree on the
+// outcome.
 func (d *draft) putStrict(p *protocol.Put, now int64) error {
 	p, err := d.withoutEmptyBars(p)
 	if err != nil {
