@@ -50,10 +50,10 @@ func TestRoleAcceptsTheFlagsOfTheManual(t *testing.T) {
 
 func TestTheCheckWarnsOfAMisspeltVariable(t *testing.T) {
 	t.Chdir(t.TempDir())
-	t.Setenv("KAMAITACHI_AUHT_USERS_FILE", "users")
 	role := Role{Name: "master", Builtin: conf.MasterFile, Mode: conf.Master, Check: CheckShared}
 	var out, errs bytes.Buffer
-	status := role.Main([]string{"-check-config"}, command.Streams{In: strings.NewReader(""), Out: &out, Err: &errs})
+	streams := command.Streams{In: strings.NewReader(""), Out: &out, Err: &errs, Env: []string{"KAMAITACHI_AUHT_USERS_FILE=users"}}
+	status := role.Main([]string{"-check-config"}, streams)
 	if status != 0 || !strings.Contains(errs.String(), "did you mean KAMAITACHI_AUTH_USERS_FILE?") {
 		t.Errorf("status %d: %s", status, errs.String())
 	}

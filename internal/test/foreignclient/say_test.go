@@ -129,7 +129,7 @@ func TestPutSaysWhetherItReplaces(t *testing.T) {
 		shows("c 2023-12-31 @2024-01-01 #0408 p y2023 | - 3", "c 2023-12-31 #0408 p y2023 | 5 -")
 		s.wants(opPut, l("", keysOf("1001"), l(l("c", at, "", nil, "", 0, l(1))), nil, 0, 8), "code 1")
 		s.wants(opPut, l("", both, l(l("d", at, "", nil, "596001", 0, l(1, 2)), l("d", at, "", nil, "", 0, l(nil, 4)))), "code 1") // They conflict.
-		s.wants(opPeriod, l(l("", both), keysOf("d")), "--")
+		s.wants(opPeriod, l(l("", both), keysOf("d")))
 	})
 }
 
