@@ -156,8 +156,8 @@ func (j *joined) of(fields [][]byte) []byte {
 	return j.text
 }
 
-// skipNotes is the advice for a line that is not a report.
-const skipNotes = "to skip lines with units, totals or notes, use -skip notes"
+// errSkipNotes is the advice for a line that is not a report.
+var errSkipNotes = errors.New("to skip lines with units, totals or notes, use -skip notes")
 
 // otherWidth returns the error about a row that has not the fields of the header. Where notes are
 // left out it may be one.
@@ -169,7 +169,7 @@ func (a *Assembler) otherWidth(line int64, fields [][]byte) error {
 	}
 	row.Skip = row.Skip || a.isFooter(fields)
 	if len(fields) == 1 && !row.Skip {
-		row.Reason = fmt.Errorf("%w; %s", err, skipNotes)
+		row.Reason = fmt.Errorf("%w; %w", err, errSkipNotes)
 	}
 	return row
 }
@@ -180,7 +180,7 @@ func (a *Assembler) otherWidth(line int64, fields [][]byte) error {
 func (a *Assembler) badField(line int64, fields [][]byte, field []byte, act *action, err error) error {
 	switch {
 	case a.lacks(kindSubject, fields):
-		reason := fmt.Errorf("%w: the line is not a report; %s", ErrEmpty, skipNotes)
+		reason := fmt.Errorf("%w: the line is not a report; %w", ErrEmpty, errSkipNotes)
 		return &RowError{File: a.file, Line: line, Column: subjectColumn, Reason: reason, Skip: a.skipNoSubject}
 	case a.skipNoDate && a.lacks(kindReportDate, fields), a.isFooter(fields):
 		return &RowError{File: a.file, Line: line, Column: protocol.ReportDateField, Reason: ErrEmpty, Skip: true}
@@ -282,7 +282,7 @@ func (a *assembler) end(line int64, rec *Record) error {
 	rec.Line, rec.Currencies = line, a.currencies
 	if f := a.finish(rec); f != nil {
 		if errors.Is(f.reason, ErrEmpty) && IsTotal(a.report.Subject) {
-			f.reason = fmt.Errorf("%w; %s", f.reason, skipNotes)
+			f.reason = fmt.Errorf("%w; %w", f.reason, errSkipNotes)
 		}
 		return &RowError{File: a.file, Line: line, Column: f.column, Reason: f.reason, Skip: f.skip}
 	}

@@ -199,7 +199,7 @@ func TestCSVRowWithoutDate(t *testing.T) {
 		"33:1,,,,name,1":    "error test.csv:2: column report_date: it is empty",
 		"33:1,,0408,,name,": "error test.csv:2: column report_date: it is empty",
 		"33:1,,,2023,name,": "error test.csv:2: column report_date: it is empty",
-		"33:1,,,,,":         "error test.csv:2: column report_date: it is empty",
+		"33:1,,,,,":         "error test.csv:2: column report_date: it is empty; to skip lines with units, totals or notes, use -skip notes",
 		"33:1,0,,,name":     "error test.csv:2: the number of fields differs from the header: 5 instead of 6",
 	} {
 		src, err := newCSV(t, header+row, dataset.SourceOptions{})

@@ -3,6 +3,7 @@ package dataset
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"unicode"
@@ -18,13 +19,25 @@ func fieldText(fields [][]byte, i int) string {
 	return trim(borrow(fields[i]))
 }
 
-// isFooter reports whether notes are skipped, and a row that cannot be read is one although it has
-// text where a subject or date belongs. A row with a value is none, unless it is called a total:
-// its date may be mistyped.
-func (a *Assembler) isFooter(fields [][]byte) bool {
-	if !a.skipNoSubject || !a.skipNoDate {
-		return false
+// countFilled returns the number of fields that are not blank.
+func countFilled(fields [][]byte) (n int) {
+	for i := range fields {
+		if fieldText(fields, i) != "" {
+			n++
+		}
 	}
+	return n
+}
+
+// isFooter reports whether notes are skipped, and a row that cannot be read is one.
+func (a *Assembler) isFooter(fields [][]byte) bool {
+	return a.skipNoSubject && a.skipNoDate && a.isNote(fields)
+}
+
+// isNote reports whether a row that cannot be read is a note, although it has text where a subject
+// or date belongs. A row with a value is none, unless it is called a total: its date may be
+// mistyped.
+func (a *Assembler) isNote(fields [][]byte) bool {
 	anyOf := func(places []int, is func(string) bool) bool {
 		return slices.ContainsFunc(places, func(i int) bool { return fieldText(fields, i) != "" && is(fieldText(fields, i)) })
 	}
@@ -37,7 +50,7 @@ func (a *Assembler) isFooter(fields [][]byte) bool {
 	case len(fields) > a.width && a.numbers.IsNumber(fieldText(fields, len(fields)-1)): // an unquoted separator has moved the values
 		return false
 	case !anyOf(dates, func(string) bool { return true }):
-		return len(slices.DeleteFunc(slices.Clone(fields), func(f []byte) bool { return trim(borrow(f)) == "" })) == 1
+		return countFilled(fields) == 1 || anyOf(a.fieldsOf(kindSubject), HasNoteLabel)
 	}
 	return anyOf(dates, func(text string) bool { return strings.ContainsFunc(text, unicode.IsLetter) && !a.isReportDate(text) })
 }
@@ -46,8 +59,14 @@ func (a *Assembler) isFooter(fields [][]byte) bool {
 func (a *Assembler) unreadable(err error, s *scanner) error {
 	prose := s.only != nil && (errors.Is(err, ErrQuote) || errors.Is(err, ErrFields))
 	err = a.assembler.unreadable(err, s)
-	if row, ok := errors.AsType[*RowError](err); ok && prose {
-		row.Skip = a.isFooter(bytes.Split(bytes.ReplaceAll(s.only, []byte{quote}, nil), []byte{s.sep}))
+	row, ok := errors.AsType[*RowError](err)
+	if !ok || !prose {
+		return err
+	}
+	fields := bytes.Split(bytes.ReplaceAll(s.only, []byte{quote}, nil), []byte{s.sep})
+	row.Skip = a.isFooter(fields)
+	if a.isNote(fields) {
+		row.Reason = fmt.Errorf("%w; %w", row.Reason, errSkipNotes)
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -85,6 +86,19 @@ func (t *tableSource) skipTitle(rows []Row, m *Mapping) ([]Row, error) {
 		}
 	}
 	return rows, nil
+}
+
+// titleHint returns advice for a bad header that may be a title, where the mapping names no column
+// by which skipTitle could find the header. rows is the preview of the table.
+func (t *tableSource) titleHint(rows []Row, m *Mapping) string {
+	if !t.laidOut || len(m.keyColumns()) > 0 || m.Form().Header != nil {
+		return ""
+	}
+	at := slices.IndexFunc(rows[:min(len(rows), maxTitleRows)], func(r Row) bool { return countFilled(r.Fields) > 1 })
+	if at < 1 {
+		return ""
+	}
+	return fmt.Sprintf("; if the header is on line %d, below a title, add -skip %d", rows[at].Line, rows[at].Line-1)
 }
 
 // skipUnits consumes the line after the header, even if it is blank, and returns the preview after

@@ -35,6 +35,9 @@ type sections struct {
 	lastData int64
 	// ended is the line of the header that has ended the table, or 0.
 	ended int64
+	// unitsLine is the line that -skip units would leave out, or 0.
+	unitsLine int64
+	style     keyStyle
 }
 
 // watchSections prepares for further headers. rows is the preview below the header.
@@ -45,6 +48,9 @@ func (t *tableSource) watchSections(header []string, rows []Row) {
 	s := &sections{names: t.spelled, isCSV: t.csv != nil, lastData: t.row.Line}
 	if s.names == nil {
 		s.names = slices.Clone(header)
+	}
+	if !t.mapping.Form().Skip.Units {
+		s.unitsLine = t.row.Line + 1
 	}
 	s.locate(t.Assembler)
 	for i := 0; i < len(rows) && s.firstData == 0; i++ {
@@ -106,8 +112,13 @@ func (t *tableSource) examine(failure error) error {
 // examineData notes where the data is, and returns an error for a footnote that looks like a row.
 func (t *tableSource) examineData() error {
 	s := t.sections
-	if t.spread == nil && !t.valued && s.isFootnote(t.Assembler, &t.row) {
-		return &RowError{File: t.file, Line: t.row.Line, Value: shown(t.row.text(firstFilled(&t.row))), Reason: errFootnote, Skip: t.skipNoSubject}
+	if t.spread == nil && !t.valued {
+		if reason := s.whyNoSubject(t.Assembler, &t.row); reason != nil {
+			return &RowError{File: t.file, Line: t.row.Line, Value: shown(t.row.text(firstFilled(&t.row))), Reason: reason, Skip: t.skipNoSubject}
+		}
+	}
+	if len(s.keys) > 0 {
+		s.style.add(t.row.text(s.keys[0]))
 	}
 	if t.spread == nil || s.hasNumber(t.Assembler, &t.row) {
 		s.lastData = t.row.Line

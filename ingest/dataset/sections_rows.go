@@ -1,13 +1,11 @@
 package dataset
 
 import (
-	"errors"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/ingest/detect/colkind"
@@ -98,6 +96,9 @@ func (s *sections) namesKeys(row *Row) bool {
 
 // shortTicker matches tickers such as CODE and ID, which must not be taken for names of columns.
 var shortTicker = regexp.MustCompile(`^[A-Z]{1,5}$`)
+
+// IsShortTicker reports whether a word may be a ticker, such as SUM or MAX.
+func IsShortTicker(text string) bool { return shortTicker.MatchString(text) }
 
 // hasOnlyWords reports whether a row has distinct names in place of its keys and values. Without a
 // date that may be one bad value, so the row must also follow a gap or name a column of subjects.
@@ -212,29 +213,4 @@ func (a *Assembler) indicatorIn(row *Row) string {
 		}
 	}
 	return ""
-}
-
-var errFootnote = errors.New("the line is a note, not a subject; " + skipNotes)
-
-// isFootnote reports whether a row of a file without dates is a note. Such a row would be a valid
-// subject without values, so only the punctuation or the place of its single cell tell them apart.
-func (s *sections) isFootnote(a *Assembler, row *Row) bool {
-	at := firstFilled(row)
-	if len(s.dates) > 0 || !blank(row.Fields[at+1:]) {
-		return false
-	}
-	const (
-		sentenceWords = 4
-		sentenceRunes = 16 // This is for scripts without spaces.
-	)
-	text := row.text(at)
-	words := strings.Count(text, " ") + 1
-	isLong := words >= sentenceWords || utf8.RuneCountInString(text) >= sentenceRunes && len(text) > 2*sentenceRunes
-	switch {
-	case strings.Contains(text, ": "), strings.Contains(text, "。"), words > 1 && strings.HasPrefix(text, "* "):
-		return true
-	case s.followsGap(row):
-		return isLong || len(s.values) > 0 && (words > 1 || strings.Contains(text, "："))
-	}
-	return a.skipNoSubject && len(s.values) > 0 && (isLong || strings.Contains(text, "："))
 }

@@ -103,7 +103,7 @@ func (t *tableSource) start(rows []Row, o *SourceOptions, foreign bool) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", o.name(), err)
 	}
-	data := dataInHeader(top, o.Mapping)
+	data, title := dataInHeader(top, o.Mapping), t.titleHint(top, o.Mapping)
 	header, rows, err := t.readNames(top, o.Mapping)
 	if errors.Is(err, ErrHeader) {
 		err = fmt.Errorf("%w%s", err, twoRowsHint(top))
@@ -119,12 +119,12 @@ func (t *tableSource) start(rows []Row, o *SourceOptions, foreign bool) error {
 		rows, err = t.skipUnits(rows)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", o.name(), t.noteHeader(data, err))
+		return fmt.Errorf("%s: %w%s", o.name(), t.noteHeader(data, err), title)
 	}
 	recase(header, rows, o)
 	t.Assembler, err = NewAssembler(header, *o)
 	if err = t.noteHeader(data, err); err != nil {
-		return err
+		return fmt.Errorf("%w%s", err, title)
 	}
 	t.numbers.Foreign, t.numbers.NeedsSuffix, t.cell = foreign, true, len(t.spread)
 	t.marksAbsent = o.MarksAbsent && t.csv == nil && !t.pivoted && t.spread == nil
@@ -202,7 +202,11 @@ func (t *tableSource) Next(rec *Record) error {
 		} else {
 			err = t.nextReport(rec)
 		}
+		if err == nil {
+			return nil
+		}
 		if err != errNoRecord {
+			t.advise(err)
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/ingest/detect/colkind"
 	"github.com/kamaitachi/kamaitachi/ingest/detect/roles"
@@ -30,7 +31,8 @@ func (g *guess) readColumns() {
 		if g.CSV && len(r.Fields) > len(g.header) && len(filled(r.Fields[len(g.header):])) == 0 {
 			g.skip = append(g.skip, "commas")
 		}
-		if len(r.Fields) < len(g.header) && g.CSV || len(filled(r.Fields)) == 1 && len(g.header) > 2 {
+		texts := filled(r.Fields)
+		if len(r.Fields) < len(g.header) && g.CSV || len(texts) == 1 && (len(g.header) > 2 || dataset.HasNoteLabel(texts[0])) {
 			g.skip = append(g.skip, "notes")
 			continue
 		}

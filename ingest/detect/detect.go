@@ -216,7 +216,7 @@ func (g *guess) nameColumns() bool {
 	case g.Words["header"] != "":
 	case certain:
 		g.say("header", dataset.NoHeader, "the first row is data; the names of the columns may replace none")
-	case cell != "" && !slices.ContainsFunc(texts[0], isName):
+	case cell != "" && !slices.ContainsFunc(texts[0], isName) && !namesYears(texts[0]):
 		g.warnings = append(g.warnings, fmt.Sprintf("%.60q in the header looks like data; if the file has no header, repeat -detect with "+
 			"-header none", cell))
 		fallthrough
@@ -240,6 +240,13 @@ func (g *guess) nameColumns() bool {
 
 // isName reports whether a cell has the word of a column name, such as SECU_CODE or SECTOR.
 func isName(text string) bool { return (&colkind.Column{Header: text}).HasTextName() }
+
+// namesYears reports whether a row has a label and then several distinct years, as the header of a
+// statement does. Its label recurs in further headers, like a subject in rows of data.
+func namesYears(fields []string) bool {
+	years := filled(fields[firstFilled(fields)+1:])
+	return roles.Distinct(years) > 1 && !slices.ContainsFunc(years, func(text string) bool { return !colkind.IsYear(text) })
+}
 
 // labelRows returns how many rows after the header have titles or units instead of a report.
 func labelRows(rows []Row) int {

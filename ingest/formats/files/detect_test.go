@@ -59,6 +59,8 @@ func TestDetectShowsWhatItWouldStore(t *testing.T) {
 		{"ticker,date,\"v|[subject]\"|A,2023,1.5|\"B|[file]\",2023,2", "", "!\n[subject]|!\n[file]\"|warning: 1 rows would be rejected"},
 		{"A,2024-01-02,7.5|B,2024-01-02,8.5", "subject=column 1", `header = none|subjects: 2 ("A", "B")`},
 		{"A,2024-01-02,7.5|B,2024-01-02,8.5", "header=ticker,date,close", `subject = ticker|close = close|subjects: 2 ("A", "B")`},
+		{"Item,2022,2023|revenue,10,11||Item,2020,2021|revenue,7,8", "", "columns = dates|!looks like data"},
+		{"ticker,v|A,1|B,2|数据来源：Wind,", "date==2023", `skip = notes|subjects: 2 ("A", "B")`},
 		{"A,2023,7.5|B,2023,8.5", "", "warning: \"A\" in the header looks like data"},
 	} {
 		detects(t, c[0], c[1], c[2])
