@@ -274,7 +274,7 @@ func (i *importer) read() error {
 	for {
 		rec, err := next()
 		if err == io.EOF {
-			if err := cmp.Or(i.checkEnd(), i.judge.judgeEnd()); err != nil {
+			if err := i.checkEnd(); err != nil {
 				return err
 			}
 			return i.flushRead()

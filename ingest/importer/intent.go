@@ -89,8 +89,8 @@ func (i *importer) judgeRow(rec *dataset.Record) error {
 			j.totals.consider(key)
 		}
 	}
-	if j.totals.add(rec, i.current) && j.form.Skip.Notes {
-		return &dataset.RowError{File: j.File, Line: rec.Line, Reason: ErrAmbiguous, Skip: true}
+	if j.totals.add(rec, i.current) {
+		return j.summaryError(rec)
 	}
 	if rec.Overwritten > 0 && i.o.rejectsConflicts() {
 		return newConflict(&rec.Report, rec.Line)
