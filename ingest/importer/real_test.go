@@ -92,7 +92,9 @@ func TestMappingUSFilings(t *testing.T) {
 	want := importer.Summary{Rows: 75_246, Written: 75_231, Superseded: 8, Repeated: 4, Skipped: 3, Subjects: 9_282,
 		Early: 68, FirstEarly: "line 6766: us:1073362, report_date 2011-12-31, report_type annual, declare_date 2011-09-30T17:22:39Z",
 		FirstSuperseded: "line 40938: us:1434028, report_date 2012-06-30, report_type annual, declare_date 2012-09-25",
-		Hiding:          "us:1109357, report_date 2010-09-30, declare_date 2011-04-27T16:57:38Z"}
+		Hiding:          "us:1109357, report_date 2010-09-30, declare_date 2011-04-27T16:57:38Z",
+		Losses: []string{`rows of 1648 subjects replace each other's tags, such as "ASF" of us:1000753, and the last row wins; kamaitachi ` +
+			"import -members takes one row for each, or separate them with ; in one cell, or date the rows in a column effective"}}
 	if diff := cmp.Diff(want, got, ignoreElapsed); diff != "" {
 		t.Error(diff)
 	}
