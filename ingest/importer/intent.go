@@ -78,7 +78,7 @@ func (i *importer) judgeRow(rec *dataset.Record) error {
 		return &dataset.RowError{File: j.File, Line: rec.Line, Column: protocol.ReportDateField, Value: "0", Reason: errZeroDate}
 	}
 	if key != i.seen.last.text && !j.form.ExactKeys {
-		isNew, err := j.Keys.Admit(i.ctx, key)
+		isNew, err := j.Keys.Admit(i.ctx, key, !rec.NoReport || rec.Empty)
 		if j.Stream && errors.Is(err, ErrAmbiguous) { // One message must not end a pipe that may skip rows.
 			return &dataset.RowError{File: j.File, Line: rec.Line, Column: "subject", Reason: err}
 		}

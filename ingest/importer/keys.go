@@ -3,6 +3,7 @@ package importer
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"golang.org/x/text/cases"
@@ -22,14 +23,18 @@ const probedKeys = 4
 type Keys struct {
 	// Subjects lists the stored subjects.
 	Subjects Lister
+	// Table is the table of the reports; "" = it does not exist yet.
+	Table string
 
-	known     map[string]knownKey
-	spellings map[string]string // It has a known key for each foldedKey, once all subjects are listed.
-	probes    int
+	known       map[string]knownKey
+	spellings   map[string][]string // It has the keys by foldedKey, once all subjects are listed.
+	probes      int
+	listedTable bool
 }
 
 type knownKey struct {
 	isNew    bool
+	inTable  bool   // The subject is known to have or to get reports in the table.
 	currency string // It is the text of the stored currency tag.
 }
 
@@ -40,19 +45,70 @@ func foldedKey(key string) string {
 }
 
 // Admit reports whether a key is not stored. It returns ErrAmbiguous if such a key resembles
-// another.
-func (k *Keys) Admit(ctx context.Context, key string) (isNew bool, err error) {
+// another. hasReport says that the row writes to the table, and does not only describe its subject.
+func (k *Keys) Admit(ctx context.Context, key string, hasReport bool) (isNew bool, err error) {
 	known, ok, err := k.find(ctx, key)
-	if ok || err != nil {
+	if err != nil || ok && (known.inTable || !hasReport) {
 		return known.isNew, err
 	}
 	key = strings.Clone(key)
-	folded := foldedKey(key)
-	if other, ok := k.spellings[folded]; ok {
-		return true, k.twinError(key, other)
+	known.isNew, known.inTable = known.isNew || !ok, hasReport
+	if k.spellings != nil {
+		folded := foldedKey(key)
+		if err := k.checkTwins(ctx, key, known, k.spellings[folded]); err != nil {
+			return known.isNew, err
+		}
+		if !ok {
+			k.spellings[folded] = append(k.spellings[folded], key)
+		}
 	}
-	k.known[key], k.spellings[folded] = knownKey{isNew: true}, key
-	return true, nil
+	k.known[key] = known
+	return known.isNew, nil
+}
+
+// checkTwins compares a key with the keys that have its foldedKey. Two stored keys never conflict.
+func (k *Keys) checkTwins(ctx context.Context, key string, own knownKey, twins []string) error {
+	if own.isNew && own.inTable && len(twins) > 0 {
+		if err := k.listTable(ctx); err != nil {
+			return err
+		}
+	}
+	var conflict error
+	for _, other := range twins {
+		twin := k.known[other]
+		shareTable := own.inTable && twin.inTable
+		switch {
+		case other == key || !own.isNew && !twin.isNew:
+		case shareTable && !own.isNew:
+			return k.twinError(other, key)
+		case shareTable: // This twin has the width that the remedy must name.
+			return k.twinError(key, other)
+		case conflict == nil && !ofTwoMarkets(key, other):
+			conflict = k.twinError(key, other)
+		}
+	}
+	return conflict
+}
+
+// ofTwoMarkets reports whether two keys differ only in the widths of their codes, and both codes
+// have leading zeros. Then neither has lost its zeros: 00700 is in Hong Kong, 000700 in Shenzhen.
+func ofTwoMarkets(key, other string) bool {
+	short := keycode.Unpad(key)
+	return short == keycode.Unpad(other) && short != key && short != other
+}
+
+// listTable notes once which stored subjects have reports in the table.
+func (k *Keys) listTable(ctx context.Context) error {
+	if k.Table == "" || k.listedTable {
+		return nil
+	}
+	k.listedTable = true
+	q := protocol.ListSubjects{Table: k.Table, MinReports: 1}
+	return k.Subjects.Each(ctx, q, func(s *protocol.Subject, _ []protocol.SubjectVersion) {
+		known := k.known[s.Key]
+		known.inTable = true
+		k.known[strings.Clone(s.Key)] = known
+	})
 }
 
 func (k *Keys) twinError(key, other string) error {
@@ -97,19 +153,18 @@ func (k *Keys) find(ctx context.Context, key string) (_ knownKey, ok bool, err e
 	if err != nil {
 		return known, false, fmt.Errorf("compare the subjects with the stored ones: %w", err)
 	}
-	k.spellings = make(map[string]string, len(k.known))
+	k.spellings = make(map[string][]string, len(k.known))
 	for stored := range k.known {
 		folded := foldedKey(stored)
-		if other, ok := k.spellings[folded]; !ok || stored < other {
-			k.spellings[folded] = stored
-		}
+		k.spellings[folded] = append(k.spellings[folded], stored)
+		slices.Sort(k.spellings[folded])
 	}
 	known, ok = k.known[key]
 	return known, ok, nil
 }
 
 func (k *Keys) addStored(s *protocol.Subject, _ []protocol.SubjectVersion) {
-	var known knownKey
+	known := k.known[s.Key]
 	for _, tag := range s.Tags {
 		if tag.Kind == currencyTag {
 			known.currency = strings.Clone(tag.Text)

@@ -26,6 +26,9 @@ func (f *file) stateIntent(ctx context.Context, o *dataset.SourceOptions, pass *
 		}
 		f.subjects.Subjects = limits.Subjects
 	}
+	if pass.Table.Number != 0 {
+		f.subjects.Table = pass.Table.Name
+	}
 	o.MarksAbsent = !f.o.Replace && !f.o.Mirror
 	pass.MergesAmendments = f.created == nil || !f.created.isExport
 	pass.Intent = &importer.Intent{File: f.path, Keys: &f.subjects, Checked: f.o.Mirror, EmptyClears: f.o.Replace && !f.o.Mirror,

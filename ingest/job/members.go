@@ -40,6 +40,7 @@ func (m membersFile) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	m.subjects.Subjects = limits.Subjects
 	list, err := m.read(ctx)
 	if err != nil {
 		return err
@@ -71,7 +72,11 @@ func (m membersFile) read(ctx context.Context) (*members.List, error) {
 	if src.Note() != "" {
 		m.report.Infof(m.path, "%s", src.Note())
 	}
-	list, err := members.Read(ctx, src.Unwrap().(*dataset.MemberRows), m.o.MaxErrors, m.report.Reject)
+	keys := &m.subjects
+	if mapping.Form().ExactKeys {
+		keys = nil
+	}
+	list, err := members.Read(ctx, src.Unwrap().(*dataset.MemberRows), keys, m.o.MaxErrors, m.report.Reject)
 	m.report.EndRejects(m.path)
 	if err == nil {
 		err = list.CheckShape(m.o.MemberDays)

@@ -102,6 +102,49 @@ func TestImportRejectsOtherSpellingsOfKeys(t *testing.T) {
 	})
 }
 
+// loader returns a function that imports a file, in which a space separates the lines.
+func loader(t *testing.T, target importTarget) func(rows string, status int, says, flags string) {
+	return func(rows string, status int, says, flags string) {
+		t.Helper()
+		file := tempFile(t, "rows", strings.ReplaceAll(rows, " ", "\n")+"\n")
+		target.output("", status, says, append([]string{"import", file}, strings.Fields(flags)...)...)
+	}
+}
+
+func TestMembersRejectOtherSpellingsOfKeys(t *testing.T) {
+	onlineAndOffline(t, func(t *testing.T, target importTarget) {
+		const list = "-members -topic =csi300 -member-as-of =2023-12-11"
+		load := loader(t, target)
+		load("subject 000001 002594 AAPL", 0, "3 new", "-members -topic =csi300")
+		load("subject 1 2594 AAPL", 1, "add -pad 6", list)
+		load("subject 1 2594 AAPL", 1, "add -pad 6", list+" -dry-run")
+		load("subject 000001 002594 aapl", 1, "line 4", list)
+		load("subject 000001 002594 AAPL 000002 2", 1, "in an earlier row", list)
+		load("subject 1 2594 AAPL", 0, "3 unchanged", list+" -pad 6")
+		keys := tempFile(t, "keys.csv", "code,subject\naapl,AAPL\n")
+		load("subject 000001 002594 aapl", 0, "3 unchanged", list+" -keys "+keys)
+		load("subject 1", 0, "1 subjects are new", "-members -topic =other -pad 0")
+	})
+}
+
+func TestCodesOfTwoMarketsAreDifferentSubjects(t *testing.T) {
+	onlineAndOffline(t, func(t *testing.T, target importTarget) {
+		load := loader(t, target)
+		load(xHeader+"000001,2022,1 000002,2022,1 000003,2022,1 000700,2022,1", 0, "", "-create -table cn")
+		load(xHeader+"00700,2022,2", 1, "add -pad 6", "-table cn")
+		load(xHeader+"700,2022,2", 1, "leading zeros", "-create -table hk")
+		load(xHeader+"00700,2022,2 000700,2022,2", 1, "leading zeros", "-create -table hk")
+		load(xHeader+"000700,2022,2 00700,2022,2", 1, "leading zeros", "-create -table hk")
+		load(xHeader+"00700,2022,2", 0, "1 new", "-create -table hk")
+		load(xHeader+"00001,2022,2", 0, "1 new", "-table hk")
+		load(xHeader+"700,2023,2", 1, "add -pad 5", "-table hk")
+		load(xHeader+"0700,2023,2", 1, "add -pad 5", "-table hk")
+		load(xHeader+"700,2023,2", 1, "add -pad 6", "-table cn")
+		load("subject,name 00002,CLP", 0, "", "-table cn")
+		load("subject 00003 000003", 0, "1 subjects are new", "-members -topic =connect")
+	})
+}
+
 func TestImportRejectsHiddenReports(t *testing.T) {
 	const typed = "subject,report_date,report_type,x "
 	const rivals, days = typed + "A,2023,consolidated,400 A,2023,parent,40", " A,2024-01-08,1 A,2024-01-09,2 A,2024-01-10,3"

@@ -78,7 +78,7 @@ func (n *node) load(csv string, o Options) (Summary, error) {
 	in := dataset.NewInput(strings.NewReader(csv))
 	src, err := dataset.NewCSV(in, dataset.SourceOptions{Mapping: mapping})
 	must(n.t, err)
-	list, err := Read(n.t.Context(), src.(*dataset.MemberRows), 0, func(row *dataset.RowError) { n.t.Error(row) })
+	list, err := Read(n.t.Context(), src.(*dataset.MemberRows), nil, 0, func(row *dataset.RowError) { n.t.Error(row) })
 	must(n.t, err)
 	n.id[0]++
 	n.writes = 0

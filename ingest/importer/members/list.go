@@ -46,8 +46,10 @@ func newList() *List {
 }
 
 // Read reads a whole file. It passes bad rows to reject, and fails if there are more than
-// maxErrors; a negative maxErrors allows any number.
-func Read(ctx context.Context, src *dataset.MemberRows, maxErrors int, reject func(*dataset.RowError)) (*List, error) {
+// maxErrors; a negative maxErrors allows any number. It also fails if keys does not admit a
+// subject; with nil, each key is meant as it is written.
+func Read(ctx context.Context, src *dataset.MemberRows, keys *importer.Keys, maxErrors int,
+	reject func(*dataset.RowError)) (*List, error) {
 	l := newList()
 	var rec dataset.Record
 	for ; ctx.Err() == nil; l.Rows++ {
@@ -55,6 +57,11 @@ func Read(ctx context.Context, src *dataset.MemberRows, maxErrors int, reject fu
 		row, bad := errors.AsType[*dataset.RowError](err)
 		switch {
 		case err == nil:
+			if keys != nil {
+				if _, err := keys.Admit(ctx, rec.Attributes.Key, false); err != nil {
+					return nil, fmt.Errorf("line %d: %w", rec.Line, err)
+				}
+			}
 			l.add(dataset.CloneAttributes(&rec.Attributes).Subject, stayOf(src.Days()))
 			l.Guesses.Add(rec.Guesses)
 		case err == io.EOF:
