@@ -23,6 +23,9 @@ type columns struct {
 	ids     []string       // per column the name that was used first
 	created []string
 
+	spellings map[string]string // It has the known names by Spelling, or "" for several.
+	about     *protocol.Table   // Its indicators are meant as they are spelled. It may be nil.
+
 	compared int // unknown names that were compared with known ones
 }
 
@@ -91,6 +94,9 @@ func (c *columns) add(name string) (place int, err error) {
 	}
 	place = c.width
 	c.known[name] = place
+	if c.spellings != nil {
+		c.addSpelling(name)
+	}
 	c.created = append(c.created, name)
 	c.width++
 	return place, nil

@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -264,7 +265,11 @@ func (c *compilation) checkSpread() (err error) {
 	if c.valueID == "" {
 		return nil
 	}
-	if c.a.slot, _, err = c.a.columns.resolve(c.valueID); errors.Is(err, errNoIndicator) {
+	id := c.valueID
+	if c.name == "" { // Only a mapping file insists on its spelling.
+		id = cmp.Or(c.a.columns.otherCase(id), id)
+	}
+	if c.a.slot, _, err = c.a.columns.resolve(id); errors.Is(err, errNoIndicator) {
 		err = c.a.columns.unknown([]string{c.valueID})
 	}
 	return err

@@ -6,7 +6,6 @@ import (
 	"io"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -18,11 +17,11 @@ func ConflictingLines(ctx context.Context, src Source, report *protocol.Report, 
 	if isLong {
 		src = long.tableSource
 	}
-	earlier := map[string]Record{} // In long format, each indicator has its own rows.
+	earlier := map[int]Record{} // In long format, each indicator has its own rows.
 	for ctx.Err() == nil {
 		var rec Record
 		err := src.Next(&rec)
-		r, indicator := &rec.Report, ""
+		r, slot := &rec.Report, 0
 		switch {
 		case err == io.EOF:
 			return lines, nil
@@ -33,13 +32,16 @@ func ConflictingLines(ctx context.Context, src Source, report *protocol.Report, 
 			isLong && math.IsNaN(long.value):
 			continue
 		case isLong:
-			indicator, *r = strings.Clone(long.indicator), protocol.Report{Values: []float64{long.value}}
+			if slot, err = long.slotOf(long.indicator); err != nil || slot < 0 {
+				continue // The import has rejected or ignored the row.
+			}
+			*r = protocol.Report{Values: []float64{long.value}}
 		}
-		if before, ok := earlier[indicator]; ok && !sameContents(&before.Report, r) {
+		if before, ok := earlier[slot]; ok && !sameContents(&before.Report, r) {
 			return [2]int64{before.Line, rec.Line}, nil
 		}
 		r.Values = slices.Clone(r.Values)
-		earlier[indicator] = rec
+		earlier[slot] = rec
 	}
 	return lines, ctx.Err()
 }

@@ -20,8 +20,9 @@ func MarketOf(t *protocol.Table) (times.Market, error) {
 }
 
 // Expect gives a new table the settings of its description that decide how dates are stored, unless
-// it has its own. about may be nil.
+// it has its own. The described indicators keep their spellings. about may be nil.
 func (s *SourceOptions) Expect(about *protocol.Table) {
+	s.about = about
 	if t := &s.Table; t.Number == 0 && about != nil {
 		t.MarketZone, t.Cadence = cmp.Or(t.MarketZone, about.MarketZone), cmp.Or(t.Cadence, about.Cadence)
 		t.LocalMidnights = t.LocalMidnights || about.LocalMidnights

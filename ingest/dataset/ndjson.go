@@ -38,6 +38,7 @@ func NewNDJSON(in Input, o SourceOptions) (Source, error) {
 	s := &ndjsonSource{input: in, size: o.Size, actions: map[string]*action{}}
 	s.file, s.edit, s.marksAbsent = o.name(), o.Edit, o.MarksAbsent
 	s.columns, s.uses = newColumns(&o.Table, o.Create), map[kind]bool{}
+	s.columns.about = o.about
 	s.attributesOnly, s.skipEmpty = true, o.Mapping.Form().SkipEmpty
 	for _, name := range o.Columns {
 		if _, err := s.action(name); err != nil {
@@ -127,6 +128,10 @@ func (n *ndjsonSource) member(name string) error {
 	act, err := n.action(name)
 	if err != nil {
 		return n.bad(n.scan.line, strings.Clone(name), "", err)
+	}
+	if act.row == n.row && act.kind == kindValue && name != act.column && Spelling(name) == Spelling(act.column) {
+		return n.bad(n.scan.line, act.column, "", fmt.Errorf("%w, also as %q; if they are different, name both indicators in a "+
+			"mapping (-map)", ErrTwice, name))
 	}
 	if act.row == n.row {
 		return n.bad(n.scan.line, act.column, "", ErrTwice)

@@ -39,7 +39,7 @@ type pivot struct {
 	of      *group
 	seen    []int // per indicator the number of the last report that has it
 
-	recases    bool      // A name matches an indicator of the table in another letter case.
+	recases    bool      // A name matches an indicator that has its Spelling.
 	keepsEmpty bool      // a row without a value declares its report too
 	inherits   bool      // the destination merges declarations that have only what changed
 	changes    []float64 // the values of current that the report of has changed, if inherits is set

@@ -6,6 +6,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
+
+	"golang.org/x/text/cases"
+	"golang.org/x/text/unicode/norm"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -39,21 +43,42 @@ func identifies(reserved string) bool {
 	return k == kindSubject || k == kindReportDate || k == kindDeclareDate
 }
 
-// otherCase returns the only indicator whose name differs from a new one just in letter case; "" if
-// the name is known, or none or several match.
-func (c *columns) otherCase(name string) (match string) {
-	if c.has(name) {
+// Spelling returns what the spellings of a name have in common that differ only in letter case,
+// width or Unicode form.
+func Spelling(name string) string {
+	if !strings.ContainsFunc(name, func(r rune) bool { return r > unicode.MaxASCII }) {
+		return strings.ToLower(name)
+	}
+	return cases.Fold().String(norm.NFKC.String(name))
+}
+
+// otherCase returns the only indicator, stored or new, that has the Spelling of an unknown name; ""
+// if the name is known or described, or none or several match.
+func (c *columns) otherCase(name string) string {
+	if c.has(name) || Describes(c.about, name) {
 		return ""
 	}
-	for known, place := range c.known {
-		if place < c.width-len(c.created) && strings.EqualFold(known, name) {
-			if match != "" {
-				return ""
-			}
-			match = known
+	if c.spellings == nil {
+		c.spellings = make(map[string]string, len(c.known))
+		for known := range c.known {
+			c.addSpelling(known)
 		}
 	}
-	return match
+	return c.spellings[Spelling(name)]
+}
+
+// addSpelling lets otherCase find a known name.
+func (c *columns) addSpelling(name string) {
+	spelling := Spelling(name)
+	if _, ok := c.spellings[spelling]; ok {
+		name = ""
+	}
+	c.spellings[spelling] = name
+}
+
+// Describes reports whether a table, which may be nil, has an indicator with this id or code.
+func Describes(t *protocol.Table, name string) bool {
+	return t != nil && slices.ContainsFunc(t.Indicators, func(in protocol.Indicator) bool { return in.ID == name || in.Code == name })
 }
 
 // recasing renames the columns of a header to the spelling that the mapping, the canonical format

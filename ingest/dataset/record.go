@@ -115,6 +115,7 @@ type SourceOptions struct {
 	// Indicators receives the indicators that the file itself describes when it is opened; pass
 	// importer.Options.Indicators. May be nil.
 	Indicators map[string]protocol.Indicator
+	about      *protocol.Table // See Expect.
 	// Names opens the file of names of a mapping, by the name in the mapping. Default: none, and a
 	// mapping that needs one is an error.
 	Names func(name string) (Input, error)

@@ -90,6 +90,7 @@ func NewTable(t Table, o SourceOptions) (Source, error) {
 	}
 	if s.pivoted {
 		p := newPivot(s)
+		p.columns.about = o.about
 		p.keepsEmpty, p.inherits, p.recases = isFilings, prepareChanges(s.mapping, &o), true
 		return p, nil
 	}

@@ -106,7 +106,7 @@ func (i *importer) judgeBatch(b *batch) error {
 	if i.judge.Owned != nil && len(b.put.Reports) > 0 {
 		return i.judge.Owned
 	}
-	if err := cmp.Or(i.judgeIndicators(b), i.judgeTypes(b)); err != nil {
+	if err := cmp.Or(i.judgeSpellings(), i.judgeIndicators(b), i.judgeTypes(b)); err != nil {
 		return err
 	}
 	if i.judge.Checked || i.table.Number == 0 || i.o.Instants == nil || len(b.put.Reports) == 0 {
@@ -116,6 +116,33 @@ func (i *importer) judgeBatch(b *batch) error {
 		return err
 	}
 	return i.judgeStored(b)
+}
+
+// judgeSpellings rejects a new indicator that is probably another spelling of a stored or new one.
+// The source has joined the spellings that it can, so these are columns of their own.
+func (i *importer) judgeSpellings() error {
+	created := i.src.Created()
+	if i.put == len(created) {
+		return nil
+	}
+	names := map[string]string{}
+	for _, in := range i.o.Table.Indicators {
+		if !in.Retired {
+			names[dataset.Spelling(in.ID)], names[dataset.Spelling(in.Code)] = in.ID, in.ID
+		}
+	}
+	meant := func(id string) bool {
+		return !slices.Contains(created, id) || i.o.Mapping.MapsTo(id) || dataset.Describes(i.o.About, id)
+	}
+	for _, id := range created {
+		spelling := dataset.Spelling(id)
+		if other, ok := names[spelling]; ok && !(meant(id) && meant(other)) {
+			return ambiguous("the new indicator %q differs from %q only in letter case, width or Unicode form; if they are the same, use "+
+				"one spelling; if they are different, name both indicators in a mapping (-map)", id, other)
+		}
+		names[spelling] = id
+	}
+	return nil
 }
 
 // judgeIndicators rejects a new indicator that seems to hold the declare dates or the report types

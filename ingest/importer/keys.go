@@ -6,9 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/text/cases"
-	"golang.org/x/text/unicode/norm"
-
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/base/keycode"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -41,7 +39,7 @@ type knownKey struct {
 // foldedKey returns a key without what spreadsheets and keyboards change: the leading zeros of its
 // numeric code, its letter case, its width and its Unicode form.
 func foldedKey(key string) string {
-	return keycode.Unpad(cases.Fold().String(norm.NFKC.String(key)))
+	return keycode.Unpad(dataset.Spelling(key))
 }
 
 // Admit reports whether a key is not stored. It returns ErrAmbiguous if such a key resembles

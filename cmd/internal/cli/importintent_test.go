@@ -145,6 +145,38 @@ func TestCodesOfTwoMarketsAreDifferentSubjects(t *testing.T) {
 	})
 }
 
+func TestAnIndicatorInTwoSpellingsIsNotSplit(t *testing.T) {
+	const long, byRow, twins = "subject,report_date,k,v ", "-indicator k -value v", "only in letter case"
+	const wide = "subject,report_date,X,x A,2022,1, A,2023,,2"
+	const first, second = `{"subject":"A","report_date":"2022","X":1}`, `{"subject":"A","report_date":"2023","x":2}`
+	const both = `{"subject":"A","report_date":"2022","X":1,"x":2}`
+	mapped := "-map " + tempFile(t, "m.ini", "[subject]\ncolumn = subject\n[report_date]\ncolumn = report_date\n[indicators]\nX = X\nx = x\n")
+	described := "-catalog " + tempFile(t, "t.json", `{"name":"t","indicators":[{"id":"X"},{"id":"x"}]}`)
+	runIntentCases(t, []intentCase{
+		{name: "case and width", flags: byRow, rows: long + "A,2021,X,1 A,2022,x,2 A,2023,ｘ,3", column: "X", want: "1,2,3"},
+		{name: "form", flags: byRow, rows: long + "A,2022,\u00e9,1 A,2023,e\u0301,2", column: "\u00e9", want: "1,2"},
+		{name: "conflict", flags: byRow, rows: long + "A,2022,X,1 A,2022,x,2", rejection: "line 2 and line 3"},
+		{name: "dates", flags: "-columns dates -indicator k", rows: "subject,k,2022-12-31 A,X,1 B,x,2", column: "X", want: "1,2"},
+		{name: "stored width", before: xHeader + "A,2022,1", rows: "subject,report_date,ｘ A,2023,2", column: "x", want: "1,2"},
+		{name: "columns", rows: wide, rejection: twins, remedy: mapped, column: "x", want: ",2"},
+		{name: "beside a stored one", before: xHeader + "A,2021,3", rows: wide, rejection: twins, remedy: mapped, column: "x", want: "3,,2"},
+		{name: "mirror", flags: "-mirror", rows: wide, rejection: twins},
+		{name: "described columns", flags: described, rows: wide, column: "x", want: ",2"},
+		{name: "ndjson", rows: first + " " + second, column: "X", want: "1,2"},
+		{name: "described keys", flags: described, rows: first + " " + second, column: "x", want: ",2"},
+		{name: "one object", flags: "-format ndjson", rows: both, rejection: "(-map)", remedy: mapped, column: "x", want: "2"},
+		{name: "json", rows: "[" + first + "," + second + "]", rejection: twins, remedy: mapped, column: "x", want: ",2"},
+	})
+
+	target, _ := nodeTarget(t, server.Options{})
+	load := loader(t, target)
+	load("subject,2022-12-31 A,1", 0, "", "-table t -create -columns dates -indicator =x")
+	load("subject,2023-12-31 A,2", 0, "", "-table t -create -columns dates -indicator =X")
+	if got := strings.Join(target.exported("t", "x"), ","); got != "1,2" {
+		t.Errorf("x is %s, want 1,2", got)
+	}
+}
+
 func TestImportRejectsHiddenReports(t *testing.T) {
 	const typed = "subject,report_date,report_type,x "
 	const rivals, days = typed + "A,2023,consolidated,400 A,2023,parent,40", " A,2024-01-08,1 A,2024-01-09,2 A,2024-01-10,3"
