@@ -42,6 +42,9 @@ type Options struct {
 	About *protocol.Table
 	// Intent rejects what is probably a mistake. With nil, the rows are stored as they are.
 	Intent *Intent
+	// MayDescribe returns why the user may not write attributes of subjects. If there are any, a
+	// dry run calls it at its end, and an import before each write. May be nil.
+	MayDescribe func(*Described) error
 	// MergesAmendments makes merge the rule of a new table, unless Table or About decides it.
 	MergesAmendments bool
 	// MaxErrors is how many bad rows are skipped; one more ends the import. Negative = any number.
@@ -178,6 +181,9 @@ func run(ctx context.Context, src dataset.Source, sink Sink, o Options, hand fun
 	err = cmp.Or(err, im.releaseWindow()) // the rows before a bad one are written too
 	im.inFlight.Wait()
 	im.cancel()
+	if err == nil && o.DryRun {
+		err = o.mayDescribe(&im.attributes)
+	}
 	if err == nil {
 		err = o.Limits.finish(ctx, &o.Table, &im.seen.reports)
 	}
@@ -215,6 +221,8 @@ type importer struct {
 	hiding atomic.Bool     // a batch has Changes.Hiding
 	put    int             // number of the source's created columns that the sink has
 	about  *protocol.Table // of the options, until it is written
+
+	attributes Described
 
 	forecast forecast
 	surveyed protocol.Cadence // The cadence of Options.Survey, which precedes that of dates.
@@ -316,6 +324,7 @@ func (i *importer) add(rec *dataset.Record) error {
 		i.topics.apply(u)
 		b.bytes += updateBytes(u) - own
 		i.losses.describe(u)
+		i.attributes.add(u)
 	}
 	if rec.Currencies != nil {
 		if err := i.addCurrencies(rec); err != nil {
@@ -327,8 +336,10 @@ func (i *importer) add(rec *dataset.Record) error {
 	}
 	switch {
 	case rec.NoReport:
+		i.attributes.Undated = i.attributes.Undated || !rec.Empty
 		i.addDescribed(rec.Report.Subject)
 	case !i.holdsBack(rec):
+		i.attributes.HasReports = true
 		i.addReport(rec)
 	}
 	if b.full(&i.o) || i.judge.heldBack() >= i.o.BatchRows {

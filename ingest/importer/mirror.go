@@ -164,6 +164,7 @@ type mirror struct {
 
 	rows      grouper // of the source
 	described map[string]*attributes
+	named     Described
 	marks     map[string]mark // for MirrorOptions.Imprint
 	cutoff    int64           // older reports are not kept
 	skipped   skippedRows
@@ -188,6 +189,11 @@ func (m *mirror) plan() error {
 	err := m.findCutoff()
 	if err == nil {
 		err = m.compareAttributes()
+	}
+	if err == nil && len(m.updates) > 0 {
+		if err := m.o.mayDescribe(&m.named); err != nil {
+			return fmt.Errorf("%s: %w", NothingWritten(m.o.AfterOthers), err)
+		}
 	}
 	if err == nil && !s.OfAttributes {
 		err = m.compareReports()
@@ -223,7 +229,8 @@ func onlyAttributes(src dataset.Source) bool {
 func (m *mirror) read() (err error) {
 	o := m.o
 	o.DryRun, o.Replace, o.Stored, o.Keep, o.CountDays = true, true, nil, nil, m.table.Keep != ""
-	o.Unique = true // repeated identities are found in the grouped rows, without memory for each
+	o.MayDescribe = nil // A mirror writes only the attributes that differ.
+	o.Unique = true     // repeated identities are found in the grouped rows, without memory for each
 	if m.mo.OfFile {
 		o.OnReject = m.noteRejected
 	}
@@ -239,7 +246,9 @@ func (m *mirror) read() (err error) {
 			i.recency = recency[:0]
 			return m.rows.add(b.put.Reports, recency)
 		}
-		return i.read()
+		err := i.read()
+		m.named = i.attributes
+		return err
 	})
 	if o.Limits != nil {
 		m.o.Pace = o.Limits.Pace

@@ -60,6 +60,11 @@ func (i *importer) flush() (err error) {
 	if err := i.judgeBatch(b); err != nil {
 		return err
 	}
+	if !i.o.DryRun {
+		if err := i.o.mayDescribe(&i.attributes); err != nil {
+			return err
+		}
+	}
 	if err := i.create(); err != nil {
 		return err
 	}

@@ -102,6 +102,7 @@ func (f *file) loadInto(ctx context.Context, table protocol.Table, layout Layout
 	if !f.o.Yes {
 		pass.StoredAtEnd = f.target.Stored
 	}
+	pass.MayDescribe = func(d *importer.Described) error { return f.mayDescribe(ctx, d) }
 	pass.Latest = &f.latest
 	defer f.latest.NextFile()
 	f.table, pass.OnBatch = table.Name, f.noteBatch

@@ -108,6 +108,8 @@ type Job struct {
 	identity  *importIdentity
 	undoLimit undoLimit
 
+	restricted *bool // It is nil until isRestricted has asked.
+
 	limits    *importer.Limits // shared by the files of a dry run
 	latest    importer.Latest
 	subjects  importer.Keys

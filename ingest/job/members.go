@@ -36,6 +36,10 @@ type membersFile struct{ *file }
 func (m membersFile) mirrors() bool { return m.o.Mirror || m.o.MemberDays.AsOf != "" }
 
 func (m membersFile) load(ctx context.Context) error {
+	if m.isRestricted(ctx) {
+		return fmt.Errorf("%w: -members requires a user with access to all tables, since they share their subjects; nothing was written",
+			errRestricted)
+	}
 	limits, err := m.limitsFor(ctx)
 	if err != nil {
 		return err
