@@ -90,9 +90,11 @@ func (k *Keys) checkTwins(ctx context.Context, key string, own knownKey, twins [
 
 // ofTwoMarkets reports whether two keys differ only in the widths of their codes, and both codes
 // have leading zeros. Then neither has lost its zeros: 00700 is in Hong Kong, 000700 in Shenzhen.
+// A prefix or suffix names the market, so 0700.HK and 00700.HK are one company.
 func ofTwoMarkets(key, other string) bool {
 	short := keycode.Unpad(key)
-	return short == keycode.Unpad(other) && short != key && short != other
+	from, to := keycode.Bounds(short)
+	return to-from == len(short) && short == keycode.Unpad(other) && short != key && short != other
 }
 
 // listTable notes once which stored subjects have reports in the table.

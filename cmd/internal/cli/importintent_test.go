@@ -136,6 +136,8 @@ func TestCodesOfTwoMarketsAreDifferentSubjects(t *testing.T) {
 		load(xHeader+"00700,2022,2 000700,2022,2", 1, "leading zeros", "-create -table hk")
 		load(xHeader+"000700,2022,2 00700,2022,2", 1, "leading zeros", "-create -table hk")
 		load(xHeader+"00700,2022,2", 0, "1 new", "-create -table hk")
+		load(xHeader+"00005.HK,2022,2", 0, "1 new", "-table hk")
+		load(xHeader+"0005.HK,2022,2", 1, "leading zeros", "-table cn")
 		load(xHeader+"00001,2022,2", 0, "1 new", "-table hk")
 		load(xHeader+"700,2023,2", 1, "add -pad 5", "-table hk")
 		load(xHeader+"0700,2023,2", 1, "add -pad 5", "-table hk")
