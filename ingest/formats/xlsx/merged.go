@@ -19,13 +19,12 @@ type mergedRange struct {
 }
 
 // role says what the text of a merged range is.
+// The zero value is a value for some cells of a table, so Options.Merged decides.
 type role uint8
 
 const (
-	// roleCells is a value for some cells of a table, so Options.Merged decides.
-	roleCells role = iota
 	// roleTitle is a text that is alone in its row, and is no footnote.
-	roleTitle
+	roleTitle role = iota + 1
 	// roleFootnote is a text that is alone in its row, and spans several columns of a table above.
 	roleFootnote
 )

@@ -8,11 +8,11 @@ import (
 	"go/version"
 )
 
-// The previous release, and its highest write level. Both change after each release.
-const (
-	Previous      Release = "0.6.0"
-	PreviousLevel         = 19
-)
+// Previous is the previous release. It changes after each release, and so does PreviousLevel.
+const Previous Release = "0.6.0"
+
+// PreviousLevel is the highest write level of the previous release.
+const PreviousLevel = 19
 
 // Release is the release at which a node is held. The zero value holds nothing.
 type Release string
