@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -213,15 +214,29 @@ func (w *writer) draw() *protocol.Write {
 	}
 	p := &protocol.Put{IDs: []string{"1001", "net_profit"}}
 	for range 1 + w.rng.IntN(4) {
-		w.value++
-		r := protocol.Report{Subject: subjectKey(w.number, w.rng.IntN(owned)), ReportDate: days[w.rng.IntN(len(days))],
-			Values: []float64{w.value, -float64(int64(w.value) % 5)}} // many tie by the second
+		r := protocol.Report{Subject: subjectKey(w.number, w.rng.IntN(owned)), ReportDate: days[w.rng.IntN(len(days))]}
+		// A node rejects a row without a declare date once its report has only declared versions.
+		// So a declared version never comes without the other.
+		w.addRow(p, r)
 		if w.rng.IntN(3) == 0 {
 			r.DeclareDate = protocol.At(r.ReportDate + int64(30+w.rng.IntN(3))*daySeconds)
+			w.addRow(p, r)
 		}
-		p.Reports = append(p.Reports, r)
 	}
 	return &protocol.Write{Put: p}
+}
+
+// addRow adds a report with new values, unless it would conflict with a row of the put.
+func (w *writer) addRow(p *protocol.Put, r protocol.Report) {
+	same := func(other protocol.Report) bool {
+		return other.Subject == r.Subject && other.ReportDate == r.ReportDate && other.DeclareDate == r.DeclareDate
+	}
+	if slices.ContainsFunc(p.Reports, same) {
+		return
+	}
+	w.value++
+	r.Values = []float64{w.value, -float64(int64(w.value) % 5)} // Many reports tie by the second value.
+	p.Reports = append(p.Reports, r)
 }
 
 // questions are the queries of all readers. There are few, so that nodes answer them from their
