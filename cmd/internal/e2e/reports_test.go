@@ -40,7 +40,11 @@ func (b both) PutSubjects(_ context.Context, w *protocol.PutSubjects) error {
 	return b.write(&protocol.Write{Subjects: w})
 }
 
-func (b both) Put(_ context.Context, w *protocol.Put) error { return b.write(&protocol.Write{Put: w}) }
+// Put writes as an import, in which a row may correct an earlier row of its report.
+func (b both) Put(_ context.Context, w *protocol.Put) error {
+	w.Import = protocol.ImportID{1}
+	return b.write(&protocol.Write{Put: w})
+}
 
 // TestNodeAnswersRealReportsAsTheOracle loads all of us-reports over the wire and compares hundreds
 // of queries about its real subjects, indicators and days.
@@ -98,10 +102,10 @@ func newReportAsker(m *oracle.Model) *reportAsker {
 	}
 }
 
-func (r *reportAsker) subjects(n int) []string {
-	out := make([]string, n)
-	for i := range out {
-		out[i] = r.keys[r.rnd.IntN(len(r.keys))]
+// subjects returns n random keys. For 0 it returns nil, which selects all subjects.
+func (r *reportAsker) subjects(n int) (out []string) {
+	for range n {
+		out = append(out, r.keys[r.rnd.IntN(len(r.keys))])
 	}
 	return out
 }

@@ -67,7 +67,7 @@ func TestClusterMendsAFlippedBitWhileItRuns(t *testing.T) {
 	c.AwaitReady()
 	sdk := c.Client()
 	for i := range 20 {
-		put(t, sdk, "33:00000001", float64(i))
+		put(t, sdk, "written", float64(i))
 	}
 	c.Within("it has a snapshot", func() bool { return figure(n, "snapshot_index") > 0 })
 
@@ -92,7 +92,7 @@ func TestClusterMendsAFlippedBitWhileItRuns(t *testing.T) {
 		})
 	}
 	calm(c, n)
-	put(t, sdk, "33:00000001", 1)
+	put(t, sdk, "written", 1)
 	c.Level()
 	sameRows(t, c)
 }

@@ -157,7 +157,7 @@ func TestShardsThatStoppedAtDifferentIndexes(t *testing.T) {
 	p.Nodes[0].Stop()
 	p.Nodes[1].Stop()
 	dirs := []string{"-db", p.Nodes[0].Dir, "-db", p.Nodes[1].Dir}
-	rejected(t, `in the split tables ["daily"]`, dirs...)
+	rejected(t, `in the split tables ["daily" "fed"]`, dirs...)
 	if _, got := rescued(t, "shard 0 lacks the records", append(dirs, "-allow-inconsistent")...); got != hash {
 		t.Errorf("the directories have the rows %s, and the running nodes %s", got, hash)
 	}
