@@ -305,7 +305,7 @@ func (p *page) do(actions ...action) {
 	result(p, chromedp.Steps(actions...))
 }
 
-// result carries out an action, and returns its result.
+// result runs an action, and returns its result.
 func result[T any](p *page, a chromedp.Action[T]) T {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, 30*time.Second)

@@ -48,7 +48,7 @@ type Record struct {
 	// in a form with a row for each value. The last one counts.
 	Overwritten int
 	// Dropped is a tag of the subject that is ignored in such a form, because only the first row
-	// of a report gives tags; "" = none. It may be kept.
+	// of a report gives tags. It is empty if there is no such tag. The caller may keep the string.
 	Dropped string
 	// Currencies are those that the values were written with. In a form with a row for each value,
 	// the first report of a subject has those of all its reports.

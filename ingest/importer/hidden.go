@@ -22,7 +22,7 @@ type sighting struct {
 	key      uint64 // never 0
 	declared protocol.Instant
 	values   uint64   // bit i%64 is set if column i has a value
-	count    int      // of its values, which may share bits
+	count    int      // It counts the values, since several columns may share a bit.
 	_        [24]byte // a sighting fills one cache line
 }
 

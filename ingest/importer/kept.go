@@ -23,7 +23,7 @@ type Kept struct {
 	batches          []*batch
 	columns, created []string
 	about            *protocol.Table
-	sum              Summary // of the dry run
+	sum              Summary // It is the summary of the dry run.
 	bytes            int
 	whole            bool
 }

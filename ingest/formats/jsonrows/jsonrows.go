@@ -42,11 +42,11 @@ type Table struct {
 	r        *reader
 	columns  map[string]int
 	names    []string
-	lists    bool // rows are lists
-	headed   bool // whose names stand elsewhere in the document, and not in the first row
+	lists    bool // The rows are lists.
+	headed   bool // The names of such rows stand elsewhere in the document, not in the first row.
 	named    bool
-	many     bool // the rows are in a list, and not one document after the other
-	keyed    bool // that list is an object, with a row under each key
+	many     bool // The rows are in a list, and are not one document after the other.
+	keyed    bool // The list of rows is an object, with a row under each key.
 	texts    []text
 	buf      []byte
 	done     atomic.Int64

@@ -16,11 +16,16 @@ import (
 type reader struct {
 	decoder *jsontext.Decoder
 	in      io.Reader
-	failure error   // It is why the input could not be read, unless that is its end.
-	left    int     // bytes that may be read until the next token
-	read    int64   // bytes
-	ends    []int64 // of the lines behind the last token
-	lines   int64   // before it
+	// failure is the error that has stopped the reading of the input. It is never io.EOF.
+	failure error
+	// left is the number of bytes that may still be read for the next token.
+	left int
+	// read is the number of bytes that were read so far.
+	read int64
+	// ends has the offsets of the line ends that lines does not count yet.
+	ends []int64
+	// lines is the number of lines that end before the last token.
+	lines int64
 }
 
 func newReader(in io.Reader) *reader {
@@ -149,8 +154,8 @@ func (r *reader) inside() (json.Token, error) {
 }
 
 const (
-	maxEnds   = 1 << 16 // of lines that are noted before they are counted
-	maxNested = 10_000  // It is the decoder's limit of nested arrays and objects.
+	maxEnds   = 1 << 16 // At most this many line ends are noted before they are counted.
+	maxNested = 10_000  // The decoder accepts this many nested arrays and objects.
 )
 
 // skip reads to the end of a value that began with a token.

@@ -120,7 +120,7 @@ func (d Dates) Misfits(zone marketzone.Zone) Rows {
 	})
 }
 
-// maxLead is the greatest number of seconds by which a day begins earlier in a zone than in UTC.
+// maxLead is the largest number of seconds by which a day begins earlier in a zone than in UTC.
 const maxLead = 14 * 60 * 60
 
 // Contradictory returns the rows whose report_date is before their end_date has begun anywhere, or

@@ -14,7 +14,7 @@ import (
 // run only before the log. An import is exempt: its program judges the whole file, and has flags
 // that state what is meant.
 
-// maxCodeWidth is the greatest number of digits to which a numeric code is padded in practice.
+// maxCodeWidth is the largest number of digits to which a numeric code is padded in practice.
 const maxCodeWidth = 12
 
 func ambiguous(format string, args ...any) error {
