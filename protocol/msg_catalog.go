@@ -7,6 +7,9 @@ const (
 	DefaultCategory = "stock"
 )
 
+// StatusDelisted is the status of a subject that no longer trades.
+const StatusDelisted = "delisted"
+
 // OperatingIncome is the indicator that a ranking is sorted by when no field is asked for and the
 // table has it.
 const OperatingIncome = "operating_income"

@@ -28,6 +28,7 @@ const (
 	kindCategory
 	kindFiscalYearEnd
 	kindEffective
+	kindDelistingDate
 	kindTopics
 	kindTag
 	kindJoin // the key by which a name is looked up
@@ -45,7 +46,7 @@ var canonical = map[string]kind{
 	subjectColumn: kindSubject, protocol.ReportDateField: kindReportDate, "report_type": kindReportType,
 	declareDateColumn: kindDeclareDate, "period": kindPeriod, "year": kindYear, "name": kindName, "status": kindStatus,
 	"listing_date": kindListingDate, "category": kindCategory, protocol.FiscalYearEndField: kindFiscalYearEnd, "topics": kindTopics,
-	protocol.EffectiveField: kindEffective,
+	protocol.EffectiveField: kindEffective, DelistingDateColumn: kindDelistingDate,
 }
 
 // action is one use of a field: a canonical column has one, a mapped column may have several.
@@ -69,7 +70,7 @@ type action struct {
 
 // ignoresEmpty reports whether an empty field leaves the record as it is.
 func (a *action) ignoresEmpty() bool {
-	return a.fallback == "" && a.kind != kindTopics && a.kind != kindJoin
+	return a.fallback == "" && a.kind != kindTopics && a.kind != kindJoin && a.kind != kindDelistingDate
 }
 
 // assembler makes records out of fields.
@@ -121,6 +122,7 @@ type assembler struct {
 	row      int64 // number of the current record
 	report   protocol.Report
 	update   protocol.SubjectUpdate
+	delisted protocol.Instant
 	shift    Shift
 	dated    bool
 	zero     bool          // the report date is the digit 0
@@ -166,7 +168,7 @@ func (a *assembler) begin() {
 	a.dated, a.zero, a.said, a.valued, a.moment, a.join = a.allDated, false, false, false, protocol.MinTime, ""
 	a.dates.row, a.report.DeclareDate.Given, a.declared = a.dates.constant, a.allDeclared, declaration{offers: a.declared.offers[:0]}
 	a.indicator, a.value, a.clock, a.shift = "", protocol.Missing, 0, Shift{}
-	a.noTopics, a.noTags = false, a.noTags[:0]
+	a.noTopics, a.noTags, a.delisted = false, a.noTags[:0], protocol.Instant{}
 	a.currencies, a.numbers.Currency = nil, ""
 }
 
@@ -198,15 +200,13 @@ func (a *assembler) set(act *action, text string) (err error) {
 	case kindSubject:
 		return a.subject(act, text)
 	case kindReportDate:
-		a.dated, a.zero = true, text == "0" || text == "0.0"
+		a.dated, a.zero = true, isZero(text)
 		a.dates.row.report, a.shift.ReportDate, err = a.time(act, text)
-	case kindKnownBy:
-		return a.setDeclared(act, text)
-	case kindDeclareDate:
-		if act.nulls != nil && slices.Contains(act.nulls, wholeText(text)) {
+	case kindDeclareDate, kindKnownBy:
+		if isZero(text) && !a.typed.IsTime() || act.nulls != nil && slices.Contains(act.nulls, wholeText(text)) {
 			return nil
 		}
-		if act.rank > 0 {
+		if act.rank > 0 || act.kind == kindKnownBy {
 			return a.setDeclared(act, text)
 		}
 		a.said = true
@@ -226,6 +226,9 @@ func (a *assembler) set(act *action, text string) (err error) {
 	}
 	return err
 }
+
+// isZero reports whether a date is the digit 0, which many programs write for no date.
+func isZero(text string) bool { return text == "0" || text == "0.0" }
 
 // textOf returns the text of a field that an action uses.
 func (a *assembler) textOf(act *action, text string) string {
@@ -256,6 +259,8 @@ func (a *assembler) setAttribute(act *action, text string) error {
 		return a.fiscalYearEnd(trim(text))
 	case kindEffective:
 		return a.effective(trim(text))
+	case kindDelistingDate:
+		return a.delistingDate(trim(text))
 	case kindTopics:
 		return a.topics(text)
 	case kindTag:
@@ -350,11 +355,13 @@ func (a *assembler) finish(rec *Record) *fault {
 		a.update.Set |= protocol.FieldName
 	}
 	a.addConstants()
+	a.finishDelisting()
 	if a.edit != nil {
 		a.edit(a.columns.ids, &a.report)
 	}
 	a.update.Key = a.report.Subject
 	rec.Report, rec.Attributes, rec.Shift, rec.Guesses = a.report, a.update, a.shift, a.currentGuesses()
+	rec.Delisted = a.delisted
 	return nil
 }
 

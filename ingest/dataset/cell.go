@@ -65,5 +65,5 @@ func parseYear(text string) (int32, error) {
 // describes reports whether a row without a report date sets an attribute of its subject. Constant
 // attributes count only in a file without a date column, which is a list of subjects.
 func (a *assembler) describes() bool {
-	return a.update.Set != 0 || (a.constants.Set != 0 || a.bareSubjects) && !a.uses[kindReportDate]
+	return a.update.Set != 0 || a.delisted.Given || (a.constants.Set != 0 || a.bareSubjects) && !a.uses[kindReportDate]
 }

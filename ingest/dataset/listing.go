@@ -13,10 +13,8 @@ func (a *assembler) listingDate(text string) string {
 	if _, ok := daytext.Parse(text); ok || text == "" || a.numbers.IsMissing(text) || colkind.Pattern("no-date").MatchString(text) {
 		return text
 	}
-	if a.layout.NamesDays() && !colkind.IsYear(text) {
-		if day, err := a.layout.FirstDay(cells.Text, text); err == nil {
-			return cells.Day(day)
-		}
+	if day, ok := a.dayByLayout(text); ok {
+		return cells.Day(day)
 	}
 	a.guess(guessListing, text)
 	return text

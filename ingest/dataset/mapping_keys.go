@@ -158,7 +158,7 @@ func (m *mappingParser) constant(s section) error {
 	var a assembler
 	for _, key := range s.order {
 		act, err := attributeAction(key)
-		if err == nil && act.kind == kindEffective {
+		if err == nil && (act.kind == kindEffective || act.kind == kindDelistingDate) {
 			err = fmt.Errorf("the day comes from a column: it belongs in [attributes]")
 		}
 		if err == nil {
@@ -204,8 +204,8 @@ func attributeAction(name string) (*action, error) {
 	if k := canonical[name]; k >= kindName && k <= kindTopics {
 		return &action{kind: k}, nil
 	}
-	return nil, fmt.Errorf("no such attribute; expected name, status, listing_date, category, fiscal_year_end, effective, "+
-		"topics or %sKIND", protocol.TagPrefix)
+	return nil, fmt.Errorf("no such attribute; expected name, status, listing_date, delisting_date, category, fiscal_year_end, "+
+		"effective, topics or %sKIND", protocol.TagPrefix)
 }
 
 func (m *mappingParser) names(s section) error {

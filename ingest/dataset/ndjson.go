@@ -212,7 +212,7 @@ func (n *ndjsonSource) value(k kind) (text string, err error) {
 			return text, ErrJSON
 		}
 		switch k {
-		case kindValue, kindYear, kindFiscalYearEnd:
+		case kindValue, kindYear, kindFiscalYearEnd, kindDelistingDate:
 			return text, nil
 		case kindReportDate, kindDeclareDate, kindEffective:
 			return text, checkNumberTime(text)

@@ -34,6 +34,8 @@ type pivot struct {
 	signs   subjectCurrencies
 	dropped map[string]string // by subject: Record.Dropped
 
+	delisted map[string]protocol.Instant // It has the latest delisting date of each subject.
+
 	next    int
 	current []float64 // the values of the report of, or of all its declarations until then
 	of      *group
@@ -77,7 +79,8 @@ const cellsPerChunk = 1 << 14
 
 func newPivot(t *tableSource) *pivot {
 	return &pivot{tableSource: t, places: map[identity]int32{}, subject: map[string]*protocol.SubjectUpdate{}, slots: map[string]int{},
-		timed: map[[2]int32]timedCell{}, signs: subjectCurrencies{}, dropped: map[string]string{}}
+		timed: map[[2]int32]timedCell{}, signs: subjectCurrencies{}, dropped: map[string]string{},
+		delisted: map[string]protocol.Instant{}}
 }
 
 // onReadEvery is the number of rows between two calls of SourceOptions.OnRead.
@@ -90,6 +93,9 @@ func (p *pivot) Next(rec *Record) error {
 		if err == io.EOF {
 			p.finish()
 			break
+		}
+		if err == nil && rec.Delisted.Given {
+			p.noteDelisting(rec)
 		}
 		if err == nil && rec.Empty {
 			err = p.addAttributes(rec)
@@ -108,13 +114,14 @@ func (p *pivot) Next(rec *Record) error {
 		p.next++
 		if p.skipEmpty && g.first < 0 {
 			g.fill(rec)
-			rec.NoReport, rec.Empty = true, true
+			rec.NoReport, rec.Empty, rec.Delisted = true, true, p.delisted[g.subject]
 			return nil
 		}
 		if changed, overwritten := p.values(g); changed {
 			g.fill(rec)
 			rec.Guesses, rec.Currencies, rec.Dropped = p.guesses, p.signs.take(g.subject), p.dropped[g.subject]
 			rec.Report.Values, rec.Overwritten, rec.TypeWarning = p.current, overwritten, p.typeWarning(g.kind)
+			rec.Delisted = p.delisted[g.subject]
 			if p.inherits {
 				rec.Report.Values = p.changes
 			}
@@ -122,6 +129,14 @@ func (p *pivot) Next(rec *Record) error {
 		}
 	}
 	return io.EOF
+}
+
+// noteDelisting keeps the delisting date of a row for all reports of its subject.
+func (p *pivot) noteDelisting(rec *Record) {
+	before := p.delisted[rec.Report.Subject]
+	if day := rec.Delisted.Seconds; day != NotDelisted && (!before.Given || day > before.Seconds) {
+		p.delisted[strings.Clone(rec.Report.Subject)] = rec.Delisted
+	}
 }
 
 // fill fills rec with all of a report but its values.

@@ -44,6 +44,9 @@ type Record struct {
 	Line int64
 	// Attributes are those of the row; Set is 0 if it has none.
 	Attributes protocol.SubjectUpdate
+	// Delisted is the day from which the subject is delisted (see Delisting), or NotDelisted if the
+	// row's delisting date is empty. It is not given if the row has no such field.
+	Delisted protocol.Instant
 	// Overwritten is the number of values of the report that the file has twice, and differently,
 	// in a form with a row for each value. The last one counts.
 	Overwritten int

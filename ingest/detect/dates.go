@@ -41,6 +41,7 @@ func (g *guess) findDeclared() {
 		c.Used = c.Kind == colkind.Empty || c.Local == first.Local && (c.Layouts == nil) == (first.Layouts == nil)
 		return !c.Used
 	})
+	g.askAboutRestatements()
 	for _, q := range g.Questions {
 		if q.Option == "declare-date" {
 			g.say(q.Option, question, q.Text+" Without publication dates, delete this line"+among(g.Matching((*column).IsEventDate)))

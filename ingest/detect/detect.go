@@ -292,16 +292,17 @@ func filled(fields []string) []string {
 }
 
 // isUnits reports whether a row says the units of the columns: it has no digits where the next one
-// has numbers.
+// has numbers. A row with several texts, and none above a number, only lacks those values.
 func isUnits(first, next Row) bool {
-	numbers := 0
+	numbers, units := 0, 0
 	for i, f := range next.Fields {
 		if strings.ContainsAny(f, "0123456789") && i < len(first.Fields) {
 			if strings.ContainsAny(first.Fields[i], "0123456789") || colkind.IsMissing(first.Fields[i]) && first.Fields[i] != "" {
 				return false
 			}
 			numbers++
+			units += len(filled(first.Fields[i : i+1]))
 		}
 	}
-	return numbers > 0 && len(filled(first.Fields)) > 0
+	return units > 0 || numbers > 0 && len(filled(first.Fields)) == 1
 }

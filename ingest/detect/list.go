@@ -4,6 +4,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/detect/colkind"
 	"github.com/kamaitachi/kamaitachi/ingest/detect/roles"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -46,10 +47,23 @@ func (g *guess) findAttributes() {
 			g.layout(c.Layouts, c.Values[0])
 		}
 	}
+	g.findDelisting()
 	for _, c := range g.Of(colkind.Text) {
 		if attribute, isTag := tagOf(c); isTag || isShort(c) && !c.IsDates() && (c.IsClass() || repeats(c, len(c.Values))) {
 			g.use(attribute, c)
 		}
+	}
+}
+
+// findDelisting finds the column of delisting dates. A column that is empty in the sample counts
+// too, since the delisted stocks often come last, unless its name also suits a flag.
+func (g *guess) findDelisting() {
+	c := g.Named(colkind.Names("delisted"), colkind.Date, colkind.Empty)
+	if c == nil || c.Kind == colkind.Empty && colkind.Plain(c.Name) == "delisted" {
+		return
+	}
+	if g.use(dataset.DelistingDateColumn, c); c.Layouts != nil && len(c.Values) > 0 && g.list {
+		g.layout(c.Layouts, c.Values[0])
 	}
 }
 

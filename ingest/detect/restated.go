@@ -5,7 +5,7 @@ import (
 	"maps"
 
 	"github.com/kamaitachi/kamaitachi/ingest/detect/colkind"
-	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
+	"github.com/kamaitachi/kamaitachi/ingest/detect/roles"
 )
 
 // declareByRestatement turns the option declare-date into the first declare date, if it names the
@@ -21,15 +21,25 @@ func (g *guess) declareByRestatement() {
 
 func mayBeDates(c *column) bool { return c.Kind == colkind.Date || c.Kind == colkind.Empty }
 
-// restatementWarnings names the unused dates of restatements, unless the whole file shows that no
-// row was restated after its declare date.
-func (g *guess) restatementWarnings() (warnings []string) {
+// askAboutRestatements asks whether the values are those of an unused column of restatement dates,
+// unless the whole file shows that no row was restated after its declare date. Only the user knows
+// whether the file has the values as restated or as first reported.
+func (g *guess) askAboutRestatements() {
 	for _, c := range g.Of(colkind.Date, colkind.Empty) {
 		later := c.Kind == colkind.Date && (len(g.Declared) == 0 || g.MayFollow(g.Declared[0], c))
-		if colkind.Pattern("restated").MatchString(colkind.Plain(c.Name)) && (later || g.isPartial()) {
-			warnings = append(warnings, fmt.Sprintf("column %q dates restatements. If the file has the restated values, backtests see them "+
-				"too early (look-ahead): repeat -detect with -declare-date %s, or import the values as first reported", c.Name, shellword.Quote(c.Name)))
+		if !colkind.Pattern("restated").MatchString(colkind.Plain(c.Name)) || !later && !g.isPartial() {
+			continue
 		}
+		otherwise := "delete this line"
+		if len(g.Declared) > 0 {
+			otherwise = "write " + roles.Join(g.Declared, ", ", reference)
+		}
+		g.say("declare-date", question, fmt.Sprintf("%s dates restatements. If the file has the restated values, write %s. If it has "+
+			"them as first reported, %s", c.Name, roles.Join(append([]*column{c}, g.Declared...), ", ", reference), otherwise))
+		for _, published := range g.Declared { // The answer takes its columns out of [ignore].
+			published.Used = false
+		}
+		g.Declared = nil
+		return
 	}
-	return warnings
 }

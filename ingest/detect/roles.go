@@ -149,7 +149,8 @@ func (g *guess) canonicalRoles() {
 		g.layout(g.Date.Layouts, g.Date.Values[0])
 	}
 	for _, c := range g.Columns {
-		c.Used = c.Used || slices.Contains([]string{"subject", "report_date", "declare_date", "report_type", "period", "year", "listing_date", "effective"}, c.Name)
+		c.Used = c.Used || slices.Contains([]string{"subject", "report_date", "declare_date", "report_type", "period", "year", "listing_date", "effective",
+			dataset.DelistingDateColumn}, c.Name)
 	}
 	if c := g.called("declare_date"); c != nil && mayBeDates(c) && g.Words["declare-date"] == "" {
 		g.Declared = append(g.Declared, c)

@@ -32,6 +32,7 @@ func (g *guess) write() *Mapping {
 	var comments []string
 	switch {
 	case g.canonical:
+		g.findDelisting()
 		if comments = g.findTags(); len(g.attributes) == 0 {
 			b.WriteString("; The columns have the canonical names and need no mapping.\n")
 		}
@@ -49,9 +50,7 @@ func (g *guess) write() *Mapping {
 	for _, comment := range comments {
 		b.WriteString("; " + oneLine(comment) + "\n")
 	}
-	if m.Warnings = g.warnings; !g.list {
-		m.Warnings = append(m.Warnings, g.restatementWarnings()...)
-	}
+	m.Warnings = g.warnings
 	m.Text = b.String()
 	return m
 }
@@ -92,6 +91,7 @@ func quoted(value string) string {
 // stay unused.
 func (g *guess) writeColumns(b *strings.Builder) (comments []string) {
 	g.use("name", g.Named(colkind.Names("name"), colkind.Text))
+	g.findDelisting()
 	comments = g.findTags()
 	g.writeAttributes(b, "")
 	if year := g.Named(colkind.Names("year"), colkind.Year); year != nil && g.reported != nil {

@@ -78,7 +78,3 @@ func (i *importer) judgeDates() {
 	i.sum.Cadence = cmp.Or(i.surveyed, i.sum.Cadence)
 	i.sum.Daily = i.table.Cadence == protocol.CadenceDay || i.sum.Cadence == protocol.CadenceDay
 }
-
-// LooksAhead reports whether backtests will see some of the reports before they were published. A
-// report without a declare date is known from its report date, which is right only for daily data.
-func (s *Summary) LooksAhead() bool { return s.Undeclared > 0 && !s.Daily }

@@ -223,6 +223,7 @@ type importer struct {
 	about  *protocol.Table // of the options, until it is written
 
 	attributes Described
+	delistings delistings
 
 	forecast forecast
 	surveyed protocol.Cadence // The cadence of Options.Survey, which precedes that of dates.
@@ -285,6 +286,9 @@ func (i *importer) read() error {
 			if err := i.checkEnd(); err != nil {
 				return err
 			}
+			if err := i.addDelistings(); err != nil {
+				return err
+			}
 			return i.flushRead()
 		}
 		if err == nil && i.judge != nil {
@@ -308,6 +312,9 @@ func (i *importer) add(rec *dataset.Record) error {
 	}
 	i.line = rec.Line
 	i.sum.Guesses.Add(rec.Guesses)
+	if rec.Delisted.Given {
+		i.delistings.note(rec)
+	}
 	if rec.Empty {
 		i.sum.Empty++
 		if rec.Attributes.Set == 0 {

@@ -195,7 +195,7 @@ func TestImportCountsRepeatedRows(t *testing.T) {
 	text := "subject,report_date,a\nx,2023-12-31,1\nx,20231231,1\nx,2023-12-31,2\nx,2023,2\ny,2023Q4,\ny,2023-12-31,\n"
 	got, err := m.load(t, text, importer.Options{})
 	want := importer.Summary{Rows: 6, Written: 2, Superseded: 1, Repeated: 3, Subjects: 2, Prefix: importer.Prefix{Rows: 6, Line: 7},
-		Changes: importer.Changes{Counted: true, New: 2, Values: 1}, FirstSuperseded: "line 4: x, report_date 2023-12-31", Undeclared: 6}
+		Changes: importer.Changes{Counted: true, New: 2, Values: 1}, FirstSuperseded: "line 4: x, report_date 2023-12-31"}
 	if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(importer.Summary{}, "Elapsed")); err != nil || diff != "" {
 		t.Errorf("%v\n%s", err, diff)
 	}

@@ -238,6 +238,7 @@ func (m *mirror) read() (err error) {
 		if !m.mo.OfFile {
 			i.topics = nil
 		}
+		i.delistings.withdraw = func(u protocol.SubjectUpdate) { m.updates = append(m.updates, u) }
 		i.collect = func(b *batch) error {
 			for n := range b.subjects.Subjects {
 				m.describe(&b.subjects.Subjects[n])

@@ -200,8 +200,7 @@ func (m *mapped) updates(a *attributes, s *protocol.Subject, versions []protocol
 	missing := maps.Clone(a.days)
 	for i := range versions {
 		v := &versions[i]
-		have := protocol.SubjectUpdate{Set: v.Set, Effective: v.Effective, Subject: protocol.Subject{Key: s.Key, Name: v.Name, Status: v.Status,
-			Category: v.Category, Topics: v.Topics, Tags: v.Tags, FiscalYearEnd: v.FiscalYearEnd}}
+		have := updateOf(v)
 		want := cmp.Or(missing[v.Effective.Seconds], &protocol.SubjectUpdate{})
 		if covers(&m.dated, &have) && !covers(want, &have) {
 			updates = append(updates, have.Cleared())

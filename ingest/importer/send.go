@@ -38,7 +38,10 @@ func (i *importer) flushRead() error {
 // drain writes all rows that were read, while the source waits for input. It waits for the outcome,
 // so that a failure ends the import even if no further row arrives.
 func (i *importer) drain() error {
-	if len(i.current.put.Reports)+i.current.described+i.judge.heldBack() > 0 {
+	if err := i.addDelistings(); err != nil {
+		return err
+	}
+	if len(i.current.put.Reports)+len(i.current.subjects.Subjects)+i.current.described+i.judge.heldBack() > 0 {
 		if err := i.flushRead(); err != nil {
 			return err
 		}

@@ -31,10 +31,8 @@ type Summary struct {
 	// the first of them.
 	Early      int
 	FirstEarly string
-	// Undeclared counts the reports without a declare date. Daily is set if their table has the
-	// cadence day, or their dates are days apart.
-	Undeclared int
-	Daily      bool
+	// Daily is set if the table has the cadence day, or the dates of the reports are days apart.
+	Daily bool
 	// Cadence is what the dates suggest; it is unknown if no subject that was sampled has two.
 	Cadence protocol.Cadence
 	// Table has the name and the settings of the table, if the import created it. Unset names the

@@ -17,9 +17,6 @@ func (i *importer) suspect(rec *dataset.Record) {
 			i.sum.FirstEarly = described(rec)
 		}
 	}
-	if !r.DeclareDate.Given {
-		i.sum.Undeclared++
-	}
 	if !r.DeclareDate.Given || i.table.Number == 0 {
 		i.dates.add(r)
 	}

@@ -194,13 +194,8 @@ func (f *file) transfer(ctx context.Context, o dataset.SourceOptions, pass impor
 	return f.suggestCheck(err, sink.wrote.Load() || sum.Prefix.Rows > 0 || len(sum.Created) > 0)
 }
 
-// summarize reports the outcome of the file. A legacy database never has declare dates, so their
-// absence gets a note in place of the warning, whose remedy is to name their column.
+// summarize reports the outcome of the file.
 func (f *file) summarize(t *protocol.Table, sum *importer.Summary, err error) {
-	if f.migration != nil && sum.LooksAhead() {
-		f.noteOnce("a legacy database has no declare dates, so backtests see each report from its report_date on")
-		sum.Undeclared = 0
-	}
 	if f.o.Layout.Amendments != "" { // The user has chosen the rule.
 		sum.Hiding = ""
 	}

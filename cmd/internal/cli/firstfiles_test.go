@@ -76,16 +76,24 @@ func TestDetectReadsListsAndKeyedRows(t *testing.T) {
 	}
 }
 
-func TestDetectWarnsOfRestatedValues(t *testing.T) {
+func TestDetectAsksAboutRestatedValues(t *testing.T) {
 	const text = "Ticker;Report Date;Publish Date;Restated Date;Profit\nA;2018-09-30;2018-11-05;2020-10-27;61.5\nB;2018-12-31;2019-02-05;;7.5\n"
-	if detected, _ := detectAndImport(t, "in.csv", text); !strings.Contains(detected, `look-ahead`) {
-		t.Errorf("no warning:\n%s", detected)
+	s, path := newScript(t), tempFile(t, "in.csv", text)
+	_, mapping, _ := run(t, nil, "import", "-detect", path)
+	load := func(mapping string) string {
+		return "import -create " + path + " -map " + tempFile(t, "m.ini", mapping) + " -table "
 	}
+	s.pipe("", 1, load(mapping)+"open", "declare-date = ?")
+	s.ok(load(strings.Replace(mapping, "declare-date = ?", "declare-date = Restated Date, Publish Date", 1)) + "restated")
+	s.ok("export -table restated", "2020-10-27", "2019-02-05", "!2018-11-05")
+	s.ok(load(strings.Replace(mapping, "declare-date = ?", "declare-date = Publish Date", 1)) + "first")
+	s.ok("export -table first", "!2020-10-27", "2019-02-05", "2018-11-05")
+
 	detected, exported := detectAndImport(t, "in.csv", text, "-declare-date", "Restated Date")
 	if strings.Contains(detected, "warning") || !strings.Contains(exported, "2020-10-27") || !strings.Contains(exported, "2019-02-05") {
 		t.Errorf("the remedy gives:\n%s\n%s", detected, exported)
 	}
-	if detected, _ := detectAndImport(t, "in.csv", strings.Replace(text, "2020-10-27", "2018-11-05", 1)); strings.Contains(detected, `look-ahead`) {
+	if detected, _ := detectAndImport(t, "in.csv", strings.Replace(text, "2020-10-27", "2018-11-05", 1)); strings.Contains(detected, "= ?") {
 		t.Errorf("nothing is restated:\n%s", detected)
 	}
 }

@@ -98,7 +98,7 @@ func TestANewTableTakesItsSettingsFromAllFiles(t *testing.T) {
 		flags string
 		want  []string
 	}{
-		{[]string{header, daily}, "", []string{"cadence day", "!look ahead", "!shows no cadence"}},
+		{[]string{header, daily}, "", []string{"cadence day", "!shows no cadence"}},
 		{[]string{header + "A,2024-01-02,1\n", header + "A,2024-01-03,1\n"}, "", []string{"cadence day", "!warning"}},
 		{[]string{header + "B,2023-01-02,1\nB,2024-01-02,1\n", daily}, "", []string{"cadence day"}},
 		{append(single, daily), "", []string{"cadence day"}},

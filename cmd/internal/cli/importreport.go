@@ -15,7 +15,6 @@ type importReport struct {
 	Streams
 	*rejects    // nil for a feed, which logs its bad rows
 	dryRun, yes bool
-	warnedAhead bool // of reports without declare dates
 }
 
 func (i *importReport) Infof(path, format string, args ...any) {
@@ -33,15 +32,8 @@ func (i *importReport) Mirrored(path string, sum *importer.MirrorSummary) {
 	warnOfMirror(i.Err, path, i.dryRun && !i.yes, sum)
 }
 
-// warnOfScreens warns about reports from which screens will get wrong results. Missing declare
-// dates are mentioned once, however many files the command imports.
+// warnOfScreens warns about reports from which screens will get wrong results.
 func (i *importReport) warnOfScreens(w io.Writer, path string, sum *importer.Summary) {
-	if sum.LooksAhead() && !i.warnedAhead {
-		i.warnedAhead = true
-		fmt.Fprintf(w, "%s: warning: %d reports have no declare date, so backtests will look ahead: they see each report from its "+
-			"report_date on; specify the publication dates with -declare-date COLUMN (for daily data: catalog set -cadence day)\n",
-			path, sum.Undeclared)
-	}
 	for _, text := range sum.Guesses {
 		if text != "" {
 			fmt.Fprintf(w, "%s: warning: %s\n", path, text)

@@ -129,20 +129,11 @@ func TestAnsweringTheDeclareDateQuestion(t *testing.T) {
 
 func TestImportWarnsOfDeclareDates(t *testing.T) {
 	env := []string{addrVariable + "=" + openMarket(t).Addr().String()}
-	const header, ahead = "subject,report_date,v\n", "backtests will look ahead"
-	daily := tempFile(t, "daily.ini", "[table]\ncadence = day\n")
 	for i, c := range []struct {
 		file, flags, warning string
 		times                int
 	}{
-		{header + "A,2023Q3,1\nA,2023Q4,2\n", "", ahead, 1},
-		{header + "A,2023-09-29,1\nB,2023-09-30,1\nC,2023-10-01,1\n", "-dry-run", ahead, 1},
-		{"subject,report_date,declare_date,v\nA,2022,,1\nA,2023,2024-03-01,1\n", "", "1 reports have no declare date", 1},
-		{"subject,report_date,declare_date,v\nA,2023,2024-03-01,1\n", "", ahead, 0},
-		{header + "A,2024-01-05,1\nB,2024-01-05,1\nA,2024-01-08,2\nB,2024-01-08,2\n", "", ahead, 0},
-		{header + "A,2024-01-09,1\nA,2024-01-08,1\nA,2024-01-05,1\n", "-partial", ahead, 0},
-		{header + "A,2023-12-31,1\n", "-map " + daily, ahead, 0},
-		{"subject,name\nA,Alfa\n", "", ahead, 0},
+		{"subject,report_date,v\nA,2023Q3,1\nA,2023Q4,2\n", "", "warning", 0},
 		{"20_sina_announced_a_year_late.csv", "-map akshare-sina -subject =A", "warning", 0},
 		{"33_tushare_chosen_fields.csv", "-map tushare", "warning", 0},
 		{"ts_code,ann_date,end_date,report_type,revenue\nA,20240329,20231231,2,1\n", "-map tushare", "1 reports have the type quarter: single", 2},

@@ -132,10 +132,6 @@ made_midway.csv
 // tookTime matches what differs from run to run: the rate, and the progress of a slow one.
 var tookTime = regexp.MustCompile(` in [0-9.]+ s \([0-9]+ rows/s\)|(?m:^.*: [0-9]+ rows, [0-9]+ rows/s.*\n)`)
 
-// undeclaredLine is the warning that nearly every odd file gets. TestImportWarnsOfDeclareDates
-// tests it.
-var undeclaredLine = regexp.MustCompile(`(?m)^.*: warning: \d+ reports have no declare date, .*\n`)
-
 // importLine is what names an import, by another id each time.
 var importLine = regexp.MustCompile(`(?m)^.*: import [0-9a-f]{32}; .*\n`)
 
@@ -203,7 +199,7 @@ func importOdd(t *testing.T, db, file, mapping string, flags []string) (_ string
 	status = Main(append(args, path), Streams{Out: &said, Err: &said})
 	text := strings.ReplaceAll(said.String(), filepath.Dir(path)+"/", "")
 	text = strings.ReplaceAll(text, "testdata/odd/", "")
-	text = undeclaredLine.ReplaceAllString(importLine.ReplaceAllString(text, ""), "")
+	text = importLine.ReplaceAllString(text, "")
 	return tookTime.ReplaceAllString(text, ""), status
 }
 
