@@ -26,8 +26,8 @@ type Screen struct {
 	Selection Selection   `wire:"selection"`
 	// At makes the screen read the newest reports with report_date <= At.
 	At Instant `wire:"at"`
-	// KnownAt hides what was declared after this time. See rules 2 and 4 in
-	// docs/internals/spec/semantics.md.
+	// KnownAt hides what was declared after this time. The default is At, and MaxTime sees all
+	// declarations (docs/reference/as-of.md).
 	KnownAt Instant `wire:"known_at"`
 	TopPer  TopPer  `wire:"top_per"`
 	// Offset is the number of rows to skip. It must not be negative, except that All means 0.
@@ -43,7 +43,7 @@ type Screen struct {
 	// evaluated.
 	Among string `wire:"among,feature=options"`
 	// Fresh is the maximum age of a subject's current report, such as "200d" or "6m". If it is
-	// empty, any age is accepted.
+	// empty, overdue subjects leave the universe. FreshNone accepts any age and any status.
 	Fresh string `wire:"fresh,feature=options"`
 	// ReportTypes chooses the reports of Table as View.ReportTypes does.
 	ReportTypes []string `wire:"report_types,max=maxList,feature=options"`
@@ -85,6 +85,14 @@ type Screen struct {
 	TopPerFirst bool `wire:"top_per_first,feature=grants"`
 	TopPerSkips int  `wire:"top_per_skips,feature=grants"`
 }
+
+// FreshNone is the value of Screen.Fresh and Formula.Fresh that keeps overdue and delisted subjects
+// in the universe.
+const FreshNone = "none"
+
+// StatusDelisted is the status with which a subject leaves the universe of screens, in any letter
+// case.
+const StatusDelisted = "delisted"
 
 // FeatureOptions is the HELLO feature of nodes that accept Screen.Among, Screen.Fresh and
 // Screen.ReportTypes, and backtests with a negative lag or more than 1,000 dates.
