@@ -7,7 +7,8 @@ const (
 	DefaultCategory = "stock"
 )
 
-// StatusDelisted is the status of a subject that no longer trades.
+// StatusDelisted is the status of a subject that no longer trades. With this status, in any letter
+// case, a subject leaves the universe of screens.
 const StatusDelisted = "delisted"
 
 // OperatingIncome is the indicator that a ranking is sorted by when no field is asked for and the

@@ -90,10 +90,6 @@ type Screen struct {
 // in the universe.
 const FreshNone = "none"
 
-// StatusDelisted is the status with which a subject leaves the universe of screens, in any letter
-// case.
-const StatusDelisted = "delisted"
-
 // FeatureOptions is the HELLO feature of nodes that accept Screen.Among, Screen.Fresh and
 // Screen.ReportTypes, and backtests with a negative lag or more than 1,000 dates.
 const FeatureOptions = "options"
