@@ -66,7 +66,7 @@ func TestCatalogErrorNamesFileSectionAndKey(t *testing.T) {
 		{"keys before any section", "number = 1", ErrUnknownSection,
 			"[DEFAULT]: unknown section; expected [table.NAME] or [table.NAME.indicators]"},
 		{"a foreign key", "[table.t]\nname = t", ErrUnknownKey,
-			"[table.t] name: unknown key; expected number, default_report_type, series, cadence, keep, report_types, amendments, splits, placement or market_zone"},
+			"[table.t] name: unknown key; expected number, default_report_type, series, cadence, keep, report_types, amendments, splits, placement, market_zone, overdue or forecasts"},
 		{"a table called by a number", "[table.12]\nnumber = 1", ErrBadValue,
 			"[table.12]: bad value: a table name must not consist of digits only"},
 		{"a table without name", "[table.]\nnumber = 1", ErrBadValue,

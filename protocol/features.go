@@ -33,6 +33,7 @@ var features = []string{
 	"computed_keys", "tag_dates",
 	FeatureAddTopics,
 	FeatureGrants,
+	FeatureOverdue, FeatureForecasts,
 }
 
 // baseRelease is the oldest release of nodes and gateways that clients work with. Its features are

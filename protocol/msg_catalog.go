@@ -127,6 +127,17 @@ type Table struct {
 	// request gives the number 1, or no table. A PutTables that leaves it empty does not change it,
 	// and NoSetting clears it.
 	RowsTable string `wire:"rows_table,feature=rows_table"`
+
+	// Overdue is the age above which a report is overdue (docs/reference/as-of.md): a span such as
+	// "30d", or OverdueNever. If it is empty, the default of the cadence applies. A PutTables that
+	// leaves it empty does not change it, and NoSetting clears it.
+	Overdue string `wire:"overdue,feature=overdue"`
+
+	// Forecasts says that the table's reports may be dated in the future, so that a query without a
+	// date sees them even if the table is daily. A PutTables sets the flag by Forecasts and clears
+	// it by NoForecasts, which responses never have.
+	Forecasts   bool `wire:"forecasts,feature=forecasts"`
+	NoForecasts bool `wire:"+,feature=forecasts"`
 }
 
 // IDs returns the ids of the indicators that were not deleted, in table order.

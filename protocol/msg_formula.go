@@ -36,7 +36,7 @@ type Formula struct {
 	// Delete makes a PutTables delete the formula with this ID. It is never set in a response.
 	Delete bool `wire:"delete"`
 	// Fresh is a maximum age of reports, such as "10d", which narrows the universe as Screen.Fresh
-	// does. If it is empty, any age is accepted.
+	// does. If it is empty, overdue and delisted subjects leave the universe. FreshNone keeps them.
 	Fresh string `wire:"fresh,feature=fresh_formulas"`
 }
 
@@ -57,9 +57,9 @@ func (f *Formula) Check() error {
 			return err
 		}
 	}
-	if f.Fresh != "" {
+	if f.Fresh != "" && f.Fresh != FreshNone {
 		if _, _, err := lex.ParseAge(f.Fresh); err != nil {
-			return Errorf(CodeBadRequest, "fresh: %v", err)
+			return Errorf(CodeBadRequest, "fresh: %v, or none", err)
 		}
 	}
 	return cmp.Or(

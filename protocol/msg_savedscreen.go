@@ -31,7 +31,8 @@ type SavedScreen struct {
 	// Delete makes a PutTables delete the screen with this Name. It is never set in a response.
 	Delete bool `wire:"delete"`
 	// Dates, if it is not empty, makes the screen a backtest. Known and Lag also apply to a single
-	// date, whether that date is saved or comes from a request.
+	// date, whether that date is saved or comes from a request. Without Known and Screen.KnownAt,
+	// each date sees what was known on it.
 	Dates []int64   `wire:"dates,max=MaxBacktestDates"`
 	Known Knowledge `wire:"known"`
 	Lag   int       `wire:"lag"`
@@ -80,9 +81,6 @@ func (s *SavedScreen) Check() error {
 		return Errorf(CodeBadRequest, `known_at: expected one of a date, "at", "at+30d", "at-1d" or "latest"`)
 	case len(s.Dates) > 0 && q.At.Given:
 		return Errorf(CodeBadRequest, "at: not allowed together with dates")
-	case len(s.Dates) > 0 && s.Known == KnownUnsaid && !q.KnownAt.Given:
-		return Errorf(CodeBadRequest,
-			`known_at: required with several dates: "at", "at+30d", a day, or "latest", which looks ahead`)
 	case slices.ContainsFunc(s.Dates, func(date int64) bool { return date < MinTime || date > MaxTime }):
 		return Errorf(CodeBadRequest, "dates: expected times within the years 1 to 9999")
 	}

@@ -200,6 +200,8 @@ func requestSamples() []sample {
 			{Name: "px", Cadence: CadenceDay, MarketZone: "America/New_York"}}}},
 		{name: "put_tables_local_midnights", op: OpPutTables, empty: fresh[PutTables], message: &PutTables{Tables: []Table{
 			{Name: "finance", MarketZone: "Asia/Shanghai", LocalMidnights: true, RowsTable: "stock_data"}, {Name: "px", NoLocalMidnights: true}}}},
+		{name: "put_tables_overdue", op: OpPutTables, empty: fresh[PutTables], message: &PutTables{Tables: []Table{
+			{Name: "estimates", Overdue: "30d", Forecasts: true}, {Name: "px", Overdue: NoSetting, NoForecasts: true}}}},
 		{name: "put_tables_calendars", op: OpPutTables, empty: fresh[PutTables], message: &PutTables{Tables: []Table{
 			{Name: "px", Calendars: []Calendar{{Name: "nyse", Tag: Tag{"exchange", "NYSE"}, Zone: "America/New_York", Weekdays: "mon-fri",
 				Hours: "09:30-16:00", Closed: []string{"2027-11-25"}, Short: []ShortDay{{"2027-11-26", "09:30-13:00"}}, Due: "18:00", Every: "5m"}}}}}},

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 )
 
 // FeatureSettings is the feature of HELLO for Table.Keep, ReportTypes, Amendments and Splits, for
@@ -23,9 +25,29 @@ const FeatureLocalMidnights = "local_midnights"
 // FeatureRowsTable is the feature of HELLO for Table.RowsTable.
 const FeatureRowsTable = "rows_table"
 
-// NoSetting is the value that clears Table.Keep, Splits, MarketZone or RowsTable in a PutTables. As
-// the only element of Table.ReportTypes, it clears that list.
+// FeatureOverdue is the feature of HELLO for Table.Overdue.
+const FeatureOverdue = "overdue"
+
+// FeatureForecasts is the feature of HELLO for Table.Forecasts and NoForecasts.
+const FeatureForecasts = "forecasts"
+
+// NoSetting is the value that clears Table.Keep, Splits, MarketZone, RowsTable or Overdue in a
+// PutTables. As the only element of Table.ReportTypes, it clears that list.
 const NoSetting = "none"
+
+// OverdueNever is the value of Table.Overdue with which no report of the table is overdue.
+const OverdueNever = "never"
+
+// CheckOverdue returns an error if a text is not valid as Table.Overdue in a PutTables.
+func CheckOverdue(text string) error {
+	if text == "" || text == NoSetting || text == OverdueNever {
+		return nil
+	}
+	if _, _, err := lex.ParseAge(text); err != nil {
+		return errors.New("expected a span of at most 100 years, such as 30d, 6m, 2q or 1y, or never, or none for the default")
+	}
+	return nil
+}
 
 // MaxReportTypes is the maximum number of default report types of a table.
 const MaxReportTypes = 8

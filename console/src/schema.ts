@@ -9,6 +9,8 @@ export const settingsOf = (table: Table): [string, string | undefined][] => [
   [t("Default report types"), table.report_types?.join(", ")],
   [t("Splits"), table.splits],
   [t("Market zone"), table.market_zone],
+  [t("Overdue after"), table.overdue],
+  [t("Forecasts"), table.forecasts?.toString()],
 ]
 
 export const headlines = (): [string, string][] => [

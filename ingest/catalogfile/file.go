@@ -82,9 +82,6 @@ func (r *reader) formula(t *protocol.Table, name, body *yaml.Node) error {
 	} else if err := r.fields(body, schema.FormulaFields(&f)); err != nil {
 		return err
 	}
-	if f.Fresh == protocol.NoSetting {
-		f.Fresh = ""
-	}
 	t.Formulas = append(t.Formulas, f)
 	return f.Check()
 }

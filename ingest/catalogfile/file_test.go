@@ -69,7 +69,7 @@ func TestTheSampleSetsEveryStoredField(t *testing.T) {
 	// Only table 1 has a RowsTable, and the sample is applied to catalogs that have a table 1
 	// already.
 	exempt := strings.Fields("Indicator.Retired Indicator.NotPerShare Indicator.NotShares Indicator.Set Formula.Delete SavedScreen.Delete " +
-		"Table.NoLocalMidnights Table.RowsTable " +
+		"Table.NoLocalMidnights Table.NoForecasts Table.RowsTable " +
 		"Screen.Table Screen.Saved Screen.Notices Screen.Permitted Screen.Only Screen.EndUserRows Screen.Filters Screen.Select " +
 		"Screen.TopPerFirst Screen.TopPerSkips")
 	for name, ok := range set {

@@ -61,6 +61,17 @@ var Settings = []Setting{
 		Help: "for table 1: another `table` that the routes of /data/v1 use for the number 1", None: "table 1 itself",
 		value: func(t *protocol.Table) any { return &t.RowsTable },
 	},
+	{
+		Key: "overdue", Title: "Overdue after",
+		Help:  "a report is overdue, and no longer current in screens, if it is older than this `span`: 30d, 6m, 2q, 1y or never",
+		None:  "14 days in a daily table, no limit in a table of events, otherwise 550 days",
+		value: func(t *protocol.Table) any { return &t.Overdue }, check: protocol.CheckOverdue,
+	},
+	{
+		Key: "forecasts", Title: "Forecasts",
+		Help: "`true` if queries without a date see the reports of a daily table that are dated in the future", Choices: []string{"false", "true"},
+		value: func(t *protocol.Table) any { return Flag{Set: &t.Forecasts, Clear: &t.NoForecasts} },
+	},
 }
 
 // Setting is one setting of a table. A write that leaves it zero does not change it.

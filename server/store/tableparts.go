@@ -35,8 +35,10 @@ var tableParts = []tablePart{
 	{11, func(t *protocol.Table) []byte { return optionalText(t.MarketZone) }, func(r *reader, t *protocol.Table) { t.MarketZone = r.text() }},
 	{12, encodeFresh, decodeFresh},
 	{13, encodeCalendars, decodeCalendars},
-	{14, encodeLocalMidnights, decodeLocalMidnights},
+	{14, func(t *protocol.Table) []byte { return optionalFlag(t.LocalMidnights) }, decodeLocalMidnights},
 	{15, func(t *protocol.Table) []byte { return optionalText(t.RowsTable) }, func(r *reader, t *protocol.Table) { t.RowsTable = r.text() }},
+	{16, func(t *protocol.Table) []byte { return optionalText(t.Overdue) }, decodeOverdue},
+	{17, func(t *protocol.Table) []byte { return optionalFlag(t.Forecasts) }, decodeForecasts},
 }
 
 // hasParts reports whether a table needs any optional part.
@@ -127,8 +129,8 @@ func decodePlacement(r *reader, t *protocol.Table) {
 	t.Placement = protocol.Placement(r.choice("placement", uint64(protocol.PlacementSplit)))
 }
 
-func encodeLocalMidnights(t *protocol.Table) []byte {
-	if !t.LocalMidnights {
+func optionalFlag(isSet bool) []byte {
+	if !isSet {
 		return nil
 	}
 	return []byte{1}
@@ -136,6 +138,17 @@ func encodeLocalMidnights(t *protocol.Table) []byte {
 
 func decodeLocalMidnights(r *reader, t *protocol.Table) {
 	t.LocalMidnights = r.choice("local midnights", 1) == 1
+}
+
+func decodeOverdue(r *reader, t *protocol.Table) {
+	t.Overdue = r.text()
+	if err := protocol.CheckOverdue(t.Overdue); err != nil {
+		r.fail(err)
+	}
+}
+
+func decodeForecasts(r *reader, t *protocol.Table) {
+	t.Forecasts = r.choice("forecasts", 1) == 1
 }
 
 // encodePerShare lists the positions of the indicators whose flag differs from what their unit
@@ -183,7 +196,7 @@ func (r *reader) indicators(t *protocol.Table, visit func(*protocol.Indicator)) 
 func checkParts(t *protocol.Table) error {
 	_, err := protocol.ParseRetention(t.Keep)
 	if err == nil {
-		err = errors.Join(protocol.CheckReportTypes(t.ReportTypes), checkDefinitions(t), checkCalendars(t))
+		err = errors.Join(protocol.CheckReportTypes(t.ReportTypes), protocol.CheckOverdue(t.Overdue), checkDefinitions(t), checkCalendars(t))
 	}
 	if err != nil {
 		return fmt.Errorf("%w: table %q: %w", ErrInvalid, t.Name, err)

@@ -16,7 +16,8 @@ class Setting(NamedTuple):
 TABLE_FIELDS = (
     "number u32, name str, default_report_type str, indicators [Indicator], series str, cadence u8,"
     "keep str, report_types [str], amendments u8, splits str, formulas [Formula], screens [SavedScreen],"
-    "placement u8, market_zone str, calendars [Calendar], local_midnights u8, rows_table str,"
+    "placement u8, market_zone str, calendars [Calendar], local_midnights u8, rows_table str, overdue str,"
+    "forecasts u8,"
 )
 SETTINGS = (
     Setting("series", "text", ""),
@@ -29,4 +30,6 @@ SETTINGS = (
     Setting("market_zone", "text", ""),
     Setting("local_midnights", "flag", ""),
     Setting("rows_table", "text", ""),
+    Setting("overdue", "text", "overdue"),
+    Setting("forecasts", "flag", "forecasts"),
 )

@@ -177,6 +177,8 @@ def put_tables(tables: Iterable[Mapping[str, Any]]) -> Writing:
     ``placement`` (everywhere or split) says whether each shard holds only its own subjects' reports; with several shards, split is final.
     ``market_zone`` (``"America/New_York"``) is the zone whose calendar days the table has. With ``local_midnights`` (True or False),
     it stores report dates as those days whatever its cadence. ``rows_table`` of table 1 is the table that ``/data/v1`` uses in its place.
+    ``overdue`` (``"30d"`` or ``"never"``) is the age above which a report is no longer current in screens. With ``forecasts`` (True or
+    False), queries without a date see the future reports of a daily table.
 
     An indicator may have a display ``format``. One that exists keeps its title and unit unless it has ``"update": True``.
     ``formulas`` are mappings with ``id``, ``expression`` and the texts of ``define``; those of one write may refer to each other.

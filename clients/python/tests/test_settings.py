@@ -19,7 +19,7 @@ class Settings(unittest.TestCase):
     def listed(self):
         """Returns the columns from cadence to shares."""
         listing = self.client.settings()
-        self.assertEqual(list(listing.names[11:]), ["market_zone", "local_midnights", "rows_table"])
+        self.assertEqual(list(listing.names[11:]), ["market_zone", "local_midnights", "rows_table", "overdue", "forecasts"])
         return tuple(next(row for row in listing if row["name"] == "settings"))[3:11]
 
     def test_settings_are_set_applied_and_cleared(self):

@@ -197,7 +197,7 @@ func TestPlacementIsSetByImportAndCatalogSet(t *testing.T) {
 	const rows = "subject,report_date,close\nA,2024-01-01,2\n"
 	s, mapping := newScript(t), filepath.Join(t.TempDir(), "map.ini")
 	s.pipe(rows, 0, "import - -create -table px -placement split", "placement split")
-	s.ok("catalog list -o csv", "per_share,placement,shares,market_zone,local_midnights,rows_table\n", ",split,")
+	s.ok("catalog list -o csv", "per_share,placement,shares,market_zone,local_midnights,rows_table,overdue,forecasts\n", ",split,")
 	s.pipe(rows, 0, "import - -table px -placement split")
 	s.pipe(rows, 1, "import - -table px -placement everywhere", "catalog set -table px -placement everywhere")
 	s.ok("catalog set -table px -placement everywhere", "!placement")

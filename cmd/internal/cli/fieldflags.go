@@ -22,7 +22,8 @@ func newFieldFlags(f *pflag.FlagSet, of string) fieldFlags {
 	for key, usage := range map[string]string{"title": "`title`", "unit": "`unit`", "format": "display `format` (0.00, #,##0, 0.0% or #,##0.0M)"} {
 		given.define(f, key, usage+" of the "+of+`; "" = none`)
 	}
-	given.define(f, "fresh", "leave subjects whose report is older than this `span` out of the universe of the formulas: 0d, 10d, 6m; none = keep all")
+	given.define(f, "fresh", "leave subjects whose report is older than this `span` out of the universe of the formulas: 0d, 10d, 6m; "+
+		`none = keep all; "" = leave out overdue subjects`)
 	return given
 }
 
@@ -44,9 +45,6 @@ func (f fieldFlags) apply(fields []schema.Field) {
 // applyToFormula sets the fields of a formula, and warns if -fresh has no effect.
 func (f fieldFlags) applyToFormula(to *protocol.Formula, warnings io.Writer) {
 	f.apply(schema.FormulaFields(to))
-	if to.Fresh == protocol.NoSetting {
-		to.Fresh = ""
-	}
 	if tree, err := syntax.Parse(to.Expression, nil); err == nil && f["fresh"] != "" && to.Fresh != "" && !callsUniverse(tree.Root) {
 		fmt.Fprintf(warnings, "kamaitachi catalog: warning: -fresh has no effect on %s, whose own expression has no function of the universe\n", to.ID)
 	}

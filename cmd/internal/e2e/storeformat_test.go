@@ -13,8 +13,8 @@ func TestStoreFormat2Opens(t *testing.T) {
 	formats := filepath.Join(formatsDir, "store-format-2")
 	killed, restored := start(t, unpack(t, formats, "lone-killed")), start(t, t.TempDir())
 	must(t, "restore", "-addr", restored.addrs["native"], filepath.Join(formats, "backup.kama"))
-	laterColumns := strings.NewReplacer("placement\n", "placement,shares,market_zone,local_midnights,rows_table\n",
-		"everywhere\n", "everywhere,,,false,\n")
+	laterColumns := strings.NewReplacer("placement\n", "placement,shares,market_zone,local_midnights,rows_table,overdue,forecasts\n",
+		"everywhere\n", "everywhere,,,false,,,false\n")
 	for _, node := range []*process{killed, restored} {
 		for file, args := range map[string][]string{"settings.csv": {"catalog", "list", "-o", "csv"}, "rows.csv": {"export", "-table", "filings"}} {
 			want := string(read(t, filepath.Join(formats, file)))

@@ -14,6 +14,8 @@ tables:
     amendments: merge
     splits: corp.actions.ratio
     placement: split
+    overdue: 30d
+    forecasts: true
     calendars:
       shanghai:
         tag: {exchange: Shanghai}

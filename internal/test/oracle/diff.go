@@ -219,6 +219,8 @@ func DiffCatalogs(want, got *protocol.Catalog) string {
 		expect(&d, w.Amendments, g.Amendments, "amendments of table %q", w.Name)
 		expect(&d, w.MarketZone, g.MarketZone, "market zone of table %q", w.Name)
 		expect(&d, w.LocalMidnights, g.LocalMidnights, "local midnights of table %q", w.Name)
+		expect(&d, w.Overdue, g.Overdue, "overdue of table %q", w.Name)
+		expect(&d, w.Forecasts, g.Forecasts, "forecasts of table %q", w.Name)
 		expect(&d, w.Splits, g.Splits, "splits of table %q", w.Name)
 		expect(&d, fmt.Sprint(w.Formulas), fmt.Sprint(g.Formulas), "formulas of table %q", w.Name)
 		if !slices.Equal(w.Indicators, g.Indicators) {

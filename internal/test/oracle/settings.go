@@ -4,11 +4,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/oracle/screen"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// settings sets the default report types, the amendments and the zone of a table where by gives
-// them, and reports whether that changes anything.
+// settings sets the default report types, the amendments, the zone and the settings of age of a
+// table where by gives them, and reports whether that changes anything.
 func (c *check) settings(t, by *protocol.Table) bool {
 	before := *t
 	for _, typ := range by.ReportTypes {
@@ -30,8 +31,27 @@ func (c *check) settings(t, by *protocol.Table) bool {
 	}
 	c.zone(t, by)
 	c.midnights(t, by)
-	return t.MarketZone != before.MarketZone || t.LocalMidnights != before.LocalMidnights ||
+	c.ageSettings(t, by)
+	return t.Overdue != before.Overdue || t.Forecasts != before.Forecasts ||
+		t.MarketZone != before.MarketZone || t.LocalMidnights != before.LocalMidnights ||
 		t.Amendments != before.Amendments || !slices.Equal(t.ReportTypes, before.ReportTypes)
+}
+
+// ageSettings sets overdue and forecasts of a table where by gives them.
+func (c *check) ageSettings(t, by *protocol.Table) {
+	switch by.Overdue {
+	case "":
+	case "none":
+		t.Overdue = ""
+	default:
+		_, isSpan := screen.DayBefore(0, by.Overdue)
+		c.badIf(!isSpan && by.Overdue != "never", "overdue %q", by.Overdue)
+		t.Overdue = strings.Clone(by.Overdue)
+	}
+	c.badIf(by.Forecasts && by.NoForecasts, "forecasts is set and cleared")
+	if by.Forecasts || by.NoForecasts {
+		t.Forecasts = by.Forecasts
+	}
 }
 
 // flagged returns an indicator with the flags for splits that it has after a write.

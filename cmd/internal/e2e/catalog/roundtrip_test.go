@@ -32,6 +32,7 @@ var exceptions = map[string]struct{ lostIn, reason string }{
 	"RowsTable":                  {"export", "it names another table of the same cluster"},
 	"Indicators.Retired":         {"YAML export", "a copy omits deleted indicators"},
 	"NoLocalMidnights":           {"", onlyInWrites},
+	"NoForecasts":                {"", onlyInWrites},
 	"Indicators.NotPerShare":     {"", onlyInWrites},
 	"Indicators.NotShares":       {"", onlyInWrites},
 	"Indicators.Set":             {"", onlyInWrites},

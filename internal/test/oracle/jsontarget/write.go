@@ -144,6 +144,13 @@ func tablesBodyOf(p *protocol.PutTables) (string, bool) {
 		}
 		o := object{"name": t.Name, "number": t.Number, "default_report_type": t.DefaultReportType, "indicators": indicators, "series": t.Series}
 		o["keep"], o["report_types"], o["amendments"], o["splits"] = t.Keep, t.ReportTypes, t.Amendments.String(), t.Splits
+		o["overdue"] = t.Overdue
+		if t.Forecasts && t.NoForecasts {
+			return "", false
+		}
+		if t.Forecasts || t.NoForecasts {
+			o["forecasts"] = t.Forecasts
+		}
 		if t.Cadence > protocol.CadenceDay {
 			return "", false
 		}

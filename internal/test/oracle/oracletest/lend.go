@@ -124,6 +124,7 @@ func (l *loan) tables(p *protocol.PutTables) *protocol.PutTables {
 		t.Keep, t.ReportTypes, t.Splits = l.text(t.Keep), l.texts(t.ReportTypes), l.text(t.Splits)
 		t.MarketZone = l.text(t.MarketZone)
 		t.RowsTable = l.text(t.RowsTable)
+		t.Overdue = l.text(t.Overdue)
 		t.Indicators = slices.Clone(t.Indicators)
 		for j, ind := range t.Indicators {
 			t.Indicators[j] = protocol.Indicator{

@@ -177,7 +177,7 @@ func (d *definition) describe(compiled *expr.Formula) error {
 
 // setFresh follows describe. With fresh, subjects leave the universe as days pass, without a write.
 func (d *definition) setFresh(compiled *expr.Formula, text string) (err error) {
-	if text != "" && compiled.AcrossUniverse() {
+	if text != "" && text != protocol.FreshNone && compiled.AcrossUniverse() {
 		d.Dated = true
 		d.Fresh.N, d.Fresh.Unit, err = lex.ParseAge(text)
 	}

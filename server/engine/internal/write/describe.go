@@ -26,7 +26,7 @@ func describeTable(t *protocol.Table, by *protocol.Table) error {
 	default:
 		return validate.BadRequest("unknown cadence %d", by.Cadence)
 	}
-	if err := cmp.Or(setZone(t, by), setLocalMidnights(t, by), setCalendars(t, by)); err != nil {
+	if err := cmp.Or(setZone(t, by), setLocalMidnights(t, by), setCalendars(t, by), setOverdue(t, by), setForecasts(t, by)); err != nil {
 		return err
 	}
 	return setSettings(t, by)

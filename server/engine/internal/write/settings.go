@@ -54,6 +54,30 @@ func setSettings(t, by *protocol.Table) error {
 	return nil
 }
 
+// setOverdue sets the age above which a table's reports are overdue, if a write gives it.
+func setOverdue(t, by *protocol.Table) error {
+	if err := protocol.CheckOverdue(by.Overdue); err != nil {
+		return refused("overdue", by.Overdue, err)
+	}
+	switch by.Overdue {
+	case "":
+	case protocol.NoSetting:
+		t.Overdue = ""
+	default:
+		t.Overdue = strings.Clone(by.Overdue)
+	}
+	return nil
+}
+
+// setForecasts sets or clears the flag Forecasts of a table, if a write asks for either.
+func setForecasts(t, by *protocol.Table) error {
+	if by.Forecasts && by.NoForecasts {
+		return validate.BadRequest("forecasts is both set and cleared")
+	}
+	t.Forecasts = by.Forecasts || t.Forecasts && !by.NoForecasts
+	return nil
+}
+
 // setSplits sets the indicators of split ratios that a write names. c is the catalog after the rest
 // of the write, so that a write may create what it refers to; its written tables are still copies.
 func setSplits(c *model.Catalog, p *protocol.PutTables) error {
@@ -136,7 +160,7 @@ func setFlags(in, by *protocol.Indicator) {
 func sameSettings(a, b *protocol.Table) bool {
 	return a.Keep == b.Keep && a.Amendments == b.Amendments && a.Splits == b.Splits && a.Placement == b.Placement &&
 		a.MarketZone == b.MarketZone && a.LocalMidnights == b.LocalMidnights && a.RowsTable == b.RowsTable &&
-		slices.Equal(a.ReportTypes, b.ReportTypes)
+		a.Overdue == b.Overdue && a.Forecasts == b.Forecasts && slices.Equal(a.ReportTypes, b.ReportTypes)
 }
 
 // putTables applies a PutTables, and what follows from the settings that it changes. now is the
