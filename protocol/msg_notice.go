@@ -51,12 +51,6 @@ const (
 	NoticeUnknownKey = "unknown_key"
 	// NoticeStaleUniverse means that a function of the universe includes old reports.
 	NoticeStaleUniverse = "stale_universe"
-	// NoticeArbitraryCut means that subjects tie at the limit of a backtest, so their keys decide
-	// which are held.
-	NoticeArbitraryCut = "arbitrary_cut"
-	// NoticeWarmUp means that the first periods of a backtest are empty because the history is too
-	// short.
-	NoticeWarmUp = "warm_up"
 	// NoticeYearToDate means that year-to-date values of different periods are combined.
 	NoticeYearToDate = "year_to_date"
 	// NoticeSameDay means that a query at a time of day sees a report that may have been published

@@ -33,7 +33,7 @@ export const screenerWords = {
   "Maximum drawdown": "最大回撤", "Turnover per period": "每期换手率", "Rank IC": "秩相关 IC", "Return per year by quantile": "各分位组年化收益",
   "All matches, divided by the first sort key. Q1 has its lowest values.": "全部符合条件的标的按第一排序键分组，Q1 数值最低。",
   "Quantiles need a sort key that is a number or a date.": "分位组需要数值或日期类型的排序键。", "Portfolio": "组合", "Equity: the value of 1": "净值曲线", "Drawdown": "回撤",
-  "not bought": "未买入", "sold late": "延迟卖出", "sold at its last price": "按最后价格卖出",
+  "not bought": "未买入", "bought late": "延迟买入", "sold late": "延迟卖出", "sold at its last price": "按最后价格卖出",
   "Several reports in one day": "同一天有多份报告", "A key without a subject": "键没有对应的标的",
   "A window of one step": "窗口只有一步", "A window that ended long ago": "窗口早已结束", "Prices that look unadjusted": "价格疑似未复权",
   "Holdings chosen by their keys": "持仓按代码顺序选出", "First periods without history": "最初几期缺少历史数据",

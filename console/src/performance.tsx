@@ -84,7 +84,8 @@ export function Performance({ returns: { summary, data, days, holdings }, theme 
   if (benchmark) curves.push({ name: t("Benchmark"), figure: "benchmark", values: days.map(p => p.benchmark_equity ?? null), show: growth, tone: 6 })
   const unbought = data.filter(p => p.matches > 0 && p.held === 0)
   const gap = benchmark && data.find(p => typeof p.benchmark !== "number")
-  const notes = new Map([["not_bought", t("not bought")], ["sold_late", t("sold late")], ["sold_last", t("sold at its last price")]])
+  const notes = new Map([["not_bought", t("not bought")], ["bought_late", t("bought late")], ["sold_late", t("sold late")], ["sold_last", t("sold at its last price")]])
+  if (data.length === 0) return null // a notice says which data is lacking
   return <>
     <Statistics kind="tiles" list={headline()} of={portfolio} benchmark={benchmark} />
     {gap && <p class="warn">{fill(t("The benchmark had no price after {0}, so its curve ends there."), gap.from)}</p>}

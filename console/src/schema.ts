@@ -14,7 +14,6 @@ export const settingsOf = (table: Table): [string, string | undefined][] => [
 ]
 
 export const headlines = (): [string, string][] => [
-  ["arbitrary_cut", t("Holdings chosen by their keys")],
   ["assumed_fiscal_year", t("Assumed fiscal year")],
   ["data_late", t("Data is late")],
   ["feed_stopped", t("A feed is delayed")],
@@ -35,7 +34,6 @@ export const headlines = (): [string, string][] => [
   ["unadjusted_price", t("Prices that look unadjusted")],
   ["unknown_key", t("A key without a subject")],
   ["unknown_subjects", t("A key without a subject")],
-  ["warm_up", t("First periods without history")],
   ["year_to_date", t("Year-to-date values combined")],
   ["zero_price", t("A last price of 0")],
 ]

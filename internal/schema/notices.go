@@ -4,7 +4,6 @@ import "github.com/kamaitachi/kamaitachi/protocol"
 
 // Notices has the headline of each notice, by its code.
 var Notices = map[string]string{
-	protocol.NoticeArbitraryCut:      "Holdings chosen by their keys",
 	protocol.NoticeAssumedFiscalYear: "Assumed fiscal year",
 	protocol.NoticeDataLate:          "Data is late",
 	protocol.NoticeFeedStopped:       "A feed is delayed",
@@ -25,7 +24,6 @@ var Notices = map[string]string{
 	protocol.NoticeUnadjustedPrice:   "Prices that look unadjusted",
 	protocol.NoticeUnknownKey:        "A key without a subject",
 	protocol.NoticeUnknownSubjects:   "A key without a subject",
-	protocol.NoticeWarmUp:            "First periods without history",
 	protocol.NoticeYearToDate:        "Year-to-date values combined",
 	protocol.NoticeZeroPrice:         "A last price of 0",
 }

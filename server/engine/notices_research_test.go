@@ -238,52 +238,6 @@ func TestRemedyOfTheSameDayWorks(t *testing.T) {
 	}
 }
 
-func TestRemediesOfBacktestsWork(t *testing.T) {
-	r := openResearch(t)
-	var dates []int64
-	for d := 1; d <= 5; d++ {
-		dates = append(dates, endsOf(fmt.Sprint("2024-01-0", d))...)
-		for x, subject := range []string{"A", "B", "C", "D"} {
-			r.put("px", subject, fmt.Sprint("2024-01-0", d), -1, float64(10+x))
-		}
-	}
-	type screen = protocol.Screen
-	top := protocol.TopPer{By: "category", Limit: 1}
-	const tied, begin = "min(x, 12)", "begin the backtest on 2024-01-03"
-	for _, c := range []struct {
-		q            *screen
-		weight       string
-		first        int
-		held, notice string
-	}{
-		{&screen{Limit: 2}, "", 3, "AB", "set limit to -1"}, {&screen{Limit: -1}, "", 3, "ABCD", ""},
-		{sortedBy(tied, screen{Limit: 1}), "", 3, "C", `"C" is held and "D" is not`}, {sortedBy(tied, screen{Limit: 2}), "", 3, "CD", ""},
-		{sortedBy(tied, screen{Offset: 1}), "", 3, "DBA", `"D" is held and "C" is not`},
-		{sortedBy(tied, screen{TopPer: top}), "", 3, "C", "among ties"}, {sortedBy("x", screen{TopPer: top}), "", 3, "D", ""},
-		{sortedBy("category", screen{Limit: 1}), "", 3, "A", "among ties"},
-		{&screen{Limit: 1, Sort: []protocol.ScreenKey{{Of: tied}, {Of: "x"}}}, "", 3, "D", ""},
-		{&screen{Limit: -1, Where: "rank(" + tied + ") <= 1"}, "", 3, "CD", ""},
-		{sortedBy("mean(x, 3d)", screen{Limit: 1}), "", 0, "DD", begin}, {sortedBy("mean(x, 3d)", screen{Limit: 1}), "", 2, "DD", ""},
-		{&screen{Where: "subject in $s and mean(x, 3d) > $n", Params: `{"s":["A"],"n":1}`}, "", 0, "AA", begin},
-		{&screen{Among: "mean(x, 3d) > 12"}, "", 0, "DD", begin}, {&screen{Where: "x > 12"}, "mean(x, 3d)", 0, "DD", begin},
-		{&screen{Where: `x > 12 and report_date > date("2024-01-02")`}, "", 0, "DD", ""},
-	} {
-		q := protocol.Returns{Price: "x", Weight: c.weight, AllHoldings: true, Delay: protocol.Some(0)}
-		q.Screen, q.Dates, q.Known = *c.q, dates[c.first:], protocol.KnownAtDate
-		q.Table, q.Notices = "px", true
-		var whole, split protocol.Performance
-		err := r.twin.Returns(t.Context(), &q, &whole)
-		if err == nil {
-			err = r.next().Returns(t.Context(), &q, &split)
-		}
-		notices := r.messages(whole.Notices, split.Notices, err)
-		held := strings.Join(whole.Holdings[1].Texts, "")
-		if held != c.held || len(notices) != min(len(c.notice), 1) || !strings.Contains(fmt.Sprint(notices), c.notice) {
-			t.Errorf("%+v: holds %s with %q, want %s with %q", c.q, held, notices, c.held, c.notice)
-		}
-	}
-}
-
 func BenchmarkPanelNotices(b *testing.B) {
 	e := &target{Engine: openDaily(b, 1_400, 500, false, engine.Options{})}
 	for name, q := range map[string]*protocol.Panel{

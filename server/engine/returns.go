@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/query/backtest"
@@ -41,7 +42,9 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 	}
 	asked := *resolved.(*protocol.Returns)
 	price, priced := priceColumn(rt.Catalog(), &asked) // an unknown name is reported when prices are read
-	source.adjusted = priced && rt.Catalog().Adjusts(price.Table, price.Column)
+	if priced {
+		source.splits = splitsOf(rt.Catalog(), price)
+	}
 	if asked.Notices {
 		sc.outset.note(sc.engine)
 		source.audited = auditedPrice(rt.Catalog(), &asked)
@@ -67,7 +70,7 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 type backtestSource struct {
 	run      func(*request) error
 	prices   priceReader
-	adjusted bool                    // splits apply to the price
+	splits   backtest.Splits
 	screened *protocol.Backtest      // the screen that has found the holdings and their weights
 	audited  []protocol.ScreenColumn // see auditedPrice
 }
@@ -88,6 +91,8 @@ func (b *backtestSource) Panel(q *protocol.Panel, batch *protocol.PanelBatch, ea
 	return b.run(&request{op: protocol.OpPanel, message: &part, response: batch, each: each})
 }
 
+func (b *backtestSource) Splits() backtest.Splits { return b.splits }
+
 // usedParams returns the parameters of a request that has only some of a backtest's expressions.
 func usedParams(q protocol.Screening) protocol.Params {
 	return protocol.Params(lex.MergeParams(string(q.Question().Params), "", protocol.Expressions(q)))
@@ -100,6 +105,30 @@ func priceColumn(c *model.Catalog, q *protocol.Returns) (price expr.Column, ok b
 		price.Column, ok = c.Readable(price.Table).Column(name)
 	}
 	return price, ok
+}
+
+// splitsOf finds the indicators that may hold split ratios for a price: the one that the setting of
+// its table names, and those of its table that another table's setting names or that are called
+// splits.
+func splitsOf(c *model.Catalog, price expr.Column) backtest.Splits {
+	s := backtest.Splits{Applied: c.Adjusts(price.Table, price.Column)}
+	add := func(table, column int) {
+		if name := c.Table(table).Name + "." + c.ColumnID(table, column); !slices.Contains(s.Ratios, name) {
+			s.Ratios = append(s.Ratios, name)
+		}
+	}
+	for _, name := range slices.Sorted(c.TableNames()) {
+		slot, _ := c.Find(name)
+		if table, column, ok := c.Splits(slot); ok && (slot == price.Table || table == price.Table) {
+			add(table, column)
+		}
+	}
+	for column, in := range c.Table(price.Table).Indicators {
+		if !in.Retired && column != price.Column && strings.Contains(strings.ToLower(in.ID), "split") {
+			add(price.Table, column)
+		}
+	}
+	return s
 }
 
 // auditedPrice returns the price as a column, if it is a formula that reads other subjects. The

@@ -16,7 +16,7 @@ import (
 
 // gappyPrices returns prices with holidays, a day on which only one subject trades, suspensions,
 // delistings, splits and zeros, and sort keys with ties and gaps.
-func gappyPrices(rnd *rand.Rand) *protocol.Put {
+func gappyPrices(rnd *rand.Rand, splitEvery int) *protocol.Put {
 	p := &protocol.Put{Table: "px"}
 	closed, length := rnd.IntN(60), []int{7, 12, 39, 45}[rnd.IntN(4)]
 	for i := range 14 {
@@ -26,7 +26,7 @@ func gappyPrices(rnd *rand.Rand) *protocol.Put {
 				continue
 			}
 			values := []float64{10 + 15*rnd.Float64(), []float64{1, 2, 3, 4, protocol.Missing}[rnd.IntN(5)], protocol.Missing}
-			if (day+i)%31 == 0 {
+			if (day+i)%splitEvery == 0 {
 				values[2] = []float64{2, 0.5, 1.5}[i%3]
 			}
 			if day >= halt && day < resumed || day%23 == 0 {
@@ -47,6 +47,9 @@ func randomReturns(rnd *rand.Rand) *protocol.Returns {
 	for day := rnd.IntN(80) - 5; len(q.Dates) < 4; day += 1 + rnd.IntN(25) {
 		q.Dates = append(q.Dates, splitDay(day+1)-1)
 	}
+	if q.Offset = rnd.IntN(3) * rnd.IntN(2); rnd.IntN(3) == 0 {
+		q.TopPer = protocol.TopPer{By: "category", Limit: 1 + rnd.IntN(3)}
+	}
 	q.Weight = []string{"", "points - 1", "max(close, 0)"}[rnd.IntN(3)]
 	if q.TradingDays = rnd.IntN(5) == 0; q.TradingDays {
 		q.Dates = q.Dates[:2]
@@ -57,6 +60,7 @@ func randomReturns(rnd *rand.Rand) *protocol.Returns {
 func tradesOf(p *protocol.Performance, quantiles int) []oracle.Traded {
 	periods, column := make([]oracle.Traded, p.Periods.Rows()), p.Holdings.Column
 	for i, from := range p.Periods.Column("from").Numbers {
+		periods[i].From, periods[i].To = int(from), int(p.Periods.Column("to").Numbers[i])
 		for row, day := range column("from").Numbers {
 			if day == from {
 				periods[i].Holdings = append(periods[i].Holdings, oracle.Trade{Subject: column("subject").Texts[row], Note: column("note").Texts[row],
@@ -93,23 +97,30 @@ func TestBacktestsTradeAsTheOracle(t *testing.T) {
 		cold := bounded(engine.Options{HistoryBytes: 1, Blocks: newForgetful(3)})().(*target)
 		tables := []protocol.Table{{Name: "px", Cadence: protocol.CadenceDay, Splits: "px.split",
 			Indicators: []protocol.Indicator{{ID: "close", PerShare: seed%2 == 0}, {ID: "points"}, {ID: "split"}}}}
-		for i, w := range []*protocol.Write{{Tables: &protocol.PutTables{Tables: tables}}, {Put: gappyPrices(rnd)}} {
+		categories := &protocol.PutSubjects{}
+		for i := range 14 {
+			categories.Subjects = append(categories.Subjects, protocol.SubjectUpdate{Set: protocol.FieldCategory,
+				Subject: protocol.Subject{Key: splitKey(i), Category: string(rune('a' + i%3))}})
+		}
+		// Random prices often jump by the ratio of a split, so most histories have few splits.
+		prices := gappyPrices(rnd, []int{110, 110, 31}[seed%3])
+		for i, w := range []*protocol.Write{{Tables: &protocol.PutTables{Tables: tables}}, {Put: prices}, {Subjects: categories}} {
 			_, errShards := shards.Apply(w)
 			_, errCold := cold.Apply(w)
 			check(errShards, errCold, model.Apply(uint64(i+1), w))
 		}
-		for range 25 {
+		for range 60 {
 			q := randomReturns(rnd)
 			periods, equity, err := model.Trades(q)
 			var got [2]protocol.Performance
-			if err == nil && len(periods) == 0 && errors.Is(cold.Returns(t.Context(), q, &got[0]), protocol.ErrBadRequest) {
+			if errors.Is(err, protocol.ErrBadRequest) && errors.Is(cold.Returns(t.Context(), q, &got[0]), protocol.ErrBadRequest) {
 				continue
 			}
 			check(err, cold.Returns(t.Context(), q, &got[0]),
 				compare(shards, &got[1], nil, func(e *target, p *protocol.Performance) error { return e.Returns(t.Context(), q, p) }))
 			for i := range got {
 				result := []any{tradesOf(&got[i], q.Quantiles), equityOf(&got[i])}
-				if diff := cmp.Diff([]any{periods, equity}, result, cmpopts.EquateNaNs(), cmpopts.EquateApprox(0, 1e-12)); diff != "" {
+				if diff := cmp.Diff([]any{periods, equity}, result, cmpopts.EquateNaNs(), cmpopts.EquateEmpty(), cmpopts.EquateApprox(0, 1e-12)); diff != "" {
 					t.Fatalf("seed %d, %+v (-want +got):\n%s", seed, q, diff)
 				}
 			}

@@ -19,7 +19,7 @@ type priceReader struct {
 
 func (b *backtestSource) Prices(q *protocol.Period, visit func(*backtest.Prices)) error {
 	r := &b.prices
-	r.visit, q.Adjusted = visit, b.adjusted
+	r.visit, q.Adjusted = visit, b.splits.Applied
 	if err := b.run(&request{op: protocol.OpPeriod, message: q, response: &r.result, prices: r}); err != nil {
 		return err
 	}

@@ -141,7 +141,7 @@ func TestABacktestNoticesTheComputedKeysOfItsPrice(t *testing.T) {
 	eachCurrencySample(t, func(l ledger) {
 		l.put("fx", "fx:GBP 2023-03-01 4")
 		apply(t, l.Engine, tagging(protocol.Instant{}, "B currency=fx:GBP"))
-		q := &protocol.Returns{Price: "px.usd", Weight: "close", Backtest: protocol.Backtest{Known: protocol.KnownAtDate,
+		q := &protocol.Returns{Price: "px.usd", Weight: "close", Delay: protocol.Some(0), Backtest: protocol.Backtest{Known: protocol.KnownAtDate,
 			Dates: []int64{day("2023-03-30"), day("2023-03-31")}, Screen: protocol.Screen{Table: "px", Notices: true}}}
 		var p protocol.Performance
 		if err := l.Returns(t.Context(), q, &p); err != nil || len(p.Notices) == 0 || !strings.Contains(p.Notices[0].Message, `report of "fx:GBP"`) {

@@ -58,7 +58,7 @@ def returns(
     universe_now: bool = False,
     top_per: Optional[Tuple[str, int]] = None,
     offset: int = 0,
-    limit: Optional[int] = 10,
+    limit: Optional[int] = 0,
     table: Union[str, int] = "",
     among: str = "",
     fresh: str = "",
@@ -75,8 +75,8 @@ def returns(
     With ``zero_is_loss``, a holding whose prices end with 0 is a total loss; otherwise it is sold at its last positive price.
     Weights are equal, or proportional to the expression ``weight``. ``every="trading-day"`` rebalances on each one of a range.
     ``quantiles`` (default 5) divides all matches by the first sort key. With ``all_holdings=False``, the result lists
-    only the holdings that lacked a price. ``limit=None`` holds up to 10,000 subjects. The other arguments are those of
-    ``backtest``.
+    only the holdings that lacked a price. By default it holds the first 10 subjects, or without ``sort`` all matches,
+    as ``limit=None`` does. The other arguments are those of ``backtest``.
     """
     known, lag, day = _knowledge(known_at)
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, None, day, table)

@@ -71,7 +71,7 @@ func TestSavedScreensRunByName(t *testing.T) {
 	s.ok("catalog save best -table t -columns revenue -at 2022-12-31,2023-12-31 -known-at latest -offset 1", "replaced")
 	s.pipe("screen -saved best -o csv -offset 0 -limit 1\n", 0, "shell", "2022-12-31,A,A,1000\n2023-12-31,A,A,2000\n")
 	s.pipe("", 1, "explain A -saved best", "has 2 dates")
-	s.ok("backtest -saved best -price revenue -delay 0 -show summary -o csv", "portfolio,0.25,")
+	s.ok("backtest -saved best -sort revenue -price revenue -delay 0 -show summary -o csv", "portfolio,0.25,")
 	s.ok("screen -saved best -known-at at -o csv", "2023-12-31,B,B,400\n")
 	s.ok("catalog save best -columns profit", "replaced")
 	s.ok("catalog screens -o csv", "best,finance,", "!best,t,")

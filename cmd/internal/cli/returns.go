@@ -99,7 +99,7 @@ func atWeight(err error, q *protocol.Returns) error {
 }
 
 func returnsFlags(f *pflag.FlagSet, q *protocol.Returns) {
-	f.Lookup("limit").Usage = "holdings at each date; -1 = up to 10,000"
+	f.Lookup("limit").Usage = "holdings at each date; -1 = all (default 10, and without -sort all)"
 	f.Lookup("at").Usage = "the `dates` at which to rebalance: a range such as 2016-03..2017-02, or a comma separated list (required)"
 	f.StringVar(&q.Price, "price", "", "the `indicator` or formula with prices, such as px.close (required); "+
 		"the splits of its table adjust it, but dividends count only if it includes them")

@@ -30,7 +30,7 @@ func TestBacktestCommand(t *testing.T) {
 		backtest + " -show summary -benchmark a":             "benchmark  20.00%",
 		backtest + " -delay 0 -show holdings":                "2024-01-31  9",
 		backtest:                                             "not_bought",
-		"backtest -sort topic -price close -o csv" + monthly: "2024-01-31,2024-02-29,2,0,",
+		"backtest -sort topic -price close -o csv" + monthly: "no match has the first sort key",
 		backtest + " -cost much":                             "expected a rate",
 		backtest + " -cost 100%":                             "cost: found 1",
 		backtest + " -show all":                              "want periods",
@@ -91,6 +91,13 @@ func TestBacktestPageKeepsTextAsText(t *testing.T) {
 				t.Errorf("the page lacks %q", wanted)
 			}
 		}
+	}
+}
+
+func TestBacktestPageWithoutPeriodsSaysWhatIsLacking(t *testing.T) {
+	page := outputOf(t, openPrices(t), strings.Fields("backtest -sort ago(x,1y) -price close -o html -benchmark a"+monthly)...)
+	if !strings.Contains(page, "no match has the first sort key") || strings.Contains(page, "Equity curve") {
+		t.Error(page)
 	}
 }
 

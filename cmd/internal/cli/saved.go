@@ -40,13 +40,7 @@ func savedFlag(f *pflag.FlagSet, q *protocol.Screen) {
 
 // overrideSavedPage lets only the flags that were given override the page of a saved screen.
 func overrideSavedPage(f *pflag.FlagSet, q *protocol.Screen) {
-	if q.Saved == "" {
-		return
-	}
-	if !f.Changed("limit") {
-		q.Limit = 0
-	}
-	if f.Changed("offset") {
+	if q.Saved != "" && f.Changed("offset") {
 		q.Offset = cmp.Or(q.Offset, protocol.All) // 0 would leave the saved offset
 	}
 }

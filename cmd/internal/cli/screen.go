@@ -82,6 +82,9 @@ func keptNote(r *protocol.ScreenResult) string {
 	return fmt.Sprintf(", %d are the first of their groups", r.Kept)
 }
 
+// limitUsage describes -limit of screens and rankings.
+const limitUsage = "rows; -1 = all (default 10)"
+
 func screenFlags(f *pflag.FlagSet, q *protocol.Screen) *dateFlags {
 	universeFlags(f, q)
 	topPerFlags(f, q)
@@ -89,7 +92,7 @@ func screenFlags(f *pflag.FlagSet, q *protocol.Screen) *dateFlags {
 	d.defineDates(f)
 	d.defineKnownAt(f, q)
 	f.IntVar(&q.Offset, "offset", 0, "rows to skip")
-	f.IntVar(&q.Limit, "limit", protocol.DefaultLimit, "rows; -1 = all")
+	f.IntVar(&q.Limit, "limit", 0, limitUsage)
 	return d
 }
 

@@ -51,10 +51,10 @@ func TestBacktestsAndShareCountsThroughAGatewayOnShardsForARestrictedReader(t *t
 		status          int
 	}{
 		{"groups -by close -table px -at 2024-02-02 -columns v=sum(ago(volume,1d)),t=sum(ago(close*volume,1d))", "320,16000\n", "", 0},
-		{backtest + "raw", "portfolio,-0.25,", "unadjusted_price", 0},
+		{backtest + "raw", "", "matches the split ratio 2 in px.split", 1},
 		{backtest + "failed", "portfolio,-0.25,", "16 subjects", 0},
 		{backtest + "failed -zero-is-loss", "portfolio,-1,", "", 0},
-		{backtest + "px.raw", "portfolio,-0.25,", "unadjusted_price", 0},
+		{backtest + "px.close", "portfolio,0.5,", "", 0},
 		{backtest + "other.raw", "", `may not use table "other"`, 1},
 	} {
 		status, out, errs := run(t, append(strings.Fields(c.args), "-o", "csv", "-addr", gateway, "-token-file", token)...)

@@ -1,17 +1,20 @@
 // Package backtest computes what a screen would have earned.
 // docs/reference/queries.md#backtests defines the results.
 //
-// Run works in four steps:
+// Run works in five steps:
 //
 //  1. Find the trading day of each date (calendar.go).
 //  2. Run the screen at each date but the last for its holdings, its notices and the sort keys of
-//     all its matches (screens.go, weights.go).
-//  3. Read the prices of those subjects, and find each purchase and sale (prices.go, trades.go).
-//  4. Compute the returns of each period (portfolio.go, ranks.go) and each day (days.go), and
+//     all its matches (screens.go, ties.go, weights.go).
+//  3. Read the prices of those subjects, and find each purchase and sale (prices.go, trades.go,
+//     splits.go).
+//  4. Drop the periods before the first and after the last data (tested.go).
+//  5. Compute the returns of each period (portfolio.go, ranks.go) and each day (days.go), and
 //     their statistics (statistics.go, figures.go).
 package backtest
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"unsafe"
@@ -31,6 +34,8 @@ type Source interface {
 	Panel(q *protocol.Panel, batch *protocol.PanelBatch, each func() error) error
 	// Prices calls visit with the rows of each subject that has any. visit must not keep them.
 	Prices(q *protocol.Period, visit func(*Prices)) error
+	// Splits describes the split ratios that are recorded for the backtest's price.
+	Splits() Splits
 }
 
 // Prices is one indicator of a subject's reports, newest first.
@@ -50,6 +55,10 @@ type run struct {
 	source    Source
 	q         *protocol.Returns // a copy, in which a range of trading days is expanded
 	maxValues int
+	splits    Splits
+
+	// firstDay and lastDay bound the days whose prices count.
+	firstDay, lastDay int64
 
 	periods   []period
 	subjects  []subject
@@ -59,19 +68,28 @@ type run struct {
 	listed    []int32          // the subjects that were on a page of the screen, in the order of their first row
 	applied   uint64
 	notices   []protocol.Notice
-	zeros     map[string]int64    // by subject: the day of a last price of 0 that was ignored
-	jumps     map[string][2]quote // by subject: consecutive prices that look like a split
+	zeros     map[string]int64 // by subject: the day of a last price of 0 that was ignored
+	// jumps holds the large moves within each subject's trades, if any split ratios are recorded.
+	jumps map[string][]jump
+	// suspects holds the first move of each holding that looks like a split.
+	suspects map[string]jump
 }
 
 // period is the time from one date to the next.
 type period struct {
+	// at is the time at which the screen runs, in seconds.
+	at int64
+	// lacks says which data the period lacks for a test. It is empty if none is known to be lacking.
+	lacks string
+
 	from, to  int64 // days since 1970-01-01
 	buy, sell rebalance
 	universe  int // subjects before the condition
 	total     int // subjects that satisfy the condition
-	rows      int // of the screen
+	ranked    int // those of them that have the first sort key
+	notices   []protocol.Notice
 	holdings  []holding
-	matches   []match // those of them that have a sort key
+	matches   []match // those whose first sort key is a number or a date
 	benchmark float64
 
 	moves, benchmarkMoves moves
@@ -81,6 +99,7 @@ type period struct {
 type holding struct {
 	subject int32
 	name    string
+	key     float64 // its first sort key, if that is a number or a date
 	weight  float64 // relative to the others of its period
 	trade
 }
@@ -112,9 +131,11 @@ func Run(query *running.Query, source Source, q *protocol.Returns, maxValues int
 	if err := check(q); err != nil {
 		return err
 	}
-	r := &run{query: query, source: source, q: new(*q), maxValues: maxValues, byKey: map[string]int32{}, zeros: map[string]int64{}, jumps: map[string][2]quote{}}
-	for _, step := range []func() error{r.checkPrice, r.findTradingDays, r.checkWeight, r.priceBenchmark,
-		r.runScreen, r.findWarmUp, r.settleWeights, r.priceSubjects, r.holdFigures} {
+	r := &run{query: query, source: source, q: new(*q), maxValues: maxValues, splits: source.Splits(), byKey: map[string]int32{},
+		zeros: map[string]int64{}, jumps: map[string][]jump{}, suspects: map[string]jump{}}
+	r.q.Limit = Limit(q)
+	for _, step := range []func() error{r.checkPrice, r.findTradingDays, r.checkWeight, r.runScreen, r.shareTies, r.settleWeights,
+		r.priceSubjects, r.dropUntested, r.priceBenchmark, r.checkSplits, r.holdFigures} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -128,6 +149,15 @@ func Run(query *running.Query, source Source, q *protocol.Returns, maxValues int
 	}
 	*p = performance
 	return nil
+}
+
+// Limit returns the number of places in the portfolio of a backtest, or protocol.All. By default, a
+// sorted backtest has protocol.DefaultLimit places, and an unsorted one holds all matches.
+func Limit(q *protocol.Returns) int {
+	if len(q.Sort) == 0 {
+		return cmp.Or(q.Limit, protocol.All)
+	}
+	return cmp.Or(q.Limit, protocol.DefaultLimit)
 }
 
 // The memory of a position with its slot, and of a row of the holdings, in lists that grow.

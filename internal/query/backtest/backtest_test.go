@@ -21,20 +21,28 @@ type market struct {
 func (m *market) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, _ *protocol.PanelBatch, each func() error) error {
 	if q.Table == "px" {
 		*r = protocol.ScreenResult{}
-		for _, name := range slices.Sorted(maps.Keys(m.prices)) {
+		names := slices.Sorted(maps.Keys(m.prices))
+		for _, name := range names[min(q.Offset, len(names)):min(q.Offset+q.Limit, len(names))] {
 			r.Rows = append(r.Rows, protocol.ScreenRow{Subject: name})
 		}
 		return each()
 	}
-	for i := range q.Dates {
-		keys := m.keys[i]
+	for _, date := range q.Dates {
+		keys := m.keys[dayOf(date)/100-1]
 		names := slices.Sorted(maps.Keys(keys))
 		if len(q.Sort) > 0 {
 			slices.SortStableFunc(names, func(a, b string) int { return int(keys[b] - keys[a]) })
 		}
-		*r = protocol.ScreenResult{Total: len(names), Columns: make([]protocol.ScreenValues, 1)}
+		*r = protocol.ScreenResult{Universe: len(m.prices) + 1, Total: len(names), Columns: make([]protocol.ScreenValues, max(len(q.Columns), 1))}
 		for _, name := range names[min(q.Offset, len(names)):min(q.Offset+q.Limit, len(names))] {
-			r.Rows, r.Columns[0].Numbers = append(r.Rows, protocol.ScreenRow{Subject: name}), append(r.Columns[0].Numbers, keys[name])
+			r.Rows = append(r.Rows, protocol.ScreenRow{Subject: name})
+			for c := range r.Columns {
+				value := keys[name]
+				if c < len(q.Columns) && q.Columns[c].Of == "1" {
+					value = 1
+				}
+				r.Columns[c].Numbers = append(r.Columns[c].Numbers, value)
+			}
 		}
 		if err := each(); err != nil {
 			return err
@@ -74,6 +82,8 @@ func (m *market) Prices(q *protocol.Period, visit func(*Prices)) error {
 	}
 	return nil
 }
+
+func (m *market) Splits() Splits { return Splits{} }
 
 // request returns a back-test at the days 100, 200, and so on.
 func (m *market) request() *protocol.Returns {
@@ -136,9 +146,9 @@ func TestHoldingsWithoutPrices(t *testing.T) {
 		"zero":     {101: 0, 102: 10, 200: 11, 201: protocol.Missing, 205: 50}}}
 	q := m.request()
 	p := m.run(t, q)
-	expect(t, p.Holdings, "note sold_last sold_last not_bought not_bought sold_last", "bought 101 105 - - 102", "sold 150 199 - - 200",
-		"return -0.6 0.2 - - 0.1", "weight 0.333333333 0.333333333 0 0 0.333333333")
-	expect(t, p.Periods, "matches 5", "held 3", "return -0.1")
+	expect(t, p.Holdings, "note sold_last sold_last bought_late not_bought sold_last", "bought 101 105 107 - 102", "sold 150 199 201 - 200",
+		"return -0.6 0.2 8 - 0.1", "weight 0.25 0.25 0.25 0 0.25")
+	expect(t, p.Periods, "matches 5", "held 4", "return 1.925")
 	q.AllHoldings, m.prices["zero"][201] = false, 11
 	expect(t, m.run(t, q).Holdings, "subject delisted gap late none")
 }
@@ -158,7 +168,7 @@ func TestAnEmptyResultEarnsNothingAndSellsAll(t *testing.T) {
 func TestDelay(t *testing.T) {
 	m := market{[]keys{{"a": 2, "b": 1}}, prices{
 		"a": {98: 1, 101: 2, 106: 4, 200: 3, 201: 8, 202: 20}, "b": {92: 1, 101: 2, 112: 4, 201: 3}}}
-	for delay, want := range []string{"return 2 -", "return 3 0.5", "return 4 -"} {
+	for delay, want := range []string{"return 2 1", "return 3 0.5", "return 4 -0.25"} {
 		q := m.request()
 		q.Delay = protocol.Some(delay)
 		expect(t, m.run(t, q).Holdings, want)
@@ -194,6 +204,19 @@ func TestQuantilesAndRankICUseAllMatches(t *testing.T) {
 	expect(t, p.Summary, "series portfolio benchmark q1 q2 q3", "total_return 0.3 -0.1 0.066666667 0.4 0.3", "volatility - - - - -")
 }
 
+func TestAllMatchesAreHeldBeyondOnePage(t *testing.T) {
+	const subjects = protocol.MaxLimit + 50
+	m := market{[]keys{{}}, prices{}}
+	for i := range subjects {
+		m.keys[0][strconv.Itoa(i)], m.prices[strconv.Itoa(i)] = float64(i), map[int64]float64{101: 1, 201: 2}
+	}
+	q := m.request()
+	q.Limit = protocol.All
+	expect(t, m.run(t, q).Periods, fmt.Sprint("held ", subjects))
+	q.Limit, q.Sort = 0, nil
+	expect(t, m.run(t, q).Periods, fmt.Sprint("held ", subjects))
+}
+
 func TestMatchesBeyondOnePage(t *testing.T) {
 	m := market{[]keys{{"z": 1}}, prices{"z": {101: 1, 201: 2}}}
 	for i := range protocol.MaxLimit {
@@ -207,7 +230,7 @@ func TestMatchesBeyondOnePage(t *testing.T) {
 }
 
 func TestABenchmarkWithAGapHasNoStatistics(t *testing.T) {
-	m := market{[]keys{{}, {}}, prices{"index": {201: 4, 301: 5}}}
+	m := market{[]keys{{}, {}}, prices{"index": {201: 4, 301: 5}, "other": {101: 1}}}
 	q := m.request()
 	q.Benchmark, q.Sort = "index", nil
 	p := m.run(t, q)
@@ -215,8 +238,17 @@ func TestABenchmarkWithAGapHasNoStatistics(t *testing.T) {
 	expect(t, p.Summary, "total_return 0 -", "volatility 0 -", "max_drawdown 0 -", "max_daily_drawdown 0 -", "beta - -", "excess_return - -")
 }
 
+func TestABenchmarkThatCoversOnlyPartOfAPeriodHasNoReturnInIt(t *testing.T) {
+	m := market{[]keys{{}, {}, {}}, prices{"index": {150: 2, 201: 4, 301: 5, 350: 6}, "holiday": {109: 1, 201: 2, 301: 4, 392: 8}, "other": {101: 1, 401: 1}}}
+	for benchmark, want := range map[string]string{"index": "benchmark - 0.25 -", "holiday": "benchmark 1 1 1"} {
+		q := m.request()
+		q.Benchmark = benchmark
+		expect(t, m.run(t, q).Periods, want)
+	}
+}
+
 func TestBadRequests(t *testing.T) {
-	m := market{keys: []keys{{}, {}}}
+	m := market{[]keys{{}, {}}, prices{"a": {99: 1, 301: 1}}}
 	for want, change := range map[string]func(q *protocol.Returns){
 		"at least two dates":      func(q *protocol.Returns) { q.Dates = q.Dates[:1] },
 		"found 3 dates":           func(q *protocol.Returns) { q.TradingDays = true },
@@ -251,7 +283,7 @@ func TestAHolidayIsNotASuspension(t *testing.T) {
 		q.Delay = protocol.Some(delay)
 		expect(t, m.run(t, q).Holdings, want, "note ")
 		m.prices["unmatched"] = map[int64]float64{100: 1, 101: 1}
-		expect(t, m.run(t, q).Holdings, "note not_bought")
+		expect(t, m.run(t, q).Holdings, "note bought_late", "bought 108")
 	}
 }
 
@@ -261,7 +293,7 @@ func TestEmptyQuantilesAreMissing(t *testing.T) {
 	q := m.request()
 	q.Quantiles = 3
 	p := m.run(t, q)
-	expect(t, p.Periods, "matches 1 2 2", "held 0 2 2", "q1 - 1 1", "q2 - - -", "q3 - 1 -")
+	expect(t, p.Periods, "matches 2 2", "held 2 2", "q1 1 1", "q2 - -", "q3 1 -")
 	expect(t, p.Summary, "total_return 3 3 - -", "max_drawdown 0 0 - -")
 }
 

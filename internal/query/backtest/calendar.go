@@ -46,7 +46,66 @@ func (r *run) findTradingDays() error {
 		return err
 	}
 	for i, sell := range all[1:] {
-		r.periods = append(r.periods, period{from: all[i].date, to: sell.date, buy: all[i], sell: sell, benchmark: protocol.Missing})
+		r.periods = append(r.periods, period{at: r.q.Dates[i], from: all[i].date, to: sell.date, buy: all[i], sell: sell, benchmark: protocol.Missing})
+	}
+	closing := all[len(all)-1]
+	r.firstDay, r.lastDay = all[0].day-MaxWait, max(closing.day, closing.date)
+	if !closing.trades && r.delay() > 0 {
+		r.lastDay += MaxWait // These days have no prices, but may have a 0.
+	}
+	if err := c.markBeforePrices(); err != nil {
+		return err
+	}
+	return c.markAfterPrices()
+}
+
+// noPrices is the value of period.lacks before the first and after the last price.
+const noPrices = "the table has no prices"
+
+// markBeforePrices marks the first periods that begin before the prices do. Prices that begin within
+// MaxWait days are in time, because a date may fall on a holiday.
+func (c *calendar) markBeforePrices() error {
+	for i := range c.run.periods {
+		p := &c.run.periods[i]
+		next, found, err := c.nearest(p.from+1, 1)
+		if err != nil || found && next <= min(p.from+MaxWait, p.to) {
+			return err
+		}
+		if _, found, err = c.nearest(p.from, -1); err != nil || found {
+			return err
+		}
+		p.lacks = noPrices
+	}
+	return nil
+}
+
+// markAfterPrices ends the backtest at the last price, if the prices end before its closing trade.
+// It shortens the period of that price, and marks the later periods.
+func (c *calendar) markAfterPrices() error {
+	periods := c.run.periods
+	closing := periods[len(periods)-1].sell
+	if closing.trades && closing.day >= closing.date {
+		return nil
+	}
+	if closing.trades { // Without a delay, the last date may merely be a holiday.
+		if _, resumes, err := c.nearest(closing.date+1, 1); err != nil || resumes {
+			return err
+		}
+	}
+	last, found := max(closing.day, closing.date)+1, false
+	for !found && last > periods[0].from {
+		var err error
+		if last, found, err = c.nearest(last-1, -1); err != nil {
+			return err
+		}
+	}
+	for i := len(periods) - 1; i >= 0; i-- {
+		p := &periods[i]
+		if found && max(p.buy.day, p.from) < last {
+			p.to, p.sell.day = min(p.to, last), last
+			break
+		}
+		p.lacks = noPrices
 	}
 	return nil
 }
@@ -54,7 +113,7 @@ func (r *run) findTradingDays() error {
 // scan reads all prices of a range of days, and returns the last second of each trading day in it.
 func (c *calendar) scan(first, last int64) (dates []int64, err error) {
 	var previous []quote // most subjects have the same days, which saves the map
-	err = c.run.readHistories(c.keys, first, last, func(_ string, h *history) {
+	err = c.run.readHistories(c.run.q.Price, c.keys, first, last, func(_ string, h *history) {
 		for i, q := range h.quotes {
 			if i >= len(previous) || previous[i].day != q.day {
 				c.open[q.day] = true
@@ -125,7 +184,7 @@ func (c *calendar) nearest(from, step int64) (day int64, found bool, err error) 
 	day, doubtful := c.walk(from, step)
 	for rest, size := c.keys, firstBatch; len(doubtful) > 0 && len(rest) > 0; size = min(size*growth, maxBatch) {
 		a, b, n := doubtful[0], doubtful[len(doubtful)-1], min(size, len(rest), batchRows/len(doubtful))
-		err := c.run.readPrices(rest[:n], dayRange(min(a, b), max(a, b)), func(_ string, h *history) {
+		err := c.run.readPrices(c.run.q.Price, rest[:n], dayRange(min(a, b), max(a, b)), func(_ string, h *history) {
 			for _, q := range h.quotes {
 				c.open[q.day] = true
 			}

@@ -52,10 +52,24 @@ func (t *table) day(name string, day float64) {
 	c.Numbers = append(c.Numbers, day)
 }
 
+// withoutRows removes the rows of a table, and keeps its columns.
+func withoutRows(f protocol.Figures) protocol.Figures {
+	for i := range f {
+		f[i].Numbers, f[i].Texts = nil, nil
+	}
+	return f
+}
+
 // performance returns the result of a back-test whose trades are known.
 func (r *run) performance() protocol.Performance {
 	all := outcomes(r.periods, len(r.subjects), r.q.Cost)
-	periods, days := r.periodFigures(all), r.dayFigures(all)
+	var periods, days protocol.Figures
+	if len(all) > 0 {
+		periods, days = r.periodFigures(all), r.dayFigures(all)
+	} else { // A period without holdings creates the columns.
+		blank, one := run{query: r.query, q: r.q, quantiles: r.quantiles, periods: make([]period, 1)}, make([]outcome, 1)
+		periods, days = withoutRows(blank.periodFigures(one)), withoutRows(blank.dayFigures(one))
+	}
 	return protocol.Performance{Applied: r.applied, Summary: r.summary(periods, days), Periods: periods, Holdings: r.holdingFigures(all),
 		Notices: r.notices, Days: days}
 }
@@ -187,9 +201,7 @@ func (r *run) holdingFigures(all []outcome) protocol.Figures {
 		t.text("note", h.note)
 	}
 	row(0, "", &holding{}, 0) // a table without rows has its columns too
-	for i := range t.columns {
-		t.columns[i].Numbers, t.columns[i].Texts = nil, nil
-	}
+	t.columns = withoutRows(t.columns)
 	for i := 0; i < len(r.periods) && r.query.Check() == nil; i++ {
 		p := &r.periods[i]
 		for k := range p.holdings {

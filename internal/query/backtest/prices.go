@@ -15,22 +15,32 @@ const noSubject = "-"
 
 // checkPrice makes a wrong name an error even if there are no prices to read.
 func (r *run) checkPrice() error {
-	return r.readPrices([]string{noSubject}, dayRange(0, 0), func(string, *history) {})
+	return r.readPrices(r.q.Price, []string{noSubject}, dayRange(0, 0), func(string, *history) {})
 }
 
-// priceBenchmark finds the returns of the benchmark.
+// maxHoliday is the number of days for which a market may be closed.
+const maxHoliday = 14
+
+// priceBenchmark finds the returns of the benchmark. It has no return in a period if its prices
+// begin later than the period, or end earlier, by more than a holiday.
 func (r *run) priceBenchmark() error {
 	key, found := r.q.Benchmark, false
-	if key == "" {
+	if key == "" || len(r.periods) == 0 {
 		return nil
 	}
-	err := r.readPrices([]string{key}, dayRange(r.window()), func(_ string, h *history) {
+	err := r.readPrices(r.q.Price, []string{key}, dayRange(r.firstDay, r.lastDay), func(_ string, h *history) {
+		jumps := h.jumps()
 		for i := range r.periods {
 			p := &r.periods[i]
 			t := r.hold(key, h, p)
+			found = found || t.note != NotBought
+			isLoss := t.endsAtZero && r.q.ZeroIsLoss
+			if t.note == NotBought || h.quotes[0].day > p.buy.day+maxHoliday || t.sold.day < p.sell.day-maxHoliday && !isLoss {
+				continue
+			}
 			r.held += p.benchmarkMoves.add(p, h, &t, 1)
-			r.noteSplit(key, h, &t)
-			p.benchmark, found = t.earned(), found || t.note != NotBought
+			r.noteJumps(key, jumps, &t, true)
+			p.benchmark = t.earned()
 		}
 	})
 	if err == nil && !found {
@@ -61,14 +71,13 @@ func (r *run) priceSubjects() error {
 			keys = append(keys, s.key)
 		}
 	}
-	first, last := r.window()
-	return r.readHistories(keys, first, last, r.priceSubject)
+	return r.readHistories(r.q.Price, keys, r.firstDay, r.lastDay, r.priceSubject)
 }
 
 // readHistories is readPrices for any number of subjects.
-func (r *run) readHistories(keys []string, first, last int64, visit func(key string, h *history)) error {
+func (r *run) readHistories(name string, keys []string, first, last int64, visit func(key string, h *history)) error {
 	for batch := range slices.Chunk(keys, max(batchRows/int(last-first+1), 1)) {
-		if err := r.readPrices(batch, dayRange(first, last), visit); err != nil {
+		if err := r.readPrices(name, batch, dayRange(first, last), visit); err != nil {
 			return err
 		}
 	}
@@ -76,21 +85,22 @@ func (r *run) readHistories(keys []string, first, last int64, visit func(key str
 }
 
 func (r *run) priceSubject(key string, h *history) {
-	s := &r.subjects[r.byKey[key]]
+	s, jumps := &r.subjects[r.byKey[key]], h.jumps()
 	for _, at := range s.holdings {
 		p := &r.periods[at.period]
 		held := &p.holdings[at.index]
 		held.trade = r.hold(key, h, p)
 		r.held += p.moves.add(p, h, &held.trade, held.weight)
-		r.noteSplit(key, h, &held.trade)
+		r.noteJumps(key, jumps, &held.trade, true)
 	}
 	at := s.first
 	for range s.matches {
 		p := &r.periods[at.period]
 		m := &p.matches[at.index]
 		earned, ok := h.plainReturn(p)
-		if !ok {
+		if !ok || p.lacks == noPrices || len(jumps) > 0 && len(r.splits.Ratios) > 0 {
 			t := r.hold(key, h, p)
+			r.noteJumps(key, jumps, &t, false)
 			earned = t.earned()
 		}
 		m.earned, at = earned, m.next
@@ -99,6 +109,9 @@ func (r *run) priceSubject(key string, h *history) {
 
 // hold returns a subject's trade of a period, and notes a last price of 0 that it ignores.
 func (r *run) hold(key string, h *history, p *period) trade {
+	if p.lacks == noPrices {
+		return trade{note: NotBought}
+	}
 	t := h.hold(p, r.q.ZeroIsLoss)
 	if t.endsAtZero && !r.q.ZeroIsLoss {
 		r.zeros[key] = h.zero.Value
@@ -106,27 +119,21 @@ func (r *run) hold(key string, h *history, p *period) trade {
 	return t
 }
 
-// window returns the days whose prices count. They end with the closing trade.
-func (r *run) window() (first, last int64) {
-	closing := r.periods[len(r.periods)-1].sell
-	if last = max(closing.day, closing.date); !closing.trades && r.delay() > 0 {
-		last += MaxWait // these days have no prices, but may have a 0
-	}
-	return r.periods[0].buy.day - MaxWait, last
-}
-
 // PriceOf returns the table and the indicator that a request names as its price.
-func PriceOf(q *protocol.Returns) (table, indicator string) {
-	if table, indicator, named := strings.Cut(q.Price, "."); named {
+func PriceOf(q *protocol.Returns) (table, indicator string) { return splitName(q.Price, q.Table) }
+
+// splitName divides TABLE.INDICATOR. A name without a table belongs to the table own.
+func splitName(name, own string) (table, indicator string) {
+	if table, indicator, named := strings.Cut(name, "."); named {
 		return table, indicator
 	}
-	return q.Table, q.Price
+	return own, name
 }
 
-// readPrices calls visit with the prices of each subject that has reports in a range. The history
-// is valid during the call.
-func (r *run) readPrices(keys []string, dates protocol.Range, visit func(key string, h *history)) error {
-	table, indicator := PriceOf(r.q)
+// readPrices calls visit with the values of the named indicator, for each subject that has reports
+// in a range. The history is valid during the call.
+func (r *run) readPrices(name string, keys []string, dates protocol.Range, visit func(key string, h *history)) error {
+	table, indicator := splitName(name, r.q.Table)
 	q := protocol.Period{View: protocol.View{Table: table, IDs: []string{indicator}, With: protocol.WithReports}, Subjects: keys, Range: dates}
 	var h history
 	err := r.source.Prices(&q, func(p *Prices) {
@@ -134,7 +141,7 @@ func (r *run) readPrices(keys []string, dates protocol.Range, visit func(key str
 		visit(p.Subject, &h)
 	})
 	if errors.Is(err, ErrNoIndicator) {
-		return badRequest("price: %.80q is not an indicator", r.q.Price)
+		return badRequest("price: %.80q is not an indicator", name)
 	}
 	return aboutPrice(err)
 }

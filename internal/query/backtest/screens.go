@@ -12,7 +12,7 @@ import (
 // ones, which its other expressions may use.
 func (r *run) screen() protocol.Backtest {
 	q := r.q.Backtest
-	q.Dates = q.Dates[:len(r.periods)]
+	q.Dates, q.Limit = q.Dates[:len(r.periods)], protocol.PageLimit(q.Limit, protocol.DefaultLimit, protocol.MaxLimit)
 	q.Columns = slices.DeleteFunc(slices.Clone(q.Columns), func(c protocol.ScreenColumn) bool { return c.As == "" })
 	return q
 }
@@ -36,28 +36,30 @@ func (r *run) subjectOf(key string) int32 {
 	return i
 }
 
+// weightColumn names the column that computes the weights.
+const weightColumn = "weight of holding"
+
 // runScreen runs the screen as it was given, for its holdings, notices and matches.
 func (r *run) runScreen() error {
 	q := r.screen()
 	if r.q.Weight != "" {
-		q.Columns = append(q.Columns, protocol.ScreenColumn{As: "weight of holding", Of: r.q.Weight})
+		q.Columns = append(q.Columns, protocol.ScreenColumn{As: weightColumn, Of: r.q.Weight})
 	}
-	var found [][]protocol.Notice
+	date := 0
 	var matches matchBatch
 	result, batch := new(protocol.ScreenResult), &matches.PanelBatch
 	if len(q.Sort) == 0 {
 		batch = nil
 	}
 	err := r.source.Backtest(&q, result, batch, func() error {
-		p := &r.periods[len(found)]
-		p.universe, p.rows = result.Universe, len(result.Rows)
-		p.total, r.applied, found = result.Total, result.Applied, append(found, slices.Clone(result.Notices))
+		p := &r.periods[date]
+		p.universe, p.total, p.notices = result.Universe, result.Total, slices.Clone(result.Notices)
+		r.applied, date = result.Applied, date+1
 		if err := r.addHoldings(p, result); err != nil || len(matches.Columns) == 0 {
 			return err
 		}
 		return r.addMatches(&matches)
 	})
-	r.notices = NoticesOfDates(q.Dates, found)
 	if err != nil || batch == nil || len(matches.Columns) > 0 {
 		return err
 	}
@@ -74,17 +76,22 @@ func (r *run) addHoldings(p *period, result *protocol.ScreenResult) error {
 		return err
 	}
 	p.holdings = make([]holding, 0, len(result.Rows))
-	for _, row := range result.Rows {
-		i := r.subjectOf(row.Subject)
-		if !r.subjects[i].listed {
-			r.subjects[i].listed, r.listed = true, append(r.listed, i)
-		}
-		p.holdings = append(p.holdings, holding{subject: i, name: row.Name, weight: 1, trade: trade{note: NotBought}})
+	for row := range result.Rows {
+		p.holdings = append(p.holdings, r.newHolding(&result.Rows[row], 1))
 	}
 	if r.q.Weight != "" {
 		return p.setWeights(result)
 	}
 	return nil
+}
+
+// newHolding returns the holding of a row, which is not bought yet.
+func (r *run) newHolding(row *protocol.ScreenRow, weight float64) holding {
+	i := r.subjectOf(row.Subject)
+	if !r.subjects[i].listed {
+		r.subjects[i].listed, r.listed = true, append(r.listed, i)
+	}
+	return holding{subject: i, name: row.Name, weight: weight, trade: trade{note: NotBought}}
 }
 
 // matchBatch is the next subjects that satisfy the condition, with the first sort key as the last
@@ -114,7 +121,7 @@ func (r *run) addMatches(b *matchBatch) error {
 		}
 		r.addMatch(b.period, &r.subjects[b.subjects[b.Subjects[row]]], keys, row)
 		if row+1 == len(b.Times) || b.Times[row+1] != at {
-			r.dropUnranked(b.period)
+			r.rankHoldings(b.period)
 		}
 	}
 	return nil
@@ -168,14 +175,22 @@ func (r *run) addMatch(period int32, s *subject, keys *protocol.PanelValues, row
 		s.last, s.matches = at, s.matches+1
 		p.matches, ranked = append(p.matches, match{key: keys.Numbers[row], earned: protocol.Missing}), true
 	}
-	if !ranked {
+	if ranked {
+		r.periods[period].ranked++
+	} else {
 		s.unranked = protocol.Some(period)
 	}
 }
 
-// dropUnranked removes the holdings that lack the first sort key. A screen lists them last, in an
-// order that says nothing about them.
-func (r *run) dropUnranked(period int32) {
+// rankHoldings gives the holdings of a period the first sort keys that have been read so far. It
+// removes the holdings that lack that key: a screen lists them last, in an order that says nothing
+// about them.
+func (r *run) rankHoldings(period int32) {
 	p := &r.periods[period]
 	p.holdings = slices.DeleteFunc(p.holdings, func(h holding) bool { return r.subjects[h.subject].unranked == protocol.Some(period) })
+	for i, h := range p.holdings {
+		if s := &r.subjects[h.subject]; s.matches > 0 && s.last.period == period {
+			p.holdings[i].key = p.matches[s.last.index].key
+		}
+	}
 }

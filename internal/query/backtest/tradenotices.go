@@ -13,31 +13,21 @@ import (
 // it, to look like a split. It allows for the market's move on that day.
 const splitTolerance = 0.03
 
-// noteSplit notes the first move of a subject that looks like a split or a reverse split. It is not
-// called for mere matches: in a whole market, some price always halves.
-func (r *run) noteSplit(key string, h *history, t *trade) {
-	if _, noted := r.jumps[key]; noted || t.note == NotBought || !r.q.Notices {
-		return
-	}
-	for i := h.search(t.bought.day) + 1; i < len(h.quotes) && h.quotes[i].day <= t.sold.day; i++ {
-		before, after := h.quotes[i-1], h.quotes[i]
-		ratio := max(before.price, after.price) / min(before.price, after.price)
-		if whole := math.Round(ratio); whole >= 2 && math.Abs(ratio-whole) <= splitTolerance*whole {
-			r.jumps[key] = [2]quote{before, after}
-			return
-		}
-	}
+// looksLikeSplit reports whether the price has risen or fallen by about a whole factor.
+func (j jump) looksLikeSplit() bool {
+	whole := math.Round(j.size())
+	return whole >= 2 && math.Abs(j.size()-whole) <= splitTolerance*whole
 }
 
 // addTradeNotices adds the notices about trades to those of the screen.
 func (r *run) addTradeNotices() {
 	r.addLookAhead()
-	if len(r.jumps) > 0 {
-		key := slices.Min(slices.Collect(maps.Keys(r.jumps)))
-		jump := r.jumps[key]
-		r.setNotice(protocol.NoticeUnadjustedPrice, len(r.jumps), "the price of %s moves as at a split, such as that of %q from %.6g to %.6g on %s; "+
+	if len(r.suspects) > 0 {
+		key := slices.Min(slices.Collect(maps.Keys(r.suspects)))
+		j := r.suspects[key]
+		r.setNotice(protocol.NoticeUnadjustedPrice, len(r.suspects), "the price of %s moves as at a split, such as that of %q from %.6g to %.6g on %s; "+
 			"unless the move is real, set price to an indicator that is adjusted for splits, or store the ratios (docs/guides/markets.md#splits)",
-			subjectsText(len(r.jumps)), key, jump[0].price, jump[1].price, dayText(jump[1].day))
+			subjectsText(len(r.suspects)), key, j.before.price, j.after.price, dayText(j.after.day))
 	}
 	if len(r.zeros) > 0 {
 		key := slices.Min(slices.Collect(maps.Keys(r.zeros)))

@@ -12,9 +12,10 @@ const MaxWait = 5
 
 // The notes of holdings that lacked a price.
 const (
-	NotBought = "not_bought" // there was none at the start of the period
-	SoldLate  = "sold_late"  // there was none at its end, so it was sold when prices resumed
-	SoldLast  = "sold_last"  // its prices did not resume, so it was sold at the last one
+	NotBought  = "not_bought"  // there was none before the end of the period
+	BoughtLate = "bought_late" // there was none at its start, so its weight was cash until the first one
+	SoldLate   = "sold_late"   // there was none at its end, so it was sold when prices resumed
+	SoldLast   = "sold_last"   // its prices did not resume, so it was sold at the last one
 )
 
 // quote is the price of a day.
@@ -90,7 +91,8 @@ func (h *history) plainReturn(p *period) (earned float64, ok bool) {
 // hold returns the trade of a period.
 func (h *history) hold(p *period, zeroIsLoss bool) trade {
 	buy, timely := h.fill(p.buy)
-	if !timely || zeroIsLoss && h.zeroBy(p.from) {
+	late := !timely
+	if late && (buy == len(h.quotes) || h.quotes[buy].day >= p.sell.day) || zeroIsLoss && h.zeroBy(p.from) {
 		return trade{note: NotBought}
 	}
 	sell, timely := h.fill(p.sell)
@@ -99,6 +101,8 @@ func (h *history) hold(p *period, zeroIsLoss bool) trade {
 		t.note = SoldLast
 	} else if !timely {
 		t.note = SoldLate
+	} else if late {
+		t.note = BoughtLate
 	}
 	if t.endsAtZero = h.zeroBy(p.to) || h.zero.Given && t.note == SoldLast; t.endsAtZero && zeroIsLoss {
 		t.sold, t.note = quote{day: h.zero.Value}, SoldLast

@@ -2,6 +2,7 @@ package backtest
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -43,6 +44,9 @@ func (p *period) setWeights(result *protocol.ScreenResult) error {
 func (r *run) settleWeights() error {
 	for i := range r.periods {
 		p, largest := &r.periods[i], 0.0
+		if p.lacks == "" && len(p.holdings) > 0 && !slices.ContainsFunc(p.holdings, func(h holding) bool { return !protocol.IsMissing(h.weight) }) {
+			p.lacks = "no holding has a weight"
+		}
 		for _, h := range p.holdings {
 			if h.weight < 0 {
 				return badRequest("weight: found %.6g for %.80q on %s, expected 0 or more; a backtest has no short sales, so use max(.., 0)",

@@ -3,6 +3,7 @@ package oracle
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -18,14 +19,16 @@ type Trade struct {
 
 // Traded is a period of a backtest.
 type Traded struct {
+	From, To  int
 	Holdings  []Trade
 	Quantiles []float64
 }
 
 // Trades returns the periods of a backtest (docs/reference/queries.md#backtests) and its equity by
 // day, from which its statistics follow. The request must be valid, and have quantiles and a price
-// of the form TABLE.INDICATOR, but no cost or benchmark. With fewer than two trading days it has no
-// periods.
+// of the form TABLE.INDICATOR, but no cost, benchmark or condition. It must have one sort key, and
+// its top_per must group by category. It fails with a range of fewer than two trading days, and if
+// a price jumps by a ratio of the indicator split.
 func (m *Model) Trades(q *protocol.Returns) (periods []Traded, equity map[int]float64, err error) {
 	q, equity = new(*q), map[int]float64{}
 	x, err := m.exchangeOf(q)
@@ -40,24 +43,122 @@ func (m *Model) Trades(q *protocol.Returns) (periods []Traded, equity map[int]fl
 			}
 		}
 	}
+	if len(q.Dates) < 2 {
+		return nil, nil, protocol.Errorf(protocol.CodeBadRequest, "fewer than two trading days")
+	}
+	var tested []bool
 	for i := range len(q.Dates) - 1 {
-		var held, all protocol.ScreenResult
+		var all protocol.ScreenResult
 		s := q.Single(i)
 		s.Columns = append([]protocol.ScreenColumn{{As: "first key", Of: q.Sort[0].Of}, {As: "its weight", Of: cmp.Or(q.Weight, "1")}}, s.Columns...)
-		if err := m.Screen(&s, &held); err != nil {
-			return nil, nil, err
-		}
 		s.Offset, s.Limit, s.TopPer = 0, protocol.All, protocol.TopPer{}
 		if err := m.Screen(&s, &all); err != nil {
 			return nil, nil, err
 		}
-		holdings, _ := x.trades(&held, i)
-		holdings = weighted(holdings)
-		x.value(equity, holdings, i)
 		matches, keys := x.trades(&all, i)
-		periods = append(periods, Traded{holdings, bucketReturns(matches, keys, q.Quantiles)})
+		placed := withPlaces(q, matches, keys, all.Rows)
+		holdings := weighted(placed)
+		from, to, _, priced := x.span(i)
+		if priced && slices.ContainsFunc(matches, x.crossesSplit) {
+			return nil, nil, protocol.Errorf(protocol.CodeBadRequest, "a price jumps by a split ratio")
+		}
+		// A period without holdings is a test if the screen had the data to decide so.
+		hasWeight := func(t Trade) bool { return !protocol.IsMissing(t.Weight) }
+		decided := len(holdings) == 0 && len(matches) > 0 && (len(placed) == 0 || slices.ContainsFunc(placed, hasWeight))
+		bought := slices.ContainsFunc(holdings, func(t Trade) bool { return t.Note != "not_bought" })
+		tested = append(tested, priced && (bought || decided))
+		periods = append(periods, Traded{from, to, holdings, bucketReturns(matches, keys, q.Quantiles)})
 	}
-	return periods, equity, nil
+	first := slices.Index(tested, true)
+	if first < 0 {
+		return nil, equity, nil
+	}
+	for !tested[len(periods)-1] {
+		periods = periods[:len(periods)-1]
+	}
+	for i := first; i < len(periods); i++ {
+		x.value(equity, periods[i].Holdings, i)
+	}
+	return periods[first:], equity, nil
+}
+
+// withPlaces returns the sorted matches that have a part of a place in the portfolio, with their
+// weights multiplied by that part.
+func withPlaces(q *protocol.Returns, matches []Trade, keys []float64, rows []protocol.ScreenRow) (placed []Trade) {
+	// partWithin returns the fraction of the rows that tie with row i which lies between two places.
+	// Each row takes up as many places as its size.
+	partWithin := func(i int, size func(row int) float64, from, to int) float64 {
+		var before, tied float64
+		for row, key := range keys {
+			if key == keys[i] {
+				tied += size(row)
+			} else if row < i {
+				before += size(row)
+			}
+		}
+		if inside := min(before+tied, float64(to)) - max(before, float64(from)); inside > 1e-9 {
+			return inside / tied
+		}
+		return 0
+	}
+	kept := slices.Repeat([]float64{1}, len(keys))
+	for i := 0; i < len(keys) && q.TopPer.By != ""; i++ {
+		kept[i] = partWithin(i, func(row int) float64 {
+			if rows[row].Category == rows[i].Category {
+				return 1
+			}
+			return 0
+		}, 0, q.TopPer.Limit)
+	}
+	for i, t := range matches {
+		part := kept[i] * partWithin(i, func(row int) float64 { return kept[row] }, q.Offset, q.Offset+cmp.Or(q.Limit, 10))
+		if t.Weight *= part; part > 0 {
+			placed = append(placed, t)
+		}
+	}
+	return placed
+}
+
+// span returns the days of a period and the day of its sales. priced is false if the period begins
+// before the table's prices do, or if it buys only when they have ended.
+func (e *exchange) span(period int) (from, to, sale int, priced bool) {
+	dateOf := func(i int) int { return dayNumber(e.q.Dates[i]) }
+	anyIn := func(first, last int) bool {
+		return slices.ContainsFunc(e.days, func(day int) bool { return first <= day && day <= last })
+	}
+	for i := range period + 1 {
+		priced = priced || anyIn(dateOf(i)-39, min(dateOf(i)+5, dateOf(i+1)))
+	}
+	from, to = dateOf(period), dateOf(period+1)
+	sale, _ = e.tradingDay(to)
+	end := dateOf(len(e.q.Dates) - 1)
+	closing, trades := e.tradingDay(end)
+	if trades && anyIn(end, end+40) {
+		return from, to, sale, priced
+	}
+	after, _ := slices.BinarySearch(e.days, max(end, closing)+1)
+	if after == 0 {
+		return from, to, sale, false
+	}
+	last := e.days[after-1]
+	purchase, _ := e.tradingDay(from)
+	return from, min(to, last), min(sale, last), priced && max(from, purchase) < last
+}
+
+// crossesSplit reports whether the price jumps by a split ratio between a purchase and its sale.
+func (e *exchange) crossesSplit(t Trade) bool {
+	prices, previous, ratio := e.prices[t.Subject], int(t.Bought), 1.0
+	for day := previous + 1; t.Note != "not_bought" && day <= int(t.Sold); day++ {
+		if ratio *= cmp.Or(e.ratios[t.Subject][day], 1); prices[day] <= 0 {
+			continue
+		}
+		split, move := math.Abs(math.Log(ratio)), math.Abs(math.Log(prices[day]/prices[previous]))
+		if split >= math.Log(1.2) && math.Abs(move-split) <= min(split/4, 0.15) {
+			return true
+		}
+		previous, ratio = day, 1
+	}
+	return false
 }
 
 // weighted returns the trades that have a weight, each with its share of those that were bought.
@@ -80,8 +181,8 @@ func weighted(trades []Trade) (held []Trade) {
 // value adds the days of a period to the equity.
 func (e *exchange) value(equity map[int]float64, holdings []Trade, period int) {
 	first, _ := e.tradingDay(dayNumber(e.q.Dates[period]))
-	last, _ := e.tradingDay(dayNumber(e.q.Dates[period+1]))
-	if period == 0 {
+	_, _, last, _ := e.span(period)
+	if len(equity) == 0 {
 		equity[first] = 1
 	}
 	start, earned := equity[first], make([]float64, len(holdings))
@@ -121,19 +222,23 @@ func bucketReturns(trades []Trade, keys []float64, n int) []float64 {
 type exchange struct {
 	q      *protocol.Returns
 	prices map[string]map[int]float64 // by subject and day; positive or 0
+	ratios map[string]map[int]float64 // of splits, by subject and day
 	days   []int                      // trading days, ascending
 }
 
 func (m *Model) exchangeOf(q *protocol.Returns) (*exchange, error) {
 	table, id, _ := strings.Cut(q.Price, ".")
-	x, open := &exchange{q: q, prices: map[string]map[int]float64{}}, map[int]bool{}
+	x, open := &exchange{q: q, prices: map[string]map[int]float64{}, ratios: map[string]map[int]float64{}}, map[int]bool{}
 	for key := range m.subjects {
 		var r protocol.Result
-		if err := m.Period(&protocol.Period{View: protocol.View{Table: table, IDs: []string{id}}, Subjects: []string{key}, Adjusted: true}, &r); err != nil {
+		if err := m.Period(&protocol.Period{View: protocol.View{Table: table, IDs: []string{id, "split"}}, Subjects: []string{key}, Adjusted: true}, &r); err != nil {
 			return nil, err
 		}
-		x.prices[key] = map[int]float64{}
+		x.prices[key], x.ratios[key] = map[int]float64{}, map[int]float64{}
 		for row, head := range r.Heads {
+			if ratio := r.Value(row, 1); ratio > 0 {
+				x.ratios[key][dayNumber(head.ReportDate)] = ratio
+			}
 			if day, price := dayNumber(head.ReportDate), r.Value(row, 0); price >= 0 && x.prices[key][day] == 0 {
 				if x.prices[key][day] = price; price > 0 && !m.Hidden(key) {
 					open[day] = true
@@ -201,24 +306,30 @@ func (e *exchange) timely(days []int, date int) (int, bool) {
 func (e *exchange) trades(r *protocol.ScreenResult, period int) (trades []Trade, keys []float64) {
 	for i, key := range r.Columns[0].Numbers {
 		if !protocol.IsMissing(key) {
-			trades, keys = append(trades, e.trade(r.Rows[i].Subject, dayNumber(e.q.Dates[period]), dayNumber(e.q.Dates[period+1]))), append(keys, key)
+			trades, keys = append(trades, e.trade(r.Rows[i].Subject, period)), append(keys, key)
 			trades[len(trades)-1].Weight = r.Columns[1].Numbers[i]
 		}
 	}
 	return trades, keys
 }
 
-func (e *exchange) trade(key string, from, to int) Trade {
+func (e *exchange) trade(key string, period int) Trade {
+	from, end, sale, _ := e.span(period)
+	to := dayNumber(e.q.Dates[period+1])
 	days, zeros := e.priced(key)
 	lost := e.q.ZeroIsLoss && len(zeros) > 0
 	bought, ok := e.timely(days, from)
+	note := ""
+	if next := slices.IndexFunc(days, func(day int) bool { return day > bought }); !ok && next >= 0 && days[next] < sale {
+		bought, note, ok = days[next], "bought_late", true
+	}
 	if !ok || lost && zeros[0] <= from {
 		return Trade{key, "not_bought", protocol.Missing, protocol.Missing, protocol.Missing, 0}
 	}
 	sold, ok := e.timely(days, to)
-	note, resumed := "", slices.IndexFunc(days, func(day int) bool { return day > sold })
+	resumed := slices.IndexFunc(days, func(day int) bool { return day > sold })
 	switch {
-	case lost && (zeros[0] <= to || !ok && resumed < 0):
+	case lost && (zeros[0] <= end || !ok && resumed < 0):
 		sold, note = zeros[0], "sold_last"
 	case ok:
 	case resumed >= 0:

@@ -53,19 +53,24 @@ func visible(r rune) rune {
 // Write writes the page of a backtest. Its holdings must be those that lacked a price.
 func Write(w io.Writer, q *protocol.Returns, r *protocol.Performance) error {
 	p := &page{}
-	first, last := Cell(new(r.Periods.Column("from")), 0), Cell(new(r.Periods.Column("to")), r.Periods.Rows()-1)
+	span, tested := "no period", r.Periods.Rows() > 0
+	if tested {
+		span = Cell(new(r.Periods.Column("from")), 0) + " to " + Cell(new(r.Periods.Column("to")), r.Periods.Rows()-1)
+	}
 	p.add(`<!doctype html><html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">`+
 		`<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">`+
-		"<title>Backtest, %s to %s</title>\n<style>\n", first, last)
+		"<title>Backtest, %s</title>\n<style>\n", span)
 	p.WriteString(style)
-	p.add("</style></head>\n<body><main><h1>Backtest <span>%s to %s</span></h1>\n", first, last)
+	p.add("</style></head>\n<body><main><h1>Backtest <span>%s</span></h1>\n", span)
 	p.request(q)
 	for _, n := range r.Notices {
 		p.add("<p class=\"notice\"><b>%s</b> %s</p>\n", n.Code, n.Message)
 	}
 	summary := SplitSummary(r.Summary)
 	p.headline(summary[0])
-	p.charts(q, r)
+	if tested {
+		p.charts(q, r)
+	}
 	for i, part := range summary {
 		p.table([]string{"Summary", "Risk and ratios"}[i], part)
 	}
@@ -114,7 +119,10 @@ func holdings(q *protocol.Returns) string {
 	if q.Weight != "" {
 		weights = "weighted by " + q.Weight
 	}
-	text := fmt.Sprintf("up to %d, %s", protocol.PageLimit(q.Limit, protocol.DefaultLimit, protocol.MaxLimit), weights)
+	text := "all matches, " + weights
+	if limit := backtest.Limit(q); limit != protocol.All {
+		text = fmt.Sprintf("up to %d, %s", limit, weights)
+	}
 	if q.Offset > 0 {
 		text += fmt.Sprintf(", after the first %d", q.Offset)
 	}

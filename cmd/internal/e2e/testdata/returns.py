@@ -43,7 +43,8 @@ def period_returns(prices: pd.DataFrame, first: pd.Timestamp, last: pd.Timestamp
     def timely(day: pd.Timestamp) -> pd.Series:
         return prices[day - WAIT:day].ffill().iloc[-1] if delay == 0 else prices[day:day + WAIT].bfill().iloc[0]
 
-    bought, marks = timely(first), prices[first:last].ffill().iloc[1:].copy()
+    bought = timely(first).fillna(prices[first:last].iloc[:-1].bfill().iloc[0])
+    marks = prices[first:last].ffill().iloc[1:].copy()
     marks.loc[last] = timely(last).fillna(prices[last:].bfill().iloc[0]).fillna(prices.ffill().iloc[-1])
     return (marks / bought - 1).fillna(0) + 0 * bought
 
@@ -103,7 +104,10 @@ def same(got, want):
 
 def compare(args: argparse.Namespace, prices: pd.DataFrame, dates: pd.DatetimeIndex, delays: tuple, **given: str) -> None:
     screen = ["screen", *SCREEN, "-at", ",".join(dates.strftime("%Y-%m-%d")), "-columns", f"key = {KEY}, w = {given.get('weight', 1)}"]
-    held, matches = table(args, *screen, "-limit", "50").dropna(subset="key"), table(args, *screen, "-limit", "-1")
+    matches = table(args, *screen, "-limit", "-1")
+    first, last = (matches.groupby("at").key.rank(method=method, ascending=False) for method in ("min", "max"))
+    share = (last.clip(upper=50) - first + 1) / (last - first + 1)  # Tied subjects share the remaining places.
+    held = matches.assign(w=matches.w * share)[share > 0]
     for delay in delays:
         periods, days, unbought = recompute(prices, dates, held, matches, delay)
         options = {"limit": 50, "price": "px.adj_close", "benchmark": "us:QQQ", "cost": COST, "delay": delay, **given}

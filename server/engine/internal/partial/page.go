@@ -35,14 +35,6 @@ type Row struct {
 	Key            []byte // its sort keys; they compare byte by byte
 }
 
-// LacksFirstKey reports whether the first sort key of a row, a text or a number, is missing.
-func (r *Row) LacksFirstKey(text bool) bool {
-	if text {
-		return bytes.HasPrefix(r.Key, []byte{1})
-	}
-	return bytes.HasPrefix(r.Key, binary.BigEndian.AppendUint64(nil, rank.Last))
-}
-
 // Key appends a sort key of the next candidate. Smaller ones come first.
 func (p *Page) Key(key uint64) { p.key = binary.BigEndian.AppendUint64(p.key, key) }
 

@@ -174,8 +174,8 @@ func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, onPage [
 	}
 	s.audit.Listed = q.Subjects
 	all, err := p.gatherNotices(totalRows)
-	// A simulated query is a panel or the backtest of a portfolio. It gets the notice "warm_up"
-	// instead of "missing_data".
+	// A simulated query is a panel or the backtest of a portfolio. It gets no notice
+	// "missing_data", because its first dates commonly lack history.
 	if err != nil || s.audit.Simulated {
 		return all, err
 	}

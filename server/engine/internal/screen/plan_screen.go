@@ -100,6 +100,12 @@ func (p Plan) ListMatches(batch *protocol.PanelBatch) {
 	}
 }
 
+// HoldRows declares that the rows of the following Backtest become the holdings of a portfolio,
+// which changes the notices of the backtest. It gives the audit a memo, in which the dates share
+// their findings. The audit has no separate flag for a portfolio: other code tests whether the memo
+// exists.
+func (p Plan) HoldRows() { p.Session.audit.memo = new(notices.Memo) }
+
 // Backtest runs a screen at many dates. *done counts the dates whose results have been sent, so a
 // repeated call resumes where an earlier call stopped. For each remaining date, Backtest stores the
 // result in r, calls send, and increments *done.
@@ -202,13 +208,6 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, machines *screenMa
 	if err := p.pickMatches(program, machines, group, need, r); err != nil {
 		return err
 	}
-	// If the rows become the holdings of a portfolio, a notice says when a tie decides which
-	// matches make the page. cutNotice ranks the candidates in its own way, so it must run before
-	// the page is ranked.
-	cutNotice, err := p.cutNotice(q, group)
-	if err != nil {
-		return err
-	}
 	if p.Shards != nil {
 		err = p.mergePage(q, program.shows, machines.shows, group, r)
 	} else {
@@ -220,9 +219,6 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, machines *screenMa
 		r.Notices, err = p.screenNotices(q, program, s.page.numbers, r.Kept)
 		r.Unknown = s.missing[notices.Where].missing
 		r.Formats = slices.Clone(program.formats)
-	}
-	if cutNotice.Count > 0 {
-		r.Notices = append(r.Notices, cutNotice)
 	}
 	return err
 }

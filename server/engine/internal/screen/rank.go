@@ -177,20 +177,6 @@ func (c *candidateSet) threshold() (value float64, ok bool) {
 	return c.sortKeys[0].direction.Value(c.best[0]), true
 }
 
-// contenders returns how many candidates may be on the page, judging by the first sort key alone.
-// It excludes the candidates that better candidates have overtaken since they were added.
-func (c *candidateSet) contenders() (n int) {
-	if !c.hasThreshold() {
-		return len(c.list)
-	}
-	for i := range c.list {
-		if c.keys[i*len(c.sortKeys)] <= c.best[0] {
-			n++
-		}
-	}
-	return n
-}
-
 // addKeys appends the sort keys of newly added candidates. It fills in one sort key at a time,
 // whose entries are len(c.sortKeys) apart.
 func (c *candidateSet) addKeys(added []candidate, results *expr.Results) {
