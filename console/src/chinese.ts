@@ -62,7 +62,8 @@ export const screenerWords = {
   "Tick a row to chart it.": "勾选一行即可绘图。", "Only the latest {0} are loaded.": "仅加载了最近 {0} 份。", "Earlier periods": "更早的报告期", "Restatements": "重述",
   "Values that a later declaration changed.": "被后续公告修改的数值。", "None.": "无。", "Indicator": "指标", "Was": "原值", "Became": "新值", "Difference": "变动",
 
-  "Number": "编号", "Cadence": "频率", "Default report types": "默认报告类型", "Retention": "保留期限", "Splits": "拆股", "Market zone": "市场时区", "Title": "标题", "Unit": "单位", "Format": "格式",
+  "Number": "编号", "Cadence": "频率", "Default report types": "默认报告类型", "Retention": "保留期限", "Splits": "拆股", "Market zone": "市场时区",
+  "Overdue after": "过期期限", "Forecasts": "预测数据", "Title": "标题", "Unit": "单位", "Format": "格式",
   "Code": "代码", "Kind": "类型", "Edit": "编辑", "Cancel": "取消", "Define": "定义", "New formula": "新建公式", "automatic": "自动",
   "Named expressions that work wherever an indicator does.": "有名称的表达式，可像指标一样使用。", "Defining one requires the role admin.": "定义公式需要 admin 角色。",
   "Delete {0} for all users?": "为所有用户删除 {0}？", "{0} subjects have a value.": "{0} 个标的有数值。", "balance at the report date": "报告日的余额",

@@ -1950,6 +1950,10 @@ export interface components {
             local_midnights?: boolean;
             /** @description For table 1: another table that the routes of /data/v1 use for the number 1; absent = table 1 itself */
             rows_table?: string;
+            /** @description A report is overdue, and no longer current in screens, if it is older than this span: 30d, 6m, 2q, 1y or never; absent = 14 days in a daily table, no limit in a table of events, otherwise 550 days */
+            overdue?: string;
+            /** @description True if queries without a date see the reports of a daily table that are dated in the future; absent = false */
+            forecasts?: boolean;
             /** @description Absent = none */
             calendars?: components["schemas"]["Calendar"][];
             indicators: components["schemas"]["Indicator"][];
@@ -1998,6 +2002,10 @@ export interface components {
             local_midnights?: boolean;
             /** @description For table 1: another table that the routes of /data/v1 use for the number 1; none = table 1 itself */
             rows_table?: string;
+            /** @description A report is overdue, and no longer current in screens, if it is older than this span: 30d, 6m, 2q, 1y or never; none = 14 days in a daily table, no limit in a table of events, otherwise 550 days */
+            overdue?: string;
+            /** @description True if queries without a date see the reports of a daily table that are dated in the future */
+            forecasts?: boolean;
             /** @description Replaces all calendars of the table; an empty list removes them */
             calendars?: components["schemas"]["Calendar"][];
             /** @description The indicators to append or change */
