@@ -23,7 +23,7 @@ type Backtest struct {
 	Screen `wire:"screen"`
 	// Dates holds the value of At for each run of the screen.
 	Dates []int64 `wire:"dates,max=MaxBacktestDates"`
-	// Known is required, so that a backtest looks ahead only on explicit request.
+	// Known says which declarations each date sees.
 	Known Knowledge `wire:"known"`
 	// Lag is the number of days that KnownAtDate adds to each date. It may be negative.
 	Lag int `wire:"lag"`
@@ -34,7 +34,7 @@ type Knowledge uint8
 
 // These are the values of Knowledge.
 const (
-	// KnownUnsaid means that no choice was made. A backtest rejects it.
+	// KnownUnsaid is KnownByDay if Screen.KnownAt is given, and otherwise KnownAtDate.
 	KnownUnsaid Knowledge = iota
 	// KnownByDay sees what had been declared by Screen.KnownAt, at all dates.
 	KnownByDay
@@ -51,13 +51,25 @@ func (b *Backtest) Replies() int { return max(len(b.Dates), 1) }
 func (b *Backtest) Single(date int) Screen {
 	q := b.Screen
 	q.At = At(b.Dates[date])
-	switch b.Known {
+	switch b.Known.For(&b.Screen) {
 	case KnownAtDate:
 		q.KnownAt = At(b.Dates[date] + int64(b.Lag)*SecondsPerDay)
 	case KnownLatest:
-		q.KnownAt = Instant{}
+		q.KnownAt = At(MaxTime)
 	}
 	return q
+}
+
+// For returns what the value means for the given screen at many dates. The result is never
+// KnownUnsaid.
+func (k Knowledge) For(s *Screen) Knowledge {
+	switch {
+	case k != KnownUnsaid:
+		return k
+	case s.KnownAt.Given:
+		return KnownByDay
+	}
+	return KnownAtDate
 }
 
 // SetKnowledge sets the screen's KnownAt to the limit that a backtest would use at the date s.At.
@@ -68,7 +80,7 @@ func (s *Screen) SetKnowledge(known Knowledge, lag int) error {
 	case known == KnownAtDate:
 		s.KnownAt = At(s.At.Seconds + int64(lag)*SecondsPerDay)
 	case known == KnownLatest && s.At.Given:
-		// An explicit limit, unlike an absent known_at, does not cause NoticeLookAhead.
+		// An absent known_at would mean At.
 		s.KnownAt = At(MaxTime)
 	}
 	return nil

@@ -103,6 +103,18 @@ type Screening interface {
 // Question returns s. Through embedding, it returns the screen of any Screening.
 func (s *Screen) Question() *Screen { return s }
 
+// Knowledge returns the latest declare date that the screen sees. It is not given if the screen sees
+// all declarations.
+func (s *Screen) Knowledge() Instant {
+	switch {
+	case !s.KnownAt.Given:
+		return s.At
+	case s.KnownAt.Seconds == MaxTime:
+		return Instant{}
+	}
+	return s.KnownAt
+}
+
 // ScreenColumn is a column of a screen.
 type ScreenColumn struct {
 	// As is the name of the column. If it is empty, the column is named after Of.

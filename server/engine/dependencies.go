@@ -18,7 +18,7 @@ func (e *Engine) AppendDependencies(dst []Dependency, q protocol.Query) (_ []Dep
 	if protocol.Condition(q) != "" || protocol.WantsNotices(q) { // these may look at other tables, and at the day
 		return dst, false
 	}
-	if rt := e.root.Load(); readsBeyondScope(rt.Catalog(), q) || rt.Share() != nil && readsSplit(&rt.Root, q) || e.betweenMidnights(rt) ||
+	if rt := e.root.Load(); e.readsBeyondScope(&rt.Root, q) || rt.Share() != nil && readsSplit(&rt.Root, q) || e.betweenMidnights(rt) ||
 		delays.IsAdjusted(q) && e.splitsUntracked(&rt.Root, q) {
 		return dst, false
 	}

@@ -21,6 +21,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	lru "github.com/hashicorp/golang-lru"
+
 	"github.com/kamaitachi/kamaitachi/internal/base/invariants"
 	"github.com/kamaitachi/kamaitachi/internal/query/cursor"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
@@ -139,6 +141,7 @@ type Engine struct {
 	pager       *series.Pager
 	seriesReads atomic.Uint64 // from the store, by queries and writes
 	shards      shardLinks
+	censuses    *lru.Cache // See scatter_census.go.
 	searchIndex searchIndex
 	tracker     tracker
 	calendars   *lateness.Monitor
@@ -170,6 +173,7 @@ func Open(st *store.Store, o Options) (*Engine, error) {
 	e.tracker.e, e.tracker.changed = e, make(chan struct{}, 1)
 	e.kept.option, e.kept.maxBytes = o.KeepRoots, o.idleBytes()
 	e.cursors.MaxBytes = o.cursorBytes()
+	e.censuses, _ = lru.New(maxCensuses) // It fails only if the size is not positive.
 	if o.Clock != nil {
 		e.clock = o.Clock.Now
 	}

@@ -121,7 +121,7 @@ func (p *plan) evaluateRows(sc *scratch, columns []int) ([]float64, error) {
 	}
 	total := len(columns) * len(w.rows)
 	w.values = sized(w.values, 2*total)
-	all, computed, rows := p.groupRows(w), w.values[total:], w.rows
+	all, computed, rows := p.groupRows(sc), w.values[total:], w.rows
 	if err := sc.engine.screens.EvaluateRows(sc.ctx, sc.view(p.Root), all, columns, computed); err != nil {
 		return nil, err
 	}
@@ -139,11 +139,12 @@ func (p *plan) evaluateRows(sc *scratch, columns []int) ([]float64, error) {
 }
 
 // groupRows returns the evaluations of rows that are sorted by moment.
-func (p *plan) groupRows(w *formulaWork) (all []screen.Rows) {
+func (p *plan) groupRows(sc *scratch) (all []screen.Rows) {
+	w := &sc.formulas
 	w.subjects = sized(w.subjects, len(w.rows))
 	for first, i := 0, 0; i < len(w.rows) && w.rows[i].rowMoment != noMoment; i++ { // noMoment sorts last
 		if w.subjects[i] = w.rows[i].number; i+1 == len(w.rows) || w.rows[i+1].rowMoment != w.rows[i].rowMoment {
-			all = append(all, screen.Rows{Evaluation: p.evaluationAt(w.Evaluation, w.rows[i].rowMoment), Subjects: w.subjects[first : i+1]})
+			all = append(all, screen.Rows{Evaluation: p.evaluationAt(sc.engine, w.Evaluation, w.rows[i].rowMoment), Subjects: w.subjects[first : i+1]})
 			first = i + 1
 		}
 	}
@@ -151,9 +152,11 @@ func (p *plan) groupRows(w *formulaWork) (all []screen.Rows) {
 }
 
 // evaluationAt narrows the evaluation of a query to the moment of a row.
-func (p *plan) evaluationAt(e model.Evaluation, m rowMoment) model.Evaluation {
+func (p *plan) evaluationAt(engine *Engine, e model.Evaluation, m rowMoment) model.Evaluation {
 	e.At, e.Filter = protocol.At(m.at), p.filterAt(e.Filter, m)
 	e.OthersKnown, e.Shares = p.othersKnown(m, &e.Filter), p.shares
+	known := cmp.Or(e.OthersKnown, protocol.Instant{Seconds: e.Filter.Known, Given: e.Filter.HasKnown})
+	e.Visibility = model.Visibility{Lagged: p.lags(engine, known), AgesFromDay: true}
 	return e
 }
 
@@ -180,7 +183,7 @@ func (p *plan) rowsByMoment(sc *scratch) (_ []screen.Rows, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.groupRows(w), nil
+	return p.groupRows(sc), nil
 }
 
 // othersKnown returns the time by which the reports of other tables must have been declared for a

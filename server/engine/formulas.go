@@ -84,8 +84,8 @@ func appendNamedFormulas(list []int, c *model.Catalog, slot int, q protocol.Quer
 
 // readsBeyondScope reports whether a query has a formula whose values can change without a write to
 // the query's own subjects.
-func readsBeyondScope(c *model.Catalog, q protocol.Query) bool {
-	v := q.Asked()
+func (e *Engine) readsBeyondScope(rt *model.Root, q protocol.Query) bool {
+	c, v := rt.Catalog(), q.Asked()
 	if v == nil {
 		return false
 	}
@@ -94,13 +94,28 @@ func readsBeyondScope(c *model.Catalog, q protocol.Query) bool {
 		return false
 	}
 	var few [8]int
-	shared, dated := c.Traits(slot, appendNamedFormulas(few[:0], c, slot, q, &noChange))
-	return shared || dated
+	columns := appendNamedFormulas(few[:0], c, slot, q, &noChange)
+	shared, dated := c.Traits(slot, columns)
+	return shared || dated || len(columns) > 0 && readsFuture(rt, slot, columns, model.EndOfTomorrow(e.now()))
+}
+
+// readsFuture reports whether a limit may hide a report from one of some formulas.
+func readsFuture(rt *model.Root, slot int, columns []int, until protocol.Instant) bool {
+	return slices.ContainsFunc(columns, func(column int) bool {
+		return rt.HasFutureReports(rt.Catalog().Formula(slot, column).Reads, until)
+	})
 }
 
 // setMoment completes an evaluation with the report types of a plan and the times of its query.
 func (p *plan) setMoment(e *model.Evaluation, engine *Engine, at, known protocol.Instant) {
-	e.At, e.Today = at, 0
+	e.At, e.Today, e.Visibility = at, 0, model.Visibility{}
+	e.OthersKnown, e.Lagged = p.knowledgeOfOthers(engine, at, known)
+	// The limit changes every day, so it is left out where it hides nothing. Other shards may have
+	// reports that it hides.
+	if until := p.until(engine); !at.Given &&
+		(p.Root.FormulasPartial(p.Slot, e.Columns) || readsFuture(&p.Root.Root, p.Slot, e.Columns, until)) {
+		e.Until = until
+	}
 	e.Filter = series.Filter{Types: p.filter.Types, Ranked: p.filter.Ranked, NoTypes: p.filter.NoTypes, HasKnown: known.Given}
 	if known.Given {
 		e.Filter.Known = known.Seconds
@@ -172,7 +187,8 @@ func (p *plan) readsOtherShards(columns []int) bool {
 		return false
 	}
 	shared, _ := p.Root.Catalog().Traits(p.Slot, columns)
-	return shared
+	reads := p.Root.Catalog().FormulaReads(p.Slot, columns)
+	return shared || reads.NeedsCensus()
 }
 
 // rankEvaluated answers a ranking without a formula view.

@@ -47,7 +47,7 @@ func (p *plan) completeAudit(audited *screen.Ranking, returned []*protocol.Subje
 // describe returns what the audit of a ranking needs from the plan before it runs, which changes
 // it.
 func (p *plan) describe(q protocol.Query, c *protocol.Change, sc *scratch) screen.Ranking {
-	audited := screen.Ranking{Asked: q, Column: p.Column, Condition: p.condition(q, c)}
+	audited := screen.Ranking{Asked: q, Column: p.Column, Condition: p.condition(q, c, sc.engine)}
 	var page protocol.Ranking
 	switch q := q.(type) {
 	case *protocol.Snapshot:

@@ -33,6 +33,7 @@ type plan struct {
 	kept     *Prepared    // caches the order of the list, or nil
 	prices   *priceReader // takes the rows of a period in place of the result, or nil
 	today    int64        // see day; 0 = the clock was not read yet
+	now      int64        // See time. It is 0 until the clock is read.
 
 	omitsInherited bool             // see protocol.Period.OmitInherited
 	shares         model.ShareBasis // see adjusted.go

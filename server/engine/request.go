@@ -34,6 +34,11 @@ type request struct {
 	prices  *priceReader
 	holds   bool // see screen.Plan.HoldRows
 
+	// portfolio is screen.View.Portfolio.
+	portfolio bool
+	// census is set by each job of the request.
+	census census
+
 	delivered screen.Progress
 }
 
@@ -173,8 +178,12 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 	if asked.Question().Notices {
 		sc.outset.note(sc.engine)
 	}
+	sc.portfolio = r.portfolio
 	p := screen.Plan{Session: sc.beginScreen(rt)}
-	defer p.Session.End()
+	defer func(s *screen.Session) {
+		s.End()
+		sc.portfolio = false
+	}(p.Session)
 	if err := p.Session.CheckParams(asked); err != nil {
 		return err
 	}
@@ -232,7 +241,7 @@ func (p *plan) satisfy(q protocol.Query, c *protocol.Change, sc *scratch, shards
 	}
 	s := screen.Plan{Session: sc.beginScreen(p.Root), Shards: shards}
 	defer s.Session.End()
-	condition := p.condition(q, c)
+	condition := p.condition(q, c, sc.engine)
 	sc.passed, err = s.Satisfy(sc.passed[:0], &condition)
 	p.Set, p.Numbers, p.Distinct, p.kept = model.SubjectSet{}, sc.passed, true, nil
 	return err

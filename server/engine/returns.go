@@ -28,6 +28,7 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 		if err := cmp.Or(sc.ctx.Err(), sc.query.Check()); err != nil {
 			return fmt.Errorf("the backtest did not finish: %w", err)
 		}
+		part.portfolio = true
 		if held {
 			return Reader{e: sc.engine, root: rt, memory: sc.Reader.MemoryOnly, quick: sc.quick}.run(sc.ctx, part)
 		}

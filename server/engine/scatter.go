@@ -62,6 +62,7 @@ func (r Reader) scatter(ctx context.Context, q request) error {
 			began = outset{}
 		}
 		began.note(r.e)
+		q.census = census{}
 		j := &job{request: &q, root: rt, header: taskHeader{kind: taskRead, index: rt.Applied(), nextChange: rt.NextChange(), now: r.e.now()}}
 		j.header.zoneDays = rt.Catalog().ZoneDays(j.header.now)
 		sc := r.e.working(ctx, r.memory)
@@ -143,6 +144,25 @@ func (j *job) begin(reads *model.Reads, subjects []uint32, holders func() []uint
 
 // beginScreen is begin for a screen, or a request of its kind, and returns its plan.
 func (j *job) beginScreen(s *screen.Session, asked protocol.Screening) (screen.Plan, error) {
+	q, single := asked.Question(), j.singleScreen(asked)
+	listed := func() []string {
+		if len(q.Only) > 0 && !q.TopPerFirst && s.Independent(q) {
+			return q.Only
+		}
+		return q.Subjects
+	}
+	var key string
+	if j.x == nil {
+		reads, err := s.Reads(asked)
+		mayDropOverdue := err == nil && q.Fresh == "" && (j.portfolio || len(listed()) == 0)
+		if mayDropOverdue || err == nil && reads.NeedsCensus() {
+			key = j.planCensus(&reads, single)
+		}
+	}
+	if err := j.takeCensus(key, s, single); err != nil {
+		return screen.Plan{}, err
+	}
+	s = j.sc.beginScreen(j.root)
 	if j.sc.quick { // it rejects what would have to be borrowed
 		return screen.Plan{Session: s, Shards: j.x}, nil
 	}
@@ -157,12 +177,10 @@ func (j *job) beginScreen(s *screen.Session, asked protocol.Screening) (screen.P
 		}
 	}
 	subjects := j.root.AllSubjects()
-	switch q := asked.Question(); {
-	case q.Notices || j.op == protocol.OpPanel: // those look at the whole table
-	case len(q.Only) > 0 && !q.TopPerFirst && s.Independent(q):
-		subjects = j.root.FindAll(&j.sc.Resolver, q.Only)
-	case len(q.Subjects) > 0:
-		subjects = j.root.FindAll(&j.sc.Resolver, q.Subjects)
+	// Notices, panels and the stage for newest days look at the whole table.
+	needsAllShards := q.Notices || j.op == protocol.OpPanel || len(j.census.tables) > 0 && !j.census.hasDays
+	if keys := listed(); len(keys) > 0 && !needsAllShards {
+		subjects = j.root.FindAll(&j.sc.Resolver, keys)
 	}
 	err = j.begin(&reads, subjects, func() []uint32 { return screen.KeyHolders(&j.root.Root, asked.Question()) })
 	return screen.Plan{Session: j.sc.beginScreen(j.root), Shards: j.x}, err

@@ -29,8 +29,24 @@ func (j *job) query() error {
 	if err != nil {
 		return err
 	}
+	var key string
+	if j.x == nil && reads.NeedsCensus() {
+		key = j.planCensus(&reads, nil)
+	}
+	if err := j.takeCensus(key, nil, nil); err != nil {
+		return err
+	}
+	if j.root != p.Root { // The formulas are those of another edition of the catalog.
+		if err = p.resolve(); err == nil {
+			reads, err = p.reads(p.query, j.sc)
+		}
+		if err != nil {
+			return err
+		}
+	}
 	subjects := p.Numbers
-	if protocol.WantsNotices(p.query) { // they look at the whole table
+	// Notices look at the whole table, and a ranking may need its newest day.
+	if protocol.WantsNotices(p.query) || len(j.census.tables) > 0 {
 		subjects = j.root.AllSubjects()
 	}
 	if err := j.begin(&reads, subjects, func() []uint32 { return p.Numbers }); err != nil {
@@ -56,6 +72,7 @@ func (q *queryPart) resolve() error {
 	if err := q.resolveNames(q.query, q.sc, q.result); err != nil {
 		return err
 	}
+	q.now = q.header.now
 	q.today = q.root.Catalog().Today(q.Slot, q.header.now, q.header.zoneDays)
 	q.hideNumbers()
 	return q.resolveValues(q.query, &q.change, q.sc)
@@ -71,10 +88,11 @@ func (q *queryPart) keepOwned() []uint32 {
 	return all
 }
 
-// formulas runs the stages of the formulas of the universe that the query ranks or shows.
+// formulas runs the stages of the formulas that the query ranks or shows.
 func (q *queryPart) formulas() error {
 	e, reads := &q.sc.formulas.Evaluation, q.formulaReads(q.sc)
-	if len(q.Root.SplitFormulas(&reads)) == 0 {
+	needsNewestDays := q.grouping == ranked && reads.NeedsNewestDays()
+	if len(q.Root.SplitFormulas(&reads)) == 0 && !needsNewestDays {
 		return nil
 	}
 	q.setMoment(e, q.sc.engine, momentOf(q.query, &q.change), q.query.Asked().KnownAt)

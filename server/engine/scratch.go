@@ -20,6 +20,8 @@ type scratch struct {
 	query  *running.Query  // of ctx; may be nil
 	root   *derived.Root   // of the screen under way
 	quick  bool            // screens must not compute much
+	// portfolio is screen.View.Portfolio.
+	portfolio bool
 
 	columns []int    // column of each asked id
 	types   []uint32 // report types of the filter

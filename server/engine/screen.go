@@ -63,7 +63,7 @@ func (s *scratch) beginScreen(rt *derived.Root) *screen.Session {
 		s.screen = s.engine.screens.NewSession()
 	}
 	view := s.view(rt)
-	view.Host, view.Quick = (*screenSource)(s), s.quick
+	view.Host, view.Quick, view.Portfolio = (*screenSource)(s), s.quick, s.portfolio
 	s.screen.Start(s.ctx, view)
 	return s.screen
 }
@@ -109,9 +109,30 @@ func (s *screenSource) AsOf(slot int, f *series.Filter, dates *model.DateRange, 
 }
 
 // condition returns that of a resolved ranking.
-func (p *plan) condition(q protocol.Query, c *protocol.Change) screen.Condition {
-	return screen.Condition{Where: protocol.Condition(q), At: momentOf(q, c), Known: q.Asked().KnownAt, Slot: p.Slot, Filter: p.filter,
+func (p *plan) condition(q protocol.Query, c *protocol.Change, e *Engine) screen.Condition {
+	at, known := momentOf(q, c), q.Asked().KnownAt
+	condition := screen.Condition{Where: protocol.Condition(q), At: at, Known: known, Slot: p.Slot, Filter: p.filter,
 		Dates: p.DateRange, Subjects: p.Selection}
+	condition.OthersKnown, condition.Lagged = p.knowledgeOfOthers(e, at, known)
+	if !at.Given {
+		condition.Until = p.until(e)
+	}
+	return condition
+}
+
+// knowledgeOfOthers returns how the expressions of a ranking read other tables: the limit that
+// replaces known_at there, if any, and model.Visibility.Lagged. A quarterly table gets no such
+// limit, so that the statements of one quarter meet.
+func (p *plan) knowledgeOfOthers(e *Engine, at, known protocol.Instant) (others protocol.Instant, lagged bool) {
+	if !known.Given && p.Root.Catalog().Table(p.Slot).Cadence.Monthly() {
+		others, known = at, at
+	}
+	return others, p.lags(e, known)
+}
+
+// lags returns model.Visibility.Lagged for expressions that read other tables as known at a time.
+func (p *plan) lags(e *Engine, known protocol.Instant) bool {
+	return known.Given && p.Root.Catalog().Table(p.Slot).Cadence == protocol.CadenceDay && known.Seconds < p.day(e)
 }
 
 // momentOf returns the moment at which the condition of a query looks at other tables: its

@@ -57,13 +57,9 @@ func (p *plan) reads(q protocol.Query, sc *scratch) (reads model.Reads, err erro
 
 // formulaReads returns what the formulas read that it ranks or shows, and leaves them in
 // sc.formulas.
-func (p *plan) formulaReads(sc *scratch) (reads model.Reads) {
-	if c := p.Root.Catalog(); p.findFormulas(&sc.formulas.Evaluation, p.columns) {
-		for _, column := range sc.formulas.Columns {
-			reads.AddFormula(c, c.Formula(p.Slot, column))
-		}
-	}
-	return reads
+func (p *plan) formulaReads(sc *scratch) model.Reads {
+	p.findFormulas(&sc.formulas.Evaluation, p.columns)
+	return p.Root.Catalog().FormulaReads(p.Slot, sc.formulas.Columns)
 }
 
 // Partial reports whether the engine has only a share of a table, whose queries therefore wait for

@@ -4,6 +4,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/wallclock"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
@@ -51,10 +52,21 @@ func (e *Engine) MarketZone(table string) string {
 // day returns the start of today in the zone of the plan's table.
 func (p *plan) day(e *Engine) int64 {
 	if p.today == 0 {
-		p.today = p.Root.Catalog().Today(p.Slot, e.now(), nil)
+		p.today = p.Root.Catalog().Today(p.Slot, p.time(e), nil)
 	}
 	return p.today
 }
+
+// time returns the present time, which is the same for all steps of the plan.
+func (p *plan) time(e *Engine) int64 {
+	if p.now == 0 {
+		p.now = e.now()
+	}
+	return p.now
+}
+
+// until returns model.Visibility.Until for a query without a time.
+func (p *plan) until(e *Engine) protocol.Instant { return model.EndOfTomorrow(p.time(e)) }
 
 // today returns the days from which the delays of saved screens count. All shards of a job get the
 // same days.

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"slices"
 	"sync"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
 // tracker implements impact.Tracker. It compares each root with the previous one, so it needs to
@@ -87,6 +89,10 @@ func (t *tracker) compare(old, next *model.Root) {
 			c.Everything = c.Everything || !slices.Contains(tagKinds(next, n), kind)
 		}
 	}
+	const memoryOnly = true
+	sc := t.e.working(context.Background(), memoryOnly)
+	defer t.e.end(sc)
+	history := &sc.Reader
 	var replaced []journalEntry
 	for slot := range next.Slots() {
 		numbers := slices.Collect(model.ReplacedSeries(old.Table(slot), next.Table(slot)))
@@ -97,13 +103,17 @@ func (t *tracker) compare(old, next *model.Root) {
 		for _, n := range numbers {
 			written.Add(next.Key(n))
 		}
+		// The newest day decides which other subjects are overdue.
+		written.All = written.All || slices.ContainsFunc(t.days, func(today int64) bool {
+			return old.MovesNewestDay(next, history, slot, today)
+		})
 		replaced = append(replaced, journalEntry{next.Draft(), slot, numbers})
 	}
 	t.journal.add(old.Draft(), next.Draft(), replaced)
 	if next.HasPartial() && old.Applied() != next.Applied() {
 		for _, entry := range t.applying {
 			for _, w := range entry.Writes {
-				t.addForeign(next, w)
+				t.addForeign(next, history, w)
 			}
 		}
 	}
@@ -125,7 +135,7 @@ func tagKinds(rt *model.Root, n uint32) (kinds []string) {
 }
 
 // addForeign records what a write may change on other shards, which no root of this one shows.
-func (t *tracker) addForeign(rt *model.Root, w *protocol.Write) {
+func (t *tracker) addForeign(rt *model.Root, history *series.Reader, w *protocol.Write) {
 	put, removals := w.Put, []protocol.Removal(nil)
 	if w.Feed != nil {
 		put, removals = &w.Feed.Put, w.Feed.Removals
@@ -147,9 +157,16 @@ func (t *tracker) addForeign(rt *model.Root, w *protocol.Write) {
 			written.Add(rt.Key(n)) // the write's own strings are borrowed
 		}
 	}
+	newest := int64(model.NoDay)
 	for i := range put.Reports {
 		add(put.Reports[i].Subject)
+		newest = max(newest, protocol.DayStart(put.Reports[i].ReportDate))
 	}
+	// The write cannot move the table's newest day if this shard has a report that is as new.
+	written.All = written.All || len(removals) > 0 || slices.ContainsFunc(t.days, func(today int64) bool {
+		local, err := rt.NewestDayOn(history, slot, today)
+		return err != nil || local < min(newest, today)
+	})
 	for i := range removals {
 		add(removals[i].Subject)
 	}

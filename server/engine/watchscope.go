@@ -47,6 +47,8 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 	// subjects can change them.
 	independent, filtered := s.Independent(q), len(q.Only) > 0
 	scope.Shared = scope.Shared || filtered && (!independent || q.TopPerFirst || q.Selection != protocol.Selection{})
+	// The tracker follows the newest days of the default report types only.
+	scope.Shared = scope.Shared || len(q.ReportTypes) > 0 && (reads.NeedsNewestDays() || q.Fresh == "" && len(q.Subjects) == 0)
 	scope.Separable = q.TopPer == protocol.TopPer{} && (independent || filtered)
 	scope.Covers = t.covers(catalog.Zone(slot), q.Topic, q.Subjects)
 	if q.KnownAt.Given { // A delayed screen has the members of an earlier day.
@@ -89,7 +91,8 @@ func rankingAsScreen(rt *derived.Root, sc *scratch, q protocol.Query) (_ *protoc
 	if err != nil {
 		return nil, reads, err
 	}
-	s := &protocol.Screen{Table: q.Asked().Table, Where: protocol.Condition(q)}
+	s := &protocol.Screen{Table: q.Asked().Table, Where: protocol.Condition(q), ReportTypes: q.Asked().ReportTypes,
+		Fresh: protocol.FreshNone}
 	s.Topic, s.Subjects = q.Scope()
 	return s, p.formulaReads(sc), nil
 }

@@ -104,3 +104,19 @@ func (s Set) HasHours(tags []protocol.Tag) bool {
 	}
 	return false
 }
+
+// Close returns the time at which the last of the calendars closes on a day. ok is false if none of
+// them is open on that day, or if one of them has no hours.
+func (s Set) Close(day int64) (end int64, ok bool) {
+	for _, c := range s {
+		if !c.HasHours() {
+			return 0, false
+		}
+		if hours := c.hoursOn(day); hours != nil {
+			if closes := c.instant(day, hours[len(hours)-1].to); !ok || closes > end {
+				end, ok = closes, true
+			}
+		}
+	}
+	return end, ok
+}

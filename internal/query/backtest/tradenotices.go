@@ -43,7 +43,7 @@ func (r *run) addLookAhead() {
 	for i := range r.periods {
 		p, known := &r.periods[i], r.q.Single(i).KnownAt
 		for _, h := range p.holdings {
-			if !known.Given || h.note == NotBought || dayOf(known.Seconds) <= max(h.bought.day, p.from) {
+			if known.Seconds == protocol.MaxTime || h.note == NotBought || dayOf(known.Seconds) <= max(h.bought.day, p.from) {
 				continue
 			}
 			if early[h.subject] = true; example == "" {

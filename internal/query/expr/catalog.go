@@ -50,6 +50,10 @@ type Table struct {
 	Monthly bool
 	// Daily is true if the cadence is day.
 	Daily bool
+	// Expires is true if the table has a limit of age, beyond which its reports are overdue.
+	Expires bool
+	// Events is true if the table is daily, and holds rare events such as dividends.
+	Events bool
 }
 
 // Indicator describes an indicator of a Catalog.

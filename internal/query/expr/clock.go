@@ -26,6 +26,9 @@ type stepContext struct {
 	sameSpan bool
 	// otherSubject is true if the innermost function is of().
 	otherSubject bool
+	// atQueryDate is true if all enclosing functions are calls to of(), so that the rows have the
+	// date of the query.
+	atQueryDate bool
 	// yearEnds is true if a flow stands for its whole fiscal year, as in fy(revenue). See
 	// readsYearEnds.
 	yearEnds bool
@@ -215,6 +218,7 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 		w.walk.Kind, w.walk.Subject = OtherSubject, n.name
 		// of() changes the subject but not the time, so the enclosing clock stays in force.
 		inner.steps.otherSubject = true
+		inner.steps.atQueryDate = !ctx.steps.active || ctx.steps.atQueryDate
 		inner.steps.clock = c.ownTableAt(n).Slot
 		if ctx.steps.active {
 			inner.steps.clock = ctx.steps.clock
@@ -246,6 +250,9 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 			w.walk.Joins = true
 			w.walk.OtherFlows = w.walk.OtherFlows || t.flows && inner.steps.sameSpan
 		}
+	}
+	if ctx.steps.active {
+		w.walk.Age = c.ageOfCall(n, ctx)
 	}
 	if step.Unit == 'd' {
 		// The unit d counts reports, which are trading days, and not calendar days.

@@ -176,7 +176,8 @@ type instruction struct {
 func (i *instruction) appendKey(dst []byte) []byte {
 	dst = append(dst, byte(i.code), byte(i.bank), i.place.Within.Unit, byte(i.place.Flow))
 	dst = append(dst, byte(bit(i.place.Other)), byte(bit(i.place.SameSpan)), byte(bit(i.place.Exists)))
-	for _, n := range []int{i.place.Table, i.place.Within.N, i.place.Earlier, i.operand, len(i.text), len(i.args)} {
+	dst = append(dst, byte(bit(i.place.Age.Limited)))
+	for _, n := range []int{i.place.Table, i.place.Age.Own, i.place.Within.N, i.place.Earlier, i.operand, len(i.text), len(i.args)} {
 		dst = binary.AppendVarint(dst, int64(n))
 	}
 	dst = binary.LittleEndian.AppendUint64(dst, math.Float64bits(i.number))
@@ -327,7 +328,10 @@ func (il *instructionList) slowCount() (n int) {
 			n += int(bit(in.fn.slow))
 		case codeWindow:
 			n += 1 + int(in.window.walk.Cost)/stepsPerSlow
-		case codePosition, codePower:
+		case codePosition:
+			// The test for an overdue report reads a cached column of report days.
+			n += int(bit(!in.place.Age.Limited))
+		case codePower:
 			n++
 		}
 	}

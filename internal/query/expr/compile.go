@@ -163,6 +163,9 @@ type compiler struct {
 type evalContext struct {
 	pass  int
 	steps stepContext
+	// ageChecked is true inside a function over time whose rows are still subjects. The call as a
+	// whole is tested for an overdue report, so its parts are not (overdue.go).
+	ageChecked bool
 }
 
 // compiledValue is the result of compiling an expression.

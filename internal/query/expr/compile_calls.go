@@ -26,7 +26,7 @@ func (n *node) isZeroIfEmpty() bool {
 func (c *compiler) compileCall(n *node, ctx evalContext) (compiledValue, error) {
 	switch n.fn.Family {
 	case syntax.OfPeriods:
-		v, err := c.derive(n, ctx)
+		v, err := c.deriveCurrent(n, ctx)
 		if err == nil && n.isZeroIfEmpty() {
 			isCrowded := c.emit(ctx, codeEqual, Condition, v.id, c.immediate(crowded, ctx))
 			total := c.emitSelect(ctx, Number, c.emitIsMissing(v, ctx), c.immediate(0, ctx), v.id)

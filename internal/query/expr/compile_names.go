@@ -41,7 +41,7 @@ func (c *compiler) compileName(n *node, ctx evalContext) (compiledValue, error) 
 	if indicator.Kind == Flow && ctx.steps.yearEnds {
 		place.Flow = YearEnd
 	}
-	return compiledValue{typ: Number, varies: true, id: c.emitColumn(place, indicator, ctx)}, nil
+	return c.compileColumn(n, place, indicator, ctx), nil
 }
 
 // emitColumn emits a read of an indicator at a place.

@@ -170,7 +170,9 @@ func (c *compiler) emitRead(in instruction, typ Type, ctx evalContext) int32 {
 		fn:   fnAgo,
 		walk: Walk{Kind: Current, Table: in.place.Table, Count: 1, SameSpan: in.place.SameSpan, Aged: in.place.Within.N > 0},
 	}
-	in.place.SameSpan = false // The walk checks the span instead.
+	// The walk checks the span and the age instead.
+	w.walk.Age = in.place.Age
+	in.place.SameSpan, in.place.Age = false, Age{}
 	read := func(ctx evalContext) (compiledValue, error) {
 		return compiledValue{typ: typ, id: c.emitInstruction(ctx, in)}, nil
 	}

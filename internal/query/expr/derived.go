@@ -61,6 +61,12 @@ type Inputs struct {
 	Keys []KeySource
 	// Dated is true if the column depends on the day of the query.
 	Dated bool
+	// Ages lists the reads whose limit of age counts from the newest day of a table. Like the day of
+	// the query, that day is the same for all subjects.
+	Ages []Age
+	// DatedWindows is true if the column has a window of a calendar span over a daily table. Its
+	// meaning depends on Table.Events.
+	DatedWindows bool
 	// Ahead is true if the column reads reports after the day of the query.
 	Ahead bool
 	// Ends lists the tables on whose last day the column depends. A call such as ahead(close, 1m)
@@ -201,6 +207,8 @@ func (d *derivedColumn) include(part *derivedColumn) {
 	own.Subjects = appendNew(own.Subjects, added.Subjects...)
 	own.Keys = appendNew(own.Keys, added.Keys...)
 	own.Ends = appendNew(own.Ends, added.Ends...)
+	own.Ages = appendNew(own.Ages, added.Ages...)
+	own.DatedWindows = own.DatedWindows || added.DatedWindows
 	own.Ahead = own.Ahead || added.Ahead
 	own.Dated = own.Dated || added.Dated
 	own.Attributes = own.Attributes || added.Attributes
@@ -257,6 +265,7 @@ func (d *derivedColumn) addInputs(il *instructionList) {
 		case codePosition:
 			d.inputs.Tables = appendNew(d.inputs.Tables, in.place.Table)
 			d.inputs.Dated = d.inputs.Dated || in.place.Within.N > 0
+			d.inputs.addAge(in.place.Age)
 		case codeWindow:
 			d.addWindowInputs(in.window)
 		}
@@ -266,6 +275,8 @@ func (d *derivedColumn) addInputs(il *instructionList) {
 // addWindowInputs adds what the walk of a window reads to the inputs of d.
 func (d *derivedColumn) addWindowInputs(w *window) {
 	d.inputs.Dated = d.inputs.Dated || w.walk.Last.N > 0
+	d.inputs.addAge(w.walk.Age)
+	d.inputs.DatedWindows = d.inputs.DatedWindows || w.daily && w.walk.Kind == Dated
 	d.inputs.Ahead = d.inputs.Ahead || w.walk.Kind == Ahead
 	if w.walk.Table != NoTable {
 		d.inputs.Tables = appendNew(d.inputs.Tables, w.walk.Table)

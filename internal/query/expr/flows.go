@@ -286,5 +286,5 @@ func (c *compiler) compileFlow(n *node, ctx evalContext) (compiledValue, error) 
 			"POST /api/v2/tables or \"kamaitachi catalog set\" sets the kind", x.name, found)
 	}
 	place.Flow = readingOf(n)
-	return compiledValue{typ: Number, varies: true, id: c.emitColumn(place, indicator, ctx)}, nil
+	return c.compileColumn(x, place, indicator, ctx), nil
 }

@@ -171,6 +171,7 @@ func (c *compiler) expandFormulas() error {
 		item.Tree = &tree
 		copied = limit - e.nodesLeft
 	}
+	c.endEventWindows()
 	// A compiler that only analyzes expressions has no program.
 	if c.program != nil {
 		c.program.nodes += copied
@@ -305,10 +306,8 @@ func (c *compiler) compileFormula(n *node, ctx evalContext) (compiledValue, erro
 	if ctx.steps.active {
 		rowTable = ctx.steps.table
 	}
-	if slot != rowTable || n.span.N > 0 {
-		place := Place{Table: slot, Within: n.span, Other: true, Exists: !ctx.steps.active}
-		position := c.emitRead(instruction{code: codePosition, place: place}, Number, ctx)
-		v.id = c.emitSelect(ctx, Number, c.emit(ctx, codeMissing, Condition, position), missingRegister, v.id)
+	if age := c.ageOf(n, n.formula.table, ctx); slot != rowTable || n.span.N > 0 || age.Limited {
+		return c.requireReport(v, Place{Table: slot, Within: n.span, Age: age}, ctx), nil
 	}
 	return v, nil
 }

@@ -23,6 +23,8 @@ type Place struct {
 	// Within is the maximum age of the report. If the rows are steps, only the report at step 0 is
 	// tested, once for all steps. The zero value allows any age.
 	Within Span
+	// Age is set only together with Exists. A report that is overdue then does not count.
+	Age Age
 	// Earlier moves the read back from that report by this many months. Explanations use it for the
 	// inputs of sq and ttm.
 	Earlier int

@@ -75,6 +75,9 @@ type Walk struct {
 	// walk then skips a report unless it covers as many months as the report that step 0 of the
 	// window sees there.
 	SameSpan bool
+	// Age gives a row no window if its step 0 is overdue. It is set only if the rows are steps of
+	// another table, or of no table.
+	Age Age
 
 	// The next four fields describe the arguments of the function. The windows of two rows may
 	// visit the same report, but a Walker can let them share one step only if the arguments have

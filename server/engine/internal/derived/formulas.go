@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -25,6 +26,10 @@ type formulaKey struct {
 	computed bool
 	shared   bool // a write to a subject that of() reads drops the view
 	across   bool // any write to an input drops the view
+
+	// These are the fields of model.Evaluation.
+	othersKnown protocol.Instant
+	visibility  model.Visibility
 }
 
 // viewFormulas are the formulas of a view.
@@ -44,13 +49,15 @@ func newFormulaKey(rt *Root, e *model.Evaluation, from int64) (asOfKey, bool) {
 	}
 	key, ok := newAsOfKey(e.Slot, &e.Filter, &dates)
 	shared, _ := rt.Catalog().Traits(e.Slot, e.Columns)
-	key.formulaKey = formulaKey{today: e.Today, computed: true, shared: shared, across: shared && rt.Catalog().UsesUniverse(e.Slot, e.Columns)}
+	key.formulaKey = formulaKey{today: e.Today, computed: true, shared: shared, across: shared && rt.Catalog().UsesUniverse(e.Slot, e.Columns),
+		othersKnown: e.OthersKnown, visibility: e.Visibility}
 	return key, ok
 }
 
 // evaluation returns how the view of a key computes some columns.
 func (a *asOfKey) evaluation(columns []int) *model.Evaluation {
-	e := &model.Evaluation{Slot: a.slot, Columns: columns, Filter: a.filter(), Today: a.today}
+	e := &model.Evaluation{Slot: a.slot, Columns: columns, Filter: a.filter(), Today: a.today,
+		OthersKnown: a.othersKnown, Visibility: a.visibility}
 	if a.to != series.Latest {
 		e.At.Seconds, e.At.Given = a.to, true
 	}

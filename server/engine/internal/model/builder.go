@@ -164,6 +164,7 @@ func (b *Builder) SetSubject(n uint32, s *protocol.Subject, versions []protocol.
 	}
 	b.next.subjectBytes += subjectBytes(s)
 	chunk.put(row, s)
+	chunk.noteStatus(row, t)
 	b.touched[n] = true
 }
 

@@ -19,62 +19,67 @@ type calendar struct {
 	dates []int64 // ascending, each once; nil where there are more than maxDates
 	many  bool    // more dates than that
 	known int64   // the latest time from which a report is known
+	days  reportDays
 
+	traits
+}
+
+// traits says what some report of a table has or had.
+type traits struct {
 	intraday  bool // see Table.Intraday
 	firstCopy bool // FirstCopyDate is among the dates
+	undated   bool // A report has no declare date.
+	timed     bool // A report is known from a time other than midnight.
 }
+
+func (c *calendar) hasUndated() bool { return c != nil && c.undated }
+
+func (c *calendar) hasTimes() bool { return c != nil && c.timed }
 
 // maxDates is the greatest number of report dates that a calendar lists.
 const maxDates = 4096
 
-// with returns the calendar with the reports of a series. It has those of old, an earlier version
-// of the series or nil, already.
-func (c *calendar) with(s series.Cursor, old *series.Series) *calendar {
+// with returns the calendar with the reports of a subject's series. It has those of old, an earlier
+// version of the series or nil, already.
+func (c *calendar) with(number uint32, s series.Cursor, old *series.Series) *calendar {
 	if c == nil {
 		c = &calendar{known: series.Earliest}
 	}
-	var fresh []int64
-	firstCopy := c.firstCopy
-	known, at := c.known, len(c.dates) // at is the index of the previous date
-	s.EachAdded(old, func(date, knownFrom int64) {
-		known, firstCopy = max(known, knownFrom), firstCopy || date == FirstCopyDate
-		found := at > 0 && c.dates[at-1] == date // most series have every date
+	var newDates []int64
+	var newDays []reportDay
+	known, has := c.known, c.traits
+	// These are the indexes of the previous report's date and day.
+	dateIndex, dayIndex := len(c.dates), len(c.days.list)
+	s.EachAdded(old, func(r series.Report) {
+		day := reportDay{start: protocol.DayStart(r.Date), known: r.KnownFrom(), witness: number}
+		known = max(known, day.known)
+		has.firstCopy = has.firstCopy || r.Date == FirstCopyDate
+		has.undated = has.undated || r.Declare == series.NoDate
+		has.timed = has.timed || day.known%protocol.SecondsPerDay != 0
+		if !c.days.covers(day, &dayIndex) {
+			newDays = append(newDays, day)
+		}
+		found := dateIndex > 0 && c.dates[dateIndex-1] == r.Date // most series have every date
 		if found {
-			at--
-		} else if at, found = slices.BinarySearch(c.dates, date); !found && !c.many {
-			fresh = append(fresh, date)
+			dateIndex--
+		} else if dateIndex, found = slices.BinarySearch(c.dates, r.Date); !found && !c.many {
+			newDates = append(newDates, r.Date)
 		}
 	})
-	intraday := c.intraday || s.Intraday()
-	if len(fresh) == 0 && known == c.known && intraday == c.intraday && firstCopy == c.firstCopy {
+	has.intraday = has.intraday || s.Intraday()
+	if len(newDates)+len(newDays) == 0 && known == c.known && has == c.traits {
 		return c // nearly always
 	}
-	return c.union(&calendar{dates: fresh, known: known, intraday: intraday, firstCopy: firstCopy})
-}
-
-// union returns the calendar of both; the dates of o need be in no order.
-func (c *calendar) union(o *calendar) *calendar {
-	switch {
-	case o == nil:
-		return c
-	case c == nil:
-		c = &calendar{known: series.Earliest}
+	next := &calendar{dates: c.dates, many: c.many, known: known, days: c.days.with(newDays), traits: has}
+	if len(newDates) > 0 {
+		next.dates = slices.Concat(c.dates, newDates)
+		slices.Sort(next.dates)
+		next.dates = slices.Compact(next.dates)
 	}
-	if len(o.dates) == 0 && o.known <= c.known && (c.many || !o.many) && (c.intraday || !o.intraday) && (c.firstCopy || !o.firstCopy) {
-		return c
+	if len(next.dates) > maxDates {
+		next.dates, next.many = nil, true
 	}
-	u := &calendar{many: c.many || o.many, known: max(c.known, o.known), intraday: c.intraday || o.intraday,
-		firstCopy: c.firstCopy || o.firstCopy}
-	if !u.many {
-		u.dates = slices.Concat(c.dates, o.dates)
-		slices.Sort(u.dates)
-		u.dates = slices.Compact(u.dates)
-		u.many = len(u.dates) > maxDates
-	}
-	if u.many {
-		u.dates = nil
-	}
-	return u
+	return next
 }
 
 // knows reports whether every report is known at a time.
@@ -123,7 +128,7 @@ func (t *Table) ResolveDates(p *DateRange, f *series.Filter, timestamp protocol.
 	if timestamp.Given {
 		p.To = min(p.To, timestamp.Seconds)
 	}
-	if f.HasKnown && t.calendar.knows(f.Known) {
+	if f.HasKnown && !f.Delays() && t.calendar.knows(f.Known) {
 		f.HasKnown, f.Known = false, 0
 	}
 	some := false

@@ -7,8 +7,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
+	tradingcalendar "github.com/kamaitachi/kamaitachi/internal/data/calendar"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
@@ -27,6 +30,31 @@ type Catalog struct {
 	hasFirst bool
 
 	zones
+	// calendars holds the parsed calendars of each slot. It is filled at its first use.
+	calendars struct {
+		sync.Once
+		bySlot []tradingcalendar.Set
+	}
+
+	// events lists the slots of the tables that hold events, and eventsHash identifies that list.
+	// otherEdition caches the same catalog with other verdicts. See overdue.go.
+	events       []int
+	eventsHash   uint64
+	otherEdition atomic.Pointer[Catalog]
+}
+
+// calendarsOf returns the calendars of a table. It returns none if this node lacks one of their
+// zones, which the judgment of late data reports.
+func (c *Catalog) calendarsOf(slot int) tradingcalendar.Set {
+	c.calendars.Do(func() {
+		c.calendars.bySlot = make([]tradingcalendar.Set, len(c.tables))
+		for slot, t := range c.tables {
+			if set, err := tradingcalendar.Load(t.Calendars); err == nil {
+				c.calendars.bySlot[slot] = set
+			}
+		}
+	})
+	return c.calendars.bySlot[slot]
 }
 
 // Slot resolves a table reference: "" = table 1, digits = number, else name.

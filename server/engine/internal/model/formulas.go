@@ -29,6 +29,8 @@ type Formula struct {
 	Slot, Column  int
 	Topic         string    // of its functions of the universe; "" = all subjects
 	Fresh         expr.Span // narrows that universe, unless it is the zero value
+	// KeepsAll is set if that universe keeps overdue and delisted subjects.
+	KeepsAll bool
 
 	// The following include the formulas that it uses.
 
@@ -150,7 +152,7 @@ type definition struct {
 func (d *definition) describe(compiled *expr.Formula) error {
 	c, in := d.catalog, compiled.Inputs()
 	d.Reads, d.names = append(d.Reads, in.Tables...), compiled.Names()
-	d.Shared, d.Dated = compiled.AcrossUniverse() || len(in.Subjects)+len(in.Keys) > 0, in.Dated
+	d.Shared, d.Dated = compiled.AcrossUniverse() || len(in.Subjects)+len(in.Keys) > 0, in.Dated || len(in.Ages) > 0
 	if d.cost = compiled.Cost(); compiled.AcrossUniverse() {
 		d.cost, d.universeCost = 1, d.cost
 	}
@@ -175,10 +177,15 @@ func (d *definition) describe(compiled *expr.Formula) error {
 	return nil
 }
 
-// setFresh follows describe. With fresh, subjects leave the universe as days pass, without a write.
+// setFresh follows describe. Unless the universe keeps all subjects, they leave it as days pass,
+// without a write.
 func (d *definition) setFresh(compiled *expr.Formula, text string) (err error) {
-	if text != "" && text != protocol.FreshNone && compiled.AcrossUniverse() {
-		d.Dated = true
+	d.KeepsAll = text == protocol.FreshNone
+	if d.KeepsAll || !compiled.AcrossUniverse() {
+		return nil
+	}
+	d.Dated = true
+	if text != "" {
 		d.Fresh.N, d.Fresh.Unit, err = lex.ParseAge(text)
 	}
 	return err
@@ -228,7 +235,9 @@ func (c *Catalog) TableOf(own int, name string) (_ expr.Table, ok bool) {
 		}
 	}
 	cadence := c.tables[own].Cadence
-	return expr.Table{Slot: own, Monthly: cadence.Monthly(), Daily: cadence == protocol.CadenceDay}, true
+	_, expires := c.OverdueAfter(own)
+	return expr.Table{Slot: own, Monthly: cadence.Monthly(), Daily: cadence == protocol.CadenceDay,
+		Expires: expires, Events: c.HoldsEvents(own)}, true
 }
 
 // Operand describes an indicator or a formula to an expression.
@@ -259,6 +268,7 @@ type Evaluation struct {
 	Today       int64      // a time; it counts only for dated formulas or zoned attributes, without At and known_at
 	Period      Period     // of the cross-section that reads the formulas
 	Shares      ShareBasis // of an adjusted history
+	Visibility
 }
 
 // Traits reports whether one of some formulas is Shared, and whether one is Dated.
@@ -268,6 +278,14 @@ func (c *Catalog) Traits(slot int, columns []int) (shared, dated bool) {
 		shared, dated = shared || f.Shared, dated || f.Dated
 	}
 	return shared, dated
+}
+
+// FormulaReads returns what the valid ones of some formulas read.
+func (c *Catalog) FormulaReads(slot int, columns []int) (reads Reads) {
+	for _, column := range columns {
+		reads.AddFormula(c, c.Formula(slot, column))
+	}
+	return reads
 }
 
 // UsesUniverse reports whether one of some formulas has a function of the universe, also through

@@ -72,6 +72,7 @@ func (r *Root) loadSubject(s *protocol.Subject, versions []protocol.SubjectVersi
 		r.subjects, r.subjectEdits = append(r.subjects, new(subjectChunk)), append(r.subjectEdits, 0)
 	}
 	r.subjects[n>>ChunkBits].put(int(n&ChunkMask), s)
+	r.subjects[n>>ChunkBits].noteStatus(int(n&ChunkMask), r.dated.of(n))
 	r.subjects[n>>ChunkBits].hashSlots[n&ChunkMask] = hashSlot
 	r.subjectBytes += subjectBytes(s)
 	r.keys = r.keys.Insert(s.Key, n)

@@ -21,7 +21,19 @@ type Reads struct {
 	// Later says that it may read reports after its date, by ahead or in the period of a
 	// cross-section.
 	Later bool
+	// Ages lists the reads whose limit of age counts from the newest day of a table.
+	Ages []expr.Age
+	// DatedWindows is as in expr.Inputs.
+	DatedWindows bool
 }
+
+// NeedsNewestDays reports whether values depend on the newest day of a table, which a write to any
+// subject may move.
+func (r *Reads) NeedsNewestDays() bool { return len(r.Ages)+len(r.Formulas) > 0 }
+
+// NeedsCensus reports whether values may depend on which tables hold events. Unlike Ages, its
+// result is the same for all editions of a catalog.
+func (r *Reads) NeedsCensus() bool { return len(r.Tables) > 1 || r.DatedWindows || len(r.Formulas) > 0 }
 
 // AddTables adds tables.
 func (r *Reads) AddTables(slots ...int) { r.Tables = appendNew(r.Tables, slots...) }
@@ -36,6 +48,7 @@ func (r *Reads) Add(other *Reads) {
 func (r *Reads) addData(other *Reads) {
 	r.AddTables(other.Tables...)
 	r.Later = r.Later || other.Later
+	r.Ages, r.DatedWindows = appendNew(r.Ages, other.Ages...), r.DatedWindows || other.DatedWindows
 	r.Keys, r.Ends = appendNew(r.Keys, other.Keys...), appendNew(r.Ends, other.Ends...)
 	r.Columns, r.Subjects = appendNew(r.Columns, other.Columns...), appendNew(r.Subjects, other.Subjects...)
 }
@@ -44,6 +57,7 @@ func (r *Reads) addData(other *Reads) {
 func (r *Reads) AddInputs(c *Catalog, in expr.Inputs) {
 	r.AddTables(in.Tables...)
 	r.Later = r.Later || in.Ahead || in.Sections
+	r.Ages, r.DatedWindows = appendNew(r.Ages, in.Ages...), r.DatedWindows || in.DatedWindows
 	r.Keys, r.Ends = appendNew(r.Keys, in.Keys...), appendNew(r.Ends, in.Ends...)
 	r.Subjects, r.Sections = appendNew(r.Subjects, in.Subjects...), r.Sections || in.Sections
 	for _, read := range in.Columns {
@@ -89,6 +103,14 @@ func appendNew[T comparable](list []T, more ...T) []T {
 // AnyPartial reports whether the root has only a share of one of some tables.
 func (r *Root) AnyPartial(slots []int) bool {
 	return r.Share() != nil && slices.ContainsFunc(slots, r.Partial)
+}
+
+// PartialSlots returns those of some slots whose tables are Partial, each once and in an order that
+// is the same on all shards.
+func (r *Root) PartialSlots(slots []int) []int {
+	partial := slices.DeleteFunc(slices.Clone(slots), func(slot int) bool { return !r.Partial(slot) })
+	slices.SortFunc(partial, r.catalog.CompareSlots)
+	return slices.Compact(partial)
 }
 
 // FormulasPartial reports whether one of some formulas reads a table of which the root has only a

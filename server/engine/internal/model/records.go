@@ -3,6 +3,7 @@ package model
 import (
 	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
@@ -17,6 +18,8 @@ type records struct {
 
 	history uint64 // see Chunk.HistoryVersion
 	origins chunkOrigins
+	// regular marks the subjects for which reportsRegularly holds.
+	regular expr.Bits
 }
 
 // recordsBytes is the memory that records take.

@@ -3,6 +3,7 @@ package model
 import (
 	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/internal/query/keytable"
 	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -68,6 +69,8 @@ type subjectChunk struct {
 	numbers [ChunkRows]uint32 // by which clients know them; 0 = none
 
 	hashSlots [ChunkRows]uint16 // only in a share
+
+	everDelisted expr.Bits
 }
 
 // keyPadding lets four keys fill a cache line, so that none lies across two: Go's allocator puts 8
@@ -87,24 +90,37 @@ type Table struct {
 	reports int
 	values  int
 	series  int
+	regular int // The number of series for which reportsRegularly holds.
 	columns int // bytes of the chunks
 	history int // bytes of the series that are on the heap
 	blocks  int // of these, bytes of their blocks
 
 	changes uint64 // of a subject's reports, since the table was loaded
 	ticking bool   // one of them was a tick
+	// rewrites counts the changes that were not ticks.
+	rewrites uint64
 
 	calendar *calendar // of its reports
 }
 
 // set is chunk.set for one of the table's chunks; it keeps the table's counts and calendar right.
-func (t *Table) set(c *Chunk, row int, s series.Cursor, version uint64, all *series.Shapes) {
+func (t *Table) set(c *Chunk, number uint32, s series.Cursor, version uint64, all *series.Shapes) {
+	row := int(number & ChunkMask)
 	before, old := c.bytes(), c.series[row]
 	c.set(row, s, version, all)
 	t.columns += c.bytes() - before
 	t.changes++
+	t.rewrites++
 	if s.Exists() {
-		t.calendar = t.calendar.with(s, old)
+		t.calendar = t.calendar.with(number, s, old)
+	}
+	if regular := reportsRegularly(s); regular != c.regular.Has(row) {
+		c.regular[row/64] ^= 1 << (row % 64)
+		if regular {
+			t.regular++
+		} else {
+			t.regular--
+		}
 	}
 }
 

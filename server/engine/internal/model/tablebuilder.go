@@ -39,7 +39,7 @@ func (t *TableBuilder) Set(number uint32, s series.Cursor, origins Origins, vers
 		t.tick(c, row, next, version)
 		c.show(row, s, 0, t.shapes)
 	} else {
-		t.t.set(c, row, s, version, t.shapes)
+		t.t.set(c, number, s, version, t.shapes)
 		c.history = version
 	}
 	t.t.count(c, row, 1)

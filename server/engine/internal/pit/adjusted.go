@@ -50,7 +50,7 @@ func (t *Table) seesAllSplits(ratios SplitSource) bool {
 		return false
 	}
 	hidesKnownSplits := t.Filter.HasKnown && (!splitsKnown.Given || splitsKnown.Seconds > t.Filter.Known)
-	if hidesKnownSplits {
+	if hidesKnownSplits || t.Filter.Delays() {
 		return false
 	}
 	// Splits apply through the end of the query's day, so the table's dates must reach as far.

@@ -223,16 +223,17 @@ func (b *Block) readEach(reports *Reports, rows expr.Bits, column int, dst []flo
 }
 
 // DropAbsent makes a member's value in dst missing if the member has no report at the place, or if
-// its report is older than at.Within allows.
+// its report is older than the place allows.
 func (b *Block) DropAbsent(at expr.Place, dst []float64) {
 	reports := b.reportsAt(at)
+	firstDay, limited := b.reader.FirstDayAt(&at)
 	for i := range dst {
 		if isMissing := dst[i] != dst[i]; isMissing || !b.Members.Has(i) {
 			continue
 		}
 		r, ok := reports.Report(b, i)
-		if ok && at.Within.N > 0 {
-			ok = DayOf(r.Date) >= at.Within.Start(b.reader.Day)
+		if ok && limited {
+			ok = DayOf(r.Date) >= firstDay
 		}
 		if !ok {
 			dst[i] = protocol.Missing

@@ -49,7 +49,7 @@
 // # Invariants
 //
 //   - The package knows nothing of universes, cached columns or notices. It calls back only through
-//     the interfaces Views, Sections and Ends, and the budget of the time index.
+//     the interfaces Views, Sections, Ends and NewestDays, and the budget of the time index.
 //   - Reads return no errors. The Reader keeps the first error, and no value that is read after an
 //     error is valid. Callers check Reader.Failure before they keep or return values.
 //   - A Reader and a Block keep their memory for the next query, so a repeated read does not
@@ -63,6 +63,7 @@
 //     periods).
 //   - Functions over time: steps.go, then walk.go and the other walk_*.go files, which find the
 //     steps. stepblock.go and warm.go read the values of the steps.
+//   - Overdue reports: overdue.go.
 //   - Many dates: track.go, tile.go, slider.go, periods.go.
 //   - Notices: reach.go.
 package pit

@@ -28,7 +28,7 @@ func (t *Table) Indexable() bool { return t.Past() && t.Covered() }
 // does not ask whether a search is needed at all. Daily tables are excluded, because their index
 // would be several times as large as their encoded history.
 func (t *Table) Covered() bool {
-	supportsLimits := t.From == series.Earliest && !t.Empty && !t.Filter.Superseded
+	supportsLimits := t.From == series.Earliest && !t.Empty && !t.Filter.Superseded && !t.Filter.Delays()
 	return supportsLimits && t.reader.index.Covers(t.Base) && !t.Rules().Daily
 }
 
@@ -104,7 +104,7 @@ func (b *Block) IndexedNumbers(slot, column int, dst []float64) bool {
 // own reports in one table. The time index can cache such a column for each report, as a
 // timeindex.Function.
 func PerReport(in *expr.Inputs) bool {
-	return len(in.Tables) == 1 && len(in.Subjects) == 0 &&
+	return len(in.Tables) == 1 && len(in.Subjects)+len(in.Ages) == 0 &&
 		!in.Dated && !in.Sections && !in.Attributes && !in.Formula
 }
 

@@ -47,6 +47,8 @@ type Point struct {
 	// Shares, if given, replaces Day and Known in the adjustment for splits. A value that was filed
 	// after Shares.Day is converted back to the shares of that day.
 	Shares model.ShareBasis
+
+	model.Visibility
 }
 
 // Views supplies snapshots of tables at a past point in time. Such a snapshot holds the current
@@ -91,6 +93,8 @@ type Reader struct {
 	Sections Sections
 	// Ends is required only by expressions for which expr.Inputs.Ends is set.
 	Ends Ends
+	// NewestDays is required only to tell which reports are overdue.
+	NewestDays NewestDays
 
 	ctx     context.Context
 	history *series.Reader
@@ -141,7 +145,7 @@ func (r *Reader) closeTables() {
 func (r *Reader) End() Work {
 	work := r.work
 	r.MoveTo(Point{})
-	r.ctx, r.Query, r.Sections, r.Ends = nil, nil, nil, nil
+	r.ctx, r.Query, r.Sections, r.Ends, r.NewestDays = nil, nil, nil, nil, nil
 	r.Root, r.history, r.views = nil, nil, nil
 	r.pastAttributes = false
 	r.work = Work{}
@@ -187,6 +191,12 @@ func (p *Point) KnownIn(slot int) protocol.Instant {
 	return p.Known
 }
 
+// Limit returns the limit on the report dates of a table. It also narrows f, which must have the
+// table's limit on declare dates.
+func (p *Point) Limit(rt *model.Root, slot int, f *series.Filter) protocol.Instant {
+	return p.Narrow(rt, slot, p.Period.Limit(rt.Catalog(), slot, p.At), f)
+}
+
 // splitLimits returns the last day on which splits apply, and the time by which the splits in the
 // given table must have been declared.
 func (p *Point) splitLimits(slot int) (day int64, known protocol.Instant) {
@@ -208,7 +218,7 @@ func (r *Reader) Table(slot int) *Table {
 		chooseTypes(r.Root, r.Types, &t.Filter)
 	}
 	r.Root.DefaultTypes(slot, &t.Filter)
-	at := r.Period.Limit(r.Root.Catalog(), slot, r.At)
+	at := r.Limit(r.Root, slot, &t.Filter)
 	err := t.Base.ResolveDates(&t.DateRange, &t.Filter, at, &protocol.Range{})
 	switch {
 	case err != nil:
@@ -219,7 +229,7 @@ func (r *Reader) Table(slot int) *Table {
 	case t.Newest:
 		// The limits hide nothing, so the newest reports are the current reports.
 		t.Shown = t.Base
-	case r.views != nil:
+	case r.views != nil && !t.Filter.Delays():
 		t.Shown, err = r.views.AsOf(t)
 	}
 	r.Fail(err)

@@ -261,7 +261,7 @@ func (b *Block) Positions(at expr.Place, dst []float64) []float64 {
 		}
 		dst[i] = positionValue(position)
 	}
-	if at.Within.N > 0 {
+	if at.Within.N > 0 || at.Age.Limited {
 		b.DropAbsent(at, dst)
 	}
 	return dst

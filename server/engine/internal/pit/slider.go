@@ -45,12 +45,14 @@ func (s *Slider) Err() error { return s.reader.err }
 // AddTable opens a table with the report types that source uses, unless the table is open already.
 // The caller must add all tables that a segment reads, including the tables of split ratios.
 func (s *Slider) AddTable(source *Reader, slot int) {
+	unlimited := source.Table(slot).inHindsight()
 	for _, t := range s.reader.tables {
 		if t.Slot == slot {
+			// An earlier tile may have had another rule for reports without a declare date.
+			t.Filter.Lagged, t.unlimited = unlimited.Filter.Lagged, nil
 			return
 		}
 	}
-	unlimited := source.Table(slot).inHindsight()
 	added := s.reader.addTable(slot, unlimited.Filter)
 	added.DateRange = unlimited.DateRange
 }
@@ -65,6 +67,7 @@ func (s *Slider) Segment(tile *Tile, track *Track, first, end int) *expr.Block {
 	// Splits and cross-sections take their limits from the reader's point.
 	r.At = protocol.At(last.At)
 	r.Day = DayOf(last.At)
+	r.Lagged = last.Lagged
 	r.Known = protocol.Instant{Seconds: last.Known, Given: last.Known != series.Latest}
 	r.OwnKnown = protocol.Instant{Seconds: last.OwnKnown, Given: last.OwnKnown != series.Latest}
 	s.segment.reset(r, r.Table(track.slot))

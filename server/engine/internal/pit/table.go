@@ -38,6 +38,8 @@ type Table struct {
 	hindsight bool
 	// unlimited is the same table in hindsight. It is nil until inHindsight is first called.
 	unlimited *Table
+	// newestDay caches the result of NewestDay.
+	newestDay protocol.Optional[int64]
 }
 
 // Current is a subject's number together with its current report.
@@ -145,6 +147,7 @@ func (t *Table) inHindsight() *Table {
 			DateRange: model.DateRange{From: series.Earliest, To: series.Latest, Empty: t.Filter.NoTypes},
 		}
 		t.unlimited.Filter.HasKnown, t.unlimited.Filter.Known = false, 0
+		t.unlimited.Filter.Unfinished = protocol.Instant{}
 	}
 	return t.unlimited
 }

@@ -23,12 +23,17 @@ import (
 
 // Date holds the limits of a query at one of its dates, in seconds. The fields mean the same as in
 // Point, and series.Latest means no limit.
-type Date struct{ At, Known, OwnKnown int64 }
+type Date struct {
+	At, Known, OwnKnown int64
+	Lagged, Timed       bool
+}
 
 // Follows reports whether d may follow the previous date in a Tile: d sees everything that the
-// previous date sees, and both limits At lie in the supported range of times.
+// previous date sees, and both limits At lie in the supported range of times. A Timed date has other
+// limits in each table, so it shares no tile.
 func (d Date) Follows(previous Date) bool {
-	return d.At >= previous.At && d.Known >= previous.Known && d.OwnKnown >= previous.OwnKnown &&
+	sameRules := d.Lagged == previous.Lagged && !d.Timed && !previous.Timed
+	return sameRules && d.At >= previous.At && d.Known >= previous.Known && d.OwnKnown >= previous.OwnKnown &&
 		previous.At >= protocol.MinTime && d.At <= protocol.MaxTime
 }
 
@@ -106,7 +111,7 @@ func (t *Tile) Locate(r *Reader, track *Track) int {
 		// A regular series cannot have restated reports. In any other series, a restatement is a
 		// report that appears late: it is dated on or before the day of the report that was current
 		// until then.
-		track.Restated = t.appearances(track, cursor, func(k int) int64 {
+		track.Restated = t.appearances(track, table, cursor, func(k int) int64 {
 			if !track.hasReportAt(k) {
 				return series.Earliest
 			}
@@ -142,7 +147,7 @@ func (t *Tile) locateAny(track *Track, table *Table, cursor series.Cursor) {
 	var dayEnd int64
 	for k := len(dates) - 1; k >= 0; k-- {
 		at, known := dates[k].At, track.knownAt(&dates[k])
-		if position == noReport || r.Date > at || r.KnownFrom() > known {
+		if position == noReport || r.Date > at || filter.KnownFrom(r) > known {
 			// Usually the next older report is the current report, so try it before searching. At
 			// first, position is noReport, which is -1, so the next position is 0.
 			tryNext := filter.Types == nil && !filter.NoTypes && position+1 < cursor.Len()
@@ -150,7 +155,7 @@ func (t *Tile) locateAny(track *Track, table *Table, cursor series.Cursor) {
 			if tryNext {
 				r = cursor.Report(position)
 			}
-			if !tryNext || r.Date > at || r.KnownFrom() > known {
+			if !tryNext || r.Date > at || filter.KnownFrom(r) > known {
 				filter.HasKnown, filter.Known = true, known
 				position = cursor.NewestFrom(cursor.SearchNear(at, position), &filter, series.Earliest)
 				if position == noReport {
@@ -242,14 +247,15 @@ func (t *Tile) firstDateSeeing(track *Track, date, known int64) int {
 // appearances returns the set of dates at which a report appears, which means that the date sees
 // the report and the previous date does not. At date k, it counts only reports whose report date is
 // at most bound(k-1).
-func (t *Tile) appearances(track *Track, cursor series.Cursor, bound func(k int) int64) (dates expr.Bits) {
+func (t *Tile) appearances(track *Track, table *Table, cursor series.Cursor,
+	bound func(k int) int64) (dates expr.Bits) {
 	// The versions of a report are its declarations, which have the same report date and adjacent
 	// positions. reportDate is the date of the report that the loop has reached, and firstVersion
 	// is the position of that report's first version.
 	reportDate, firstVersion := int64(series.NoDate), 0
 	for i := cursor.Search(t.dates[len(t.dates)-1].At); i < cursor.Len(); i++ {
 		r := cursor.Report(i)
-		k := t.firstDateSeeing(track, r.Date, r.KnownFrom())
+		k := t.firstDateSeeing(track, r.Date, table.Filter.KnownFrom(r))
 		if k > 0 && r.Date <= bound(k-1) {
 			dates.Set(k)
 		}
@@ -279,7 +285,7 @@ func (t *Tile) Filings(r *Reader, track *Track) expr.Bits {
 	if !track.hasFilings {
 		track.hasFilings = true
 		r.Table(track.slot).WithSeries(track.number, func(cursor series.Cursor) {
-			track.filings = t.appearances(track, cursor, func(int) int64 { return series.Latest })
+			track.filings = t.appearances(track, r.Table(track.slot), cursor, func(int) int64 { return series.Latest })
 		})
 	}
 	return track.filings
@@ -292,7 +298,7 @@ func (t *Tile) LateReports(r *Reader, track *Track) expr.Bits {
 	if !track.hasLate {
 		track.hasLate = true
 		r.Table(track.slot).WithSeries(track.number, func(cursor series.Cursor) {
-			track.late = t.appearances(track, cursor, func(k int) int64 {
+			track.late = t.appearances(track, r.Table(track.slot), cursor, func(k int) int64 {
 				return min(dates[k].At, track.knownAt(&dates[k]))
 			})
 		})

@@ -153,6 +153,9 @@ func (w *walker) enterTable(row int32, outer *stepView, m moment) {
 	if e.position == noReport {
 		return
 	}
+	if w.spec.Age.Limited && DayOf(e.report.Date) < w.reader.firstCurrentDay(w.spec.Age, m.day) {
+		return
+	}
 	// With expr.Walk.SameSpan, the report must cover as many months as the report that the
 	// enclosing walk's step 0 sees in this table. That keeps a window from mixing quarters and
 	// years.
@@ -237,7 +240,7 @@ func (w *walker) findEntry(m moment) {
 		// limit that shows them all.
 		e.known = series.Earliest
 		table.Visible(w.cursor, func(r series.Report) bool {
-			e.known = max(e.known, r.KnownFrom())
+			e.known = max(e.known, table.Filter.KnownFrom(r))
 			return true
 		})
 		e.to, e.validFrom = e.report.Date, max(e.report.Date, e.known)

@@ -55,12 +55,13 @@ type acrossMoment struct {
 	at, known protocol.Instant
 	day       int64
 	period    model.Period
+	model.Visibility
 }
 
 // column returns the column of a formula at the reader's current moment. The result is valid until
 // the next call.
 func (a *acrossLookup) column(f *model.Formula) *acrossColumn {
-	moment := acrossMoment{a.reader.At, a.reader.Known, a.reader.Day, a.reader.Period}
+	moment := acrossMoment{a.reader.At, a.reader.Known, a.reader.Day, a.reader.Period, a.reader.Visibility}
 	if len(a.list) > 0 && a.list[0].moment != moment {
 		// The query has moved on to another date.
 		a.list = nil
@@ -78,10 +79,14 @@ func (a *acrossLookup) column(f *model.Formula) *acrossColumn {
 		// passes no day, then shares cached values with its condition, which passes a day.
 		keyMoment.day = 0
 	}
+	if !rt.HasFutureReports(f.Reads, moment.Until) {
+		// A ranking then has no such limit, and must share the values of a screen.
+		keyMoment.Until = protocol.Instant{}
+	}
 	key := derivedKey{
 		epoch:     rt.Epoch(),
 		slot:      f.Slot,
-		catalog:   rt.Catalog().Version(),
+		catalog:   rt.Catalog().Edition(),
 		manyDates: a.dates.manyDates,
 		shared:    string(appendTypes(nil, a.reader.Table(f.Slot))),
 		derivedID: derivedID{id: fmt.Sprint("formula ", keyMoment, a.reader.KnownIn(f.Slot)), column: f.Column},

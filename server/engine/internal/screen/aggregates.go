@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -24,7 +25,8 @@ import (
 func universeVersion(r *pit.Reader, slots []int, readsLaterReports bool) uint64 {
 	until := int64(series.Latest)
 	if r.At.Given && !readsLaterReports && !r.Period.Given {
-		until = r.At.Seconds
+		// East of Greenwich, the day of a time may begin after that time.
+		until = max(r.At.Seconds, r.Day*protocol.SecondsPerDay)
 	}
 	return r.Root.UniverseVersion(slots, until)
 }
@@ -67,9 +69,10 @@ func (u *universe) aggregateColumn(id string) *derivedColumn {
 	// The part of the key that identifies the members and the date is built once for all functions.
 	if u.members.cacheKey == "" {
 		q := u.request
-		u.members.cacheKey = fmt.Sprintf("%q %q %v %v %t %t %d %t %s",
-			q.Topic, q.Selection, q.At, q.KnownAt, q.Today,
-			u.reader.PastAttributes(), u.reader.Day, u.Share != nil, u.members.narrowedKey())
+		r := &u.reader
+		u.members.cacheKey = fmt.Sprintf("%q %q %v %v %v %v %t %t %d %t %s",
+			q.Topic, q.Selection, r.At, r.Known, r.Visibility, u.scope.drops, q.Today,
+			r.PastAttributes(), r.Day, u.Share != nil, u.members.narrowedKey())
 	}
 	return u.derived.column(u.reader.OwnTable(), derivedID{id: id + u.members.cacheKey}, nil).derivedColumn
 }

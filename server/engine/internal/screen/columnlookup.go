@@ -82,7 +82,7 @@ func (cl *columnLookup) column(table *pit.Table, id derivedID, inputs *expr.Inpu
 		key := derivedKey{
 			epoch:     rt.Epoch(),
 			slot:      table.Slot,
-			catalog:   rt.Catalog().Version(),
+			catalog:   rt.Catalog().Edition(),
 			yearEnds:  rt.YearEndVersion(),
 			from:      table.From,
 			to:        table.To,

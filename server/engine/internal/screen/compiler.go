@@ -85,7 +85,7 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 	fresh := &c.narrowing.fresh
 	among := &c.narrowing.among
 	fresh.program, among.program = nil, nil
-	if q.Fresh != "" {
+	if q.Fresh != "" && q.Fresh != protocol.FreshNone {
 		if c.narrowing.age, err = parseAge(q.Fresh); err != nil {
 			return err
 		}

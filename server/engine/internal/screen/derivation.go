@@ -7,6 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
@@ -326,7 +327,7 @@ func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([
 	}
 	s.derivation.exprBlock = pending.exprBlock()
 	// Tell the expression if ticks are likely to outdate the column soon; see expr.Block.Ticking.
-	s.derivation.exprBlock.Ticking = pending.live && table.Base.Ticking() &&
+	s.derivation.exprBlock.Ticking = pending.live && table.Base.Ticking() && table.To == series.Latest &&
 		allReportLastDay(s.universe.Root, table.Base, inputs.Subjects)
 	if indexLookup := &s.derivation.recall; indexLookup.Active() && indexLookup.Uncacheable == (expr.Bits{}) {
 		// The time index keeps the values for the following dates, so a sweep would be wasted.

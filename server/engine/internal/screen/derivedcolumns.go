@@ -62,7 +62,7 @@ type derivedKey struct {
 	epoch uint64
 	// slot is the slot of the column's table, or groupSlot, or textSlot.
 	slot int
-	// catalog is the version of the catalog.
+	// catalog is the edition of the catalog.
 	catalog uint64
 	// yearEnds is model.Root.YearEndVersion, which changes with the subjects' fiscal years.
 	yearEnds uint64
@@ -249,22 +249,27 @@ func (s *subjectBlock) cachedAt(table *pit.Table, column int, dst []float64) []f
 	return values
 }
 
-// dropOld hides values that are too old, as the clause "within" of an expression requires. values
-// is a column of the current reports. In the result, a value is missing if its report is older than
-// maxAge. A zero maxAge means no limit. If values is nil, all values are missing. dropOld writes
-// only to dst, because values may be a shared view.
-func (s *subjectBlock) dropOld(table *pit.Table, values []float64, maxAge expr.Span, dst []float64) []float64 {
+// dropOld hides the values whose reports are older than a place allows. values is a column of the
+// current reports. If values is nil, all values are missing. dropOld writes only to dst, because
+// values may be a shared view.
+func (s *subjectBlock) dropOld(table *pit.Table, values []float64, place *expr.Place, dst []float64) []float64 {
 	if values == nil {
 		return pit.AllMissing(dst)
 	}
-	if maxAge.N == 0 {
+	firstDay, limited := s.universe.reader.FirstDayAt(place)
+	if !limited {
 		return values
 	}
 	copy(dst, values)
-	firstDay := float64(maxAge.Start(s.universe.reader.Day))
-	for i, day := range s.headsOf(table, expr.ReportDate, s.days()) {
+	return keepFrom(s.headsOf(table, expr.ReportDate, s.days()), firstDay, dst)
+}
+
+// keepFrom makes the values in dst missing whose days are missing or before firstDay, and returns
+// dst.
+func keepFrom(days []float64, firstDay int64, dst []float64) []float64 {
+	for i, day := range days[:len(dst)] {
 		// The negated comparison also covers NaN, the day of a subject without a report.
-		if !(day >= firstDay) {
+		if !(day >= float64(firstDay)) {
 			dst[i] = protocol.Missing
 		}
 	}

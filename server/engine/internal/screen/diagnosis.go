@@ -102,6 +102,7 @@ func (d *diagnoser) run(number uint32) (notices.Example, error) {
 		KnownAt:     q.KnownAt,
 		Today:       q.Today,
 		ReportTypes: q.ReportTypes,
+		Fresh:       protocol.FreshNone,
 	}
 	if _, err := u.open(single); err != nil {
 		return notices.Example{}, err
@@ -193,7 +194,7 @@ func (u *universe) lacksAny(indicators []expr.Column, number uint32) bool {
 }
 
 // formulasWithout returns the formulas whose own universe does not include a subject, because the
-// subject is not in the formula's topic or fails the formula's setting "fresh". It checks the
+// subject is not in the formula's topic, or is too old or delisted. It checks the
 // formulas that the parameter reads lists, and the formulas that these read in turn. It records
 // errors in the reader.
 func (u *universe) formulasWithout(number uint32, reads *model.Reads) (without []expr.Column) {
@@ -202,11 +203,11 @@ func (u *universe) formulasWithout(number uint32, reads *model.Reads) (without [
 	for i := 0; i < len(all.Formulas); i++ {
 		f := all.Formulas[i]
 		all.Add(u.Root.Catalog().ReadsOf(f))
-		if f.Topic == "" && f.Fresh == (expr.Span{}) {
+		if f.Topic == "" && f.KeepsAll {
 			continue
 		}
 		own := u.formulaUniverse(f, u.Share)
-		if !slices.Contains(own.members.numbers(), number) {
+		if !slices.Contains(own.members.numbers(), number) || own.exclusionOf(number) != (exclusions{}) {
 			without = append(without, expr.Column{Table: f.Slot, Column: f.Column})
 		}
 		u.reader.Fail(own.reader.Failure())
@@ -251,6 +252,7 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 			key = d.appendSubject(key, number)
 		}
 	}
+	key = appendAges(key, &u.reader, reads.Ages)
 	var allSubjectsVersion uint64
 	key, appended := appendKeyed(key, u.Root, reads.Keys, reads.Tables)
 	if !appended {
@@ -262,7 +264,7 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 		uint64(u.reader.Day),
 		uint64(u.Host.Today(u.reader.Own)),
 		u.Root.Epoch(),
-		u.Root.Catalog().Version(),
+		u.Root.Catalog().Edition(),
 		u.Root.SubjectsVersion(),
 		allSubjectsVersion,
 	}

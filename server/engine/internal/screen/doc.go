@@ -55,8 +55,8 @@
 //
 //  1. plan.go states the steps of a query, and plan_screen.go runs them for a screen. session.go
 //     and service.go hold the state of one query and of all queries.
-//  2. universe.go opens the universe, members.go partitions it into blocks, and options.go narrows
-//     it.
+//  2. universe.go opens the universe at a point in time (point.go), and members.go partitions it
+//     into blocks. overdue.go and options.go narrow it.
 //  3. compiler.go, parse.go and programs.go compile expressions and cache the programs. link.go
 //     links the programs of screens with filters or a selection.
 //  4. source.go supplies the columns of a block. columnviews.go, derivedcolumns.go, derivation.go
@@ -67,7 +67,7 @@
 // The remaining files can be read by topic:
 //
 //   - Many dates: timeline.go, sweep*.go, sections*.go and panel*.go.
-//   - Shards: plan_universe.go and partial_*.go.
+//   - Shards: plan_universe.go, plan_newest.go and partial_*.go.
 //   - Formulas: formulas.go, acrosscolumns.go and history.go.
 //   - Groups and explanations: plan_groups.go, group*.go, plan_explain.go and explain.go.
 //   - Watches: livepage.go and plan_live.go.

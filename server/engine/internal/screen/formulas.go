@@ -150,19 +150,18 @@ func (u *universe) openAt(e *model.Evaluation) bool {
 		Filter: filter,
 		Known:  protocol.Instant{Seconds: filter.Known, Given: filter.HasKnown},
 	}
-	// In a cross-section of a month or a quarter, the period may change the limit on report dates.
-	limit := e.Period.Limit(u.Root.Catalog(), slot, at)
-	if err := u.Root.Table(slot).ResolveDates(&c.Dates, &c.Filter, limit, &protocol.Range{}); err != nil {
-		u.reader.Fail(err)
-		return false
-	}
-	u.resolveDay(&c.Subjects, slot, at, c.Known)
-	point := pointAt(slot, at, c.Known, u.Host)
+	point := u.pointAt(slot, at, c.Known, e.Visibility)
 	point.Period = e.Period
 	point.Shares = e.Shares
 	if e.OthersKnown.Given {
 		point.Known = e.OthersKnown
 	}
+	limit := point.Limit(u.Root, slot, &c.Filter)
+	if err := u.Root.Table(slot).ResolveDates(&c.Dates, &c.Filter, limit, &protocol.Range{}); err != nil {
+		u.reader.Fail(err)
+		return false
+	}
+	u.resolveDay(&c.Subjects, &point)
 	u.openResolved(point, &c, nil)
 	return !c.Dates.Empty
 }
@@ -285,6 +284,8 @@ func (u *universe) formulaUniverse(f *model.Formula, share *Share) *universe {
 		Today:  u.reader.Day * protocol.SecondsPerDay,
 		Period: u.reader.Period,
 		Shares: u.reader.Shares,
+
+		Visibility: u.reader.Visibility,
 	}
 	e.Filter.HasKnown = known.Given
 	e.Filter.Known = known.Seconds
@@ -295,6 +296,9 @@ func (u *universe) formulaUniverse(f *model.Formula, share *Share) *universe {
 	inner, hasReports := u.service.openEvaluation(u.ctx, View{Root: u.Root, History: u.History, Share: share}, &e)
 	inner.dates.manyDates = u.dates.manyDates
 	inner.scope = universeScope{topic: f.Topic, formulaAge: f.Fresh}
+	if !f.KeepsAll {
+		inner.scope.drops = exclusions{overdue: f.Fresh == expr.Span{}, delisted: true}
+	}
 	// In a query at many dates, the formula gets its own sweep. The exception is a formula that is
 	// first needed near the end of a tile, where a sweep would not pay. Shards make no exception,
 	// because the sweep also stores the cross-sections, and all shards must have the same ones.

@@ -69,7 +69,7 @@ func (s *Service) alongMoments(ctx context.Context, view View, moments []Rows, v
 		if e.Filter.HasKnown {
 			ownKnown = e.Filter.Known
 		}
-		dates[i] = pit.Date{At: e.At.Seconds, Known: min(ownKnown, limitOf(e.OthersKnown)), OwnKnown: ownKnown}
+		dates[i] = pit.Date{At: e.At.Seconds, Known: min(ownKnown, limitOf(e.OthersKnown)), OwnKnown: ownKnown, Lagged: e.Lagged}
 	}
 	t := u.dates.beginTimeline(dates, len(moments[0].Subjects))
 	// Only the moments of a daily table have work to share. Other tables have a new report at each

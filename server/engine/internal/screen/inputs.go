@@ -54,7 +54,9 @@ func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, inputs 
 		for i, slot := range slots {
 			t := cl.reader.Table(slot)
 			cl.inputTables = append(cl.inputTables, inputTable{Table: t.Base, newest: slices.Contains(inputs.Newest, slot)})
-			seesAllDates := t.From == series.Earliest && t.To == series.Latest && !t.Filter.HasKnown
+			// Without "at", only reports of the future are cut off, and the column still follows the
+			// newest data.
+			seesAllDates := t.From == series.Earliest && (t.To == series.Latest || !cl.reader.At.Given) && !t.Filter.HasKnown
 			use.live = use.live && seesAllDates
 			// The limits on the first table's dates are already in the fields of derivedKey.
 			if i > 0 {
@@ -78,6 +80,7 @@ func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, inputs 
 		for _, slot := range inputs.Ends {
 			cacheKey = binary.AppendVarint(cacheKey, cl.reader.Ends.LastDay(cl.reader, slot))
 		}
+		cacheKey = appendAges(cacheKey, cl.reader, inputs.Ages)
 		if inputs.Attributes {
 			use.subjects = cl.reader.Root
 			use.live = use.live && !cl.reader.PastAttributes()
@@ -163,9 +166,14 @@ func appendSelection(cacheKey []byte, table *pit.Table) []byte {
 	return appendTypes(cacheKey, table)
 }
 
-// appendTypes appends the report types that the query selects in a table. It appends nothing if the
-// query selects all types.
+// appendTypes appends the report types that the query selects in a table, and the delays of its
+// filter. It appends nothing if the query selects all types without a delay.
 func appendTypes(cacheKey []byte, table *pit.Table) []byte {
+	if f := &table.Filter; f.Delays() {
+		const delayed = 2 // The list of types begins with 0 or 1.
+		cacheKey = append(cacheKey, delayed, byte(boolToInt(f.Lagged)))
+		cacheKey = binary.AppendVarint(cacheKey, limitOf(f.Unfinished))
+	}
 	if table.Filter.Types == nil && !table.Filter.NoTypes {
 		return cacheKey
 	}

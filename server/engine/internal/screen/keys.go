@@ -85,7 +85,8 @@ func (a *auditRecord) inspectKeysByDay(u *universe, r *Ranking, usages []expr.Us
 	}
 	for _, candidates := range r.Days {
 		at := protocol.At(pit.EndOfDay(pit.DayOf(candidates[0].Date)))
-		u.openAt(&model.Evaluation{Slot: r.Slot, At: at, Filter: r.Filter, OthersKnown: r.Known})
+		u.openAt(&model.Evaluation{Slot: r.Slot, At: at, Filter: r.Filter, OthersKnown: r.Known,
+			Visibility: model.Visibility{AgesFromDay: true}})
 		a.begin()
 		// The audit keeps one list of subjects for each expr.Scope, such as the matches or the
 		// whole universe. Here every list gets all candidates of the day.

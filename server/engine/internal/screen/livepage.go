@@ -4,7 +4,10 @@ import (
 	"slices"
 	"unsafe"
 
+	"github.com/cespare/xxhash/v2"
+
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 )
@@ -60,14 +63,29 @@ type sharedInputs struct {
 	epoch uint64
 	// These are the versions of the catalog, of the subjects and of the set of hidden subjects.
 	catalog, subjects, hidden uint64
-	// day is the day of the query.
-	day int64
+	// day is the day of the query, and until is its model.Visibility.Until.
+	day   int64
+	until protocol.Instant
+	// firstMemberDay is the result of that method, and ages is a hash of the first days of the
+	// screen's other reads.
+	firstMemberDay int64
+	ages           uint64
 }
 
-func sharedInputsOf(rt *model.Root, day int64) sharedInputs {
+// sharedInputs returns those of the screen that the session has compiled.
+func (s *Session) sharedInputs(program *screenProgram) sharedInputs {
+	u := &s.universe
+	rt := u.Root
+	var buffer [64]byte
+	ages := appendAges(buffer[:0], &u.reader, program.reads().Ages)
+	if among := s.compiler.narrowing.among.program; among != nil {
+		ages = appendAges(ages, &u.reader, among.reads().Ages)
+	}
+	firstMemberDay, _ := u.firstMemberDay()
 	// Without tables, UniverseVersion ignores reports and its date, and is the version of the
 	// subjects alone.
-	return sharedInputs{rt.Epoch(), rt.Catalog().Version(), rt.UniverseVersion(nil, 0), rt.HiddenVersion(), day}
+	return sharedInputs{rt.Epoch(), rt.Catalog().Edition(), rt.UniverseVersion(nil, 0), rt.HiddenVersion(),
+		u.reader.Day, u.reader.Until, firstMemberDay, xxhash.Sum64(ages)}
 }
 
 // Bytes estimates the memory that the page keeps.

@@ -5,11 +5,11 @@ import (
 	"sync"
 )
 
-// maxMemoEntries is the maximum number of entries in a memoCache. A value is a part of a notice's
-// message, and typically has about 200 bytes.
+// maxMemoEntries is the maximum number of entries in a memoCache. A value is at most a part of a
+// notice's message, which typically has about 200 bytes.
 const maxMemoEntries = 512
 
-// memoCache caches values that notices need rarely, but that are expensive to compute. A key must
+// memoCache caches values that queries need rarely, but that are expensive to compute. A key must
 // include the versions of all inputs, because nothing is invalidated. When the cache is full, all
 // entries are dropped. It is safe for concurrent use.
 type memoCache[V any] struct {

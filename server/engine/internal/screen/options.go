@@ -85,7 +85,7 @@ var freshCondition = notices.DatedFrom(0)
 func parseAge(text string) (expr.Span, error) {
 	n, unit, err := lex.ParseAge(text)
 	if err != nil {
-		return expr.Span{}, validate.BadRequest("fresh: %v", err)
+		return expr.Span{}, validate.BadRequest("fresh: %v, or %s", err, protocol.FreshNone)
 	}
 	return expr.Span{N: n, Unit: unit}, nil
 }

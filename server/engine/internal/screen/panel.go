@@ -108,14 +108,6 @@ func checkPanel(q *protocol.Panel) error {
 // beginPanel checks and compiles a panel.
 func (s *Session) beginPanel(q *protocol.Panel) (*panelRun, error) {
 	p := &panelRun{session: s, dated: protocol.Backtest{Screen: q.Screen, Known: q.Known, Lag: q.Lag}}
-	// By default, each date sees the reports that were declared by that date, or by known_at if the
-	// request gives it.
-	if q.Known == protocol.KnownUnsaid {
-		p.dated.Known = protocol.KnownAtDate
-		if q.KnownAt.Given {
-			p.dated.Known = protocol.KnownByDay
-		}
-	}
 	if err := cmp.Or(checkPanel(q), checkKnowledge(&p.dated)); err != nil {
 		return nil, err
 	}

@@ -26,6 +26,9 @@ type Share struct {
 	// formulas maps the cache key of a formula at a moment to its values, indexed by chunk and then
 	// by row. Only this shard's subjects have values.
 	formulas map[derivedKey][][]float64
+	// newestDays and fixedDays hold the newest days of split tables (plan_newest.go).
+	newestDays map[newestKey]int64
+	fixedDays  map[int]int64
 }
 
 // put stores the values of a formula.
@@ -89,13 +92,14 @@ func encodeMoment(rt *model.Root, e *model.Evaluation) string {
 	w.Int64(e.Filter.Known)
 	w.Bool(e.Filter.Ranked)
 	w.Bool(e.Filter.NoTypes)
+	w.Bool(e.Lagged)
 	for _, typ := range e.Filter.Types {
 		w.String(rt.Types()[typ])
 	}
 	return string(w)
 }
 
-// decodeMoment decodes the result of encodeMoment as an evaluation of the table in a slot.
+// decodeMoment decodes the result of encodeMoment as the evaluation of a row of the table in a slot.
 func decodeMoment(rt *model.Root, slot int, moment string) (model.Evaluation, error) {
 	in := partial.NewReader([]byte(moment))
 	// The fields are read in the order in which encodeMoment writes them.
@@ -104,6 +108,7 @@ func decodeMoment(rt *model.Root, slot int, moment string) (model.Evaluation, er
 		At:          in.Instant(),
 		OthersKnown: in.Instant(),
 		Filter:      series.Filter{HasKnown: in.Bool(), Known: in.Int64(), Ranked: in.Bool(), NoTypes: in.Bool()},
+		Visibility:  model.Visibility{Lagged: in.Bool(), AgesFromDay: true},
 	}
 	for in.More() {
 		// All shards know all report types, so an unknown type means that the message is malformed.

@@ -78,11 +78,22 @@ func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	stillMember := slices.Contains(u.members.numbers(), number)
 	reachedAmong := reached(&s.compiler.narrowing.among)
 	reachedFresh := reached(&s.compiler.narrowing.fresh)
-	err = p.mergeAcrossShards("standing", func(f *partial.Fold) { f.Any(&e.Member, &stillMember, &reachedAmong, &reachedFresh) })
+	var dropped exclusions
+	if e.Member {
+		dropped = u.exclusionOf(number)
+	}
+	err = p.mergeAcrossShards("standing", func(f *partial.Fold) {
+		f.Any(&e.Member, &stillMember, &reachedAmong, &reachedFresh, &dropped.overdue, &dropped.delisted)
+	})
 	if err != nil {
 		return err
 	}
 	switch {
+	case dropped.overdue:
+		firstDay, _ := u.firstMemberDay()
+		return p.explainOption(*q, notices.DatedFrom(firstDay), protocol.ExcludedByFresh, e)
+	case dropped.delisted:
+		return p.explainOption(*q, listedCondition, protocol.ExcludedByFresh, e)
 	case stillMember:
 		return p.explainParts(&q.Screen, names, e)
 	case reachedAmong && q.Among != "":
@@ -95,6 +106,9 @@ func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	return nil
 }
 
+// listedCondition stands for the rule that drops delisted subjects.
+const listedCondition = `lower(status) != "` + protocol.StatusDelisted + `"`
+
 // explainOption explains the condition of the option that has removed the subject. The parameter
 // option is protocol.ExcludedByFresh or protocol.ExcludedByAmong.
 //
@@ -106,7 +120,7 @@ func (p Plan) explainOption(q protocol.Explain, condition, option string, e *exp
 	q.Sort = nil
 	q.Among = ""
 	if option == protocol.ExcludedByFresh {
-		q.Fresh = ""
+		q.Fresh = protocol.FreshNone
 	}
 	if err := p.explain(&q, e); err != nil {
 		return err

@@ -43,7 +43,7 @@ func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal,
 	}
 	s.live.page = live
 	// A change to an input that all subjects share, such as the day, may change every row.
-	shared := sharedInputsOf(u.Root, u.reader.Day)
+	shared := s.sharedInputs(program)
 	changesKnown := false
 	if hasPreviousRun && shared == live.shared {
 		changesKnown = p.collectChanged(journal)

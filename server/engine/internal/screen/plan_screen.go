@@ -57,8 +57,7 @@ func (p Plan) prepareScreen(q *protocol.Screen, r *protocol.ScreenResult) (
 	return q, group, program, err
 }
 
-// checkBacktest rejects a screen at many dates that has the field "at", or that lacks its dates or
-// known_at.
+// checkBacktest rejects a screen at many dates that has the field "at", or that lacks its dates.
 func checkBacktest(q *protocol.Backtest) error {
 	switch {
 	case q.At.Given:
@@ -69,16 +68,15 @@ func checkBacktest(q *protocol.Backtest) error {
 	return checkKnowledge(q)
 }
 
-// checkKnowledge rejects a screen at many dates whose known_at is absent or out of range. known_at
+// checkKnowledge rejects a screen at many dates whose known_at is invalid or out of range. known_at
 // limits the declare dates of the reports that each date sees. q.Known says which kind of limit the
 // request gives, and q.Lag holds the number of days in a limit such as "at+30d".
 func checkKnowledge(q *protocol.Backtest) error {
 	lacksDay := q.Known == protocol.KnownByDay && !q.KnownAt.Given
 	invalidForm := q.Known > protocol.KnownLatest
 	switch {
-	case q.Known == protocol.KnownUnsaid || invalidForm || lacksDay:
-		return validate.BadRequest(
-			`known_at: required in a screen at many dates: "at", "at+30d", a day, or "latest", which looks ahead`)
+	case invalidForm || lacksDay:
+		return validate.BadRequest(`known_at: expected "at", "at+30d", a day, or "latest", which looks ahead`)
 	case q.Lag < -protocol.MaxLag || q.Lag > protocol.MaxLag:
 		return validate.BadRequest("known_at: found %d days after the date, expected %d to %d",
 			q.Lag, -protocol.MaxLag, protocol.MaxLag)

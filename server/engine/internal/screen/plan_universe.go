@@ -133,7 +133,12 @@ func (p Plan) prepareProgramFormulas(program *screenProgram) error {
 // agree on the first formula that any shard lacks, evaluate it together, and repeat this with the
 // rest of the list. The formulas that a formula reads are evaluated first and stay in u.Share, so
 // no formula is evaluated twice, whatever the caches contain.
+//
+// Every program passes through here before it runs, so the shards first agree on its newest days.
 func (p Plan) prepareFormulas(u *universe, reads *model.Reads) error {
+	if err := p.agreeOnNewestDays(u, reads); err != nil {
+		return err
+	}
 	for remaining := u.Root.SplitFormulas(reads); len(remaining) > 0; {
 		// Copy cached formulas into u.Share, up to the first formula that this shard lacks.
 		firstLacking := int64(u.across.copyCachedFormulas(u.Share, remaining))

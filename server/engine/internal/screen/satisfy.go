@@ -29,6 +29,9 @@ type Condition struct {
 	// the same limit, but omits it if it hides no report of the ranking's table. Other tables
 	// therefore take the limit from this field.
 	Known protocol.Instant
+	// OthersKnown replaces Known in the other tables, if it is given.
+	OthersKnown protocol.Instant
+	model.Visibility
 	// Slot identifies the ranking's table.
 	Slot int
 	// Filter and Dates select the reports of that table which count.
@@ -110,7 +113,11 @@ func (s *Session) appendPassed(dst []uint32, m *expr.Machine) ([]uint32, error) 
 // openRanking opens a universe of the subjects in numbers, at the point in time of the ranking that
 // c belongs to.
 func (u *universe) openRanking(c *Condition, numbers []uint32) {
-	u.openResolved(pointAt(c.Slot, c.At, c.Known, u.Host), c, numbers)
+	point := u.pointAt(c.Slot, c.At, c.Known, c.Visibility)
+	if c.OthersKnown.Given {
+		point.Known = c.OthersKnown
+	}
+	u.openResolved(point, c, numbers)
 }
 
 // openResolved opens a universe of the subjects in numbers at a point in time, with pieces of that

@@ -75,6 +75,8 @@ type sectionUse struct {
 	// field at only if the query is itself the cross-section of a month or a quarter; see
 	// model.Period.
 	until int64
+	// lagged is the query's model.Visibility.Lagged.
+	lagged bool
 	// demands is set in the demand pass.
 	demands bool
 }
@@ -93,6 +95,8 @@ type sectionDay struct {
 type universeScope struct {
 	// request is set for the universe of a screen.
 	request *protocol.Screen
+	// drops says whether overdue and delisted members are left out.
+	drops exclusions
 	// These are the screen's options "fresh" and "among". Each is nil until it has been applied.
 	fresh, among *optionCondition
 	// age is the maximum age of a report that the option "fresh" accepts.
@@ -205,7 +209,7 @@ func (s *Session) chargeSections(tasksByDate map[sectionDate][]sectionTask) {
 func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, clock *pit.Table, pieces []pit.Piece,
 	dst []float64) []float64 {
 	section := s.sectionOf(run.ID)
-	use := sectionUse{at: limitOf(r.At), known: limitOf(r.KnownIn(run.Table)), demands: dst == nil}
+	use := sectionUse{at: limitOf(r.At), known: limitOf(r.KnownIn(run.Table)), lagged: r.Lagged, demands: dst == nil}
 	use.until = limitOf(r.Period.Limit(r.Root.Catalog(), run.Table, r.At))
 	// Inside the function ahead(), the steps lie after the query's date, so the query's limits do
 	// not apply.
@@ -276,7 +280,7 @@ func (s *sectionResults) valuesOfDays(use sectionUse, days []int32) [][]float64 
 		for _, day := range days[same:] {
 			// A step sees what was known at the end of its day, but never more than the query sees.
 			end := pit.EndOfDay(int64(day))
-			date := sectionDate{at: min(use.at, end), known: min(use.known, end)}
+			date := sectionDate{at: min(use.at, end), known: min(use.known, end), lagged: use.lagged}
 			path.values = append(path.values, s.valuesAt(date, day, use.demands))
 		}
 	}
@@ -302,7 +306,7 @@ func (s *sectionResults) valuesOfPeriods(use sectionUse, clock *pit.Table, piece
 		// The path differs from this step on, so replace the rest of the path. A period's reports
 		// are declared after it ends, so only the query limits their declare dates.
 		period, end := step.Period(clock.Rules().Monthly, use.until)
-		date := sectionDate{at: min(use.at, end, period.Until), known: use.known, period: period}
+		date := sectionDate{at: min(use.at, end, period.Until), known: use.known, lagged: use.lagged, period: period}
 		values := s.valuesAt(date, step.Day, use.demands)
 		path.periods = append(path.periods[:index], step)
 		path.values = append(path.values[:index], values)
@@ -353,7 +357,7 @@ func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session
 		view.Share = new(Share)
 	}
 	s.Start(u.ctx, view)
-	s.universe.reader.MoveTo(pit.Point{Own: u.reader.Own, Shares: u.reader.Shares})
+	s.universe.reader.MoveTo(pit.Point{Own: u.reader.Own, Shares: u.reader.Shares, Visibility: u.reader.Visibility})
 	// The cross-sections use u's definition of the universe, and its options. A formula instead
 	// opens its own universe.
 	if !kind.formulas {
@@ -364,7 +368,9 @@ func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session
 	}
 	limits := make([]pit.Date, len(dates))
 	for i, d := range dates {
-		limits[i] = pit.Date{At: d.at, Known: d.known, OwnKnown: d.known}
+		// Only the step on the day of the query can have its time of day.
+		timed := u.reader.Timed && (model.IsTimeOfDay(protocol.At(d.at)) || d.known != series.Latest && model.IsTimeOfDay(protocol.At(d.known)))
+		limits[i] = pit.Date{At: d.at, Known: d.known, OwnKnown: d.known, Lagged: d.lagged, Timed: timed}
 	}
 	timeline := s.universe.dates.beginTimeline(limits, u.members.count())
 	// A tile has one limit on report dates for all tables, but a period limits only some tables.
@@ -404,11 +410,12 @@ func (u *universe) openScope(date sectionDate, filter series.Filter) error {
 		filter.Known = date.known
 	}
 	u.openAt(&model.Evaluation{
-		Slot:   u.reader.Own,
-		At:     protocol.At(date.at),
-		Filter: filter,
-		Period: date.period,
-		Shares: u.reader.Shares,
+		Slot:       u.reader.Own,
+		At:         protocol.At(date.at),
+		Filter:     filter,
+		Period:     date.period,
+		Shares:     u.reader.Shares,
+		Visibility: model.Visibility{Lagged: date.lagged, Timed: u.reader.Timed, Zone: u.reader.Zone, AgesFromDay: true},
 	})
 	if u.reader.Err() != nil {
 		return u.reader.Err()
@@ -418,11 +425,9 @@ func (u *universe) openScope(date sectionDate, filter series.Filter) error {
 	members := u.scope.ranked
 	topic := u.scope.topic
 	if u.scope.request != nil {
-		q := *u.scope.request
-		q.At = u.reader.At
-		topic = q.Topic
+		topic = u.scope.request.Topic
 		var err error
-		members, err = u.resolve(&q)
+		members, err = u.resolve(u.scope.request)
 		u.reader.Fail(err)
 	} else if !u.scope.ofRanking {
 		members = u.reader.TopicMembers(topic)

@@ -33,6 +33,8 @@ type sectionDate struct {
 	// at is the latest report date, and known is the latest declare date, that the cross-section
 	// sees. Both are UTC seconds, and series.Latest means no limit.
 	at, known int64
+	// lagged is the model.Visibility.Lagged of the query that needs the cross-section.
+	lagged bool
 	// period is the range of report dates that count as the same month or quarter. It is not given
 	// for a daily step.
 	period model.Period
@@ -43,6 +45,7 @@ func (s sectionDate) compare(o sectionDate) int {
 	return cmp.Or(
 		cmp.Compare(s.at, o.at),
 		cmp.Compare(s.known, o.known),
+		cmp.Compare(boolToInt(s.lagged), boolToInt(o.lagged)),
 		cmp.Compare(s.period.Until, o.period.Until),
 		cmp.Compare(s.period.First, o.period.First),
 		cmp.Compare(boolToInt(s.period.Monthly), boolToInt(o.period.Monthly)),
@@ -54,6 +57,7 @@ func (s sectionDate) encode() string {
 	var w partial.Writer
 	w.Int64(s.at)
 	w.Int64(s.known)
+	w.Bool(s.lagged)
 	if s.period.Given {
 		w.Bool(s.period.Monthly)
 		w.Int64(s.period.First)
@@ -64,7 +68,7 @@ func (s sectionDate) encode() string {
 
 // decodeSectionDate reads the result of sectionDate.encode. It records any error in the reader.
 func decodeSectionDate(in *partial.Reader) sectionDate {
-	s := sectionDate{at: in.Int64(), known: in.Int64()}
+	s := sectionDate{at: in.Int64(), known: in.Int64(), lagged: in.Bool()}
 	if in.More() {
 		s.period = model.Period{Given: true, Monthly: in.Bool(), First: in.Int64(), Until: in.Int64()}
 	}

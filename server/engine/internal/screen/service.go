@@ -27,6 +27,8 @@ type Service struct {
 	// diagnoses and keyHints cache parts of notices that are expensive to find.
 	diagnoses memoCache[notices.Example]
 	keyHints  memoCache[string]
+	// newestDays caches the newest days of tables that took a scan to find.
+	newestDays memoCache[int64]
 	// screenCost, panelCost and maxValues are the limits that NewService describes.
 	screenCost int64
 	panelCost  int64
@@ -143,6 +145,8 @@ type View struct {
 	// Quick is set on an event loop. The screen then fails with ErrExpensive instead of computing
 	// much (quick.go).
 	Quick bool
+	// Portfolio is set if the screen chooses the holdings of a backtest.
+	Portfolio bool
 
 	// Share is nil unless the query reads a split table, whose subjects are spread over shards. The
 	// universe then has only this shard's subjects, and a Plan merges its results with the results

@@ -155,14 +155,14 @@ func (s *subjectBlock) Numbers(place expr.Place, column int, dst []float64) []fl
 			return s.Block.Numbers(place, column, dst)
 		}
 		if s.IndexedNumbers(table.Slot, column, dst) {
-			return s.dropOld(table, dst, place.Within, dst)
+			return s.dropOld(table, dst, &place, dst)
 		}
 	}
 	// An unadjusted column prefers a derived column to the sweep, so that later queries find it.
 	maySweep := s.universe.dates.sweep != nil && readsCurrent
 	if maySweep && (adjusted || !s.usesDateCache(table)) {
 		if values := s.sweptValues(table, column, dst); values != nil {
-			return s.dropOld(table, values, place.Within, dst)
+			return s.dropOld(table, values, &place, dst)
 		}
 	}
 	if adjusted {
@@ -172,7 +172,7 @@ func (s *subjectBlock) Numbers(place expr.Place, column int, dst []float64) []fl
 	case !readsCurrent:
 		// Only the series has earlier reports.
 	case s.usesDateCache(table):
-		return s.dropOld(table, s.cachedAt(table, column, dst), place.Within, dst)
+		return s.dropOld(table, s.cachedAt(table, column, dst), &place, dst)
 	case table.Shown != nil && s.readsChunk():
 		values := s.chunkColumn(table.Shown.Chunk(s.Chunk), column, dst)
 		// place.Other is false if the column is in the query's own table, and has no maximum age.
@@ -186,7 +186,7 @@ func (s *subjectBlock) Numbers(place expr.Place, column int, dst []float64) []fl
 		if c := table.Shown.Chunk(s.Chunk); c != nil {
 			keepOnlyRows(reportedRows(c), dst)
 		}
-		return s.dropOld(table, dst, place.Within, dst)
+		return s.dropOld(table, dst, &place, dst)
 	case table.Shown == nil && s.readsPageOfChunks() && !place.Other:
 		// Evaluating the condition and the sort keys by chunks has probably cached this column,
 		// which saves a search in the series of each row.
@@ -212,7 +212,12 @@ func (s *subjectBlock) Positions(place expr.Place, dst []float64) []float64 {
 	}
 	table := s.universe.reader.Table(place.Table)
 	days := s.headsOf(table, expr.ReportDate, dst)[:len(dst)]
-	return s.dropOld(table, days, place.Within, dst)
+	firstDay, limited := s.universe.reader.FirstDayAt(&place)
+	if !limited {
+		return days
+	}
+	copy(dst, days)
+	return keepFrom(dst, firstDay, dst)
 }
 
 // adjustedID is the id of the derived columns that hold the adjusted values of current reports.

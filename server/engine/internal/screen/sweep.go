@@ -310,7 +310,7 @@ func (s *subjectBlock) sweptColumn(key sweptKey, inputs *expr.Inputs) *sweptColu
 		sweptKey: key,
 		inputs:   inputs,
 		// The day of the query, cross-sections and other subjects can change a value at any date.
-		repeatable: !inputs.Dated && !inputs.Sections && len(inputs.Subjects) == 0,
+		repeatable: !inputs.Dated && !inputs.Sections && len(inputs.Subjects)+len(inputs.Ages) == 0,
 	}
 	for _, slot := range inputs.Tables {
 		c.repeatable = c.repeatable && !u.reader.Table(slot).Rules().Daily

@@ -18,6 +18,8 @@ import (
 // them.
 type timeline struct {
 	dates []pit.Date
+	// screens is the request that has these dates. It is nil for cross-sections and histories.
+	screens *protocol.Backtest
 	// now is the index of the current date in dates.
 	now int
 	// The current tile consists of dates[first:end].
@@ -94,14 +96,18 @@ func (s *Session) beginDates(q *protocol.Backtest) *timeline {
 	// The engine can copy a table as of one date, to speed up further reads of that date. Turn that
 	// off, because a copy for each date would exceed the memory for such copies.
 	s.universe.Host.DisableBuilds()
+	u := &s.universe
+	// An unknown table is reported when the first date is opened.
+	slot, found := u.Root.Catalog().Find(q.Table)
 	dates := make([]pit.Date, len(q.Dates))
-	for i := range dates {
-		known := limitOf(q.Single(i).KnownAt)
-		// The same limit on declare dates applies to the query's own table (OwnKnown) and to the
-		// other tables (Known).
-		dates[i] = pit.Date{At: q.Dates[i], Known: known, OwnKnown: known}
+	for i := 0; found && i < len(dates); i++ {
+		single := q.Single(i)
+		point := u.screenPoint(slot, &single)
+		dates[i] = dateOf(&point)
 	}
-	return s.universe.dates.beginTimeline(dates, s.universe.members.count())
+	t := u.dates.beginTimeline(dates, u.members.count())
+	t.screens = q
+	return t
 }
 
 // expect tells the timeline which programs will run, so that the first tile is short enough for all

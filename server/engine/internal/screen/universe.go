@@ -97,28 +97,13 @@ func (u *universe) start(ctx context.Context, view View) {
 	u.reader.UseIndex(u.service.columns.index, &u.budget)
 	u.ends = tableEnds{}
 	u.reader.Ends = &u.ends
+	u.reader.NewestDays = u
 	u.members.root = view.Root
 	u.members.chunkShare = u.service.columns.chunkShare
 	u.members.owned = nil
 	if view.Share != nil {
 		u.members.owned = &u.service.owned
 	}
-}
-
-// pointAt returns the point in time of a query on the table in a slot. "at" and "knownAt" are the
-// query's optional limits on report dates and on declare dates. The query's day is the day of the
-// first of these that is given, or else today.
-func pointAt(slot int, at, knownAt protocol.Instant, host Host) pit.Point {
-	p := pit.Point{Own: slot, At: at, Known: knownAt, OwnKnown: knownAt}
-	switch {
-	case at.Given:
-		p.Day = pit.DayOf(at.Seconds)
-	case knownAt.Given:
-		p.Day = pit.DayOf(knownAt.Seconds)
-	default:
-		p.Day = pit.DayOf(host.Today(slot))
-	}
-	return p
 }
 
 // open resolves the table, the point in time and the members of a screen. It returns the catalog of
@@ -145,13 +130,11 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	if err := validate.Instant("known_at", q.KnownAt); err != nil {
 		return names, err
 	}
-	point := pointAt(slot, q.At, q.KnownAt, u.Host)
-	point.Types = q.ReportTypes
-	u.reader.MoveTo(point)
+	u.reader.MoveTo(u.screenPoint(slot, q))
 	// Forget what applied to the previous date, and give a quick screen its allowance.
 	u.request = q
 	u.members.cacheKey = ""
-	u.scope = universeScope{request: q}
+	u.scope = universeScope{request: q, drops: u.exclusionsOf(q)}
 	u.budget.spare = quickSpare
 	u.members.narrowed = false
 	members, err := u.resolve(q)
@@ -202,17 +185,6 @@ func (u *universe) end() {
 	u.ctx, u.View = nil, View{}
 }
 
-// resolveDay finds the day as of which a query sees the attributes of subjects, and stores it in
-// the given selection. Attributes such as topics and tags can change over time. The other arguments
-// are as for pointAt.
-func (u *universe) resolveDay(selection *model.Selection, slot int, at, knownAt protocol.Instant) {
-	// With time zones, which day is today depends on the table.
-	if u.Root.ZonedAttributes() && !at.Given && !knownAt.Given {
-		at = protocol.At(u.Host.Today(slot))
-	}
-	u.Root.ResolveDay(selection, at, knownAt)
-}
-
 // resolve returns the numbers of the distinct subjects that a screen's topic, list or selection
 // names, on all shards. Without any of these, it returns all visible subjects. It also tells the
 // reader as of which day to read the subjects' attributes.
@@ -223,9 +195,9 @@ func (u *universe) resolve(q *protocol.Screen) ([]uint32, error) {
 	var resolved model.Selection
 	if q.Today {
 		// The request asks for today's members and attributes, whatever its date.
-		u.resolveDay(&resolved, u.reader.Own, protocol.Instant{}, protocol.Instant{})
+		u.resolveDay(&resolved, &pit.Point{Day: pit.DayOf(u.Host.Today(u.reader.Own))})
 	} else {
-		u.resolveDay(&resolved, u.reader.Own, q.At, q.KnownAt)
+		u.resolveDay(&resolved, &u.reader.Point)
 	}
 	u.reader.UseAttributesOf(&resolved)
 	switch {
@@ -250,7 +222,7 @@ func (u *universe) resolve(q *protocol.Screen) ([]uint32, error) {
 func (u *universe) Blocks() int { return u.members.blocks() }
 
 // Block implements expr.Universe. It points u.block at block i, and removes the members without a
-// visible report.
+// visible report, and those that the universe excludes (overdue.go).
 func (u *universe) Block(i int) (expr.Block, error) {
 	if !u.reader.Proceed() {
 		return expr.Block{}, u.reader.Err()
@@ -277,6 +249,7 @@ func (u *universe) Block(i int) (expr.Block, error) {
 	checkedByOption := u.members.narrowed && masked && u.sweeping()
 	if !u.members.paged && !checkedByOption {
 		block.dropUnreported()
+		block.dropExcluded()
 	}
 	if u.clock != nil {
 		block.keepAligned(u.clock)

@@ -104,6 +104,33 @@ type Filter struct {
 	Superseded bool     // include superseded declarations
 	HasKnown   bool
 	Known      int64
+
+	// The next two fields delay some reports, and have no effect without HasKnown. Lagged makes a
+	// report without a declare date known FilingLag after its report date. Unfinished is the first
+	// second of a day that is not over: a report that is known from that or a later midnight fails.
+	Lagged     bool
+	Unfinished protocol.Instant
+}
+
+// FilingLag is the time, in seconds, after which the figures of a quarter are assumed to be public.
+const FilingLag = 90 * protocol.SecondsPerDay
+
+// Delays reports whether the filter may hide a report whose Report.KnownFrom is within the limit.
+func (f *Filter) Delays() bool { return f.Lagged || f.Unfinished.Given }
+
+// KnownFrom returns the time from which the filter takes a report to be known.
+func (f *Filter) KnownFrom(r Report) int64 {
+	if f.Lagged && r.Declare == NoDate {
+		return r.Date + FilingLag
+	}
+	return r.KnownFrom()
+}
+
+// knows reports whether a report was known by f.Known.
+func (f *Filter) knows(r Report) bool {
+	known := f.KnownFrom(r)
+	inUnfinishedDay := f.Unfinished.Given && known >= f.Unfinished.Seconds && known%protocol.SecondsPerDay == 0
+	return known <= f.Known && !inUnfinishedDay
 }
 
 // PassesAll reports whether every report passes, so that the newest one is at position 0.
@@ -111,7 +138,7 @@ func (f *Filter) PassesAll() bool { return f.Types == nil && !f.NoTypes && !f.Ha
 
 // Passes reports whether a report has a selected type and was known in time.
 func (f *Filter) Passes(r Report) bool {
-	if f.HasKnown && r.KnownFrom() > f.Known {
+	if f.HasKnown && !f.knows(r) {
 		return false
 	}
 	if f.Types == nil {

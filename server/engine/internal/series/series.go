@@ -102,12 +102,12 @@ func (s *Series) BytesBeyond(old *Series) int {
 }
 
 // EachAdded calls fn for the reports that an earlier version, which may be nil, may lack: those of
-// the head and of new blocks. The order is newest first. An evicted block is never new.
-func (c Cursor) EachAdded(old *Series, fn func(date, knownFrom int64)) {
+// the head and of new blocks. The order is newest first. An evicted block is never new. Only the two
+// dates of each report are valid.
+func (c Cursor) EachAdded(old *Series, fn func(Report)) {
 	s, head := c.s, c.s.headLen()
 	for i := range head {
-		r := s.report(i)
-		fn(r.Date, r.KnownFrom())
+		fn(s.report(i))
 	}
 	var seen uint64
 	if old != nil && old.sealed != nil {
@@ -123,8 +123,7 @@ func (c Cursor) EachAdded(old *Series, fn func(date, knownFrom int64)) {
 			c.gather(dates[:], 1, dateField, from, from+int(b.count))
 			c.gather(declared[:], 1, declareField, from, from+int(b.count))
 			for i := range b.count {
-				r := Report{Date: int64(dates[i]), Declare: int64(declared[i])}
-				fn(r.Date, r.KnownFrom())
+				fn(Report{Date: int64(dates[i]), Declare: int64(declared[i])})
 			}
 		}
 	}

@@ -74,7 +74,12 @@ func (c Cursor) searchVersions(i int, f *Filter) int {
 		if at = c.nextOfTypes(at, i, wanted&^otherTypes); at >= i {
 			break
 		}
-		wanted &^= setOfType(c.Report(at).Type())
+		r := c.Report(at)
+		if f.HasKnown && !f.knows(r) {
+			// The filter delays this version, so it supersedes nothing, and nothing can be skipped.
+			return i
+		}
+		wanted &^= setOfType(r.Type())
 	}
 	return max(c.nextOfTypes(max(first, i), end, wanted), i) // a failed load must not lead back
 }

@@ -392,6 +392,7 @@ func (d *draft) finish() (*derived.Root, error) {
 	if err := d.reader.Err(); err != nil {
 		return nil, err
 	}
+	d.build.JudgeTables()
 	next := *d.views
 	if next.Root = *d.next; next.HasViews() {
 		d.change = derived.Change{Touched: slices.Collect(d.build.ChangedSubjects()), Written: map[int][]uint32{}, Stale: d.stale}

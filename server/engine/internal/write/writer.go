@@ -98,6 +98,7 @@ func (w *Writer) load(st *store.Store) (*loader, error) {
 		return nil, err
 	}
 	b.Finish()
+	b.JudgeTables()
 	w.evict(b)
 	return l, nil
 }

@@ -1,0 +1,176 @@
+package model
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+	"sync/atomic"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+)
+
+// The age of a report counts from its table's newest day (docs/reference/as-of.md), which nearly
+// every screen therefore needs. This file finds that day, usually by reading a single subject.
+
+// reportDay is a day on which a table has, or had, reports.
+type reportDay struct {
+	// start is the first second of the day, and known is the earliest time from which one of its
+	// reports was known.
+	start, known int64
+	// witness is the subject that had that report. It is only a hint, since the report may have
+	// been deleted.
+	witness uint32
+}
+
+// reportDays is an immutable list that ascends by day.
+type reportDays struct {
+	list []reportDay
+	// used counts the elements of the list's array that any version of the list has. The version
+	// that has them all may append in place, so a new day does not copy a long history.
+	used *atomic.Int64
+}
+
+// upTo returns the number of days that begin by a time.
+func (d reportDays) upTo(time int64) int {
+	return sort.Search(len(d.list), func(i int) bool { return d.list[i].start > time })
+}
+
+// covers reports whether the list has a day with the same or an earlier time of knowledge. next is
+// the index of the day that was looked up before, since most series have every day.
+func (d reportDays) covers(day reportDay, next *int) bool {
+	if *next == 0 || d.list[*next-1].start != day.start {
+		*next = d.upTo(day.start)
+	}
+	if *next == 0 || d.list[*next-1].start != day.start {
+		return false
+	}
+	*next--
+	return d.list[*next].known <= day.known
+}
+
+// with returns the list with more days, which need be in no order.
+func (d reportDays) with(more []reportDay) reportDays {
+	if len(more) == 0 {
+		return d
+	}
+	more = sortDays(more)
+	n := len(d.list)
+	follows := n > 0 && d.list[n-1].start < more[0].start
+	if follows && n+len(more) <= cap(d.list) && d.used.CompareAndSwap(int64(n), int64(n+len(more))) {
+		return reportDays{append(d.list, more...), d.used}
+	}
+	const spare = 64
+	list := sortDays(append(append(make([]reportDay, 0, n+len(more)+spare), d.list...), more...))
+	used := new(atomic.Int64)
+	used.Store(int64(len(list)))
+	return reportDays{list, used}
+}
+
+// sortDays sorts days, and keeps the earliest time of knowledge of each.
+func sortDays(days []reportDay) []reportDay {
+	slices.SortFunc(days, func(a, b reportDay) int {
+		return cmp.Or(cmp.Compare(a.start, b.start), cmp.Compare(a.known, b.known))
+	})
+	return slices.CompactFunc(days, func(a, b reportDay) bool { return a.start == b.start })
+}
+
+// NoDay is the newest day of a table without a visible report. It is before every report.
+const NoDay = protocol.MinTime - protocol.SecondsPerDay
+
+// DaySearch finds the newest day of a table: the first second of the day of the newest report that
+// passes Filter and is dated by To, among this node's subjects.
+type DaySearch struct {
+	Root    *Root
+	History *series.Reader
+	Slot    int
+	Filter  *series.Filter
+	To      int64
+}
+
+// Guess returns an upper bound of the newest day, and whether the bound is exact. It reads at most
+// one subject.
+func (s *DaySearch) Guess() (day int64, exact bool, err error) {
+	c := s.Root.Table(s.Slot).calendar
+	if c == nil || s.Filter.NoTypes {
+		return NoDay, true, nil
+	}
+	for _, d := range slices.Backward(c.days.list[:c.days.upTo(s.To)]) {
+		if !s.Filter.HasKnown || d.known <= s.Filter.Known {
+			date, err := s.newestOf(d.witness, d.start)
+			return d.start, date >= d.start, err
+		}
+	}
+	return NoDay, true, nil
+}
+
+// Scan returns the newest day, given an upper bound. It may read every subject.
+func (s *DaySearch) Scan(bound int64) (day int64, err error) {
+	day = NoDay
+	for n := range uint32(s.Root.Table(s.Slot).ChunkCount() * ChunkRows) {
+		date, err := s.newestOf(n, day+protocol.SecondsPerDay)
+		if err != nil {
+			return NoDay, err
+		}
+		day = max(day, protocol.DayStart(date))
+		if day >= bound {
+			break
+		}
+	}
+	return day, nil
+}
+
+// Find returns the newest day.
+func (s *DaySearch) Find() (int64, error) {
+	day, exact, err := s.Guess()
+	if exact || err != nil {
+		return day, err
+	}
+	return s.Scan(day)
+}
+
+// newestOf returns the date of a subject's newest visible report from a date on, or NoDay.
+func (s *DaySearch) newestOf(number uint32, from int64) (int64, error) {
+	summary := s.Root.Table(s.Slot).Summary(number)
+	if summary.Reports == 0 || summary.Newest.Date < from {
+		return NoDay, nil
+	}
+	if summary.Newest.Date <= s.To && s.Filter.Passes(summary.Newest) {
+		return summary.Newest.Date, nil
+	}
+	cursor, err := s.Root.OpenSeries(s.History, s.Slot, number)
+	if err != nil || !cursor.Exists() {
+		return NoDay, err
+	}
+	defer cursor.Release()
+	date := int64(NoDay)
+	if position := cursor.Newest(s.Filter, from, s.To); position >= 0 {
+		date = cursor.Date(position)
+	}
+	return date, s.History.Err()
+}
+
+// NewestDayOn returns a table's newest day for a query without options, on the day that begins at
+// the given time.
+func (r *Root) NewestDayOn(history *series.Reader, slot int, today int64) (int64, error) {
+	search := DaySearch{Root: r, History: history, Slot: slot, Filter: new(series.Filter), To: today + protocol.SecondsPerDay - 1}
+	r.DefaultTypes(slot, search.Filter)
+	return search.Find()
+}
+
+// MovesNewestDay reports whether a table's NewestDayOn may differ between r and a later root with
+// the same catalog. It is true if history that cannot be read would decide.
+func (r *Root) MovesNewestDay(next *Root, history *series.Reader, slot int, today int64) bool {
+	if r.Table(slot).rewrites == next.Table(slot).rewrites && r.Table(slot).calendar == next.Table(slot).calendar {
+		return false
+	}
+	before, errBefore := r.NewestDayOn(history, slot, today)
+	after, errAfter := next.NewestDayOn(history, slot, today)
+	return before != after || errBefore != nil || errAfter != nil
+}
+
+// EndsAfter reports whether the table has, or had, a report on a day after that of a time.
+func (t *Table) EndsAfter(time int64) bool {
+	c := t.calendar
+	return c != nil && len(c.days.list) > 0 && c.days.list[len(c.days.list)-1].start > time
+}

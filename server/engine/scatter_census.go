@@ -1,0 +1,161 @@
+package engine
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
+)
+
+// Which reports are overdue depends on all subjects of a table (model/overdue.go), so the shards of a
+// job must agree on the facts of its split tables before they compile anything. That takes a round
+// trip. The coordinator keeps the result until one of the tables is written, and sends it with the
+// following requests, so a repeated screen still takes one message to each shard.
+
+// census holds the facts of a job's split tables. It has no tables if the job needs none.
+type census struct {
+	tables []tableCensus
+	// merged is set once the facts are those of all shards.
+	merged bool
+	// hasDays is set if the tables have their newest days, which requires a screen at one date.
+	hasDays bool
+}
+
+type tableCensus struct {
+	number uint32
+	model.Census
+	newestDay int64
+}
+
+// maxCensuses is the number of results that a coordinator keeps.
+const maxCensuses = 256
+
+// fold is the partial.Value of the facts.
+func (c *census) fold(f *partial.Fold) {
+	for i := range c.tables {
+		t := &c.tables[i]
+		f.Sum(&t.Subjects, &t.Regular)
+		f.Max(&t.newestDay)
+	}
+}
+
+func (c *census) encode(w *partial.Writer) {
+	w.Int(len(c.tables))
+	for _, t := range c.tables {
+		w.Int(int(t.number))
+		w.Int(t.Subjects)
+		w.Int(t.Regular)
+		w.Int64(t.newestDay)
+	}
+	w.Bool(c.merged)
+	w.Bool(c.hasDays)
+}
+
+func decodeCensus(in *partial.Reader) (c census) {
+	for range in.Count(protocol.MaxTables + 1) {
+		t := tableCensus{number: uint32(in.Count(math.MaxInt32))}
+		t.Subjects, t.Regular, t.newestDay = in.Count(math.MaxInt32), in.Count(math.MaxInt32), in.Int64()
+		c.tables = append(c.tables, t)
+	}
+	c.merged, c.hasDays = in.Bool(), in.Bool()
+	return c
+}
+
+// planCensus lets the coordinator choose the tables of the census, and take their facts from its
+// cache if it can. single is nil unless the job can have fixed newest days. It returns the key under
+// which the facts belong.
+func (j *job) planCensus(reads *model.Reads, single *protocol.Screen) (key string) {
+	rt := &j.root.Root
+	slots := rt.PartialSlots(reads.Tables)
+	key = fmt.Sprint(rt.Epoch(), rt.Catalog().Version(), slots, rt.UniverseVersion(slots, math.MaxInt64))
+	if single != nil {
+		key += fmt.Sprintf(" %q %v %v %d %v", single.Table, single.At, single.KnownAt, protocol.DayStart(j.header.now), j.header.zoneDays)
+	}
+	if cached, ok := j.sc.engine.censuses.Get(key); ok {
+		j.census = cached.(census)
+		return key
+	}
+	j.census = census{hasDays: single != nil}
+	for _, slot := range slots {
+		j.census.tables = append(j.census.tables, tableCensus{number: rt.Catalog().Table(slot).Number})
+	}
+	return key
+}
+
+// takeCensus gives the job the facts of its census, which may replace j.root. Unless the request has
+// brought them, all shards merge them first. s is needed only for the screen single, as is key only
+// on the coordinator.
+func (j *job) takeCensus(key string, s *screen.Session, single *protocol.Screen) error {
+	c, rt := &j.census, &j.root.Root
+	slots := make([]int, len(c.tables))
+	for i, t := range c.tables {
+		var ok bool
+		if slots[i], ok = rt.Catalog().SlotOf(t.number); !ok || c.hasDays && single == nil {
+			return errDiffers
+		}
+	}
+	if len(slots) == 0 {
+		return nil
+	}
+	if !c.merged {
+		if err := j.mergeCensus(slots, s, single); err != nil {
+			return err
+		}
+		if j.x.Leads() {
+			j.sc.engine.censuses.Add(key, *c)
+		}
+	}
+	counts, days := map[int]model.Census{}, map[int]int64{}
+	for i, slot := range slots {
+		counts[slot], days[slot] = c.tables[i].Census, c.tables[i].newestDay
+	}
+	if c.hasDays {
+		j.share.FixNewestDays(days)
+	}
+	if judged := rt.WithCensus(counts); judged != rt {
+		with := *j.root
+		with.Root, j.root = *judged, &with
+	}
+	return nil
+}
+
+// mergeCensus is the stage at which all shards merge the facts of the tables in some slots.
+func (j *job) mergeCensus(slots []int, s *screen.Session, single *protocol.Screen) (err error) {
+	if j.sc.quick && j.x != nil {
+		return ErrExpensive
+	}
+	c := &j.census
+	days := make([]int64, len(slots))
+	if c.hasDays {
+		if days, err = s.LocalNewestDays(single, slots); err != nil {
+			return err
+		}
+	}
+	if j.x == nil {
+		j.x = j.sc.engine.open(j.sc.ctx, j.header, otherOwners(&j.root.Root, j.root.AllSubjects()), j.encode())
+	}
+	for i, slot := range slots {
+		c.tables[i].Census, c.tables[i].newestDay = j.root.Table(slot).Census(), days[i]
+	}
+	err = j.x.Share("census", c.fold)
+	c.merged = err == nil
+	return err
+}
+
+// singleScreen returns the screen of a request that reads each table at one point in time and with
+// its default report types, or nil.
+func (j *job) singleScreen(asked protocol.Screening) *protocol.Screen {
+	q, ok := asked.(*protocol.Screen)
+	if !ok || len(j.dates()) > 0 || len(q.ReportTypes) > 0 {
+		return nil
+	}
+	single := protocol.Screen{Table: q.Table, At: q.At, KnownAt: q.KnownAt}
+	if j.screen != nil {
+		executed := j.screenChange.Screen(*q)
+		single.At, single.KnownAt = executed.At, executed.KnownAt
+	}
+	return &single
+}
