@@ -118,6 +118,18 @@ const FilingLag = 90 * protocol.SecondsPerDay
 // Delays reports whether the filter may hide a report whose Report.KnownFrom is within the limit.
 func (f *Filter) Delays() bool { return f.Lagged || f.Unfinished.Given }
 
+// Certain returns a time such that the filter knows every report whose Report.KnownFrom is not later.
+func (f *Filter) Certain() int64 {
+	certain := f.Known
+	if f.Unfinished.Given {
+		certain = min(certain, f.Unfinished.Seconds-1)
+	}
+	if f.Lagged {
+		certain -= FilingLag
+	}
+	return certain
+}
+
 // KnownFrom returns the time from which the filter takes a report to be known.
 func (f *Filter) KnownFrom(r Report) int64 {
 	if f.Lagged && r.Declare == NoDate {
