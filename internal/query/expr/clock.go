@@ -384,6 +384,7 @@ func (c *compiler) planCountedWindow(n *node, w *window, minValues int) error {
 		// An exponential mean also reads values from before its span. A span of n steps gives the
 		// newest value the conventional weight: 1/n for rma, and 2/(n+1) for ema.
 		w.walk.Count = emaSpans * steps
+		w.seedValues = steps
 		w.param = 1 / float64(steps)
 		if w.fn == fnEMA {
 			w.param = 2 / float64(steps+1)

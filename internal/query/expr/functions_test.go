@@ -19,7 +19,7 @@ var update = flag.Bool("update", false, "write the console's list of functions")
 func windowOf(name string, need int, param float64) *window {
 	for _, f := range functions[name] {
 		if f.reducer != nil {
-			return &window{fn: f.id, function: f, daily: true, minValues: need, param: param}
+			return &window{fn: f.id, function: f, daily: true, minValues: need, seedValues: need, param: param}
 		}
 	}
 	return nil

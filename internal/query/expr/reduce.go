@@ -268,19 +268,24 @@ func (w *window) drawdownResult(p drawdownSummary) float64 {
 }
 
 // smooth continues an exponential mean that already covers n earlier values. It adds the values of
-// x from oldest to newest, each with the weight alpha, and returns the new count and mean.
-func smooth(n int, mean float64, x []float64, alpha float64) (int, float64) {
+// x from oldest to newest, and returns the new count and mean. The first w.seedValues values give a
+// plain mean, and each later value has the weight w.param.
+func (w *window) smooth(n int, mean float64, x []float64) (int, float64) {
+	alpha := w.param
 	for _, v := range slices.Backward(x) {
 		if v != v {
 			continue
 		}
 		n++
-		// The first value starts the mean. A weight of 1 also replaces the mean, and the assignment
-		// does that without a rounding error.
-		if n == 1 || alpha == 1 {
-			mean = v
+		switch {
+		case n == 1 || alpha == 1:
+			// The value replaces the mean, and the assignment does that without a rounding error.
+			mean = v + 0 // Adding 0 turns a negative zero into zero.
+		case n <= w.seedValues:
+			mean += (v - mean) / float64(n)
+		default:
+			mean += float64(alpha * (v - mean))
 		}
-		mean += float64(alpha * (v - mean))
 	}
 	return n, mean
 }

@@ -98,8 +98,8 @@ var byDrawdown = &windowReducer{
 // bySmoothing computes ema and rma, which are exponential means with a fixed weight.
 var bySmoothing = &windowReducer{
 	resumable: resumableSmoothing,
-	direct:    func(_ *reducerState, w *window, x, _ []float64) float64 { return w.ifEnough(smooth(0, 0, x, w.param)) },
-	slide:     (*reducerState).slideSmoothing,
+	direct:    func(_ *reducerState, w *window, x, _ []float64) float64 { return w.ifEnough(w.smooth(0, 0, x)) },
+	slide:     (*reducerState).slideExponentialMean,
 	rounds:    true,
 }
 

@@ -25,6 +25,8 @@ type slideBuffers struct {
 	paths    []drawdownSummary
 	smoothed []smoothingSummary
 	totals   []momentTotals
+	// afterSeeds holds the part of each window of ema or rma that is newer than its seed.
+	afterSeeds []Window
 	// running holds the prefix sums of runningSums, and counts holds the prefix counts of
 	// dropSparse. The first element of each slice is never written, and so stays zero.
 	running []splitSum
@@ -318,45 +320,102 @@ type smoothingSummary struct {
 	sum, decay float64
 }
 
-// slideSmoothing computes exponential means for a chain, with the algorithm of slideSummaries. For
-// the function smooth(x, a, w), the slice weights holds the weight of each step. ema and rma use
-// the fixed weight w.param.
-func (r *reducerState) slideSmoothing(w *window, x, weights []float64, chain []Window, dst []float64) {
-	if w.fn != fnSmooth {
-		weights = nil
-	}
-	// An exponential mean starts at the oldest value of its window, so the loop tracks that value:
-	//
-	//   - oldest is the oldest value in the steps below scannedTo.
-	//   - afterOldest is the step of that value, plus 1.
-	//   - All values in the steps [equalFrom, scannedTo) are equal to oldest.
-	oldest := missing
-	scannedTo := chain[0].From
-	var afterOldest, equalFrom int32
-	for len(chain) > 0 {
-		windows := chain[:countContaining(chain, chain[0].To-1)]
-		chain = chain[len(windows):]
-		r.smoothed = resized(r.smoothed, len(windows))
-		addSmoothed(x, weights, w.param, windows, r.smoothed)
-		for k, bounds := range windows {
-			for ; scannedTo < bounds.To; scannedTo++ {
-				if v := x[scannedTo]; v == v {
-					if math.Float64bits(v) != math.Float64bits(oldest) {
-						equalFrom = afterOldest
-					}
-					oldest, afterOldest = v, scannedTo+1
-				}
+// oldestValue tracks the oldest value of the windows of a chain, in the order of the chain.
+type oldestValue struct {
+	// value is the oldest value in the steps below scannedTo, and after is its step plus 1.
+	value            float64
+	scannedTo, after int32
+	// All values in the steps [equalFrom, scannedTo) are equal to value.
+	equalFrom int32
+}
+
+// advance moves to the next window, and returns the number of values that have entered it.
+func (o *oldestValue) advance(x []float64, bounds Window) (entered int) {
+	for ; o.scannedTo < bounds.To; o.scannedTo++ {
+		if v := x[o.scannedTo]; v == v {
+			if math.Float64bits(v) != math.Float64bits(o.value) {
+				o.equalFrom = o.after
 			}
+			o.value, o.after = v, o.scannedTo+1
+			entered++
+		}
+	}
+	return entered
+}
+
+// fills reports whether all values of the current window are equal. Their mean must then be exactly
+// that value, without a rounding error.
+func (o *oldestValue) fills(bounds Window) bool { return o.equalFrom <= bounds.From }
+
+// slideSmoothing computes the function smooth(x, a, w) for a chain, with the algorithm of
+// slideSummaries. The slice weights holds the weight of each step. The mean starts at the oldest
+// value of its window.
+func (r *reducerState) slideSmoothing(w *window, x, weights []float64, chain []Window, dst []float64) {
+	oldest := oldestValue{value: missing, scannedTo: chain[0].From}
+	for len(chain) > 0 {
+		windows := r.smoothFirstWindows(x, weights, 0, chain)
+		chain = chain[len(windows):]
+		for k, bounds := range windows {
+			oldest.advance(x, bounds)
 			s := &r.smoothed[k]
-			mean := s.sum + float64(s.decay*oldest)
-			// If all values of the window are equal, the mean must be exactly that value, without a
-			// rounding error. A mean that is NaN comes from an invalid weight, and stays missing.
-			if equalFrom <= bounds.From && mean == mean {
-				mean = oldest
+			mean := s.sum + float64(s.decay*oldest.value)
+			// A mean that is NaN comes from an invalid weight, and stays missing.
+			if oldest.fills(bounds) && mean == mean {
+				mean = oldest.value
 			}
 			dst[bounds.Row] = w.ifEnough(s.n, mean)
 		}
 	}
+}
+
+// slideExponentialMean computes ema and rma for a chain. The seed of a window is its oldest
+// w.seedValues values. The first loop stores the plain mean of each seed, and the second loop
+// applies the newer values to it.
+func (r *reducerState) slideExponentialMean(w *window, x, _ []float64, chain []Window, dst []float64) {
+	sums := r.runningSums(x)
+	oldest := oldestValue{value: missing, scannedTo: chain[0].From}
+	seedFrom, inSeed := chain[0].From, 0
+	r.afterSeeds = r.afterSeeds[:0]
+	for _, bounds := range chain {
+		inSeed += oldest.advance(x, bounds)
+		for ; seedFrom < bounds.From || inSeed > w.seedValues; seedFrom++ {
+			if v := x[seedFrom]; v == v {
+				inSeed--
+			}
+		}
+		if oldest.fills(bounds) {
+			dst[bounds.Row] = w.ifEnough(inSeed, oldest.value)
+			continue
+		}
+		var mean float64
+		if sums == nil {
+			_, mean = w.smooth(0, 0, x[seedFrom:bounds.To])
+		} else {
+			before, through := sums[seedFrom], sums[bounds.To]
+			mean = ((through.high - before.high) + (through.low - before.low)) / float64(inSeed)
+		}
+		dst[bounds.Row] = w.ifEnough(inSeed, mean)
+		if seedFrom > bounds.From {
+			r.afterSeeds = append(r.afterSeeds, Window{Row: bounds.Row, From: bounds.From, To: seedFrom})
+		}
+	}
+	for rest := r.afterSeeds; len(rest) > 0; {
+		windows := r.smoothFirstWindows(x, nil, w.param, rest)
+		rest = rest[len(windows):]
+		for k, bounds := range windows {
+			s := &r.smoothed[k]
+			dst[bounds.Row] = finite(s.sum + float64(s.decay*dst[bounds.Row]))
+		}
+	}
+}
+
+// smoothFirstWindows returns the first windows of a chain that share a step, and stores their
+// summaries in r.smoothed.
+func (r *reducerState) smoothFirstWindows(x, weights []float64, alpha float64, chain []Window) []Window {
+	windows := chain[:countContaining(chain, chain[0].To-1)]
+	r.smoothed = resized(r.smoothed, len(windows))
+	addSmoothed(x, weights, alpha, windows, r.smoothed)
+	return windows
 }
 
 // addSmoothed stores the summary of each window in dst. All windows must contain the newest step of

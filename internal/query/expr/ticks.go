@@ -101,11 +101,11 @@ var resumableDrawdown = &resumableReducer{
 var resumableSmoothing = &resumableReducer{
 	fields: 2,
 	summarize: func(_ *reducerState, w *window, older, _ []float64) tickSummary {
-		n, mean := smooth(0, 0, older, w.param)
+		n, mean := w.smooth(0, 0, older)
 		return tickSummary{float64(n), mean}
 	},
 	resume: func(_ *reducerState, w *window, s *tickSummary, newest []float64) float64 {
-		return w.ifEnough(smooth(int(s[0]), s[1], newest, w.param))
+		return w.ifEnough(w.smooth(int(s[0]), s[1], newest))
 	},
 }
 

@@ -34,6 +34,9 @@ type window struct {
 	// param is the fraction for quantile, the weight of the newest value for ema and rma, or 1 for
 	// "ties = first".
 	param float64
+	// seedValues is the number of values whose plain mean starts ema and rma. It is at least
+	// minValues.
+	seedValues int
 	// nth is the step whose value fnAgo takes, counted from 0. A negative value selects the oldest
 	// step instead: with -3, the oldest step of a window that has more than 3 steps.
 	nth int

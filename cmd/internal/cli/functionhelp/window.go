@@ -100,15 +100,15 @@ var overWindow = group{
 		{
 			signature: "ema(x, 12d)",
 			summary:   "the exponential moving average",
-			details: "For a window of n steps, alpha is 2 / (n + 1). The average starts at the oldest value of the last 10 n steps, skips " +
-				"missing values, and needs n values. The window must have a fixed number of steps.",
+			details: "For a window of n steps, alpha is 2 / (n + 1). The average reads the last 10 n steps, starts with the mean of their " +
+				"oldest n values, skips missing values, and needs n values. The window must have a fixed number of steps.",
 			example: onMarket("close", "ema(close, 12d)"),
 		},
 		{
 			signature: "rma(x, 14d)",
 			summary:   "Wilder's moving average, as in the RSI",
-			details: "It is `ema` with an alpha of 1 / n, for a window of n steps. The average starts at the oldest value of the last 10 n " +
-				"steps, skips missing values, and needs n values. The window must have a fixed number of steps.",
+			details: "It is `ema` with an alpha of 1 / n, for a window of n steps. The average reads the last 10 n steps, starts with the mean " +
+				"of their oldest n values, skips missing values, and needs n values. The window must have a fixed number of steps.",
 			example: onMarket("rma(high - low, 14d)"),
 		},
 		{

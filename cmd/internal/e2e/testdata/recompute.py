@@ -37,12 +37,20 @@ def past_year(values):
     return values[start + DAY:] if values.index[0] <= start else values[:0]
 
 
+def exponential_mean(values: "pd.Series[float]", n: int, alpha: float) -> "pd.Series[float]":
+    """Returns the exponential mean that starts with the plain mean of the first n values."""
+    present = values.dropna()
+    seeded = present.iloc[n - 1:].copy()
+    seeded.iloc[:1] = present.iloc[:n].mean()
+    return seeded.ewm(alpha=alpha, adjust=False).mean().reindex(values.index)
+
+
 def rolling_measures(px, market):
     """Maps expressions to their values on each of a company's trading days."""
     adj, close, volume = px.adj_close, px.close, px.volume.astype(float)
     move, returns, sma50 = adj.diff(), adj.pct_change(), adj.rolling(50).mean()
     market = market.reindex(adj.index).where(returns.notna())
-    gain, loss = (m.ewm(alpha=1 / 14, adjust=False, min_periods=14).mean() for m in (move.clip(lower=0), -move.clip(upper=0)))
+    gain, loss = (exponential_mean(m, 14, 1 / 14) for m in (move.clip(lower=0), -move.clip(upper=0)))
     return pd.DataFrame({
         "mean(close, 50d)": close.rolling(50).mean(),
         "ago(mean(adj_close, 50d) - mean(adj_close, 200d), 1d)": (sma50 - adj.rolling(200).mean()).shift(),
@@ -58,7 +66,7 @@ def rolling_measures(px, market):
         f"count({RETURN} > 0, 20d)": np.sign(returns).clip(lower=0).rolling(20).sum(),
         "streak(adj_close > ago(adj_close, 1d), 1d)": (move > 0).groupby((~(move > 0)).cumsum()).cumsum(),
         "adj_close / ago(adj_close, 5d) - 1": adj.pct_change(5),
-        "ema(adj_close, 12d)": adj.ewm(span=12, adjust=False, min_periods=12).mean(),
+        "ema(adj_close, 12d)": exponential_mean(adj, 12, 2 / 13),
         RSI: 100 - 100 / (1 + gain / loss),
     })
 
@@ -76,7 +84,7 @@ def latest_measures(px):
         "slope(adj_close, 20d)": np.polyfit(range(20), month.adj_close, 1)[0] if len(month) == 20 else NAN,
         "corr(close, ln(volume + 1), 20d)": month.close.corr(np.log1p(month.volume), min_periods=20),
         # Started where the node starts, Wilder's mean must match in full.
-        f"rma(abs({MOVE}), 14d)": adj.diff().abs().tail(140).ewm(alpha=1 / 14, adjust=False, min_periods=14).mean().iloc[-1],
+        f"rma(abs({MOVE}), 14d)": exponential_mean(adj.diff().abs().tail(140), 14, 1 / 14).iloc[-1],
         "adj_close / ago(adj_close, 1m) - 1": before[0] / before[1] - 1,
         "ago(adj_close, 1m) / ago(adj_close, 1y) - 1": before[1] / before[12] - 1,
         "mean(adj_close, 6m, every = 1m)": np.mean([before[months] for months in range(6)]),

@@ -87,6 +87,7 @@ var MistakesOverTime = []string{
 	"a calendar window includes its first day",
 	"a calendar window accepts a short history",
 	"ema starts n values back",
+	"ema starts at one value",
 	"argmax takes the oldest extreme",
 	"slope closes gaps",
 	"ttm needs four quarters",

@@ -210,10 +210,8 @@ func (r row) window(t *term) any {
 		return r.paired(t.what, xs, columns[1])
 	case "quantile":
 		return quantile(xs, t.value)
-	case "ema":
-		return exponential(xs, 2/float64(t.span.length()/t.step().length()+1))
-	case "rma":
-		return exponential(xs, 1/float64(t.span.length()/t.step().length()))
+	case "ema", "rma":
+		return r.exponential(t, xs)
 	case "drawdown":
 		return r.drawdown(xs)
 	case "smooth":
@@ -302,11 +300,24 @@ func (r row) smooth(values, alphas []any) any {
 	return s.near(e, 1)
 }
 
-// exponential returns the exponential mean of values, which are newest first.
-func exponential(values []any, alpha float64) any {
+// exponential returns ema or rma; values are newest first. It starts with the mean of the oldest n.
+func (r row) exponential(t *term, values []any) any {
+	n := t.span.length() / t.step().length()
+	alpha := 1 / float64(n)
+	if t.what == "ema" {
+		alpha = 2 / float64(n+1)
+	}
+	if r.mistake == "ema starts at one value" {
+		n = 1
+	}
 	s := sampleOf(values)
-	e := s.values[len(s.values)-1]
-	for _, x := range slices.Backward(s.values) {
+	later := max(len(s.values)-n, 0)
+	e := 0.0
+	for _, x := range s.values[later:] {
+		e += x
+	}
+	e /= float64(len(s.values) - later)
+	for _, x := range slices.Backward(s.values[:later]) {
 		e += alpha * (x - e)
 	}
 	return s.near(e, 1)

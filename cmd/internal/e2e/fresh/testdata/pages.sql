@@ -62,5 +62,5 @@ RETURNS TABLE (dividend_yield float8, return_1m float8, return_1y float8, from_h
            100 * sum(weight * greatest(move, 0)) / sum(weight * abs(move))
     FROM (SELECT *, close - lead(close) OVER back AS move, row_number() OVER back - 1 AS age
           FROM price WHERE id = listing WINDOW back AS (ORDER BY report_date DESC)) AS days,
-         LATERAL (SELECT (13 / 14::float8) ^ age * CASE WHEN age < 139 THEN 1 WHEN age = 139 THEN 14 END AS weight) AS weights
+         LATERAL (SELECT CASE WHEN age < 140 THEN (13 / 14::float8) ^ least(age, 126) END AS weight) AS weights
 $$;
