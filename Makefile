@@ -334,7 +334,7 @@ bench-day: bench-programs ## the example's trading day against release 0.5.0 and
 
 bench-library: AGAINST ?= cca70887
 bench-library: ONLY ?= library,app-import
-bench-library: bench-programs ## the library's figures after a tick, and an import with its checks, against release 0.5.0 (ONLY=library-rsi tries one)
+bench-library: bench-programs ## the library's figures after a tick against the formulas of 0.6.0, and an import against release 0.5.0 (ONLY=library-rsi tries one)
 	$(COMPARE)
 
 bench-scenarios: ONLY ?= period,recent,ranking,as-of,period-http,recent-http,ranking-http,as-of-http

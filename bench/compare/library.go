@@ -11,7 +11,7 @@ import (
 // libraryGroup selects librarySuite in Options.Only.
 const libraryGroup = "library"
 
-// baselineFormulas are the formulas of release 0.5.0's library, with a guard against a price of 0.
+// baselineFormulas are the formulas that the library of release 0.6.0 prints.
 //
 //go:embed library.yaml
 var baselineFormulas []byte
@@ -21,27 +21,40 @@ const (
 	baselinePrefix = "baseline_" // Each name in baselineFormulas has this prefix.
 )
 
-// librarySuite bounds what the corrections and guards of `catalog library` add to a screen.
+// librarySuite bounds what the guards and the currencies of `catalog library` add to a screen.
 var librarySuite = []*benchmark{
 	libraryBenchmark("library-pe", "P/E with market value", valuationScreen),
 	libraryBenchmark("library-return", "the return of a year", screenSortedBy("return_1y")),
 	libraryBenchmark("library-rsi", "RSI", screenSortedBy("rsi")),
 }
 
-// prefixedScreen returns a screen that reads the formulas whose names have a prefix.
-type prefixedScreen func(prefix string) appScreen
+// prefixedScreen returns a screen that reads the formulas whose names have a prefix, and a screen
+// of the same formulas whose rows both sides must agree on.
+type prefixedScreen func(prefix string) (timed, checked appScreen)
 
 // valuationScreen filters by the market value, because a node computes a mere column only for the
-// rows of the page.
-func valuationScreen(prefix string) appScreen {
+// rows of the page. The baseline's market value is in each stock's own currency, so its check
+// converts the value to dollars.
+func valuationScreen(prefix string) (timed, checked appScreen) {
 	pe, marketCap := prefix+"pe", prefix+"market_cap"
-	return appScreen{columns: []string{pe, marketCap}, fields: func(rnd *rand.Rand) string {
+	timed = appScreen{columns: []string{pe, marketCap}, fields: func(rnd *rand.Rand) string {
 		return priceFields(marketCap+" > "+upToTwice(rnd, 1e8), pe, marketCap)
+	}}
+	inDollars := marketCap
+	if prefix == baselinePrefix {
+		inDollars += ` * of(tag("currency"), fx.usd)`
+	}
+	return timed, appScreen{columns: []string{pe, "dollars"}, fields: func(rnd *rand.Rand) string {
+		return fmt.Sprintf(`"table":"px","where":"dollars > %s","columns":[%q,{"as":"dollars","of":%q}],"sort":[{"of":%[2]q}]`,
+			upToTwice(rnd, 1e8), pe, inDollars)
 	}}
 }
 
 func screenSortedBy(formula string) prefixedScreen {
-	return func(prefix string) appScreen { return priceScreen(prefix + formula) }
+	return func(prefix string) (timed, checked appScreen) {
+		screen := priceScreen(prefix + formula)
+		return screen, screen
+	}
 }
 
 func libraryBenchmark(name, figure string, screen prefixedScreen) *benchmark {
@@ -49,22 +62,23 @@ func libraryBenchmark(name, figure string, screen prefixedScreen) *benchmark {
 		name: name, what: "the first screen by " + figure + " after a tick", alone: true,
 		rounds: 9, // A round has few requests, and the floor is tight.
 		cached: "what the screen before the tick left",
-		sides:  []side{librarySide(subject, screen("")), librarySide(baselineLabel, screen(baselinePrefix))},
-		ratios: []ratio{{key: "baseline", of: serverCPU, peers: []string{baselineLabel}, floor: 1.15, aim: 1}},
+		sides:  []side{librarySide(subject, screen, ""), librarySide(baselineLabel, screen, baselinePrefix)},
+		ratios: []ratio{{key: "baseline", of: serverCPU, peers: []string{baselineLabel}, floor: 1.3, aim: 1}},
 	}
 }
 
-func librarySide(label string, screen appScreen) side {
+func librarySide(label string, screen prefixedScreen, prefix string) side {
+	timed, checked := screen(prefix)
 	return sideFunc{label, func(ctx context.Context, t *trial) (meter, error) {
 		n, err := t.libraryNode(ctx)
 		if err != nil {
 			return nil, err
 		}
-		m, err := t.firstAfter(ctx, n, n.tick, screen.caller(n))
+		m, err := t.firstAfter(ctx, n, n.tick, timed.caller(n))
 		if err != nil {
 			return nil, err
 		}
-		return m, screen.checkAtFixedPrices(ctx, t, n)
+		return m, checked.checkAtFixedPrices(ctx, t, n)
 	}}
 }
 

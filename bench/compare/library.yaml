@@ -1,5 +1,4 @@
-# The formulas that `catalog library` of release 0.5.0 prints for the realistic market, with two changes: their names have the
-# prefix baseline_, and each close is if(close > 0, close, missing), the guard against a price of 0.
+# The formulas that `catalog library` of release 0.6.0 prints for the realistic market, with the prefix baseline_.
 # They are the reference of a floor, so they do not follow changes of the library.
 tables:
   px:

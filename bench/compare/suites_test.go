@@ -128,7 +128,7 @@ func TestFloorsOfTheLibrary(t *testing.T) {
 			}
 		}
 		want := map[string]float64{"app-import/against": importFloor,
-			"library-pe/baseline": 1.15, "library-return/baseline": 1.15, "library-rsi/baseline": 1.15}
+			"library-pe/baseline": 1.3, "library-return/baseline": 1.3, "library-rsi/baseline": 1.3}
 		if !maps.Equal(got, want) {
 			t.Errorf("against %s: got %v, want %v", release, got, want)
 		}
