@@ -7,14 +7,12 @@
 #   show          the values that a finding prints. Those without columns are left out
 #   says, causes  what is wrong, and why it may be. A contradiction does not show which of its values is wrong
 #   remedy        what the user can do
-#   guards        how to tell that an applied formula lacks its guard. The first whose name in if exists applies: the guard is needed
-#                 if where holds for a stock, and is present if the formula has the text
 #   explained_by  the finding is left out if these checks have named all its stocks
 #   sample_if     the sample that follows a write has this check only if this name exists
 
 terms:
   # The checks judge the count that market_cap really uses. An applied formula may have another factor than this run's -role.
-  valued_count: coalesce({market_cap} / {price}, {used_count})
+  valued_count: coalesce({local_cap} / {price}, {used_count})
   off_diluted: "{valued_count} / {diluted_count} not between 0.2 and 5"
   off_implied: "{valued_count} / {implied_count} not between 0.2 and 5"
   contradicted:
@@ -37,8 +35,8 @@ terms:
 
   day_market_cap: ["{same_day daily_market_cap}", {unless: separate daily_market_cap, is: "{daily_market_cap}"}]
   # If market_cap is the vendor's value, the reported share count is its witness.
-  own_cap: [{if: computed_cap, is: "{market_cap}"}, "{price} * {adjusted shares} * {per_receipt}"]
-  vendor_cap: [{if: computed_cap, is: "{day_market_cap}"}, {if: daily_market_cap, is: "{market_cap}"}]
+  own_cap: [{if: computed_cap, is: "{local_cap}"}, "{price} * {adjusted shares} * {per_receipt}"]
+  vendor_cap: [{if: computed_cap, is: "{day_market_cap}"}, {if: daily_market_cap, is: "{local_cap}"}]
   day_pe: ["{same_day vendor_pe}", {unless: separate vendor_pe, is: "{vendor_pe}"}]
 
 checks:
@@ -50,7 +48,6 @@ checks:
     says: the close is not the traded price, which is amount / volume
     causes: the vendor has adjusted the prices (hfq or qfq), so valuations on them are wrong
     remedy: Import the prices as traded, with adjustment factors for the returns.
-    guards: [{if: computed_cap, formula: market_cap, text: log10(}, {if: pe_of_eps, formula: pe, text: log10(}]
 
   - name: shares
     sets: [valuation]
@@ -63,7 +60,6 @@ checks:
     remedy: >-
       Compare the values with the company's true count. Correct the wrong one, or run catalog library with -replace and its unit:
       -role 'amounts=TABLE*FACTOR' for all amounts of a statement, -role 'eps=TABLE.COLUMN*FACTOR' or -role 'shares=TABLE.COLUMN*FACTOR'.
-    guards: [{if: outvoted, where: "{outvoted}", formula: market_cap, text: not between 0.2 and 5}]
 
   # A count in thousands agrees with statements in thousands, so only the volume shows it. A single stock may trade that
   # heavily, but not most of a market.
@@ -108,7 +104,7 @@ checks:
   - name: size
     sets: [valuation]
     where: max({pb}, {ps}) < 0.02 or min({pb}, {ps}) > 50
-    show: [{as: market_cap, is: "{market_cap}"}, {as: equity, is: "{equity}"}, {as: revenue, is: "{revenue_ttm}"}]
+    show: [{as: market_cap, is: "{local_cap}"}, {as: equity, is: "{equity}"}, {as: revenue, is: "{revenue_ttm}"}]
     says: the market cap is out of proportion to both equity and revenue
     causes: the price, the share count or the statements have another unit or currency
     remedy: >-
@@ -131,7 +127,6 @@ checks:
     says: the net income of the trailing year exceeds its revenue
     causes: the revenue is only one of its lines, as is common for banks; a one-off gain is no error
     remedy: Import the total revenue, or run catalog library with -replace -role revenue=TABLE.COLUMN.
-    guards: [{if: net_margin, formula: net_margin, text: " <= "}]
 
   - name: unseen-split
     sets: [valuation, returns, volatility, beta, range, averages, rsi, macd, atr, adx, bollinger, kdj, movers]

@@ -5,13 +5,21 @@
 # {same_day name} is a role of another table that has a report for each bar. It is missing without a report of the bar's day, and belongs
 # inside a function over time. {zeroed name} is a sparse role whose column has zeros on the days without an event.
 # {restated name} is a role that the vendor has adjusted, and {separate name} a role of another table than the prices.
-# {recorded_split} is the day's ratio in the column that the table of prices names as its splits. {as_traded} exists with -adjusted=false.
+# {as_traded} exists with -adjusted=false. {in_formula} exists in formulas, but not in checks, which read short forms without guards.
 #
-# Some names depend on the data. {any name} exists if the term of that name is true for a stock, and {many name} if it is true for a
-# fifth of them. {applied name} exists if the catalog has that formula of the library.
+# Some names depend on the data. {any name} exists if the term of that name is true for a stock, {many name} if it is true for a fifth of
+# them, and {most name} for half of them. Only in checks, {applied name} is a formula of the library that the catalog has, and
+# {tagged kind} exists if a stock has a tag of that kind.
+#
+# These names exist in formulas if stocks have the tag currency or reporting_currency. {rate_of kind} is the value of one unit of the
+# currency in that tag, in the currency of market_cap. {same_currency} is true if both tags name one currency. {sole_currency} is the
+# currency of the prices if they have only one.
 #
 # A definition is an expression, or a list of alternatives of which the first that has all its columns applies. The long form of an
-# alternative has: is (the expression), if and unless (names that must or must not be available), and a note or a warning.
+# alternative has: is (the expression), if and unless (names that must or must not be available), a note or a warning, and unadjusted
+# (it reads prices that nothing adjusts for splits).
+# A formula may have: in (the role whose table holds it) and span (the bars that it reads). A span in days needs daily bars. A formula
+# that reads unadjusted prices is missing while {split_today} is true for a bar of its span.
 # A flow is the whole argument of ttm or sq, so that the factor of its unit can follow the call.
 # A term is written out wherever it is used, and a factor of 1 is dropped. A formula is stored, and used by its name.
 
@@ -36,12 +44,10 @@ terms:
     - if: found_restated
       is: "1"
       note: The data shows that the vendor has adjusted {close}, so returns and technical formulas read it as it is.
-    - if: previous_close
+    - if: split_today
       is: "1"
-      warning: >-
-        Nothing adjusts {close} for splits, so a split distorts averages, ranges, bands, MACD, ATR, ADX and KDJ. Returns and RSI read
-        {previous_close} instead. Import adjustment factors for the others, and run the library again with -replace.
-        If the prices are adjusted already, add -adjusted -replace.
+      unadjusted: true
+      note: Nothing adjusts {close} for splits, so a figure that needs an adjusted price is missing across a split.
     - is: "1"
       warning: >-
         Nothing adjusts {close} for splits, so a split looks like a price move. Import adjustment factors, or set -splits and
@@ -70,6 +76,27 @@ terms:
   gain: [{if: exchange_gain, is: "{exchange_gain}"}, "{c} / ago({c}, 1d)"]
   log_index: cumsum(ln({exchange_gain}))
 
+  # These find the splits that a figure must not span if its columns are not adjusted. Without ratios, a large step of an adjustment
+  # counts as a split. A ratio in another table may be dated on a day without a bar.
+  recorded_split: [{if: separate split, is: "last({split}, last 1d)"}, "{split}"]
+  is_split: "{split} > 0 and {split} != 1"
+  # The close is in this term only to make it step through the bars.
+  splits_so_far: coalesce(cumsum(ln({split})), 0) + 0 * coalesce({close}, 0)
+  split_today:
+    - {if: separate split, is: "abs(change({splits_so_far}, 1d)) > 0.0001"}
+    - "{is_split}"
+    - abs(change(ln(if({close} > 0, {adj_factor}, missing)), 1d)) > 0.09
+    - abs(ln({adj_close_gain} + 1)) > 0.09
+    - abs(ln({previous_close} / ago({close}, 1d))) > 0.09
+  # The node adjusts the last close for a split even before the first bar of the ex-date.
+  split_ahead_of_bars: [{if: split_close, is: "count({is_split}, last 10d) > 0"}]
+  filed_across_split: ["count({split_today}, 18m, 1) > 0 or {split_ahead_of_bars}", "count({split_today}, 18m, 1) > 0"]
+  plain_count: ["{daily_shares}", "{shares}"]
+  count_before_split: last(if({split_today}, ago(if({close} > 0, {plain_count}, missing), 1d), missing), 18m, 1)
+  count_ignores_split: "{plain_count} / {count_before_split} between 0.95 and 1.05"
+  outdated_count: ["{count_ignores_split} or {split_ahead_of_bars}", "{count_ignores_split}"]
+  current_count_only: [{if: in_formula, is: "if({outdated_count}, missing, 1)"}]
+
   # These tell prices that the vendor has adjusted from prices as traded.
   split_close: [{unless: restated close, is: "{adjusted close}"}]
   split_share: ln(ago({close}, 1d) / {close}) / ln({recorded_split})
@@ -93,9 +120,15 @@ terms:
   # In a column with zeros, a blank dividend is unknown. In any other column it is 0.
   # A table of events shows its latest report on all later days, so a window of calendar days has to pick the day's own.
   day_dividend: [{if: separate dividend, is: "last({adjusted dividend}, last 1d)"}, "{adjusted dividend}"]
+  # An ex-date moves by some days from year to year. So a payment counts until the payment that replaces it, and for at most 54 weeks.
+  # The year that ends on an ex-date has 50 weeks, except for a company that pays once a year, or at least every other week.
+  payments: count({adjusted dividend} > 0, 43w, 1)
+  paid_in_year: if({payments} > 1, if({payments} > 20, sum({adjusted dividend}, 52w, 1), sum({adjusted dividend}, 50w, 1)), {adjusted dividend})
   paid:
-    - {if: separate dividend, is: "last(if({close} > 0, sum({adjusted dividend}, last 1y), missing), 5d)"}
-    - sum(coalesce({adjusted dividend}, 0), 1y, 1)
+    - {unless: in_formula, is: "last(if({close} > 0, sum({adjusted dividend}, last 1y), missing), 5d)"}
+    - if: separate dividend
+      is: last(if({close} > 0, min(sum({adjusted dividend}, last 54w), coalesce({dividends_to_ex_date}, 0)), missing), 5d)
+    - min(sum(coalesce({adjusted dividend}, 0), 54w, 1), coalesce({dividends_to_ex_date}, 0))
   dividends_known: count({close} > 0 and {zeroed dividend} is missing, 1y, 1) = 0
   reinvested: product({previous} / ({previous} - coalesce({day_dividend}, 0)), 1y, 1)
   # The closes include the dividends already if adj_close never gains on them on an ex-date, as with yfinance's auto_adjust=True.
@@ -105,21 +138,37 @@ terms:
     - "{reinvested}"
   return_with_dividends: (1 + {return_1y}) * {dividend_factor} - 1
 
+  # A quote has no adjusted close, and a factor may arrive after its bar.
+  late_adjustment: ["{same_day adj_factor}", {unless: adj_factor, is: "{adj_close}"}]
+
   # fy(x) would end at the company's fiscal year end.
   new_year: year > ago(year, 1d)
   move:
     - {if: exchange_gain, is: "if({previous_close} > 0, {bar_close} - {previous_close}, missing)", note: *reads_previous_close}
     - "{c} - {previous}"
   day_return: [{if: exchange_gain, is: "{exchange_gain} - 1"}, "{c} / {previous} - 1"]
-  highest: ["max({h}, 52w, 1)", {is: "max({c}, 52w, 1)", note: "Without highs, high_52w is the highest close."}]
-  lowest: ["min({l}, 52w, 1)", {is: "min({c}, 52w, 1)", note: "Without lows, low_52w is the lowest close."}]
+  # A quote has a last price, but often no high or low.
+  top: coalesce(max({h}, {c}), {c}, {h})
+  bottom: coalesce(min({l}, {c}), {c}, {l})
+  highest: ["max({top}, 52w, 1)", {is: "max({c}, 52w, 1)", note: "Without highs, high_52w is the highest close."}]
+  lowest: ["min({bottom}, 52w, 1)", {is: "min({c}, 52w, 1)", note: "Without lows, low_52w is the lowest close."}]
+
+  # The bars of a year are rounded to the usual numbers, so that a holiday more or less does not change the formula.
+  bar_rate: if({close} > 0, 365.25 / mean(days(ago(report_date, 1d), report_date), 500d, 200), missing)
+  six_day_week: "{bar_rate} between 290 and 335"
+  no_holidays: "{bar_rate} between 257 and 270"
+  long_holidays: "{bar_rate} between 235 and 247"
+  trading_days: [{if: most six_day_week, is: "312"}, {if: most no_holidays, is: "261"}, {if: most long_holidays, is: "243"}, "252"]
+  # One table may have both stocks and subjects that trade on all seven days of the week.
+  bars_a_year: if(count(days(ago(report_date, 6d), report_date) = 6, 21d, 1) > 0, 365, {trading_days})
+
   macd_line: ema({c}, 12d) - ema({c}, 26d)
   # ADX reads these eight times in each of its steps, so directional_move has one guard for all of them.
   plain_h: ["{adjusted high}", {unless: adjusted close, is: "{high} * {adjustment}"}]
   plain_l: ["{adjusted low}", {unless: adjusted close, is: "{low} * {adjustment}"}]
   up: change({plain_h}, 1d)
   down: ago({plain_l}, 1d) - {plain_l}
-  raw_k: 100 * ({c} - min({l}, 9d, 7)) / (max({h}, 9d, 7) - min({l}, 9d, 7))
+  raw_k: 100 * ({c} - min({bottom}, 9d, 7)) / (max({top}, 9d, 7) - min({bottom}, 9d, 7))
   age: days(report_date, at)
   traded: ["{close} > 0 and {volume} > 0", "{close} > 0"]
 
@@ -131,20 +180,36 @@ terms:
     - {unless: adjusted close, is: "of({benchmark}, coalesce({total_price}, {bar_close}))"}
     - of({benchmark}, {bar_close})
 
-  share_count: # The diluted count fills gaps only if it has the same basis.
-    - {if: restated shares, is: "coalesce({shares}, {restated shares_diluted})"}
-    - {unless: any_restated_count, is: "coalesce({adjusted shares}, {adjusted shares_diluted})"}
-    - "{adjusted shares}"
-    - is: "{shares}"
+  # A count of 0 is a placeholder. The diluted count fills gaps only if it has the same basis.
+  basic_count: [{if: in_formula, is: "if({adjusted shares} > 0, {shares}, missing)"}, "{adjusted shares}"]
+  filed_count:
+    - {if: restated shares, is: "coalesce({basic_count}, {restated shares_diluted})"}
+    - {unless: any_restated_count, is: "coalesce({basic_count}, {adjusted shares_diluted})"}
+    - "{basic_count}"
+    - {unless: shares, is: "{adjusted shares_diluted}"}
+  share_count:
+    - {unless: in_formula, is: "{filed_count}"}
+    - {unless: in_formula, is: "{shares}"}
+    - coalesce({filed_count}, last({filed_count}, 8q))
+    - if: outdated_count
+      is: "{shares}"
+      note: Nothing adjusts {shares} for splits, so market_cap and its ratios are missing from a split until a report has the new count.
+    - is: coalesce({shares}, last({shares}, 8q))
       warning: >-
         Nothing adjusts {shares} for splits, so market_cap and its ratios are wrong from a split until the next report.
-        Set -splits and the flag shares on its table (docs/guides/markets.md#splits), or import daily share counts.
-        Then run the library again with -replace.
-    - "{adjusted shares_diluted}"
+        Import or feed the split ratios (docs/guides/markets.md#splits), or daily share counts. Then run the library again with -replace.
+  unadjusted_count_guard: [{unless: filed_count, is: "{current_count_only}"}, "1"]
   any_restated_count: ["{restated shares}", "{restated shares_diluted}"]
   restated_count: ["{restated shares}", {unless: shares, is: "{restated shares_diluted}"}]
   # A foreign company reports in its own currency and counts ordinary shares, whereas its price is that of a depositary receipt.
-  fx: ["coalesce({fx_rate}, 1)", "1"]
+  # A check cannot convert a currency before the library is applied, so it skips such a company.
+  fx: ["coalesce({fx_rate}, 1)", "{tagged_fx}"]
+  tagged_fx:
+    - "{statement_rate}"
+    - "{applied statement_rate}"
+    - {if: tagged reporting_currency, is: 'if(tag("reporting_currency") is missing, 1, missing)'}
+    - "1"
+  in_sole_currency: tag("currency") is missing and (tag("reporting_currency") is missing or tag("reporting_currency") = {sole_currency})
   per_receipt: ["coalesce({share_factor}, 1)", "1"]
 
   # These factors of 1 carry a warning into the formulas that pair a price with a number of shares of another basis.
@@ -190,15 +255,27 @@ terms:
     - {if: restated daily_shares, is: "{restated_reports}"}
     - if: split_close
       unless: adjusted daily_shares
-      is: "1"
-      warning: >-
-        Splits adjust {close} but not {daily_shares}, so market_cap and its ratios are wrong from a split until both have a newer report.
-        Set -splits and the flag shares on the table of the share count (docs/guides/markets.md#splits).
+      is: "{current_count_only}"
+      note: Splits adjust {close} but not {daily_shares}, so market_cap and its ratios are missing from a split until the count has changed.
     - "{hindsight}"
-  computed_cap:
+  # Where the node adjusts both, the last known count fits any later price. Otherwise a price needs the count of its own day.
+  node_adjusts_count: [{if: split_close, unless: restated daily_shares, is: "{adjusted daily_shares}"}]
+  last_daily_count: [{if: in_formula, is: "coalesce({daily_shares}, last({daily_shares}, 250d))"}]
+  daily_cap:
+    - {if: node_adjusts_count, is: "{price} * {last_daily_count}"}
     - {if: same_day daily_shares, is: "last({bar_close} * {same_day daily_shares}, 5d) * {daily_count_basis}"}
     - last({bar_close} * {daily_shares}, 5d) * {daily_count_basis}
-    - {unless: daily_market_cap, is: "{price} * {share_count} * {per_receipt} * {count_basis}"}
+  computed_cap:
+    - if({outvoted_daily_count}, missing, {daily_cap}) * {traded_price_only}
+    - "{daily_cap} * {traded_price_only}"
+    - {unless: daily_market_cap, is: "{quote} * {listed_shares} * {count_basis}"}
+  # Ratios use the market cap in the currency of the price.
+  priced_cap: ["{computed_cap}", "{daily_market_cap}"]
+  local_cap: [{if: currency_rate, is: "{priced_cap}"}, "{market_cap} / {applied currency_rate}", "{market_cap}"]
+  # A blank debt is unknown, and so is the short-term debt of a table that has only the long-term debt.
+  debt_of_parts: ["{long_term_debt} + {short_term_debt} + {maturing_debt}", "{long_term_debt} + {short_term_debt}"]
+  all_debt: ["coalesce({total_debt}, {debt_of_parts})", "{total_debt}", "{debt_of_parts}"]
+  local_ev: "{local_cap} + ({all_debt} - {cash}) / {fx}"
 
   # A close is not the traded price if the average price of the trades lies outside the day's range on most of the last days.
   # The power of 10 cancels the units of amount and volume.
@@ -209,25 +286,25 @@ terms:
   ever_untraded: count({untraded}, 3y, 1) > 0
   # An index has an amount and a volume too, but no valuation.
   valued: ["coalesce({used_count}, {eps}) is not missing", "{used_count} is not missing", "{eps} is not missing"]
-  valued_and_untraded: "{valued} and {ever_untraded}"
+  traded_price_only: [{if: in_formula, is: "{traded_price_guard}"}, "1"]
+  quote: "{price} * {traded_price_only}"
 
-  # The diluted count, and net income per EPS, are two witnesses of the share count. One is no proof, since it may be the wrong value.
+  # Net income per EPS is one witness of the share count. The diluted count, or else the count of the last two years, is another.
+  # One witness is no proof, since it may be the wrong value.
   used_count: ["{daily_shares}", {unless: daily_market_cap, is: "{share_count} * {per_receipt}"}]
   diluted_count: "{shares_diluted} * {per_receipt}"
   implied_count: if(abs(ttm({eps})) >= 0.1, abs({earnings_ttm} / ttm({eps})), missing)
-  against_diluted: "{used_count} / {diluted_count} not between 0.2 and 5"
-  against_implied: "{used_count} / {implied_count} not between 0.2 and 5"
-  outvoted: "{against_diluted} and {against_implied}"
+  usual_count: ["median({filed_count}, 8q, 2)", "median({shares}, 8q, 2)"]
+  second_witness: ["coalesce({shares_diluted}, {usual_count}) * {per_receipt}", "{usual_count} * {per_receipt}", "{diluted_count}"]
+  outvoted:
+    - if: in_formula
+      is: "{used_count} / {second_witness} not between 0.2 and 5 and {used_count} / {implied_count} not between 0.2 and 5"
+  outvoted_daily_count: [{if: daily_shares, is: "{outvoted}"}]
   income_over_revenue: "{revenue_ttm} > 0 and {earnings_ttm} > {revenue_ttm}"
 
-  # A guard costs time in every screen, so it exists only if a stock needs it.
-  price_guard: [{if: any valued_and_untraded, is: "{untraded}", note: "Valuations are missing where {close} is not the traded price."}]
-  count_guard: [{if: any outvoted, is: "{outvoted}", note: market_cap is missing where two witnesses contradict the share count.}]
-  cap_guard: ["{price_guard} or {count_guard}", "{price_guard}", "{count_guard}"]
-  quote: [{if: price_guard, is: "if({price_guard}, missing, {price})"}, "{price}"]
-
-  pe_of_earnings: if({earnings_ttm} > 0, {market_cap} * {fx} / {earnings_ttm}, missing)
+  pe_of_earnings: if({earnings_ttm} > 0, {local_cap} * {fx} / {earnings_ttm}, missing)
   pe_of_eps: if(ttm({adjusted eps}) > 0, {quote} * {fx} * {eps_basis} / ttm({adjusted eps}), missing)
+  pe_of_plain_eps: if(ttm({eps}) > 0, {quote} * {fx} * {eps_basis} / ttm({eps}), missing)
   gross:
     - coalesce(ttm({gross_profit}), {revenue_ttm} - ttm({cost_of_revenue}))
     - ttm({gross_profit})
@@ -237,11 +314,38 @@ terms:
 # Formulas that belong to no set, and come with the formulas that use them.
 helpers:
   - {name: price_scale, title: last close per unit of the adjusted price, format: "0.0000", is: "last({bar_close} / {c}, 5d)"}
-  - {name: true_range, title: "true range, in adjusted prices", format: "0.00", is: "max({h}, {previous}) - min({l}, {previous})"}
+  - {name: true_range, title: "true range, in adjusted prices", format: "0.00", span: 1d, is: "max({h}, {previous}) - min({l}, {previous})"}
   - name: directional_move
     title: +DM minus -DM, in adjusted prices
     format: "0.00"
     is: if(min({low}, ago({low}, 1d)) > 0, sign({up} - {down}) * max({up}, {down}, 0), missing)
+    span: 1d
+  - name: traded_price_guard
+    title: 1, or missing if the close is not the traded price
+    format: "0"
+    is: if({untraded}, missing, 1)
+  # A tick does not change the next helpers, so a screen after a tick does not compute them again.
+  - name: listed_shares
+    title: last known share count
+    format: "#,##0M"
+    in: close
+    is: ["if({outvoted}, missing, {used_count}) * {unadjusted_count_guard}", "{used_count} * {unadjusted_count_guard}"]
+  - name: currency_rate
+    title: value of the price's currency in that of the market cap
+    format: "0.0000"
+    is: ["if({in_sole_currency}, 1, {rate_of currency})", "{rate_of currency}"]
+  - {name: reporting_rate, title: value of the statements' currency in that of the market cap, format: "0.0000", is: "{rate_of reporting_currency}"}
+  - name: statement_rate
+    title: value of the price's currency in that of the statements
+    format: "0.0000"
+    is: if(tag("reporting_currency") is missing or {same_currency}, 1, {currency_rate} / {reporting_rate})
+  - name: dividends_to_ex_date
+    title: dividends per share of the year up to the last ex-date
+    format: "0.00"
+    in: dividend
+    is:
+      - {if: separate dividend, is: "last(if({dividend} > 0, {paid_in_year}, missing), last 54w)"}
+      - if({dividend} > 0, {paid_in_year}, ago(last(if({dividend} > 0, {paid_in_year}, missing), 54w, 1), 1d))
 
 sets:
   - name: valuation
@@ -250,10 +354,7 @@ sets:
       - name: market_cap
         title: market cap
         format: "#,##0M"
-        is:
-          - {if: cap_guard, is: "if({cap_guard}, missing, {computed_cap})"}
-          - "{computed_cap}"
-          - "{daily_market_cap}"
+        is: ["{priced_cap} * {currency_rate}", "{priced_cap}"]
       - name: pe
         title: P/E
         format: "0.0"
@@ -262,20 +363,19 @@ sets:
           - if(ttm({adjusted eps}) is missing, {pe_of_earnings}, {pe_of_eps})
           - "{pe_of_eps}"
           - "{pe_of_earnings}"
-          - is: if(ttm({eps}) > 0, {quote} * {fx} * {eps_basis} / ttm({eps}), missing)
+          - if: in_formula
+            is: if({filed_across_split}, missing, {pe_of_plain_eps})
+            note: Nothing adjusts {eps} for splits, so pe is missing for 18 months after a split.
+          - is: "{pe_of_plain_eps}"
             warning: >-
               Nothing adjusts {eps} for splits, so pe is wrong for a year after a split.
-              Import or feed the split ratios, or set -splits and the flag per_share on its table if you have them
-              (docs/guides/markets.md#splits). Then run the library again with -replace.
-      - {name: ps, title: P/S, format: "0.00", is: "if({revenue_ttm} > 0, {market_cap} * {fx} / {revenue_ttm}, missing)"}
-      - {name: pb, title: P/B, format: "0.00", is: "if({equity} > 0, {market_cap} * {fx} / {equity}, missing)"}
-      - {name: price_to_fcf, title: price to free cash flow, format: "0.0", is: "if({fcf_ttm} > 0, {market_cap} * {fx} / {fcf_ttm}, missing)"}
-      - name: enterprise_value
-        title: market cap plus long-term debt minus cash
-        format: "#,##0M"
-        is: "{market_cap} + coalesce({long_term_debt}, 0) / {fx} - {cash} / {fx}"
-      - {name: ev_to_sales, title: EV/sales, format: "0.00", is: "if({revenue_ttm} > 0, {enterprise_value} * {fx} / {revenue_ttm}, missing)"}
-      - {name: ev_to_ebitda, title: EV/EBITDA, format: "0.0", is: "if({ebitda} > 0, {enterprise_value} * {fx} / {ebitda}, missing)"}
+              Import or feed the split ratios (docs/guides/markets.md#splits). Then run the library again with -replace.
+      - {name: ps, title: P/S, format: "0.00", is: "if({revenue_ttm} > 0, {local_cap} * {fx} / {revenue_ttm}, missing)"}
+      - {name: pb, title: P/B, format: "0.00", is: "if({equity} > 0, {local_cap} * {fx} / {equity}, missing)"}
+      - {name: price_to_fcf, title: price to free cash flow, format: "0.0", is: "if({fcf_ttm} > 0, {local_cap} * {fx} / {fcf_ttm}, missing)"}
+      - {name: enterprise_value, title: enterprise value, format: "#,##0M", is: ["{local_ev} * {currency_rate}", "{local_ev}"]}
+      - {name: ev_to_sales, title: EV/sales, format: "0.00", is: "if({revenue_ttm} > 0, {local_ev} * {fx} / {revenue_ttm}, missing)"}
+      - {name: ev_to_ebitda, title: EV/EBITDA, format: "0.0", is: "if({ebitda} > 0, {local_ev} * {fx} / {ebitda}, missing)"}
       - name: dividend_yield
         title: dividend yield, trailing year
         format: 0.00%
@@ -283,7 +383,7 @@ sets:
           - {if: zeroed dividend, is: "if({dividends_known}, {paid} / {price}, missing)"}
           - "{paid} / {price}"
           - "{daily_dividend_yield}"
-          - ttm({adjusted dividends_per_share}) * {dividend_basis} / {quote}
+          - ttm({adjusted dividends_per_share}) * {dividend_basis} / {tagged_fx} / {quote}
 
   - name: margins
     title: trailing figures, margins and returns on capital
@@ -297,11 +397,7 @@ sets:
       - name: net_margin
         title: net margin
         format: 0.0%
-        is:
-          - if: any income_over_revenue
-            is: if({revenue_ttm} > 0 and {earnings_ttm} <= {revenue_ttm}, {earnings_ttm} / {revenue_ttm}, missing)
-            note: net_margin is missing where net income exceeds revenue.
-          - if({revenue_ttm} > 0, {earnings_ttm} / {revenue_ttm}, missing)
+        is: if({revenue_ttm} > 0 and {earnings_ttm} <= {revenue_ttm}, {earnings_ttm} / {revenue_ttm}, missing)
       - {name: return_on_equity, title: return on equity, format: 0.0%, is: "if({equity} > 0, {earnings_ttm} / {equity}, missing)"}
       - {name: return_on_assets, title: return on assets, format: 0.0%, is: "if({assets} > 0, {earnings_ttm} / {assets}, missing)"}
 
@@ -333,39 +429,47 @@ sets:
       - name: return_1d
         title: return, 1 day
         format: 0.00%
+        span: 5d
         is: # a bar without its factor has moved by an unknown amount, not by 0
           - {if: exchange_gain, is: "if({close} > 0, {exchange_gain} - 1, 0)"}
-          - if: same_day adj_factor
+          - if: late_adjustment
             unless: adjusted close
             is: if(since({close} > 0, 5d) = since({c} > 0, 5d), {latest} / ago({latest}, 1d) - 1, missing)
           - "{latest} / ago({latest}, 1d) - 1"
       - name: return_1w
         title: return, 1 week
         format: 0.0%
+        span: 1w
         is: [{if: exchange_gain, is: "product({exchange_gain}, 1w) - 1"}, "{latest} / ago({latest}, 1w) - 1"]
       - name: return_1m
         title: return, 1 month
         format: 0.0%
+        span: 1m
         is: [{if: exchange_gain, is: "product({exchange_gain}, 1m) - 1"}, "{latest} / ago({latest}, 1m) - 1"]
       - name: return_3m
         title: return, 3 months
         format: 0.0%
+        span: 3m
         is: [{if: exchange_gain, is: "product({exchange_gain}, 3m) - 1"}, "{latest} / ago({latest}, 3m) - 1"]
       - name: return_6m
         title: return, 6 months
         format: 0.0%
+        span: 6m
         is: [{if: exchange_gain, is: "product({exchange_gain}, 6m) - 1"}, "{latest} / ago({latest}, 6m) - 1"]
       - name: return_1y
         title: return, 1 year
         format: 0.0%
+        span: 1y
         is: [{if: exchange_gain, is: "product({exchange_gain}, 1y) - 1"}, "{latest} / ago({latest}, 1y) - 1"]
       - name: return_3y
         title: return, 3 years
         format: 0.0%
+        span: 3y
         is: [{if: exchange_gain, is: "product({exchange_gain}, 3y) - 1"}, "{latest} / ago({latest}, 3y) - 1"]
       - name: return_ytd
         title: return, year to date
         format: 0.0%
+        span: 1y
         is:
           - {if: exchange_gain, is: "exp({log_index} - last(if({new_year}, ago({log_index}, 1d), missing), 1y)) - 1"}
           - "{latest} / last(if({new_year}, {previous}, missing), 1y) - 1"
@@ -382,54 +486,78 @@ sets:
   - name: volatility
     title: annualized standard deviation of daily returns
     formulas:
-      - {name: volatility_1m, title: "volatility, 21 days, annualized", format: 0.0%, is: "stdev({day_return}, 21d, 17) * sqrt(252)"}
-      - {name: volatility_1y, title: "volatility, 252 days, annualized", format: 0.0%, is: "stdev({day_return}, 252d, 200) * sqrt(252)"}
+      - name: volatility_1m
+        title: volatility, 21 days, annualized
+        format: 0.0%
+        span: 21d
+        is: stdev({day_return}, 21d, 17) * sqrt({bars_a_year})
+      - name: volatility_1y
+        title: volatility, 252 days, annualized
+        format: 0.0%
+        span: 252d
+        is: stdev({day_return}, 252d, 200) * sqrt({bars_a_year})
 
   - name: beta
     title: beta against the subject of -benchmark
     formulas:
-      - {name: beta_1y, title: "beta, 252 days", format: "0.00", is: "beta({gain} - 1, {market} / ago({market}, 1d) - 1, 252d, 200)"}
+      - {name: beta_1y, title: "beta, 252 days", format: "0.00", span: 252d, is: "beta({gain} - 1, {market} / ago({market}, 1d) - 1, 252d, 200)"}
 
   - name: range
     title: 52-week range
     formulas:
-      - {name: high_52w, title: 52-week high, format: "#,##0.00", is: "{highest} * {scale}"}
-      - {name: low_52w, title: 52-week low, format: "#,##0.00", is: "{lowest} * {scale}"}
+      - {name: high_52w, title: 52-week high, format: "#,##0.00", span: 52w, is: "{highest} * {scale}"}
+      - {name: low_52w, title: 52-week low, format: "#,##0.00", span: 52w, is: "{lowest} * {scale}"}
       - {name: from_high_52w, title: distance from the 52-week high, format: 0.0%, is: "{latest} * {scale} / {high_52w} - 1"}
       - {name: from_low_52w, title: distance from the 52-week low, format: 0.0%, is: "{latest} * {scale} / {low_52w} - 1"}
 
   - name: averages
     title: moving averages of price and volume
     formulas:
-      - {name: sma_20, title: 20-day average price, format: "#,##0.00", is: "mean({c}, 20d, 16) * {scale}"}
-      - {name: sma_50, title: 50-day average price, format: "#,##0.00", is: "mean({c}, 50d, 40) * {scale}"}
-      - {name: sma_200, title: 200-day average price, format: "#,##0.00", is: "mean({c}, 200d, 160) * {scale}"}
-      - {name: average_volume, title: 63-day average volume, format: "#,##0", is: "mean({v}, 63d, 50) / {scale}"}
+      - name: sma_20
+        title: 20-day average price
+        format: "#,##0.00"
+        span: 20d
+        is: if(ago(report_date, 19d) is missing, missing, mean({c}, 20d, 16)) * {scale}
+      - name: sma_50
+        title: 50-day average price
+        format: "#,##0.00"
+        span: 50d
+        is: if(ago(report_date, 49d) is missing, missing, mean({c}, 50d, 40)) * {scale}
+      - name: sma_200
+        title: 200-day average price
+        format: "#,##0.00"
+        span: 200d
+        is: if(ago(report_date, 199d) is missing, missing, mean({c}, 200d, 160)) * {scale}
+      - {name: average_volume, title: 63-day average volume, format: "#,##0", span: 63d, is: "mean({v}, 63d, 50) / {scale}"}
       - {name: relative_volume, title: volume to its 63-day average, format: "0.00", is: "last({v}, 5d) / {scale} / {average_volume}"}
 
   - name: rsi
     title: Wilder's relative strength index
     formulas:
-      - {name: rsi, title: RSI (14), format: "0.0", is: "100 * rma(max({move}, 0), 14d) / rma(abs({move}), 14d)"}
+      - {name: rsi, title: RSI (14), format: "0.0", span: 140d, is: "100 * rma(max({move}, 0), 14d) / rma(abs({move}), 14d)"}
 
   - name: macd
     title: moving average convergence and divergence
     formulas:
-      - {name: macd, title: "MACD (12, 26)", format: "0.000", is: "{macd_line} * {scale}"}
-      - {name: macd_signal, title: MACD signal (9), format: "0.000", is: "ema({macd_line}, 9d) * {scale}"}
+      - {name: macd, title: "MACD (12, 26)", format: "0.000", span: 260d, is: "{macd_line} * {scale}"}
+      - {name: macd_signal, title: MACD signal (9), format: "0.000", span: 350d, is: "ema({macd_line}, 9d) * {scale}"}
       - {name: macd_histogram, title: MACD minus its signal, format: "0.000", is: "{macd} - {macd_signal}"}
 
   - name: atr
     title: average true range
     formulas:
-      - {name: atr, title: ATR (14), format: "0.00", is: "rma({true_range}, 14d) * {scale}"}
+      - {name: atr, title: ATR (14), format: "0.00", span: 140d, is: "rma({true_range}, 14d) * {scale}"}
 
   - name: adx
     title: average directional index
     formulas:
-      - {name: plus_di, title: +DI (14), format: "0.0", is: "100 * rma(max({directional_move}, 0), 14d) / rma({true_range}, 14d)"}
-      - {name: minus_di, title: -DI (14), format: "0.0", is: "100 * rma(max(-{directional_move}, 0), 14d) / rma({true_range}, 14d)"}
-      - {name: adx, title: ADX (14), format: "0.0", is: "100 * rma(abs(rma({directional_move}, 14d)) / rma(abs({directional_move}), 14d), 14d)"}
+      - {name: plus_di, title: +DI (14), format: "0.0", span: 140d, is: "100 * rma(max({directional_move}, 0), 14d) / rma({true_range}, 14d)"}
+      - {name: minus_di, title: -DI (14), format: "0.0", span: 140d, is: "100 * rma(max(-{directional_move}, 0), 14d) / rma({true_range}, 14d)"}
+      - name: adx
+        title: ADX (14)
+        format: "0.0"
+        span: 280d
+        is: 100 * rma(abs(rma({directional_move}, 14d)) / rma(abs({directional_move}), 14d), 14d)
 
   - name: bollinger
     title: Bollinger bands
@@ -440,8 +568,8 @@ sets:
   - name: kdj
     title: stochastic oscillator KDJ
     formulas:
-      - {name: kdj_k, title: "K of KDJ (9, 3, 3)", format: "0.0", is: "rma({raw_k}, 3d)"}
-      - {name: kdj_d, title: "D of KDJ (9, 3, 3)", format: "0.0", is: "rma({kdj_k}, 3d)"}
+      - {name: kdj_k, title: "K of KDJ (9, 3, 3)", format: "0.0", span: 39d, is: "rma({raw_k}, 3d)"}
+      - {name: kdj_d, title: "D of KDJ (9, 3, 3)", format: "0.0", span: 69d, is: "rma({kdj_k}, 3d)"}
       - {name: kdj_j, title: "J of KDJ (9, 3, 3)", format: "0.0", is: "3 * {kdj_k} - 2 * {kdj_d}"}
 
   - name: movers

@@ -61,6 +61,8 @@ const (
 	BasisUnclear               // The values neither follow most splits nor stay level at them.
 	BasisOwnDay                // The values follow the splits, so each is in the shares of its day.
 	BasisAdjusted              // The values stay level, so their source has adjusted them.
+	// The values stay level, but only in late filings of earlier periods, which may count old shares.
+	BasisLevelSoFar
 )
 
 func basisOf(judged, following, level int) Basis {
@@ -170,12 +172,15 @@ func (s *Splits) Quantity(ctx context.Context, table *protocol.Table, q Quantity
 	if q.Total != "" {
 		ids = append(ids, q.Total)
 	}
-	var judged, following, level int
+	var judged, following, level, levelSoFar int
 	visit := func(h *history) error {
 		splits := s.bySubject[h.subject.Key]
 		for at, one := range splits {
-			m, ok := q.moveAt(h, splits, at)
+			m, hasLaterPeriod, ok := q.moveAt(h, splits, at)
 			if !ok {
+				continue
+			} else if !hasLaterPeriod && m.ignores(one.ratio) {
+				levelSoFar++
 				continue
 			}
 			judged++
@@ -191,16 +196,19 @@ func (s *Splits) Quantity(ctx context.Context, table *protocol.Table, q Quantity
 	if err := reader.read(ctx, s.subjects); err != nil || q.Erratic && judged < minErraticSplits {
 		return BasisUnknown, err
 	}
+	if judged == 0 && levelSoFar > 0 {
+		return BasisLevelSoFar, nil
+	}
 	return basisOf(judged, following, level), nil
 }
 
 // moveAt returns the change of the level at a split, with the sign that it has for a price. It
-// returns false if the split is small, or lacks values on one side. A level value shows nothing
-// until a period ends after the split, since a late filing of an earlier one may count old shares.
-func (q *Quantity) moveAt(h *history, splits []split, at int) (move, bool) {
+// is not ok if the split is small, or lacks values on one side. hasLaterPeriod says whether a period
+// with a value ends after the split.
+func (q *Quantity) moveAt(h *history, splits []split, at int) (_ move, hasLaterPeriod, ok bool) {
 	one := splits[at]
 	if !isLarge(one.ratio) {
-		return move{}, false
+		return move{}, false, false
 	}
 	first, end := one.day-levelDays, one.day+levelDays
 	if at > 0 {
@@ -210,7 +218,6 @@ func (q *Quantity) moveAt(h *history, splits []split, at int) (move, bool) {
 		end = min(end, splits[at+1].day)
 	}
 	var before, after []float64
-	hasLaterPeriod := false
 	for row := range h.len {
 		switch day, v := h.basisDay(row), q.perShare(h, row); {
 		case math.IsNaN(v) || math.IsInf(v, 0) || day < first || day >= end:
@@ -222,14 +229,14 @@ func (q *Quantity) moveAt(h *history, splits []split, at int) (move, bool) {
 		}
 	}
 	if len(before) == 0 || len(after) == 0 {
-		return move{}, false
+		return move{}, false, false
 	}
 	n := steadyValues
 	if q.Erratic {
 		n = erraticValues
 	}
 	m := move{size: median(after[:min(n, len(after))]) - median(before[max(len(before)-n, 0):])}
-	return m, hasLaterPeriod || !m.ignores(one.ratio)
+	return m, hasLaterPeriod, true
 }
 
 // perShare returns the logarithm of a row's value as a quantity per share. It is not finite if the

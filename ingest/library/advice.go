@@ -29,7 +29,7 @@ func (l *layout) adviseOnPE() (string, error) {
 	}
 	advice := fmt.Sprintf("There is no P/E, because no column was recognized as %s: ", what)
 	if len(columns) == 0 {
-		return advice + "load quarterly reports that have it, and run the command again.", nil
+		return advice + "load quarterly reports that have it.", nil
 	}
 	return advice + fmt.Sprintf("add -role %s=TABLE.COLUMN (candidates: %s).", shellword.Quote(r.Role), strings.Join(columns, ", ")), nil
 }

@@ -17,13 +17,9 @@ type checkDefinition struct {
 	OnADay               string `yaml:"on_a_day"`
 	Show                 []struct{ As, Is string }
 	Says, Causes, Remedy string
-	Guards               []guard
 	ExplainedBy          []string `yaml:"explained_by"`
 	SampleIf             string   `yaml:"sample_if"`
 }
-
-// guard describes how a formula leaves out the stocks that a check finds.
-type guard struct{ If, Where, Formula, Text string }
 
 // CheckNames returns the names of all checks.
 func CheckNames() (names []string) {

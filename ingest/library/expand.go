@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
-	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -26,6 +25,7 @@ type expression struct {
 	roles           []*role
 	formulas        []*written // that it names, each after the formulas that it needs
 	notes, warnings []string
+	unadjusted      bool // It reads prices that nothing adjusts for splits.
 }
 
 func literal(text string) *expression { return &expression{pieces: []piece{{text: text}}} }
@@ -47,6 +47,17 @@ func (e *expression) text(home *protocol.Table) string {
 func (e *expression) depend(on *expression) {
 	e.roles, e.formulas = union(e.roles, on.roles), union(e.formulas, on.formulas)
 	e.notes, e.warnings = union(e.notes, on.notes), union(e.warnings, on.warnings)
+	e.unadjusted = e.unadjusted || on.unadjusted
+}
+
+// concat joins the parts of a call, or of anything else that needs no brackets.
+func concat(parts ...*expression) *expression {
+	out := &expression{}
+	for _, part := range parts {
+		out.pieces = append(out.pieces, part.pieces...)
+		out.depend(part)
+	}
+	return out
 }
 
 func union[S ~[]T, T comparable](to, more S) S {
@@ -74,7 +85,10 @@ type expander struct {
 	expanded   map[string]*expression
 	formulas   map[string]*written
 	naming     naming
-	probes     *probes // It is nil in an expander for queries, whose expressions have no guards.
+	probes     *probes // It is nil in an expander for queries.
+
+	currencies         *currencies // It is nil if no stock names a currency, or before the search.
+	searchedCurrencies bool
 }
 
 // naming says how an expression refers to a formula of the library.
@@ -99,12 +113,16 @@ func (e *expander) resolve(name string) (out *expression, err error) {
 	qualifier, roleName := splitQualifier(name)
 	f, isFormula := load().formulas[name]
 	switch r, term := findRole(roleName), load().Terms[name]; {
-	case qualifier == "any", qualifier == "many":
+	case qualifier == "any", qualifier == "many", qualifier == "most":
 		out, err = e.probes.test(qualifier, roleName)
 	case qualifier == "ttm", qualifier == "sq":
 		out, err = e.callOnFlow(qualifier, roleName)
 	case qualifier == "applied":
 		out, err = e.applied(load().formulas[roleName])
+	case qualifier == "tagged":
+		out, err = e.tagged(roleName)
+	case qualifier == "rate_of", name == "sole_currency", name == "same_currency":
+		out, err = e.currencyTerm(name, roleName)
 	case r != nil:
 		out, err = e.role(r, qualifier)
 	case term != nil:
@@ -117,8 +135,10 @@ func (e *expander) resolve(name string) (out *expression, err error) {
 		out = &expression{pieces: []piece{{e.indexClose.table, e.indexClose.indicator.ID}}}
 	case name == "benchmark", name == "index_close":
 		err = lack{"-benchmark"}
-	case name == "recorded_split":
-		out, err = e.recordedSplit()
+	case name == "in_formula" && e.naming == proposedNames:
+		out = literal("1")
+	case name == "in_formula":
+		err = lack{}
 	case name == "as_traded" && e.o.Adjusted != nil && !*e.o.Adjusted:
 		out = literal("1")
 	case name == "as_traded":
@@ -203,20 +223,18 @@ func ofSameDay(column piece) []piece {
 	return []piece{{text: "last("}, column, {text: ", last 1d)"}}
 }
 
-// recordedSplit returns the split ratio of a bar's day.
-func (e *expander) recordedSplit() (*expression, error) {
-	if e.prices == nil {
-		return nil, e.lacking[findRole("close")]
+// tagged returns a lack unless a query may name a kind of tag, because a stock has it.
+func (e *expander) tagged(kind string) (*expression, error) {
+	if e.naming == proposedNames || e.prices == nil || e.count == nil {
+		return nil, lack{}
 	}
-	holder, id := tableref.Ratios(e.catalog, e.prices.Splits)
-	if holder == nil {
-		return nil, lack{"-splits on table " + e.prices.Name}
+	n, err := e.count(e.prices.Name, tagCall(kind)+" is not missing")
+	if err != nil && !errors.Is(err, protocol.ErrBadRequest) {
+		return nil, err
+	} else if n == 0 {
+		return nil, lack{}
 	}
-	ratio := piece{holder, id}
-	if holder != e.prices {
-		return &expression{pieces: ofSameDay(ratio)}, nil
-	}
-	return &expression{pieces: []piece{ratio}}, nil
+	return literal("1"), nil
 }
 
 // choose fills the first alternative that applies and has its columns.
@@ -236,6 +254,7 @@ func (e *expander) choose(d definition) (*expression, error) {
 		} else if err != nil {
 			return nil, err
 		}
+		out.unadjusted = out.unadjusted || a.Unadjusted
 		if out.notes, err = e.remark(out.notes, a.Note); err == nil {
 			out.warnings, err = e.remark(out.warnings, a.Warning)
 		}
@@ -244,9 +263,10 @@ func (e *expander) choose(d definition) (*expression, error) {
 	return nil, all
 }
 
-// applies tests the conditions of an alternative.
+// applies tests the conditions of an alternative. Unless comes first, since it can spare the probe
+// in If.
 func (e *expander) applies(a alternative) (bool, error) {
-	for i, name := range []string{a.If, a.Unless} {
+	for i, name := range []string{a.Unless, a.If} {
 		if name == "" {
 			continue
 		}
@@ -254,7 +274,7 @@ func (e *expander) applies(a alternative) (bool, error) {
 		if err != nil && !errors.As(err, new(lack)) {
 			return false, err
 		}
-		if available, wanted := err == nil, i == 0; available != wanted {
+		if available, wanted := err == nil, i == 1; available != wanted {
 			return false, nil
 		}
 	}
@@ -342,14 +362,22 @@ func hasOperator(template string) bool {
 // formula writes a formula, and returns how other formulas use it: by name, or written out if the
 // name means something else in the catalog.
 func (e *expander) formula(f formula) (*expression, error) {
-	body, err := e.choose(f.Is)
+	body, err := e.body(f)
 	if err != nil {
 		return nil, err
 	}
-	if e.naming != proposedNames {
-		return e.inQuery(f, body), nil
+	table := e.home(body)
+	if f.In != "" {
+		c, err := e.column(findRole(f.In))
+		if err != nil {
+			return nil, err
+		}
+		table = c.table
 	}
-	w := &written{table: e.home(body)}
+	if e.naming != proposedNames {
+		return e.inQuery(f, table, body), nil
+	}
+	w := &written{table: table}
 	w.Formula = protocol.Formula{ID: e.o.Prefix + f.Name, Expression: body.text(w.table), Title: f.Title, Format: f.Format}
 	for in := range destination.Indicators(w.table) {
 		if in.ID == w.ID || in.Code == w.ID {
@@ -372,9 +400,34 @@ func (e *expander) formula(f formula) (*expression, error) {
 	return out, nil
 }
 
-// inQuery returns how a query reads a formula that has this body.
-func (e *expander) inQuery(f formula, body *expression) *expression {
-	table := e.home(body)
+// body returns the expression of a formula. If the formula reads prices that nothing adjusts, the
+// expression is missing while its span has a split.
+func (e *expander) body(f formula) (*expression, error) {
+	body, err := e.choose(f.Is)
+	if err != nil || f.Span == "" {
+		return body, err
+	}
+	if strings.HasSuffix(f.Span, "d") {
+		if skips, err := e.skipsDays(e.prices); err != nil {
+			return nil, err
+		} else if skips {
+			return nil, lack{"daily bars, but those in " + e.prices.Name + " are further apart"}
+		}
+	}
+	if !body.unadjusted {
+		return body, nil
+	}
+	hasSplit, err := e.fill("count({split_today}, " + f.Span + ", 1) > 0")
+	if errors.As(err, new(lack)) { // The data shows no splits, and the body has the warning about that.
+		return body, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return concat(literal("if("), hasSplit, literal(", missing, "), body, literal(")")), nil
+}
+
+// inQuery returns how a query reads a formula of a table that has this body.
+func (e *expander) inQuery(f formula, table *protocol.Table, body *expression) *expression {
 	stored := f.storedIn(table, e.o.Prefix)
 	if stored == nil || e.naming == noNames {
 		return body
@@ -384,12 +437,18 @@ func (e *expander) inQuery(f formula, body *expression) *expression {
 	return out
 }
 
-// applied returns a lack unless the catalog has a formula of the library.
+// applied returns the name of a formula of the library that the catalog has, if the expander reads
+// applied formulas. Otherwise it returns a lack.
 func (e *expander) applied(f formula) (*expression, error) {
-	if !slices.ContainsFunc(e.tables, func(t *protocol.Table) bool { return f.storedIn(t, e.o.Prefix) != nil }) {
-		return nil, lack{"the formula " + f.Name}
+	for _, t := range append([]*protocol.Table{e.prices}, e.tables...) {
+		if t == nil || e.naming != appliedNames {
+			continue
+		}
+		if stored := f.storedIn(t, e.o.Prefix); stored != nil {
+			return &expression{pieces: []piece{{t, stored.ID}}}, nil
+		}
 	}
-	return literal("1"), nil
+	return nil, lack{"the formula " + f.Name}
 }
 
 // storedIn returns the formula of a table that the library has written, or nil. It prefers the
@@ -407,10 +466,10 @@ func (f formula) storedIn(t *protocol.Table, prefix string) *protocol.Formula {
 	return nil
 }
 
-// home returns the table that holds a formula: the prices if it reads a daily table, else the table
-// of its first flow, else that of its first column.
+// home returns the table that holds a formula: the prices if it reads a daily table or no table,
+// else the table of its first flow, else that of its first column.
 func (e *expander) home(out *expression) *protocol.Table {
-	if slices.ContainsFunc(out.roles, func(r *role) bool { return r.In != inReports }) {
+	if len(out.roles) == 0 || slices.ContainsFunc(out.roles, func(r *role) bool { return r.In != inReports }) {
 		return e.prices
 	}
 	first := max(slices.IndexFunc(out.roles, func(r *role) bool { return r.Flow }), 0)

@@ -22,9 +22,8 @@ type Finding struct {
 
 	definition *checkDefinition
 	table      string
-	universe   int    // It counts the stocks that were checked.
-	sampled    bool   // These stocks were a sample.
-	rerun      string // It is the advice to run the library again, if any.
+	universe   int  // It counts the stocks that were checked.
+	sampled    bool // These stocks were a sample.
 }
 
 // Stock is a stock with doubtful figures.
@@ -102,6 +101,6 @@ func (f *Finding) String() string {
 		noun = "sampled stocks"
 	}
 	c := f.definition
-	return strings.TrimSpace(fmt.Sprintf("check %s: %s, for %d of %d %s in %s (%s). Likely causes: %s. %s %s",
-		c.Name, c.Says, f.Total, f.universe, noun, f.table, strings.Join(stocks, "; "), c.Causes, c.Remedy, f.rerun))
+	return fmt.Sprintf("check %s: %s, for %d of %d %s in %s (%s). Likely causes: %s. %s",
+		c.Name, c.Says, f.Total, f.universe, noun, f.table, strings.Join(stocks, "; "), c.Causes, c.Remedy)
 }

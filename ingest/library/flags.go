@@ -30,20 +30,22 @@ func (r *role) mayBeRestated() bool {
 // flagInference compares the columns that splits change with the ratios.
 type flagInference struct {
 	*inference
-	flagged  []*role
-	ratios   string // The setting splits for the tables that have none, as TABLE.COLUMN.
-	trusted  bool   // A table has these ratios already, or a column follows them.
-	samples  map[string]*check.Splits
-	measured map[*role]check.Basis // It has what the values of each column show.
-	bases    map[*role]check.Basis // It also has what follows from similar columns.
+	flagged    []*role
+	ratios     string // The setting splits for the tables that have none, as TABLE.COLUMN.
+	trusted    bool   // A table has these ratios already, or a column follows them.
+	suspect    bool   // A column contradicts these ratios, and none follows them.
+	presume    bool   // A column that no split has tested counts as traded or as filed.
+	levelSoFar bool   // A filing after a split has the shares of the filings before it.
+	samples    map[string]*check.Splits
+	measured   map[*role]check.Basis // It has what the values of each column show.
+	bases      map[*role]check.Basis // It also has what follows from similar columns.
 }
 
-// inferFlags finds the flags, and the setting splits that makes them take effect. vendorAdjusted is
-// the flag -adjusted.
-func (i *inference) inferFlags(ctx context.Context, vendorAdjusted bool) error {
+// inferFlags finds the flags, and the setting splits that makes them take effect.
+func (i *inference) inferFlags(ctx context.Context, o *Options) error {
 	f := &flagInference{inference: i, samples: map[string]*check.Splits{}, measured: map[*role]check.Basis{},
 		bases: map[*role]check.Basis{}}
-	if err := f.chooseRoles(vendorAdjusted); err != nil || len(f.flagged) == 0 {
+	if err := f.chooseRoles(o.Adjusted != nil && *o.Adjusted); err != nil || len(f.flagged) == 0 {
 		return err
 	}
 	if err := f.chooseRatios(ctx); err != nil || f.ratios == "" {
@@ -66,20 +68,63 @@ func (i *inference) inferFlags(ctx context.Context, vendorAdjusted bool) error {
 	if inverted != nil {
 		f.Open = append(f.Open, fmt.Sprintf("The ratios in %s look inverted, because %s changes by their inverse. Import them as the new shares "+
 			"for each old share, such as 2 for a 2-for-1 split.", f.ratios, inverted))
+		f.markContradicted(func(*role) bool { return true })
 		return nil
 	}
 	for _, r := range f.flagged {
 		f.bases[r] = f.basisOf(r)
 	}
+	f.suspect = f.anyShows(check.BasisUnclear) && !f.anyShows(check.BasisOwnDay)
+	holder, _ := tableref.Ratios(f.stored, byname.StoredSplits(f.stored, f.ratios))
+	f.presume = o.Presume && !f.suspect && !f.layout.isOtherMarket(holder)
+	if columns := f.markContradicted(f.contradictsFlag); len(columns) > 0 {
+		f.Open = append(f.Open, fmt.Sprintf("The splits in %s do not confirm the flags of %s. Correct the ratios or the values, "+
+			"or clear the flags of values that their source has adjusted (docs/guides/markets.md#splits).", f.ratios, strings.Join(columns, ", ")))
+	}
 	f.settle()
 	return nil
+}
+
+// anyShows reports whether the values of a column show a basis. An erratic column is no evidence.
+func (f *flagInference) anyShows(basis check.Basis) bool {
+	return slices.ContainsFunc(f.flagged, func(r *role) bool { return !r.Erratic && f.measured[r] == basis })
+}
+
+// contradictsFlag reports whether adjusting the column of a role by the ratios would falsify it.
+func (f *flagInference) contradictsFlag(r *role) bool {
+	if like := findRole(r.Like); r.Erratic {
+		return slices.Contains(f.flagged, like) && f.contradictsFlag(like)
+	}
+	return f.suspect || f.bases[r] == check.BasisUnclear || f.bases[r] == check.BasisAdjusted
+}
+
+// markContradicted records and returns the columns that the node adjusts although the data
+// contradicts it. The formulas then treat them like columns that nothing adjusts.
+func (f *flagInference) markContradicted(isContradicted func(*role) bool) (columns []string) {
+	for _, r := range f.flagged {
+		if c := f.layout.found[r]; c.adjustedByNode() && isContradicted(r) {
+			f.evidence.contradicted[c.String()] = true
+			columns = append(columns, c.String())
+		}
+	}
+	return columns
+}
+
+// presumes reports whether the column of a role gets its flag without evidence. Beside prices that
+// their vendor has adjusted, or after a filing that ignores a split, restated reports are as likely
+// as reports as filed.
+func (f *flagInference) presumes(r *role) bool {
+	closing := findRole("close")
+	c := f.layout.found[closing]
+	vendorAdjusts := c != nil && c.name.Adjusted || f.bases[closing] == check.BasisAdjusted
+	return f.presume && f.bases[r] == check.BasisUnknown && !vendorAdjusts && (r.In != inReports || !f.levelSoFar)
 }
 
 // followsInverse returns a column that follows the inverse of the ratios, provided that no column
 // follows the ratios themselves. Otherwise it returns nil.
 func (f *flagInference) followsInverse(ctx context.Context) (*column, error) {
 	splits := f.samples[f.ratios]
-	if splits == nil || slices.ContainsFunc(f.flagged, func(r *role) bool { return !r.Erratic && f.measured[r] == check.BasisOwnDay }) {
+	if splits == nil || f.anyShows(check.BasisOwnDay) {
 		return nil, nil
 	}
 	for _, r := range f.flagged {
@@ -135,7 +180,7 @@ func (f *flagInference) chooseRatios(ctx context.Context) error {
 				return nil
 			}
 		}
-		candidates = f.ratioColumns()
+		candidates = l.ratioColumns()
 	}
 	for _, c := range candidates {
 		basis := check.BasisUnknown
@@ -157,18 +202,6 @@ func (f *flagInference) chooseRatios(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// ratioColumns returns the columns with a name of the role split, those of the prices first.
-func (f *flagInference) ratioColumns() (found []*column) {
-	for _, t := range f.layout.tables {
-		if t == f.layout.prices {
-			found = append(findRole("split").matches(t), found...)
-		} else if t.Cadence == protocol.CadenceDay {
-			found = append(found, findRole("split").matches(t)...)
-		}
-	}
-	return found
 }
 
 // sample returns the splits of a column of ratios, or nil if the user may not read it.
@@ -215,6 +248,9 @@ func (f *flagInference) compare(ctx context.Context, r *role, splits *check.Spli
 	if err != nil && !errors.Is(err, protocol.ErrForbidden) {
 		return basis, fmt.Errorf("compare %s with the split ratios in %s: %w", c, ratios, err)
 	}
+	if basis == check.BasisLevelSoFar {
+		f.levelSoFar, basis = true, check.BasisUnknown
+	}
 	return basis, nil
 }
 
@@ -246,7 +282,7 @@ func (f *flagInference) settle() {
 			if f.measured[r] != check.BasisOwnDay {
 				continue
 			}
-			f.restated[c.String()] = false
+			f.evidence.restated[c.String()] = false
 		}
 		into := &unknown
 		switch {
@@ -257,14 +293,14 @@ func (f *flagInference) settle() {
 				adjusted = append(adjusted, c.String())
 			}
 			if r.mayBeRestated() {
-				f.restated[c.String()] = true
+				f.evidence.restated[c.String()] = true
 			}
 			continue
 		case basis == check.BasisUnclear:
 			into = &unclear
 		case f.contradicted(c.table):
 			continue
-		case basis == check.BasisOwnDay && f.trusted, flagged && f.trusted:
+		case basis == check.BasisOwnDay && f.trusted, flagged && f.trusted, f.presumes(r):
 			into = &f.confirmed
 		case vendorsClose:
 			continue

@@ -42,12 +42,12 @@ type layout struct {
 	forbidden []*protocol.Table // The user may not read these tables.
 
 	units    map[*protocol.Table]float64 // It has the factor of all amounts of a table, from -role.
-	restated map[string]bool             // It is that of the options.
+	evidence evidence                    // It is that of the options.
 }
 
 func newLayout(catalog []*protocol.Table, count Count, o *Options) (*layout, error) {
 	l := &layout{catalog: catalog, count: count, found: map[*role]*column{}, lacking: map[*role]lack{}, skipping: map[*protocol.Table]bool{}}
-	l.preferred, l.restated = o.preferred, o.restated
+	l.preferred, l.evidence = o.preferred, o.evidence
 	if err := l.parseOverrides(o.Roles); err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func newLayout(catalog []*protocol.Table, count Count, o *Options) (*layout, err
 	if c.adjustedByNode() { // the table's settings say that the prices are as traded
 		c.name.Adjusted, c.name.Note = false, ""
 	}
-	return l, l.warnUnlessDaily(c, "formulas that count days count bars instead: return_1d, volatility, beta, averages and technical formulas")
+	return l, nil
 }
 
 // chooseTables keeps the named tables, or else all, as far as the user may read them.
@@ -139,8 +139,14 @@ func (l *layout) search(r *role) (*column, error) {
 	} else if ok {
 		return nil, lack{r.Role}
 	}
+	if r.Role == "split" {
+		return l.splitRatios()
+	}
 	usable, err := l.candidates(r)
 	if err != nil {
+		return nil, err
+	}
+	if usable, err = l.keepBalanced(r, usable); err != nil {
 		return nil, err
 	}
 	order := func(a, b candidate) int {
@@ -307,9 +313,13 @@ func (r *role) unfit(c *column) string {
 	return ""
 }
 
-// adjusted reports whether the node or the vendor adjusts a column for splits.
+// adjusted reports whether the node or the vendor adjusts a column for splits, and the data does
+// not contradict that.
 func (l *layout) adjusted(c *column) bool {
-	if restated, shown := l.restated[c.String()]; shown {
+	if l.evidence.contradicted[c.String()] {
+		return false
+	}
+	if restated, shown := l.evidence.restated[c.String()]; shown {
 		return restated || c.adjustedByNode()
 	}
 	if c.table == l.prices {
@@ -346,7 +356,7 @@ func (l *layout) benchmark(key string) (*column, error) {
 		notDaily = cmp.Or(notDaily, c)
 	}
 	if notDaily != nil {
-		return notDaily, l.warnUnlessDaily(notDaily, "beta_1y lacks the daily returns of the benchmark")
+		return nil, fmt.Errorf("-benchmark: the bars of %q in %s are not daily; import its daily bars into another table", key, notDaily.table.Name)
 	}
 	return nil, fmt.Errorf("-benchmark: %q has no recent close in a daily table", key)
 }

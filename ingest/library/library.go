@@ -29,15 +29,16 @@ const (
 	inPrices  place = "prices"
 	inDaily   place = "daily"
 	inReports place = "reports"
+	inRates   place = "rates"
 )
 
 // role is a column that formulas need, such as the close. roles.yaml explains the fields.
 type role struct {
-	Role         string
-	In           place
-	Flow, Sparse bool
-	Spare        bool
-	Names        []columnName
+	Role          string
+	In            place
+	Flow, Sparse  bool
+	Spare, Totals bool
+	Names         []columnName
 
 	Stock, Erratic bool
 	Flag           dataset.Flag
@@ -55,11 +56,13 @@ type columnName struct {
 	Note     string
 
 	words string // It is the result of sortedWords for a name of the short form.
+	short bool   // The name has the short form.
+	total bool   // addTotals has made the name.
 }
 
 func (c *columnName) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
-		c.words = sortedWords(n.Value, nil)
+		c.words, c.short = sortedWords(n.Value, nil), true
 		return n.Decode(&c.Name)
 	}
 	type fields columnName
@@ -67,7 +70,10 @@ func (c *columnName) UnmarshalYAML(n *yaml.Node) error {
 }
 
 // alternative is one way to compute a term or a formula. sets.yaml explains the fields.
-type alternative struct{ Is, If, Unless, Note, Warning string }
+type alternative struct {
+	Is, If, Unless, Note, Warning string
+	Unadjusted                    bool
+}
 
 func (a *alternative) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
@@ -88,8 +94,10 @@ func (d *definition) UnmarshalYAML(n *yaml.Node) error {
 	return n.Decode(&(*d)[0])
 }
 
+// formula is the template of a formula. sets.yaml explains the fields.
 type formula struct {
 	Name, Title, Format string
+	In, Span            string
 	Is                  definition
 }
 
@@ -145,6 +153,9 @@ var load = sync.OnceValue(func() *contents {
 	var checks contents
 	if err := cmp.Or(decode(data.Roles, &c.roles, &c.abbreviations), decode(data.Sets, c), decode(data.Checks, &checks)); err != nil {
 		panic("BUG: the embedded library is invalid: " + err.Error())
+	}
+	for _, r := range c.roles {
+		r.addTotals()
 	}
 	c.Checks = checks.Checks
 	maps.Copy(c.Terms, checks.Terms)

@@ -40,9 +40,9 @@ func catalogOf(t *testing.T, lines ...string) (catalog []*protocol.Table) {
 	return catalog
 }
 
-// filled counts the subjects of tables that have all values, and no data that needs a guard.
+// filled counts the subjects of tables that have all values, and nothing that a probe looks for.
 func filled(_, where string) (int, error) {
-	if strings.Contains(where, "ln(") || strings.Contains(where, "not between") || strings.Contains(where, "ttm(") {
+	if strings.Contains(where, "ln(") || strings.Contains(where, "between") {
 		return 0, nil
 	}
 	return 100, nil
@@ -92,36 +92,36 @@ func TestLayouts(t *testing.T) {
 		want   []string
 	}{
 		"Wind": {tables: []string{"p day: S_DQ_HIGH S_DQ_LOW S_DQ_CLOSE S_DQ_ADJFACTOR", "v day: TOT_SHR_TODAY", "i: OPER_REV/ytd NET_PROFIT_EXCL_MIN_INT_INC/ytd"},
-			want: []string{"p.sma_20 = mean(S_DQ_CLOSE * S_DQ_ADJFACTOR, 20d, 16) * price_scale\n", "(last(v.TOT_SHR_TODAY, last 1d) * 10000)", "market_cap / i.earnings_ttm", "!Warnings"}},
+			want: []string{"mean(S_DQ_CLOSE * S_DQ_ADJFACTOR, 20d, 16)) * price_scale\n", "(last(v.TOT_SHR_TODAY, last 1d) * 10000)", "market_cap / i.earnings_ttm", "!Warnings"}},
 		"Sharadar": {tables: []string{"sep day: close closeadj closeunadj", "sf1: revenue/flow epsdil/flow sharesbas pe netinc/flow netinccmn/flow"},
-			want: []string{"sep.sma_20 = mean(close, 20d, 16)\n", "/ ttm(sf1.epsdil)", "last(closeadj, 5d)", "sf1.netinccmn (preferred to sf1.netinc)", "!Warnings"}},
+			want: []string{"mean(close, 20d, 16))\n", "/ ttm(sf1.epsdil)", "last(closeadj, 5d)", "sf1.netinccmn (preferred to sf1.netinc)", "!Warnings"}},
 		"AKShare": {tables: []string{"bars day: 收盘 最高 最低", "em: OPERATE_INCOME/ytd PARENT_NETPROFIT/ytd"},
-			want: []string{"bars.sma_20 = mean(收盘, 20d, 16)\n", "Nothing adjusts bars.收盘", "ttm(OPERATE_INCOME)", "!operating_margin ="}},
+			want: []string{"mean(收盘, 20d, 16))\n", "Nothing adjusts bars.收盘", "ttm(OPERATE_INCOME)", "!operating_margin ="}},
 		"adjusted by the vendor": {tables: []string{bars}, o: Options{Adjusted: new(true)}, want: []string{"px.atr =", "!Warnings"}},
-		"an adjusted close":      {tables: []string{bars + " adj_close"}, want: []string{"mean(adj_close, 20d, 16) * price_scale", "max(high * (adj_close / close), 52w, 1)"}},
+		"an adjusted close":      {tables: []string{bars + " adj_close"}, want: []string{"mean(adj_close, 20d, 16)) * price_scale", "max(high * (adj_close / close), adj_close)"}},
 		"a factor is not applied on top of splits": {tables: []string{"px day splits: close/per_share high low adj_factor"},
 			want: []string{"!* adj_factor", "needs px.high adjusted for splits"}},
 		"a column has one role": {tables: []string{"f: operating_income/ytd total_operating_cost operating_profit"},
 			want: []string{"f.revenue_ttm = ttm(operating_income)", "!operating_margin ="}},
 		"shares of a statement": {tables: []string{bars, "balance: total_share"},
-			want: []string{"last(close, 5d) * balance.total_share\n", "Nothing adjusts balance.total_share"}},
+			want: []string{"last(close, 5d) * listed_shares\n", "listed_shares = coalesce(balance.total_share, last(", "Nothing adjusts balance.total_share"}},
 		"settings that are missing": {tables: []string{"px: close", "f: revenue"},
 			want: []string{"nothing can be defined", "catalog set -table px -cadence day", "catalog set -table f revenue=KIND"}},
 		"equal tables":    {tables: []string{bars, "b day: high low close volume"}, want: []string{"close may be px.close or b.close; choose with -role close=px.close"}},
 		"a chosen table":  {tables: []string{bars, "b day: high low close volume"}, o: Options{Tables: []string{"b"}}, want: []string{"b.atr =", "!px."}},
 		"a poorer table":  {tables: []string{"b day: close volume", bars}, want: []string{"px.atr =", "For those in b, add -role close=b.close"}},
-		"a stored name":   {tables: []string{bars + " sma_20"}, want: []string{"!px.sma_20 =", "sma_20: table px has an indicator", "bollinger_upper = mean(close, 20d, 16) +"}},
+		"a stored name":   {tables: []string{bars + " sma_20"}, want: []string{"!px.sma_20 =", "sma_20: table px has an indicator", "mean(close, 20d, 16)) + 2"}},
 		"a prefix":        {tables: []string{bars + " sma_20"}, o: Options{Prefix: "ta_"}, want: []string{"px.ta_bollinger_upper = ta_sma_20 +"}},
 		"a wrong prefix":  {tables: []string{bars}, o: Options{Prefix: "1-"}, want: []string{"expected letters"}},
-		"names in quotes": {tables: []string{"my-px day: Close", "in: year"}, o: Options{Roles: []string{"shares=in.year*1e3"}}, want: []string{"* (`in`.`year` * 1000)"}},
+		"names in quotes": {tables: []string{"my-px day: Close", "in: year"}, o: Options{Roles: []string{"shares=in.year*1e3"}}, want: []string{"coalesce(`in`.`year` * 1000, "}},
 		"a previous close": {tables: []string{bars + " pre_close"},
-			want: []string{"return_1y = product(close / pre_close, 1y) - 1", "Returns and RSI read px.pre_close instead", "!looks like a price move"}},
+			want: []string{"return_1y = product(close / pre_close, 1y) - 1", "sma_20 = if(count(abs(ln(pre_close / ", "!looks like a price move"}},
 		"a previous close beside a factor": {tables: []string{bars + " pre_close adj_factor"}, want: []string{"!pre_close"}},
 		"two tables of dividends":          {tables: []string{bars, "a day: dividend", "b day: dividend"}, want: []string{"px.rsi =", "may be a.dividend or b.dividend"}},
 		"past valuations":                  {tables: []string{bars, "f: shares"}, o: Options{Adjusted: new(true)}, want: []string{"wrong at dates before a split"}},
 		"closes of unknown basis":          {tables: []string{bars + " adj_close", "f: shares"}, want: []string{"If the vendor has adjusted px.close"}},
 		"closes as traded":                 {tables: []string{bars + " adj_close", "f: shares"}, o: Options{Adjusted: new(false)}, want: []string{"!before a split"}},
-		"a daily count beside adjusted closes": {tables: []string{"px day splits: close/per_share", "n day: shares_outstanding"},
+		"a daily count beside adjusted closes": {tables: []string{"px day splits: close/per_share split", "n day: shares_outstanding"},
 			want: []string{"Splits adjust px.close but not n.shares_outstanding"}},
 		"no column":       {tables: []string{bars}, o: Options{Roles: []string{"high=none"}}, want: []string{"!px.atr =", "high_52w = max(close, 52w, 1)"}},
 		"an unknown role": {tables: []string{bars}, o: Options{Roles: []string{"clsoe=px.close"}}, want: []string{`did you mean "close"`}},
@@ -129,7 +129,7 @@ func TestLayouts(t *testing.T) {
 		"a scaled flow":   {tables: []string{"f: x/flow"}, o: Options{Roles: []string{"revenue=f.x*10"}}, want: []string{"revenue_ttm = ttm(x) * 10\n", "yoy(sq(x) * 10)"}},
 		"scaled amounts": {tables: []string{bars, "f: revenue/flow profit/flow eps/flow shares equity"},
 			o:    Options{Roles: []string{"amounts=f*1000", "revenue=f.revenue*10"}},
-			want: []string{"ttm(revenue) * 10\n", "ttm(profit) * 1000\n", "/ (f.equity * 1000)", "* f.shares\n", "!eps) * 1000"}},
+			want: []string{"ttm(revenue) * 10\n", "ttm(profit) * 1000\n", "/ (f.equity * 1000)", "!f.shares * 1000", "!eps) * 1000"}},
 		"amounts without a factor": {tables: []string{"f: revenue/flow"}, o: Options{Roles: []string{"amounts=f"}}, want: []string{"expected amounts=TABLE*FACTOR"}},
 		"amounts of bars":          {tables: []string{bars}, o: Options{Roles: []string{"amounts=px*10"}}, want: []string{"px has no statements"}},
 		"a negative factor":        {tables: []string{"f: revenue/flow"}, o: Options{Roles: []string{"amounts=f*-1"}}, want: []string{"must be a positive number"}},
@@ -156,13 +156,14 @@ func TestAbbreviatedNames(t *testing.T) {
 			}
 		}
 	}
-	// A listed name wins, so that no catalog gets a new tie.
-	expect(t, outcome(catalogOf(t, "a day: px_close", "b day: close", "f: total_rev/flow sales/flow"), filled, Options{}), "b.rsi =", "ttm(sales)")
+	// A listed name wins, so that no catalog gets a new tie. A total wins in any spelling.
+	expect(t, outcome(catalogOf(t, "a day: px_close", "b day: close", "f: total_rev/flow revenue/flow"), filled, Options{}), "b.rsi =", "ttm(total_rev)")
 }
 
 func TestTheUsersFormulasStay(t *testing.T) {
 	catalog := catalogOf(t, "px day: close")
-	catalog[0].Formulas = []protocol.Formula{{ID: "macd", Expression: "close"}, {ID: "sma_20", Expression: "mean(if(close > 0, close, missing), 20d, 16)", Title: "mine"}}
+	catalog[0].Formulas = []protocol.Formula{{ID: "macd", Expression: "close"}, {ID: "sma_20", Title: "mine",
+		Expression: "if(ago(report_date, 19d) is missing, missing, mean(if(close > 0, close, missing), 20d, 16))"}}
 	catalog[0].Screens = []protocol.SavedScreen{{Name: "movers"}}
 	expect(t, outcome(catalog, filled, Options{}), "!px.macd =", "macd: table px has another formula", "movers: table px has another saved screen",
 		"macd_histogram = (ema(close, 12d) - ema(close, 26d)) - macd_signal")
@@ -199,13 +200,13 @@ func TestDailyBarsArePreferred(t *testing.T) {
 	}
 	expect(t, outcome(catalog, count, Options{}), "daily.close (preferred to weekly.close)", "close * changes.adj_factor, 20d", "!Warnings")
 	for _, o := range []Options{{Tables: []string{"weekly"}}, {Roles: []string{"close=weekly.close"}}} {
-		expect(t, outcome(catalog, count, o), "weekly.rsi =", "The bars in weekly are not daily")
+		expect(t, outcome(catalog, count, o), "weekly.return_1y =", "!weekly.rsi =", "!weekly.return_1d =", "needs daily bars")
 	}
 }
 
 func TestTheDataIsConsistent(t *testing.T) {
 	c := load()
-	names := slices.Concat([]string{"benchmark", "index_close", "recorded_split", "as_traded"}, slices.Collect(maps.Keys(c.Terms)), slices.Collect(maps.Keys(c.formulas)))
+	names := slices.Concat([]string{"benchmark", "index_close", "as_traded", "in_formula", "sole_currency", "same_currency", priceCurrencyTag, reportingCurrencyTag}, slices.Collect(maps.Keys(c.Terms)), slices.Collect(maps.Keys(c.formulas)))
 	for _, r := range c.roles {
 		names = append(names, r.Role)
 	}
@@ -250,9 +251,6 @@ func templatesOf(t *testing.T, c *checkDefinition) definition {
 	for _, shown := range c.Show {
 		templates = append(templates, alternative{Is: shown.Is})
 	}
-	for _, g := range c.Guards {
-		templates = append(templates, alternative{Is: cmp.Or(g.Where, "1"), If: g.If, Unless: g.Formula})
-	}
 	return templates
 }
 
@@ -271,14 +269,14 @@ func TestAnEarlierDefinitionDoesNotFailTheCommand(t *testing.T) {
 	expect(t, strings.Join(p.Comment(), "\n"), "-replace replaces it")
 }
 
-func TestAFailedProbeIsAWarning(t *testing.T) {
+func TestAFailedProbeFailsTheProposal(t *testing.T) {
 	count := func(table, where string) (int, error) {
-		if strings.Contains(where, "ttm(") {
+		if strings.Contains(where, "365.25") {
 			return 0, protocol.ErrTooLarge
 		}
 		return filled(table, where)
 	}
-	expect(t, outcome(catalogOf(t, "f: revenue/flow profit/flow"), count, Options{}), "f.net_margin =", "the file may lack a guard")
+	expect(t, outcome(catalogOf(t, "px day: close"), count, Options{}), "test six_day_week in table px", "!px.rsi =")
 }
 
 func TestARoundedValueSaysSo(t *testing.T) {

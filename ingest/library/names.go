@@ -34,6 +34,22 @@ func (c *column) adjustedByNode() bool {
 	return c.table.Splits != "" && (c.indicator.PerShare || c.indicator.Shares)
 }
 
+// addTotals puts the total of each name of the short form before that name, if the role has totals.
+func (r *role) addTotals() {
+	if !r.Totals {
+		return
+	}
+	var names []columnName
+	for _, name := range r.Names {
+		if name.short {
+			total := "total_" + name.Name
+			names = append(names, columnName{Name: total, words: sortedWords(total, nil), total: true})
+		}
+		names = append(names, name)
+	}
+	r.Names = names
+}
+
 // matches returns the indicators of a table that have a name of the role, the preferred one first.
 func (r *role) matches(t *protocol.Table) (found []*column) {
 	byName, byWords := map[string][]*protocol.Indicator{}, map[string][]*protocol.Indicator{}
@@ -61,6 +77,9 @@ func (r *role) matches(t *protocol.Table) (found []*column) {
 			continue
 		}
 		add(called(name.Name), rank, false)
+		if name.total { // A total wins over its line item in any spelling.
+			add(byWords[name.words], rank, false)
+		}
 	}
 	for rank, name := range r.Names {
 		add(byWords[name.words], rank, true)

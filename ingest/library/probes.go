@@ -1,18 +1,16 @@
 package library
 
 import (
-	"context"
 	"errors"
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// manyShare is the divisor of the stocks that count as many: a fifth.
-const manyShare = 5
+// neededShares has, for a qualifier, the divisor of the stocks that must satisfy its term.
+var neededShares = map[string]int{"many": 5, "most": 2}
 
-// probes answers the placeholders {any name} and {many name} from the data, so that a proposal has
-// only the guards and warnings that the data needs.
+// probes answers the placeholders {any name}, {many name} and {most name} from the data.
 type probes struct {
 	queries *expander
 	counts  map[string]int // It has the number of stocks that satisfy each term that was tested.
@@ -33,12 +31,12 @@ func (p *probes) test(qualifier, term string) (*expression, error) {
 		return nil, err
 	}
 	needed := 1
-	if qualifier == "many" && matches > 0 {
+	if share := neededShares[qualifier]; share > 0 && matches > 0 {
 		stocks, err := p.count(table, table.Name+" stocks", literal(""))
 		if err != nil {
 			return nil, err
 		}
-		needed = (stocks + manyShare - 1) / manyShare
+		needed = (stocks + share - 1) / share
 	}
 	if matches < max(needed, 1) {
 		return nil, lack{}
@@ -46,20 +44,14 @@ func (p *probes) test(qualifier, term string) (*expression, error) {
 	return literal("1"), nil
 }
 
-// count runs a condition once. The formulas do not depend on a probe, so its failure, such as a
-// cost over the node's limit, is only a warning.
+// count runs a condition once.
 func (p *probes) count(table *protocol.Table, name string, condition *expression) (int, error) {
 	if n, known := p.counts[name]; known {
 		return n, nil
 	}
-	n, err := p.queries.o.pending.count(p.queries.count, table, condition)
-	if errors.Is(err, context.Canceled) {
-		return 0, err
-	}
-	if err != nil {
-		n = 0
-		p.queries.warnings = append(p.queries.warnings,
-			fmt.Sprintf("The test %s of table %s failed, so the file may lack a guard or a warning: %v", name, table.Name, err))
+	n, err := p.queries.count(table.Name, condition.text(table))
+	if err != nil && !errors.Is(err, protocol.ErrForbidden) { // -role may name any table.
+		return 0, fmt.Errorf("test %s in table %s: %w", name, table.Name, err)
 	}
 	p.counts[name] = n
 	return n, nil

@@ -18,9 +18,19 @@ type Options struct {
 	Prefix    string   // of the names of all formulas and screens
 	Replace   bool     // formulas and screens of the same names
 
-	pending   *pendingSettings // It is nil unless the catalog has settings that the node lacks.
-	preferred *protocol.Table  // The checks of one table prefer its columns.
-	restated  map[string]bool  // It says which columns the data shows to be restated, or as filed.
+	// Presume makes InferSettings also flag the columns that no split has tested yet, as long as
+	// there is a column of split ratios that the data does not contradict.
+	Presume bool
+
+	preferred  *protocol.Table // The checks of one table prefer its columns.
+	evidence   evidence
+	readColumn func(table, of string) (map[string]cellValue, error) // ReadCurrencies sets it.
+}
+
+// evidence is what the splits show about columns, which it names as TABLE.COLUMN.
+type evidence struct {
+	restated     map[string]bool // These columns are restated if true, and as filed if false.
+	contradicted map[string]bool // The node adjusts these columns, but they do not follow the ratios.
 }
 
 // Proposal is some sets of the library, written for a catalog.
@@ -28,8 +38,9 @@ type Proposal struct {
 	Tables   []*protocol.Table // with only their names, formulas, screens and new settings
 	Warnings []string          // about choices and results that may be wrong
 
-	// Advice says which column the P/E lacks, and how to name it. It may be empty.
-	Advice string
+	// Advice has a sentence for each thing that the user must do to get a missing figure, apart from
+	// the open settings.
+	Advice []string
 
 	// Statements is the table of the revenue, if the formulas read a flow. Otherwise it is nil.
 	Statements *protocol.Table
@@ -40,6 +51,9 @@ type Proposal struct {
 	omitted  []omission
 	settings *Settings // It is nil unless settings were asked for.
 }
+
+// ToDoHeading introduces the lines of ToDo.
+const ToDoHeading = "To get the missing figures, do this, and run the library again with -replace:"
 
 // omission lists what is left out for one reason.
 type omission struct {
@@ -68,15 +82,18 @@ func Propose(catalog []*protocol.Table, count Count, sets []Set, o Options) (*Pr
 		t.Formulas = append(t.Formulas, w.Formula)
 	}
 	if slices.Contains(p.LeftOut(), "pe") && e.formulas["pe"] == nil {
-		if p.Advice, err = e.adviseOnPE(); err != nil {
+		advice, err := e.adviseOnPE()
+		if err != nil {
 			return nil, err
 		}
+		p.advise(advice)
 	}
+	p.advise(e.currencies.advice())
 	if len(p.Tables) == 0 {
 		p.keepApplied(e, sets)
 	}
 	if len(p.Tables) == 0 {
-		return nil, errors.New(strings.TrimSpace("nothing can be defined:\n  " + strings.Join(p.omissions(), "\n  ") + "\n" + p.Advice))
+		return nil, errors.New(strings.TrimSpace("nothing can be defined:\n  " + strings.Join(p.omissions(), "\n  ") + "\n" + strings.Join(p.Advice, "\n")))
 	}
 	for _, r := range load().roles {
 		if slices.Contains(used.roles, r) {
@@ -88,6 +105,21 @@ func Propose(catalog []*protocol.Table, count Count, sets []Set, o Options) (*Pr
 	}
 	p.notes, p.Warnings = used.notes, slices.Concat(e.keptWarning(), union(e.warnings, used.warnings))
 	return p, nil
+}
+
+func (p *Proposal) advise(sentence string) {
+	if sentence != "" {
+		p.Advice = append(p.Advice, sentence)
+	}
+}
+
+// ToDo returns a line for each thing that the user must act on: the settings that the data cannot
+// decide, and the advice.
+func (p *Proposal) ToDo() []string {
+	if p.settings == nil {
+		return p.Advice
+	}
+	return slices.Concat(p.settings.Open, p.Advice)
 }
 
 // keptWarning names the applied formulas of the library that differ from those of this run.
@@ -262,13 +294,13 @@ func describe(c *column) string {
 // Comment returns the lines that explain the proposal at the top of its file.
 func (p *Proposal) Comment() []string {
 	return append([]string{"From the library of formulas: " + strings.Join(p.sets, ", ") + ".",
-		"Edit this file as you like, and apply it with kamaitachi catalog apply, without -prune.", ""}, p.explain(p.Warnings)...)
+		"Edit this file as you like, and apply it with kamaitachi catalog apply, without -prune.", ""}, p.explain(p.Warnings, p.ToDo())...)
 }
 
-// Explanation returns the sections of Comment other than the warnings.
-func (p *Proposal) Explanation() []string { return p.explain(nil) }
+// Explanation returns the sections of Comment other than the warnings and those of ToDo.
+func (p *Proposal) Explanation() []string { return p.explain(nil, nil) }
 
-func (p *Proposal) explain(warnings []string) (lines []string) {
+func (p *Proposal) explain(warnings, toDo []string) (lines []string) {
 	section := func(heading string, items []string) {
 		if len(items) > 0 {
 			lines = append(lines, "", heading)
@@ -283,11 +315,11 @@ func (p *Proposal) explain(warnings []string) (lines []string) {
 	}
 	section("Columns; -role ROLE=TABLE.COLUMN chooses another:", columns)
 	if p.settings != nil {
-		section("Settings that the data confirms:", p.settings.Confirmed())
-		section("Not set; after any of these remedies, run the library again with -replace:", p.settings.Open)
+		section("Settings:", p.settings.Confirmed())
 	}
 	section("Warnings:", warnings)
 	section("Notes:", p.notes)
 	section("Left out:", p.omissions())
+	section(ToDoHeading, toDo)
 	return lines[min(1, len(lines)):]
 }

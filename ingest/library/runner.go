@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -199,9 +197,8 @@ func (r *runner) apply(ctx context.Context, definition *checkDefinition) error {
 	if f.Total == 0 || !r.AllStocks && f.explainedBy(r.outcome.Findings) {
 		return nil
 	}
-	f.rerun, err = r.rerunAdvice(ctx, c)
 	r.outcome.Findings = append(r.outcome.Findings, *f)
-	return err
+	return nil
 }
 
 func (r *runner) limit() int {
@@ -257,38 +254,4 @@ func (r *runner) findDays(ctx context.Context, c *expandedCheck) (*Finding, erro
 		}
 	}
 	return f, nil
-}
-
-// rerunAdvice says to run the library again if the data now needs a guard that an applied formula
-// lacks. Otherwise it returns "".
-func (r *runner) rerunAdvice(ctx context.Context, c *expandedCheck) (string, error) {
-	at := slices.IndexFunc(c.Guards, func(g guard) bool {
-		_, err := r.queries.resolve(g.If)
-		return err == nil
-	})
-	if at < 0 || r.queries.naming != appliedNames {
-		return "", nil
-	}
-	g := c.Guards[at]
-	f := load().formulas[g.Formula]
-	stored := f.storedIn(c.table, r.queries.o.Prefix)
-	if stored == nil || strings.Contains(stored.Expression, g.Text) {
-		return "", nil
-	}
-	if g.Where != "" { // The guard may need more proof than the check.
-		proof, err := r.queries.fill(g.Where)
-		if err != nil {
-			return "", err
-		}
-		result, err := r.screen(ctx, protocol.Screen{Table: c.table.Name, Where: proof.text(c.table), Limit: 1})
-		if err != nil || result.Total == 0 {
-			return "", err
-		}
-	}
-	flags := "-replace"
-	if prefix := strings.TrimSuffix(stored.ID, f.Name); prefix != "" {
-		flags += " -prefix " + shellword.Quote(prefix)
-	}
-	return fmt.Sprintf("Until then, %s is wrong for them. To make it missing, run the library again with your other flags: "+
-		"kamaitachi catalog library %s %s -apply", stored.ID, shellword.Quote(c.Sets[0]), flags), nil
 }

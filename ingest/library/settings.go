@@ -25,8 +25,8 @@ type Settings struct {
 
 	stored    []*protocol.Table
 	confirmed changes
-	restated  map[string]bool // It becomes that of the options.
-	notes     []string        // These results need no remedy.
+	evidence  evidence // It becomes that of the options.
+	notes     []string // These results need no remedy.
 }
 
 // changes are settings by table, in the form of a write.
@@ -51,6 +51,9 @@ func (c *changes) indicator(of *column) *protocol.Indicator {
 // arguments returns the settings of a table as `catalog set` takes them.
 func arguments(t *protocol.Table) string {
 	var words, indicators []string
+	if t.Series != "" {
+		words = append(words, "-series", shellword.Quote(t.Series))
+	}
 	if t.Splits != "" {
 		words = append(words, "-splits", shellword.Quote(t.Splits))
 	}
@@ -95,7 +98,8 @@ func newInference(source check.Source, catalog []*protocol.Table, count Count, s
 	if err != nil {
 		return nil, err
 	}
-	i := &inference{Settings: &Settings{stored: catalog, restated: map[string]bool{}}, source: source, layout: l}
+	i := &inference{Settings: &Settings{stored: catalog}, source: source, layout: l}
+	i.evidence = evidence{restated: map[string]bool{}, contradicted: map[string]bool{}}
 	for _, r := range rolesOf(sets) {
 		_, err := l.column(r)
 		switch {
@@ -110,21 +114,15 @@ func newInference(source check.Source, catalog []*protocol.Table, count Count, s
 	return i, nil
 }
 
-// FindRestated records which share counts and figures of reports their vendor has adjusted for
-// splits, so that a proposal without settings has the same formulas as one with settings.
-func (o *Options) FindRestated(ctx context.Context, source check.Source, catalog []*protocol.Table, count Count, sets []Set) error {
+// TestSplits records which columns their vendor has adjusted for splits, and which contradict their
+// flags, so that a proposal without settings has the same formulas as one with settings.
+func (o *Options) TestSplits(ctx context.Context, source check.Source, catalog []*protocol.Table, count Count, sets []Set) error {
 	i, err := newInference(source, catalog, count, sets, o)
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(i.roles, func(r *role) bool {
-		c := i.layout.found[r]
-		return r.mayBeRestated() && (c.name.Adjusted || !i.layout.adjusted(c))
-	}) {
-		return nil
-	}
-	err = i.inferFlags(ctx, o.Adjusted != nil && *o.Adjusted)
-	o.restated = i.restated
+	err = i.inferFlags(ctx, o)
+	o.evidence = i.evidence
 	return err
 }
 
@@ -138,7 +136,7 @@ func InferSettings(ctx context.Context, source check.Source, catalog []*protocol
 	if err := i.inferKinds(ctx); err != nil {
 		return nil, err
 	}
-	if err := i.inferFlags(ctx, o.Adjusted != nil && *o.Adjusted); err != nil {
+	if err := i.inferFlags(ctx, &o); err != nil {
 		return nil, err
 	}
 	if len(i.confirmed) == 0 {
@@ -220,7 +218,7 @@ func indicatorIn(catalog []*protocol.Table, table, id string) *protocol.Indicato
 
 // inferKinds finds the kinds of the flows and the stocks.
 func (i *inference) inferKinds(ctx context.Context) error {
-	var flows, stocks changes
+	var flows changes
 	for _, t := range i.layout.catalog {
 		var roles []*role
 		var ids []string
@@ -233,7 +231,7 @@ func (i *inference) inferKinds(ctx context.Context) error {
 		if len(ids) == 0 {
 			continue
 		}
-		shown, err := check.ConfirmKinds(ctx, i.source, t, ids)
+		shown, err := i.kindsShown(ctx, t, ids)
 		if err != nil && !errors.Is(err, protocol.ErrForbidden) {
 			return fmt.Errorf("test the kinds of table %s: %w", t.Name, err)
 		}
@@ -241,16 +239,36 @@ func (i *inference) inferKinds(ctx context.Context) error {
 			switch c, kind := i.layout.found[r], r.kindAmong(shown[ids[n]]); {
 			case kind != protocol.MeasureUnknown:
 				i.confirmed.indicator(c).Kind = kind
-			case r.Stock:
-				stocks.indicator(c).Kind = protocol.MeasureStock
-			default:
+			case r.Flow: // No figure depends on the kind of a balance.
 				flows.indicator(c).Kind = i.likelyKind(t, shown)
 			}
 		}
 	}
 	i.leaveOpen("The data does not show whether these values cover their own period (flow) or the year to date (ytd). Choose for each, and run", flows)
-	i.leaveOpen("The data does not confirm that these values are balances. No figure depends on it. If they are, run", stocks)
 	return nil
+}
+
+// kindsShown returns the kinds that the data allows for some indicators. In a table of annual
+// reports alone, a flow covers its report's year, and the table gets the series that says so.
+func (i *inference) kindsShown(ctx context.Context, t *protocol.Table, ids []string) (map[string][]protocol.Measure, error) {
+	types, err := check.AnnualTypes(ctx, i.source, t, ids)
+	if err != nil {
+		return nil, err
+	} else if len(types) == 0 {
+		return check.ConfirmKinds(ctx, i.source, t, ids)
+	}
+	if t.Series == "" {
+		var series protocol.Series
+		for _, typ := range types {
+			series = append(series, protocol.Span{Type: typ, Months: 12})
+		}
+		i.confirmed.table(t.Name).Series = series.String()
+	}
+	shown := map[string][]protocol.Measure{}
+	for _, id := range ids {
+		shown[id] = []protocol.Measure{protocol.MeasureFlow, protocol.MeasureStock}
+	}
+	return shown, nil
 }
 
 // kindAmong returns the first of some kinds that the role allows, if there is one.
@@ -277,17 +295,16 @@ func (i *inference) likelyKind(t *protocol.Table, shown map[string][]protocol.Me
 }
 
 // Propose is the function Propose for the catalog with the confirmed settings, and includes them in
-// the proposal. The node does not have them yet, so trial runs the tests that depend on them.
-func (s *Settings) Propose(count Count, trial Trial, sets []Set, o Options) (*Proposal, error) {
-	o.pending = &pendingSettings{Settings: s, trial: trial}
-	o.restated = s.restated
+// the proposal.
+func (s *Settings) Propose(count Count, sets []Set, o Options) (*Proposal, error) {
+	o.evidence = s.evidence
 	p, err := Propose(s.Catalog, count, sets, o)
 	if err != nil {
 		return nil, errors.Join(err, s.openError())
 	}
 	for _, change := range s.confirmed {
 		t := p.table(change)
-		t.Splits, t.Indicators = change.Splits, change.Indicators
+		t.Series, t.Splits, t.Indicators = change.Series, change.Splits, change.Indicators
 	}
 	p.settings, p.notes = s, slices.Concat(s.notes, p.notes)
 	return p, nil

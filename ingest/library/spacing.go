@@ -29,15 +29,6 @@ func (l *layout) skipsDays(t *protocol.Table) (bool, error) {
 	return far > near, nil
 }
 
-// warnUnlessDaily adds a warning if a close is not one of daily bars.
-func (l *layout) warnUnlessDaily(c *column, effect string) error {
-	skips, err := l.skipsDays(c.table)
-	if skips {
-		l.warnings = append(l.warnings, fmt.Sprintf("The bars in %s are not daily, so %s. Import daily bars into another table.", c.table.Name, effect))
-	}
-	return err
-}
-
 // accompaniesBars reports whether a column of another table has a report for each bar. A bar
 // without one is then newer than the column, and an older value may belong to other shares.
 func (l *layout) accompaniesBars(c *column) (bool, error) {

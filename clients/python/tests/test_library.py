@@ -15,22 +15,25 @@ from .test_functions import read_prices, talib
 
 EVERY = int(os.environ.get("KAMAITACHI_LIBRARY_EVERY", "20"))  # 1 compares all stocks
 WARM_UP = 300  # bars
+FULL_MEMORY = 140  # Up to this many bars, an average of 14 days reads the whole history.
+FROM_THE_START = ["rsi", "atr", "sma_20", "sma_50"]
 
-# The largest differences that docs/reference/expressions.md states. All other formulas agree to 1e-9.
+# Exponential means forget old values, which TA-Lib keeps. All other formulas agree to 1e-9.
 POINTS = {"rsi": 1.0, "plus_di": 1.0, "minus_di": 1.0, "adx": 1.0, "kdj_k": 0.01, "kdj_d": 0.01, "kdj_j": 0.01}
 OF_CLOSE = {"atr": 1e-3, "macd": 1e-6, "macd_signal": 1e-6, "macd_histogram": 1e-6}
 
 
 def expected(bars: pd.DataFrame, market: "pd.Series[float]") -> pd.DataFrame:
-    """Returns the figures of one stock on the days after the warm-up, with prices in the money of each day."""
+    """Returns the figures of one stock on all its days, with prices in the money of each day."""
     factor = bars.adj_close / bars.close
     high, low, close = bars.high * factor, bars.low * factor, bars.adj_close
     macd, signal, histogram = talib.MACD(close)
     upper, _, lower = talib.BBANDS(close, 20, 2, 2)
     prices = {"macd": macd, "macd_signal": signal, "macd_histogram": histogram, "bollinger_upper": upper, "bollinger_lower": lower,
-              "atr": talib.ATR(high, low, close), "high_52w": high.rolling("364D").max(), "low_52w": low.rolling("364D").min(),
+              "atr": talib.ATR(high, low, close), "high_52w": np.fmax(high, close).rolling("364D").max(),
+              "low_52w": np.fmin(low, close).rolling("364D").min(),
               **{f"sma_{n}": talib.SMA(close, n) for n in (20, 50, 200)}}
-    lowest, highest = low.rolling(9).min(), high.rolling(9).max()
+    lowest, highest = np.fmin(low, close).rolling(9).min(), np.fmax(high, close).rolling(9).max()
     k = (100 * (close - lowest) / (highest - lowest)).ewm(alpha=1 / 3, adjust=False, ignore_na=True).mean()
     d = k.ewm(alpha=1 / 3, adjust=False).mean()
     gain, index = close / close.shift() - 1, market.reindex(close.index)
@@ -45,12 +48,12 @@ def expected(bars: pd.DataFrame, market: "pd.Series[float]") -> pd.DataFrame:
         "beta_1y": gain.rolling(252, min_periods=200).cov(index_gain) / index_gain.rolling(252, min_periods=200).var(),
         "return_1d": gain, "return_ytd": close / year_ends.reindex(close.index.year - 1).to_numpy() - 1,
         "close": bars.close,
-    }).iloc[WARM_UP:]
+    })
 
 
 @unittest.skipUnless(talib, "needs TA-Lib")
 class Library(unittest.TestCase):
-    def test_technical_formulas_after_300_bars(self) -> None:
+    def test_technical_formulas(self) -> None:
         prices = read_prices().rename(columns={"symbol": "subject", "date": "report_date"})
         keys = prices.subject.unique()
         benchmark = "QQQ" if "QQQ" in keys else prices.subject.mode()[0]
@@ -66,7 +69,13 @@ class Library(unittest.TestCase):
             node.command("catalog", "apply", str(path))
 
         stocks: Dict[str, pd.DataFrame] = dict(iter(prices.set_index("report_date").sort_index().groupby("subject")))
-        want = pd.concat({key: expected(bars, stocks[benchmark].adj_close) for key, bars in stocks.items()})
+        figures = {key: expected(bars, stocks[benchmark].adj_close) for key, bars in stocks.items()}
+        first = pd.concat({key: frame[FROM_THE_START].iloc[:FULL_MEMORY] for key, frame in figures.items()})
+        start = client.panel(", ".join(FROM_THE_START), table="px", start=str(prices.report_date.min())[:10], fresh="0d").to_pandas()
+        np.testing.assert_allclose(start.astype({"subject": str}).set_index(["subject", "date"]).reindex(first.index)[FROM_THE_START].fillna(0),
+                                   first.fillna(0), rtol=1e-9)  # TA-Lib gives an RSI of 0 for constant prices, and the library none.
+
+        want = pd.concat({key: frame.iloc[WARM_UP:] for key, frame in figures.items()})
         self.assertGreater(len(want), 5000)
         names = [name for name in want if name != "close"]
         panel = client.panel(", ".join(names), table="px", start="2016-05", fresh="0d").to_pandas()

@@ -21,7 +21,8 @@ var catalogLibraryText = command.Text{
 	Long: "Without a set, lists the sets. Otherwise it finds the columns that the sets need by their names, and prints a file for catalog apply\n" +
 		"(docs/guides/library.md). Comments in the file name the columns, and what was left out. It warns of stocks whose data\n" +
 		"contradicts itself.\n" +
-		"Only -apply changes the catalog. It also sets the kinds, flags and splits that the formulas need, if they are unset and the data confirms them.",
+		"Only -apply changes the catalog. It also sets the kinds, flags and splits that the formulas need, if they are unset and fit the data.\n" +
+		"The last lines say what you must do to get the figures that are missing.",
 	FlagGroups: libraryGroups,
 	Examples: `
   kamaitachi catalog library
@@ -50,7 +51,7 @@ func catalogLibraryFlags(f *pflag.FlagSet, l link) command.Run {
 	f.StringVar(&o.Prefix, "prefix", "", "`text` before the name of each formula and screen")
 	f.BoolVar(&o.Replace, "replace", false, "also include the formulas and screens whose names have another definition, so that they are replaced")
 	var mode libraryMode
-	f.BoolVar(&mode.apply, "apply", false, "apply the formulas together with the missing settings that the data confirms, and show each figure's count and median")
+	f.BoolVar(&mode.apply, "apply", false, "apply the formulas together with the missing settings that fit the data, and show each figure's count and median")
 	f.BoolVar(&mode.settings, "settings", false, "print the file that -apply would apply, with its settings; change nothing")
 	return func(ctx context.Context, args []string) error {
 		switch {
@@ -83,7 +84,7 @@ func listLibrary(l *link) error {
 // proposeFormulas returns the sets without any setting. It records in o what the data shows.
 func proposeFormulas(ctx context.Context, r *destination.Remote, catalog []*protocol.Table, count library.Count, sets []library.Set,
 	o *library.Options) (*library.Proposal, error) {
-	if err := o.FindRestated(ctx, r.Source(), catalog, count, sets); err != nil {
+	if err := o.TestSplits(ctx, r.Source(), catalog, count, sets); err != nil {
 		return nil, err
 	}
 	return library.Propose(catalog, count, sets, *o)
@@ -101,6 +102,7 @@ func runLibrary(ctx context.Context, l *link, sets []library.Set, o library.Opti
 	}
 	count := library.CountIn(ctx, destination.SourceOf(c, client.Linearizable()))
 	remote := &destination.Remote{Client: c}
+	o.ReadCurrencies(ctx, remote.Source())
 	var p *library.Proposal
 	if mode.apply || mode.settings {
 		p, err = proposeWithSettings(ctx, remote, catalog, count, sets, o)
@@ -130,8 +132,8 @@ func runLibrary(ctx context.Context, l *link, sets []library.Set, o library.Opti
 	if names := p.LeftOut(); len(names) > 0 && !mode.apply {
 		fmt.Fprintf(l.Err, "left out, for the reasons at the top of the file: %s\n", strings.Join(names, ", "))
 	}
-	if p.Advice != "" {
-		fmt.Fprintln(l.Err, p.Advice)
+	if lines := p.ToDo(); len(lines) > 0 {
+		fmt.Fprintf(l.Err, "%s\n  %s\n", library.ToDoHeading, strings.Join(lines, "\n  "))
 	}
 	return nil
 }

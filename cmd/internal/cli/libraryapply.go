@@ -17,17 +17,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// proposeWithSettings returns the sets together with the settings that the data confirms.
+// proposeWithSettings returns the sets together with the settings that they need.
 func proposeWithSettings(ctx context.Context, r *destination.Remote, catalog []*protocol.Table, count library.Count, sets []library.Set,
 	o library.Options) (*library.Proposal, error) {
+	o.Presume = true
 	settings, err := library.InferSettings(ctx, r.Source(), catalog, count, sets, o)
 	if err != nil {
 		return nil, err
 	}
-	trial := func(catalog []*protocol.Table, columns map[string][]string, table, where string) (int, error) {
-		return (&catalogfile.Trial{From: r, Catalog: catalog, Columns: columns}).Count(ctx, table, where)
-	}
-	return settings.Propose(count, trial, sets, o)
+	return settings.Propose(count, sets, o)
 }
 
 // applyLibrary applies the file of a proposal in one write, and prints what it has done. It returns

@@ -41,8 +41,9 @@ func TestOneCommandGivesTheTrueFigures(t *testing.T) {
 	target, n := nodeTarget(t, server.Options{})
 	target.says("import -create -table filings " + filepath.Join(dir, "finance.csv"))
 	target.says("import -table filings " + filepath.Join(dir, "companies.csv"))
+	target.says("import -create -table fx -cadence day " + filepath.Join(dir, "fx.csv"))
 	target.says("import -create -table px " + filepath.Join(dir, "px.csv"))
-	target.says("catalog library all -apply", "revenue=ytd profit=ytd eps=ytd,per_share shares=stock,shares", "close=per_share", "!Not set", "!warning")
+	target.says("catalog library all -apply", "revenue=ytd profit=ytd eps=ytd,per_share shares=stock,shares", "close=per_share", "!do this", "!warning")
 
 	q := protocol.Screen{Table: "px", Limit: protocol.All, Columns: []protocol.ScreenColumn{{Of: "pe"}, {Of: "market_cap"}, {Of: "return_1d"}}}
 	companies, splits := slices.Collect(market.Companies()), 0
@@ -58,7 +59,8 @@ func TestOneCommandGivesTheTrueFigures(t *testing.T) {
 				continue
 			}
 			now, row := &bars[len(bars)-1], slices.IndexFunc(r.Rows, func(r protocol.ScreenRow) bool { return r.Subject == c.Key })
-			want := []float64{now.Close / f.Trailing.EPS, now.Close * f.Shares, now.Close/bars[len(bars)-2].AdjustedClose(now) - 1}
+			rate := market.USD[c.Exchange.Currency][slices.Index(market.Days, day)]
+			want := []float64{now.Close / f.Trailing.EPS, now.Close * f.Shares * rate, now.Close/bars[len(bars)-2].AdjustedClose(now) - 1}
 			if f.Trailing.EPS <= 0 {
 				want[0] = protocol.Missing
 			}
@@ -144,8 +146,8 @@ func TestTheLibraryPrintsTheFileThatItWouldApply(t *testing.T) {
 	}
 	printing.output(file, 0, "applied", "catalog", "apply", "-")
 
-	// The guard of net_margin, and the finding, need the kinds that this command sets.
-	out := applying.says(applyAll, barSettings, filedSettings, "net_margin is missing where", "exceeds its revenue", "!Not set", "!failed")
+	// The finding needs the kinds that this command sets.
+	out := applying.says(applyAll, barSettings, filedSettings, "exceeds its revenue", "!do this", "!failed")
 	if !regexp.MustCompile(`\nf +net_margin +2 +12\.5%\n`).MatchString(out) {
 		t.Errorf("want the count and the median of net_margin in:\n%s", out)
 	}
@@ -154,7 +156,7 @@ func TestTheLibraryPrintsTheFileThatItWouldApply(t *testing.T) {
 	if got := printing.says("catalog dump"); got != applied {
 		t.Errorf("the printed file gives\n%s\nand -apply\n%s", got, applied)
 	}
-	applying.says(applyAll, "\nno changes\n", "!Settings", "!Not set", "!another formula")
+	applying.says(applyAll, "\nno changes\n", "!Settings", "!do this", "!another formula")
 	if applying.says("catalog dump") != applied {
 		t.Error("the second run has changed the catalog")
 	}
@@ -206,7 +208,7 @@ func TestTheLibraryPrintsCommandsForTheRest(t *testing.T) {
 	for _, command := range regexp.MustCompile(`run: kamaitachi (.*)`).FindAllStringSubmatch(out, -1) {
 		target.says(strings.ReplaceAll(command[1], "=flow", "=ytd"))
 	}
-	target.says(applyAll+" -replace", "!Not set", "!Nothing adjusts")
+	target.says(applyAll+" -replace", "!do this", "!Nothing adjusts")
 	target.says(splitDay+"market_cap", ",10000\n")
 }
 
@@ -267,14 +269,14 @@ func TestReportsAsFiledDoNotCountAsRestated(t *testing.T) {
 		"one report after the split":  {usual, followed, flagged + " wavg_dil_shs=shares\n"},
 		"no share count":              {"net_profit,x,eps_dil", followed, flagged + "\n"},
 		"Sharadar's spelling":         {"net_profit,x,epsdil", followed, "epsdil=per_share\n"},
-		"only the EPS":                {"y,x,eps_dil", followed, command + "\n"},
-		"no report after the split":   {usual, old[:9], command + " wavg_dil_shs=shares\n"},
+		"only the EPS":                {"y,x,eps_dil", followed, flagged + "\n"},
+		"no report after the split":   {usual, old[:9], flagged + " wavg_dil_shs=shares\n"},
 		"a late report in old shares": {usual, old, command + " wavg_dil_shs=shares\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			target := ownSchema(t, "px_close", c.columns, c.counts...)
 			target.says("catalog set -table f " + c.columns[strings.LastIndex(c.columns, ",")+1:] + "=flow")
-			target.says("catalog library valuation", "!vendor has adjusted", "Nothing adjusts f.eps")
+			target.says("catalog library valuation", "!vendor has adjusted", "!warning: Nothing adjusts")
 			out := target.says(applyAll, c.want, "!vendor has adjusted", "!stay level", "!no P/E")
 			if remedy := regexp.MustCompile(`run: kamaitachi (.* -table f -splits .*)`).FindStringSubmatch(out); remedy != nil {
 				target.says(remedy[1])
@@ -309,14 +311,14 @@ func TestRestatedReportsBesidePricesAsTraded(t *testing.T) {
 	t.Run("counts and EPS", func(t *testing.T) {
 		target := plainMarket{restatedFilings: true}.load(t)
 		for _, line := range []string{applyAll, "catalog library all"} {
-			target.says(line, "wrong at dates before a split", "!Nothing adjusts", "!Not set", "!needs f.eps", "!stay as they are")
+			target.says(line, "wrong at dates before a split", "!Nothing adjusts", "!do this", "!needs f.eps", "!stay as they are")
 		}
 		target.says(splitDay+"pe,market_cap", ",20,10000\n")
 	})
 	t.Run("only EPS", func(t *testing.T) {
 		target := plainMarket{restatedEPS: true}.load(t)
 		for _, line := range []string{applyAll, "catalog library all"} {
-			target.says(line, "eps_growth", "!before a split", "!Not set", "!needs f.eps", "!stay as they are")
+			target.says(line, "eps_growth", "!before a split", "!do this", "!needs f.eps", "!stay as they are")
 		}
 		target.says(beforeSplit+"pe,market_cap,f.eps_ttm", ",20,10000,1.25\n")
 	})

@@ -139,25 +139,30 @@ func TestEachCheckNamesItsStockAndNoOther(t *testing.T) {
 	}
 }
 
-func TestGuardsComeWithTheDataThatNeedsThem(t *testing.T) {
+func TestGuardsCoverTheDataThatArrivesLater(t *testing.T) {
 	n := nodes{open(t, server.Options{})}
 	n.command(t, witnessCatalog, "catalog", "apply", "-")
 	misfiled := soundStock()
 	misfiled.diluted = 1e5 // One witness is no proof.
 	expectSaid(t, n.load(t, witnessFiles(map[string]stock{"sound": soundStock(), "misfiled": misfiled})), "!warning")
-	file, messages := n.command(t, "", "catalog", "library", "valuation", "margins", "-prefix", "x_")
-	expectSaid(t, file+messages, "!between", "!<=", "!warning")
-	n.command(t, file, "catalog", "apply", "-")
-
-	for check, set := range map[string]string{"traded": "valuation", "shares": "valuation", "margin": "margins"} {
+	expectSaid(t, n.applyLibrary(t, "valuation", "margins"), "!warning")
+	for check, figure := range map[string]string{"traded": "pe", "shares": "market_cap", "margin": "f.net_margin"} {
 		s := soundStock()
 		faults[check](&s)
-		files := witnessFiles(map[string]stock{check: s})
-		expectSaid(t, n.load(t, files), "kamaitachi catalog library "+set+" -replace -prefix x_ -apply")
-		n.applyLibrary(t, set, "-replace", "-prefix", "x_")
-		expectSaid(t, n.load(t, files), "warning: check "+check, "!run the library again")
+		expectSaid(t, n.load(t, witnessFiles(map[string]stock{check: s})), "warning: check "+check)
+		n.expectFigures(t, "px", check, map[string]float64{figure: math.NaN()})
 	}
-	n.expectFigures(t, "px", "misfiled", map[string]float64{"x_market_cap": 2e9})
+	n.expectFigures(t, "px", "misfiled", map[string]float64{"market_cap": 2e9})
+}
+
+func TestEarlierCountsAreAWitnessOfTheShareCount(t *testing.T) {
+	n := nodes{open(t, server.Options{})}
+	n.command(t, witnessCatalog, "catalog", "apply", "-")
+	const header = "subject,report_date,net_income,eps,shares\n"
+	n.load(t, &marketFiles{tables: map[string]string{"px": "subject,report_date,close\nA,2024-02-05,160\n", "f": header + "A,2022-12-31,8e8,8,1e8\n"}})
+	n.applyLibrary(t, "valuation")
+	n.command(t, header+"A,2023-12-31,8e8,8,1e5\n", "import", "-", "-table", "f")
+	n.expectFigures(t, "px", "A", map[string]float64{"market_cap": math.NaN(), "pe": 20})
 }
 
 func TestAFactorInARoleEndsTheFinding(t *testing.T) {
@@ -275,8 +280,8 @@ func TestLibraryReadsThePreviousClose(t *testing.T) {
 	n.importDaily(t, m)
 	expectSaid(t, n.applyLibrary(t, "returns", "rsi", "volatility"), "!warning")
 	n.expectFigures(t, "px", "A", map[string]float64{"return_1d": 0.05, "return_1w": 0.05, "return_1y": 0.05, "return_ytd": 0.05, "total_return_1y": 0.05, "rsi": 100})
-	expectSaid(t, n.applyLibrary(t, "range"), "a split distorts averages, ranges")
-	n.expectFigures(t, "px", "A", map[string]float64{"low_52w": 20})
+	expectSaid(t, n.applyLibrary(t, "range"), "!warning")
+	n.expectFigures(t, "px", "A", map[string]float64{"low_52w": math.NaN(), "ago(low_52w, 1d)": 40})
 }
 
 // ZERO has zeros where BLANK has no values, so all their figures are equal.
@@ -336,7 +341,7 @@ func TestLibraryCountsTheDividendOfAnEventOnce(t *testing.T) {
 // In dollars and per receipt, the foreign company equals the domestic one.
 func TestLibraryConvertsAForeignCompany(t *testing.T) {
 	m := &marketFiles{tables: map[string]string{"sep": "subject,report_date,close,closeunadj\n",
-		"sf1": "subject,report_date,revenue,netinccmn,epsdil,equity,cashneq,debtnc,sharesbas,shareswadil,sharefactor,fxusd\n"}}
+		"sf1": "subject,report_date,revenue,netinccmn,epsdil,equity,cashneq,debt,sharesbas,shareswadil,sharefactor,fxusd\n"}}
 	for key, c := range map[string]struct{ fx, factor float64 }{"HOME": {1, 1}, "ADR": {150, 0.1}} {
 		m.add("sep", key, "2024-02-05", 100, 100)
 		m.add("sf1", key, "2023-12-31", 4e9*c.fx, 5e8*c.fx, 5*c.fx, 5e9*c.fx, 1e9*c.fx, 3e9*c.fx, 1e8/c.factor, 1e8/c.factor, c.factor, c.fx)

@@ -2,7 +2,6 @@ package querytest
 
 import (
 	"encoding/csv"
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -130,13 +129,12 @@ func TestLibraryPairsABarWithItsOwnDay(t *testing.T) {
 
 func TestLibraryOnTablesThatSkipDays(t *testing.T) {
 	const bars = "subject,report_date,close,vol\n"
-	m := &marketFiles{tables: map[string]string{"daily": bars, "weekly": bars, "index_weekly": bars, "changes": "subject,report_date,adj_factor,total_share\n"}}
+	m := &marketFiles{tables: map[string]string{"daily": bars, "weekly": bars, "changes": "subject,report_date,adj_factor,total_share\n"}}
 	for i, day := range generator.TradingDays(70) {
 		factor := 1 + i/33
 		m.add("daily", "A", dayText(day), 60/factor, 1)
 		if i%5 == 0 {
 			m.add("weekly", "A", dayText(day), 60/factor, 5)
-			m.add("index_weekly", "I", dayText(day), 1000, 5)
 		}
 		if i%33 == 0 {
 			m.add("changes", "A", dayText(day), factor, factor)
@@ -148,11 +146,8 @@ func TestLibraryOnTablesThatSkipDays(t *testing.T) {
 		t.Errorf("beside daily bars, the command says: %s", messages)
 	}
 	n.expectFigures(t, "daily", "A", map[string]float64{"market_cap": 6e5, "return_1d": 0, "sma_50": 20})
-	for table, args := range map[string][]string{"weekly": {"rsi", "-tables", "weekly"}, "index_weekly": {"beta", "-benchmark", "I"}} {
-		if messages := n.applyLibrary(t, args...); !strings.Contains(messages, fmt.Sprintf("The bars in %s are not daily", table)) {
-			t.Errorf("with %q, the command says: %s", args, messages)
-		}
-	}
+	file, _ := n.command(t, "", "catalog", "library", "all", "-tables", "weekly")
+	expectSaid(t, file, "needs daily bars", " return_1m:\n", "! return_1d:\n", "! rsi:\n", "! volatility_1y:\n", "! sma_20:\n", "! movers:\n")
 }
 
 func TestLibraryOnUnusualStatements(t *testing.T) {

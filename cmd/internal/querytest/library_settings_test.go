@@ -25,8 +25,9 @@ func TestLibraryFindsTheSettingsOfTheRealisticMarket(t *testing.T) {
 			n.command(t, m.tables["finance"], "import", "-", "-create", "-table", m.reports, "-placement", "split")
 			n.command(t, m.tables["px"], "import", "-", "-create", "-table", m.prices, "-placement", "split")
 			n.command(t, readFile(t, dir, "companies.csv"), "import", "-", "-table", m.prices)
+			n.command(t, readFile(t, dir, "fx.csv"), "import", "-", "-create", "-table", "fx", "-cadence", "day")
 			out, messages := n.command(t, "", "catalog", "library", "all", "-apply", "-benchmark", generator.WorldIndex)
-			expectSaid(t, out+messages, "!Not set", "!warning")
+			expectSaid(t, out+messages, "!do this", "!warning")
 			present := map[string]int{}
 			for i := len(market.Days) - 1; i >= 0; i -= 61 {
 				m.compare(t, n, market, market.Days[i], present)

@@ -148,7 +148,7 @@ func (m *marketFiles) trueFigures(market *generator.Realistic, c *generator.Comp
 	gain := func(from *generator.Bar) float64 { return now.Close/(from.Close*factor(from)) - 1 }
 	today, marketCap := date(now.Day), now.Close*f.Shares
 	want := map[string]float64{
-		"market_cap": marketCap, "ps": marketCap / f.Trailing.Revenue, "pe": now.Close / f.Trailing.EPS,
+		"market_cap": marketCap * market.USD[c.Exchange.Currency][slices.Index(market.Days, day)], "ps": marketCap / f.Trailing.Revenue, "pe": now.Close / f.Trailing.EPS,
 		m.reports + ".net_margin": f.Trailing.Profit / f.Trailing.Revenue, m.reports + ".revenue_growth": f.Trailing.Revenue/f.YearBefore.Revenue - 1,
 		"return_1w": gain(on(today.AddDate(0, 0, -7), 10)), "return_ytd": gain(on(today.AddDate(0, 0, -today.YearDay()), 366)),
 	}
@@ -212,6 +212,7 @@ func TestLibraryGivesTheTrueFiguresOfTheRealisticMarket(t *testing.T) {
 				n.command(t, "", "catalog", "set", "-table", table, "-placement", "split")
 				n.command(t, m.tables[table], "import", "-", "-create", "-table", table)
 			}
+			n.command(t, readFile(t, dir, "fx.csv"), "import", "-", "-create", "-table", "fx", "-cadence", "day")
 			file, _ := n.command(t, "", "catalog", "library", "all", "-replace", "-benchmark", generator.WorldIndex)
 			n.command(t, file, "catalog", "apply", "-")
 			if again, _ := n.command(t, "", "catalog", "library", "all", "-benchmark", generator.WorldIndex); again != file {
@@ -336,9 +337,9 @@ func TestLibraryOnTheStandardItemsOfTheSEC(t *testing.T) {
 	n.command(t, "subject,report_date,close,dividends,splits\nA,2024-05-31,20,1,\nA,2024-06-03,10,,2\nB,2024-06-03,10,,2\n", "import", "-", "-table", "prices")
 	n.command(t, "subject,report_date,declare_date,report_type,revenue,cost_of_revenue,gross_profit,operating_income,net_income,depreciation,"+
 		"operating_cash_flow,capital_expenditure,eps_diluted,shares_outstanding,shares_diluted,cash,long_term_debt,equity,assets,liabilities,"+
-		"current_assets,current_liabilities\n"+
-		"A,2023-12-31,2024-02-01,annual,100,60,40,20,10,5,12,4,1,10,11,30,80,40,160,120,50,25\n"+
-		"B,2023-12-31,2024-02-01,annual,100,70,,20,-10,5,12,4,-1,,20,30,,40,160,120,50,25\n", "import", "-", "-create", "-table", "reports")
+		"current_assets,current_liabilities,short_term_debt\n"+
+		"A,2023-12-31,2024-02-01,annual,100,60,40,20,10,5,12,4,1,10,11,30,80,40,160,120,50,25,0\n"+
+		"B,2023-12-31,2024-02-01,annual,100,70,,20,-10,5,12,4,-1,,20,30,,40,160,120,50,25,\n", "import", "-", "-create", "-table", "reports")
 	file, messages := n.command(t, "", "catalog", "library", "valuation", "margins", "debt")
 	if messages != "" {
 		t.Errorf("the command says: %s", messages)
@@ -347,7 +348,7 @@ func TestLibraryOnTheStandardItemsOfTheSEC(t *testing.T) {
 	got, _ := n.command(t, "", "screen", "-table", "prices", "-at", "2024-06-03", "-known-at", "at", "-o", "csv", "-columns",
 		"market_cap,pe,ps,pb,price_to_fcf,ev_to_sales,ev_to_ebitda,dividend_yield,reports.gross_margin,reports.operating_margin,"+
 			"reports.return_on_equity,reports.return_on_assets,reports.current_ratio,reports.lt_debt_to_equity,reports.liabilities_to_assets")
-	const want = "\nA,A,200,20,2,5,25,2.5,10,0.05,0.4,0.2,0.25,0.0625,2,2,0.75\nB,B,400,,4,10,50,3.7,14.8,0,0.3,0.2,-0.25,-0.0625,2,,0.75\n"
+	const want = "\nA,A,200,20,2,5,25,2.5,10,0.05,0.4,0.2,0.25,0.0625,2,2,0.75\nB,B,400,,4,10,50,,,0,0.3,0.2,-0.25,-0.0625,2,,0.75\n"
 	if !strings.HasSuffix(got, want) {
 		t.Errorf("got\n%swant%s", got, want)
 	}

@@ -49,7 +49,7 @@ func TestInitAndTheLibraryGiveTheTrueFigures(t *testing.T) {
 	out := w.run(0, words("catalog library all -apply"),
 		"financial_statement: -splits stock_split.ratio revenue=ytd net_income=ytd eps=ytd,per_share shares=stock,shares",
 		"daily_bar: -splits stock_split.ratio close=per_share volume=shares dividend=per_share")
-	if strings.Contains(out, "warning") || strings.Contains(out, "Not set") {
+	if strings.Contains(out, "warning") || strings.Contains(out, "do this") {
 		t.Errorf("the command leaves something to do:\n%s", out)
 	}
 
@@ -59,7 +59,7 @@ func TestInitAndTheLibraryGiveTheTrueFigures(t *testing.T) {
 	if n := w.db.Exec("SELECT count(*) > 2 FROM stock_split WHERE listing_id IN (SELECT id" + listed + ")"); n[0][0] != "t" {
 		t.Fatal("the market has too few splits")
 	}
-	w.screenEquals(`SELECT key, name, pe, market_cap_usd * close / price_usd, pb, dividend_yield, 1 + return_1d, 1 + return_1m, 1 + return_1y`+listed+
+	w.screenEquals(`SELECT key, name, pe, market_cap_usd, pb, dividend_yield, 1 + return_1d, 1 + return_1m, 1 + return_1y`+listed+
 		` ORDER BY key COLLATE "C"`, "daily_bar", "pe, market_cap, pb, dividend_yield, d = 1 + return_1d, m = 1 + return_1m, y = 1 + return_1y",
 		`status = "listed"`, "-limit", "100")
 	w.run(0, words("catalog library all -apply"), "\nno changes\n")
