@@ -60,7 +60,6 @@ type Mapping struct {
 	kinds    map[string]protocol.Measure // by indicator
 	units    map[string]string           // likewise
 
-	typeWarnings map[string]string // by report type
 	formWarnings map[string]string // by the form of a company's annual filing
 
 	alternatives []Alternatives
@@ -213,7 +212,7 @@ var fixedKeys = map[string]string{
 }
 
 // freeSections are those with keys of the user's choice.
-const freeSections = "report_type.values report_type.warnings period.values optional.notes constants attributes indicators alternatives kinds units " +
+const freeSections = "report_type.values period.values optional.notes constants attributes indicators alternatives kinds units " +
 	"formulas forms"
 
 func (m *mappingParser) parse() error {
@@ -236,7 +235,7 @@ func (m *mappingParser) parse() error {
 		{"optional", m.optionalColumns},
 		{"ignore", m.ignore}, {"table", m.table}, {"kinds", m.describe}, {"units", m.readUnits}, {"formulas", m.formulas},
 		{"adjusted", m.readAdjusted}, {"optional.notes", m.optionalNotes},
-		{"report_type.warnings", m.warnedTypes}, {"forms", m.warnedForms}, {"file", m.shape},
+		{"forms", m.warnedForms}, {"file", m.shape},
 	} {
 		if err := step.read(m.section(step.section)); err != nil && step.section != "file" {
 			return fmt.Errorf("[%s]: %w", step.section, err)

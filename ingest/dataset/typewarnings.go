@@ -2,21 +2,12 @@ package dataset
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// warnedTypes reads the warnings about report types for which the mapping's kinds do not hold.
-func (m *mappingParser) warnedTypes(s section) error {
-	if len(s.order) > 0 {
-		m.typeWarnings = s.values
-	}
-	return nil
-}
 
 // typeWarning returns the warning about a report type; "" = there is none.
 func (a *assembler) typeWarning(reportType string) string {
@@ -43,14 +34,13 @@ func (m *Mapping) typeWarningsFor(t *protocol.Table) map[string]string {
 		command += " -series " + shellword.Quote(m.settings.Series)
 	}
 	if lacking == nil {
-		return m.typeWarnings
+		return nil
 	}
 	warnings := map[string]string{}
 	for _, reportType := range lacking {
 		warnings[reportType] = fmt.Sprintf("table %s lacks a setting that the mapping has for this type, so queries miss these reports; run: %s",
 			t.Name, command)
 	}
-	maps.Copy(warnings, m.typeWarnings)
 	return warnings
 }
 

@@ -249,6 +249,7 @@ type importer struct {
 	handed  place // of the last batch that was handed over; guarded by window.mu
 	batches int   // how many were, likewise
 	line    int64
+	skipped skippedTypes
 
 	mu    sync.Mutex
 	acks  Summary       // Written, Superseded, Repeated, Described, Subjects, Changes of acknowledged batches; Unknown of others
@@ -283,7 +284,7 @@ func (i *importer) read() error {
 	for {
 		rec, err := next()
 		if err == io.EOF {
-			if err := i.checkEnd(); err != nil {
+			if err := cmp.Or(i.checkSkippedTypes(), i.checkEnd()); err != nil {
 				return err
 			}
 			if err := i.addDelistings(); err != nil {
@@ -395,6 +396,7 @@ func (i *importer) reject(row *dataset.RowError) error {
 	i.sum.Rows++
 	i.line = row.Line
 	if row.Skip {
+		i.skipped.add(row)
 		i.sum.Skipped++
 		return nil
 	}

@@ -67,12 +67,15 @@ func TestDefaultReportTypesChooseAmongSeveral(t *testing.T) {
 	s.ok("screen -o csv -table t40 -at 2023-03-31 -columns report_type,revenue", ",ytd_adjusted,125\n")
 	s.ok("screen -o csv -table t40 -known-at 2023-12-31 -columns report_type,revenue", ",ytd,100\n")
 
-	load("41_tushare_single_quarters.csv", "-map tushare", "2 reports have types that only")
+	load("41_tushare_single_quarters.csv", "-map tushare", "2 skipped")
 	s.ok("screen -o csv -table t41 -columns report_type,s=sq(revenue)", ",ytd,120\n", "!000941")
 
+	const header = "ts_code,ann_date,end_date,report_type,revenue\n"
+	s.pipe(header+"A,20240426,20240331,2,100\n", 1, "import - -create -table single -map tushare", "skips all 1 rows", "the kind flow")
+
 	// The mapping's types would hide all of this file.
-	s.pipe("ts_code,ann_date,end_date,report_type,revenue\nA,20240426,20240331,2,100\n", 0, "import - -create -table single -map tushare", "!report types")
-	s.ok("screen -o csv -table single -columns revenue", ",100\n")
+	s.pipe(header+"A,20240426,20240331,6,100\n", 0, "import - -create -table parent -map tushare", "!report types")
+	s.ok("screen -o csv -table parent -columns revenue", ",100\n")
 }
 
 func TestAmendmentsHideOrInheritValues(t *testing.T) {

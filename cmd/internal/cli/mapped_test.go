@@ -136,7 +136,6 @@ func TestImportWarnsOfDeclareDates(t *testing.T) {
 		{"subject,report_date,v\nA,2023Q3,1\nA,2023Q4,2\n", "", "warning", 0},
 		{"20_sina_announced_a_year_late.csv", "-map akshare-sina -subject =A", "warning", 0},
 		{"33_tushare_chosen_fields.csv", "-map tushare", "warning", 0},
-		{"ts_code,ann_date,end_date,report_type,revenue\nA,20240329,20231231,2,1\n", "-map tushare", "1 reports have the type quarter: single", 2},
 		{"报告日,营业收入,公告日期,更新日期\n20161231,1,20180328,2020-03-13T15:29:48\n", "-map akshare-sina -subject =A", "about a year late", 2},
 	} {
 		path := mappedFile(t, c.file)
