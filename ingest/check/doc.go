@@ -9,5 +9,7 @@
 // subjects, counts the evidence, and gives one finding for an indicator, with the command that
 // corrects it. Claims reads a whole scope. AfterWrite and AfterChange read a bounded sample.
 //
+// StoreYearEnds uses the same evidence to find the fiscal years that nothing else states.
+//
 // The catalog marks neither prices nor revenue, so the rules ask package colkind what a name means.
 package check

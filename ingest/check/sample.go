@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/spanname"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -83,6 +84,8 @@ type leads struct {
 	from, to     int64    // report dates
 	spread       []string // the first subjects in shuffled order
 	empty, timed []string // subjects with a row without values, and with a time of day
+	// unlabeled is true if a report lacks the label of a quarter.
+	unlabeled bool
 	// columns has, for each written column, subjects with a value that would be a large split.
 	// The catalog may name the column of ratios only after the rows are written.
 	columns map[string][]string
@@ -102,6 +105,7 @@ func (w *Written) Add(put *protocol.Put) {
 	for n := range put.Reports {
 		r := &put.Reports[n]
 		l.from, l.to = min(l.from, r.ReportDate), max(l.to, r.ReportDate)
+		l.unlabeled = l.unlabeled || spanname.Quarter(r.Period) == 0
 		if n == 0 || r.Subject != put.Reports[n-1].Subject {
 			l.offer(r.Subject)
 		}

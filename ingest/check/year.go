@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"strings"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/spanname"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -117,11 +117,8 @@ func (c *Checker) endsYear(r *Report) bool {
 	if c.series.Has(r.Type) && spans(c.series, 12) {
 		return false
 	}
-	switch strings.ToUpper(r.Period) {
-	case "Q4", "H2", "FY", "596001":
-		return true
-	case "Q1", "Q2", "H1", "Q3", "596004", "596003", "596002":
-		return false
+	if quarter := spanname.Quarter(r.Period); quarter != 0 {
+		return quarter == 4
 	}
 	_, month := nearestMonthEnd(r.ReportDate)
 	return month == cmp.Or(r.FiscalYearEnd, time.December)

@@ -65,6 +65,7 @@ func Open(o Options, c *client.Client, log *slog.Logger, report Reporter) (f *pi
 	o.OnBatch = written.Add
 	o.OnCopy = func(ctx context.Context, w *record.Writer, t *protocol.Table, sum *importer.MirrorSummary) error {
 		report.Copied(f, t, sum)
+		job.StoreYearEnds(ctx, report, o.Name, remote.Source(), w, t.Name, &written)
 		for _, text := range library.AfterWrite(ctx, remote.Source(), t.Name, &written) {
 			report.Warnf(o.Name, "%s", text)
 		}

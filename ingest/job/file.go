@@ -104,6 +104,9 @@ func (f *file) loadInto(ctx context.Context, table protocol.Table, layout Layout
 	}
 	pass.MayDescribe = func(d *importer.Described) error { return f.mayDescribe(ctx, d) }
 	pass.Latest = &f.latest
+	if table.Number == 0 && table.Series == "" {
+		f.types.wanted = true
+	}
 	defer f.latest.NextFile()
 	f.table, pass.OnBatch = table.Name, f.noteBatch
 	write := f.transfer
@@ -129,10 +132,11 @@ func (f *file) warnOnce(topic, format string, args ...any) {
 	}
 }
 
-// noteBatch keeps leads for CheckClaims.
+// noteBatch keeps leads for CheckClaims and describePeriods.
 func (f *file) noteBatch(put *protocol.Put) {
 	if !f.o.DryRun {
 		f.written.Add(put)
+		f.types.add(put)
 	}
 }
 
@@ -255,6 +259,9 @@ func (f *file) pass(ctx context.Context, to destination.Target, what string, o d
 		sum, err = importer.Import(ctx, src, to, pass)
 	}
 	meter.Finish()
+	if pass.About != nil { // An export is copied as it is, also if its table has no series.
+		f.types.wanted = false
+	}
 	return sum, src.Columns(), err
 }
 

@@ -117,6 +117,7 @@ type Job struct {
 
 	table   string // the name of Options.Table
 	written check.Written
+	types   writtenTypes
 
 	keys *subjectKeys    // of Options.Keys, from the first file on
 	said map[string]bool // topics of the messages that are given once for all files
@@ -164,6 +165,9 @@ func (j *Job) Load(ctx context.Context, stdin io.Reader) error {
 	}
 	for path := range j.spools {
 		err = errors.Join(err, j.closeSpool(path))
+	}
+	if j.followsWrites() {
+		err = errors.Join(err, j.describePeriods(ctx))
 	}
 	j.reportUndo(ctx, err != nil)
 	if errors.Is(err, dataset.ErrNoColumn) && len(j.paths) > 1 && !j.o.Members && !dataset.IsBuiltInMapping(j.o.Map) {

@@ -104,7 +104,7 @@ func (c *catalogChange) run(ctx context.Context, args []string) (err error) {
 	}
 	printDescription(c.link.Out, t, &w.Tables[0])
 	if !c.ask.dry {
-		warnOfClaims(ctx, c.link.Err, r, c.before, c.after)
+		afterCatalogChange(ctx, c.link.Err, r, c.before, c.after)
 	}
 	return c.warnOfUnusedTypes(ctx, r.Client, t)
 }

@@ -67,7 +67,7 @@ func catalogApplyFlags(f *pflag.FlagSet, l link) command.Run {
 			}
 			defer r.Close()
 		}
-		o.OnApplied = func(before, after []*protocol.Table) { warnOfClaims(ctx, l.Err, r, before, after) }
+		o.OnApplied = func(before, after []*protocol.Table) { afterCatalogChange(ctx, l.Err, r, before, after) }
 		return file.Apply(ctx, r, o, l.Out)
 	}
 }

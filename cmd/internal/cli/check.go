@@ -85,7 +85,7 @@ func (c *checker) run(ctx context.Context, format string) error {
 	if err := errors.Join(err, ctx.Err(), out.finish()); err != nil {
 		return err
 	}
-	warnings = slices.Concat(sum.Warnings(), warnings, figures.Warnings())
+	warnings = slices.Concat(sum.Warnings(), warnings, figures.Warnings(), c.checkDefinitions(ctx, conn))
 	for _, text := range warnings {
 		fmt.Fprintf(c.Err, "kamaitachi check: warning: %s\n", text)
 	}

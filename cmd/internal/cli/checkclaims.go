@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/ingest/check"
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
+	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -33,9 +34,40 @@ func (c *checker) checkClaims(ctx context.Context, conn *client.Client) (listed 
 	return nil, warnings, nil
 }
 
-// warnOfClaims warns of the changed claims of a catalog that the stored data contradicts.
-func warnOfClaims(ctx context.Context, w io.Writer, r *destination.Remote, before, after []*protocol.Table) {
+// afterCatalogChange stores the fiscal years that the new kinds of a catalog reveal, and warns of the
+// changed claims that the stored data contradicts.
+func afterCatalogChange(ctx context.Context, w io.Writer, r *destination.Remote, before, after []*protocol.Table) {
+	for _, t := range after {
+		if old := byname.Find(before, t.Name); old == nil || !check.GainsYearToDate(old, t) {
+			continue
+		}
+		found, err := check.StoreYearEnds(ctx, r.Source(), r, t, protocol.Range{})
+		if err != nil {
+			warnOfCatalog(w, []string{err.Error()})
+		}
+		if note := found.Note(); note != "" {
+			fmt.Fprintf(w, "kamaitachi catalog: %s\n", note)
+		}
+		if warning := found.Warning(); warning != "" {
+			warnOfCatalog(w, []string{warning})
+		}
+	}
 	warnOfCatalog(w, check.AfterChange(ctx, r.Source(), before, after))
+}
+
+// checkDefinitions returns a warning for each formula and saved screen of the table that cannot run.
+func (c *checker) checkDefinitions(ctx context.Context, conn *client.Client) (warnings []string) {
+	if len(c.o.Rules) > 0 {
+		return nil
+	}
+	rejected, err := check.RejectedDefinitions(ctx, destination.SourceOf(conn), &c.scope.Table)
+	for _, text := range rejected {
+		warnings = append(warnings, text+"; "+check.DefinitionRemedy)
+	}
+	if err != nil {
+		warnings = append(warnings, err.Error())
+	}
+	return warnings
 }
 
 func warnOfCatalog(w io.Writer, warnings []string) {

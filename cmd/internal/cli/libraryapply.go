@@ -55,7 +55,7 @@ func applyLibrary(ctx context.Context, l *link, r *destination.Remote, p *librar
 	if after != nil {
 		warnOfLost(l.Err, shipped.Lost(before, after))
 		warnOfCatalog(l.Err, catalogfile.SplitWarnings(before, after))
-		warnOfClaims(ctx, l.Err, r, before, after)
+		afterCatalogChange(ctx, l.Err, r, before, after)
 	}
 	return catalogfile.Fetch(ctx, r.Client)
 }

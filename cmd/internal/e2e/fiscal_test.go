@@ -41,9 +41,9 @@ func TestFiscalCalendars(t *testing.T) {
 	screen("changed", "s=sq(revenue),t=ttm(revenue)", "10, 10,40 10,40 10,40", "2022-03-31", "2022-09-30", "2022-12-31", "2023-06-30")
 	screen("annual", "y=yoy(revenue)", "0.2 0.15")
 	screen("weeks", "s=sq(revenue),y=round(yoy(revenue),4)", "22,0.1 28,0.0886", "2022-09-30", "2022-12-31")
-	// This year ends in March, which nothing in the file says.
-	if notices := screen("unstated", "s=sq(revenue),t=ttm(revenue)", "-30,30"); !strings.Contains(notices, "notice: assumed_fiscal_year") {
-		t.Errorf("no notice says that December is assumed: %q", notices)
+	// This year ends in March, which only the reset of the values shows.
+	if notices := screen("unstated", "s=sq(revenue),t=ttm(revenue)", "10,40"); strings.Contains(notices, "assumed_fiscal_year") {
+		t.Errorf("the fiscal year is assumed: %q", notices)
 	}
 
 	exported := must(t, "export", "-addr", addr, "-table", "changed", "-format", "csv")

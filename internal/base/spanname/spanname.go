@@ -1,5 +1,6 @@
-// Package spanname knows the spans that the names of report types state. It serves suggestions
-// only: queries use the series that a table declares.
+// Package spanname knows what the names of report types and of periods state. A name never gives a
+// value its span, which only the series of a table does. It serves to propose a series, and to keep
+// the reports outside a series from being compared.
 package spanname
 
 import (
@@ -40,4 +41,23 @@ func Among(reportType string, all []string) int {
 		}
 	}
 	return Months(reportType)
+}
+
+// Quarter returns the fiscal quarter that a period label names, or 0 if it names none. It
+// also accepts the numeric period codes 596001 to 596004.
+func Quarter(label string) int {
+	if len(label) == len("Q1") {
+		label = strings.ToUpper(label)
+	}
+	switch label {
+	case "Q1", "596004":
+		return 1
+	case "Q2", "H1", "596003":
+		return 2
+	case "Q3", "596002":
+		return 3
+	case "Q4", "H2", "FY", "596001":
+		return 4
+	}
+	return 0
 }

@@ -56,6 +56,7 @@ func examineCluster(ctx context.Context, s subject, all []*program, o *Options) 
 	s.nodes(v.Nodes)
 	s.feeds(v.Feeds)
 	s.lateData(v.Delayed)
+	s.definitions(ctx, a, v.Nodes)
 	s.versions(v.Nodes, o.Version)
 	s.clocks(v.Clocks, v.Nodes)
 }

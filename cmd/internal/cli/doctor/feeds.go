@@ -16,7 +16,7 @@ const (
 	maxSlotBytes = 1 << 30
 )
 
-// ownFeeds examines the feeds of a standalone node that is running.
+// ownFeeds examines the feeds and the definitions of a standalone node that is running.
 func (p *program) ownFeeds(ctx context.Context, timeout time.Duration) {
 	s := &p.conf.Server
 	if !s.NativePort.On() {
@@ -27,6 +27,7 @@ func (p *program) ownFeeds(ctx context.Context, timeout time.Duration) {
 	if v, err := a.View(ctx); err == nil { // ready says so if the node does not respond
 		p.feeds(v.Feeds)
 		p.lateData(v.Delayed)
+		p.definitions(ctx, a, []clusterview.Node{{Native: a.Addresses[0]}})
 	}
 }
 
