@@ -50,13 +50,13 @@ func (n node) testUnranked(t *testing.T) {
 
 // testNotices follows the remedy of a notice.
 func (n node) testNotices(t *testing.T) {
-	const ranking = "kind=screen&topic=us_listed&columns=operating_revenue&sort=operating_revenue&limit=3"
+	const ranking = "kind=ranking&topic=us_listed&ids=operating_revenue&field=operating_revenue&limit=3"
 	p := n.open(t, link(ranking))
 	p.until(`document.querySelector("[data-notice=mixed_spans] .message")?.textContent.endsWith('set report_types to "annual"') === true`)
 	p.press(".notice-line summary")
 	p.click("Use only annual reports")
 	p.says("[data-notice=mixed_spans]", "")
-	p.fresh(link(ranking + `&type=annual&fresh=100y&among=subject = "us:IBM"`))
+	p.fresh(link(`kind=screen&topic=us_listed&columns=operating_revenue&sort=operating_revenue&type=annual&fresh=100y&among=subject = "us:IBM"`))
 	p.says("[data-figure=total]", "1")
 	p.says(".notices", "")
 }

@@ -176,10 +176,8 @@ func (n node) testSorting(p *page) {
 	p.has(all(".rows th[data-column]", "dataset.column"), "revenue_ttm|cash|report_date")
 
 	p.visit(screener("topic=us_listed&columns=operating_revenue&sort=operating_revenue desc"))
-	p.press(".notice-line summary")
 	p.click("Use twelve months of Operating revenue")
 	n.showsScreen(p, byRevenue)
-	p.says("[data-notice=mixed_spans]", "")
 }
 
 func (n node) testPresets(p *page) {
@@ -295,7 +293,7 @@ func (n node) testScreenerOnPhone(p *page) {
 	for _, language := range []string{"en", "zh"} {
 		p.choose("", language)
 		p.visit(screener("topic=us_listed&columns=cash_flow_op, return_on_equity&sort=return_on_equity desc&" +
-			"where=net_margin > 1%25 and operating_revenue > 1e9 and assets > 1e9 and equity > 1e9"))
+			"where=net_margin > 1%25 and revenue_ttm > 1e9 and assets > 1e9 and equity > 1e9"))
 		p.do(chromedp.WaitVisible("summary.warn"), chromedp.WaitReady("input[name=known]"))
 		p.onFirstScreen(twoValues, 2)
 		for _, c := range [][2]string{{"#/subject?key=us:AAPL", ".statement"}, {"#/catalog", ".indicators"}, {"#/data", ".imports .sheet"}} {

@@ -19,7 +19,8 @@ type Notice struct {
 
 // These are the codes of notices. A result has at most one notice with each code.
 const (
-	// NoticeMixedSpans means that flows over different numbers of months are compared.
+	// NoticeMixedSpans means that flows over different numbers of months are compared
+	// by a snapshot or a selection.
 	NoticeMixedSpans = "mixed_spans"
 	// NoticeMixedTypes means that reports of unrelated types are compared.
 	NoticeMixedTypes = "mixed_types"
@@ -31,8 +32,6 @@ const (
 	NoticeAssumedFiscalYear = "assumed_fiscal_year"
 	// NoticeTruncated means that the limit All did not return all rows.
 	NoticeTruncated = "truncated"
-	// NoticeOneStep means that a window has only one step.
-	NoticeOneStep = "one_step"
 	// NoticeOldWindow means that a window ends long before the query's date.
 	NoticeOldWindow = "old_window"
 	// NoticeUnadjustedPrice means that a price in a backtest jumps as it would at a split.
@@ -51,8 +50,6 @@ const (
 	NoticeUnknownKey = "unknown_key"
 	// NoticeStaleUniverse means that a function of the universe includes old reports.
 	NoticeStaleUniverse = "stale_universe"
-	// NoticeYearToDate means that year-to-date values of different periods are combined.
-	NoticeYearToDate = "year_to_date"
 	// NoticeSameDay means that a query at a time of day sees a report that may have been published
 	// later that day.
 	NoticeSameDay = "same_day"

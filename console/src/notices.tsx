@@ -34,3 +34,12 @@ export function Notices({ notices, scope, change, ownDates }: Props) {
     </ul>
   </details>
 }
+
+// Remedies shows a button for each remedy of the error of a screen that applies.
+export function Remedies({ error, scope, change }: { error?: Error, scope: Scope, change: Change }) {
+  const remedies = error ? remediesOf(error, scope.q, id => describe(id, scope).title) : []
+  if (!remedies.length) return null
+  return <div class="bar">
+    {remedies.map(remedy => <button key={remedy.label} type="button" onClick={() => change(remedy.change)}>{remedy.label}</button>)}
+  </div>
+}

@@ -1,4 +1,4 @@
-// The remedies of notices as changes of a query. A notice ends with its remedy in words (docs/reference/notices.md).
+// The remedies of notices and errors as changes of a query. Their messages end with the remedy in words (docs/reference/notices.md).
 import { conditionOf, filtersOf, filterText } from "./conditions.ts"
 import { byExpressions, columnsOf, columnsText, keysOf } from "./query.js"
 import type { Notice, Query } from "./types.ts"
@@ -21,15 +21,15 @@ function withTTM(q: Query, id: string): Partial<Query> | null {
   }
 }
 
-// remediesOf returns the remedies of a notice that can be applied to a query. titleOf names an indicator in a label.
-export function remediesOf({ message }: Notice, q: Query, titleOf = (id: string) => id): Remedy[] {
+// remediesOf returns the remedies of a notice or an error that can be applied to a query. titleOf names an indicator in a label.
+export function remediesOf({ message }: Pick<Notice, "message">, q: Query, titleOf = (id: string) => id): Remedy[] {
   const remedies: Remedy[] = [], screen = byExpressions(q)
   const offer = (pattern: RegExp, label: string, change: (found: string) => Partial<Query> | null, name = (found: string) => found) => {
     const found = pattern.exec(message)?.[1], part = found && change(found)
     if (part) remedies.push({ label: fill(label, name(found)), change: part })
   }
-  offer(/use ttm\(([\p{L}\p{N}_]+)\)/u, t("Use twelve months of {0}"), id => withTTM(q, id), titleOf)
-  offer(/set report_types to "([^"\\]+)"/, t("Use only {0} reports"), type => ({ type }))
+  offer(/write ttm\(([\p{L}\p{N}_]+)\)/u, t("Use twelve months of {0}"), id => withTTM(q, id), titleOf)
+  offer(/(?:set report_types to "|\(-report-types )([^"'\\)]+)[")]/, t("Use only {0} reports"), type => ({ type }))
   offer(/set known_at to ([\d-]+)/, t("Use what was known on {0}"), known => ({ known }))
   offer(/set fresh to (\d+d)/, t("Leave out reports older than {0}"), fresh => screen ? { fresh } : null)
   offer(/(?:ends on|is of) ([\d-]+)[,;] (?:so )?set at to that date/, t("Go to {0}"), at => ({ at }))

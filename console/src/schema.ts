@@ -26,7 +26,6 @@ export const headlines = (): [string, string][] => [
   ["moved_midnight", t("A midnight read as a whole day")],
   ["node_behind", t("The node is behind")],
   ["old_window", t("A window that ended long ago")],
-  ["one_step", t("A window of one step")],
   ["same_day", t("Perhaps published later that day")],
   ["stale", t("Old reports")],
   ["stale_universe", t("Old reports")],
@@ -34,6 +33,5 @@ export const headlines = (): [string, string][] => [
   ["unadjusted_price", t("Prices that look unadjusted")],
   ["unknown_key", t("A key without a subject")],
   ["unknown_subjects", t("A key without a subject")],
-  ["year_to_date", t("Year-to-date values combined")],
   ["zero_price", t("A last price of 0")],
 ]

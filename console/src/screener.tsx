@@ -13,6 +13,7 @@ import { Expressions, Input } from "./form.jsx"
 import { useAction, useLoaded } from "./hooks.ts"
 import { fedTables, liveNotices, useLive, type Live } from "./live.ts"
 import { stateName } from "./marks.tsx"
+import { Remedies } from "./notices.tsx"
 import { firstOpening, openingOf, topicsOf } from "./opening.ts"
 import { Choice, Tabs, Trouble } from "./parts.jsx"
 import { ColumnPicker } from "./picker.tsx"
@@ -170,6 +171,7 @@ function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash, 
       </span>
     </div>
     <Trouble error={answer?.error ?? watched.error} />
+    <Remedies error={answer?.error} scope={scope} change={change} />
     {shown && <div class={answer?.error ? "answer outdated" : "answer"} inert={!!answer?.error}>
       <Result answer={shown} asked={asked} move={change} theme={theme} catalog={scope.catalog} revision={live ? revision : undefined} keepOrder />
     </div>}

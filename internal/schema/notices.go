@@ -16,7 +16,6 @@ var Notices = map[string]string{
 	protocol.NoticeMovedMidnight:     "A midnight read as a whole day",
 	protocol.NoticeNodeBehind:        "The node is behind",
 	protocol.NoticeOldWindow:         "A window that ended long ago",
-	protocol.NoticeOneStep:           "A window of one step",
 	protocol.NoticeSameDay:           "Perhaps published later that day",
 	protocol.NoticeStale:             "Old reports",
 	protocol.NoticeStaleUniverse:     "Old reports",
@@ -24,6 +23,5 @@ var Notices = map[string]string{
 	protocol.NoticeUnadjustedPrice:   "Prices that look unadjusted",
 	protocol.NoticeUnknownKey:        "A key without a subject",
 	protocol.NoticeUnknownSubjects:   "A key without a subject",
-	protocol.NoticeYearToDate:        "Year-to-date values combined",
 	protocol.NoticeZeroPrice:         "A last price of 0",
 }

@@ -39,12 +39,12 @@ var (
 		"($text is missing or lower(name) contains lower($text) or subject ends_with $text)", `(tag("sector") = $sector or $sector is missing)`,
 		`($sectors is missing or tag("sector") in $sectors)`, `tag("sector") not in ("S1", "a", "b", "c", "d", "e", "f", "g", "h", "i", "j", $sector)`,
 		"not ($n is not missing and px.pe > $n)", `if($on, px.usd > 30, tag("currency") is not missing)`, "finance.sales > $n", "px.close within 3d > 20",
-		"ttm(finance.sales) > 50", "finance.eps > $n", `pct(px.close, by = tag("sector")) > 0.3`, "rank(finance.eps) > 9", "pct(px.place) < 0.9",
+		"ttm(finance.eps) > 2", "sq(finance.eps) > $n", `pct(px.close, by = tag("sector")) > 0.3`, "rank(finance.sales) > 9", "pct(px.place) < 0.9",
 		"px.large > 20", `of(if($on, "fx:A", $key), fx.rate) > 0`, "max(px.close * $n, 1d) > 0", `($sector = status or topic has "listed")`,
 		`not (tag("sector") contains "2")`, `report_type != "K"`, "finance.sales within 90d > 0", "yoy(finance.eps) > -0.5",
 	}
 	applicationColumns = []string{"px.close", "px.pe", "px.usd", "px.place", "px.cheap", "px.filed", "finance.eps", "lower(name)", "report_date",
-		"rank(px.usd)", "max(rank(px.close), 2d)", "max(rank(finance.eps), 2q)", "rank(ahead(px.close, 1d))",
+		"rank(px.usd)", "max(rank(px.close), 2d)", "max(rank(sq(finance.eps)), 2q)", "rank(ahead(px.close, 1d))",
 		"ema(ema(px.close, 2d), 2d)", "rma(change(px.close, 1d), 2d)", `sum(of("index", px.close), 3d, 1)`}
 )
 
@@ -105,7 +105,7 @@ func openApplication(t *testing.T, l layout, seed uint64) *application {
 		{Name: "px", Cadence: protocol.CadenceDay, Splits: "px.split", Keep: oneOf(a.rnd, "", "", "16d"), MarketZone: oneOf(a.rnd, "", "America/New_York"),
 			Indicators: []protocol.Indicator{{ID: "close", PerShare: true}, {ID: "split"}}},
 		{Name: "finance", Splits: "px.split", Series: oneOf(a.rnd, "", "Q:3m, K:12m"),
-			Indicators: []protocol.Indicator{{ID: "eps", Kind: protocol.MeasureFlow, PerShare: true}, {ID: "sales", Kind: protocol.MeasureYTD}}},
+			Indicators: []protocol.Indicator{{ID: "eps", Kind: oneOf(a.rnd, protocol.MeasureFlow, protocol.MeasureYTD), PerShare: true}, {ID: "sales"}}},
 	}})
 	a.describe(a.keys, protocol.Instant{})
 	a.quote("fx", applicationRates, 15, 9)

@@ -142,7 +142,7 @@ func (l *Lists) formulaPage(p *plan, v *listView, timestamp protocol.Instant) (a
 // answerWithFormulas answers a resolved query whose formulas are in sc.formulas.
 func (p *plan) answerWithFormulas(q protocol.Query, c *protocol.Change, sc *scratch, r *protocol.Result) (err error) {
 	e := &sc.formulas.Evaluation
-	if err := p.Root.Catalog().FormulaError(p.Slot, e.Columns); err != nil {
+	if err := p.Root.FormulaError(p.Slot, e.Columns, q.Asked().ReportTypes); err != nil {
 		return err
 	}
 	fewKeys, err := p.checkKeys(e.Columns)

@@ -34,7 +34,7 @@ func openCustomers(t *testing.T, l layout, seed uint64) *customers {
 	if l.shards > 1 { // Release 0.5.0 compiles so, and must find the same stages during an upgrade.
 		c.shares[1].CompileTogether()
 	}
-	c.write(defining("finance", "trailing = ttm(sales)").Tables)
+	c.write(defining("finance", "trailing = ttm(eps)").Tables)
 	c.saveScreener()
 	c.watches = watchShards(c.sharded)
 	t.Cleanup(c.watches.stop)

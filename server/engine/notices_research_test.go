@@ -109,7 +109,7 @@ func TestAPanelHasTheNoticesOfAllItsScreens(t *testing.T) {
 			}
 			r.write(&protocol.Write{Put: put})
 		}
-		for _, column := range []string{"pct(x) + sum(x, 2d)", "pct(fin.x)", "pct(ttm(fin.x))"} {
+		for _, column := range []string{"pct(x) + sum(x, 2d)", "pct(sq(fin.x))", "pct(ttm(fin.x))"} {
 			var q protocol.Panel
 			dates := map[string]int{}
 			for i := range int64(100) {
@@ -132,7 +132,7 @@ func TestAPanelHasTheNoticesOfAllItsScreens(t *testing.T) {
 			}
 		}
 	}
-	if len(seen) < 6 {
+	if len(seen) < 4 {
 		t.Errorf("only these notices occur: %v", slices.Collect(maps.Keys(seen)))
 	}
 }
@@ -163,24 +163,6 @@ func TestAPanelNoticesEmptyDatesButAJoinMayLeaveOutRows(t *testing.T) {
 	r.expect(q, "px", "x", "[NaN 2]", protocol.NoticeStale, "")
 	q.RowTimes = endsOf("2024-02-01", "2024-01-08")
 	r.expect(q, "px", "x", "[NaN 2]", protocol.NoticeStale, "after 2024-01-08")
-}
-
-func TestRemediesOfYearToDateValuesWork(t *testing.T) {
-	r := openResearch(t)
-	for i, date := range []string{"2023-03-31", "2023-06-30", "2023-09-30", "2023-12-31"} {
-		r.put("fin", "A", date, 1, float64(10*i+10))
-	}
-	for _, c := range [][3]string{
-		{"sum(x, 4q)", "[100]", "write ttm(x)"}, {"ttm(x)", "[40]", ""},
-		{"mean(x, 4q)", "[25]", "write mean(sq(x), 4q)"}, {"mean(sq(x), 4q)", "[10]", ""},
-		{"round(qoq(x), 2)", "[0.33]", "write qoq(sq(x))"}, {"qoq(sq(x))", "[0]", ""},
-		{"cumsum(2 * x)", "[200]", "sq(x) in place of x"}, {"cumsum(2 * sq(x))", "[80]", ""},
-		{"x + ago(x, 1q)", "[70]", "sq(x) in place of x"}, {"x - ago(x, 1q)", "[10]", ""},
-		{"fy(sum(x, 4q))", "[100]", "ttm(x)"}, {"place", "[1]", "ttm("},
-		{"mean(x / x, 4q)", "[1]", ""}, {"count(x > 0, 4q)", "[4]", ""}, {"mean(x, 2y, 1)", "[40]", ""}, {"yoy(x)", "[NaN]", ""},
-	} {
-		r.expect(protocol.Panel{Dates: endsOf("2024-02-01")}, "fin", c[0], c[1], protocol.NoticeYearToDate, c[2])
-	}
 }
 
 func TestRemediesOfLateRanksWork(t *testing.T) {

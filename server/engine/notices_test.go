@@ -88,7 +88,6 @@ var anySector = protocol.Selection{Kind: "sector", Topic: "all"}
 
 func TestNoticeOfMixedSpans(t *testing.T) {
 	const mixed = "mixed_spans 1: "
-	column := func(of string) []protocol.ScreenColumn { return []protocol.ScreenColumn{{As: "x", Of: of}} }
 	revenue := protocol.View{IDs: []string{"revenue"}}
 	e := openFilings(t, "finance a 2020-12-31 annual 2021-02-01 400 40 100 4", "finance b 2020-12-31 annual 2021-02-01 800 80 200 8",
 		"finance c 2020-06-30 annual 2020-08-01 90 9 300 9", "finance c 2020-12-31 quarter 2021-02-01 50 5 300 1",
@@ -105,22 +104,7 @@ func TestNoticeOfMixedSpans(t *testing.T) {
 		{rankedBy("cash", protocol.Snapshot{}), mixed + "cash spans 12 months for 2 subjects and 6 months for 1"},
 		{&protocol.SelectSnapshot{Selection: anySector, View: revenue}, mixed},
 		{&protocol.SelectPeriod{Selection: anySector, View: revenue}, mixed + "on 2020-12-31, revenue spans"},
-		{&protocol.Screen{Columns: column("revenue")}, ""},
-		{&protocol.Screen{Columns: column("pct(revenue)")}, mixed},
-		{sortedBy("x", protocol.Screen{Columns: column("revenue")}), mixed + `*use ttm(revenue), or set report_types to "annual"`},
-		{sortedBy("revenue", protocol.Screen{Among: "equity < 250"}), ""},
-		{&protocol.Screen{Among: "revenue > 100"}, mixed},
-		{sortedBy("close / finance.profit", protocol.Screen{Table: "px"}), mixed + "*; use ttm(finance.profit)"},
-		{&protocol.Groups{By: "category", Screen: protocol.Screen{Columns: column("median(revenue)")}}, mixed},
-		{&protocol.Groups{By: "category", Screen: protocol.Screen{Columns: column("count(revenue)")}}, ""},
-		{&protocol.Backtest{Screen: *sortedBy("revenue", protocol.Screen{}), Dates: []int64{day("2020-09-30"), day("2021-03-31")}, Known: protocol.KnownAtDate}, mixed},
-	}
-	for _, where := range []string{"revenue > 100", "profit / equity > 10%", "profit between 0 and 50", "cash > profit", "abs(profit) * 2 > 1"} {
-		cases = append(cases, noticeCase{&protocol.Screen{Where: where}, mixed})
-	}
-	for _, where := range []string{"fy(revenue) > 100", `of("a", revenue) > 100`, "count(profit > 0, 4q) > 1", "profit > 0", "0 < profit", "profit / revenue > 5%", "profit > 5% * revenue", "ttm(revenue) > 100", "yoy(revenue) > 5%",
-		"revenue is missing", "(revenue - profit) / revenue < 1", `report_type = "annual" and revenue > 100`} {
-		cases = append(cases, noticeCase{&protocol.Screen{Where: where}, ""})
+		{rankedBy("equity", protocol.Snapshot{Where: "profit > 0"}), ""},
 	}
 	checkNotices(t, e, cases)
 }

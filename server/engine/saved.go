@@ -69,15 +69,18 @@ func notSaved(q *protocol.Screen, kind string) error {
 	return validate.BadRequest("saved: not allowed in %s; read the screen from the catalog and send its fields", kind)
 }
 
-// checkSaved rejects a valid write that saves a screen which cannot run, or breaks one that can.
-// The outcome depends on topics, tags and this version's language, so only the node that orders
-// writes checks it, and applying a log entry does not.
+// checkSaved rejects a valid write that saves a screen or a formula which cannot run, or breaks one
+// that can. The outcome depends on topics, tags and this version's language, so only the node that
+// orders writes checks it, and applying a log entry does not.
 func checkSaved(rt *model.Root, w *protocol.Write) error {
 	next, err := catalogAfter(rt, w)
 	if next == nil || err != nil {
 		return err
 	}
 	before, after := rt.WithCatalog(rt.Catalog()), rt.WithCatalog(next)
+	if err := checkFormulaPeriods(before, after); err != nil {
+		return err
+	}
 	for slot, t := range next.CopyTables() {
 		for i := range t.Screens {
 			s := &t.Screens[i]
@@ -92,6 +95,41 @@ func checkSaved(rt *model.Root, w *protocol.Write) error {
 		}
 	}
 	return nil
+}
+
+// checkFormulaPeriods rejects a catalog in which a formula combines periods of different lengths,
+// unless the same formula already does so.
+func checkFormulaPeriods(before, after *model.Root) error {
+	for slot, t := range after.Catalog().CopyTables() {
+		for i, f := range t.Formulas {
+			err := after.CheckPeriods(after.Catalog().Formula(slot, len(t.Indicators)+i), nil)
+			if err == nil {
+				continue
+			}
+			stored := findFormula(before.Catalog(), t.Name, f)
+			if stored == nil {
+				return err
+			}
+			if before.CheckPeriods(stored, nil) == nil {
+				return validate.BadRequest("a formula would no longer run (%v); replace or delete it first", err)
+			}
+		}
+	}
+	return nil
+}
+
+// findFormula returns the formula of a table that has the ID and the expression of f, or nil.
+func findFormula(c *model.Catalog, table string, f protocol.Formula) *model.Formula {
+	slot, ok := c.Find(table)
+	if !ok {
+		return nil
+	}
+	t := c.Table(slot)
+	i := slices.IndexFunc(t.Formulas, func(have protocol.Formula) bool { return have.ID == f.ID && have.Expression == f.Expression })
+	if i < 0 {
+		return nil
+	}
+	return c.Formula(slot, len(t.Indicators)+i)
 }
 
 // hasScreen reports whether a table has this very screen. A write may repeat a screen that has

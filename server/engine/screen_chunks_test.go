@@ -74,7 +74,7 @@ func TestScreensOfManyChunksFollowWrites(t *testing.T) {
 			q.Sort = []protocol.ScreenKey{{Of: "grown"}}
 			compareScreens(t, fmt.Sprintf("%s, universe %d", step.name, i), caching, plain, &q)
 			// These columns are computed for the page alone. One was cached before the write.
-			q.Where, q.Sort = "indicator_1 > 1e8", nil
+			q.Where, q.Sort = "indicator_1 > 0 and indicator_2 > 1e8", nil
 			q.Columns = []protocol.ScreenColumn{{Of: "indicator_1"}, {Of: "indicator_3"}, {As: "young", Of: "finance.indicator_1 within 40d"}}
 			compareScreens(t, fmt.Sprintf("%s, universe %d, a page", step.name, i), caching, plain, &q)
 			q.Where = "indicator_3 > 1e8"

@@ -89,7 +89,7 @@ func TestEachTableHasItsOwnClock(t *testing.T) {
 		l.expect(protocol.Screen{Table: "fin", At: l.instant("2022-10-01")}, "fy(rev)", "80")
 		l.expect(px, "yoy(fin.rev within 10d)", "- - -")
 		// Each day sees the filings that were known then, and not the restatement that followed.
-		l.expect(px, "sum(0 * close + fin.rev, 3d, 1)", "225 - 14")
+		l.expect(px, "sum(0 * close + of(subject, fin.rev), 3d, 1)", "225 - 14")
 		l.expect(px, "ago(0 * close + yoy(fin.rev), 1d)", "0.25 - -")
 		l.expect(px, "max(0 * close + yoy(fin.rev), 2d)", "1 - -")
 	})
@@ -118,7 +118,9 @@ func TestWrongSpansAreErrors(t *testing.T) {
 func openDaily(t testing.TB, subjects, days int, irregular bool, o engine.Options) *engine.Engine {
 	o.NoSync = true
 	e, rnd := openMarketWith(t, 0, 0, o), rand.New(rand.NewPCG(7, 8))
-	apply(t, e, &protocol.Write{Tables: &protocol.PutTables{Tables: clockTables()}})
+	tables := clockTables()
+	tables[1].Series = "" // All its reports are quarterly.
+	apply(t, e, &protocol.Write{Tables: &protocol.PutTables{Tables: tables}})
 	px, fin := &protocol.Put{Table: "px"}, &protocol.Put{Table: "fin"}
 	for i := range subjects {
 		price := 100.0

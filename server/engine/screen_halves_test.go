@@ -146,7 +146,7 @@ func TestHalvesInNestedFunctionsAreThoseOfTheOracle(t *testing.T) {
 		}
 	}
 	for _, column := range []string{"ttm(x)", "sum(ttm(x), 4q, 1)", "fy(x)", "fy(ttm(x))", "fy(qoq(x))", "fy(change(x, 2q))", "fy(yoy(change(x, 2q)))",
-		"fy(sum(x, 2y))", "fy(sum(x, last 1y))", "fy(cumsum(x))", "fy(eom(x, 1y))", "fy(rank(x))", fmt.Sprintf("fy(of(%q, x))", marketKey(0))} {
+		"fy(sum(x, 2y))", "fy(sum(x, last 1y))", "fy(cumsum(x))", "fy(eom(x, 1y))", "fy(rank(x, by = report_type))", fmt.Sprintf("fy(of(%q, x))", marketKey(0))} {
 		q := protocol.Screen{Table: "flow", Limit: subjects + 1, Columns: []protocol.ScreenColumn{{As: "v", Of: column}}}
 		for _, asked := range []oracletest.Query{&q, &protocol.Explain{Screen: q, Subject: marketKey(0)}} {
 			got := oracletest.Ask(s, asked, nil)

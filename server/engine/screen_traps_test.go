@@ -81,9 +81,6 @@ func TestRemediesOfWindowsWork(t *testing.T) {
 		remedy     int
 		want       string
 	}{
-		{"sum(f.x, 1y)", "one_step", 0, "[14]"}, {"mean(2 * f.x, 1y)", "one_step", 0, "[7]"}, {"min(f.x, 1q)", "one_step", 0, "[4]"},
-		{"mean(macro.x, 1q)", "one_step", 0, "[3]"}, {"mean(x, 1d)", "one_step", 0, "[9]"}, {"min(x, 1y, every = 12m)", "one_step", 0, "[8]"},
-		{"sum(f.x, last 1y)", "mixed_spans", 0, "[14]"}, {"sum(quarterly_div.x, 1y)", "one_step", 1, "[8]"},
 		{"sum(div.x, 1y)", "old_window", 0, "[8]"}, {"sum(div.x within 1y, 1y)", "old_window", 0, "[8]"}, {"count(div.x > 0, 90d, 1)", "old_window", 0, "[0]"},
 	} {
 		_, notice := trapScreen(t, s, q, c.trap)
@@ -96,14 +93,33 @@ func TestRemediesOfWindowsWork(t *testing.T) {
 			t.Errorf("%s, as %s: %s with %q, want %s", c.trap, remedy, got, again, c.want)
 		}
 	}
-	if _, notice := trapScreen(t, s, q, "sum(f.x, 1y)"); strings.Contains(notice, "last 1y") {
-		t.Errorf("last is offered for filings: %q", notice)
-	}
 	if got, notice := trapScreen(t, s, protocol.Screen{Table: "div", At: trapDay}, "sum(x, last 1y)"); got != "[8 0]" || notice != "" {
 		t.Errorf("a screen of the payments: %s with %q", got, notice)
 	}
 	if _, notice := trapScreen(t, s, q, "max(ended.x, 1y, 1) + max(x, 1y) + sum(f.x, 2y)"); !strings.HasPrefix(notice, "stale") || strings.Count(notice, "\n") != 1 {
 		t.Errorf("prices that have ended: %q", notice)
+	}
+}
+
+func TestRemediesOfWindowsOfOneStepWork(t *testing.T) {
+	s, q := trapShards(t), protocol.Screen{Table: "px", At: trapDay, Subjects: []string{"A"}}
+	for trap, wants := range map[string][]string{
+		"sum(f.x, 1y)": {"[14]", "[14]"}, "mean(2 * f.x, 1y)": {"[7]"}, "mean(macro.x, 1q)": {"[3]", "[3]"},
+		"min(x, 1y, every = 12m)": {"[8]", "[8]"}, "mean(x, 2d, every = 2d)": {"[9]", "[9]"},
+	} {
+		rejected := q
+		rejected.Columns = []protocol.ScreenColumn{{As: "v", Of: trap}}
+		err := s.Screen(&rejected, new(protocol.ScreenResult))
+		remedies := regexp.MustCompile(`write ([^;]+)`).FindAllStringSubmatch(fmt.Sprint(err), -1)
+		if len(remedies) != len(wants) {
+			t.Errorf("%s: %v, want %d remedies", trap, err, len(wants))
+			continue
+		}
+		for i, remedy := range remedies {
+			if got, notice := trapScreen(t, s, q, remedy[1]); got != wants[i] || notice != "" {
+				t.Errorf("%s, as %s: %s with %q, want %s", trap, remedy[1], got, notice, wants[i])
+			}
+		}
 	}
 }
 

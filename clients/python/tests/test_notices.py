@@ -16,27 +16,25 @@ class Notices(unittest.TestCase):
         self.addCleanup(self.client.close)
 
     def test_a_notice_is_on_the_result_and_is_a_warning_of_the_caller(self):
+        listed = ["us:IBM", "us:IBN0"]
+
         async def awaited():
             async with AsyncClient(filings().native) as client:
-                return await client.screen(topic="us_listed", sort="operating_revenue")
+                return await client.screen(subjects=listed)
 
         for ask in (
-            lambda: self.client.snapshot("operating_revenue", topic="us_listed", field="operating_revenue"),
-            lambda: self.client.pipeline(
-                [request.groups("category", topic="us_listed", columns="x = sum(operating_revenue)", fresh="99y")]
-            )[0],
-            lambda: self.client.backtest(
-                "", "2016-02..2016-02", "at-1d", every="week", topic="us_listed", sort="operating_revenue", limit=1
-            ),
+            lambda: self.client.snapshot("assets", subjects=listed, field="assets"),
+            lambda: self.client.pipeline([request.groups("category", subjects=listed, fresh="99y")])[0],
+            lambda: self.client.backtest("", "2016-02..2016-02", "at-1d", every="week", subjects=listed),
             lambda: asyncio.run(awaited()),
         ):
             with warnings.catch_warnings(record=True) as caught:
                 warnings.simplefilter("ignore")
-                warnings.filterwarnings("always", "mixed_spans", NoticeWarning)
-                notice = ask().notices[0]
+                warnings.filterwarnings("always", "unknown_subjects", NoticeWarning)
+                [notice] = (notice for notice in ask().notices if notice.code == "unknown_subjects")
             self.assertEqual([(warning.message.notice, warning.filename) for warning in caught], [(notice, __file__)])
-            self.assertGreater(notice.count, 100)
-            self.assertIn('set report_types to "annual"', notice.message)
+            self.assertEqual(notice.count, 1)
+            self.assertIn("us:IBN0", notice.message)
 
     def test_a_warning_shows_control_characters_as_escapes(self):
         self.assertNotIn("\x1b", str(NoticeWarning(Notice("stale", 1, "a\x1b[2J"))))

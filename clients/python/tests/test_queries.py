@@ -69,7 +69,7 @@ class Queries(unittest.TestCase):
         self.assertEqual([(row["subject"], row["operating_revenue"]) for row in table], want)
 
     def test_a_screen(self) -> None:
-        where = "operating_revenue > 1e10 and yoy(sq(operating_revenue)) > 5%"
+        where = "sq(operating_revenue) > 1e10 and yoy(sq(operating_revenue)) > 5%"
         columns = {"margin": "parent_holder_net_profit / operating_revenue", "report_date": "report_date", "good": "eps_basic > 3"}
         table = self.client.screen(
             where, columns=columns, sort=["margin desc", "subject asc"], topic="us_listed", known_at="2016-11", limit=40

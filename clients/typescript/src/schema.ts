@@ -1069,7 +1069,7 @@ export interface components {
         };
         /** @description A warning that a valid result is probably not what was meant. See docs/reference/notices.md */
         Notice: {
-            /** @description assumed_fiscal_year, data_late, feed_stopped, intraday, late_ranks, look_ahead, missing_data, mixed_spans, mixed_types, moved_midnight, node_behind, old_window, one_step, same_day, stale, stale_universe, truncated, unadjusted_price, unknown_key, unknown_subjects, year_to_date or zero_price; later versions may add codes */
+            /** @description assumed_fiscal_year, data_late, feed_stopped, intraday, late_ranks, look_ahead, missing_data, mixed_spans, mixed_types, moved_midnight, node_behind, old_window, same_day, stale, stale_universe, truncated, unadjusted_price, unknown_key, unknown_subjects or zero_price; later versions may add codes */
             code: string;
             /**
              * Format: int64

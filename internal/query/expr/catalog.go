@@ -54,6 +54,9 @@ type Table struct {
 	Expires bool
 	// Events is true if the table is daily, and holds rare events such as dividends.
 	Events bool
+	// MixedSpans is true if the table's series joins report types of different spans, such as
+	// quarterly and annual reports.
+	MixedSpans bool
 }
 
 // Indicator describes an indicator of a Catalog.
@@ -85,6 +88,9 @@ type Catalog interface {
 	HasSubject(key string) bool
 	// SubjectsNear returns the keys of subjects that are similar to key.
 	SubjectsNear(key string) iter.Seq[string]
+	// OddTypes returns the report types whose flows must not be compared with the other flows of a
+	// table, because they cover another span and the catalog does not list them.
+	OddTypes(slot int) []string
 }
 
 // Attribute is a built-in property of a subject or a report, which an expression can name like an

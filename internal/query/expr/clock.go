@@ -32,6 +32,8 @@ type stepContext struct {
 	// yearEnds is true if a flow stands for its whole fiscal year, as in fy(revenue). See
 	// readsYearEnds.
 	yearEnds bool
+	// quarters says which flows stand for their single quarter, as in sum(revenue, 4q).
+	quarters quarterReading
 }
 
 // tableUse describes how an expression reads one table.
@@ -39,6 +41,8 @@ type tableUse struct {
 	Table
 	// flows is true if the expression reads an indicator of kind Flow.
 	flows bool
+	// ytd is true if the expression reads an indicator of kind YTD.
+	ytd bool
 	// aged is true if the expression limits the age of a report with "within".
 	aged bool
 }
@@ -51,6 +55,8 @@ type tableUses struct {
 	hasLast bool
 	// otherSubjects is true if the expression contains a call to of().
 	otherSubjects bool
+	// hasOpenTotal is true if the expression contains a call for which isOpenTotal is true.
+	hasOpenTotal bool
 }
 
 // add records a use of a table, and merges it with any earlier use of the same table.
@@ -58,6 +64,7 @@ func (t *tableUses) add(use tableUse) {
 	for i := range t.tables {
 		if have := &t.tables[i]; have.Slot == use.Slot {
 			have.flows = have.flows || use.flows
+			have.ytd = have.ytd || use.ytd
 			have.aged = have.aged || use.aged
 			return
 		}
@@ -83,9 +90,10 @@ func (c *compiler) uses(n *node) tableUses {
 	for _, arg := range n.args {
 		argUses := c.usesOfOperand(arg)
 		u.hasLast = u.hasLast || argUses.hasLast
+		u.hasOpenTotal = u.hasOpenTotal || argUses.hasOpenTotal
 		u.otherSubjects = u.otherSubjects || argUses.otherSubjects || arg.callsFunction(fnOf)
 		for _, t := range argUses.tables {
-			t.flows = t.flows && !fixesMonths
+			t.flows, t.ytd = t.flows && !fixesMonths, t.ytd && !fixesMonths
 			u.add(t)
 		}
 	}
@@ -101,6 +109,7 @@ func (c *compiler) uses(n *node) tableUses {
 // reading the query's table.
 func (c *compiler) usesOfOperand(n *node) tableUses {
 	u := c.uses(n)
+	u.hasOpenTotal = u.hasOpenTotal || n.callsOverTime() && n.isOpenTotal()
 	if n.last {
 		u.tables = slices.Clone(u.tables) // The memoized result must not change.
 		u.hasLast = true
@@ -128,7 +137,13 @@ func (c *compiler) usesOfName(n *node) (u tableUses) {
 	}
 	if table, ok := c.catalog.Table(n.table); ok {
 		if indicator, ok := c.catalog.Indicator(table.Slot, n.name); ok {
-			u.add(tableUse{Table: table, flows: indicator.Kind == Flow, aged: n.span.N > 0})
+			u.add(tableUse{Table: table, flows: indicator.Kind == Flow, ytd: indicator.Kind == YTD, aged: n.span.N > 0})
+			// Only the analysis of spans meets the name of a formula, because it expands none.
+			if f := indicator.Formula; f != nil {
+				for _, t := range f.tables {
+					u.add(t)
+				}
+			}
 		}
 	}
 	return u
@@ -213,6 +228,7 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 		pass:  ctx.pass,
 		steps: stepContext{active: true, table: clock.Slot, clock: clock.Slot, yearEnds: readsYearEnds(n, ctx)},
 	}
+	inner.steps.quarters = c.quartersInside(call, clock, ctx)
 	switch n.fn.id {
 	case fnOf:
 		w.walk.Kind, w.walk.Subject = OtherSubject, n.name
@@ -326,8 +342,7 @@ func (c *compiler) planWindow(n *node, w *window) error {
 	}
 	// A dated window covers a range of dates, so its number of steps is not fixed. An example is
 	// mean(close, 1y) on a daily table.
-	calendarSpanOfDays := w.daily && n.span.Unit != 'd' && n.every.N == 0
-	if n.last || calendarSpanOfDays {
+	if n.coversAllReports(Table{Daily: w.daily}) {
 		return c.planDatedWindow(n, w, minValues)
 	}
 	return c.planCountedWindow(n, w, minValues)

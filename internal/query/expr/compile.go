@@ -152,6 +152,8 @@ type compiler struct {
 	measures map[int]measurement
 	typesOf  map[*node]Type
 	usesOf   map[*node]tableUses
+	// itemSpans memoizes spansOfItem. It is nil until it is needed.
+	itemSpans map[int]spanFacts
 	// costs holds the cost of each outermost function over time, for one subject.
 	costs map[*node]float64
 	// gains holds the share of Program.slidingGain that each such function contributes, summed over
@@ -348,6 +350,8 @@ func (c *compiler) compileItem(i int, ctx evalContext) (compiledValue, error) {
 		err = c.fail(root, ErrType, "found a value that varies within a group, expected an aggregate such as median(pe) or count()")
 	case item.Key && v.typ == Set:
 		v.typ, v.id = Text, c.emit(ctx, codeFirstText, Text, v.id)
+	case item.Key:
+		v = c.withoutOddSpans(root, v, ctx, nil)
 	}
 	return v, err
 }

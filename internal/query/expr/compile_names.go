@@ -41,6 +41,9 @@ func (c *compiler) compileName(n *node, ctx evalContext) (compiledValue, error) 
 	if indicator.Kind == Flow && ctx.steps.yearEnds {
 		place.Flow = YearEnd
 	}
+	if table, _ := c.catalog.Table(n.table); ctx.steps.quarters.covers(table, indicator.Kind) {
+		place.SameSpan, place.Flow = false, Disjoint
+	}
 	return c.compileColumn(n, place, indicator, ctx), nil
 }
 

@@ -62,7 +62,13 @@ func (c *compiler) compileOverTime(n *node, ctx evalContext) (compiledValue, err
 			return c.compileOperand(arg, ctx, argType)
 		}
 	}
+	planned := *w
 	v, err := c.compileWindow(w, ctx, inner, args...)
+	// Only the innermost total is checked. The check compiles the argument again, so nested checks
+	// would take exponential time.
+	if err == nil && inner.steps.quarters != noQuarters && n.isOpenTotal() && !c.uses(n).hasOpenTotal {
+		v.id, err = c.requireQuarters(n, planned, v.id, ctx, inner)
+	}
 	v.typ = Number
 	return v, err
 }
@@ -192,6 +198,10 @@ func (c *compiler) atStepZero(n *node, w *window, ctx evalContext) bool {
 	// for a change, which is missing anyway for lack of its earlier value. But cross would become
 	// false instead of missing, so it must walk.
 	if n.fn.id == fnCross {
+		return false
+	}
+	// The call may read single quarters where its context does not, or the other way round.
+	if clock := c.clockOf(n); c.quartersInside(n, clock, ctx) != c.coveredBy(ctx.steps.quarters, n) {
 		return false
 	}
 	// A window such as mean(x, last 1y) counts back from the day of its row. The row of the call

@@ -56,7 +56,7 @@ func (c *compiler) compileAggregate(n *node, ctx evalContext) (compiledValue, er
 	var err error
 	argOutputs := [...]*int32{&a.arg, &a.second}
 	for i, arg := range n.operands() {
-		*argOutputs[i], err = c.compileAggregateArg(arg, &a)
+		*argOutputs[i], err = c.compileAggregateArg(n, arg, &a)
 		if err != nil {
 			return v, err
 		}
@@ -82,9 +82,9 @@ func (c *compiler) compileAggregate(n *node, ctx evalContext) (compiledValue, er
 	return v, nil
 }
 
-// compileAggregateArg compiles an argument of an aggregate, and returns its index among the outputs
-// of the aggregate's pass.
-func (c *compiler) compileAggregateArg(n *node, a *aggregate) (int32, error) {
+// compileAggregateArg compiles the argument n of a call, and returns its index among the outputs of
+// the aggregate's pass.
+func (c *compiler) compileAggregateArg(call, n *node, a *aggregate) (int32, error) {
 	inner := evalContext{pass: a.pass}
 	arg, err := c.compileNode(n, inner)
 	switch {
@@ -98,6 +98,10 @@ func (c *compiler) compileAggregateArg(n *node, a *aggregate) (int32, error) {
 		arg.id = c.emitSelect(inner, Number, c.emitIsMissing(arg, inner), missingRegister, c.immediate(1, inner))
 	case arg.typ != Number:
 		return 0, c.fail(n, ErrType, "found %s, expected a number", arg.typ)
+	case call.keyed:
+		arg = c.withoutOddSpans(n, arg, inner, c.testedSpans(call.grouping()))
+	default:
+		arg = c.withoutOddSpans(n, arg, inner, nil)
 	}
 	return c.program.passes[a.pass].addOutput(arg.id), nil
 }

@@ -88,5 +88,6 @@
 //  7. Four optimizations avoid repeated work. derived.go caches functions over time, ticks.go
 //     updates them after a tick, sweep.go computes them for many dates at once, and link.go
 //     combines programs without compiling.
-//  8. explain.go, diagnose.go and usage.go analyze expressions for explanations and notices.
+//  8. quarters.go, spans.go and mistakes.go keep periods of different lengths apart.
+//  9. explain.go, diagnose.go and usage.go analyze expressions for explanations and notices.
 package expr

@@ -104,6 +104,7 @@ func (e *explainer) addPart(n *node, r route, depth int) error {
 	if err != nil {
 		return err
 	}
+	n = e.asSingleQuarter(n, r.ctx)
 	i := e.openPart(n, v, depth)
 	if place, ok := e.reportOf(n); ok {
 		e.locate(i, place, r)

@@ -25,6 +25,10 @@ const (
 	// YearEnd is the reading of a Flow inside fy. The Source treats it as TrailingYear in the
 	// second half of a fiscal year, and otherwise as AsFiled.
 	YearEnd
+	// Disjoint is the reading inside a function that combines the reports of one year
+	// (quarters.go). The Source treats it as AsFiled if the visible reports do not overlap, and
+	// otherwise as SingleQuarter.
+	Disjoint
 )
 
 // Filing is a report together with its value of one indicator. A missing value is NaN.

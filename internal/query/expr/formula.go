@@ -30,6 +30,10 @@ type Formula struct {
 	needs syntax.Needs
 	// names holds the indicators and formulas that the text names.
 	names []Column
+	// spans is what the analysis of spans has found in the definition, and tables is what the
+	// definition reads. tables is empty if the formula has its own universe.
+	spans  spanFacts
+	tables []tableUse
 	// program computes the formula by itself, and machines pools the machines that have loaded it.
 	program  *Program
 	machines sync.Pool
@@ -72,6 +76,10 @@ func Define(catalog Catalog, table, text string) (*Formula, error) {
 	isCondition := v.typ == Condition || aliased != nil && aliased.Formula.condition
 	f := &Formula{tree: tree, table: table, condition: isCondition, program: c.finish()}
 	f.names = c.appendNames(nil, tree.root)
+	f.spans = c.spansOfItem(0)
+	if !f.AcrossUniverse() {
+		f.tables = c.usesOfOperand(c.items[0].Tree.root).tables
+	}
 	f.needs = parsed.Needs((&Levels{Catalog: catalog}).resolve)
 	f.machines.New = func() any { return NewMachine(f.program) }
 	return f, nil

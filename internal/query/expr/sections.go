@@ -55,7 +55,7 @@ func (c *compiler) compileSection(n *node, ctx evalContext) (compiledValue, erro
 		return compiledValue{}, c.fail(n, ErrType, "found a function of the universe inside of, expected an expression of one subject")
 	}
 	s := &Section{Table: ctx.steps.table, Hindsight: slices.Contains(c.enclosingWalks, Ahead), Formula: n.op == opFormula}
-	sum := sha256.Sum256(c.describeTree(fmt.Append(nil, s.Table, s.Hindsight), n, s))
+	sum := sha256.Sum256(c.describeTree(fmt.Append(nil, s.Table, s.Hindsight, c.catalog.OddTypes(c.ownTable.Slot)), n, s))
 	s.id = string(sum[:])
 	// Equal sections of one program are compiled only once.
 	i := slices.IndexFunc(c.program.sections, func(have *Section) bool {

@@ -6,17 +6,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// The engine attaches notices to a result, for example if a query compares the annual revenue of
-// some subjects with the quarterly revenue of others. A notice needs facts about the expressions
+// The engine attaches notices to a result, for example if a query reads reports that were
+// declared after its date. A notice needs facts about the expressions
 // and facts about the data. This file collects the facts about the expressions, as one Usage for
 // each table. It reads no data.
 //
-// A flow is an indicator that measures an amount over a time, such as revenue. Its kind is Flow or
-// YTD. The span of a flow is the number of months that a report covers, whereas the field node.span
-// is a length of time that is written in the expression. To walk, in this file, is to traverse a
+// To walk, in this file, is to traverse a
 // tree, and has nothing to do with the Walk of a function over time.
 //
-// traps.go, usage_keys.go, usage_universes.go and usage_ytd.go fill individual fields of Usage, and
+// traps.go, usage_keys.go and usage_universes.go fill individual fields of Usage, and
 // usage_shared.go caches the result.
 
 // Scope is the set of subjects whose values an expression compares with each other or with one
@@ -52,20 +50,15 @@ type Usage struct {
 	Fiscal bool
 	// AddsFlows is true if sq or ttm reads a Flow, and so depends on the spans of the reports.
 	AddsFlows bool
-	// Spans lists the flows whose spans affect a comparison. It has at most one element for each
-	// Kind.
+	// Spans lists the flows whose spans affect a comparison in a ranking, which screens reject
+	// instead. It has at most one element for each Kind, and only AddSpans fills it.
 	Spans []SpanUsage
 
-	// The next four fields describe calls that often do not mean what the user expects (traps.go).
+	// The next two fields describe calls that often do not mean what the user expects (traps.go).
 	// Each holds the first such call that reads the table, and is empty if there is none.
 
 	// Quarters is the spelling of a call to sq or ttm.
 	Quarters string
-	// LastFlow is a flow inside a window such as sum(revenue, last 1y). That window visits every
-	// report, although an annual report overlaps the quarterly reports of its year.
-	LastFlow SpanUsage
-	// OneStep is a window of a single step.
-	OneStep Rewrite
 	// Window is a daily window that ends at the subject's latest report, however old that is.
 	Window Rewrite
 
@@ -78,8 +71,6 @@ type Usage struct {
 	// Current holds the slots of the tables whose current reports are read, as opposed to only
 	// earlier reports.
 	Current []int
-	// YearToDate is the first expression that combines overlapping year-to-date values.
-	YearToDate Mixture
 	// MayRank is true if a function of the universe may occur inside a function over time.
 	MayRank bool
 
@@ -90,25 +81,20 @@ type Usage struct {
 
 // SpanUsage is a Flow or YTD indicator whose span changes the outcome of a comparison.
 type SpanUsage struct {
-	// Name is the spelling of the indicator.
-	Name  string
-	Kind  Kind
-	Scope Scope
+	// Name is the spelling of the indicator, or of the formula that reads it if InFormula is true.
+	Name      string
+	InFormula bool
+	Kind      Kind
+	Scope     Scope
 }
 
 // Usages describes how the items read each table. The query's own table comes first. The items must
 // compile without errors, and constants must be in the order of AppendConstants. The items from
 // index firstColumn on are output columns.
-//
-// A dependence on spans is found by dimensional analysis. A flow has the dimension "span" to the
-// power 1. Products add the powers, and quotients subtract them. A comparison depends on the span
-// if its sides differ in dimension. For example, profit / equity > 10% depends on the span, but
-// profit / revenue > 10% and profit > 0 do not.
 func Usages(catalog Catalog, items []Item, firstColumn int, constants []Constant) []Usage {
 	own, _ := catalog.Table("")
 	collector := usageCollector{
-		compiler:  compiler{catalog: catalog, ownTable: own, items: items, usesOf: map[*node]tableUses{}},
-		constants: constants,
+		compiler: compiler{catalog: catalog, ownTable: own, items: items, usesOf: map[*node]tableUses{}},
 	}
 	_ = collector.expandFormulas() // This cannot fail, because the items have compiled.
 	items = collector.items
@@ -129,9 +115,7 @@ func Usages(catalog Catalog, items []Item, firstColumn int, constants []Constant
 			ctx.scope = Matches
 		}
 		ctx.grouped = items[i].Grouped
-		// Sorting compares the values of the item itself.
-		itemDimension := collector.walk(root, ctx)
-		collector.noteComparison(itemDimension, ctx)
+		collector.walk(root, ctx)
 	}
 	if collector.otherSubjects || collector.acrossUniverse {
 		collector.tables[0].Universes = universeUsages(&collector.compiler)
@@ -142,19 +126,40 @@ func Usages(catalog Catalog, items []Item, firstColumn int, constants []Constant
 	return collector.tables
 }
 
+// AddSpans fills Usage.Spans in the usages of a ranking. Its items are an optional condition and a
+// sort key.
+func AddSpans(usages []Usage, catalog Catalog, items []Item, constants []Constant) error {
+	uses, err := SpanUses(catalog, items, len(items))
+	for _, use := range uses {
+		i := slices.IndexFunc(usages, func(u Usage) bool { return u.Table == use.Table.Slot })
+		if i < 0 || use.Comparison > AcrossSubjects || !use.Applies(constants) {
+			continue
+		}
+		found := SpanUsage{Name: use.Name, InFormula: use.InFormula, Kind: use.Kind, Scope: Matches}
+		if item := &items[use.Item]; use.Comparison == AcrossSubjects || item.Where && !namesPeriod(item.Tree.root) {
+			found.Scope = WholeUniverse
+		}
+		u := &usages[i]
+		if k := slices.IndexFunc(u.Spans, func(s SpanUsage) bool { return s.Kind == use.Kind }); k < 0 {
+			u.Spans = append(u.Spans, found)
+		} else if u.Spans[k].Scope < found.Scope {
+			u.Spans[k] = found
+		}
+	}
+	return err
+}
+
 // namesPeriod reports whether an expression tests the type or the period of reports.
 func namesPeriod(n *node) bool {
-	if a, ok := attributeOf(n.name); ok && n.op == opName && n.table == "" && !n.notAttribute {
-		return a == ReportType || a == Period
-	}
-	return slices.ContainsFunc(n.args, namesPeriod)
+	var tests PeriodTests
+	tests.addNames(n)
+	return tests.ReportType || tests.Period
 }
 
 // usageCollector traverses the items of a query and builds their usages. It uses its compiler only
 // to resolve names.
 type usageCollector struct {
 	compiler
-	constants []Constant
 	// tables holds the usages that have been found. tables[0] belongs to the query's own table, and
 	// also takes the facts about the whole query.
 	tables []Usage
@@ -179,61 +184,13 @@ type usageContext struct {
 	inFiscalYear bool
 	// inQuarterSum is true if the innermost function over time is sq or ttm.
 	inQuarterSum bool
+	// inQuarters is true inside a function that reads year-to-date values as single quarters.
+	inQuarters bool
 	// fromQueryDate is true inside eom or a window with "last", which count from the date of the
 	// query and so read no outdated report.
 	fromQueryDate bool
-	// inLastWindow is true inside a window with "last".
-	inLastWindow bool
 	// skipsCurrent is true inside a function that does not read step 0, such as ago.
 	skipsCurrent bool
-	// equalSpans is true inside a function that gives flows the same span for all subjects: fy, sq
-	// or ttm.
-	equalSpans bool
-}
-
-// dimension says how a value scales with the spans of reports, as a product of powers of spans (see
-// Usages). revenue has the power 1, equity / revenue has the power -1, and profit / revenue has the
-// power 0. Powers of 0 are omitted, so an empty dimension means that the value does not depend on
-// spans.
-type dimension []spanPower
-
-// spanPower is a power of the span of one kind of indicator in one table.
-type spanPower struct {
-	table int
-	kind  Kind
-	power int
-	// name is the spelling of one such indicator, for notices.
-	name string
-}
-
-// find returns the index of the power that has the same table and kind as p, or -1.
-func (d dimension) find(p spanPower) int {
-	return slices.IndexFunc(d, func(have spanPower) bool { return have.table == p.table && have.kind == p.kind })
-}
-
-// times returns the dimension of a product if sign is 1, or of a quotient if sign is -1.
-func (d dimension) times(other dimension, sign int) dimension {
-	d = slices.Clone(d)
-	for _, p := range other {
-		if i := d.find(p); i >= 0 {
-			d[i].power += sign * p.power
-		} else {
-			p.power *= sign
-			d = append(d, p)
-		}
-	}
-	return slices.DeleteFunc(d, func(p spanPower) bool { return p.power == 0 })
-}
-
-// union returns the dimension of a sum or a choice, which depends on every span on which either
-// side depends.
-func (d dimension) union(other dimension) dimension {
-	for _, p := range other {
-		if d.find(p) < 0 {
-			d = append(slices.Clip(d), p)
-		}
-	}
-	return d
 }
 
 // usageOf returns the Usage of a table, and adds it if necessary. The pointer is valid until the
@@ -247,93 +204,45 @@ func (uc *usageCollector) usageOf(table int) *Usage {
 	return &uc.tables[i]
 }
 
-// noteComparison records that values of the dimension d are compared. For each table and kind, it
-// keeps the comparison with the widest scope.
-func (uc *usageCollector) noteComparison(d dimension, ctx usageContext) {
-	if ctx.scope == Returned {
-		return
-	}
-	for _, p := range d {
-		u, found := uc.usageOf(p.table), SpanUsage{p.name, p.kind, ctx.scope}
-		if i := slices.IndexFunc(u.Spans, func(s SpanUsage) bool { return s.Kind == p.kind }); i < 0 {
-			u.Spans = append(u.Spans, found)
-		} else if u.Spans[i].Scope < ctx.scope {
-			u.Spans[i] = found
-		}
-	}
-}
-
-// walk records what a node reads, and returns its dimension.
-func (uc *usageCollector) walk(n *node, ctx usageContext) (d dimension) {
+// walk records what a node reads.
+func (uc *usageCollector) walk(n *node, ctx usageContext) {
 	switch n.op {
 	case opName:
-		return uc.walkName(n, ctx)
+		uc.walkName(n, ctx)
 	case opCall:
-		return uc.walkCall(n, ctx)
+		uc.walkCall(n, ctx)
 	case opFormula:
 		uc.otherSubjects = uc.otherSubjects || n.isUnexpandedFormula()
 		uc.noteFormula(n, ctx)
-	case opAdd:
-		left, right := uc.walk(n.args[0], ctx), uc.walk(n.args[1], ctx)
-		uc.noteShiftedOperand(n, left, right)
-		return left.union(right)
-	case opMultiply:
-		return uc.walk(n.args[0], ctx).times(uc.walk(n.args[1], ctx), 1)
-	case opDivide:
-		left, right := uc.walk(n.args[0], ctx), uc.walk(n.args[1], ctx)
-		uc.noteShiftedOperand(n, left, right)
-		return left.times(right, -1)
-	case opEqual, opUnequal, opLess, opAtMost, opGreater, opAtLeast, opIn, opBetween:
-		left := uc.walk(n.args[0], ctx)
-		for _, arg := range n.args[1:] {
-			right := uc.walk(arg, ctx)
-			if !uc.isZero(arg) && !uc.isZero(n.args[0]) {
-				// The comparison depends on the spans that do not cancel in left / right.
-				uc.noteComparison(left.times(right, -1), ctx)
-			}
-		}
-		return nil
+		uc.walkArgs(n, ctx)
+	default:
+		uc.walkArgs(n, ctx)
 	}
-	d = uc.walkArgs(n, ctx)
-	if n.op == opIsMissing {
-		return nil
-	}
-	return d
 }
 
-// walkArgs walks the arguments of a node, and returns the union of their dimensions.
-func (uc *usageCollector) walkArgs(n *node, ctx usageContext) (d dimension) {
+// walkArgs walks the arguments of a node.
+func (uc *usageCollector) walkArgs(n *node, ctx usageContext) {
 	for _, arg := range n.args {
-		d = d.union(uc.walk(arg, ctx))
+		uc.walk(arg, ctx)
 	}
-	return d
-}
-
-// isZero reports whether a node is the literal 0. A comparison with 0 tests only the sign, which
-// does not depend on a span.
-func (uc *usageCollector) isZero(n *node) bool {
-	if n.formulaTable != nil {
-		// A literal of a formula is not a constant of the query.
-		return n.op == opNumber && n.value == 0
-	}
-	return n.op == opNumber && uc.constants[uc.constantOffsets[uc.item]+n.constant].Number == 0
 }
 
 // walkName is walk for the name of an attribute, a column or an indicator.
-func (uc *usageCollector) walkName(n *node, ctx usageContext) dimension {
+func (uc *usageCollector) walkName(n *node, ctx usageContext) {
 	if _, ok := attributeOf(n.name); ok && !n.notAttribute && n.table == "" {
-		return nil
+		return
 	}
 	if i := uc.namedItem(n); i >= 0 {
 		defer func(item int) { uc.item = item }(uc.item)
 		uc.item = i
-		return uc.walk(uc.items[i].Tree.root, ctx)
+		uc.walk(uc.items[i].Tree.root, ctx)
+		return
 	}
 	table, _ := uc.catalog.Table(n.table)
 	indicator, ok := uc.catalog.Indicator(table.Slot, n.name)
 	if !ok {
 		// The name is "at", the date of the query.
-		return nil
+		return
 	}
 	var name treeWriter
 	name.node(&node{op: opName, table: n.table, name: n.name}, syntax.PrecOr)
@@ -342,23 +251,15 @@ func (uc *usageCollector) walkName(n *node, ctx usageContext) dimension {
 	u.Compared = max(u.Compared, ctx.scope)
 	u.Months = max(u.Months, ctx.months)
 	u.Periods = u.Periods || ctx.months > 0 && !ctx.fromQueryDate
-	u.Fiscal = u.Fiscal || ctx.inFiscalYear || ctx.inQuarterSum && indicator.Kind == YTD
+	u.Fiscal = u.Fiscal || ctx.inFiscalYear || (ctx.inQuarterSum || ctx.inQuarters) && indicator.Kind == YTD
 	u.AddsFlows = u.AddsFlows || ctx.inQuarterSum && indicator.Kind == Flow
 	if n.span.N == 0 && !ctx.fromQueryDate && u.Unbounded == "" {
 		u.Unbounded = string(name.dst)
 	}
-	isFlow := indicator.Kind == Flow || indicator.Kind == YTD
-	if ctx.equalSpans || !isFlow {
-		return nil
-	}
-	if ctx.inLastWindow && u.LastFlow.Name == "" {
-		u.LastFlow = SpanUsage{string(name.dst), indicator.Kind, ctx.scope}
-	}
-	return dimension{{table: table.Slot, kind: indicator.Kind, power: 1, name: string(name.dst)}}
 }
 
 // walkCall is walk for a function call.
-func (uc *usageCollector) walkCall(n *node, ctx usageContext) dimension {
+func (uc *usageCollector) walkCall(n *node, ctx usageContext) {
 	name := n.fn.Name
 	switch {
 	case name == "of":
@@ -371,7 +272,7 @@ func (uc *usageCollector) walkCall(n *node, ctx usageContext) dimension {
 		if key := n.computedKey(); key != nil {
 			uc.walk(key, ctx)
 		}
-		return nil
+		return
 	case n.fn.Family == syntax.OfUniverse:
 		uc.acrossUniverse = true
 		uc.tables[0].MayRank = uc.tables[0].MayRank || ctx.months > 0
@@ -379,13 +280,6 @@ func (uc *usageCollector) walkCall(n *node, ctx usageContext) dimension {
 		if ctx.grouped {
 			ctx.scope = Matches
 		}
-		d := uc.walkArgs(n, ctx)
-		// Except for count, a function of the universe combines or compares the values of different
-		// subjects.
-		if name != "count" {
-			uc.noteComparison(d, ctx)
-		}
-		return nil
 	case n.fn.Family == syntax.OfPeriods:
 		uc.tables[0].quotesLiterals = uc.tables[0].quotesLiterals || hasLiteral(n)
 		// noteTraps writes to the Usage of the clock, which exists only after the arguments have
@@ -393,21 +287,12 @@ func (uc *usageCollector) walkCall(n *node, ctx usageContext) dimension {
 		defer uc.noteTraps(n)
 		ctx.months += lookBack(n)
 		ctx.fromQueryDate = ctx.fromQueryDate || n.last
-		ctx.inLastWindow = ctx.inLastWindow || n.last && n.fn.Window
 		ctx.inFiscalYear = ctx.inFiscalYear || name == "fy"
 		ctx.inQuarterSum = name == "sq" || name == "ttm"
-		ctx.equalSpans = ctx.equalSpans || ctx.inFiscalYear || ctx.inQuarterSum
 		ctx.skipsCurrent = ctx.skipsCurrent || n.fn.id == fnAgo || n.fn.id == fnAhead || n.fn.id == fnEOM
-		if mixesPeriods(n) {
-			return uc.walkMixture(n, ctx)
-		}
+		ctx.inQuarters = ctx.inQuarters || ownQuarters(n, uc.clockOf(n)) != noQuarters
 	}
-	d := uc.walkArgs(n, ctx)
-	if n.fn.scaleFree {
-		// The result does not scale with the arguments, so it has no dimension.
-		return nil
-	}
-	return d
+	uc.walkArgs(n, ctx)
 }
 
 // noteCurrent records that the current report of a table is read, unless an enclosing function
@@ -419,8 +304,8 @@ func (uc *usageCollector) noteCurrent(slot int, ctx usageContext) {
 }
 
 // noteFormula records the usage of a formula that has its own universe, and so was not expanded
-// into the query. It walks the formula with a separate collector, and takes over only MayRank,
-// Current and YearToDate. It ignores an expanded formula, whose tree the caller walks.
+// into the query. It walks the formula with a separate collector, and takes over only MayRank
+// and Current. It ignores an expanded formula, whose tree the caller walks.
 func (uc *usageCollector) noteFormula(n *node, ctx usageContext) {
 	if len(n.args) > 0 {
 		return
@@ -441,9 +326,6 @@ func (uc *usageCollector) noteFormula(n *node, ctx usageContext) {
 	uc.tables[0].MayRank = uc.tables[0].MayRank || ctx.months > 0 || inner.tables[0].MayRank
 	for _, slot := range inner.tables[0].Current {
 		uc.noteCurrent(slot, ctx)
-	}
-	if uc.tables[0].YearToDate.Written == "" {
-		uc.tables[0].YearToDate = inner.tables[0].YearToDate
 	}
 }
 

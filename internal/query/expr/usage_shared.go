@@ -4,17 +4,11 @@ import "slices"
 
 // A query whose Program is cached needs no parsing, except that the function Usages takes parsed
 // trees. This file lets such a query reuse the usages of an earlier query of the same Shape. For
-// example, "profit / equity > 0.1" and "profit / equity > 0.2" have the same usages. "profit /
-// equity > 0" has different usages, because a comparison with zero does not depend on the span of
-// profit.
+// example, "profit / equity > 0.1" and "profit / equity > 0.2" have the same usages.
 
-// SharedUsages caches the result of Usages for the queries of one Shape. Usages depends on
-// constants only through which of them are zero, so the result serves all queries that have zeros
-// in the same places. It is immutable.
+// SharedUsages caches the result of Usages for the queries of one Shape. It is immutable.
 type SharedUsages struct {
 	usages []Usage
-	// zeros says for each constant whether it is zero.
-	zeros []bool
 }
 
 // maxSharedBytes limits the total memory of the key programs that one SharedUsages keeps. A key
@@ -24,7 +18,7 @@ const maxSharedBytes = 16 << 10
 // ShareUsages prepares the usages of one query for reuse by other queries. It returns nil if the
 // usages may quote a literal, which differs between queries, or if their key programs are too
 // large. The result keeps references to the parsed texts, but not to the constants.
-func ShareUsages(usages []Usage, constants []Constant) *SharedUsages {
+func ShareUsages(usages []Usage) *SharedUsages {
 	bytes := 0
 	for _, key := range usages[0].Keys {
 		if key.program != nil {
@@ -34,18 +28,13 @@ func ShareUsages(usages []Usage, constants []Constant) *SharedUsages {
 	if usages[0].quotesLiterals || bytes > maxSharedBytes {
 		return nil
 	}
-	s := &SharedUsages{usages: withConstants(usages, nil)}
-	for _, c := range constants {
-		s.zeros = append(s.zeros, c.Number == 0)
-	}
-	return s
+	return &SharedUsages{usages: withConstants(usages, nil)}
 }
 
-// With returns the usages for a query with the given constants, or nil if the cached usages may not
-// apply. s may be nil. The caller must not modify the result.
+// With returns the usages for a query with the given constants, or nil if s is nil.
+// The caller must not modify the result.
 func (s *SharedUsages) With(constants []Constant) []Usage {
-	sameZero := func(zero bool, c Constant) bool { return zero == (c.Number == 0) }
-	if s == nil || !slices.EqualFunc(s.zeros, constants, sameZero) {
+	if s == nil {
 		return nil
 	}
 	return withConstants(s.usages, constants)

@@ -42,6 +42,8 @@ func (c catalog) TagKinds() iter.Seq[string] { return slices.Values([]string{"in
 
 func (c catalog) HasSubject(key string) bool { return key == "us:QQQ" }
 
+func (c catalog) OddTypes(int) []string { return nil }
+
 func (c catalog) SubjectsNear(string) iter.Seq[string] { return slices.Values([]string{"us:QQQ"}) }
 
 // universe deals the subjects of a world out in blocks, with a stranger in each that does not

@@ -35,7 +35,7 @@ func (s *screened) answer(r *protocol.ScreenResult) {
 		}
 		passed = append(passed, of)
 		for _, key := range s.sorts {
-			sorts[of] = append(sorts[of], judge.Value(key, of))
+			sorts[of] = append(sorts[of], judge.Key(key, of))
 		}
 	}
 	r.Total = len(passed)

@@ -29,6 +29,7 @@ func (m *Model) groupsAt(q *protocol.Groups, l *protocol.GroupList) error {
 			s.sorts = append(s.sorts, s.readSelecting(c, key.Of))
 		}
 		s.q = &condition
+		s.checkSpansOfGroups(c, by)
 	})
 	if err != nil {
 		return err

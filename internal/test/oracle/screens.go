@@ -32,6 +32,7 @@ func (m *Model) ask(q *protocol.Screen, more func(c *check, s *screened)) (s *sc
 	s = &screened{model: m, table: c.table(m, q.Table), q: q, types: q.ReportTypes, day: m.universeAt(q)}
 	if s.table != nil {
 		s.parse(&c)
+		s.checkAllSpans(&c)
 		more(&c, s)
 	}
 	if err := c.err(); err != nil {
@@ -80,6 +81,9 @@ type screened struct {
 	types []string       // of the reports that count in table
 	span  protocol.Range // likewise, of a ranking with a condition
 	day   int64          // whose attributes of subjects count
+
+	// isRanking is true for the condition of a ranking, which compares reports of any types.
+	isRanking bool
 
 	period period // of the screen of a monthly or quarterly step
 

@@ -15,7 +15,8 @@ import (
 func (s *screened) openWorld() {
 	s.described = map[string]*screen.Subject{}
 	s.world = &screen.World{Day: dayNumber(s.model.moment(s.q.At, s.q.KnownAt, s.model.today(s.table))), Find: s.subject, Columns: map[string]string{},
-		Tables: map[string]map[string]string{}, Cadences: map[string]screen.Cadence{}, Aliases: map[string]string{}, LastDay: s.lastDay}
+		Tables: map[string]map[string]string{}, Cadences: map[string]screen.Cadence{}, Spans: map[string]screen.Spans{},
+		Aliases: map[string]string{}, LastDay: s.lastDay}
 	if s.world.OnDay = s.onDay(nil); s.sections == nil {
 		s.sections = map[sectionKey]*screen.World{}
 	}
@@ -29,7 +30,7 @@ func (s *screened) openWorld() {
 			name = ""
 		}
 		s.world.Aliases[t.Name], s.world.Aliases[strconv.Itoa(int(t.Number))] = name, name
-		s.world.Cadences[name] = cadences[t.Cadence]
+		s.world.Cadences[name], s.world.Spans[name] = cadences[t.Cadence], s.spansOf(t)
 		s.world.Tables[name] = map[string]string{}
 		for _, ind := range t.Indicators {
 			if !ind.Retired {

@@ -88,14 +88,14 @@ func checkPanelBodies(w web) {
 // checkPanelNotices reads the notices of a short panel, and of a panel of several batches.
 func checkPanelNotices(w web) {
 	const counts, details = "Kamaitachi-Notices", "Kamaitachi-Notice-Details"
-	const long = `"columns":["v",{"as":"a","of":"v"},{"as":"b","of":"mean(v, 1d)"}]`
+	const long = `"columns":["v",{"as":"a","of":"v"},{"as":"b","of":"of(category, v)"}]`
 	const join = `"columns":["v"],"rows":[{"subject":"s2","date":"2024-01-05T10:00:00Z"},{"subject":"无","date":"2024-01-05T00:00:00+08:00"}]`
 	for _, format := range []string{"csv", "ndjson", "arrow"} {
 		for _, c := range []struct{ fields, header, trailer, text string }{
 			{join, "same_day=1, unknown_subjects=1, moved_midnight=1", "", `\u65e0`},
 			{join + `,"notices":false`, "", "", ""},
-			{long, "", "one_step=1", "write mean(v, 2d)"},
-			{long + `,"notices":true`, "one_step=1", "", "write mean(v, 2d)"},
+			{long, "", "unknown_key=200", "the function of has no value"},
+			{long + `,"notices":true`, "unknown_key=200", "", "the function of has no value"},
 		} {
 			r := w.send("POST panel?format=" + format + ` {"table":"px",` + c.fields + "}")
 			size, err := io.Copy(io.Discard, r.Body)

@@ -27,12 +27,12 @@ var marketFormulas = []marketFormula{
 	{table: "finance", id: "cheap", text: "pe < 12.55", spelled: "score(" + spelledPE + " < 12.55)"},
 	{table: "finance", id: "age", text: "days(report_date, at) + coalesce(px.volume within 5d, 0)"},
 	{table: "finance", id: "tagged", text: `if(topic has "half", year, -1)`},
-	{table: "finance", id: "place", text: "rank(px.close * revenue)"},
-	{table: "finance", id: "half_place", text: `pct(same, by = tag("industry"))`, topic: "half", spelled: `pct(cash, by = tag("industry"))`},
-	{table: "finance", id: "doubled", text: "2 * place + same", spelled: "2 * rank(px.close * revenue) + cash"},
+	{table: "finance", id: "place", text: "rank(px.close * sq(revenue))"},
+	{table: "finance", id: "half_place", text: `pct(fy(same), by = tag("industry"))`, topic: "half", spelled: `pct(fy(cash), by = tag("industry"))`},
+	{table: "finance", id: "doubled", text: "2 * place + same", spelled: "2 * rank(px.close * sq(revenue)) + cash"},
 	{table: "px", id: "same", text: "volume"},
 	{table: "px", id: "daily_pe", text: "close / ttm(finance.eps)"},
-	{table: "px", id: "size", text: "rank(close * finance.revenue)"},
+	{table: "px", id: "size", text: "rank(close * sq(finance.revenue))"},
 	{table: "px", id: "traded", text: "rank(close) + count()", fresh: "3d"},
 	{table: "px", id: "lately", text: "sum(rank(funds.net), 3d, 1)", topic: "half", fresh: "0d"},
 	{table: "finance", id: "filed", text: "count() + sum(rank(balance.assets), 3q, 1)", fresh: "2m"},
@@ -45,7 +45,7 @@ var marketFormulas = []marketFormula{
 	{table: "px", id: "converted", text: `close * of(tag("peer"), funds.net)`},
 	{table: "px", id: "excess", text: `sum(close - of(if(volume > 2.5, tag("peer"), missing), close), 3d, 1)`},
 	{table: "px", id: "earlier_pe", text: "ago(finance.pe, 2d)", spelled: "ago(" + spelledPE + ", 2d)"},
-	{table: "px", id: "recent_cash", text: "finance.same within 90d", spelled: "finance.cash within 90d"},
+	{table: "px", id: "recent_cash", text: "sign(finance.same within 90d)", spelled: "sign(finance.cash within 90d)"},
 }
 
 // storedAs names the indicator that the formula "same" repeats in each table.
@@ -202,6 +202,10 @@ func (s *sessionWithFormulas) checkRanking(f marketFormula, q *protocol.Snapshot
 	var screened protocol.ScreenResult
 	screen := &protocol.Screen{Table: f.table, Topic: q.Topic, Subjects: q.Subjects, At: q.Timestamp, KnownAt: q.KnownAt, ReportTypes: q.ReportTypes,
 		Sort: []protocol.ScreenKey{{Of: f.id, Order: q.Order}}, Columns: []protocol.ScreenColumn{{Of: f.id}}, Limit: q.Limit}
+	// Unlike a ranking, a screen sorts by a year-to-date value only if it tests the period.
+	if f.id == "same" || f.id == "doubled" {
+		screen.Where = "period is missing or period is not missing"
+	}
 	if err := s.target.Screen(screen, &screened); err != nil || len(screened.Rows) != len(got.Subjects) {
 		return fmt.Errorf("its screen has %d rows: %w", len(screened.Rows), err)
 	}

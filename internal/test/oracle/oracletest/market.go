@@ -18,6 +18,9 @@ type market struct {
 	keys  []string
 	dense int   // trading days at the end of the history; earlier prices are sparse
 	last  int64 // the newest trading day
+	// bare is true while an expression may name flows without sq or ttm. Most uses of such flows are
+	// rejected, so few expressions have them.
+	bare bool
 }
 
 const oneDay = protocol.SecondsPerDay

@@ -92,6 +92,9 @@ func otherConstants(text string, c *protocol.ScreenChange) string {
 		}
 		if number, err := strconv.ParseFloat(found, 64); err == nil {
 			c.Numbers = append(c.Numbers, number)
+			if number == 0 { // A flow of any span may be compared with 0, but with no other number.
+				return found
+			}
 			return "77"
 		}
 		return found

@@ -61,7 +61,7 @@ func runAnalytics(t *rapid.T, target Target) *session {
 var marketPhrases = map[string][]string{
 	// Numbers whose clock is daily, quarterly and monthly.
 	"D": {"px.close", "px.volume", "px.close", "funds.net", "px.close * 2.5", "(px.close / ago(px.close, 1d) - 1)", "({D} + {Q})", "({Q} - {D})", "({D} - {M})",
-		"(funds.net + {D})", "px.close / ttm(finance.eps)", "coalesce({D}, 2.5)", "if({d}, {D}, missing)", "px.close within 3d", "(px.close * finance.revenue within 100d)",
+		"(funds.net + {D})", "px.close / ttm(finance.eps)", "coalesce({D}, 2.5)", "if({d}, {D}, missing)", "px.close within 3d", "(px.close * balance.assets within 100d)",
 		"ago({D}, {back})", "ago({D}, {back})", "yoy({D})", "qoq({D})", "cagr(px.close, 2m)", "fy({D})", "of({key}, {D})", "({D} - of({key}, {D}))",
 		"{fold}({D}, {days})", "{fold}({D}, {days})", "{fold}({D}, {days})", "{fold}({D}, {months})", "{fold}({D}, {months})", "{smooth}({D}, {short})",
 		"{pair}({D}, {D}, {days})", "{pair}({D}, {Q}, {months})", "quantile({D}, {p}, {days})", "count({d}, {days})", "count({d}, {months})", "streak({d}, {step})",
@@ -69,11 +69,14 @@ var marketPhrases = map[string][]string{
 	"rare": {"change({D}, {back})", "eom({D}, 1m)", "eom({D}, 1q)", "cumsum({D})", "since({d}, {days})", "since({d}, {months})", "clip({D}, 0.55, {D})",
 		"smooth({D}, 2.5 / px.volume, {days})", "smooth({D}, if({d}, 0.55, missing), {months})", "argmax({D}, {days}, ties = first)",
 		"argmin({D}, {months}, ties = first)", "score(last({d}, {days}))"},
-	"Q": {"finance.revenue", "balance.assets", "finance.eps", "balance.book", "{trail}({flow})", "{trail}({flow})", "{trail}({flow})", "({Q} + {Q})", "({Q} / balance.assets)",
+	"Q": {"{bare}", "balance.assets", "{bare}", "balance.book", "{trail}({flow})", "{trail}({flow})", "{trail}({flow})", "({Q} + {Q})", "({Q} / balance.assets)",
 		"ttm(finance.revenue within 120d)", "yoy(finance.revenue within 1q)", "ago({Q}, 1q)", "ago({Q}, 1y)", "yoy({Q})", "qoq({Q})", "cagr({Q}, 2y)", "fy({Q})", "fy({Q})",
 		"of({key}, {Q})", "{fold}({Q}, {quarters})", "{fold}({Q}, {quarters})", "{smooth}({Q}, 2q)", "{pair}({Q}, {Q}, {quarters})", "quantile({Q}, {p}, {quarters})",
 		"count({Q} > 2.5, {quarters})", "streak({Q} > 0.55, 1q)", "streak({Q} > 0.55, 1y)",
-		"{stat}({Q}, {quarters})", "change({Q}, 1q)", "cumsum({Q})", "score(cross({Q}, {Q}, 1q))"},
+		"{stat}({Q}, {quarters})", "change({Q}, 1q)", "cumsum({Q})", "score(cross({Q}, {Q}, 1q))", "{quarterly}", "{quarterly}", "{quarterly}"},
+	// Flows that stand for their single quarters.
+	"quarterly": {"{fold}({flow}, {quarters})", "qoq({flow})", "cumsum({flow})", "sum({flow}, last 1y)", "count({flow} > 0.55, last 400d)", "change({flow}, 2q)",
+		"sum(yoy({flow}) + ago({flow}, 1y), 2q, 1)", "qoq(fy({flow}))", "mean({flow} / {flow}, 3q, 1)", `qoq(of("us:A", {flow}))`},
 	"M": {"macro.rate", "macro.rate * 2.5", "({M} + {Q})", "ago({M}, 1m)", "yoy({M})", "fy({M})", "{fold}({M}, 4m, 2)", "{fold}({M}, 1y, 3, every = 2m)", "{smooth}({M}, 2m)",
 		"{pair}({M}, {Q}, 6m, 3)", "streak({M} > 0.55, 1m)", "of({key}, {M})", "eom({M}, 2m)", "cumsum({M})"},
 	"d": {"px.volume > 2.5", "px.close >= ago(px.close, 1d)", "{D} > 2.5", "{D} is not missing", "px.close > mean(px.close, 8d)",
@@ -83,6 +86,7 @@ var marketPhrases = map[string][]string{
 	"stat":   {"wma", "trend", "rsquare", "midpct", "avedev", "stdevp", "last", "product"},
 	"smooth": {"ema", "rma"}, "pair": {"corr", "cov", "beta"}, "trail": {"sq", "ttm"},
 	"flow":     {"finance.revenue", "finance.cash", "finance.eps", "balance.paid"},
+	"bare":     {"sq(finance.revenue)", "sq(finance.eps)", "finance.revenue", "finance.eps", "finance.revenue", "finance.cash"},
 	"back":     {"1d", "2d", "5d", "30d", "1m", "2m", "1q", "1y", "1w", "3w"},
 	"step":     {"1d", "1d", "2d", "1m"},
 	"days":     {"3d", "5d", "1d", "12d", "12d, 4", "20d, 1", "40d, 10", "12d, every = 3d", "20d, 2, every = 5d"},
@@ -91,7 +95,7 @@ var marketPhrases = map[string][]string{
 	"quarters": {"3q", "4q, 2", "2y", "8q, 3", "2y, 4, every = 1q", "8q, 1, every = 1y", "last 400d"},
 	"p":        {"30%", "50%", "0%", "100%", "87.5%"},
 	"key":      {`"us:A"`, `"us:B"`, `"us:A"`, `tag("peer")`, `tag("peer")`, "{computed}"},
-	"computed": {"subject", `if(px.volume > 2.5, "us:A", "us:C")`, `if(finance.revenue > 2.5, tag("peer"), missing)`, `of(tag("peer"), tag("peer"))`,
+	"computed": {"subject", `if(px.volume > 2.5, "us:A", "us:C")`, `if(balance.assets > 2.5, tag("peer"), missing)`, `of(tag("peer"), tag("peer"))`,
 		`coalesce(ago(if(px.volume > 2.5, subject, missing), 1d), "us:B")`, `if(tag("peer") has "us:A", "us:B", lower(name))`},
 	"by":    {"", "", `, by = tag("industry")`, ", by = {group}"},
 	"group": {"{d}", "ntile({S}, 2)", "report_date", "report_type", "topic", `if({d}, "up", name)`},
@@ -102,7 +106,7 @@ var marketPhrases = map[string][]string{
 	// Functions of the universe inside functions over time.
 	"W": {"ago({U}, 1y)", "ago(rank({D}{by}), {back})", "{fold}(pct({D}{by}), {short})", "corr(pct(px.close), midpct(px.volume{by}), 5d, 3)",
 		"change(demean({D}{by}), 1d)", "mean(rank({Q}{by}), 3q, 1)", "yoy(sum({M}))", "rank(max(rank(sum(pct(px.volume), 2d)), 3d, 1))",
-		"mean(px.close + ago(rank({Q}), 1q), 3d, 1)", "sum(count() + funds.net, last 6d)", "streak(rank(finance.eps) > 1, 1q)", "eom(rank({D}), 1m)",
+		"mean(px.close + ago(rank({Q}), 1q), 3d, 1)", "sum(count() + funds.net, last 6d)", "streak(rank(ttm(finance.eps)) > 1, 1q)", "eom(rank({D}), 1m)",
 		"cumsum(rank(balance.assets))", "fy(median({Q}))", "sum(rank({M}), 4m, 1)", "sum(rank(sum(pct({Q}), 2q, 1)), 2y, 1)",
 		"rank(corr(px.close, px.volume, 2d))"},
 	"U": {"rank({S}{by})", "pct({S}{by})", "zscore({S}{by})", "ntile({S}, 3{by})", "winsorize({S}, 20%{by})", "residual({S}, {S}{by})", "{G}", "{G}",
@@ -118,7 +122,8 @@ var marketPhrases = map[string][]string{
 	"odd": {"ago(year, 1q)", "ago(finance.revenue, 1m)", "mean(finance.eps, 4m, 1)", "mean(year, 3d)", "ago(finance.revenue, 2d)", "ema(px.close, 1m)",
 		"cagr(px.close, 5d)", "mean(px.close, 5d, every = 2d)", "mean(px.close, 1y, every = 5d)", "max(px.close, 3d, 4)", `of("nobody", px.close)`, "ttm(px.volume)",
 		"of({key}, rank(px.close))", "ema(px.close, last 5d)", "ago(px.close, last 1m)", "log(px.close)", "px.nothing",
-		"eom(px.close, 5d)", "eom({Q}, 1q)", "score(cross(finance.eps, 1))", "second", "of(period, px.close)", "of(year, px.close)"},
+		"eom(px.close, 5d)", "eom({Q}, 1q)", "score(cross(finance.eps, 1))", "second", "of(period, px.close)", "of(year, px.close)",
+		"sum({flow}, 1y)", "mean(px.close, 5d, every = 5d)", "(finance.cash / ago(finance.cash, 1q))", "mean(px.close / {flow}, 5d)"},
 }
 
 var placeholder = regexp.MustCompile(`\{\w+\}`)
@@ -129,6 +134,8 @@ func (m *market) expand(phrase string, depth int) string {
 		name, inner := found[1:len(found)-1], depth
 		choices := marketPhrases[name]
 		switch {
+		case name == "bare" && !m.bare:
+			choices = choices[:2]
 		case name == "odd" && !m.oneIn(3):
 			choices = choices[:3]
 		case !strings.Contains("DQMd", name):
@@ -143,6 +150,7 @@ func (m *market) expand(phrase string, depth int) string {
 
 // expression returns an expression for a screen of a table, whose name it mostly leaves out.
 func (m *market) expression(phrase, table string) string {
+	m.bare = m.oneIn(4)
 	text := m.expand(phrase, among(m, 1, 2, 3, 3))
 	if m.oneIn(5) {
 		return text

@@ -162,7 +162,13 @@ func (t *term) step() span {
 
 // Check returns an error if the functions of an expression do not suit the tables that they read.
 // Its names must exist.
-func (w *World) Check(e *Expression) error { return w.check(e.root) }
+func (w *World) Check(e *Expression) error {
+	err := w.check(e.root)
+	if err == nil && w.lengths(e.root).misread {
+		return errMisread
+	}
+	return err
+}
 
 func (w *World) check(t *term) error {
 	for _, arg := range t.args {

@@ -27,6 +27,8 @@ type row struct {
 	origin   *row    // step 0 of the innermost function, if flows must have its span
 
 	wholeYears bool // inside fy, where the flow of a second half is that of its year
+	// quarterKinds are the kinds of indicators that are read as single quarters.
+	quarterKinds []string
 }
 
 // top returns the row of a subject's current report.

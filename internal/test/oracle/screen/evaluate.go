@@ -127,6 +127,9 @@ func (r row) name(t *term) any {
 	if there.report == nil || there.tooOld(t) {
 		return nil
 	}
+	if r.readsQuarter(t) {
+		return there.disjoint(t.text)
+	}
 	if r.world.Tables[table][t.text] == "flow" && r.origin != nil && r.mistake != "flows of different spans compare" {
 		if zero := r.origin.in(table).report; zero == nil || zero.Months != there.report.Months {
 			return nil

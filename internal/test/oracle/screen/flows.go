@@ -42,6 +42,8 @@ func (r row) flow(t *term) any {
 	switch {
 	case r.tooOld(x):
 		return nil
+	case t.what == "sq" && !q.ytd && r.report.Series != "series" && r.before(span{1, "q"}) == nil && r.before(span{-1, "q"}) == nil:
+		return nil // Nothing shows that the report is that of a quarter.
 	case t.what == "sq":
 		return number(q.single(0).settled().value)
 	}
@@ -108,6 +110,12 @@ func (q quarters) difference(added, subtracted chain) (total amount) {
 func (r row) inside(t *term) row {
 	months := t.step().months()
 	r.wholeYears = t.what == "fy" || r.wholeYears && !t.last && months > 0 && months%12 == 0
+	if t.what == "fy" || t.what == "yoy" || t.what == "cagr" {
+		r.quarterKinds = nil
+	}
+	if own := r.world.quarterKinds(t); len(own) > len(r.quarterKinds) {
+		r.quarterKinds = own
+	}
 	return r
 }
 

@@ -54,6 +54,9 @@ func (r row) part(t *term, depth int) *Part {
 		return nil
 	}
 	p := &Part{Value: r.eval(t), Type: r.world.Type(&Expression{t}), Depth: depth, what: t.what}
+	if r.readsQuarter(t) {
+		t = &term{what: "sq", args: []*term{t}}
+	}
 	if t.what == "name" {
 		p.Report = r.source(t)
 		return p
@@ -101,6 +104,9 @@ func (r row) looks(t *term) []row {
 	if !ok {
 		zero.report = nil
 	}
+	if r.changesReading(t) {
+		zero.origin = nil
+	}
 	steps, endless := zero.steps(t), t.what == "ema" || t.what == "rma" || t.what == "cumsum"
 	if change && !ok && r.readsInPlace(t) {
 		steps[0] = r.inside(t)
@@ -127,7 +133,7 @@ func (r row) looks(t *term) []row {
 // argument.
 func (r row) readsInPlace(t *term) bool {
 	clock := r.world.clock(t)
-	if r.world.usesUniverse(t) || r.world.has(t, func(t *term) bool { return t.last }) && (!r.stepped || r.foreign) {
+	if r.changesReading(t) || r.world.usesUniverse(t) || r.world.has(t, func(t *term) bool { return t.last }) && (!r.stepped || r.foreign) {
 		return false
 	}
 	if r.stepped && (!r.foreign || r.table != clock) {

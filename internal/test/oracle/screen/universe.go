@@ -78,10 +78,19 @@ func (r row) inputs(t *term, s *Subject) (values []any, group any) {
 	if r.world.inputs == nil {
 		r.world.inputs = map[input]any{}
 	}
+	var by *term
+	if t.keyed {
+		by = t.args[len(t.args)-1]
+	}
 	for _, arg := range t.args {
 		v, ok := r.world.inputs[input{arg, s}]
 		if !ok {
-			v = Evaluator{r.world, r.mistake}.top(s).eval(arg)
+			top := Evaluator{r.world, r.mistake}.top(s)
+			if arg == by || t.what == "count" {
+				v = top.eval(arg)
+			} else {
+				v = top.compared(arg, by)
+			}
 			r.world.inputs[input{arg, s}] = v
 		}
 		values = append(values, v)

@@ -17,11 +17,17 @@ func (r row) overTime(t *term) any {
 	if (t.isWindow() && t.what != "last" || t.what == "cumsum") && slices.ContainsFunc(zero.windowReports(t), zero.sharesDay) {
 		return nil
 	}
+	if zero.losesQuarter(t) {
+		return nil
+	}
 	if t.isWindow() {
 		return zero.window(t)
 	}
 	if t.what == "cross" {
 		return zero.cross(t)
+	}
+	if r.changesReading(t) {
+		zero.origin = nil
 	}
 	var values []any
 	for _, step := range zero.steps(t) {

@@ -20,6 +20,7 @@ type World struct {
 	Find     func(key string) *Subject    // any subject, for of(); nil if there is none
 	Tables   map[string]map[string]string // table -> indicator -> kind
 	Cadences map[string]Cadence
+	Spans    map[string]Spans
 	Aliases  map[string]string // other names of tables -> their name in Tables
 	Columns  map[string]string // name -> expression
 	// OnDay returns the world of the screen of a step's day.

@@ -23,6 +23,7 @@ type Catalog struct {
 	columns  []*Indicators     // by slot: ids and codes
 	readable []*Indicators     // by slot: the same, and formulas
 	formulas formulas
+	series   parsedSeries
 	byName   map[string]int // slots
 	byNum    map[uint32]int // slots
 

@@ -40,6 +40,9 @@ type Formula struct {
 
 	name  string        // as TABLE.ID
 	names []expr.Column // that its own text names
+	// spans and mistake are the results of expr.Formula.SpanUses.
+	spans   []expr.SpanUse
+	mistake error
 	// Costs for each subject that is asked for, and for each subject that exists.
 	cost, universeCost float64
 	depth              int
@@ -137,6 +140,7 @@ func (c *Catalog) compileFormula(slot, column int, users []*Formula) *Formula {
 		f.Err = validate.BadRequest("formula %s: %v", f.name, err)
 	default:
 		f.Formula = compiled
+		f.spans, f.mistake = compiled.SpanUses()
 	}
 	return f
 }
@@ -220,9 +224,10 @@ func cycleOf(path []*Formula) error {
 	return validate.BadRequest("formula %s: the definitions form a cycle: %s%[1]s", path[0].name, names.String())
 }
 
-// Subjects and tags are data, which may arrive after the catalog.
+// Subjects, tags and report types are data, which may arrive after the catalog.
 
 func (*definition) HasTagKind(string) bool               { return true }
+func (*definition) OddTypes(int) []string                { return nil }
 func (*definition) HasSubject(string) bool               { return true }
 func (*definition) TagKinds() iter.Seq[string]           { return slices.Values([]string{}) }
 func (*definition) SubjectsNear(string) iter.Seq[string] { return slices.Values([]string{}) }
@@ -237,7 +242,7 @@ func (c *Catalog) TableOf(own int, name string) (_ expr.Table, ok bool) {
 	cadence := c.tables[own].Cadence
 	_, expires := c.OverdueAfter(own)
 	return expr.Table{Slot: own, Monthly: cadence.Monthly(), Daily: cadence == protocol.CadenceDay,
-		Expires: expires, Events: c.HoldsEvents(own)}, true
+		Expires: expires, Events: c.HoldsEvents(own), MixedSpans: c.hasMixedSpans(own)}, true
 }
 
 // Operand describes an indicator or a formula to an expression.
@@ -297,10 +302,12 @@ func (c *Catalog) UsesUniverse(slot int, columns []int) bool {
 	})
 }
 
-// FormulaError returns the errors of some formulas, which a catalog has only if it was not checked.
-func (c *Catalog) FormulaError(slot int, columns []int) (err error) {
+// FormulaError returns why some formulas cannot be evaluated for a query that names the given report
+// types: they combine periods of different lengths, or the catalog was not checked.
+func (r *Root) FormulaError(slot int, columns []int, types []string) (err error) {
 	for _, column := range columns {
-		err = errors.Join(err, c.Formula(slot, column).Err)
+		f := r.catalog.Formula(slot, column)
+		err = errors.Join(err, f.Err, r.CheckPeriods(f, types))
 	}
 	return err
 }

@@ -48,13 +48,10 @@ func quarterCounts(a *Audit, d *pit.Table, scope expr.Scope) (counts [1 + pit.Ye
 	return counts
 }
 
-// mixedSpans finds flows over different numbers of months that are compared.
+// mixedSpans finds flows over different numbers of months that a ranking compares. A ranking
+// returns stored reports as they are, whereas a screen is rejected.
 func mixedSpans(a *Audit, use *expr.Usage, t *tableFindings) protocol.Notice {
 	d := a.reader.Table(use.Table)
-	rules := d.Rules()
-	if n := overlappingFlows(&use.LastFlow, rules); n.Count > 0 {
-		return n
-	}
 	for i := range t.spans {
 		flow, counts := &use.Spans[i], &t.spans[i].byMonths
 		var spans []string
@@ -72,28 +69,14 @@ func mixedSpans(a *Audit, use *expr.Usage, t *tableFindings) protocol.Notice {
 	return protocol.Notice{}
 }
 
-// overlappingFlows finds a window with last over a flow whose reports differ in their span.
-func overlappingFlows(flow *expr.SpanUsage, rules *pit.Rules) protocol.Notice {
-	differs := func(span pit.TypeSpan) bool { return span.Months != rules.Series[0].Months }
-	if flow.Name == "" || rules.Monthly || flow.Kind != expr.YTD && !slices.ContainsFunc(rules.Series, differs) {
-		return protocol.Notice{}
-	}
-	remedy := "write ttm(" + flow.Name + ")"
-	if !rules.Halves { // a half year has no sq, so the window would leave it out
-		remedy += "; or use sq(" + flow.Name + ") in the window"
-	}
-	return notice(protocol.NoticeMixedSpans, 1, "a window with last cannot combine the reports of %s, whose spans differ; %s", flow.Name, remedy)
-}
-
 // spanRemedy returns how to compare a flow over equal spans.
 func spanRemedy(a *Audit, d *pit.Table, flow *expr.SpanUsage, hasLongest bool) string {
 	var remedies []string
 	rules := d.Rules()
-	if !rules.Monthly {
-		remedies = append(remedies, "use ttm("+flow.Name+")")
-		if a.Ranking {
-			remedies[0] += " in a screen"
-		}
+	if !rules.Monthly && flow.InFormula {
+		remedies = append(remedies, "define it with ttm")
+	} else if !rules.Monthly {
+		remedies = append(remedies, "use ttm("+flow.Name+") in a screen")
 	}
 	longest := rules.Longest()
 	if hasLongest && len(rules.Series) > 0 && (flow.Kind == expr.Flow || longest.Months == pit.YearMonths) && (d.Slot == a.reader.Own || rules.Monthly) {

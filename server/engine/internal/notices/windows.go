@@ -7,19 +7,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// oneStep finds a window that has a single step, and so covers only the latest report.
-func oneStep(_ *Audit, use *expr.Usage, _ *tableFindings) protocol.Notice {
-	r := &use.OneStep
-	if r.Written == "" {
-		return protocol.Notice{}
-	}
-	remedy := "write " + r.Steps
-	if r.Last != "" {
-		remedy += "; for payments and other events, write " + r.Last
-	}
-	return notice(protocol.NoticeOneStep, 1, "%s reads only the latest report, because a window has one step for each unit of its span; %s", r.Written, remedy)
-}
-
 // countOldWindows counts the daily windows that end long before the query's date.
 func countOldWindows(a *Audit, use *expr.Usage, t *tableFindings) {
 	if use.Window.Written == "" {
@@ -59,21 +46,4 @@ func oldWindow(a *Audit, use *expr.Usage, t *tableFindings) protocol.Notice {
 	}
 	return notice(protocol.NoticeOldWindow, t.rare+t.frequent, "%s ends at the latest report, which for %s is over %d days before %s; write %s",
 		use.Window.Written, subjects(t.rare+t.frequent), staleDaily, pit.DayText(a.reader.Day), use.Window.Last)
-}
-
-// yearToDate finds year-to-date values that are used as if each covered one period.
-func yearToDate(_ *Audit, use *expr.Usage, _ *tableFindings) protocol.Notice {
-	m := &use.YearToDate
-	if m.Written == "" {
-		return protocol.Notice{}
-	}
-	remedy := "write " + m.Rewritten
-	switch {
-	case m.Monthly:
-		remedy = "step by whole years, as yoy does, or import the values of single months"
-	case m.Rewritten == "":
-		remedy = "write sq(" + m.Indicator + ") in place of " + m.Indicator
-	}
-	return notice(protocol.NoticeYearToDate, 1, "%.200s combines year-to-date values, each of which includes the earlier periods of its year; %s",
-		m.Written, remedy)
 }

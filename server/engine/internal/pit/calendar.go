@@ -2,8 +2,8 @@ package pit
 
 import (
 	"math"
-	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/spanname"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -16,25 +16,6 @@ import (
 // The quarters of a subject depend on the month in which its fiscal year ends. If the year ends in
 // June, for example, a report of 30 September belongs to the first quarter. The month comes from
 // the attribute fiscal_year_end. Without that attribute, it is inferred from the subject's reports.
-
-// quarterOfLabel returns the fiscal quarter that a period label names, or 0 if it names none. It
-// also accepts the numeric period codes 596001 to 596004.
-func quarterOfLabel(label string) int {
-	if len(label) == len("Q1") {
-		label = strings.ToUpper(label)
-	}
-	switch label {
-	case "Q1", "596004":
-		return 1
-	case "Q2", "H1", "596003":
-		return 2
-	case "Q3", "596002":
-		return 3
-	case "Q4", "H2", "FY", "596001":
-		return lastQuarter
-	}
-	return 0
-}
 
 // calendarCache finds the fiscal periods of reports. It caches its last results, because
 // consecutive lookups mostly concern one subject, or subjects that report on the same dates.
@@ -139,7 +120,7 @@ func (c *calendarCache) yearEndFromLabels(table *Table, cursor series.Cursor) in
 		if r.Date < table.From {
 			break
 		}
-		q := quarterOfLabel(labels[r.Period()])
+		q := spanname.Quarter(labels[r.Period()])
 		better := q == lastQuarter || q != 0 && quarter == 0
 		if better && isVisibleAt(cursor, position, &table.Filter) {
 			if quarter == 0 {

@@ -2,6 +2,7 @@ package pit
 
 import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -21,6 +22,9 @@ func (r *Reader) valueAt(
 	if reading == expr.YearEnd {
 		reading = r.calendars.yearEndReading(table, cursor, number, cursor.Report(position))
 	}
+	if reading == expr.Disjoint {
+		reading = disjointReading(table.Rules(), kindOf(r.Root, table.Slot, column), cursor.Report(position))
+	}
 	if reading == expr.AsFiled {
 		if adjustment, ok := r.SplitsOf(table.Slot, column); ok {
 			filed := r.splits.filedAt(&adjustment, number, cursor.Report(position))
@@ -36,9 +40,13 @@ func (r *Reader) valueAt(
 	}
 	r.work.Flows++
 	current := cursor.Report(position)
+	kind := kindOf(r.Root, table.Slot, column)
+	if reading == expr.SingleQuarter && kind == expr.Flow && !r.calendars.hasKnownSpan(table, cursor, number, current) {
+		return protocol.Missing
+	}
 	// sq and ttm combine the filings of several quarters, which reading.Of requests by their
 	// distance from this report.
-	return reading.Of(kindOf(r.Root, table.Slot, column), func(quarters int) expr.Filing {
+	return reading.Of(kind, func(quarters int) expr.Filing {
 		filingPosition := position
 		if quarters > 0 {
 			filingPosition = r.calendars.findEarlier(table, cursor, number, current, quarters*QuarterMonths)
@@ -51,6 +59,24 @@ func (r *Reader) valueAt(
 			Value:  r.valueAt(table, cursor, number, filingPosition, column, expr.AsFiled),
 		}
 	})
+}
+
+// hasKnownSpan reports whether the series lists the type of a report, or else a report of that type
+// in an adjacent quarter shows that the type is quarterly.
+func (c *calendarCache) hasKnownSpan(table *Table, cursor series.Cursor, number uint32, r series.Report) bool {
+	_, listed := table.Rules().Months(r.Type())
+	return listed || c.findEarlier(table, cursor, number, r, QuarterMonths) != noReport ||
+		c.findEarlier(table, cursor, number, r, -QuarterMonths) != noReport
+}
+
+// disjointReading resolves expr.Disjoint for a report. The value is read as filed if it cannot
+// include the value of another visible report of its sequence.
+func disjointReading(rules *Rules, kind expr.Kind, r series.Report) expr.Reading {
+	months, _ := rules.Months(r.Type())
+	if kind == expr.Flow && (months == QuarterMonths || rules.oneSpan) || months == YearMonths && rules.oneSpan {
+		return expr.AsFiled
+	}
+	return expr.SingleQuarter
 }
 
 // yearEndReading resolves expr.YearEnd for a report. A report of the second half of a fiscal year

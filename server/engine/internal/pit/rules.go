@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/spanname"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -45,6 +46,10 @@ type Rules struct {
 	loaded bool
 	// annual is true if a type in Series spans 12 months.
 	annual bool
+	// oneSpan is true if all types of the setting "series" that the table shows have the same span.
+	oneSpan bool
+	// overlaps is true if oneSpan is false, and a type in Series is not a quarter.
+	overlaps bool
 	// labeled is true if the periods are quarters and a period label in any table names a quarter.
 	labeled bool
 }
@@ -68,19 +73,27 @@ func (t *Table) loadRules() {
 	info := root.Catalog().Table(t.Slot)
 	*rules = Rules{loaded: true, Monthly: info.Cadence.Monthly(), Daily: info.Cadence == protocol.CadenceDay}
 	rules.labeled = !rules.Monthly && slices.ContainsFunc(root.Periods(), func(label string) bool {
-		return quarterOfLabel(label) != 0
+		return spanname.Quarter(label) != 0
 	})
 	spans, err := protocol.ParseSeries(info.Series)
 	if err != nil {
 		t.reader.Fail(err)
 	}
+	rules.oneSpan = true
+	shownMonths := 0
 	for _, span := range spans {
-		if typ, ok := root.FindType(span.Type); ok {
+		typ, ok := root.FindType(span.Type)
+		if t.Filter.Types == nil || ok && slices.Contains(t.Filter.Types, typ) {
+			shownMonths = cmp.Or(shownMonths, span.Months)
+			rules.oneSpan = rules.oneSpan && span.Months == shownMonths
+		}
+		if ok {
 			rules.Series = append(rules.Series, TypeSpan{typ, uint8(span.Months)})
 			rules.annual = rules.annual || span.Months == YearMonths
 			rules.Halves = rules.Halves || span.Months == HalfMonths && !rules.Monthly
 		}
 	}
+	rules.overlaps = !rules.oneSpan && slices.ContainsFunc(rules.Series, func(s TypeSpan) bool { return s.Months != QuarterMonths })
 }
 
 // Months returns the span of a report type, and whether the type is in r.Series. Other types have

@@ -105,6 +105,9 @@ func (s *stepBlock) Numbers(at expr.Place, column int, dst []float64) []float64 
 	if at.Flow == expr.YearEnd && !s.table.Rules().Halves {
 		at.Flow = expr.AsFiled
 	}
+	if at.Flow == expr.Disjoint && kindOf(r.Root, s.table.Slot, column) == expr.Flow && !s.table.Rules().overlaps {
+		at.Flow = expr.AsFiled
+	}
 	// readRanges is true if the values can be read as ranges of a stored column, and then adjusted.
 	// Otherwise each value is computed separately.
 	readRanges := at.Flow == expr.AsFiled && at.Earlier == 0

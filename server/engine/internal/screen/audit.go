@@ -245,7 +245,11 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	usages := expr.Usages(screenCatalog{u.Root, r.Slot}, items, len(items), expr.AppendConstants(nil, items))
+	names, constants := screenCatalog{u.Root, r.Slot}, expr.AppendConstants(nil, items)
+	usages := expr.Usages(names, items, len(items), constants)
+	if err := expr.AddSpans(usages, names, items, constants); err != nil {
+		return 0, err
+	}
 	// The first usage is that of the ranking's own table. The items omit formulas that the ranking
 	// returns but does not sort or filter by. Some rules still need to know which subjects these
 	// formulas read through of(), and over which universes they are computed.

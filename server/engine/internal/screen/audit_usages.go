@@ -25,8 +25,8 @@ type cachedUsages struct {
 	last atomic.Pointer[expr.SharedUsages]
 }
 
-// get returns the usages of the screen q, whose constants are in e. If the cached usages do not
-// apply to these constants, it parses the screen, and calls compute for the new usages.
+// get returns the usages of the screen q, whose constants are in e. If no usages are
+// cached, it parses the screen, and calls compute for the new usages.
 func (c *cachedUsages) get(p *screenProgram, e *expressions, q *protocol.Screen, names screenCatalog,
 	compute func(*expressions, screenCatalog) []expr.Usage) ([]expr.Usage, error) {
 	isUnknown := func(key string) bool { return !names.HasSubject(key) }
@@ -42,7 +42,7 @@ func (c *cachedUsages) get(p *screenProgram, e *expressions, q *protocol.Screen,
 		return nil, err
 	}
 	usages := compute(e, names)
-	c.last.Store(expr.ShareUsages(usages, e.shape.Constants))
+	c.last.Store(expr.ShareUsages(usages))
 	return usages, nil
 }
 
@@ -88,9 +88,6 @@ func usagesOfAmong(e *expressions, names screenCatalog) []expr.Usage {
 		// table.
 		if u.Compared != expr.Returned {
 			u.Compared++
-		}
-		for k := range u.Spans {
-			u.Spans[k].Scope++
 		}
 		for _, key := range u.Keys {
 			key.Scope = notices.BeforeAmong

@@ -98,7 +98,7 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 	// of the columns.
 	var amongConstants, columnConstantsInAmong []expr.Constant
 	if q.Among != "" {
-		condition := protocol.Screen{Where: q.Among, Params: q.Params, Notices: q.Notices}
+		condition := protocol.Screen{Where: q.Among, Params: q.Params, ReportTypes: q.ReportTypes, Notices: q.Notices}
 		kind := screenKind
 		if !c.grouped {
 			condition.Columns = q.Columns
@@ -220,7 +220,7 @@ func (c *compiler) Reads(request protocol.Screening) (reads model.Reads, err err
 
 // ConditionReads returns what the condition of a ranking reads.
 func (c *compiler) ConditionReads(slot int, where string) (*model.Reads, error) {
-	p, err := c.programs.programFor(&protocol.Screen{Where: where}, screenCatalog{c.root, slot}, &c.expressions, screenKind)
+	p, err := c.programs.programFor(rankingCondition(where), screenCatalog{c.root, slot}, &c.expressions, screenKind)
 	if err != nil {
 		return nil, err
 	}

@@ -43,13 +43,16 @@ func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*gr
 	}
 	items := []expr.Item{{Tree: tree}}
 	g := &groupingProgram{items: items, constants: expr.AppendConstants(nil, items)}
-	if g.program, err = expr.Compile(names, items); err != nil {
+	if g.program, err = expr.Compile(names.comparing(&q.Screen), items); err != nil {
 		return nil, expressionError("by", err)
 	}
 	// The expression is evaluated only for the subjects that match the condition, so its functions
 	// of the universe compare only these subjects. Marking the item after it has been compiled
 	// tells this to expr.Usages, without changing the program.
 	items[0].Grouped = true
+	if err := checkGroupingSpans(q, g, names); err != nil {
+		return nil, err
+	}
 	g.machine = expr.NewMachine(g.program)
 	g.usages = expr.Usages(names, items, len(items), g.constants)
 	g.reads.AddInputs(names.root.Catalog(), g.program.Inputs())

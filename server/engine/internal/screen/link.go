@@ -26,7 +26,7 @@ import (
 // the method finish looks up or compiles the unit.
 type linker struct {
 	programs *screenPrograms
-	names    screenCatalog
+	names    comparingCatalog
 	screen   *protocol.Screen
 	parsed   *expressions
 
@@ -61,14 +61,14 @@ type linker struct {
 func (s *screenPrograms) link(q *protocol.Screen, names screenCatalog, e *expressions) *screenProgram {
 	l := linker{
 		programs: s,
-		names:    names,
+		names:    names.comparing(q),
 		screen:   q,
 		parsed:   e,
 		// e.shows begins with the references to the selected columns.
 		columns:       e.shows[len(e.selected):],
 		byName:        map[string]int{},
 		firstConstant: []int{0},
-		linked:        &screenProgram{catalog: names.root.Catalog()},
+		linked:        names.newProgram(),
 	}
 	for i, c := range q.Columns {
 		if c.As != "" {
@@ -191,6 +191,7 @@ func (l *linker) begin(role int) {
 	l.used = l.used[:0]
 	l.shape.AddNumber(int(unitKind))
 	l.shape.AddNumber(l.names.own)
+	l.shape.AddNumber(int(boolToInt(l.names.choosesTypes)))
 	l.shape.AddNumber(role)
 }
 
@@ -254,12 +255,12 @@ func (l *linker) finish(firstConstant, columnsAt int, buildItem func() expr.Item
 	}
 	for _, i := range l.used {
 		// This cannot fail, because the screen has been scanned.
-		_ = scanColumn(&l.shape, &l.screen.Columns[i], l.names)
+		_ = scanColumn(&l.shape, &l.screen.Columns[i], l.names.screenCatalog)
 		for constant := l.firstConstant[i]; constant < l.firstConstant[i+1]; constant++ {
 			unit.Constants = append(unit.Constants, columnsAt+constant)
 		}
 	}
-	p := l.programs.find(l.names, l.shape.Key)
+	p := l.programs.find(l.names.screenCatalog, l.shape.Key)
 	if p == nil {
 		p = l.compile(buildItem())
 	}
@@ -285,7 +286,7 @@ func (l *linker) compile(item expr.Item) *screenProgram {
 		column.Named = true
 		items = append(items, column)
 	}
-	p := &screenProgram{catalog: l.linked.catalog}
+	p := l.names.newProgram()
 	program, err := expr.CompileUnit(recordingCatalog{l.names, &p.kinds, &p.subjects}, items)
 	if err != nil {
 		return nil

@@ -123,6 +123,9 @@ func (s *Session) beginPanel(q *protocol.Panel) (*panelRun, error) {
 	if err := s.compiler.compileOptions(&q.Screen, names, &s.universe.budget); err != nil {
 		return nil, err
 	}
+	if err := s.compiler.checkSpans(&q.Screen, "", p.program, names); err != nil {
+		return nil, err
+	}
 	s.machines.load(p.program)
 	return p, nil
 }

@@ -111,6 +111,7 @@ func (e *expressions) scan(q *protocol.Screen, catalog screenCatalog, kind progr
 	// Everything that affects the programs, except the constants, must be part of the shape.
 	s.AddNumber(int(kind))
 	s.AddNumber(catalog.own)
+	s.AddNumber(int(boolToInt(catalog.comparing(q).choosesTypes)))
 	// A condition compiles differently with notices; see expr.Item.Unknowns.
 	s.AddNumber(int(boolToInt(q.Notices)))
 	s.AddNumber(len(q.Select))
@@ -373,7 +374,7 @@ func (s screenCatalog) SubjectsNear(key string) iter.Seq[string] { return s.root
 // recordingCatalog is a catalog that records which tag kinds and which subjects the compiler looks
 // up. A cached program is valid only while these tag kinds and subjects exist.
 type recordingCatalog struct {
-	screenCatalog
+	comparingCatalog
 	kinds, subjects *[]string
 }
 
@@ -396,8 +397,8 @@ func addName(list *[]string, name string) {
 
 // compile compiles the parsed expressions as a whole, without linking.
 func (e *expressions) compile(q *protocol.Screen, catalog screenCatalog) (*screenProgram, error) {
-	p := &screenProgram{catalog: catalog.root.Catalog()}
-	recording := recordingCatalog{catalog, &p.kinds, &p.subjects}
+	p := catalog.newProgram()
+	recording := recordingCatalog{catalog.comparing(q), &p.kinds, &p.subjects}
 	err := e.checkReferences(q, catalog)
 	if err != nil {
 		return nil, err
@@ -412,7 +413,8 @@ func (e *expressions) compile(q *protocol.Screen, catalog screenCatalog) (*scree
 }
 
 // complete finishes a compiled or linked program. It rejects a sort key that is a condition, and
-// sets the program's size, the formats of its columns, and the function that lists what it reads.
+// sets the program's size, the formats of its columns, the function that lists what it reads, and
+// the flows whose spans matter.
 func (e *expressions) complete(p *screenProgram, catalog screenCatalog) error {
 	p.bytes = p.picks.Bytes() + p.shows.Bytes()
 	p.formats = e.resultFormats(catalog)
@@ -428,7 +430,7 @@ func (e *expressions) complete(p *screenProgram, catalog screenCatalog) error {
 		reads.AddInputs(p.catalog, p.shows.Inputs())
 		return reads
 	})
-	return nil
+	return e.findSpans(p, catalog)
 }
 
 // nameOfItem returns the name that messages use for item i. The items are the condition, the sort

@@ -127,8 +127,7 @@ func (p Plan) applyOption(o *optionCondition) error {
 func (p Plan) Satisfy(dst []uint32, c *Condition) ([]uint32, error) {
 	s := p.Session
 	names := screenCatalog{s.universe.Root, c.Slot}
-	condition := &protocol.Screen{Where: c.Where}
-	program, err := s.compiler.programs.programFor(condition, names, &s.compiler.expressions, screenKind)
+	program, err := s.compiler.programs.programFor(rankingCondition(c.Where), names, &s.compiler.expressions, screenKind)
 	if err != nil {
 		return dst, err
 	}

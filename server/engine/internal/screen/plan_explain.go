@@ -162,7 +162,7 @@ func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explainSt
 		// Each run may compile MaxParts parts beyond the parts that are already certain. e.listed
 		// tells the compiler which steps the earlier runs have found present or absent.
 		maxCompiled := partsSoFar + protocol.MaxParts
-		program, parts, err := expr.Explain(names, items, maxCompiled, e.listed)
+		program, parts, err := expr.Explain(names.comparing(q), items, maxCompiled, e.listed)
 		if err != nil {
 			return s.compiler.locateError(items, err)
 		}

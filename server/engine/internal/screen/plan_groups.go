@@ -77,6 +77,9 @@ func (p Plan) groupsAt(q *protocol.Groups, dateCount int, r *protocol.GroupList)
 	if err == nil {
 		err = s.compiler.compileOptions(&q.Screen, names, &u.budget)
 	}
+	if err == nil {
+		err = s.compiler.checkSpans(&q.Screen, q.By, program, names)
+	}
 	if err != nil {
 		return err
 	}

@@ -34,6 +34,12 @@ type screenProgram struct {
 	kinds []string
 	// subjects lists the subject keys that the expressions name.
 	subjects []string
+	// spans lists the flows whose spans affect the result, and spanPlaces has the name of the
+	// expression of each (spans.go).
+	spans      []expr.SpanUse
+	spanPlaces []string
+	// typeCount is the number of report types that existed when the programs were compiled.
+	typeCount int
 	// bytes is the memory of the instructions.
 	bytes int
 	// reads returns the tables, formulas and other subjects that the programs read.
@@ -154,10 +160,16 @@ func (s *screenPrograms) find(names screenCatalog, shape []byte) *screenProgram 
 	return p
 }
 
-// validFor reports whether the program was compiled with the current catalog, and all tag kinds and
-// subjects that it names still exist.
+// newProgram returns an empty program that is valid for the catalog. The report types decide which
+// values a program leaves out of its comparisons (comparingCatalog).
+func (s screenCatalog) newProgram() *screenProgram {
+	return &screenProgram{catalog: s.root.Catalog(), typeCount: len(s.root.Types())}
+}
+
+// validFor reports whether the program was compiled with the current catalog and report types, and
+// all tag kinds and subjects that it names still exist.
 func (s *screenProgram) validFor(names screenCatalog) bool {
-	return s.catalog == names.root.Catalog() &&
+	return s.catalog == names.root.Catalog() && s.typeCount == len(names.root.Types()) &&
 		!slices.ContainsFunc(s.kinds, func(kind string) bool { return !names.HasTagKind(kind) }) &&
 		!slices.ContainsFunc(s.subjects, func(key string) bool { return !names.HasSubject(key) })
 }

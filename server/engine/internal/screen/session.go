@@ -137,6 +137,9 @@ func (s *Session) compile(q *protocol.Screen, names screenCatalog,
 	if err == nil {
 		err = s.compiler.compileOptions(q, names, &s.universe.budget)
 	}
+	if err == nil {
+		err = s.compiler.checkSpans(q, "", p, names)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
