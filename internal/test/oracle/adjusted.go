@@ -47,7 +47,9 @@ func (m *Model) ratiosOf(t *protocol.Table) (source *protocol.Table, column int)
 // inShares returns a copy of a report with adjusted values.
 func (m *Model) inShares(shares *Shares, t *protocol.Table, key string, r *protocol.Report) *protocol.Report {
 	source, ratios := m.ratiosOf(t)
-	s, out := screened{model: m, table: t, q: &protocol.Screen{KnownAt: shares.known}}, *r
+	adjusting := *m
+	adjusting.Shares = shares
+	s, out := screened{model: &adjusting, table: t, q: &protocol.Screen{}}, *r
 	out.Values = slices.Clone(r.Values)
 	for column, x := range r.Values {
 		in := t.Indicators[column]

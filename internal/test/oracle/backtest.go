@@ -2,8 +2,7 @@ package oracle
 
 import "github.com/kamaitachi/kamaitachi/protocol"
 
-// Backtest answers a back-test: at each date what the single screen says, which must say what was
-// known.
+// Backtest answers a back-test: at each date what the single screen says.
 func (m *Model) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each func() error) error {
 	return eachDate(q, func(single *protocol.Screen) error {
 		if err := m.Screen(single, r); err != nil {
@@ -18,7 +17,7 @@ func eachDate(q *protocol.Backtest, visit func(single *protocol.Screen) error) e
 	var c check
 	c.badIf(q.At.Given, "at beside dates")
 	c.badIf(len(q.Dates) == 0, "no dates")
-	c.badIf(q.Known == 0 || q.Known > 3 || q.Known == protocol.KnownByDay && !q.KnownAt.Given, "known_at is missing")
+	c.badIf(q.Known > 3 || q.Known == protocol.KnownByDay && !q.KnownAt.Given, "known_at is missing")
 	c.badIf(q.Lag < -protocol.MaxLag || q.Lag > protocol.MaxLag, "lag %d", q.Lag)
 	if err := c.err(); err != nil {
 		return err
@@ -30,7 +29,7 @@ func eachDate(q *protocol.Backtest, visit func(single *protocol.Screen) error) e
 			single.KnownAt = protocol.At(date + 86_400*int64(q.Lag))
 		}
 		if q.Known == protocol.KnownLatest {
-			single.KnownAt = protocol.Instant{}
+			single.KnownAt = protocol.At(protocol.MaxTime)
 		}
 		if err := visit(&single); err != nil {
 			return err

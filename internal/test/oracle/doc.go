@@ -1,5 +1,6 @@
 // Package oracle is a simple model of a node, with which every answer of Kamaitachi is compared. It
-// is written from docs/internals/spec/semantics.md alone: it keeps maps and slices and answers by
+// is written from docs/internals/spec/semantics.md and the pages that it links to: it
+// keeps maps and slices and answers by
 // plain scans, so that each line can be checked against the rule that it cites ("rule 4" is a rule
 // of that page, "decision 4" one of the decisions below, where the page is silent).
 //

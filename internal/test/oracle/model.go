@@ -12,15 +12,15 @@ import (
 // that it fills borrow subjects from it; those are replaced, never changed, so that an answer stays
 // what it was.
 type Model struct {
-	// Mistake is a rule of screens that the model breaks on purpose (screen.Mistakes), or "".
+	// Mistake is a rule of screens that the model breaks on purpose (screen.Mistakes,
+	// MistakesAsOf), or "".
 	Mistake string
 	// Now is the time of queries that name none; not given = that of the machine.
 	Now      protocol.Instant
 	rounding *Rounding
-	// OfRows makes a screen with at compute the formulas of rows (docs/internals/spec/semantics.md,
-	// rule 33).
-	OfRows bool
-	// Shares makes those rows adjusted; it may be nil.
+	// Purpose says for which kind of query the model computes its screens.
+	Purpose Purpose
+	// Shares makes the rows of a history adjusted; it may be nil.
 	Shares *Shares
 
 	applied        uint64

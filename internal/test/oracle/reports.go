@@ -40,13 +40,7 @@ func newestFirst(reports []*protocol.Report) {
 // known reports whether a report was known at an instant: by its declare date, or from its report
 // date where it has none (rule 2).
 func known(r *protocol.Report, at protocol.Instant) bool {
-	if !at.Given {
-		return true
-	}
-	if r.DeclareDate.Given {
-		return r.DeclareDate.Seconds <= at.Seconds
-	}
-	return r.ReportDate <= at.Seconds
+	return !at.Given || knownFrom(r) <= at.Seconds
 }
 
 // visible is the first half of rule 4: the reports that pass report_type and were known, and of

@@ -31,6 +31,8 @@ type Traded struct {
 // a price jumps by a ratio of the indicator split.
 func (m *Model) Trades(q *protocol.Returns) (periods []Traded, equity map[int]float64, err error) {
 	q, equity = new(*q), map[int]float64{}
+	m = new(*m)
+	m.Purpose = ofPortfolio
 	x, err := m.exchangeOf(q)
 	if err != nil {
 		return nil, nil, err

@@ -28,8 +28,8 @@ func (m *Model) ask(q *protocol.Screen, more func(c *check, s *screened)) (s *sc
 	c.page(q.Offset, q.Limit, protocol.MaxLimit)
 	c.instant("at", q.At)
 	c.instant("known_at", q.KnownAt)
-	keys = c.universe(m, q)
-	s = &screened{model: m, table: c.table(m, q.Table), q: q, types: q.ReportTypes, day: m.universeAt(q)}
+	keys = c.universe(m, q, m.universeAt(q))
+	s = &screened{model: m, table: c.table(m, q.Table), q: q, purpose: m.Purpose, types: q.ReportTypes, day: m.universeAt(q)}
 	if s.table != nil {
 		s.parse(&c)
 		s.checkAllSpans(&c)
@@ -43,8 +43,9 @@ func (m *Model) ask(q *protocol.Screen, more func(c *check, s *screened)) (s *sc
 	return s, keys, nil
 }
 
-// universe returns the keys of the subjects that a screen is asked of.
-func (c *check) universe(m *Model, q *protocol.Screen) []string {
+// universe returns the keys of the subjects that a screen is asked of, by their attributes at a
+// time.
+func (c *check) universe(m *Model, q *protocol.Screen, at int64) []string {
 	given := 0
 	for _, is := range []bool{q.Topic != "", len(q.Subjects) > 0, q.Selection != protocol.Selection{}} {
 		if is {
@@ -52,7 +53,6 @@ func (c *check) universe(m *Model, q *protocol.Screen) []string {
 		}
 	}
 	c.badIf(given > 1, "more than one universe")
-	at := m.universeAt(q)
 	switch {
 	case q.Topic != "":
 		c.topicExists(m, q.Topic)
@@ -70,7 +70,7 @@ func (m *Model) universeAt(q *protocol.Screen) int64 {
 	if q.Today {
 		return m.moment(m.today(m.tableNamed(q.Table)))
 	}
-	return m.moment(q.At, q.KnownAt, m.today(m.tableNamed(q.Table)))
+	return endOfDay(m.dateOf(q, m.Purpose)).Seconds
 }
 
 // screened is a screen under way.
@@ -82,21 +82,22 @@ type screened struct {
 	span  protocol.Range // likewise, of a ranking with a condition
 	day   int64          // whose attributes of subjects count
 
-	// isRanking is true for the condition of a ranking, which compares reports of any types.
-	isRanking bool
-
-	period period // of the screen of a monthly or quarterly step
+	purpose Purpose
+	step    narrowing // of the screen of a step
 
 	where *screen.Expression
 	among *screen.Expression
 	sorts []*screen.Expression
 	shows []*screen.Expression
+	// usesUniverse is set if any expression has a function of the universe.
+	usesUniverse bool
 
 	world     *screen.World
 	described map[string]*screen.Subject
 	excluded  map[*screen.Subject]exclusion
 	ranked    []string                     // the subjects of a ranking with a condition
 	sections  map[sectionKey]*screen.World // shared with the screens of other days
+	ages      map[uint32]*tableAges        // by the number of the table
 }
 
 // exclusion is the option that removed a subject from the universe.
@@ -121,12 +122,14 @@ func (s *screened) parse(c *check) {
 		s.sorts = append(s.sorts, s.readSelecting(c, key.Of))
 	}
 	_, isSpan := screen.DayBefore(0, s.q.Fresh)
-	c.badIf(s.q.Fresh != "" && !isSpan, "fresh %q", s.q.Fresh)
+	c.badIf(s.q.Fresh != "" && s.q.Fresh != "none" && !isSpan, "fresh %q", s.q.Fresh)
 	top := s.q.TopPer
 	c.badIf((top.By == "") != (top.Limit == 0) || top.Limit < 0 || top.Limit > protocol.MaxLimit, "top_per %+v", top)
 	if top.By != "" {
 		c.badIf(top.By != "category" && top.By != "status" && !strings.HasPrefix(top.By, "tag("), "top_per by %s", top.By)
+		usesUniverse := s.usesUniverse
 		s.read(c, "count(by = "+top.By+")")
+		s.usesUniverse = usesUniverse // The call above only checks the grouping.
 	}
 }
 
@@ -190,6 +193,7 @@ func (s *screened) read(c *check, text string) *screen.Expression {
 		c.bad("%v", err)
 		return nil
 	}
+	s.usesUniverse = s.usesUniverse || s.world.UsesUniverse(x)
 	return x
 }
 
@@ -214,29 +218,44 @@ func (s *screened) knows(name *screen.Name) bool {
 	return t != nil && columnNamed(t, name.Name) >= 0
 }
 
-// narrow applies fresh, and then among.
+// narrow removes overdue subjects, delisted subjects, those that fail a span of fresh, and those
+// that fail among, in this order.
 func (s *screened) narrow() {
 	s.excluded = map[*screen.Subject]exclusion{}
-	keep := func(option string, condition *screen.Expression) {
-		wide := s.world
-		s.world = wide.Among(slices.DeleteFunc(slices.Clone(wide.Subjects), func(of *screen.Subject) bool {
-			passes := s.judge(wide).Value(condition, of) == true
-			if !passes {
-				s.excluded[of] = exclusion{option, condition, wide}
-			}
-			return !passes
-		}))
+	tooOld := func(of *screen.Subject) (*screen.Expression, bool) {
+		first := s.firstFreshDay(of.Texts["subject"])
+		return screen.ReportedSince(first), of.History("", screen.Uncut)[0].Day < first
 	}
-	if first, given := screen.DayBefore(s.world.Day, s.q.Fresh); given {
-		if s.period.until.Given {
-			first = min(first, s.period.first)
-		}
-		keep("fresh", screen.ReportedSince(first))
+	if s.q.Fresh == "" {
+		s.exclude("fresh", tooOld)
+	}
+	s.exclude("fresh", func(of *screen.Subject) (*screen.Expression, bool) {
+		return isListed, s.leavesAsDelisted(of.Texts["subject"])
+	})
+	if s.q.Fresh != "" {
+		s.exclude("fresh", tooOld)
 	}
 	if s.among != nil {
-		keep("among", s.among)
+		s.exclude("among", func(of *screen.Subject) (*screen.Expression, bool) {
+			return s.among, s.judge(s.world).Value(s.among, of) != true
+		})
 		s.world.OnDay = s.onDay(s.among)
 	}
+}
+
+// isListed is the condition that an explanation shows for a delisted subject.
+var isListed, _ = screen.Parse(`lower(status) != "delisted"`)
+
+// exclude removes the subjects that leave by a rule. The rule also returns the condition that
+// explains its verdict.
+func (s *screened) exclude(option string, rule func(*screen.Subject) (condition *screen.Expression, leaves bool)) {
+	s.world = s.world.Among(slices.DeleteFunc(slices.Clone(s.world.Subjects), func(of *screen.Subject) bool {
+		condition, leaves := rule(of)
+		if leaves {
+			s.excluded[of] = exclusion{option, condition, s.world}
+		}
+		return leaves
+	}))
 }
 
 func (s *screened) judge(w *screen.World) screen.Evaluator {

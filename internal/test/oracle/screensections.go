@@ -10,27 +10,29 @@ import (
 
 // sectionKey identifies the screen of a step's day among those of one query.
 type sectionKey struct {
-	clock       string
-	day         int    // of a daily clock
-	period      period // of other clocks
-	at, knownAt protocol.Instant
-	among       *screen.Expression
+	clock string
+	day   int // of a daily clock
+	step  narrowing
+	among *screen.Expression
 }
 
 // onDay returns screen.World.OnDay for screens with a condition among, which may be nil
 // (docs/reference/expressions.md, Ranks inside windows).
 func (s *screened) onDay(among *screen.Expression) func(screen.Step) *screen.World {
 	return func(step screen.Step) *screen.World {
-		key := sectionKey{clock: step.Clock, among: among}
-		if !step.Hindsight {
-			key.at, key.knownAt = s.q.At, s.q.KnownAt
+		key := sectionKey{clock: step.Clock, among: among, step: s.step}
+		if key.step.period = (period{}); step.Hindsight {
+			key.step = narrowing{hindsight: true}
 		}
 		if s.world.Cadences[step.Clock] == screen.Daily {
-			key.day, key.at, key.knownAt = step.Day, byEndOf(step.Day, key.at), byEndOf(step.Day, key.knownAt)
+			key.day, key.step.until = step.Day, byEndOf(step.Day, key.step.until)
+			if key.step.hindsight || !s.isOpen(step.Day) {
+				key.step.knownBy = byEndOf(step.Day, key.step.knownBy)
+			}
 		} else {
-			key.period = s.periodOf(step)
-			key.at = byEndOf(min(periodEnd(step.Day, key.period.cadence), step.Next-1), key.at)
-			key.at.Seconds = min(key.at.Seconds, key.period.until.Seconds)
+			key.step.period = s.periodOf(step)
+			key.step.until = byEndOf(min(periodEnd(step.Day, key.step.period.cadence), step.Next-1), key.step.until)
+			key.step.until = earlier(key.step.until, key.step.period.until)
 		}
 		if s.sections[key] == nil {
 			s.sections[key] = s.section(key)
@@ -77,38 +79,27 @@ func (s *screened) periodOf(step screen.Step) period {
 	return p
 }
 
-// atIn returns the latest report date that the screen sees in a table.
-func (s *screened) atIn(t *protocol.Table) protocol.Instant {
-	if s.period.until.Given && cadences[t.Cadence] == s.period.cadence {
-		return s.period.until
-	}
-	return s.q.At
-}
-
 // byEndOf returns the end of a day, or a limit if that is earlier.
-func byEndOf(day int, limit protocol.Instant) protocol.Instant {
-	if end := int64(day+1)*protocol.SecondsPerDay - 1; !limit.Given || end < limit.Seconds {
-		return protocol.At(end)
-	}
-	return limit
-}
+func byEndOf(day int, limit protocol.Instant) protocol.Instant { return earlier(endOfDay(day), limit) }
 
 // section describes the universe of a step's day.
 func (s *screened) section(key sectionKey) *screen.World {
-	then, q, keys := *s, *s.q, s.ranked
-	q.At, q.KnownAt, then.period = key.at, key.knownAt, key.period
-	then.q, then.among, then.day = &q, key.among, s.model.universeAt(&q)
+	then, keys := *s, s.ranked
+	then.step, then.among = key.step, key.among
+	if !s.q.Today {
+		then.day = endOfDay(then.date()).Seconds
+	}
 	then.openWorld()
 	then.world.Columns = s.world.Columns
 	if keys == nil {
-		keys = new(check).universe(s.model, &q)
+		keys = new(check).universe(s.model, s.q, then.day)
 	}
 	then.describe(keys)
 	then.narrow()
 	return then.world.Among(slices.DeleteFunc(slices.Clone(then.world.Subjects), func(of *screen.Subject) bool {
 		reports := of.History(key.clock, screen.Uncut)
-		if key.period.until.Given {
-			return len(reports) == 0 || reports[0].Day < key.period.first
+		if key.step.period.until.Given {
+			return len(reports) == 0 || reports[0].Day < key.step.period.first
 		}
 		return len(reports) == 0 || reports[0].Day != key.day
 	}))

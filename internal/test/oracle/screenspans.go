@@ -72,7 +72,7 @@ func (s *screened) choosesTypes() bool {
 		x, err := screen.Parse(text)
 		return err == nil && s.world.Separates(x, "", "flow")
 	}
-	return s.isRanking || tests(s.q.Where) || tests(s.q.Among)
+	return s.purpose == ofCondition || tests(s.q.Where) || tests(s.q.Among)
 }
 
 // checkSpans rejects an expression in which the lengths of flows matter and may differ. Its own

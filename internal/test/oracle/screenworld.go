@@ -14,9 +14,15 @@ import (
 // openWorld describes the catalog to package screen. The universe is empty until describe.
 func (s *screened) openWorld() {
 	s.described = map[string]*screen.Subject{}
-	s.world = &screen.World{Day: dayNumber(s.model.moment(s.q.At, s.q.KnownAt, s.model.today(s.table))), Find: s.subject, Columns: map[string]string{},
+	if s.ages == nil {
+		s.ages = map[uint32]*tableAges{}
+	}
+	s.world = &screen.World{Day: s.date(), Find: s.subject, Columns: map[string]string{},
 		Tables: map[string]map[string]string{}, Cadences: map[string]screen.Cadence{}, Spans: map[string]screen.Spans{},
-		Aliases: map[string]string{}, LastDay: s.lastDay}
+		Aliases: map[string]string{}, LastDay: s.lastDay, FirstTimely: s.firstTimely, AgesFrom: s.agesFrom}
+	if !s.model.mistakes("a window over events ends at the last event") {
+		s.world.HoldsEvents = s.holdsEvents
+	}
 	if s.world.OnDay = s.onDay(nil); s.sections == nil {
 		s.sections = map[sectionKey]*screen.World{}
 	}
@@ -96,26 +102,16 @@ type historyKey struct {
 func (s *screened) history(key string, id historyKey) *history {
 	t := s.tableOf(id.table)
 	h := &history{screened: s, key: key, of: t, stored: s.model.reportsOf(t, key), splits: s.splits(t, key, math.MinInt, s.world.Day),
-		views: map[[2]int][]*screen.Report{}}
+		delayed: s.delays(t), views: map[[2]int][]*screen.Report{}}
 	if shares := s.model.Shares; shares != nil {
 		h.splits, h.laterSplits = s.splits(t, key, math.MinInt, shares.day), s.splits(t, key, shares.day+1, math.MaxInt)
 	}
 	if id.hindsight {
-		unlimited, q := *s, *s.q
-		q.At, q.KnownAt = protocol.Instant{}, protocol.Instant{}
-		unlimited.q, unlimited.period, h.screened = &q, period{}, &unlimited
+		unlimited := *s
+		unlimited.step, h.screened = narrowing{hindsight: true}, &unlimited
 		h.laterSplits = unlimited.splits(t, key, s.world.Day+1, math.MaxInt)
 	}
 	return h
-}
-
-// knownIn returns the time by which the reports of a table must have been declared.
-func (s *screened) knownIn(t *protocol.Table) protocol.Instant {
-	fine := s.table.Cadence == protocol.CadenceDay || s.table.Cadence == protocol.CadenceMonth
-	if s.model.OfRows && fine && t.Number != s.table.Number && (!s.q.KnownAt.Given || s.q.At.Seconds < s.q.KnownAt.Seconds) {
-		return s.q.At
-	}
-	return s.q.KnownAt
 }
 
 func dayNumber(seconds int64) int { return int(protocol.DayStart(seconds) / protocol.SecondsPerDay) }
@@ -136,13 +132,14 @@ func describeSubject(s *protocol.Subject) *screen.Subject {
 	return of
 }
 
-// visible returns the reports of a subject that count (docs/internals/spec/semantics.md, rule 4),
-// newest first.
-func (s *screened) visible(t *protocol.Table, key string, knownAt protocol.Instant) []*protocol.Report {
-	reports := s.model.counting(t, key, nil, knownAt)
-	if t.Number == s.table.Number {
-		reports = within(s.model.counting(t, key, s.types, knownAt), s.span)
+// visible returns those of a subject's known reports that count (docs/internals/spec/semantics.md,
+// rule 4), newest first.
+func (s *screened) visible(t *protocol.Table, known []protocol.Report) []*protocol.Report {
+	types, span := s.types, s.span
+	if t.Number != s.table.Number {
+		types, span = nil, protocol.Range{}
 	}
+	reports := within(countingAmong(t, known, types, protocol.Instant{}), span)
 	reports = within(reports, protocol.Range{To: s.atIn(t)})
 	newestFirst(reports)
 	return reports
@@ -155,11 +152,8 @@ func (s *screened) splits(t *protocol.Table, key string, first, last int) map[in
 	if source == nil {
 		return nil
 	}
-	ratios, knownAt := map[int]float64{}, s.knownIn(source)
-	if s.model.Shares != nil {
-		knownAt = s.model.Shares.known
-	}
-	reports := visible(s.model.reportsOf(source, key), nil, knownAt)
+	ratios := map[int]float64{}
+	reports := visible(s.knownRatios(source, s.model.reportsOf(source, key)), nil, protocol.Instant{})
 	newestFirst(reports)
 	for _, r := range slices.Backward(reports) {
 		if day, ratio := dayNumber(r.ReportDate), value(r, column); day >= first && day <= last && ratio > 0 {
@@ -172,25 +166,22 @@ func (s *screened) splits(t *protocol.Table, key string, first, last int) map[in
 // history describes the reports of a subject in a table.
 type history struct {
 	*screened
-	key    string
-	of     *protocol.Table
-	stored []protocol.Report
-	splits map[int]float64
-	views  map[[2]int][]*screen.Report // by the numbers of stored reports that each limit of a cut admits
+	key     string
+	of      *protocol.Table
+	stored  []protocol.Report
+	delayed bool // its undated reports are known late
+	splits  map[int]float64
+	views   map[[2]int][]*screen.Report // by the numbers of stored reports that each limit of a cut admits
 
 	laterSplits map[int]float64 // after the query's date; only in hindsight and in adjusted rows
 }
 
 // under returns the reports that are visible within a cut, newest first.
 func (h *history) under(cut screen.Cut) []*screen.Report {
-	endOf := func(day int) protocol.Instant { return protocol.At(int64(day+1)*protocol.SecondsPerDay - 1) }
-	knownAt, until := endOf(cut.Known), endOf(cut.Until)
-	if limit := h.knownIn(h.of); limit.Given && limit.Seconds < knownAt.Seconds {
-		knownAt = limit
-	}
+	knownBy, until := endOfDay(cut.Known), endOfDay(cut.Until)
 	var admitted [2]int
 	for i := range h.stored {
-		if known(&h.stored[i], knownAt) {
+		if publicFrom(&h.stored[i], h.delayed) <= knownBy.Seconds {
 			admitted[0]++
 		}
 		if h.stored[i].ReportDate <= until.Seconds {
@@ -199,7 +190,7 @@ func (h *history) under(cut screen.Cut) []*screen.Report {
 	}
 	view, ok := h.views[admitted]
 	if !ok {
-		reports := within(h.visible(h.of, h.key, knownAt), protocol.Range{To: until})
+		reports := within(h.visible(h.of, h.knownReports(h.of, h.stored, knownBy)), protocol.Range{To: until})
 		c := newCalendar(h.model, h.of, h.key, reports)
 		for _, r := range reports {
 			view = append(view, h.report(r, c))

@@ -32,7 +32,7 @@ func (c *check) settings(t, by *protocol.Table) bool {
 	c.zone(t, by)
 	c.midnights(t, by)
 	c.ageSettings(t, by)
-	return t.Overdue != before.Overdue || t.Forecasts != before.Forecasts ||
+	return putCalendars(t, by) || t.Overdue != before.Overdue || t.Forecasts != before.Forecasts ||
 		t.MarketZone != before.MarketZone || t.LocalMidnights != before.LocalMidnights ||
 		t.Amendments != before.Amendments || !slices.Equal(t.ReportTypes, before.ReportTypes)
 }
@@ -155,10 +155,15 @@ func (m *Model) withoutInherited(t *protocol.Table, subject string, r *protocol.
 
 // counting returns the reports of a subject that count in a query (rules 4 and 28), in no order.
 func (m *Model) counting(t *protocol.Table, subject string, types []string, at protocol.Instant) []*protocol.Report {
+	return countingAmong(t, m.reportsOf(t, subject), types, at)
+}
+
+// countingAmong is counting for some reports of one subject.
+func countingAmong(t *protocol.Table, reports []protocol.Report, types []string, at protocol.Instant) []*protocol.Report {
 	if len(types) > 0 || len(t.ReportTypes) == 0 {
-		return visible(m.reportsOf(t, subject), types, at)
+		return visible(reports, types, at)
 	}
-	listed := visible(m.reportsOf(t, subject), t.ReportTypes, at)
+	listed := visible(reports, t.ReportTypes, at)
 	return slices.DeleteFunc(slices.Clone(listed), func(r *protocol.Report) bool {
 		return slices.ContainsFunc(listed, func(o *protocol.Report) bool {
 			return o.ReportDate == r.ReportDate && slices.Index(t.ReportTypes, o.Type) < slices.Index(t.ReportTypes, r.Type)

@@ -64,8 +64,8 @@ func (c *check) where(m *Model, text string, v *view, timestamp protocol.Instant
 	if span.To.Given && (!at.Given || span.To.Seconds < at.Seconds) {
 		at = span.To
 	}
-	s := screened{model: m, table: v.table, q: &protocol.Screen{Where: text, At: at, KnownAt: v.known}, types: v.types, span: span, isRanking: true,
-		day: m.moment(timestamp, v.known, m.today(v.table))}
+	s := screened{model: m, table: v.table, q: &protocol.Screen{Table: v.table.Name, Where: text, At: at, KnownAt: v.known},
+		purpose: ofCondition, types: v.types, span: span, day: m.moment(timestamp, v.known, m.today(v.table))}
 	s.parse(c)
 	return func(keys []string) (kept []string) {
 		s.ranked = keys

@@ -62,13 +62,13 @@ func (t *Target) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each f
 	}
 	body["at"] = dates
 	switch q.Known {
-	case protocol.KnownByDay:
+	case protocol.KnownUnsaid, protocol.KnownByDay:
 	case protocol.KnownAtDate:
 		body["known_at"] = fmt.Sprintf("at%+dd", q.Lag)
 	case protocol.KnownLatest:
 		body["known_at"] = "latest"
 	default:
-		delete(body, "known_at")
+		body["known_at"] = "soon"
 	}
 	e, _, err := t.callWhole("POST", "/api/v2/screen/dates", body.String(), &data, direct)
 	if err != nil {

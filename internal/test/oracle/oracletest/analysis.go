@@ -68,12 +68,12 @@ func (w *World) analysis(t *rapid.T) Query {
 
 // backtest draws the dates of a back-test, and what is known at each; few are refused.
 func (w *World) backtest(t *rapid.T, screen *protocol.Screen) *protocol.Backtest {
-	q := &protocol.Backtest{Screen: *screen, Known: pick(t, "known", []protocol.Knowledge{1, 2, 2, 3}), Dates: some(t, "dates", moments, 1, 4)}
+	q := &protocol.Backtest{Screen: *screen, Known: pick(t, "known", []protocol.Knowledge{1, 2, 2, 3, 0}), Dates: some(t, "dates", moments, 1, 4)}
 	if q.At = (protocol.Instant{}); rarely(t, "at beside dates") {
 		q.At = protocol.At(moments[0])
 	}
-	if rarely(t, "nothing is known") {
-		q.Known = pick(t, "odd known", []protocol.Knowledge{0, 4})
+	if rarely(t, "odd known") {
+		q.Known = 4
 	}
 	if q.Known == protocol.KnownAtDate {
 		q.Lag = pick(t, "lag", []int{0, 0, 30, -1, 200, protocol.MaxLag + 1})

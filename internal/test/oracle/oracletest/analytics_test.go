@@ -1,6 +1,7 @@
 package oracletest
 
 import (
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -12,7 +13,7 @@ import (
 
 // TestMistakesOverTimeAreCaught shows that the random markets and expressions reach each rule.
 func TestMistakesOverTimeAreCaught(t *testing.T) {
-	for _, mistake := range screen.MistakesOverTime {
+	for _, mistake := range slices.Concat(screen.MistakesOverTime, oracle.MistakesAsOf) {
 		testCaught(t, mistake, func(t *rapid.T) string {
 			model := oracle.New()
 			model.Mistake = mistake

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -36,6 +37,10 @@ var marketFormulas = []marketFormula{
 	{table: "px", id: "traded", text: "rank(close) + count()", fresh: "3d"},
 	{table: "px", id: "lately", text: "sum(rank(funds.net), 3d, 1)", topic: "half", fresh: "0d"},
 	{table: "finance", id: "filed", text: "count() + sum(rank(balance.assets), 3q, 1)", fresh: "2m"},
+	{table: "px", id: "everyone", text: "rank(close) + count()", fresh: protocol.FreshNone},
+	{table: "px", id: "paid", text: "sum(div.amount, 1q) + coalesce(div.amount, 0)"},
+	{table: "macro", id: "same", text: "rate"},
+	{table: "macro", id: "real", text: "rate - ttm(finance.eps) + px.close"},
 	{table: "px", id: "inflow", text: "sum(funds.net, last 9d)"},
 	{table: "px", id: "trend", text: "close / mean(close, 5d)"},
 	{table: "px", id: "above", text: "mean(close, 4d) - ttm(finance.eps)"},
@@ -48,8 +53,19 @@ var marketFormulas = []marketFormula{
 	{table: "px", id: "recent_cash", text: "sign(finance.same within 90d)", spelled: "sign(finance.cash within 90d)"},
 }
 
+var universeCall = regexp.MustCompile(`\b(rank|pct|demean|count)\(`)
+
+// screenFresh returns the option fresh of the screen that has the formula's values. A formula
+// without a function of the universe leaves out no subject.
+func (f *marketFormula) screenFresh() string {
+	if !universeCall.MatchString(cmp.Or(f.spelled, f.text)) {
+		return protocol.FreshNone
+	}
+	return f.fresh
+}
+
 // storedAs names the indicator that the formula "same" repeats in each table.
-var storedAs = map[string]string{"finance": "cash", "px": "volume"}
+var storedAs = map[string]string{"finance": "cash", "px": "volume", "macro": "rate"}
 
 // sessionWithFormulas checks queries with formulas against the model's screens.
 type sessionWithFormulas struct {
@@ -116,7 +132,11 @@ func (s *sessionWithFormulas) view() (marketFormula, protocol.View) {
 }
 
 func (s *sessionWithFormulas) someTime() protocol.Instant {
-	return protocol.At(s.market.last - among[int64](s.market, -2, 1, 9, 100, 300)*oneDay - 1)
+	end := s.market.last - among[int64](s.market, -2, 1, 9, 100, 300)*oneDay - 1
+	if s.oneIn(4) {
+		return protocol.At(end + 1 + among(s.market, timesOfDay...))
+	}
+	return protocol.At(end)
 }
 
 func (s *sessionWithFormulas) ranking() formulaQuery {
@@ -135,7 +155,7 @@ func (s *sessionWithFormulas) reports() formulaQuery {
 	f, v := s.view()
 	v.IDs = append(v.IDs, "same")
 	span := protocol.Range{From: protocol.At(s.market.last - 6*oneDay)}
-	if f.table == "finance" {
+	if f.table != "px" {
 		span.From.Seconds -= 250 * oneDay
 	}
 	if s.oneIn(3) {
@@ -156,7 +176,7 @@ func (s *sessionWithFormulas) adjusted() formulaQuery {
 	f, v := s.view()
 	v.IDs = append(v.IDs, "same")
 	end, days := s.market.last-s.rnd.Int64N(20)*oneDay, int64(6)
-	if f.table == "finance" {
+	if f.table != "px" {
 		days = 250
 	} else if s.oneIn(2) {
 		return formulaQuery{f, &protocol.Recent{View: v, Subjects: s.keys[1:3], Periods: []int64{end - 9*oneDay, end, s.market.last}, Adjusted: true}}
@@ -168,7 +188,7 @@ func (s *sessionWithFormulas) adjusted() formulaQuery {
 // askAdjusted compares whole adjusted histories of stored values with the model.
 func (s *sessionWithFormulas) askAdjusted() {
 	f, v := s.view()
-	v.IDs[0], v.With = map[string]string{"finance": "eps", "px": "close"}[f.table], among(s.market, 0, protocol.WithSuperseded)
+	v.IDs[0], v.With = map[string]string{"finance": "eps", "px": "close", "macro": "rate"}[f.table], among(s.market, 0, protocol.WithSuperseded)
 	s.ask(&protocol.Period{View: v, Subjects: s.keys, Range: protocol.Range{To: among(s.market, protocol.Instant{}, s.someTime())}, Adjusted: true})
 }
 
@@ -198,17 +218,7 @@ func (s *sessionWithFormulas) checkRanking(f marketFormula, q *protocol.Snapshot
 	if len(got.Subjects) != len(members.Subjects) {
 		return fmt.Errorf("%d rows, want %d", len(got.Subjects), len(members.Subjects))
 	}
-	equals := s.expected(f, q, q.Timestamp)
-	var screened protocol.ScreenResult
-	screen := &protocol.Screen{Table: f.table, Topic: q.Topic, Subjects: q.Subjects, At: q.Timestamp, KnownAt: q.KnownAt, ReportTypes: q.ReportTypes,
-		Sort: []protocol.ScreenKey{{Of: f.id, Order: q.Order}}, Columns: []protocol.ScreenColumn{{Of: f.id}}, Limit: q.Limit}
-	// Unlike a ranking, a screen sorts by a year-to-date value only if it tests the period.
-	if f.id == "same" || f.id == "doubled" {
-		screen.Where = "period is missing or period is not missing"
-	}
-	if err := s.target.Screen(screen, &screened); err != nil || len(screened.Rows) != len(got.Subjects) {
-		return fmt.Errorf("its screen has %d rows: %w", len(screened.Rows), err)
-	}
+	equals := s.expected(f, q, q.Timestamp, oracle.OfRanking)
 	for i, of := range got.Subjects {
 		member := slices.IndexFunc(members.Subjects, func(m *protocol.Subject) bool { return m.Key == of.Key })
 		if member < 0 || !sameBits(got.Column(1)[i], members.Column(0)[member]) {
@@ -217,11 +227,36 @@ func (s *sessionWithFormulas) checkRanking(f marketFormula, q *protocol.Snapshot
 		if err := equals(of.Key, got.Column(0)[i]); err != nil {
 			return err
 		}
-		if screened.Rows[i].Subject != of.Key || !sameBits(screened.Columns[0].Numbers[i], got.Column(0)[i]) {
-			return fmt.Errorf("row %d of its screen is %s with %v", i, screened.Rows[i].Subject, screened.Columns[0].Numbers[i])
-		}
 	}
-	return inOrder(got, 0, len(got.Subjects), q.Order)
+	return cmp.Or(inOrder(got, 0, len(got.Subjects), q.Order), s.checkScreen(f, q))
+}
+
+// checkScreen compares the formula in the target's screen that corresponds to a ranking.
+func (s *sessionWithFormulas) checkScreen(f marketFormula, q *protocol.Snapshot) error {
+	var got protocol.ScreenResult
+	screen := &protocol.Screen{Table: f.table, Topic: q.Topic, Subjects: q.Subjects, At: q.Timestamp, KnownAt: q.KnownAt, ReportTypes: q.ReportTypes,
+		Fresh: protocol.FreshNone, Sort: []protocol.ScreenKey{{Of: f.id, Order: q.Order}}, Columns: []protocol.ScreenColumn{{Of: f.id}}, Limit: q.Limit}
+	// Unlike a ranking, a screen sorts by a year-to-date value only if it tests the period.
+	if f.id == "same" || f.id == "doubled" {
+		screen.Where = "period is missing or period is not missing"
+	}
+	if err := s.target.Screen(screen, &got); err != nil {
+		return fmt.Errorf("its screen: %w", err)
+	}
+	stored := *screen
+	stored.Sort, stored.Columns = nil, nil
+	var members protocol.ScreenResult
+	if err := s.model.Screen(&stored, &members); err != nil || len(members.Rows) != len(got.Rows) {
+		return fmt.Errorf("its screen has %d rows, want %d: %w", len(got.Rows), len(members.Rows), err)
+	}
+	equals, ranked := s.expected(f, q, q.Timestamp, oracle.OfScreen), protocol.Result{IDs: []string{f.id}, Values: got.Columns[0].Numbers}
+	for i, row := range got.Rows {
+		if err := equals(row.Subject, got.Columns[0].Numbers[i]); err != nil {
+			return fmt.Errorf("in its screen, %w", err)
+		}
+		ranked.Subjects = append(ranked.Subjects, &protocol.Subject{Key: row.Subject})
+	}
+	return inOrder(&ranked, 0, len(got.Rows), q.Order)
 }
 
 func sameBits(a, b float64) bool { return a == b || math.Float64bits(a) == math.Float64bits(b) }
@@ -270,7 +305,7 @@ func (s *sessionWithFormulas) checkRows(q formulaQuery, got *protocol.Result) er
 			return err
 		}
 		if len(current.Heads) == 1 && current.Heads[0] == h {
-			if err := s.expected(q.marketFormula, q.query, at)(key, got.Column(0)[i]); err != nil {
+			if err := s.expected(q.marketFormula, q.query, at, oracle.OfRow)(key, got.Column(0)[i]); err != nil {
 				return fmt.Errorf("at %+v: %w", h, err)
 			}
 		}
@@ -287,13 +322,16 @@ func (s *sessionWithFormulas) checkRows(q formulaQuery, got *protocol.Result) er
 	return nil
 }
 
+// valueCheck returns an error if a subject has the wrong value.
+type valueCheck func(key string, got float64) error
+
 // expected returns a function that compares a subject's value with the model's screen of a formula.
-func (s *sessionWithFormulas) expected(f marketFormula, q protocol.Query, at protocol.Instant) func(key string, got float64) error {
+func (s *sessionWithFormulas) expected(f marketFormula, q protocol.Query, at protocol.Instant, purpose oracle.Purpose) valueCheck {
 	var rounding oracle.Rounding
 	var want protocol.ScreenResult
 	model, v := s.model.Recording(&rounding), q.Asked()
-	model.OfRows, model.Shares = q.Op() != protocol.OpSnapshot, model.SharesOf(q)
-	err := model.Screen(&protocol.Screen{Table: f.table, Topic: cmp.Or(f.topic, "all"), Fresh: f.fresh, At: at, KnownAt: v.KnownAt,
+	model.Purpose, model.Shares = purpose, model.SharesOf(q)
+	err := model.Screen(&protocol.Screen{Table: f.table, Topic: cmp.Or(f.topic, "all"), Fresh: f.screenFresh(), At: at, KnownAt: v.KnownAt,
 		ReportTypes: v.ReportTypes, Columns: []protocol.ScreenColumn{{As: "value", Of: cmp.Or(f.spelled, f.text)}}}, &want)
 	return func(key string, got float64) error {
 		if err != nil || rounding.Undecided {

@@ -12,7 +12,7 @@ import (
 )
 
 // market is a random history of tables of all cadences, with what real data has: gaps, late and
-// restated reports, splits, and fiscal years that differ or change.
+// restated reports, splits, fiscal years that differ or change, and subjects that stop and return.
 type market struct {
 	rnd   *rand.Rand
 	keys  []string
@@ -21,6 +21,9 @@ type market struct {
 	// bare is true while an expression may name flows without sq or ttm. Most uses of such flows are
 	// rejected, so few expressions have them.
 	bare bool
+	// zoned is set if the prices have a market zone. Their dates then have no times, which only a
+	// target with a node's conversion could store; CheckZones covers those.
+	zoned bool
 }
 
 const oneDay = protocol.SecondsPerDay
@@ -37,7 +40,8 @@ func (m *market) oneIn(n int) bool { return m.rnd.IntN(n) == 0 }
 
 func among[T any](m *market, list ...T) T { return list[m.rnd.IntN(len(list))] }
 
-// marketTables returns two quarterly tables, two daily ones and a monthly one.
+// marketTables returns two quarterly tables, two daily ones, a monthly one, and a daily one that
+// mostly holds events.
 func marketTables() []protocol.Table {
 	flow, ytd, stock := protocol.MeasureFlow, protocol.MeasureYTD, protocol.MeasureStock
 	return []protocol.Table{
@@ -49,13 +53,14 @@ func marketTables() []protocol.Table {
 			{ID: "close", PerShare: true}, {ID: "volume", Kind: flow}, {ID: "split"}}},
 		{Number: 4, Name: "funds", DefaultReportType: "close", Cadence: protocol.CadenceDay, Indicators: []protocol.Indicator{{ID: "net"}}},
 		{Number: 5, Name: "macro", DefaultReportType: "month", Cadence: protocol.CadenceMonth, Indicators: []protocol.Indicator{{ID: "rate"}}},
+		{Number: 6, Name: "div", DefaultReportType: "paid", Cadence: protocol.CadenceDay, Indicators: []protocol.Indicator{{ID: "amount"}}},
 	}
 }
 
 // setup returns the writes of the initial history. With idle subjects between them, the active ones
 // are in different chunks of whatever an engine keeps per subject.
 func (m *market) setup(idle int) []*protocol.Write {
-	writes := []*protocol.Write{{Tables: &protocol.PutTables{Tables: marketTables()}}, m.settings()}
+	writes := []*protocol.Write{{Tables: &protocol.PutTables{Tables: marketTables()}}, m.settings(), m.zones(), m.ageSettings()}
 	subjects := &protocol.PutSubjects{}
 	puts := map[string]*protocol.Put{}
 	for _, t := range marketTables() {
@@ -75,9 +80,17 @@ func (m *market) setup(idle int) []*protocol.Write {
 		if m.oneIn(4) {
 			subjects.Subjects = append(subjects.Subjects, m.fiscalChange(key))
 		}
+		if i > 0 && m.oneIn(5) {
+			subjects.Subjects = append(subjects.Subjects, m.statusChange(key))
+		}
 		m.filings(key, yearEnd, puts["finance"], puts["balance"])
 		m.prices(key, i == 0, puts["px"], puts["funds"])
 		m.months(key, puts["macro"])
+		m.dividends(key, i == 0, puts["div"])
+		if m.oneIn(8) {
+			table := among(m, "px", "px", "funds", "div", "finance")
+			puts[table].Reports = append(puts[table].Reports, m.futureReport(key))
+		}
 	}
 	writes = append(writes, &protocol.Write{Subjects: subjects})
 	for _, t := range marketTables() {
@@ -146,7 +159,7 @@ func (m *market) filings(key string, yearEnd int, finance, balance *protocol.Put
 	// Between these months, the subject reports only half years.
 	halfYearly := among(m, [2]int{}, [2]int{}, [2]int{}, [2]int{0, 37}, [2]int{0, 28}, [2]int{26, 37})
 	offsets := among(m, []int64{0}, []int64{0}, []int64{-3, 0, 2}, []int64{-28, -12, 0, 28, -29})
-	for month, last := 1, among(m, 37, 37, 37, 33, 22); month <= last; month++ {
+	for month, last := 1, among(m, 37, 37, 37, 37, 37, 33, 22, 19); month <= last; month++ {
 		quarter := (month-yearEnd+23)%12/3 + 1
 		onlyHalves := month > halfYearly[0] && month <= halfYearly[1]
 		if (month-yearEnd)%3 != 0 || m.oneIn(14) || yearly && quarter != 4 || onlyHalves && quarter%2 == 1 {
@@ -192,7 +205,7 @@ func (m *market) prices(key string, clean bool, px, funds *protocol.Put) {
 	clean = clean || m.oneIn(3)
 	price, flat, end := 20+m.rnd.Float64()*80, 0, m.last
 	if !clean {
-		end -= among[int64](m, 0, 0, 0, 1, 15) * oneDay
+		end -= among[int64](m, 0, 0, 0, 0, 1, 14, 15, 25) * oneDay
 	}
 	start := end - among[int64](m, 470, 470, 470, 365, 60, 4)*oneDay - int64(m.dense/100)*150*oneDay
 	for date := start; date <= end; date += oneDay {
@@ -209,7 +222,7 @@ func (m *market) prices(key string, clean bool, px, funds *protocol.Put) {
 		if !clean && m.oneIn(12) {
 			px.Reports = append(px.Reports, m.correction(r))
 		}
-		if !clean && dense && m.oneIn(40) {
+		if !clean && dense && !m.zoned && m.oneIn(40) {
 			px.Reports = append(px.Reports, m.versions(r)...)
 		}
 		if dense && !m.oneIn(4) {
@@ -238,10 +251,10 @@ func (m *market) quote(key string, date int64, price float64, clean bool) protoc
 // correction returns another report for the day of r: a restatement, a later one, or another type.
 func (m *market) correction(r protocol.Report) protocol.Report {
 	r.Values = []float64{r.Values[0] + 1, r.Values[1], r.Values[2]}
-	switch m.rnd.IntN(5) {
-	case 0:
+	switch kind := m.rnd.IntN(5); {
+	case kind == 0 && !m.zoned:
 		r.ReportDate += 16 * 3600
-	case 1:
+	case kind == 1:
 		r.Type = among(m, "auction", "late")
 	default:
 		r.DeclareDate = protocol.At(r.ReportDate + among[int64](m, 0, 1, 3, 20)*oneDay)
@@ -271,6 +284,9 @@ func (m *market) months(key string, macro *protocol.Put) {
 
 // change returns a write after which results that an engine keeps are out of date.
 func (m *market) change() *protocol.Write {
+	if m.oneIn(4) {
+		return m.changeOfAge()
+	}
 	key, p := among(m, m.keys...), &protocol.Put{Table: "px"}
 	recent := m.last - m.rnd.Int64N(12)*oneDay
 	switch m.rnd.IntN(13) {

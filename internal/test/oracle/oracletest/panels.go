@@ -112,7 +112,7 @@ func (m *market) panel() *protocol.Panel {
 	if m.oneIn(10) {
 		q.Among, q.Columns[3].Of = "fourth > 1.5", "mean(rank(px.volume), 3d, 1)"
 	}
-	step, hour := among[int64](m, 1, 1, 1, 2, 7, 20)*oneDay, among[int64](m, oneDay-1, oneDay-1, oneDay-1, 0, oneDay/2)
+	step, hour := among[int64](m, 1, 1, 1, 2, 7, 20)*oneDay, among[int64](m, oneDay-1, oneDay-1, oneDay-1, 0, among(m, timesOfDay...))
 	for back := among[int64](m, 5, 20, 40); back >= 0; back-- {
 		q.Dates = append(q.Dates, m.last-back*step+hour)
 	}

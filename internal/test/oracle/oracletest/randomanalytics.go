@@ -68,7 +68,10 @@ var marketPhrases = map[string][]string{
 		"{stat}({D}, {days})", "{stat}({D}, {days})", "{stat}({D}, {months})", "{rare}", "{rare}", "{rare}"},
 	"rare": {"change({D}, {back})", "eom({D}, 1m)", "eom({D}, 1q)", "cumsum({D})", "since({d}, {days})", "since({d}, {months})", "clip({D}, 0.55, {D})",
 		"smooth({D}, 2.5 / px.volume, {days})", "smooth({D}, if({d}, 0.55, missing), {months})", "argmax({D}, {days}, ties = first)",
-		"argmin({D}, {months}, ties = first)", "score(last({d}, {days}))"},
+		"argmin({D}, {months}, ties = first)", "score(last({d}, {days}))", "{E}", "{E}"},
+	// Numbers of the table of events.
+	"E": {"div.amount", "sum(div.amount, 1q)", "{fold}(div.amount, {months})", "count(div.amount > 2.5, 1y)", "ago(div.amount, 1d)",
+		"sum(div.amount, 2d, 1)", "div.amount within 30d", "sum(div.amount + {Q}, 6m)"},
 	"Q": {"{bare}", "balance.assets", "{bare}", "balance.book", "{trail}({flow})", "{trail}({flow})", "{trail}({flow})", "({Q} + {Q})", "({Q} / balance.assets)",
 		"ttm(finance.revenue within 120d)", "yoy(finance.revenue within 1q)", "ago({Q}, 1q)", "ago({Q}, 1y)", "yoy({Q})", "qoq({Q})", "cagr({Q}, 2y)", "fy({Q})", "fy({Q})",
 		"of({key}, {Q})", "{fold}({Q}, {quarters})", "{fold}({Q}, {quarters})", "{smooth}({Q}, 2q)", "{pair}({Q}, {Q}, {quarters})", "quantile({Q}, {p}, {quarters})",
@@ -101,7 +104,7 @@ var marketPhrases = map[string][]string{
 	"group": {"{d}", "ntile({S}, 2)", "report_date", "report_type", "topic", `if({d}, "up", name)`},
 
 	// Numbers of one subject, numbers of any kind, and conditions.
-	"S": {"{D}", "{Q}", "{D}", "{D}", "{D}", "{Q}", "{M}", "days(report_date, at)", "days(ago(report_date, 1y), at)", "score({d}, {Q} > 2.5)", "{odd}"},
+	"S": {"{D}", "{Q}", "{D}", "{D}", "{D}", "{Q}", "{M}", "{E}", "days(report_date, at)", "days(ago(report_date, 1y), at)", "score({d}, {Q} > 2.5)", "{odd}"},
 	"N": {"{S}", "{S}", "{S}", "{S}", "{S}", "{U}", "{S}", "{S}", "{S}", "{U}", "{W}"},
 	// Functions of the universe inside functions over time.
 	"W": {"ago({U}, 1y)", "ago(rank({D}{by}), {back})", "{fold}(pct({D}{by}), {short})", "corr(pct(px.close), midpct(px.volume{by}), 5d, 3)",
@@ -158,17 +161,17 @@ func (m *market) expression(phrase, table string) string {
 	return strings.ReplaceAll(text, table+".", "")
 }
 
-// moment returns the start or the end of a day, mostly a recent one, or no time.
+// moment returns the start or the end of a day or a time of day, mostly a recent one, or no time.
 func (m *market) moment() protocol.Instant {
 	if m.oneIn(3) {
 		return protocol.Instant{}
 	}
-	return protocol.At(m.last - m.rnd.Int64N(among[int64](m, 5, 40, 40, 400))*oneDay + among[int64](m, 0, oneDay-1, oneDay-1))
+	return protocol.At(m.last - m.rnd.Int64N(among[int64](m, 5, 40, 40, 400))*oneDay + among(m, 0, oneDay-1, oneDay-1, among(m, timesOfDay...)))
 }
 
 func (m *market) screen() *protocol.Screen {
-	q := &protocol.Screen{Table: among(m, "px", "px", "px", "finance", "finance", "balance", "funds", "macro"), At: m.moment()}
-	q.KnownAt = among(m, protocol.Instant{}, q.At, q.At, m.moment())
+	q := &protocol.Screen{Table: among(m, "px", "px", "px", "finance", "finance", "balance", "funds", "macro", among(m, "px", "div")), At: m.moment()}
+	q.KnownAt = among(m, protocol.Instant{}, protocol.Instant{}, q.At, protocol.At(protocol.MaxTime), m.moment())
 	q.Columns = []protocol.ScreenColumn{{As: "first", Of: m.expression("{N}", q.Table)},
 		{As: "second", Of: m.expression(among(m, "{N}", "{N}", "{N}", "{N}", "{N}", "first - {S}", "yoy(first)"), q.Table)}}
 	if m.oneIn(4) {
@@ -185,6 +188,8 @@ func (m *market) screen() *protocol.Screen {
 	}
 	if m.oneIn(8) && (q.At.Given || m.oneIn(4)) {
 		q.Fresh = among(m, "0d", "3d", "100d", "2m", "1q", "1y", "soon")
+	} else if m.oneIn(5) {
+		q.Fresh = protocol.FreshNone
 	}
 	if m.oneIn(8) {
 		q.ReportTypes = among(m, []string{"annual", "close", "month"}, []string{"quarter", "annual", "close", "late"}, []string{"parent", "auction"})
@@ -208,7 +213,11 @@ func (m *market) query() Query {
 	case 2:
 		q.At, q.KnownAt = protocol.Instant{}, protocol.Instant{}
 		end := m.last + oneDay - 1
-		return &protocol.Backtest{Screen: *q, Dates: []int64{end - 31*oneDay, end - oneDay, end}, Known: protocol.KnownAtDate, Lag: among(m, 0, -1, 30)}
+		b := &protocol.Backtest{Screen: *q, Dates: []int64{end - 31*oneDay, end - oneDay, end}}
+		if b.Known = among(m, protocol.KnownAtDate, protocol.KnownAtDate, protocol.KnownUnsaid, protocol.KnownLatest); b.Known == protocol.KnownAtDate {
+			b.Lag = among(m, 0, -1, 30)
+		}
+		return b
 	case 3:
 		q.Sort, q.Columns = nil, []protocol.ScreenColumn{{As: "first", Of: m.expression("{G}", q.Table)}, {As: "second", Of: "first / count()"}}
 		return &protocol.Groups{Screen: *q, By: m.expression(among(m, `tag("industry")`, `tag("industry")`, "ntile({S}, 3)", "ntile({S}, 12)", "{d}",
@@ -216,6 +225,8 @@ func (m *market) query() Query {
 	case 4:
 		view := protocol.View{Table: "px", IDs: []string{"close"}, KnownAt: q.KnownAt}
 		return &protocol.Snapshot{View: view, Subjects: m.keys, Timestamp: q.At, Where: m.expression("{C}", "px")}
+	case 5:
+		q.Only = m.keys[len(m.keys)/2:]
 	}
 	return q
 }

@@ -207,6 +207,12 @@ func (w *World) screen(t *rapid.T) *protocol.Screen {
 		q.Fresh = pick(t, "fresh", []string{"", "100d", "2q", "100y"})
 		q.ReportTypes = pick(t, "report types", [][]string{nil, {"annual"}, {"0408", "年报"}})
 	}
+	if q.Fresh == "" && sometimes(t, "all subjects") {
+		q.Fresh = protocol.FreshNone
+	}
+	if !q.KnownAt.Given && sometimes(t, "hindsight") {
+		q.KnownAt = protocol.At(protocol.MaxTime)
+	}
 	if rarely(t, "odd screen") {
 		w.spoil(t, q)
 	}

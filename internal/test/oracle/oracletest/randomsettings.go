@@ -24,6 +24,10 @@ func settingsUpdate(t *rapid.T) protocol.Table {
 			in.Shares, in.NotShares = shares, !shares
 		}
 	}
+	if sometimes(t, "ages") {
+		table.Overdue = pick(t, "overdue", []string{"200d", protocol.OverdueNever, "none", "1q", "0d", "", "soon"})
+		table.Forecasts, table.NoForecasts = often(t, "forecasts"), sometimes(t, "no forecasts")
+	}
 	if rarely(t, "bad setting") {
 		table.ReportTypes = pick(t, "bad types", [][]string{{"a", "a"}, {"a", "none"}, {"a\nb"}, {"1", "2", "3", "4", "5", "6", "7", "8", "9"}})
 	}

@@ -195,7 +195,7 @@ func (w *World) subjectUpdate(t *rapid.T) protocol.SubjectUpdate {
 		u.Name = text("name")
 	}
 	if u.Set&protocol.FieldStatus != 0 {
-		u.Status = text("status")
+		u.Status = pick(t, "delisted", []string{text("status"), text("status"), protocol.StatusDelisted, "DELISTED"})
 	}
 	if u.Set&protocol.FieldListingDate != 0 {
 		u.ListingDate = text("listing date")

@@ -67,8 +67,10 @@ func (z *zoneHistory) set(t *rapid.T) {
 	var tables []protocol.Table
 	for range pick(t, "changes", []int{1, 1, 2}) {
 		midnights := pick(t, "local midnights", []string{"", "", "set", "clear"})
+		forecasts := pick(t, "forecasts", []string{"", "", "set", "clear"})
 		tables = append(tables, protocol.Table{Name: pick(t, "of", []string{"finance", "finance", "macro"}), MarketZone: pick(t, "zone", zones),
 			LocalMidnights: midnights == "set", NoLocalMidnights: midnights == "clear",
+			Overdue: pick(t, "overdue", []string{"", "", "0d", "1d", "none"}), Forecasts: forecasts == "set", NoForecasts: forecasts == "clear",
 			Cadence: pick(t, "cadence", []protocol.Cadence{protocol.CadenceDay, 0, protocol.CadenceQuarter})})
 	}
 	z.write(&protocol.Write{Tables: &protocol.PutTables{Tables: tables}})
@@ -107,9 +109,10 @@ func (z *zoneHistory) remove(t *rapid.T) {
 
 // attributes writes a version that begins on the UTC day or the next.
 func (z *zoneHistory) attributes(t *rapid.T) {
-	u := protocol.SubjectUpdate{Set: protocol.FieldName | protocol.FieldTopics,
+	u := protocol.SubjectUpdate{Set: protocol.FieldName | protocol.FieldStatus | protocol.FieldTopics,
 		Effective: protocol.At(protocol.DayStart(z.now.Load()) + pick(t, "days ahead", []int64{0, 1})*protocol.SecondsPerDay)}
 	u.Key, u.Name = pick(t, "subject", z.world.Keys), pick(t, "name", []string{"one", "other"})
+	u.Status = pick(t, "status", []string{"listed", "listed", protocol.StatusDelisted})
 	u.Topics = []string{pick(t, "topic", topics[:2])}
 	z.write(&protocol.Write{Subjects: &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{u}}})
 }
@@ -120,12 +123,13 @@ func (z *zoneHistory) wait(t *rapid.T) {
 }
 
 // look asks for the stored dates, and for all that depends on today.
-func (z *zoneHistory) look(*rapid.T) {
+func (z *zoneHistory) look(t *rapid.T) {
 	view := protocol.View{IDs: []string{"assets"}, With: protocol.WithSubjects}
 	z.ask(&protocol.Snapshot{View: view, Topic: topics[0]})
 	z.ask(&protocol.Snapshot{View: view, Subjects: z.world.Keys, Where: `name = "one" or days(report_date, at) = 1`})
 	z.ask(&protocol.Screen{Topic: topics[0], Where: "days(report_date, at) >= 0"})
 	z.ask(&protocol.Screen{Topic: topics[0], Where: "rank(assets) = 1", At: protocol.At(z.first + 48*hour), Today: true})
+	z.ask(&protocol.Screen{At: z.optional(t), KnownAt: z.optional(t), Columns: []protocol.ScreenColumn{{Of: "assets"}, {Of: "at"}}})
 	view.With |= protocol.WithReports | protocol.WithSuperseded
 	z.ask(&protocol.Period{View: view, Subjects: z.world.Keys})
 }

@@ -161,8 +161,9 @@ func (t *term) step() span {
 }
 
 // Check returns an error if the functions of an expression do not suit the tables that they read.
-// Its names must exist.
+// Its names must exist. Check also fits the expression's windows to the tables of events.
 func (w *World) Check(e *Expression) error {
+	w.markEvents(e.root)
 	err := w.check(e.root)
 	if err == nil && w.lengths(e.root).misread {
 		return errMisread

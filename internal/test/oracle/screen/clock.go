@@ -16,6 +16,8 @@ type row struct {
 	foreign bool      // the row is directly inside of
 	outside string    // the table that is being stepped outside that of
 	stepped bool      // the row is inside a function over time, or of
+	atStep  bool      // the row is inside a function over time
+	anyAge  bool      // the row lists the parts of a call, which show even if step 0 is overdue
 	history []*Report // of that table, newest first
 	seen    Cut       // under which history was read
 	report  *Report   // nil at a step without a report
@@ -73,6 +75,7 @@ func (r row) step(report *Report) row {
 // jump is step without the rule that flows keep their span.
 func (r row) jump(report *Report) row {
 	r.report, r.origin, r.stepped, r.foreign = report, nil, true, false
+	r.atStep, r.anyAge = true, false
 	if report == nil {
 		return r
 	}
@@ -148,6 +151,9 @@ func (r row) start(t *term) (zero row, ok bool) {
 	}
 	if zero = r.inside(t).in(r.world.clock(t)); zero.table != r.table {
 		zero.origin = nil
+	}
+	if r.startsOverdue(t, zero) {
+		zero.report, zero.history = nil, nil
 	}
 	return zero, zero.report != nil && (zero.cadence() == Daily || zero.report.Period != 0 || t.what == "fy" || t.what == "cumsum" || t.last)
 }

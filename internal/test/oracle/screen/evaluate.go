@@ -124,7 +124,7 @@ func (r row) name(t *term) any {
 	}
 	table := r.world.table(t.table)
 	there := r.in(table)
-	if there.report == nil || there.tooOld(t) {
+	if there.report == nil || there.tooOld(t) || r.readsOverdue(t, there) {
 		return nil
 	}
 	if r.readsQuarter(t) {

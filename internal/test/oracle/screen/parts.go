@@ -64,6 +64,7 @@ func (r row) part(t *term, depth int) *Part {
 	if r.stepped && t.overUniverse() {
 		return p
 	}
+	r.anyAge = !r.stepped && t.overTime() && t.what != "streak"
 	if t.what == "sq" || t.what == "ttm" {
 		p.parts = r.quarters(t, depth+1)
 		return p
@@ -108,8 +109,10 @@ func (r row) looks(t *term) []row {
 		zero.origin = nil
 	}
 	steps, endless := zero.steps(t), t.what == "ema" || t.what == "rma" || t.what == "cumsum"
-	if change && !ok && r.readsInPlace(t) {
-		steps[0] = r.inside(t)
+	inPlace := r.inside(t)
+	inPlace.anyAge = false
+	if _, timely := inPlace.start(t); change && !timely && r.readsInPlace(t) {
+		steps[0] = inPlace
 	}
 	switch n := len(steps); {
 	case t.what == "streak":

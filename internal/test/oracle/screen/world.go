@@ -27,6 +27,13 @@ type World struct {
 	OnDay func(Step) *World
 	// LastDay returns the day of the newest report that any subject has in a table.
 	LastDay func(table string) int
+	// FirstTimely returns the oldest report day that is not overdue in a table, if ages count from
+	// a day. If it is nil, no report is overdue.
+	FirstTimely func(table string, from int) int
+	// AgesFrom returns the day from which the ages in a table count outside functions over time.
+	AgesFrom func(table string) int
+	// HoldsEvents reports whether a table is one of events. If it is nil, no table is.
+	HoldsEvents func(table string) bool
 	// Undecided, if not nil, is set when a result depends on what the specification leaves open.
 	Undecided *bool
 
@@ -75,6 +82,7 @@ func (w *World) column(t *term, mistake string) *term {
 		if x, err = parse(text, mistake); err != nil {
 			panic(err)
 		}
+		w.markEvents(x.root)
 		if w.parsed == nil {
 			w.parsed = map[string]*Expression{}
 		}

@@ -1,0 +1,110 @@
+package oracletest
+
+import (
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// This file gives a market what the rules of docs/reference/as-of.md depend on.
+
+// timesOfDay are seconds of a UTC day in winter: in the trading hours of New York and Shanghai, and
+// on both sides of their closes and midnights.
+var timesOfDay = []int64{
+	hour / 2, 5*hour - 2, 5*hour - 1, 5 * hour, 7*hour - 1, 7 * hour, 14*hour + 1860, 16*hour - 1, 16 * hour, 18 * hour, 21*hour - 1, 21 * hour,
+}
+
+// zones gives some tables a market zone. It must precede their reports, whose dates it would move.
+func (m *market) zones() *protocol.Write {
+	var tables []protocol.Table
+	for _, name := range []string{"px", "funds", "finance"} {
+		tables = append(tables, protocol.Table{Name: name, MarketZone: among(m, "", "", "", "America/New_York", "America/New_York", "Asia/Shanghai")})
+	}
+	m.zoned = tables[0].MarketZone != ""
+	return &protocol.Write{Tables: &protocol.PutTables{Tables: tables}}
+}
+
+// ageSettings changes the calendars of the prices, and some limits of age and flags of forecasts.
+func (m *market) ageSettings() *protocol.Write {
+	newYork := protocol.Calendar{Name: "new_york", Zone: "America/New_York", Hours: "09:30-16:00", Closed: []string{"2024-02-19", "2024-02-07..2024-02-08"},
+		Short: []protocol.ShortDay{{Day: "2024-02-23", Hours: "09:30-13:00"}}}
+	shanghai := protocol.Calendar{Name: "shanghai", Zone: "Asia/Shanghai", Hours: "09:30-11:30, 13:00-15:00", Weekdays: "sun-thu"}
+	night := protocol.Calendar{Name: "night", Zone: "UTC", Hours: "21:00-05:00"}
+	always := protocol.Calendar{Name: "always", Zone: "UTC"}
+	calendars := [][]protocol.Calendar{{{Name: protocol.NoSetting}}, {newYork}, {newYork}, {shanghai}, {newYork, shanghai}, {night}, {always, newYork}}
+	tables := []protocol.Table{{Name: "px", Calendars: among(m, calendars...)}}
+	for _, t := range marketTables() {
+		change := protocol.Table{Name: t.Name, Forecasts: m.oneIn(4)}
+		change.NoForecasts = !change.Forecasts
+		switch {
+		case !m.oneIn(6):
+			change.Overdue = protocol.NoSetting
+		case t.Cadence == protocol.CadenceDay:
+			change.Overdue = among(m, protocol.OverdueNever, "0d", "3d", "3w", "2m")
+		default:
+			change.Overdue = among(m, protocol.OverdueNever, "200d", "2q", "1y")
+		}
+		tables = append(tables, change)
+	}
+	return &protocol.Write{Tables: &protocol.PutTables{Tables: tables}}
+}
+
+// statusChange delists a subject or lists it again, from the beginning or from a recent day.
+func (m *market) statusChange(key string) protocol.SubjectUpdate {
+	u := protocol.SubjectUpdate{Subject: protocol.NewSubject(key), Set: protocol.FieldStatus}
+	u.Status = among(m, protocol.StatusDelisted, protocol.StatusDelisted, "Delisted", "listed")
+	if !m.oneIn(3) {
+		u.Effective = protocol.At(m.last - m.rnd.Int64N(among[int64](m, 5, 40))*oneDay)
+	}
+	return u
+}
+
+// dividends adds a few reports a year. Some subjects pay about every eighth day, which is the limit
+// of reporting regularly, and some never pay.
+func (m *market) dividends(key string, pays bool, div *protocol.Put) {
+	if !pays && m.oneIn(4) {
+		return
+	}
+	gap := among[int64](m, 91, 91, 91, 30, 9, 8) * oneDay
+	date := m.last - among[int64](m, 0, 3, 20, 100, 380)*oneDay
+	for range 1 + m.rnd.IntN(6) {
+		div.Reports = append(div.Reports, protocol.Report{Subject: key, ReportDate: date, Values: []float64{m.amount()},
+			DeclareDate: among(m, protocol.Instant{}, protocol.At(date-20*oneDay))})
+		date -= gap
+	}
+}
+
+// futureReport returns a report with a mistyped year, which may have been declared already.
+func (m *market) futureReport(key string) protocol.Report {
+	return protocol.Report{Subject: key, ReportDate: day("2204-03-30"), Values: []float64{m.amount()},
+		DeclareDate: among(m, protocol.Instant{}, protocol.At(m.last-9*oneDay))}
+}
+
+// changeOfAge returns a write after which subjects may leave the universe or return to it, without
+// a change of their own reports.
+func (m *market) changeOfAge() *protocol.Write {
+	key, p := among(m, m.keys...), &protocol.Put{Table: "px"}
+	switch m.rnd.IntN(8) {
+	case 0, 1: // Some subjects trade again after a pause, which makes the others overdue.
+		m.last += among[int64](m, 3, 13, 14, 15) * oneDay
+		for i, key := range m.keys {
+			if i == 0 || !m.oneIn(3) {
+				p.Reports = append(p.Reports, m.quote(key, m.last, 20+m.rnd.Float64()*80, true))
+			}
+		}
+	case 2: // The newest days are deleted, so that ages count from an earlier day.
+		return &protocol.Write{Remove: &protocol.Remove{Kind: protocol.RemoveReports, Table: among(m, "px", "px", "funds", "div"),
+			Range: protocol.Range{From: protocol.At(m.last - among[int64](m, 0, 2, 12)*oneDay)}}}
+	case 3: // A subject begins to report regularly, which may end the table's events.
+		p.Table = "div"
+		for back := range among[int64](m, 1, 3, 60) {
+			p.Reports = append(p.Reports, protocol.Report{Subject: key, ReportDate: m.last - back*oneDay, Values: []float64{m.amount()}})
+		}
+	case 4:
+		p.Table = among(m, "px", "funds", "finance")
+		p.Reports = append(p.Reports, m.futureReport(key))
+	case 5:
+		return m.ageSettings()
+	default:
+		return &protocol.Write{Subjects: &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{m.statusChange(key)}}}
+	}
+	return &protocol.Write{Put: p}
+}

@@ -1,0 +1,53 @@
+package screen
+
+import "slices"
+
+// This file applies the limits of age to values (docs/reference/as-of.md, Overdue values).
+
+// overdue reports whether the current report of a table, which r reads by entering it, is too old.
+func (r row) overdue(table string, current *Report) bool {
+	if table == "" || r.anyAge || r.world.FirstTimely == nil {
+		return false
+	}
+	from := r.day
+	if !r.atStep {
+		from = r.world.AgesFrom(table)
+	}
+	return current.Day < r.world.FirstTimely(table, from)
+}
+
+// readsOverdue reports whether a name of an indicator is missing because its report, that of the
+// row there, is overdue. The function whose clock the table is has tested its step 0 instead.
+func (r row) readsOverdue(name *term, there row) bool {
+	if name.span.n > 0 && r.mistake != "within does not lift the limit" || r.mistake == "overdue values are read" {
+		return false
+	}
+	return there.table != r.table && r.overdue(there.table, there.report)
+}
+
+// startsOverdue reports whether a function over time is missing because its step 0, zero, is
+// overdue.
+func (r row) startsOverdue(t *term, zero row) bool {
+	if t.last || zero.report == nil || zero.table == r.table || r.mistake == "an overdue step 0 is read" {
+		return false
+	}
+	lifts := func(name *term) bool {
+		return name.what == "name" && name.span.n > 0 && r.world.table(name.table) == zero.table
+	}
+	return !r.world.has(t, lifts) && r.overdue(zero.table, zero.report)
+}
+
+// markEvents makes each window of weeks, months, quarters or years over a table of events a window
+// with last. Inner windows come first, because they decide the clocks of those around them.
+func (w *World) markEvents(t *term) {
+	for _, arg := range t.args {
+		w.markEvents(arg)
+	}
+	isCalendar := t.isWindow() && slices.Contains([]string{"w", "m", "q", "y"}, t.span.unit) && t.every.n == 0
+	if isCalendar && w.HoldsEvents != nil && w.HoldsEvents(w.clock(t)) {
+		t.last = true
+	}
+}
+
+// UsesUniverse reports whether an expression has a function of the universe.
+func (w *World) UsesUniverse(e *Expression) bool { return w.usesUniverse(e.root) }
