@@ -98,6 +98,16 @@ func (v *Visibility) firstUnfinishedDay(c *Catalog, slot int, time int64) int64 
 	return day
 }
 
+// FirstOpenDay returns the first second of the earliest day that is not over in some table at a time
+// of day.
+func (v *Visibility) FirstOpenDay(rt *Root, time int64) int64 {
+	first := int64(series.Latest)
+	for slot := range rt.Slots() {
+		first = min(first, v.firstUnfinishedDay(rt.catalog, slot, time))
+	}
+	return first
+}
+
 // HasFutureReports reports whether Visibility.Until may hide a report of some tables.
 func (r *Root) HasFutureReports(slots []int, until protocol.Instant) bool {
 	v := Visibility{Until: until}

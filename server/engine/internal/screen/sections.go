@@ -77,6 +77,12 @@ type sectionUse struct {
 	until int64
 	// lagged is the query's model.Visibility.Lagged.
 	lagged bool
+	// timedDay is the first second of the query's day if at is a time of day, and otherwise
+	// series.Earliest.
+	timedDay int64
+	// openDay is the first second of the earliest day that is not over if known is a time of day,
+	// and otherwise series.Latest.
+	openDay int64
 	// demands is set in the demand pass.
 	demands bool
 }
@@ -218,6 +224,7 @@ func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, clock *pit.Table, p
 		use.known = series.Latest
 		use.until = series.Latest
 	}
+	use.readTimesOfDay(r)
 	daily := clock.Rules().Daily
 	// The rows dst[:filled] have been written.
 	filled := 0
@@ -278,9 +285,8 @@ func (s *sectionResults) valuesOfDays(use sectionUse, days []int32) [][]float64 
 		path.days = append(path.days[:first+same], days[same:]...)
 		path.values = path.values[:first+same]
 		for _, day := range days[same:] {
-			// A step sees what was known at the end of its day, but never more than the query sees.
 			end := pit.EndOfDay(int64(day))
-			date := sectionDate{at: min(use.at, end), known: min(use.known, end), lagged: use.lagged}
+			date := sectionDate{at: use.atOfStep(end, series.Latest), known: use.knownOfStep(end), lagged: use.lagged}
 			path.values = append(path.values, s.valuesAt(date, day, use.demands))
 		}
 	}
@@ -306,7 +312,7 @@ func (s *sectionResults) valuesOfPeriods(use sectionUse, clock *pit.Table, piece
 		// The path differs from this step on, so replace the rest of the path. A period's reports
 		// are declared after it ends, so only the query limits their declare dates.
 		period, end := step.Period(clock.Rules().Monthly, use.until)
-		date := sectionDate{at: min(use.at, end, period.Until), known: use.known, lagged: use.lagged, period: period}
+		date := sectionDate{at: use.atOfStep(end, period.Until), known: use.known, lagged: use.lagged, period: period}
 		values := s.valuesAt(date, step.Day, use.demands)
 		path.periods = append(path.periods[:index], step)
 		path.values = append(path.values[:index], values)
@@ -368,8 +374,8 @@ func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session
 	}
 	limits := make([]pit.Date, len(dates))
 	for i, d := range dates {
-		// Only the step on the day of the query can have its time of day.
-		timed := u.reader.Timed && (model.IsTimeOfDay(protocol.At(d.at)) || d.known != series.Latest && model.IsTimeOfDay(protocol.At(d.known)))
+		// Only the newest steps can have the query's time of day.
+		timed := u.reader.Timed && (isTimeOfDay(d.at) || isTimeOfDay(d.known))
 		limits[i] = pit.Date{At: d.at, Known: d.known, OwnKnown: d.known, Lagged: d.lagged, Timed: timed}
 	}
 	timeline := s.universe.dates.beginTimeline(limits, u.members.count())

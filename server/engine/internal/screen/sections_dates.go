@@ -3,8 +3,11 @@ package screen
 import (
 	"cmp"
 
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
 // A cross-section is a function of the universe inside a function over time (sections.go). It must
@@ -38,6 +41,44 @@ type sectionDate struct {
 	// period is the range of report dates that count as the same month or quarter. It is not given
 	// for a daily step.
 	period model.Period
+}
+
+// isTimeOfDay reports whether a limit, which may be series.Latest, lies within a day.
+func isTimeOfDay(limit int64) bool {
+	return limit != series.Latest && model.IsTimeOfDay(protocol.At(limit))
+}
+
+// readTimesOfDay completes the use of a query that may have a time of day. The order of two times
+// does not tell which of them sees more, because a market's day is not that of UTC.
+func (s *sectionUse) readTimesOfDay(r *pit.Reader) {
+	s.timedDay, s.openDay = series.Earliest, series.Latest
+	if r.Timed && isTimeOfDay(s.at) {
+		s.timedDay = r.Day * protocol.SecondsPerDay
+	}
+	if r.Timed && isTimeOfDay(s.known) {
+		s.openDay = r.FirstOpenDay(r.Root, s.known)
+	}
+}
+
+// atOfStep returns the limit on report dates of a step whose day or period has the last second end.
+// until is a further limit.
+func (s *sectionUse) atOfStep(end, until int64) int64 {
+	limit := min(s.at, until)
+	// East of UTC, the query's time may precede that second, and still stand for the next day.
+	if limit == s.at && end < s.timedDay {
+		return end
+	}
+	return min(limit, end)
+}
+
+// knownOfStep returns the limit on declare dates of a daily step whose day has the last second end.
+// The step sees what was known then, but never more than the query sees. West of UTC, the day may not
+// be over at a time after that second.
+func (s *sectionUse) knownOfStep(end int64) int64 {
+	if end >= s.openDay {
+		return s.known
+	}
+	return min(s.known, end)
 }
 
 // compare defines an order of dates that is the same on all shards.
