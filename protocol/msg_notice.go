@@ -24,16 +24,14 @@ const (
 	NoticeMixedSpans = "mixed_spans"
 	// NoticeMixedTypes means that reports of unrelated types are compared.
 	NoticeMixedTypes = "mixed_types"
-	// NoticeLookAhead means that reports were, or may have been, declared after the query's date.
+	// NoticeLookAhead means that a query has asked for reports that were declared after its date.
 	NoticeLookAhead = "look_ahead"
-	// NoticeStale means that the current reports of some subjects are old.
+	// NoticeStale means that a ranking has overdue reports, or that fresh leaves out every subject.
 	NoticeStale = "stale"
 	// NoticeAssumedFiscalYear means that fiscal years are assumed to end in December.
 	NoticeAssumedFiscalYear = "assumed_fiscal_year"
 	// NoticeTruncated means that the limit All did not return all rows.
 	NoticeTruncated = "truncated"
-	// NoticeOldWindow means that a window ends long before the query's date.
-	NoticeOldWindow = "old_window"
 	// NoticeUnadjustedPrice means that a price in a backtest jumps as it would at a split.
 	NoticeUnadjustedPrice = "unadjusted_price"
 	// NoticeZeroPrice means that the prices of a subject in a backtest end with 0.
@@ -48,11 +46,6 @@ const (
 	NoticeIntraday = "intraday"
 	// NoticeUnknownKey means that a key in the function of() names no subject.
 	NoticeUnknownKey = "unknown_key"
-	// NoticeStaleUniverse means that a function of the universe includes old reports.
-	NoticeStaleUniverse = "stale_universe"
-	// NoticeSameDay means that a query at a time of day sees a report that may have been published
-	// later that day.
-	NoticeSameDay = "same_day"
 	// NoticeMovedMidnight means that a midnight among times of day was read as a whole day.
 	NoticeMovedMidnight = "moved_midnight"
 	// NoticeLateRanks means that ranks inside a window lack reports that were declared late.

@@ -71,6 +71,22 @@ func (r research) screenBars(q protocol.Screen) (protocol.ScreenResult, map[stri
 	return split, r.messages(whole.Notices, split.Notices, err)
 }
 
+func TestMissingDataNamesAnOverdueReport(t *testing.T) {
+	r := openPatchy(t)
+	r.write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: "books", Overdue: "30d"}}}})
+	for where, cause := range map[string]string{
+		"books.sales > 0":               "the newest report for books.sales, of 2020-12-31, is overdue; import newer reports",
+		"close > mean(books.sales, 2q)": "the newest report for mean(books.sales, 2q), of 2020-12-31, is overdue",
+		"per_sale > 0":                  "per_sale reads another table, where the newest report is overdue",
+		"books.sales within 1y > 0":     "",
+	} {
+		_, notices := r.screenBars(protocol.Screen{Where: where})
+		if got := notices[protocol.NoticeMissingData]; !strings.Contains(got, cause) || cause == "" && got != "" {
+			t.Errorf("%s: %q, want %q", where, got, cause)
+		}
+	}
+}
+
 func TestMissingDataNamesTheCauseAndARemedyThatWorks(t *testing.T) {
 	const newest = "the newest report, of 2021-02-09, lacks volume,"
 	r, replacement := openPatchy(t), regexp.MustCompile(`write (.*) in place of (.*)$`)

@@ -132,25 +132,9 @@ func TestAPanelHasTheNoticesOfAllItsScreens(t *testing.T) {
 			}
 		}
 	}
-	if len(seen) < 4 {
+	if len(seen) < 2 {
 		t.Errorf("only these notices occur: %v", slices.Collect(maps.Keys(seen)))
 	}
-}
-
-func TestRemediesOfLookAheadWorkInAPanel(t *testing.T) {
-	r := openResearch(t)
-	for subject, lag := range map[string]int64{"A": -1, "B": 90} {
-		r.put("fin", subject, "2023-06-30", lag, 1)
-		r.put("fin", subject, "2023-12-31", lag, 2)
-	}
-	q := protocol.Panel{Known: protocol.KnownAtDate, RowSubjects: []string{"A", "A"}, RowTimes: endsOf("2024-01-02", "2024-06-28")}
-	for _, q.Lag = range []int{0, 90} {
-		r.expect(q, "fin", "x", "[2 2]", protocol.NoticeLookAhead, "set known_at to at-90d")
-	}
-	q.Lag = -90
-	r.expect(q, "fin", "x", "[1 2]", protocol.NoticeLookAhead, "")
-	q.Lag, q.RowSubjects = 0, []string{"B", "B"}
-	r.expect(q, "fin", "x", "[1 2]", protocol.NoticeLookAhead, "")
 }
 
 func TestAPanelNoticesEmptyDatesButAJoinMayLeaveOutRows(t *testing.T) {
@@ -204,19 +188,20 @@ func TestARankingByDayCountsOnlyTheLateRanksOfItsRows(t *testing.T) {
 	}
 }
 
-func TestRemedyOfTheSameDayWorks(t *testing.T) {
+func TestAJoinAtATimeOfDaySeesOnlyFinishedDays(t *testing.T) {
 	r := openResearch(t)
+	r.put("ny", "A", "2024-01-02", -1, 2)
 	r.put("ny", "A", "2024-01-03", -1, 3)
 	r.put("ny", "A", "2024-01-04", -1, 4)
-	for hour, text := range map[int64]string{14: "perhaps later that day", 1: "a later day in the market"} {
+	// In New York, these hours after the end of 3 January in UTC are 20:00 on that day, and 09:00 on the next.
+	for hours, want := range map[int64]string{0: "[3 4]", 1: "[2 4]", 14: "[3 4]"} {
 		q := protocol.Panel{Known: protocol.KnownAtDate, RowSubjects: []string{"A", "A"}, RowTimes: endsOf("2024-01-03", "2024-01-06")}
-		r.expect(q, "ny", "x", "[3 4]", protocol.NoticeSameDay, "")
-		q.RowTimes[0] += hour * 3600
-		r.expect(q, "ny", "x", "[4 4]", protocol.NoticeSameDay, text)
-		r.expect(q, "ny", `of("A", x)`, "[4 4]", protocol.NoticeSameDay, text)
-		r.expect(q, "ny", "ago(x, 1d)", "[3 3]", protocol.NoticeSameDay, "")
-		q.Lag = -1
-		r.expect(q, "ny", "x", "[3 4]", protocol.NoticeSameDay, "")
+		q.RowTimes[0] += hours * 3600
+		for _, column := range []string{"x", `of("A", x)`} {
+			if got, notices := r.panel(q, "ny", column); got != want || len(notices) > 0 {
+				t.Errorf("%s after %d hours: %s with %v, want %s", column, hours, got, notices, want)
+			}
+		}
 	}
 }
 

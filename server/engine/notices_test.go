@@ -140,51 +140,31 @@ func TestNoticeOfLookAhead(t *testing.T) {
 		"finance b 2020-12-31 annual 2021-02-01 1 1 2", "finance b 2019-12-31 annual 2021-04-15 1 1 2", "finance u 2021-01-31 annual - 1 1 3",
 		"px a 2021-03-31 day - 10", "px b 2021-03-31 day 2021-04-01 10")
 	checkNotices(t, e, []noticeCase{
-		{&protocol.Screen{At: at}, "look_ahead 1: the reports of 1 subject were declared after 2021-03-31; set known_at to 2021-03-31"},
-		{&protocol.Screen{At: at, Where: "yoy(equity) > 0"}, "look_ahead 2"},
-		{&protocol.Screen{At: at, KnownAt: at}, "look_ahead 1: the reports of 1 subject have no declare date*90 days after at"},
-		{&protocol.Screen{At: at, KnownAt: protocol.At(at.Seconds + 90*protocol.SecondsPerDay)}, ""},
-		{&protocol.Screen{At: at, KnownAt: at, Subjects: []string{"a", "b"}}, ""},
+		{&protocol.Screen{At: at}, ""},
 		{&protocol.Screen{At: at, KnownAt: protocol.At(protocol.MaxTime)}, ""},
-		{&protocol.Screen{}, ""},
-		{&protocol.Screen{At: at, Table: "px"}, ""},
-		{&protocol.Screen{At: at, Table: "px", Where: "finance.equity > 0"}, `look_ahead 1: the reports in table "finance" of 1 subject were`},
-		{rankedBy("equity", protocol.Snapshot{Timestamp: at}), "look_ahead 1"},
+		{&protocol.Screen{At: at, Table: "px", Where: "finance.equity > 0"}, ""},
+		{rankedBy("equity", protocol.Snapshot{Timestamp: at}), "look_ahead 1: the reports of 1 subject were declared after 2021-03-31; set known_at to 2021-03-31"},
+		{rankedBy("equity", protocol.Snapshot{Timestamp: at, View: protocol.View{KnownAt: at}}), ""},
 		{rankedBy("equity", protocol.Snapshot{Range: protocol.Range{To: at}}), ""},
 		{&protocol.Backtest{Dates: []int64{at.Seconds}, Known: protocol.KnownLatest}, ""},
 	})
 }
 
 func TestNoticeOfStaleReports(t *testing.T) {
-	e := openFilings(t, "finance a 2020-05-26 annual 2020-06-01 1 1 3", "finance b 2020-05-25 annual 2020-06-01 1 1 2",
-		"finance c 2021-03-31 annual 2021-04-01 1 1 4", "px a 2021-06-20 day - 10", "px c 2021-06-19 day - 10")
-	later := protocol.At(day("2025-01-01"))
+	e := openFilings(t, "finance a 2019-09-28 annual 2020-06-01 1 1 3", "finance b 2019-09-27 annual 2020-06-01 1 1 2",
+		"finance c 2021-03-31 annual 2021-04-01 1 1 4", "px a 2021-06-20 day - 10", "px c 2021-05-19 day - 10")
 	checkNotices(t, e, []noticeCase{
-		{&protocol.Screen{}, "stale 1: among the matches, the reports of 1 subject are over 400 days old on 2021-06-30; set fresh to 400d"},
-		{&protocol.Screen{Fresh: "400d"}, ""},
+		{&protocol.Screen{}, ""},
+		{&protocol.Screen{Fresh: protocol.FreshNone}, ""},
+		{&protocol.Screen{Where: "px.close > 0"}, ""},
 		{&protocol.Screen{Fresh: "1d"}, "stale 3: fresh leaves out every subject on 2021-06-30, because the newest report is of 2021-03-31"},
-		{sortedBy("equity", protocol.Screen{Limit: 2}), ""},
-		{sortedBy("equity", protocol.Screen{Limit: 2, Where: "equity > 0"}), "stale 1"},
-		{&protocol.Screen{Where: "equity > 2"}, ""},
-		{&protocol.Groups{By: "category"}, "stale 1"},
-		{&protocol.Screen{Table: "px"}, "stale 1: *set fresh to 10d"},
-		{&protocol.Screen{Where: "px.close > 0"}, `stale 1: among the matches, the reports in table "px"*write px.close within 10d`},
-		{&protocol.Screen{Where: "px.close within 11d > 0"}, ""},
-		{rankedBy("equity", protocol.Snapshot{}), "stale 1: *set from to 2020-05-26"},
-		{rankedBy("equity", protocol.Snapshot{Range: protocol.Range{From: protocol.At(day("2020-05-26"))}}), ""},
+		{rankedBy("equity", protocol.Snapshot{}),
+			"stale 1: among the matches, the reports of 1 subject are older than 550d on 2021-03-31; set from to 2019-09-28"},
+		{rankedBy("equity", protocol.Snapshot{Range: protocol.Range{From: protocol.At(day("2019-09-28"))}}), ""},
 		{rankedBy("equity", protocol.Snapshot{Ranking: protocol.Ranking{Limit: 2}}), ""},
-		{rankedBy("equity", protocol.Snapshot{Where: "equity > 0"}), `stale 1: *add report_date >= date("2020-05-26") to the condition`},
-		{&protocol.Screen{At: later}, ""}, // in the future, the table counts as an archive
+		{rankedBy("equity", protocol.Snapshot{Where: "equity > 0"}), `stale 1: *add report_date >= date("2019-09-28") to the condition`},
 	})
-
-	archive := openFilings(t, "finance a 2010-12-31 annual 2011-02-01 1", "finance b 2005-12-31 annual 2006-02-01 1")
-	past := protocol.At(day("2015-01-01"))
-	checkNotices(t, archive, []noticeCase{
-		{&protocol.Screen{}, `stale 1: *on 2010-12-31; set among to report_date >= date("2009-11-26")`},
-		{&protocol.Screen{Among: `report_date >= date("2009-11-26")`}, ""},
-		{&protocol.Screen{At: past, KnownAt: past}, "stale 2: *the table ends on 2010-12-31, so set at to that date or import newer reports"},
-	})
-	if _, cached := archive.AppendDependencies(nil, rankedBy("revenue", protocol.Snapshot{Notices: true})); cached {
+	if _, cached := e.AppendDependencies(nil, rankedBy("revenue", protocol.Snapshot{Notices: true})); cached {
 		t.Error("a ranking with notices can be cached, but they depend on the date")
 	}
 }

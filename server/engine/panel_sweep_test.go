@@ -118,7 +118,7 @@ func TestNoticesAtManyDatesAreThoseOfSingleScreens(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if !codes[protocol.NoticeStale] || !codes[protocol.NoticeOldWindow] {
+	if !codes[protocol.NoticeMissingData] {
 		t.Errorf("the dates have only the notices %v", codes)
 	}
 }

@@ -112,26 +112,18 @@ func TestNoticesOfComputedKeys(t *testing.T) {
 			noticeCase{sortedBy(`of(tag("fund"), usd)`, protocol.Screen{Table: "px", Subjects: []string{"A"}}), "unknown_key 1"},
 			noticeCase{sortedBy("usd", protocol.Screen{Table: "px", Subjects: []string{"A"}}), ""}))
 		l.put("fx", "fx:GBP 2023-03-20 4")
-		checkNotices(t, l.Engine, append(requestsInDollars(`stale 1: *on 2023-03-31, the latest report of "fx:GBP" in table "fx" is of 2023-03-20, `+
-			"over 10 days old; import newer reports, or write fx.usd within 10d"),
-			noticeCase{sortedBy(`close * of("fx:GBP", fx.usd)`, px), "stale 3"},
-			noticeCase{sortedBy(`close * of(tag("currency"), fx.usd within 10d)`, px), ""}))
-		l.put("fx", "fx:GBP 2023-03-31 4")
-		l.SetClock(func() time.Time { return time.Unix(day("2024-03-31"), 0) })
-		checkNotices(t, l.Engine, requestsInDollars("")) // an archive
-		l.put("px", "A 2024-03-31 1", "B 2024-03-31 1")
-		checkNotices(t, l.Engine, []noticeCase{{sortedBy("usd", px), "stale 2: the function of finds*set fresh to 10d"}})
+		checkNotices(t, l.Engine, requestsInDollars(""))
 	})
 }
 
 func TestAPanelNoticesComputedKeysOnEveryDate(t *testing.T) {
 	eachCurrencySample(t, func(l ledger) {
-		l.put("fx", "fx:GBP 2023-03-01 4", "fx:GBP 2023-03-31 5")
+		l.put("fx", "fx:GBP 2023-03-31 5")
 		apply(t, l.Engine, tagging(protocol.Instant{}, "B currency=fx:GBP"))
 		q := &protocol.Panel{Screen: protocol.Screen{Table: "px", Notices: true, Columns: []protocol.ScreenColumn{{Of: "usd"}}}}
 		var batch protocol.PanelBatch
 		_, err := l.Call(t.Context(), operation.Call{Op: protocol.OpPanel, Request: q, Response: &batch, Each: func() error { return nil }})
-		if err != nil || len(batch.Notices) != 1 || !strings.Contains(batch.Notices[0].Message, `1 subject: on 2023-03-30, the latest report of "fx:GBP"`) {
+		if err != nil || len(batch.Notices) != 1 || !strings.Contains(batch.Notices[0].Message, `1 subject: on 2023-03-30, "fx:GBP" has no report`) {
 			t.Errorf("%+v, %v", batch.Notices, err)
 		}
 	})
@@ -139,12 +131,11 @@ func TestAPanelNoticesComputedKeysOnEveryDate(t *testing.T) {
 
 func TestABacktestNoticesTheComputedKeysOfItsPrice(t *testing.T) {
 	eachCurrencySample(t, func(l ledger) {
-		l.put("fx", "fx:GBP 2023-03-01 4")
 		apply(t, l.Engine, tagging(protocol.Instant{}, "B currency=fx:GBP"))
 		q := &protocol.Returns{Price: "px.usd", Weight: "close", Delay: protocol.Some(0), Backtest: protocol.Backtest{Known: protocol.KnownAtDate,
 			Dates: []int64{day("2023-03-30"), day("2023-03-31")}, Screen: protocol.Screen{Table: "px", Notices: true}}}
 		var p protocol.Performance
-		if err := l.Returns(t.Context(), q, &p); err != nil || len(p.Notices) == 0 || !strings.Contains(p.Notices[0].Message, `report of "fx:GBP"`) {
+		if err := l.Returns(t.Context(), q, &p); err != nil || len(p.Notices) == 0 || !strings.Contains(p.Notices[0].Message, `no subject has the key "fx:GBP"`) {
 			t.Errorf("%+v, %v", p.Notices, err)
 		}
 	})

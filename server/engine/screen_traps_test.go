@@ -74,30 +74,17 @@ func trapScreen(t *testing.T, s *sharded, q protocol.Screen, column string) (val
 	return fmt.Sprint(r.Columns[0].Numbers), notices
 }
 
-func TestRemediesOfWindowsWork(t *testing.T) {
+func TestCalendarWindowsOverEventsEndAtTheQueryDate(t *testing.T) {
 	s, q := trapShards(t), protocol.Screen{Table: "px", At: trapDay, Subjects: []string{"A"}}
-	for _, c := range []struct {
-		trap, code string
-		remedy     int
-		want       string
-	}{
-		{"sum(div.x, 1y)", "old_window", 0, "[8]"}, {"sum(div.x within 1y, 1y)", "old_window", 0, "[8]"}, {"count(div.x > 0, 90d, 1)", "old_window", 0, "[0]"},
+	for column, want := range map[string]string{
+		"sum(div.x, 1y)": "[8]", "sum(div.x within 1y, 1y)": "[8]", "count(div.x > 0, 3m)": "[0]", "max(ended.x, 1y, 1)": "[NaN]",
 	} {
-		_, notice := trapScreen(t, s, q, c.trap)
-		if !strings.HasPrefix(notice, c.code) || strings.Count(notice, "\n") != 1 {
-			t.Errorf("%s: notices %q, want one of %s", c.trap, notice, c.code)
-			continue
-		}
-		remedy := regexp.MustCompile(`write ([^;\n]+)`).FindAllStringSubmatch(notice, -1)[c.remedy][1]
-		if got, again := trapScreen(t, s, q, remedy); got != c.want || again != "" {
-			t.Errorf("%s, as %s: %s with %q, want %s", c.trap, remedy, got, again, c.want)
+		if got, notice := trapScreen(t, s, q, column); got != want || notice != "" {
+			t.Errorf("%s: %s with %q, want %s", column, got, notice, want)
 		}
 	}
-	if got, notice := trapScreen(t, s, protocol.Screen{Table: "div", At: trapDay}, "sum(x, last 1y)"); got != "[8 0]" || notice != "" {
+	if got, notice := trapScreen(t, s, protocol.Screen{Table: "div", At: trapDay}, "sum(x, 1y)"); got != "[8 0]" || notice != "" {
 		t.Errorf("a screen of the payments: %s with %q", got, notice)
-	}
-	if _, notice := trapScreen(t, s, q, "max(ended.x, 1y, 1) + max(x, 1y) + sum(f.x, 2y)"); !strings.HasPrefix(notice, "stale") || strings.Count(notice, "\n") != 1 {
-		t.Errorf("prices that have ended: %q", notice)
 	}
 }
 

@@ -30,10 +30,7 @@ func (j *Join) MoveMidnight(row int) {
 // node may have taken a day for a time of day.
 func (j *Join) Notices(ofNode []protocol.Notice) []protocol.Notice {
 	all := slices.Clone(ofNode)
-	if j.Days {
-		return slices.DeleteFunc(all, func(n protocol.Notice) bool { return n.Code == protocol.NoticeSameDay })
-	}
-	if j.midnights == 0 {
+	if j.Days || j.midnights == 0 {
 		return all
 	}
 	return append(all, protocol.Notice{Code: protocol.NoticeMovedMidnight, Count: j.midnights, Message: fmt.Sprintf(

@@ -34,6 +34,8 @@ const (
 	Gap
 	// ShortHistory means that the history begins too late.
 	ShortHistory
+	// Overdue means that the current report in another table is too old to be read.
+	Overdue
 )
 
 // Cause is the result of a diagnosis. It shares no memory with the texts of the query.
@@ -87,8 +89,8 @@ type Suspects struct {
 	// Indicators lists the stored indicators that the item reads, including through formulas. It
 	// omits Diagnosis.Events.
 	Indicators []Column
-	// OverTime is true if the item has a function over time. Otherwise the only possible cause is
-	// an indicator that earlier reports of the subject have and its current report lacks.
+	// OverTime is true if the item has a function over time. Otherwise the only possible causes are
+	// an overdue report, and an indicator that earlier reports of the subject have and its current report lacks.
 	OverTime bool
 }
 

@@ -20,6 +20,10 @@ func (c *causeFinder) diagnoseIndicator(n *node, s partSite) Cause {
 	if err != nil || slices.Contains(c.events, Column{place.Table, indicator.Column}) {
 		return Cause{}
 	}
+	table, _ := c.catalog.Table(n.table)
+	if cause := c.diagnoseAge(n, s, table, c.ageOf(n, table, s.ctx)); cause.Lack != NoLack {
+		return cause
+	}
 	// The probe stored reads the indicator however old its report is, and however many months the
 	// report covers.
 	place.Within = Span{}
@@ -32,6 +36,22 @@ func (c *causeFinder) diagnoseIndicator(n *node, s partSite) Cause {
 		return Cause{}
 	}
 	return c.diagnoseAbsence(n, s, stored)
+}
+
+// diagnoseAge returns a cause if a node reads a table whose current report exists, but is overdue.
+// At a step of a function over time, an overdue report is one of the gaps of that function.
+func (c *causeFinder) diagnoseAge(n *node, s partSite, table Table, age Age) Cause {
+	if !age.Limited || s.ctx.steps.active {
+		return Cause{}
+	}
+	current := func(ctx evalContext) (compiledValue, error) {
+		one, err := c.constantOne(ctx)
+		return c.requireReport(one, Place{Table: table.Slot, Age: age}, ctx), err
+	}
+	if c.hasValue(s.route, current) {
+		return Cause{}
+	}
+	return datedCause(Overdue, n, c.probe(s.route, c.reportDateIn(table)))
 }
 
 // diagnoseAbsence diagnoses a node whose value is absent from a report, by looking at the history
@@ -69,6 +89,9 @@ func datedCause(lack Lack, n *node, day float64) Cause {
 
 // diagnoseOverTime selects the rule for a function over time.
 func (c *causeFinder) diagnoseOverTime(n *node, s partSite) Cause {
+	if cause := c.diagnoseAge(n, s, c.clockOf(n), c.ageOfCall(n, s.ctx)); cause.Lack != NoLack {
+		return cause
+	}
 	if n.callsSQOrTTM() {
 		return c.withLastValue(c.diagnoseQuarters(n, s), n, s)
 	}

@@ -6,16 +6,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// The engine attaches notices to a result, for example if a query reads reports that were
-// declared after its date. A notice needs facts about the expressions
-// and facts about the data. This file collects the facts about the expressions, as one Usage for
-// each table. It reads no data.
+// The engine attaches notices to a result, for example if a query compares reports of unrelated
+// types. A notice needs facts about the expressions and facts about the data. This file collects
+// the facts about the expressions, as one Usage for each table. It reads no data.
 //
 // To walk, in this file, is to traverse a
 // tree, and has nothing to do with the Walk of a function over time.
 //
-// traps.go, usage_keys.go and usage_universes.go fill individual fields of Usage, and
-// usage_shared.go caches the result.
+// usage_keys.go fills Usage.Keys, and usage_shared.go caches the result.
 
 // Scope is the set of subjects whose values an expression compares with each other or with one
 // threshold. Each scope contains the narrower scopes, so the larger of two Scopes is the wider.
@@ -38,13 +36,7 @@ type Usage struct {
 	Table int
 	// Compared is the widest scope in which any indicator of the table is used.
 	Compared Scope
-	// Unbounded is the spelling of an indicator that is read without a limit on its age ("within"),
-	// so that its value may be outdated. It is empty if there is none.
-	Unbounded string
-	// Months is roughly how far functions over time look back. It is 0 if no such function reads
-	// the table.
-	Months int
-	// Periods is true if any of those functions steps through fiscal periods.
+	// Periods is true if a function over time steps through fiscal periods.
 	Periods bool
 	// Fiscal is true if a value depends on the quarter in which the fiscal year ends.
 	Fiscal bool
@@ -53,30 +45,15 @@ type Usage struct {
 	// Spans lists the flows whose spans affect a comparison in a ranking, which screens reject
 	// instead. It has at most one element for each Kind, and only AddSpans fills it.
 	Spans []SpanUsage
-
-	// The next two fields describe calls that often do not mean what the user expects (traps.go).
-	// Each holds the first such call that reads the table, and is empty if there is none.
-
-	// Quarters is the spelling of a call to sq or ttm.
+	// Quarters is the spelling of the first call to sq or ttm that reads the table, if there is any.
 	Quarters string
-	// Window is a daily window that ends at the subject's latest report, however old that is.
-	Window Rewrite
 
 	// The remaining fields are set only for the query's own table.
 
 	// Keys describes the calls to of().
 	Keys []*KeyUsage
-	// Universes describes the functions of the universe that may count outdated subjects.
-	Universes []UniverseUsage
-	// Current holds the slots of the tables whose current reports are read, as opposed to only
-	// earlier reports.
-	Current []int
 	// MayRank is true if a function of the universe may occur inside a function over time.
 	MayRank bool
-
-	// quotesLiterals is true if a function over time contains a literal or a parameter. A notice
-	// may quote that function, so other queries of the same Shape cannot share the usages.
-	quotesLiterals bool
 }
 
 // SpanUsage is a Flow or YTD indicator whose span changes the outcome of a comparison.
@@ -116,9 +93,6 @@ func Usages(catalog Catalog, items []Item, firstColumn int, constants []Constant
 		}
 		ctx.grouped = items[i].Grouped
 		collector.walk(root, ctx)
-	}
-	if collector.otherSubjects || collector.acrossUniverse {
-		collector.tables[0].Universes = universeUsages(&collector.compiler)
 	}
 	if collector.otherSubjects {
 		collector.tables[0].Keys = keyUsages(&collector.compiler, firstColumn, constants)
@@ -163,8 +137,6 @@ type usageCollector struct {
 	// tables holds the usages that have been found. tables[0] belongs to the query's own table, and
 	// also takes the facts about the whole query.
 	tables []Usage
-	// acrossUniverse is true if a function of the universe occurs.
-	acrossUniverse bool
 	// formulas memoizes the usages that noteFormula finds. It is nil until it is needed.
 	formulas map[*Formula][]Usage
 	// otherSubjects is true if of() occurs, or a formula with its own universe, which may contain
@@ -175,9 +147,8 @@ type usageCollector struct {
 // usageContext describes the functions that enclose a node.
 type usageContext struct {
 	scope Scope
-	// months is how far the enclosing functions look back in total. It is positive exactly inside a
-	// function over time.
-	months int
+	// overTime is true inside a function over time.
+	overTime bool
 	// grouped is true in an item that is evaluated for groups of subjects (Item.Grouped).
 	grouped bool
 	// inFiscalYear is true inside fy.
@@ -187,10 +158,8 @@ type usageContext struct {
 	// inQuarters is true inside a function that reads year-to-date values as single quarters.
 	inQuarters bool
 	// fromQueryDate is true inside eom or a window with "last", which count from the date of the
-	// query and so read no outdated report.
+	// query and not in fiscal periods.
 	fromQueryDate bool
-	// skipsCurrent is true inside a function that does not read step 0, such as ago.
-	skipsCurrent bool
 }
 
 // usageOf returns the Usage of a table, and adds it if necessary. The pointer is valid until the
@@ -244,18 +213,11 @@ func (uc *usageCollector) walkName(n *node, ctx usageContext) {
 		// The name is "at", the date of the query.
 		return
 	}
-	var name treeWriter
-	name.node(&node{op: opName, table: n.table, name: n.name}, syntax.PrecOr)
-	uc.noteCurrent(table.Slot, ctx)
 	u := uc.usageOf(table.Slot)
 	u.Compared = max(u.Compared, ctx.scope)
-	u.Months = max(u.Months, ctx.months)
-	u.Periods = u.Periods || ctx.months > 0 && !ctx.fromQueryDate
+	u.Periods = u.Periods || ctx.overTime && !ctx.fromQueryDate
 	u.Fiscal = u.Fiscal || ctx.inFiscalYear || (ctx.inQuarterSum || ctx.inQuarters) && indicator.Kind == YTD
 	u.AddsFlows = u.AddsFlows || ctx.inQuarterSum && indicator.Kind == Flow
-	if n.span.N == 0 && !ctx.fromQueryDate && u.Unbounded == "" {
-		u.Unbounded = string(name.dst)
-	}
 }
 
 // walkCall is walk for a function call.
@@ -265,47 +227,43 @@ func (uc *usageCollector) walkCall(n *node, ctx usageContext) {
 	case name == "of":
 		// The argument reads another subject, which KeyUsage covers.
 		uc.otherSubjects = true
-		// In the query's own table, of() reads the day of the current report.
-		if clock := uc.clockOf(n.withoutKey()); clock.Slot == uc.ownTableAt(n).Slot {
-			uc.noteCurrent(clock.Slot, ctx)
-		}
 		if key := n.computedKey(); key != nil {
 			uc.walk(key, ctx)
 		}
 		return
 	case n.fn.Family == syntax.OfUniverse:
-		uc.acrossUniverse = true
-		uc.tables[0].MayRank = uc.tables[0].MayRank || ctx.months > 0
+		uc.tables[0].MayRank = uc.tables[0].MayRank || ctx.overTime
 		ctx.scope = WholeUniverse
 		if ctx.grouped {
 			ctx.scope = Matches
 		}
 	case n.fn.Family == syntax.OfPeriods:
-		uc.tables[0].quotesLiterals = uc.tables[0].quotesLiterals || hasLiteral(n)
-		// noteTraps writes to the Usage of the clock, which exists only after the arguments have
-		// been walked.
-		defer uc.noteTraps(n)
-		ctx.months += lookBack(n)
+		if n.callsSQOrTTM() {
+			// The Usage of the clock exists only after the arguments have been walked.
+			defer uc.noteQuarters(n)
+		}
+		ctx.overTime = true
 		ctx.fromQueryDate = ctx.fromQueryDate || n.last
 		ctx.inFiscalYear = ctx.inFiscalYear || name == "fy"
 		ctx.inQuarterSum = name == "sq" || name == "ttm"
-		ctx.skipsCurrent = ctx.skipsCurrent || n.fn.id == fnAgo || n.fn.id == fnAhead || n.fn.id == fnEOM
 		ctx.inQuarters = ctx.inQuarters || ownQuarters(n, uc.clockOf(n)) != noQuarters
 	}
 	uc.walkArgs(n, ctx)
 }
 
-// noteCurrent records that the current report of a table is read, unless an enclosing function
-// skips step 0.
-func (uc *usageCollector) noteCurrent(slot int, ctx usageContext) {
-	if own := &uc.tables[0]; !ctx.skipsCurrent && !slices.Contains(own.Current, slot) {
-		own.Current = append(own.Current, slot)
+// noteQuarters records a call to sq or ttm in the Usage of its clock. A call that reads only other
+// subjects has no such Usage.
+func (uc *usageCollector) noteQuarters(n *node) {
+	slot := uc.clockOf(n).Slot
+	i := slices.IndexFunc(uc.tables, func(u Usage) bool { return u.Table == slot })
+	if i >= 0 && uc.tables[i].Quarters == "" {
+		uc.tables[i].Quarters = canonicalText(n)
 	}
 }
 
 // noteFormula records the usage of a formula that has its own universe, and so was not expanded
-// into the query. It walks the formula with a separate collector, and takes over only MayRank
-// and Current. It ignores an expanded formula, whose tree the caller walks.
+// into the query. It walks the formula with a separate collector, and takes over only MayRank.
+// It ignores an expanded formula, whose tree the caller walks.
 func (uc *usageCollector) noteFormula(n *node, ctx usageContext) {
 	if len(n.args) > 0 {
 		return
@@ -323,29 +281,5 @@ func (uc *usageCollector) noteFormula(n *node, ctx usageContext) {
 		inner.walk(expander.copyOf(f.tree.root, origin), usageContext{})
 		uc.formulas[f] = inner.tables
 	}
-	uc.tables[0].MayRank = uc.tables[0].MayRank || ctx.months > 0 || inner.tables[0].MayRank
-	for _, slot := range inner.tables[0].Current {
-		uc.noteCurrent(slot, ctx)
-	}
-}
-
-// lookBack estimates how many months a function over time looks back. The result is at least 1.
-func lookBack(n *node) int {
-	if n.last {
-		// days matters only for a span in days or weeks, for which Months returns 0.
-		days := max(n.span.N, n.span.weekDays())
-		return max(n.span.Months(), days/monthDays, 1)
-	}
-	switch n.fn.Name {
-	case "qoq", "sq":
-		return quarterMonths
-	case "yoy", "ttm", "fy":
-		return yearMonths
-	case "ahead":
-		return 1
-	case "ago", "cagr", "change", "cross":
-		return max(n.span.Months(), 1)
-	}
-	// A window includes step 0, so its oldest step lies one unit less than its span back.
-	return max(n.span.Months()-n.span.unitMonths(), 1)
+	uc.tables[0].MayRank = uc.tables[0].MayRank || ctx.overTime || inner.tables[0].MayRank
 }

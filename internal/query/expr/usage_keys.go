@@ -9,9 +9,9 @@ import (
 )
 
 // of(key, x) reads x from another subject, as in of(tag("currency"), fx.usd). The engine warns if
-// that subject does not exist or if its reports are outdated, and so must know which subjects a
-// query reads. For each call to of(), this file compiles a small program that computes only the
-// key, which is the text that names the other subject.
+// that subject does not exist or has no reports, and so must know which subjects a query reads.
+// For each call to of(), this file compiles a small program that computes only the key, which is
+// the text that names the other subject.
 //
 // A key matters only for the subjects that reach the call. In if(category = "adr", of(tag("home"),
 // close), close), the key program therefore gives a missing key for subjects of other categories.
@@ -24,23 +24,14 @@ type KeyUsage struct {
 	Scope Scope
 	// Literal is true if the key is not computed.
 	Literal bool
-	// Reads lists the indicators that the call reads from the other subject, in order of
-	// appearance.
-	Reads []KeyRead
+	// Tables lists the slots of the tables that the call reads, in order of appearance.
+	Tables []int
 
 	// program computes the key.
 	program   *Program
 	constants []Constant
 	// err is the error from compiling the key, if there was any.
 	err error
-}
-
-// KeyRead is an indicator that is read from the current report of another subject.
-type KeyRead struct {
-	Table int
-	// Bounded is true if the indicator is read with "within", which limits the age of the report.
-	Bounded bool
-	Name    string
 }
 
 // Qualified returns the expression that names an indicator with its table.
@@ -107,9 +98,9 @@ type keyFinder struct {
 type keyContext struct {
 	scope Scope
 	path  []keyPathCall
-	// reads points to the KeyUsage.Reads of the innermost call to of(). It is nil where no
+	// reads points to the KeyUsage.Tables of the innermost call to of(). It is nil where no
 	// indicators are to be recorded.
-	reads *[]KeyRead
+	reads *[]int
 }
 
 // keyPathCall is one call on a path: an enclosing call that determines for which subjects a key is
@@ -157,8 +148,8 @@ func (k *keyFinder) walk(n *node, ctx keyContext) {
 			k.walk(expander.copyOf(f.tree.root, origin), keyContext{scope: WholeUniverse})
 		}
 	case n.op == opFormula && n.span.N > 0, n.last:
-		// The node is a formula with "within", a call to eom, or a window with "last". Each limits
-		// the age of the reports that it reads, so they cannot be outdated.
+		// The node is a formula with "within", a call to eom, or a window with "last". Each asks
+		// for the reports of a span, so it is no fault if there are none.
 		ctx.reads = nil
 	case n.op != opCall:
 		// An operator passes its context on to its operands.
@@ -203,24 +194,21 @@ func (k *keyFinder) walkName(n *node, ctx keyContext) {
 	}
 	if ctx.reads != nil && !isAttribute(n) && !k.isQueryDate(n) {
 		table, _ := k.catalog.Table(n.table)
-		*ctx.reads = appendNew(*ctx.reads, KeyRead{Table: table.Slot, Bounded: n.span.N > 0, Name: n.name})
+		*ctx.reads = appendNew(*ctx.reads, table.Slot)
 	}
 }
 
-// walkOf records a call to of() and compiles its key, unless the call cannot read an outdated
-// report.
+// walkOf records a call to of() and compiles its key, unless the key is the literal key of a
+// subject.
 func (k *keyFinder) walkOf(n *node, ctx keyContext) {
 	use := &KeyUsage{Scope: ctx.scope, Literal: n.computedKey() == nil, constants: k.constants}
 	if !use.Literal {
 		k.walk(n.computedKey(), ctx)
 	}
 	inner := k.enterCall(ctx, n, 0)
-	inner.reads = &use.Reads
+	inner.reads = &use.Tables
 	k.walk(n.args[len(n.args)-1], inner)
-	readsOtherTable := slices.ContainsFunc(use.Reads, func(r KeyRead) bool { return r.Table != k.ownTable.Slot })
-	if use.Literal && k.catalog.HasSubject(n.name) && !readsOtherTable {
-		// The other subject exists, and is read only in the query's table. There, of() takes the
-		// report of the same day as the row's own report, so it is never the older of the two.
+	if use.Literal && k.catalog.HasSubject(n.name) {
 		return
 	}
 	id := k.identifyPath(inner.path)

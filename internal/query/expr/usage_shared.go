@@ -15,9 +15,9 @@ type SharedUsages struct {
 // program computes which subject a call to of() reads (see KeyUsage).
 const maxSharedBytes = 16 << 10
 
-// ShareUsages prepares the usages of one query for reuse by other queries. It returns nil if the
-// usages may quote a literal, which differs between queries, or if their key programs are too
-// large. The result keeps references to the parsed texts, but not to the constants.
+// ShareUsages prepares the usages of one query for reuse by other queries. It returns nil if their
+// key programs are too large. The result keeps references to the parsed texts, but not to the
+// constants.
 func ShareUsages(usages []Usage) *SharedUsages {
 	bytes := 0
 	for _, key := range usages[0].Keys {
@@ -25,7 +25,7 @@ func ShareUsages(usages []Usage) *SharedUsages {
 			bytes += key.program.bytes
 		}
 	}
-	if usages[0].quotesLiterals || bytes > maxSharedBytes {
+	if bytes > maxSharedBytes {
 		return nil
 	}
 	return &SharedUsages{usages: withConstants(usages, nil)}
@@ -53,12 +53,4 @@ func withConstants(usages []Usage, constants []Constant) []Usage {
 		copied[0].Keys[i].constants = constants
 	}
 	return copied
-}
-
-// hasLiteral reports whether a node or a descendant is a literal or a parameter of the query, so
-// that its spelling may differ between queries of one Shape. The literals of a formula do not
-// count, because they are the same in all queries.
-func hasLiteral(n *node) bool {
-	isLiteral := n.fromParameter != nil || n.op == opNumber || n.op == opText || n.op == opDate
-	return n.formulaTable == nil && isLiteral || slices.ContainsFunc(n.args, hasLiteral)
 }

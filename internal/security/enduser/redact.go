@@ -63,8 +63,8 @@ func RedactNotices(notices []protocol.Notice) (redacted []protocol.Notice) {
 		switch n.Code {
 		case protocol.NoticeFeedStopped, protocol.NoticeDataLate, protocol.NoticeNodeBehind:
 			n.Message = Delayed
-		case protocol.NoticeStale, protocol.NoticeStaleUniverse, protocol.NoticeOldWindow:
-			n.Message = "some values come from old reports"
+		case protocol.NoticeStale:
+			n.Message = "the reports are too old"
 		case protocol.NoticeUnknownSubjects: // of the saved screen's list, which the user may not see
 			continue
 		case protocol.NoticeMissingData: // its count may be of subjects that among leaves out

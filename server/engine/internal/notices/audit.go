@@ -13,13 +13,6 @@ import (
 // BeforeAmong is the scope of the subjects that the option among sees.
 const BeforeAmong = expr.WholeUniverse + 1
 
-// Ages in days.
-const (
-	staleReports = 400
-	staleDaily   = 10
-	filingDelay  = 90 // after which a report without a declare date has probably been published
-)
-
 // Query is what the rules know of a query, besides the point of its reader.
 type Query struct {
 	Usages        []expr.Usage     // how it reads each table, its own table first
@@ -33,16 +26,12 @@ type Query struct {
 	Node   protocol.Staleness    // of this node
 	Late   []protocol.TableDelay // the late tables; none for a query at a past date
 
-	Ranking   bool // it is a snapshot or a selection
-	Grouped   bool // it returns groups
-	Among     bool // it has the option among
-	Counted   bool // every match affects the result, not only the returned ones
-	Bounded   bool // it limits the age of its own table's reports
-	Hindsight bool // it asks for all declarations on purpose
-	Panel     bool // it is one date of a panel
-	Simulated bool // it stands for a decision at At, as a date of a panel or of a backtest does
+	Ranking bool // it is a snapshot or a selection
+	Counted bool // it is a ranking in which every match affects the result, not only the returned ones
+	Bounded bool // it is a ranking whose range of dates has a start
+	Grouped bool // it returns groups
+	Panel   bool // it is one date of a panel
 
-	Fresh       expr.Span       // that option; zero = it is not given
 	BeforeFresh []uint32        // the subjects that the option fresh has seen
 	AfterFresh  int             // how many of them it has kept
 	FirstFresh  int64           // the earliest day of a report that it keeps
@@ -55,9 +44,7 @@ type Query struct {
 	// does not depend on which other subjects share the shard.
 	FirstDates map[uint32]int64
 
-	Sweep    Sweep    // may be nil
-	Formulas Formulas // required if a usage has the universe of a formula
-	Memo     *Memo    // required if Simulated, and nil otherwise
+	Memo *Memo // of a panel or a backtest, and nil otherwise
 
 	Chunks Chunks // may be nil
 	Cache  Cache
@@ -68,8 +55,7 @@ type Query struct {
 type Cache interface {
 	// NewestDay returns the day of the newest report in the table of a slot.
 	NewestDay(slot int) int64
-	// AppendCurrent is pit.Table.AppendCurrent, except that a report has only its day, its type,
-	// and whether it has a declare date.
+	// AppendCurrent is pit.Table.AppendCurrent, except that a report has only its day and its type.
 	AppendCurrent(dst []pit.Current, t *pit.Table, numbers []uint32) []pit.Current
 	// KeyHint returns the result of the function KeyHint.
 	KeyHint(key string) string
@@ -92,7 +78,6 @@ type Audit struct {
 	given    []foundReports // of the whole universe; see ExpectReports
 	day      []pit.Current  // of a ranking by day: the candidates that are being counted
 	findings *findings
-	old      []ReportDay // the result of older
 
 	earlierKeys keyFindings // see InspectKeys
 }
@@ -174,7 +159,7 @@ func (a *Audit) list(scope expr.Scope) []uint32 {
 }
 
 // Current returns the current reports that the subjects of a scope have in a table. In a panel, a
-// report of a daily table may be an earlier report of the same type; older finds its day.
+// report of a daily table may be an earlier report of the same type.
 func (a *Audit) Current(slot int, scope expr.Scope) []pit.Current {
 	if a.day != nil {
 		return a.day
@@ -196,26 +181,12 @@ func (a *Audit) Current(slot int, scope expr.Scope) []pit.Current {
 		f.reports = a.Memo.appendCurrent(f.reports[:0], d, numbers)
 	} else if isGiven && scope < expr.WholeUniverse {
 		f.reports = appendAmong(f.reports[:0], given, numbers)
-	} else if a.Cached && d.Shown == nil && !a.needsDeclareDates() {
+	} else if a.Cached && d.Shown == nil {
 		f.reports = a.Cache.AppendCurrent(f.reports[:0], d, numbers)
 	} else {
 		f.reports = d.AppendCurrent(f.reports[:0], numbers)
 	}
 	return f.reports
-}
-
-// needsDeclareDates reports whether countUnknown compares declare dates, which the Cache lacks.
-func (a *Audit) needsDeclareDates() bool { return a.At.Given && !a.reader.Known.Given && !a.Hindsight }
-
-// cutoff returns the time at which the query's reports should have been known.
-func (a *Audit) cutoff() protocol.Instant {
-	if a.Panel || a.Simulated && a.reader.Known.Seconds < a.At.Seconds {
-		return a.At // a backtest compares a later known_at with its purchases
-	}
-	if a.reader.Known.Given {
-		return a.reader.Known
-	}
-	return a.At
 }
 
 // reached returns the subjects for which a function over time of a scope has been evaluated.

@@ -5,7 +5,6 @@ import (
 	"math/bits"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
-	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -57,15 +56,8 @@ type Fact struct {
 func (f *Fact) Indexed(t *pit.Table) bool { return f.costly && (!f.allTypes || t.Filter.Types == nil) }
 
 var (
-	dayFact  = &Fact{Name: "report day", Of: func(_ *pit.Table, c pit.Current) float64 { return float64(pit.DayOf(c.Date)) }}
 	typeFact = &Fact{Name: "report type", Of: func(_ *pit.Table, c pit.Current) float64 { return float64(c.Type()) }}
 
-	undeclaredFact = &Fact{Name: "undeclared date", Of: func(_ *pit.Table, c pit.Current) float64 {
-		if c.Declare != series.NoDate {
-			return protocol.Missing
-		}
-		return float64(c.Date)
-	}}
 	quarterFact = &Fact{Name: "fiscal quarter", costly: true, Of: func(t *pit.Table, c pit.Current) (quarter float64) {
 		t.WithSeries(c.Number, func(of series.Cursor) { quarter = float64(t.FiscalQuarter(of, c)) })
 		return quarter

@@ -23,7 +23,7 @@ type findings struct {
 	intraday        int    // the subjects whose windows meet several report dates in one day
 	intradayExample string // the smallest key, a zero byte, and the start of the message
 
-	late, sameDay, laterDay affected // see lateranks.go and sameday.go
+	late affected // see lateranks.go
 
 	keys *keyFindings // nil unless HasKeys
 }
@@ -38,16 +38,13 @@ type tableFindings struct {
 	alternating      int            // whose report types alternate without being one series
 	alternatingTypes map[string]int // their reports of a year, by likely span, as in "half:6"
 
-	later, undeclared int // not known at the query's date, or perhaps not
-	rare, frequent    int // with an old window, by how often they had reports
+	later int // whose reports were declared after the timestamp of a ranking
 
 	assumed        int    // whose fiscal year is assumed to end in December
 	assumedExample string // the smallest key
 
 	newestDay, oldestReturned int64 // days of reports: of the whole table, and on the page
 	returnedRivals            bool  // a report on the page was chosen over one of an unrelated type
-
-	universes []universeFindings // by the usage's Universes
 
 	// Of the second round.
 	stale, rivals int
@@ -65,11 +62,8 @@ func (f *findings) first(m *partial.Fold) {
 	m.Sum(&f.rows, &f.seen, &f.kept, &f.intraday)
 	m.Least(&f.intradayExample)
 	m.Max(&f.newest)
-	f.keys.first(m)
-	for _, kind := range [...]*affected{&f.late, &f.sameDay, &f.laterDay} {
-		m.Sum(&kind.count)
-		m.Least(&kind.example)
-	}
+	m.Sum(&f.late.count)
+	m.Least(&f.late.example)
 	for i := range f.tables {
 		f.tables[i].first(m)
 	}
@@ -80,7 +74,7 @@ func (f *findings) first(m *partial.Fold) {
 }
 
 func (t *tableFindings) first(m *partial.Fold) {
-	m.Sum(&t.candidates, &t.alternating, &t.later, &t.undeclared, &t.rare, &t.frequent, &t.assumed)
+	m.Sum(&t.candidates, &t.alternating, &t.later, &t.assumed)
 	for i := range t.spans {
 		m.Any(&t.spans[i].longest)
 		for months := range t.spans[i].byMonths {
@@ -93,9 +87,6 @@ func (t *tableFindings) first(m *partial.Fold) {
 	m.Max(&t.newestDay)
 	m.Min(&t.oldestReturned)
 	m.Any(&t.returnedRivals)
-	for i := range t.universes {
-		m.Max(&t.universes[i].newestDay)
-	}
 }
 
 // second is the partial.Value of the second round.
@@ -103,9 +94,6 @@ func (f *findings) second(m *partial.Fold) {
 	fields := func(t *tableFindings) {
 		m.Sum(&t.stale, &t.rivals)
 		m.Least(&t.rivalExample)
-		for i := range t.universes {
-			m.Sum(&t.universes[i].stale, &t.universes[i].current)
-		}
 	}
 	for i := range f.tables {
 		fields(&f.tables[i])

@@ -15,8 +15,7 @@ import (
 // keyFindings is what is wrong with the subjects that of() reads. Unlike other findings,
 // it covers all days of a ranking.
 type keyFindings struct {
-	ownNewest, newest int64 // days of reports: of the query's table, and of any table that of() reads
-	unknown, stale    affected
+	unknown affected
 }
 
 // affected counts the subjects of the query that have one kind of fault.
@@ -44,19 +43,11 @@ func (a *affected) add(number uint32, fault string) {
 	a.count++
 }
 
-// first is the partial.Value of the first round. Without findings it is empty, as second is.
-func (k *keyFindings) first(m *partial.Fold) {
-	if k != nil {
-		m.Max(&k.ownNewest)
-		m.Max(&k.newest)
-	}
-}
-
+// second is the partial.Value of the second round. Without findings it is empty.
 func (k *keyFindings) second(m *partial.Fold) {
 	if k != nil {
-		m.Sum(&k.unknown.count, &k.stale.count)
+		m.Sum(&k.unknown.count)
 		m.Least(&k.unknown.example)
-		m.Least(&k.stale.example)
 	}
 }
 
@@ -70,7 +61,7 @@ func HasKeys(usages []expr.Usage) bool {
 func (a *Audit) InspectKeys() {
 	for i := range a.Usages {
 		for _, use := range a.Usages[i].Keys {
-			a.earlierKeys.inspect(a, use, a.reader.Day)
+			a.earlierKeys.inspect(a, use)
 		}
 	}
 }
@@ -85,96 +76,58 @@ func beginKeys(a *Audit) *keyFindings {
 	}
 	k := a.earlierKeys
 	a.ForgetKeys()
-	k.ownNewest = a.Cache.NewestDay(a.reader.Own)
-	k.newest = k.ownNewest
-	for i := range a.Usages {
-		for _, use := range a.Usages[i].Keys {
-			for _, read := range use.Reads {
-				k.newest = max(k.newest, a.Cache.NewestDay(read.Table))
-			}
-		}
-	}
 	return &k
 }
 
-// countKeys inspects the keys at the query's date. Only the query's own table decides whether the
-// data is an archive (staleLimit), since a table of rates that has ended is what makes them stale.
+// countKeys inspects the keys at the query's date.
 func countKeys(a *Audit, use *expr.Usage, _ *tableFindings) {
 	for _, call := range use.Keys {
-		k, day := a.findings.keys, a.reader.Day
-		if k.ownNewest < day-maxAge(a, a.reader.Own) && day >= pit.DayOf(a.Today) {
-			day = min(day, k.newest)
-		}
-		k.inspect(a, call, day)
+		a.findings.keys.inspect(a, call)
 	}
 }
 
-// inspect adds the subjects for which a call reads nothing, or a report that is too old on a day.
-func (k *keyFindings) inspect(a *Audit, use *expr.KeyUsage, day int64) {
+// inspect adds the subjects for which a call reads nothing.
+func (k *keyFindings) inspect(a *Audit, use *expr.KeyUsage) {
 	rows := keyRowsOf(a, use.Scope)
 	defer rows.source.End()
-	faults := map[string]keyFault{}
+	faults := map[string]string{}
 	a.reader.Fail(use.Keys(rows, func(key string, readers expr.Bits) {
 		fault, ok := faults[key]
 		if !ok {
-			fault = k.faultOf(a, use, key, day)
+			fault = keyFault(a, use, key)
 			faults[key] = fault
 		}
-		if fault.kind != nil {
+		if fault != "" {
 			for i := range readers.Rows {
-				fault.kind.add(rows.source.Number(i), fault.text)
+				k.unknown.add(rows.source.Number(i), fault)
 			}
 		}
 	}))
 }
 
-// keyFault is what is wrong with a key. The zero value is nothing.
-type keyFault struct {
-	kind *affected
-	text string // followed by a zero byte and the key, if no subject has it
-}
-
-func (k *keyFindings) faultOf(a *Audit, use *expr.KeyUsage, key string, day int64) keyFault {
-	rt := a.reader.Root
-	number, exists := rt.Find(key)
+// keyFault says what is wrong with a key, or returns "". If no subject has the key, a zero byte and
+// the key follow.
+func keyFault(a *Audit, use *expr.KeyUsage, key string) string {
+	number, exists := a.reader.Root.Find(key)
 	if !exists {
-		return keyFault{&k.unknown, fmt.Sprintf("no subject has the key %.80q; import its reports, or correct the key\x00%s", key, key)}
+		return fmt.Sprintf("no subject has the key %.80q; import its reports, or correct the key\x00%s", key, key)
 	}
-	reported := false
-	for _, read := range use.Reads {
-		last, ok := currentDay(a.reader.Table(read.Table), number)
-		reported = reported || ok
-		if age := maxAge(a, read.Table); ok && last < day-age && !read.Bounded && rt.UndatedBefore(read.Table) == 0 {
-			return keyFault{&k.stale, fmt.Sprintf("on %s, the latest report of %.80q%s is of %s, over %d days old; "+
-				"import newer reports, or write %s within %dd",
-				pit.DayText(day), key, a.inTable(read.Table), pit.DayText(last), age, qualified(a, read), age)}
-		}
+	reportsIn := func(slot int) bool { return hasReport(a.reader.Table(slot), number) }
+	if use.Literal || len(use.Tables) == 0 || slices.ContainsFunc(use.Tables, reportsIn) {
+		return ""
 	}
-	if reported || use.Literal || len(use.Reads) == 0 {
-		return keyFault{}
-	}
-	return keyFault{&k.unknown, fmt.Sprintf("on %s, %.80q has no report%s; import its reports, or correct the key",
-		pit.DayText(day), key, a.inTable(use.Reads[0].Table))}
+	return fmt.Sprintf("on %s, %.80q has no report%s; import its reports, or correct the key",
+		pit.DayText(a.reader.Day), key, a.inTable(use.Tables[0]))
 }
 
-// qualified returns the name of an indicator with its table, which within requires.
-func qualified(a *Audit, read expr.KeyRead) string {
-	return expr.Qualified(a.reader.Root.Catalog().Table(read.Table).Name, read.Name)
-}
-
-// currentDay returns the day of a subject's current report. It reads the series, which may be
+// hasReport reports whether a subject has a visible report. It reads the series, which may be
 // borrowed from another shard.
-func currentDay(t *pit.Table, number uint32) (day int64, ok bool) {
+func hasReport(t *pit.Table, number uint32) (found bool) {
 	if t.Empty {
-		return 0, false
+		return false
 	}
-	t.WithSeries(number, func(of series.Cursor) {
-		t.Visible(of, func(r series.Report) bool {
-			day, ok = pit.DayOf(r.Date), true
-			return false
-		})
-	})
-	return day, ok
+	t.WithSeries(number, func(of series.Cursor) { found = of.Newest(&t.Filter, t.From, t.To) >= 0 })
+	return found
 }
 
 // unknownKeys finds keys that lead to no subject, or to a subject without reports.
@@ -188,15 +141,6 @@ func unknownKeys(a *Audit) protocol.Notice {
 		fault += a.Cache.KeyHint(key)
 	}
 	return notice(protocol.NoticeUnknownKey, k.unknown.count, "the function of has no value for %s: %s", subjects(k.unknown.count), fault)
-}
-
-// staleKeys finds old reports of other subjects, such as exchange rates.
-func staleKeys(a *Audit) protocol.Notice {
-	k := a.findings.keys
-	if k == nil {
-		return protocol.Notice{}
-	}
-	return notice(protocol.NoticeStale, k.stale.count, "the function of finds only old reports for %s: %s", subjects(k.stale.count), k.stale.example)
 }
 
 // keyRows is some subjects as an expr.Universe that caches only texts.

@@ -22,13 +22,6 @@ type remembered struct {
 	facts               [factCount]int8 // each plus 1; 0 = not computed
 
 	late, hasLate bool // see mayDeclareLate
-
-	// Of a daily table: the day of a report that has been current, so that none before it will be.
-	day         int64
-	hasDay      bool
-	final       bool // the series has no later report
-	frequent    bool // see hasRecentDays
-	frequentDay int64
 }
 
 // fact is a small number that depends only on the visible reports of a series.
@@ -109,8 +102,9 @@ func (m *Memo) search(r *remembered, d *pit.Table, of series.Cursor) {
 		r.untilAt = of.Date(first - 1)
 	}
 	for row := first; row < of.Len(); row++ {
-		if known := of.Report(row).KnownFrom(); known > m.known {
-			r.untilKnown = min(r.untilKnown, known)
+		if report := of.Report(row); !d.Filter.Knows(report) {
+			// A report of a day that is not over may be due already, and is then searched for again.
+			r.untilKnown = min(r.untilKnown, d.Filter.KnownFrom(report))
 		}
 	}
 }
@@ -127,27 +121,6 @@ func sameTypeUntil(of series.Cursor, current series.Report) int64 {
 		}
 	}
 	return series.Latest
-}
-
-// appendOlder is Sweep.AppendOlder. It searches a series only if the last result is too old.
-func (m *Memo) appendOlder(dst []ReportDay, d *pit.Table, numbers []uint32, day int64) []ReportDay {
-	if d.Empty {
-		return dst
-	}
-	for _, n := range numbers {
-		r := m.of(d.Slot, n)
-		if !r.hasDay || r.day < day && !r.final {
-			d.WithSeries(n, func(of series.Cursor) {
-				if row := of.Newest(&d.Filter, d.From, d.To); row >= 0 {
-					r.day, r.hasDay, r.final = pit.DayOf(of.Date(row)), true, row == 0
-				}
-			})
-		}
-		if r.hasDay && r.day < day {
-			dst = append(dst, ReportDay{n, r.day})
-		}
-	}
-	return dst
 }
 
 // recall returns a fact of a subject that Audit.Current has just returned.

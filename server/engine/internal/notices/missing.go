@@ -35,7 +35,8 @@ func ExampleOf(key string, c *expr.Cause) Example {
 
 func causeText(c *expr.Cause) string {
 	if c.Formula != "" {
-		lacks := [...]string{expr.NewestLacks: "the newest report lacks a value", expr.Gap: "a window has a gap", expr.ShortHistory: "the history is too short"}
+		lacks := [...]string{expr.NewestLacks: "the newest report lacks a value", expr.Gap: "a window has a gap", expr.ShortHistory: "the history is too short",
+			expr.Overdue: "the newest report is overdue"}
 		return fmt.Sprintf("%s reads another table, where %s", c.Formula, lacks[c.Lack])
 	}
 	part, day := c.Part, pit.DayText(c.Day)
@@ -43,6 +44,8 @@ func causeText(c *expr.Cause) string {
 		part += " in " + c.Other
 	}
 	switch {
+	case c.Lack == expr.Overdue:
+		return fmt.Sprintf("the newest report for %s, of %s, is overdue", part, day)
 	case c.Lack == expr.NewestLacks:
 		return fmt.Sprintf("the newest report, of %s, lacks %s, which earlier reports have", day, part)
 	case c.Lack == expr.ShortHistory && c.Call != "":
@@ -58,6 +61,9 @@ func causeText(c *expr.Cause) string {
 func remedyText(c *expr.Cause) string {
 	if c.Formula != "" {
 		return "run the formula's expression as a screen to see which value is missing"
+	}
+	if c.Lack == expr.Overdue {
+		return "import newer reports, or accept older ones with within or with the table's setting overdue"
 	}
 	remedy := "import the missing values"
 	if c.Lack == expr.ShortHistory {

@@ -32,17 +32,13 @@ var (
 	queryRules = []rule{
 		{count: countSpans, describe: mixedSpans},
 		{count: countTypes, followUp: countRivals, describe: mixedTypes},
-		{count: countUnknown, describe: lookAhead},
-		{followUp: countKeys, describeQuery: staleKeys},
+		{count: countDeclaredLater, describe: lookAhead},
 		{count: findAges, followUp: countStale, describe: stale},
-		{count: findUniverseEnds, followUp: countStaleMembers, describeQuery: staleUniverses},
-		{describeQuery: unknownKeys},
+		{describeQuery: nothingFresh},
+		{followUp: countKeys, describeQuery: unknownKeys},
 		{describeQuery: unknownListed},
 		{count: countAssumed, describe: assumedFiscalYear},
-		{count: countOldWindows, describe: oldWindow},
 		{describeQuery: lateRanks},
-		{describeQuery: laterDay},
-		{describeQuery: sameDay},
 		{describeQuery: intraday},
 		{describeQuery: stoppedFeed},
 		{describeQuery: lateData},
@@ -57,7 +53,6 @@ var (
 		{count: countCandidates, describe: truncatedDay},
 		{describeQuery: lateRanks},
 		{describeQuery: intraday},
-		{describeQuery: staleKeys},
 		{describeQuery: unknownKeys},
 		{describeQuery: stoppedFeed},
 		{describeQuery: lateData},
@@ -87,7 +82,6 @@ func (a *Audit) Inspect(rows int) {
 	}
 	countIntraday(a, a.findings)
 	countLate(a, a.findings)
-	countSameDay(a, a.findings)
 	a.countRound(func(r rule) counter { return r.count })
 }
 

@@ -78,9 +78,9 @@ func TestRulesApplyInTheirOrder(t *testing.T) {
 		want     string
 	}{
 		{notices.Query{}, []uint32{0}, ""},
-		{notices.Query{Limit: protocol.All}, []uint32{0, 1, 2, 3, 4, 5}, "mixed_spans 1, mixed_types 1, look_ahead 2, stale 1, truncated 7"},
-		{notices.Query{Hindsight: true, Bounded: true}, []uint32{0, 1, 2, 4}, ""},
-		{notices.Query{Bounded: true, BeforeFresh: []uint32{3, 4}}, nil, "stale 2"},
+		{notices.Query{Ranking: true, Limit: protocol.All}, []uint32{0, 1, 2, 3, 4, 5}, "mixed_spans 1, mixed_types 1, look_ahead 2, stale 1, truncated 7"},
+		{notices.Query{}, []uint32{0, 1, 2, 4}, ""},
+		{notices.Query{BeforeFresh: []uint32{3, 4}}, nil, "stale 2"},
 	} {
 		if got := summary(finish(inspect(t, c.query, protocol.MaxLimit+7, c.subjects...))); got != c.want {
 			t.Errorf("subjects %v: got %q, want %q", c.subjects, got, c.want)
@@ -89,7 +89,7 @@ func TestRulesApplyInTheirOrder(t *testing.T) {
 }
 
 func TestShardsFindWhatOneNodeFinds(t *testing.T) {
-	q, all := notices.Query{Limit: protocol.All}, []uint32{0, 1, 2, 3, 4, 5}
+	q, all := notices.Query{Ranking: true, Limit: protocol.All}, []uint32{0, 1, 2, 3, 4, 5}
 	want := finish(inspect(t, q, 2*protocol.MaxLimit, all...))
 	for cut := range len(all) + 1 {
 		lead, other := inspect(t, q, protocol.MaxLimit, all[:cut]...), inspect(t, q, protocol.MaxLimit, all[cut:]...)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
 func notice(code string, count int, format string, args ...any) protocol.Notice {
@@ -21,6 +20,3 @@ func subjects(n int) string {
 	}
 	return fmt.Sprintf("%d subjects", n)
 }
-
-// DatedFrom returns the condition that a subject's current report is of a day or later.
-func DatedFrom(day int64) string { return `report_date >= date("` + pit.DayText(day) + `")` }

@@ -11,8 +11,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// A result can be correct and still mislead, for example if it ranks some subjects by reports that
-// are years old. The rules of package notices look for such problems after a query has run. This
+// A result can be correct and still mislead, for example if most subjects lack the value
+// that it sorts by. The rules of package notices look for such problems after a query has run. This
 // file collects their input, the audit:
 //
 //   - The usages say how the query's expressions read each table (audit_usages.go).
@@ -44,15 +44,12 @@ type auditRecord struct {
 	memo *notices.Memo
 	// reads lists the tables that the whole request reads. Its other fields are unused.
 	reads model.Reads
-	// hindsight is set if the request deliberately reads reports that were declared after its
-	// dates.
-	hindsight bool
 	// chunked is set if the blocks of the result were chunks.
 	chunked bool
 }
 
 // simulated reports whether the query replays decisions that would have been made at past dates. A
-// panel and the backtest of a portfolio do that; see notices.Query.Simulated.
+// panel and the backtest of a portfolio do that.
 func (a *auditRecord) simulated() bool { return a.memo != nil }
 
 // begin starts the audit of one result. A request at many dates has one result for each date.
@@ -75,7 +72,6 @@ func (a *auditRecord) end() {
 	a.ForgetKeys()
 	a.usages = nil
 	a.grouping = nil
-	a.hindsight = false
 	a.by = nil
 	a.reaches = nil
 	a.memo = nil
@@ -154,36 +150,24 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		a.reads.AddTables(among.program.reads().Tables...)
 	}
 	query := notices.Query{
-		Usages:    a.usages,
-		At:        q.At,
-		Now:       u.Host.Now(),
-		Today:     u.Host.Today(u.reader.Own),
-		Offset:    q.Offset,
-		Limit:     q.Limit,
-		Grouped:   s.compiler.grouped,
-		Among:     among.program != nil,
-		Counted:   s.compiler.where || s.compiler.grouped,
-		Bounded:   q.Fresh != "",
-		Hindsight: a.hindsight,
-		Cache:     u,
-		Cached:    a.chunked && u.dates.caches(),
-		Tables:    a.reads.Tables,
-		Node:      u.Host.Staleness(),
-		Late:      s.lateTables(u.reader.Own, q),
-		Formulas:  formulaMembers{u},
-		Simulated: a.simulated(),
-		Memo:      a.memo,
+		Usages:  a.usages,
+		At:      q.At,
+		Now:     u.Host.Now(),
+		Today:   u.Host.Today(u.reader.Own),
+		Offset:  q.Offset,
+		Limit:   q.Limit,
+		Grouped: s.compiler.grouped,
+		Cache:   u,
+		Cached:  a.chunked && u.dates.caches(),
+		Tables:  a.reads.Tables,
+		Node:    u.Host.Staleness(),
+		Late:    s.lateTables(u.reader.Own, q),
+		Memo:    a.memo,
 	}
 	if fresh := &narrowing.fresh; fresh.program != nil {
-		query.Fresh = narrowing.age
 		query.BeforeFresh = fresh.seenNumbers()
 		query.AfterFresh = fresh.keptCount
 		query.FirstFresh = narrowing.firstFreshDay(&u.reader)
-	}
-	// Offer the rules the faster ways to read reports that this query has: its sweep, and the
-	// column cache.
-	if a.chunked && u.dates.tiled() {
-		query.Sweep = sweptDays{u}
 	}
 	if query.Cached && !a.simulated() && !u.dates.manyDates {
 		query.Chunks = chunkFacts{u}
@@ -252,10 +236,9 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	}
 	// The first usage is that of the ranking's own table. The items omit formulas that the ranking
 	// returns but does not sort or filter by. Some rules still need to know which subjects these
-	// formulas read through of(), and over which universes they are computed.
+	// formulas read through of().
 	own := &usages[0]
 	own.Keys = append(own.Keys, r.shownKeys(u.Root)...)
-	own.Universes = append(own.Universes, r.shownUniverses(u.Root)...)
 	if err := a.inspectKeysByDay(u, r, usages); err != nil {
 		return 0, err
 	}
@@ -273,22 +256,21 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	}
 	a.begin()
 	a.Begin(&u.reader, notices.Query{
-		Usages:   usages,
-		At:       r.Timestamp,
-		Now:      u.Host.Now(),
-		Today:    u.Host.Today(u.reader.Own),
-		Offset:   r.Offset,
-		Limit:    r.Limit,
-		Ranking:  true,
-		Counted:  r.Where != "",
-		Bounded:  r.Bounded,
-		Days:     r.Days,
-		Listed:   r.Listed,
-		Cache:    u,
-		Tables:   a.reads.Tables,
-		Node:     u.Host.Staleness(),
-		Late:     s.lateTables(r.Slot, r.Asked),
-		Formulas: formulaMembers{u},
+		Usages:  usages,
+		At:      r.Timestamp,
+		Now:     u.Host.Now(),
+		Today:   u.Host.Today(u.reader.Own),
+		Offset:  r.Offset,
+		Limit:   r.Limit,
+		Ranking: true,
+		Counted: r.Where != "",
+		Bounded: r.Bounded,
+		Days:    r.Days,
+		Listed:  r.Listed,
+		Cache:   u,
+		Tables:  a.reads.Tables,
+		Node:    u.Host.Staleness(),
+		Late:    s.lateTables(r.Slot, r.Asked),
 	})
 	if a.needsReaches(u.Root) {
 		a.addReachesOfRanking(r, items, u.Root)

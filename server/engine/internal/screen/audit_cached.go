@@ -7,13 +7,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// The rules of the audit need to know how old each subject's current report is. A screen at a past
+// The rules of the audit need the day and the type of each subject's current report. A screen at a past
 // date searches no series if its columns are cached, and its audit should not search either. The
 // audit therefore has its own derived column.
 //
 // A derived column holds one float64 for each subject, so each value packs what the rules need into
-// one integer. From the highest bits to the lowest, these are the day of the report, its report
-// type, and one bit that says whether the report has a declare date.
+// one integer. From the highest bits to the lowest, these are the day of the report and its
+// report type.
 
 // auditColumn identifies the audit's derived column. The ids of expressions are longer than this
 // id, so they cannot collide with it.
@@ -23,30 +23,22 @@ var auditColumn = derivedID{id: "audit"}
 // that they are never negative.
 const earliestReportDay = protocol.MinTime / protocol.SecondsPerDay
 
-// packReport encodes a report as a value of the audit's column. The integer has 48 bits, so a
+// packReport encodes a report as a value of the audit's column. The integer has 47 bits, so a
 // float64 holds it exactly.
 func packReport(r series.Report) float64 {
 	day := pit.DayOf(r.Date) - earliestReportDay
-	dayAndType := day<<protocol.HeadNameBits | int64(r.Type())
-	hasDeclareDate := r.Declare != series.NoDate
-	return float64(dayAndType<<1 | boolToInt(hasDeclareDate))
+	return float64(day<<protocol.HeadNameBits | int64(r.Type()))
 }
 
 // unpackReport decodes a value of packReport. Packing loses the time of day, so the report is dated
-// at the start of its day. It also loses the declare date, so the report date stands in for a
-// declare date that existed.
+// at the start of its day. It also loses the declare date.
 func unpackReport(value float64) series.Report {
-	packed := int64(value)
-	hasDeclareDate := packed&1 != 0
-	dayAndType := packed >> 1
+	dayAndType := int64(value)
 	day := dayAndType>>protocol.HeadNameBits + earliestReportDay
 	id := series.ID{
 		Date:    day * protocol.SecondsPerDay,
 		Declare: series.NoDate,
 		Type:    uint32(dayAndType) & series.MaxNames,
-	}
-	if hasDeclareDate {
-		id.Declare = id.Date
 	}
 	return id.Report()
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// Many rules of the audit need one number about each subject, such as the day of its current
+// Many rules of the audit need one number about each subject, such as the type of its current
 // report. Such a number is called a fact (see notices.Fact). Computing a fact may require opening
 // the subject's series, which would take longer than a cached screen does. This file therefore
 // caches each fact as a derived column.

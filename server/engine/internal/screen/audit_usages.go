@@ -10,8 +10,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// A usage says how the expressions of a query read one table, for example how many months they look
-// back (see expr.Usage). The rules of the audit need the usages of every query. Usages are computed
+// A usage says how the expressions of a query read one table, for example which subjects they
+// compare (see expr.Usage). The rules of the audit need the usages of every query. Usages are computed
 // from parsed expressions, but a request whose program is cached is only scanned for its constants,
 // and is not parsed. This file caches the usages with the program, so that the audit need not parse
 // the request either.
@@ -91,9 +91,6 @@ func usagesOfAmong(e *expressions, names screenCatalog) []expr.Usage {
 		}
 		for _, key := range u.Keys {
 			key.Scope = notices.BeforeAmong
-		}
-		for k := range u.Universes {
-			u.Universes[k].Scope = notices.BeforeAmong
 		}
 	}
 	return usages

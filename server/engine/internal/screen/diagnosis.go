@@ -11,6 +11,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
 // If a clause of a screen is missing for most subjects, the notice "missing_data" gives a few of
@@ -108,9 +109,9 @@ func (d *diagnoser) run(number uint32) (notices.Example, error) {
 		return notices.Example{}, err
 	}
 	u.members.partitionList(u.members.numbers())
-	// Without a function over time, the only possible cause is an indicator that the subject's
-	// earlier reports have and its current report lacks.
-	if !d.suspects.OverTime && !u.lacksAny(d.suspects.Indicators, number) {
+	// Without a function over time, the only possible causes are an overdue report, and an indicator
+	// that the subject's earlier reports have and its current report lacks.
+	if !d.suspects.OverTime && !u.lacksAny(d.suspects.Indicators, number) && !u.hasOverdueReport(d.program.reads().Ages, number) {
 		return notices.Example{}, cmp.Or(u.reader.Failure(), errNoSuspect)
 	}
 	if screen.Quick {
@@ -190,6 +191,14 @@ func (u *universe) lacksAny(indicators []expr.Column, number uint32) bool {
 		}
 		current := expr.Place{Table: in.Table, Other: in.Table != u.reader.Own}
 		return math.IsNaN(block.Numbers(current, in.Column, value)[0])
+	})
+}
+
+// hasOverdueReport reports whether a subject's current report is too old for any of some reads.
+func (u *universe) hasOverdueReport(ages []expr.Age, number uint32) bool {
+	return slices.ContainsFunc(ages, func(age expr.Age) bool {
+		current := u.reader.Table(age.Table).AppendCurrent(nil, []uint32{number})
+		return len(current) > 0 && pit.DayOf(current[0].Date) < u.reader.FirstCurrentDay(age)
 	})
 }
 

@@ -79,7 +79,10 @@ func (n *narrowingOptions) slidingCost() float64 {
 
 // freshCondition is the condition of the option "fresh": report_date >= date("1970-01-01"). The
 // date is a placeholder, which Plan.applyOptions replaces with firstFreshDay before each run.
-var freshCondition = notices.DatedFrom(0)
+var freshCondition = datedFrom(0)
+
+// datedFrom returns the condition that a subject's current report is of a day or later.
+func datedFrom(day int64) string { return `report_date >= date("` + pit.DayText(day) + `")` }
 
 // parseAge parses the option "fresh".
 func parseAge(text string) (expr.Span, error) {

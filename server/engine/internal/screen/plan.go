@@ -175,7 +175,7 @@ func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, onPage [
 	all, err := p.gatherNotices(totalRows)
 	// A simulated query is a panel or the backtest of a portfolio. It gets no notice
 	// "missing_data", because its first dates commonly lack history.
-	if err != nil || s.audit.Simulated {
+	if err != nil || s.audit.simulated() {
 		return all, err
 	}
 	missing, err := p.missingNotice(q, program)

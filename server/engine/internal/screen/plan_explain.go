@@ -6,7 +6,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
@@ -91,7 +90,7 @@ func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	switch {
 	case dropped.overdue:
 		firstDay, _ := u.firstMemberDay()
-		return p.explainOption(*q, notices.DatedFrom(firstDay), protocol.ExcludedByFresh, e)
+		return p.explainOption(*q, datedFrom(firstDay), protocol.ExcludedByFresh, e)
 	case dropped.delisted:
 		return p.explainOption(*q, listedCondition, protocol.ExcludedByFresh, e)
 	case stillMember:
@@ -99,7 +98,7 @@ func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	case reachedAmong && q.Among != "":
 		return p.explainOption(*q, q.Among, protocol.ExcludedByAmong, e)
 	case reachedFresh && q.Fresh != "":
-		condition := notices.DatedFrom(s.compiler.narrowing.firstFreshDay(&u.reader))
+		condition := datedFrom(s.compiler.narrowing.firstFreshDay(&u.reader))
 		return p.explainOption(*q, condition, protocol.ExcludedByFresh, e)
 	}
 	// The subject is not a member, or has no report.

@@ -91,8 +91,6 @@ func (s *sweepMemory) hold() error { return s.query.Hold(running.Days, s.tiles+s
 
 // beginDates starts the timeline of a screen at many dates.
 func (s *Session) beginDates(q *protocol.Backtest) *timeline {
-	// With known_at "latest", each date also sees reports that were declared after it.
-	s.audit.hindsight = q.Known == protocol.KnownLatest
 	// The engine can copy a table as of one date, to speed up further reads of that date. Turn that
 	// off, because a copy for each date would exceed the memory for such copies.
 	s.universe.Host.DisableBuilds()

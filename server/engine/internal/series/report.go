@@ -138,6 +138,9 @@ func (f *Filter) KnownFrom(r Report) int64 {
 	return r.KnownFrom()
 }
 
+// Knows reports whether a report is within the limit on declare dates, if there is one.
+func (f *Filter) Knows(r Report) bool { return !f.HasKnown || f.knows(r) }
+
 // knows reports whether a report was known by f.Known.
 func (f *Filter) knows(r Report) bool {
 	known := f.KnownFrom(r)
