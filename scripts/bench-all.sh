@@ -11,6 +11,7 @@ v2=$(scripts/other-build.sh 42ef8975)
 v3=$(scripts/other-build.sh e88370de)
 v4=$(scripts/other-build.sh 28e4e196)
 v5=$(scripts/other-build.sh cca70887)
+v6=$(scripts/other-build.sh 86ca348b)
 
 readonly flags=("$@")
 guard() { step "$1" bin/compare "${@:2}" ${flags[@]+"${flags[@]}"}; }
@@ -29,6 +30,7 @@ publish library -only library,app-import -against "$v5"
 guard floors-0.2.0 -only trading-tick,trading-sse,trading-native -against "$v2"
 guard floors-0.3.0 -floors -time 1s -only screen-newest,screen-past,trading-latency,feed-idle-poll -against "$v3"
 guard floors-0.5.0 -floors -time 1s -only windows-past,research-panel,research-ranks -against "$v5"
+guard floors-0.6.0 -floors -time 1s -only day-screener,day-live,screen-newest,screen-past-new -against "$v6"
 guard steady -only trading-steady
 step pictures go run ./docs/pictures
 finish_steps

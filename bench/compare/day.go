@@ -40,7 +40,7 @@ var daySuite = []*benchmark{
 		cached: "ours: columns; peer: the newest values of the formulas",
 		sides:  []side{sideFunc{subject, openDayScreener}, dayLibrary{polarsDatabase}, dayLibrary{numpyDatabase}},
 		ratios: []ratio{againstPolars, againstNumPy},
-		builds: cpuOf050(0.4, 0.15),
+		builds: cpuOf050(0.4, 0.15), laterBuilds: defaultsFloor,
 	},
 	mixBenchmark("day-mix-quiet", 0, cpuOf050(0, 0)),
 	mixBenchmark("day-mix", usualWrites, cpuOf050(0.55, 0.3)),
@@ -51,7 +51,7 @@ var daySuite = []*benchmark{
 		sides:  []side{liveLoad{name: subject, pages: usualPages, writes: usualWrites, perEvent: true}},
 		// A build must not make an event cheaper by sending fewer of them.
 		ratios: []ratio{{key: "events", of: throughput, peers: []string{subject + otherSuffix}, floor: 1, release: release050}},
-		builds: cpuOf050(0.4, 0.1),
+		builds: cpuOf050(0.4, 0.1), laterBuilds: defaultsFloor,
 	},
 	{
 		name: "day-live-busy", what: "300 live pages at 100 writes a second, per page and second",

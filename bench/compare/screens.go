@@ -27,6 +27,7 @@ var screenBenchmarks = []*benchmark{
 func repeatedScreenBenchmark(name, what, cached string, q *query) *benchmark {
 	b := screenBenchmark(name, what, cached, q)
 	b.builds = ratio{release: release030, of: serverCPU, floor: screenFloor, aim: 1}
+	b.laterBuilds = defaultsFloor
 	return b
 }
 
@@ -37,6 +38,7 @@ func newDateBenchmark() *benchmark {
 	best.aim = 0
 	polars.floor, polars.aim = 0.55, 0.11
 	b.ratios = []ratio{best, polars, againstNumPy}
+	b.laterBuilds = defaultsFloor
 	return b
 }
 

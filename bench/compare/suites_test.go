@@ -114,6 +114,20 @@ func TestFloorsAgainstRelease050(t *testing.T) {
 	}
 }
 
+func TestFloorsOfTheDefaults(t *testing.T) {
+	o := Options{Only: []string{"day-screener", "day-live", "screen-newest", "screen-past-new"}, Floors: true}
+	run, err := o.selected(standardSuite, largeSuite)
+	if err != nil || len(run) != len(o.Only) {
+		t.Fatalf("%d benchmarks, %v", len(run), err)
+	}
+	for _, b := range run {
+		ratios := b.planned(&lab{o: &o, other: &lab{release: release060}}).ratios
+		if r := ratios[len(ratios)-1]; r.key != againstKey || r.floor != 1.1 {
+			t.Errorf("%s has the ratio %+v", b.name, r)
+		}
+	}
+}
+
 func TestFloorsOfTheLibrary(t *testing.T) {
 	o := Options{Only: []string{libraryGroup, "app-import"}}
 	run, err := o.selected(standardSuite, largeSuite)
