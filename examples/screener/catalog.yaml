@@ -31,7 +31,7 @@ tables:
         title: EPS, trailing year
         format: "0.00"
       net_margin:
-        expression: if(revenue_ttm > 0, earnings_ttm / revenue_ttm, missing)
+        expression: if(revenue_ttm > 0 and earnings_ttm <= revenue_ttm, earnings_ttm / revenue_ttm, missing)
         title: net margin
         format: 0.0%
       return_on_equity:
@@ -92,30 +92,50 @@ tables:
       chart: # for history
         columns: [close]
     formulas:
-      # Amounts are compared only in dollars.
+      # Amounts are compared only in dollars. The library's market cap is in dollars already.
       market_cap_usd:
-        expression: market_cap * of(tag("currency"), fx_rate.usd)
+        expression: market_cap
         title: market cap in USD
         format: '#,##0M'
       price_usd:
-        expression: close * of(tag("currency"), fx_rate.usd)
+        expression: close * currency_rate
         title: price in USD
         format: "0.00"
       # The rest is from: kamaitachi catalog library valuation returns range rsi
+      listed_shares:
+        expression: if(coalesce(if(financial_statement.shares > 0, financial_statement.shares, missing), last(if(financial_statement.shares > 0, financial_statement.shares, missing), 8q)) / median(if(financial_statement.shares > 0, financial_statement.shares, missing), 8q, 2) not between 0.2 and 5 and coalesce(if(financial_statement.shares > 0, financial_statement.shares, missing), last(if(financial_statement.shares > 0, financial_statement.shares, missing), 8q)) / if(abs(ttm(financial_statement.eps)) >= 0.1, abs(financial_statement.earnings_ttm / ttm(financial_statement.eps)), missing) not between 0.2 and 5, missing, coalesce(if(financial_statement.shares > 0, financial_statement.shares, missing), last(if(financial_statement.shares > 0, financial_statement.shares, missing), 8q)))
+        title: last known share count
+        format: '#,##0M'
+      currency_rate:
+        expression: if(tag("currency") = "fx:USD", 1, of(tag("currency"), fx_rate.usd))
+        title: value of the price's currency in that of the market cap
+        format: "0.0000"
       market_cap:
-        expression: last(if(close > 0, close, missing), 5d) * financial_statement.shares
+        expression: (last(if(close > 0, close, missing), 5d) * listed_shares) * currency_rate
         title: market cap
         format: '#,##0M'
+      reporting_rate:
+        expression: if(tag("reporting_currency") = "fx:USD", 1, of(tag("reporting_currency"), fx_rate.usd))
+        title: value of the statements' currency in that of the market cap
+        format: "0.0000"
+      statement_rate:
+        expression: if(tag("reporting_currency") is missing or (tag("currency") = "fx:CNY" and tag("reporting_currency") = "fx:CNY" or tag("currency") = "fx:EUR" and tag("reporting_currency") = "fx:EUR" or tag("currency") = "fx:USD" and tag("reporting_currency") = "fx:USD"), 1, currency_rate / reporting_rate)
+        title: value of the price's currency in that of the statements
+        format: "0.0000"
       pe:
-        expression: if(ttm(financial_statement.eps) is missing, if(financial_statement.earnings_ttm > 0, market_cap / financial_statement.earnings_ttm, missing), if(ttm(financial_statement.eps) > 0, last(if(close > 0, close, missing), 5d) / ttm(financial_statement.eps), missing))
+        expression: if(ttm(financial_statement.eps) is missing, if(financial_statement.earnings_ttm > 0, (last(if(close > 0, close, missing), 5d) * listed_shares) * statement_rate / financial_statement.earnings_ttm, missing), if(ttm(financial_statement.eps) > 0, last(if(close > 0, close, missing), 5d) * statement_rate / ttm(financial_statement.eps), missing))
         title: P/E
         format: "0.0"
       pb:
-        expression: if(financial_statement.equity > 0, market_cap / financial_statement.equity, missing)
+        expression: if(financial_statement.equity > 0, (last(if(close > 0, close, missing), 5d) * listed_shares) * statement_rate / financial_statement.equity, missing)
         title: P/B
         format: "0.00"
+      dividends_to_ex_date:
+        expression: if(dividend > 0, if(count(dividend > 0, 43w, 1) > 1, if(count(dividend > 0, 43w, 1) > 20, sum(dividend, 52w, 1), sum(dividend, 50w, 1)), dividend), ago(last(if(dividend > 0, if(count(dividend > 0, 43w, 1) > 1, if(count(dividend > 0, 43w, 1) > 20, sum(dividend, 52w, 1), sum(dividend, 50w, 1)), dividend), missing), 54w, 1), 1d))
+        title: dividends per share of the year up to the last ex-date
+        format: "0.00"
       dividend_yield:
-        expression: sum(coalesce(dividend, 0), 1y, 1) / last(if(close > 0, close, missing), 5d)
+        expression: min(sum(coalesce(dividend, 0), 54w, 1), coalesce(dividends_to_ex_date, 0)) / last(if(close > 0, close, missing), 5d)
         title: dividend yield, trailing year
         format: 0.00%
       return_1d:

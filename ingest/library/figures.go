@@ -3,6 +3,7 @@ package library
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -16,11 +17,14 @@ type Figure struct {
 	Median   float64 // It is missing if no subject has a value.
 }
 
-// Figures summarizes the formulas of an applied proposal. It leaves out those whose query fails,
-// and returns the first such error.
+// Figures summarizes the formulas of an applied proposal. It leaves out the helpers of other
+// formulas, and the formulas whose query fails. It returns the first such error.
 func (p *Proposal) Figures(ctx context.Context, source Screener) (figures []Figure, failed error) {
 	for _, t := range p.Tables {
 		for _, f := range t.Formulas {
+			if slices.ContainsFunc(load().Helpers, func(helper formula) bool { return helper.Title == f.Title }) {
+				continue
+			}
 			name := quoteName(f.ID)
 			q := protocol.Screen{Table: t.Name, Where: name + " is not missing", Limit: 1,
 				Columns: []protocol.ScreenColumn{{As: columnPrefix + "median", Of: "median(" + name + ")"}}}

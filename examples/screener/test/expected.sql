@@ -29,6 +29,13 @@ WINDOW w AS (PARTITION BY listing_id ORDER BY period_end);
 CREATE FUNCTION close_on(listing integer, latest timestamp) RETURNS float8 STABLE LANGUAGE sql
 AS $$ SELECT close FROM price WHERE listing_id = listing AND day <= latest ORDER BY day DESC LIMIT 1 $$;
 
+-- The dividends of the year that ends on the last ex-date, each for at most 54 weeks.
+CREATE FUNCTION dividends_of_year(listing integer, today date) RETURNS float8 STABLE LANGUAGE sql AS $$
+    SELECT coalesce(sum(dividend), 0) FROM (SELECT *, count(*) FILTER (WHERE day > ex_date - 43 * 7) OVER () AS payments
+          FROM (SELECT day, dividend, max(day) OVER () AS ex_date FROM price WHERE listing_id = listing AND dividend > 0) AS paid) AS counted
+    WHERE day > today - 54 * 7 AND day > ex_date - CASE WHEN payments > 1 THEN 50 * 7 ELSE 1 END
+$$;
+
 CREATE VIEW stock AS
 SELECT l.id, mic || ':' || ticker AS key, issuer.name, mic, sector.name AS sector, currency, status, next_earnings,
        CASE mic WHEN 'XNYS' THEN 'New York' WHEN 'XETR' THEN 'Frankfurt' ELSE 'Shanghai' END AS exchange,
@@ -39,7 +46,7 @@ SELECT l.id, mic || ':' || ticker AS key, issuer.name, mic, sector.name AS secto
        close / close_on(l.id, day - interval '1 month') - 1 AS return_1m,
        close / close_on(l.id, day - interval '1 year') - 1 AS return_1y,
        (SELECT p.close / max(close) - 1 FROM price WHERE listing_id = l.id AND day > p.day - 364) AS from_high_52w,
-       (SELECT coalesce(sum(dividend), 0) / p.close FROM price WHERE listing_id = l.id AND day > p.day - interval '1 year') AS dividend_yield,
+       dividends_of_year(l.id, day) / close AS dividend_yield,
        (SELECT 100 * sum(greatest(move, 0)) / sum(abs(move))
         FROM (SELECT (close - lead(close) OVER w) * (13 / 14::float8) ^ row_number() OVER w AS move
               FROM price WHERE listing_id = l.id WINDOW w AS (ORDER BY day DESC)) AS weighted) AS rsi

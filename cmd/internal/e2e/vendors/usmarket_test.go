@@ -54,10 +54,24 @@ func usTruth(c *generator.Company, at int) map[string]float64 {
 		truth["return_1y"] = b.Close/earlier[n-1].AdjustedClose(b) - 1
 		truth["total_return_1y"] = b.Close/earlier[n-1].TotalReturnClose(b) - 1
 	}
-	for _, paid := range c.Bars[len(earlier) : at+1] {
-		truth["dividend_yield"] += paid.Dividend * paid.SplitFactor / b.SplitFactor / b.Close
-	}
+	truth["dividend_yield"] = dividendsOfYear(c.Bars[:at+1]) / b.Close
 	return truth
+}
+
+// dividendsOfYear returns the dividends of the year that ends on the last ex-date, per share of the
+// last bar. Each counts for at most 54 weeks.
+func dividendsOfYear(bars []generator.Bar) (sum float64) {
+	const week = 7 * protocol.SecondsPerDay
+	now := bars[len(bars)-1]
+	paid := slices.DeleteFunc(slices.Clone(bars), func(b generator.Bar) bool { return b.Dividend == 0 || b.Day <= now.Day-54*week })
+	for i, b := range paid {
+		last := len(paid) - 1
+		isAnnual := last == 0 || paid[last-1].Day <= paid[last].Day-43*week
+		if i == last || !isAnnual && b.Day > paid[last].Day-50*week {
+			sum += b.Dividend * b.SplitFactor / now.SplitFactor
+		}
+	}
+	return sum
 }
 
 // writeUSMarket writes the directories prices and facts, and the SEC's list of tickers. Every

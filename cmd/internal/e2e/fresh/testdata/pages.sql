@@ -52,10 +52,17 @@ LEFT JOIN (SELECT DISTINCT ON (id) * FROM statement ORDER BY id, report_date DES
 JOIN LATERAL (SELECT report_date, close, volume FROM price WHERE id = l.id ORDER BY report_date DESC LIMIT 1) AS p ON true
 LEFT JOIN LATERAL (SELECT close AS previous_close FROM price WHERE id = l.id ORDER BY report_date DESC OFFSET 1 LIMIT 1) AS previous ON true;
 
--- The figures that need a year of prices. Wilder's mean starts at the oldest of the last 140 moves.
+-- The dividends of the year that ends on the last ex-date, each for at most 54 weeks.
+CREATE FUNCTION dividends_of_year(listing integer, today date) RETURNS float8 STABLE LANGUAGE sql AS $$
+    SELECT coalesce(sum(dividend), 0) FROM (SELECT *, count(*) FILTER (WHERE report_date > ex_date - 43 * 7) OVER () AS payments
+          FROM (SELECT report_date, dividend, max(report_date) OVER () AS ex_date FROM price WHERE id = listing AND dividend > 0) AS paid) AS counted
+    WHERE report_date > today - 54 * 7 AND report_date > ex_date - CASE WHEN payments > 1 THEN 50 * 7 ELSE 1 END
+$$;
+
+-- The figures that need a year of prices. Wilder's mean starts with the mean of the oldest 14 of the last 140 moves.
 CREATE FUNCTION trends(listing integer, today date, latest float8)
 RETURNS TABLE (dividend_yield float8, return_1m float8, return_1y float8, from_high_52w float8, rsi float8) LANGUAGE sql STABLE AS $$
-    SELECT coalesce(sum(dividend) FILTER (WHERE report_date > today - interval '1 year'), 0) / latest,
+    SELECT dividends_of_year(listing, today) / latest,
            latest / (array_agg(close ORDER BY age) FILTER (WHERE report_date <= today - interval '1 month'))[1] - 1,
            latest / (array_agg(close ORDER BY age) FILTER (WHERE report_date <= today - interval '1 year'))[1] - 1,
            latest / max(close) FILTER (WHERE report_date > today - 52 * 7) - 1,
