@@ -75,7 +75,7 @@ func (i *inference) inferFlags(ctx context.Context, o *Options) error {
 		f.bases[r] = f.basisOf(r)
 	}
 	f.suspect = f.anyShows(check.BasisUnclear) && !f.anyShows(check.BasisOwnDay)
-	holder, _ := tableref.Ratios(f.stored, byname.StoredSplits(f.stored, f.ratios))
+	holder, _ := tableref.Ratios(f.layout.catalog, byname.StoredSplits(f.stored, f.ratios))
 	f.presume = o.Presume && !f.suspect && !f.layout.isOtherMarket(holder)
 	if columns := f.markContradicted(f.contradictsFlag); len(columns) > 0 {
 		f.Open = append(f.Open, fmt.Sprintf("The splits in %s do not confirm the flags of %s. Correct the ratios or the values, "+

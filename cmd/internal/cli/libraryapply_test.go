@@ -113,7 +113,8 @@ func (p plainMarket) load(t *testing.T) importTarget {
 			bars += fmt.Sprintf("%s,%s,%v,%v,%s,%s\n", subject, day.Format(time.DateOnly), 100/n, 1000*n, ratio, factor)
 		}
 		for quarter := range cmp.Or(p.quarters, 12) {
-			end := time.Date(2021, time.Month(4+3*quarter), 0, 0, 0, 0, 0, time.UTC)
+			firstYear := 2021 + min(p.quarters, 1) // A short history begins later, or its last filing would be overdue.
+			end := time.Date(firstYear, time.Month(4+3*quarter), 0, 0, 0, 0, 0, time.UTC)
 			filed, sofar, revenue := end.AddDate(0, 0, 30), float64(quarter%4+1), 1000.0
 			if subject == "B" {
 				revenue = 100
@@ -183,7 +184,7 @@ func TestTheLibrarySetsOnlyWhatTheDataConfirms(t *testing.T) {
 		"no ratios":            {flags: " -role split=none", want: []string{"f: revenue=ytd", "!-splits px.split"}},
 		"a kind that exists":   {first: "catalog set -table f revenue=flow shares=ratio", want: []string{"f: -splits px.split net_income=ytd eps=ytd,per_share shares=shares\n"}},
 		"a flag that exists": {first: "catalog set -table px -splits px.split close=per_share",
-			want: []string{filedSettings, "!px: ", "run: kamaitachi catalog set -table px volume=shares\n"}},
+			want: []string{filedSettings, "px: volume=shares\n"}},
 		"flags without ratios": {market: plainMarket{quarters: 3}, first: "catalog set -table f eps=per_share shares=shares",
 			want: []string{barSettings, "f: -splits px.split\n"}},
 		"a flag that is wrong": {market: plainMarket{adjustedPrices: true}, first: "catalog set -table px close=per_share",
@@ -203,7 +204,7 @@ func TestTheLibrarySetsOnlyWhatTheDataConfirms(t *testing.T) {
 
 func TestTheLibraryPrintsCommandsForTheRest(t *testing.T) {
 	target := plainMarket{quarters: 3}.load(t)
-	out := target.says(applyAll, barSettings, "-table f revenue=flow net_income=flow eps=flow\n", "-table f -splits px.split eps=per_share shares=shares\n")
+	out := target.says(applyAll, barSettings, "-table f revenue=flow net_income=flow eps=flow\n", "f: -splits px.split eps=per_share shares=shares\n")
 	target.says("catalog dump", "!net_income: {kind")
 	for _, command := range regexp.MustCompile(`run: kamaitachi (.*)`).FindAllStringSubmatch(out, -1) {
 		target.says(strings.ReplaceAll(command[1], "=flow", "=ytd"))

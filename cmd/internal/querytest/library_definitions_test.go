@@ -26,10 +26,10 @@ func beforeFirstSplit(t *testing.T, separate bool) (_ nodes, split func(ratio fl
 	ratios := map[bool]string{false: "px", true: "actions"}[separate]
 	n.command(t, "tables: {"+ratios+": {cadence: day, indicators: {split: {}}}, f: {indicators: {eps: ytd}}}", "catalog", "apply", "-")
 	days := generator.TradingDays(301)
-	m := &marketFiles{tables: map[string]string{"px": "subject,report_date,close\n"}}
+	m := &marketFiles{tables: map[string]string{"px": "subject,report_date,close,volume\n"}}
 	for _, day := range days[:300] {
-		m.add("px", "A", dayText(day), 160)
-		m.add("px", "B", dayText(day), 160)
+		m.add("px", "A", dayText(day), 160, 1000)
+		m.add("px", "B", dayText(day), 160, 1000)
 	}
 	n.importDaily(t, m)
 	n.command(t, "subject,report_date,declare_date,eps,shares\nA,2022-12-31,2023-02-01,8,100\nB,2022-12-31,2023-02-01,8,100\n",
@@ -139,7 +139,7 @@ func TestVolatilityUsesTheBarsOfAYear(t *testing.T) {
 	n.expectFigures(t, "px", "A", map[string]float64{squared: 261})
 }
 
-// The closes and the values of the RSI are those of Wilder's definition, computed step by step.
+// The first RSI has one gain and 13 losses, and each further loss shrinks the mean gain by 1/14.
 func TestRSIAndAveragesBeginWithAFullWindow(t *testing.T) {
 	m := &marketFiles{tables: map[string]string{"px": "subject,report_date,close\n"}}
 	days := generator.TradingDays(20)
