@@ -121,14 +121,25 @@ terms:
   # A table of events shows its latest report on all later days, so a window of calendar days has to pick the day's own.
   day_dividend: [{if: separate dividend, is: "last({adjusted dividend}, last 1d)"}, "{adjusted dividend}"]
   # An ex-date moves by some days from year to year. So a payment counts until the payment that replaces it, and for at most 54 weeks.
-  # The year that ends on an ex-date has 50 weeks, except for a company that pays once a year, or at least every other week.
-  payments: count({adjusted dividend} > 0, 43w, 1)
-  paid_in_year: if({payments} > 1, if({payments} > 20, sum({adjusted dividend}, 52w, 1), sum({adjusted dividend}, 50w, 1)), {adjusted dividend})
+  # The first line serves companies that pay at least every other week, and the next two lines those that pay once a year. For all
+  # others, the year begins about 50 weeks before the last ex-date. Nested windows would say this in fewer words, but cost too much.
+  payment: coalesce({adjusted dividend}, 0)
+  paid_on_bars: >-
+    if(count({payment} > 0, 13w, 1) > 6, sum({payment}, 52w, 1),
+    if(sum({payment}, 4w, 1) > 0 and sum({payment}, 47w, 1) = sum({payment}, 4w, 1), sum({payment}, 4w, 1),
+    if(sum({payment}, 8w, 1) > 0 and sum({payment}, 51w, 1) = sum({payment}, 8w, 1), sum({payment}, 8w, 1),
+    if(sum({payment}, 1w, 1) > 0, sum({payment}, 50w, 1), if(sum({payment}, 2w, 1) > 0, sum({payment}, 51w, 1),
+    if(sum({payment}, 3w, 1) > 0, sum({payment}, 52w, 1), if(sum({payment}, 4w, 1) > 0, sum({payment}, 53w, 1), sum({payment}, 54w, 1))))))))
+  paid_as_events: >-
+    if(count({adjusted dividend} > 0, last 13w) > 6, sum({dividend}, last 52w),
+    if(sum({dividend}, last 4w) > 0 and sum({dividend}, last 47w) = sum({dividend}, last 4w), sum({dividend}, last 4w),
+    if(sum({dividend}, last 8w) > 0 and sum({dividend}, last 51w) = sum({dividend}, last 8w), sum({dividend}, last 8w),
+    if(sum({dividend}, last 1w) > 0, sum({dividend}, last 50w), if(sum({dividend}, last 2w) > 0, sum({dividend}, last 51w),
+    if(sum({dividend}, last 3w) > 0, sum({dividend}, last 52w), if(sum({dividend}, last 4w) > 0, sum({dividend}, last 53w), sum({dividend}, last 54w))))))))
   paid:
     - {unless: in_formula, is: "last(if({close} > 0, sum({adjusted dividend}, last 1y), missing), 5d)"}
-    - if: separate dividend
-      is: last(if({close} > 0, min(sum({adjusted dividend}, last 54w), coalesce({dividends_to_ex_date}, 0)), missing), 5d)
-    - min(sum(coalesce({adjusted dividend}, 0), 54w, 1), coalesce({dividends_to_ex_date}, 0))
+    - {if: separate dividend, is: "last(if({close} > 0, {paid_as_events}, missing), 5d)"}
+    - "{paid_on_bars}"
   dividends_known: count({close} > 0 and {zeroed dividend} is missing, 1y, 1) = 0
   reinvested: product({previous} / ({previous} - coalesce({day_dividend}, 0)), 1y, 1)
   # The closes include the dividends already if adj_close never gains on them on an ex-date, as with yfinance's auto_adjust=True.
@@ -339,13 +350,6 @@ helpers:
     title: value of the price's currency in that of the statements
     format: "0.0000"
     is: if(tag("reporting_currency") is missing or {same_currency}, 1, {currency_rate} / {reporting_rate})
-  - name: dividends_to_ex_date
-    title: dividends per share of the year up to the last ex-date
-    format: "0.00"
-    in: dividend
-    is:
-      - {if: separate dividend, is: "last(if({dividend} > 0, {paid_in_year}, missing), last 54w)"}
-      - if({dividend} > 0, {paid_in_year}, ago(last(if({dividend} > 0, {paid_in_year}, missing), 54w, 1), 1d))
 
 sets:
   - name: valuation

@@ -130,12 +130,8 @@ tables:
         expression: if(financial_statement.equity > 0, (last(if(close > 0, close, missing), 5d) * listed_shares) * statement_rate / financial_statement.equity, missing)
         title: P/B
         format: "0.00"
-      dividends_to_ex_date:
-        expression: if(dividend > 0, if(count(dividend > 0, 43w, 1) > 1, if(count(dividend > 0, 43w, 1) > 20, sum(dividend, 52w, 1), sum(dividend, 50w, 1)), dividend), ago(last(if(dividend > 0, if(count(dividend > 0, 43w, 1) > 1, if(count(dividend > 0, 43w, 1) > 20, sum(dividend, 52w, 1), sum(dividend, 50w, 1)), dividend), missing), 54w, 1), 1d))
-        title: dividends per share of the year up to the last ex-date
-        format: "0.00"
       dividend_yield:
-        expression: min(sum(coalesce(dividend, 0), 54w, 1), coalesce(dividends_to_ex_date, 0)) / last(if(close > 0, close, missing), 5d)
+        expression: if(count(coalesce(dividend, 0) > 0, 13w, 1) > 6, sum(coalesce(dividend, 0), 52w, 1), if(sum(coalesce(dividend, 0), 4w, 1) > 0 and sum(coalesce(dividend, 0), 47w, 1) = sum(coalesce(dividend, 0), 4w, 1), sum(coalesce(dividend, 0), 4w, 1), if(sum(coalesce(dividend, 0), 8w, 1) > 0 and sum(coalesce(dividend, 0), 51w, 1) = sum(coalesce(dividend, 0), 8w, 1), sum(coalesce(dividend, 0), 8w, 1), if(sum(coalesce(dividend, 0), 1w, 1) > 0, sum(coalesce(dividend, 0), 50w, 1), if(sum(coalesce(dividend, 0), 2w, 1) > 0, sum(coalesce(dividend, 0), 51w, 1), if(sum(coalesce(dividend, 0), 3w, 1) > 0, sum(coalesce(dividend, 0), 52w, 1), if(sum(coalesce(dividend, 0), 4w, 1) > 0, sum(coalesce(dividend, 0), 53w, 1), sum(coalesce(dividend, 0), 54w, 1)))))))) / last(if(close > 0, close, missing), 5d)
         title: dividend yield, trailing year
         format: 0.00%
       return_1d:

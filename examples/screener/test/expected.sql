@@ -29,11 +29,13 @@ WINDOW w AS (PARTITION BY listing_id ORDER BY period_end);
 CREATE FUNCTION close_on(listing integer, latest timestamp) RETURNS float8 STABLE LANGUAGE sql
 AS $$ SELECT close FROM price WHERE listing_id = listing AND day <= latest ORDER BY day DESC LIMIT 1 $$;
 
--- The dividends of the year that ends on the last ex-date, each for at most 54 weeks.
+-- A dividend counts until the next year's replaces it, and for at most 54 weeks. Ages are in whole weeks.
 CREATE FUNCTION dividends_of_year(listing integer, today date) RETURNS float8 STABLE LANGUAGE sql AS $$
-    SELECT coalesce(sum(dividend), 0) FROM (SELECT *, count(*) FILTER (WHERE day > ex_date - 43 * 7) OVER () AS payments
-          FROM (SELECT day, dividend, max(day) OVER () AS ex_date FROM price WHERE listing_id = listing AND dividend > 0) AS paid) AS counted
-    WHERE day > today - 54 * 7 AND day > ex_date - CASE WHEN payments > 1 THEN 50 * 7 ELSE 1 END
+    WITH paid AS (SELECT (today - day) / 7 AS age, dividend FROM price WHERE listing_id = listing AND dividend > 0)
+    SELECT coalesce(sum(dividend), 0) FROM paid WHERE age < (
+        SELECT CASE WHEN min(age) < 4 AND NOT bool_or(age BETWEEN 4 AND 46) THEN 4
+                    WHEN min(age) < 8 AND NOT bool_or(age BETWEEN 8 AND 50) THEN 8
+                    ELSE least(50 + min(age), 54) END FROM paid)
 $$;
 
 CREATE VIEW stock AS

@@ -58,20 +58,28 @@ func usTruth(c *generator.Company, at int) map[string]float64 {
 	return truth
 }
 
-// dividendsOfYear returns the dividends of the year that ends on the last ex-date, per share of the
-// last bar. Each counts for at most 54 weeks.
-func dividendsOfYear(bars []generator.Bar) (sum float64) {
-	const week = 7 * protocol.SecondsPerDay
+// dividendsOfYear returns the dividends of a year per share of the last bar. A dividend counts until
+// the next year's replaces it, and for at most 54 weeks.
+func dividendsOfYear(bars []generator.Bar) float64 {
 	now := bars[len(bars)-1]
-	paid := slices.DeleteFunc(slices.Clone(bars), func(b generator.Bar) bool { return b.Dividend == 0 || b.Day <= now.Day-54*week })
-	for i, b := range paid {
-		last := len(paid) - 1
-		isAnnual := last == 0 || paid[last-1].Day <= paid[last].Day-43*week
-		if i == last || !isAnnual && b.Day > paid[last].Day-50*week {
-			sum += b.Dividend * b.SplitFactor / now.SplitFactor
+	within := func(weeks int64) (sum float64) {
+		for _, b := range bars {
+			if now.Day-b.Day < weeks*7*protocol.SecondsPerDay {
+				sum += b.Dividend * b.SplitFactor / now.SplitFactor
+			}
+		}
+		return sum
+	}
+	for _, weeks := range []int64{4, 8} {
+		if paid := within(weeks); paid > 0 && paid == within(weeks+43) {
+			return paid
 		}
 	}
-	return sum
+	age := int64(0)
+	for age < 4 && within(age+1) == 0 {
+		age++
+	}
+	return within(50 + age)
 }
 
 // writeUSMarket writes the directories prices and facts, and the SEC's list of tickers. Every

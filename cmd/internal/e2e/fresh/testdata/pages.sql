@@ -52,11 +52,13 @@ LEFT JOIN (SELECT DISTINCT ON (id) * FROM statement ORDER BY id, report_date DES
 JOIN LATERAL (SELECT report_date, close, volume FROM price WHERE id = l.id ORDER BY report_date DESC LIMIT 1) AS p ON true
 LEFT JOIN LATERAL (SELECT close AS previous_close FROM price WHERE id = l.id ORDER BY report_date DESC OFFSET 1 LIMIT 1) AS previous ON true;
 
--- The dividends of the year that ends on the last ex-date, each for at most 54 weeks.
+-- A dividend counts until the next year's replaces it, and for at most 54 weeks. Ages are in whole weeks.
 CREATE FUNCTION dividends_of_year(listing integer, today date) RETURNS float8 STABLE LANGUAGE sql AS $$
-    SELECT coalesce(sum(dividend), 0) FROM (SELECT *, count(*) FILTER (WHERE report_date > ex_date - 43 * 7) OVER () AS payments
-          FROM (SELECT report_date, dividend, max(report_date) OVER () AS ex_date FROM price WHERE id = listing AND dividend > 0) AS paid) AS counted
-    WHERE report_date > today - 54 * 7 AND report_date > ex_date - CASE WHEN payments > 1 THEN 50 * 7 ELSE 1 END
+    WITH paid AS (SELECT (today - report_date) / 7 AS age, dividend FROM price WHERE id = listing AND dividend > 0)
+    SELECT coalesce(sum(dividend), 0) FROM paid WHERE age < (
+        SELECT CASE WHEN min(age) < 4 AND NOT bool_or(age BETWEEN 4 AND 46) THEN 4
+                    WHEN min(age) < 8 AND NOT bool_or(age BETWEEN 8 AND 50) THEN 8
+                    ELSE least(50 + min(age), 54) END FROM paid)
 $$;
 
 -- The figures that need a year of prices. Wilder's mean starts with the mean of the oldest 14 of the last 140 moves.
