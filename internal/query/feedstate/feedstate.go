@@ -21,8 +21,7 @@ func Failing(f *protocol.Feed) bool { return f.Failing && !strings.HasPrefix(f.L
 type Findings struct {
 	Repaired int64 `json:"repaired,omitempty"`     // differences that comparisons have found under replication
 	Skipped  int   `json:"skipped_rows,omitempty"` // bad rows that the table lacks
-	// Undated is the day of the first copy of a source without dates. The values before it are
-	// assumed to be those of that copy. 0 = the source has dates.
+	// Undated is the day of the first copy of a source without dates. 0 = the source has dates.
 	Undated int64 `json:"undated_before,omitempty"`
 	// QuoteTime is the indicator that has the time of a quote. A report is a quote exactly if it
 	// has a value for it. "" = the feed has no quotes.

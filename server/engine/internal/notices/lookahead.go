@@ -23,23 +23,9 @@ func countDeclaredLater(a *Audit, use *expr.Usage, t *tableFindings) {
 // lookAhead finds values that were not known at the query's date.
 func lookAhead(a *Audit, use *expr.Usage, t *tableFindings) protocol.Notice {
 	if t.later == 0 {
-		return beforeFirstCopy(a, use.Table)
+		return protocol.Notice{}
 	}
 	day := pit.DayText(pit.DayOf(a.At.Seconds))
 	return notice(protocol.NoticeLookAhead, t.later, "the reports%s of %s were declared after %s; set known_at to %s",
 		a.inTable(use.Table), subjects(t.later), day, day)
-}
-
-// beforeFirstCopy finds a query that reads numbers without dates before their first copy.
-func beforeFirstCopy(a *Audit, slot int) protocol.Notice {
-	first, cutoff := a.reader.Root.UndatedBefore(slot), a.At
-	if known := a.reader.Known; known.Given && (!cutoff.Given || known.Seconds < cutoff.Seconds) {
-		cutoff = known
-	}
-	if first == 0 || !cutoff.Given || cutoff.Seconds >= first {
-		return protocol.Notice{}
-	}
-	return notice(protocol.NoticeLookAhead, 1, "the values of table %q were first copied on %s, and may have differed on %s; "+
-		"for earlier dates, feed a table that has their history",
-		a.reader.Root.Catalog().Table(slot).Name, pit.DayText(pit.DayOf(first)), pit.DayText(pit.DayOf(cutoff.Seconds)))
 }
