@@ -17,6 +17,7 @@ import (
 //	name=                 the stored name is this owner's
 //	name=Alder            another owner was first; this value applies once that owner leaves
 //	effective=name        the dated versions of the name are this owner's
+//	delisting_date=18262  the status delisted from this day on is this owner's
 type claims url.Values
 
 // claimBytes is the part of the claims that one tag holds. Several parts begin with their numbers.

@@ -12,6 +12,7 @@ import (
 type Row struct {
 	protocol.SubjectUpdate
 	From, To protocol.Instant // the first day in and the first day out of its topics and tags
+	Delisted protocol.Instant // It is as in dataset.Record.
 }
 
 // ListFields are the attributes that have several values.
@@ -138,6 +139,9 @@ func join(rows []Row, single string, ordered bool) (all Row, column string) {
 	}
 	for i := range rows {
 		all.Set |= rows[i].Set
+		if day := rows[i].Delisted; day.Given && (!all.Delisted.Given || day.Seconds > all.Delisted.Seconds) {
+			all.Delisted = day
+		}
 		all.Topics, all.Tags = append(all.Topics, rows[i].Topics...), append(all.Tags, rows[i].Tags...)
 	}
 	var lists version

@@ -3,7 +3,9 @@ package members
 import (
 	"maps"
 	"slices"
+	"strconv"
 
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -45,6 +47,7 @@ func (s *share) apply() bool {
 	if mapped.Effective.Given {
 		s.applyVersions()
 	}
+	s.applyDelisting()
 	return s.update.Set != 0 || stepsOf(s.subject.Key, s.stored, s.wanted) != nil
 }
 
@@ -161,6 +164,25 @@ func (s *share) applyVersions() {
 				all[text] = union(days)
 			}
 			s.wanted.setMemberships(kind, all)
+		}
+	}
+}
+
+// applyDelisting gives the subject the status delisted from the day that its rows have, and
+// withdraws the delisting that the owner has given it before.
+func (s *share) applyDelisting() {
+	const column = dataset.DelistingDateColumn
+	for _, text := range s.before[column] {
+		n, err := strconv.ParseInt(text, 10, 32)
+		if v := s.wanted.on(n * protocol.SecondsPerDay); err == nil && v.Status == protocol.StatusDelisted && !slices.Contains(s.others[column], text) {
+			s.wanted.put(v.without(&protocol.SubjectUpdate{Set: protocol.FieldStatus}))
+		}
+	}
+	for i := range s.rows {
+		if delisted := s.rows[i].Delisted; delisted.Given && delisted.Seconds != dataset.NotDelisted {
+			day := protocol.DayStart(delisted.Seconds)
+			s.wanted.put(s.wanted.on(day).with(&Row{SubjectUpdate: dataset.Delisting(s.subject.Key, day)}))
+			s.after[column] = append(s.after[column], strconv.FormatInt(day/protocol.SecondsPerDay, 10))
 		}
 	}
 }
