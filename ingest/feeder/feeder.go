@@ -110,6 +110,9 @@ func (o *Options) table(ctx context.Context, d *destination.Remote, known string
 		if t.Number == 0 {
 			t.Series = cmp.Or(o.Series, t.Series)
 		}
+		if t.Number == 0 && o.DatedBy != "" { // A value holds until it changes.
+			t.Overdue = protocol.OverdueNever
+		}
 		err = o.Layout.With(o.Mapping).Apply(&t)
 	}
 	if err != nil {

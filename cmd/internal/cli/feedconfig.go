@@ -25,8 +25,8 @@ import (
 var feedInitText = command.Text{
 	Name: "init", Args: "URL", Short: "print a configuration for all tables of a database",
 	Long: "Reads keys, types and some rows, and prints a file for feed -config, with the SQL that the source still needs.\n" +
-		"Comments with CHECK mark what it cannot decide. It changes nothing, and only copies the connection flags\n" +
-		"into the commands that it prints. See docs/guides/feed-a-database.md.",
+		"What the data cannot decide is a key with the value ?, which you must answer. It changes nothing, and only copies the\n" +
+		"connection flags into the commands that it prints. See docs/guides/feed-a-database.md.",
 	Examples: `
   # These need a database:
   kamaitachi feed init postgres://app@db/market > feeds.ini
@@ -87,7 +87,7 @@ func (f *feedFlags) readConfig(set *pflag.FlagSet, args []string) (all []*feedFl
 		}
 	}
 	for _, one := range all {
-		if err := one.checkAmong(all); err != nil {
+		if err := cmp.Or(one.checkAmong(all), one.checkAfter(all)); err != nil {
 			return nil, usageError("%s: [feed %s]: %v", f.config, one.options.Name, err)
 		}
 	}
@@ -99,10 +99,13 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 	one, set := &feedFlags{}, pflag.NewFlagSet(section.Name, pflag.ContinueOnError)
 	o := &one.options
 	one.defineKeys(set)
-	for name, value := range map[string]*string{"id": &o.ID, "references": &o.References, "tags": &o.Tags, "dated-by": &o.DatedBy, "series": &o.Series} {
+	for name, value := range map[string]*string{"id": &o.ID, "references": &o.References, "tags": &o.Tags, "dated-by": &o.DatedBy, "series": &o.Series,
+		record.StopOnKey: &o.StopOn} {
 		set.StringVar(value, name, "", "")
 	}
 	set.BoolVar(&o.Members, "members", false, "")
+	set.BoolVar(&o.Backfill, record.BackfillKey, false, "")
+	after := set.String(feedconfig.AfterKey, "", "")
 	for name, value := range o.MemberDays.Options() {
 		set.StringVar(value, name, "", "")
 	}
@@ -126,6 +129,7 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 			set.Lookup(k.Name).Changed = false // they are for the source's replicated feeds
 		}
 	}
+	o.After = feedconfig.SplitList(*after)
 	if err := checkHideMissing(&o.Definition, section); err != nil {
 		return nil, err
 	}
@@ -175,6 +179,10 @@ func (f *feedFlags) checkAmong(all []*feedFlags) error {
 		return fmt.Errorf("another feed also fills the table %s, and each would remove the other's reports", o.TableName)
 	case o.DatedBy != "" && (o.DatedBy != record.ByCommit || o.Words["date"] != ""):
 		return fmt.Errorf("dated-by = %s: expected %s, and no key date", o.DatedBy, record.ByCommit)
+	case o.Backfill && o.DatedBy == "":
+		return errors.New("backfill applies to a feed with dated-by")
+	case o.StopOn != "" && o.Poll == 0:
+		return errors.New("stop-on applies to a polled feed; set poll, such as poll = 30s")
 	case o.Members && o.ID+o.DatedBy != "":
 		return errors.New("members excludes id and dated-by; a link table refers to its subjects with subject and references")
 	case !o.Members && o.MemberDays != dataset.MemberDays{}:
@@ -196,6 +204,23 @@ func (f *feedFlags) checkAmong(all []*feedFlags) error {
 		return fmt.Errorf("references = %s: expected the name of a feed that has the key id", o.References)
 	case all[at].options.Source != o.Source:
 		return fmt.Errorf("references = %s: both feeds must have the same source", o.References)
+	}
+	return nil
+}
+
+// checkAfter checks that the feed can wait for the feeds that the key after names.
+func (f *feedFlags) checkAfter(all []*feedFlags) error {
+	o := &f.options
+	for _, name := range o.After {
+		at := slices.IndexFunc(all, func(other *feedFlags) bool { return other.options.Name == name && other.options.Source == o.Source })
+		switch {
+		case at < 0:
+			return fmt.Errorf("after = %s: expected the name of a feed of the same source", name)
+		case o.TableName == noTable || len(all[at].options.After) > 0:
+			return fmt.Errorf("after = %s: only a feed of reports can come after another, which must not have the key after itself", name)
+		case o.Poll > 0 && all[at].options.Poll == 0:
+			return fmt.Errorf("after = %s: a polled feed can only come after a polled feed; set poll under [feed %[1]s]", name)
+		}
 	}
 	return nil
 }

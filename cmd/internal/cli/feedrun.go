@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -51,7 +52,7 @@ func (f *feedFlags) run(ctx context.Context, set *pflag.FlagSet, args []string, 
 		}
 	}
 	if f.dryRun {
-		return feeder.Check(ctx, feeds, log, func(name string, sum *importer.MirrorSummary) { printDifferences(s.Out, name, sum) })
+		return checkFeeds(ctx, feeds, log, s.Out)
 	}
 	if f.metrics != "" {
 		stop, err := serveFeedMetrics(ctx, f.metrics, feeds, log)
@@ -61,6 +62,31 @@ func (f *feedFlags) run(ctx context.Context, set *pflag.FlagSet, args []string, 
 		defer stop()
 	}
 	return feeder.Run(ctx, feeds, log)
+}
+
+// checkFeeds prints what each feed would change, and then a verdict, unless an error is the verdict.
+func checkFeeds(ctx context.Context, feeds []*pipeline.Feed, log *slog.Logger, out io.Writer) error {
+	var flawed []string
+	err := feeder.Check(ctx, feeds, log, func(name string, sum *importer.MirrorSummary) {
+		complete := sum.Rejected+sum.Repeats.Rows == 0
+		if !complete {
+			flawed = append(flawed, name)
+		}
+		if complete && sum.Stored == 0 { // Rows that are yet to be copied are no differences.
+			fmt.Fprintf(out, "%s: %d rows to copy\n", name, sum.Rows)
+		} else {
+			printDifferences(out, name, sum)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	verdict := "ready: all checks have passed"
+	if len(flawed) > 0 {
+		verdict = "ready, but some rows of " + strings.Join(flawed, ", ") + " would be skipped, as listed above"
+	}
+	_, err = fmt.Fprintf(out, "%s. Nothing was written; to start, run the command without -dry-run.\n", verdict)
+	return err
 }
 
 // lockedWriter lets feeds share a stream.

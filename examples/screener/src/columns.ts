@@ -61,4 +61,4 @@ export const optional = columnIDs.filter(id => id !== "name" && id !== "return_1
 /** What a list selects: the quote, and some optional columns. */
 export const select = (shown: ColumnID[] = []) => ["close", "currency", "report_date", "return_1d", ...shown]
 /** XXX is the ISO code for no currency: an amount without the tag must not look like dollars. */
-export const currencyOf = (row: Row) => String(row.data.currency ?? "XXX")
+export const currencyOf = (row: Row) => String(row.data.currency ?? "XXX").replace("fx:", "")

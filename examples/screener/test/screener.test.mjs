@@ -84,9 +84,9 @@ function watchers() {
   return [...stats.matchAll(/"watchers": *(\d+)/g)].map(match => Number(match[1]))
 }
 
-test("feeds.ini is what feed init proposes, with its three changes", () => {
+test("feeds.ini is what feed init proposes, with its two changes", () => {
   const settings = text => text.split("\n").filter(line => line && !line.startsWith(";"))
-  const proposed = sh("sed '/^; .feed fx_rate/,/^$/s/^; //' proposed.ini")
+  const proposed = sh("cat proposed.ini")
   assert.deepEqual(settings(sh("cat feeds.ini").replace(/, (i\.)?next_earnings|^quote-hours = .*/gm, "")), settings(proposed))
 })
 

@@ -23,9 +23,6 @@ import (
 // maxFileBytes limits the size of a file.
 const maxFileBytes = 1 << 20
 
-// Undecided is the value that feed init leaves to the user.
-const Undecided = "?"
-
 // Feed is a section [feed NAME].
 type Feed struct {
 	Name, Source string
@@ -103,6 +100,9 @@ func parse(text []byte) (feeds []Feed, err error) {
 			return nil, fmt.Errorf("[%s]: %w", withoutURL(s.Name()), err)
 		}
 	}
+	if feeds, err = applyAnswers(sources, feeds); err != nil {
+		return nil, err
+	}
 	if len(feeds) == 0 || len(sources) == 0 {
 		return nil, errors.New("expected the sections [source NAME] and [feed NAME]; kamaitachi feed init writes them")
 	}
@@ -140,8 +140,6 @@ func appendSection(all []Feed, name string, s *ini.Section, isSource bool) ([]Fe
 		switch {
 		case seen[key] || len(k.ValueWithShadows()) > 1:
 			return nil, fmt.Errorf("%s is given twice", key)
-		case value == Undecided:
-			return nil, fmt.Errorf("%s = %s: replace the question mark as its comment suggests", key, Undecided)
 		case !isSource && (key == "url" || key == "slot" || key == "heartbeat" || key == "poll-load"):
 			return nil, fmt.Errorf("%s belongs in the section of the source", key)
 		case isSource && key == "overwrite":

@@ -17,6 +17,15 @@ func TestFeedsInheritFromTheirSource(t *testing.T) {
 	}
 }
 
+func TestAnswersCompleteTheFeeds(t *testing.T) {
+	got, err := parse([]byte(source + "[feed a]\nquery = SELECT ${sql-x}, ${sql-y}\nsql-x = 1 / r\nsql-y = skip\nuse = yes\nafter = b, c\n" +
+		"[feed b]\nuse = skip\ndate = ?"))
+	want := []Key{{"query", "SELECT 1 / r, NULL", false}, {"after", "c", false}}
+	if err != nil || len(got) != 1 || !reflect.DeepEqual(got[0].Keys, want) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
+
 var badFiles = map[string]string{
 	"":         "feed init writes",
 	"from = t": "keys belong in a section",
@@ -26,6 +35,9 @@ var badFiles = map[string]string{
 	source + "[feed a]\n[feed a]":                                       "name of its own",
 	source + "[feed a]\nfrom = a\nfrom = b":                             "given twice",
 	source + "[feed a]\ndate = ?":                                       "question mark",
+	source + "zone = ?\n[feed a]\nsql-x = ?":                            "[source db] zone = ?; [feed a] sql-x = ?",
+	source + "[feed a]\nquery = ${sql-x}":                               "needs the key sql-x",
+	source + "[feed a]\nuse = no":                                       "expected yes or skip",
 	source + "[feed a]\nslot = s":                                       "section of the source",
 	source + "[feed a]\nsource = other":                                 "must name a section",
 	source + "[source b]\nurl = postgres://u@h/d\n[feed a]\nsource = b": "same url",

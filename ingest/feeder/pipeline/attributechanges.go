@@ -99,7 +99,7 @@ func (a *attributeChanges) subjectsOf(changes []Change) (all []*changedSubject) 
 		if s := byKey[key]; c.removes {
 			s.removals, s.rows = append(s.removals, c), nil
 		} else if !a.reread {
-			s.rows = append(s.rows, members.Row{SubjectUpdate: *c.subject})
+			s.rows = append(s.rows, members.Row{SubjectUpdate: *c.subject, Delisted: c.delisted})
 		}
 	}
 	for _, row := range a.rows {

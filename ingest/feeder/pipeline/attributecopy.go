@@ -56,7 +56,7 @@ func endAtNextList(rows map[string][]members.Row) {
 // rowOf returns a copy of the record that the plan has converted last.
 func (p *Plan) rowOf(rec *dataset.Record) members.Row {
 	from, to := p.Days()
-	return members.Row{SubjectUpdate: dataset.CloneAttributes(&rec.Attributes), From: from, To: to}
+	return members.Row{SubjectUpdate: dataset.CloneAttributes(&rec.Attributes), From: from, To: to, Delisted: rec.Delisted}
 }
 
 func (a *attributeCopy) read(src dataset.Source, o *importer.Options) error {

@@ -137,7 +137,7 @@ func (b *Batch) Put(row *dataset.Row, version uint64) error {
 	if rec.Attributes.Set != 0 || !b.plan.HasReports() {
 		u := new(dataset.CloneAttributes(&rec.Attributes))
 		if !b.plan.HasReports() {
-			b.open.put(Change{subject: u, origin: b.attributes.originOf(row)}, version)
+			b.open.put(Change{subject: u, delisted: rec.Delisted, origin: b.attributes.originOf(row)}, version)
 		} else if !reflect.DeepEqual(b.described[u.Key], u) {
 			b.described[u.Key], b.open.described = u, append(b.open.described, Change{subject: new(*u)})
 		}

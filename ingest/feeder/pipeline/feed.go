@@ -45,6 +45,7 @@ type Options struct {
 	DefaultPoll bool // the user has not chosen Poll
 
 	QuoteHours quotes.Hours
+	After      []string // The changes of these feeds reach the cluster before those of this feed.
 
 	Create         bool
 	Overwrite      bool // the first copy may remove and clear what others have stored
@@ -81,7 +82,9 @@ type Feed struct {
 	Rejects Rejects
 	Hash    Hasher
 	Warn    Warnings
+	Polls   Polls
 
+	leaders []*leader
 	bad     badRows
 	repeats repeats
 	sharing sharing
@@ -97,6 +100,7 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 	f := &Feed{Options: o, Hash: Hasher{maphash.MakeSeed()}, Warn: Warnings{log: o.Log}}
 	f.Record = record.New(record.Options{Name: o.Name, Definition: &f.Definition, Heartbeat: o.Heartbeat, Log: o.Log, Cluster: cluster})
 	f.Policy = f.Record.Policy
+	f.Polls.requests = make(chan struct{}, 1)
 	f.Mapper = Mapper{o: &f.Options, record: f.Record, warn: &f.Warn}
 	if err := f.Mapper.init(); err != nil {
 		return nil, err

@@ -120,7 +120,7 @@ func (m *Mapper) strangers(table *protocol.Table, columns []sqldb.Column, known 
 		added := known.Definition == m.digest && slices.Contains(descriptiveColumns, c.Name) && !slices.Contains(known.Described, c.Name) &&
 			!m.o.Mapping.Mentions(c.Name)
 		switch {
-		case c.Name == m.o.Watermark || c.Name == m.o.ID || slices.Contains(m.tags(), c.Name):
+		case c.Name == m.o.Watermark || c.Name == m.o.ID || c.Name == m.o.StopOn || slices.Contains(m.tags(), c.Name):
 		case m.o.Members && (m.o.Mapping.Mentions(c.Name) || dataset.IsMemberColumn(c.Name)):
 		case m.o.Members: // it is ignored only if no other column has vanished
 			numbers = append(numbers, c.Name)
@@ -148,16 +148,16 @@ func (m *Mapper) planWithout(table protocol.Table, columns []sqldb.Column, ignor
 	for _, c := range columns {
 		names = append(names, m.ReadAs(c.Name))
 	}
-	for _, name := range append(m.tags(), m.o.ID) {
+	for _, name := range append(m.tags(), m.o.ID, m.o.StopOn) {
 		if name != "" && !slices.Contains(names, name) {
 			return nil, fault.Stopf("the source has no column %q%s", name, suggest.Hint(name, slices.Values(names)))
 		}
 	}
-	key := slices.Index(names, m.o.ID)
+	key, stop := slices.Index(names, m.o.ID), slices.Index(names, m.o.StopOn)
 	for i, name := range names {
 		if slices.Contains(m.tags(), name) {
 			names[i] = protocol.TagPrefix + name
-		} else if slices.Contains(ignored, name) || i == key && !m.o.Mapping.Mentions(name) {
+		} else if slices.Contains(ignored, name) || i == stop || i == key && !m.o.Mapping.Mentions(name) {
 			names[i] = dataset.Unused
 		}
 	}
@@ -168,6 +168,9 @@ func (m *Mapper) planWithout(table protocol.Table, columns []sqldb.Column, ignor
 	}
 	p := &Plan{Converter: c, table: table, Fields: columns, Mapped: c.Used(), Key: c.Identity(), names: names, filled: slices.Clone(c.Columns())}
 	p.subject = c.SubjectFields()
+	if m.o.StopOn != "" {
+		p.Mapped, p.stops = append(p.Mapped, stop), []int{stop}
+	}
 	p.refersByText = m.o.References != "" && len(p.subject) == 1 && columns[p.subject[0]].Kind == sqldb.Text
 	if m.o.Stage != nil {
 		if err := m.o.Stage.Reserve(p); err != nil {
@@ -222,6 +225,9 @@ func (m *Mapper) Fingerprint(p *Plan, more ...string) string {
 	}
 	if m.o.Stage != nil {
 		more = append(more, m.o.Stage.Fingerprint())
+	}
+	if m.o.DatedBy != "" && !m.o.Backfill {
+		more = append(more, "no "+record.BackfillKey)
 	}
 	if m.o.HideMissing {
 		more = append(more, record.HideMissingKey)

@@ -25,6 +25,8 @@ type Plan struct {
 	filled []string // the indicators that fields have values for
 	lost   []string // see Inspect
 
+	stops []int // A value in such a field makes the feed fail: see record.Definition.StopOn.
+
 	subject      []int // the fields that have the subject
 	ordered      bool  // of the rows that share an identity, the last one wins: see ordersBeyond
 	refersByText bool  // the only such field has IDs that are text or bytes
@@ -86,13 +88,29 @@ func (p *Plan) convert(row *dataset.Row, rec *dataset.Record) *dataset.RowError 
 	}
 	bad, _ := errors.AsType[*dataset.RowError](err) // there is no other kind
 	if !bad.Skip {
-		var parts []string
-		for _, i := range p.Key {
-			parts = append(parts, fmt.Sprintf("%s=%.60q", p.Fields[i].Name, row.Fields[i]))
-		}
-		bad.Reason = fmt.Errorf("%w; the row has %s", bad.Reason, strings.Join(parts, ", "))
+		bad.Reason = fmt.Errorf("%w; the row has %s", bad.Reason, p.describe(row, p.Key))
 	}
 	return bad
+}
+
+// describe returns the names and values of some fields of a row.
+func (p *Plan) describe(row *dataset.Row, fields []int) string {
+	var parts []string
+	for _, i := range fields {
+		parts = append(parts, fmt.Sprintf("%s=%.60q", p.Fields[i].Name, row.Fields[i]))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// checkStops fails for a row that the query has marked as one that it cannot read.
+func (p *Plan) checkStops(row *dataset.Row) error {
+	for _, i := range p.stops {
+		if len(row.Fields[i]) > 0 {
+			return fmt.Errorf("the row with %s has %s, which stops the feed; make the query handle it, or take the section from a new feed init",
+				p.describe(row, p.Key), p.describe(row, p.stops))
+		}
+	}
+	return nil
 }
 
 // mappedNames returns the names under which the used fields are read.

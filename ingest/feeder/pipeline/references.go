@@ -18,9 +18,10 @@ const SubjectsWait = 5 * time.Second
 
 var errRenamed = errors.New("a subject was renamed during the copy")
 
-// Link gives the feeds of a process their common directories. Each feed must come after the feed
-// that it references.
+// Link gives the feeds of a process their common directories, and their leaders. Each feed must
+// come after the feed that it references.
 func Link(feeds []*Feed) {
+	linkLeaders(feeds)
 	byName := map[string]*Feed{}
 	var first *Feed
 	for _, f := range feeds {
@@ -49,7 +50,12 @@ func (s *Session) mirrorOnce(ctx context.Context, open func() (*Reader, error)) 
 	if sink.moves, err = s.Feed.Keys.load(ctx); err != nil {
 		return nil, nil, err
 	}
-	approve := func(sum *importer.MirrorSummary) error { return s.approveCopy(ctx, sum) }
+	approve := func(sum *importer.MirrorSummary) error {
+		if err := s.approveCopy(ctx, sum); err != nil || sum.Differences() == 0 {
+			return err
+		}
+		return s.Feed.AwaitLeaders(ctx, DigestByReading)
+	}
 	sum, err := s.Feed.mirror(ctx, r, sink, s.Feed.MaxErrors, s.Feed.Holds.MayRemoveMost(), approve)
 	return r, sum, sink.guard(func() error { return err })
 }

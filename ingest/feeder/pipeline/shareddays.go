@@ -168,10 +168,8 @@ func (b *Batch) around(changes []Change) *source.Filter {
 		}
 	}
 	filter := p.among(p.subjectField(), subjects)
-	if at := p.DateField(); at >= 0 && from >= protocol.MinTime && to <= protocol.MaxTime {
-		if field := p.Fields[at]; field.Kind == sqldb.Local || field.Kind == sqldb.Instant {
-			filter.DateColumn, filter.From, filter.To = field.Name, from, to
-		}
+	if column := p.typedDateColumn(); column != "" && from >= protocol.MinTime && to <= protocol.MaxTime {
+		filter.DateColumn, filter.From, filter.To = column, from, to
 	}
 	return filter
 }

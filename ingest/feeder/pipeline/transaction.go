@@ -15,12 +15,13 @@ const (
 
 // Change is an update of a subject, a row of a Stage, or else the put or removal of a report.
 type Change struct {
-	subject *protocol.SubjectUpdate // with removes: the attributes to clear
-	staged  any                     // see StageChange
-	report  protocol.Report
-	removes bool
-	badRow  bool // with removes: the source still has the row of the subject
-	column  int  // in long format: that of the report's only value
+	subject  *protocol.SubjectUpdate // with removes: the attributes to clear
+	staged   any                     // see StageChange
+	report   protocol.Report
+	removes  bool
+	badRow   bool             // with removes: the source still has the row of the subject
+	delisted protocol.Instant // The row of a subject has this delisting date.
+	column   int              // in long format: that of the report's only value
 	origin
 }
 

@@ -36,7 +36,7 @@ func (c *contents) histories(ctx context.Context, p *Plan, changes []Change) (ma
 
 // extend returns a history that ends with the values of a report, and how many of its reports are
 // unchanged.
-func (c *contents) extend(p *Plan, history []protocol.Report, r protocol.Report) (_ []protocol.Report, same int) {
+func (f *Feed) extend(p *Plan, history []protocol.Report, r protocol.Report) (_ []protocol.Report, same int) {
 	n := len(history)
 	if n > 0 {
 		r.Values = widened(r.Values, len(history[0].Values))
@@ -45,11 +45,8 @@ func (c *contents) extend(p *Plan, history []protocol.Report, r protocol.Report)
 	switch {
 	case n == 0 && r.Values == nil:
 		return nil, 0
-	case n == 0 && r.ReportDate <= c.firstDay(p):
-		first := r
-		first.ReportDate = record.Beginning
-		return []protocol.Report{first, r}, 0
 	case n == 0:
+		return f.backfilled(p, []protocol.Report{r}), 0
 	case slices.EqualFunc(history[n-1].Values, r.Values, equal):
 		return history, n
 	case history[n-1].ReportDate >= r.ReportDate:
@@ -59,13 +56,30 @@ func (c *contents) extend(p *Plan, history []protocol.Report, r protocol.Report)
 	return append(history[:n], r), n
 }
 
+// backfilled returns a history that has a report at record.Beginning exactly if the feed backfills,
+// and the history starts with its first copy.
+func (f *Feed) backfilled(p *Plan, history []protocol.Report) []protocol.Report {
+	switch {
+	case len(history) == 0:
+	case history[0].ReportDate == record.Beginning:
+		if !f.Backfill {
+			return history[1:]
+		}
+	case f.Backfill && history[0].ReportDate <= f.stored.firstDay(p):
+		first := history[0]
+		first.ReportDate = record.Beginning
+		return slices.Insert(history, 0, first)
+	}
+	return history
+}
+
 // datedReports returns what changes of current values do to the histories.
 func (b *Batch) datedReports(ctx context.Context, current []Change) (changes []Change, err error) {
 	all, err := b.feed.stored.histories(ctx, b.plan, current)
 	for i := range current {
 		subject := current[i].report.Subject
 		b.touched.add(touch{subject: subject, whole: true})
-		history, same := b.feed.stored.extend(b.plan, all[subject], current[i].report)
+		history, same := b.feed.extend(b.plan, all[subject], current[i].report)
 		for _, r := range history[same:] {
 			changes = append(changes, Change{report: r})
 		}
@@ -95,8 +109,8 @@ func (u *undatedReader) Next(rec *dataset.Record) error {
 			return err
 		}
 		for i := range some {
-			stored := all[some[i].report.Subject]
-			history, _ := u.feed.stored.extend(u.Plan, stored, some[i].report)
+			stored := u.feed.backfilled(u.Plan, all[some[i].report.Subject])
+			history, _ := u.feed.extend(u.Plan, stored, some[i].report)
 			if len(stored) > 0 && len(history) > len(stored) {
 				u.noteEnded(&history[len(stored)-1], &history[len(stored)])
 			}

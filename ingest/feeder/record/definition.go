@@ -35,6 +35,8 @@ type Definition struct {
 	References string // the feed whose IDs the subject column has
 	Tags       string // the columns that become tags, between commas
 	DatedBy    string // ByCommit, or "" = the rows have their dates
+	Backfill   bool   // With DatedBy, the values of the first copy also count for all earlier days.
+	StopOn     string // The feed fails while a row has a value in this column.
 
 	Members    bool // the rows are memberships in topics and tags
 	MemberDays dataset.MemberDays
@@ -75,16 +77,28 @@ const maxErrorsOption = "max-errors"
 
 const membersOption = "members"
 
+// BackfillKey is the name of Definition.Backfill.
+const BackfillKey = "backfill"
+
+// StopOnKey is the name of Definition.StopOn.
+const StopOnKey = "stop-on"
+
 // HideMissingKey is the name of Definition.HideMissing.
 const HideMissingKey = "hide-missing"
 
 // fields returns the text options that are not words of the importer.
 func (d *Definition) fields() map[string]*string {
 	fields := map[string]*string{"from": &d.From, "map": &d.Map, "watermark": &d.Watermark, "slot": &d.Slot,
-		"source": &d.Source, "id": &d.ID, "references": &d.References, "tags": &d.Tags, "dated-by": &d.DatedBy, "alias": &d.Alias}
+		"source": &d.Source, "id": &d.ID, "references": &d.References, "tags": &d.Tags, "dated-by": &d.DatedBy, "alias": &d.Alias,
+		StopOnKey: &d.StopOn}
 	maps.Copy(fields, d.MemberDays.Options())
 	maps.Copy(fields, d.Quotes.Keys())
 	return fields
+}
+
+// switches returns the options that are stored only if they are true.
+func (d *Definition) switches() map[string]*bool {
+	return map[string]*bool{membersOption: &d.Members, HideMissingKey: &d.HideMissing, BackfillKey: &d.Backfill}
 }
 
 // String returns the definition as arguments of the command, without the password.
@@ -99,11 +113,10 @@ func (d *Definition) String() string {
 	if d.MaxErrors != 0 {
 		options[maxErrorsOption] = strconv.Itoa(d.MaxErrors)
 	}
-	if d.Members {
-		options[membersOption] = "true"
-	}
-	if d.HideMissing {
-		options[HideMissingKey] = "true"
+	for name, value := range d.switches() {
+		if *value {
+			options[name] = "true"
+		}
 	}
 	text := quoted(d.Database.String())
 	for _, name := range slices.Sorted(maps.Keys(options)) {
@@ -145,10 +158,8 @@ func ParseDefinition(text string) (*Definition, error) {
 		name := strings.TrimPrefix(option[0], "-")
 		if field := d.fields()[name]; field != nil {
 			*field = option[1]
-		} else if name == membersOption {
-			d.Members = true
-		} else if name == HideMissingKey {
-			d.HideMissing = true
+		} else if on := d.switches()[name]; on != nil {
+			*on = true
 		} else if name != maxErrorsOption {
 			d.Words[name] = option[1]
 		} else if d.MaxErrors, err = strconv.Atoi(option[1]); err != nil {

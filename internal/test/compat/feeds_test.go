@@ -19,7 +19,9 @@ func TestOldFeedFileKeepsItsMeaning(t *testing.T) {
 	t.Parallel()
 	db, dir := dbtest.StartPostgres(t).PostgresDatabase(t), t.TempDir()
 	db.Exec(read(t, "testdata/feeds.sql"))
-	config := strings.NewReplacer("= URL", "= "+db.URL, "= SLOT", "= "+db.Name).Replace(read(t, "testdata/feeds.ini"))
+	// The key backfill is the upgrade step of the changelog.
+	config := strings.NewReplacer("= URL", "= "+db.URL, "= SLOT", "= "+db.Name,
+		"dated-by = commit", "dated-by = commit\nbackfill = true").Replace(read(t, "testdata/feeds.ini"))
 	check(t, os.WriteFile(filepath.Join(dir, "feeds.ini"), []byte(config), 0o600))
 	check(t, os.WriteFile(filepath.Join(dir, "feeds.map"), []byte(read(t, "testdata/feeds.map")), 0o600))
 

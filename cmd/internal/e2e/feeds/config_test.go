@@ -52,6 +52,7 @@ func (w *world) configure(keys string) string {
 		w.db.Exec(statement)
 	}
 	out = strings.Replace(out, "url = mysql", "poll = 30s\nurl = mysql", 1)
+	out = strings.Replace(out, "dated-by =", "backfill = true\ndated-by =", 1)
 	// The tests replace most rows for good.
 	return w.file(strings.NewReplacer("poll = 30s", "poll = 200ms", "wait-for-rows = true", "wait-for-rows = false", "url =", keys+"\nurl =").Replace(out))
 }
@@ -94,13 +95,13 @@ func checkMarket(w *world, keys string) *feeder {
 	w.run(0, words("import -format csv -table own -create "+w.file("subject,report_date,v\na,2024-01-01,1\nb,2024-01-01,2\nq,2024-01-01,9\n")))
 	own := func(texts ...string) { w.Helper(); w.run(0, words("screen -table own -columns v -o csv"), texts...) }
 	config := w.configure(keys)
-	w.run(0, words("feed -dry-run -config "+config), "prices: 6 rows", "not stored: a, ")
+	w.run(0, words("feed -dry-run -config "+config), "prices: 6 rows to copy", "\nready")
 	f := w.launch("-config", config)
 	w.eventually(w.marketDifference)
 	w.changeMarket("UPDATE companies SET shares_outstanding = 150 WHERE id = 1")
 	screen := append(words("screen -table prices -o csv -columns cap=close*companies.shares_outstanding"), `tag("sector") has "bank"`)
 	w.run(0, screen, "a,Alpha,300")
-	if out := w.run(0, append(screen, "-at", "2024-05-03"), "a,Alpha,200", "look_ahead"); strings.Contains(out, "stale") {
+	if out := w.run(0, append(screen, "-at", "2024-05-03"), "a,Alpha,200"); strings.Contains(out, "stale") {
 		w.Error(out)
 	}
 
@@ -109,7 +110,7 @@ func checkMarket(w *world, keys string) *feeder {
 		w.Fatal(err)
 	}
 	w.eventually(func() error { return w.command(words("screen -table prices -columns size")...).Run() })
-	w.run(0, words("screen -table prices -columns size -at 2024-05-03 -o csv"), "a,Alpha,200", "look_ahead")
+	w.run(0, words("screen -table prices -columns size -at 2024-05-03 -o csv"), "a,Alpha,200")
 
 	w.changeMarket("UPDATE companies SET ticker = CASE id WHEN 1 THEN 'b' ELSE 'a' END WHERE id < 3; UPDATE prices SET close = close + 1")
 	own("a,Beta,2", "b,Alpha,1")

@@ -161,6 +161,7 @@ func TestTheGuideFeedsPricesAfterHours(t *testing.T) {
 		INSERT INTO listing SELECT n, n, 1 + n / 3, 'S' || n, 'USD', 'listed' FROM generate_series(1, 3) n;
 		INSERT INTO daily_bar SELECT n, date '2024-03-04' + d, 100, 1000 FROM generate_series(1, 3) n, generate_series(0, 2) d;
 		INSERT INTO stock_split VALUES (3, '2024-01-02', 2);
+		INSERT INTO daily_bar VALUES (3, '2023-12-29', 200, 500);
 		INSERT INTO latest_quote SELECT n, 150, 10, '2024-03-07 15:00Z' FROM generate_series(1, 3) n`)
 	blocks := guideBlocks(w)
 	if len(blocks) != 4 {

@@ -50,6 +50,10 @@ var figureProposals = map[string]proposalCase{
 		UPDATE companies SET exchange_id = 1`, []string{"\nmarket-zone = Australia/Sydney"}},
 	"quotes take the zone": {listedOn("exchange", "'XTKS'", "'XTKS'") + `CREATE TABLE t (company_id int PRIMARY KEY, price int, ts bigint);
 		INSERT INTO t VALUES (1, 5, 1700000000)`, []string{"quotes = t", "\nmarket-zone = Asia/Tokyo", "!market-zone = UTC"}},
+	"quotes need a zone": {twoCompanies + companyBars + `CREATE TABLE t (company_id int PRIMARY KEY, price int, ts bigint);
+		INSERT INTO t VALUES (1, 5, 1700000000)`, []string{"quotes = t", "\nmarket-zone = ?", "!" + asksZone}},
+	"quotes take the zones of exchanges": {listedOn("exchange", "'XTKS'", "'XNYS'") + `CREATE TABLE t (company_id int PRIMARY KEY, price int, ts bigint);
+		INSERT INTO t VALUES (1, 5, 1700000000)`, []string{"WHEN 'XTKS' THEN 'Asia/Tokyo'", "quote-zone = timezone", noQuestion}},
 	"local times keep their day": {`CREATE TABLE t (ticker varchar(9), day varchar(20), close int); INSERT INTO t VALUES ('1.HK', '2024-01-02 16:10:00', 1)`,
 		[]string{"\ntime-zone = Asia/Hong_Kong"}},
 	"UTC midnights keep their day": {`CREATE TABLE t (ticker varchar(9), ts bigint, close int); INSERT INTO t VALUES ('A.US', 1704153600, 1)`,
@@ -60,13 +64,15 @@ var figureProposals = map[string]proposalCase{
 	"a status that is NULL": {marked("status", "varchar(20)", "NULL", "'void'"), []string{fed, onlyAlder}},
 	"a status in Chinese":   {marked("div_proc", "varchar(20)", "'实施'", "'停止实施'"), []string{fed, onlyAlder}},
 	"nothing cancelled yet": {marked("status", "varchar(20)", "'paid'", "'paid'"), []string{fed, bothSplits, "'cancelled'"}},
-	"a status code":         {marked("status", "varchar(1)", "'A'", "'X'"), []string{fed, "\nfrom = t", `CHECK: actions whose status is one of ["A" "X"]`}},
-	"a status number":       {marked("status", "int", "1", "9"), []string{fed, "CHECK: actions whose status"}},
-	"a status stays text":   {marked("status", "varchar(20)", "'paid'", "'void'') OR (1'"), []string{fed, bothSplits, "CHECK: actions whose status"}},
+	"a status code":         {marked("status", "varchar(1)", "'A'", "'X'"), []string{fed, "\nsql-cancelled = ?", `status has the values ["A" "X"]`}},
+	"a status number":       {marked("status", "int", "1", "9"), []string{fed, "\nsql-cancelled = ?"}},
+	"a status stays text":   {marked("status", "varchar(20)", "'paid'", "'void'') OR (1'"), []string{fed, bothSplits, "\nsql-cancelled = ?", "!or (1"}},
 	"a cancelled flag":      {marked("is_cancelled", "boolean", "false", "true"), []string{fed, onlyAlder}},
 	"a revoked flag":        {marked("revoked", "varchar(1)", "'N'", "'Y'"), []string{fed, onlyAlder}},
 	"a day of cancellation": {marked("cancel_date", "date", "NULL", "DATE '2023-12-01'"), []string{fed, onlyAlder, "\ndate = ex_date"}},
-	"a confirmed flag":      {marked("is_confirmed", "boolean", "true", "false"), []string{fed, "CHECK: actions are fed whatever is_confirmed"}},
+	"a confirmed flag":      {marked("is_confirmed", "boolean", "true", "false"), []string{fed, "\nsql-cancelled = ?"}},
+	"an active flag":        {marked("is_active", "boolean", "true", "false"), []string{fed, onlyAlder}},
+	"one unknown status":    {marked("status", "varchar(1)", "'A'", "'A'"), []string{fed, "!sql-cancelled"}},
 	"a cancelled kind":      {marked("action_type", "varchar(20)", "'SPLIT'", "'SPLIT_CANCELLED'"), []string{onlyAlder, "If they cancel other rows"}},
 	"a table of statuses": {marked("status_id", "int", "1", "2") + `CREATE TABLE statuses (id int PRIMARY KEY, code varchar(20) UNIQUE);
 		INSERT INTO statuses VALUES (1, 'final'), (2, 'canceled'); ALTER TABLE t ADD FOREIGN KEY (status_id) REFERENCES statuses (id)`, []string{fed, onlyAlder}},
@@ -112,10 +118,10 @@ func checkSplitsOfInit(t *testing.T, open func(*testing.T, string) *world) {
 			FOREIGN KEY (stock_id) REFERENCES stock (id));
 		INSERT INTO stock_split VALUES (1, '%[3]s', 4, 'confirmed'), (2, '%[4]s', 4, 'confirmed'), (3, '%[3]s', 4, 'confirmed')`,
 		zone, day(-1), day(0), day(1)))
-	w.launch("-config", w.proposedFile())
+	w.launch("-config", w.proposedFile("sql-split = s.ratio"))
 	w.screenEquals("SELECT ticker, name, 100 FROM stock ORDER BY 1", "bar", "close")
 	w.eventually(func() error {
-		return w.command(words("catalog set -table bar -splits stock_split.ratio close=per_share")...).Run()
+		return w.command(words("catalog set -table bar -splits stock_split.split close=per_share")...).Run()
 	})
 	w.screenEquals("SELECT ticker, name, CASE id WHEN 2 THEN 100 ELSE 25 END FROM stock ORDER BY 1", "bar", "v = close * 1")
 	w.db.Exec("UPDATE stock_split SET status = 'CANCELLED' WHERE stock_id = 3")

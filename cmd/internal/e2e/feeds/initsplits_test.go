@@ -20,26 +20,27 @@ func splitsAs(columns string) string { return actionsIn("share_split", "ex_dt", 
 
 const (
 	splitsFed, splitsCopied = "\n[feed share_split]\nquery", "\n[feed share_split]\nfrom"
-	asksRatio, asksOrder    = "If its rows are splits, write a query", "swap the two"
-	asksKind, noRatio       = "If some are other actions", "!nullif("
+	asksRatio               = "\nsql-split = ?"
+	noRatio                 = "!nullif("
+	// halves has a split of Alder whose numbers follow, and the prices that show it.
+	halves = "INSERT INTO bars VALUES (1, '2024-01-03', 90), (1, '2024-01-04', 45); INSERT INTO share_split VALUES (1, '2024-01-04', "
 )
 
 var splitProposals = map[string]proposalCase{
-	"new and old": {splitsAs("old_shs int, new_shs int"),
-		[]string{splitsFed, "1e0 * s.new_shs / nullif(s.old_shs, 0) AS ", "!" + asksOrder, "!" + asksKind, "!" + asksRatio}},
-	"after and before": {splitsAs("shares_before int, shares_after int"), []string{splitsFed, "s.shares_after / nullif(s.shares_before", "!" + asksOrder}},
-	"to and from":      {splitsAs("split_from int, split_to int"), []string{splitsFed, "s.split_to / nullif(s.split_from", asksOrder}},
-	"a fraction":       {splitsAs("numerator int, denominator int"), []string{splitsFed, "s.numerator / nullif(s.denominator", asksOrder}},
+	"new and old":      {splitsAs("old_shs int, new_shs int"), []string{splitsFed, "1e0 * s.new_shs / nullif(s.old_shs, 0) AS ", noQuestion}},
+	"after and before": {splitsAs("shares_before int, shares_after int"), []string{splitsFed, "s.shares_after / nullif(s.shares_before", noQuestion}},
+	"to and from":      {splitsAs("split_from int, split_to int"), []string{splitsFed, "s.split_to / nullif(s.split_from", asksRatio}},
+	"from and to":      {splitsAs("split_from int, split_to int") + halves + "2, 1)", []string{"s.split_from / nullif(s.split_to", noQuestion}},
+	"a fraction":       {splitsAs("numerator int, denominator int") + halves + "2, 1)", []string{"s.numerator / nullif(s.denominator", noQuestion}},
 	"no ex-date":       {actionsIn("split_history", "day", "new_shs int, old_shs int"), []string{"\n[feed split_history]", "nullif(s.old_shs, 0)"}},
-	"other actions":    {actionsIn("t", "ex_date", "ratio_new int, ratio_old int"), []string{fed, "nullif(t.ratio_old, 0)", asksKind}},
-	"several kinds":    {splitsAs("kind varchar(9), new_shs int, old_shs int"), []string{"max(1e0 * s.new_shs", "!split_2", "!" + asksRatio}},
-	"a ratio":          {splitsAs("ratio float8, new_shs int, old_shs int"), []string{splitsCopied, noRatio, "!" + asksRatio}},
-	"a split factor":   {splitsAs("split_factor float8"), []string{splitsCopied, "!" + asksRatio}},
-	"an unknown name":  {splitsAs("multiplier float8"), []string{splitsCopied, asksRatio}},
-	"one side":         {splitsAs("new_shs int"), []string{splitsCopied, asksRatio}},
-	"face values":      {splitsAs("old_par int, new_par int"), []string{splitsCopied, asksRatio}},
-	"a ratio as text":  {splitsAs("ratio varchar(9)"), []string{"CHECK: share_split is not fed", asksRatio}},
-	"dividends":        {actionsIn("t", "ex_date", "before_tax int, after_tax int"), []string{fed, noRatio, "!" + asksRatio}},
+	"other actions":    {actionsIn("t", "ex_date", "ratio_new int, ratio_old int"), []string{fed, "nullif(t.ratio_old, 0)"}},
+	"a ratio":          {splitsAs("ratio float8, new_shs int, old_shs int") + halves + "2, 2, 1)", []string{splitsCopied, noRatio, "after = share_split"}},
+	"a split factor":   {splitsAs("split_factor float8") + halves + "0.5)", []string{"nullif(s.split_factor, 0) AS ", "!, s.split_factor", noQuestion}},
+	"an unknown name":  {splitsAs("x float8") + halves + "2)", []string{splitsCopied, "alias = x=split", noQuestion}},
+	"face values":      {splitsAs("old_par int, new_par int") + halves + "10, 5)", []string{"s.old_par / nullif(s.new_par", noQuestion}},
+	"a ratio as text":  {splitsAs("ratio varchar(9)") + halves + "'2-for-1')", []string{splitsFed, "'-for-'", noQuestion}},
+	"an unknown text":  {splitsAs("ratio varchar(9)") + halves + "'double')", []string{splitsFed, asksRatio}},
+	"dividends":        {actionsIn("t", "ex_date", "before_tax int, after_tax int"), []string{fed, noRatio, noQuestion}},
 	"no actions":       {actionsIn("t", "day", "new_shares int, old_shares int"), []string{fed, noRatio}},
 }
 
@@ -75,7 +76,7 @@ func TestMariaDBInitFindsTheRatioOfSplits(t *testing.T) {
 }
 
 func TestAFeedMovesFromReplicationToPolling(t *testing.T) {
-	w := postgres(t, splitsAs("ratio float8")+"INSERT INTO share_split VALUES (1, '2024-01-04', 2)")
+	w := postgres(t, splitsAs("ratio float8")+halves+"2)")
 	config := w.proposedFile()
 	w.launch("-config", config).says("streaming").stop()
 	text, err := os.ReadFile(config)

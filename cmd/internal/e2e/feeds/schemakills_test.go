@@ -136,7 +136,7 @@ func (w *world) showsListings(condition string, flags ...string) {
 
 func surviveInBrokerage(w *world, sourceKeys, barKeys string) {
 	w.db.Exec(schemaFixture(w.T, "brokerage"))
-	text, err := os.ReadFile(w.proposedFile("corporate_action", "fx_rate"))
+	text, err := os.ReadFile(w.proposedFile())
 	if err != nil {
 		w.Fatal(err)
 	}

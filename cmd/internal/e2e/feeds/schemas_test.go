@@ -25,20 +25,33 @@ func schemaFixture(t *testing.T, name string) string {
 }
 
 // proposedFile runs feed init and its statements for tables. It returns the path of the file, with
-// frequent polls, and with some commented sections enabled as they stand.
-func (w *world) proposedFile(enable ...string) string {
+// frequent polls, and with the answers to its questions, such as "market-zone = UTC".
+func (w *world) proposedFile(answers ...string) string {
+	w.Helper()
+	text := w.answeredProposal(answers)
+	text = regexp.MustCompile(`(?m)^(poll-load|wait-for-rows).*`).ReplaceAllString(text, "") // a change may delete most of a small table
+	text = strings.NewReplacer("poll = 30s", "poll = 500ms", "url = mysql", "poll = 500ms\nurl = mysql", "\nquery =", "\npoll = 500ms\nquery =").Replace(text)
+	return w.file(text)
+}
+
+// answeredProposal runs feed init and its statements for tables, and returns the text of the file.
+// Each answer must be asked for.
+func (w *world) answeredProposal(answers []string) string {
 	w.Helper()
 	text, _, _ := strings.Cut(w.run(0, words("feed init "+w.url)), "\nfeeds: ")
 	for _, statement := range regexp.MustCompile(`(?m)^;   (ALTER TABLE .*)`).FindAllStringSubmatch(text, -1) {
 		w.db.Exec(statement[1])
 	}
-	for _, name := range enable {
-		text = regexp.MustCompile(`\n; \[feed `+name+`\](\n.+)+`).ReplaceAllStringFunc(text, strings.NewReplacer("\n; ", "\n").Replace)
+	for _, answer := range answers {
+		key, _, _ := strings.Cut(answer, " = ")
+		before, after, asked := strings.Cut(text, "\n"+key+" = ?")
+		if !asked {
+			w.Fatalf("init does not ask for %s:\n%s", key, text)
+		}
+		text = before + "\n" + answer + after
 	}
-	text = regexp.MustCompile(`(?m)^(poll-load|wait-for-rows).*`).ReplaceAllString(text, "") // a change may delete most of a small table
-	text = strings.NewReplacer("poll = 30s", "poll = 500ms", "url = mysql", "poll = 500ms\nurl = mysql", "\nquery =", "\npoll = 500ms\nquery =").Replace(text)
 	w.Log(text)
-	return w.file(text)
+	return text
 }
 
 // screenEquals waits until a screen has the rows of a query.
@@ -78,16 +91,16 @@ const (
 
 func TestInitFeedsABrokerage(t *testing.T) {
 	w := postgres(t, schemaFixture(t, "brokerage"))
-	w.run(0, words("feed init -subjects listing "+w.url), "feeds: 5;", "poll-load = 10%", "wait-for-rows = true", "; [feed watchlist_item]", "\nfrom = daily_bar")
+	w.run(0, words("feed init -subjects listing "+w.url), "feeds: 8;", "poll-load = 10%", "wait-for-rows = true", "; [feed watchlist_item]", "\nfrom = daily_bar")
 	w.run(0, words("feed -dry-run -config "+w.proposedFile()))
-	w.launch("-config", w.proposedFile("corporate_action", "fx_rate"))
+	w.launch("-config", w.proposedFile())
 	w.setFlow("financial_statement", "eps_diluted")
 	w.eventually(func() error {
 		return w.command("catalog", "define", "-table", "daily_bar", `usd = close * of(tag("currency"), fx_rate.usd)`).Run()
 	})
 	w.screenEquals(allFigures, "daily_bar", brokerageFigures)
-	w.screenEquals(`VALUES ('XNYS:ALD', 'Alder', 'Materials', '2010-06-01', ''), ('XNYS:BIR', 'Birch', '', '2015-01-05', '2024-12-31')`,
-		"financial_statement", `sector = tag("sector"), listing_date, gone = tag("delisted_on")`, "-topic", "BIG", "-at", "2024-07-01")
+	w.screenEquals(`VALUES ('XNYS:ALD', 'Alder', 'Materials', '2010-06-01'), ('XNYS:BIR', 'Birch', '', '2015-01-05')`,
+		"financial_statement", `sector = tag("sector"), listing_date`, "-topic", "BIG", "-at", "2024-07-01")
 	w.screenEquals("SELECT 'XNYS:ALD', 'Alder', 2", "financial_statement", "eps_diluted", "-subjects", "XNYS:ALD", "-known-at", "2024-05-20")
 	w.db.Exec(`UPDATE issuer SET deleted_at = CASE id WHEN 2 THEN now() END; UPDATE latest_quote SET last = last + 1, quoted_at = now();
 		UPDATE listing SET ticker = 'ALDR' WHERE id = 2; UPDATE financial_statement SET deleted_at = now() WHERE revision = 3`)
@@ -96,18 +109,18 @@ func TestInitFeedsABrokerage(t *testing.T) {
 
 func TestInitFeedsAStar(t *testing.T) {
 	w := postgres(t, schemaFixture(t, "star"))
-	w.launch("-config", w.proposedFile())
+	w.launch("-config", w.proposedFile("market-zone = UTC", "quote-time-zone = UTC"))
 	w.setFlow("FilingLines", "eps")
 	w.screenEquals(allFigures, "FactPrices", `pe = ClosePrice / ttm(FilingLines.eps), cap = ClosePrice * DimSecurities.SharesOut,
-		today = ClosePrice / ago(ClosePrice, 1d) - 1, yield = sum(Dividends.Amount, last 1y) / ClosePrice`)
+		today = ClosePrice / ago(ClosePrice, 1d) - 1, yield = sum(Dividends.dividend, last 1y) / ClosePrice`)
 	w.screenEquals("SELECT 'ALD', 'Alder', 'Materials'", "FactPrices", `g = tag("group")`, "-topic", "BIG")
 }
 
 func TestMariaDBInitFeedsASchemaWithoutForeignKeys(t *testing.T) {
 	w := mariaDB(t, schemaFixture(t, "unconstrained"))
-	w.launch("-config", w.proposedFile("corp_actions", "fx_rates"))
+	w.launch("-config", w.proposedFile("quote-time-zone = UTC", "sql-split = c.value"))
 	w.setFlow("fundamentals", "eps")
-	w.screenEquals(allFigures, "eod_prices", `pe = close_px / ttm(fundamentals.eps), cap = close_px * stocks.shares * of(tag("fx"), fx_rates.rate),
+	w.screenEquals(allFigures, "eod_prices", `pe = close_px / ttm(fundamentals.eps), cap = close_px * stocks.shares * of(tag("currency"), fx_rates.usd),
 		today = close_px / ago(close_px, 1d) - 1, yield = sum(corp_actions.dividend, last 1y) / close_px`)
 	w.screenEquals("SELECT 'ALD', 'Alder', 'Materials'", "eod_prices", `s = tag("sector")`, "-topic", "BIG")
 }
@@ -121,13 +134,16 @@ INSERT INTO listings VALUES ('X', 'A', 'Alder'), ('Y', 'A', 'Aspen');
 INSERT INTO bars VALUES ('A', 'X', '2024-01-02', 1), ('A', 'Y', '2024-01-02', 2);
 INSERT INTO quotes VALUES ('Y', 'A', 3, '2024-01-03 12:00')`
 
-func checkCompositeKeys(w *world) {
-	w.launch("-config", w.proposedFile())
+func checkCompositeKeys(w *world, answers ...string) {
+	w.run(1, words("feed -config "+w.proposedFile()), "market-zone = ?")
+	w.launch("-config", w.proposedFile(append(answers, "market-zone = UTC")...))
 	w.screenEquals("SELECT 'X:A', 'Alder', 1 UNION ALL SELECT 'Y:A', 'Aspen', 3", "bars", "close")
 	w.run(0, w.confirmed("verify bars"))
 }
 
-func TestInitFeedsCompositeKeys(t *testing.T) { checkCompositeKeys(postgres(t, compositeSchema)) }
+func TestInitFeedsCompositeKeys(t *testing.T) {
+	checkCompositeKeys(postgres(t, compositeSchema), "quote-time-zone = UTC")
+}
 
 func TestMariaDBInitFeedsCompositeKeys(t *testing.T) { checkCompositeKeys(mariaDB(t, compositeSchema)) }
 
@@ -173,5 +189,5 @@ func TestInitKeepsNamesAsText(t *testing.T) {
 [feed z]" int, PRIMARY KEY ("a + b", "=day"));
 		INSERT INTO "firms ; #" VALUES (1, 'A', 'Alder', 'wood', '2024-02-01'); INSERT INTO `+table+` VALUES (1, '2024-01-02', 3, 4)`)
 	w.launch("-config", w.proposedFile())
-	w.screenEquals("SELECT 'A', 'Alder', 3, 4, 'wood'", "t_ALTER_TABLE_s", `x_y, v_feed_z, s = tag("Sector")`)
+	w.screenEquals("SELECT 'A', 'Alder', 3, 4, 'wood'", "t_ALTER_TABLE_s", `x_y, v_feed_z, s = tag("Sector")`, "-subjects", "A")
 }

@@ -41,12 +41,12 @@ func TestLongWealthManagerSurvivesKills(t *testing.T) {
 			FROM ref.instruments LEFT JOIN ref.companies USING (company_id) LEFT JOIN ref.sectors USING (sector_code)`
 		member  = "instrument_id IN (SELECT instrument_id FROM ref.benchmark_constituents WHERE benchmark_id = 1 AND removed_on IS NULL)"
 		columns = `sector = tag("sector"), pe = px_close / ttm(income_statements.eps),
-			cap = px_close * instruments.shares_out * of(tag("fx"), fx_fixings.mid),
-			today = px_close / ago(px_close, 1d) - 1, yield = sum(dividends.gross_amount, last 1y) / px_close`
+			cap = px_close * instruments.shares_out * of(tag("currency"), fx_fixings.usd),
+			today = px_close / ago(px_close, 1d) - 1, yield = sum(dividends.dividend, last 1y) / px_close`
 	)
 	w := postgres(t, schemaFixture(t, "wealth"))
-	w.run(0, words("feed init "+w.url), "feeds: 7;", "; [feed holdings]")
-	w.survives(randomRun{config: w.proposedFile("fx_fixings"), changes: wealthChanges, ids: 8,
+	w.run(0, words("feed init "+w.url), "feeds: 8;", "; [feed holdings]")
+	w.survives(randomRun{config: w.proposedFile(), changes: wealthChanges, ids: 8,
 		feeds:   "instruments instruments_numbers eod_prices income_statements balance_sheets dividends fx_fixings benchmark_constituents",
 		prepare: func() { w.setFlow("income_statements", "eps") },
 		check: func() {
@@ -80,12 +80,12 @@ func TestLongMariaDBPortalSurvivesKills(t *testing.T) {
 		names   = "SELECT stockID, symbol AS subject, companyName AS name, sectorName AS sector FROM tblStock LEFT JOIN tblSector USING (sectorID)"
 		member  = "stockID IN (SELECT stockID FROM tblIndexStock WHERE indexCode = 'NA50')"
 		columns = `sector = tag("sector"), pe = closePrice / ttm(tblEarnings.EPS),
-			cap = closePrice * tblEarnings.sharesOut * of(tag("fx"), tblForex.usd),
+			cap = closePrice * tblEarnings.sharesOut * of(tag("currency"), tblForex.usd),
 			today = closePrice / ago(closePrice, 1d) - 1, yield = sum(tblDividend.dividend, last 1y) / closePrice`
 	)
 	w := mariaDB(t, schemaFixture(t, "portal"))
-	w.run(0, words("feed init "+w.url), "feeds: 5;", "; [feed tblStockPick]", "declare-date = reportDate")
-	w.survives(randomRun{config: w.proposedFile("tblDividend", "tblForex"), changes: portalChanges, ids: 6,
+	w.run(0, words("feed init "+w.url), "feeds: 7;", "; [feed tblStockPick]", "declare-date = reportDate")
+	w.survives(randomRun{config: w.proposedFile("market-zone = UTC"), changes: portalChanges, ids: 6,
 		feeds:   "tblStock tblStock_numbers tblPriceHistory tblEarnings tblDividend tblForex tblIndexStock",
 		prepare: func() { w.setFlow("tblEarnings", "EPS") },
 		check: func() {
@@ -98,7 +98,7 @@ func TestLongRatesOfInitAreInDollars(t *testing.T) {
 	tables := []struct{ name, indicator, rows string }{
 		{"fx_inverse", "usd", "('USD', 'EUR', 0.8), ('USD', 'JPY', 100)"},
 		{"fx_mixed", "usd", "('EUR', 'USD', 1.25), ('USD', 'JPY', 100), ('EUR', 'JPY', 125)"},
-		{"fx_both", "rate", "('EUR', 'USD', 1.25), ('USD', 'EUR', 0.8), ('JPY', 'USD', 0.01), ('USD', 'JPY', 100)"},
+		{"fx_both", "usd", "('EUR', 'USD', 1.25), ('USD', 'EUR', 0.8), ('JPY', 'USD', 0.01), ('USD', 'JPY', 100)"},
 	}
 	var schema strings.Builder
 	for _, table := range tables {
@@ -108,7 +108,7 @@ func TestLongRatesOfInitAreInDollars(t *testing.T) {
 	for name, start := range map[string]func(*testing.T, string) *world{"PostgreSQL": postgres, "MariaDB": mariaDB} {
 		t.Run(name, func(t *testing.T) {
 			w := start(t, schema.String())
-			w.launch("-config", w.proposedFile(`fx_\w+`))
+			w.launch("-config", w.proposedFile())
 			for _, table := range tables {
 				w.screenEquals("SELECT 'fx:EUR', 'fx:EUR', 1.25 UNION ALL SELECT 'fx:JPY', 'fx:JPY', 0.01 UNION ALL SELECT 'fx:USD', 'fx:USD', 1",
 					table.name, table.indicator)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/ingest/detect/colkind"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
@@ -45,7 +46,7 @@ func (p *Prober) Err() error { return p.err }
 // run returns the rows of a statement, or why it has failed.
 func (p *Prober) run(layout string, args ...any) (rows [][]string, failure string) {
 	if p.err == nil {
-		rows, p.err = p.db.TextsOf(p.ctx, sqldb.Query{SQL: fmt.Sprintf(layout, args...), Timeout: p.Timeout})
+		rows, p.err = p.db.TextsOf(p.ctx, sqldb.Query{SQL: feedconfig.SkipParts(fmt.Sprintf(layout, args...)), Timeout: p.Timeout})
 	}
 	if failure = sqldb.StatementFailure(p.err); failure != "" {
 		p.err = nil

@@ -1,6 +1,7 @@
 package propose
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,9 +12,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/schema"
 )
 
-// isAction reports whether the rows are splits, dividends or other corporate actions.
+// isAction reports whether the rows may be corporate actions that can be cancelled.
 func (r *reports) isAction() bool {
-	return r.hasEvents() || colkind.Words("ex-date").In(r.date.name) || colkind.Words("event").In(r.table().Bare) && closeOf(r.table()) == nil
+	return colkind.Words("ex-date").In(r.date.name) || colkind.Words("event").In(r.table().Bare) && closeOf(r.table()) == nil
 }
 
 // leaveOutCancelled filters the actions that a status, a kind or a flag of a source marks as
@@ -31,10 +32,34 @@ func (r *reports) leaveOutCancelled(source *query.Source) {
 			r.q.Where = append(r.q.Where, r.unmarked(source, c)...)
 		case isState || colkind.Words("kind").Ends(name) && (isText(c) || source.Table.LinkOf(c) != nil):
 			r.filterStates(r.resolve(source, c), isState)
+		case isLiveFlag(c):
+			r.q.Where = append(r.q.Where, query.Format("%s NOT IN ('false', '0', 'n', 'no', 'f')", r.lowerText(source.Column(c))))
 		case c.Class != schema.Number && mayMark && !isRead:
-			r.check("actions are fed whatever %s is. If it tells cancelled actions from the others, filter it in a query.", c.Name)
+			r.askIfCancelled(c.Name, source.Column(c), r.probes.Values(r.q, r.lowerText(source.Column(c))).Texts)
 		}
 	}
+}
+
+// isLiveFlag reports whether a column says that an action is in force.
+func isLiveFlag(c *schema.Column) bool { return !c.Class.IsTime() && marks(c, colkind.Words("live")) }
+
+// maxStates bounds the values of a status that a question offers.
+const maxStates = 10
+
+// askIfCancelled asks which of some values of a column marks cancelled actions. If all rows have
+// the same value, none does.
+func (r *reports) askIfCancelled(name string, e query.Expr, unknown []string) {
+	text := r.lowerText(e)
+	if values := r.probes.Values(r.q, text); len(values.Texts) == 0 || len(values.Texts) == 1 && !values.Blank {
+		r.check("actions are fed whatever %s is. If a later value means cancelled, filter it in a query.", name)
+		return
+	}
+	var answers []answer
+	for _, label := range roles.Keep(unknown[:min(len(unknown), maxStates)], plainLabel.MatchString) {
+		answers = append(answers, answer{query.Format("%s IN (%s)", text, literalsOf([]string{label})), "this value does"})
+	}
+	question := fmt.Sprintf("%s has the values %.40q. Which of them mean that an action is cancelled?", name, unknown[:min(len(unknown), maxStates)])
+	r.q.Where = append(r.q.Where, query.Format("%s IS NOT TRUE", r.askPart("cancelled", question, "none does", answers...)))
 }
 
 // plainLabel matches the values that are the same literal in every SQL dialect.
@@ -60,14 +85,12 @@ func (r *reports) filterStates(f field, isState bool) {
 		cancelled = append(cancelled, colkind.Words("usual-cancelled")...)
 	}
 	if len(cancelled) > 0 {
-		r.q.Where = append(r.q.Where, query.Format("lower(trim(coalesce(%s, ''))) NOT IN (%s)", r.q.Text(f.Expr), literalsOf(cancelled)))
+		r.q.Where = append(r.q.Where, query.Format("%s NOT IN (%s)", r.lowerText(f.Expr), literalsOf(cancelled)))
 	}
 	if !isState && len(cancelled) > 0 {
 		r.check("rows whose %s is %q are left out. If they cancel other rows, filter those too in a query.", f.name, cancelled[0])
-	} else if isState && len(unknown) > 0 {
-		r.check("actions whose %s is one of %.40q are fed. If such a value means cancelled, filter it in a query.", f.name, unknown[:min(len(unknown), 20)])
-	} else if isState && len(labels) == 0 && !f.isText() {
-		r.check("actions are fed whatever %s is. If a value means cancelled, filter it in a query.", f.name)
+	} else if isState && (len(unknown) > 0 || len(labels) == 0 && !f.isText()) {
+		r.askIfCancelled(f.name, f.Expr, unknown)
 	}
 }
 

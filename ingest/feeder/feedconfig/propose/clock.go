@@ -21,24 +21,25 @@ func (r *reports) noteClock() {
 	}
 }
 
-// addZoneKeys adds the keys about zones. zone is that of the source, or "".
-func (s *section) addZoneKeys(zone string) {
-	c := s.clock
-	if c.needsZone && zone == "" {
-		s.set("market-zone", "UTC", checkMark+"the zone of the trading day, such as America/New_York")
-	}
+// addZoneKeys adds the keys about zones.
+func (s *section) addZoneKeys(m market) {
+	c, zone := s.clock, m.zone()
 	switch {
-	case c.instant != "" && zone == "":
+	case c.instant != "" && zone == "" && !m.needed:
 		s.check("%s counts for its day in UTC. If the market's day differs, set market-zone.", c.instant)
 	case c.instant != "" && !c.local:
 		s.set("time-zone", "UTC", "a time at midnight UTC stands for its day, and any other for the market's day")
 	}
-	if c.local && c.instant != "" {
+	const question = "the times of the quotes have no zone. In which zone are they written? Answer with a name such as UTC"
+	switch {
+	case c.local && c.needsZone && s.quotes == nil:
+		s.settings = append(s.settings, undecided("time-zone", question+"."))
+	case c.local && c.instant != "":
 		s.set("time-zone", "UTC", checkMark+"the zone of times that have none")
-	} else if c.local { // In the market's own zone, each time stays on the day that it names.
+	case c.local: // In the market's own zone, each time stays on the day that it names.
 		s.set("time-zone", cmp.Or(zone, "UTC"), checkMark+"the zone of times that have none")
 	}
 	if c.localQuotes {
-		s.set("quote-time-zone", "UTC", checkMark+"the zone in which the times of quotes are written")
+		s.settings = append(s.settings, undecided("quote-time-zone", question+", or local for the zone of each subject."))
 	}
 }

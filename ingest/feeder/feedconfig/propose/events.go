@@ -1,120 +1,293 @@
 package propose
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/ingest/detect/colkind"
-	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/probe"
+	"github.com/kamaitachi/kamaitachi/ingest/detect/roles"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
 )
+
+// namesEvents reports whether the name of a table says that its rows are corporate actions.
+func namesEvents(t *schema.Table) bool {
+	words := slices.DeleteFunc(colkind.Split(noun(t)), colkind.Words("event-filler").Has)
+	return colkind.Words("event").Ends(strings.Join(words, "_")) || namesSplits(t)
+}
 
 // hasEvents reports whether the rows are corporate actions.
 func (r *reports) hasEvents() bool {
-	return colkind.Words("event").Ends(noun(r.table())) || colkind.Words("ex-date").In(r.date.name) && !r.isSingle()
+	t := r.table()
+	if namesEvents(t) || colkind.Words("ex-date").In(r.date.name) && !r.isSingle() {
+		return true
+	}
+	if closeOf(t) != nil || t.Find(func(c *schema.Column) bool { return colkind.Words("action-number").In(c.Name) }) == nil {
+		return false
+	}
+	kinds := r.findKinds()
+	return kinds != nil && slices.ContainsFunc(kinds.labels, func(label string) bool {
+		return colkind.Words("split-action").Has(colkind.Plain(label)) ||
+			colkind.Words("kind").Ends(noun(t)) && effectOf(label) == paysCash && colkind.Words("event").In(label)
+	})
 }
 
-// addEvents completes the section of corporate actions. If rows are of several kinds, the section
-// combines them in the usual way, and asks the user unless the table leaves no doubt.
-func (r *reports) addEvents() {
+// events writes the feed of a table of corporate actions. It has one split and one dividend for
+// each subject and day.
+type events struct {
+	*reports
+	bars  *section     // It is nil if no table has their prices.
+	kinds *actionKinds // It is nil if all rows are of one kind.
+	terms []*terms
+	cash  *schema.Column // It is nil if no column has dividends.
+}
+
+// addEvents completes the section of corporate actions, once the other sections are known.
+func (r *reports) addEvents(p *proposal) {
 	r.set("cadence", "day", "")
 	r.addLayout(r.date)
 	r.noteClock()
-	kinds := r.matching(func(f field) bool { return f.isText() && colkind.Words("kind").Ends(colkind.Stem(f.name)) })
-	if len(kinds) == 0 {
-		r.prove()
-		if r.enabled() || !r.probes.Duplicates(r.q, r.identity...).Found {
-			r.addValues(valuesOf(r.table()))
-			return
-		}
+	e := &events{reports: r, bars: r.barsAmong(p.sections), kinds: r.findKinds(), terms: r.findTerms()}
+	if !e.areCorporate() {
+		r.ask("the rows of %s do not seem to be splits or dividends. Is there at most one for a subject and day?", r.table().Name)
+		r.addValues(valuesOf(r.table()))
+		return
 	}
-	var labels probe.Values
-	if len(kinds) > 0 {
-		labels = r.labelsOf(kinds[0])
+	others := e.takeCash()
+	var split, dividend, unknown query.Expr
+	if e.kinds == nil {
+		split = e.splitOfAll()
+	} else {
+		split, unknown = e.splitByKind()
 	}
-	// The query ignores a row without a kind, although that row may be a split.
-	if !r.hasPlainEvents(labels) || !r.probes.Nulls(r.q, kinds[0].Expr).RuledOut() {
-		r.question = fmt.Sprintf("%s can have several rows for a subject and day. Is it right to add up their dividends, and to read a split as "+
-			"new shares for each old share?", r.table().Name)
+	if e.cash != nil {
+		dividend = e.inPriceCurrency(e.dividend(), p)
 	}
-	if !r.date.NotNull() && len(kinds) > 0 {
+	r.hasSplits = split.SQL != ""
+	// An action without a date has not taken effect.
+	if !r.date.NotNull() && !r.table().InKey(r.date.via) {
 		r.q.Where = append(r.q.Where, query.Format("%s IS NOT NULL", r.date.Expr))
 	}
+	if e.kinds == nil && (r.q.IsUnique(r.identity) || e.cash == nil && r.probes.Duplicates(r.q, r.identity...).RuledOut()) {
+		e.selectRows(split, dividend)
+		return
+	}
 	r.q.GroupBy = r.identity
-	r.combineEvents(kinds, labels.Texts)
+	if dividend.SQL != "" {
+		r.outputAs(query.Format("sum(%s)", dividend), "dividend")
+	}
+	if split.SQL != "" { // SQL has no aggregate for products. The cast removes the error of rounding.
+		r.outputAs(query.Format("CAST(exp(sum(ln(nullif(%s, 0)))) AS decimal(24, 12))", split), "split")
+	}
+	for _, c := range others {
+		r.outputAs(query.Format("sum(%s)", r.number(c)), c.Name)
+	}
+	if unknown.SQL != "" {
+		r.set(record.StopOnKey, r.outputAs(query.Format("max(%s)", unknown), "unknown_kind"), "a new kind with a ratio may be a split")
+	}
 }
 
-// hasPlainEvents reports whether the rows are only splits and cash dividends on their ex-dates,
-// and the names of the columns tell the new shares from the old.
-func (r *reports) hasPlainEvents(labels probe.Values) bool {
-	isOther := func(label string) bool { return !colkind.Names("plain-event").Has(label) }
-	if !r.enabled() || !colkind.Words("ex-date").In(r.date.name) || !labels.Complete || labels.Blank ||
-		!slices.ContainsFunc(labels.Texts, colkind.Names("split-event").Has) || slices.ContainsFunc(labels.Texts, isOther) {
-		return false
-	}
-	t := r.table()
-	after, before := shareCounts(t)
-	if after == nil || before == nil || !namesDirection(after, before) {
-		return false
-	}
-	others := slices.DeleteFunc(valuesOf(t), func(c *schema.Column) bool { return c == after || c == before })
-	return len(others) == 0 || len(others) == 1 && isPlainCash(others[0])
+// areCorporate reports whether more than the word action suggests splits or dividends. Analysts take
+// actions too.
+func (e *events) areCorporate() bool {
+	isKnown := func(label string) bool { return effectOf(label) != unknownEffect }
+	return e.kinds == nil || len(e.terms) > 0 || colkind.Words("ex-date").In(e.date.name) || isKnown(noun(e.table())) ||
+		slices.ContainsFunc(e.kinds.labels, isKnown)
 }
 
-// isPlainCash reports whether a column's name says only that it is the amount of a dividend.
-func isPlainCash(c *schema.Column) bool {
-	words := colkind.Split(c.Name)
-	isOther := func(word string) bool { return !colkind.Words("plain-cash").Has(word) }
-	return colkind.Words("cash").In(c.Name) && !slices.ContainsFunc(words, isOther)
+// selectRows selects the numbers of a table that has one row for each subject and day.
+func (e *events) selectRows(split, dividend query.Expr) {
+	if dividend.SQL != "" {
+		e.outputAs(dividend, "dividend")
+	}
+	if c := split.Column; c != nil && colkind.Names("split-ratio").Has(c.Name) && namesSplits(e.table()) {
+		e.outputAs(split, c.Name)
+	} else if split.SQL != "" {
+		e.outputAs(split, "split")
+	}
+	// The library must not take a ratio that was converted for the split.
+	e.addValues(roles.Keep(valuesOf(e.table()), func(c *schema.Column) bool {
+		return c != e.cash && (split.SQL == "" || !colkind.Names("split-ratio").Has(c.Name))
+	}))
 }
 
-// combineEvents selects one dividend and one split for each subject and day. kindValues are the
-// values of the first column in kinds.
-func (r *reports) combineEvents(kinds []field, kindValues []string) {
-	labels := strings.ToLower(strings.Join(kindValues, " "))
-	if len(kinds) > 0 {
-		r.note("The values of %s: %.40q", kinds[0].name, kindValues[:min(len(kindValues), 20)])
+// barsAmong returns the daily prices of the section's subjects, or nil.
+func (r *reports) barsAmong(sections []*section) *section {
+	bars := roles.Prefer(roles.Keep(sections, func(s *section) bool {
+		return s.hasBars() && closeOf(s.table()) != nil && s.outputOf("date").SQL != "" && s.outputOf("subject").SQL != "" &&
+			s.get("references") == r.get("references")
+	}), func(s *section) bool { return !colkind.Words("secondary-table").In(s.table().Bare) })
+	if len(bars) == 0 {
+		return nil
 	}
-	ofKind := func(kind string, e query.Expr) query.Expr {
-		return query.Format("CASE WHEN lower(%s) LIKE '%%"+kind+"%%' THEN %s END", r.q.Text(kinds[0].Expr), e)
+	return bars[0]
+}
+
+// takeCash finds the column of dividends per share, and returns the numbers without a role.
+func (e *events) takeCash() (others []*schema.Column) {
+	others = roles.Keep(valuesOf(e.table()), func(c *schema.Column) bool {
+		return c.Class != schema.Boolean && (e.kinds == nil || c.Name != e.kinds.name) &&
+			!slices.ContainsFunc(e.terms, func(t *terms) bool { return slices.Contains(t.columns, c) })
+	})
+	amounts := roles.Prefer(roles.Keep(others, func(c *schema.Column) bool {
+		return colkind.Words("cash").In(c.Name) && !colkind.Words("other-cash").In(c.Name)
+	}), func(c *schema.Column) bool { return !colkind.Words("after-tax").In(c.Name) },
+		func(c *schema.Column) bool {
+			return colkind.Words("cash-only").In(c.Name) || effectOf(c.Name) == paysCash
+		})
+	if len(amounts) > 0 {
+		e.cash = amounts[0]
 	}
-	only := func(kind string, e query.Expr) query.Expr {
-		if !strings.Contains(labels, kind) {
-			return e
+	return roles.Keep(others, func(c *schema.Column) bool { return c != e.cash })
+}
+
+// splitOfAll returns the ratio of a table without kinds. Its SQL is "" if there are no splits.
+func (e *events) splitOfAll() query.Expr {
+	t, all := e.table(), roles.Prefer(e.terms, (*terms).isSingle)
+	if len(all) == 0 && namesSplits(t) {
+		question := fmt.Sprintf("no column of %s (%s in the query) is known as a ratio. How many shares does one share become?", t.Name, e.q.Base.Alias)
+		return e.askNumber("split", question, "these rows are not splits")
+	}
+	var ratios, factors []query.Expr
+	for _, one := range all {
+		does := cmp.Or(effectOf(one.name), effectOf(noun(t)))
+		if namesSplits(t) && !does.changesShares() || one.directed && does == unknownEffect {
+			does = splitsShares
+		} else if does == paysCash {
+			does = unknownEffect
 		}
-		return ofKind(kind, e)
-	}
-	values := slices.DeleteFunc(valuesOf(r.table()), func(c *schema.Column) bool { return c.Class == schema.Boolean })
-	take := func(w colkind.WordSet) (e query.Expr, found bool) {
-		at := slices.IndexFunc(values, func(c *schema.Column) bool { return w.In(c.Name) })
-		if at >= 0 {
-			e = query.Number(r.q.Base.Column(values[at]))
-			values = slices.Delete(values, at, at+1)
+		if does != otherEffect {
+			ratio := e.ratioOf("split", does, e.q, one, e.bars)
+			ratios, factors = append(ratios, ratio), append(factors, query.Format("coalesce(nullif(%s, 0), 1)", ratio))
 		}
-		return e, at >= 0
 	}
-	ratio, hasRatio := take(colkind.Words("new-share"))
-	if !hasRatio {
-		ratio, hasRatio = take(colkind.Words("ratio"))
-	} else if old, found := take(colkind.Words("old-share")); found {
-		ratio = splitRatio(ratio, old)
+	switch len(ratios) {
+	case 0:
+		return query.Expr{}
+	case 1:
+		return ratios[0]
 	}
-	if cash, found := take(colkind.Words("cash")); found {
-		if !hasRatio && strings.Contains(labels, "split") { // one column has both
-			ratio, hasRatio = cash, true
-			cash = only("div", cash)
-		} else if r.enabled() {
-			// The user does not review this query, so only rows of dividends may add their cash.
-			cash = ofKind("div", cash)
+	return query.Format("nullif(%s, 1)", query.List(factors, " * "))
+}
+
+// splitByKind returns the ratio of the kinds that change the number of shares, and the kind of a
+// row that has a ratio but is not known. The SQL of both is "" if the table has no ratios.
+func (e *events) splitByKind() (split, unknown query.Expr) {
+	k, all := e.kinds, e.terms
+	var cases, quotients []query.Expr
+	var known, ignored []string
+	for _, label := range e.expectedLabels() {
+		does, rows := effectOf(label), k.rowsOf(e.q, label)
+		t := e.termsOf(does, rows)
+		switch {
+		case does == otherEffect || does == paysCash && (len(e.terms) == 0 || t != nil && isPriceFactor(label, t)):
+			known, ignored = append(known, label), append(ignored, label)
+			continue
+		case t == nil:
+			continue
+		case does == paysCash:
+			does = unknownEffect
 		}
-		r.outputAs(query.Format("sum(%s)", cash), "dividend")
+		known = append(known, label)
+		cases = append(cases, query.Format("\n  WHEN %s THEN %s", literalsOf([]string{label}), e.ratioOf(label, does, rows, t, e.bars)))
+		if len(all) == 0 { // One column has both the dividends and the ratios.
+			all = []*terms{t}
+		}
 	}
-	if hasRatio {
-		r.outputAs(query.Format("max(%s)", only("split", ratio)), "split")
+	if len(all) == 0 {
+		return split, unknown
 	}
-	for _, c := range values {
-		r.outputAs(query.Format("sum(%s)", query.Number(r.q.Base.Column(c))), c.Name)
+	if ignored = roles.Keep(ignored, func(label string) bool { return effectOf(label) == otherEffect }); len(ignored) > 0 {
+		e.note("These values of %s are neither splits nor dividends: %.40q", k.name, ignored)
 	}
+	for _, t := range all {
+		quotients = append(quotients, t.quotient)
+	}
+	quotient := quotients[0]
+	if len(quotients) > 1 {
+		quotient = query.Format("coalesce(%s)", query.List(quotients, ", "))
+	}
+	split = query.Format("1e0 * NULL")
+	if len(cases) > 0 {
+		split = query.Format("CASE %s%s END", k.text, query.List(cases, ""))
+	}
+	// A ratio of 1 changes nothing, unless it counts the additional shares of a bonus issue. The list
+	// of known kinds must not be empty.
+	known = append(known, "cancelled")
+	return split, query.Format("CASE WHEN %s THEN NULL\n  WHEN %s NOT IN (0, 1)\n  OR %s = 1 AND %s THEN %s END",
+		k.in(known...), quotient, quotient, k.like("bonus"), e.q.Concat(query.Format("'kind '"), k.text))
+}
+
+// expectedLabels returns the kinds that the table has, and the usual names of the splits that it
+// may get.
+func (e *events) expectedLabels() []string {
+	labels := slices.Clone(e.kinds.labels)
+	for _, usual := range colkind.Words("usual-split") {
+		if !slices.ContainsFunc(e.kinds.labels, func(label string) bool { return effectOf(label) == effectOf(usual) }) {
+			labels = append(labels, usual)
+		}
+	}
+	return labels
+}
+
+// termsOf returns the terms that the rows of one kind have, or nil. A kind without such rows gets
+// terms only if it needs no prices to read them.
+func (e *events) termsOf(does effect, rows *query.Query) *terms {
+	candidates := e.terms
+	if e.cash != nil && does.changesShares() {
+		candidates = append(slices.Clip(candidates), e.singleTerms(e.cash))
+	}
+	for _, t := range candidates {
+		if slices.ContainsFunc(e.quotients(rows, t), func(q float64) bool { return q != 1 || does == addsShares }) {
+			return t
+		}
+	}
+	if len(e.terms) > 0 && (does == mergesShares || does == splitsShares && e.terms[0].directed) {
+		return e.terms[0]
+	}
+	return nil
+}
+
+// isPriceFactor reports whether the ratio of a dividend is no number of shares.
+func isPriceFactor(label string, t *terms) bool {
+	return colkind.Words("cash-only").In(label) || strings.Contains(colkind.Fold(t.name), "factor")
+}
+
+// dividend returns the cash of a row that is a dividend. A kind that arrives later counts if its
+// name says dividend.
+func (e *events) dividend() query.Expr {
+	k, cash := e.kinds, e.number(e.cash)
+	if k == nil {
+		return cash
+	}
+	onlyDividends := effectOf(noun(e.table())) == paysCash
+	var cases []query.Expr
+	for _, label := range k.labels {
+		does, rows, amount := effectOf(label), k.rowsOf(e.q, label), cash
+		switch byDefault := onlyDividends || strings.Contains(label, "div"); {
+		case does == otherEffect || does.changesShares():
+			if amount = query.Format("NULL"); !byDefault {
+				continue
+			}
+		case byDefault:
+			continue
+		case does == paysCash || strings.Contains(colkind.Fold(e.cash.Name), "div"):
+		case len(e.quotients(rows, e.singleTerms(e.cash))) == 0:
+			continue
+		default:
+			question := fmt.Sprintf("the kind %q has a %s. What is its dividend per share?", label, e.cash.Name)
+			amount = e.askNumber("dividend_"+label, question, "these rows are not dividends", answer{cash, "they are dividends"})
+		}
+		cases = append(cases, query.Format("WHEN %s THEN %s\n  ", k.in(label), amount))
+	}
+	switch {
+	case !onlyDividends:
+		return query.Format("CASE %sWHEN %s THEN %s END", query.List(cases, ""), k.like("div"), cash)
+	case len(cases) > 0:
+		return query.Format("CASE %sELSE %s END", query.List(cases, ""), cash)
+	}
+	return cash
 }

@@ -24,7 +24,9 @@ type family struct {
 	doubt     string // the question whether these are the subjects; "" = none
 	qualified bool   // keys are more than tickers
 	zoneTag   string
-	rateTag   string // the tag with the key of a subject's currency
+
+	// These are the codes of currencies in the feed of subjects. Their SQL is "" if it lacks them.
+	priceCurrency, reportingCurrency query.Expr
 }
 
 // findTable returns the table that the user names.

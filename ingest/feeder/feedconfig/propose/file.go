@@ -65,10 +65,8 @@ func (f *file) write(out, notes io.Writer) error {
 	if f.choice != "" {
 		fmt.Fprintln(notes, oneLine(f.choice))
 	}
-	for _, s := range f.sections {
-		if warning := s.splitsWarning(); warning != "" {
-			fmt.Fprintln(notes, oneLine("warning: "+warning))
-		}
+	if open := strings.Count(text.String(), comment(questionMark)); open > 0 {
+		fmt.Fprintf(notes, "Questions to answer in the file before the feeder runs: %d. Search for QUESTION.\n", open)
 	}
 	fmt.Fprintf(notes, "%s\n  %s\n", nextStep, oneLine(library))
 	return nil
@@ -108,15 +106,15 @@ func (f *file) head() []string {
 	if f.advice.Obstacle != "" {
 		lines = append(lines, "poll = "+pollInterval)
 	} else if f.advice.NamesSlot {
-		lines = append(lines, setting{"slot", slotPrefix + sourceName(f.db), "and publication; each cluster needs its own"}.String())
+		lines = append(lines, feedconfig.Line("slot", slotPrefix+sourceName(f.db), "and publication; each cluster needs its own"))
 	}
 	if polls || slices.ContainsFunc(f.sections, func(s *section) bool { return !s.replicates() }) {
-		lines = append(lines, setting{"poll-load", "10%", "polls keep the source busy for at most this share of the time"}.String())
+		lines = append(lines, feedconfig.Line("poll-load", "10%", "polls keep the source busy for at most this share of the time"))
 	}
 	if !polls && slices.ContainsFunc(f.sections, func(s *section) bool { return !s.isPlain() }) {
 		lines = append(lines, comment("A section with a query is not replicated. It is polled every "+pollInterval+", unless it has the key poll."))
 	}
-	lines = append(lines, setting{"wait-for-rows", "true", "keep a table while its source lacks most rows, as during a reload"}.String())
+	lines = append(lines, feedconfig.Line("wait-for-rows", "true", "keep a table while its source lacks most rows, as during a reload"))
 	return append(lines, f.market.lines()...)
 }
 
@@ -130,13 +128,10 @@ func (s setting) String() string {
 
 // lines returns the text of a section. If it is commented out, only its question is marked.
 func (s *section) lines() (lines []string) {
-	prefix, mark := "", checkMark
+	prefix, mark, asks := "", checkMark, questionMark
 	if !s.enabled() {
-		prefix, mark = "; ", ""
+		prefix, mark, asks = "; ", "", ""
 		lines = append(lines, comment(checkMark+s.question))
-	}
-	if warning := s.splitsWarning(); warning != "" {
-		lines = append(lines, comment(warning))
 	}
 	for _, note := range s.notes {
 		lines = append(lines, comment(strings.Replace(note, checkMark, mark, 1)))
@@ -148,6 +143,9 @@ func (s *section) lines() (lines []string) {
 	for _, k := range s.keys() {
 		if k.value == "" {
 			continue
+		}
+		for _, line := range k.above {
+			lines = append(lines, comment(strings.Replace(line, questionMark, asks, 1)))
 		}
 		k.comment = strings.Replace(k.comment, checkMark, mark, 1)
 		for line := range strings.SplitSeq(k.String(), "\n") {

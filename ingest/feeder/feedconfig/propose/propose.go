@@ -3,6 +3,8 @@
 // Reference data comes from queries that follow foreign keys. A table that needs no join or filter
 // is read directly, so PostgreSQL replicates it. A section is enabled only if keys or probes show
 // that its rows have a date and a unique identity. Otherwise it is commented out with one question.
+// A doubt about splits, dividends, exchange rates or the zone of quotes is a key that the user must
+// answer instead, since figures would be wrong without them.
 package propose
 
 import (
@@ -51,6 +53,7 @@ func Write(ctx context.Context, db *sqldb.Database, subjects string, out, notes 
 	if err := adviseOnReplica(ctx, db, f.advice); err != nil {
 		return err
 	}
+	orderFeeds(f.sections)
 	f.flags = flags
 	return f.write(out, notes)
 }
@@ -70,10 +73,17 @@ func (p *proposal) decide(found *schema.Schema, subjects string) (f *file, err e
 		return nil, err
 	}
 	p.addTables()
-	f.market = p.findMarket()
 	for _, s := range p.sections {
-		s.addZoneKeys(f.market.zone())
+		if s.actions != nil {
+			s.actions.addEvents(p)
+		}
 	}
+	f.market = p.findMarket()
+	f.market.needed = slices.ContainsFunc(p.sections, func(s *section) bool { return s.enabled() && s.clock.needsZone })
+	for _, s := range p.sections {
+		s.addZoneKeys(f.market)
+	}
+	p.addCurrencyFeeds()
 	keepPrivate(p.sections, usersTables(found.Tables, nil))
 	p.verify()
 	if len(p.sections)+len(personal) == 0 {
@@ -90,11 +100,7 @@ func (p *proposal) decide(found *schema.Schema, subjects string) (f *file, err e
 			s.set("subject", feedconfig.Undecided, "")
 			p.sections = append(p.sections, s)
 		case !slices.ContainsFunc(p.sections[:fed], func(s *section) bool { return s.reaches(t) }):
-			text := t.Name + " is not fed: it lacks a subject, a date or numbers."
-			if namesSplits(t) && len(valuesOf(t)) == 0 {
-				text += " " + selectRatio
-			}
-			f.omitted = append(f.omitted, text)
+			f.omitted = append(f.omitted, t.Name+" is not fed: it lacks a subject, a date or numbers.")
 		}
 	}
 	addPreviews(p.sections)
@@ -203,10 +209,12 @@ func (p *proposal) complete(r *rows) bool {
 	chosen.ChooseDate()
 	linked := p.family.linkOf(t) != nil
 	switch topic, found := r.topic(); {
-	case found && (linked || topic.keyed):
+	case found && (linked || topic.keyed) && !namesEvents(t):
 		addMembers(r, topic)
-	case len(valuesOf(t)) == 0:
+	case len(valuesOf(t)) == 0 && !namesSplits(t) && (!namesEvents(t) || t.Find(mayWriteRatios) == nil):
 		return false
+	case r.rates != nil && !isDated(t):
+		r.addUndated()
 	case chosen.Date != nil && (!r.isSingle() || colkind.Names("report-date").Has(chosen.Date.Name)):
 		addReports(r, chosen)
 	case !linked && tickerOf(t) == nil:
@@ -230,5 +238,9 @@ func (p *proposal) verify() {
 			s.ask("this feed needs [feed %s]. Is that section enabled?", p.sections[0].name)
 		}
 		s.verify()
+		hasDividends := s.actions != nil && s.hasOutput("dividend")
+		if (s.hasSplits || hasDividends || s.rates != nil || namesSplits(s.table())) && (s.get("references") == "" || p.sections[0].enabled()) {
+			s.insist()
+		}
 	}
 }

@@ -38,6 +38,12 @@ func (r *rows) quoteTime() (field, bool) {
 		r.probes.Duplicates(r.q, r.identity...).RuledOut()
 }
 
+// mayHaveQuotes reports whether a table has one price for each value of a link.
+func mayHaveQuotes(t *schema.Table) bool {
+	return lastOf(t) != nil && (colkind.Words("quote-table").In(t.Bare) ||
+		slices.ContainsFunc(t.Links, func(l *schema.Link) bool { return t.IsUnique(l.Columns...) }))
+}
+
 // hasUnixSeconds reports whether a field has times as numbers of ten digits.
 func (r *rows) hasUnixSeconds(f field) bool {
 	if f.Column.Type() != schema.Integer || !colkind.Words("clock").In(f.name) {

@@ -2,19 +2,25 @@ package propose
 
 import (
 	"cmp"
+	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/ingest/detect/colkind"
+	"github.com/kamaitachi/kamaitachi/ingest/detect/roles"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/schema"
 )
 
-// ratePrefix keeps currencies apart from plain tickers, of which USD is one.
-const ratePrefix = "'fx:'"
+const dollar = "USD"
 
-// currenciesOf returns the columns of a table that name currencies.
+// currenciesOf returns the columns of a table that name currencies, or pairs of them.
 func currenciesOf(t *schema.Table) []*schema.Column {
+	if code := codeOf(t); code != nil && colkind.Words("currency").Ends(noun(t)) {
+		return []*schema.Column{code}
+	}
 	return slices.DeleteFunc(slices.Clone(t.Columns), func(c *schema.Column) bool {
 		if l := t.LinkOf(c); l != nil {
 			return !colkind.Words("currency").Ends(noun(l.To))
@@ -23,111 +29,194 @@ func currenciesOf(t *schema.Table) []*schema.Column {
 	})
 }
 
+// rateOf returns the column whose name says that it has exchange rates, or nil.
+func rateOf(t *schema.Table) *schema.Column {
+	values := valuesOf(t)
+	return cmp.Or(best(t, colkind.Names("rate"), func(c *schema.Column) bool { return slices.Contains(values, c) }), t.Find(func(c *schema.Column) bool {
+		return slices.Contains(values, c) && (colkind.Words("rate-table").In(c.Name) || namedCurrency(c.Name) != "")
+	}))
+}
+
 // hasRates reports whether a table has exchange rates.
 func (f *family) hasRates(t *schema.Table) bool {
 	currencies := currenciesOf(t)
-	return len(currencies) > 0 && !f.has(t) && f.linkOf(t) == nil && tickerOf(t) == nil && isDated(t) &&
-		(colkind.Words("rate-table").In(t.Bare) || t.InKey(currencies...) && len(valuesOf(t)) == 1)
+	if len(currencies) == 0 || f.has(t) || f.linkOf(t) != nil || tickerOf(t) != nil || colkind.Words("other-rate").In(t.Bare) {
+		return false
+	}
+	if !isDated(t) {
+		return t.IsUnique(currencies...) && rateOf(t) != nil && (colkind.Words("rate-table").In(t.Bare) || colkind.Words("currency").Ends(noun(t)))
+	}
+	return colkind.Words("rate-table").In(t.Bare) || t.InKey(currencies...) && len(valuesOf(t)) == 1
 }
 
-// rate says how a table of exchange rates gives the price of one unit of each currency.
-type rate struct {
-	code, price query.Expr
-	name        string      // of the indicator
-	inverted    bool        // some rows have the units that one dollar buys
-	dollar      *query.Expr // the key of the dollar; nil = the table has its rows
+// rates says how a table gives the value of one unit of each currency in a base currency.
+type rates struct {
+	rows        *query.Query
+	code, value query.Expr
+	base        string     // It is "" if the base currency is not known.
+	hasBase     bool       // The table has rows for the base currency.
+	day         query.Expr // Its SQL is "" if the table has only the current rates.
 }
-
-func (r *rate) invert(price query.Expr) { r.price, r.name, r.inverted = price, "usd", true }
 
 func reciprocal(e query.Expr) query.Expr { return query.Format("1e0 / nullif(%s, 0)", e) }
 
-func isDollar(code query.Expr) query.Expr { return query.Format("%s = 'USD'", code) }
+// currencyLiteral quotes a code that isCode.
+func currencyLiteral(code string) query.Expr { return query.Expr{SQL: "'" + code + "'"} }
 
-// isPerDollar reports whether the name of a rate says that it is the units that one dollar buys.
-func isPerDollar(name string) bool {
-	return slices.ContainsFunc(colkind.Words("per-dollar"), func(part string) bool { return strings.Contains(colkind.Fold(name), part) })
-}
+var (
+	isCode = regexp.MustCompile(`^[A-Z]{3}$`).MatchString
+	// writtenPair matches pairs such as EURUSD and EUR/USD, and captures what precedes the second code.
+	writtenPair = regexp.MustCompile(`^([A-Z]{3}\W?)[A-Z]{3}(=X)?$`)
+)
 
 // attachRates makes each currency a subject.
-func (r *rows) attachRates(f *family) {
+func (r *rows) attachRates() {
 	t := r.table()
-	values := valuesOf(t)
-	c := cmp.Or(best(t, colkind.Names("rate"), func(c *schema.Column) bool { return slices.Contains(values, c) }), values[0])
+	c := cmp.Or(rateOf(t), valuesOf(t)[0])
 	r.owner = currenciesOf(t)
-	r.rate = &rate{code: r.resolve(r.q.Base, r.owner[0]).Expr, price: query.Number(r.q.Base.Column(c)), name: c.Name}
+	r.rates = &rates{rows: r.q, code: r.currencyCode(r.q, r.resolve(r.q.Base, r.owner[0]).Expr), value: query.Number(r.q.Base.Column(c))}
+	if first, second, found := r.pair(); found {
+		r.keepPairsOfBase(first, second, c.Name)
+	} else {
+		r.findBase(c.Name)
+		r.orient(c.Name, namedDirection(c.Name, r.rates.base))
+	}
+	r.setSubject([]query.Expr{r.currencyKey(r.rates.code)}, "subject")
+	r.identity = nil
+	for _, c := range r.owner {
+		r.identity = append(r.identity, r.q.Base.Column(c))
+	}
+}
+
+// pair returns the two currencies of a row. By convention, the rate is the price of the first.
+func (r *rows) pair() (first, second query.Expr, found bool) {
+	first = r.rates.code
 	if len(r.owner) > 1 {
-		r.keepDollarPairs()
-	} else if isPerDollar(c.Name) {
-		r.rate.invert(reciprocal(r.rate.price))
+		second = r.currencyCode(r.q, r.resolve(r.q.Base, r.owner[1]).Expr)
+		if colkind.Words("quote-currency").In(r.owner[0].Name) {
+			return second, first, true
+		}
+		return first, second, true
 	}
-	key, dollar, unit := r.rate.code, query.Format("'USD'"), ""
-	if !f.qualified {
-		key, dollar = r.q.Concat(query.Format(ratePrefix), key), r.q.Concat(query.Format(ratePrefix), dollar)
+	start := 0
+	for _, text := range r.probes.Values(r.q, first).Texts {
+		match := writtenPair.FindStringSubmatch(text)
+		if match == nil || cmp.Or(start, len(match[1])) != len(match[1]) {
+			return first, second, false
+		}
+		start = len(match[1])
 	}
-	codes := r.probes.Values(r.q, r.rate.code)
-	if r.rate.code.Class == schema.Text && codes.Rows > 0 && !slices.Contains(codes.Texts, "USD") {
-		r.rate.dollar, unit = &dollar, ", in USD"
-	}
-	r.ask("each currency of %s would become a subject. Is %s the price of one unit of that currency%s?", t.Name, r.rate.name, unit)
-	if f.rateTag != "" {
-		r.note("Then a price converts as in: close * of(tag(%q), %s.%s).", f.rateTag, r.name, r.rate.name)
-	}
-	if r.rate.dollar == nil {
-		r.note("The target currency needs a rate of 1.")
-	}
-	r.setSubject([]query.Expr{key}, "subject")
+	return query.Format("substr(%s, 1, 3)", first), query.Format("substr(%s, "+strconv.Itoa(start+1)+", 3)", first), start > 0
 }
 
-// keepDollarPairs selects the pairs with the dollar. A rate is the price of its base currency, so
-// that of USD/JPY is inverted, unless the table has pairs in both directions.
-func (r *rows) keepDollarPairs() {
-	base, quote := r.rate.code, r.resolve(r.q.Base, r.owner[1]).Expr
-	if colkind.Words("quote-currency").In(r.owner[0].Name) {
-		base, quote = quote, base
+// keepPairsOfBase selects the pairs with the currency that has the most partners. A pair that
+// begins with it is inverted, unless the table also has the opposite pair.
+func (r *rows) keepPairsOfBase(first, second query.Expr, column string) {
+	partners, pairs := map[string][]string{}, map[[2]string]bool{}
+	for _, text := range r.probes.Values(r.q, r.q.Concat(first, query.Format("' '"), second)).Texts {
+		if a, b, _ := strings.Cut(text, " "); isCode(a) && isCode(b) && a != b {
+			if pairs[[2]string{a, b}] = true; !pairs[[2]string{b, a}] {
+				partners[a], partners[b] = append(partners[a], b), append(partners[b], a)
+			}
+		}
 	}
-	against := func(code, other query.Expr) []string {
-		q := r.q.Select()
-		q.Where = append(q.Where, isDollar(other), query.Format("%s <> 'USD'", code))
-		return r.probes.Values(q, code).Texts
+	base := dollar
+	for code, others := range partners {
+		if more := len(others) - len(partners[base]); more > 0 || more == 0 && base != dollar && code < base {
+			base = code
+		}
 	}
-	direct, inverse, price := against(base, quote), against(quote, base), r.rate.price
-	switch {
-	case len(inverse) == 0 || slices.ContainsFunc(inverse, func(code string) bool { return slices.Contains(direct, code) }):
-		r.rate.code, r.q.Where = base, append(r.q.Where, isDollar(quote))
-	case len(direct) == 0:
-		r.rate.code, r.q.Where = quote, append(r.q.Where, isDollar(base))
-		r.rate.invert(reciprocal(price))
+	inverted := roles.Keep(partners[base], func(code string) bool { return !pairs[[2]string{code, base}] })
+	rates, literal := r.rates, currencyLiteral(base)
+	direct := query.Format("%s = %s", second, literal)
+	switch rates.base = base; len(inverted) {
+	case 0:
+		rates.code, r.q.Where = first, append(r.q.Where, direct)
+	case len(partners[base]):
+		rates.code, rates.value, r.q.Where = second, reciprocal(rates.value), append(r.q.Where, query.Format("%s = %s", first, literal))
 	default:
+		// Of two opposite pairs, only the direct one is read.
+		opposite := query.Format("%s = %s", first, literal)
+		if both := roles.Keep(partners[base], func(code string) bool { return pairs[[2]string{code, base}] && pairs[[2]string{base, code}] }); len(both) > 0 {
+			opposite = query.Format("%s AND lower(%s) NOT IN (%s)", opposite, r.q.Text(second), literalsOf(both))
+		}
 		const either = "CASE WHEN %s THEN %s ELSE %s END"
-		r.q.Where = append(r.q.Where, query.Format("'USD' IN (%s, %s)", base, quote))
-		r.rate.code = query.Format(either, isDollar(quote), base, quote)
-		r.rate.code.Class = schema.Text
-		r.rate.invert(query.Format(either, isDollar(quote), price, reciprocal(price)))
+		r.q.Where = append(r.q.Where, query.Format("(%s OR %s)", direct, opposite))
+		rates.code, rates.value = query.Format(either, direct, first, second), query.Format(either, direct, rates.value, reciprocal(rates.value))
+	}
+	rates.code.Class = schema.Text
+	r.orient(column, perUnit)
+}
+
+// findBase finds the base currency of a table with one currency in each row: that whose rate is
+// always 1, or that which the column names, or else the dollar if it has no rates.
+func (r *rows) findBase(column string) {
+	ranges := r.rateRanges()
+	r.rates.base = cmp.Or(namedCurrency(column), namedCurrency(r.table().Bare))
+	if _, listed := ranges[dollar]; !listed && r.rates.base == "" {
+		r.rates.base = dollar
+	}
+	for _, code := range sortedCodes(ranges) {
+		if ranges[code] == (valueRange{1, 1}) && (!r.rates.hasBase || code == dollar) && (r.rates.base == "" || code == r.rates.base || code == dollar) {
+			r.rates.base, r.rates.hasBase = code, true
+		}
 	}
 }
 
-// addRate selects the rate. If the table lacks the dollar, that gets a rate of 1 on each date.
-func (r *reports) addRate() {
-	identity := len(r.q.Outputs)
-	r.outputAs(r.rate.price, r.rate.name)
+// orient inverts rates that are the units for one unit of the base currency. It asks if neither the
+// name nor the sizes of the rates show that, or if they contradict each other.
+func (r *rows) orient(column string, named direction) {
+	rates := r.rates
+	seen := directionOf(r.rateRanges(), rates.base)
 	switch {
-	case r.rate.dollar != nil:
-		ones := r.q.Select()
-		ones.Outputs = slices.Clone(r.q.Outputs)
-		ones.Outputs[0].Expr, ones.Outputs[identity].Expr = *r.rate.dollar, query.Format("1")
-		for _, o := range ones.Outputs[1:identity] {
-			ones.GroupBy = append(ones.GroupBy, o.Expr)
-		}
-		if !r.date.NotNull() {
-			ones.Where = append(ones.Where, query.Format("%s IS NOT NULL", r.date.Expr))
-		}
-		r.q.Union, r.q.Where = ones, append(r.q.Where, query.Format("%s <> 'USD'", r.rate.code))
-	case !r.rate.inverted:
-		r.addValues(valuesOf(r.table()))
+	case named != unknownDirection && seen != unknownDirection && named != seen, cmp.Or(named, seen) == unknownDirection:
+		unit := cmp.Or(rates.base, "the base currency")
+		rates.value = r.askNumber("rate", fmt.Sprintf("the data does not show which way %s is quoted. What is one unit of a currency worth in %s?", column, unit),
+			"feed no rates", answer{rates.value, "it is that value"}, answer{reciprocal(rates.value), "it is the units for one " + unit})
+	case cmp.Or(named, seen) == perBase:
+		rates.value = reciprocal(rates.value)
 	}
-	// Replication could need statements at the source, and the section should work as it stands.
-	if r.q.DB.IsPostgres() && r.isPlain() {
-		r.set("poll", pollInterval, "")
+}
+
+// rateRanges returns the least and the greatest rate of each currency.
+func (r *rows) rateRanges() map[string]valueRange {
+	ranges := map[string]valueRange{}
+	cells, _ := r.probes.Query(fmt.Sprintf("SELECT c1, min(c2), max(c2) FROM (%s) probe WHERE c2 > 0 GROUP BY c1 LIMIT 1000", r.q.Select(r.rates.code, r.rates.value)))
+	for _, row := range cells {
+		low, _ := strconv.ParseFloat(row[1], 64) // They are positive numbers.
+		high, _ := strconv.ParseFloat(row[2], 64)
+		if code := strings.TrimSpace(row[0]); isCode(code) {
+			ranges[code] = valueRange{low, high}
+		}
 	}
+	return ranges
+}
+
+// addRate selects the rate under the name of the base currency. If the table lacks that currency,
+// it gets a rate of 1 on each date.
+func (r *rows) addRate() {
+	identity, rates := len(r.q.Outputs), r.rates
+	r.outputAs(rates.value, strings.ToLower(cmp.Or(rates.base, "rate")))
+	if rates.hasBase || rates.base == "" {
+		return
+	}
+	base, ones := currencyLiteral(rates.base), r.q.Select()
+	ones.Outputs, ones.Distinct = slices.Clone(r.q.Outputs), true
+	ones.Outputs[0].Expr, ones.Outputs[identity].Expr = currencyLiteral("fx:"+rates.base), query.Format("1")
+	if rates.day.SQL != "" && !rates.day.NotNull() {
+		ones.Where = append(ones.Where, query.Format("%s IS NOT NULL", rates.day))
+	}
+	r.q.Union, r.q.Where = ones, append(r.q.Where, query.Format("%s <> %s", rates.code, base))
+}
+
+// canConvert reports whether another query can read the rates of a day.
+func (r *rates) canConvert() bool {
+	return r.day.Column != nil && r.day.Column.Dates == nil && r.base != "" && !strings.Contains(r.value.SQL, "${")
+}
+
+// on returns the latest rate of a currency on a day.
+func (r *rates) on(code, day query.Expr) query.Expr {
+	rows := query.Expr{SQL: r.rows.Select(r.rows.Text(r.code), r.day, r.value).String()}
+	return query.Format("CASE %s WHEN %s THEN 1 ELSE (SELECT c3 FROM (%s) fx\n WHERE c1 = %s AND c2 <= %s ORDER BY c2 DESC LIMIT 1) END",
+		code, currencyLiteral(r.base), rows, code, day)
 }

@@ -39,16 +39,22 @@ func addReports(of *rows, chosen *roles.Table) {
 		r.addJoinedDate()
 	}
 	r.withdraws = true
+	isEvents := r.rates == nil && r.hasEvents()
 	for _, source := range slices.Compact([]*query.Source{r.q.Base, cmp.Or(r.header, r.q.Base)}) {
 		r.filter(source)
-		if r.isAction() {
+		if isEvents || r.isAction() {
 			r.leaveOutCancelled(source)
 		}
 	}
-	r.checkRetired(r.table())
-	if r.hasEvents() {
-		r.addEvents()
-		r.addSplitRatio()
+	if c := retiredColumn(r.table()); c != nil && (!isEvents || !isLiveFlag(c)) {
+		r.checkRetired(r.table())
+	}
+	if isEvents {
+		r.actions = r
+		return
+	}
+	if r.rates != nil {
+		r.addDailyRates()
 		return
 	}
 	r.addDeclared()
@@ -60,11 +66,8 @@ func addReports(of *rows, chosen *roles.Table) {
 	for _, q := range r.Questions {
 		r.check("%s", q.Text)
 	}
-	if r.rate != nil {
-		r.addRate()
-	} else if !r.addIndicator() {
+	if !r.addIndicator() {
 		r.addValues(valuesOf(r.table()))
-		r.addSplitRatio()
 	}
 	r.prove()
 	r.addCadence(len(series) > 0)
@@ -74,9 +77,19 @@ func addReports(of *rows, chosen *roles.Table) {
 		r.note("catalog library marks the totals of a period that it reads. For ttm of other columns, run: "+
 			"kamaitachi catalog set -table %s INDICATOR=flow (=ytd if they add up over the year).", shellword.Quote(r.name))
 	}
-	if units := r.matching(func(f field) bool { return f.isText() && colkind.Words("currency").In(f.name) }); len(units) > 0 && r.get("references") != "" {
-		r.check("amounts stay in the %s of their row, which may differ from that of the subject's prices.", units[0].name)
+	if f, found := r.currencyField(); found {
+		r.currency = f.Expr
 	}
+}
+
+// addDailyRates completes the section of exchange rates that have dates.
+func (r *reports) addDailyRates() {
+	r.addLayout(r.date)
+	r.prove()
+	r.rates.day = r.date.Expr
+	r.addRate()
+	r.set("cadence", "day", "")
+	r.noteClock()
 }
 
 // addJoinedDate selects the parts of the date as one text, which takes the place of the year.

@@ -18,7 +18,6 @@ type rows struct {
 	owner  []*schema.Column // that say whose a row is; nil = a header does
 	header *query.Source    // the parent that has the subject, such as the filing of a line; nil = none
 	fields []field          // that may have dates, types and names of indicators or topics
-	rate   *rate            // nil unless the rows are exchange rates
 }
 
 // field is a column of a table, or the column that one of its links stands for.
@@ -74,7 +73,7 @@ func (r *rows) setSubject(parts []query.Expr, name string) {
 func (r *rows) attachByName(f *family) bool {
 	t := r.table()
 	if f.hasRates(t) {
-		r.attachRates(f)
+		r.attachRates()
 		return true
 	}
 	var own []field
@@ -284,6 +283,10 @@ func (r *rows) addUndated() {
 	}); len(dates) > 0 {
 		r.check("if %s is the day that the values describe, feed it as the date, in place of dated-by.", dates[0].name)
 	}
-	r.addValues(valuesOf(r.table()))
-	r.set("dated-by", record.ByCommit, "each value counts from the day on which it changes")
+	if r.rates != nil {
+		r.addRate()
+	} else {
+		r.addValues(valuesOf(r.table()))
+	}
+	r.set("dated-by", record.ByCommit, "each value counts from the day on which it is copied or changed")
 }

@@ -35,6 +35,11 @@ type section struct {
 
 	clock clock
 
+	actions   *reports   // It is set if the rows are corporate actions, whose section is completed last.
+	hasSplits bool       // It selects the ratios of splits.
+	rates     *rates     // It is set if the rows are exchange rates.
+	currency  query.Expr // It names the currency of a row. Its SQL is "" if no column does.
+
 	// spell turns a code into the key of a subject, as its mapping does; nil = they are equal.
 	spell func(code string) string
 
@@ -44,14 +49,17 @@ type section struct {
 }
 
 // setting is a line of a section. The comment never has text from the database.
-type setting struct{ key, value, comment string }
+type setting struct {
+	key, value, comment string
+	above               []string // These comments precede the line, and ask for its value.
+}
 
 func (s *section) table() *schema.Table { return s.q.Base.Table }
 
 // set adds a key, unless its value is "".
 func (s *section) set(key, value, comment string) {
 	if value != "" {
-		s.settings = append(s.settings, setting{key, value, comment})
+		s.settings = append(s.settings, setting{key: key, value: value, comment: comment})
 	}
 }
 
@@ -77,6 +85,14 @@ func (s *section) enabled() bool { return s.question == "" }
 
 func (s *section) hasOutput(name string) bool {
 	return slices.ContainsFunc(s.q.Outputs, func(o query.Output) bool { return strings.EqualFold(o.Name, name) })
+}
+
+// outputOf returns the output that a key names. Its SQL is "" if there is none.
+func (s *section) outputOf(key string) query.Expr {
+	if at := slices.IndexFunc(s.q.Outputs, func(o query.Output) bool { return o.Name == s.get(key) }); at >= 0 {
+		return s.q.Outputs[at].Expr
+	}
+	return query.Expr{}
 }
 
 func (s *section) selects(e query.Expr) bool {

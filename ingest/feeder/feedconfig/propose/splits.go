@@ -1,7 +1,8 @@
 package propose
 
 import (
-	"fmt"
+	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -11,62 +12,99 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/schema"
 )
 
-// selectRatio says how to supply the ratio of splits by hand.
-const selectRatio = "If its rows are splits, write a query that selects the new shares for each old share AS split, such as 2 for a 2-for-1 split."
-
 // namesSplits reports whether the name of a table says that its rows are splits.
 func namesSplits(t *schema.Table) bool {
 	return strings.Contains(colkind.Fold(t.Bare), "split") && closeOf(t) == nil
 }
 
-// splitsWarning returns a warning if the section has splits and is commented out, and otherwise "".
-func (s *section) splitsWarning() string {
-	if s.enabled() || s.private || !s.hasOutput("split") && !namesSplits(s.table()) {
-		return ""
-	}
-	return fmt.Sprintf("[feed %s] has the splits. Until you review it and remove its semicolons, P/E and returns are wrong across a split, "+
-		"unless your figures are split-adjusted.", s.name)
+// terms are the numbers of an action from which its ratio follows: one number, or two that are
+// divided.
+type terms struct {
+	name              string
+	quotient, inverse query.Expr
+	columns           []*schema.Column
+	single            query.Expr // This is the only number. Its SQL is "" if there are two.
+	directed          bool       // The names say that the quotient is new shares by old shares.
 }
 
-// splitRatio divides in fractions even if both sides are integers. It is NULL if before is 0.
-func splitRatio(after, before query.Expr) query.Expr {
-	return query.Format("1e0 * %s / nullif(%s, 0)", after, before)
+func (t *terms) isSingle() bool { return t.single.SQL != "" }
+
+// divide divides in fractions even if both sides are integers. It is NULL if the divisor is 0.
+func divide(dividend, divisor query.Expr) query.Expr {
+	return query.Format("1e0 * %s / nullif(%s, 0)", dividend, divisor)
 }
 
-// addSplitRatio selects the ratio of splits that are stored as two numbers of shares, or asks for
-// it. The two columns stay, so a table that was fed without the ratio loses no indicator.
-func (r *reports) addSplitRatio() {
+func (r *reports) number(c *schema.Column) query.Expr { return query.Number(r.q.Base.Column(c)) }
+
+func (r *reports) singleTerms(c *schema.Column) *terms {
+	e := r.number(c)
+	return &terms{name: c.Name, quotient: e, inverse: reciprocal(e), columns: []*schema.Column{c}, single: e}
+}
+
+func (r *reports) pairTerms(a, b *schema.Column) *terms {
+	x, y, order := r.number(a), r.number(b), colkind.Words("share-order")
+	return &terms{name: a.Name + " and " + b.Name, quotient: divide(x, y), inverse: divide(y, x), columns: []*schema.Column{a, b},
+		directed: order.In(a.Name) && order.In(b.Name)}
+}
+
+// findTerms returns the ways in which the table may state ratios, the most explicit first.
+func (r *reports) findTerms() (all []*terms) {
 	t := r.table()
-	isRatio := func(o query.Output) bool { return colkind.Names("split-ratio").Has(o.Name) }
-	if !r.isAction() || slices.ContainsFunc(r.q.Outputs, isRatio) {
-		return
+	values := roles.Keep(valuesOf(t), func(c *schema.Column) bool { return c.Class != schema.Boolean })
+	if after, before := shareCounts(t); after != nil && before != nil {
+		all = append(all, r.pairTerms(after, before))
+		values = roles.Keep(values, func(c *schema.Column) bool { return c != after && c != before })
 	}
-	after, before := shareCounts(t)
-	if after == nil || before == nil {
-		if namesSplits(t) {
-			r.check("no column of %s is known as a split ratio, so it will adjust no figure. %s", t.Name, selectRatio)
+	ratios := roles.Keep(values, func(c *schema.Column) bool {
+		return colkind.Words("ratio").In(c.Name) && !colkind.Words("other-ratio").In(c.Name)
+	})
+	if len(all)+len(ratios) == 0 && namesSplits(t) && len(values) <= 2 {
+		ratios = values
+	}
+	if len(ratios) == 2 && effectOf(ratios[0].Name) == effectOf(ratios[1].Name) &&
+		len(r.probes.Present(r.q, r.number(ratios[0]), r.number(ratios[1]))) > 0 {
+		all, ratios = append(all, r.pairTerms(ratios[0], ratios[1])), nil
+	}
+	for _, c := range ratios {
+		all = append(all, r.singleTerms(c))
+	}
+	for _, c := range t.Columns {
+		if written := r.writtenTerms(c); written != nil {
+			all = append(all, written)
 		}
-		return
 	}
-	name := r.outputAs(splitRatio(query.Number(r.q.Base.Column(after)), query.Number(r.q.Base.Column(before))), "split")
-	if !namesDirection(after, before) {
-		r.check("%s is %s / %s, and must be 2 for a 2-for-1 split. If it is 0.5, swap the two in the query.", name, after.Name, before.Name)
+	return all
+}
+
+// writtenRatio matches ratios such as 2:1 and 3-for-2, and captures the separator.
+var writtenRatio = regexp.MustCompile(`^[\d.]+ *(:|/|-for-|for|-) *[\d.]+$`)
+
+// mayWriteRatios reports whether a column may have ratios as text.
+func mayWriteRatios(c *schema.Column) bool { return isText(c) && colkind.Words("ratio").In(c.Name) }
+
+// writtenTerms returns nil unless all texts of a column are ratios with one separator.
+func (r *reports) writtenTerms(c *schema.Column) *terms {
+	if !mayWriteRatios(c) {
+		return nil
 	}
-	if !namesSplits(t) {
-		r.check("each row of %s counts as a split of %s shares into %s. If some are other actions, make %s NULL for them in the query.",
-			t.Name, before.Name, after.Name, name)
+	e, separator := r.q.Base.Column(c), ""
+	for _, text := range r.probes.Values(r.q, e).Texts {
+		match := writtenRatio.FindStringSubmatch(text)
+		if match == nil || cmp.Or(separator, match[1]) != match[1] {
+			return nil
+		}
+		separator = match[1]
 	}
+	if separator == "" {
+		return nil
+	}
+	x, y := r.q.NumbersAround(e, separator)
+	return &terms{name: c.Name, quotient: divide(x, y), inverse: divide(y, x), columns: []*schema.Column{c}}
 }
 
 // shareCounts returns the columns with the shares after and before a split. Either may be nil.
 func shareCounts(t *schema.Table) (after, before *schema.Column) {
 	return shareCount(t, colkind.Words("new-share")), shareCount(t, colkind.Words("old-share"))
-}
-
-// namesDirection reports whether the names of both columns say which side of a split they count.
-func namesDirection(after, before *schema.Column) bool {
-	order := colkind.Words("share-order")
-	return order.In(after.Name) && order.In(before.Name)
 }
 
 // shareCount returns the only column with the shares on one side of a split, or nil. Prices and
@@ -77,4 +115,29 @@ func shareCount(t *schema.Table, side colkind.WordSet) *schema.Column {
 		return nil
 	}
 	return found[0]
+}
+
+// orderFeeds makes the feeds of prices come after those of splits.
+func orderFeeds(sections []*section) {
+	for _, s := range sections {
+		if !s.hasBars() {
+			continue
+		}
+		leaders := roles.Keep(sections, func(other *section) bool { return other.hasSplits && other.enabled() })
+		s.set("after", roles.Join(leaders, ", ", func(other *section) string { return other.name }), "a price never arrives before its split")
+		for _, leader := range leaders {
+			// A polled feed cannot wait for a stream.
+			if leader.q.DB.IsPostgres() && !s.replicates() && leader.replicates() {
+				leader.polled = true
+				leader.set("poll", pollInterval, "")
+			}
+		}
+	}
+}
+
+// hasBars reports whether the section feeds daily prices.
+func (s *section) hasBars() bool {
+	isPrice := func(c *schema.Column) bool { return c != nil && s.hasOutput(c.Name) }
+	return s.enabled() && s.get("cadence") == "day" && !s.hasSplits && s.rates == nil &&
+		slices.ContainsFunc([]*schema.Column{closeOf(s.table()), lastOf(s.table())}, isPrice)
 }

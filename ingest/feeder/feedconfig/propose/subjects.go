@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/detect/colkind"
 	"github.com/kamaitachi/kamaitachi/ingest/detect/roles"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/query"
@@ -124,6 +125,7 @@ func (d *describer) addAttributes() {
 		fits func(*schema.Column) bool
 	}{
 		{"listing_date", colkind.Names("listed"), func(c *schema.Column) bool { return isDate(c) && c.CastsToDate() || c.Name == "listing_date" }},
+		{dataset.DelistingDateColumn, colkind.Names("delisted"), func(c *schema.Column) bool { return isDate(c) && c.CastsToDate() }},
 		{"status", colkind.Role{"status"}, func(c *schema.Column) bool { return canBeKey(c) && !c.Foreign }},
 		{"category", colkind.Role{"category"}, func(c *schema.Column) bool { return canBeKey(c) && !c.Foreign }},
 		{"topics", colkind.Role{"topics"}, func(c *schema.Column) bool { return !isNumber(c) }},

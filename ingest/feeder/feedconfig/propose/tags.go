@@ -32,8 +32,7 @@ func (d *describer) addTags() {
 		for _, c := range s.Table.Columns {
 			e := s.Column(c)
 			switch l := s.Table.LinkOf(c); {
-			case isDate(c) && colkind.Names("delisted").Has(c.Name):
-				d.tag(d.q.ISODay(e), c.Name, s)
+			case isDate(c) && c.CastsToDate() && colkind.Names("delisted").Has(c.Name): // It is an attribute.
 			case c.Type() != schema.Text && c.Class != schema.List || d.selects(e) || isMarker(c) || l != nil || colkind.Words("id").Ends(c.Name):
 			case !colkind.Names("table-name").Has(c.Name) &&
 				d.isTag(e, colkind.Words("lookup").In(c.Name) || colkind.Words("zone").In(c.Name) || s.Table.InKey(c) && c == tickerOf(s.Table)):
@@ -104,14 +103,11 @@ func (d *describer) chooseMarketTags() {
 		if f.zoneTag == "" && colkind.Words("zone").In(t.Name) && d.hasZones(t.Expr) {
 			f.zoneTag = t.Name
 		}
-		if f.rateTag == "" && colkind.Words("currency").In(t.Name) && !colkind.Words("reporting").In(t.Name) {
-			f.rateTag = t.Name
-			if !f.qualified && slices.ContainsFunc(d.tables, f.hasRates) {
-				d.tag(d.q.Concat(query.Format(ratePrefix), t.Expr), "fx", t.of)
-				f.rateTag = d.tags[len(d.tags)-1].Name
-			}
-		}
 	}
+	if f.zoneTag == "" && slices.ContainsFunc(d.tables, func(t *schema.Table) bool { return f.linkOf(t) != nil && mayHaveQuotes(t) }) {
+		d.addZoneTag()
+	}
+	d.chooseCurrencyTags(tags)
 }
 
 // valuesIn returns the texts of a column in all rows of its table, which subjects may yet refer to.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/ingest/detect/colkind"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
@@ -88,6 +89,10 @@ type market struct {
 	zones   []string // They are sorted, and distinct.
 	covered bool     // Every subject that was read has one of the zones.
 	sampled bool     // A bound has kept some subjects from being read.
+	needed  bool     // Quotes cannot be fed without a zone.
+
+	column query.Expr        // It shows the zones.
+	zoneOf map[string]string // It has the zone of each text of the column.
 }
 
 // zone returns the zone that all subjects share, or "".
@@ -111,7 +116,7 @@ func (p *proposal) findMarket() market {
 	all := market{covered: true}
 	for _, s := range sections {
 		one := s.market()
-		all = market{slices.Concat(all.zones, one.zones), all.covered && one.covered, all.sampled || one.sampled}
+		all = market{zones: slices.Concat(all.zones, one.zones), covered: all.covered && one.covered, sampled: all.sampled || one.sampled}
 	}
 	all.zones = slices.Compact(slices.Sorted(slices.Values(all.zones)))
 	return all
@@ -157,28 +162,53 @@ func (s *section) market() (partial market) {
 }
 
 func (s *section) marketOf(column query.Expr, zoneOf func(string) string) market {
-	values, zones := s.probes.Values(s.q, column), map[string]bool{}
+	values, zones, byText := s.probes.Values(s.q, column), map[string]bool{}, map[string]string{}
 	for _, text := range values.Texts {
-		zones[zoneOf(text)] = true
+		zones[zoneOf(text)], byText[text] = true, zoneOf(text)
 	}
 	covered := len(zones) > 0 && !zones[""] && !values.Blank && !s.probes.Nulls(s.q, column).Found
 	delete(zones, "")
-	return market{slices.Sorted(maps.Keys(zones)), covered, !values.Complete}
+	return market{zones: slices.Sorted(maps.Keys(zones)), covered: covered, sampled: !values.Complete, column: column, zoneOf: byText}
+}
+
+// maxExchanges bounds the exchanges whose zones a query lists.
+const maxExchanges = 30
+
+// addZoneTag derives the zone of each subject from its exchange, if they trade in several zones. A
+// subject of a later exchange has no zone, so the feed reports its quotes as skipped.
+func (d *describer) addZoneTag() {
+	m := d.market()
+	if !m.covered || len(m.zones) < 2 || len(m.zoneOf) > maxExchanges || m.column.Source == nil {
+		return
+	}
+	var cases []query.Expr
+	for _, text := range slices.Sorted(maps.Keys(m.zoneOf)) {
+		if !plainLabel.MatchString(text) {
+			return
+		}
+		cases = append(cases, query.Expr{SQL: fmt.Sprintf("WHEN '%s' THEN '%s'", text, m.zoneOf[text])})
+	}
+	d.tag(query.Format("CASE trim(%s) %s END", d.q.Text(m.column), query.List(cases, "\n  ")), "timezone", d.q.Base)
+	d.family.zoneTag = d.tags[len(d.tags)-1].Name
 }
 
 // lines returns the key market-zone for the section of the source, or the question about it.
-// Without an answer, the feeds work with UTC days.
+// Quotes need the answer. Other feeds work with UTC days.
 func (m market) lines() []string {
 	if zone := m.zone(); zone != "" && m.sampled {
-		return []string{setting{"market-zone", zone, checkMark + "the subjects of the first rows trade in this zone"}.String()}
+		return []string{feedconfig.Line("market-zone", zone, checkMark+"the subjects of the first rows trade in this zone")}
 	} else if zone != "" {
-		return []string{setting{"market-zone", zone, "all subjects trade in this zone, so its midnight starts a day and its splits"}.String()}
+		return []string{feedconfig.Line("market-zone", zone, "all subjects trade in this zone, so its midnight starts a day and its splits")}
 	}
 	finding := "The schema does not show where the subjects trade."
 	if len(m.zones) == 1 {
 		finding = fmt.Sprintf("Some subjects trade in %s, and the schema does not show where the others do.", m.zones[0])
 	} else if len(m.zones) > 1 {
 		finding = fmt.Sprintf("The subjects trade in %s, but a table has one zone. Choose that of the main market.", strings.Join(m.zones, ", "))
+	}
+	if m.needed {
+		return []string{comment(questionMark + "in which zone does a quote's trading day begin? Answer with a name such as America/New_York."),
+			comment(finding), feedconfig.Line("market-zone", feedconfig.Undecided, "")}
 	}
 	return []string{
 		comment(checkMark + "which market-zone should the tables have? Choose it before the first run. Without one, a day and its splits start at midnight UTC."),

@@ -129,3 +129,13 @@ func Day(e Expr) Expr {
 	}
 	return e
 }
+
+// NumbersAround returns the numbers before and after a constant separator in a text.
+func (q *Query) NumbersAround(e Expr, separator string) (before, after Expr) {
+	if q.DB.IsPostgres() {
+		layout := "CAST(nullif(split_part(%s, '" + separator + "', %s), '') AS numeric)"
+		return Format(layout, e, Format("1")), Format(layout, e, Format("2"))
+	}
+	layout := "(0 + substring_index(%s, '" + separator + "', %s))"
+	return Format(layout, e, Format("1")), Format(layout, e, Format("-1"))
+}

@@ -65,6 +65,8 @@ type poller struct {
 	due     time.Time // of the next poll; zero = the first
 	pace    pace
 
+	requested bool // Another feed waits for the next poll.
+
 	replica   replicaLag
 	recovered chan struct{} // asks for a poll once the replica has caught up
 
@@ -164,7 +166,7 @@ func (p *poller) run(ctx context.Context) error {
 	defer p.backfill.counting.Wait()
 	defer cancel()
 	for {
-		if err := p.idle(ctx, p.pace.await); err != nil {
+		if err := p.idle(ctx, p.unlessRequested(p.pace.await)); err != nil {
 			return err
 		}
 		p.feed.Health.SetBusy(true)
@@ -178,6 +180,8 @@ func (p *poller) run(ctx context.Context) error {
 		if err := p.pace.measure(ctx, p.poll); err != nil {
 			return err
 		}
+		p.requested = false
+		p.feed.Polls.Complete(began, p.plan)
 		if err := p.quotes.afterBars(ctx); err != nil {
 			return err
 		}
@@ -205,7 +209,7 @@ func (p *poller) run(ctx context.Context) error {
 		wait := func(ctx context.Context) error {
 			return awaitPoll(ctx, max(rest, time.Until(p.due)), time.Since(began), p.feed.Keys.Wanted(), p.recovered)
 		}
-		if err := p.idle(ctx, wait); err != nil {
+		if err := p.idle(ctx, p.unlessRequested(wait)); err != nil {
 			return err
 		}
 	}
@@ -320,7 +324,7 @@ func (p *poller) readChanges(ctx context.Context, mark source.Mark) error {
 			return p.session.Suspend(ctx, err)
 		}
 		if b.HasPart() {
-			if err := store(ctx, b, p.session.Cursor.Position); err != nil {
+			if err := p.store(ctx, b, p.session.Cursor.Position); err != nil {
 				return err
 			}
 		}
@@ -331,14 +335,19 @@ func (p *poller) readChanges(ctx context.Context, mark source.Mark) error {
 	if len(seen) > 0 || !p.settled { // otherwise the recent rows were not read
 		p.seen = seen
 	}
-	return store(ctx, b, p.mark.position())
+	return p.store(ctx, b, p.mark.position())
 }
 
 // store writes the rows that a batch has collected.
-func store(ctx context.Context, b *pipeline.Batch, position string) error {
+func (p *poller) store(ctx context.Context, b *pipeline.Batch, position string) error {
 	changes := b.Take()
 	if err := b.Recheck(ctx, changes); err != nil {
 		return err
+	}
+	if len(changes) > 0 {
+		if err := p.feed.AwaitLeaders(ctx, pipeline.DigestByReading); err != nil {
+			return err
+		}
 	}
 	return b.Store(ctx, changes, position, record.Commit{})
 }

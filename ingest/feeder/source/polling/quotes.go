@@ -166,6 +166,9 @@ func (q *quotePoller) update(ctx context.Context, disputed bool) error {
 		q.session.Feed.Warn.Once("the source has not computed the checksum of the quotes, so an idle poll has read all of them")
 	}
 	q.sum = nil
+	if err := q.session.Feed.AwaitLeaders(ctx, pipeline.DigestByReading); err != nil {
+		return err
+	}
 	if q.changing, err = book.Replace(ctx, rows, current); !q.changing {
 		q.sum = before
 	}

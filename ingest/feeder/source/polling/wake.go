@@ -31,6 +31,28 @@ func awaitPoll(ctx context.Context, due, rest time.Duration, wanted, recovered <
 	return ctx.Err()
 }
 
+// unlessRequested returns a wait that ends as soon as another feed requests a poll.
+func (p *poller) unlessRequested(wait func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		if p.requested {
+			return nil
+		}
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		done := make(chan error, 1)
+		go func() { done <- wait(ctx) }()
+		select {
+		case err := <-done:
+			return err
+		case <-p.feed.Polls.Requested():
+			p.requested = true
+			cancel()
+			<-done
+			return nil
+		}
+	}
+}
+
 // idle runs a wait between two polls. Meanwhile it stores the status after each poll of quotes, and
 // looks at the table and at a replica once per heartbeat, however long the wait is.
 func (p *poller) idle(ctx context.Context, wait func(context.Context) error) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -57,6 +58,11 @@ func closeConn(conn *pgconn.PgConn) {
 
 // query runs a statement and returns its rows. NULL is "". An error ends an open transaction.
 func (c *control) query(ctx context.Context, sql string, args ...string) (rows [][]string, err error) {
+	return c.queryAfter(ctx, nil, sql, args...)
+}
+
+// queryAfter is query with further settings for its transaction.
+func (c *control) queryAfter(ctx context.Context, settings []string, sql string, args ...string) (rows [][]string, err error) {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, controlTimeout)
@@ -66,7 +72,7 @@ func (c *control) query(ctx context.Context, sql string, args ...string) (rows [
 		values = append(values, append([]byte{}, arg...))
 	}
 	var batch pgconn.Batch // one transaction
-	for _, setting := range c.settings {
+	for _, setting := range slices.Concat(c.settings, settings) {
 		batch.ExecParams(setting, nil, nil, nil, nil)
 	}
 	batch.ExecParams(sql, values, nil, nil, nil)

@@ -29,6 +29,9 @@ type feedStream struct {
 	last      record.Commit     // the transaction of the newest one
 	stored    pglogrepl.LSN     // the position of the cursor
 	failedAt  time.Time         // of the last comparison that failed
+
+	led           *snapshot // The feed's leaders have stored the transactions that it has. It may be nil.
+	delaysCommits bool      // Commits may wait for this stream, which therefore must not wait for them.
 }
 
 func newFeedStream(m *mappedTable) *feedStream {

@@ -99,7 +99,7 @@ func (a *applier) handleCommit(ctx context.Context, end pglogrepl.LSN) error {
 		}
 	}
 	if a.current = (record.Commit{}); a.flushAt.IsZero() {
-		a.flushAt = time.Now().Add(linger)
+		a.flushAt = time.Now().Add(a.lingerTime())
 	}
 	return a.reach(ctx, end)
 }
@@ -192,6 +192,11 @@ func (a *applier) store(ctx context.Context, f *feedStream, changes []pipeline.C
 		if err != nil {
 			f.session.Cursor.Trusted = true // the source has deleted what the copy removes
 			return cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", errRecheck, err))
+		}
+	}
+	if len(changes) > 0 {
+		if err := a.awaitLeaders(ctx, f); err != nil {
+			return err
 		}
 	}
 	return f.batch.Store(ctx, changes, position, f.last)

@@ -84,10 +84,10 @@ func (s *session) tend(ctx context.Context, f *feedStream, copied bool) error {
 // attach makes a feed that has everything up to the stream's position follow it.
 func (s *session) attach(ctx context.Context, f *feedStream) {
 	s.joined = f
-	// Subjects are written before the rows that refer to them.
+	// Subjects are written before the rows that refer to them, and leaders before their followers.
 	attached := append(slices.Clone(s.stream.attached), f)
 	slices.SortFunc(attached, func(a, b *feedStream) int {
-		return slices.Index(s.stream.feeds, a.feed) - slices.Index(s.stream.feeds, b.feed)
+		return cmp.Or(min(len(a.feed.After), 1)-min(len(b.feed.After), 1), slices.Index(s.stream.feeds, a.feed)-slices.Index(s.stream.feeds, b.feed))
 	})
 	s.stream.attached = attached
 	s.Feed.Record.Status.Resume()

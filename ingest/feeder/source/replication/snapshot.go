@@ -49,14 +49,23 @@ func exportSnapshot(ctx context.Context, db *sqldb.Database) (*snapshot, error) 
 	if err != nil {
 		return nil, err
 	}
-	var rows [][]string
+	var s *snapshot
 	if err = c.conn.Exec(ctx, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY").Close(); err == nil {
-		rows, err = c.query(ctx, "SELECT pg_export_snapshot(), txid_snapshot_xmax(s) & 4294967295, "+
-			"(SELECT string_agg((x & 4294967295)::text, ' ') FROM txid_snapshot_xip(s) x) FROM txid_current_snapshot() s")
+		s, err = c.readSnapshot(ctx, "pg_export_snapshot()")
 	}
 	if err != nil {
 		c.close()
 		return nil, fmt.Errorf("take a snapshot: %w", err)
+	}
+	return s, nil
+}
+
+// readSnapshot returns which transactions a query sees now. name is the SQL of the snapshot's name.
+func (c *control) readSnapshot(ctx context.Context, name string) (*snapshot, error) {
+	rows, err := c.query(ctx, "SELECT "+name+", txid_snapshot_xmax(s) & 4294967295, "+
+		"(SELECT string_agg((x & 4294967295)::text, ' ') FROM txid_snapshot_xip(s) x) FROM txid_current_snapshot() s")
+	if err != nil {
+		return nil, err
 	}
 	s := &snapshot{control: c, name: rows[0][0], next: numberOf(rows[0][1])}
 	for xid := range strings.FieldsSeq(rows[0][2]) {

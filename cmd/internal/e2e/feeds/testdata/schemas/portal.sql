@@ -2,7 +2,7 @@
 -- beside the symbol, Unix times, and rates as units for one dollar. The rows are invented.
 CREATE TABLE tblSector (sectorID smallint PRIMARY KEY, sectorName varchar(60) NOT NULL);
 CREATE TABLE tblStock (stockID int unsigned AUTO_INCREMENT PRIMARY KEY, symbol varchar(12) NOT NULL UNIQUE, companyName varchar(100) NOT NULL,
-  sectorID smallint, market enum('NYSE', 'TSX', 'BMV') NOT NULL, currencyCode char(3) NOT NULL, notes text, isActive tinyint(1) NOT NULL DEFAULT 1,
+  sectorID smallint, market enum('NYSE', 'TSX', 'BIVA') NOT NULL, currencyCode char(3) NOT NULL, notes text, isActive tinyint(1) NOT NULL DEFAULT 1,
   delFlag char(1) NOT NULL DEFAULT 'N', lastModified timestamp NOT NULL DEFAULT CURRENT_TIMESTAMP ON UPDATE CURRENT_TIMESTAMP);
 CREATE TABLE tblPriceHistory (id bigint AUTO_INCREMENT PRIMARY KEY, stockID int unsigned NOT NULL, priceDate date NOT NULL, openPrice decimal(12,4),
   highPrice decimal(12,4), lowPrice decimal(12,4), closePrice decimal(12,4) NOT NULL, volume bigint, UNIQUE (stockID, priceDate));
@@ -25,7 +25,7 @@ INSERT INTO seed VALUES (0), (1), (2), (3), (4), (5), (6), (7);
 INSERT INTO tblSector VALUES (1, 'Energy'), (2, 'Retail'), (3, 'Media & Telecom');
 INSERT INTO tblStock (symbol, companyName, sectorID, market, currencyCode, notes, isActive, delFlag) VALUES
   ('HRKO', 'Harko Oil', 1, 'NYSE', 'USD', 'Ask the desk about the logo', 1, 'N'), ('JUNP', 'Junip Stores', 2, 'NYSE', 'USD', NULL, 1, 'N'),
-  ('KLD.TO', 'Kelda Gas', 1, 'TSX', 'CAD', NULL, 1, 'N'), ('LUMA.MX', 'Lumara Medios', 3, 'BMV', 'MXN', NULL, 1, 'N'),
+  ('KLD.TO', 'Kelda Gas', 1, 'TSX', 'CAD', NULL, 1, 'N'), ('LUMA.MX', 'Lumara Medios', 3, 'BIVA', 'MXN', NULL, 1, 'N'),
   ('MOSS', 'Mossway', 2, 'NYSE', 'USD', 'Delisted', 0, 'N'), ('TEST', 'Test entry', NULL, 'NYSE', 'USD', NULL, 1, 'Y');
 INSERT INTO tblPriceHistory (stockID, priceDate, openPrice, highPrice, lowPrice, closePrice, volume)
 SELECT stockID, UTC_DATE() - INTERVAL n + 1 DAY, stockID * 10 + n, stockID * 10 + n + 2, stockID * 10 + n - 1, stockID * 10 + n + 0.5, 900 + n FROM tblStock, seed;

@@ -22,7 +22,7 @@ INSERT INTO fundamentals SELECT NULL, id, '2023-12-31', 'A', '2024-02-10', 'eps'
 INSERT INTO fundamentals SELECT NULL, id, '2023-12-31', 'A', '2024-02-10', 'revenue', 900 FROM companies;
 INSERT INTO corp_actions VALUES (1, 'ALD', 'DIV', utc_date() - INTERVAL 9 DAY, 1.5), (2, 'ALD', 'SPLIT', utc_date() - INTERVAL 9 DAY, 2);
 INSERT INTO fx_rates VALUES ('CAD', 'USD', utc_date() - INTERVAL 1 DAY, 0.8), ('CAD', 'EUR', utc_date() - INTERVAL 1 DAY, 0.7),
-  ('USD', 'USD', utc_date() - INTERVAL 1 DAY, 1);
+  ('EUR', 'USD', utc_date() - INTERVAL 1 DAY, 1.1), ('USD', 'USD', utc_date() - INTERVAL 1 DAY, 1);
 INSERT INTO indices VALUES (1, 'BIG');
 INSERT INTO constituents VALUES (1, 'ALD', '2020-01-01', '9999-12-31', 0.5), (1, 'BIR', '2020-01-01', '2022-01-01', 0.5);
 INSERT INTO holdings VALUES (7, 'ALD', '2024-01-02', 10);
