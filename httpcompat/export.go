@@ -45,23 +45,18 @@ func serveExport(r *request) (response, error) {
 	}
 	o.Table, o.Described, o.Range = *table, r.form == formArrow, scope.Range
 	scope.IDs, scope.KnownAt, r.fetched = o.IDs, o.KnownAt, &scope
-	o.ForImport = true
+	o.AsFiled = true
 	reader := &exportReader{backend: r.backend.detach(), timeout: r.env.options.QueryTimeout, origin: r.origin(r.env.workers.Cold, connOf(r.http))}
-	var notice *protocol.Notice
-	res, err := serveDownload(r, func(d *download) (uint64, error) {
+	return serveDownload(r, func(d *download) (uint64, error) {
 		x, err := export.Open(r.env.base, reader, o)
 		if err != nil {
 			return 0, err
 		}
 		d.frames, d.page = x.Next, d.encoder.Begin(nil, x.Columns())
 		err = d.appendPage()
-		reader.patient, notice = true, x.Notice
+		reader.patient = true
 		return x.Applied, err
 	})
-	if err == nil && notice != nil {
-		res.headers = append(res.headers, headerField{string(headerNotices), string(noticeCounts([]protocol.Notice{*notice}))})
-	}
-	return res, err
 }
 
 // exportOptions reads the query parameters.
@@ -104,23 +99,12 @@ func exportOptions(args *fasthttp.Args, mode decode.Mode, bounds *decode.Bounds)
 		}
 	}
 	o.KnownAt = mode.Reaching(o.KnownAt, known.Value.Offset)
-	err = exportDeclarations(args, &o)
-	return o, err
-}
-
-// exportDeclarations reads the query parameters that concern amended reports.
-func exportDeclarations(args *fasthttp.Args, o *export.Options) error {
-	for _, name := range []string{"superseded", "omit_inherited"} {
-		if text := string(args.Peek(name)); text != "" && text != "true" && text != "false" {
-			return decode.FieldError(name, "%.40q is neither true nor false", text)
-		}
+	superseded := string(args.Peek("superseded"))
+	if superseded != "" && superseded != "true" && superseded != "false" {
+		return o, decode.FieldError("superseded", "%.40q is neither true nor false", superseded)
 	}
-	o.Latest = string(args.Peek("superseded")) == "false"
-	o.OmitInherited = string(args.Peek("omit_inherited")) == "true"
-	if o.Latest && o.OmitInherited {
-		return decode.FieldError("omit_inherited", "it needs the superseded declarations, which have the omitted values")
-	}
-	return nil
+	o.Latest = superseded == "false"
+	return o, nil
 }
 
 // exportReader asks the backend for the pages of an export, each as a request of its own that a

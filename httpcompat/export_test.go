@@ -223,7 +223,7 @@ func TestHeadOfAnExportReadsOnlyTheFirstPage(t *testing.T) {
 	}
 }
 
-func TestExportOmitsInheritedValuesOrWarns(t *testing.T) {
+func TestExportWritesValuesAsFiled(t *testing.T) {
 	b := newModelBackend().load(t)
 	table := protocol.Table{Name: "t", Amendments: protocol.AmendmentsMerge, Splits: "t.split",
 		Indicators: []protocol.Indicator{{ID: "eps", PerShare: true}, {ID: "debt"}, {ID: "split"}}}
@@ -236,17 +236,13 @@ func TestExportOmitsInheritedValuesOrWarns(t *testing.T) {
 		}
 	}
 	_, url := start(t, b, quiet())
-	if r := send(t, "GET", url+v2Prefix+"export?table=t&omit_inherited=true&superseded=false", ""); !strings.Contains(r.body, "needs the superseded") {
-		t.Errorf("an export that would lose values: %s", r.body)
-	}
-	for _, c := range []struct{ query, end, notices string }{
-		{"", ",8,100,\n", "inherited_values=1"},
-		{"&superseded=false", ",8,100,\n", "inherited_values=1"},
-		{"&omit_inherited=true", ",,100,\n", ""},
+	for _, c := range []struct{ query, end string }{
+		{"", ",,,\n"},
+		{"&superseded=false", ",8,100,\n"},
 	} {
 		for _, path := range []string{exportPath, v2Prefix + "export"} {
 			r := send(t, "GET", url+path+"?table=t&format=csv"+c.query, "")
-			if got := r.header.Get("Kamaitachi-Notices"); got != c.notices || !strings.HasSuffix(r.body, c.end) {
+			if got := r.header.Get("Kamaitachi-Notices"); got != "" || !strings.HasSuffix(r.body, c.end) {
 				t.Errorf("%s %s: notices %q:\n%s", path, c.query, got, r.body)
 			}
 		}

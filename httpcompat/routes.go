@@ -88,7 +88,7 @@ var apiRoutes = []route{
 
 	{method: "GET", path: "/api/v2/export", operation: "export", roles: protocol.RoleRead,
 		group: groupQuery, envelope: dataV2, mode: apiMode, handle: serveExport, download: true,
-		parameters: []string{"table", "ids", "subjects", "topic", "from", "to", "known_at", "report_type", "superseded", "omit_inherited", "format"}},
+		parameters: []string{"table", "ids", "subjects", "topic", "from", "to", "known_at", "report_type", "superseded", "format"}},
 	{method: "POST", path: "/api/v2/panel", operation: "export", roles: protocol.RoleRead,
 		group: groupQuery, envelope: dataV2, mode: apiMode, handle: servePanel, download: true,
 		parameters: []string{"format"}},

@@ -34,6 +34,7 @@ var features = []string{
 	FeatureAddTopics,
 	FeatureGrants,
 	FeatureOverdue, FeatureForecasts,
+	FeatureAsFiled,
 }
 
 // baseRelease is the oldest release of nodes and gateways that clients work with. Its features are
@@ -106,7 +107,7 @@ func (o Op) RequestFeatures(m Message) FeatureSet {
 			return 0
 		}
 	case *Period:
-		if !m.OmitInherited && !m.Adjusted {
+		if !m.OmitInherited && !m.Adjusted && !m.AsFiled {
 			return 0
 		}
 	case *Recent:

@@ -179,7 +179,7 @@ func (p *Period) AppendTo(dst []byte) []byte {
 	w.wrote(dst, len(p.Subjects) > 0)
 	dst = p.Range.appendTo(dst)
 	w.wrote(dst, p.Range.given())
-	for _, flag := range [...]bool{p.OmitInherited, p.Adjusted} {
+	for _, flag := range [...]bool{p.OmitInherited, p.Adjusted, p.AsFiled} {
 		dst = appendFlag(dst, flag)
 		w.wrote(dst, flag)
 	}
@@ -196,7 +196,7 @@ func (p *Period) Decode(payload []byte) error {
 func (p *Period) decode(c *cursor) {
 	p.View.reset()
 	*p = Period{View: p.View, Subjects: p.Subjects[:0]}
-	f := c.fields(5)
+	f := c.fields(6)
 	if f.next(c, "view") {
 		p.View.decode(c)
 	}
@@ -211,6 +211,9 @@ func (p *Period) decode(c *cursor) {
 	}
 	if f.next(c, "adjusted") {
 		p.Adjusted = c.uint(1) != 0
+	}
+	if f.next(c, "as_filed") {
+		p.AsFiled = c.uint(1) != 0
 	}
 }
 

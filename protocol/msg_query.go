@@ -154,7 +154,12 @@ type Period struct {
 	// Adjusted gives stored values and formulas in the shares of the query's last day, so that a
 	// split is no jump.
 	Adjusted bool `wire:"adjusted,feature=adjusted"`
+	// AsFiled is OmitInherited for all indicators, so that writing the rows reproduces the table.
+	AsFiled bool `wire:"as_filed,feature=as_filed"`
 }
+
+// FeatureAsFiled is the feature of HELLO for Period.AsFiled.
+const FeatureAsFiled = "as_filed"
 
 // FeatureOmitInherited is the feature of HELLO for Period.OmitInherited.
 const FeatureOmitInherited = "omit_inherited"

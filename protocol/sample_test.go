@@ -145,6 +145,7 @@ func requestSamples() []sample {
 		{name: "cancel", op: OpCancel, empty: fresh[Cancel], message: &Cancel{ID: "k3x7qa2m5d"}},
 		{name: "unwatch", op: OpUnwatch, empty: fresh[Unwatch], message: &Unwatch{ID: 6}},
 		{name: "period_adjusted", op: OpPeriod, empty: fresh[Period], message: &Period{Subjects: []string{"us:A"}, Adjusted: true}},
+		{name: "period_as_filed", op: OpPeriod, empty: fresh[Period], message: &Period{Subjects: []string{"us:A"}, AsFiled: true}},
 		{name: "recent_adjusted", op: OpRecent, empty: fresh[Recent], message: &Recent{Subjects: []string{"us:A"}, Adjusted: true}},
 		{name: "screen_filters", op: OpScreen, empty: fresh[Screen], message: &Screen{Saved: "screener", Select: []string{"pe"}, Filters: []ScreenFilter{
 			{Column: "pe", Min: Some(0.0), Max: Some(12.5)}, {Column: "earnings", From: "2024-01-01", To: "2024-01-31"},

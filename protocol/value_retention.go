@@ -22,6 +22,10 @@ var ErrRetention = errors.New("expected a positive number of days, months, quart
 // maxRetentionDays is the longest retention, 1000 years.
 const maxRetentionDays = 1000 * 366
 
+// IsSplit reports whether a value of an indicator of split ratios changes the shares. A retention
+// keeps such values.
+func IsSplit(ratio float64) bool { return ratio > 0 && ratio != 1 }
+
 // ParseRetention parses "90d", "18m", "8q" or "10y". "" and NoSetting give the zero value.
 func ParseRetention(text string) (Retention, error) {
 	if text == "" || text == NoSetting {

@@ -23,7 +23,7 @@ func (n *Node) expire(ctx context.Context) bool {
 	e := n.engine
 	for table, left := e.Backlog(); left && n.expiring.CompareAndSwap(false, true); table, left = e.Backlog() {
 		step, cancel := context.WithTimeout(ctx, expireTimeout)
-		_, err := n.submit(step, &protocol.Write{Remove: &protocol.Remove{Kind: protocol.RemoveExpired, Table: table}})
+		_, err := n.submit(step, &protocol.Write{Level: n.writeLevel(), Remove: &protocol.Remove{Kind: protocol.RemoveExpired, Table: table}})
 		cancel()
 		if n.expiring.Store(false); err != nil {
 			if ctx.Err() == nil {

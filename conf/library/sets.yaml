@@ -297,7 +297,12 @@ terms:
   ever_untraded: count({untraded}, 3y, 1) > 0
   # An index has an amount and a volume too, but no valuation.
   valued: ["coalesce({used_count}, {eps}) is not missing", "{used_count} is not missing", "{eps} is not missing"]
-  traded_price_only: [{if: in_formula, is: "{traded_price_guard}"}, "1"]
+  unmarked_bar: if({not_as_traded} is missing, 1, missing)
+  traded_price_only:
+    - {if: in_formula, is: "{traded_price_guard} * {unmarked_bar}"}
+    - {if: in_formula, is: "{traded_price_guard}"}
+    - "{unmarked_bar}"
+    - "1"
   quote: "{price} * {traded_price_only}"
 
   # Net income per EPS is one witness of the share count. The diluted count, or else the count of the last two years, is another.

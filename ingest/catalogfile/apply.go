@@ -60,7 +60,7 @@ func (f *File) Apply(ctx context.Context, to *destination.Remote, o Options, out
 	if err != nil {
 		return err
 	}
-	for _, risk := range slices.Concat(risks, SplitWarnings(before, after)) {
+	for _, risk := range risks {
 		fmt.Fprintln(out, "!", risk)
 	}
 	switch {

@@ -18,7 +18,7 @@ func irreversible(ctx context.Context, to *destination.Remote, before, after []*
 		if t.Placement == protocol.PlacementSplit && (old == nil || old.Placement != t.Placement) {
 			changes = append(changes, fmt.Sprintf("table %s is split, which cannot be undone on several shards", t.Name))
 		}
-		if old == nil || !shorter(t.Keep, old.Keep, 0) {
+		if old == nil || !shorter(t.Keep, old.Keep) {
 			continue
 		}
 		expired, err := to.Expired(ctx, &protocol.Remove{Kind: protocol.RemoveExpired, Table: t.Name, Keep: t.Keep, Dry: true})
@@ -38,17 +38,16 @@ func irreversible(ctx context.Context, to *destination.Remote, before, after []*
 	return changes, nil
 }
 
-// shorter reports whether a retention can drop a date that another keeps, if the other counts from
-// lagDays earlier. Months and years vary in length, so it compares them on each day of a cycle of
-// leap years.
-func shorter(keep, other string, lagDays int64) bool {
+// shorter reports whether a retention can drop a date that another keeps. Months and years vary in
+// length, so it compares them on each day of a cycle of leap years.
+func shorter(keep, other string) bool {
 	a, errA := protocol.ParseRetention(keep)
 	b, errB := protocol.ParseRetention(other)
 	if errA != nil || errB != nil {
 		return keep != other
 	}
 	for day := range 4 * 366 {
-		if newest := int64(day) * protocol.SecondsPerDay; a.Cutoff(newest) > b.Cutoff(newest-lagDays*protocol.SecondsPerDay) {
+		if newest := int64(day) * protocol.SecondsPerDay; a.Cutoff(newest) > b.Cutoff(newest) {
 			return true
 		}
 	}

@@ -164,7 +164,7 @@ func TestMistakesNameTheirLine(t *testing.T) {
 func TestShorterRetention(t *testing.T) {
 	for pair, want := range map[[2]string]bool{{"9y", ""}: true, {"", "1d"}: false, {"12m", "1y"}: false, {"365d", "1y"}: true,
 		{"366d", "1y"}: false, {"1m", "30d"}: true} {
-		if shorter(pair[0], pair[1], 0) != want {
+		if shorter(pair[0], pair[1]) != want {
 			t.Errorf("%q: want %t", pair, want)
 		}
 	}

@@ -11,6 +11,10 @@ import (
 type Adjusted struct {
 	Splits string          // the indicator with the ratio of a split on its ex-date
 	Flags  map[string]Flag // of the adjusted indicators
+
+	// A file without the column DividendsUnless has prices that are adjusted for the cash in the
+	// indicator Dividends too. Both are "" if the source never does that.
+	Dividends, DividendsUnless string
 }
 
 // Adjusted returns what the mapping says of adjusted values; nil = they are as published. m may be
@@ -27,7 +31,7 @@ func (m *mappingParser) readAdjusted(s section) error {
 	if len(s.order) == 0 {
 		return nil
 	}
-	a := &Adjusted{Splits: s.values["splits"], Flags: map[string]Flag{}}
+	a := &Adjusted{Splits: s.values["splits"], Flags: map[string]Flag{}, Dividends: s.values["dividends"], DividendsUnless: s.values["dividends_unless"]}
 	switch {
 	case a.Splits == "":
 		return errors.New("splits is missing")
@@ -35,6 +39,10 @@ func (m *mappingParser) readAdjusted(s section) error {
 		return errors.New("it needs a column for each indicator")
 	case !m.yields(a.Splits):
 		return fmt.Errorf("splits = %s: [indicators] has no such indicator", a.Splits)
+	case (a.Dividends == "") != (a.DividendsUnless == ""):
+		return errors.New("dividends and dividends_unless need each other")
+	case a.Dividends != "" && !m.yields(a.Dividends):
+		return fmt.Errorf("dividends = %s: [indicators] has no such indicator", a.Dividends)
 	}
 	for _, flag := range []Flag{FlagPerShare, FlagShares} {
 		for _, id := range list(s.values[string(flag)]) {
@@ -50,6 +58,23 @@ func (m *mappingParser) readAdjusted(s section) error {
 		}
 	}
 	m.adjusted = a
+	return nil
+}
+
+// prepareRestoring tells the caller of an adjusted source its header, and adds the columns that the
+// caller fills itself.
+func (m *Mapping) prepareRestoring(header []string, a *Assembler, o *SourceOptions) error {
+	if m.adjusted == nil {
+		return nil
+	}
+	if o.OnHeader != nil {
+		o.OnHeader(header)
+	}
+	for _, id := range o.Columns {
+		if _, _, err := a.Reserve(id); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

@@ -64,6 +64,9 @@ func (m *Mapping) compile(header []string, a *Assembler, o *SourceOptions) (err 
 		return err
 	}
 	m.noteAbsent(header, o.OnNote)
+	if err := m.prepareRestoring(header, a, o); err != nil {
+		return err
+	}
 	return m.readNames(&a.assembler, o)
 }
 

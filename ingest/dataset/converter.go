@@ -75,10 +75,10 @@ func (c *Converter) Cover(t *protocol.Table) error {
 }
 
 // Reserve returns the place of an indicator in Columns, and appends it unless it was there.
-func (c *Converter) Reserve(indicator string) (column int, was bool, err error) {
-	column, was, err = c.columns.resolve(indicator)
+func (a *Assembler) Reserve(indicator string) (column int, was bool, err error) {
+	column, was, err = a.columns.resolve(indicator)
 	if errors.Is(err, errNoIndicator) {
-		err = c.columns.unknown([]string{indicator})
+		err = a.columns.unknown([]string{indicator})
 	}
 	return column, was, err
 }

@@ -198,7 +198,7 @@ var fixedKeys = map[string]string{
 	"rows":         "null without_subject without_report_date unlisted_report_type",
 	"file":         fileKeys(),
 	"subject":      "column prefix default without_column keys",
-	"adjusted":     "splits per_share shares",
+	"adjusted":     "splits per_share shares dividends dividends_unless",
 	"report_date":  "column layout default",
 	"declare_date": "column fallback known_by layout null time time_layout changes_only after_period",
 	"report_type":  "column default without_column",

@@ -109,7 +109,7 @@ type SourceOptions struct {
 	// Table is the destination: its indicators are the known columns.
 	Table protocol.Table
 	// Columns are indicators that the source has from the beginning, as if a row had named them:
-	// those that an earlier reading of the same NDJSON found.
+	// those that an earlier reading of the same NDJSON found, or that Edit fills in an adjusted source.
 	Columns []string
 	// Create makes every unknown column a new indicator instead of an error.
 	Create bool
@@ -141,6 +141,8 @@ type SourceOptions struct {
 	OnWarning func(text string)
 	// OnNote is called with the mapping's notes about columns that the file lacks. May be nil.
 	OnNote func(text string)
+	// OnHeader is called with the names of the columns of an adjusted source. May be nil.
+	OnHeader func(names []string)
 	// Edit may change the subject and the values of each good row, whose values belong to columns.
 	// Several goroutines call it at once. May be nil.
 	Edit func(columns []string, r *protocol.Report)

@@ -98,7 +98,7 @@ func (l *Local) write(w *protocol.Write) error {
 		return fmt.Errorf("%w: %w", importer.ErrNotWritten, outcomes[0])
 	}
 	for table, left := l.engine.Backlog(); left && err == nil; table, left = l.engine.Backlog() {
-		err = l.applyStep(&protocol.Write{Time: w.Time, Remove: &protocol.Remove{Kind: protocol.RemoveExpired, Table: table}})
+		err = l.applyStep(&protocol.Write{Time: w.Time, Level: w.Level, Remove: &protocol.Remove{Kind: protocol.RemoveExpired, Table: table}})
 	}
 	return err
 }

@@ -106,6 +106,8 @@ type Options struct {
 	MaxIdentities int
 	// CountDays fills Summary.Days.
 	CountDays bool
+	// Ratios are those of the table. By default they follow from its own setting alone.
+	Ratios Ratios
 	// OnFirstRow is called with the subject of the first row, if that is good. May be nil.
 	OnFirstRow func(subject string)
 	// OnBatch is called with the reports of each batch, and must not keep them. May be nil.
@@ -150,6 +152,9 @@ func (o Options) withDefaults() Options {
 		if *v.value == 0 {
 			*v.value = v.standby
 		}
+	}
+	if o.Ratios == nil {
+		o.Ratios = RatiosIn(&o.Table, nil)
 	}
 	o.Latest = cmp.Or(o.Latest, new(Latest))
 	o.WindowTime = cmp.Or(o.WindowTime, DefaultWindowTime)

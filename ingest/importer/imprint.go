@@ -119,10 +119,7 @@ func (i *Imprint) adopt(m *mirror) {
 // keepCutoff is findCutoff for a mirror of some subjects. The cutoff follows the newest day of the
 // whole source, so that day must not change.
 func (m *mirror) keepCutoff(keep protocol.Retention) error {
-	newest := int64(protocol.MinTime)
-	for day := range m.sum.Days {
-		newest = max(newest, day)
-	}
+	newest := m.sum.Days.Newest()
 	for key, one := range m.mo.Imprint.marks {
 		if !m.mo.Only(key) {
 			newest = max(newest, one.newest)

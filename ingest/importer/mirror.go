@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -265,12 +264,12 @@ func (m *mirror) findCutoff() error {
 	if err == nil && keep.N > 0 && m.mo.Only != nil {
 		return m.keepCutoff(keep)
 	}
-	if err != nil || keep.N == 0 || len(m.sum.Days) == 0 {
+	if err != nil || keep.N == 0 || m.sum.Days.Newest() == protocol.MinTime {
 		return err
 	}
-	days := slices.Sorted(maps.Keys(m.sum.Days))
-	m.cutoff, m.removeFirst = keep.Cutoff(days[len(days)-1]), true
+	m.cutoff, m.removeFirst = keep.Cutoff(m.sum.Days.Newest()), true
 	m.cutoff = max(m.cutoff, m.provisionalCutoff(keep))
+	days, _ := m.sum.Days.Expiring(m.cutoff)
 	kept, _ := slices.BinarySearch(days, m.cutoff)
 	if kept == 0 {
 		return nil

@@ -168,10 +168,16 @@ func (d *differ) distinct(rows []sourceRow) ([]sourceRow, error) {
 	for i := range rows {
 		switch r := &rows[i]; {
 		case i+1 == len(rows) || compareRows(&r.Report, &rows[i+1].Report) != 0:
-			if s.Written++; r.ReportDate < d.cutoff {
-				s.Expired++
-			} else {
+			s.Written++
+			switch {
+			case r.ReportDate >= d.cutoff:
 				kept = append(kept, *r)
+			case d.o.Ratios.HasSplit(d.src.Columns(), r.Values):
+				r.Values = d.o.Ratios.only(d.src.Columns(), r.Values)
+				r.seen = r.Values
+				kept = append(kept, *r)
+			default:
+				s.Expired++
 			}
 		case d.mo.Parts && rows[i+1].join(r):
 		case sameContent(&r.Report, &rows[i+1].Report):

@@ -50,7 +50,7 @@ type Summary struct {
 	// MarketDays is zero unless the table has a market zone.
 	MarketDays MarketDays
 	// Days counts the reports by the first second of their day, if Options.CountDays is set.
-	Days map[int64]int
+	Days ReportDays
 	// Guesses are the warnings about cells that have several readings.
 	Guesses dataset.Guesses
 	// Late counts the reports that are dated by a later filing; FirstLate is the first of them.

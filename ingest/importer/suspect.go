@@ -21,10 +21,7 @@ func (i *importer) suspect(rec *dataset.Record) {
 		i.dates.add(r)
 	}
 	if i.o.CountDays {
-		if i.sum.Days == nil {
-			i.sum.Days = map[int64]int{}
-		}
-		i.sum.Days[protocol.DayStart(r.ReportDate)]++
+		i.sum.Days.Add(r.ReportDate, i.o.Ratios.HasSplit(i.src.Columns(), r.Values))
 	}
 	if rec.TypeWarning != "" {
 		i.sum.countWarned(rec)

@@ -36,6 +36,9 @@ type Options struct {
 	Catalog string            // a file that describes what is created; "" = none
 	Layout  Layout
 
+	// Downloaded is the day up to which the vendor has adjusted the files of an adjusted source.
+	Downloaded protocol.Instant
+
 	RowsTable   string // with a legacy database: the table that /data/v1 uses for the number 1, or none; "" = one of its own
 	KeepKinds   bool   // with a legacy database: its values are not year to date, even if they look so
 	Destination string // the flag -addr or -db with its quoted value, for the commands in messages
@@ -118,6 +121,8 @@ type Job struct {
 	table   string // the name of Options.Table
 	written check.Written
 	types   writtenTypes
+	// hasOwnSettings says that a file has described the table, which is to be an exact copy.
+	hasOwnSettings bool
 
 	keys *subjectKeys    // of Options.Keys, from the first file on
 	said map[string]bool // topics of the messages that are given once for all files
@@ -137,14 +142,19 @@ func (j *Job) WouldLose() shipped.Definitions { return j.wouldLose }
 // once for the process, since the runtime would have to clear memory that it reuses.
 var reserveHeap = sync.OnceValue(func() []byte { return make([]byte, 96<<20) })
 
-// CheckClaims warns if the imported reports contradict the catalog, or if Options.Keys lacks their
-// subjects. Call it after the last file, since files may complete each other.
+// commandName begins the messages that concern no single file.
+const commandName = "kamaitachi import"
+
+// CheckClaims makes the settings for splits that the imported reports show. It then warns if they
+// contradict the catalog, or if Options.Keys lacks their subjects. Call it after the last file,
+// since files may complete each other.
 func (j *Job) CheckClaims(ctx context.Context) {
 	if text := j.keys.warning(j.o.Keys); text != "" {
-		j.report.Warnf("kamaitachi import", "%s", text)
+		j.report.Warnf(commandName, "%s", text)
 	}
+	j.settleSplits(ctx)
 	for _, text := range library.AfterWrite(ctx, j.target.Source(), j.table, &j.written) {
-		j.report.Warnf("kamaitachi import", "%s", text)
+		j.report.Warnf(commandName, "%s", text)
 	}
 }
 
@@ -188,7 +198,9 @@ func (j *Job) continues() bool { return j.done+1 < len(j.paths) }
 func (j *Job) loadFile(ctx context.Context, path string, stdin io.Reader) error {
 	f := &file{Job: j, path: path, stdin: stdin}
 	f.definitions.offering, f.definitions.continues = j.offering, j.continues()
-	defer func() { j.offering = f.definitions.offering }()
+	defer func() {
+		j.offering, j.hasOwnSettings = f.definitions.offering, j.hasOwnSettings || f.definitions.described != nil
+	}()
 	if j.o.Members {
 		return membersFile{f}.load(ctx)
 	}

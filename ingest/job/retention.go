@@ -3,7 +3,6 @@ package job
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -20,6 +19,7 @@ type retainedImport struct {
 	destination.Target
 	table  protocol.Table
 	keep   protocol.Retention
+	ratios importer.Ratios
 	newest protocol.Instant // of the table's reports and those of the import that were admitted
 }
 
@@ -30,7 +30,12 @@ func newRetainedImport(ctx context.Context, d destination.Target, o *importer.Op
 	if err != nil || keep.N == 0 {
 		return nil, err
 	}
-	r := &retainedImport{Target: d, table: t, keep: keep}
+	catalog, err := d.Tables(ctx)
+	if err != nil {
+		return nil, err
+	}
+	o.Ratios = importer.RatiosIn(&t, catalog)
+	r := &retainedImport{Target: d, table: t, keep: keep, ratios: o.Ratios}
 	o.CountDays, o.InFlight = true, 1 // a write that overtakes another would seem to skip dates
 	if t.Number != 0 {
 		found, err := d.Expired(ctx, &protocol.Remove{Kind: protocol.RemoveExpired, Table: t.Name, Dry: true})
@@ -52,18 +57,24 @@ func (r *retainedImport) before(d destination.Target) destination.Target {
 
 // admit advances the newest date by some report days. It rejects a day so far ahead of the others
 // that it would expire reports by mistake.
-func (r *retainedImport) admit(days map[int64]int) error {
-	if r == nil || len(days) == 0 {
+func (r *retainedImport) admit(days importer.ReportDays) error {
+	if r == nil {
 		return nil
 	}
-	ahead := slices.Sorted(maps.Keys(days))
+	newest := days.Newest()
+	if r.newest.Given {
+		newest = max(newest, r.newest.Seconds)
+	}
+	cutoff := r.keep.Cutoff(newest)
+	ahead, _ := days.Expiring(cutoff)
+	if len(ahead) == 0 {
+		return nil
+	}
 	oldest := ahead[0]
 	if r.newest.Given {
 		ahead = slices.DeleteFunc(ahead, func(day int64) bool { return day <= r.newest.Seconds })
 		ahead, oldest = slices.Insert(ahead, 0, r.newest.Seconds), min(oldest, r.newest.Seconds)
 	}
-	newest := ahead[len(ahead)-1]
-	cutoff := r.keep.Cutoff(newest)
 	// A leap before the cutoff changes nothing. If the file alone loses nothing, the table decides.
 	kept, _ := slices.BinarySearch(ahead, cutoff)
 	ahead = ahead[max(kept-1, 0):]
@@ -76,17 +87,19 @@ func (r *retainedImport) admit(days map[int64]int) error {
 	return nil
 }
 
-// Put writes the reports that are not before the cutoff. Calls must not overlap.
+// Put writes the reports that are not before the cutoff, and the splits. Calls must not overlap.
 func (r *retainedImport) Put(ctx context.Context, w *protocol.Put) error {
-	days := map[int64]int{}
+	var days importer.ReportDays
 	for i := range w.Reports {
-		days[protocol.DayStart(w.Reports[i].ReportDate)]++
+		days.Add(w.Reports[i].ReportDate, r.ratios.HasSplit(w.IDs, w.Reports[i].Values))
 	}
 	if err := r.admit(days); err != nil {
 		return err
 	}
 	cutoff, kept := r.keep.Cutoff(r.newest.Seconds), *w
-	kept.Reports = slices.DeleteFunc(slices.Clone(w.Reports), func(o protocol.Report) bool { return o.ReportDate < cutoff })
+	kept.Reports = slices.DeleteFunc(slices.Clone(w.Reports), func(o protocol.Report) bool {
+		return o.ReportDate < cutoff && !r.ratios.HasSplit(w.IDs, o.Values)
+	})
 	if len(kept.Reports) == 0 {
 		return nil
 	}
@@ -94,17 +107,12 @@ func (r *retainedImport) Put(ctx context.Context, w *protocol.Put) error {
 }
 
 // finish says how many reports of a file, counted by day, the table does not keep.
-func (r *retainedImport) finish(report Messages, path string, days map[int64]int) error {
+func (r *retainedImport) finish(report Messages, path string, days importer.ReportDays) error {
 	if err := r.admit(days); err != nil || r == nil { // a dry run has written none of them
 		return err
 	}
-	cutoff, expired := r.keep.Cutoff(r.newest.Seconds), 0
-	for day, n := range days {
-		if day < cutoff {
-			expired += n
-		}
-	}
-	if expired > 0 {
+	cutoff := r.keep.Cutoff(r.newest.Seconds)
+	if _, expired := days.Expiring(cutoff); expired > 0 {
 		report.Warnf(path, "%d of these reports are not kept: they are before %s, the cutoff of table %s, which keeps %s before "+
 			"its newest report, of %s", expired, times.Format(cutoff), r.table.Name, r.table.Keep, times.Format(r.newest.Seconds))
 	}

@@ -287,6 +287,10 @@ func (f *flagInference) settle() {
 		into := &unknown
 		switch {
 		case flagged && c.table.Splits != "":
+			if basis == check.BasisAdjusted {
+				in := f.adjustedTwice.indicator(c)
+				in.NotPerShare, in.NotShares = c.indicator.PerShare, c.indicator.Shares
+			}
 			continue
 		case basis == check.BasisAdjusted:
 			if !vendorsClose {

@@ -25,8 +25,10 @@ type Settings struct {
 
 	stored    []*protocol.Table
 	confirmed changes
-	evidence  evidence // It becomes that of the options.
-	notes     []string // These results need no remedy.
+	// adjustedTwice clears the flags of the columns that both their source and the node adjust.
+	adjustedTwice changes
+	evidence      evidence // It becomes that of the options.
+	notes         []string // These results need no remedy.
 }
 
 // changes are settings by table, in the form of a write.

@@ -49,6 +49,43 @@ func (p *plan) adjustRuns(sc *scratch, runs []series.Run, values []float64) erro
 	return r.Failure()
 }
 
+// findRowShares gives the formulas of each row of a query that is not adjusted one share basis. A
+// report that was filed after a split counts the new shares, although its date is before the split.
+// Its formulas count them too, so that they agree with its stored values. They name the day of that
+// split, and not that of the filing, so that most rows of a date still share their moment.
+func (p *plan) findRowShares(sc *scratch) error {
+	w, c := &sc.formulas, p.Root.Catalog()
+	if p.shares.Given || !slices.ContainsFunc(w.Columns, func(column int) bool { return c.Adjusts(p.Slot, column) }) {
+		return nil
+	}
+	known := protocol.Instant{Given: w.Filter.HasKnown}
+	if known.Given {
+		known.Seconds = w.Filter.Known
+	}
+	isDaily := c.Table(p.Slot).Cadence == protocol.CadenceDay
+	r := &sc.adjuster
+	r.Start(sc.ctx, &p.Root.Root, &sc.Reader, nil)
+	defer r.End()
+	r.MoveTo(pit.Point{Own: p.Slot})
+	for i := range w.rows {
+		row := &w.rows[i]
+		if row.rowMoment == noMoment {
+			continue
+		}
+		own := pit.DayOf(row.report.Date)
+		day := r.LastSplit(row.number, own, pit.DayOf(row.report.KnownFrom()), known)
+		// A daily row sees only what other tables had filed by its day, so it has nothing to undo.
+		// Without a basis of their own, its windows slide from one day to the next.
+		if !isDaily || day != own {
+			row.shares = model.ShareBasis{Given: true, Day: day, Known: known}
+		}
+		if err := sc.query.Check(); err != nil {
+			return err
+		}
+	}
+	return r.Failure()
+}
+
 // midnightMargin is the seconds after midnight in which a new response may be of the previous day.
 const midnightMargin = 3600
 

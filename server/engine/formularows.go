@@ -26,14 +26,25 @@ type rowMoment struct {
 	at    int64
 	known int64 // series.Latest = that of the query
 	typ   int64 // the report type that goes first; negative = the query's types
+	// shares says in the shares of which day the formulas count, unless the query is adjusted.
+	shares model.ShareBasis
 }
 
 // noMoment is that of a report that no screen uses, because another replaces it from the instant
 // at which it is known. Its formulas are missing.
 var noMoment = rowMoment{at: math.MaxInt64}
 
+// basisDay orders the moments by their shares, of which only the day differs within a query.
+func (m *rowMoment) basisDay() int64 {
+	if !m.shares.Given {
+		return math.MinInt64
+	}
+	return m.shares.Day
+}
+
 func compareRows(a, b formulaRow) int {
-	return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.known, b.known), cmp.Compare(a.typ, b.typ))
+	return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.known, b.known), cmp.Compare(a.typ, b.typ),
+		cmp.Compare(a.basisDay(), b.basisDay()))
 }
 
 func (f *formulaWork) addRow(number uint32, s series.Cursor, position int32) {
@@ -154,7 +165,7 @@ func (p *plan) groupRows(sc *scratch) (all []screen.Rows) {
 // evaluationAt narrows the evaluation of a query to the moment of a row.
 func (p *plan) evaluationAt(engine *Engine, e model.Evaluation, m rowMoment) model.Evaluation {
 	e.At, e.Filter = protocol.At(m.at), p.filterAt(e.Filter, m)
-	e.OthersKnown, e.Shares = p.othersKnown(m, &e.Filter), p.shares
+	e.OthersKnown, e.Shares = p.othersKnown(m, &e.Filter), cmp.Or(p.shares, m.shares)
 	known := cmp.Or(e.OthersKnown, protocol.Instant{Seconds: e.Filter.Known, Given: e.Filter.HasKnown})
 	e.Visibility = model.Visibility{Lagged: p.lags(engine, known), AgesFromDay: true}
 	return e
@@ -213,6 +224,9 @@ func (p *plan) findMoments(sc *scratch) (moments int, err error) {
 		rows[i].rowMoment = p.momentOfReport(s, rows[i].report, sc.formulas.Filter)
 	}
 	s.Release()
+	if err := p.findRowShares(sc); err != nil {
+		return 0, err
+	}
 	if err := running.Sort(sc.query, rows, compareRows); err != nil {
 		return 0, err
 	}

@@ -35,6 +35,7 @@ type plan struct {
 	today    int64        // see day; 0 = the clock was not read yet
 	now      int64        // See time. It is 0 until the clock is read.
 
+	asFiled        bool             // see protocol.Period.AsFiled
 	omitsInherited bool             // see protocol.Period.OmitInherited
 	shares         model.ShareBasis // see adjusted.go
 

@@ -215,7 +215,7 @@ func (p *plan) resolveValues(q protocol.Query, c *protocol.Change, sc *scratch) 
 		}
 		return p.resolvePage(&q.Ranking, c)
 	case *protocol.Period:
-		p.most, p.omitsInherited = math.MaxInt, q.OmitInherited
+		p.most, p.omitsInherited, p.asFiled = math.MaxInt, q.OmitInherited || q.AsFiled, q.AsFiled
 		if p.From, p.To, err = validate.Range(&q.Range); err != nil {
 			return err
 		}

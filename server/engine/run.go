@@ -118,7 +118,8 @@ func (p *plan) fillRuns(runs []series.Run, rows int, r *protocol.Result) {
 	}
 }
 
-// omitInherited removes the inherited values that follow splits from what fillRuns has filled in.
+// omitInherited removes inherited values from what fillRuns has filled in: all with asFiled, and
+// otherwise those that follow splits.
 func (p *plan) omitInherited(runs []series.Run, rows int, values []float64) {
 	catalog, row := p.Root.Catalog(), 0
 	for _, run := range runs {
@@ -126,7 +127,7 @@ func (p *plan) omitInherited(runs []series.Run, rows int, values []float64) {
 		for position := run.From; position < run.To && len(origins) > 0; position++ {
 			from := origins.Of(run.Cursor.Report(int(position)))
 			for c, column := range p.columns {
-				if _, inherited := from.Filed(column); inherited && catalog.FollowsSplits(p.Slot, column) {
+				if _, inherited := from.Filed(column); inherited && (p.asFiled || catalog.FollowsSplits(p.Slot, column)) {
 					values[c*rows+row+int(position-run.From)] = protocol.Missing
 				}
 			}

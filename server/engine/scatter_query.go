@@ -105,7 +105,7 @@ func (q *queryPart) formulas() error {
 	if err != nil {
 		return err
 	}
-	return p.FormulasOfRows(q.Slot, q.shares, rows, &reads)
+	return p.FormulasOfRows(q.Slot, rows, &reads)
 }
 
 // rowsOf runs a copy of the plan, whose subjects are of this shard, as a single node would.

@@ -215,7 +215,7 @@ SNAPSHOT = Message(
     "Snapshot",
     "view View, ranking Ranking, subjects [str], topic str, timestamp instant, range Range, where str, notices u8",
 )
-PERIOD = Message("Period", "view View, subjects [str], range Range, omit_inherited u8, adjusted u8")
+PERIOD = Message("Period", "view View, subjects [str], range Range, omit_inherited u8, adjusted u8, as_filed u8")
 RECENT = Message("Recent", "view View, subjects [str], periods [i64], limit i64, adjusted u8")
 SELECT_SNAPSHOT = Message(
     "SelectSnapshot",

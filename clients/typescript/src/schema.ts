@@ -2709,10 +2709,8 @@ export interface operations {
                 known_at?: string;
                 /** @description Comma-separated report types; absent = all */
                 report_type?: string;
-                /** @description `false` omits versions that were later restated */
+                /** @description `false` omits versions that were later restated, and fills in the values that an amendment inherits */
                 superseded?: boolean;
-                /** @description `true` omits the per-share values and share counts that an amendment inherits. See docs/guides/exporting.md#amendments-and-splits */
-                omit_inherited?: boolean;
                 /** @description Overrides the header `Accept` */
                 format?: "csv" | "ndjson" | "arrow";
             };

@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/client"
-	"github.com/kamaitachi/kamaitachi/ingest/catalogfile"
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
@@ -90,7 +89,6 @@ func (c *catalogChange) run(ctx context.Context, args []string) (err error) {
 	if err != nil {
 		return err
 	}
-	warnOfCatalog(c.link.Err, catalogfile.SplitWarnings(c.before, c.after))
 	would, err := c.confirmKeep(ctx, r, t)
 	if err != nil {
 		return err
@@ -156,8 +154,11 @@ func (c *catalogChange) confirmKeep(ctx context.Context, r *destination.Remote, 
 	}
 	fmt.Fprintf(s.Out, "would drop %d reports of %d subjects: those before %s, which is %s before the newest report, of %s\n",
 		would.Reports, would.Subjects, times.Format(would.Cutoff.Seconds), t.Keep, times.Format(would.Newest.Seconds))
+	if would.Reports == 0 && would.Values > 0 {
+		fmt.Fprintf(s.Out, "would drop %d values of older reports that stay for their split ratios\n", would.Values)
+	}
 	switch {
-	case c.ask.dry || would.Reports == 0:
+	case c.ask.dry || would.Reports+would.Values == 0:
 		return would, nil
 	case c.link.shared != nil && !c.ask.yes: // the shell owns the input
 		return would, usageError("confirm with -yes")

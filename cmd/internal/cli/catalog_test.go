@@ -146,19 +146,13 @@ func TestRetentionCountsAsksAndDrops(t *testing.T) {
 	s.pipe("catalog set -table px -keep none\ncatalog list\n", 0, "shell", "!25d", "px")
 }
 
-func TestRetentionWarnsOfTheSplitsOfAnotherTable(t *testing.T) {
-	const warning, remedy = "has the split ratios of table fin", "catalog set -table px -keep none"
+func TestRetentionAsksBeforeItDropsThePriceBesideASplit(t *testing.T) {
 	s := newScript(t)
 	s.pipe("subject,report_date,close,split\na,2024-06-03,25,4\na,2024-06-05,25,\n", 0, "import - -create -table px -cadence day")
 	s.pipe("subject,report_date,declare_date,eps\na,2023-12-31,2024-02-01,8\n", 0, "import - -create -table fin")
-	s.ok("catalog set -table px -splits split -keep 1y", "!warning") // its own older prices are dropped too
-	s.ok("catalog set -table fin -splits px.split eps=per_share", warning, remedy)
-	s.ok("catalog set -table fin eps=flow", "!"+warning)
-	s.ok(remedy, "!warning")
-	s.pipe("", 2, "catalog set -table px -keep 1d", warning, "confirm with -yes")
-	s.pipe("tables: {px: {keep: 1d}}", 0, "catalog apply -dry-run -", warning, remedy)
-	s.pipe("tables: {px: {keep: 2y}, fin: {keep: 8q}}", 0, "catalog apply -dry-run -", warning) // the filings end earlier
-	s.pipe("tables: {px: {keep: 3y}, fin: {keep: 8q}}", 0, "catalog apply -yes -", "!"+warning)
+	s.ok("catalog set -table fin -splits px.split eps=per_share", "!warning")
+	s.pipe("", 2, "catalog set -table px -keep 1d", "would drop 1 values", "confirm with -yes")
+	s.ok("catalog set -table px -keep 1d -yes", "!warning")
 	s.ok("query period -o csv -table fin -subjects a -ids eps -adjusted", ",2\n")
 }
 

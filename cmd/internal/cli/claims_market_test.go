@@ -120,9 +120,18 @@ func TestRemediesGiveTheTruePricesOfTheRealisticMarket(t *testing.T) {
 		}
 		return protocol.Missing
 	}
+	// The import corrects the flag of the close itself, in both directions.
+	isTrue := func(said, change string) {
+		t.Helper()
+		if n := m.errors("px", of, truth); n > 0 || !strings.Contains(said, change) {
+			t.Errorf("%s is wrong for %d companies, or the import has not set %s:\n%s", of, n, change, said)
+		}
+		m.claimsHold("px")
+	}
 	said := m.importBars("close", func(b, last *generator.Bar) (int64, any) { return b.Day, b.AdjustedClose(last) })
-	m.corrects(said, 1, check.RuleAdjusted, "px", of, truth)
-	said = m.output("", 0, "is not per_share", "import", "-table", "px", filepath.Join(m.dir, "px.csv"))
+	isTrue(said, "close=not_per_share")
+	isTrue(m.output("", 0, "", "import", "-table", "px", filepath.Join(m.dir, "px.csv")), "close=per_share")
+	said = m.output("", 0, "is not per_share", "catalog", "set", "-table", "px", "close=not_per_share")
 	m.corrects(said, 1, check.RuleAdjusted, "px", of, truth)
 
 	// An import stores an empty row only in place of a stored report.

@@ -56,7 +56,7 @@ func TestCompletionInBash(t *testing.T) {
 		{"kamaitachi export --for", "--format"},
 		{"kamaitachi query snapshot -o ", "table json csv ndjson arrow parquet"},
 		{"kamaitachi query snapshot -limit -1 -o j", "json"},
-		{"kamaitachi export -", "-addr -all-subjects -ca -catalog -cert -db -format -from -help -ids -insecure-skip-verify -key -known-at -omit-inherited -report-type -subjects -superseded -table -to -token-file -topic"},
+		{"kamaitachi export -", "-addr -all-subjects -ca -catalog -cert -db -format -from -help -ids -insecure-skip-verify -key -known-at -report-type -subjects -superseded -table -to -token-file -topic"},
 	} {
 		lines, want = append(lines, c[0]+"\n"), append(want, c[1]+"\n")
 	}

@@ -45,9 +45,7 @@ func exportCommand(s Streams) *cobra.Command {
 		momentVar(f, &e.o.Range.To, "to", times.Upper, "reports up to this `date` or UTC second")
 		momentVar(f, &e.o.KnownAt, "known-at", reaching, "only reports declared by this `date` or UTC second")
 		listVar(f, &e.o.ReportTypes, "report-type", "only these report `types`, comma separated")
-		f.BoolVar(&e.superseded, "superseded", true, "every declaration, including those that a later one of the same date and type replaces")
-		f.BoolVar(&e.o.OmitInherited, "omit-inherited", false, "write per-share values and share counts only in the declaration that "+
-			"filed them, so that an import adjusts them for the same splits")
+		f.BoolVar(&e.superseded, "superseded", true, "every declaration as it was filed; false = only the latest of each date and type, with the values that it inherits")
 		f.StringVar(&e.catalog, "catalog", "", "also write the description of the table, its indicators, formulas and saved screens to "+
 			"this `file`, for import -catalog; Arrow and Parquet files embed it")
 		f.BoolVar(&e.o.WithoutReports, "all-subjects", false, "include subjects without a report in the table")
@@ -56,9 +54,6 @@ func exportCommand(s Streams) *cobra.Command {
 }
 
 func (e *exporter) run(ctx context.Context, path string, s Streams) error {
-	if e.o.OmitInherited && !e.superseded {
-		return usageError("-omit-inherited needs the superseded declarations, which have the omitted values")
-	}
 	err := e.out.choose(path, s.Out)
 	if err == nil {
 		err = e.from.check()
@@ -110,7 +105,7 @@ func (e *exporter) export(ctx context.Context, catalog destination.Catalog, r ex
 	if err := convertScope(ctx, r, &e.o, e.set); err != nil {
 		return err
 	}
-	e.o.Latest, e.o.Ahead, e.o.ForImport = !e.superseded, true, true
+	e.o.Latest, e.o.Ahead, e.o.AsFiled = !e.superseded, true, true
 	e.o.Described = e.out.format == formatArrow || e.out.format == formatParquet
 	began := time.Now()
 	x, err := export.Open(ctx, r, e.o)
@@ -129,9 +124,6 @@ func (e *exporter) export(ctx context.Context, catalog destination.Catalog, r ex
 	took := time.Since(began).Seconds()
 	fmt.Fprintf(s.Err, "exported %d reports of %d subjects from table %s in %.2f s (%.0f reports/s)\n", x.Reports, x.Subjects, e.o.Table.Name,
 		took, float64(x.Reports)/max(took, 1e-9))
-	if x.Notice != nil {
-		fmt.Fprintf(s.Err, "warning: %s\n", x.Notice.Message)
-	}
 	return nil
 }
 

@@ -31,7 +31,8 @@ const (
 		bad and empty rows: duplicates skip-empty max-errors errors check partial` + connectionGroup
 
 	importGroups = `
-		source database: from query rows-table keep-kinds` + mappingGroups
+		source database: from query rows-table keep-kinds
+		adjusted prices: downloaded` + mappingGroups
 
 	feedGroups = `
 		source database: from query heartbeat compare overwrite wait-for-rows

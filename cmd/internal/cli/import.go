@@ -13,6 +13,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/destination"
 	"github.com/kamaitachi/kamaitachi/ingest/job"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/internal/schema"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 )
@@ -66,6 +67,8 @@ func (i *importFlags) define(f *pflag.FlagSet, s Streams) {
 	f.StringVar(&i.options.RowsTable, "rows-table", "", "for a legacy database: the `table` that /data/v1 uses for the number 1; none = that of "+
 		"the reports (default: the table that it has, or else a new one, stock_data)")
 	f.BoolVar(&i.options.KeepKinds, "keep-kinds", false, "for a legacy database: leave the kinds of its indicators, even if the values look year to date")
+	momentVar(f, &i.options.Downloaded, "downloaded", times.Upper, "with a mapping of adjusted prices: the `date` of the download, if the "+
+		"file ends before it")
 	f.BoolVar(&i.options.DryRun, "dry-run", false, "check every row and report what would change; write nothing")
 	f.BoolVar(&i.options.Replace, "replace", false, "replace stored reports and topics entirely; by default the columns and topics that the "+
 		"file lacks are kept")

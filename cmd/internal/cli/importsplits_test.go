@@ -90,23 +90,23 @@ func TestFactsInAnOlderTableWarnUntilItIsRepaired(t *testing.T) {
 	}
 }
 
-func TestAnExportKeepsAdjustedValuesOrWarns(t *testing.T) {
+func TestAnExportKeepsAdjustedValues(t *testing.T) {
 	s, dir := splitScript(t), t.TempDir()
 	s.ok(importFacts(t, splitFacts) + "t")
-	s.ok("export -table t", "warning: rows of 1 subjects", "-omit-inherited")
-	s.ok("catalog set -table t -splits px.split")
-	s.ok("export -table t", "warning: rows of 1 subjects", "-omit-inherited")
-	s.pipe("", 2, "export -table t -omit-inherited -superseded=false", "needs the superseded declarations")
+	early := filepath.Join(dir, "early.csv")
+	s.ok("catalog set -table t EPS=not_per_share")
+	s.ok("export -table t " + early)
+	s.ok("import "+early+" -table t", "(0 new, 0 changed")
+	s.ok("catalog set -table t -splits px.split EPS=per_share")
+	s.expectAdjustedFacts("t")
 	for _, format := range []string{"csv", "ndjson", "parquet"} {
 		file := filepath.Join(dir, "t."+format) + " -catalog " + filepath.Join(dir, "t.json")
-		s.ok("export -table t -omit-inherited "+file, "!warning")
+		s.ok("export -table t "+file, "!warning")
 		s.ok("import "+file+" -create -table "+format, "!warning")
 		s.expectAdjustedFacts(format)
 		s.ok("import "+file+" -create -mirror -table t", "(0 new, 0 changed")
 	}
-	s.ok("export -table t -superseded=false -ids EPS", ",40\n", "export all declarations")
-	s.ok("export -table t -superseded=false -ids Assets", "!warning")
-	s.ok("export -table t -superseded=false -from 2024", "!warning")
+	s.ok("export -table t -superseded=false -ids EPS", ",40\n", "!warning")
 }
 
 // An export that is imported without its catalog has such rows.
@@ -140,4 +140,62 @@ func TestOnlyACompanyThatFilesForm20FIsNamed(t *testing.T) {
 	s.ok(importFacts(t, earlier+later+"20-F/A 2024-03-01")+"foreign", "warning: the company files form 20-F")
 	s.ok(importFacts(t, earlier+later+"10-K 2024-03-01")+"moved", "!20-F")
 	s.ok(importFacts(t, "Assets USD - 2023-12-31 480 20-F 2024-03-01")+"amounts", "!20-F")
+}
+
+func TestARetentionKeepsSplits(t *testing.T) {
+	const bars = "subject,report_date,close,split\nA,2024-03-14,160,\nA,2024-03-15,40,4\nA,2024-03-18,40,1\nA,2024-05-31,40,\n" +
+		"A,2024-06-03,40,\nA,2024-07-01,40,\nA,2024-08-01,40,\nA,2024-08-29,40,\nA,2024-08-30,40,\n"
+	s, file := newScript(t), tempFile(t, "px.csv", bars)
+	s.ok("import -create -table px -cadence day " + file)
+	s.pipe("subject,report_date,declare_date,eps\nA,2023-12-31,2024-02-01,8\n", 0, "import - -create -table fin")
+	s.ok("catalog set -table px -splits px.split close=per_share")
+	s.ok("catalog set -table fin -splits px.split eps=per_share")
+	s.ok("catalog set -table px -keep 90d -yes", "!warning")
+	expect := func(table string) {
+		t.Helper()
+		s.ok("screen -o csv -table px -columns pe=close/fin.eps", "A,A,20\n")
+		s.ok("export -table "+table, "A,2024-03-15,", ",,4\n", "!2024-03-14", "!2024-03-18")
+	}
+	expect("px")
+	for _, flag := range []string{"", " -mirror"} {
+		s.ok("import -table px " + file + flag)
+		expect("px")
+	}
+	exported := filepath.Join(t.TempDir(), "px.parquet")
+	s.ok("export -table px " + exported)
+	s.ok("import -create -table copy "+exported, "!warning")
+	expect("copy")
+}
+
+func TestAnImportMakesTheSettingsThatASplitShows(t *testing.T) {
+	const before, after = "A,2024-03-13,160,10,\nA,2024-03-14,160,10,\n", "A,2024-03-15,40,40,4\nA,2024-03-18,40,40,\n"
+	const header = "subject,report_date,close,volume,split\n"
+	t.Run("in the file that creates the table", func(t *testing.T) {
+		s, copied := newScript(t), filepath.Join(t.TempDir(), "px.csv")
+		s.pipe(header+before+after, 0, "import - -create -table px", "-splits px.split close=per_share volume=shares", "!warning")
+		s.ok("export -table px " + copied)
+		s.ok("import -create -table copy "+copied, "-splits copy.split")
+		for _, table := range []string{"px", "copy"} {
+			s.ok("panel -dates 2024-03-15 -columns p=max(close,2d) -table "+table, "A,2024-03-15,40\n")
+		}
+	})
+	t.Run("in an update", func(t *testing.T) {
+		s := newScript(t)
+		s.pipe(header+before, 0, "import - -create -table px", "!per_share")
+		s.pipe(header+after, 0, "import - -table px", "close=per_share")
+	})
+	t.Run("in another table, before or after its bars", func(t *testing.T) {
+		s := newScript(t)
+		const bars = "subject,report_date,close\nA,2024-03-13,160\nA,2024-03-14,160\nA,2024-03-15,40\nA,2024-03-18,40\n"
+		s.pipe(bars, 0, "import - -create -table early", "!per_share")
+		s.pipe("subject,report_date,ratio\nA,2024-03-15,4\n", 0, "import - -create -table actions -cadence day", "table early:", "-splits actions.ratio")
+		s.pipe(bars, 0, "import - -create -table late", "table late:", "-splits actions.ratio close=per_share")
+	})
+	t.Run("but clears the flags of adjusted prices", func(t *testing.T) {
+		s := newScript(t)
+		s.pipe(header+before, 0, "import - -create -table px")
+		s.ok("catalog set -table px -splits px.split close=per_share volume=shares")
+		s.pipe(header+strings.ReplaceAll(before, "160,10", "40,40")+after, 0, "import - -table px", "close=not_per_share volume=not_shares", "!warning")
+		s.ok("panel -dates 2024-03-15 -columns p=min(close,2d) -table px", "A,2024-03-15,40\n")
+	})
 }

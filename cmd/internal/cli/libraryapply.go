@@ -54,7 +54,6 @@ func applyLibrary(ctx context.Context, l *link, r *destination.Remote, p *librar
 	fmt.Fprintf(l.Out, "\n%s\n", describeApplied(before, after, p))
 	if after != nil {
 		warnOfLost(l.Err, shipped.Lost(before, after))
-		warnOfCatalog(l.Err, catalogfile.SplitWarnings(before, after))
 		afterCatalogChange(ctx, l.Err, r, before, after)
 	}
 	return catalogfile.Fetch(ctx, r.Client)

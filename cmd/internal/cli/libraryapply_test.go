@@ -42,8 +42,8 @@ func TestOneCommandGivesTheTrueFigures(t *testing.T) {
 	target.says("import -create -table filings " + filepath.Join(dir, "finance.csv"))
 	target.says("import -table filings " + filepath.Join(dir, "companies.csv"))
 	target.says("import -create -table fx -cadence day " + filepath.Join(dir, "fx.csv"))
-	target.says("import -create -table px " + filepath.Join(dir, "px.csv"))
-	target.says("catalog library all -apply", "revenue=ytd profit=ytd eps=ytd,per_share shares=stock,shares", "close=per_share", "!do this", "!warning")
+	target.says("import -create -table px "+filepath.Join(dir, "px.csv"), "close=per_share", "eps=per_share shares=shares")
+	target.says("catalog library all -apply", "revenue=ytd profit=ytd eps=ytd shares=stock", "!do this", "!warning")
 
 	q := protocol.Screen{Table: "px", Limit: protocol.All, Columns: []protocol.ScreenColumn{{Of: "pe"}, {Of: "market_cap"}, {Of: "return_1d"}}}
 	companies, splits := slices.Collect(market.Companies()), 0
@@ -127,6 +127,9 @@ func (p plainMarket) load(t *testing.T) importTarget {
 	target, _ := nodeTarget(t, server.Options{})
 	target.output(bars, 0, "", "import", "-", "-create", "-table", "px")
 	target.output(filings, 0, "", "import", "-", "-create", "-table", "f")
+	// The imports have made the settings for splits, which a table from a feed or an API lacks.
+	target.says("catalog set -table f -splits none eps=not_per_share shares=not_shares")
+	target.says("catalog set -table px -splits none close=not_per_share volume=not_shares")
 	return target
 }
 

@@ -49,12 +49,10 @@ type Options struct {
 	Described bool
 	// Ahead has the next page asked for while the caller writes the one before.
 	Ahead bool
-	// ForImport sets Export.Notice if the rows have inherited values that an import would adjust
-	// for the wrong splits.
-	ForImport bool
-	// OmitInherited leaves those values out. It must not be combined with Latest, which drops the
-	// rows that filed them.
-	OmitInherited bool
+	// AsFiled writes each value only in the declaration that filed it, and not in the amendments
+	// that inherit it. An import would take a repeated value as filed again, and so as counted in
+	// the shares of a later day. Latest overrides it, since it drops the declarations that filed.
+	AsFiled bool
 }
 
 // Export reads a table. It is not safe for concurrent use.
@@ -63,9 +61,6 @@ type Export struct {
 	Subjects, Reports int
 	// Applied is the applied index of the latest answer.
 	Applied uint64
-	// Notice warns that an import of the rows would not adjust all values as the table does. It is
-	// set by Open; nil = there is none.
-	Notice *protocol.Notice
 
 	reader  Reader
 	o       Options
@@ -80,7 +75,6 @@ type Export struct {
 	counted string                // the last subject that was counted
 	ahead   chan *answer          // gets that of the next task; nil = it is not asked yet
 	spare   *answer               // whose memory is used again
-	omits   bool                  // queries set OmitInherited
 }
 
 // answer is that of a query for a task.
@@ -133,9 +127,6 @@ func Open(ctx context.Context, r Reader, o Options) (*Export, error) {
 	e.o.Table.Indicators = indicators // of what is exported
 	if len(o.IDs) > 0 {               // they may need other indicators, and an exported formula becomes an indicator
 		e.o.Table.Formulas, e.o.Table.Screens = nil, nil
-	}
-	if err := e.planInherited(ctx, o); err != nil {
-		return nil, err
 	}
 	return e, nil
 }
@@ -213,7 +204,8 @@ func (e *Export) ask(ctx context.Context) error {
 		a = &answer{}
 	}
 	a.task = t
-	q := protocol.Period{View: e.view, Range: protocol.Range{From: protocol.At(t.from), To: protocol.At(t.to)}, OmitInherited: e.omits}
+	q := protocol.Period{View: e.view, Range: protocol.Range{From: protocol.At(t.from), To: protocol.At(t.to)}}
+	q.AsFiled = e.o.AsFiled && !e.o.Latest && e.o.Table.Amendments == protocol.AmendmentsMerge
 	for _, s := range t.subjects {
 		q.Subjects = append(q.Subjects, s.Key)
 	}
@@ -221,6 +213,11 @@ func (e *Export) ask(ctx context.Context) error {
 	e.ahead = answered
 	query := func() {
 		a.err = e.reader.Query(ctx, &q, &a.Result)
+		if q.AsFiled && errors.Is(a.err, protocol.ErrUnsupported) {
+			// During an upgrade, a node of release 0.6 omits only the values that splits change.
+			q.AsFiled, q.OmitInherited = false, true
+			a.err = e.reader.Query(ctx, &q, &a.Result)
+		}
 		answered <- a
 	}
 	if e.o.Ahead {

@@ -34,6 +34,28 @@ func (m *Model) SharesOf(query protocol.Query) *Shares {
 	return &Shares{dayNumber(min(m.moment(today), m.moment(end, today), m.moment(v.KnownAt, today))), v.KnownAt}
 }
 
+// SharesOfRow returns the shares in which the formulas of a row count (rule 33), or nil if they are
+// those of a screen of its day.
+func (m *Model) SharesOfRow(query protocol.Query, key string, h protocol.Head) *Shares {
+	if adjusted := m.SharesOf(query); adjusted != nil {
+		return adjusted
+	}
+	v := query.Asked()
+	t, own := m.tableNamed(v.Table), dayNumber(h.ReportDate)
+	shares, adjusting := &Shares{own, v.KnownAt}, *m
+	adjusting.Shares = shares
+	s := screened{model: &adjusting, table: t, q: &protocol.Screen{}}
+	for day, ratio := range s.splits(t, key, own+1, dayNumber(m.moment(h.DeclareDate, protocol.At(h.ReportDate)))) {
+		if ratio != 1 {
+			shares.day = max(shares.day, day)
+		}
+	}
+	if t.Cadence == protocol.CadenceDay && shares.day == own {
+		return nil
+	}
+	return shares
+}
+
 // ratiosOf returns the table and the column of a table's split ratios. The table may be nil.
 func (m *Model) ratiosOf(t *protocol.Table) (source *protocol.Table, column int) {
 	table, indicator, ok := strings.Cut(t.Splits, ".")

@@ -16,6 +16,7 @@ func (m *Model) Preview(w *protocol.Write) (protocol.Removed, error) {
 	copied.tables, copied.subjects, copied.series = slices.Clone(m.tables), maps.Clone(m.subjects), maps.Clone(m.series)
 	copied.dated = maps.Clone(m.dated)
 	copied.imports = copyImports(m.imports)
+	copied.previews = true
 	err := copied.Apply(m.applied, w)
 	return w.Removed, err
 }

@@ -70,18 +70,17 @@ func (m *Model) expire(t *protocol.Table, keep string, done *protocol.Removed) {
 	newest := dates[len(dates)-1]
 	cutoff := cutoffOf(keep, newest)
 	done.Newest, done.Cutoff = protocol.At(newest), protocol.At(cutoff)
-	for key, s := range m.series {
-		if key.table == t.Number && slices.ContainsFunc(s.reports, func(r protocol.Report) bool { return r.ReportDate < cutoff }) {
-			done.Subjects++
+	for key := range m.series {
+		if key.table == t.Number {
+			m.expireSeries(t, key, cutoff, done)
 		}
 	}
-	m.removeReports(t, &protocol.Remove{Range: protocol.Range{To: protocol.At(cutoff - 1)}}, done)
 }
 
 // retainedPut checks the dates of a put against the table's retention.
-func (c *check) retainedPut(m *Model, t *protocol.Table, p *protocol.Put, now int64) {
+func (c *check) retainedPut(m *Model, t *protocol.Table, columns []int, p *protocol.Put, now int64) {
 	r, ok := retentionOf(t.Keep)
-	if !ok || len(p.Reports) == 0 {
+	if !ok || len(p.Reports) == 0 || c.err() != nil {
 		return
 	}
 	stored := m.datesOf(t)
@@ -89,9 +88,15 @@ func (c *check) retainedPut(m *Model, t *protocol.Table, p *protocol.Put, now in
 	for i := range p.Reports {
 		all = append(all, p.Reports[i].ReportDate)
 	}
+	cutoff := cutoffOf(t.Keep, slices.Max(all))
+	all = all[:len(stored)]
+	for i := range p.Reports {
+		if r := storedReport(t, columns, &p.Reports[i]); r.ReportDate >= cutoff || !hasSplit(&r, m.keptRatios(t)) {
+			c.badIf(r.ReportDate < cutoff, "a report before the cutoff")
+			all = append(all, r.ReportDate)
+		}
+	}
 	slices.Sort(all)
-	cutoff := cutoffOf(t.Keep, all[len(all)-1])
-	c.badIf(slices.ContainsFunc(p.Reports, func(r protocol.Report) bool { return r.ReportDate < cutoff }), "a report before the cutoff")
 	for i := 1; i < len(all) && all[0] < cutoff; i++ {
 		day, most := dayOfTime(all[i]), r.length/2
 		if day.Unix() > now {

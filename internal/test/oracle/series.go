@@ -18,7 +18,8 @@ func (m *Model) Period(q *protocol.Period, r *protocol.Result) error {
 	if err := c.err(); err != nil {
 		return err
 	}
-	v.all, v.own = q.With&protocol.WithSuperseded != 0, q.OmitInherited
+	v.all, v.own = q.With&protocol.WithSuperseded != 0, q.OmitInherited || q.AsFiled
+	v.asFiled = q.AsFiled
 	v.shares = m.SharesOf(q)
 	m.bySubject(r, &v, q.Subjects, func(reports []*protocol.Report) []*protocol.Report {
 		return within(reports, q.Range)
@@ -70,7 +71,7 @@ func (m *Model) bySubject(r *protocol.Result, v *view, subjects []string, cut fu
 		var group []row
 		for _, report := range cut(reports) {
 			if v.own {
-				report = m.withoutInherited(v.table, key, report)
+				report = m.withoutInherited(v.table, key, report, v.asFiled)
 			}
 			if v.shares != nil {
 				report = m.inShares(v.shares, v.table, key, report)

@@ -141,12 +141,13 @@ func (m *Model) filedIn(t *protocol.Table, subject string, r *protocol.Report, c
 	return origin(m.series[seriesKey{t.Number, subject}].reports, r, column)
 }
 
-// withoutInherited returns a report without the per-share values and share counts that it inherits.
-func (m *Model) withoutInherited(t *protocol.Table, subject string, r *protocol.Report) *protocol.Report {
+// withoutInherited returns a report without the per-share values and share counts that it inherits,
+// or without all such values.
+func (m *Model) withoutInherited(t *protocol.Table, subject string, r *protocol.Report, all bool) *protocol.Report {
 	own := *r
 	own.Values = slices.Clone(r.Values)
 	for column := range own.Values {
-		if in := &t.Indicators[column]; (in.PerShare || in.Shares) && m.filedIn(t, subject, r, column).DeclareDate != r.DeclareDate {
+		if in := &t.Indicators[column]; (all || in.PerShare || in.Shares) && m.filedIn(t, subject, r, column).DeclareDate != r.DeclareDate {
 			own.Values[column] = protocol.Missing
 		}
 	}

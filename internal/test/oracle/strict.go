@@ -51,7 +51,7 @@ func (m *Model) putStrict(index uint64, p *protocol.Put, now int64) error {
 	if t.Cadence == protocol.CadenceDay && !p.Import.Given() && len(p.IDs) > 0 {
 		local.Reports = slices.DeleteFunc(slices.Clone(local.Reports), func(r protocol.Report) bool { return m.isEmptyBar(t, columns, p.Keep, r) })
 	}
-	c.retainedPut(m, t, &local, now)
+	c.retainedPut(m, t, columns, &local, now)
 	if err := c.err(); err != nil {
 		return err
 	}

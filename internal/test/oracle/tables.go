@@ -42,9 +42,12 @@ func (m *Model) putTables(index uint64, p *protocol.PutTables, now int64) error 
 		return err
 	}
 	changed = changed && !reflect.DeepEqual(m.tables, next) // a later table of the write may undo a change
+	before := m.tables
 	m.tables = next
 	for i := range next {
-		m.expire(&next[i], next[i].Keep, &protocol.Removed{})
+		if !slices.ContainsFunc(before, func(t protocol.Table) bool { return t.Number == next[i].Number && t.Keep == next[i].Keep }) {
+			m.expire(&next[i], next[i].Keep, &protocol.Removed{})
+		}
 	}
 	if changed {
 		m.catalogVersion = index

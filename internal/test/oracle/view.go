@@ -31,6 +31,7 @@ type view struct {
 	types   []string
 	known   protocol.Instant
 	all     bool // a period or recent query that keeps superseded declarations (protocol.WithSuperseded)
+	asFiled bool // own applies to all indicators (protocol.Period.AsFiled)
 	own     bool // a period query omits inherited values (protocol.Period.OmitInherited)
 	more    bool // a ranking says whether rows follow its page (protocol.WithMore)
 	first   *field

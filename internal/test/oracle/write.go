@@ -14,6 +14,7 @@ import (
 // that the entry never had one. Nothing of w is kept.
 func (m *Model) Apply(index uint64, w *protocol.Write) error {
 	m.applied = max(m.applied, index)
+	m.keepsSplits = w.Strict() || m.previews
 	if w.Strict() {
 		if err := m.unowned(w); err != nil {
 			return err
@@ -54,7 +55,7 @@ func (m *Model) put(index uint64, p *protocol.Put, now int64) error {
 	}
 	columns := c.put(t, p)
 	p = putInZone(t, p)
-	c.retainedPut(m, t, p, now)
+	c.retainedPut(m, t, columns, p, now)
 	if err := c.err(); err != nil {
 		return err
 	}

@@ -177,7 +177,36 @@ func TestYahooDownloadsOfDifferentDays(t *testing.T) {
 	d.write("after/ALDR.csv", header+"2024-06-07,50,50,8000,0\n2024-06-10,51,51,9000,4\n")
 	d.ok(load+"before after", "!warning")
 	d.ok(bars+"px", asTraded)
-	d.ok(load+"before", "the rows of ALDR end before its split on 2024-06-10")
+	d.ok(load+"before", "(0 new, 0 changed", "!warning")
+
+	// These earlier rows were downloaded after the split.
+	d.write("overlap/ALDR.csv", header+"2024-06-05,49,49,4000,0\n2024-06-06,50,49.5,4000,0\n")
+	d.write("apart/ALDR.csv", header+"2024-06-04,48,48,4000,0\n")
+	d.write("old/ALDR.csv", header+"2024-06-03,188,188,1000,0\n")
+	d.ok(load+"overlap", "!warning")
+	d.pipe("", 1, load+"apart", "end before its split or dividend on 2024-06-10", "-downloaded DATE")
+	d.ok(load + "apart -downloaded 2024-06-10")
+	d.ok(load + "old -downloaded 2024-06-09")
+	d.ok("export -table px -ids close,volume -to 2024-06-06", ",188,1000\n", ",192,1000\n", ",196,1000\n", ",200,1000\n")
+}
+
+func TestYahooPricesAreRestoredFromTheirDividends(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	const header, load = "Date,Close,Volume,Dividends,Stock Splits\n", "import -map yahoo -create -table px "
+	const closes = "panel -table px -dates 2024-03-01,2024-03-04,2024-03-05,2024-03-06,2024-03-07 -columns c=round(close),v=volume"
+	// The stock trades at 200, pays 40, splits 2 for 1, and pays 8 of its 80.
+	d.write("new/ALDR.csv", header+"2024-03-07,72,20,8,0\n2024-03-06,72,20,0,2\n2024-03-05,72,20,20,0\n2024-03-04,72,20,0,0\n")
+	d.write("overlap/ALDR.csv", header+"2024-03-01,72,20,0,0\n2024-03-04,72,20,0,0\n")
+	d.ok(load+"new overlap", "!warning", "!note")
+	d.ok(closes, "01,200,10\n", "04,200,10\n", "05,160,10\n", "06,80,20\n", "07,72,20\n")
+
+	d.write("bare/BIRC.csv", "Date,Close,Volume\n2024-03-06,90,1\n2024-03-07,90,1\n")
+	d.ok(load+"bare", "past valuations are missing")
+	d.ok("export -table px -subjects BIRC -ids close,not_as_traded", ",90,1\n", ",90,\n")
+	d.write("full/BIRC.csv", header+"2024-03-06,90,1,0,0\n2024-03-07,90,1,10,0\n")
+	d.ok(load + "full")
+	d.ok("export -table px -subjects BIRC -ids close,not_as_traded", ",100,\n", ",90,\n", "!,1\n")
 }
 
 func TestYahooHeadersNameTheTickers(t *testing.T) {
@@ -187,7 +216,7 @@ func TestYahooHeadersNameTheTickers(t *testing.T) {
 	d.write("reader.csv", strings.NewReplacer("Price,", "Attributes,", "Ticker,", "Symbols,").Replace(downloadFile))
 	d.write("long.csv", "date,ticker,close,stock splits\n2024-06-07,ALDR,50,0\n2024-06-10,NEW,7,0\n2024-06-10,ALDR,51,4\n")
 	for _, name := range []string{"all", "reader", "long"} {
-		d.ok("import -map yahoo -create "+name+".csv -table "+name, "of 2 subjects", "note: the file has no column Adj Close", "!warning")
+		d.ok("import -map yahoo -create "+name+".csv -table "+name, "of 2 subjects", "dividends that the file does not list", "!warning")
 		d.ok("panel -dates 2024-06-07,2024-06-10 -columns close,adj_close -table "+name, "ALDR,2024-06-07,200,50\n", "NEW,2024-06-10,7,7\n")
 	}
 }

@@ -245,7 +245,7 @@ func (t *Target) selectSnapshot(q *protocol.SelectSnapshot, r *protocol.Result) 
 }
 
 func (t *Target) period(q *protocol.Period, r *protocol.Result) error {
-	if !zeroMeansAbsent(q.KnownAt) || odd(q.With) || q.OmitInherited {
+	if !zeroMeansAbsent(q.KnownAt) || odd(q.With) || q.OmitInherited || q.AsFiled {
 		return t.Direct.Query(q, r)
 	}
 	o := object{"subjects": strings.Join(q.Subjects, " ,, "), "superseded": q.With&protocol.WithSuperseded != 0,

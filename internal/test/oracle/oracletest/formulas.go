@@ -218,7 +218,7 @@ func (s *sessionWithFormulas) checkRanking(f marketFormula, q *protocol.Snapshot
 	if len(got.Subjects) != len(members.Subjects) {
 		return fmt.Errorf("%d rows, want %d", len(got.Subjects), len(members.Subjects))
 	}
-	equals := s.expected(f, q, q.Timestamp, oracle.OfRanking)
+	equals := s.expected(f, q, q.Timestamp, oracle.OfRanking, nil)
 	for i, of := range got.Subjects {
 		member := slices.IndexFunc(members.Subjects, func(m *protocol.Subject) bool { return m.Key == of.Key })
 		if member < 0 || !sameBits(got.Column(1)[i], members.Column(0)[member]) {
@@ -249,7 +249,7 @@ func (s *sessionWithFormulas) checkScreen(f marketFormula, q *protocol.Snapshot)
 	if err := s.model.Screen(&stored, &members); err != nil || len(members.Rows) != len(got.Rows) {
 		return fmt.Errorf("its screen has %d rows, want %d: %w", len(got.Rows), len(members.Rows), err)
 	}
-	equals, ranked := s.expected(f, q, q.Timestamp, oracle.OfScreen), protocol.Result{IDs: []string{f.id}, Values: got.Columns[0].Numbers}
+	equals, ranked := s.expected(f, q, q.Timestamp, oracle.OfScreen, nil), protocol.Result{IDs: []string{f.id}, Values: got.Columns[0].Numbers}
 	for i, row := range got.Rows {
 		if err := equals(row.Subject, got.Columns[0].Numbers[i]); err != nil {
 			return fmt.Errorf("in its screen, %w", err)
@@ -305,7 +305,7 @@ func (s *sessionWithFormulas) checkRows(q formulaQuery, got *protocol.Result) er
 			return err
 		}
 		if len(current.Heads) == 1 && current.Heads[0] == h {
-			if err := s.expected(q.marketFormula, q.query, at, oracle.OfRow)(key, got.Column(0)[i]); err != nil {
+			if err := s.expected(q.marketFormula, q.query, at, oracle.OfRow, s.model.SharesOfRow(q.query, key, h))(key, got.Column(0)[i]); err != nil {
 				return fmt.Errorf("at %+v: %w", h, err)
 			}
 		}
@@ -326,11 +326,13 @@ func (s *sessionWithFormulas) checkRows(q formulaQuery, got *protocol.Result) er
 type valueCheck func(key string, got float64) error
 
 // expected returns a function that compares a subject's value with the model's screen of a formula.
-func (s *sessionWithFormulas) expected(f marketFormula, q protocol.Query, at protocol.Instant, purpose oracle.Purpose) valueCheck {
+// shares is nil unless the value is that of a row.
+func (s *sessionWithFormulas) expected(f marketFormula, q protocol.Query, at protocol.Instant, purpose oracle.Purpose,
+	shares *oracle.Shares) valueCheck {
 	var rounding oracle.Rounding
 	var want protocol.ScreenResult
 	model, v := s.model.Recording(&rounding), q.Asked()
-	model.Purpose, model.Shares = purpose, model.SharesOf(q)
+	model.Purpose, model.Shares = purpose, shares
 	err := model.Screen(&protocol.Screen{Table: f.table, Topic: cmp.Or(f.topic, "all"), Fresh: f.screenFresh(), At: at, KnownAt: v.KnownAt,
 		ReportTypes: v.ReportTypes, Columns: []protocol.ScreenColumn{{As: "value", Of: cmp.Or(f.spelled, f.text)}}}, &want)
 	return func(key string, got float64) error {

@@ -55,7 +55,7 @@ func CheckSettings(t *rapid.T, open func() Target) {
 		}
 		s.write(&protocol.Write{Put: p})
 		s.ask(&protocol.Period{Subjects: s.world.Keys, View: protocol.View{IDs: []string{"1001", "1002", "assets"}, With: protocol.WithSuperseded},
-			OmitInherited: often(t, "omit inherited"), Adjusted: sometimes(t, "adjusted")})
+			OmitInherited: often(t, "omit inherited"), AsFiled: sometimes(t, "as filed"), Adjusted: sometimes(t, "adjusted")})
 	}
 	for _, w := range s.world.Setup() {
 		s.write(w)

@@ -45,6 +45,12 @@ func CheckRetention(t *rapid.T, open func() Target) {
 			cadence := protocol.Cadence(rapid.IntRange(0, 3).Draw(t, "cadence"))
 			write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: "finance", Keep: keep, Cadence: cadence}}}})
 		},
+		"splits": func(t *rapid.T) {
+			table := protocol.Table{Name: pick(t, "table", []string{"finance", "macro"}),
+				Splits: pick(t, "splits", []string{"finance.operating_income", "finance.net_profit", "none"})}
+			write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{table}}})
+			write(&protocol.Write{Remove: &protocol.Remove{Kind: protocol.RemoveExpired, Table: "1"}})
+		},
 		"other": func(t *rapid.T) {
 			w := s.world.RandomWrite(t)
 			if often(t, "undo the newest") {

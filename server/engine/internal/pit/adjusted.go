@@ -16,6 +16,21 @@ func (r *Reader) AdjustRun(run *series.Run, column int, values []float64) {
 	r.splits.adjustRange(r.Own, column, run.Cursor, run.Subject, int(run.From), values[:run.To-run.From])
 }
 
+// LastSplit returns the day of a subject's last split after one day and up to another, among the
+// splits that apply to the query's own table and were declared by known. Without such a split it
+// returns after.
+func (r *Reader) LastSplit(number uint32, after, through int64, known protocol.Instant) int64 {
+	slot, column, ok := r.Root.Catalog().Splits(r.Own)
+	if !ok || through <= after {
+		return after
+	}
+	between := r.splitsBetween(SplitSource{slot, column}, number, after, through, known)
+	if len(between) == 0 {
+		return after
+	}
+	return between[0].day
+}
+
 // readAdjustedDaily fills dst with a column of the current reports of a daily table, adjusted for
 // splits. It requires that reports.shown is nil, so all reports were found by a search: daily
 // tables have no time index. It reads the stored values as one batch, and opens a series again only

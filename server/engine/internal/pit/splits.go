@@ -320,17 +320,23 @@ func (s *splitCache) undoLaterSplits(
 	if filedDay <= queryDay || x != x {
 		return x
 	}
-	// These splits lie after the query's day, so they are collected apart from s.list.
-	later := splitCache{key: splitKey{source: adjustment.SplitSource, known: known}}
-	s.reader.Table(adjustment.Slot).WithSeries(number, func(cursor series.Cursor) {
-		if hasColumn(cursor, adjustment.Column) {
-			later.scan(cursor, cursor.Search(EndOfDay(filedDay)), cursor.Search(EndOfDay(queryDay)))
-		}
-	})
-	if n := len(later.list); n > 0 {
+	later := s.reader.splitsBetween(adjustment.SplitSource, number, queryDay, filedDay, known)
+	if n := len(later); n > 0 {
 		// Undoing is the inverse of adjusting: it multiplies a per-share value, and divides a
 		// number of shares.
-		return scaled(x, later.list[n-1].factor, !adjustment.countsShares)
+		return scaled(x, later[n-1].factor, !adjustment.countsShares)
 	}
 	return x
+}
+
+// splitsBetween returns a subject's splits after one day and up to another, newest first. They may
+// lie after the query's day, so they are collected apart from the cached splits.
+func (r *Reader) splitsBetween(source SplitSource, number uint32, after, through int64, known protocol.Instant) []split {
+	found := splitCache{key: splitKey{source: source, known: known}}
+	r.Table(source.Slot).WithSeries(number, func(cursor series.Cursor) {
+		if hasColumn(cursor, source.Column) {
+			found.scan(cursor, cursor.Search(EndOfDay(through)), cursor.Search(EndOfDay(after)))
+		}
+	})
+	return found.list
 }

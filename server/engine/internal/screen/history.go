@@ -34,12 +34,12 @@ func (s *Service) EvaluateRows(ctx context.Context, view View, moments []Rows, c
 }
 
 // eachMoment calls visit for each moment, with an empty universe at that moment. A timeline
-// requires the same report types at all its dates, so eachMoment starts a new timeline wherever the
-// types change.
+// requires the same report types and share basis at all its dates, so eachMoment starts a new
+// timeline wherever they change.
 func (s *Service) eachMoment(ctx context.Context, view View, moments []Rows, visit func(*universe, *Rows) error) error {
 	for len(moments) > 0 {
 		n := 1
-		for n < len(moments) && selectSameReportTypes(&moments[0].Filter, &moments[n].Filter) {
+		for n < len(moments) && selectSameReportTypes(&moments[0].Filter, &moments[n].Filter) && moments[0].Shares == moments[n].Shares {
 			n++
 		}
 		if err := s.alongMoments(ctx, view, moments[:n], visit); err != nil {

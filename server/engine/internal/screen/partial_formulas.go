@@ -88,6 +88,9 @@ func encodeMoment(rt *model.Root, e *model.Evaluation) string {
 	var w partial.Writer
 	w.Instant(e.At)
 	w.Instant(e.OthersKnown)
+	w.Bool(e.Shares.Given)
+	w.Int64(e.Shares.Day)
+	w.Instant(e.Shares.Known)
 	w.Bool(e.Filter.HasKnown)
 	w.Int64(e.Filter.Known)
 	w.Bool(e.Filter.Ranked)
@@ -107,6 +110,7 @@ func decodeMoment(rt *model.Root, slot int, moment string) (model.Evaluation, er
 		Slot:        slot,
 		At:          in.Instant(),
 		OthersKnown: in.Instant(),
+		Shares:      model.ShareBasis{Given: in.Bool(), Day: in.Int64(), Known: in.Instant()},
 		Filter:      series.Filter{HasKnown: in.Bool(), Known: in.Int64(), Ranked: in.Bool(), NoTypes: in.Bool()},
 		Visibility:  model.Visibility{Lagged: in.Bool(), AgesFromDay: true},
 	}

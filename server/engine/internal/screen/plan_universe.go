@@ -202,12 +202,11 @@ func (p Plan) Formulas(e *model.Evaluation, reads *model.Reads) error {
 
 // FormulasOfRows is like Formulas, but prepares for Service.EvaluateRows, which computes the
 // history of the formulas of one table. slot identifies that table. Each element of ownRows names a
-// moment, and this shard's subjects that need values at that moment. splitAdjustment says how
-// values are adjusted for stock splits.
+// moment, and this shard's subjects that need values at that moment.
 //
 // The moments come from the subjects' reports, so they differ between shards. All shards evaluate
 // every moment that any shard lacks, but each shard keeps only the values that its own rows need.
-func (p Plan) FormulasOfRows(slot int, splitAdjustment model.ShareBasis, ownRows []Rows, reads *model.Reads) error {
+func (p Plan) FormulasOfRows(slot int, ownRows []Rows, reads *model.Reads) error {
 	s := p.Session
 	// Both maps are keyed by the encoded moment. The map named lacking is the set of moments whose
 	// values are not cached. Its values are counts only because shards can merge counts.
@@ -232,7 +231,6 @@ func (p Plan) FormulasOfRows(slot int, splitAdjustment model.ShareBasis, ownRows
 		if err != nil {
 			return err
 		}
-		e.Shares = splitAdjustment
 		moments = append(moments, Rows{Evaluation: e, Subjects: subjects[key]})
 	}
 	// eachMoment needs ascending moments. Ties stay in the order of their keys, so that all shards

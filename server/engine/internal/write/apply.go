@@ -95,6 +95,7 @@ type draft struct {
 	allocated  int                // bytes of the series that it has built; see hasRoom
 	longest    int                // the largest staged.rows of a series that a Put has written to
 
+	strict  bool             // the write that is being applied follows the rules of protocol.StrictLevel
 	preview bool             // it only counts, and is never committed
 	expired protocol.Removed // by retention, in the entry that is being applied
 	share   shareDraft
@@ -160,7 +161,8 @@ func (d *draft) once(w *protocol.Write) error {
 
 // write applies one write wholly or returns why not.
 func (d *draft) write(w *protocol.Write) error {
-	if logstep.Is(w) && !d.preview { // a dry run comes from a client
+	d.strict = w.Strict() || d.preview // A dry run has no level, and counts by the newest rules.
+	if logstep.Is(w) && !d.preview {   // a dry run comes from a client
 		return d.step(w.Remove)
 	}
 	if err := cmp.Or(checkFence(d.next, w.Fence()), checkOwner(d.next, w)); err != nil {

@@ -22,7 +22,8 @@ const (
 // retained caches what retention needs to know of a table. All of it follows from the data, so
 // outcomes are the same with or without it.
 type retained struct {
-	floor  int64 // no report is older; series.Earliest = not known
+	floor  int64 // no report that can expire is older; series.Earliest = not known
+	ratios []int // the keptRatios for which floor and due were found
 	behind bool  // expired reports are left
 
 	current bool  // the fields below are valid
@@ -70,6 +71,9 @@ func (l *loading) noteDates(s series.Cursor) {
 func (w *Writer) outdateRetention() {
 	for _, r := range w.retained {
 		r.current = false
+		if len(r.ratios) > 0 { // The write may take the ratio out of a report that was kept for it.
+			r.floor = series.Earliest
+		}
 	}
 }
 
@@ -152,6 +156,9 @@ func (d *draft) findExpired(slot int, r *retained, cutoff int64) {
 	r.due, r.dueAt, r.floor = nil, cutoff, series.Latest
 	d.eachSeries(slot, func(n uint32, s series.Cursor) bool {
 		oldest := s.Date(s.Len() - 1)
+		if oldest < cutoff && len(r.ratios) > 0 && len(expiryOf(s, cutoff, r.ratios).gone) == 0 {
+			oldest = cutoff
+		}
 		if r.floor = min(r.floor, oldest); oldest < cutoff {
 			r.due = append(r.due, n)
 		}
@@ -176,16 +183,18 @@ func (d *draft) expireBefore(slot int, r *retained, newest int64, spent *protoco
 	}
 	cutoff := retentionOf(d.next.Catalog().Table(slot)).Cutoff(newest)
 	done.Newest, done.Cutoff = protocol.At(newest), protocol.At(cutoff)
+	if ratios := d.keptRatios(slot); !slices.Equal(ratios, r.ratios) {
+		r.ratios, r.floor, r.due = ratios, series.Earliest, nil
+	}
 	if r.floor >= cutoff {
 		return done
 	}
 	if len(r.due) == 0 || r.dueAt != cutoff {
 		d.findExpired(slot, r, cutoff)
 	}
-	expired := condition{from: series.Earliest, to: cutoff - 1}
 	for len(r.due) > 0 && spent.Subjects < maxExpiringSubjects && spent.Reports < maxExpiringReports && d.fault == nil {
 		before := done.Reports
-		d.fault = d.removeMeeting(slot, r.due[0], &expired, &done)
+		d.fault = d.expireSeries(slot, r.due[0], cutoff, r.ratios, &done)
 		r.due = r.due[1:]
 		done.Subjects++
 		spent.Subjects++
@@ -205,16 +214,20 @@ func (d *draft) countExpired(slot int, keep protocol.Retention) (done protocol.R
 	}
 	cutoff := keep.Cutoff(newest)
 	done.Newest, done.Cutoff = protocol.At(newest), protocol.At(cutoff)
-	if r := d.w.retained[slot]; r != nil && r.floor >= cutoff {
+	ratios := d.keptRatios(slot)
+	if r := d.w.retained[slot]; r != nil && r.floor >= cutoff && slices.Equal(ratios, r.ratios) {
 		return done
 	}
 	d.eachSeries(slot, func(_ uint32, s series.Cursor) bool {
-		first := s.Search(cutoff - 1)
-		if first < s.Len() {
+		e := expiryOf(s, cutoff, ratios)
+		if len(e.gone) > 0 {
 			done.Subjects++
 		}
-		done.Reports += s.Len() - first
-		done.Values += s.CountValues(first, s.Len())
+		done.Reports += len(e.gone)
+		for _, run := range runsOf(e.gone, 0) {
+			done.Values += s.CountValues(run.first, run.end)
+		}
+		e.discount(&done)
 		return true
 	})
 	return done
@@ -244,7 +257,8 @@ func (d *draft) putRetained(p *protocol.Put, now int64) error {
 	if !ok || c.Table(slot).Keep == "" || len(p.Reports) == 0 {
 		return d.put(p, now)
 	}
-	if _, err := checkPut(c, p); err != nil {
+	plan, err := checkPut(c, p)
+	if err != nil {
 		return err
 	}
 	r := d.retained(slot)
@@ -252,7 +266,7 @@ func (d *draft) putRetained(p *protocol.Put, now int64) error {
 	if d.next.Partial(slot) {
 		stored = d.surveyed(slot).Newest
 	}
-	oldest, newest, err := d.checkDates(slot, p, stored, now)
+	oldest, newest, err := d.checkDates(&plan, p, stored, now)
 	if err == nil {
 		err = d.put(p, now)
 	}
@@ -263,6 +277,9 @@ func (d *draft) putRetained(p *protocol.Put, now int64) error {
 		d.noteShareDates(slot, r, p.Reports)
 	} else {
 		r.newest, r.floor = newest, min(r.floor, oldest)
+	}
+	if oldest < r.dueAt {
+		r.due = nil // A split before the cutoff may add a subject.
 	}
 	d.expire(slot)
 	return nil

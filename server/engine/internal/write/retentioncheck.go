@@ -84,23 +84,34 @@ func datesAhead(p *protocol.Put, stored int64) (first *protocol.Report, ahead []
 }
 
 // checkDates rejects a Put with a report that the table's retention would drop at once, or whose
-// date is so far ahead that it would expire others by mistake. stored is the table's newest report
-// date. It returns the oldest date of the Put, and the newest of the table afterwards.
-func (d *draft) checkDates(slot int, p *protocol.Put, stored, now int64) (oldest, newest int64, err error) {
+// date is so far ahead that it would expire others by mistake. A split before the cutoff is not
+// dropped, and so plays no part. stored is the table's newest report date. It returns the oldest
+// date of the Put, and the newest of the table afterwards.
+func (d *draft) checkDates(plan *putPlan, p *protocol.Put, stored, now int64) (oldest, newest int64, err error) {
+	slot := plan.slot
 	t := d.next.Catalog().Table(slot)
 	keep := retentionOf(t)
 	first, ahead := datesAhead(p, stored)
 	oldest, newest = first.ReportDate, ahead[len(ahead)-1]
 	cutoff := keep.Cutoff(newest)
-	if at := keep.Leap(ahead, t.Cadence, now); at >= 0 && (oldest < cutoff || d.hasBefore(slot, cutoff)) {
+	if ratios := d.keptRatios(slot); oldest < cutoff && len(ratios) > 0 {
+		p = &protocol.Put{Reports: slices.DeleteFunc(slices.Clone(p.Reports), func(r protocol.Report) bool {
+			return r.ReportDate < cutoff && hasKeptRatio(&r, plan, ratios)
+		})}
+		if len(p.Reports) == 0 {
+			return oldest, newest, nil
+		}
+		first, ahead = datesAhead(p, stored)
+	}
+	if at := keep.Leap(ahead, t.Cadence, now); at >= 0 && (first.ReportDate < cutoff || d.hasBefore(slot, cutoff)) {
 		r := &p.Reports[slices.IndexFunc(p.Reports, func(r protocol.Report) bool { return r.ReportDate == ahead[at] })]
 		return 0, 0, validate.BadRequest("subject %q: report_date %s is far ahead of the newest report, of %s, and table %q (keep %s) would "+
 			"drop all reports before %s; if the date is right, set keep to none, write the report, and set keep again", r.Subject,
 			timeText(r.ReportDate), timeText(ahead[at-1]), t.Name, t.Keep, timeText(cutoff))
 	}
-	if oldest < cutoff {
+	if first.ReportDate < cutoff {
 		return 0, 0, validate.BadRequest("subject %q: report_date %s is before %s, the cutoff of table %q, which keeps %s before its newest "+
-			"report, of %s; omit such reports, or raise keep", first.Subject, timeText(oldest), timeText(cutoff), t.Name, t.Keep, timeText(newest))
+			"report, of %s; omit such reports, or raise keep", first.Subject, timeText(first.ReportDate), timeText(cutoff), t.Name, t.Keep, timeText(newest))
 	}
 	return oldest, newest, nil
 }
