@@ -55,6 +55,7 @@ tables:
       shanghai: {tag: {exchange: XSHG}, zone: Asia/Shanghai, hours: "09:30-11:30, 13:00-15:00"}
     screens:
       screener: # also a stock's peers
+        fresh: none # a halted stock stays, however long its halt lasts
         among: status != "delisted"
         sort: [market_cap_usd desc]
         columns: &columns # a request pays only for those that it selects, filters or sorts by
@@ -87,6 +88,7 @@ tables:
         sort: [return_1d desc]
         columns: *columns
       stock: # for a watchlist and a stock's page, which also show delisted stocks
+        fresh: none
         sort: [name asc]
         columns: *columns
       chart: # for history

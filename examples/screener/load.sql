@@ -4,7 +4,7 @@
 BEGIN;
 
 CREATE TEMP TABLE companies (subject text, effective date, topic text, name text, listed date, fiscal_year_end smallint,
-                             city text, currency text, sector text, industry text);
+                             city text, currency text, sector text, industry text, status text);
 CREATE TEMP TABLE finance (subject text, period_end date, filed_at date, period text, year integer,
                            revenue numeric, net_income numeric, eps numeric, shares numeric, equity numeric, assets numeric);
 CREATE TEMP TABLE px (subject text, day date, open numeric, high numeric, low numeric, close numeric, volume bigint, split numeric, dividend numeric);

@@ -10,7 +10,7 @@ func Screens() []protocol.SavedScreen {
 			key = columns[0].Of
 		}
 		return protocol.SavedScreen{Name: name, Title: title, Screen: protocol.Screen{Topic: "us_listed", Where: where,
-			Among: `report_date >= date("2016-06-01")`, Columns: columns, Sort: []protocol.ScreenKey{{Of: key}}, Limit: 100}}
+			Columns: columns, Sort: []protocol.ScreenKey{{Of: key}}, Limit: 100}}
 	}
 	type column = protocol.ScreenColumn
 	revenue, earnings := column{Of: "revenue_ttm"}, column{Of: "earnings_ttm"}

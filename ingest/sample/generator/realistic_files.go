@@ -76,14 +76,14 @@ func (r *Realistic) eachCompany(w *rowWriter, write func(*Company)) {
 }
 
 func (r *Realistic) writeCompanies(w *rowWriter) {
-	w.text("subject,effective,topics,name,listing_date,fiscal_year_end,tag.exchange,tag.currency,tag.sector,tag.industry").end()
+	w.text("subject,effective,topics,name,listing_date,fiscal_year_end,tag.exchange,tag.currency,tag.sector,tag.industry,status").end()
 	unchanged := make([]string, 7)
 	r.eachCompany(w, func(c *Company) {
 		w.text(c.Key, "", "", c.Name).days(c.Listed).numbers(float64(c.FiscalYearEnd))
-		w.text(c.Exchange.Name, c.Exchange.Currency, c.Sector, c.Industry).end()
-		w.text(c.Key).days(c.Listed).text(ListedTopic).text(unchanged...).end()
+		w.text(c.Exchange.Name, c.Exchange.Currency, c.Sector, c.Industry, "").end()
+		w.text(c.Key).days(c.Listed).text(ListedTopic).text(unchanged...).text("").end()
 		if c.Delisted.Given {
-			w.text(c.Key).days(c.Delisted.Seconds).text(delistedTopic).text(unchanged...).end()
+			w.text(c.Key).days(c.Delisted.Seconds).text(delistedTopic).text(unchanged...).text(protocol.StatusDelisted).end()
 		}
 	})
 }
