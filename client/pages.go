@@ -122,7 +122,7 @@ func (c *Client) Backtest(ctx context.Context, q *protocol.Backtest, opts ...Cal
 				return err
 			}
 		}
-		return c.t.CallMany(ctx, protocol.OpBacktest, q, r, merge(opts), each)
+		return c.t.CallMany(ctx, protocol.OpBacktest, spellKnowledge(q), r, merge(opts), each)
 	})
 }
 

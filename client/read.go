@@ -84,13 +84,17 @@ func (c *Client) Explain(ctx context.Context, q *protocol.Explain, e *protocol.E
 
 // Groups asks for figures of groups of the subjects that satisfy a condition.
 func (c *Client) Groups(ctx context.Context, q *protocol.Groups, l *protocol.GroupList, opts ...CallOption) error {
-	_, err := c.call(ctx, protocol.OpGroups, q, l, opts)
+	spelled := *q
+	spelled.Known = spellKnowledge(&protocol.Backtest{Screen: q.Screen, Dates: q.Dates, Known: q.Known}).Known
+	_, err := c.call(ctx, protocol.OpGroups, &spelled, l, opts)
 	return err
 }
 
 // Returns computes what a screen would have earned (docs/reference/queries.md#backtests).
 func (c *Client) Returns(ctx context.Context, q *protocol.Returns, p *protocol.Performance, opts ...CallOption) error {
-	_, err := c.call(ctx, protocol.OpReturns, q, p, opts)
+	spelled := *q
+	spelled.Backtest = *spellKnowledge(&q.Backtest)
+	_, err := c.call(ctx, protocol.OpReturns, &spelled, p, opts)
 	return err
 }
 

@@ -58,6 +58,7 @@ func TestOptionsAndNoticesThroughAGateway(t *testing.T) {
 	g := before(t, wire.Limits{}, n.Addr().String())
 	const (
 		lookAhead = `,"notices":[{"code":"look_ahead","count":1,"message":"the reports of 1 subject were declared after 1970-01-31; set known_at to 1970-01-31"}]}`
+		stale     = `,"notices":[{"code":"stale","count":2,"message":"fresh leaves out every subject on 1970-03-31, because the newest report is of 1970-01-01; set at to that date, or import newer reports"}]}`
 		ranking   = `{"ids":"a","subjects":"t","timestamp":"1970-01-31"`
 	)
 	post := posting(t, g)
@@ -65,12 +66,14 @@ func TestOptionsAndNoticesThroughAGateway(t *testing.T) {
 		{snapshotPath, "*/*", ranking + `,"notices":true}`, `"data":{"a":5}}]` + lookAhead},
 		{snapshotPath, "*/*", ranking + `}`, `"data":{"a":5}}]}`},
 		{snapshotPath, "text/csv", ranking + `,"notices":true}`, "look_ahead=1\nsubject,"},
-		{"/api/v2/screen", "*/*", `{"at":"1970-01-31","among":"subject = \"t\"","notices":true}`, lookAhead},
+		{"/api/v2/screen", "*/*", `{"at":"1970-01-31","among":"subject = \"t\"","notices":true}`, `"data":[],"notices":[]}`},
+		{"/api/v2/screen", "*/*", `{"at":"1970-01-31","among":"subject = \"t\"","known_at":"latest"}`, `"universe":1,`},
+		{"/api/v2/screen", "*/*", `{"at":"1970-03-31","fresh":"30d","notices":true}`, stale},
 		{"/api/v2/screen", "*/*", `{"at":"1970-01-31","known_at":"latest","notices":true}`, `,"notices":[]}`},
 		{"/api/v2/screen", "*/*", `{"at":"1970-02-10","known_at":"at-1d"}`, `"universe":1,`},
 		{"/api/v2/screen/dates", "*/*", `{"at":"1970-02-09..1970-02-10","every":"day","known_at":"at","report_types":"annual","notices":true}`,
 			`"data":[],"notices":[]},{"at":"1970-02-10","total":1,`},
-		{"/api/v2/groups", "*/*", `{"by":"category","at":"1970-01-31","fresh":"30d","notices":true}`, lookAhead},
+		{"/api/v2/groups", "*/*", `{"by":"category","at":"1970-03-31","fresh":"30d","notices":true}`, stale},
 		{"/api/v2/explain", "*/*", `{"subject":"s","among":"a > 1"}`, `"in_universe":false,"excluded_by":"among","reported":true`},
 	} {
 		if got := post(tt.path, tt.accept, tt.body); !strings.Contains(got, tt.want) {
@@ -79,11 +82,12 @@ func TestOptionsAndNoticesThroughAGateway(t *testing.T) {
 	}
 
 	var r protocol.ScreenResult
-	p, err := sdkOf(t, g).PrepareScreen(t.Context(), &protocol.Screen{Among: `subject = "r"`, At: protocol.At(protocol.SecondsPerDay), Notices: true})
+	p, err := sdkOf(t, g).PrepareScreen(t.Context(), &protocol.Screen{Among: `subject = "r"`, Subjects: []string{"s", "t", "nobody"},
+		At: protocol.At(protocol.SecondsPerDay), KnownAt: protocol.At(protocol.MaxTime), Notices: true})
 	if err == nil {
 		err = p.Execute(t.Context(), &protocol.ScreenChange{Texts: []string{"t"}}, &r)
 	}
-	if err != nil || r.Universe != 1 || len(r.Notices) != 1 || r.Notices[0].Code != protocol.NoticeLookAhead {
+	if err != nil || r.Universe != 1 || len(r.Notices) != 1 || r.Notices[0].Code != protocol.NoticeUnknownSubjects {
 		t.Errorf("a prepared screen: %+v, %v", r, err)
 	}
 }

@@ -53,7 +53,7 @@ func TestReturnsAndGroupsAtManyDates(t *testing.T) {
 		{"/api/v2/backtest", `{"cost":"0.1%"}`, `field \"cost\"`},
 		{"/api/v2/groups/dates", `{"at":["2023","2024"],"known_at":"latest","by":"1 + 1","notices":true}`, `{"at":"2024-12-31","total":`},
 		{"/api/v2/groups", `{"at":"2024","known_at":"at-1d","by":"1 + 1"}`, `"data":[{"group":"2","data":{}}]`},
-		{"/api/v2/groups/dates", `{"at":["2023","2024"],"by":"category"}`, "known_at"},
+		{"/api/v2/groups/dates", `{"at":["2023","2024"],"by":"category"}`, `{"at":"2023-12-31","total":3,`},
 	} {
 		r := send(t, "POST", url+c.path, c.body)
 		var v any

@@ -25,12 +25,11 @@ func withPanelNotices(r *request, res response, asked *decode.Panel, p *panelFra
 		}
 	}
 	fields := func() (all []headerField) {
-		notices := asked.Join.Notices(p.notices)
-		if len(notices) > 0 {
-			all = append(all, headerField{string(headerNotices), string(noticeCounts(notices))})
+		if len(p.notices) > 0 {
+			all = append(all, headerField{string(headerNotices), string(noticeCounts(p.notices))})
 		}
 		if p.last {
-			all = append(all, headerField{headerNoticeDetails, render.NoticesForHeader(notices)})
+			all = append(all, headerField{headerNoticeDetails, render.NoticesForHeader(p.notices)})
 		}
 		return all
 	}

@@ -30,9 +30,7 @@ func screenAtDates(r *request, q *protocol.Backtest) (res response, err error) {
 	if r.form != formJSON {
 		return response{}, errRows
 	}
-	if q.KnownAt.Given {
-		q.Known = protocol.KnownByDay
-	}
+	q.Known = q.Known.For(&q.Screen)
 	ctx, cancel := r.readContext()
 	defer cancel()
 	m := &moreDates{env: r.env, backend: r.backend.detach(), q: *q}

@@ -107,8 +107,7 @@ func TestBacktestsThatFailAtOnceAreErrors(t *testing.T) {
 	}
 	_, url = start(t, newModelBackend().load(t), quiet())
 	for body, want := range map[string]string{
-		`{"at":[]}`:             "at least one date is required",
-		`{"at":["2020-01-31"]}`: "known_at is missing",
+		`{"at":[]}`: "at least one date is required",
 		`{"at":["2020-01-31"],"known_at":"at+3"}`:     `found \"at+3\", expected a date, \"at\", \"at+30d\", \"at-1d\" or \"latest\"`,
 		`{"at":["2020-01-31",null],"known_at":"at"}`:  "expected a date",
 		`{"known_at":"at-1d"}`:                        "requires a date in at",

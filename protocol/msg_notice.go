@@ -46,8 +46,6 @@ const (
 	NoticeIntraday = "intraday"
 	// NoticeUnknownKey means that a key in the function of() names no subject.
 	NoticeUnknownKey = "unknown_key"
-	// NoticeMovedMidnight means that a midnight among times of day was read as a whole day.
-	NoticeMovedMidnight = "moved_midnight"
 	// NoticeLateRanks means that ranks inside a window lack reports that were declared late.
 	NoticeLateRanks = "late_ranks"
 	// NoticeMissingData means that most subjects lack the data for a condition or a sort key.

@@ -102,6 +102,7 @@ func (r *reader) screen(t *protocol.Table, name, body *yaml.Node) error {
 	if s.Screen.Subjects != nil && len(s.Screen.Subjects) == 0 {
 		return errors.New("subjects: the list is empty; omit it to screen all subjects")
 	}
+	screenoption.SpellKnowledge(&s)
 	t.Screens = append(t.Screens, s)
 	return s.Check()
 }

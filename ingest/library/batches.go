@@ -21,7 +21,14 @@ func CountIn(ctx context.Context, source Screener) Count {
 // each half of its subjects. The rows of the first half then precede those of the second. That
 // rejection has no code of its own; any other bad request ends at the first single subject.
 // A median of the universe is then that of each half, which suffices for a check.
+//
+// These screens examine the stored data, so they keep overdue and delisted subjects, and see all
+// declarations unless they set KnownAt.
 func screenInBatches(ctx context.Context, source Screener, q protocol.Screen, result *protocol.ScreenResult) error {
+	q.Fresh = protocol.FreshNone
+	if q.At.Given && !q.KnownAt.Given {
+		q.KnownAt = protocol.At(protocol.MaxTime)
+	}
 	err := source.Screen(ctx, &q, result)
 	if !errors.Is(err, protocol.ErrBadRequest) {
 		return err
@@ -58,7 +65,8 @@ func screenInBatches(ctx context.Context, source Screener, q protocol.Screen, re
 func listSubjects(ctx context.Context, source Screener, q *protocol.Screen) (keys []string, _ error) {
 	for {
 		var page protocol.ScreenResult
-		list := protocol.Screen{Table: q.Table, Topic: q.Topic, At: q.At, KnownAt: q.KnownAt, Offset: len(keys), Limit: protocol.MaxLimit}
+		list := protocol.Screen{Table: q.Table, Topic: q.Topic, At: q.At, KnownAt: q.KnownAt, Fresh: q.Fresh,
+			Offset: len(keys), Limit: protocol.MaxLimit}
 		if err := source.Screen(ctx, &list, &page); err != nil {
 			return nil, err
 		}

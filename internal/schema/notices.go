@@ -13,7 +13,6 @@ var Notices = map[string]string{
 	protocol.NoticeMissingData:       "Most subjects lack data",
 	protocol.NoticeMixedSpans:        "Periods of different lengths",
 	protocol.NoticeMixedTypes:        "Reports of different types",
-	protocol.NoticeMovedMidnight:     "A midnight read as a whole day",
 	protocol.NoticeNodeBehind:        "The node is behind",
 	protocol.NoticeStale:             "Old reports",
 	protocol.NoticeTruncated:         "Rows left out",

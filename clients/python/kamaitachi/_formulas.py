@@ -12,6 +12,7 @@ from . import _filters
 from ._asked import Expressions, Names, expressions, names, selected, sort_key
 from ._calls import Request
 from ._columns import texts
+from ._market import eastern_midnights, market_of, stores_instants
 from ._notices import warn
 from ._pages import joined_by_date, paged
 from ._params import Params, encoded
@@ -19,7 +20,7 @@ from ._returns import TRADING_DAY, Performance, returns_request, trading_range
 from ._screens import _knowledge, _page, screen
 from .errors import NotFoundError
 from .table import Table
-from .times import Time, moments, upper
+from .times import Time, as_of, moments, reading
 
 T = TypeVar("T")
 Steps = Generator[Request[Any], Any, T]
@@ -43,7 +44,8 @@ def define(
     """Defines a formula, which queries use like an indicator of the table. It returns the applied index that shows it.
 
     ``format`` is how the results of screens display it, such as ``"0.0%"``. ``topic`` is the universe of functions such as pct.
-    ``fresh``, such as ``"10d"``, leaves subjects with older reports out of that universe; ``""`` clears it.
+    That universe has no overdue or delisted subjects. ``fresh="none"`` keeps them, a span such as ``"0d"`` replaces the table's
+    limit of age, and ``""`` restores it.
     Defining a name again replaces the expression, and keeps the texts that are not given.
     """
     stored = _table((yield _tables()), table)
@@ -87,11 +89,13 @@ def save_screen(
 
     A ``known_at`` that is relative to ``at`` follows the date that ``run_saved`` gives.
     """
-    fields = {**(screen(where, **arguments).fields or {}), "name": name, "title": title, "notices": 0}
+    at = as_of(arguments.pop("at", None))
+    fields = {**(screen(where, **arguments).fields or {}), "at": at, "name": name, "title": title, "notices": 0}
     for key in ("subjects", "report_types"):
         if fields[key] == selected(()):
             raise ValueError(f"{key} is empty, so the saved screen would never have a row: omit it")
-    fields.update(_known(known_at), dates=_dates(dates, every), limit=-1 if limit is None else limit)
+    fields.update({} if known_at is None and dates is None else _known(known_at))
+    fields.update(dates=_dates(dates, every), limit=-1 if limit is None else limit)
     tables = yield _tables()
     owner = _table(tables, fields.pop("table"))["name"]
     others = [t["name"] for t in tables if t["name"] != owner and any(s["name"] == name for s in t["screens"])]
@@ -235,11 +239,16 @@ def _resolve(
     if not name:
         raise NotFoundError(f"unknown saved screen {name!r}")
     known = {} if known_at is None else _known(known_at)
-    asked = {"screen": {"saved": name, "at": upper(at), "known_at": known.pop("known_at", None), **replaced}, "dates": dates, **known}
+    asked = {"screen": {"saved": name, "at": as_of(at), "known_at": known.pop("known_at", None), **replaced}, "dates": dates, **known}
     many: Fields = yield Request("RESOLVE", {"backtest": asked}, lambda response, _: response["backtest"])
     fields = many.pop("screen")
     if not many["dates"] and fields["at"] is None and known.get("known") == _AT_DATE:
         raise ValueError(f"known_at is {known_at!r}, which requires a date in at")
+    if many["dates"] and not many["known"]:  # Nodes of earlier releases have no default.
+        many["known"] = _AT_DATE
+    midnights = eastern_midnights([reading(at)])
+    if midnights and (yield from stores_instants((yield market_of(fields["table"])), fields, midnights)):
+        fields["at"] = midnights[0].date
     return fields, many if many["dates"] else {}
 
 
@@ -296,7 +305,7 @@ def _dates(dates: Union[str, Iterable[Time], None], every: str) -> List[int]:
 
 def _known(known_at: Optional[Time]) -> Fields:
     known, lag, day = _knowledge(known_at)
-    return {"known": 0 if known == _BY_DAY else known, "lag": lag, "known_at": upper(day)}
+    return {"known": 0 if known == _BY_DAY else known, "lag": lag, "known_at": as_of(day)}
 
 
 def _listing(rows: List[Fields], columns: Sequence[str], applied: int) -> Table:

@@ -6,7 +6,7 @@ import datetime as dt
 import functools
 import zoneinfo
 from dataclasses import replace
-from typing import Any, Callable, Dict, Generator, Iterator, List, NamedTuple, Optional, Sequence, Set, Tuple, TypeVar, cast
+from typing import Any, Callable, Dict, Generator, Iterable, Iterator, List, NamedTuple, Optional, Sequence, Set, Tuple, TypeVar, cast
 
 from ._answers import CADENCES, result
 from ._asked import SUPERSEDED, view
@@ -129,20 +129,39 @@ def _convert(market: Market, bounds: Dict[str, Reading]) -> Dict[str, Any]:
     return changed
 
 
-def _days_of_instants(panel: Dict[str, Any], bounds: Dict[str, Reading]) -> Generator[Request[Any], Any, Dict[str, Any]]:
+def _stored_at(screen: Dict[str, Any], seconds: int) -> Request[bool]:
+    """Asks whether a subject of a screen has a report that is dated exactly at a time."""
+    seconds = min(max(seconds, MIN_TIME), MAX_TIME)
+    fields = {"table": screen.get("table", ""), "subjects": screen.get("subjects", []), "limit": 1}
+    return Request("SEARCH", {**fields, "range": {"from": seconds, "to": seconds}}, lambda answer, _: bool(answer["total"]))
+
+
+_MIDNIGHTS = 16  # The days at which a table is examined. They cover the longest closure of a market.
+
+
+def eastern_midnights(times: Iterable[Optional[Reading]]) -> List[Reading]:
+    """Returns the first few of the times that are midnights east of Greenwich."""
+    return [time for time in times if time and time.midnight < time.date][:_MIDNIGHTS]
+
+
+def stores_instants(market: Market, screen: Dict[str, Any], midnights: Sequence[Reading]) -> Generator[Request[Any], Any, bool]:
+    """Returns whether a table stores midnights east of Greenwich as instants, so that the end of a day in UTC would see the report
+    of the next local day. The first of the midnights that has a report decides."""
+    for time in midnights if market.exists and not market.daily else ():
+        if (yield _stored_at(screen, time.date)):
+            return False
+        if (yield _stored_at(screen, time.midnight)) or (yield _stored_at(screen, time.midnight + DAY)):
+            return True
+    return False
+
+
+def _days_of_instants(market: Market, panel: Dict[str, Any], bounds: Dict[str, Reading]) -> Generator[Request[Any], Any, Dict[str, Any]]:
     """Returns the bounds of a panel that move to the day before, because midnights east of Greenwich are stored as instants."""
-
-    def stored(seconds: int) -> Request[bool]:
-        seconds = min(max(seconds, MIN_TIME), MAX_TIME)
-        fields = {"table": panel["screen"].get("table", ""), "subjects": panel["screen"].get("subjects", []), "limit": 1}
-        return Request("SEARCH", {**fields, "range": {"from": seconds, "to": seconds}}, lambda answer, _: bool(answer["total"]))
-
     earlier: Dict[str, Any] = {}
     for name, time in bounds.items():
-        if time.midnight < time.date and not (yield stored(time.date)):
-            inverts = name == "end" and not earlier and panel.get("from") == time.date
-            if not inverts and ((yield stored(time.midnight)) or (yield stored(time.midnight + DAY))):
-                earlier[name] = day_of(time.date - DAY)
+        inverts = name == "end" and not earlier and panel.get("from") == time.date
+        if not inverts and (yield from stores_instants(market, panel["screen"], eastern_midnights([time]))):
+            earlier[name] = day_of(time.date - DAY)
     return earlier
 
 
@@ -175,14 +194,42 @@ def in_market(build: F) -> F:
             if request.operation == "PANEL":
                 if market.daily or not market.exists:
                     return request
-                earlier = yield from _days_of_instants(request.fields or {}, bounds)
+                earlier = yield from _days_of_instants(market, request.fields or {}, bounds)
                 return build(*args, **{**kwargs, **_convert(market, bounds), **earlier})
-            first = yield request
-            return first if request.complete is None else (yield from request.complete(first))
+            return (yield from _whole(request))
 
         return after_market(str(kwargs.get("table", "")), steps)
 
     return cast(F, localized)
+
+
+def on_stored_day(build: F) -> F:
+    """Makes a screen examine its table first, if ``at`` is a midnight east of Greenwich. If the table stores such midnights as
+    instants, the screen is at the first second of the calendar day instead of the last."""
+
+    @functools.wraps(build)
+    def localized(*args: Any, **kwargs: Any) -> Any:
+        midnights = eastern_midnights([reading(kwargs.get("at"))])
+        if not midnights:
+            return build(*args, **kwargs)
+        args, kwargs = tuple(map(_repeatable, args)), {name: _repeatable(value) for name, value in kwargs.items()}
+        request = build(*args, **kwargs)
+        fields = request.fields.get("screen", request.fields)
+
+        def steps(market: Market) -> Generator[Request[Any], Any, Any]:
+            if (yield from stores_instants(market, fields, midnights)):
+                return (yield from _whole(build(*args, **{**kwargs, "at": moment_of(midnights[0].date)})))
+            return (yield from _whole(request))
+
+        return after_market(fields["table"], steps)
+
+    return cast(F, localized)
+
+
+def _whole(request: Request[Any]) -> Generator[Request[Any], Any, Any]:
+    """Returns the result of a request with all its further steps."""
+    first = yield request
+    return first if request.complete is None else (yield from request.complete(first))
 
 
 def _repeatable(value: Any) -> Any:

@@ -1,4 +1,4 @@
-"""Notices: warnings that a result is valid, but probably not what was meant (docs/reference/notices.md)."""
+"""Notices: remarks on a result, such as that its data is delayed (docs/reference/notices.md)."""
 
 from __future__ import annotations
 
@@ -38,28 +38,6 @@ class NoticeWarning(UserWarning):
 def notices_of(answer: Dict[str, Any]) -> Tuple[Notice, ...]:
     """Returns the notices of a response. The field "from" of a remedy is the argument ``start`` here."""
     return tuple(Notice(n["code"], n["count"], n["message"].replace("set from to", "set start to")) for n in answer.get("notices", ()))
-
-
-@dataclass(frozen=True)
-class JoinTimes:
-    """What only the client knows of the times of an as-of join: the node gets seconds."""
-
-    #: It has rows, and none with a time of day.
-    days: bool = False
-    #: The rows whose midnight has become the end of its day, although other rows have times of day.
-    midnights: Sequence[int] = ()
-
-    def complete(self, notices: Tuple[Notice, ...]) -> Tuple[Notice, ...]:
-        """Completes the notices of the node, which may take the end of a day east of Greenwich for a time of day."""
-        if self.days:
-            return tuple(notice for notice in notices if notice.code != "same_day")
-        if not self.midnights:
-            return notices
-        message = (
-            "among times of day, a midnight still means its whole day, and sees what later rows of that day cannot, "
-            f"first in row {self.midnights[0]}; give the times in the zone UTC, as with tz_localize or tz_convert, or write 00:00:01"
-        )
-        return (*notices, Notice("moved_midnight", len(self.midnights), message))
 
 
 def merged(pages: Iterable[Sequence[Notice]]) -> Tuple[Notice, ...]:

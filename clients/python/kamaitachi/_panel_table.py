@@ -10,7 +10,7 @@ from typing import Any, Dict, List, Tuple
 
 from ._answers import _screened, _times, _wrong
 from ._columns import Column, Numbers, texts
-from ._notices import JoinTimes, notices_of
+from ._notices import notices_of
 from .table import _ROWS, Table
 from .times import DAY
 
@@ -52,15 +52,11 @@ class Panel(Table):
     done: int = 0
 
     def __init__(self, days: bool) -> None:
-        self._days, self._rows, self._join = days, 0, JoinTimes()
+        self._days, self._rows = days, 0
         self._keys = _Numbering()
         self._subjects: List[Tuple[array.array[int], bytes]] = []  # by batch: the number of each key, and the key of each row
         self._times: List[bytes] = []  # by batch
         self._values: Dict[str, Tuple[int, Any]] = {}  # the type, and the values or the raw numbers of each batch
-
-    def _joining(self, join: JoinTimes) -> Panel:
-        self._join = join
-        return self
 
     def _add(self, batch: Dict[str, Any], applied: int) -> Panel:
         """Appends a PanelBatch."""
@@ -82,7 +78,7 @@ class Panel(Table):
         self._subjects.append((numbers, batch["subjects"]))
         self._times.append(batch["times"])
         self._rows, self.applied = self._rows + rows, applied
-        self.notices = () if batch["more"] else self._join.complete(notices_of(batch))  # the last batch has all
+        self.notices = () if batch["more"] else notices_of(batch)  # the last batch has all
         self.more, self.done, self.total = bool(batch["more"]), batch["done"], batch["total"]
         return self
 

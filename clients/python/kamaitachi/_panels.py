@@ -11,10 +11,10 @@ from . import _frames, _watch_task, _watch_thread
 from ._asked import Columns, Names, columns_of
 from ._calls import Attempt, Call, Patience, Request
 from ._common import Shared
-from ._market import in_market
+from ._market import Market, after_market, eastern_midnights, in_market, stores_instants
 from ._messages import PANEL, PANEL_BATCH
 from ._msgpack import pack
-from ._notices import JoinTimes, warn
+from ._notices import warn
 from ._panel_table import Panel
 from ._params import Params
 from ._screens import _knowledge, _options, _universe
@@ -22,7 +22,7 @@ from ._session import Demands, Reply
 from ._socket import Late
 from ._watch import Step, Steps, Subscriber
 from .errors import ClosedError, Error
-from .times import DAY, Time, as_day, bounds, day_of, moment_of, moments, reader
+from .times import DAY, Reading, Time, as_day, bounds, day_of, moment_of, moments, reader, time_of_day
 
 _MAX_ROWS = 1_000_000  # of a join
 _MIN_SILENCE = 3.0  # seconds: three heartbeats
@@ -58,7 +58,7 @@ def panel(
     ``panel`` returns all rows, and ``panel_batches`` yields them in parts of a few megabytes.
 
     Each row is as known on its day, unless ``known_at`` is ``"at-1d"``, ``"latest"`` or a day. ``dates`` or ``every`` choose
-    other days, as in ``backtest``. Delisted subjects keep their last values unless ``fresh`` is set, for example to ``"0d"``.
+    other days, as in ``backtest``. A subject has no rows while it is overdue or delisted; ``fresh="0d"`` keeps only the days of its reports.
 
     ``rows`` makes it an as-of join, which returns exactly those rows in their order. It is a list of (subject, time), or a
     pandas, Polars or Arrow frame or a dict with the two columns that ``on`` names.
@@ -80,13 +80,21 @@ def panel(
     fields["dates"] = moments(() if dates is None else dates, every)
     if dates is not None and not fields["dates"]:
         raise ValueError("dates is empty: at least one is required")
-    fields["row_subjects"], fields["row_times"], join = ([], [], JoinTimes()) if rows is None else _rows(rows, on)
-    days = join.days or all(time % DAY == DAY - 1 for time in {*fields["dates"], *fields["row_times"]})
-    return Request("PANEL", fields, lambda batch, applied: Panel(days)._joining(join)._add(batch, applied), needs="panel")
+    fields["row_subjects"], fields["row_times"], written = ([], [], []) if rows is None else _rows(rows, on)
+    days = all(time % DAY == DAY - 1 for time in {*fields["dates"], *fields["row_times"]})
+    request = Request("PANEL", fields, lambda batch, applied: Panel(days)._add(batch, applied), needs="panel")
+    midnights = eastern_midnights(written) if days else []
+
+    def steps(market: Market) -> Generator[Request[Any], Any, Request[Panel]]:
+        if (yield from stores_instants(market, screen, midnights)):
+            fields["row_times"] = [time - time % DAY for time in fields["row_times"]]
+        return request
+
+    return after_market(str(table), steps) if midnights else request
 
 
-def _rows(rows: Any, on: Tuple[str, str]) -> Tuple[List[str], List[Optional[int]], JoinTimes]:
-    """Returns the subjects and times of a join, and how the times were written."""
+def _rows(rows: Any, on: Tuple[str, str]) -> Tuple[List[str], List[int], List[Reading]]:
+    """Returns the subjects and times of a join, and its distinct times as they were written."""
     if isinstance(rows, Iterator):
         rows = list(rows)
     if isinstance(rows, (list, tuple)) and all(isinstance(row, (list, tuple)) for row in rows):
@@ -107,17 +115,20 @@ def _rows(rows: Any, on: Tuple[str, str]) -> Tuple[List[str], List[Optional[int]
     read = list(map(reader(), times))
     if None in read:
         raise ValueError(f"row {read.index(None)} has no time")
-    distinct = [time for time in set(read) if time]
-    intraday = any(time.timed for time in distinct)  # among other times of day, 00:00:00Z is one more
-    seconds = {time: time.date if time.timed or (intraday and time.offset == 0) else time.day_end for time in distinct}
-    moved = {time for time in distinct if intraday and seconds[time] != time.date}
-    midnights = [row for row, time in enumerate(read) if time in moved and _has_clock(times[row])] if moved else []
-    return subjects, [seconds[time] for time in read if time], JoinTimes(not intraday, midnights)
+    distinct = [time for time in dict.fromkeys(read) if time]
+    # Among times of day, a midnight is one more such time, and must not see the day that follows it.
+    intraday = any(time.timed for time in distinct)
+    seconds = [
+        time_of_day(time.midnight) if time.timed or (intraday and _has_clock(given)) else time.day + DAY - 1
+        for time, given in zip(read, times)
+        if time
+    ]
+    return subjects, seconds, distinct
 
 
 def _has_clock(time: Any) -> bool:
     """Reports whether a time was given with a time of day, which may be midnight."""
-    return ":" in time if isinstance(time, str) else type(time) is not dt.date
+    return (":" in time or (time.isdigit() and len(time) > len("20231231"))) if isinstance(time, str) else type(time) is not dt.date
 
 
 class Stream(Subscriber):

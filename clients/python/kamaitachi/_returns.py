@@ -27,7 +27,7 @@ class Performance:
     periods: Table
     #: A row for each subject of each period, with its prices. ``note`` marks those that lacked one.
     holdings: Table
-    #: Why the result is probably not what was meant. Each is also issued as a NoticeWarning.
+    #: Remarks on the result (docs/reference/notices.md). Each is also issued as a NoticeWarning.
     notices: Sequence[Notice] = ()
     #: The daily equity and its drawdown.
     days: Table = field(default_factory=lambda: _figures([], 0))
@@ -39,7 +39,7 @@ class Performance:
 def returns(
     where: str,
     dates: Union[str, Iterable[Time]],
-    known_at: Time,
+    known_at: Optional[Time] = None,
     *,
     price: str,
     benchmark: str = "",

@@ -9,12 +9,14 @@ from typing import Any, Dict, Iterable, Optional, Tuple, Union
 from . import _answers as answers
 from ._asked import Columns, Expressions, Names, columns_of, expressions, selected, selection, sort_key
 from ._calls import Request
+from ._market import on_stored_day
 from ._pages import joined_by_date, paged
 from ._params import Params, encoded
 from .table import Table, joined
-from .times import DAY, MAX_TIME, Time, moments, upper
+from .times import DAY, MAX_TIME, Time, as_of, moments
 
 
+@on_stored_day
 def screen(
     where: str = "",
     *,
@@ -43,11 +45,12 @@ def screen(
     name to expression. Behind an expression of ``sort`` may stand asc or desc. ``top_per=('tag("industry")', 3)`` keeps
     the first three subjects of each industry.
 
-    The universe is chosen as in a snapshot; without topic and subjects it is everybody. ``at`` and ``known_at`` are the
-    moment; names, topics and tags are those of that day, with ``universe_now`` those of today. ``limit=None`` is all rows.
-    ``known_at`` may also be relative to ``at``, as in a screen at many dates.
+    The universe is chosen as in a snapshot; without topic and subjects it is everybody. The screen shows what was known on the date
+    ``at`` (docs/reference/as-of.md), unless ``known_at`` is another day, is relative to ``at``, or is ``"latest"`` for all declarations.
+    Names, topics and tags are those of that date, with ``universe_now`` those of today. ``limit=None`` is all rows.
 
-    ``report_types`` chooses reports as in a snapshot. ``fresh="200d"`` leaves out subjects whose current report is older.
+    ``report_types`` chooses reports as in a snapshot. Overdue and delisted subjects are left out, unless ``subjects`` names them
+    or ``fresh`` is ``"none"``. A span such as ``fresh="5d"`` replaces the table's limit of age.
     ``among`` is a condition that then narrows the universe, before ranks and percentiles see it.
     ``params`` has the values for ``$name`` in the expressions. They are never parsed, so use them for the input of users.
     """
@@ -66,7 +69,7 @@ def screen(
 def backtest(
     where: str,
     dates: Union[str, Iterable[Time]],
-    known_at: Time,
+    known_at: Optional[Time] = None,
     *,
     columns: Columns = (),
     sort: Expressions = (),
@@ -90,9 +93,9 @@ def backtest(
     ``dates`` of the table has a row for each date with its total, also where nobody satisfies the condition.
 
     The dates are a list, or a text: ``"2015-01..2024-12"`` is all month ends of ten years, or with ``every`` the end of
-    each "day", "week" (Sunday) or "month" of the range. ``known_at`` says what was known: ``"at"`` what had been declared
-    by each date, ``"at+30d"`` 30 days later, ``"at-1d"`` a day earlier, a day the same for all dates, and ``"latest"``
-    everything, which looks ahead. offset and limit count at each date. The other arguments are those of a screen.
+    each "day", "week" (Sunday) or "month" of the range. Each date sees what had been declared by then.
+    With ``known_at="at+30d"`` it sees 30 days more, with ``"at-1d"`` a day less, with a day the same for all dates, and with
+    ``"latest"`` everything, which looks ahead. offset and limit count at each date. The other arguments are those of a screen.
     """
     known, lag, day = _knowledge(known_at)
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, None, day, table)
@@ -113,12 +116,15 @@ def backtest(
 
 def _knowledge(known_at: Optional[Time]) -> Tuple[int, int, Optional[Time]]:
     """Returns what a back-test knows at each date, as the protocol says it, and the day where it is one."""
+    if known_at is None:
+        return 2, 0, None
     if known_at == "latest":
         return 3, 0, None
     lag = re.fullmatch(r"at(?:([+-]\d+)d)?", known_at) if isinstance(known_at, str) else None
     return (2, int(lag[1] or 0), None) if lag else (1, 0, known_at)
 
 
+@on_stored_day
 def groups(
     by: str,
     where: str = "",
@@ -151,8 +157,8 @@ def groups(
     """
     dated: Dict[str, Any] = {}
     if dates is not None:
-        if at is not None or known_at is None:
-            raise ValueError("dates requires known_at, and cannot be combined with at")
+        if at is not None:
+            raise ValueError("dates cannot be combined with at")
         known, lag, known_at = _knowledge(known_at)
         dated = {"dates": moments(dates, every), "known": known, "lag": lag}
         if not dated["dates"]:
@@ -170,6 +176,7 @@ def groups(
     return paged(page, offset, limit, joined_by_date if dated else joined)
 
 
+@on_stored_day
 def explain(
     subject: str,
     where: str = "",
@@ -191,8 +198,8 @@ def explain(
     params: Params = None,
 ) -> Request[Table]:
     """Asks why a subject satisfies the condition of a screen, or not: a row for each part of its expressions, with
-    its value and the report that it came from. ``failed`` marks the reasons why not. If ``fresh`` or ``among`` left the
-    subject out, ``excluded_by`` of the table names that argument, and the rows explain its condition."""
+    its value and the report that it came from. ``failed`` marks the reasons why not. If the subject is not in the universe,
+    ``excluded_by`` of the table is "fresh" (it is too old, or delisted) or "among", and the rows explain that condition."""
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, at, known_at, table)
     _options(fields, among, fresh, report_types, params)
     fields.update(columns=columns_of(columns), sort=[sort_key(key) for key in expressions(sort)])
@@ -214,12 +221,14 @@ def _options(fields: Dict[str, Any], among: str, fresh: str, report_types: Optio
 
 def _known_at(at: Optional[Time], known_at: Optional[Time]) -> Optional[int]:
     """Returns known_at of a single screen: what a back-test would know at its date."""
+    if known_at is None:
+        return None
     known, lag, day = _knowledge(known_at)
     if known == 1:
-        return upper(day)
-    seconds = upper(at)
+        return as_of(day)
+    seconds = as_of(at)
     if known == 3:
-        return None if seconds is None else MAX_TIME  # unlike None, this gets no notice of look-ahead
+        return None if seconds is None else MAX_TIME  # None would mean "at"
     if seconds is None:
         raise ValueError(f"known_at is {known_at!r}, which requires a date in at")
     return seconds + lag * DAY
@@ -238,7 +247,7 @@ def _universe(
     table: Union[str, int],
 ) -> Dict[str, Any]:
     """Returns the fields that say of whom, and of which moment, a condition is asked."""
-    fields: Dict[str, Any] = {"table": str(table), "where": where, "at": upper(at), "known_at": _known_at(at, known_at)}
+    fields: Dict[str, Any] = {"table": str(table), "where": where, "at": as_of(at), "known_at": _known_at(at, known_at)}
     fields["universe_at"] = int(universe_now)
     if tag:
         fields["selection"] = selection(topic, tag, keyword, exact)

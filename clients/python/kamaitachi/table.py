@@ -72,7 +72,7 @@ class Table:
     dates: Optional[Table] = None
     #: Why the result is probably not what was meant. Each is also issued as a NoticeWarning. Of a back-test: one for each code.
     notices: Sequence[Notice] = ()
-    #: Of an explanation: "fresh" or "among" if that argument removed the subject from the universe; else None.
+    #: Of an explanation: "fresh" if the subject is too old or delisted, "among" if that argument left it out; else None.
     excluded_by: Optional[str] = None
 
     _formats: Mapping[str, str] = {}  # by column; they change only what is displayed

@@ -14,7 +14,7 @@ at, known_at) its last, and as the date of a report its last day.
 
 Midnight in a time zone is that calendar day as a report or declare date, which is stored as 00:00 UTC.
 As a bound it includes both that stored date and the moment itself, so the value that wrote a report
-also finds it. For an exact bound, convert the moment to UTC. In panels, joins and the dates of backtests,
+also finds it. For an exact bound, convert the moment to UTC. In screens, panels, joins and backtests,
 it is the whole calendar day.
 
 A table with a market zone converts the dates of reports and the bounds of their ranges: see _market.py.
@@ -62,12 +62,6 @@ class Reading(NamedTuple):
     def day(self) -> int:
         """The start of the calendar day on its own clock."""
         return (self.date + (self.offset or 0)) // DAY * DAY if self.timed else self.date
-
-    @property
-    def day_end(self) -> int:
-        """The last second of day, in UTC or on its own clock, whichever comes first. East of Greenwich the UTC day includes the
-        next local midnight, at which the next day's report may be stored."""
-        return self.day + DAY - 1 - max(self.offset or 0, 0)
 
     @property
     def midnight(self) -> int:
@@ -143,6 +137,19 @@ def as_day(time: Optional[Time], utc: bool = True) -> Optional[Time]:
     """Returns a midnight in a time zone as its calendar day, and any other time as it is. Without utc, 00:00:00Z stays a moment."""
     read = reading(time)
     return day_of(read.date) if read and not read.timed and (read.offset or (utc and read.offset == 0)) else time
+
+
+def as_of(time: Optional[Time]) -> Optional[int]:
+    """Returns a time as ``at`` or ``known_at`` of a screen; None stays None. A midnight in a time zone other than UTC is the end
+    of its calendar day."""
+    read = reading(time)
+    return time_of_day(read.date) if read and read.timed else upper(as_day(time, utc=False))
+
+
+def time_of_day(seconds: int) -> int:
+    """Returns an instant so that a node takes it for a time of day. The opening in Tokyo is at 00:00:00Z, which would be a day
+    and see that day's close, so it moves one second on."""
+    return seconds if seconds % DAY else seconds + 1
 
 
 def _edge(time: Optional[Time], edge: int) -> Optional[int]:
@@ -252,8 +259,10 @@ def moments(times: Union[str, Iterable[Time]], every: str = "") -> List[int]:
     ranges = False
     for time in times.split(",") if isinstance(times, str) else times:
         first, dots, last = time.partition("..") if isinstance(time, str) else (time, "", "")
-        begin = as_day(first, utc=bool(dots))
-        seconds, end = lower(begin) if dots and every else upper(begin), upper(as_day(last) if dots else begin)
+        if dots:
+            seconds, end = (lower if every else upper)(as_day(first)), upper(as_day(last))
+        else:
+            seconds = end = as_of(first)
         if seconds is None or end is None or end < seconds:
             raise ValueError(f"{time!r} is neither a time nor a range of months")
         found += _ends(seconds, end, every) if dots else [seconds]

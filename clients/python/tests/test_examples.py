@@ -25,7 +25,7 @@ class Examples(unittest.TestCase):
         filters = contextlib.ExitStack()
         filters.enter_context(warnings.catch_warnings())
         self.addCleanup(filters.close)
-        warnings.filterwarnings("error", "same_day|moved_midnight|late_ranks|stale_universe", NoticeWarning)
+        warnings.filterwarnings("error", "late_ranks", NoticeWarning)
 
     def test_the_examples_of_the_readme(self) -> None:
         blocks = re.findall(r"```python\n(.*?)```", README.read_text(encoding="utf-8"), re.S)

@@ -43,6 +43,7 @@ class Pages(unittest.TestCase):
         path = Path(cls.node.dir, "crowd.csv")
         path.write_text("\n".join(lines))
         cls.node.command("import", str(path))
+        cls.node.command("catalog", "set", "-overdue", "never")  # "long" has a report each year, and the crowd ends in 2023
         cls.client = kamaitachi.Client(cls.node.native, timeout=60)
         cls.addClassCleanup(cls.client.close)
 

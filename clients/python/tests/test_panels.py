@@ -44,15 +44,28 @@ class Panels(unittest.TestCase):
     def panel(self, columns="close", **options):
         return self.client.panel(columns, **{"table": "px", "fresh": "0d", **options})
 
-    def test_the_remedies_of_a_join_with_times_of_day_work(self) -> None:
-        times = [dt.datetime(2024, 1, 3, 9), dt.datetime(2024, 1, 3)]
-        with self.assertWarns(NoticeWarning):
-            joined = self.panel(rows=[("a", time) for time in times])
-        self.assertEqual([notice.code for notice in joined.notices], ["same_day", "moved_midnight"])
-        in_utc = [time.replace(tzinfo=dt.timezone.utc) for time in times]
-        joined = self.panel(rows=[("a", time) for time in in_utc], known_at="at-1d", fresh="5d")
-        self.assertEqual((joined.notices, list(joined["date"]), list(joined["close"])), ((), in_utc, [8, 8]))
-        self.assertEqual(self.panel(rows=[("a", "2024-01-03T00:00:00+08:00")]).notices, ())
+    def test_a_time_of_day_does_not_see_the_close_of_its_day(self) -> None:
+        times = [dt.datetime(2024, 1, 3, 9), dt.datetime(2024, 1, 3), "2024-01-03T09:00:00+09:00", "2024-01-03T00:00:00-05:00", DAYS[1]]
+        joined = self.panel(rows=[("a", time) for time in times], fresh="")
+        self.assertEqual((joined.notices, list(joined["close"])), ((), [8, 8, 8, 8, 10]))
+        self.assertEqual([time.strftime("%T") for time in joined["date"]], ["09:00:00", "00:00:01", "00:00:01", "05:00:00", "23:59:59"])
+
+    def test_a_local_midnight_is_its_calendar_day(self) -> None:
+        for offset in ("+09:00", "-05:00"):
+            midnights = [f"{day}T00:00:00{offset}" for day in DAYS[:2]]
+            joined = self.panel(rows=[("a", time) for time in midnights])
+            self.assertEqual((joined.notices, list(joined)), ((), [("a", DAYS[0], 8), ("a", DAYS[1], 10)]))
+            for name in ("at", "known_at"):
+                screens = [self.client.screen(table="px", subjects="a", columns="close", **{name: time}) for time in midnights]
+                self.assertEqual([table["close"][0] for table in screens], [8, 10])
+            self.assertEqual(list(self.client.backtest("", midnights, table="px", subjects="a", columns="close")["close"]), [8, 10])
+
+    def test_a_day_sees_nothing_of_the_next_if_midnights_are_stored_as_instants(self) -> None:
+        self.client.put_tables([{"name": "instants", "cadence": "day", "indicators": [{"id": "close"}]}])
+        self.client.put([{"subject": "a", "report_date": f"2024-01-0{day - 1}T15:00:00Z", "close": day} for day in (8, 9)], table="instants")
+        midnight = "2024-01-08T00:00:00+09:00"
+        self.assertEqual(list(self.client.panel("close", table="instants", rows=[("a", midnight)])["close"]), [8])
+        self.assertEqual(list(self.client.screen(table="instants", columns="close", at=midnight)["close"]), [8])
 
     def test_both_clients_return_the_rows_whole_and_in_batches(self):
         options = {"table": "px", "fresh": "0d", "where": "close > $least", "params": {"least": 1}}
@@ -89,9 +102,9 @@ class Panels(unittest.TestCase):
 
     def check_frames(self, frame_of, convert, rows_of):
         """Compares the frame of a result with its rows, for days, for times, and without rows."""
-        noon = dt.datetime(2024, 1, 2, 12, tzinfo=dt.timezone.utc)
+        noon = dt.datetime(2024, 1, 3, 12, tzinfo=dt.timezone.utc)  # It sees the close of the day before.
         for times in ([*DAYS, DAYS[0]], [noon] * 3):
-            result = self.panel(COLUMNS, rows=frame_of({"k": ["a", "none", "b"], "t": times}), on=("k", "t"))
+            result = self.panel(COLUMNS, rows=frame_of({"k": ["a", "none", "b"], "t": times}), on=("k", "t"), fresh="")
             self.assertEqual(result[0], ("a", times[0], 8, True, "A", ["t"], DAYS[0]))
             self.assertEqual(rows_of(convert(result)), rows_of(convert(super(type(result), result))))
         self.assertEqual(convert(self.panel(COLUMNS, start="2030")).shape, (0, 7))

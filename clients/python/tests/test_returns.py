@@ -68,8 +68,8 @@ class Returns(unittest.TestCase):
 
     def test_groups_at_many_dates(self):
         options = {"table": "px", "columns": "next = mean(ahead(close, 1d))", "fresh": "5d"}
-        table = self.client.groups("ntile(x, 2)", dates="2024-01..2024-02", known_at="at", **options)
+        table = self.client.groups("ntile(x, 2)", dates="2024-01..2024-02", **options)
         self.assertEqual([(row["at"].month, row["group"], row["next"]) for row in table], [(1, "1", 10), (1, "2", 10), (2, "1", 15)])
         self.assertEqual(list(table.dates["groups"]), [2, 1])
-        with self.assertRaisesRegex(ValueError, "requires known_at"):
-            self.client.groups("x", dates=MONTHS)
+        with self.assertRaisesRegex(ValueError, "cannot be combined with at"):
+            self.client.groups("x", dates=MONTHS, at="2024-01")

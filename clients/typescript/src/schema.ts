@@ -617,7 +617,7 @@ export interface components {
             universe?: components["schemas"]["Universe"];
             /** @description Use the latest reports dated up to this time */
             at?: string | number;
-            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
+            /** @description Use only data declared by this time. May also be `at` (the default), `at+30d`, `at-1d`, or `latest` for all declarations */
             known_at?: string | number;
             /**
              * @description Use today's names, topics and tags instead of those on the date `at`
@@ -646,7 +646,7 @@ export interface components {
             limit?: number;
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
-            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
+            /** @description Leave out subjects whose current report is older than this span, such as 5d, instead of the table's limit; none keeps overdue and delisted subjects */
             fresh?: string;
             /** @description Only these report types */
             report_types?: string | string[];
@@ -666,7 +666,7 @@ export interface components {
             applied_index: number;
             data: components["schemas"]["ExplainedPart"][];
             /**
-             * @description The option that removed the subject from the universe; `data` then explains that option's condition
+             * @description Why the subject is not in the universe: `fresh` if it is too old or delisted, or `among`. `data` then explains that condition
              * @enum {string}
              */
             excluded_by?: "fresh" | "among";
@@ -754,7 +754,7 @@ export interface components {
             format?: string;
             /** @description The universe of functions such as `rank`; by default all subjects */
             topic?: string;
-            /** @description Exclude from the formula's universe the subjects whose current report is older than this span, such as `10d` */
+            /** @description Exclude from the formula's universe the subjects whose current report is older than this span, such as `5d`, instead of the table's limit; `none` keeps overdue and delisted subjects */
             fresh?: string;
             /** @description Delete the formula; give only its `id` */
             delete?: boolean;
@@ -819,7 +819,7 @@ export interface components {
              * @enum {string}
              */
             every?: "day" | "week" | "month";
-            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
+            /** @description Use only data declared by this time. May also be `at` (the default), `at+30d`, `at-1d`, or `latest` for all declarations */
             known_at?: string | number;
             /**
              * @description Use today's names, topics and tags instead of those on the date `at`
@@ -846,7 +846,7 @@ export interface components {
             limit?: number;
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
-            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
+            /** @description Leave out subjects whose current report is older than this span, such as 5d, instead of the table's limit; none keeps overdue and delisted subjects */
             fresh?: string;
             /** @description Only these report types */
             report_types?: string | string[];
@@ -1067,9 +1067,9 @@ export interface components {
              */
             reply_bytes: number;
         };
-        /** @description A warning that a valid result is probably not what was meant. See docs/reference/notices.md */
+        /** @description A remark on a result, such as that its data is delayed or missing. See docs/reference/notices.md */
         Notice: {
-            /** @description assumed_fiscal_year, data_late, feed_stopped, intraday, late_ranks, look_ahead, missing_data, mixed_spans, mixed_types, moved_midnight, node_behind, old_window, same_day, stale, stale_universe, truncated, unadjusted_price, unknown_key, unknown_subjects or zero_price; later versions may add codes */
+            /** @description assumed_fiscal_year, data_late, feed_stopped, intraday, late_ranks, look_ahead, missing_data, mixed_spans, mixed_types, node_behind, stale, truncated, unadjusted_price, unknown_key, unknown_subjects or zero_price; later versions may add codes */
             code: string;
             /**
              * Format: int64
@@ -1131,7 +1131,7 @@ export interface components {
             columns?: (string | components["schemas"]["ScreenColumn"])[];
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
-            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
+            /** @description Leave out subjects whose current report is older than this span, such as 5d, instead of the table's limit; none keeps overdue and delisted subjects */
             fresh?: string;
             /** @description Only these report types */
             report_types?: string | string[];
@@ -1357,7 +1357,7 @@ export interface components {
             universe?: components["schemas"]["Universe"];
             /** @description 2 to 5,000 ascending dates, or a range such as `2016-01..2016-12` */
             at?: (string | number) | (string | number)[];
-            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
+            /** @description Use only data declared by this time. May also be `at` (the default), `at+30d`, `at-1d`, or `latest` for all declarations */
             known_at?: string | number;
             /**
              * @description Use today's names, topics and tags instead of those on the date `at`
@@ -1386,7 +1386,7 @@ export interface components {
             limit?: number;
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
-            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
+            /** @description Leave out subjects whose current report is older than this span, such as 5d, instead of the table's limit; none keeps overdue and delisted subjects */
             fresh?: string;
             /** @description Only these report types */
             report_types?: string | string[];
@@ -1446,7 +1446,7 @@ export interface components {
             universe?: components["schemas"]["Universe"];
             /** @description Use the latest reports dated up to this time. For many dates, give a list of up to 5,000 or a range such as `2016-01..2016-12` */
             at?: (string | number) | (string | number)[];
-            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
+            /** @description Use only data declared by this time. May also be `at` (the default), `at+30d`, `at-1d`, or `latest` for all declarations */
             known_at?: string | number;
             /**
              * @description Use today's names, topics and tags instead of those on the date `at`
@@ -1473,7 +1473,7 @@ export interface components {
             limit?: number;
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
-            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
+            /** @description Leave out subjects whose current report is older than this span, such as 5d, instead of the table's limit; none keeps overdue and delisted subjects */
             fresh?: string;
             /** @description Only these report types */
             report_types?: string | string[];
@@ -1547,7 +1547,7 @@ export interface components {
             universe?: components["schemas"]["Universe"];
             /** @description Use the latest reports dated up to this time. For many dates, give a list of up to 5,000 or a range such as `2016-01..2016-12` */
             at?: (string | number) | (string | number)[];
-            /** @description Use only data declared by this time. May also be `at`, `at+30d`, `at-1d` or `latest`. Required with many dates */
+            /** @description Use only data declared by this time. May also be `at` (the default), `at+30d`, `at-1d`, or `latest` for all declarations */
             known_at?: string | number;
             /**
              * @description Use today's names, topics and tags instead of those on the date `at`
@@ -1576,7 +1576,7 @@ export interface components {
             limit?: number;
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
-            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
+            /** @description Leave out subjects whose current report is older than this span, such as 5d, instead of the table's limit; none keeps overdue and delisted subjects */
             fresh?: string;
             /** @description Only these report types */
             report_types?: string | string[];

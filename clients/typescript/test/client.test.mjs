@@ -37,9 +37,9 @@ await client.post("/api/v2/tables", [{ name: "px", cadence: "day", indicators: [
 await tick()
 
 test("a panel has its notices", async () => {
-  const rows = [{ subject: "s1", date: "2024-01-02T09:00:00Z" }]
+  const rows = [{ subject: "nobody", date: "2024-01-02" }, { subject: "s1", date: "2024-01-02" }]
   const { response, notices } = await client.panelWithNotices({ table: "px", columns: ["volume"], rows }, { format: "csv" })
-  assert.deepEqual(notices.map(notice => notice.code), ["same_day"])
+  assert.deepEqual(notices.map(notice => notice.code), ["unknown_subjects"])
   assert.match(await response.text(), /,7\n$/)
 })
 

@@ -63,7 +63,7 @@ func (d *dateFlags) dates() ([]int64, error) {
 
 // defineKnownAt defines -known-at, which sets q.KnownAt if it is a date.
 func (d *dateFlags) defineKnownAt(f *pflag.FlagSet, q *protocol.Screen) {
-	f.Func("known-at", "only reports declared by this `date` or UTC second, or by \"at\", \"at+30d\", \"at-1d\" or \"latest\"",
+	f.Func("known-at", "only reports declared by this `date` or UTC second, or by \"at\" (default), \"at+30d\" or \"at-1d\"; \"latest\" sees all",
 		func(v string) error {
 			noteWritten(f, "known-at", v)
 			var ok bool
@@ -71,7 +71,7 @@ func (d *dateFlags) defineKnownAt(f *pflag.FlagSet, q *protocol.Screen) {
 				q.KnownAt = protocol.Instant{}
 				return nil
 			}
-			seconds, err := reaching(v)
+			seconds, err := times.AsOf(v)
 			d.known, d.lag, q.KnownAt = protocol.KnownUnsaid, 0, protocol.At(seconds)
 			return err
 		})
@@ -85,9 +85,7 @@ func (d *dateFlags) resolve(q *protocol.Backtest) error {
 			return usageError("-at: %v", err)
 		}
 		if len(dates) > 1 || strings.Contains(d.at, "..") {
-			if q.Dates, q.Known, q.Lag = dates, d.known, d.lag; q.KnownAt.Given {
-				q.Known = protocol.KnownByDay
-			}
+			q.Dates, q.Known, q.Lag = dates, d.known, d.lag
 			return nil
 		}
 		q.At = protocol.At(dates[0])

@@ -173,7 +173,7 @@ func (c *catalogChange) warnOfUnusedTypes(ctx context.Context, to *client.Client
 	}
 	for _, typ := range t.ReportTypes {
 		var found protocol.ScreenResult
-		err := to.Screen(ctx, &protocol.Screen{Table: t.Name, ReportTypes: []string{typ}, Limit: 1}, &found)
+		err := to.Screen(ctx, &protocol.Screen{Table: t.Name, ReportTypes: []string{typ}, Fresh: protocol.FreshNone, Limit: 1}, &found)
 		if errors.Is(err, protocol.ErrForbidden) { // the user may not read
 			return nil
 		}

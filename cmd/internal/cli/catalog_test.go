@@ -64,7 +64,7 @@ func TestDefaultReportTypesChooseAmongSeveral(t *testing.T) {
 
 	load("40_tushare_adjusted_base.csv", "-map tushare", "!warning")
 	s.ok("screen -o csv -table t40 -columns y=round(yoy(revenue),9)", ",0.2\n")
-	s.ok("screen -o csv -table t40 -at 2023-03-31 -columns report_type,revenue", ",ytd_adjusted,125\n")
+	s.ok("screen -o csv -table t40 -at 2023-03-31 -known-at latest -columns report_type,revenue", ",ytd_adjusted,125\n")
 	s.ok("screen -o csv -table t40 -known-at 2023-12-31 -columns report_type,revenue", ",ytd,100\n")
 
 	load("41_tushare_single_quarters.csv", "-map tushare", "2 skipped")

@@ -38,7 +38,7 @@ kamaitachi help functions lists the functions of expressions, and help FUNCTION 
 	Examples: `
   kamaitachi demo -live     # a fictional market with moving prices, and a web console
   kamaitachi node -sample   # a node with real SEC filings; then, in a second terminal:
-  kamaitachi screen 'net_margin > 20%' -columns revenue_ttm,net_margin -sort revenue_ttm -at 2016-12-31 -known-at at -fresh 200d
+  kamaitachi screen 'net_margin > 20%' -columns revenue_ttm,net_margin -sort revenue_ttm -at 2016-12-31
 `}
 
 // serverSection is the heading of the commands that run servers.

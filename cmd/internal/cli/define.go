@@ -23,7 +23,7 @@ var catalogDefineText = command.Text{
 		"title,\nunit, format, topic and fresh that are not given. All definitions take effect together, or none does.",
 	Examples: `
   kamaitachi catalog define -table finance 'leverage = assets / equity' -title 'assets to equity' -format 0.0
-  kamaitachi catalog define 'size = pct(revenue_ttm)' -topic us_listed -fresh 400d -format 0%
+  kamaitachi catalog define 'size = pct(revenue_ttm)' -topic us_listed -format 0%
   # These need a table of prices:
   kamaitachi catalog define -table finance 'pe = px.close / ttm(eps_diluted)' -title 'price to earnings' -format 0.0
   kamaitachi catalog define -table px 'market = mean(close / ago(close, 1d) - 1)' -fresh 0d

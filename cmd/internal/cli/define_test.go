@@ -62,7 +62,7 @@ func TestSavedScreensRunByName(t *testing.T) {
 	for line, want := range map[string]string{
 		"screen -saved bset": `did you mean "best"`, "screen profit>1 -saved best": "can be overridden", "screen -saved best -table finance": "is about table",
 		"catalog save best proft>1 -table t": "proft", "catalog save x -table t -topic small": "small", "catalog save x -table t -fresh 3": "fresh:",
-		"catalog save x -table t -at 2023,2024": "known_at: required", "catalog save x -table t -limit 20000": "limit",
+		"catalog save x -table t -limit 20000":   "limit",
 		"delete -table t -indicator profit -yes": `saved screen "best" would no longer run`,
 	} {
 		s.pipe("", 1, line, want)

@@ -35,6 +35,9 @@ func explainCommand(l link) *cobra.Command {
 			if err := dates.resolveKnownAt(&q.Screen); err != nil {
 				return err
 			}
+			if q.Saved != "" && dates.known == protocol.KnownLatest { // The saved screen may have a date.
+				q.KnownAt = protocol.At(protocol.MaxTime)
+			}
 			if err := l.resolveSaved(ctx, f, &q); err != nil {
 				return err
 			}
@@ -125,7 +128,7 @@ func analysisFlags(f *pflag.FlagSet, l *link, q *protocol.Screen) func(ctx conte
 func verdict(e *protocol.Explanation) string {
 	switch {
 	case e.ExcludedBy == protocol.ExcludedByFresh:
-		return e.Subject.Subject + " is left out by -fresh: its current report is too old"
+		return e.Subject.Subject + " is left out because its current report is too old, or it is delisted; -fresh none keeps it"
 	case e.ExcludedBy == protocol.ExcludedByAmong:
 		return e.Subject.Subject + " is left out by -among, because of the parts marked as failed"
 	case !e.Member:
@@ -152,8 +155,11 @@ func explanationGrid(e *protocol.Explanation, indent bool) *grid {
 		if indent {
 			text = strings.Repeat("  ", p.Depth) + text
 		}
-		row := []cell{textCell(p.In), textCell(text), screenCell(&p.Value, 0), {text: "true", number: true, none: !p.Failed},
-			dayCell(p.ReportDate), dayCell(p.DeclareDate)}
+		failed := cell{none: true}
+		if p.Failed {
+			failed = cell{text: "true", number: true}
+		}
+		row := []cell{textCell(p.In), textCell(text), screenCell(&p.Value, 0), failed, dayCell(p.ReportDate), dayCell(p.DeclareDate)}
 		if !indent {
 			row = append(row, intCell(int64(p.Depth)))
 		}

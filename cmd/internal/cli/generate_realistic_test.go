@@ -71,11 +71,13 @@ func TestEngineGivesTheTrueFiguresOfTheRealisticMarket(t *testing.T) {
 	for i, day := range market.Days {
 		want := map[string]map[string]float64{}
 		for _, c := range companies {
-			if len(c.BarsUntil(day)) > 0 && (!c.Delisted.Given || day < c.Delisted.Seconds) {
+			bars := c.BarsUntil(day)
+			trades := len(bars) > 0 && day-bars[len(bars)-1].Day <= 14*protocol.SecondsPerDay // After a longer halt, it is overdue.
+			if trades && (!c.Delisted.Given || day < c.Delisted.Seconds) {
 				want[c.Key] = trueFigures(c, day, market.USD[c.Exchange.Currency][i])
 			}
 		}
-		q.At, q.KnownAt = protocol.At(day), protocol.At(day)
+		q.At = protocol.At(day)
 		var r protocol.ScreenResult
 		if err := n.Screen(t.Context(), &q, &r); err != nil || len(r.Rows) != len(want) {
 			t.Fatalf("day %d has %d stocks, want %d: %v", i, len(r.Rows), len(want), err)

@@ -132,9 +132,11 @@ func (a *asked) convertBounds(ctx context.Context, c *client.Client, f *pflag.Fl
 	return nil
 }
 
-// convertPanel converts the range of a panel. It connects only if that depends on the table.
-func convertPanel(ctx context.Context, l *link, q *protocol.Panel) error {
+// convertPanel converts the range of a panel, or the days of a join. It connects only if that
+// depends on the table.
+func convertPanel(ctx context.Context, l *link, q *protocol.Panel, join *times.Join) error {
 	b := boundsOf(l.set)
+	b.Midnights = join.Midnights
 	if !b.Given() {
 		return nil
 	}

@@ -20,7 +20,7 @@ func TestOptionsAndNoticesOfCommands(t *testing.T) {
 		"screen -at 2021-02-07 -known-at at-1d -fresh 6m":                    {"a,a\n", ""},
 		"screen -at 2021-01-31 -known-at latest -fresh 6m":                   {"a,a\nb,b\n", ""},
 		"groups -by category -at 2021-02-01 -known-at at -columns n=count()": {"stock,2", ""},
-		"screen -at 2021-01-31 -fresh 6m":                                    {"a,a\nb,b\n", "notice: look_ahead: the reports of 2 subjects were declared after 2021-01-31; set -known-at to 2021-01-31\n"},
+		"screen -at 2021-01-31":                                              {"c,c\n", ""},
 		"screen -sort x -limit 1 -at 2021-01-31..2021-02-14 -every week -known-at at": {"2021-01-31,c,c\n2021-02-07,c,c\n2021-02-14,c,c\n",
 			"notice: mixed_types: at 2 of 3 dates, such as 2021-02-07: " + mixed},
 	} {
@@ -31,7 +31,7 @@ func TestOptionsAndNoticesOfCommands(t *testing.T) {
 	}
 	for args, want := range map[string]string{
 		"explain c -among x<3":  "c is left out by -among",
-		"explain c -fresh 1d":   "c is left out by -fresh",
+		"explain c -fresh 1d":   "c is left out because its current report is too old",
 		"screen -among y<3":     `among: column 1: found "y"`,
 		"screen -known-at at":   "requires a date in -at",
 		"screen -every day":     "every requires a range",

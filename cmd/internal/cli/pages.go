@@ -182,9 +182,7 @@ func fetchBacktest(ctx context.Context, c *client.Client, q protocol.Backtest) (
 		if !paged || r.Kept-max(q.Offset, 0) <= protocol.MaxLimit {
 			continue
 		}
-		single := q.Single(i)
-		single.Notices = q.Notices && q.Known != protocol.KnownLatest // it would report the look-ahead that was requested
-		whole, err := fetchScreen(ctx, c, single)
+		whole, err := fetchScreen(ctx, c, q.Single(i))
 		if err != nil {
 			return nil, err
 		}

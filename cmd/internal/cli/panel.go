@@ -21,11 +21,11 @@ import (
 var panelText = command.Text{
 	Name: "panel", Args: "[flags] [FILE]", Short: "write the columns of a screen for all subjects on many days",
 	Long: "Writes the rows of each day's screen, as known on that day, to standard output or to FILE, whose extension selects CSV,\n" +
-		"NDJSON, Arrow or Parquet. Delisted subjects keep their last values unless -fresh is set. With -rows it is an as-of join.\n" +
+		"NDJSON, Arrow or Parquet. A subject has no rows while it is overdue or delisted. With -rows it is an as-of join.\n" +
 		"docs/reference/queries.md#panels has the rules.",
 	FlagGroups: panelGroups,
 	Examples: `
-  kamaitachi panel -table finance -columns revenue_ttm,net_margin -from 2016 -to 2016 -every month -fresh 200d monthly.csv
+  kamaitachi panel -table finance -columns revenue_ttm,net_margin -from 2016 -to 2016 -every month monthly.csv
   printf 'ticker,day\nus:AAPL,2016-11-15\n' | kamaitachi panel -table finance -columns revenue_ttm -rows - -on ticker,day
   kamaitachi generate -daily -subjects 50 -days 500 | kamaitachi import - -create -table px -cadence day  # fictional prices
   kamaitachi panel -table px -columns 'close, trend = close / mean(close, 20d)' -fresh 0d -from 2023 -to 2023 factors.parquet
@@ -68,7 +68,7 @@ func panelCommand(l link) *cobra.Command {
 			if err := join.read(ctx, f, l.In, &q); err != nil {
 				return err
 			}
-			if err := convertPanel(ctx, &l, &q); err != nil {
+			if err := convertPanel(ctx, &l, &q, &join.found); err != nil {
 				return err
 			}
 			if err := times.SetPanelDates(&q, dates.at, dates.every); err != nil {
@@ -116,7 +116,7 @@ func writePanel(ctx context.Context, l *link, q *protocol.Panel, join *times.Joi
 		_ = bar.Finish() // likewise
 	}
 	if err == nil {
-		printNotices(l.Err, join.Notices(notices))
+		printNotices(l.Err, notices)
 		fmt.Fprintf(l.Err, "wrote %d rows in %.2f s\n", rows, time.Since(began).Seconds())
 	}
 	return err

@@ -26,8 +26,8 @@ func TestPanelCommand(t *testing.T) {
 		{"-from 2030", "subject,date,close\nwrote 0 rows"},
 		{"-rows " + own, "a,2024-03-01,15\na,2024-04-01,12\n"},
 		{rows("Trades\nDay;Ticker\n2024-03-01 00:00:00;a\n\n20240131;z\n") + " -on ticker,day", "a,2024-03-01,15\nz,2024-01-31,\n"},
-		{rows("subject,date\na,2024-03-01 08:00:00\na,2024-04-01\n") + " -time-zone Asia/Shanghai", "a,2024-03-01,15\na,2024-04-01T23:59:59Z,12\n"},
-		{rows("subject,date\na,2024-03-01 07:00:00\na,2024-03-01 00:00:00\n") + " -time-zone Asia/Shanghai", "a,2024-02-29T23:00:00Z,10\na,2024-03-01T23:59:59Z,15\n"},
+		{rows("subject,date\na,2024-03-01 08:00:00\na,2024-04-01\n") + " -time-zone Asia/Shanghai", "a,2024-03-01T00:00:01Z,10\na,2024-04-01T23:59:59Z,12\n"},
+		{rows("subject,date\na,2024-03-01 07:00:00\na,2024-03-01 00:00:00\n") + " -time-zone Asia/Shanghai", "a,2024-02-29T23:00:00Z,10\na,2024-02-29T16:00:00Z,10\n"},
 		{rows("subject,date\na,01/03/2024\n") + " -date-layout DD/MM/YYYY", "a,2024-03-01,15\n"},
 		{rows("subject,date\na,01/03/2024\n"), "-date-layout"},
 		{rows("subject,date\na,\n"), "line 2: a row needs both"},
@@ -46,23 +46,23 @@ func TestPanelCommand(t *testing.T) {
 	}
 }
 
-func TestRemediesOfJoinsWork(t *testing.T) {
+func TestTimesOfJoins(t *testing.T) {
 	env := openPrices(t)
 	outputOf(t, env, "import", "-table", "timed", "-create", "-cadence", "day", tempFile(t, "v.csv", "subject,report_date,declare_date,close\n"+
 		"a,2024-01-03,2024-01-03T15:00:00Z,1\na,2024-01-04,2024-01-04T15:00:00Z,2\n"))
-	for _, c := range []struct{ flags, rows, value, notice string }{
-		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04 00:00:00", "2", "moved_midnight"},
-		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04T00:00:00-05:00", "2", "first in row 2"},
-		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04T00:00:00Z", "1", ""},
-		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04 00:00:01", "1", ""},
-		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04", "2", ""},
-		{"-table px", "2024-02-01T00:00:00+08:00", "10", ""},
-		{"-table px -fresh 0d", "2024-02-01 09:31:00", "10", "set -known-at to at-1d and set -fresh to 5d"},
-		{"-table px -fresh 5d -known-at at-1d", "2024-02-01 09:31:00", "9", ""},
+	for _, c := range []struct{ flags, rows, value string }{
+		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04 00:00:00", "1"},
+		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04T00:00:00-05:00", "1"},
+		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04T00:00:00Z", "1"},
+		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04 00:00:01", "1"},
+		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04", "2"},
+		{"-table timed", "2024-01-04T00:00:00+09:00", "2"},
+		{"-table px", "2024-02-01T00:00:00+08:00", "10"},
+		{"-table px", "2024-02-01 09:31:00", "9"},
 	} {
 		rows := tempFile(t, "rows.csv", "subject,date\na,"+c.rows+"\n")
 		_, out, errs := run(t, env, strings.Fields("panel -columns close -time-zone UTC -rows "+rows+" "+c.flags)...)
-		if !strings.HasSuffix(out, ","+c.value+"\n") || !strings.Contains(errs, c.notice) || c.notice == "" && strings.Contains(errs, "notice") {
+		if !strings.HasSuffix(out, ","+c.value+"\n") || strings.Contains(errs, "notice") {
 			t.Errorf("%+v:\n%s%s", c, out, errs)
 		}
 	}

@@ -25,8 +25,7 @@ type joinFile struct {
 	form                 dataset.Form
 	layout               cells.Layout
 
-	found        times.Join
-	utcMidnights []int // the rows at 00:00:00Z
+	found times.Join
 }
 
 // maxTitleRows is the number of rows that may precede the header.
@@ -70,19 +69,19 @@ func (j *joinFile) readRows(t dataset.Table, q *protocol.Panel) error {
 	if err != nil {
 		return err
 	}
-	j.found.Days = true
+	var written []times.JoinTime
 	for row := new(dataset.Row); ; {
 		switch err := t.Next(row); {
-		case errors.Is(err, io.EOF) && len(q.RowTimes) == 0:
+		case errors.Is(err, io.EOF) && len(written) == 0:
 			return errors.New("there are no rows below the header")
 		case errors.Is(err, io.EOF):
-			j.keepInstants(q)
+			q.RowTimes, j.found = times.ReadJoin(written)
 			return nil
 		case err != nil:
 			return fmt.Errorf("line %d: %w", row.Line, err)
 		case !slices.ContainsFunc(row.Fields, func(field []byte) bool { return strings.TrimSpace(string(field)) != "" }):
 			continue
-		case len(q.RowTimes) == protocol.MaxPanelRows:
+		case len(written) == protocol.MaxPanelRows:
 			return fmt.Errorf("a join has at most %d rows; split the file", protocol.MaxPanelRows)
 		}
 		key, err := cells.TypeAt(row.Types, subject).Text(cellText(row, subject))
@@ -93,11 +92,11 @@ func (j *joinFile) readRows(t dataset.Table, q *protocol.Panel) error {
 		if key == "" || text == "" {
 			return fmt.Errorf("line %d: a row needs both a subject and a time", row.Line)
 		}
-		at, err := j.time(cells.TypeAt(row.Types, date), text, len(q.RowTimes))
+		at, err := j.time(cells.TypeAt(row.Types, date), text)
 		if err != nil {
 			return fmt.Errorf("line %d: %.40q: %w", row.Line, text, err)
 		}
-		q.RowSubjects, q.RowTimes = append(q.RowSubjects, key), append(q.RowTimes, at)
+		q.RowSubjects, written = append(q.RowSubjects, key), append(written, at)
 	}
 }
 
@@ -139,30 +138,18 @@ func (j *joinFile) header(t dataset.Table) (subject, date int, err error) {
 // utcTime matches Unix seconds, and a time of day in UTC.
 var utcTime = regexp.MustCompile(`^-?\d{9,11}$|:\d\d(\.\d+)?\s*([Zz]|UTC|GMT|[+-]00)`)
 
-// time reads the time of a row. A day is its last second, as for -at, and a midnight is a day, as
-// in an import.
-func (j *joinFile) time(kind cells.Type, text string, row int) (int64, error) {
+// time reads the time of a row, as an import reads a report date.
+func (j *joinFile) time(kind cells.Type, text string) (times.JoinTime, error) {
 	date, err := j.layout.Date(kind, text)
 	if date.Kind == cells.Moment {
-		j.found.Days = false
-		return date.Seconds, err
+		return times.JoinTime{Reading: times.Reading{Seconds: date.Seconds}, HasClock: true, Timed: true}, err
 	}
+	// A typed cell does not tell a midnight from a day.
+	hasClock := kind != cells.Text || times.HasClock(text) || times.IsUnix(text) || strings.Contains(strings.ToUpper(j.dateLayout), "HH")
 	shift := int64(j.layout.Shift(kind, text, date))
-	if utcTime.MatchString(text) && shift == 0 {
-		j.utcMidnights = append(j.utcMidnights, row)
-	} else if kind != cells.Text || times.HasClock(text) || strings.Contains(strings.ToUpper(j.dateLayout), "HH") {
-		j.found.MoveMidnight(row) // a typed cell does not tell a midnight from a day
+	if zone := j.layout.Zone; shift == 0 && hasClock && zone != nil && !utcTime.MatchString(text) { // a midnight without an offset
+		year, month, day := time.Unix(date.Seconds, 0).UTC().Date()
+		shift = time.Date(year, month, day, 0, 0, 0, 0, zone).Unix() - date.Seconds
 	}
-	return times.Reading{Seconds: date.Seconds + shift, Offset: -shift}.DayEnd(), err
-}
-
-// keepInstants makes 00:00:00Z an instant again if other rows have times of day. It is then one
-// more time, such as 19:00 in New York, and must not see the day that follows it.
-func (j *joinFile) keepInstants(q *protocol.Panel) {
-	if j.found.Days {
-		return
-	}
-	for _, row := range j.utcMidnights {
-		q.RowTimes[row] = protocol.DayStart(q.RowTimes[row])
-	}
+	return times.JoinTime{Reading: times.Reading{Seconds: date.Seconds + shift, Offset: -shift}, HasClock: hasClock}, err
 }

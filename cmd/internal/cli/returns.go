@@ -32,12 +32,12 @@ var backtestText = command.Text{
 	FlagGroups: backtestGroups,
 	Examples: `
   kamaitachi generate -daily -subjects 50 -days 500 | kamaitachi import - -create -table px -cadence day  # fictional prices
-  kamaitachi backtest -table px -sort 'adj_close / ago(adj_close, 60d)' -price adj_close -at 2023-01..2023-11 -known-at at -fresh 5d
-  kamaitachi backtest -table px -sort volume -price adj_close -at 2023-01..2023-11 -known-at at -fresh 5d -benchmark 33:00000001 -cost 0.1% -o html > page.html
-  kamaitachi backtest -table px -sort volume -price adj_close -at 2023-01..2023-11 -known-at at -fresh 5d -show holdings -o csv
-  kamaitachi backtest -table px -sort volume -weight volume -price adj_close -at 2023-01..2023-11 -known-at at -fresh 5d -every trading-day -show days
+  kamaitachi backtest -table px -sort 'adj_close / ago(adj_close, 60d)' -price adj_close -at 2023-01..2023-11
+  kamaitachi backtest -table px -sort volume -price adj_close -at 2023-01..2023-11 -benchmark 33:00000001 -cost 0.1% -o html > page.html
+  kamaitachi backtest -table px -sort volume -price adj_close -at 2023-01..2023-11 -show holdings -o csv
+  kamaitachi backtest -table px -sort volume -weight volume -price adj_close -at 2023-01..2023-11 -every trading-day -show days
   # This needs prices of the sample's companies:
-  kamaitachi backtest 'ttm(eps_diluted) > 0' -sort 'ttm(eps_diluted) / px.close' -limit 50 -price px.adj_close -at 2016-03..2017-02 -known-at at
+  kamaitachi backtest 'ttm(eps_diluted) > 0' -sort 'ttm(eps_diluted) / px.close' -limit 50 -price px.adj_close -at 2016-03..2017-02
 `}
 
 const formatHTML = "html"

@@ -39,7 +39,6 @@ func TestBacktestCommand(t *testing.T) {
 		backtest + " ahead(close,1d)>1":                      "only in output columns",
 		backtest + " -at 2024-01":                            "at least two dates",
 		"backtest" + monthly:                                 "price: an indicator",
-		"backtest -price px.close -at 2023..2024":            "known_at: required",
 		"groups -by x -columns n=count() -o csv" + monthly:   "at,group,n\n2024-01-31,1,1\n2024-01-31,2,1\n2024-02-29,1,1\n",
 		"groups -by ahead(x,1d)" + monthly:                   "by: column 1: found ahead",
 	} {

@@ -23,7 +23,7 @@ var catalogSaveText = command.Text{
 		"which may be combined with -at, -every, -known-at, -offset, -limit, -sort, -topic, -subjects and -params.",
 	FlagGroups: queryGroups,
 	Examples: `
-  kamaitachi catalog save growing 'yoy(operating_revenue) > 20%' -columns revenue_ttm -sort revenue_ttm -known-at at -limit 50
+  kamaitachi catalog save growing 'yoy(operating_revenue) > 20%' -columns revenue_ttm -sort revenue_ttm -limit 50
   kamaitachi screen -saved growing -at 2016-09-30 -limit 5
 `}
 
@@ -81,6 +81,7 @@ func saveFlags(f *pflag.FlagSet, l link) command.Run {
 		}
 		s := protocol.SavedScreen{Name: args[0], Title: *title, Dates: q.Dates, Known: dates.known, Lag: dates.lag, Screen: q.Screen}
 		s.Screen.Table = ""
+		screenoption.SpellKnowledge(&s)
 		did := "saved"
 		err := l.changeCatalog(ctx, func(tables []*protocol.Table) (change []protocol.Table, err error) {
 			at, err := destination.FindTable(tables, cmp.Or(q.Table, "1"))

@@ -146,7 +146,7 @@ func optionFlags(f *pflag.FlagSet, q *protocol.Screen) {
 
 // momentFlags defines the flags of a single moment.
 func momentFlags(f *pflag.FlagSet, q *protocol.Screen) *dateFlags {
-	momentVar(f, &q.At, "at", times.Upper, "the newest reports as of this `date` or UTC second")
+	momentVar(f, &q.At, "at", times.AsOf, "the newest reports as of this `date` or UTC second")
 	d := &dateFlags{}
 	d.defineKnownAt(f, q)
 	return d

@@ -130,7 +130,8 @@ const maxNamed = 3
 func named(ctx context.Context, c *client.Client, text string) string {
 	text = strings.ReplaceAll(text, `"`, `""`)
 	first, size := utf8.DecodeRuneInString(text)
-	q := protocol.Screen{Where: fmt.Sprintf(`name contains "%s" or name contains "%c%s"`, text, unicode.ToUpper(first), text[size:]), Limit: maxNamed}
+	q := protocol.Screen{Where: fmt.Sprintf(`name contains "%s" or name contains "%c%s"`, text, unicode.ToUpper(first), text[size:]),
+		Fresh: protocol.FreshNone, Limit: maxNamed}
 	var r protocol.ScreenResult
 	if c.Screen(ctx, &q, &r) != nil || len(r.Rows) == 0 {
 		return ""

@@ -191,10 +191,10 @@ var screenText = command.Text{
 	FlagGroups: queryGroups,
 	Examples: `
   kamaitachi screen 'yoy(operating_revenue) > 20% and net_margin > 10%' -topic us_listed -columns revenue_ttm -sort revenue_ttm -limit 20
-  kamaitachi screen 'assets > 1e10' -at 2016-09-30 -known-at 2016-10-31 -fresh 200d -columns 'report_date, liquid = cash / assets' -sort 'liquid desc'
-  kamaitachi screen -at 2016-12-31 -known-at at -fresh 200d -columns revenue_ttm -sort revenue_ttm -top-per 3 -by category -o csv
-  kamaitachi screen 'net_margin > 20%' -sort revenue_ttm -at 2016-07..2016-12 -known-at at -fresh 200d  # each month's end, as known then
-  kamaitachi screen 'pct(net_margin) > 0.9' -among 'revenue_ttm > 1e9' -fresh 200d -at 2016-11..2016-12 -every week -known-at at-1d
+  kamaitachi screen 'assets > 1e10' -at 2016-09-30 -known-at 2016-10-31 -columns 'report_date, liquid = cash / assets' -sort 'liquid desc'
+  kamaitachi screen -at 2016-12-31 -columns revenue_ttm -sort revenue_ttm -top-per 3 -by category -o csv
+  kamaitachi screen 'net_margin > 20%' -sort revenue_ttm -at 2016-07..2016-12  # each month's end, as known then
+  kamaitachi screen 'pct(net_margin) > 0.9' -among 'revenue_ttm > 1e9' -at 2016-11..2016-12 -every week -known-at at-1d
   kamaitachi screen -saved fast_growth -limit 5
   kamaitachi screen -saved fast_growth -filter revenue_ttm=1e9.. -select revenue_ttm
 `}
@@ -215,8 +215,8 @@ var groupsText = command.Text{
 	FlagGroups: aggregateGroups,
 	Examples: `
   kamaitachi groups 'revenue_ttm > 0 and year >= 2016' -by 'ntile(revenue_ttm, 5)' -columns 'n = count(), typical = median(net_margin)' -sort 'typical desc'
-  kamaitachi groups -by category -columns 'n = count()' -at 2015-12-31 -known-at at -fresh 200d
-  kamaitachi groups -by 'ntile(assets, 5)' -columns 'growth = median(ahead(yoy(assets), 1y))' -at 2015-10..2015-12 -known-at at -fresh 200d
+  kamaitachi groups -by category -columns 'n = count()' -at 2015-12-31
+  kamaitachi groups -by 'ntile(assets, 5)' -columns 'growth = median(ahead(yoy(assets), 1y))' -at 2015-10..2015-12
   # This needs subjects with tags:
   kamaitachi groups -by 'tag("sector")' -columns 'typical = median(net_margin)'
 `}

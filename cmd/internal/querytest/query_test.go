@@ -80,23 +80,28 @@ var word = regexp.MustCompile(`'[^']*'|\S+`)
 
 func (n nodes) run(t *testing.T, d *datadriven.TestData) string {
 	var args []string
+	input := d.Input
 	switch d.Cmd {
 	case "load":
 		args = []string{"import", "-", "-create", "-placement", "split"}
 		for _, arg := range d.CmdArgs {
 			args = append(args, "-"+arg.Key+"="+strings.Join(arg.Vals, ","))
 		}
-	case "run":
-		for _, w := range word.FindAllString(d.Input, -1) {
+	case "run", "pipe":
+		line := input
+		if d.Cmd == "pipe" {
+			line, input, _ = strings.Cut(input, "\n")
+		}
+		for _, w := range word.FindAllString(line, -1) {
 			args = append(args, strings.Trim(w, "'"))
 		}
 	default:
-		d.Fatalf(t, "unknown directive %q; expected load or run", d.Cmd)
+		d.Fatalf(t, "unknown directive %q; expected load, run or pipe", d.Cmd)
 	}
 	copy(n, append(slices.Clone(n[1:]), n[0]))
 	must(t, n[0].Barrier(t.Context()))
 	var out, messages bytes.Buffer
-	status := cli.Main(append(args, "-addr", n[0].Native()), cli.Streams{In: strings.NewReader(d.Input + "\n"), Out: &out, Err: &messages, Program: "kamaitachi"})
+	status := cli.Main(append(args, "-addr", n[0].Native()), cli.Streams{In: strings.NewReader(input + "\n"), Out: &out, Err: &messages, Program: "kamaitachi"})
 	if d.Cmd == "load" && status == 0 {
 		return ""
 	}

@@ -101,6 +101,14 @@ func (r *reader) asKnownAt(at protocol.Instant) protocol.Instant {
 	return r.Reaching(at, times.Offset(r.lastText))
 }
 
+// asOf returns at or known_at of a screen, in which a local midnight is its whole calendar day.
+func (r *reader) asOf(at protocol.Instant) protocol.Instant {
+	if read := r.reading(at); read.Offset != 0 {
+		at.Seconds = read.AsOf()
+	}
+	return at
+}
+
 // notePeriods records the periods of a recent query.
 func (r *reader) notePeriods(texts []string, dates []int64) {
 	for i, text := range texts {

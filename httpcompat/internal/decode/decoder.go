@@ -65,6 +65,9 @@ func (d *Decoder) Explain(data []byte, q *protocol.Explain) error {
 	*q = protocol.Explain{Screen: b.Screen, Subject: b.subject}
 	if err == nil && b.Saved != "" {
 		err = q.SetKnowledge(b.Known, b.Lag)
+		if b.Known == protocol.KnownLatest { // The saved screen may have a date.
+			q.KnownAt = protocol.At(protocol.MaxTime)
+		}
 	}
 	if err == nil && q.Subject == "" {
 		return FieldError("subject", "a subject key is required")

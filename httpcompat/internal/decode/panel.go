@@ -1,8 +1,6 @@
 package decode
 
 import (
-	"slices"
-
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -41,18 +39,6 @@ func (r *reader) panelBound(b *Bound, meaning func(times.Span) int64) protocol.I
 	return at
 }
 
-// extendMidnights makes the times of a join that are midnights the ends of their calendar days.
-// Among other times of day, 00:00:00Z stays an instant, as it does in files.
-func extendMidnights(rowTimes []int64, read []times.Reading) (allDays bool) {
-	timed := slices.ContainsFunc(read, func(r times.Reading) bool { return !r.IsDay() })
-	for i, date := range read {
-		if date.IsLocalMidnight() || !timed {
-			rowTimes[i] = date.DayEnd()
-		}
-	}
-	return !timed
-}
-
 type joinRow struct {
 	subject string
 	at      protocol.Instant
@@ -68,20 +54,20 @@ func (b *bodyOfScreen) readJoin(r *reader) {
 	if q.RowSubjects, q.RowTimes, q.Join = nil, nil, (times.Join{}); r.Null() {
 		return
 	}
-	var read []times.Reading
+	var written []times.JoinTime
 	readItems(r, protocol.MaxPanelRows, func() {
 		var row joinRow
 		readObject(r, &row, joinRowFields)
 		if r.Field = "rows"; row.subject == "" || !row.at.Given {
-			r.Fail(`row %d is not an object such as {"subject": "us:AAPL", "date": "2024-01-31"}`, len(q.RowTimes)+1)
+			r.Fail(`row %d is not an object such as {"subject": "us:AAPL", "date": "2024-01-31"}`, len(written)+1)
 		}
-		q.RowSubjects, q.RowTimes = append(q.RowSubjects, row.subject), append(q.RowTimes, row.at.Seconds)
-		read = append(read, r.reading(row.at))
-		if last := len(read) - 1; read[last].IsLocalMidnight() {
-			q.Join.MoveMidnight(last)
-		}
+		q.RowSubjects = append(q.RowSubjects, row.subject)
+		isInstant := times.HasClock(r.lastText) || r.lastText == "" || times.IsUnix(r.lastText)
+		read := r.reading(row.at)
+		written = append(written, times.JoinTime{Reading: read, HasClock: isInstant, Timed: !read.IsDay()})
 	})
-	q.Join.Days = extendMidnights(q.RowTimes, read)
+	q.RowTimes, q.Join = times.ReadJoin(written)
+	r.bounds.Midnights = q.Join.Midnights
 	if len(q.RowTimes) == 0 {
 		r.Fail("at least one row is required")
 	}

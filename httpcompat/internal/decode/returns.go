@@ -54,8 +54,8 @@ func (b *bodyOfScreen) dated() protocol.Backtest {
 	case q.Saved != "": // resolving it does the same
 	case q.Dates == nil: // read has resolved known_at
 		q.Known, q.Lag = protocol.KnownUnsaid, 0
-	case q.KnownAt.Given:
-		q.Known = protocol.KnownByDay
+	default:
+		q.Known = q.Known.For(&q.Screen)
 	}
 	return q
 }

@@ -13,7 +13,7 @@ import (
 var (
 	screenFields = map[string]func(*protocol.Screen, *reader){
 		"universe": func(q *protocol.Screen, r *reader) { readObject(r, q, universeFields) },
-		"at":       func(q *protocol.Screen, r *reader) { q.At = r.asAt(r.time(times.Span.Upper)) },
+		"at":       func(q *protocol.Screen, r *reader) { q.At = r.asOf(r.asAt(r.time(times.Span.Upper))) },
 		"universe_at": func(q *protocol.Screen, r *reader) {
 			if at := r.OptionalText(); at != "" && at != "now" {
 				r.Fail(`found %.40q, expected "now"; omit it to use the universe as of the screen's date`, at)
@@ -176,11 +176,11 @@ func (b *bodyOfScreen) readDates(r *reader) {
 		if text := r.Text(); strings.Contains(text, "..") {
 			b.ranges = text
 		} else {
-			b.At = r.asAt(r.timeOf(text, times.Span.Upper))
+			b.At = r.asOf(r.asAt(r.timeOf(text, times.Span.Upper)))
 		}
 	case '[':
 		readItems(r, protocol.MaxBacktestDates, func() {
-			date := r.time(times.Span.Upper)
+			date := r.asOf(r.time(times.Span.Upper))
 			if !date.Given {
 				r.Fail("expected a date")
 			}
@@ -190,7 +190,7 @@ func (b *bodyOfScreen) readDates(r *reader) {
 			r.Fail("at least one date is required")
 		}
 	default:
-		b.At = r.asAt(r.time(times.Span.Upper))
+		b.At = r.asOf(r.asAt(r.time(times.Span.Upper)))
 	}
 }
 
@@ -209,7 +209,7 @@ func (b *bodyOfScreen) readEvery(r *reader) {
 func (b *bodyOfScreen) readKnownAt(r *reader) {
 	b.KnownAt, b.Known, b.Lag = protocol.Instant{}, protocol.KnownUnsaid, 0
 	if r.Peek(); !r.HasPrefix(`"at`) && !r.HasPrefix(`"latest`) {
-		b.KnownAt = r.asKnownAt(r.time(times.Span.Upper))
+		b.KnownAt = r.asOf(r.time(times.Span.Upper))
 		return
 	}
 	text, ok := r.Text(), false

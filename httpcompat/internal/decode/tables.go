@@ -3,6 +3,7 @@ package decode
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/data/tablejson"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -46,5 +47,6 @@ func (r *reader) savedScreen() protocol.SavedScreen {
 		r.Fail("%v", err)
 	}
 	b.saved.Screen, b.saved.Dates, b.saved.Known, b.saved.Lag = b.Screen, b.Dates, b.Known, b.Lag
+	screenoption.SpellKnowledge(&b.saved)
 	return b.saved
 }

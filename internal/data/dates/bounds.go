@@ -38,11 +38,12 @@ func (t *Table) Convert(ctx context.Context, request protocol.Message, b *Bounds
 	case *protocol.Panel:
 		reports = t.reportDates(ctx, q.Subjects)
 		t.panelRange(q, b, reports)
+		t.joinDays(q, b.Midnights, reports)
 	case protocol.Screening:
 		s := q.Question()
 		reports = t.reportDates(ctx, s.Subjects)
 		before := s.At.Seconds
-		t.moment(&s.At, b.At, reports)
+		t.screenDay(&s.At, b.At, reports)
 		if b.KnownFollows && s.KnownAt.Given {
 			s.KnownAt.Seconds += s.At.Seconds - before
 		}
@@ -99,7 +100,35 @@ func (t *Table) panelRange(q *protocol.Panel, b *Bounds, stored *probe) {
 	}
 }
 
-// moment lets the time of a query reach the calendar day of a local midnight.
+// screenDay converts the time of a screen. The caller has read a local midnight as the end of its
+// calendar day, which is right unless the table stores instants.
+func (t *Table) screenDay(at *protocol.Instant, b Bound, stored *probe) {
+	switch {
+	case !at.Given || !b.Given || t.Market.Daily:
+	case stored.intraday(b.Value):
+		at.Seconds = b.Value.Seconds
+	case stored.dayEarly(b.Value): // The end of the day in UTC would see the next local midnight.
+		at.Seconds = b.Value.Day()
+	}
+}
+
+// joinDays moves the days of a join to their first seconds if the table stores midnights east of
+// Greenwich as instants, as screenDay does. The first of the midnights that has a report decides.
+func (t *Table) joinDays(q *protocol.Panel, midnights []times.Reading, stored *probe) {
+	for _, midnight := range midnights {
+		if t.Market.Daily || stored.has(midnight.Day(), midnight.Day()) {
+			return
+		}
+		if stored.dayEarly(midnight) {
+			for i, at := range q.RowTimes {
+				q.RowTimes[i] = protocol.DayStart(at)
+			}
+			return
+		}
+	}
+}
+
+// moment lets the time of a ranking reach the calendar day of a local midnight.
 func (t *Table) moment(at *protocol.Instant, b Bound, stored *probe) {
 	if at.Given && b.Value.Offset > 0 && (t.Market.Daily || !stored.intraday(b.Value)) {
 		at.Seconds = b.Value.Day()

@@ -19,11 +19,13 @@ type Bounds struct {
 	Periods                  []Bound // nil, or one for each period
 	KnownFollows             bool    // known_at is relative to at
 	Unix                     UnixTimes
+	// Midnights has some days of a join that were written as midnights east of Greenwich.
+	Midnights []times.Reading
 }
 
 // Given reports whether the request has a text to convert. It ignores Unix.
 func (b *Bounds) Given() bool {
-	return b.From.Given || b.To.Given || b.At.Given || b.DeclaredFrom.Given || b.DeclaredTo.Given || b.Periods != nil
+	return b.From.Given || b.To.Given || b.At.Given || b.DeclaredFrom.Given || b.DeclaredTo.Given || b.Periods != nil || b.Midnights != nil
 }
 
 // HasMidnight reports whether a bound of report dates is a local midnight.

@@ -98,14 +98,14 @@ func (a At) UnmarshalText(text []byte) (err error) {
 		a.Dates, err = times.Dates(string(text), 0)
 		return err
 	}
-	seconds, err := times.Upper(string(text))
+	seconds, err := times.AsOf(string(text))
 	a.Screen.At = protocol.At(seconds)
 	return err
 }
 
 // Add appends a date of a backtest.
 func (a At) Add(text string) error {
-	seconds, err := times.Upper(text)
+	seconds, err := times.AsOf(text)
 	a.Dates = append(a.Dates, seconds)
 	return err
 }
@@ -133,12 +133,20 @@ func (k KnownAt) UnmarshalText(text []byte) error {
 		k.Known, k.Lag = known, lag
 		return nil
 	}
-	seconds, err := times.Upper(string(text))
+	seconds, err := times.AsOf(string(text))
 	k.Screen.KnownAt = protocol.At(seconds)
 	return err
 }
 
-// upperText returns a text that times.Upper reads as the given second.
+// SpellKnowledge spells out the default of known_at if a screen has many dates, since nodes of
+// earlier releases reject such a screen without it.
+func SpellKnowledge(s *protocol.SavedScreen) {
+	if len(s.Dates) > 0 && !s.Screen.KnownAt.Given {
+		s.Known = s.Known.For(&s.Screen)
+	}
+}
+
+// upperText returns a text that times.AsOf reads as the given second.
 func upperText(seconds int64) string {
 	if seconds == protocol.DayStart(seconds)+protocol.SecondsPerDay-1 {
 		return string(protocol.AppendDay(nil, seconds))

@@ -29,7 +29,7 @@ var All = []Option{
 	{Name: "among", Expression: true, Field: func(q *protocol.Screen) any { return &q.Among },
 		Help: "narrow the universe by this `condition`, before ranks and percentiles see it"},
 	{Name: "fresh", Field: func(q *protocol.Screen) any { return &q.Fresh },
-		Help: "leave out subjects whose current report is older than this `span`, such as 200d or 6m"},
+		Help: "leave out subjects whose current report is older than this `span`, such as 5d, instead of the table's limit; none keeps overdue and delisted subjects"},
 	{Name: "report_types", Alias: "report-type", Field: func(q *protocol.Screen) any { return &q.ReportTypes },
 		Help: "only these report `types`"},
 	{Name: "params", Field: func(q *protocol.Screen) any { return &q.Params },

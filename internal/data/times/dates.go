@@ -11,7 +11,7 @@ import (
 // ErrNoRange is the error of a step without a range of dates.
 var ErrNoRange = errors.New("every requires a range of dates, such as 2016-01..2016-12")
 
-// Dates reads the dates of a back-test as upper bounds: times and ranges FIRST..LAST, separated by
+// Dates reads the dates of a back-test as AsOf does: times and ranges FIRST..LAST, separated by
 // commas. A range has the ends of the days, weeks or months from the start of FIRST to the end of
 // LAST. If every is 0, it has the month ends from the end of FIRST on.
 func Dates(text string, every protocol.Every) ([]int64, error) {
@@ -34,7 +34,7 @@ func Dates(text string, every protocol.Every) ([]int64, error) {
 // datesOf reads one time or range.
 func datesOf(item string, every protocol.Every) ([]int64, error) {
 	from, to, isRange := strings.Cut(item, "..")
-	first, err := Parse(from)
+	first, err := parseAsOf(from)
 	if err != nil || !isRange {
 		return []int64{first.Upper()}, err
 	}
@@ -42,7 +42,7 @@ func datesOf(item string, every protocol.Every) ([]int64, error) {
 	if every == 0 {
 		start, every = first.Upper(), protocol.EveryMonth
 	}
-	end, err := Upper(to)
+	end, err := AsOf(to)
 	if err != nil {
 		return nil, err
 	}
@@ -73,11 +73,11 @@ func TradingRange(text string) ([]int64, error) {
 	if !isRange || strings.Contains(text, ",") {
 		return nil, fmt.Errorf("%w; %s takes exactly one", ErrNoRange, TradingDay)
 	}
-	first, err := Parse(from)
+	first, err := parseAsOf(from)
 	if err != nil {
 		return nil, err
 	}
-	end, err := Upper(to)
+	end, err := AsOf(to)
 	if err != nil {
 		return nil, err
 	}

@@ -35,11 +35,6 @@ func (r Reading) Forward() int64 { return max(r.Seconds, r.Day()) }
 // WholeDay returns the span of Day.
 func (r Reading) WholeDay() Span { return days(r.Day(), r.Day()) }
 
-// DayEnd returns the time of a join's row that is a day: the last second of Day, in UTC or on the
-// clock of the text, whichever comes first. East of Greenwich the UTC day includes the next local
-// midnight, at which the next day's report may be stored.
-func (r Reading) DayEnd() int64 { return r.WholeDay().Upper() - max(r.Offset, 0) }
-
 // IsDay reports whether the date has no time of day, or is midnight on its own clock.
 func (r Reading) IsDay() bool { return (r.Seconds+r.Offset)%protocol.SecondsPerDay == 0 }
 

@@ -85,7 +85,7 @@ func Read(ctx context.Context, backend operation.Handler, screen protocol.Screen
 // periodOf returns the query for some columns, which sees no report that the screen cannot see.
 func periodOf(screen *protocol.Screen, r *Request, columns []column) *protocol.Period {
 	q := &protocol.Period{Subjects: []string{r.Subject}, Range: r.Range, Adjusted: r.Adjusted}
-	q.Table, q.KnownAt, q.With = columns[0].table, screen.KnownAt, protocol.WithReports
+	q.Table, q.KnownAt, q.With = columns[0].table, screen.Knowledge(), protocol.WithReports
 	if q.Table == screen.Table {
 		q.ReportTypes = screen.ReportTypes
 	}

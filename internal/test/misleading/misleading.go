@@ -12,7 +12,7 @@ import (
 // codes are the notices of a mistake in a query. Other notices, such as stale, may be due to the
 // data of an example.
 var codes = []string{
-	protocol.NoticeMovedMidnight, protocol.NoticeLateRanks,
+	protocol.NoticeLateRanks,
 	protocol.NoticeMissingData, protocol.NoticeUnknownSubjects, protocol.NoticeUnknownKey,
 }
 

@@ -134,7 +134,7 @@ func holdings(q *protocol.Returns) string {
 
 func knownAt(q *protocol.Returns) string {
 	switch {
-	case q.Known == protocol.KnownByDay:
+	case q.Known.For(&q.Screen) == protocol.KnownByDay:
 		return day(q.KnownAt.Seconds)
 	case q.Known == protocol.KnownLatest:
 		return "latest, which looks ahead"

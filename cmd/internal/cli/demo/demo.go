@@ -201,7 +201,7 @@ func (d *demo) printCommands() {
 	}
 	for _, line := range []string{
 		"query snapshot -addr ADDR -topic us_listed -ids assets,equity -field assets",
-		"screen -addr ADDR -columns 'revenue = ttm(operating_revenue)' -sort 'revenue desc' -at 2016-06-30 -known-at 2016-06-30",
+		"screen -addr ADDR -columns 'revenue = ttm(operating_revenue)' -sort 'revenue desc' -at 2016-06-30",
 		"query recent -addr ADDR -subjects us:AAPL -ids operating_revenue,operating_income -o json",
 		"query period -addr ADDR -subjects us:AAPL,us:MSFT -ids operating_revenue -from 2015-01-01 -to 2016-12-31 -o csv",
 		"screen 'ttm(operating_revenue) > 1e10 and yoy(sq(operating_revenue)) > 20%' -addr ADDR -topic us_listed -columns 'revenue = ttm(operating_revenue)'",

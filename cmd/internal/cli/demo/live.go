@@ -105,7 +105,7 @@ func (d *demo) printLiveCommands() {
 	for _, command := range []string{
 		"watch -saved gainers -limit 10",
 		`screen 'pe < 15 and tag("sector") = "Energy"' -columns price,change,pe -sort market_cap`,
-		fmt.Sprintf("backtest -saved value -price close -at %d-11..%d-11 -known-at at", year-3, year-1),
+		fmt.Sprintf("backtest -saved value -price close -at %d-11..%d-11", year-3, year-1),
 	} {
 		fmt.Fprintf(d.Out, "  %s %s -addr %s\n", shellword.Quote(d.Name), command, shellword.Quote(bench.AddressOf(d.front(), "kama").String()))
 	}

@@ -34,7 +34,7 @@ func (d *demo) showScreen(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			q.At, q.KnownAt = protocol.At(end), protocol.At(end)
+			q.At = protocol.At(end)
 		} else {
 			date = "now"
 		}

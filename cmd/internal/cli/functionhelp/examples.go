@@ -18,11 +18,11 @@ type dataSet struct {
 var (
 	sample = dataSet{
 		name:  "the sample (kamaitachi node -sample)",
-		flags: "-at 2016-12-31 -known-at at -fresh 200d -sort revenue_ttm -limit 5",
+		flags: "-at 2016-12-31 -sort revenue_ttm -limit 5",
 	}
 	market = dataSet{
 		name:  "the realistic market (docs/guides/markets.md#a-realistic-sample-market)",
-		flags: "-table px -topic listed -at 2023-12-29 -known-at at -fresh 10d -limit 5",
+		flags: "-table px -topic listed -at 2023-12-29 -limit 5",
 	}
 )
 

@@ -154,7 +154,7 @@ func checkConventions(w web) {
 	w.want(200, `POST snapshot {"ids":"1001","topic":"stock_a_listing_pool","report_types":[]}`, `{"data":[]}`)
 	w.want(200, `POST screen {"report_types":[]}`, `"data":[]`)
 	w.want(200, `POST screen {"saved":"s","universe":{"subjects":[]}}`, `"data":[],"notices":[]`)
-	w.want(200, `POST screen {"at":"2023"}`, `"code":"look_ahead"`)
+	w.want(200, `POST screen {"at":"2023","universe":{"subjects":["nobody"]}}`, `"code":"unknown_subjects"`)
 	for request, want := range map[string]bool{`POST screen {}`: true, "GET export": true, `POST /data/v1/search {}`: false,
 		`POST period {"table":"px","ids":"close","subjects":"33:00000001,33:00000002"}`: true} {
 		if w.want(200, request).Uncompressed != want || w.send(request, "Accept-Encoding", "gzip;q=0").Header.Get("Content-Encoding") != "" {

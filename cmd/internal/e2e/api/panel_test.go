@@ -76,7 +76,7 @@ func checkPanelBodies(w web) {
 	w.want(200, panel+`"from":"2024-01","to":"2024-02","every":"month","where":"v < 99","known_at":"at-1d"}`, "s0,2024-01-31,29\ns0,2024-02-29,58\n")
 	w.want(200, panel+`"from":"2030"}`, "subject,date,v\n")
 	w.want(200, panel+`"rows":[{"subject":"s2","date":"2024-01-05"},{"subject":"none","date":"2024-01"}]}`, "s2,2024-01-05,2004\nnone,2024-01-31,\n")
-	w.want(200, panel+`"rows":[{"subject":"s2","date":"2024-01-05T10:00:00Z"}]}`, "s2,2024-01-05T10:00:00Z,2004\n")
+	w.want(200, panel+`"rows":[{"subject":"s2","date":"2024-01-05T10:00:00Z"}]}`, "s2,2024-01-05T10:00:00Z,2003\n")
 	for fields, text := range map[string]string{
 		`"rows":[]`: "at least one row", `"rows":[{"subject":"a"}]`: "row 1", `"limit":1`: "not known", `"every":"week"`: "requires from",
 		`"from":"2024","dates":"2024"`: "only one", `"where":"v >"`: "where",
@@ -92,7 +92,7 @@ func checkPanelNotices(w web) {
 	const join = `"columns":["v"],"rows":[{"subject":"s2","date":"2024-01-05T10:00:00Z"},{"subject":"无","date":"2024-01-05T00:00:00+08:00"}]`
 	for _, format := range []string{"csv", "ndjson", "arrow"} {
 		for _, c := range []struct{ fields, header, trailer, text string }{
-			{join, "same_day=1, unknown_subjects=1, moved_midnight=1", "", `\u65e0`},
+			{join, "unknown_subjects=1", "", `\u65e0`},
 			{join + `,"notices":false`, "", "", ""},
 			{long, "", "unknown_key=200", "the function of has no value"},
 			{long + `,"notices":true`, "unknown_key=200", "", "the function of has no value"},
