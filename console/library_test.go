@@ -83,22 +83,22 @@ func (n node) testAmounts(t *testing.T) {
 
 func (n node) testNoticeLine(t *testing.T) {
 	const (
-		withNotices = libraryScreen + "&at=2024-01-02&where=of(category, close) is missing"
+		withNotices = libraryScreen + "&at=2024-02-02&fresh=1d&subjects=BIG,nobody"
 		visible     = `[...document.querySelectorAll(".notices li")].filter(li => li.checkVisibility()).map(li => li.dataset.notice).join()`
 		oneLine     = `String(document.querySelector(".notice-line").offsetHeight < 30 && document.documentElement.scrollWidth <= innerWidth)`
 	)
 	for _, width := range []int64{1440, phoneWidth} {
 		p := n.open(t, screener(withNotices))
 		p.resize(width, phoneHeight)
-		p.says(".notice-line summary", "2 notices: Not yet known on that date · A key without a subject")
+		p.says(".notice-line summary", "2 notices: Old reports · A key without a subject")
 		p.has(oneLine, "true")
 		p.has(visible, "")
 		p.do(chromedp.SendKeys(chromedp.CSS(".notice-line summary"), kb.Enter))
-		p.has(visible, "look_ahead,unknown_key")
+		p.has(visible, "stale,unknown_subjects")
 		p.accessible("open notices")
 
 		// The line stays open for the notices that a remedy leaves.
-		p.click("Use what was known on 2024-01-02")
-		p.until(`document.querySelector("[data-notice=look_ahead]") === null && document.querySelector("[data-notice=unknown_key]")?.checkVisibility() === true`)
+		p.click("Go to 2024-01-02")
+		p.until(`document.querySelector("[data-notice=stale]") === null && document.querySelector("[data-notice=unknown_subjects]")?.checkVisibility() === true`)
 	}
 }

@@ -187,6 +187,7 @@ func TestPage(t *testing.T) {
 	t.Run("sorts a ranking by its headers", n.testHeaders)
 	t.Run("says how many rows there are", n.testMore)
 	t.Run("shows notices", n.testNotices)
+	t.Run("offers hindsight and overdue subjects", n.testExceptions)
 	t.Run("clears an answer of another form", n.testStale)
 	t.Run("finds subjects by name", n.testSubjects)
 	t.Run("fills the form with another table", n.testTables)

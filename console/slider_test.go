@@ -91,6 +91,30 @@ func (n node) testSlider(t *testing.T) {
 	}
 }
 
+// testExceptions asks for what a screen leaves out by default.
+func (n node) testExceptions(t *testing.T) {
+	p := n.open(t, link("kind=screen&subjects=us:AAPL&columns=report_date&at=2016-12-31"))
+	const shows = `document.querySelector(".rows")?.textContent.includes(%q) === true`
+	p.until(fmt.Sprintf(shows, "2016-09-24"))
+	p.has(all(".time output", "textContent"), "2016-12-31|2016-12-31")
+	p.press("input[name=latest]")
+	p.click("Run")
+	p.until(fmt.Sprintf(shows, "2016-12-31") + ` && location.hash.includes("known=latest")`)
+	p.has(all(".time output", "textContent"), "2016-12-31|now")
+
+	var current, kept struct{ Total int }
+	ask(t, n.http+"/api/v2/screen", `{"where":"assets > 2e9 and assets < 4e9"}`, &current)
+	ask(t, n.http+"/api/v2/screen", `{"where":"assets > 2e9 and assets < 4e9","fresh":"none"}`, &kept)
+	if kept.Total <= current.Total {
+		t.Fatalf("%d subjects match with the overdue ones, and %d without", kept.Total, current.Total)
+	}
+	p.fresh(link("kind=screen&columns=assets&where=assets > 2e9 and assets < 4e9"))
+	p.says("[data-figure=total]", strconv.Itoa(current.Total))
+	p.press("input[name=none]")
+	p.click("Run")
+	p.says("[data-figure=total]", strconv.Itoa(kept.Total))
+}
+
 // testWhy moves over a new report, and over a restatement that is made for it, and compares what is
 // said with what the endpoint explains.
 func (n node) testWhy(t *testing.T) {

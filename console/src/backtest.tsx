@@ -46,7 +46,7 @@ async function rangeOf({ table, id }: Price, signal: AbortSignal): Promise<Parti
 
 function requestOf(q: Query, test: Test) {
   const screen = screenOf({ ...q, at: "", known: "", limit: test.hold })
-  const body = { ...screen, at: `${test.start}..${test.end}`, every: test.every, known_at: "at", delay: Number(test.delay), price: test.price, cost: Number(test.cost) / 100, quantiles: Number(test.buckets) }
+  const body = { ...screen, at: `${test.start}..${test.end}`, every: test.every, delay: Number(test.delay), price: test.price, cost: Number(test.cost) / 100, quantiles: Number(test.buckets) }
   return { path: "api/v2/backtest", body: { ...body, ...test.weight && { weight: test.weight }, ...test.benchmark && { benchmark: test.benchmark }, ...test.zero === "loss" && { zero_is_loss: true } } }
 }
 

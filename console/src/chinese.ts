@@ -18,9 +18,8 @@ export const screenerWords = {
   "{0}, twelve months": "{0}，近十二个月", "log scale": "对数刻度", "Attributes": "属性", "Category": "类别", "Listed": "上市日",
 
   "Periods of different lengths": "报告期长度不同", "Reports of different types": "报告类型不同", "Not yet known on that date": "当时尚未公告", "Old reports": "报告过旧",
-  "A midnight read as a whole day": "零点被视为整天", "Perhaps published later that day": "可能在当天更晚时才发布",
   "Assumed fiscal year": "财年为假定值", "Rows left out": "部分行未显示", "{0} notices:": "{0} 条提示：", "Use twelve months of {0}": "改用近十二个月的 {0}", "Use only {0} reports": "只用 {0} 报告",
-  "Use what was known on {0}": "只用 {0} 已知的数据", "Leave out reports older than {0}": "排除超过 {0} 的报告", "Go to {0}": "转到 {0}",
+  "Use what was known on {0}": "只用 {0} 已知的数据", "Go to {0}": "转到 {0}",
   "Leave out reports before {0}": "排除 {0} 之前的报告",
 
   "Price": "价格", "Rebalance": "调仓频率", "monthly": "每月", "weekly": "每周", "daily": "每日", "Holdings": "持仓数", "Cost per trade, %": "单边成本（%）",
@@ -35,7 +34,7 @@ export const screenerWords = {
   "Quantiles need a sort key that is a number or a date.": "分位组需要数值或日期类型的排序键。", "Portfolio": "组合", "Equity: the value of 1": "净值曲线", "Drawdown": "回撤",
   "not bought": "未买入", "bought late": "延迟买入", "sold late": "延迟卖出", "sold at its last price": "按最后价格卖出",
   "Several reports in one day": "同一天有多份报告", "A key without a subject": "键没有对应的标的",
-  "A window that ended long ago": "窗口早已结束", "Prices that look unadjusted": "价格疑似未复权",
+  "Prices that look unadjusted": "价格疑似未复权",
   "Holdings chosen by their keys": "持仓按代码顺序选出", "First periods without history": "最初几期缺少历史数据",
   "Ranks of late reports": "延迟发布数据的排名",
   "Most subjects lack data": "多数标的缺少数据", "match, {0} do not, {1} lack data": "个符合，{0} 个不符合，{1} 个缺少数据",

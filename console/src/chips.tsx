@@ -6,6 +6,7 @@ import { fieldOfFilter, FilterEditor, operatorName } from "./filter.tsx"
 import { Bars, useDistribution } from "./histogram.tsx"
 import { withColumn } from "./picker.tsx"
 import { Popover } from "./popover.tsx"
+import { hindsight } from "./query.js"
 import type { Change } from "./types.ts"
 import { t } from "./words.js"
 
@@ -49,7 +50,8 @@ export function Chips({ scope, tags, change, revision }: { scope: Scope; tags: s
   })
   return <ul class="chips" aria-label={t("Filters")}>
     {chipsOf("among")}
-    {option(t("Maximum age"), q.fresh, { fresh: "" })}{option(t("Report type"), q.type, { type: "" })}
+    {option(t("Maximum age"), q.fresh === "none" ? t("any") : q.fresh, { fresh: "" })}
+    {option(t("Known at"), q.known === hindsight ? t("now") : q.known, { known: "" })}{option(t("Report type"), q.type, { type: "" })}
     {option(t("Subjects"), q.topic ? "" : q.subjects, { subjects: "" })}{option(t("Top per group"), q.top && `${q.top} / ${q.per}`, { top: "", per: "" })}
     {chipsOf("where")}{option(t("Parameters"), q.params, { params: "" })}
     <li><Popover label={`+ ${t("Add filter")}`} name={t("Add filter")} kind="add">{close =>

@@ -41,7 +41,7 @@ async function sample(table: Table, q: Query, rows: Row[], signal: AbortSignal):
     : (await get("api/v2/recent", { body: { table: table.name, ids: "report_date", subjects, superseded: true, limit: maxReports }, signal })).data.flatMap((e: { data: Report[] }) => e.data)
   const reports = await reportsOf(rows.slice(0, sampleSize).map(row => row.subject))
   if (reports.some(r => r.declare_date || table.cadence === "day")) return reports
-  const others = await get("api/v2/screen", { body: { table: table.name, universe: screenOf(q).universe, sort: [{ of: "declare_date" }], limit: sampleSize }, signal })
+  const others = await get("api/v2/screen", { body: { table: table.name, universe: screenOf(q).universe, fresh: "none", sort: [{ of: "declare_date" }], limit: sampleSize }, signal })
   return reports.concat(await reportsOf(others.data.map((e: Entry) => e.subject.subject)))
 }
 

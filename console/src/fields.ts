@@ -22,7 +22,7 @@ export const isCalled = (table: Table, ref: string) => table.name === ref || Str
 // markUnused finds the tables without reports, as the built-in one often is. A table that fails
 // to answer counts as used, and a query that reads it shows the error.
 export const markUnused = (catalog: Table[], signal?: AbortSignal) => Promise.all(catalog.map(table => table.forbidden || catalog.length === 1 ? table
-  : get("api/v2/screen", { body: { table: table.name, limit: 1 }, signal }).then(({ total }) => ({ ...table, unused: total === 0, subjects: total }), () => table)))
+  : get("api/v2/screen", { body: { table: table.name, fresh: "none", limit: 1 }, signal }).then(({ total }) => ({ ...table, unused: total === 0, subjects: total }), () => table)))
 
 const builtIn = ["finance", "table2", "table3"] // the tables 1 to 3 of a new node
 

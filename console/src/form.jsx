@@ -6,7 +6,7 @@ import { inText, useCheck } from "./check.js"
 import { Choice, Field, Tabs } from "./parts.jsx"
 import { offered, titleOf } from "./fields.ts"
 import { Help } from "./help.jsx"
-import { byExpressions, hasRanks } from "./query.js"
+import { byExpressions, hasRanks, hindsight } from "./query.js"
 import { SubjectKeys } from "./subjects.jsx"
 import { fromText, toText } from "./text.js"
 import { t } from "./words.js"
@@ -49,13 +49,14 @@ function Fields({ q, change, open, fault, catalog, topics, tags }) {
     {(q.kind === "ranking" || selects) && <Field name="Order"><Choice value={q.order} change={order => change({ order })} options={[["desc", t("descending")], ["asc", t("ascending")]]} /></Field>}
     {byExpressions(q) && input("Only among", "among", { wide: true, spellcheck: false, placeholder: t("all subjects") })}
     {byExpressions(q) && q.params && input("Parameters", "params", { wide: true, spellcheck: false })}
-    {byExpressions(q) && input("Maximum age", "fresh", { placeholder: "200d" })}
+    {byExpressions(q) && input("Maximum age", "fresh", { placeholder: t("automatic") })}
     {input("Report type", "type", { placeholder: t("any") })}
     {selects && check("Date by date", "dated")}
     {(hasRanks(q) || q.kind === "groups") && day("Reports up to", "at")}
     {(q.kind === "period" || q.kind === "ranking" || selects) && day("From", "from")}
     {(q.kind === "period" || selects && q.dated) && day("To", "to")}
     {day("Known at", "known")}
+    {byExpressions(q) && <Exceptions q={q} change={change} />}
     {q.kind !== "period" && input(q.kind === "recent" ? "Reports of each" : "Rows", "limit", { type: "number", min: 1, max: q.kind === "recent" ? 1000 : 10000 })}
     {(q.kind === "period" || q.kind === "recent") && check("Every declaration", "superseded")}
     {(q.kind === "period" || q.kind === "recent") && check("Adjusted for splits", "adjusted")}
@@ -69,6 +70,14 @@ export const Input = ({ q, change, fault, name, field, wide = false, ...rest }) 
   <input value={q[field]} aria-invalid={fault?.field === field} onInput={e => change({ [field]: e.currentTarget.value })} {...rest} />
   {fault?.field === field && <Fault text={q[field]} fault={fault} />}
 </Field>
+
+// Exceptions lets a screen see what it leaves out by default: later declarations, and overdue or delisted subjects.
+export function Exceptions({ q, change }) {
+  const check = (name, field, value) => <label class="check">
+    <input type="checkbox" name={value} checked={q[field] === value} onChange={e => change({ [field]: e.currentTarget.checked ? value : "" })} /> {name}
+  </label>
+  return <>{check(t("With hindsight"), "known", hindsight)}{check(t("Keep overdue and delisted"), "fresh", "none")}</>
+}
 
 // Keywords suggests the texts of the tags of a kind.
 function Keywords({ q }) {

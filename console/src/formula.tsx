@@ -36,7 +36,7 @@ export function FormulaForm({ table, formula, save, close }: { table: Table; for
       <Field name="Name"><input {...bind("id")} required readOnly={formula.id !== ""} placeholder="cash_ratio" spellcheck={false} autocomplete="off" /></Field>
       <Field name="Title"><input {...bind("title")} autocomplete="off" /></Field>
       <Field name="Unit"><input {...bind("unit")} placeholder="currency" /></Field>
-      <Field name="Maximum age"><input {...bind("fresh")} placeholder="10d" spellcheck={false} autocomplete="off" /></Field>
+      <Field name="Maximum age"><input {...bind("fresh")} placeholder={t("automatic")} spellcheck={false} autocomplete="off" /></Field>
       <Field name="Format"><Choice name="format" value={f.format ?? ""} change={(format: string) => setF({ ...f, format })}
         options={[["", t("automatic")], ...[...new Set([...formats, formula.format || formats[0]])].map(format => [format, example(format)])]} /></Field>
     </div>

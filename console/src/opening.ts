@@ -3,9 +3,8 @@ import { get } from "./api.js"
 import { indicatorsOf, tableOf } from "./fields.ts"
 import { marketsOf, quoteColumns, returnColumn, type Market } from "./prices.ts"
 import { empty, inQuotes, nameOf, screenOf } from "./query.js"
-import { remediesOf } from "./remedies.ts"
 import { unquoted } from "./syntax.ts"
-import type { Known, Notice, Query, Table, Topic } from "./types.ts"
+import type { Known, Query, Table, Topic } from "./types.ts"
 
 const maxColumns = 6, maxFormulas = 16, maxIndicators = 256
 const batchSize = 32 // candidates that one request counts
@@ -71,11 +70,7 @@ export async function openingOf(ref: string, known: Known, topic = ""): Promise<
   }
   if (columns.length === 0) return null
   const [market] = marketsOf([table]), shown = (market ? withQuote(columns, market) : columns).slice(0, maxColumns)
-  const q = { ...bare, columns: textOf(shown), sort: `${shown[0].name} desc` }
-  // Subjects that stopped reporting long ago are not comparable. The page shows the restriction, and it can be removed.
-  const { notices = [] } = await get("api/v2/screen", { body: { ...screenOf(q), notices: true } })
-  const stale = notices.find((n: Notice) => n.code === "stale")
-  return { ...q, ...stale && remediesOf(stale, q)[0]?.change }
+  return { ...bare, columns: textOf(shown), sort: `${shown[0].name} desc` }
 }
 
 // firstOpening returns the first screen of the first of some tables that has values.

@@ -8,15 +8,15 @@ import { useAction } from "./hooks.ts"
 import { Kept } from "./kept.jsx"
 import { Trouble } from "./parts.jsx"
 import { Popover } from "./popover.tsx"
-import { columnsText, empty, inQuotes, screenOf, toHash } from "./query.js"
+import { columnsText, empty, hindsight, inQuotes, screenOf, toHash } from "./query.js"
 import type { Query, SavedScreen, Table, User } from "./types.ts"
 import { fill, t } from "./words.js"
 
-// knownAt resolves a saved known_at, which may be relative to the screen's date.
+// knownAt resolves a saved known_at, which may be relative to the screen's date. It drops a value that is the default.
 function knownAt(known: string, at: string): string {
-  const relative = /^at(?:([+-]\d+)d)?$/.exec(known)
-  if (!relative) return known === "latest" ? "" : known
-  return at ? new Date(Date.parse(at.slice(0, 10)) + Number(relative[1] ?? 0) * 86400_000).toISOString().slice(0, 10) : ""
+  const relative = /^at(?:([+-]\d+)d)?$/.exec(known), lag = Number(relative?.[1] ?? 0)
+  if (!relative) return known === hindsight && !at ? "" : known
+  return at && lag ? new Date(Date.parse(at.slice(0, 10)) + lag * 86400_000).toISOString().slice(0, 10) : ""
 }
 
 // queryOf returns a saved screen as a query. Of many dates it takes the last, and a selection becomes a condition on the universe.

@@ -77,10 +77,16 @@ const given = body => Object.fromEntries(Object.entries(body).filter(([, v]) => 
 
 const criterionOf = q => given({ id: q.tag, topic: q.topic, keyword: q.keyword, match: q.match })
 
+// hindsight is the value of known with which a screen sees all declarations.
+export const hindsight = "latest"
+
+// knownDay returns the last day whose declarations a query sees, or "" if it sees all. Only a screen takes it from its date.
+export const knownDay = q => q.known === hindsight ? "" : q.known || (byExpressions(q) ? q.at : "")
+
 // requestOf returns the path and body of a query.
 export function requestOf(q) {
   const limit = Number(q.limit) || undefined
-  const view = { ids: q.ids, report_type: q.type, known_at: q.known, table: q.table }
+  const view = { ids: q.ids, report_type: q.type, known_at: knownDay(q), table: q.table }
   const ranking = { ...view, field: q.field, order: q.order, limit }
   const superseded = q.superseded ? true : undefined, adjusted = q.adjusted ? true : undefined
   const bodies = {
@@ -138,7 +144,8 @@ export function screenOf(q) {
   const [shown, keys] = expressionsOf(q)
   const columns = ranking ? valuesOf(q).map(id => spelled[id] || nameOf(id)) : columnsOf(shown).map(c => c.as ? { as: c.as, of: c.of } : c.of)
   const sort = ranking ? [{ of: nameOf(spelled[q.field] || q.field || "operating_income"), order: q.order }] : keysOf(keys).map(({ of, order }) => ({ of, order }))
-  const conditions = ranking ? {} : { where: q.where, among: q.among, fresh: q.fresh, report_types: q.type, params: paramsOf(q.params) ?? "" }
+  // A ranking returns stored reports, however old they are and whenever they were declared.
+  const conditions = ranking ? { fresh: "none", known_at: q.known || q.at && hindsight } : { where: q.where, among: q.among, fresh: q.fresh, report_types: q.type, params: paramsOf(q.params) ?? "" }
   const top_per = q.kind === "screen" && q.top ? { by: q.per, limit: Number(q.top) } : undefined
   return withUsedParams(given({ universe, at: q.at, known_at: q.known, table: q.table, ...conditions, columns, sort, top_per, limit: Number(q.limit) || undefined }))
 }

@@ -1,6 +1,6 @@
 // The remedies of notices and errors as changes of a query. Their messages end with the remedy in words (docs/reference/notices.md).
 import { conditionOf, filtersOf, filterText } from "./conditions.ts"
-import { byExpressions, columnsOf, columnsText, keysOf } from "./query.js"
+import { columnsOf, columnsText, keysOf } from "./query.js"
 import type { Notice, Query } from "./types.ts"
 import { fill, t } from "./words.js"
 
@@ -23,7 +23,7 @@ function withTTM(q: Query, id: string): Partial<Query> | null {
 
 // remediesOf returns the remedies of a notice or an error that can be applied to a query. titleOf names an indicator in a label.
 export function remediesOf({ message }: Pick<Notice, "message">, q: Query, titleOf = (id: string) => id): Remedy[] {
-  const remedies: Remedy[] = [], screen = byExpressions(q)
+  const remedies: Remedy[] = []
   const offer = (pattern: RegExp, label: string, change: (found: string) => Partial<Query> | null, name = (found: string) => found) => {
     const found = pattern.exec(message)?.[1], part = found && change(found)
     if (part) remedies.push({ label: fill(label, name(found)), change: part })
@@ -31,10 +31,7 @@ export function remediesOf({ message }: Pick<Notice, "message">, q: Query, title
   offer(/write ttm\(([\p{L}\p{N}_]+)\)/u, t("Use twelve months of {0}"), id => withTTM(q, id), titleOf)
   offer(/(?:set report_types to "|\(-report-types )([^"'\\)]+)[")]/, t("Use only {0} reports"), type => ({ type }))
   offer(/set known_at to ([\d-]+)/, t("Use what was known on {0}"), known => ({ known }))
-  offer(/set fresh to (\d+d)/, t("Leave out reports older than {0}"), fresh => screen ? { fresh } : null)
   offer(/(?:ends on|is of) ([\d-]+)[,;] (?:so )?set at to that date/, t("Go to {0}"), at => ({ at }))
   offer(/set from to ([\d-]+)/, t("Leave out reports before {0}"), from => ({ from }))
-  offer(/(?:set among to|add) report_date >= date\("([\d-]+)"\)(?: to among)?$/, t("Leave out reports before {0}"),
-    day => screen ? { among: conditionOf([q.among, `report_date >= date("${day}")`]) } : null)
   return remedies
 }

@@ -23,7 +23,6 @@ export const headlines = (): [string, string][] => [
   ["missing_data", t("Most subjects lack data")],
   ["mixed_spans", t("Periods of different lengths")],
   ["mixed_types", t("Reports of different types")],
-  ["moved_midnight", t("A midnight read as a whole day")],
   ["node_behind", t("The node is behind")],
   ["stale", t("Old reports")],
   ["truncated", t("Rows left out")],

@@ -9,7 +9,7 @@ import { Counts, useRecount } from "./counts.tsx"
 import { tablesRead } from "./dates.ts"
 import { Export, Same } from "./export.tsx"
 import { display, indicatorsOf, isCalled, know, offered, readable, tableOf, type Scope } from "./fields.ts"
-import { Expressions, Input } from "./form.jsx"
+import { Exceptions, Expressions, Input } from "./form.jsx"
 import { useAction, useLoaded } from "./hooks.ts"
 import { fedTables, liveNotices, useLive, type Live } from "./live.ts"
 import { stateName } from "./marks.tsx"
@@ -125,10 +125,11 @@ function TextForm({ scope: { q, catalog }, change }: { scope: Scope; change: Cha
     <div class="settings">
       <Input {...shared} name="Only among" field="among" spellcheck={false} placeholder={t("all subjects")} />
       {q.params && <Input {...shared} name="Parameters" field="params" spellcheck={false} />}
-      <Input {...shared} name="Maximum age" field="fresh" placeholder="200d" />
+      <Input {...shared} name="Maximum age" field="fresh" placeholder={t("automatic")} />
       <Input {...shared} name="Report type" field="type" placeholder={t("any")} />
       <Input {...shared} name="Reports up to" field="at" type="date" />
       <Input {...shared} name="Known at" field="known" type="date" />
+      <Exceptions q={q} change={change} />
       <Input {...shared} name="Rows" field="limit" type="number" min={1} max={maxRows} />
     </div>
   </div>

@@ -1,6 +1,6 @@
 // The same query for other programs. JSON texts are texts of Go and Python too.
 import { usersAreAsked } from "./api.js"
-import { columnsOf, expressionsOf, keysOf, requestOf } from "./query.js"
+import { columnsOf, expressionsOf, hindsight, keysOf, requestOf } from "./query.js"
 import { flagsOf, quoted, toText } from "./text.js"
 
 const quote = text => JSON.stringify(text)
@@ -47,7 +47,7 @@ function group(name, fields) {
 function fieldsOf(q) {
   const order = q.order === "asc" ? "protocol.Ascending" : ""
   const universe = q.topic ? [["Topic", quote(q.topic)]] : q.subjects ? [["Subjects", texts(list(q.subjects))]] : []
-  const known = q.known && instant(q.known), table = q.table && quote(q.table), at = ["Timestamp", q.at && instant(q.at)]
+  const known = q.known && q.known !== hindsight && instant(q.known), table = q.table && quote(q.table), at = ["Timestamp", q.at && instant(q.at)]
   const superseded = q.superseded && (q.kind === "period" || q.kind === "recent") ? "protocol.WithSuperseded" : ""
   const view = group("View", [["Table", table], ["IDs", texts(list(q.ids))], ["ReportTypes", q.type && texts(list(q.type))], ["KnownAt", known], ["With", superseded]])
   const ranking = group("Ranking", [["Field", q.field && quote(q.field)], ["Order", order], ["Limit", q.limit]])
@@ -57,7 +57,7 @@ function fieldsOf(q) {
   const screen = [["Table", table], ["Where", q.where && quote(q.where)],
     ["Columns", columns && `[]protocol.ScreenColumn{${columnsOf(columns).map(c => c.as ? `{As: ${quote(c.as)}, Of: ${quote(c.of)}}` : `{Of: ${quote(c.of)}}`).join(", ")}}`],
     ["Sort", keys && `[]protocol.ScreenKey{${keysOf(keys).map(k => `{Of: ${quote(k.of)}${k.order === "asc" ? ", Order: protocol.Ascending" : ""}}`).join(", ")}}`],
-    ...universe, ["At", q.at && instant(q.at)], ["KnownAt", known], ["Limit", q.limit],
+    ...universe, ["At", q.at && instant(q.at)], ["KnownAt", q.known === hindsight ? "protocol.At(protocol.MaxTime)" : known], ["Limit", q.limit],
     ["Params", q.params && quote(q.params)], ["Among", q.among && quote(q.among)], ["Fresh", q.fresh && quote(q.fresh)], ["ReportTypes", q.type && texts(list(q.type))]]
   return {
     ranking: [...view, ...ranking, ...universe, at, ...range],

@@ -3,7 +3,7 @@ import { h } from "preact"
 import { useRef, useState } from "preact/hooks"
 import { get } from "./api.js"
 import { dayOf, timeOf } from "./plot.ts"
-import { columnsOf, keysOf, valuesOf } from "./query.js"
+import { columnsOf, keysOf, knownDay, valuesOf } from "./query.js"
 
 export const points = 12 // reports of a sparkline
 const pastDays = 200 // calendar days before a past date in which its daily reports are sought
@@ -34,7 +34,7 @@ function overYears(id, table, depth = 0) {
 
 // latestOf fetches the latest reports of some subjects. Unless they are adjusted, they may include reports after the date of the query.
 async function latestOf(q, id, table, subjects, adjusted) {
-  const body = { ids: id, subjects: subjects.join(","), table: table.name, ...(q.known && { known_at: q.known }), ...(q.type && { report_type: q.type }) }
+  const body = { ids: id, subjects: subjects.join(","), table: table.name, ...(knownDay(q) && { known_at: knownDay(q) }), ...(q.type && { report_type: q.type }) }
   const inPast = table.cadence === "day" && !isNaN(timeOf(q.at)) // the recent reports would not reach that far back
   const bounded = inPast || adjusted && q.at // the end of the range decides which splits count
   const range = bounded ? { ids: [id, "report_type"], ...inPast && { from: dayOf(timeOf(q.at) - pastDays * 86400) }, to: q.at } : { limit: q.at ? 200 : 2 * points }
@@ -55,7 +55,7 @@ async function linesOf(q, id, table, subjects, adjusted) {
 // useLines returns the lines by subject, and the function that asks for those of the rows in sight.
 // A line is outdated once revision changes. It stays drawn until its successor arrives, so that it does not flicker.
 export function useLines(q, id, table, adjusted, revision) {
-  const about = JSON.stringify([id, q.table, q.type, q.at, q.known])
+  const about = JSON.stringify([id, q.table, q.type, q.at, knownDay(q)])
   const cache = useRef({ about: "" })
   const lastSeen = useRef({})
   const [, redraw] = useState(0)

@@ -1,5 +1,5 @@
 // A query as a text: what the command line takes behind "kamaitachi".
-import { empty } from "./query.js"
+import { byExpressions, empty, hindsight } from "./query.js"
 import { t } from "./words.js"
 
 // Of each kind its command, the field that stands without a flag, and its flags with their fields.
@@ -24,7 +24,7 @@ const switches = ["superseded", "adjusted", "dated"] // fields whose flags have 
 // flagsOf returns the parts of a query that are there, [flag, value, field], without the one that has no flag.
 export const flagsOf = q => kinds[q.kind].flags.map(([flag, field]) => [flag, q[field], field]).filter(([, value, field]) =>
   value !== "" && !(field === "order" && value === "desc") && !(field === "subjects" && q.topic && q.kind !== "period" && q.kind !== "recent") &&
-  !(q.kind === "selection" && (q.dated ? field === "at" : field === "to")))
+  !(field === "known" && value === hindsight && !byExpressions(q)) && !(q.kind === "selection" && (q.dated ? field === "at" : field === "to")))
 
 // quoted writes a text as a shell reads it.
 export const quoted = text => /^[\w.,:/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`

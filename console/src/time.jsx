@@ -9,7 +9,7 @@ import { text } from "./format.js"
 import { maxReports } from "./history.ts"
 import { useNarrow } from "./hooks.ts"
 import { Trouble } from "./parts.jsx"
-import { hasRanks, plain, requestOf, screenOf, subjectLink, valuesOf } from "./query.js"
+import { byExpressions, hasRanks, hindsight, knownDay, plain, requestOf, screenOf, subjectLink, valuesOf } from "./query.js"
 import { ofOneType } from "./spark.jsx"
 import { followsSplits } from "./splits.ts"
 import { fill, t } from "./words.js"
@@ -19,7 +19,7 @@ export function TimeSlider(props) {
   const narrow = useNarrow(), { at, known } = props.moment
   if (!narrow) return <Sliders {...props} />
   return <details class="dates">
-    <summary>{t("Date")} <b>{at || t("newest")}</b>{known && <span> · {t("Known at")} <b>{known}</b></span>}</summary>
+    <summary>{t("Date")} <b>{at || t("newest")}</b>{known && <span> · {t("Known at")} <b>{known === hindsight ? t("now") : known}</b></span>}</summary>
     <Sliders {...props} />
   </details>
 }
@@ -27,12 +27,14 @@ export function TimeSlider(props) {
 function Sliders({ q, moment, rows, catalog, move }) {
   const { value: dates, error } = useDates(q, rows, catalog)
   if (!dates) return <div class="time"><Trouble error={error} /></div> // keeps the table from jumping
+  // The second slider of a screen follows the first until it is moved. Its last stop then asks for hindsight.
+  const shown = { at: moment.at, known: knownDay({ ...q, ...moment }) }, end = { at: "", known: byExpressions(q) && moment.at ? hindsight : "" }
   const slider = (name, field, days, months, last) => {
-    const at = moment[field] ? days.findIndex(day => day >= moment[field]) : -1
+    const at = shown[field] ? days.findIndex(day => day >= shown[field]) : -1
     return <label>
-      <span>{t(name)} <output>{moment[field] || t(last)}</output></span>
-      <input type="range" name={field} data-first={days[0]} data-months={months} min={0} max={days.length - 1} value={at < 0 ? days.length - 1 : at} aria-valuetext={moment[field] || t(last)}
-        onInput={e => move({ [field]: days[e.currentTarget.value] })} />
+      <span>{t(name)} <output>{shown[field] || t(last)}</output></span>
+      <input type="range" name={field} data-first={days[0]} data-months={months} min={0} max={days.length - 1} value={at < 0 ? days.length - 1 : at} aria-valuetext={shown[field] || t(last)}
+        onInput={e => move({ [field]: days[e.currentTarget.value] || end[field] })} />
     </label>
   }
   return <div class="time" role="group" aria-label={t("Move through time")}>
@@ -46,7 +48,7 @@ const ranksOf = answer => new Map(answer.rows.filter(row => row.rank !== null).m
 
 // momentOf names the moment of an answer, by what distinguishes it from another one.
 function momentOf(q, other) {
-  const known = q.known === other.known ? "" : `${t("Known at")} ${q.known || t("now")}`
+  const known = q.known === other.known ? "" : `${t("Known at")} ${knownDay(q) || t("now")}`
   return [known && q.at === other.at ? "" : q.at || t("newest"), known].filter(Boolean).join(", ")
 }
 
@@ -172,8 +174,8 @@ function SeriesChart({ series, field, theme }) {
 // seriesOf returns the reports of a subject as a chart: what counts as a line, what was restated as points.
 // A line that is adjusted for splits counts the shares of the query's date, as the table does, and ends there.
 async function seriesOf(q, catalog, subject, id, type) {
-  const table = tableOf(q.table, catalog), adjusted = followsSplits(table, id, catalog), [day] = [q.at, q.known].filter(Boolean).sort()
-  const body = { ids: id, subjects: subject, ...(type ? { report_type: type } : {}), superseded: true, ...(q.table ? { table: q.table } : {}), ...(q.known ? { known_at: q.known } : {}) }
+  const table = tableOf(q.table, catalog), adjusted = followsSplits(table, id, catalog), [day] = [q.at, knownDay(q)].filter(Boolean).sort()
+  const body = { ids: id, subjects: subject, ...(type ? { report_type: type } : {}), superseded: true, ...(q.table ? { table: q.table } : {}), ...(knownDay(q) ? { known_at: knownDay(q) } : {}) }
   const [path, range] = adjusted && q.at ? ["api/v2/period", { ids: [id, "report_type"], to: q.at }] : ["api/v2/recent", { limit: maxReports }]
   const all = (await get(path, { body: { ...body, ...range, ...adjusted && { adjusted } } })).data.flatMap(entry => entry.data).slice(0, maxReports)
   const found = ofOneType(all), reports = found.reports.reverse() // oldest first, the newest declaration last

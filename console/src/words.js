@@ -31,7 +31,7 @@ const chinese = {
   "Kept in this browser": "保存在此浏览器中", "Name of the query": "查询名称", "Keep": "保存", "Delete": "删除",
   "Table": "表", "Topic": "池", "all subjects": "全部标的", "a list of subjects": "标的列表", "Subject keys": "标的代码", "Indicators": "指标", "add": "添加",
   "Sort by": "排序", "Order": "顺序", "descending": "降序", "ascending": "升序", "Rows": "行数", "Report type": "报告类型", "any": "不限",
-  "Reports up to": "报告截至", "Known at": "当时已知", "From": "从", "To": "到", "Every declaration": "包含被取代的报告", "Reports of each": "每个标的的报告数",
+  "Reports up to": "报告截至", "Known at": "当时已知", "With hindsight": "使用事后数据", "Keep overdue and delisted": "保留过期和已退市的标的", "From": "从", "To": "到", "Every declaration": "包含被取代的报告", "Reports of each": "每个标的的报告数",
   "Parameters": "参数", "Only among": "限定范围", "Maximum age": "报告最长时效", "Notices": "提示",
   "Condition": "条件", "Columns": "列", "Run": "查询", "Save as": "另存为", "Copy link": "复制链接", "Copied": "已复制", "Copy": "复制",
   "The same query": "同一查询", "rows": "行", "of": "/", "satisfy the condition": "满足条件", "No rows.": "没有结果。",
