@@ -123,8 +123,8 @@ stop_node() {
 }
 
 screen() {
-	kamaitachi screen -addr "$address" 'net_margin > 20%' -columns revenue_ttm,net_margin -sort revenue_ttm -at 2016-12-31 -known-at at \
-		-fresh 200d -limit 20 -o csv
+	kamaitachi screen -addr "$address" 'net_margin > 20%' -columns revenue_ttm,net_margin -sort revenue_ttm -at 2016-12-31 \
+		-limit 20 -o csv
 }
 
 echo "=== building the image"

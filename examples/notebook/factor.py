@@ -39,14 +39,14 @@ client.put(filings, table="factor")
 # %% [markdown]
 # ## The ranking, month by month
 #
-# One request asks the same at 120 month ends. With `"at"` each sees what had been declared by its own day. A company whose newest report
-# is older than a year and a half (`within 550d`) says nothing of the month any more.
+# One request asks the same at 120 month ends. Each sees what had been declared by its own day. A company whose newest report
+# is older than a year and a half is left out. With `fresh`, that age counts from the month itself, also in 2014, where the data has a gap.
 
 # %%
 answer = client.backtest(
-    "net_income / assets is not missing and factor.assets within 550d is not missing",
+    "net_income / assets is not missing",
     "2008-01..2017-12",
-    known_at="at",
+    fresh="550d",
     columns="roa = net_income / assets",
     sort="roa",
     limit=None,
@@ -72,11 +72,11 @@ print(f"{stayed.mean():.0%} of the best fifth are in it a year later")
 # %% [markdown]
 # ## What looking ahead would have shown
 #
-# The same question without `known_at` takes reports that nobody had: at the end of January those of the year before.
+# The same question with `known_at="latest"` takes reports that nobody had: at the end of January those of the year before.
 
 # %%
 january = "2013-01"
 ask = {"columns": {"roa": "net_income / assets"}, "sort": "roa desc", "at": january, "limit": 50, "table": "factor"}
-known = client.screen(known_at=january, **ask)
-ahead = client.screen(**ask)
+known = client.screen(**ask)
+ahead = client.screen(known_at="latest", **ask)
 print(f"{len(set(ahead['subject']) - set(known['subject']))} of the best 50 of {january} were not known to be among them")
