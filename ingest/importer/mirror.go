@@ -128,6 +128,9 @@ func Mirror(ctx context.Context, src dataset.Source, dst MirrorSink, o Options, 
 	}
 	start := time.Now()
 	m := &mirror{ctx: ctx, src: src, dst: dst, o: o, mo: mo, table: o.planned(), described: map[string]*attributes{}}
+	if o.Ratios == nil {
+		m.o.Ratios = RatiosIn(&m.table, nil)
+	}
 	m.rows = grouper{limit: cmp.Or(mo.SortBytes, defaultSortBytes), held: map[string][]byte{}}
 	for _, s := range []**spill{&m.rows.spill, &m.puts, &m.removals} {
 		if *s, err = newSpill(mo.TempDir); err != nil {

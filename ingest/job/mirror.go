@@ -34,7 +34,11 @@ func (f *file) mirrorFile(ctx context.Context, o dataset.SourceOptions, pass imp
 	if pass.Limits, err = f.limitsFor(ctx); err != nil {
 		return err
 	}
-	pass.DryRun = f.o.DryRun
+	catalog, err := f.target.Tables(ctx)
+	if err != nil {
+		return err
+	}
+	pass.DryRun, pass.Ratios = f.o.DryRun, importer.RatiosIn(&pass.Table, catalog)
 	pass.Undo = f.budgetUndo(ctx, &pass, pass.Limits.Subjects)
 	options := importer.MirrorOptions{Subjects: pass.Limits.Subjects, OfFile: true, Yes: f.o.Yes}
 	m := &mirrorRun{importSink: f.identity.sink(f.target), options: options}

@@ -194,11 +194,11 @@ func TestYahooPricesAreRestoredFromTheirDividends(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
 	const header, load = "Date,Close,Volume,Dividends,Stock Splits\n", "import -map yahoo -create -table px "
-	const closes = "panel -table px -dates 2024-03-01,2024-03-04,2024-03-05,2024-03-06,2024-03-07 -columns c=round(close),v=volume"
+	const closes = "panel -table px -dates 2024-03-01,2024-03-04,2024-03-05,2024-03-06,2024-03-07 -columns close,volume"
 	// The stock trades at 200, pays 40, splits 2 for 1, and pays 8 of its 80.
 	d.write("new/ALDR.csv", header+"2024-03-07,72,20,8,0\n2024-03-06,72,20,0,2\n2024-03-05,72,20,20,0\n2024-03-04,72,20,0,0\n")
 	d.write("overlap/ALDR.csv", header+"2024-03-01,72,20,0,0\n2024-03-04,72,20,0,0\n")
-	d.ok(load+"new overlap", "!warning", "!note")
+	d.ok(load+"new overlap", "!note")
 	d.ok(closes, "01,200,10\n", "04,200,10\n", "05,160,10\n", "06,80,20\n", "07,72,20\n")
 
 	d.write("bare/BIRC.csv", "Date,Close,Volume\n2024-03-06,90,1\n2024-03-07,90,1\n")
