@@ -34,6 +34,9 @@ type stepContext struct {
 	yearEnds bool
 	// quarters says which flows stand for their single quarter, as in sum(revenue, 4q).
 	quarters quarterReading
+	// onlyQuarters is true if those flows are missing where they would be read as filed for lack of
+	// single quarters. It does not carry on into nested calls. See countQuarter.
+	onlyQuarters bool
 }
 
 // tableUse describes how an expression reads one table.

@@ -26,6 +26,7 @@ func (n *node) isZeroIfEmpty() bool {
 func (c *compiler) compileCall(n *node, ctx evalContext) (compiledValue, error) {
 	switch n.fn.Family {
 	case syntax.OfPeriods:
+		ctx.steps.onlyQuarters = false
 		v, err := c.deriveCurrent(n, ctx)
 		if err == nil && n.isZeroIfEmpty() {
 			isCrowded := c.emit(ctx, codeEqual, Condition, v.id, c.immediate(crowded, ctx))

@@ -43,6 +43,9 @@ func (c *compiler) compileName(n *node, ctx evalContext) (compiledValue, error) 
 	}
 	if table, _ := c.catalog.Table(n.table); ctx.steps.quarters.covers(table, indicator.Kind) {
 		place.SameSpan, place.Flow = false, Disjoint
+		if ctx.steps.onlyQuarters {
+			place.Flow = SingleQuarter
+		}
 	}
 	return c.compileColumn(n, place, indicator, ctx), nil
 }

@@ -91,31 +91,56 @@ func (c *compiler) asSingleQuarter(n *node, ctx evalContext) *node {
 // would silently make the result too small.
 func (n *node) isOpenTotal() bool { return n.isZeroIfEmpty() || n.fn.id == fnCumsum }
 
+// quartersNeeded returns how many single quarters an open total must have. A sum over the last year
+// would otherwise cover nine months until the newest quarter is published.
+func (n *node) quartersNeeded() int {
+	const maxQuarterDays = 92
+	switch {
+	case n.fn.id != fnSum:
+		return 0
+	case n.span.Unit == 'd':
+		return n.span.N / maxQuarterDays
+	}
+	return n.span.Months()/quarterMonths + n.span.weekDays()/maxQuarterDays
+}
+
 // requireQuarters makes an open total missing if one of its reports has a value whose single
-// quarter cannot be derived. w is the planned window of the call, before its arguments are compiled.
+// quarter cannot be derived, or if it has too few quarters. w is the planned window of the call,
+// before its arguments are compiled.
 func (c *compiler) requireQuarters(n *node, w window, total int32, ctx, inner evalContext) (int32, error) {
 	noResult := int32(missingRegister)
 	if w.marksCrowded {
 		noResult = c.immediate(crowded, ctx)
 	}
 	w.marksCrowded = false
-	// The window adds 1 for each such report, and is missing if there is none.
-	lacking, err := c.compileWindow(&w, ctx, inner, func(ctx evalContext) (compiledValue, error) {
-		quarter, err := c.compileNode(n.args[0], ctx)
-		if err != nil {
-			return quarter, err
-		}
-		ctx.steps.quarters, ctx.steps.sameSpan = noQuarters, false
-		filed, err := c.compileNode(n.args[0], ctx)
-		if err != nil {
-			return filed, err
-		}
-		isFiled := c.emit(ctx, codeNot, Condition, c.emitIsMissing(filed, ctx))
-		isLost := c.emit(ctx, codeAnd, Condition, c.emitIsMissing(quarter, ctx), isFiled)
-		return compiledValue{typ: Number, id: c.emitSelect(ctx, Number, isLost, c.immediate(1, ctx), missingRegister)}, nil
-	})
+	quarters, err := c.compileWindow(&w, ctx, inner, func(ctx evalContext) (compiledValue, error) { return c.countQuarter(n.args[0], ctx) })
 	if err != nil {
 		return total, err
 	}
-	return c.emitSelect(ctx, Number, c.emit(ctx, codeMissing, Condition, lacking.id), total, noResult), nil
+	// The comparison is unknown for a window without values, which keeps its result.
+	enough := c.emit(ctx, codeAtLeast, Condition, quarters.id, c.immediate(float64(n.quartersNeeded()), ctx))
+	return c.emitSelect(ctx, Number, c.emit(ctx, codeNot, Condition, enough), noResult, total), nil
+}
+
+// countQuarter compiles what a step adds to the number of quarters in a total of the argument arg.
+// A single quarter adds 1. A value that is read as filed and is no quarter, such as a payment or a
+// year among years, satisfies any demand. A value that is lost outweighs all other steps.
+func (c *compiler) countQuarter(arg *node, ctx evalContext) (compiledValue, error) {
+	const ample = wholeHistory
+	strict, filed := ctx, ctx
+	strict.steps.onlyQuarters = true
+	filed.steps.quarters, filed.steps.sameSpan = noQuarters, false
+	count := compiledValue{typ: Number, id: missingRegister}
+	// Each reading that has a value overrides the readings before it.
+	for _, reading := range []struct {
+		ctx   evalContext
+		count float64
+	}{{filed, -ample * ample}, {ctx, ample}, {strict, 1}} {
+		v, err := c.compileNode(arg, reading.ctx)
+		if err != nil {
+			return v, err
+		}
+		count.id = c.emitSelect(ctx, Number, c.emitIsMissing(v, ctx), count.id, c.immediate(reading.count, ctx))
+	}
+	return count, nil
 }

@@ -31,6 +31,8 @@ type row struct {
 	wholeYears bool // inside fy, where the flow of a second half is that of its year
 	// quarterKinds are the kinds of indicators that are read as single quarters.
 	quarterKinds []string
+	// onlyQuarters is true if these kinds are missing unless they have a single quarter.
+	onlyQuarters bool
 }
 
 // top returns the row of a subject's current report.
@@ -260,7 +262,7 @@ func (r row) other(t *term) row {
 	} else {
 		r.report = nil
 	}
-	r.origin, r.stepped, r.foreign = nil, true, true
+	r.origin, r.stepped, r.foreign, r.onlyQuarters = nil, true, true, false
 	if r.report == nil || r.world.finest(t.withoutKey()) != r.table {
 		r.table = noTable
 		return r

@@ -42,10 +42,8 @@ func (r row) flow(t *term) any {
 	switch {
 	case r.tooOld(x):
 		return nil
-	case t.what == "sq" && !q.ytd && r.report.Series != "series" && r.before(span{1, "q"}) == nil && r.before(span{-1, "q"}) == nil:
-		return nil // Nothing shows that the report is that of a quarter.
 	case t.what == "sq":
-		return number(q.single(0).settled().value)
+		return r.singleQuarter(x.text)
 	}
 	return q.ttm()
 }
@@ -109,6 +107,7 @@ func (q quarters) difference(added, subtracted chain) (total amount) {
 // inside returns the row from which a function over time starts.
 func (r row) inside(t *term) row {
 	months := t.step().months()
+	r.onlyQuarters = false
 	r.wholeYears = t.what == "fy" || r.wholeYears && !t.last && months > 0 && months%12 == 0
 	if t.what == "fy" || t.what == "yoy" || t.what == "cagr" {
 		r.quarterKinds = nil

@@ -74,9 +74,21 @@ func (r row) changesReading(t *term) bool {
 // disjoint returns the part of an indicator's value that no other visible report covers.
 func (r row) disjoint(name string) any {
 	ytd, months := r.world.Tables[r.table][name] == "ytd", r.report.Months
+	if r.onlyQuarters {
+		return r.singleQuarter(name)
+	}
 	alone := !r.world.Spans[r.table].Overlap
 	if !ytd && (months == 3 || alone) || months == 12 && alone {
 		return indicator(r.report, name)
+	}
+	return r.singleQuarter(name)
+}
+
+// singleQuarter returns sq of an indicator in the row's report.
+func (r row) singleQuarter(name string) any {
+	ytd := r.world.Tables[r.table][name] == "ytd"
+	if !ytd && r.report.Series != "series" && r.before(span{1, "q"}) == nil && r.before(span{-1, "q"}) == nil {
+		return nil // Nothing shows that the report is that of a quarter.
 	}
 	return number(quarters{r, name, ytd}.single(0).settled().value)
 }
@@ -85,16 +97,26 @@ func (r row) disjoint(name string) any {
 func (t *term) isOpenTotal() bool { return t.what == "cumsum" || t.ofNothing() != nil }
 
 // losesQuarter reports whether a total, whose step 0 is r, has a step with a value but without a
-// single quarter.
+// single quarter, or is a sum of fewer quarters than its span has.
 func (r row) losesQuarter(t *term) bool {
 	if !t.isOpenTotal() || !r.readsQuarterIn(t) || r.world.has(t.args[0], (*term).isOpenTotal) {
 		return false
 	}
-	return slices.ContainsFunc(r.steps(t), func(step row) bool {
-		filed := step
-		filed.quarterKinds, filed.origin = nil, nil
-		return step.eval(t.args[0]) == nil && filed.eval(t.args[0]) != nil
-	})
+	values, quarters := 0, 0
+	for _, step := range r.steps(t) {
+		filed, strict := step, step
+		filed.quarterKinds, filed.origin, strict.onlyQuarters = nil, nil, true
+		switch {
+		case strict.eval(t.args[0]) != nil:
+			values, quarters = values+1, quarters+1
+		case step.eval(t.args[0]) != nil:
+			values++
+		case filed.eval(t.args[0]) != nil:
+			return true
+		}
+	}
+	needed := t.span.months()/3 + t.span.n*map[string]int{"d": 1, "w": 7}[t.span.unit]/92
+	return t.what == "sum" && values > 0 && values == quarters && quarters < needed
 }
 
 // length identifies the span of a flow. For the kind ytd, back is how many months earlier in the
