@@ -21,8 +21,8 @@ type Screener interface {
 const noSubject = "kamaitachi:none"
 
 // RejectedDefinitions returns a description of each formula and saved screen of a table that the
-// node refuses to run. An earlier release may have stored such definitions. It leaves out those that
-// the user may not run.
+// node refuses to run. An earlier release may have stored such definitions. It leaves out those
+// that the user may not run.
 func RejectedDefinitions(ctx context.Context, source Screener, t *protocol.Table) (rejected []string, err error) {
 	try := func(name string, q protocol.Screen) {
 		if err != nil {

@@ -11,9 +11,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// A year-to-date value starts again from 0 with each fiscal year. If neither an attribute, an annual
-// report nor a period label shows when that year ends, a node assumes December. The commands that
-// load such values or set their kind therefore find the month from these resets, and store it.
+// A year-to-date value starts again from 0 with each fiscal year. If neither an attribute, an
+// annual report nor a period label shows when that year ends, a node assumes December. The commands
+// that load such values or set their kind therefore find the month from these resets, and store it.
 
 // maxYearEndColumns bounds the indicators that are read, since a statement may have hundreds.
 const maxYearEndColumns = 12
@@ -115,8 +115,8 @@ func withoutYearEnd(ctx context.Context, source Source, table string) (keys []st
 	}
 }
 
-// statesYearEnd reports whether a history has an annual report or a label of a quarter, from which a
-// node takes the end of the fiscal year.
+// statesYearEnd reports whether a history has an annual report or a label of a quarter, from which
+// a node takes the end of the fiscal year.
 func statesYearEnd(h *history, series protocol.Series) bool {
 	for row := range h.len {
 		if head := h.head(row); series.Months(head.Type) == 12 || spanname.Quarter(head.Period) != 0 {

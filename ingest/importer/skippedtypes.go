@@ -20,8 +20,8 @@ func (s *skippedTypes) add(row *dataset.RowError) {
 	}
 }
 
-// checkSkippedTypes rejects a file that has been read to its end, if the mapping has skipped all its
-// rows for their report types.
+// checkSkippedTypes rejects a file that has been read to its end, if the mapping has skipped all
+// its rows for their report types.
 func (i *importer) checkSkippedTypes() error {
 	if i.judge == nil || i.skipped.rows == 0 || i.skipped.rows < i.sum.Rows {
 		return nil

@@ -34,8 +34,8 @@ func (c *checker) checkClaims(ctx context.Context, conn *client.Client) (listed 
 	return nil, warnings, nil
 }
 
-// afterCatalogChange stores the fiscal years that the new kinds of a catalog reveal, and warns of the
-// changed claims that the stored data contradicts.
+// afterCatalogChange stores the fiscal years that the new kinds of a catalog reveal, and warns of
+// the changed claims that the stored data contradicts.
 func afterCatalogChange(ctx context.Context, w io.Writer, r *destination.Remote, before, after []*protocol.Table) {
 	for _, t := range after {
 		if old := byname.Find(before, t.Name); old == nil || !check.GainsYearToDate(old, t) {
@@ -55,7 +55,8 @@ func afterCatalogChange(ctx context.Context, w io.Writer, r *destination.Remote,
 	warnOfCatalog(w, check.AfterChange(ctx, r.Source(), before, after))
 }
 
-// checkDefinitions returns a warning for each formula and saved screen of the table that cannot run.
+// checkDefinitions returns a warning for each formula and saved screen of the table that cannot
+// run.
 func (c *checker) checkDefinitions(ctx context.Context, conn *client.Client) (warnings []string) {
 	if len(c.o.Rules) > 0 {
 		return nil

@@ -97,8 +97,8 @@ type function struct {
 	// display says how the results are shown.
 	display displayRule
 	// scaleFree is true if the result does not scale with the arguments, as a growth rate does not.
-	// It then does not matter whether an argument covers 3 or 12 months, so subjects may be compared
-	// by the result (spans.go).
+	// It then does not matter whether an argument covers 3 or 12 months, so subjects may be
+	// compared by the result (spans.go).
 	scaleFree bool
 }
 

@@ -18,8 +18,8 @@ type market struct {
 	keys  []string
 	dense int   // trading days at the end of the history; earlier prices are sparse
 	last  int64 // the newest trading day
-	// bare is true while an expression may name flows without sq or ttm. Most uses of such flows are
-	// rejected, so few expressions have them.
+	// bare is true while an expression may name flows without sq or ttm. Most uses of such flows
+	// are rejected, so few expressions have them.
 	bare bool
 	// zoned is set if the prices have a market zone. Their dates then have no times, which only a
 	// target with a node's conversion could store; CheckZones covers those.

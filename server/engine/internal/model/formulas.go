@@ -302,8 +302,8 @@ func (c *Catalog) UsesUniverse(slot int, columns []int) bool {
 	})
 }
 
-// FormulaError returns why some formulas cannot be evaluated for a query that names the given report
-// types: they combine periods of different lengths, or the catalog was not checked.
+// FormulaError returns why some formulas cannot be evaluated for a query that names the given
+// report types: they combine periods of different lengths, or the catalog was not checked.
 func (r *Root) FormulaError(slot int, columns []int, types []string) (err error) {
 	for _, column := range columns {
 		f := r.catalog.Formula(slot, column)

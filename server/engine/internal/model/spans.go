@@ -45,7 +45,8 @@ func (c *Catalog) hasMixedSpans(slot int) bool {
 }
 
 // spanOf returns the span of a report type: that of the series, or else the span that its name
-// states, or else a quarter. It returns 0 for a type outside the series of a monthly or daily table.
+// states, or else a quarter. It returns 0 for a type outside the series of a monthly or daily
+// table.
 func (c *Catalog) spanOf(slot int, reportType string) int {
 	switch series := c.seriesOf(slot); {
 	case series.Has(reportType):
@@ -91,8 +92,8 @@ func (r *Root) spanRange(slot int, types []string) (shortest int, longest protoc
 }
 
 // servesTwoSequences reports whether a table is like the built-in table 1, which is ready both for
-// reports of its default type and for a series of quarters and years. Its catalog does not say which
-// of the two it holds, so a type of its series counts only once a report has had that type.
+// reports of its default type and for a series of quarters and years. Its catalog does not say
+// which of the two it holds, so a type of its series counts only once a report has had that type.
 func (c *Catalog) servesTwoSequences(slot int) bool {
 	t := c.tables[slot]
 	return t.Number == 1 && c.hasMixedSpans(slot) && !c.seriesOf(slot).Has(t.DefaultReportType)
@@ -119,7 +120,8 @@ func (r *Root) CheckSpans(use *expr.SpanUse, own int, types []string) error {
 	if use.InFormula {
 		cause, remedy = "reads a flow that "+cause, "define it with ttm or sq"
 	}
-	// A query's types apply only to its own table, and only annual reports settle a year-to-date value.
+	// A query's types apply only to its own table, and only annual reports settle a year-to-date
+	// value.
 	oneType := "select one type, as with report_types (-report-types " + shellword.Quote(longest.Type) + ")"
 	switch {
 	case use.Table.Monthly && slot == own:
@@ -133,7 +135,8 @@ func (r *Root) CheckSpans(use *expr.SpanUse, own int, types []string) error {
 }
 
 // CheckPeriods rejects a formula that combines periods of different lengths. Unlike Formula.Err,
-// this does not keep a catalog from being applied, since earlier releases have stored such formulas.
+// this does not keep a catalog from being applied, since earlier releases have stored such
+// formulas.
 func (r *Root) CheckPeriods(f *Formula, types []string) error {
 	err := f.mistake
 	for i := 0; i < len(f.spans) && err == nil; i++ {

@@ -41,12 +41,12 @@ func testsOf(q *protocol.Screen) (t periodTests) {
 }
 
 // settle reports whether the tests separate the spans that a use compares.
-func (t periodTests) settle(use *expr.SpanUse) bool {
+func (p periodTests) settle(use *expr.SpanUse) bool {
 	switch use.Comparison {
 	case expr.WithThreshold, expr.InOrder:
-		return t.matches.Settles(use.Kind)
+		return p.matches.Settles(use.Kind)
 	case expr.AcrossSubjects:
-		return t.universe.Settles(use.Kind)
+		return p.universe.Settles(use.Kind)
 	}
 	return false
 }
