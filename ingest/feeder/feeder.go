@@ -65,6 +65,14 @@ func Open(o Options, c *client.Client, log *slog.Logger, report Reporter) (f *pi
 	o.OnBatch = written.Add
 	o.OnCopy = func(ctx context.Context, w *record.Writer, t *protocol.Table, sum *importer.MirrorSummary) error {
 		report.Copied(f, t, sum)
+		if o.DatedBy != "" && t.Overdue == "" { // A value holds until it changes.
+			never := &protocol.PutTables{Tables: []protocol.Table{{Name: t.Name, Overdue: protocol.OverdueNever}}}
+			if err := w.PutTables(ctx, never); fault.AwaitsNodes(err) {
+				report.Warnf(o.Name, "once all nodes are upgraded, run feed resume, so that the unchanged values of %s never count as overdue", t.Name)
+			} else if err != nil {
+				return err
+			}
+		}
 		job.StoreYearEnds(ctx, report, o.Name, remote.Source(), w, t.Name, &written)
 		for _, text := range library.AfterWrite(ctx, remote.Source(), t.Name, &written) {
 			report.Warnf(o.Name, "%s", text)
@@ -109,9 +117,6 @@ func (o *Options) table(ctx context.Context, d *destination.Remote, known string
 		o.Mapping.Describe(&t)
 		if t.Number == 0 {
 			t.Series = cmp.Or(o.Series, t.Series)
-		}
-		if t.Number == 0 && o.DatedBy != "" { // A value holds until it changes.
-			t.Overdue = protocol.OverdueNever
 		}
 		err = o.Layout.With(o.Mapping).Apply(&t)
 	}

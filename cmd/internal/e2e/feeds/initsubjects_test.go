@@ -95,4 +95,5 @@ func TestNumbersWithoutDatesHaveAPastOnlyOnRequest(t *testing.T) {
 		w.screenEquals("SELECT 'A', 'Alder', '"+run.past+"'", "bars", "v = companies.shares", "-at", "2024-01-02")
 		f.stop()
 	}
+	w.run(0, words("catalog dump"), "overdue: never")
 }

@@ -76,10 +76,11 @@ func (w *world) screenEquals(sql, table, columns string, more ...string) {
 	})
 }
 
+// setFlow also keeps the old statements of the fixtures current.
 func (w *world) setFlow(table, indicator string) {
 	w.Helper()
 	w.eventually(func() error { return w.command("screen", "-table", table, "-columns", indicator).Run() })
-	w.run(0, words("catalog set -table "+table+" "+indicator+"=flow"))
+	w.run(0, words("catalog set -overdue never -table "+table+" "+indicator+"=flow"))
 }
 
 const (

@@ -76,6 +76,7 @@ func (r *reports) addEvents(p *proposal) {
 		return
 	}
 	r.q.GroupBy = r.identity
+	r.set("skip-empty", "true", "an action that is neither a split nor a dividend has no report")
 	if dividend.SQL != "" {
 		r.outputAs(query.Format("sum(%s)", dividend), "dividend")
 	}

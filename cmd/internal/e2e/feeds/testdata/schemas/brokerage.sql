@@ -35,12 +35,12 @@ INSERT INTO fx_rate SELECT c, current_date - n, r FROM (VALUES ('USD', 1), ('CAD
 INSERT INTO exchange (mic, name, timezone) VALUES ('XNYS', 'New York', 'America/New_York'), ('XTSE', 'Toronto', 'America/Toronto');
 INSERT INTO sector (name) VALUES ('Materials');
 INSERT INTO industry (sector_id, name) VALUES (1, 'Timber');
--- Alder is on two exchanges. Birch has no industry, and is delisted. Only the issuer of OOPS is soft-deleted.
+-- Alder is on two exchanges. Birch has no industry, and will be delisted. Only the issuer of OOPS is soft-deleted.
 INSERT INTO issuer (legal_name, industry_id, description, deleted_at) VALUES ('Alder', 1, E'Grows trees.\nSells them.', NULL),
   ('Birch', NULL, NULL, NULL), ('A mistake', 1, NULL, now());
 INSERT INTO security (issuer_id, shares_outstanding) VALUES (1, 1000), (2, 500), (3, 1);
 INSERT INTO listing (security_id, exchange_id, ticker, currency, listed_on, delisted_on) VALUES (1, 1, 'ALD', 'USD', '2010-06-01', NULL),
-  (1, 2, 'ALD', 'CAD', '2011-06-01', NULL), (2, 1, 'BIR', 'USD', '2015-01-05', '2024-12-31'), (3, 1, 'OOPS', 'USD', NULL, NULL);
+  (1, 2, 'ALD', 'CAD', '2011-06-01', NULL), (2, 1, 'BIR', 'USD', '2015-01-05', '2099-12-31'), (3, 1, 'OOPS', 'USD', NULL, NULL);
 INSERT INTO financial_statement (issuer_id, period_end, fiscal_period, filed_at, eps_diluted)
 SELECT id, e::date, p::fiscal_period, e::date + 40, id * eps FROM issuer,
   (VALUES ('2023-03-31', 'Q1', 1), ('2023-06-30', 'Q2', 1), ('2023-09-30', 'Q3', 1), ('2023-12-31', 'FY', 4), ('2024-03-31', 'Q1', 2)) v(e, p, eps);
