@@ -31,7 +31,7 @@ func (n *numberedDialect) Greet(c net.Conn) error {
 		return err
 	}
 	n.epoch = w.Epoch
-	for q := (protocol.ListSubjects{Limit: protocol.All, Numbered: true}); ; {
+	for q := (protocol.ListSubjects{Limit: protocol.MaxLimit, Numbered: true}); ; {
 		var l protocol.SubjectList
 		if err := ask(c, protocol.OpSubjects, &q, &l); err != nil {
 			return fmt.Errorf("query the subject numbers: %w", err)

@@ -28,7 +28,7 @@ func (c *Client) Page(ctx context.Context, q protocol.Message, cursor string, r 
 	if op == 0 || reflect.TypeOf(r) != reflect.TypeOf(op.Operation().Reply()) {
 		return "", protocol.Errorf(protocol.CodeBadRequest, "a %T has no pages of the type %T", q, r)
 	}
-	return c.handler(opts).ReadPage(ctx, op, spellEmptyLists(q), cursor, r)
+	return c.handler(opts).ReadPage(ctx, op, spelledOut(q), cursor, r)
 }
 
 // ScreenPages returns the pages of a screen from its Offset on, each as long as its Limit, and all
@@ -84,9 +84,10 @@ func ranks(q protocol.Query) bool {
 // whether there is one behind the answer r.
 func paged(q protocol.Query) (_ protocol.Query, next func(r *protocol.Result) bool) {
 	ranked := func(v *protocol.View, rank *protocol.Ranking) func(*protocol.Result) bool {
-		v.With |= protocol.WithMore
+		_, subjects := q.Scope()
+		v.With, rank.Limit = v.With|protocol.WithMore, protocol.PageRows(rank.Limit, v.Listed(subjects))
 		return func(r *protocol.Result) bool {
-			rank.Offset = max(rank.Offset, 0) + protocol.PageLimit(rank.Limit, protocol.DefaultLimit, protocol.MaxLimit)
+			rank.Offset = max(rank.Offset, 0) + rank.Limit
 			return r.With&protocol.WithMore != 0
 		}
 	}
@@ -102,8 +103,9 @@ func paged(q protocol.Query) (_ protocol.Query, next func(r *protocol.Result) bo
 		return &own, ranked(&own.View, &own.Ranking)
 	case *protocol.Search:
 		own := *q
+		own.Limit = protocol.PageLimit(protocol.SpellLimit(q).Limit, protocol.DefaultSearchLimit, protocol.MaxLimit)
 		return &own, func(r *protocol.Result) bool {
-			own.Offset = max(own.Offset, 0) + protocol.PageLimit(own.Limit, protocol.DefaultSearchLimit, protocol.MaxLimit)
+			own.Offset = max(own.Offset, 0) + own.Limit
 			return own.Offset < r.Total
 		}
 	}
@@ -115,7 +117,7 @@ func paged(q protocol.Query) (_ protocol.Query, next func(r *protocol.Result) bo
 // vain. A saved screen that is named without dates runs at its saved ones.
 func (c *Client) Backtest(ctx context.Context, q *protocol.Backtest, opts ...CallOption) iter.Seq2[*protocol.ScreenResult, error] {
 	return backtest(func(r *protocol.ScreenResult, each func(applied uint64) error) error {
-		q := spellEmptyLists(q)
+		q := spelledOut(q)
 		if q.Saved != "" && len(q.Dates) == 0 { // the dates determine the number of responses
 			q = new(*q)
 			if err := c.ResolveSaved(ctx, q, opts...); err != nil {
@@ -153,6 +155,9 @@ func (c *Client) SubjectPages(ctx context.Context, q *protocol.ListSubjects, opt
 	return func(yield func(*protocol.SubjectList, error) bool) {
 		own := *q
 		limit := protocol.PageLimit(own.Limit, protocol.DefaultSearchLimit, protocol.MaxLimit)
+		if own.Query == "" {
+			own.Limit = limit
+		}
 		var l protocol.SubjectList
 		for {
 			err := c.Subjects(ctx, &own, &l, opts...)

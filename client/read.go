@@ -18,7 +18,7 @@ func (c *Client) Query(ctx context.Context, q protocol.Query, r *protocol.Result
 	if len(opts) > 0 {
 		how = merge(opts)
 	}
-	return failed(c.t.Query(ctx, spellEmptyLists(q), r, how))
+	return failed(c.t.Query(ctx, spelledOut(q), r, how))
 }
 
 // Snapshot asks for one report per subject, ranked and paged.
@@ -59,12 +59,20 @@ func (c *Client) Search(ctx context.Context, q *protocol.Search, r *protocol.Res
 // Subjects asks for subjects with their attributes. With q.Query it searches their codes, names and
 // pinyin initials.
 func (c *Client) Subjects(ctx context.Context, q *protocol.ListSubjects, l *protocol.SubjectList, opts ...CallOption) error {
+	if q.Limit == protocol.All {
+		_, err := c.handler(opts).ListSubjects(ctx, *q, l)
+		return err
+	}
 	_, err := c.call(ctx, protocol.OpSubjects, q, l, opts)
 	return err
 }
 
 // Values asks for topics or texts of tags, with how many subjects carry each.
 func (c *Client) Values(ctx context.Context, q *protocol.ListValues, l *protocol.ValueList, opts ...CallOption) error {
+	if q.Limit == protocol.All {
+		_, err := c.handler(opts).ListValues(ctx, *q, l)
+		return err
+	}
 	_, err := c.call(ctx, protocol.OpValues, q, l, opts)
 	return err
 }

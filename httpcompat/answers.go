@@ -29,7 +29,8 @@ type Answers struct {
 
 // v2Marker precedes the body of a route of /api/v2 that a gateway passes on, so that the node
 // applies the rules of that route. A node that does not know it declines the body as invalid JSON.
-var v2Marker = []byte("v2 ")
+// It therefore changes whenever a release responds differently to the same body.
+var v2Marker = []byte("v2.7 ")
 
 // maxPassedBytes is the longest JSON that a node passes on. With its header it is within the
 // smallest max_reply of any node or gateway, and an event loop of the gateway can copy it without
@@ -102,11 +103,11 @@ func (a *Answers) ask() (applied uint64, ok bool) {
 	if err != nil || hasIgnored(&a.decoder) || a.decoder.Cursor().Given || protocol.WantsNotices(q) { // notices are no part of the data
 		return 0, false
 	}
-	a.result.expect(q, a.endpoint.query)
+	a.result.expect(q, a.endpoint.query, a.endpoint.mode)
 	if !a.h.adaptAtOnce(&a.result, a.decoder.Bounds(), a.endpoint.mode) {
 		return 0, false
 	}
-	if a.querier.Query(a.h.base, q, &a.result.Result) != nil || truncatedResult(q, &a.result.Result) != 0 {
+	if a.querier.Query(a.h.base, q, &a.result.Result) != nil || a.result.checkWhole() != nil {
 		return 0, false
 	}
 	if likelyText(&a.result.Result) > maxPassedBytes {

@@ -107,7 +107,7 @@ func sameSite(origin, host []byte) bool {
 // that browsers always permit. Tracing libraries send tracestate together with traceparent.
 const (
 	allowedHeaders = "Accept, Authorization, Content-Type, If-None-Match, Last-Event-ID, X-Request-Id, X-Kamaitachi-Log, traceparent, tracestate"
-	exposedHeaders = "X-Request-Id, X-Kamaitachi-Applied, Kamaitachi-Ignored, Kamaitachi-Did-You-Mean, Kamaitachi-Truncated, " +
+	exposedHeaders = "X-Request-Id, X-Kamaitachi-Applied, Kamaitachi-Ignored, Kamaitachi-Did-You-Mean, " +
 		"Kamaitachi-Notices, Kamaitachi-Notice-Details, Kamaitachi-Next, X-Kamaitachi-Stale, Kamaitachi-Delayed, " +
 		"ETag, Retry-After, Content-Disposition, WWW-Authenticate, Allow"
 )

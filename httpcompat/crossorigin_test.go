@@ -25,7 +25,7 @@ func TestCORSPermitsOurHeaders(t *testing.T) {
 		}
 	}
 	exposed := ask(t, "GET", url+"/api/v2/tables", "", origin).header.Get("Access-Control-Expose-Headers")
-	for _, name := range [][]byte{headerRequestID, headerApplied, headerIgnored, headerDidYouMean, headerTruncated, headerNotices, headerDelayed, []byte("Retry-After")} {
+	for _, name := range [][]byte{headerRequestID, headerApplied, headerIgnored, headerDidYouMean, headerNotices, headerDelayed, []byte("Retry-After")} {
 		if !lists(exposed, string(name)) {
 			t.Errorf("%s is not among the exposed headers %q", name, exposed)
 		}

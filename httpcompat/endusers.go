@@ -32,7 +32,7 @@ func serveEndUserScreen(r *request) (response, error) {
 		return response{}, err
 	}
 	r.asked = &q.Screen
-	return runForEndUser(r, &q, new(screenResult))
+	return runForEndUser(r, &q, q.Limit == protocol.All, new(screenResult))
 }
 
 // serveEndUserSavedScreen is GET /api/v2/screens/NAME.
@@ -45,6 +45,7 @@ func serveEndUserSavedScreen(r *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
+	asksForAll := q.Limit == protocol.All
 	if saved.Limit == 0 {
 		q.Limit = protocol.All // as for other users of this route
 	}
@@ -55,7 +56,7 @@ func serveEndUserSavedScreen(r *request) (response, error) {
 		return response{}, err
 	}
 	var result screenResult
-	res, err := runForEndUser(r, q, &result)
+	res, err := runForEndUser(r, q, asksForAll, &result)
 	return withETag(r, res, &result), err
 }
 
@@ -102,7 +103,19 @@ func resolveForEndUser(r *request, asked *protocol.Backtest) (named, resolved *p
 	return named, &q.Screen, nil
 }
 
-func runForEndUser(r *request, asked *protocol.Backtest, result *screenResult) (response, error) {
+// runForEndUser runs a saved screen. A page that the user's max_rows has shortened is rejected if the
+// request asks for all rows, or if its form has no total.
+func runForEndUser(r *request, asked *protocol.Backtest, asksForAll bool, result *screenResult) (response, error) {
+	if r.form != formJSON && asked.Limit < 1 && !r.hasCursor() {
+		limit, err := savedLimit(r, asked)
+		if err != nil {
+			return response{}, err
+		}
+		asked.Limit = cmp.Or(asked.Limit, limit, protocol.All)
+		if asksForAll = asked.Limit == protocol.All || asked.Limit > r.backend.endUser.Limits().Rows; asksForAll {
+			asked.Limit = protocol.All
+		}
+	}
 	named, q, err := resolveForEndUser(r, asked)
 	if err != nil {
 		return response{}, err
@@ -119,14 +132,32 @@ func runForEndUser(r *request, asked *protocol.Backtest, result *screenResult) (
 	}
 	result.Notices = enduser.RedactNotices(result.Notices)
 	res, rows := result.response(q), len(result.Rows)
-	res.next, res.truncated = page.next, 0
+	res.next = page.next
 	user.CountRows(rows)
 	switch rest := result.Kept - max(q.Offset, 0) - rows; {
 	case rest <= 0 || rows == 0:
 	case cursor.Given && cursor.Value == "":
 		user.CountRows(rest / rows) // the node has encoded all further pages
-	case !cursor.Given && asked.Limit < 1:
-		res.truncated = rows // the user did not choose where the page ends
+	case !cursor.Given && asksForAll:
+		return response{}, decode.FieldError("limit", "the result has more than the maximum of %d rows; request it in pages, "+
+			"with a cursor or with offset and limit", rows)
 	}
 	return res, nil
+}
+
+// savedLimit returns the limit of the saved screen that an end user's request names, before max_rows
+// shortens it. It is 0 if the screen has none.
+func savedLimit(r *request, asked *protocol.Backtest) (int, error) {
+	user := r.backend.endUser
+	named, err := user.Screen(asked)
+	if err != nil {
+		return 0, err
+	}
+	ctx, cancel := r.readContext()
+	defer cancel()
+	q := protocol.Backtest{Screen: protocol.Screen{Saved: named.Saved, EndUserRows: protocol.MaxLimit}}
+	if err := endUserBackend(r).ResolveSaved(ctx, &q); err != nil {
+		return 0, user.Redact(err)
+	}
+	return q.Limit, nil
 }

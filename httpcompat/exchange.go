@@ -241,7 +241,7 @@ func (e *exchange) respond() error {
 	case hasIgnored(&r.decoder) || r.hasCursor(): // the cache lacks those headers, and a cursor belongs to one client
 	case res.screen != nil && r.form == formJSON:
 		e.screen = new(res)
-	case e.endpoint.query != nil && res.truncated == 0:
+	case e.endpoint.query != nil:
 		e.replies.Put(e.endpoint.kind, r.body(), res.applied.Value, r.result.query, data)
 	}
 	return err

@@ -161,7 +161,7 @@ func (f *forwarding) writeResult(err error) Waker {
 	r := &f.x.request
 	size := leastText(&r.result.Result)
 	if err == nil {
-		err = r.checkLargeLimit()
+		err = r.result.checkWhole()
 	}
 	if err == nil && size >= bufpool.Least {
 		err = r.env.memory.roomFor(&r.result.Result, r.form)

@@ -16,9 +16,17 @@ func serveGroups(r *request) (response, error) {
 	if err := r.route.checkDates(len(q.Dates) > 0, r.hasCursor()); err != nil {
 		return response{}, err
 	}
+	r.widen(&q.Limit)
 	var list protocol.GroupList
 	res, err := r.fetch(protocol.OpGroups, &q, &list)
 	if err != nil {
+		return response{}, err
+	}
+	most := list.Groups
+	for _, d := range list.Dates {
+		most = max(most, d.Groups)
+	}
+	if err := r.checkWhole(&q.Screen, most); err != nil {
 		return response{}, err
 	}
 	if len(q.Dates) > 0 {
@@ -26,9 +34,6 @@ func serveGroups(r *request) (response, error) {
 	}
 	res.content = contentOf(&list, render.AppendGroups, dataframe.OfGroups)
 	res.notices, res.withNotices = list.Notices, q.Notices
-	if !r.hasCursor() {
-		res.truncated = truncatedPage(&q.Screen, list.Groups)
-	}
 	return res, nil
 }
 
@@ -39,7 +44,6 @@ func groupsAtDates(q *protocol.Groups, list *protocol.GroupList, f form) respons
 	res := response{content: contentOf(list, asJSON, dataframe.OfGroupDates), applied: protocol.Some(list.Applied)}
 	notices := make([][]protocol.Notice, len(list.Dates))
 	for i, d := range list.Dates {
-		res.truncated = max(res.truncated, truncatedPage(&q.Screen, d.Groups))
 		notices[i] = d.Notices
 	}
 	if f != formJSON {

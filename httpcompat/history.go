@@ -25,7 +25,7 @@ func serveHistory(r *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
-	return result.response(body.Limit), nil
+	return result.response(), nil
 }
 
 // serveEndUserHistory is serveHistory for an end user.
@@ -44,7 +44,7 @@ func serveEndUserHistory(r *request) (response, error) {
 		return response{}, user.Redact(err)
 	}
 	user.CountRows(len(result.Dates))
-	return result.response(body.Limit), nil
+	return result.response(), nil
 }
 
 func readHistory(r *request, backend operation.Handler, named *protocol.Screen, body *decode.History) (*historyResult, error) {
@@ -63,11 +63,15 @@ func readHistory(r *request, backend operation.Handler, named *protocol.Screen, 
 		if c.Op != protocol.OpPeriod {
 			return backend(ctx, c)
 		}
-		res, err := r.read(ctx, backend, c.Op, c.Request, c.Response)
-		return res.applied.Value, err
+		return r.accounted(backend)(ctx, c)
 	}
+	r.widen(&body.Limit)
 	rows, err := history.Read(ctx, accounted, screen.Screen,
 		history.Request{Subject: body.Subject, Select: body.Select, Range: body.Range, Limit: body.Limit, Adjusted: body.Adjusted})
+	if err == nil && rows.More && body.Limit == protocol.All {
+		err = enduser.Public(decode.FieldError("limit", "the history has more than the maximum of %d rows; request it in parts, with from and to, "+
+			"or set a limit", history.MaxRows))
+	}
 	return &historyResult{rows, body.Subject}, err
 }
 
@@ -77,12 +81,8 @@ type historyResult struct {
 	subject string
 }
 
-func (h *historyResult) response(limit int) response {
-	res := response{content: h, applied: protocol.Some(h.Applied)}
-	if h.More && limit < 1 { // the client did not choose where the rows end
-		res.truncated = len(h.Dates)
-	}
-	return res
+func (h *historyResult) response() response {
+	return response{content: h, applied: protocol.Some(h.Applied), more: h.More}
 }
 
 func (h *historyResult) appendJSON(dst []byte) []byte {

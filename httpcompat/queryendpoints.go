@@ -41,7 +41,7 @@ func serveQuery(r *request) (response, error) {
 	if err = r.confirmRead(ctx, r.result.Applied, err); err != nil {
 		return response{}, r.at.postpone(explainDefaultIDs(&r.decoder, err))
 	}
-	if err := r.checkLargeLimit(); err != nil {
+	if err := r.result.checkWhole(); err != nil {
 		return response{}, err
 	}
 	return r.result.response(), r.env.memory.expect(r.running, &r.result.Result, r.form)
@@ -57,7 +57,7 @@ func serveQueryPage(r *request) (response, error) {
 		return response{}, explainDefaultIDs(&r.decoder, err)
 	}
 	res := r.result.response()
-	res.next, res.truncated = page.next, 0
+	res.next = page.next
 	return res, nil
 }
 
@@ -76,28 +76,29 @@ type queryResult struct {
 	query  protocol.Query // nil = there is none yet
 	render resultRenderer
 	labels render.Labels
+	// tellsMore is true if the JSON has the field more when rows follow the page.
+	tellsMore bool
 
 	adapted adaptation
 }
 
 // expect prepares for the result of a query.
-func (q *queryResult) expect(query protocol.Query, renderer resultRenderer) {
-	q.query, q.render = query, renderer
+func (q *queryResult) expect(query protocol.Query, renderer resultRenderer, mode decode.Mode) {
+	q.query, q.render, q.tellsMore = query, renderer, mode.V2
 	if v := query.Asked(); v != nil {
 		q.labels.SetIDs(v.IDs)
 	}
 }
 
 func (q *queryResult) response() response {
-	return response{content: q, applied: protocol.Some(q.Applied), truncated: truncatedResult(q.query, &q.Result),
-		notices: q.Notices, withNotices: protocol.WantsNotices(q.query)}
+	return response{content: q, applied: protocol.Some(q.Applied), notices: q.Notices, withNotices: protocol.WantsNotices(q.query)}
 }
 
 func (q *queryResult) appendJSON(dst []byte) []byte {
 	if q.adapted.rows {
 		q.labels.KeyZone = q.adapted.keyZone()
 	}
-	return q.render(dst, &q.Result, &q.labels)
+	return render.AppendMore(q.render(dst, &q.Result, &q.labels), q.tellsMore && q.With&protocol.WithMore != 0)
 }
 
 // frame has every field of a report if the JSON has, and otherwise the fields that the query names.

@@ -125,6 +125,15 @@ func (r *request) read(ctx context.Context, backend operation.Handler, op protoc
 	return res, r.env.memory.expect(r.running, result, r.form)
 }
 
+// accounted returns a backend whose reads count for the memory limit, and decide whether the
+// response is delayed.
+func (r *request) accounted(backend operation.Handler) operation.Handler {
+	return func(ctx context.Context, c operation.Call) (uint64, error) {
+		res, err := r.read(ctx, backend, c.Op, c.Request, c.Response)
+		return res.applied.Value, err
+	}
+}
+
 // resolveSaved fills in the saved screen that a request names, if it names one. The response
 // depends on its dates and grouping, and the user's permission on its tables.
 func (r *request) resolveSaved(q protocol.Screening) error {
@@ -146,7 +155,10 @@ func (r *request) decodeQuery() error {
 		return err
 	}
 	r.asked = q
-	r.result.expect(q, r.route.query)
+	if k := rankingOf(q); k != nil && r.route.mode.V2 {
+		r.widen(&k.Limit)
+	}
+	r.result.expect(q, r.route.query, r.route.mode)
 	return nil
 }
 

@@ -15,11 +15,13 @@ type response struct {
 
 	screen *protocol.ScreenResult // of which the response is made, for screenCache; nil = none
 
-	status    int // 0 = 200
-	headers   []headerField
-	etag      string                    // a weak entity tag with its quotes; "" = none
-	applied   protocol.Optional[uint64] // index of the data, or of the acknowledged write
-	truncated int                       // the limit that cut a request for all rows; 0 = none did
+	status  int // 0 = 200
+	headers []headerField
+	etag    string                    // a weak entity tag with its quotes; "" = none
+	applied protocol.Optional[uint64] // index of the data, or of the acknowledged write
+
+	// more is true if rows follow those of a list or a history. Only JSON says so.
+	more bool
 
 	// In JSON these follow the data. In other forms they are headers.
 	notices     []protocol.Notice

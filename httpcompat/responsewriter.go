@@ -50,9 +50,6 @@ func (rw *responseWriter) writeHeaders(res *response, f form) {
 	if res.status != 0 {
 		rw.setStatus(res.status)
 	}
-	if res.truncated != 0 {
-		rw.header().SetCanonical(headerTruncated, []byte(strconv.Itoa(res.truncated)))
-	}
 	if f != formJSON {
 		rw.header().SetContentType(forms[f].content)
 	}
@@ -73,6 +70,7 @@ func (rw *responseWriter) writeJSON(res *response, wrap envelope) (data []byte) 
 	} else {
 		out = append(out, res.text...)
 	}
+	out = render.AppendMore(out, res.more)
 	if res.withNotices {
 		out = render.AppendNotices(out, res.notices)
 	}

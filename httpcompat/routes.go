@@ -155,7 +155,7 @@ var legacyRoutes = []route{
 	{method: "DELETE", path: "/data/v1/delete/{subject}", operation: "delete", op: protocol.OpDelete,
 		group: groupRows, envelope: dataB, mode: legacyMode, handle: serveDelete, parameters: tableParameters},
 	{method: "POST", path: "/data/v1/search", operation: "search", op: protocol.OpSearch,
-		group: groupRows, envelope: dataB, mode: legacyMode, handle: serveQuery, query: render.AppendRows},
+		group: groupRows, envelope: dataB, mode: legacyMode, handle: serveSearch},
 
 	{method: "GET", path: "/kamaitachi/api/data/v1/stats", operation: "data_stats", op: protocol.OpStats,
 		group: groupDefault, envelope: dataA, mode: legacyMode, handle: serveDataStats},

@@ -14,7 +14,8 @@ func TestEveryQueryHasARoute(t *testing.T) {
 		}
 	}
 	for _, r := range routes {
-		inBody := r.op.Operation().Kind == protocol.KindQuery && r.method == "POST"
+		// The body of a search may stand for several queries, so it has an endpoint of its own.
+		inBody := r.op.Operation().Kind == protocol.KindQuery && r.method == "POST" && r.op != protocol.OpSearch
 		if inBody != (r.query != nil) {
 			t.Errorf("%s: its body is a query: %t, it has the field query: %t", r.path, inBody, !inBody)
 		}

@@ -40,7 +40,7 @@ func serveGet(r *request) (response, error) {
 	r.asked = q
 	r.result.expect(q, func(dst []byte, result *protocol.Result, l *render.Labels) []byte {
 		return render.AppendRow(dst, result, l, 0)
-	})
+	}, r.route.mode)
 	res, err := r.fetch(protocol.OpGet, q, &r.result.Result)
 	res.content = &r.result
 	return res, err

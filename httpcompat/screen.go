@@ -24,6 +24,7 @@ func serveScreen(r *request) (response, error) {
 	if err := r.route.checkDates(len(q.Dates) > 0, r.hasCursor()); err != nil {
 		return response{}, err
 	}
+	r.spellLimit(&q.Screen)
 	if len(q.Dates) > 0 {
 		return screenAtDates(r, &q)
 	}
@@ -33,10 +34,8 @@ func serveScreen(r *request) (response, error) {
 		return response{}, err
 	}
 	res := result.response(&q.Screen)
-	if r.hasCursor() {
-		res.next, res.truncated = page.next, 0
-	}
-	return res, nil
+	res.next = page.next
+	return res, r.checkWhole(&q.Screen, result.Kept)
 }
 
 // screenResult is the content of the response to a screen.
@@ -47,8 +46,7 @@ type screenResult struct {
 
 func (s *screenResult) response(q *protocol.Screen) response {
 	s.grouped = q.TopPer.By != ""
-	return response{content: s, screen: &s.ScreenResult, applied: protocol.Some(s.Applied), truncated: truncatedPage(q, s.Kept),
-		notices: s.Notices, withNotices: q.Notices}
+	return response{content: s, screen: &s.ScreenResult, applied: protocol.Some(s.Applied), notices: s.Notices, withNotices: q.Notices}
 }
 
 func (s *screenResult) appendJSON(dst []byte) []byte {

@@ -45,7 +45,7 @@ func (s *screenCache) find(kind byte, r *request) (hit screenHit) {
 func (s *screenHit) respond(r *request, w *responseWriter) {
 	c := decodeCachedScreen(s.entry)
 	w.varyByAccept()
-	w.writeHeaders(&response{status: c.status, truncated: c.truncated, etag: c.etag, applied: protocol.Some(s.applied)}, formJSON)
+	w.writeHeaders(&response{status: c.status, etag: c.etag, applied: protocol.Some(s.applied)}, formJSON)
 	w.writeEncoding(c.encoding)
 	w.markDelayed(c.delay)
 	w.out = append(w.out[:0], c.body...)
@@ -59,7 +59,7 @@ func (s *screenCache) keep(kind byte, res *response, w *responseWriter) {
 	if strings.HasPrefix(w.delay, protocol.NoticeNodeBehind) {
 		return // the node has recovered since the request began
 	}
-	c := cachedScreen{status: res.status, truncated: res.truncated, rows: len(res.screen.Rows), encoding: w.encoding, etag: res.etag,
+	c := cachedScreen{status: res.status, rows: len(res.screen.Rows), encoding: w.encoding, etag: res.etag,
 		delay: w.delay, body: w.out}
 	s.replies.PutScreen(kind, res.screen, c.encode())
 }
@@ -75,14 +75,14 @@ func appendCounted[T string | []byte](dst []byte, texts ...T) []byte {
 
 // cachedScreen is an entry of the cache. Only the program that wrote it reads it.
 type cachedScreen struct {
-	status, truncated, rows int
-	encoding                encoding
-	etag, delay             string
-	body                    []byte
+	status, rows int
+	encoding     encoding
+	etag, delay  string
+	body         []byte
 }
 
 func (c *cachedScreen) encode() (entry []byte) {
-	for _, n := range [...]int{c.status, c.truncated, c.rows, int(c.encoding), len(c.etag), len(c.delay)} {
+	for _, n := range [...]int{c.status, c.rows, int(c.encoding), len(c.etag), len(c.delay)} {
 		entry = binary.LittleEndian.AppendUint32(entry, uint32(n))
 	}
 	return append(append(append(entry, c.etag...), c.delay...), c.body...)
@@ -94,7 +94,7 @@ func decodeCachedScreen(entry []byte) cachedScreen {
 		entry = entry[4:]
 		return int(n)
 	}
-	c := cachedScreen{status: next(), truncated: next(), rows: next(), encoding: encoding(next())}
+	c := cachedScreen{status: next(), rows: next(), encoding: encoding(next())}
 	etag, delay := next(), next()
 	c.etag, c.delay, c.body = string(entry[:etag]), string(entry[etag:etag+delay]), entry[etag+delay:]
 	return c

@@ -41,7 +41,7 @@ func screenAtDates(r *request, q *protocol.Backtest) (res response, err error) {
 			return response{}, err
 		}
 		if len(m.q.Dates) > 0 && connOf(r.http) != nil {
-			if err := m.outlive(ctx, r); err != nil {
+			if err := m.outlive(r); err != nil {
 				return response{}, err
 			}
 			res.stream = newStream(r, text, m)
@@ -52,9 +52,6 @@ func screenAtDates(r *request, q *protocol.Backtest) (res response, err error) {
 	}
 	if res.stream == nil {
 		res.text = append(text[len(start):], ']')
-	}
-	if m.truncated {
-		res.truncated = protocol.MaxLimit
 	}
 	res.applied = protocol.Some(m.applied)
 	return res, nil
@@ -72,15 +69,10 @@ type moreDates struct {
 	applied uint64    // index of the first date
 	until   time.Time // zero = it may take any time
 	over    bool      // the last piece was returned
-
-	truncated bool // the limit -1 cuts a date
 }
 
 // outlive prepares the remaining dates to be computed after the request has ended.
-func (m *moreDates) outlive(ctx context.Context, r *request) error {
-	if err := m.lookAhead(ctx); err != nil {
-		return err
-	}
+func (m *moreDates) outlive(r *request) error {
 	var own protocol.Backtest // the strings of m.q borrow from the request
 	if err := own.Decode(m.q.AppendTo(nil)); err != nil {
 		return err
@@ -100,12 +92,14 @@ func (m *moreDates) appendPiece(ctx context.Context, dst []byte, send func([]byt
 		if err := m.env.memory.expect(running.From(ctx), &m.r, formJSON); err != nil {
 			return err
 		}
+		if err := protocol.CheckWhole(q.Offset, m.r.Kept); err != nil && q.Limit == protocol.All {
+			return err
+		}
 		if m.any {
 			dst = append(dst, ',')
 		} else {
 			m.any, m.applied = true, m.r.Applied
 		}
-		m.truncated = m.truncated || exceedsPage(q.Offset, q.Limit, m.r.Kept)
 		dst = render.AppendDay(append(dst, `{"at":`...), protocol.At(q.Dates[done]))
 		dst = render.AppendScreen(append(dst, ','), &m.r, q.TopPer.By != "")
 		if q.Notices {
@@ -179,35 +173,4 @@ func (m *moreDates) errorText(err error) string {
 	}
 	m.env.options.Logger.Error("a screen at many dates failed", "error", err)
 	return "internal error; see the server log"
-}
-
-// errTruncated stops a screen at the first date that is cut.
-var errTruncated = errors.New("a date is truncated")
-
-// lookAhead sets m.truncated if one of the remaining dates will be cut. A streamed response sends
-// its header before those dates are computed, so they are counted in advance, unless the table is
-// too small for any of them to be cut.
-func (m *moreDates) lookAhead(ctx context.Context) error {
-	q := m.q
-	if m.truncated || q.Limit != protocol.All {
-		return nil
-	}
-	var table protocol.Result
-	if err := m.backend.Query(ctx, &protocol.Search{Table: q.Table, Subjects: q.Subjects, Limit: 1}, &table); err != nil {
-		return err
-	}
-	if !exceedsPage(q.Offset, protocol.All, table.Total) {
-		return nil
-	}
-	q.Limit, q.Notices = 1, false
-	err := m.backend.Backtest(ctx, &q, &m.r, func() error {
-		if m.truncated = exceedsPage(q.Offset, protocol.All, m.r.Kept); m.truncated {
-			return errTruncated
-		}
-		return nil
-	})
-	if errors.Is(err, errTruncated) {
-		return nil
-	}
-	return err
 }

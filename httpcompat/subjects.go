@@ -19,16 +19,12 @@ func serveSubjects(r *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
+	r.widen(&q.Limit)
 	ctx, cancel := r.readContext()
 	defer cancel()
 	var list protocol.SubjectList
-	res, err := r.fetch(protocol.OpSubjects, q, &list)
-	if err != nil {
-		return response{}, err
-	}
-	res.content = subjectsContent(&list, q.History)
-	res.truncated, err = truncatedSubjects(ctx, r.backend.Handler, *q, &list)
-	return res, err
+	more, err := r.accounted(r.backend.Handler).ListSubjects(ctx, *q, &list)
+	return response{content: subjectsContent(&list, q.History), applied: protocol.Some(list.Applied), more: more}, err
 }
 
 func subjectsContent(list *protocol.SubjectList, history bool) content {
@@ -38,7 +34,7 @@ func subjectsContent(list *protocol.SubjectList, history bool) content {
 }
 
 // serveValues is GET /api/v2/values.
-func serveValues(r *request) (res response, err error) {
+func serveValues(r *request) (_ response, err error) {
 	args := r.args()
 	q := &protocol.ListValues{Of: string(args.Peek("of")), Topic: string(args.Peek("topic")), After: string(args.Peek("after"))}
 	if q.Of == "" {
@@ -50,15 +46,12 @@ func serveValues(r *request) (res response, err error) {
 	if q.At, err = queryAt(args, r.route.mode); err != nil {
 		return response{}, err
 	}
+	r.widen(&q.Limit)
 	ctx, cancel := r.readContext()
 	defer cancel()
 	var list protocol.ValueList
-	if res, err = r.fetch(protocol.OpValues, q, &list); err != nil {
-		return response{}, err
-	}
-	res.content = contentOf(list.Values, render.AppendValues, dataframe.OfValues)
-	res.truncated, err = truncatedValues(ctx, r.backend.Handler, *q, &list)
-	return res, err
+	more, err := r.accounted(r.backend.Handler).ListValues(ctx, *q, &list)
+	return response{content: contentOf(list.Values, render.AppendValues, dataframe.OfValues), applied: protocol.Some(list.Applied), more: more}, err
 }
 
 // servePutSubjects is POST /api/v2/subjects.

@@ -18,8 +18,8 @@
 //
 // Dates are Unix seconds, and a day is its midnight in UTC; client.Day, client.OnDay and
 // client.EndOfDay convert a time.Time. A missing value is [Missing], a NaN; test for it with
-// [IsMissing]. Optional fields have usable zero values, and a limit of [All] asks for as many rows
-// as a node allows. A nil list of subjects or types is absent, and an empty list selects none.
+// [IsMissing]. Optional fields have usable zero values, and a limit of [All] asks for all rows.
+// A nil list of subjects or types is absent, and an empty list selects none.
 //
 // The rest of this comment is for those who work on the protocol itself.
 //

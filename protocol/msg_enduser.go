@@ -55,7 +55,7 @@ func restrictToEndUser(request Screen, t *Table, saved *Screen) (Screen, error) 
 		}
 	}
 	// Cap the length of the page.
-	if PageLimit(cmp.Or(request.Limit, saved.Limit), DefaultLimit, MaxLimit) > request.EndUserRows {
+	if PageRows(cmp.Or(request.Limit, saved.Limit), cmp.Or(request.Named(), saved.Named())) > request.EndUserRows {
 		request.Limit = request.EndUserRows
 	}
 	if saved.TopPer.By != "" && len(request.Only)+len(request.Filters)+len(request.Sort) > 0 {

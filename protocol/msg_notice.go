@@ -11,7 +11,7 @@ const MaxNotices = 64
 type Notice struct {
 	// Code identifies the kind of notice. Codes never change, but later versions may add codes.
 	Code string `wire:"code"`
-	// Count is the number of affected subjects, or of omitted rows.
+	// Count is the number of affected subjects.
 	Count int `wire:"count"`
 	// Message is one sentence that includes the remedy. It may quote names from the data.
 	Message string `wire:"message"`
@@ -30,8 +30,6 @@ const (
 	NoticeStale = "stale"
 	// NoticeAssumedFiscalYear means that fiscal years are assumed to end in December.
 	NoticeAssumedFiscalYear = "assumed_fiscal_year"
-	// NoticeTruncated means that the limit All did not return all rows.
-	NoticeTruncated = "truncated"
 	// NoticeUnadjustedPrice means that a price in a backtest jumps as it would at a split.
 	NoticeUnadjustedPrice = "unadjusted_price"
 	// NoticeZeroPrice means that the prices of a subject in a backtest end with 0.

@@ -55,8 +55,8 @@ const (
 	DefaultSearchLimit = 100    // subjects of a search or of a listing
 )
 
-// All is the limit of as many as a query may answer, and the offset of none skipped
-// (docs/internals/spec/semantics.md, rule 11).
+// All is the limit that asks for all rows, and the offset that skips none. A request for all rows
+// fails if its result has more than MaxLimit (docs/internals/spec/semantics.md, rule 11).
 const All = -1
 
 // PageLimit returns how many a limit lets through: usual for 0, most for All, itself otherwise.
@@ -116,7 +116,7 @@ type Ranking struct {
 	Field  string `wire:"field"` // indicator id or code, or a field that IsSortField knows; "" = docs/internals/spec/semantics.md, rule 12
 	Order  Order  `wire:"order"`
 	Offset int    `wire:"offset"` // >= 0, or All = 0
-	Limit  int    `wire:"limit"`  // 0 = DefaultLimit; at most MaxLimit; All = MaxLimit
+	Limit  int    `wire:"limit"`  // at most MaxLimit, or All; 0 = all named subjects, or else DefaultLimit
 }
 
 // Snapshot asks for one report per subject, the newest that passes, sorted and paged (scenarios 3
@@ -181,7 +181,7 @@ type Recent struct {
 	View     `wire:"view,always"`
 	Subjects []string `wire:"subjects,max=maxList"`
 	Periods  []int64  `wire:"periods,max=maxList"` // period ends: any second of their UTC day. When given, exactly those that exist, and Limit is ignored
-	Limit    int      `wire:"limit"`               // of rows of a subject; 0 = DefaultRecentLimit; at most MaxRecentLimit; All = MaxRecentLimit
+	Limit    int      `wire:"limit"`               // of rows of a subject; 0 = DefaultRecentLimit; at most MaxRecentLimit, or All
 	// Adjusted is as in Period.
 	Adjusted bool `wire:"adjusted,feature=adjusted"`
 }
@@ -287,7 +287,7 @@ type Search struct {
 	Subjects []string `wire:"subjects,max=maxList"` // nil = all
 	Range    Range    `wire:"range"`
 	Offset   int      `wire:"offset"`
-	Limit    int      `wire:"limit"` // subjects; 0 = DefaultSearchLimit; at most MaxLimit; All = MaxLimit
+	Limit    int      `wire:"limit"` // subjects; at most MaxLimit, or All; 0 = all named subjects, or else DefaultSearchLimit
 }
 
 var searchLayout = layoutOf[Search]()
@@ -312,7 +312,7 @@ type ListSubjects struct {
 	Topic string `wire:"topic"`            // only of this topic; "" = all. An unknown topic is ErrNotFound
 	Tags  []Tag  `wire:"tags,max=MaxTags"` // only subjects that carry all of these; an empty Text matches any text of the kind
 	After string `wire:"after"`            // only keys greater than this
-	Limit int    `wire:"limit"`            // 0 = DefaultSearchLimit; at most MaxLimit; All = MaxLimit
+	Limit int    `wire:"limit"`            // 0 = DefaultSearchLimit; at most MaxLimit, or All
 	// At is the moment whose attributes, topics and tags count; not given = now.
 	At Instant `wire:"at"`
 	// History asks for the versions of the subjects that have dated ones.

@@ -11,7 +11,7 @@ type ListValues struct {
 	Of    string `wire:"of"`    // OfTopics, or "tag." and a kind
 	Topic string `wire:"topic"` // counts only subjects of this topic; "" = all. An unknown topic is ErrNotFound
 	After string `wire:"after"` // only values greater than this
-	Limit int    `wire:"limit"` // values; 0 = DefaultSearchLimit; at most MaxLimit; All = MaxLimit
+	Limit int    `wire:"limit"` // values; 0 = DefaultSearchLimit; at most MaxLimit, or All
 	// At is the moment whose topics and tags count; not given = now.
 	At Instant `wire:"at"`
 	// Permitted counts only the subjects that have a report in one of these tables; empty = all.

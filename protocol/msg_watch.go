@@ -31,7 +31,9 @@ type Watch struct {
 
 // NewWatch returns a Watch for a *Screen, *Snapshot or *SelectSnapshot. It keeps no reference to
 // query.
-func NewWatch(query Message) *Watch { return &Watch{Op: PreparedOp(query), Query: query.AppendTo(nil)} }
+func NewWatch(query Message) *Watch {
+	return &Watch{Op: PreparedOp(query), Query: SpellLimit(query).AppendTo(nil)}
+}
 
 // Open decodes a copy of the query. It returns an error if the query cannot be watched.
 func (w *Watch) Open() (Message, error) {

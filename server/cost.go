@@ -44,9 +44,10 @@ const (
 // rowsCost is what it costs to fill in and encode rows of so many indicators.
 func rowsCost(rows int, v *protocol.View) int { return rows * (4 + len(v.IDs)) / valuesPerCost }
 
-// pageRows returns how many rows a ranking over n subjects answers at most.
-func pageRows(k *protocol.Ranking, n int) int {
-	return min(protocol.PageLimit(k.Limit, protocol.DefaultLimit, protocol.MaxLimit), n)
+// pageRows returns how many rows a ranking over n subjects answers at most. named is the number
+// of subjects that it names.
+func pageRows(k *protocol.Ranking, named, n int) int {
+	return min(protocol.PageRows(k.Limit, named), n)
 }
 
 // historic reports whether a view needs histories rather than the newest reports.
@@ -84,7 +85,8 @@ func costOf(e nodeEngine, q protocol.Query, c *protocol.Change) int {
 	switch q := q.(type) {
 	case *protocol.Snapshot:
 		if q.Topic == "" {
-			return costRanking(q.Listed(q.Subjects), subjectCost, &q.View, c.Ranking(q.Ranking), c.When(q.Timestamp), q.Range)
+			named := q.Listed(q.Subjects)
+			return costRanking(named, named, subjectCost, &q.View, c.Ranking(q.Ranking), c.When(q.Timestamp), q.Range)
 		}
 		return costSet(e, q, c, q.Topic, memberCost, &q.View, q.Ranking, q.Timestamp, q.Range)
 	case *protocol.SelectSnapshot:
@@ -119,11 +121,12 @@ func costSet(e nodeEngine, q protocol.Query, c *protocol.Change, topic string, e
 	case !historic(v, timestamp, span):
 		each *= orderCost
 	}
-	return costRanking(e.TopicSize(topic), each, v, rank, timestamp, span)
+	return costRanking(0, e.TopicSize(topic), each, v, rank, timestamp, span)
 }
 
-// costRanking estimates a ranking of n subjects, each of which costs so much.
-func costRanking(n, each int, v *protocol.View, k protocol.Ranking, timestamp protocol.Instant, span protocol.Range) int {
+// costRanking estimates a ranking of n subjects, each of which costs so much. named is as for
+// pageRows.
+func costRanking(named, n, each int, v *protocol.View, k protocol.Ranking, timestamp protocol.Instant, span protocol.Range) int {
 	if historic(v, timestamp, span) {
 		each *= historyFactor
 	}
@@ -134,7 +137,7 @@ func costRanking(n, each int, v *protocol.View, k protocol.Ranking, timestamp pr
 	if field != protocol.ReportDateField && protocol.IsSortField(field) {
 		each *= textFactor
 	}
-	return baseCost + n*each + rowsCost(pageRows(&k, n), v)
+	return baseCost + n*each + rowsCost(pageRows(&k, named, n), v)
 }
 
 // costScreen estimates a screen by the length of its expressions. It is one whose columns are
@@ -165,7 +168,7 @@ func costOfScreen(e nodeEngine, q *protocol.Screen, limit int) int {
 	for i := range q.Sort {
 		length += len(q.Sort[i].Of)
 	}
-	rows := min(protocol.PageLimit(limit, protocol.DefaultLimit, protocol.MaxLimit), members)
+	rows := min(protocol.PageRows(limit, q.Named()), members)
 	return baseCost + scanCost + len(q.Params) + members*length/bytesPerCost + rows*(4+len(q.Columns))/valuesPerCost
 }
 

@@ -124,7 +124,7 @@ function Answer({ answer, move, theme, catalog }) {
     <div class="bar">
       <span role="status"><strong data-figure="rows">{rows.length}</strong> {t("rows")}{total !== undefined && <span>, <span data-figure="total">{total}</span> {unknown ? fill(t("match, {0} do not, {1} lack data"), universe - total - unknown, unknown) : t("satisfy the condition")}</span>}
         <More q={q} rows={rows} total={total} move={move} /></span>
-      <span class="right">{q.kind === "screen" && <a href={toHash(q, "screener")}>{t("Open in the screener")}</a>}<Export request={requestOf(q)} name={q.kind} hash={toHash(q)} /></span>
+      <span class="right">{q.kind === "screen" && <a href={toHash(q, "screener")}>{t("Open in the screener")}</a>}<Export request={requestOf(q)} q={q} name={q.kind} hash={toHash(q)} /></span>
     </div>
     <Missing q={q} rows={rows} move={move} />
     <Result answer={answer} move={move} theme={theme} catalog={catalog} />

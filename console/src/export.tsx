@@ -4,6 +4,7 @@ import { useState } from "preact/hooks"
 import { ask } from "./api.js"
 import { useAction } from "./hooks.ts"
 import { CopyButton, Tabs, Trouble } from "./parts.jsx"
+import { empty } from "./query.js"
 import { languages, snippet } from "./snippets.js"
 import type { Query } from "./types.ts"
 import { t } from "./words.js"
@@ -25,10 +26,13 @@ async function download({ path, body }: Request, file: string, type: string) {
   setTimeout(() => URL.revokeObjectURL(link.href), 60000)
 }
 
-export function Export({ request, name, hash }: { request: Request; name: string; hash: string }) {
+// Export saves the response to a request. If that has only the console's default page, CSV and Arrow get all rows, because they have no total.
+export function Export({ request, name, hash, q }: { request: Request; name: string; hash: string; q?: Query }) {
   const { act, error } = useAction()
+  const isDefaultPage = q?.limit === empty.limit && q.kind !== "recent"
+  const requestFor = (form: string) => isDefaultPage && form !== "json" ? { ...request, body: { ...request.body, limit: undefined } } : request
   return <span class="export">
-    {t("Save as")} {forms.map(([form, type]) => <button key={form} type="button" onClick={() => act(() => download(request, `${name}.${form}`, type))}>{form}</button>)}
+    {t("Save as")} {forms.map(([form, type]) => <button key={form} type="button" onClick={() => act(() => download(requestFor(form), `${name}.${form}`, type))}>{form}</button>)}
     <CopyButton name="Copy link" text={() => location.href.split("#")[0] + hash} />
     <Trouble error={error} />
   </span>

@@ -22,12 +22,13 @@ function knownAt(known: string, at: string): string {
 // queryOf returns a saved screen as a query. Of many dates it takes the last, and a selection becomes a condition on the universe.
 export function queryOf(s: SavedScreen, table: Table): Query {
   const { topic, subjects, selection } = s.universe ?? {}, at = String([s.at ?? ""].flat().at(-1))
+  const limit = s.limit || (subjects?.length ? -1 : 10)
   const tag = selection && `tag(${inQuotes(selection.id)}) ${selection.keyword ? `${selection.match === "exact" ? "has" : "contains"} ${inQuotes(selection.keyword)}` : "is not missing"}`
   return {
     ...empty, kind: "screen", table: table.name, topic: topic ?? selection?.topic ?? "", subjects: String(subjects ?? ""), where: s.where ?? "", params: JSON.stringify(s.params) ?? "",
     among: conditionOf([tag ?? "", selection?.subject ? `subject = ${inQuotes(selection.subject)}` : "", s.among ?? ""]), fresh: s.fresh ?? "", type: String(s.report_types ?? ""),
     columns: columnsText((s.columns ?? []).map(c => typeof c === "string" ? { of: c } : c)), sort: (s.sort ?? []).map(k => `${k.of} ${k.order}`).join(", "),
-    top: String(s.top_per?.limit ?? ""), per: s.top_per?.by ?? "", at, known: knownAt(String(s.known_at ?? ""), at), limit: String(!s.limit ? 10 : s.limit < 0 ? 10000 : s.limit),
+    top: String(s.top_per?.limit ?? ""), per: s.top_per?.by ?? "", at, known: knownAt(String(s.known_at ?? ""), at), limit: String(limit < 0 ? 10000 : limit),
   }
 }
 

@@ -25,7 +25,6 @@ export const headlines = (): [string, string][] => [
   ["mixed_types", t("Reports of different types")],
   ["node_behind", t("The node is behind")],
   ["stale", t("Old reports")],
-  ["truncated", t("Rows left out")],
   ["unadjusted_price", t("Prices that look unadjusted")],
   ["unknown_key", t("A key without a subject")],
   ["unknown_subjects", t("A key without a subject")],

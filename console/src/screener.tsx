@@ -168,7 +168,7 @@ function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash, 
         <LiveSwitch on={live} live={watched} change={goLive} />
         <ListChoice />
         <ColumnPicker scope={scope} tags={tags} change={change} />
-        <Popover label={t("Export")} name={t("Export")} kind="menu">{() => <div class="editor"><Export request={requestOf(query)} name="screen" hash={hash} /><Same q={query} /></div>}</Popover>
+        <Popover label={t("Export")} name={t("Export")} kind="menu">{() => <div class="editor"><Export request={requestOf(query)} q={query} name="screen" hash={hash} /><Same q={query} /></div>}</Popover>
       </span>
     </div>
     <Trouble error={answer?.error ?? watched.error} />

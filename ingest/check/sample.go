@@ -45,7 +45,7 @@ func (s *sample) values() int {
 func (s *sample) subjects(ctx context.Context, source Source, table string, p pick) ([]string, error) {
 	keys := slices.Concat(p.first, s.spread)
 	if s.wholeTable || p.search {
-		listed, err := listKeys(ctx, source, &protocol.ListSubjects{Table: table, MinReports: 1, Limit: protocol.All})
+		listed, err := listKeys(ctx, source, &protocol.ListSubjects{Table: table, MinReports: 1, Limit: protocol.MaxLimit})
 		if err != nil {
 			return nil, err
 		}

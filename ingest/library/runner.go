@@ -203,7 +203,7 @@ func (r *runner) apply(ctx context.Context, definition *checkDefinition) error {
 
 func (r *runner) limit() int {
 	if r.AllStocks {
-		return protocol.All
+		return protocol.MaxLimit
 	}
 	return namedStocks
 }

@@ -15,7 +15,6 @@ var Notices = map[string]string{
 	protocol.NoticeMixedTypes:        "Reports of different types",
 	protocol.NoticeNodeBehind:        "The node is behind",
 	protocol.NoticeStale:             "Old reports",
-	protocol.NoticeTruncated:         "Rows left out",
 	protocol.NoticeUnadjustedPrice:   "Prices that look unadjusted",
 	protocol.NoticeUnknownKey:        "A key without a subject",
 	protocol.NoticeUnknownSubjects:   "A key without a subject",

@@ -70,6 +70,7 @@ func (l *Lists) Find(payload []byte) (applied uint64, ok bool) {
 	}
 	var p plan
 	p.TableRef, p.first, p.more = derived.TableRef{Root: rt, Slot: v.slot, Table: rt.Table(v.slot)}, v.columns[0], q.With != 0
+	p.named = max(len(q.Subjects), q.Numbers.Len())
 	if p.Table.Unwritten() || rt.Partial(v.slot) || p.resolveOrder(&q.Ranking, v) != nil || p.byHead() {
 		return 0, false
 	}
@@ -115,7 +116,7 @@ func (l *Lists) Execute(p *Prepared, c *protocol.Change) (applied uint64, ok boo
 		return 0, false
 	}
 	q := plan{TableRef: derived.TableRef{Root: rt, Slot: n.slot, Table: rt.Table(n.slot)}, view: n.view}
-	q.Numbers, q.Distinct, q.Sorted, q.kept = n.numbers, true, true, p
+	q.Numbers, q.Distinct, q.Sorted, q.kept, q.named = n.numbers, true, true, p, len(n.numbers)
 	if q.Table.Unwritten() || rt.Partial(n.slot) || q.resolvePage(&p.list.Ranking, c) != nil || q.byHead() {
 		return 0, false
 	}

@@ -48,18 +48,13 @@ func (p *plan) completeAudit(audited *screen.Ranking, returned []*protocol.Subje
 // it.
 func (p *plan) describe(q protocol.Query, c *protocol.Change, sc *scratch) screen.Ranking {
 	audited := screen.Ranking{Asked: q, Column: p.Column, Condition: p.condition(q, c, sc.engine)}
-	var page protocol.Ranking
 	switch q := q.(type) {
 	case *protocol.Snapshot:
-		page, audited.Timestamp, audited.Bounded = q.Ranking, c.When(q.Timestamp), q.Range.From.Given
+		audited.Timestamp, audited.Bounded = c.When(q.Timestamp), q.Range.From.Given
 		audited.Listed = q.Subjects
 	case *protocol.SelectSnapshot:
-		page, audited.Timestamp, audited.Bounded = q.Ranking, c.When(q.Timestamp), q.Range.From.Given
-	case *protocol.SelectPeriod:
-		page = q.Ranking
+		audited.Timestamp, audited.Bounded = c.When(q.Timestamp), q.Range.From.Given
 	}
-	page = c.Ranking(page)
-	audited.Offset, audited.Limit = page.Offset, page.Limit
 	if p.Set.Kind != "" || !p.Distinct {
 		var own model.Resolver // that of sc holds the plan's list
 		audited.Subjects.Numbers = p.Root.Distinct(&sc.Resolver, slices.Clone(p.Root.Matching(&p.Set, p.Numbers, &own)))

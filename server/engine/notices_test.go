@@ -185,16 +185,6 @@ func TestNoticeOfAssumedFiscalYears(t *testing.T) {
 	checkNotices(t, e, []noticeCase{{&protocol.Screen{Where: quarters.Where}, ""}})
 }
 
-func TestNoticeOfTruncatedResults(t *testing.T) {
-	e := openMarketOf(t, protocol.MaxLimit+3, 1, 1, engine.Options{NoSync: true})
-	checkNotices(t, e, []noticeCase{
-		{&protocol.Screen{Limit: protocol.All, Offset: 1}, "truncated 2: *set offset to 10001 for the next ones"},
-		{&protocol.Screen{Limit: protocol.All, Offset: 3}, ""},
-		{&protocol.Screen{Limit: protocol.MaxLimit}, ""},
-		{rankedBy("indicator_1", protocol.Snapshot{Ranking: protocol.Ranking{Limit: protocol.All}}), "truncated 3"},
-	})
-}
-
 // A feed that fails before its first row is the reason why a ranking is empty.
 func TestAnEmptyRankingNamesItsStoppedFeed(t *testing.T) {
 	e := open().(*target)

@@ -32,6 +32,8 @@ type plan struct {
 	grouping grouping
 	kept     *Prepared    // caches the order of the list, or nil
 	prices   *priceReader // takes the rows of a period in place of the result, or nil
+	named    int          // The query names this many subjects.
+	whole    bool         // The query asks for all rows; see protocol.AsksForAll.
 	today    int64        // see day; 0 = the clock was not read yet
 	now      int64        // See time. It is 0 until the clock is read.
 
@@ -92,9 +94,21 @@ func (p *plan) answer(q protocol.Query, c *protocol.Change, sc *scratch, r *prot
 		}
 	}
 	if protocol.WantsNotices(q) {
-		return p.answerWithNotices(q, c, sc, r)
+		return p.checkWhole(r, p.answerWithNotices(q, c, sc, r))
 	}
-	return p.answerResolved(q, c, sc, r)
+	return p.checkWhole(r, p.answerResolved(q, c, sc, r))
+}
+
+// checkWhole returns the error of a query that has run, or else rejects a query for all rows whose
+// result has only some.
+func (p *plan) checkWhole(r *protocol.Result, err error) error {
+	switch {
+	case err != nil || !p.whole:
+		return err
+	case r.With&protocol.WithMore != 0:
+		return protocol.TooManyRows()
+	}
+	return protocol.CheckWhole(p.Offset, r.Total)
 }
 
 // answerResolved answers a query whose plan is complete.

@@ -188,7 +188,7 @@ func (p *plan) resolveFilter(v *protocol.View, sc *scratch) error {
 func (p *plan) resolveValues(q protocol.Query, c *protocol.Change, sc *scratch) (err error) {
 	switch q := q.(type) {
 	case *protocol.Snapshot:
-		if (q.Listed(q.Subjects) == 0) == (q.Topic == "") {
+		if p.named = q.Listed(q.Subjects); (p.named == 0) == (q.Topic == "") {
 			return protocol.Errorf(protocol.CodeBadRequest, "exactly one of subjects and topic is required")
 		}
 		p.resolveDay(sc.engine, c.When(q.Timestamp), q.KnownAt)
@@ -222,8 +222,9 @@ func (p *plan) resolveValues(q protocol.Query, c *protocol.Change, sc *scratch) 
 		return p.resolveSeries(q, &q.View, q.Subjects, sc)
 	case *protocol.Recent:
 		p.From, p.To, p.most = series.Earliest, series.Latest, math.MaxInt
-		if len(q.Periods) == 0 { // a limit does not count beside them (docs/internals/spec/semantics.md, rule 18)
-			_, p.most, err = validate.Page(0, c.Limit.Or(q.Limit), protocol.DefaultRecentLimit, protocol.MaxRecentLimit)
+		// A limit does not count beside periods (docs/internals/spec/semantics.md, rule 18).
+		if limit := c.Limit.Or(q.Limit); len(q.Periods) == 0 && limit != protocol.All {
+			_, p.most, err = validate.Page(0, limit, protocol.DefaultRecentLimit, protocol.MaxRecentLimit)
 			if err != nil {
 				return err
 			}
@@ -261,6 +262,9 @@ func (p *plan) resolveSearch(q *protocol.Search) (err error) {
 		return err
 	}
 	p.Offset, p.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultSearchLimit, protocol.MaxLimit)
+	if p.whole = protocol.AsksForAll(q.Limit, len(q.Subjects)); p.whole {
+		p.Limit = protocol.MaxLimit
+	}
 	return err
 }
 
@@ -289,7 +293,10 @@ func (p *plan) resolveCut(k *protocol.Ranking, c *protocol.Change) (err error) {
 		return protocol.Errorf(protocol.CodeBadRequest, "order: %d is neither descending nor ascending", order)
 	}
 	p.Direction = rank.DirectionOf(order)
-	p.Offset, p.Limit, err = validate.Page(c.Offset.Or(k.Offset), c.Limit.Or(k.Limit), protocol.DefaultLimit, protocol.MaxLimit)
+	limit := c.Limit.Or(k.Limit)
+	p.whole = protocol.AsksForAll(limit, p.named)
+	p.more = p.more || p.whole // See checkWhole.
+	p.Offset, p.Limit, err = validate.Page(c.Offset.Or(k.Offset), protocol.PageRows(limit, p.named), protocol.DefaultLimit, protocol.MaxLimit)
 	return err
 }
 

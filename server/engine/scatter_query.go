@@ -59,11 +59,16 @@ func (j *job) query() error {
 	}
 	switch p.grouping {
 	case ranked, byDay:
-		return p.mergeRanking()
+		err = p.mergeRanking()
 	case wholeRows:
-		return p.mergeSearch()
+		err = p.mergeSearch()
+	default:
+		err = p.mergeSeries()
 	}
-	return p.mergeSeries()
+	if !j.x.Leads() {
+		return err
+	}
+	return p.checkWhole(p.result, err)
 }
 
 func (q *queryPart) resolve() error {

@@ -53,6 +53,6 @@ func (r *request) short() bool {
 	if r.screen != nil {
 		s = r.screenChange.Screen(s)
 	}
-	limit := protocol.PageLimit(s.Limit, protocol.DefaultLimit, protocol.MaxLimit)
+	limit := protocol.PageRows(s.Limit, s.Named())
 	return !s.Notices && s.Saved == "" && s.TopPer.By == "" && s.Offset <= maxQuickPartRows-limit
 }

@@ -100,6 +100,7 @@ func (e *Engine) forward(ctx context.Context, mixed *exchange.VersionError, try 
 		c.Op, c.Request, c.Prepared = protocol.OpExecute, &protocol.Execute{Change: q.change}, q.message
 	}
 	spellOutDefaults(&c)
+	c.Request = protocol.SpellLimit(c.Request)
 	operation.Clear(q.response) // it may refer to this engine's subjects, which a decoder would overwrite
 	nodes := slices.Sorted(slices.Values(mixed.Nodes))
 	var err error

@@ -19,7 +19,7 @@ from ._params import Params, encoded
 from ._returns import TRADING_DAY, Performance, returns_request, trading_range
 from ._screens import _knowledge, _page, screen
 from .errors import NotFoundError
-from .table import Table
+from .table import Table, joined
 from .times import Time, as_of, moments, reading
 
 T = TypeVar("T")
@@ -82,7 +82,7 @@ def save_screen(
     dates: Union[str, Iterable[Time], None] = None,
     every: str = "",
     known_at: Optional[Time] = None,
-    limit: Optional[int] = 10,
+    limit: Optional[int] = 0,
     **arguments: Any,
 ) -> Generator[Request[Any], Any, int]:
     """Saves a screen under a name, or replaces it whole. It takes the arguments of screen, or with ``dates`` those of backtest.
@@ -156,7 +156,7 @@ def run_saved(
         return Request("BACKTEST", {"screen": _page(fields, skip, size), **many}, read, replies=len(many["dates"]))
 
     skip, size = fields["offset"] if offset is None else offset, fields["limit"] if limit is None else limit
-    first = paged(page, skip, size, joined_by_date) if many else paged(page, skip, size)
+    first = paged(page, skip, size, joined_by_date if many else joined, fields["subjects"])
     result: Table = yield first
     if first.complete:
         result = yield from first.complete(result)

@@ -21,6 +21,8 @@ T = TypeVar("T")
 
 #: The maximum number of rows in one response.
 MAX_PAGE = 10_000
+#: The number of rows of a query that has no limit and names no subjects.
+DEFAULT_PAGE = 10
 #: How often a fetch starts over before it fails.
 MAX_RESTARTS = 3
 
@@ -81,10 +83,12 @@ def paged(
     offset: int,
     limit: Optional[int],
     join: Callable[[List[Table]], Table] = joined,
+    named: Sequence[str] = (),
 ) -> Request[Table]:
-    """Returns a request for limit rows from offset on; None or -1 is all rows. build returns the request for one
-    page from its offset and limit, and the page's ``more`` tells whether another one follows."""
-    wanted = None if limit == -1 else limit
+    """Returns a request for limit rows from offset on. None or -1 is all rows, and so is 0 if the query has named
+    subjects. build returns the request for one page from its offset and limit, and the page's ``more`` tells
+    whether another one follows."""
+    wanted = None if limit == -1 or limit == 0 and len(named) > DEFAULT_PAGE else limit
     if wanted is not None and wanted <= MAX_PAGE:
         return build(offset, wanted)
     first = build(offset, MAX_PAGE)

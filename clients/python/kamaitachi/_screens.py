@@ -32,7 +32,7 @@ def screen(
     known_at: Optional[Time] = None,
     top_per: Optional[Tuple[str, int]] = None,
     offset: int = 0,
-    limit: Optional[int] = 10,
+    limit: Optional[int] = 0,
     table: Union[str, int] = "",
     among: str = "",
     fresh: str = "",
@@ -47,7 +47,8 @@ def screen(
 
     The universe is chosen as in a snapshot; without topic and subjects it is everybody. The screen shows what was known on the date
     ``at`` (docs/reference/as-of.md), unless ``known_at`` is another day, is relative to ``at``, or is ``"latest"`` for all declarations.
-    Names, topics and tags are those of that date, with ``universe_now`` those of today. ``limit=None`` is all rows.
+    Names, topics and tags are those of that date, with ``universe_now`` those of today.
+    By default the result has all named subjects, or else 10 rows; ``limit=None`` is all rows.
 
     ``report_types`` chooses reports as in a snapshot. Overdue and delisted subjects are left out, unless ``subjects`` names them
     or ``fresh`` is ``"none"``. A span such as ``fresh="5d"`` replaces the table's limit of age.
@@ -63,7 +64,7 @@ def screen(
     def page(skip: int, size: int) -> Request[Table]:
         return Request("SCREEN", _page(fields, skip, size), answers.screen(top_per is not None, skip))
 
-    return paged(page, offset, limit)
+    return paged(page, offset, limit, named=fields["subjects"])
 
 
 def backtest(
@@ -81,7 +82,7 @@ def backtest(
     universe_now: bool = False,
     top_per: Optional[Tuple[str, int]] = None,
     offset: int = 0,
-    limit: Optional[int] = 10,
+    limit: Optional[int] = 0,
     table: Union[str, int] = "",
     among: str = "",
     fresh: str = "",
@@ -111,7 +112,7 @@ def backtest(
         asked = {"screen": _page(fields, skip, size), "dates": seconds, "known": known, "lag": lag}
         return Request("BACKTEST", asked, answers.backtest(seconds, top_per is not None, skip), replies=len(seconds))
 
-    return paged(page, offset, limit, joined_by_date)
+    return paged(page, offset, limit, joined_by_date, fields["subjects"])
 
 
 def _knowledge(known_at: Optional[Time]) -> Tuple[int, int, Optional[Time]]:

@@ -277,7 +277,7 @@ class Watching(Generic[T]):
         It also leaves a node that is behind for a current one. While the page may be out of date, events have ``stale``.
         Each watch has a connection of its own, until its iterator is closed or dropped.
         """
-        return self._watch(queries.screen(where, **_one_page(arguments)))
+        return self._watch(_unpaged(queries.screen(where, **_one_page(arguments))))
 
     def watch_saved(self, name: str, *, offset: Optional[int] = None, limit: Optional[int] = None, **replaced: Any) -> T:
         """Follows a saved screen as watch does, also when it is saved again. The arguments that are given override its own:
@@ -293,7 +293,7 @@ class Watching(Generic[T]):
     def watch_snapshot(self, ids: Names, **arguments: Any) -> T:
         """Follows a ranking as watch does. It takes the arguments of snapshot, except ``at`` and ``known_at``."""
         snapshot = inspect.unwrap(queries.snapshot)  # a watch is one request, so it cannot ask for the market zone first
-        return self._watch(replace(snapshot(ids, **_one_page(arguments)), read=_ranking))
+        return self._watch(replace(_unpaged(snapshot(ids, **_one_page(arguments))), read=_ranking))
 
 
 def _one_page(arguments: Fields) -> Fields:
@@ -304,6 +304,15 @@ def _one_page(arguments: Fields) -> Fields:
     if (arguments.get("limit") or 0) > MAX_PAGE:
         raise ValueError(f"limit is {arguments['limit']}: a watch has at most {MAX_PAGE} rows")
     return arguments
+
+
+def _unpaged(query: Request[Table]) -> Request[Table]:
+    """Replaces the request for the first page of all rows by one for all rows, which a node rejects if they do not fit."""
+    if query.complete is None or query.fields is None:
+        return query
+    if "ranking" in query.fields:
+        return replace(query, fields={**query.fields, "ranking": {**query.fields["ranking"], "limit": -1}})
+    return replace(query, fields={**query.fields, "limit": -1})
 
 
 def _ranking(page: Fields, index: int) -> Table:

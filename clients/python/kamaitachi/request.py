@@ -65,7 +65,7 @@ def snapshot(
     field: str = "",
     order: str = "desc",
     offset: int = 0,
-    limit: Optional[int] = 10,
+    limit: Optional[int] = 0,
     at: Optional[Time] = None,
     known_at: Optional[Time] = None,
     start: Optional[Time] = None,
@@ -79,7 +79,8 @@ def snapshot(
     contains the keyword (exact: is the keyword).
 
     ``at`` takes the newest reports whose period had ended by then, ``known_at`` only what had been declared by
-    then. ``start`` and ``end`` bound the dates of the reports. ``limit=None`` is all rows.
+    then. ``start`` and ``end`` bound the dates of the reports.
+    By default the result has all named subjects, or else 10 rows; ``limit=None`` is all rows.
     """
     asked = names(ids)
     fields: Dict[str, Any] = {
@@ -95,7 +96,7 @@ def snapshot(
         fields["selection"] = selection(topic, tag, keyword, exact)
         return paged(_ranking_page("SELECT_SNAPSHOT", fields, asked), offset, limit)
     fields["subjects"], fields["topic"] = selected(subjects), topic
-    return paged(_ranking_page("SNAPSHOT", fields, asked), offset, limit)
+    return paged(_ranking_page("SNAPSHOT", fields, asked), offset, limit, named=fields["subjects"])
 
 
 def _ranking_page(operation: str, fields: Dict[str, Any], ids: List[str]) -> Callable[[int, int], Request[Table]]:

@@ -39,7 +39,7 @@ class Pages(unittest.TestCase):
         cls.addClassCleanup(cls.node.stop)
         lines = ["subject,report_date,topics,tag.own,1001"]
         lines += [f"{key},{day},crowd,t{i:05},{i}" for i, key in enumerate(KEYS) for day in YEARS]
-        lines += [f"long,{3000 - i}-12-31,,,{i}" for i in range(1001)]
+        lines += [f"long,{2020 - i}-12-31,,,{i}" for i in range(1001)]
         path = Path(cls.node.dir, "crowd.csv")
         path.write_text("\n".join(lines))
         cls.node.command("import", str(path))
@@ -56,6 +56,17 @@ class Pages(unittest.TestCase):
         table = self.client.screen(topic="crowd", offset=7, limit=10_020)
         self.assertEqual((table["subject"], table.more), (KEYS[7:10_027], True))
         self.assertTrue(self.client.screen(topic="crowd").more)
+
+    def test_named_subjects_all_come_back(self):
+        for named in (KEYS[:25], KEYS):
+            self.assertEqual(self.client.screen(subjects=named)["subject"], named)
+            self.assertEqual(self.client.snapshot("1001", subjects=named, **RANKED)["subject"], named)
+        self.assertEqual(len(self.client.screen(subjects=KEYS[:25], limit=3)), 3)
+        self.assertEqual(len(next(self.client.watch(subjects=KEYS[:25])).page), 25)
+
+    def test_a_watch_of_too_many_rows_is_rejected(self):
+        with self.assertRaisesRegex(kamaitachi.BadRequestError, "more than the maximum"):
+            next(self.client.watch(topic="crowd", limit=None))
 
     def test_rankings_have_all_rows(self):
         self.assertEqual(self.client.snapshot("1001", topic="crowd", limit=None, **RANKED)["subject"], KEYS)

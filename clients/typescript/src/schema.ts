@@ -641,7 +641,7 @@ export interface components {
             offset?: number;
             /**
              * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             * @description Maximum number of rows, at most 10,000, or -1 for all; default 10, and all with named subjects or in CSV, NDJSON and Arrow
              */
             limit?: number;
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
@@ -841,7 +841,7 @@ export interface components {
             offset?: number;
             /**
              * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             * @description Maximum number of rows, at most 10,000, or -1 for all; default 10, and all in CSV, NDJSON and Arrow
              */
             limit?: number;
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
@@ -900,7 +900,7 @@ export interface components {
             from?: string;
             /** @description The last report date: a day, month, quarter or year */
             to?: string;
-            /** @description The number of newest rows to return; the default and maximum are 5,000 */
+            /** @description The number of newest rows to return, or -1 for all; the default and maximum are 5,000 */
             limit?: number;
             /** @description Return split-adjusted values, as of the query's last day */
             adjusted?: boolean;
@@ -909,6 +909,8 @@ export interface components {
             subject: string;
             applied_index: number;
             columns: string[];
+            /** @description True if the range has older rows; absent otherwise */
+            more?: boolean;
             data: components["schemas"]["HistoryRow"][];
         };
         HistoryRow: {
@@ -1069,11 +1071,11 @@ export interface components {
         };
         /** @description A remark on a result, such as that its data is delayed or missing. See docs/reference/notices.md */
         Notice: {
-            /** @description assumed_fiscal_year, data_late, feed_stopped, intraday, late_ranks, look_ahead, missing_data, mixed_spans, mixed_types, node_behind, stale, truncated, unadjusted_price, unknown_key, unknown_subjects or zero_price; later versions may add codes */
+            /** @description assumed_fiscal_year, data_late, feed_stopped, intraday, late_ranks, look_ahead, missing_data, mixed_spans, mixed_types, node_behind, stale, unadjusted_price, unknown_key, unknown_subjects or zero_price; later versions may add codes */
             code: string;
             /**
              * Format: int64
-             * @description The number of affected subjects or omitted rows
+             * @description The number of affected subjects
              */
             count: number;
             /** @description One sentence with the remedy */
@@ -1231,7 +1233,7 @@ export interface components {
             periods?: string | string[];
             /**
              * Format: int64
-             * @description Reports per subject; default 8, at most 1,000, which -1 also selects. Ignored with `periods`
+             * @description Reports per subject; default 8, at most 1,000, or -1 for all. Ignored with `periods`
              */
             limit?: number;
         };
@@ -1381,7 +1383,7 @@ export interface components {
             offset?: number;
             /**
              * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             * @description The number of places in the portfolio, or -1 for all matches; default 10, and without `sort` all
              */
             limit?: number;
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
@@ -1468,7 +1470,7 @@ export interface components {
             offset?: number;
             /**
              * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             * @description Maximum number of rows, at most 10,000, or -1 for all; by default all named subjects, or else 10
              */
             limit?: number;
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
@@ -1571,7 +1573,7 @@ export interface components {
             offset?: number;
             /**
              * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             * @description Maximum number of rows, at most 10,000, or -1 for all; default 10, and all with named subjects or in CSV, NDJSON and Arrow
              */
             limit?: number;
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
@@ -1668,7 +1670,7 @@ export interface components {
             offset?: number;
             /**
              * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             * @description Maximum number of rows, at most 10,000, or -1 for all; default 10, and all in CSV, NDJSON and Arrow
              */
             limit?: number;
             /** @description The first report date; a month, quarter or year means its start */
@@ -1681,6 +1683,8 @@ export interface components {
             cursor?: boolean | string;
         };
         SelectPeriodResponse: {
+            /** @description True if rows follow the page of any day; absent otherwise */
+            more?: boolean;
             data: {
                 at: string;
                 data: components["schemas"]["DayEntry"][];
@@ -1726,7 +1730,7 @@ export interface components {
             offset?: number;
             /**
              * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             * @description Maximum number of rows, at most 10,000, or -1 for all; default 10, and all in CSV, NDJSON and Arrow
              */
             limit?: number;
             /** @description Use the latest report dated up to this time; a day, month, quarter or year means its end, and 0 the newest */
@@ -1745,6 +1749,8 @@ export interface components {
             cursor?: boolean | string;
         };
         SelectSnapshotResponse: {
+            /** @description True if rows follow the page of any day; absent otherwise */
+            more?: boolean;
             data: components["schemas"]["SnapshotEntry"][];
             /** @description The cursor of the next page; absent on the last page */
             next?: string;
@@ -1818,7 +1824,7 @@ export interface components {
             offset?: number;
             /**
              * Format: int64
-             * @description Maximum number of rows; default 10, at most 10,000, which -1 also selects
+             * @description Maximum number of rows, at most 10,000, or -1 for all; default 10, and all with named subjects or in CSV, NDJSON and Arrow
              */
             limit?: number;
             /** @description Use the latest report dated up to this time; a day, month, quarter or year means its end, and 0 the newest */
@@ -1837,6 +1843,8 @@ export interface components {
             cursor?: boolean | string;
         };
         SnapshotResponse: {
+            /** @description True if rows follow this page; absent otherwise */
+            more?: boolean;
             data: components["schemas"]["SnapshotEntry"][];
             /** @description The cursor of the next page; absent on the last page */
             next?: string;
@@ -1907,6 +1915,8 @@ export interface components {
             };
         };
         SubjectsResponse: {
+            /** @description True if subjects follow this page; absent otherwise */
+            more?: boolean;
             data: components["schemas"]["FullSubject"][];
         };
         SubjectsWritten: {
@@ -2106,6 +2116,8 @@ export interface components {
             subjects: number;
         };
         ValuesResponse: {
+            /** @description True if values follow this page; absent otherwise */
+            more?: boolean;
             data: components["schemas"]["ValueCount"][];
         };
         /** @description A watch has exactly one query, without a date */
@@ -2861,7 +2873,7 @@ export interface operations {
                 "tag.{kind}"?: string;
                 /** @description Only keys greater than this */
                 after?: string;
-                /** @description Maximum number of subjects; default 100 */
+                /** @description Maximum number of subjects, at most 10,000, or -1 for all; default 100, and all in CSV, NDJSON and Arrow */
                 limit?: number;
                 /** @description Use the attributes, topics and tags of this day; absent = today */
                 at?: string;
@@ -2943,7 +2955,7 @@ export interface operations {
                 topic?: string;
                 /** @description Only values greater than this */
                 after?: string;
-                /** @description Maximum number of values; default 100 */
+                /** @description Maximum number of values, at most 10,000, or -1 for all; default 100, and all in CSV, NDJSON and Arrow */
                 limit?: number;
                 /** @description Use the topics and tags of this day; absent = today */
                 at?: string;

@@ -116,6 +116,7 @@ func screenAtDates(ctx context.Context, l *link, format string, q *protocol.Back
 		all := &grid{notices: noticesOfDates(q.Dates, results)}
 		for date, r := range results {
 			g, day := screenGrid(r, q.TopPer.By != ""), textCell(string(protocol.AppendDay(nil, q.Dates[date])))
+			all.more = all.more || q.Limit == 0 && r.Kept-max(q.Offset, 0) > len(r.Rows)
 			all.columns = append([]string{"at"}, g.columns...)
 			for _, row := range g.rows {
 				all.rows = append(all.rows, append([]cell{day}, row...))

@@ -68,7 +68,7 @@ func groupsCommand(l link) *cobra.Command {
 		dates.defineKnownAt(f, &q.Screen)
 		f.StringVar(&q.By, "by", "", "group by this `expression`, such as tag(\"KIND\"), category or ntile(pe, 5)")
 		f.IntVar(&q.Offset, "offset", 0, "groups to skip")
-		f.IntVar(&q.Limit, "limit", protocol.DefaultLimit, "groups; -1 = all")
+		f.IntVar(&q.Limit, "limit", 0, "groups; -1 = all (default 10, but all in other formats than table)")
 		return func(ctx context.Context, args []string) error {
 			if len(args) > 0 {
 				q.Where = args[0]
@@ -77,12 +77,13 @@ func groupsCommand(l link) *cobra.Command {
 				return err
 			}
 			var g *protocol.GroupList
-			format, err := ask(ctx, q.Subjects, func(ctx context.Context, c *client.Client, _ string) (_ *grid, err error) {
+			format, err := ask(ctx, q.Subjects, func(ctx context.Context, c *client.Client, format string) (_ *grid, err error) {
+				spellLimit(&q.Limit, 0, format)
 				if len(q.Dates) > 0 {
 					if g, err = fetchGroupDates(ctx, c, q); err != nil {
 						return nil, err
 					}
-					return groupDatesGrid(q.Dates, g), nil
+					return groupDatesGrid(&q, g), nil
 				}
 				if g, err = fetchGroups(ctx, c, q); err != nil {
 					return nil, err

@@ -59,6 +59,9 @@ type grid struct {
 	rows    [][]cell
 	frame   *dataframe.Frame // the same with its types, for the formats of files; nil = they are guessed
 
+	// more is true if the default limit has left out rows, and no other message says so.
+	more bool
+
 	expressions []string // of each row's value, in an explanation
 }
 

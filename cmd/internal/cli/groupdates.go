@@ -38,13 +38,14 @@ func fetchGroupDates(ctx context.Context, c *client.Client, q protocol.Groups) (
 }
 
 // groupDatesGrid returns the groups of all dates as one grid.
-func groupDatesGrid(dates []int64, l *protocol.GroupList) *grid {
+func groupDatesGrid(q *protocol.Groups, l *protocol.GroupList) *grid {
 	notices := make([][]protocol.Notice, len(l.Dates))
 	for i := range l.Dates {
 		notices[i] = l.Dates[i].Notices
 	}
 	g := columnsGrid(dataframe.GroupDateColumns(l), dataframe.OfGroupDates(l))
-	g.notices = backtest.NoticesOfDates(dates, notices)
+	g.notices = backtest.NoticesOfDates(q.Dates, notices)
+	g.more = q.Limit == 0 && slices.ContainsFunc(l.Dates, func(d protocol.GroupDate) bool { return d.Groups-max(q.Offset, 0) > len(d.Names) })
 	return g
 }
 

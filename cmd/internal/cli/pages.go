@@ -70,6 +70,12 @@ type paging[R any] struct {
 // fetchPages returns the pages of all requested rows. read runs the query without a cursor.
 func fetchPages[R any](ctx context.Context, c *client.Client, of paging[R], read func(*R, client.CallOption) error) (pages []*R, err error) {
 	if of.limit == protocol.All {
+		// Most results fit into one response, and need no cursor.
+		of.seek(0, protocol.MaxLimit, nil)
+		first := new(R)
+		if err := read(first, client.CallOption{}); err != nil || !of.more(first) {
+			return []*R{first}, err
+		}
 		if pages, err = of.byCursor(ctx, c); !operation.LacksCursor(err) {
 			return pages, err
 		}
@@ -141,13 +147,12 @@ func fetchRanking(ctx context.Context, c *client.Client, q protocol.Query, ranki
 	return joinResults(pages, q.Op() == protocol.OpSelectPeriod), nil
 }
 
-// uncapped returns a query without the cap of a recent query, if q requests all reports: a period
-// query without a range has the same rows in the same order.
-func uncapped(q *protocol.Recent) protocol.Query {
-	if q.Limit == protocol.All && len(q.Periods) == 0 {
-		return &protocol.Period{View: q.View, Subjects: q.Subjects, Adjusted: q.Adjusted}
+// spellLimit sets the limit of a command that has none to all rows, if the command names its subjects
+// or if its output format has no place for a total.
+func spellLimit(limit *int, named int, format string) {
+	if *limit == 0 && (named > 0 || format != "table") {
+		*limit = protocol.All
 	}
-	return q
 }
 
 // fetchScreen returns all requested rows of a screen.

@@ -93,6 +93,8 @@ func queryKindCommand(l link, q query) *cobra.Command {
 			if a.err != nil {
 				return a.err
 			}
+			a.format = *format
+			spellLimit(&a.ranking.Limit, len(a.subjects), *format)
 			ctx, cancel := context.WithTimeout(ctx, *timeout)
 			defer cancel()
 			return atExpression(a.run(ctx, &l, *format, ask), &protocol.Screen{Where: a.where})
@@ -130,6 +132,9 @@ func (a *asked) run(ctx context.Context, l *link, format string, ask asker) erro
 	if err := g.print(s.Out, format); err != nil {
 		return err
 	}
+	if g.more {
+		fmt.Fprintln(s.Err, "more rows follow; -limit -1 shows all")
+	}
 	printNotices(s.Err, g.notices)
 	return nil
 }
@@ -145,6 +150,7 @@ type asked struct {
 	at       protocol.Instant
 	span     protocol.Range
 	note     string // a warning about the answer
+	format   string // the value of -o
 	err      error
 }
 
@@ -188,7 +194,7 @@ func (a *asked) rankingFlags(f *pflag.FlagSet) {
 	})
 	choices(f, "order", "desc", "asc")
 	f.IntVar(&a.ranking.Offset, "offset", 0, "rows to skip")
-	f.IntVar(&a.ranking.Limit, "limit", protocol.DefaultLimit, "rows; -1 = all")
+	f.IntVar(&a.ranking.Limit, "limit", 0, limitUsage)
 }
 
 func (a *asked) subjectFlag(f *pflag.FlagSet) {
@@ -222,7 +228,7 @@ func rankingGrid(ctx context.Context, c *client.Client, q protocol.Query, rankin
 		return nil, err
 	}
 	g := resultGrid(r)
-	g.notices = r.Notices
+	g.notices, g.more = r.Notices, ranking.Limit == 0 && r.With&protocol.WithMore != 0
 	return g, nil
 }
 
@@ -267,7 +273,7 @@ func askRecent(f *pflag.FlagSet, a *asked) asker {
 			}
 		}
 		var r protocol.Result
-		err := c.Query(ctx, uncapped(&q), &r)
+		err := c.Query(ctx, q.Uncapped(), &r)
 		return resultGrid(&r), err
 	}
 }

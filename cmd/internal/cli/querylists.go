@@ -18,7 +18,7 @@ func askSubjects(f *pflag.FlagSet, a *asked) asker {
 	f.StringVar(&q.Query, "q", "", "search codes, names and pinyin initials for this `text`; the best match comes first")
 	f.StringVar(&q.Topic, "topic", "", "only subjects of this `topic`")
 	f.StringVar(&q.After, "after", "", "only keys greater than this `key`")
-	f.IntVar(&q.Limit, "limit", protocol.DefaultSearchLimit, "subjects; -1 = all")
+	f.IntVar(&q.Limit, "limit", 0, "subjects; -1 = all (default 100, but all in other formats than table)")
 	momentVar(f, &q.At, "at", reaching, "show attributes, topics and tags as of this `date`; default: today")
 	f.Func("tag", "only with this tag, `kind=text` or kind; may be repeated", func(v string) error {
 		kind, text, _ := strings.Cut(v, "=")
@@ -30,7 +30,7 @@ func askSubjects(f *pflag.FlagSet, a *asked) asker {
 		if *onlyHidden {
 			q.Tags = append(q.Tags, protocol.Tag{Kind: hidden.Kind})
 		}
-		usual := oneMore(f, &q.Limit)
+		usual := a.oneMore(f, &q.Limit)
 		subjects, err := fetchSubjects(ctx, c, q)
 		if usual && len(subjects) > protocol.DefaultSearchLimit {
 			subjects = subjects[:protocol.DefaultSearchLimit]
@@ -38,17 +38,18 @@ func askSubjects(f *pflag.FlagSet, a *asked) asker {
 				a.note = fmt.Sprintf("these are the best %d matches; -limit shows more", len(subjects))
 			}
 		}
-		if q.Query != "" && len(subjects) == protocol.MaxLimit {
-			a.note = fmt.Sprintf("a search returns at most %d matches", protocol.MaxLimit)
-		}
 		return subjectGrid(subjects), err
 	}
 }
 
 // oneMore asks for one row more than usual where nobody has said how many, and reports whether that
-// is so: the last one says that there are others.
-func oneMore(f *pflag.FlagSet, limit *int) bool {
+// is so: the last one says that there are others. In a format for programs, it asks for all.
+func (a *asked) oneMore(f *pflag.FlagSet, limit *int) bool {
 	if f.Changed("limit") {
+		return false
+	}
+	if a.format != "table" {
+		*limit = protocol.All
 		return false
 	}
 	*limit = protocol.DefaultSearchLimit + 1
@@ -83,10 +84,10 @@ func askTags(f *pflag.FlagSet, a *asked) asker {
 func askValues(f *pflag.FlagSet, a *asked, q *protocol.ListValues, column string, fill func()) asker {
 	f.StringVar(&q.After, "after", "", "only values greater than this `text`")
 	momentVar(f, &q.At, "at", reaching, "tags as of this `date`; default: today")
-	f.IntVar(&q.Limit, "limit", protocol.DefaultSearchLimit, "values; -1 = all")
+	f.IntVar(&q.Limit, "limit", 0, "values; -1 = all (default 100, but all in other formats than table)")
 	return func(ctx context.Context, c *client.Client) (*grid, error) {
 		fill()
-		usual := oneMore(f, &q.Limit)
+		usual := a.oneMore(f, &q.Limit)
 		values, err := fetchValues(ctx, c, *q)
 		if usual && len(values) > protocol.DefaultSearchLimit {
 			values = values[:protocol.DefaultSearchLimit]

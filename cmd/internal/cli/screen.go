@@ -42,6 +42,7 @@ func screenCommand(l link) *cobra.Command {
 			if err := l.resolveSaved(ctx, f, &q); err != nil {
 				return err
 			}
+			spellLimit(&q.Limit, q.Named(), *format)
 			if len(q.Dates) > 0 {
 				err := screenAtDates(ctx, &l, *format, &q)
 				return l.withOtherTables(ctx, atExpression(err, &q.Screen), q.Table)
@@ -83,7 +84,7 @@ func keptNote(r *protocol.ScreenResult) string {
 }
 
 // limitUsage describes -limit of screens and rankings.
-const limitUsage = "rows; -1 = all (default 10)"
+const limitUsage = "rows; -1 = all (default 10, but all with -subjects or in other formats than table)"
 
 func screenFlags(f *pflag.FlagSet, q *protocol.Screen) *dateFlags {
 	universeFlags(f, q)

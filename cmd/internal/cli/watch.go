@@ -55,7 +55,7 @@ func watchCommand(s Streams) *cobra.Command {
 			f.Lookup(name).Hidden = true
 		}
 		f.Lookup("saved").Usage = "follow the saved screen of this `name`; flags may override its page, sort, universe and parameters"
-		f.Lookup("limit").Usage = "rows; -1 = the maximum of 10,000 (default 10)"
+		f.Lookup("limit").Usage = "rows, at most 10,000; -1 = all (default 10, but all with -subjects)"
 		f.StringVar(&w.output, "o", "", "output `format`: table or ndjson (default: table on a terminal, else ndjson)")
 		choices(f, "o", "table", formatNDJSON)
 		f.IntVar(&w.events, "events", 0, "exit after this `number` of events, including the first page (default: never)")

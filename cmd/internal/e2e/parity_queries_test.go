@@ -115,13 +115,17 @@ func parityAll(t *testing.T, f *parityFront) {
 	if _, err := sdk.Put(t.Context(), reports); err != nil {
 		t.Fatal(err)
 	}
-	_, header, text := f.send(t, "POST", strings.TrimPrefix(paritySnapshot, "POST "), `{"ids":"1001","topic":"crowd","limit":-1}`)
+	path := strings.TrimPrefix(paritySnapshot, "POST ")
+	if _, _, text := f.send(t, "POST", path, `{"ids":"1001","topic":"crowd","limit":-1}`); !strings.Contains(string(text), "more than the maximum") {
+		t.Errorf("limit -1 of 10,001 gives %.200s", text)
+	}
+	_, _, text := f.send(t, "POST", path, `{"ids":"1001","topic":"crowd","limit":-1,"offset":1}`)
 	var answer parityAnswer
 	if err := decodeStrictly(text, &answer); err != nil {
 		t.Fatal(err)
 	}
-	if len(answer.Data) != 10_000 || answer.Data[0].Subject.Subject != "crowd:10000" || header.Get("Kamaitachi-Truncated") == "" {
-		t.Errorf("limit -1 of 10,001 gives %d rows, Kamaitachi-Truncated %q", len(answer.Data), header.Get("Kamaitachi-Truncated"))
+	if len(answer.Data) != 10_000 || answer.Data[0].Subject.Subject != "crowd:09999" {
+		t.Errorf("limit -1 of 10,000 gives %d rows: %.200s", len(answer.Data), text)
 	}
 }
 

@@ -30,8 +30,8 @@ type body struct {
 	superseded                 bool      // every declaration is shown
 	adjusted                   bool      // for splits
 	usual                      bool      // the query names no indicators, and asks for the usual ones
+	tellsMore                  bool      // The response says whether rows follow the page of a ranking.
 	noPeriods                  bool      // The list of periods is present and empty.
-	beyondMaximum              bool      // the limit was above the maximum, and is now protocol.All
 }
 
 // reset empties the body and keeps its memory, unless a list has grown large.
@@ -262,7 +262,7 @@ func (b *body) fillRanking(v *protocol.View, q *protocol.Ranking) error {
 	} else if b.orderBy != "" && b.orderBy != b.field {
 		return disagreement("field", "order_by")
 	}
-	if q.Limit == protocol.All {
+	if b.tellsMore || q.Limit == protocol.All {
 		v.With |= protocol.WithMore
 	}
 	if q.Field == subjectKeyField {

@@ -27,8 +27,9 @@ func (d *Decoder) Query(op protocol.Op, data []byte) (protocol.Query, error) {
 		return nil, err
 	}
 	if d.reader.Legacy {
-		d.body.acceptLegacyPage()
+		d.body.acceptLegacyPage(op)
 	}
+	d.body.tellsMore = d.reader.V2
 	q, err := k.fill(&d.body, &d.queries)
 	if err == nil && d.reader.Legacy {
 		acceptLegacyScope(q)

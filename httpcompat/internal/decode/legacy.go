@@ -55,20 +55,19 @@ func (r *reader) clampSeconds(n int64) protocol.Instant {
 }
 
 // acceptLegacyPage reads an offset and a limit as SQLite does: a negative offset is 0, and a
-// negative limit is no limit. A limit above the maximum becomes a request for all rows.
-func (b *body) acceptLegacyPage() {
+// negative limit is no limit. A limit above the maximum becomes a request for all rows. Without a
+// limit, a search has all rows, and a ranking has its default page even if it names more subjects.
+func (b *body) acceptLegacyPage(op protocol.Op) {
 	if b.offset < protocol.All {
 		b.offset = 0
 	}
-	b.beyondMaximum = b.limit > protocol.MaxLimit || b.limit < protocol.All
-	if b.beyondMaximum {
+	switch {
+	case b.limit > protocol.MaxLimit || b.limit < protocol.All || b.limit == 0 && op == protocol.OpSearch:
 		b.limit = protocol.All
+	case b.limit == 0:
+		b.limit = protocol.DefaultLimit
 	}
 }
-
-// LimitBeyondMaximum reports whether the last query had a limit above the maximum. Such a query
-// must fail if its result is truncated.
-func (d *Decoder) LimitBeyondMaximum() bool { return d.body.beyondMaximum }
 
 // acceptLegacyScope lets a topic win over subjects, and a reversed range select nothing. A query
 // that lacks its required subjects is left for the node to reject.

@@ -133,15 +133,10 @@ func appendRowValues(dst []byte, r *protocol.Result, row int) []byte {
 	return dst[:end]
 }
 
-// AppendRows appends the answer of a search.
-func AppendRows(dst []byte, r *protocol.Result, l *Labels) []byte {
-	dst = append(dst, `{"rows":[`...)
-	for g := range r.Groups {
-		if g > 0 {
-			dst = append(dst, ',')
-		}
-		dst = AppendRow(dst, r, l, g)
+// AppendMore appends the field that follows the data of a page, if more rows follow that page.
+func AppendMore(dst []byte, more bool) []byte {
+	if more {
+		return append(dst, `,"more":true`...)
 	}
-	dst = AppendInteger(dst, `],"count":`, int64(r.Total))
-	return append(dst, '}')
+	return dst
 }

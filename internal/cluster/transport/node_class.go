@@ -76,6 +76,7 @@ func sizeOf(q protocol.Query) (s responseSize, limit int) {
 	case *protocol.Snapshot:
 		if q.Topic == "" {
 			s.maxRows = q.Listed(q.Subjects)
+			s.defaultLimit = s.maxRows
 		}
 		return s, q.Limit
 	case *protocol.SelectSnapshot:
@@ -129,7 +130,7 @@ func routeOf(op protocol.Op, m protocol.Message) (class connClass, key string) {
 		return subjectsClass(m), ""
 	case protocol.Screening:
 		q := m.Question()
-		return classOf(protocol.PageLimit(q.Limit, protocol.DefaultLimit, protocol.MaxLimit), len(q.Columns)), ""
+		return classOf(protocol.PageRows(q.Limit, q.Named()), len(q.Columns)), ""
 	case *protocol.Backup, *protocol.Page:
 		return classBulk, ""
 	}

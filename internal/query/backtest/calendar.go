@@ -134,7 +134,9 @@ func (c *calendar) scan(first, last int64) (dates []int64, err error) {
 
 func (c *calendar) listSubjects() error {
 	table, _ := PriceOf(c.run.q)
-	q := protocol.Backtest{Screen: protocol.Screen{Table: table, Limit: protocol.MaxLimit}, Dates: []int64{protocol.MaxTime}, Known: protocol.KnownLatest}
+	// The prices of delisted subjects prove trading days too.
+	q := protocol.Backtest{Screen: protocol.Screen{Table: table, Fresh: protocol.FreshNone, Limit: protocol.MaxLimit},
+		Dates: []int64{protocol.MaxTime}, Known: protocol.KnownLatest}
 	var page protocol.ScreenResult
 	for ; q.Offset == len(c.keys); q.Offset += q.Limit {
 		err := c.run.source.Backtest(&q, &page, nil, func() error {

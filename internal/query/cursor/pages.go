@@ -16,7 +16,8 @@ type pager struct {
 	emit func(page protocol.Message) error
 }
 
-// eachPage calls emit with each page of a query, and so at least once.
+// eachPage calls emit with each page of a query, and so at least once. The limit becomes the length of
+// a page, so that a query for all rows is not rejected.
 func eachPage(ctx context.Context, read operation.Handler, request *protocol.Page, emit func(protocol.Message) error) error {
 	query, err := request.Open()
 	if err != nil {
@@ -33,8 +34,10 @@ func eachPage(ctx context.Context, read operation.Handler, request *protocol.Pag
 		if err := read.ResolveSaved(ctx, q); err != nil {
 			return err
 		}
+		q.Limit = protocol.PageRows(q.Limit, q.Named())
 		return inChunks(p, &q.Offset, &q.Limit, screenPage, func(r *protocol.ScreenResult) (int, bool) { return len(r.Rows), r.Kept-max(q.Offset, 0) > len(r.Rows) })
 	case *protocol.Groups:
+		q.Limit = protocol.PageRows(q.Limit, 0)
 		if len(q.Dates) > 0 {
 			return oneByOne(p, func(r *protocol.GroupList) bool {
 				q.Offset = offsetAfter(q.Offset, q.Limit)
@@ -43,11 +46,13 @@ func eachPage(ctx context.Context, read operation.Handler, request *protocol.Pag
 		}
 		return inChunks(p, &q.Offset, &q.Limit, groupPage, func(r *protocol.GroupList) (int, bool) { return len(r.Names), r.Groups-max(q.Offset, 0) > len(r.Names) })
 	case *protocol.Snapshot:
+		q.Limit = protocol.PageRows(q.Limit, q.Listed(q.Subjects))
 		return p.ranking(&q.View, &q.Ranking)
 	case *protocol.SelectSnapshot:
+		q.Limit = protocol.PageRows(q.Limit, 0)
 		return p.ranking(&q.View, &q.Ranking)
 	case *protocol.SelectPeriod:
-		q.With |= protocol.WithMore
+		q.With, q.Limit = q.With|protocol.WithMore, protocol.PageRows(q.Limit, 0)
 		return oneByOne(p, func(r *protocol.Result) bool {
 			q.Offset, r.With = offsetAfter(q.Offset, q.Limit), r.With|protocol.WithIDs
 			return r.With&protocol.WithMore != 0
@@ -66,7 +71,7 @@ func eachPage(ctx context.Context, read operation.Handler, request *protocol.Pag
 
 // offsetAfter returns the offset of the next page, without an overflow.
 func offsetAfter(offset, limit int) int {
-	return max(offset, max(offset, 0)+protocol.PageLimit(limit, protocol.DefaultLimit, protocol.MaxLimit))
+	return max(offset, max(offset, 0)+limit)
 }
 
 // continueAfter moves a list behind a page, and reports whether that was full.
@@ -98,7 +103,7 @@ func oneByOne[T any, R response[T]](p pager, advance func(R) bool) (err error) {
 // inChunks runs the query for as many pages at a time as a response may have, and cuts them apart.
 // offset and limit point into the query.
 func inChunks[T any, R response[T]](p pager, offset, limit *int, cut func(r R, from, to int) R, count func(R) (rows int, more bool)) error {
-	size := protocol.PageLimit(*limit, protocol.DefaultLimit, protocol.MaxLimit)
+	size := *limit
 	for pages := max(protocol.MaxLimit/size, 1); ; {
 		r := R(new(T))
 		*limit = pages * size

@@ -117,7 +117,7 @@ func (b *batch) unite(feeds []*followed) (union []string) {
 // widen returns a query for all rows of another list, and notes the page of the original.
 func (b *batch) widen(query protocol.Message, union []string) protocol.Message {
 	unpage := func(offset, limit *int) {
-		b.offset, b.limit = max(*offset, 0), protocol.PageLimit(*limit, protocol.DefaultLimit, protocol.MaxLimit)
+		b.offset, b.limit = max(*offset, 0), protocol.PageRows(*limit, len(union))
 		*offset, *limit = 0, len(union)
 	}
 	if ranking, ok := query.(*protocol.Snapshot); ok {

@@ -36,7 +36,7 @@ func (m *Model) Search(q *protocol.Search, r *protocol.Result) error {
 		asked := len(q.Subjects) == 0 && !m.Hidden(s.Key) || slices.Contains(q.Subjects, s.Key)
 		return asked && len(within(m.rowsOf(t, s.Key), q.Range)) > 0
 	})
-	m.fillRows(r, t, pageOf(keys, q.Offset, q.Limit, protocol.DefaultSearchLimit, protocol.MaxLimit), q.Range)
+	m.fillRows(r, t, pageOf(keys, q.Offset, limitOf(q.Limit, q.Subjects), protocol.DefaultSearchLimit, protocol.MaxLimit), q.Range)
 	r.Total = len(keys)
 	return nil
 }

@@ -52,7 +52,7 @@ func (s *screened) answer(r *protocol.ScreenResult) {
 		passed = s.topPer(passed, groups)
 	}
 	r.Kept = len(passed)
-	page := pageOf(passed, s.q.Offset, s.q.Limit, protocol.DefaultLimit, protocol.MaxLimit)
+	page := pageOf(passed, s.q.Offset, limitOf(s.q.Limit, s.q.Subjects, s.q.Only), protocol.DefaultLimit, protocol.MaxLimit)
 	for _, of := range page {
 		o := s.model.subject(of.Texts["subject"], s.model.universeAt(s.q))
 		r.Rows = append(r.Rows, protocol.ScreenRow{Subject: o.Key, Name: o.Name, Status: o.Status, ListingDate: o.ListingDate,

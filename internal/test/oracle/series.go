@@ -45,7 +45,7 @@ func (m *Model) Recent(q *protocol.Recent, r *protocol.Result) error {
 	v.all, v.shares = q.With&protocol.WithSuperseded != 0, m.SharesOf(q)
 	m.bySubject(r, &v, q.Subjects, func(reports []*protocol.Report) []*protocol.Report {
 		if len(q.Periods) == 0 {
-			return pageOf(reports, 0, q.Limit, protocol.DefaultRecentLimit, protocol.MaxRecentLimit)
+			return pageOf(reports, 0, q.Limit, protocol.DefaultRecentLimit, len(reports))
 		}
 		return slices.DeleteFunc(reports, func(o *protocol.Report) bool { return !endsOn(o, q.Periods) })
 	})

@@ -49,8 +49,10 @@ func (m *Model) snapshot(c *check, keys []string, q *protocol.Snapshot, r *proto
 		}
 	}
 	rank(rows, by, q.Order)
-	v.follow(&q.Ranking, len(rows))
-	m.fill(r, &v, pageOf(rows, q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit))
+	page := q.Ranking
+	page.Limit = limitOf(q.Limit, q.Subjects)
+	v.follow(&page, len(rows))
+	m.fill(r, &v, pageOf(rows, q.Offset, page.Limit, protocol.DefaultLimit, protocol.MaxLimit))
 	return nil
 }
 

@@ -97,6 +97,15 @@ type row struct {
 	report  *protocol.Report
 }
 
+// limitOf returns the limit of a query. Without one, a query that names subjects has all of them
+// (rule 11).
+func limitOf(limit int, named ...[]string) int {
+	if limit == 0 && len(slices.Concat(named...)) > 0 {
+		return -1
+	}
+	return limit
+}
+
 // follow notes whether rows follow behind a page of so many (rule 11).
 func (v *view) follow(q *protocol.Ranking, rows int) {
 	limit := q.Limit

@@ -97,16 +97,16 @@ func TestGatewaysGetTheDataOfTheEndpoints(t *testing.T) {
 	}
 	b.AnswerGateways(h)
 	for path, op := range map[string]protocol.Op{"/kamaitachi/api/data/v1/snapshot": protocol.OpSnapshot, "/kamaitachi/api/data/v1/period": protocol.OpPeriod,
-		"/api/v1/snapshot/recent": protocol.OpRecent, "/data/v1/search": protocol.OpSearch} {
+		"/api/v1/snapshot/recent": protocol.OpRecent} {
 		for _, body := range append(bodies[path], bodies[path]...) { // the second time from the cache
 			answer := string(post(t, h, path, body))
-			if data := a.json(op, body); data == "" && op != protocol.OpSearch && strings.Contains(answer, "success") || data != "" && !strings.HasSuffix(answer, `"data":`+data+"}") {
+			if data := a.json(op, body); data == "" && strings.Contains(answer, "success") || data != "" && !strings.HasSuffix(answer, `"data":`+data+"}") {
 				t.Errorf("%s %s:\nthe endpoint %s\nthe gateway  %s", op, body, answer, data)
 			}
 		}
 	}
 	const nobody = `{"subjects":[],"ids":["a"]}`
-	if v2, older := a.json(protocol.OpSnapshot, "v2 "+nobody), a.json(protocol.OpSnapshot, nobody); v2 != "[]" || older != "" {
+	if v2, older := a.json(protocol.OpSnapshot, "v2.7 "+nobody), a.json(protocol.OpSnapshot, nobody); v2 != "[]" || older != "" {
 		t.Errorf("an empty list of subjects gets %q under /api/v2, and %q on the legacy route", v2, older)
 	}
 	before := n.Applied()

@@ -185,7 +185,7 @@ func TestCachedScreensEqualComputedOnesForEveryCaller(t *testing.T) {
 		}
 		s.change(rng, step)
 	}
-	for _, want := range []string{"304 [", "401 [", "403 [", "gzip", "Truncated", "has stopped", enduser.Delayed} {
+	for _, want := range []string{"304 [", "401 [", "403 [", "gzip", "has stopped", enduser.Delayed} {
 		if !strings.Contains(seen.String(), want) {
 			t.Errorf("no response had %q", want)
 		}

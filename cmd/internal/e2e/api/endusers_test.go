@@ -152,9 +152,13 @@ func (r retail) checkScreens() {
 	ann.discreet(200, "GET screens/plain", `"s12"`)
 	ann.discreet(200, "GET screens/relative?limit=1", `"base":2`)
 	ann.discreet(200, "GET screens/movers?format=arrow&limit=1", "s29")
-	if all := ann.discreet(200, "GET screens/movers?format=csv"); strings.Count(all.text, "Stock") != 12 || all.Header.Get("Kamaitachi-Truncated") != "12" {
-		r.Errorf("all rows: %v %s", all.Header, all.text)
+	// max_rows shortens a page that has a total, but not a result that would look whole.
+	if page := ann.discreet(200, "GET screens/movers").text; strings.Count(page, "Stock") != 12 {
+		r.Errorf("the first page: %s", page)
 	}
+	ann.discreet(400, "GET screens/movers?format=csv", "more than the maximum of 12 rows", "cursor")
+	ann.discreet(400, "GET screens/movers?limit=-1", "more than the maximum of 12 rows")
+	ann.discreet(200, "GET screens/movers?format=csv&subjects=s07&subjects=s04", "s07", "s04")
 	if found := ann.discreet(200, "GET subjects?q=stock&limit=100").text; strings.Count(found, "Stock") != 20 || strings.Contains(found, "common") {
 		r.Errorf("the search finds %s", found)
 	}

@@ -78,8 +78,9 @@ func (r retail) checkHistory() {
 	ann.discreet(200, `POST history {"saved":"stock","subject":"s03","params":{"min":0},"select":["close"]}`,
 		`"columns":["close"],"data":[{"report_date":"2024-01-04","values":{"close":1}}]`)
 
+	ann.discreet(400, `POST history {"saved":"stock","subject":"s02","limit":-1}`, "more than the maximum of 5000 rows")
 	const long = `POST history {"saved":"stock","subject":"s02"}`
-	if all := ann.discreet(200, long); strings.Count(all.text, "report_date") != 5000 || all.Header.Get("Kamaitachi-Truncated") != "5000" {
+	if all := ann.discreet(200, long); strings.Count(all.text, "report_date") != 5000 || !strings.Contains(all.text, `"more":true`) {
 		r.Errorf("%d rows, and %v", strings.Count(all.text, "report_date"), all.Header)
 	}
 	ann.discreet(429, long, "300 rows per minute")

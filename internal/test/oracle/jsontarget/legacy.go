@@ -7,7 +7,8 @@ import "github.com/kamaitachi/kamaitachi/protocol"
 func reinterpreted(query protocol.Query) bool {
 	switch q := query.(type) {
 	case *protocol.Snapshot:
-		return q.Topic != "" && len(q.Subjects) > 0 || oddPage(q.Offset, q.Limit) || reversed(q.Range) || tooLate(q.Timestamp)
+		return q.Topic != "" && len(q.Subjects) > 0 || oddPage(q.Offset, q.Limit) || reversed(q.Range) || tooLate(q.Timestamp) ||
+			q.Limit == 0 && len(q.Subjects) > protocol.DefaultLimit
 	case *protocol.SelectSnapshot:
 		return oddPage(q.Offset, q.Limit) || tooLate(q.Timestamp)
 	case *protocol.Period:

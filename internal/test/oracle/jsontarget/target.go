@@ -2,6 +2,7 @@ package jsontarget
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/url"
@@ -295,8 +296,10 @@ func (t *Target) search(q *protocol.Search, r *protocol.Result) error {
 	}
 	o := object{"subjectIds": q.Subjects, "offset": q.Offset, "limit": q.Limit,
 		"startTime": timeJSON(q.Range.From.Seconds), "endTime": timeJSON(q.Range.To.Seconds)}
-	if q.Table != "" {
-		o["tableId"] = q.Table
+	// The defaults of this route are those of the legacy server.
+	o["tableId"] = cmp.Or(q.Table, "1")
+	if q.Limit == 0 && len(q.Subjects) == 0 {
+		o["limit"] = protocol.DefaultSearchLimit
 	}
 	var data struct {
 		Rows  []rowJSON

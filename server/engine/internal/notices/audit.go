@@ -15,12 +15,11 @@ const BeforeAmong = expr.WholeUniverse + 1
 
 // Query is what the rules know of a query, besides the point of its reader.
 type Query struct {
-	Usages        []expr.Usage     // how it reads each table, its own table first
-	At            protocol.Instant // the date as of which it looks at the past
-	Now           int64            // UTC seconds
-	Today         int64            // the start of the day of Now, in the zone of its own table
-	Offset, Limit int
-	Listed        []string // the keys of its list of subjects; a panel has a rule of its own
+	Usages []expr.Usage     // how it reads each table, its own table first
+	At     protocol.Instant // the date as of which it looks at the past
+	Now    int64            // UTC seconds
+	Today  int64            // the start of the day of Now, in the zone of its own table
+	Listed []string         // the keys of its list of subjects; a panel has a rule of its own
 
 	Tables []int                 // the slots of all tables that it reads, also through formulas and split ratios
 	Node   protocol.Staleness    // of this node

@@ -13,7 +13,6 @@ type findings struct {
 	tables []tableFindings          // by usage
 	days   map[string]tableFindings // of a ranking by day, in place of tables
 	spans  int                      // that a day has
-	rows   int                      // before paging
 
 	// Of the option fresh: the subjects before and after it, and their newest report if it keeps
 	// none.
@@ -30,8 +29,6 @@ type findings struct {
 
 // tableFindings is the findings of one usage of a table. Counts are of subjects.
 type tableFindings struct {
-	candidates int // of a day
-
 	spans []spanCounts   // by the usage's Spans
 	types map[string]int // of the current reports that are compared
 
@@ -59,7 +56,7 @@ type spanCounts struct {
 
 // first is the partial.Value of the first round.
 func (f *findings) first(m *partial.Fold) {
-	m.Sum(&f.rows, &f.seen, &f.kept, &f.intraday)
+	m.Sum(&f.seen, &f.kept, &f.intraday)
 	m.Least(&f.intradayExample)
 	m.Max(&f.newest)
 	m.Sum(&f.late.count)
@@ -74,7 +71,7 @@ func (f *findings) first(m *partial.Fold) {
 }
 
 func (t *tableFindings) first(m *partial.Fold) {
-	m.Sum(&t.candidates, &t.alternating, &t.later, &t.assumed)
+	m.Sum(&t.alternating, &t.later, &t.assumed)
 	for i := range t.spans {
 		m.Any(&t.spans[i].longest)
 		for months := range t.spans[i].byMonths {

@@ -43,14 +43,12 @@ var (
 		{describeQuery: stoppedFeed},
 		{describeQuery: lateData},
 		{describeQuery: nodeBehind},
-		{describeQuery: truncatedRows},
 	}
 
 	// dayRules apply to rankings by day instead. Each describes the newest day that it concerns.
 	dayRules = []rule{
 		{count: countSpans, describe: mixedSpans},
 		{count: countTypes, followUp: countRivals, describe: mixedTypes},
-		{count: countCandidates, describe: truncatedDay},
 		{describeQuery: lateRanks},
 		{describeQuery: intraday},
 		{describeQuery: unknownKeys},
@@ -70,10 +68,9 @@ func (a *Audit) rules() []rule {
 	return queryRules
 }
 
-// Inspect counts the first round. rows is this node's part of the number of rows before paging. All
-// shards must then get the merged FirstRound.
-func (a *Audit) Inspect(rows int) {
-	a.findings = &findings{rows: rows, newest: protocol.MinTime, keys: beginKeys(a)}
+// Inspect counts the first round. All shards must then get the merged FirstRound.
+func (a *Audit) Inspect() {
+	a.findings = &findings{newest: protocol.MinTime, keys: beginKeys(a)}
 	if f := a.findings; a.Days != nil {
 		f.days, f.spans = map[string]tableFindings{}, len(a.Usages[0].Spans)
 	} else {

@@ -42,7 +42,7 @@ func market(t *testing.T) *model.Root {
 }
 
 // inspect runs the first round of a query that compares the sales of some subjects on 2024-04-30.
-func inspect(t *testing.T, q notices.Query, rows int, subjects ...uint32) *notices.Audit {
+func inspect(t *testing.T, q notices.Query, subjects ...uint32) *notices.Audit {
 	q.At, q.Now = modeltest.Time(t, "2024-04-30"), modeltest.Time(t, "2025-01-01").Seconds
 	q.Today = q.Now
 	q.Usages = []expr.Usage{{Compared: expr.Matches, Spans: []expr.SpanUsage{{Name: "sales", Kind: expr.Flow, Scope: expr.Matches}}}}
@@ -54,7 +54,7 @@ func inspect(t *testing.T, q notices.Query, rows int, subjects ...uint32) *notic
 		a.Subjects[scope] = subjects
 	}
 	a.Begin(r, q)
-	a.Inspect(rows)
+	a.Inspect()
 	return a
 }
 
@@ -78,21 +78,21 @@ func TestRulesApplyInTheirOrder(t *testing.T) {
 		want     string
 	}{
 		{notices.Query{}, []uint32{0}, ""},
-		{notices.Query{Ranking: true, Limit: protocol.All}, []uint32{0, 1, 2, 3, 4, 5}, "mixed_spans 1, mixed_types 1, look_ahead 2, stale 1, truncated 7"},
+		{notices.Query{Ranking: true}, []uint32{0, 1, 2, 3, 4, 5}, "mixed_spans 1, mixed_types 1, look_ahead 2, stale 1"},
 		{notices.Query{}, []uint32{0, 1, 2, 4}, ""},
 		{notices.Query{BeforeFresh: []uint32{3, 4}}, nil, "stale 2"},
 	} {
-		if got := summary(finish(inspect(t, c.query, protocol.MaxLimit+7, c.subjects...))); got != c.want {
+		if got := summary(finish(inspect(t, c.query, c.subjects...))); got != c.want {
 			t.Errorf("subjects %v: got %q, want %q", c.subjects, got, c.want)
 		}
 	}
 }
 
 func TestShardsFindWhatOneNodeFinds(t *testing.T) {
-	q, all := notices.Query{Ranking: true, Limit: protocol.All}, []uint32{0, 1, 2, 3, 4, 5}
-	want := finish(inspect(t, q, 2*protocol.MaxLimit, all...))
+	q, all := notices.Query{Ranking: true}, []uint32{0, 1, 2, 3, 4, 5}
+	want := finish(inspect(t, q, all...))
 	for cut := range len(all) + 1 {
-		lead, other := inspect(t, q, protocol.MaxLimit, all[:cut]...), inspect(t, q, protocol.MaxLimit, all[cut:]...)
+		lead, other := inspect(t, q, all[:cut]...), inspect(t, q, all[cut:]...)
 		merged := partial.Value(lead.FirstRound).Merge(partial.Value(other.FirstRound).Encode())
 		shared := partial.Value(other.FirstRound).Replace(partial.Value(lead.FirstRound).Encode())
 		lead.FollowUp()
@@ -116,7 +116,7 @@ func TestARankingByDayNamesTheNewestDayOfANotice(t *testing.T) {
 		return reports
 	}
 	days := [][]pit.Current{day("2024-03-31", "Q", "Q"), day("2023-12-31", "Q", "K"), day("2022-12-31", "Q", "K")}
-	got := finish(inspect(t, notices.Query{Ranking: true, Days: days}, 0))
+	got := finish(inspect(t, notices.Query{Ranking: true, Days: days}))
 	if summary(got) != "mixed_spans 1" || !strings.HasPrefix(got[0].Message, "on 2023-12-31, ") {
 		t.Errorf("got %v", got)
 	}

@@ -154,8 +154,6 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		At:      q.At,
 		Now:     u.Host.Now(),
 		Today:   u.Host.Today(u.reader.Own),
-		Offset:  q.Offset,
-		Limit:   q.Limit,
 		Grouped: s.compiler.grouped,
 		Cache:   u,
 		Cached:  a.chunked && u.dates.caches(),
@@ -215,24 +213,21 @@ type Ranking struct {
 	Returned []uint32
 	// Days is nil unless the ranking is by day, that is, it ranks each day of a range separately.
 	// It then holds the reports that compete on each day, newest day first.
-	Days          [][]pit.Current
-	Offset, Limit int
+	Days [][]pit.Current
 }
 
-// auditRanking prepares the audit of a ranking. If the ranking asks for all rows, it returns how
-// many matches have a current report, because a notice may depend on that number. Otherwise, and
-// for a ranking by day, it returns 0.
-func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
+// auditRanking prepares the audit of a ranking.
+func (s *Session) auditRanking(r *Ranking) error {
 	u := &s.universe
 	a := &s.audit
 	items, err := r.items(u.Root)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	names, constants := screenCatalog{u.Root, r.Slot}, expr.AppendConstants(nil, items)
 	usages := expr.Usages(names, items, len(items), constants)
 	if err := expr.AddSpans(usages, names, items, constants); err != nil {
-		return 0, err
+		return err
 	}
 	// The first usage is that of the ranking's own table. The items omit formulas that the ranking
 	// returns but does not sort or filter by. Some rules still need to know which subjects these
@@ -240,7 +235,7 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	own := &usages[0]
 	own.Keys = append(own.Keys, r.shownKeys(u.Root)...)
 	if err := a.inspectKeysByDay(u, r, usages); err != nil {
-		return 0, err
+		return err
 	}
 	u.openRanking(&r.Condition, r.Subjects.Numbers)
 	if r.Shown != nil {
@@ -250,7 +245,7 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	if r.Where != "" {
 		reads, err := s.compiler.ConditionReads(r.Slot, r.Where)
 		if err != nil {
-			return 0, err
+			return err
 		}
 		a.reads.AddTables(reads.Tables...)
 	}
@@ -260,8 +255,6 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 		At:      r.Timestamp,
 		Now:     u.Host.Now(),
 		Today:   u.Host.Today(u.reader.Own),
-		Offset:  r.Offset,
-		Limit:   r.Limit,
 		Ranking: true,
 		Counted: r.Where != "",
 		Bounded: r.Bounded,
@@ -277,7 +270,7 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	}
 	if r.Days != nil {
 		// The rules take the subjects of a ranking by day from Query.Days.
-		return 0, nil
+		return nil
 	}
 	a.Subjects[expr.Returned] = append(a.Subjects[expr.Returned], r.Returned...)
 	a.Subjects[expr.Matches] = append(a.Subjects[expr.Matches], r.Matches...)
@@ -294,10 +287,7 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 			a.Subjects[expr.Matches] = append(a.Subjects[expr.Matches][:0], universe...)
 		}
 	}
-	if r.Limit == protocol.All {
-		rows = len(a.Current(u.reader.Own, expr.Matches))
-	}
-	return rows, nil
+	return nil
 }
 
 // items returns the expressions of a ranking: its condition and its sort field.

@@ -24,6 +24,8 @@ type screenPage struct {
 	candidateSet
 	// cut is the offset and the limit of the request.
 	cut rank.Page
+	// whole is true if the request asks for all rows; see protocol.AsksForAll.
+	whole bool
 	// onPage lists the candidates on the page in sort order, as indexes into candidateSet.list.
 	onPage []int32
 	// rows locates the same candidates in the result and in the universe.

@@ -43,7 +43,6 @@ func (p *panelAudit) adapt(a *notices.Audit, t *timeline, subjectLimit int) {
 	a.Panel = true
 	// A panel has no limit, so every match affects its result.
 	a.Counted = true
-	a.Limit = 0
 	a.Cache = p
 	if len(a.Reaches) == 0 {
 		return

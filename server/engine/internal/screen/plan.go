@@ -151,28 +151,21 @@ func (p Plan) Satisfy(dst []uint32, c *Condition) ([]uint32, error) {
 
 // RankingNotices returns the notices of a ranking that has just run.
 func (p Plan) RankingNotices(r *Ranking) ([]protocol.Notice, error) {
-	rows, err := p.Session.auditRanking(r)
-	if err != nil {
+	if err := p.Session.auditRanking(r); err != nil {
 		return nil, err
 	}
-	return p.gatherNotices(rows)
+	return p.gatherNotices()
 }
 
 // screenNotices returns the notices of a screen or a request for groups that has just run. onPage
-// lists this shard's subjects on the page. totalRows is the number of rows before paging, and
-// matters only on the coordinator.
-func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, onPage []uint32,
-	totalRows int) ([]protocol.Notice, error) {
+// lists this shard's subjects on the page.
+func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, onPage []uint32) ([]protocol.Notice, error) {
 	s := p.Session
 	if err := s.auditScreen(q, program, onPage); err != nil {
 		return nil, err
 	}
-	if !p.Shards.Leads() {
-		// The shards' numbers are added up, and the coordinator's number is already the total.
-		totalRows = 0
-	}
 	s.audit.Listed = q.Subjects
-	all, err := p.gatherNotices(totalRows)
+	all, err := p.gatherNotices()
 	// A simulated query is a panel or the backtest of a portfolio. It gets no notice
 	// "missing_data", because its first dates commonly lack history.
 	if err != nil || s.audit.simulated() {
@@ -187,12 +180,11 @@ func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, onPage [
 }
 
 // gatherNotices runs the rules of the audit, and merges their findings across shards. That takes
-// two rounds, because some rules follow up on what all shards have found in the first round. The
-// parameter rows is this shard's contribution to the total number of rows. Only the coordinator
-// returns notices.
-func (p Plan) gatherNotices(rows int) ([]protocol.Notice, error) {
+// two rounds, because some rules follow up on what all shards have found in the first round.
+// Only the coordinator returns notices.
+func (p Plan) gatherNotices() ([]protocol.Notice, error) {
 	s := p.Session
-	s.audit.Inspect(rows)
+	s.audit.Inspect()
 	err := p.mergeAcrossShards("findings", func(f *partial.Fold) {
 		s.audit.FirstRound(f)
 		s.missing.counts(f)

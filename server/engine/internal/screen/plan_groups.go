@@ -62,8 +62,7 @@ func (p Plan) groupsAt(q *protocol.Groups, dateCount int, r *protocol.GroupList)
 	s := p.Session
 	u := &s.universe
 	*r = protocol.GroupList{Applied: u.Root.Applied()}
-	s.page.cut.Offset, s.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit)
-	if err != nil {
+	if err := s.setRequestedPage(q.Offset, q.Limit, 0); err != nil {
 		return err
 	}
 	if q.TopPer != (protocol.TopPer{}) {
@@ -107,9 +106,9 @@ func (p Plan) groupsAt(q *protocol.Groups, dateCount int, r *protocol.GroupList)
 		s.audit.grouping = grouping.usages
 		s.audit.by = grouping.items
 		s.audit.reads.AddTables(grouping.reads.Tables...)
-		r.Notices, err = p.screenNotices(&q.Screen, program, nil, r.Groups)
+		r.Notices, err = p.screenNotices(&q.Screen, program, nil)
 	}
-	return err
+	return p.checkWhole(r.Groups, err)
 }
 
 // groupMatches finds this node's matches and assigns them to groups. m is the machine of the

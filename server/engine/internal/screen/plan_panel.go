@@ -127,7 +127,7 @@ func (p Plan) auditDate(run *panelRun) error {
 	}
 	run.audits.adapt(audit, s.universe.dates.timeline, int(s.universe.Root.SubjectLimit()))
 	// A panel has no page, so it adds no rows to the audit's count of rows before paging.
-	audit.Inspect(0)
+	audit.Inspect()
 	audit.FollowUp()
 	if err := p.collect("findings", audit.BothRounds); err != nil || !p.Shards.Leads() {
 		return err

@@ -41,7 +41,7 @@ func (p Plan) prepareScreen(q *protocol.Screen, r *protocol.ScreenResult) (
 ) {
 	s := p.Session
 	r.Reset()
-	if err := s.setRequestedPage(q.Offset, q.Limit); err != nil {
+	if err := s.setRequestedPage(q.Offset, q.Limit, q.Named()); err != nil {
 		return nil, nil, nil, err
 	}
 	if len(q.Only) > 0 {
@@ -113,7 +113,7 @@ func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult
 	if err := checkBacktest(q); err != nil {
 		return err
 	}
-	if err := s.setRequestedPage(q.Offset, q.Limit); err != nil {
+	if err := s.setRequestedPage(q.Offset, q.Limit, q.Named()); err != nil {
 		return err
 	}
 	// Compile once, with the universe of the first remaining date.
@@ -214,9 +214,18 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, machines *screenMa
 		err = p.computeColumns(q, program.shows, machines.shows, r)
 	}
 	if err == nil && q.Notices {
-		r.Notices, err = p.screenNotices(q, program, s.page.numbers, r.Kept)
+		r.Notices, err = p.screenNotices(q, program, s.page.numbers)
 		r.Unknown = s.missing[notices.Where].missing
 		r.Formats = slices.Clone(program.formats)
+	}
+	return p.checkWhole(r.Kept, err)
+}
+
+// checkWhole returns the error of a query that has run, or else rejects a request for all of so many
+// rows that do not fit into one response. Only the coordinator knows that number.
+func (p Plan) checkWhole(rows int, err error) error {
+	if page := &p.Session.page; err == nil && page.whole && p.Shards.Leads() {
+		return protocol.CheckWhole(page.cut.Offset, rows)
 	}
 	return err
 }

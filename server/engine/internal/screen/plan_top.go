@@ -23,6 +23,10 @@ func (p Plan) screenTopFirst(q *protocol.Screen, r *protocol.ScreenResult) error
 	}
 	limited := *q
 	limited.TopPerFirst, limited.TopPerSkips = false, 0
+	if !protocol.AsksForAll(q.Limit, q.Named()) {
+		// The list that the first pass adds must not change the default.
+		limited.Limit = protocol.PageRows(q.Limit, 0)
+	}
 	unlimited := limited
 	unlimited.Only, unlimited.Filters, unlimited.Sort, unlimited.Notices = nil, nil, q.Sort[q.TopPerSkips:], false
 	top, err := p.rankAll(&unlimited, r)

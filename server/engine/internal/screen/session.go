@@ -119,9 +119,11 @@ func (s *Session) ConditionReads(slot int, where string) (*model.Reads, error) {
 }
 
 // setRequestedPage validates the offset and the limit of a request, and stores them in the page.
-func (s *Session) setRequestedPage(offset, limit int) (err error) {
+// named is the number of subjects that the request names as its rows.
+func (s *Session) setRequestedPage(offset, limit, named int) (err error) {
 	page := &s.page.cut
-	page.Offset, page.Limit, err = validate.Page(offset, limit, protocol.DefaultLimit, protocol.MaxLimit)
+	s.page.whole = protocol.AsksForAll(limit, named)
+	page.Offset, page.Limit, err = validate.Page(offset, protocol.PageRows(limit, named), protocol.DefaultLimit, protocol.MaxLimit)
 	return err
 }
 

@@ -40,7 +40,7 @@ func Page(offset, limit, def, most int) (skip, n int, err error) {
 	case offset < 0 && offset != protocol.All:
 		return 0, 0, protocol.Errorf(protocol.CodeBadRequest, "offset: %d is negative", offset)
 	case limit < 0 && limit != protocol.All:
-		return 0, 0, protocol.Errorf(protocol.CodeBadRequest, "limit: %d is negative; use -1 for the first %d", limit, most)
+		return 0, 0, protocol.Errorf(protocol.CodeBadRequest, "limit: %d is negative; use -1 for all", limit)
 	case limit > most:
 		return 0, 0, protocol.Errorf(protocol.CodeBadRequest, "limit: %d exceeds the maximum of %d", limit, most)
 	}
