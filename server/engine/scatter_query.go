@@ -57,6 +57,7 @@ func (j *job) query() error {
 			return err
 		}
 	}
+	asked := p.plan // Merging changes the offset of p.
 	switch p.grouping {
 	case ranked, byDay:
 		err = p.mergeRanking()
@@ -68,7 +69,7 @@ func (j *job) query() error {
 	if !j.x.Leads() {
 		return err
 	}
-	return p.checkWhole(p.result, err)
+	return asked.checkWhole(p.result, err)
 }
 
 func (q *queryPart) resolve() error {
