@@ -157,6 +157,7 @@ func (w *World) has(t *term, meets func(*term) bool) bool {
 // quarters returns the values from which sq and ttm may be computed, newest first.
 func (r row) quarters(t *term, depth int) (parts []*Part) {
 	x := t.args[0]
+	r.anyAge = true
 	zero, _ := r.start(t)
 	last := map[string]int{"sq ytd": 1, "sq flow": 3, "ttm ytd": 4, "ttm flow": 6}[t.what+" "+r.world.Tables[zero.table][x.text]]
 	for i := range last + 1 {
