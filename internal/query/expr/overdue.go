@@ -135,10 +135,22 @@ func (c *compiler) withEventWindows(n *node) *node {
 	// An exponential mean needs a fixed number of steps, and keeps its error about that.
 	isCalendarWindow := n.callsOverTime() && n.fn.Window && !n.last && n.span.Unit != 'd' && n.every.N == 0 &&
 		n.fn.id != fnEMA && n.fn.id != fnRMA
-	if isCalendarWindow && c.clockOf(out).Events {
+	if isCalendarWindow && c.clockOf(out).Events && !c.samplesQuarters(out) {
 		copyOnce()
 		out.last = true
 		delete(c.usesOf, out)
 	}
 	return out
+}
+
+// samplesQuarters reports whether a call only borrows its clock to step through quarterly tables.
+// Its window is then not one over the clock's table, and "last" would give it another clock.
+func (c *compiler) samplesQuarters(n *node) bool {
+	var read tableUses
+	for _, arg := range n.args {
+		for _, t := range c.usesOfOperand(arg).tables {
+			read.add(t)
+		}
+	}
+	return c.borrowsClock(n, read)
 }

@@ -44,7 +44,7 @@ func (w *World) markEvents(t *term) {
 		w.markEvents(arg)
 	}
 	isCalendar := t.isWindow() && slices.Contains([]string{"w", "m", "q", "y"}, t.span.unit) && t.every.n == 0
-	if isCalendar && w.HoldsEvents != nil && w.HoldsEvents(w.clock(t)) {
+	if isCalendar && w.HoldsEvents != nil && w.HoldsEvents(w.finest(t)) {
 		t.last = true
 	}
 }
