@@ -33,7 +33,7 @@ var mappedScreens = []struct {
 	{"04_facts_cover_date.json", "-map sec-companyfacts", map[string]string{
 		"report_date,Revenues,Assets,EntityCommonStockSharesOutstanding": "2024-03-31,120,900,50"}},
 	{"05_facts_comparative_balance.json", "-map sec-companyfacts", map[string]string{
-		"report_type,Revenues,Assets -at 2023-12-31": "annual,460,800", "t=ttm(Revenues)": "500"}},
+		"report_type,Revenues,Assets -at 2023-12-31 -known-at latest": "annual,460,800", "t=ttm(Revenues)": "500"}},
 	{"06_facts_16_week_quarter.json", "-map sec-companyfacts", map[string]string{
 		"report_date,report_type,Revenues,Assets,y=yoy(Revenues)": "2024-04-21,quarter,250,900,0.25"}},
 	{"18_detect_drops_publish_date.csv", "-detect", map[string]string{
@@ -55,7 +55,7 @@ var mappedScreens = []struct {
 	{"SECUCODE,REPORT_DATE,NOTICE_DATE,UPDATE_DATE,OPERATE_INCOME\nA,2023-03-31,2023-04-20,2024-04-20,10\nA,2023-06-30,2023-08-20,2024-08-20,25\n",
 		"-map akshare-em -declare-date UPDATE_DATE", map[string]string{"declare_date,s=sq(OPERATE_INCOME)": "2024-08-20,15"}},
 	{"subject,report_date,a,b,v\nA,2021,2022-03-01,2022-04-01,1\nA,2022,2023-03-01,,2\nA,2023,2024-03-01,NaN,3\n", "-declare-date b,a",
-		map[string]string{"declare_date -at 2021": "2022-04-01", "declare_date -at 2022": "2023-03-01", "declare_date": "2024-03-01"}},
+		map[string]string{"declare_date -at 2021 -known-at latest": "2022-04-01", "declare_date -at 2022 -known-at latest": "2023-03-01", "declare_date": "2024-03-01"}},
 	{"subject,report_date,v\nA,2023,1\n", "-declare-date =2024-02-01", map[string]string{"declare_date": "2024-02-01"}},
 	{"ticker,year,quarter,Filing Date,v\nA,2023,Q2,2023-08-01,1\n", "-detect", map[string]string{"report_date,declare_date": "2023-06-30,2023-08-01"}},
 	{"ticker,date,what,n,other\nA,2023-12-31,sales,5,6\n", "-detect -indicator what -value n", map[string]string{"sales": "5"}},
