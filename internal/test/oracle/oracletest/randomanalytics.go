@@ -104,7 +104,8 @@ var marketPhrases = map[string][]string{
 	"group": {"{d}", "ntile({S}, 2)", "report_date", "report_type", "topic", `if({d}, "up", name)`},
 
 	// Numbers of one subject, numbers of any kind, and conditions.
-	"S": {"{D}", "{Q}", "{D}", "{D}", "{D}", "{Q}", "{M}", "{E}", "days(report_date, at)", "days(ago(report_date, 1y), at)", "score({d}, {Q} > 2.5)", "{odd}"},
+	"S": {"{D}", "{Q}", "{D}", "{D}", "{D}", "{Q}", "{M}", "{E}", "days(report_date, at)", "days(ago(report_date, 1y), at)", "score({d}, {Q} > 2.5)", "{odd}",
+		"px.close within 60d"},
 	"N": {"{S}", "{S}", "{S}", "{S}", "{S}", "{U}", "{S}", "{S}", "{S}", "{U}", "{W}"},
 	// Functions of the universe inside functions over time.
 	"W": {"ago({U}, 1y)", "ago(rank({D}{by}), {back})", "{fold}(pct({D}{by}), {short})", "corr(pct(px.close), midpct(px.volume{by}), 5d, 3)",
