@@ -117,7 +117,8 @@ func TestFormulasInScreens(t *testing.T) {
 		{"px", "close = 1", "finance.price within 28d", "[1]"},
 	} {
 		var r protocol.ScreenResult
-		q := &protocol.Screen{Table: c.table, Where: c.where, At: at, Notices: true, Columns: []protocol.ScreenColumn{{As: "pe", Of: c.of}}}
+		q := &protocol.Screen{Table: c.table, Where: c.where, At: at, KnownAt: hindsight, Notices: true,
+			Columns: []protocol.ScreenColumn{{As: "pe", Of: c.of}}}
 		if err := e.Screen(context.Background(), q, &r); err != nil {
 			t.Fatalf("%+v: %v", c, err)
 		}

@@ -16,7 +16,8 @@ import (
 // clockTables are a daily table and a quarterly one.
 func clockTables() []protocol.Table {
 	return []protocol.Table{
-		{Number: 2, Name: "px", Cadence: protocol.CadenceDay, Indicators: []protocol.Indicator{{ID: "close"}}},
+		// Without a limit of its own, a table with so few prices would count as one of events.
+		{Number: 2, Name: "px", Cadence: protocol.CadenceDay, Overdue: "14d", Indicators: []protocol.Indicator{{ID: "close"}}},
 		{Number: 3, Name: "fin", Series: "quarter:3m, annual:12m", Indicators: []protocol.Indicator{{ID: "rev", Kind: protocol.MeasureFlow}}},
 	}
 }
@@ -84,7 +85,8 @@ func TestEachTableHasItsOwnClock(t *testing.T) {
 		l.expect(fin, "mean(px.close, 3d, 2)", "12 4.5")
 		l.expect(px, "ago(ago(fin.rev, 1m), 1d)", "25 - -")
 		l.expect(px, "fy(fin.rev)", "100 - -")
-		l.expect(protocol.Screen{Table: "fin", At: l.instant("2022-10-01")}, "fy(rev)", "50 -")
+		l.expect(protocol.Screen{Table: "fin", At: l.instant("2022-10-01"), KnownAt: hindsight}, "fy(rev)", "50 -")
+		l.expect(protocol.Screen{Table: "fin", At: l.instant("2022-10-01")}, "fy(rev)", "80")
 		l.expect(px, "yoy(fin.rev within 10d)", "- - -")
 		// Each day sees the filings that were known then, and not the restatement that followed.
 		l.expect(px, "sum(0 * close + of(subject, fin.rev), 3d, 1)", "225 - 14")

@@ -68,6 +68,9 @@ var optionFilings = []string{
 	"px a 2021-06-29 day - 10", "px e 2021-06-29 day - 20",
 }
 
+// hindsight is the known_at that sees all declarations.
+var hindsight = protocol.At(protocol.MaxTime)
+
 // rowsOfScreen returns the size of the universe, and each row with its first column.
 func rowsOfScreen(r *protocol.ScreenResult) string {
 	text := fmt.Sprint(r.Universe, ":")
@@ -97,7 +100,8 @@ func TestOptionsNarrowTheUniverseBeforeRanks(t *testing.T) {
 			{protocol.Screen{Fresh: "181d"}, "3: a=3 b=2 c=1"},
 			{protocol.Screen{Fresh: "180d"}, "2: a=2 c=1"},
 			{protocol.Screen{Fresh: "6m"}, "3: a=3 b=2 c=1"},
-			{protocol.Screen{Fresh: "0d", At: protocol.At(day("2020-12-31"))}, "2: a=2 b=1"},
+			{protocol.Screen{Fresh: "0d", At: protocol.At(day("2020-12-31")), KnownAt: hindsight}, "2: a=2 b=1"},
+			{protocol.Screen{Fresh: "0d", At: protocol.At(day("2020-12-31"))}, "0:"},
 			{protocol.Screen{Fresh: "100y", At: protocol.At(protocol.MinTime)}, "0:"},
 			{protocol.Screen{Fresh: "1y", Among: "rank(equity) <= 2"}, "2: b=2 c=1"},
 			{protocol.Screen{ReportTypes: []string{"annual"}}, "3: a=3 b=2 d=1"},

@@ -39,8 +39,9 @@ func TestPerShareValuesFollowSplits(t *testing.T) {
 			{"f", "", "", "ago(sq(eps), 3q)", "1 6"},
 			{"f", "", "", "sum(eps, 4q)", "4 24"},
 			{"f", "2023-12-30", "", "sum(eps, 3q)", "9 18"},
-			{"px", "2023-06-01", "", "f.eps", "3 6"},
-			{"px", "2023-06-01", "", "f.eps within 70d", "3 6"},
+			{"px", "2023-06-01", "", "f.eps", "3 -"}, // B's quarter has no declare date, and is 62 days old.
+			{"px", "2023-06-01", "2023-06-29", "f.eps", "3 6"},
+			{"px", "2023-06-01", "2023-06-29", "f.eps within 70d", "3 6"},
 			{"px", "2023-06-01", "", "f.eps within 10d", "- -"},
 			{"px", "", "", "close / ttm(f.eps)", "5 5"},
 			{"px", "", "", "max(close, 5d)", "20 120"},

@@ -236,7 +236,7 @@ func TestNewDatesReuseResultsAndAddNoViews(t *testing.T) {
 	all := 0
 	for range 2 { // a function is admitted at its second use
 		all = screen(e.Memory())
-		seconds++
+		seconds += protocol.SecondsPerDay
 	}
 	views := e.ColumnViews()
 	if steps := screen(e.Quick()); steps != 0 || all == 0 || e.ColumnViews() != views {
@@ -247,7 +247,7 @@ func TestNewDatesReuseResultsAndAddNoViews(t *testing.T) {
 	}
 	correction := randomReport(rand.New(rand.NewPCG(1, 1)), marketKey(3), 2*91*protocol.SecondsPerDay)
 	apply(t, e, &protocol.Write{Put: &protocol.Put{Reports: []protocol.Report{correction}}})
-	seconds++
+	seconds += protocol.SecondsPerDay
 	if steps := screen(e.Quick()); steps == 0 || steps > all/100 {
 		t.Errorf("after a correction of one subject, a new date takes %d of %d steps", steps, all)
 	}

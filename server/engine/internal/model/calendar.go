@@ -29,6 +29,7 @@ type traits struct {
 	intraday  bool // see Table.Intraday
 	firstCopy bool // FirstCopyDate is among the dates
 	undated   bool // A report has no declare date.
+	declared  bool // A report has a declare date.
 	timed     bool // A report is known from a time other than midnight.
 }
 
@@ -55,6 +56,7 @@ func (c *calendar) with(number uint32, s series.Cursor, old *series.Series) *cal
 		known = max(known, day.known)
 		has.firstCopy = has.firstCopy || r.Date == FirstCopyDate
 		has.undated = has.undated || r.Declare == series.NoDate
+		has.declared = has.declared || r.Declare != series.NoDate
 		has.timed = has.timed || day.known%protocol.SecondsPerDay != 0
 		if !c.days.covers(day, &dayIndex) {
 			newDays = append(newDays, day)
@@ -140,6 +142,9 @@ func (t *Table) ResolveDates(p *DateRange, f *series.Filter, timestamp protocol.
 
 // Unwritten reports whether the table has had no report since it was loaded or cleared.
 func (t *Table) Unwritten() bool { return t.calendar == nil }
+
+// HasDeclareDates reports whether a report of the table has, or had, a declare date.
+func (t *Table) HasDeclareDates() bool { return t.calendar != nil && t.calendar.declared }
 
 // Intraday reports whether a series of the table has, or had, several report dates in one day.
 func (t *Table) Intraday() bool { return t.calendar != nil && t.calendar.intraday }

@@ -28,7 +28,9 @@ func (t *Table) Indexable() bool { return t.Past() && t.Covered() }
 // does not ask whether a search is needed at all. Daily tables are excluded, because their index
 // would be several times as large as their encoded history.
 func (t *Table) Covered() bool {
-	supportsLimits := t.From == series.Earliest && !t.Empty && !t.Filter.Superseded && !t.Filter.Delays()
+	// The index has one time of knowledge for each report, so it can only delay all reports alike.
+	delaysSome := t.Filter.Unfinished.Given || t.Filter.Lagged && t.Base.HasDeclareDates()
+	supportsLimits := t.From == series.Earliest && !t.Empty && !t.Filter.Superseded && !delaysSome
 	return supportsLimits && t.reader.index.Covers(t.Base) && !t.Rules().Daily
 }
 
@@ -38,7 +40,11 @@ func (t *Table) seekIndex(s *timeindex.Section, chunk int, build bool) bool {
 	if !t.Covered() || t.reader.err != nil {
 		return false
 	}
-	return t.reader.index.Seek(s, timeindex.Query{Slot: t.Slot, Chunk: chunk, To: t.To, Filter: &t.Filter, Build: build})
+	filter := t.Filter
+	if filter.Lagged {
+		filter.Known, filter.Lagged = filter.Known-series.FilingLag, false
+	}
+	return t.reader.index.Seek(s, timeindex.Query{Slot: t.Slot, Chunk: chunk, To: t.To, Filter: &filter, Build: build})
 }
 
 // These constants are the values of the argument build of seekIndex.
