@@ -53,7 +53,7 @@ func TestAResultThatANodeHasCutIsRejected(t *testing.T) {
 
 func TestASearchWithoutATableReadsAllThree(t *testing.T) {
 	_, url := start(t, newModelBackend(), quiet())
-	if r := send(t, "POST", url+"/api/v2/tables", `[{"name":"second","indicators":[{"id":"x"}]},{"name":"third","indicators":[{"id":"x"}]}]`); r.status != 200 {
+	if r := send(t, "POST", url+"/api/v2/tables", `[{"number":2,"name":"second","indicators":[{"id":"x"}]},{"number":3,"name":"third","indicators":[{"id":"x"}]}]`); r.status != 200 {
 		t.Fatalf("%s", r.body)
 	}
 	for _, saved := range []string{"3 a", "2 c", "2 b"} {

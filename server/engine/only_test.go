@@ -28,7 +28,7 @@ func TestOnlyFiltersAsAConditionDoes(t *testing.T) {
 		for _, of := range []string{"indicator_1", "rank(indicator_1)", "mean(pct(indicator_1), 2q)"} {
 			for _, q := range []protocol.Screen{{}, {Topic: marketTopic, Where: "indicator_2 > indicator_3", Notices: true}, {Subjects: list[:9]},
 				{Among: "pct(indicator_2) > 0.3"}, {At: past, KnownAt: past, Fresh: "2y", Offset: 2}} {
-				q.Columns, q.Sort = []protocol.ScreenColumn{{As: "x", Of: of}}, []protocol.ScreenKey{{Of: "x"}}
+				q.Columns, q.Sort, q.Limit = []protocol.ScreenColumn{{As: "x", Of: of}}, []protocol.ScreenKey{{Of: "x"}}, 10
 				condition := q
 				condition.Where = cmp.Or(q.Where, "1 = 1") + " and subject in $list"
 				condition.Params, q.Only = protocol.Params(`{"list":["`+strings.Join(list, `","`)+`"]}`), list

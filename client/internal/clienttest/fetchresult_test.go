@@ -51,7 +51,7 @@ func TestFetchResultHasTotalsAndNotices(t *testing.T) {
 		more, lookAhead bool
 	}{
 		{&protocol.Screen{At: yearEnd, KnownAt: protocol.At(protocol.MaxTime), Limit: 1}, 1, 2, true, false},
-		{&protocol.Screen{At: yearEnd}, 0, 0, false, false},
+		{&protocol.Screen{At: yearEnd}, 1, 1, false, false},
 		{&protocol.Screen{Offset: 1}, 1, 2, false, false},
 		{&protocol.Screen{Saved: "second"}, 1, 2, false, false},
 		{&protocol.Snapshot{Subjects: keys, Timestamp: yearEnd, Ranking: protocol.Ranking{Limit: 1}}, 1, -1, true, true},

@@ -76,7 +76,9 @@ func TestASampleFindsTheOnlySubjectWithEvidence(t *testing.T) {
 		load := []string{"import", tempFile(t, "px.csv", rows.String()), "-create", "-table", "t", "-cadence", "day", "-map", mapping}
 		target.remedy(target.output("", 0, "", append(load, "-dry-run")...), 0)
 		for _, mirror := range []string{"-mirror=false", "-mirror"} {
-			if said := target.output("", 0, "", append(load, mirror)...); len(printedRemedy.FindAllString(said, -1)) != 2 {
+			said := target.output("", 0, "", append(load, mirror)...)
+			setsFlag := strings.Contains(said, "so set close=per_share")
+			if len(printedRemedy.FindAllString(said, -1)) != 1 || setsFlag != (mirror == "-mirror=false") {
 				t.Error(said)
 			}
 		}

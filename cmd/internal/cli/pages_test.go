@@ -19,6 +19,7 @@ const crowd = protocol.MaxLimit + 50
 
 // openCrowd opens a node with crowd subjects. Subject i has a tag of its own, and the value i at
 // the ends of 2022 and 2023. The subject "long" has more reports than a recent query returns.
+// They reach the present, so the crowd is overdue in a screen without a date.
 func openCrowd(t *testing.T) (env []string) {
 	t.Helper()
 	var csv strings.Builder
@@ -46,7 +47,7 @@ func TestCommandsFetchAllPages(t *testing.T) {
 	env := openCrowd(t)
 	const (
 		ranked  = " -topic crowd -ids profit -field profit -order asc"
-		screen  = "screen -topic crowd -columns profit,topic"
+		screen  = "screen -topic crowd -fresh none -columns profit,topic"
 		ofYear  = "c:%05[1]d,c:%05[1]d,YEAR-12-31,0408,,,YEAR,%[1]d"
 		screens = "c:%05[1]d,c:%05[1]d,%[1]d,crowd"
 	)
@@ -57,7 +58,7 @@ func TestCommandsFetchAllPages(t *testing.T) {
 		screen + " -limit 10020 -offset 7": numbered(screens, 7, 10027),
 		screen + " -limit -1 -at 2021,2022,2023 -known-at latest": slices.Concat(
 			numbered("2022-12-31,"+screens, 0, crowd), numbered("2023-12-31,"+screens, 0, crowd)),
-		`groups -topic crowd -by tag("own") -columns top=max(profit) -limit -1`: numbered("t%05[1]d,%[1]d", 0, crowd),
+		`groups -topic crowd -fresh none -by tag("own") -columns top=max(profit) -limit -1`: numbered("t%05[1]d,%[1]d", 0, crowd),
 		"query snapshot -limit -1" + ranked:                                     numbered(of2023, 0, crowd),
 		"query select -kind own -limit 10001 -offset 2" + ranked:                numbered(of2023, 2, 10003),
 		"query select -kind own -period -limit -1" + ranked:                     slices.Concat(numbered(of2023, 0, crowd), numbered(of2022, 0, crowd)),
@@ -106,7 +107,7 @@ func TestAllRowsAreFetchedUnderSteadyWrites(t *testing.T) {
 		}
 	})
 	for range 5 {
-		rows := strings.Fields(outputOf(t, env, strings.Fields("screen -topic crowd -columns topic -sort profit -limit -1 -o csv")...))[1:]
+		rows := strings.Fields(outputOf(t, env, strings.Fields("screen -topic crowd -fresh none -columns topic -sort profit -limit -1 -o csv")...))[1:]
 		if slices.Sort(rows); !slices.Equal(rows, numbered("c:%05[1]d,c:%05[1]d,crowd", 0, crowd)) {
 			t.Fatalf("%d rows, want each of %d subjects once", len(rows), crowd)
 		}

@@ -121,11 +121,11 @@ func TestQuerySaysWhereAListIsCut(t *testing.T) {
 		lines         int
 	}{
 		{"subjects", `these are the first 100; -limit -1 shows all, and -after many:096 the next ones`, 101},
-		{"subjects -limit 100", "", 101}, {"subjects -after many:000", "", 100},
+		{"subjects -limit 100", "", 101}, {"subjects -after many:000", "", 100}, {"subjects -o csv", "", 104},
 		{"topics", `these are the first 100; -limit -1 shows all, and -after many:097 the next ones`, 101},
-		{"period -ids profit -subjects bank", `no subject "bank"; did you mean "33:300001" (Bank of Nan)?`, 1},
+		{"period -ids profit -subjects bank -o csv", `no subject "bank"; did you mean "33:300001" (Bank of Nan)?`, 1},
 	} {
-		status, out, err := run(t, env, strings.Fields("query "+c.args+" -o csv")...)
+		status, out, err := run(t, env, strings.Fields("query "+c.args)...)
 		if c.warning != "" {
 			c.warning = "kamaitachi query: warning: " + c.warning + "\n"
 		}

@@ -71,7 +71,7 @@ var vendorFiles = []struct {
 		{"close,volume", knownOn("2024-06-03"), "sz000902,10,150000"},
 	}},
 	{file: "wind-stocks", mapping: "wind-stocks", screens: []vendorScreen{
-		{`listing_date,tag("exchange"),tag("board")`, "-table wind_income", "000902.SZ,白桦退,1999-04-08,SZSE,主板 600901.SH,青松机械,2001-08-27,SSE,主板"},
+		{`listing_date,tag("exchange"),tag("board")`, "-table wind_income -fresh none", "000902.SZ,白桦退,1999-04-08,SZSE,主板 600901.SH,青松机械,2001-08-27,SSE,主板"},
 	}},
 	{file: "sharadar-tickers", mapping: "sharadar-tickers", screens: []vendorScreen{
 		{`listing_date,tag("isdelisted")`, "-table sharadar_sf1", "ALDR,Alder Tools Inc,1998-05-12,N BRCH,Birch Paper Co,1986-01-01,Y"},

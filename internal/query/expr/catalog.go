@@ -93,6 +93,13 @@ type Catalog interface {
 	OddTypes(slot int) []string
 }
 
+// FormulaFaults is implemented by a Catalog whose stored formulas may fail to compile, as when a
+// table begins to hold events. Catalog.Indicator does not find such a formula.
+type FormulaFaults interface {
+	// FormulaFault returns why a formula does not compile, or nil if the name is not such a formula.
+	FormulaFault(slot int, name string) error
+}
+
 // Attribute is a built-in property of a subject or a report, which an expression can name like an
 // indicator.
 type Attribute uint8

@@ -94,6 +94,11 @@ func (c *compiler) resolveIndicator(n *node) (Place, Indicator, error) {
 // unknownNameError returns the error for a name that cannot be resolved. The error suggests a
 // similar name.
 func (c *compiler) unknownNameError(n *node, table Table) error {
+	if faults, ok := c.catalog.(FormulaFaults); ok {
+		if err := faults.FormulaFault(table.Slot, n.name); err != nil {
+			return c.fail(n, ErrName, "%v", err)
+		}
+	}
 	names := slices.Collect(c.catalog.Indicators(table.Slot))
 	expected := "an indicator"
 	if n.table == "" && !n.notAttribute {

@@ -62,7 +62,11 @@ func (t *Target) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each f
 	}
 	body["at"] = dates
 	switch q.Known {
-	case protocol.KnownUnsaid, protocol.KnownByDay:
+	case protocol.KnownUnsaid:
+	case protocol.KnownByDay:
+		if !q.KnownAt.Given { // JSON cannot name a day and omit it, so another invalid value stands in.
+			body["known_at"] = "soon"
+		}
 	case protocol.KnownAtDate:
 		body["known_at"] = fmt.Sprintf("at%+dd", q.Lag)
 	case protocol.KnownLatest:

@@ -318,6 +318,14 @@ func (s screenCatalog) Indicator(slot int, name string) (expr.Indicator, bool) {
 	return s.root.Catalog().Operand(slot, name)
 }
 
+func (s screenCatalog) FormulaFault(slot int, name string) error {
+	catalog := s.root.Catalog()
+	if column, ok := catalog.Readable(slot).Column(name); ok && catalog.IsFormula(slot, column) {
+		return catalog.Formula(slot, column).Err
+	}
+	return nil
+}
+
 func (s screenCatalog) Indicators(slot int) iter.Seq[string] {
 	return slices.Values(s.root.Catalog().Readable(slot).All())
 }
