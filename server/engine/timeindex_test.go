@@ -119,7 +119,7 @@ func (f *filingMarket) write() {
 
 // screen returns a random screen. Its rank makes all columns come from chunks.
 func (f *filingMarket) screen() protocol.Screen {
-	q := protocol.Screen{Table: "fin", Limit: filers, Notices: true, Columns: []protocol.ScreenColumn{{As: "r", Of: "rank(rev)"}}}
+	q := protocol.Screen{Table: "fin", Limit: filers, Notices: true, Columns: []protocol.ScreenColumn{{As: "r", Of: "rank(shares)"}}}
 	for i, of := range filingFunctions {
 		q.Columns = append(q.Columns, protocol.ScreenColumn{As: fmt.Sprint("c", i), Of: of})
 	}

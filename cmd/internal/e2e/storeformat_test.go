@@ -15,13 +15,19 @@ func TestStoreFormat2Opens(t *testing.T) {
 	must(t, "restore", "-addr", restored.addrs["native"], filepath.Join(formats, "backup.kama"))
 	laterColumns := strings.NewReplacer("placement\n", "placement,shares,market_zone,local_midnights,rows_table,overdue,forecasts\n",
 		"everywhere\n", "everywhere,,,false,,,false\n")
+	// An export of all declarations has each value only in the row that filed it.
+	const merged = "100,0.8,0.5,0.01\n"
+	asFiled := strings.NewReplacer(merged, ",0.8,,\n")
 	for _, node := range []*process{killed, restored} {
 		for file, args := range map[string][]string{"settings.csv": {"catalog", "list", "-o", "csv"}, "rows.csv": {"export", "-table", "filings"}} {
 			want := string(read(t, filepath.Join(formats, file)))
-			want = laterColumns.Replace(want)
+			want = asFiled.Replace(laterColumns.Replace(want))
 			if got := must(t, append(args, "-addr", node.addrs["native"])...); got != want {
 				t.Errorf("%s:\n%s\nwant\n%s", file, got, want)
 			}
+		}
+		if got := must(t, "export", "-table", "filings", "-superseded=false", "-addr", node.addrs["native"]); !strings.Contains(got, merged) {
+			t.Errorf("the amendment inherits nothing:\n%s", got)
 		}
 	}
 }

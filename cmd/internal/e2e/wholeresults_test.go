@@ -48,7 +48,7 @@ func TestEveryResultIsWholeOrSaysSo(t *testing.T) {
 		csv, arrow, ndjson = "text/csv", "application/vnd.apache.arrow.stream", "application/x-ndjson"
 		tooMany, more      = "more than the maximum of 10000 rows", `],"more":true`
 		selection          = `{"ids":"1001","selection":{"id":"own","topic":"crowd"}`
-		atDates            = `{"known_at":"latest","fresh":"9999y","limit":-1,"at":`
+		atDates            = `{"known_at":"latest","fresh":"none","limit":-1,"at":`
 		anyRows            = -1
 	)
 	named := `["` + strings.Join(keys, `","`) + `"]`
@@ -81,9 +81,9 @@ func TestEveryResultIsWholeOrSaysSo(t *testing.T) {
 		{"/api/v2/values?of=tag.own&after=t09900", "", "", anyRows, ""},
 
 		// A table has all rows.
-		{"/api/v2/screen", `{"where":"subject in $s","params":{"s":` + named + `},"fresh":"9999y"}`, csv, 120, ""},
-		{"/api/v2/screen", `{"limit":5,"fresh":"9999y"}`, csv, 5, ""},
-		{"/api/v2/screen", `{"cursor":true,"fresh":"9999y"}`, csv, 10, ""},
+		{"/api/v2/screen", `{"where":"subject in $s","params":{"s":` + named + `},"fresh":"none"}`, csv, 120, ""},
+		{"/api/v2/screen", `{"limit":5,"fresh":"none"}`, csv, 5, ""},
+		{"/api/v2/screen", `{"cursor":true,"fresh":"none"}`, csv, 10, ""},
 		{"/api/v2/snapshot", `{"ids":"1001","topic":"crowd","offset":9001}`, ndjson, 1000, ""},
 		{"/api/v2/subjects?after=c:00000", "", csv, 10000, ""},
 		{"/api/v1/snapshot/recent", `{"ids":"1001","subjects":"c:00000","limit":-1}`, csv, 1001, ""},
@@ -139,7 +139,7 @@ func checkNativeLimits(t *testing.T, addr string, named []string) {
 	for name, err := range map[string]error{
 		"ranking":  c.Query(ctx, ranking, new(protocol.Result)),
 		"search":   c.Query(ctx, search, new(protocol.Result)),
-		"screen":   c.Screen(ctx, &protocol.Screen{Fresh: "9999y", Limit: protocol.All}, new(protocol.ScreenResult)),
+		"screen":   c.Screen(ctx, &protocol.Screen{Fresh: "none", Limit: protocol.All}, new(protocol.ScreenResult)),
 		"subjects": c.Subjects(ctx, subjects, new(protocol.SubjectList)),
 		"values":   c.Values(ctx, &protocol.ListValues{Of: "tag.own", Limit: protocol.All}, new(protocol.ValueList)),
 	} {
