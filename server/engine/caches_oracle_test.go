@@ -43,9 +43,9 @@ var (
 		"px.large > 20", `of(if($on, "fx:A", $key), fx.rate) > 0`, "max(px.close * $n, 1d) > 0", `($sector = status or topic has "listed")`,
 		`not (tag("sector") contains "2")`, `report_type != "K"`, "finance.sales within 90d > 0", "yoy(finance.eps) > -0.5",
 	}
-	applicationColumns = []string{"px.close", "px.pe", "px.usd", "px.place", "px.cheap", "px.filed", "finance.eps", "lower(name)", "report_date",
+	applicationColumns = []string{"px.close", "px.pe", "px.usd", "px.place", "px.cheap", "px.filed", "sq(finance.eps)", "lower(name)", "report_date",
 		"rank(px.usd)", "max(rank(px.close), 2d)", "max(rank(sq(finance.eps)), 2q)", "rank(ahead(px.close, 1d))",
-		"ema(ema(px.close, 2d), 2d)", "rma(change(px.close, 1d), 2d)", `sum(of("index", px.close), 3d, 1)`}
+		"ema(ema(px.close, 2d), 2d)", "rma(change(px.close, 1d), 2d)", `sum(of("index", px.close), 3d, 1)`, "finance.eps"}
 )
 
 func oneOf[T any](rnd *rand.Rand, choices ...T) T { return choices[rnd.IntN(len(choices))] }

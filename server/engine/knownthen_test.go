@@ -17,10 +17,10 @@ var knownThenTables = []protocol.Table{
 	{Name: "events", Cadence: protocol.CadenceDay, Indicators: []protocol.Indicator{{ID: "x"}}},
 	{Name: "macro", Cadence: protocol.CadenceMonth, Indicators: []protocol.Indicator{{ID: "x"}}},
 	{Name: "finance", Series: "quarter:3m, annual:12m", DefaultReportType: "quarter", Splits: "events.x", Amendments: protocol.AmendmentsMerge,
-		Indicators: []protocol.Indicator{{ID: "x", Kind: protocol.MeasureFlow, PerShare: true}}},
+		Indicators: []protocol.Indicator{{ID: "x", PerShare: true}, {ID: "flow", Kind: protocol.MeasureFlow, PerShare: true}}},
 }
 
-var knownThenFormulas = []string{"x / finance.x", "ttm(finance.x)", "yoy(finance.x)", "fy(finance.x)", "finance.x within 120d", "rank(x * finance.x)",
+var knownThenFormulas = []string{"x / finance.x", "ttm(finance.flow)", "yoy(finance.flow)", "fy(finance.flow)", "finance.x within 120d", "rank(x * finance.x)",
 	`of("a", finance.x)`, "mean(px.x / finance.x, 3d, 1)", "sum(events.x, last 1y)", "macro.x + px.x", "ago(macro.x, 1m)", "px.f5"}
 
 var knownThenKeys = []string{"a", "b", "c", "d"}
@@ -34,6 +34,7 @@ func drawReport(t *rapid.T, table, key string, month int, after int64) protocol.
 	r := protocol.Report{Subject: key, ReportDate: monthEnd(month), Values: []float64{float64(rapid.IntRange(1, 9).Draw(t, "value"))}}
 	if table == "finance" {
 		r.ReportDate, r.Type = monthEnd(month/3*3), rapid.SampledFrom([]string{"quarter", "quarter", "quarter", "annual"}).Draw(t, "type")
+		r.Values = append(r.Values, r.Values[0])
 	}
 	r.DeclareDate = protocol.At(max(r.ReportDate, after) + 1 + rapid.Int64Range(0, 70).Draw(t, "delay")*protocol.SecondsPerDay)
 	return r

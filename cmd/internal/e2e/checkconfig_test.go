@@ -94,7 +94,8 @@ func TestNodesWorkWithALimitOf512MiB(t *testing.T) {
 			c.AwaitReady()
 			n := c.Nodes[0]
 			must(t, "import", prices, "-addr", n.Native, "-create", "-table", "px", "-cadence", "day")
-			out := must(t, "screen", "-addr", n.Native, "-table", "px", "-columns", "average = mean(close, 100d)", "-at", "2023-12-29", "-limit", "100", "-o", "csv")
+			out := must(t, "screen", "-addr", n.Native, "-table", "px", "-columns", "average = mean(close, 100d)", "-at", "2023-12-29",
+				"-fresh", "none", "-limit", "100", "-o", "csv")
 			if rows := strings.Count(out, "\n") - 1; rows != 50 {
 				t.Errorf("%d rows:\n%s", rows, out)
 			}

@@ -38,7 +38,8 @@ func TestSettingsInACluster(t *testing.T) {
 	post("/api/v2/delete", `{"what":"expired","table":"px","keep":"10y","dry_run":true}`,
 		`{"reports":2,"values":2,"subjects":2,"indicators":0,"tables":0,"left":0,"newest":"2024-01-02","cutoff":"2014-01-02","dry_run":true`)
 	post("/api/v2/tables", `[{"name":"px","keep":"10"}]`, "such as 90d")
-	const settings = `"keep":"10y","report_types":["0408"],"amendments":"merge","splits":"px.close","placement":"split"`
+	post("/api/v2/tables", `[{"name":"ratios","cadence":"day","placement":"everywhere","indicators":[{"id":"split"}]}]`, `{"data":{"count":1`)
+	const settings = `"keep":"10y","report_types":["0408"],"amendments":"merge","splits":"ratios.split","placement":"split"`
 	post("/api/v2/tables", `[{"name":"px",`+settings+`,"indicators":[{"id":"close","per_share":true}]}]`, `{"data":{"count":1`)
 	backup := filepath.Join(t.TempDir(), "backup.kama")
 	must(t, "backup", "-addr", master.Native, backup)
