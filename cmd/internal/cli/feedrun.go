@@ -64,7 +64,7 @@ func (f *feedFlags) run(ctx context.Context, set *pflag.FlagSet, args []string, 
 	return feeder.Run(ctx, feeds, log)
 }
 
-// checkFeeds prints what each feed would change, and then a verdict, unless an error is the verdict.
+// checkFeeds prints what each feed would change, and then a verdict unless it returns an error.
 func checkFeeds(ctx context.Context, feeds []*pipeline.Feed, log *slog.Logger, out io.Writer) error {
 	var flawed []string
 	err := feeder.Check(ctx, feeds, log, func(name string, sum *importer.MirrorSummary) {

@@ -137,7 +137,7 @@ func (l *leader) await(ctx context.Context, digestOf RowDigester) (late bool) {
 	return false
 }
 
-// recentDigest returns "" if only a poll can tell whether the leader's rows have changed. That poll
+// recentDigest returns the digest of the leader's recent rows, or "" if a poll is needed. That poll
 // also reports the error of a query that fails.
 func (l *leader) recentDigest(ctx context.Context, digestOf RowDigester) string {
 	last := l.feed.Polls.last.Load()

@@ -28,6 +28,7 @@ var wallClocks = []Exception{
 	{"protocol/msg_words.go", "dates of reports, which are data"},
 	{"protocol/value_retention.go", "dates of reports, which are data"},
 	{"ingest/job/retention.go", "whether a report date is in the future"},
+	{"ingest/feeder/pipeline/precedence.go", "the dates of recent rows, which are data"},
 	{"ingest/importer/mirror.go", "whether a report date is in the future"},
 	{"cmd/internal/cli/watchtable.go", "since when data is stale, for people"},
 	{"internal/cluster/freshness/freshness.go", "since when data is stale, for people"},

@@ -79,7 +79,8 @@ func TestMariaDBInitAccountsForEveryAction(t *testing.T) {
 	checkProposals(t, dbtest.MariaDB(t), dropActionTables, actionProposals)
 }
 
-// checkActionsOfOneDay feeds a split, a bonus issue and two dividends of one day, and then a new kind.
+// checkActionsOfOneDay feeds a split, a bonus issue and two dividends of one day, and then a new
+// kind.
 func checkActionsOfOneDay(t *testing.T, open func(*testing.T, string) *world) {
 	w := open(t, mixedActions(plainNumbers, "'SPLIT', 3, 2, 0.4", "'BONUS', 2, 1, NULL", "'CASH_DIV', NULL, NULL, 0.25", "'Special dividend', NULL, NULL, 1"))
 	w.run(1, words("feed -config "+w.proposedFile()), "[feed corp_action] sql-bonus = ?")

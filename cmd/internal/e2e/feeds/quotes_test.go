@@ -88,7 +88,7 @@ func checkQuotes(w *world) {
 	w.db.Exec(`INSERT INTO bar VALUES (1, '2024-01-05', 10, 1), (2, '2024-01-09', 20, 1);
 		INSERT INTO quote SELECT id, 15, 1, '2024-01-09 00:00:00', '' FROM listing WHERE id < 3;
 		INSERT INTO quote VALUES (3, NULL, NULL, NULL, ''), (4, 40, 1, '2024-01-08 12:00:00', '')`)
-	w.run(0, words("feed -dry-run -config "+config), "3 missing", "the quote of a on 2024-01-08")
+	w.run(0, words("feed -dry-run -config "+config), "bar: 6 rows to copy", "\nready")
 	f := w.launch("-config", config)
 	w.hasReports("a5=10 a8~15 b9=20")
 	w.run(0, words("screen -table bar -subjects a -o csv -columns quoted_at,c=close/ago(close,1d)-1"), ",1704758400,0.5")

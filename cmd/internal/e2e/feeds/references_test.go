@@ -26,7 +26,7 @@ func (w *world) mixedFile(listing, fin string) string {
 func TestReplicatedRowsReferToPolledSubjects(t *testing.T) {
 	w := postgres(t, mixedSchema)
 	config := w.mixedFile("poll = 1h", "")
-	w.run(0, words("feed -dry-run -config "+config), "not stored: a, ")
+	w.run(0, words("feed -dry-run -config "+config), "fin: ", " rows to copy")
 	f := w.launch("-config", config).says("streaming")
 	w.change(swapTickers + "; INSERT INTO listing VALUES (4, 'd', 'Date'); INSERT INTO fin VALUES (4, '2024-01-02', 4)")
 

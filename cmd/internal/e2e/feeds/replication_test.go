@@ -17,7 +17,7 @@ import (
 
 func TestFeedFromStartToDrop(t *testing.T) {
 	w := postgres(t, reportsTable)
-	w.run(0, words("feed "+w.url+" -from reports -table fin -create -ignore id -dry-run"), "4 rows: 0 reports equal, 4 missing")
+	w.run(0, words("feed "+w.url+" -from reports -table fin -create -ignore id -dry-run"), "4 rows to copy")
 	w.holds("SELECT NOT EXISTS (SELECT " + ownSlots + ") AND NOT EXISTS (SELECT FROM pg_publication)")
 	f := w.feed("-metrics", "127.0.0.1:0").says("streaming").says("set max_slot_wal_keep_size")
 	w.eventually(w.difference)

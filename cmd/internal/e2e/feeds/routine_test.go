@@ -68,5 +68,6 @@ func TestMappingsOfANormalisedSchema(t *testing.T) {
 	w := postgres(t, marketSchema)
 	w.run(0, words("import -detect -from reports "+w.url), "subject = company_id", "columns = id")
 	mapping := w.file("[subject]\ncolumn = ticker\nprefix = us:\n[attributes]\nname = name\n[ignore]\ncolumns = *\n")
+	w.run(0, words("import -format csv "+w.file("subject,name\nus:b,Old\n"))) // A first copy lists no subjects.
 	w.run(0, words("feed "+w.url+" -from companies -poll 1s -dry-run -map "+mapping), "the attributes of us:a")
 }

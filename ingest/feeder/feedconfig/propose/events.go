@@ -91,8 +91,8 @@ func (r *reports) addEvents(p *proposal) {
 	}
 }
 
-// areCorporate reports whether more than the word action suggests splits or dividends. Analysts take
-// actions too.
+// areCorporate reports whether more than the word action suggests splits or dividends. Analysts
+// take actions too.
 func (e *events) areCorporate() bool {
 	isKnown := func(label string) bool { return effectOf(label) != unknownEffect }
 	return e.kinds == nil || len(e.terms) > 0 || colkind.Words("ex-date").In(e.date.name) || isKnown(noun(e.table())) ||
@@ -215,8 +215,8 @@ func (e *events) splitByKind() (split, unknown query.Expr) {
 	if len(cases) > 0 {
 		split = query.Format("CASE %s%s END", k.text, query.List(cases, ""))
 	}
-	// A ratio of 1 changes nothing, unless it counts the additional shares of a bonus issue. The list
-	// of known kinds must not be empty.
+	// A ratio of 1 changes nothing, unless it counts the additional shares of a bonus issue. The
+	// list of known kinds must not be empty.
 	known = append(known, "cancelled")
 	return split, query.Format("CASE WHEN %s THEN NULL\n  WHEN %s NOT IN (0, 1)\n  OR %s = 1 AND %s THEN %s END",
 		k.in(known...), quotient, quotient, k.like("bonus"), e.q.Concat(query.Format("'kind '"), k.text))
@@ -226,7 +226,7 @@ func (e *events) splitByKind() (split, unknown query.Expr) {
 // may get.
 func (e *events) expectedLabels() []string {
 	labels := slices.Clone(e.kinds.labels)
-	for _, usual := range colkind.Words("usual-split") {
+	for _, usual := range []string{"split", "reverse_split"} {
 		if !slices.ContainsFunc(e.kinds.labels, func(label string) bool { return effectOf(label) == effectOf(usual) }) {
 			labels = append(labels, usual)
 		}

@@ -96,18 +96,18 @@ func (s *section) asText(e query.Expr) query.Expr {
 }
 
 // in returns the condition that a row has one of some labels.
-func (k *actionKinds) in(labels ...string) query.Expr {
-	return query.Format("%s IN (%s)", k.text, literalsOf(labels))
+func (a *actionKinds) in(labels ...string) query.Expr {
+	return query.Format("%s IN (%s)", a.text, literalsOf(labels))
 }
 
 // like returns the condition that the kind of a row has some words, in this order.
-func (k *actionKinds) like(words ...string) query.Expr {
-	return query.Format("%s LIKE %s", k.text, query.Expr{SQL: "'%" + strings.Join(words, "%") + "%'"})
+func (a *actionKinds) like(words ...string) query.Expr {
+	return query.Format("%s LIKE %s", a.text, query.Expr{SQL: "'%" + strings.Join(words, "%") + "%'"})
 }
 
 // rowsOf returns the rows of a query that have a label.
-func (k *actionKinds) rowsOf(q *query.Query, label string) *query.Query {
+func (a *actionKinds) rowsOf(q *query.Query, label string) *query.Query {
 	rows := q.Select()
-	rows.Where = append(rows.Where, k.in(label))
+	rows.Where = append(rows.Where, a.in(label))
 	return rows
 }

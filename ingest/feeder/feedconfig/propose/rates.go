@@ -65,7 +65,8 @@ func currencyLiteral(code string) query.Expr { return query.Expr{SQL: "'" + code
 
 var (
 	isCode = regexp.MustCompile(`^[A-Z]{3}$`).MatchString
-	// writtenPair matches pairs such as EURUSD and EUR/USD, and captures what precedes the second code.
+	// writtenPair matches pairs such as EURUSD and EUR/USD, and captures what precedes the second
+	// code.
 	writtenPair = regexp.MustCompile(`^([A-Z]{3}\W?)[A-Z]{3}(=X)?$`)
 )
 

@@ -74,8 +74,8 @@ func (r *reports) quotients(rows *query.Query, t *terms) (found []float64) {
 	return found
 }
 
-// pastEvents returns the latest of some actions that have prices on both sides of their ex-dates. The
-// latest quote stands in for a bar that has not arrived. bars may be nil.
+// pastEvents returns the latest of some actions that have prices on both sides of their ex-dates.
+// The latest quote stands in for a bar that has not arrived. bars may be nil.
 func (r *reports) pastEvents(rows *query.Query, t *terms, bars *section) (found []event) {
 	if bars == nil {
 		return nil

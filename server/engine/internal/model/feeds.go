@@ -51,14 +51,6 @@ func (r *Root) FeedStaleness(own int, read []int, now int64) protocol.Staleness 
 	return feedstate.Staleness(r.feeds, r.TableNames(own, read), now)
 }
 
-// UndatedBefore returns the day of the first copy of a table whose source has no dates, or 0.
-func (r *Root) UndatedBefore(slot int) int64 {
-	if f := r.feedOf(slot); f != nil {
-		return feedstate.UndatedBefore(f)
-	}
-	return 0
-}
-
 // QuoteTime returns the column in which a table's feed stores the time of a quote, or -1. A report
 // is a quote exactly if it has a value there.
 func (r *Root) QuoteTime(slot int) int {

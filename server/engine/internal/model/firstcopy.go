@@ -5,9 +5,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// With backfill, a feed without dates stores its first copy twice: on its day, and at FirstCopyDate,
-// so that earlier queries have values. Both reports count the shares of the day of the copy. That day
-// is found in the series, and not in the feed's record, which an export or feed drop would lose.
+// With backfill, a feed without dates stores its first copy twice: on its day, and at
+// FirstCopyDate, so that earlier queries have values. Both reports count the shares of the day of
+// the copy. That day is found in the series, and not in the feed's record, which an export or feed
+// drop would lose.
 
 // FirstCopyDate is the date of the reports that extend a first copy into the past.
 const FirstCopyDate = feedstate.Beginning
