@@ -307,7 +307,7 @@ func (r retail) checkStaleness() {
 	ann := r.customer("stale", time.Hour)
 	r.want(200, "GET screens/plain", "private_feed")
 	ann.discreet(200, "GET screens/plain", protocol.NoticeFeedStopped)
-	ann.discreet(200, "GET screens/plain?format=csv")
+	ann.discreet(200, "GET screens/plain?format=csv&limit=5")
 	// The list is new, since a watch that is already running is judged only once a second.
 	ann.events(watchList("plain", r.Name()))("page", protocol.NoticeFeedStopped, `"message":"`+enduser.Delayed+`"`)
 	r.await(r.nodes[0].Feed(r.Context(), &protocol.FeedWrite{Name: feed.Name, Put: feed.Put, Drop: true}))
