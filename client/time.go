@@ -22,8 +22,9 @@ func EndOfDay(t time.Time) protocol.Instant { return protocol.At(Day(t) + protoc
 
 // At returns the exact moment t. For a date, use OnDay or EndOfDay: days are stored as midnights in
 // UTC, so at UTC+8 the local midnight of 31 December is 16:00 on 30 December, and a query at that
-// moment misses the report of 31 December. In a screen, the moment is a time of day, which does not see
-// that day's close (docs/reference/as-of.md#a-time-of-day); but 00:00:00 and 23:59:59 in UTC are days.
+// moment misses the report of 31 December. In a screen, the moment is a time of day, which does not
+// see that day's close (docs/reference/as-of.md#a-time-of-day); but 00:00:00 and 23:59:59 in UTC
+// are days.
 func At(t time.Time) protocol.Instant { return protocol.At(t.Unix()) }
 
 // Time returns a time of a report or answer, which is in seconds, as a time.Time in UTC.

@@ -49,9 +49,9 @@ func TestBacktestsPassDateByDate(t *testing.T) {
 					t.Errorf("after %d dates a snapshot has %d rows, %v", stop, r.Rows(), err)
 				}
 			}
-			for _, err := range sdk.Backtest(t.Context(), &protocol.Backtest{Dates: q.Dates}) {
+			for _, err := range sdk.Backtest(t.Context(), &protocol.Backtest{Dates: q.Dates, Known: protocol.KnownByDay}) {
 				if !errors.Is(err, protocol.ErrBadRequest) {
-					t.Errorf("without known_at: %v", err)
+					t.Errorf("without the day of known_at: %v", err)
 				}
 			}
 		})

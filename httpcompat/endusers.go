@@ -103,8 +103,8 @@ func resolveForEndUser(r *request, asked *protocol.Backtest) (named, resolved *p
 	return named, &q.Screen, nil
 }
 
-// runForEndUser runs a saved screen. A page that the user's max_rows has shortened is rejected if the
-// request asks for all rows, or if its form has no total.
+// runForEndUser runs a saved screen. A page that the user's max_rows has shortened is rejected if
+// the request asks for all rows, or if its form has no total.
 func runForEndUser(r *request, asked *protocol.Backtest, asksForAll bool, result *screenResult) (response, error) {
 	if r.form != formJSON && asked.Limit < 1 && !r.hasCursor() {
 		limit, err := savedLimit(r, asked)
@@ -145,8 +145,8 @@ func runForEndUser(r *request, asked *protocol.Backtest, asksForAll bool, result
 	return res, nil
 }
 
-// savedLimit returns the limit of the saved screen that an end user's request names, before max_rows
-// shortens it. It is 0 if the screen has none.
+// savedLimit returns the limit of the saved screen that an end user's request names, before
+// max_rows shortens it. It is 0 if the screen has none.
 func savedLimit(r *request, asked *protocol.Backtest) (int, error) {
 	user := r.backend.endUser
 	named, err := user.Screen(asked)

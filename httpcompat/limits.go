@@ -4,9 +4,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// A response is whole, or says in its body that it is not (docs/reference/http-api.md#long-results).
-// Nodes reject a request for all rows that exceeds the maximum, but those of release 0.6.0 cut it.
-// So this package spells out every limit before a read, and checks the result afterwards.
+// A response is whole, or says in its body that it is not
+// (docs/reference/http-api.md#long-results). Nodes reject a request for all rows that exceeds the
+// maximum, but those of release 0.6.0 cut it. So this package spells out every limit before a read,
+// and checks the result afterwards.
 
 // widen sets the limit of a request that has none to all rows, if the response is a table. CSV,
 // NDJSON and Arrow have no place for a total. The pages of a cursor keep their length.

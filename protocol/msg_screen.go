@@ -103,8 +103,8 @@ type Screening interface {
 // Question returns s. Through embedding, it returns the screen of any Screening.
 func (s *Screen) Question() *Screen { return s }
 
-// Knowledge returns the latest declare date that the screen sees. It is not given if the screen sees
-// all declarations.
+// Knowledge returns the latest declare date that the screen sees. It is not given if the screen
+// sees all declarations.
 func (s *Screen) Knowledge() Instant {
 	switch {
 	case !s.KnownAt.Given:

@@ -7,8 +7,8 @@ package protocol
 // that the request names.
 func AsksForAll(limit, named int) bool { return limit == All || limit == 0 && named > 0 }
 
-// PageRows returns the maximum number of rows in the response to a ranking or a screen. named is the
-// number of subjects that the request names. An invalid limit is returned unchanged.
+// PageRows returns the maximum number of rows in the response to a ranking or a screen. named is
+// the number of subjects that the request names. An invalid limit is returned unchanged.
 func PageRows(limit, named int) int {
 	if named > 0 && AsksForAll(limit, named) {
 		return min(named, MaxLimit)
@@ -30,8 +30,8 @@ func TooManyRows() error {
 		"with a cursor or with offset and limit", MaxLimit)
 }
 
-// CheckWhole returns TooManyRows if a request for all of total rows, from an offset on, does not fit
-// into one response.
+// CheckWhole returns TooManyRows if a request for all of total rows, from an offset on, does not
+// fit into one response.
 func CheckWhole(offset, total int) error {
 	if total-max(offset, 0) > MaxLimit {
 		return TooManyRows()
@@ -71,14 +71,15 @@ func SpellLimit[M Message](request M) M {
 	return spelled.(M)
 }
 
-// exceedsDefaultPage reports whether the screen has no limit, and names more subjects than a default
-// page holds. The limit of a saved screen is not known until it is resolved.
+// exceedsDefaultPage reports whether the screen has no limit, and names more subjects than a
+// default page holds. The limit of a saved screen is not known until it is resolved.
 func (s *Screen) exceedsDefaultPage() bool {
 	return s.Limit == 0 && s.Saved == "" && s.Named() > DefaultLimit
 }
 
-// Uncapped returns the query, or if it asks for all reports, the period query that has the same rows
-// in the same order. Nodes of release 0.6.0 return at most MaxRecentLimit reports of a recent query.
+// Uncapped returns the query, or if it asks for all reports, the period query that has the same
+// rows in the same order. Nodes of release 0.6.0 return at most MaxRecentLimit reports of a recent
+// query.
 func (r *Recent) Uncapped() Query {
 	if r.Limit == All && len(r.Periods) == 0 {
 		return &Period{View: r.View, Subjects: r.Subjects, Adjusted: r.Adjusted}

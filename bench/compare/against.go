@@ -24,7 +24,8 @@ const (
 	release060  = "0.6.0"
 )
 
-// defaultsFloor limits what the default limits of age and knowledge may cost. Release 0.6.0 has none.
+// defaultsFloor limits what the default limits of age and knowledge may cost. Release 0.6.0 has
+// none.
 var defaultsFloor = ratio{release: release060, of: serverCPU, floor: 1.1, aim: 1}
 
 // openOther opens the lab of Options.Against, which closes with l, and returns that build's

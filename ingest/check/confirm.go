@@ -61,7 +61,8 @@ const (
 	BasisUnclear               // The values neither follow most splits nor stay level at them.
 	BasisOwnDay                // The values follow the splits, so each is in the shares of its day.
 	BasisAdjusted              // The values stay level, so their source has adjusted them.
-	// The values stay level, but only in late filings of earlier periods, which may count old shares.
+	// The values stay level, but only in late filings of earlier periods, which may count old
+	// shares.
 	BasisLevelSoFar
 )
 
@@ -192,7 +193,13 @@ func (s *Splits) Quantity(ctx context.Context, table *protocol.Table, q Quantity
 		}
 		return nil
 	}
-	reader := scanner{source: s.source, query: (&inquiry{table: table}).query(ids), visit: visit, budget: tableValues}
+	query := (&inquiry{table: table}).query(ids)
+	if table.Amendments == protocol.AmendmentsMerge {
+		// An amendment after a split inherits values in the old shares, which would seem to stay
+		// level.
+		query.With, query.AsFiled = query.With|protocol.WithSuperseded, true
+	}
+	reader := scanner{source: s.source, query: query, visit: visit, budget: tableValues}
 	if err := reader.read(ctx, s.subjects); err != nil || q.Erratic && judged < minErraticSplits {
 		return BasisUnknown, err
 	}
@@ -203,8 +210,8 @@ func (s *Splits) Quantity(ctx context.Context, table *protocol.Table, q Quantity
 }
 
 // moveAt returns the change of the level at a split, with the sign that it has for a price. It
-// is not ok if the split is small, or lacks values on one side. hasLaterPeriod says whether a period
-// with a value ends after the split.
+// is not ok if the split is small, or lacks values on one side. hasLaterPeriod says whether a
+// period with a value ends after the split.
 func (q *Quantity) moveAt(h *history, splits []split, at int) (_ move, hasLaterPeriod, ok bool) {
 	one := splits[at]
 	if !isLarge(one.ratio) {

@@ -109,7 +109,8 @@ type SourceOptions struct {
 	// Table is the destination: its indicators are the known columns.
 	Table protocol.Table
 	// Columns are indicators that the source has from the beginning, as if a row had named them:
-	// those that an earlier reading of the same NDJSON found, or that Edit fills in an adjusted source.
+	// those that an earlier reading of the same NDJSON found, or that Edit fills in an adjusted
+	// source.
 	Columns []string
 	// Create makes every unknown column a new indicator instead of an error.
 	Create bool

@@ -47,27 +47,27 @@ type ReportDays struct {
 }
 
 // Add counts a report.
-func (d *ReportDays) Add(reportDate int64, hasSplit bool) {
-	if d.all == nil {
-		d.all, d.splits = map[int64]int{}, map[int64]int{}
+func (r *ReportDays) Add(reportDate int64, hasSplit bool) {
+	if r.all == nil {
+		r.all, r.splits = map[int64]int{}, map[int64]int{}
 	}
 	day := protocol.DayStart(reportDate)
-	if d.all[day]++; hasSplit {
-		d.splits[day]++
+	if r.all[day]++; hasSplit {
+		r.splits[day]++
 	}
 }
 
 // Newest returns the last day, or protocol.MinTime if there is none.
-func (d *ReportDays) Newest() int64 {
-	return slices.Max(slices.AppendSeq([]int64{protocol.MinTime}, maps.Keys(d.all)))
+func (r *ReportDays) Newest() int64 {
+	return slices.Max(slices.AppendSeq([]int64{protocol.MinTime}, maps.Keys(r.all)))
 }
 
 // Expiring returns the days in ascending order, and the number of reports that a cutoff drops. It
 // leaves out the days before the cutoff that have only splits, since those do not expire.
-func (d *ReportDays) Expiring(cutoff int64) (days []int64, dropped int) {
-	for day, n := range d.all {
+func (r *ReportDays) Expiring(cutoff int64) (days []int64, dropped int) {
+	for day, n := range r.all {
 		if day < cutoff {
-			n -= d.splits[day]
+			n -= r.splits[day]
 			dropped += n
 		}
 		if n > 0 {

@@ -87,7 +87,8 @@ func (f *file) findLaterDividends(ctx context.Context, a *adjustedFile, t *proto
 			if day <= h.last || !(dividend > 0) {
 				continue
 			}
-			// The row after it is the previous day's. Without that row, the close has just lost the dividend.
+			// The row after it is the previous day's. Without that row, the close has just lost the
+			// dividend.
 			before := r.Value(row, 0) + dividend
 			isSplit := slices.ContainsFunc(h.later, func(e laterEvent) bool { return e.day == day && e.shares != 1 })
 			if next := row + 1; next < len(r.Subjects) && r.Subjects[next].Key == subject.Key && !isSplit && r.Value(next, 0) > 0 {

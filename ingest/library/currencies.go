@@ -164,9 +164,9 @@ func (l *layout) rateColumns(r *role) (found []*column) {
 }
 
 // baseOf returns the currency in which some rates are, or "". The name of their column may say it,
-// or a rate of 1. Otherwise it is a currency of the stocks that has no rates, provided that no other
-// currency is as likely: the only such currency or the most common one, and either the dollar or
-// one against which the dollar has a rate.
+// or a rate of 1. Otherwise it is a currency of the stocks that has no rates, provided that no
+// other currency is as likely: the only such currency or the most common one, and either the dollar
+// or one against which the dollar has a rate.
 func (c *currencies) baseOf(rates *column) string {
 	usual := union(slices.Clone(c.all), []string{c.spell(dollar), c.spell("EUR")})
 	for _, currency := range usual {

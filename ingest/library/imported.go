@@ -87,9 +87,9 @@ func hasClose(t *protocol.Table) bool {
 }
 
 // splitChange tests the columns of a table on the ratios of another, which may be the same. It
-// returns nil if nothing changes. The other tables of the catalog play no part, except for the prices
-// that use those ratios, which vouch for them, and for cumulative factors, beside which prices get
-// no flag.
+// returns nil if nothing changes. The other tables of the catalog play no part, except for the
+// prices that use those ratios, which vouch for them, and for cumulative factors, beside which
+// prices get no flag.
 func splitChange(ctx context.Context, source destination.Source, catalog []*protocol.Table, t, holder *protocol.Table) (*SplitChange, error) {
 	o := Options{Tables: []string{t.Name, holder.Name}, preferred: t}
 	if at := slices.IndexFunc(catalog, func(prices *protocol.Table) bool {

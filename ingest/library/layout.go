@@ -265,7 +265,7 @@ func (l *layout) servesAnother(r *role, c *column) (bool, error) {
 // Once there are prices, only their subjects count.
 func (l *layout) examine(r *role, c *column) (subjects int, why string, err error) {
 	if subjects = 1; r.Sparse && l.count != nil {
-		if filled, err := l.anySubject(c, "cumsum("+c.in(l.prices)+") is not missing"); !filled {
+		if filled, err := l.anySubject(c, "cumsum("+c.atAnyAge(l.prices)+") is not missing"); !filled {
 			return 0, c.String() + " has no values", err
 		}
 	} else if l.count != nil {
@@ -293,7 +293,7 @@ func (l *layout) withValues(from *protocol.Table, c *column) (int, error) {
 	window := map[protocol.Cadence]string{protocol.CadenceDay: "60d", protocol.CadenceMonth: "24m", protocol.CadenceQuarter: "8q"}
 	n, err := l.count(from.Name, c.in(from)+" is not missing")
 	if err == nil && n == 0 {
-		n, err = l.count(from.Name, fmt.Sprintf("last(%s, %s) is not missing", c.in(from), window[cadenceOf(c.table)]))
+		n, err = l.count(from.Name, fmt.Sprintf("last(%s, %s) is not missing", c.atAnyAge(from), window[cadenceOf(c.table)]))
 	}
 	if err != nil {
 		return 0, fmt.Errorf("read %s: %w", c, err)

@@ -29,6 +29,14 @@ func (c *column) String() string { return c.table.Name + "." + c.indicator.ID }
 // in returns the column as an expression of a table names it.
 func (c *column) in(home *protocol.Table) string { return reference(home, c.table, c.indicator.ID) }
 
+// atAnyAge is like in, but also reads an overdue report. It serves to find out which data exists.
+func (c *column) atAnyAge(home *protocol.Table) string {
+	if home == c.table {
+		return c.in(home)
+	}
+	return c.in(home) + " within 100y"
+}
+
 // adjustedByNode reports whether expressions read the column adjusted for splits.
 func (c *column) adjustedByNode() bool {
 	return c.table.Splits != "" && (c.indicator.PerShare || c.indicator.Shares)

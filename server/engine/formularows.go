@@ -35,11 +35,11 @@ type rowMoment struct {
 var noMoment = rowMoment{at: math.MaxInt64}
 
 // basisDay orders the moments by their shares, of which only the day differs within a query.
-func (m *rowMoment) basisDay() int64 {
-	if !m.shares.Given {
+func (r *rowMoment) basisDay() int64 {
+	if !r.shares.Given {
 		return math.MinInt64
 	}
-	return m.shares.Day
+	return r.shares.Day
 }
 
 func compareRows(a, b formulaRow) int {

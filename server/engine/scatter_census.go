@@ -10,10 +10,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 )
 
-// Which reports are overdue depends on all subjects of a table (model/overdue.go), so the shards of a
-// job must agree on the facts of its split tables before they compile anything. That takes a round
-// trip. The coordinator keeps the result until one of the tables is written, and sends it with the
-// following requests, so a repeated screen still takes one message to each shard.
+// Which reports are overdue depends on all subjects of a table (model/overdue.go), so the shards of
+// a job must agree on the facts of its split tables before they compile anything. That takes a
+// round trip. The coordinator keeps the result until one of the tables is written, and sends it
+// with the following requests, so a repeated screen still takes one message to each shard.
 
 // census holds the facts of a job's split tables. It has no tables if the job needs none.
 type census struct {
@@ -65,8 +65,8 @@ func decodeCensus(in *partial.Reader) (c census) {
 }
 
 // planCensus lets the coordinator choose the tables of the census, and take their facts from its
-// cache if it can. single is nil unless the job can have fixed newest days. It returns the key under
-// which the facts belong.
+// cache if it can. single is nil unless the job can have fixed newest days. It returns the key
+// under which the facts belong.
 func (j *job) planCensus(reads *model.Reads, single *protocol.Screen) (key string) {
 	rt := &j.root.Root
 	slots := rt.PartialSlots(reads.Tables)
@@ -85,9 +85,9 @@ func (j *job) planCensus(reads *model.Reads, single *protocol.Screen) (key strin
 	return key
 }
 
-// takeCensus gives the job the facts of its census, which may replace j.root. Unless the request has
-// brought them, all shards merge them first. s is needed only for the screen single, as is key only
-// on the coordinator.
+// takeCensus gives the job the facts of its census, which may replace j.root. Unless the request
+// has brought them, all shards merge them first. s is needed only for the screen single, as is key
+// only on the coordinator.
 func (j *job) takeCensus(key string, s *screen.Session, single *protocol.Screen) error {
 	c, rt := &j.census, &j.root.Root
 	slots := make([]int, len(c.tables))

@@ -147,8 +147,8 @@ func fetchRanking(ctx context.Context, c *client.Client, q protocol.Query, ranki
 	return joinResults(pages, q.Op() == protocol.OpSelectPeriod), nil
 }
 
-// spellLimit sets the limit of a command that has none to all rows, if the command names its subjects
-// or if its output format has no place for a total.
+// spellLimit sets the limit of a command that has none to all rows, if the command names its
+// subjects or if its output format has no place for a total.
 func spellLimit(limit *int, named int, format string) {
 	if *limit == 0 && (named > 0 || format != "table") {
 		*limit = protocol.All

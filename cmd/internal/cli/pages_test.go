@@ -59,11 +59,11 @@ func TestCommandsFetchAllPages(t *testing.T) {
 		screen + " -limit -1 -at 2021,2022,2023 -known-at latest": slices.Concat(
 			numbered("2022-12-31,"+screens, 0, crowd), numbered("2023-12-31,"+screens, 0, crowd)),
 		`groups -topic crowd -fresh none -by tag("own") -columns top=max(profit) -limit -1`: numbered("t%05[1]d,%[1]d", 0, crowd),
-		"query snapshot -limit -1" + ranked:                                     numbered(of2023, 0, crowd),
-		"query select -kind own -limit 10001 -offset 2" + ranked:                numbered(of2023, 2, 10003),
-		"query select -kind own -period -limit -1" + ranked:                     slices.Concat(numbered(of2023, 0, crowd), numbered(of2022, 0, crowd)),
-		"query subjects -topic crowd -limit -1":                                 numbered("c:%05[1]d,c:%05[1]d,213001,,stock,crowd,own=t%05[1]d,", 0, crowd),
-		"query tags -kind own -after t00009 -limit -1":                          numbered("t%05d,1", 10, crowd),
+		"query snapshot -limit -1" + ranked:                                                 numbered(of2023, 0, crowd),
+		"query select -kind own -limit 10001 -offset 2" + ranked:                            numbered(of2023, 2, 10003),
+		"query select -kind own -period -limit -1" + ranked:                                 slices.Concat(numbered(of2023, 0, crowd), numbered(of2022, 0, crowd)),
+		"query subjects -topic crowd -limit -1":                                             numbered("c:%05[1]d,c:%05[1]d,213001,,stock,crowd,own=t%05[1]d,", 0, crowd),
+		"query tags -kind own -after t00009 -limit -1":                                      numbered("t%05d,1", 10, crowd),
 	} {
 		got := strings.Split(strings.TrimSpace(outputOf(t, env, strings.Fields(args+" -o csv")...)), "\n")[1:]
 		if len(got) != len(want) {

@@ -28,8 +28,8 @@ func beforeFirstSplit(t *testing.T, separate bool) (_ nodes, split func(ratio fl
 	days := generator.TradingDays(301)
 	m := &marketFiles{tables: map[string]string{"px": "subject,report_date,close,volume\n"}}
 	for _, day := range days[:300] {
-		m.add("px", "A", dayText(day), 160, 1000)
-		m.add("px", "B", dayText(day), 160, 1000)
+		m.add("px", "A", dayText(day), 160, 10)
+		m.add("px", "B", dayText(day), 160, 10)
 	}
 	n.importDaily(t, m)
 	n.command(t, "subject,report_date,declare_date,eps,shares\nA,2022-12-31,2023-02-01,8,100\nB,2022-12-31,2023-02-01,8,100\n",

@@ -248,7 +248,8 @@ func (m *marketFiles) compare(t *testing.T, n nodes, market *generator.Realistic
 		}
 		return bySubject
 	}
-	figures, movers := rows("screen", "-table", m.prices, "-columns", strings.Join(m.columns(), ",")), rows("screen", "-saved", "movers")
+	figures := rows("screen", "-table", m.prices, "-fresh", "none", "-columns", strings.Join(m.columns(), ","))
+	movers := rows("screen", "-saved", "movers")
 	for c := range market.Companies() {
 		bars := c.BarsUntil(day)
 		if len(bars) == 0 {

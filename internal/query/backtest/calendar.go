@@ -62,8 +62,8 @@ func (r *run) findTradingDays() error {
 // noPrices is the value of period.lacks before the first and after the last price.
 const noPrices = "the table has no prices"
 
-// markBeforePrices marks the first periods that begin before the prices do. Prices that begin within
-// MaxWait days are in time, because a date may fall on a holiday.
+// markBeforePrices marks the first periods that begin before the prices do. Prices that begin
+// within MaxWait days are in time, because a date may fall on a holiday.
 func (c *calendar) markBeforePrices() error {
 	for i := range c.run.periods {
 		p := &c.run.periods[i]

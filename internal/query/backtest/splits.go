@@ -7,8 +7,8 @@ import (
 	"unsafe"
 )
 
-// A price that jumps by a recorded split ratio would turn the split into a gain or a loss, so such a
-// backtest is rejected. Ratios are read only for the few subjects whose prices jump.
+// A price that jumps by a recorded split ratio would turn the split into a gain or a loss, so such
+// a backtest is rejected. Ratios are read only for the few subjects whose prices jump.
 
 // Splits describes the split ratios that are recorded for the prices of a backtest.
 type Splits struct {

@@ -9,8 +9,8 @@ import (
 )
 
 // A period before the first data or after the last data tests nothing. Its return of 0 would dilute
-// every statistic, so the result leaves it out. A period in which the condition is false does count,
-// because the screen has then decided to hold nothing.
+// every statistic, so the result leaves it out. A period in which the condition is false does
+// count, because the screen has then decided to hold nothing.
 
 // dropUntested removes the periods at both ends that lack data. If no period remains, a notice says
 // what is lacking.
@@ -60,8 +60,8 @@ func (p period) invests() bool {
 	return slices.ContainsFunc(p.holdings, func(h holding) bool { return h.note != NotBought })
 }
 
-// findUnknownConditions marks those of some periods without matches in which a part of the condition
-// or of the option among is unknown for all subjects, as before a window has its history.
+// findUnknownConditions marks those of some periods without matches in which a part of the
+// condition or of the option among is unknown for all subjects, as before a window has its history.
 func (r *run) findUnknownConditions(periods []*period) error {
 	if len(periods) == 0 {
 		return nil

@@ -13,8 +13,8 @@ import (
 // whose sort keys are all equal therefore share the places that limit, offset and top_per leave for
 // them. If three subjects tie for the last two places, each is held with two thirds of its weight.
 //
-// Most dates have no such tie, which the first sort key of their matches proves. The other dates run
-// again, with all sort keys as columns and without a cut.
+// Most dates have no such tie, which the first sort key of their matches proves. The other dates
+// run again, with all sort keys as columns and without a cut.
 
 // rankedRow is a match that has the first sort key.
 type rankedRow struct {
@@ -176,8 +176,8 @@ func (r *run) unsortedCut(p *period, exceedsLimit bool) error {
 		field, p.total, dayText(p.from), remedy)
 }
 
-// shares returns the fraction of a place that each of the sorted rows gets. perGroup is the limit of
-// top_per, or 0.
+// shares returns the fraction of a place that each of the sorted rows gets. perGroup is the limit
+// of top_per, or 0.
 func shares(rows []rankedRow, perGroup, offset, limit int) []float64 {
 	all := make([]float64, len(rows))
 	inGroup := map[string]int{} // It counts the rows of each group before the current tie.

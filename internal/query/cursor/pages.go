@@ -16,8 +16,8 @@ type pager struct {
 	emit func(page protocol.Message) error
 }
 
-// eachPage calls emit with each page of a query, and so at least once. The limit becomes the length of
-// a page, so that a query for all rows is not rejected.
+// eachPage calls emit with each page of a query, and so at least once. The limit becomes the length
+// of a page, so that a query for all rows is not rejected.
 func eachPage(ctx context.Context, read operation.Handler, request *protocol.Page, emit func(protocol.Message) error) error {
 	query, err := request.Open()
 	if err != nil {

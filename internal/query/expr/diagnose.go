@@ -90,7 +90,8 @@ type Suspects struct {
 	// omits Diagnosis.Events.
 	Indicators []Column
 	// OverTime is true if the item has a function over time. Otherwise the only possible causes are
-	// an overdue report, and an indicator that earlier reports of the subject have and its current report lacks.
+	// an overdue report, and an indicator that earlier reports of the subject have and its current
+	// report lacks.
 	OverTime bool
 }
 

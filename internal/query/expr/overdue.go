@@ -21,9 +21,9 @@ type Age struct {
 }
 
 // addAge records a limit that depends on the newest days of tables.
-func (in *Inputs) addAge(age Age) {
+func (i *Inputs) addAge(age Age) {
 	if age.Limited && age.Own != NoTable {
-		in.Ages = appendNew(in.Ages, age)
+		i.Ages = appendNew(i.Ages, age)
 	}
 }
 
@@ -41,8 +41,8 @@ func (c *compiler) ageOf(n *node, table Table, ctx evalContext) Age {
 	return Age{Limited: true, Table: table.Slot, Own: own}
 }
 
-// ageOfCall returns the limit for step 0 of a function over time. A call that counts from the day of
-// its row needs no current report, and "within" in the arguments replaces the limit.
+// ageOfCall returns the limit for step 0 of a function over time. A call that counts from the day
+// of its row needs no current report, and "within" in the arguments replaces the limit.
 func (c *compiler) ageOfCall(n *node, ctx evalContext) Age {
 	if n.fn.id == fnOf || n.last {
 		return Age{}

@@ -6,9 +6,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// A list of subjects or values has no total, and a node reads its limit All as the longest page. The
-// methods of this file find out whether more items follow, and reject a request for all items that
-// has got only some.
+// A list of subjects or values has no total, and a node reads its limit All as the longest page.
+// The methods of this file find out whether more items follow, and reject a request for all items
+// that has got only some.
 
 // ListSubjects reads a list of subjects, and reports whether more subjects follow. A request for
 // their numbers must have the limit All.

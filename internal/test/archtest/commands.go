@@ -20,6 +20,7 @@ var quotedElsewhere = []Exception{
 	{"cmd/internal/cli/restore.go: r.cluster", "it repeats an argument"},
 	{"ingest/job/migration.go: m.o.Destination", "flags that the import command has quoted"},
 	{"ingest/job/migration_days.go: m.o.Destination", "flags that the import command has quoted"},
+	{"ingest/job/splits.go: change.Arguments", "the library has quoted them"},
 	{"ingest/library/settings.go: arguments(t)", "arguments quotes them"},
 	{"ingest/check/finding.go: arguments", "the callers quote them"},
 	{"ingest/detect/vendor.go: g.argument()", "argument quotes it"},

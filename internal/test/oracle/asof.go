@@ -6,7 +6,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// This file decides which reports a screen sees (docs/reference/as-of.md, The query's date).
+// This file decides which reports a screen sees (docs/reference/as-of.md).
 
 // Purpose is the kind of query for which the model computes a screen.
 type Purpose int

@@ -132,7 +132,7 @@ func TestSplitsInATableWithADotInItsName(t *testing.T) {
 	d.pipe("subject,report_date,declare_date,eps\nALDR,2023-12-31,2024-02-01,8\n", 0, "import - -create -table fin")
 	d.ok("catalog set -table fin -splits market.px.splits eps=per_share", "!warning")
 	d.ok("query period -o csv -table fin -subjects ALDR -ids eps -adjusted", ",2\n")
-	d.ok("catalog set -table market.px -keep 1y", "has the split ratios of table fin")
+	d.ok("catalog set -table market.px -keep 1y", "!warning")
 
 	d.pipe("subject,report_date,close,split\nA,2024-06-06,50,\nA,2024-06-07,51,2\n", 0, "import - -create -table market.adjusted -cadence day")
 	d.ok("catalog set -table market.adjusted -splits split close=per_share", "warning", "close=not_per_share")
@@ -216,7 +216,7 @@ func TestYahooHeadersNameTheTickers(t *testing.T) {
 	d.write("reader.csv", strings.NewReplacer("Price,", "Attributes,", "Ticker,", "Symbols,").Replace(downloadFile))
 	d.write("long.csv", "date,ticker,close,stock splits\n2024-06-07,ALDR,50,0\n2024-06-10,NEW,7,0\n2024-06-10,ALDR,51,4\n")
 	for _, name := range []string{"all", "reader", "long"} {
-		d.ok("import -map yahoo -create "+name+".csv -table "+name, "of 2 subjects", "dividends that the file does not list", "!warning")
+		d.ok("import -map yahoo -create "+name+".csv -table "+name, "of 2 subjects", "!warning")
 		d.ok("panel -dates 2024-06-07,2024-06-10 -columns close,adj_close -table "+name, "ALDR,2024-06-07,200,50\n", "NEW,2024-06-10,7,7\n")
 	}
 }

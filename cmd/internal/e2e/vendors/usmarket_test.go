@@ -58,8 +58,8 @@ func usTruth(c *generator.Company, at int) map[string]float64 {
 	return truth
 }
 
-// dividendsOfYear returns the dividends of a year per share of the last bar. A dividend counts until
-// the next year's replaces it, and for at most 54 weeks.
+// dividendsOfYear returns the dividends of a year per share of the last bar. A dividend counts
+// until the next year's replaces it, and for at most 54 weeks.
 func dividendsOfYear(bars []generator.Bar) float64 {
 	now := bars[len(bars)-1]
 	within := func(weeks int64) (sum float64) {

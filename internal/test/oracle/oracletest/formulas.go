@@ -57,11 +57,11 @@ var universeCall = regexp.MustCompile(`\b(rank|pct|demean|count)\(`)
 
 // screenFresh returns the option fresh of the screen that has the formula's values. A formula
 // without a function of the universe leaves out no subject.
-func (f *marketFormula) screenFresh() string {
-	if !universeCall.MatchString(cmp.Or(f.spelled, f.text)) {
+func (m *marketFormula) screenFresh() string {
+	if !universeCall.MatchString(cmp.Or(m.spelled, m.text)) {
 		return protocol.FreshNone
 	}
-	return f.fresh
+	return m.fresh
 }
 
 // storedAs names the indicator that the formula "same" repeats in each table.

@@ -32,36 +32,36 @@ type reportDays struct {
 }
 
 // upTo returns the number of days that begin by a time.
-func (d reportDays) upTo(time int64) int {
-	return sort.Search(len(d.list), func(i int) bool { return d.list[i].start > time })
+func (r reportDays) upTo(time int64) int {
+	return sort.Search(len(r.list), func(i int) bool { return r.list[i].start > time })
 }
 
 // covers reports whether the list has a day with the same or an earlier time of knowledge. next is
 // the index of the day that was looked up before, since most series have every day.
-func (d reportDays) covers(day reportDay, next *int) bool {
-	if *next == 0 || d.list[*next-1].start != day.start {
-		*next = d.upTo(day.start)
+func (r reportDays) covers(day reportDay, next *int) bool {
+	if *next == 0 || r.list[*next-1].start != day.start {
+		*next = r.upTo(day.start)
 	}
-	if *next == 0 || d.list[*next-1].start != day.start {
+	if *next == 0 || r.list[*next-1].start != day.start {
 		return false
 	}
 	*next--
-	return d.list[*next].known <= day.known
+	return r.list[*next].known <= day.known
 }
 
 // with returns the list with more days, which need be in no order.
-func (d reportDays) with(more []reportDay) reportDays {
+func (r reportDays) with(more []reportDay) reportDays {
 	if len(more) == 0 {
-		return d
+		return r
 	}
 	more = sortDays(more)
-	n := len(d.list)
-	follows := n > 0 && d.list[n-1].start < more[0].start
-	if follows && n+len(more) <= cap(d.list) && d.used.CompareAndSwap(int64(n), int64(n+len(more))) {
-		return reportDays{append(d.list, more...), d.used}
+	n := len(r.list)
+	follows := n > 0 && r.list[n-1].start < more[0].start
+	if follows && n+len(more) <= cap(r.list) && r.used.CompareAndSwap(int64(n), int64(n+len(more))) {
+		return reportDays{append(r.list, more...), r.used}
 	}
 	const spare = 64
-	list := sortDays(append(append(make([]reportDay, 0, n+len(more)+spare), d.list...), more...))
+	list := sortDays(append(append(make([]reportDay, 0, n+len(more)+spare), r.list...), more...))
 	used := new(atomic.Int64)
 	used.Store(int64(len(list)))
 	return reportDays{list, used}
@@ -90,25 +90,25 @@ type DaySearch struct {
 
 // Guess returns an upper bound of the newest day, and whether the bound is exact. It reads at most
 // one subject.
-func (s *DaySearch) Guess() (day int64, exact bool, err error) {
-	c := s.Root.Table(s.Slot).calendar
-	if c == nil || s.Filter.NoTypes {
+func (d *DaySearch) Guess() (day int64, exact bool, err error) {
+	c := d.Root.Table(d.Slot).calendar
+	if c == nil || d.Filter.NoTypes {
 		return NoDay, true, nil
 	}
-	for _, d := range slices.Backward(c.days.list[:c.days.upTo(s.To)]) {
-		if !s.Filter.HasKnown || d.known <= s.Filter.Known {
-			date, err := s.newestOf(d.witness, d.start)
-			return d.start, date >= d.start, err
+	for _, listed := range slices.Backward(c.days.list[:c.days.upTo(d.To)]) {
+		if !d.Filter.HasKnown || listed.known <= d.Filter.Known {
+			date, err := d.newestOf(listed.witness, listed.start)
+			return listed.start, date >= listed.start, err
 		}
 	}
 	return NoDay, true, nil
 }
 
 // Scan returns the newest day, given an upper bound. It may read every subject.
-func (s *DaySearch) Scan(bound int64) (day int64, err error) {
+func (d *DaySearch) Scan(bound int64) (day int64, err error) {
 	day = NoDay
-	for n := range uint32(s.Root.Table(s.Slot).ChunkCount() * ChunkRows) {
-		date, err := s.newestOf(n, day+protocol.SecondsPerDay)
+	for n := range uint32(d.Root.Table(d.Slot).ChunkCount() * ChunkRows) {
+		date, err := d.newestOf(n, day+protocol.SecondsPerDay)
 		if err != nil {
 			return NoDay, err
 		}
@@ -121,33 +121,33 @@ func (s *DaySearch) Scan(bound int64) (day int64, err error) {
 }
 
 // Find returns the newest day.
-func (s *DaySearch) Find() (int64, error) {
-	day, exact, err := s.Guess()
+func (d *DaySearch) Find() (int64, error) {
+	day, exact, err := d.Guess()
 	if exact || err != nil {
 		return day, err
 	}
-	return s.Scan(day)
+	return d.Scan(day)
 }
 
 // newestOf returns the date of a subject's newest visible report from a date on, or NoDay.
-func (s *DaySearch) newestOf(number uint32, from int64) (int64, error) {
-	summary := s.Root.Table(s.Slot).Summary(number)
+func (d *DaySearch) newestOf(number uint32, from int64) (int64, error) {
+	summary := d.Root.Table(d.Slot).Summary(number)
 	if summary.Reports == 0 || summary.Newest.Date < from {
 		return NoDay, nil
 	}
-	if summary.Newest.Date <= s.To && s.Filter.Passes(summary.Newest) {
+	if summary.Newest.Date <= d.To && d.Filter.Passes(summary.Newest) {
 		return summary.Newest.Date, nil
 	}
-	cursor, err := s.Root.OpenSeries(s.History, s.Slot, number)
+	cursor, err := d.Root.OpenSeries(d.History, d.Slot, number)
 	if err != nil || !cursor.Exists() {
 		return NoDay, err
 	}
 	defer cursor.Release()
 	date := int64(NoDay)
-	if position := cursor.Newest(s.Filter, from, s.To); position >= 0 {
+	if position := cursor.Newest(d.Filter, from, d.To); position >= 0 {
 		date = cursor.Date(position)
 	}
-	return date, s.History.Err()
+	return date, d.History.Err()
 }
 
 // NewestDayOn returns a table's newest day for a query without options, on the day that begins at

@@ -55,7 +55,8 @@ func (c *Catalog) MayHoldEvents(slot int) bool {
 	return t.Cadence == protocol.CadenceDay && (t.Overdue == "" || t.Overdue == protocol.OverdueNever)
 }
 
-// OverdueAfter returns the age beyond which the reports of a table are overdue, if there is a limit.
+// OverdueAfter returns the age beyond which the reports of a table are overdue, if there is a
+// limit.
 func (c *Catalog) OverdueAfter(slot int) (age expr.Span, limited bool) {
 	t := c.tables[slot]
 	switch {

@@ -98,8 +98,8 @@ func (v *Visibility) firstUnfinishedDay(c *Catalog, slot int, time int64) int64 
 	return day
 }
 
-// FirstOpenDay returns the first second of the earliest day that is not over in some table at a time
-// of day.
+// FirstOpenDay returns the first second of the earliest day that is not over in some table at a
+// time of day.
 func (v *Visibility) FirstOpenDay(rt *Root, time int64) int64 {
 	first := int64(series.Latest)
 	for slot := range rt.Slots() {

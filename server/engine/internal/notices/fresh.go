@@ -16,7 +16,8 @@ func countFresh(a *Audit, f *findings) {
 	}
 }
 
-// nothingFresh finds a universe that the option fresh has emptied. A panel has emptiedDates instead.
+// nothingFresh finds a universe that the option fresh has emptied. A panel has emptiedDates
+// instead.
 func nothingFresh(a *Audit) protocol.Notice {
 	f := a.findings
 	if f.kept > 0 || a.Panel {

@@ -7,8 +7,8 @@ import (
 )
 
 // This file tells which reports are overdue (docs/reference/as-of.md). A table has a limit of age,
-// which counts from the newest day of that table or of the expression's own table. So a data set that
-// ended years ago keeps its values, and a single subject that has stopped reporting does not.
+// which counts from the newest day of that table or of the expression's own table. So a data set
+// that ended years ago keeps its values, and a single subject that has stopped reporting does not.
 
 // NewestDays finds the newest days of tables, which depend on all subjects of all shards.
 type NewestDays interface {

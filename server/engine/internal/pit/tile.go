@@ -29,8 +29,8 @@ type Date struct {
 }
 
 // Follows reports whether d may follow the previous date in a Tile: d sees everything that the
-// previous date sees, and both limits At lie in the supported range of times. A Timed date has other
-// limits in each table, so it shares no tile.
+// previous date sees, and both limits At lie in the supported range of times. A Timed date has
+// other limits in each table, so it shares no tile.
 func (d Date) Follows(previous Date) bool {
 	sameRules := d.Lagged == previous.Lagged && !d.Timed && !previous.Timed
 	return sameRules && d.At >= previous.At && d.Known >= previous.Known && d.OwnKnown >= previous.OwnKnown &&

@@ -7,9 +7,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// The rules of the audit need the day and the type of each subject's current report. A screen at a past
-// date searches no series if its columns are cached, and its audit should not search either. The
-// audit therefore has its own derived column.
+// The rules of the audit need the day and the type of each subject's current report. A screen at a
+// past date searches no series if its columns are cached, and its audit should not search either.
+// The audit therefore has its own derived column.
 //
 // A derived column holds one float64 for each subject, so each value packs what the rules need into
 // one integer. From the highest bits to the lowest, these are the day of the report and its

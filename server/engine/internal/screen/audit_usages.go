@@ -11,10 +11,10 @@ import (
 )
 
 // A usage says how the expressions of a query read one table, for example which subjects they
-// compare (see expr.Usage). The rules of the audit need the usages of every query. Usages are computed
-// from parsed expressions, but a request whose program is cached is only scanned for its constants,
-// and is not parsed. This file caches the usages with the program, so that the audit need not parse
-// the request either.
+// compare (see expr.Usage). The rules of the audit need the usages of every query. Usages are
+// computed from parsed expressions, but a request whose program is cached is only scanned for its
+// constants, and is not parsed. This file caches the usages with the program, so that the audit
+// need not parse the request either.
 
 // firstColumnOfAmong is the index of the first column in the parsed expressions of the option
 // "among". Only its condition precedes the columns, because the option has no sort keys.

@@ -87,8 +87,8 @@ func appendAges(cacheKey []byte, r *pit.Reader, ages []expr.Age) []byte {
 	return cacheKey
 }
 
-// NewestVisibleDay implements pit.NewestDays. The newest day of a split table must come from a stage
-// (plan_newest.go).
+// NewestVisibleDay implements pit.NewestDays. The newest day of a split table must come from a
+// stage (plan_newest.go).
 func (u *universe) NewestVisibleDay(r *pit.Reader, t *pit.Table) int64 {
 	if !r.Root.Partial(t.Slot) {
 		return u.localNewestDay(r, t)
@@ -103,8 +103,8 @@ func (u *universe) NewestVisibleDay(r *pit.Reader, t *pit.Table) int64 {
 var errNoNewestDay = protocol.Errorf(protocol.CodeInternal, "the plan of the query lacks a stage for the newest day of a split table")
 
 // localNewestDay returns the newest day of a table among this node's subjects. One subject usually
-// proves it. After a delete, or under a filter on report types, all subjects may have to be read, so
-// that result is cached until a report is added or removed.
+// proves it. After a delete, or under a filter on report types, all subjects may have to be read,
+// so that result is cached until a report is added or removed.
 func (u *universe) localNewestDay(r *pit.Reader, t *pit.Table) int64 {
 	search := t.DaySearch()
 	bound, exact, err := search.Guess()

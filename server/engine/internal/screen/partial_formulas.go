@@ -102,7 +102,8 @@ func encodeMoment(rt *model.Root, e *model.Evaluation) string {
 	return string(w)
 }
 
-// decodeMoment decodes the result of encodeMoment as the evaluation of a row of the table in a slot.
+// decodeMoment decodes the result of encodeMoment as the evaluation of a row of the table in a
+// slot.
 func decodeMoment(rt *model.Root, slot int, moment string) (model.Evaluation, error) {
 	in := partial.NewReader([]byte(moment))
 	// The fields are read in the order in which encodeMoment writes them.

@@ -103,7 +103,8 @@ func (p Plan) rankLive(q *protocol.Screen, program *screenProgram, m *screenMach
 // suitsLivePage reports whether a screen can be updated incrementally. All of these must hold:
 //
 //   - The screen reads the present, on a single node.
-//   - It requests neither notices nor all rows, and has neither top_per nor a row filter (rowfilter.go).
+//   - It requests neither notices nor all rows, and has neither top_per nor a row filter
+//     (rowfilter.go).
 //   - A row depends on no other subject, except through the function of(). This rules out functions
 //     of the universe, formulas that contain them, and the last day of a table, which a report of
 //     any subject may move.

@@ -3,7 +3,6 @@ package screen
 import (
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
@@ -14,55 +13,12 @@ import (
 // date usually needs no stage, because its coordinator sends the days with the request; see
 // Share.FixNewestDays.
 
-// newestKey identifies the reports among which a newest day is sought. It has the limits of the
-// request and not those of the table, which each shard simplifies by its own data.
-type newestKey struct {
-	slot      int
-	at, known protocol.Instant
-	day       int64
-	lagged    bool
-	types     string
-}
-
-func newestKeyOf(r *pit.Reader, t *pit.Table) newestKey {
-	return newestKey{t.Slot, r.At, r.KnownIn(t.Slot), r.Day, r.Lagged, string(appendTypes(nil, t))}
-}
-
-// FixNewestDays gives the newest days of split tables, by slot, to a query that reads each table at
-// a single point in time and with its default report types.
-func (s *Share) FixNewestDays(days map[int]int64) { s.fixedDays = days }
-
-// newestDay returns the newest day of a split table, if the shards have agreed on it. s may be nil.
-func (s *Share) newestDay(r *pit.Reader, t *pit.Table) (day int64, ok bool) {
-	switch {
-	case s == nil:
-		return 0, false
-	case s.fixedDays != nil:
-		day, ok = s.fixedDays[t.Slot]
-	default:
-		day, ok = s.newestDays[newestKeyOf(r, t)]
-	}
-	return day, ok
-}
-
-// LocalNewestDays returns, for each of some slots, the newest day that a screen sees among this
-// node's subjects.
-func (s *Session) LocalNewestDays(q *protocol.Screen, slots []int) (days []int64, err error) {
-	u := &s.universe
-	if _, err := u.open(q); err != nil {
-		return nil, err
-	}
-	for _, slot := range slots {
-		days = append(days, u.localNewestDay(&u.reader, u.reader.Table(slot)))
-	}
-	return days, u.reader.Failure()
-}
-
 // maxSharedDates is the number of dates whose newest days take one stage.
 const maxSharedDates = 256
 
-// agreeOnNewestDays makes sure that u.Share has the newest days that a program may need at u's point
-// in time. A query at many dates also gets those of its next dates, which saves their round trips.
+// agreeOnNewestDays makes sure that u.Share has the newest days that a program may need at u's
+// point in time. A query at many dates also gets those of its next dates, which saves their round
+// trips.
 func (p Plan) agreeOnNewestDays(u *universe, reads *model.Reads) error {
 	own := u.reader.Own
 	readsOthers := len(reads.Formulas) > 0 || slices.ContainsFunc(reads.Tables, func(slot int) bool { return slot != own })

@@ -221,8 +221,8 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, machines *screenMa
 	return p.checkWhole(r.Kept, err)
 }
 
-// checkWhole returns the error of a query that has run, or else rejects a request for all of so many
-// rows that do not fit into one response. Only the coordinator knows that number.
+// checkWhole returns the error of a query that has run, or else rejects a request for all of so
+// many rows that do not fit into one response. Only the coordinator knows that number.
 func (p Plan) checkWhole(rows int, err error) error {
 	if page := &p.Session.page; err == nil && page.whole && p.Shards.Leads() {
 		return protocol.CheckWhole(page.cut.Offset, rows)

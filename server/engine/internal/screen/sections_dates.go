@@ -72,8 +72,8 @@ func (s *sectionUse) atOfStep(end, until int64) int64 {
 }
 
 // knownOfStep returns the limit on declare dates of a daily step whose day has the last second end.
-// The step sees what was known then, but never more than the query sees. West of UTC, the day may not
-// be over at a time after that second.
+// The step sees what was known then, but never more than the query sees. West of UTC, the day may
+// not be over at a time after that second.
 func (s *sectionUse) knownOfStep(end int64) int64 {
 	if end >= s.openDay {
 		return s.known

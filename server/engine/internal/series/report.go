@@ -118,7 +118,8 @@ const FilingLag = 90 * protocol.SecondsPerDay
 // Delays reports whether the filter may hide a report whose Report.KnownFrom is within the limit.
 func (f *Filter) Delays() bool { return f.Lagged || f.Unfinished.Given }
 
-// Certain returns a time such that the filter knows every report whose Report.KnownFrom is not later.
+// Certain returns a time such that the filter knows every report whose Report.KnownFrom is not
+// later.
 func (f *Filter) Certain() int64 {
 	certain := f.Known
 	if f.Unfinished.Given {

@@ -102,8 +102,8 @@ func (s *Series) BytesBeyond(old *Series) int {
 }
 
 // EachAdded calls fn for the reports that an earlier version, which may be nil, may lack: those of
-// the head and of new blocks. The order is newest first. An evicted block is never new. Only the two
-// dates of each report are valid.
+// the head and of new blocks. The order is newest first. An evicted block is never new. Only the
+// two dates of each report are valid.
 func (c Cursor) EachAdded(old *Series, fn func(Report)) {
 	s, head := c.s, c.s.headLen()
 	for i := range head {

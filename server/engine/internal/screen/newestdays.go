@@ -1,0 +1,53 @@
+package screen
+
+import (
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
+)
+
+// This file holds the newest days of split tables, on which the shards have agreed
+// (plan_newest.go).
+
+// newestKey identifies the reports among which a newest day is sought. It has the limits of the
+// request and not those of the table, which each shard simplifies by its own data.
+type newestKey struct {
+	slot      int
+	at, known protocol.Instant
+	day       int64
+	lagged    bool
+	types     string
+}
+
+func newestKeyOf(r *pit.Reader, t *pit.Table) newestKey {
+	return newestKey{t.Slot, r.At, r.KnownIn(t.Slot), r.Day, r.Lagged, string(appendTypes(nil, t))}
+}
+
+// FixNewestDays gives the newest days of split tables, by slot, to a query that reads each table at
+// a single point in time and with its default report types.
+func (s *Share) FixNewestDays(days map[int]int64) { s.fixedDays = days }
+
+// newestDay returns the newest day of a split table, if the shards have agreed on it. s may be nil.
+func (s *Share) newestDay(r *pit.Reader, t *pit.Table) (day int64, ok bool) {
+	switch {
+	case s == nil:
+		return 0, false
+	case s.fixedDays != nil:
+		day, ok = s.fixedDays[t.Slot]
+	default:
+		day, ok = s.newestDays[newestKeyOf(r, t)]
+	}
+	return day, ok
+}
+
+// LocalNewestDays returns, for each of some slots, the newest day that a screen sees among this
+// node's subjects.
+func (s *Session) LocalNewestDays(q *protocol.Screen, slots []int) (days []int64, err error) {
+	u := &s.universe
+	if _, err := u.open(q); err != nil {
+		return nil, err
+	}
+	for _, slot := range slots {
+		days = append(days, u.localNewestDay(&u.reader, u.reader.Table(slot)))
+	}
+	return days, u.reader.Failure()
+}
