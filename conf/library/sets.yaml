@@ -439,12 +439,12 @@ sets:
         title: return, 1 day
         format: 0.00%
         span: 5d
-        is: # a bar without its factor has moved by an unknown amount, not by 0
-          - {if: exchange_gain, is: "if({close} > 0, {exchange_gain} - 1, 0)"}
+        is: # a bar without its close or its factor has moved by an unknown amount, not by 0
+          - {if: exchange_gain, is: "{exchange_gain} - 1"}
           - if: late_adjustment
             unless: adjusted close
-            is: if(since({close} > 0, 5d) = since({c} > 0, 5d), {latest} / ago({latest}, 1d) - 1, missing)
-          - "{latest} / ago({latest}, 1d) - 1"
+            is: if({close} > 0 and since({c} > 0, 5d) = 0, {latest} / ago({latest}, 1d) - 1, missing)
+          - "if({close} > 0, {latest} / ago({latest}, 1d) - 1, missing)"
       - name: return_1w
         title: return, 1 week
         format: 0.0%

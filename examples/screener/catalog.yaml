@@ -137,7 +137,7 @@ tables:
         title: dividend yield, trailing year
         format: 0.00%
       return_1d:
-        expression: last(if(close > 0, close, missing), 5d) / ago(last(if(close > 0, close, missing), 5d), 1d) - 1
+        expression: if(close > 0, last(if(close > 0, close, missing), 5d) / ago(last(if(close > 0, close, missing), 5d), 1d) - 1, missing)
         title: return, 1 day
         format: 0.00%
       return_1m:

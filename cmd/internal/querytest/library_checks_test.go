@@ -1,6 +1,7 @@
 package querytest
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -238,6 +239,25 @@ func TestADaysReturnSpansAHaltWithPricesOfZero(t *testing.T) {
 	n.importDaily(t, m)
 	n.applyLibrary(t, "returns")
 	n.expectFigures(t, "px", "A", map[string]float64{"return_1d": 0.04})
+}
+
+// Each further column selects another definition of the return.
+func TestADaysReturnIsMissingWithoutAClose(t *testing.T) {
+	for column, value := range map[string]string{"volume": "1", "adj_factor": "1", "adj_close": "", "pre_close": "100"} {
+		t.Run(column, func(t *testing.T) {
+			m := &marketFiles{tables: map[string]string{"px": "subject,report_date,close," + column + "\n"}}
+			for i, day := range generator.TradingDays(4) {
+				for key, closes := range map[string][]string{"BLANK": {"100", "100", "100", ""}, "RESUMED": {"100", "100", "", "104"}} {
+					m.add("px", key, dayText(day), closes[i], cmp.Or(value, closes[i]))
+				}
+			}
+			n := nodes{open(t, server.Options{})}
+			n.importDaily(t, m)
+			n.applyLibrary(t, "returns")
+			n.expectFigures(t, "px", "BLANK", map[string]float64{"return_1d": math.NaN()})
+			n.expectFigures(t, "px", "RESUMED", map[string]float64{"return_1d": 0.04})
+		})
+	}
 }
 
 func TestTheLibraryTellsOfAFourthQuarterThatHoldsTheYear(t *testing.T) {
