@@ -6,11 +6,13 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
 )
 
 // The replicated group of a source is related to the polled groups that share subjects with it. One
 // feeder must own them all: a second feeder would not learn of renames, and would write to outdated
-// keys.
+// keys. The polled leaders of its feeds are related too, because a feed can only wait for the polls
+// of its own feeder.
 //
 // The groups fail and restart separately. After its claims and before its first write, a group
 // fences all other feeders out of the related feeds. Of two feeders, the one that claims later
@@ -26,12 +28,17 @@ func relate(groups []*group) {
 			continue
 		}
 		for _, g := range groups {
-			if g.lead.Poll > 0 && slices.ContainsFunc(replicated.feeds, g.lead.Keys.SharedWith) {
+			if g.lead.Poll > 0 && slices.ContainsFunc(g.feeds, replicated.dependsOn) {
 				replicated.related = append(replicated.related, g.feeds...)
 				g.related, g.yieldsTo = slices.Clone(replicated.feeds), replicated
 			}
 		}
 	}
+}
+
+// dependsOn reports whether a feed of the group shares its subjects with another feed, or comes after it.
+func (g *group) dependsOn(other *pipeline.Feed) bool {
+	return slices.ContainsFunc(g.feeds, func(f *pipeline.Feed) bool { return f.Keys.SharedWith(other) || f.ComesAfter(other) })
 }
 
 // mustWait reports whether a polled group must stand by. held says whether another feeder has one

@@ -38,7 +38,7 @@ func (b *backoff) wait(ctx context.Context, progress bool, limit time.Duration) 
 }
 
 // group is feeds that one feeder must own together: those that share a replication slot, or polled
-// feeds that share their subjects. It is a follow.Group.
+// feeds that share their subjects or wait for each other. It is a follow.Group.
 type group struct {
 	feeds    []*pipeline.Feed // those with an ID column are first
 	lead     *pipeline.Feed   // the first feed, which has the options that all share
@@ -64,12 +64,9 @@ func groupsOf(feeds []*pipeline.Feed, log *slog.Logger) (groups []*group) {
 	pipeline.Introduce(feeds)
 	feeds = subjectsFirst(feeds)
 	pipeline.Link(feeds)
-	byKey := map[[2]string]*group{}
-	for _, f := range feeds {
-		key := [2]string{f.Source, ""}
-		if f.Poll > 0 {
-			key[1] = cmp.Or(f.References, f.Name)
-		}
+	byKey, keys := map[groupKey]*group{}, groupKeys(feeds)
+	for i, f := range feeds {
+		key := keys[i]
 		if g := byKey[key]; g != nil {
 			g.feeds, g.log = append(g.feeds, f), log.With("source", f.Source)
 			continue
@@ -82,6 +79,34 @@ func groupsOf(feeds []*pipeline.Feed, log *slog.Logger) (groups []*group) {
 	}
 	relate(groups)
 	return groups
+}
+
+// groupKey is the same for the feeds of a group. polled is "" for replicated feeds.
+type groupKey struct{ source, polled string }
+
+// groupKeys returns the key of each feed. A polled feed joins the group of its leaders, since it
+// cannot wait for the polls of another feeder.
+func groupKeys(feeds []*pipeline.Feed) []groupKey {
+	keys := make([]groupKey, len(feeds))
+	for i, f := range feeds {
+		if keys[i].source = f.Source; f.Poll > 0 {
+			keys[i].polled = cmp.Or(f.References, f.Name)
+		}
+	}
+	for i, f := range feeds {
+		for j, leader := range feeds {
+			if f.Poll == 0 || !f.ComesAfter(leader) {
+				continue
+			}
+			merged := keys[i]
+			for k := range keys {
+				if keys[k] == merged {
+					keys[k] = keys[j]
+				}
+			}
+		}
+	}
+	return keys
 }
 
 // subjectsFirst returns the feeds with an ID column, and then the others.

@@ -134,6 +134,12 @@ func (g *group) Keep(ctx context.Context, s *pipeline.Session, attempt func(cont
 			if err := retry.wait(ctx, f.Record.Status.Advances() > advances, limit); err != nil {
 				return err
 			}
+			// An attempt may compare all rows, which is wasted until the leaders run again.
+			for errors.Is(err, pipeline.ErrLeader) && f.CheckLeaders() != nil {
+				if err := pause.For(ctx, minBackoff); err != nil {
+					return err
+				}
+			}
 		}
 	})
 }

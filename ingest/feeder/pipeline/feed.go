@@ -100,7 +100,7 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 	f := &Feed{Options: o, Hash: Hasher{maphash.MakeSeed()}, Warn: Warnings{log: o.Log}}
 	f.Record = record.New(record.Options{Name: o.Name, Definition: &f.Definition, Heartbeat: o.Heartbeat, Log: o.Log, Cluster: cluster})
 	f.Policy = f.Record.Policy
-	f.Polls.requests = make(chan struct{}, 1)
+	f.Polls.wake = make(chan struct{}, 1)
 	f.Mapper = Mapper{o: &f.Options, record: f.Record, warn: &f.Warn}
 	if err := f.Mapper.init(); err != nil {
 		return nil, err
@@ -126,6 +126,7 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 func (f *Feed) Begin() {
 	f.Record.Status.FallBehind(time.Now())
 	f.Health.SetBusy(true)
+	f.Health.SetStreaming(false)
 	f.Keys.Expire()
 }
 

@@ -10,7 +10,12 @@ type Health struct {
 	busySince atomic.Pointer[time.Time]
 	blocker   atomic.Pointer[error]
 	absentAt  atomic.Pointer[time.Time]
+
+	isStreaming atomic.Bool
 }
+
+// SetStreaming notes whether a replicated feed follows its stream, and so misses no change.
+func (h *Health) SetStreaming(streaming bool) { h.isStreaming.Store(streaming) }
 
 // Block notes why the feed needs an operator; nil = it does not.
 func (h *Health) Block(reason error) { h.blocker.Store(&reason) }

@@ -181,7 +181,7 @@ func (p *poller) run(ctx context.Context) error {
 			return err
 		}
 		p.requested = false
-		p.feed.Polls.Complete(began, p.plan)
+		p.feed.CompletePoll(began, p.plan)
 		if err := p.quotes.afterBars(ctx); err != nil {
 			return err
 		}

@@ -159,6 +159,11 @@ func (s *session) catchUp(ctx context.Context, f *feedStream) error {
 		var long *backlog
 		var err error
 		stopped := s.stream.exclusively(func() error {
+			if len(s.Feed.After) > 0 { // The leaders must have stored the transactions of the backlog.
+				if err := s.stream.flush(ctx, false); err != nil {
+					return err
+				}
+			}
 			if s.backlog.bytes > shortBacklog {
 				long = s.backlog
 				s.backlog, err = newBacklog()

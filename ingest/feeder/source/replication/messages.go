@@ -275,5 +275,6 @@ func (a *applier) remove(ctx context.Context, f *feedStream, reason error) error
 func (a *applier) detach(f *feedStream, reason error) {
 	a.attached = slices.DeleteFunc(slices.Clone(a.attached), func(other *feedStream) bool { return other == f })
 	f.reason = reason
+	f.feed.Health.SetStreaming(false)
 	close(f.left)
 }

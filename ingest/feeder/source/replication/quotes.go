@@ -75,6 +75,9 @@ func (s *session) copyStage(ctx context.Context, m *mappedTable, state *snapshot
 	if err == nil {
 		err = s.stream.checkUnchanged(ctx, m)
 	}
+	if err == nil {
+		err = s.Feed.AwaitLeaders(ctx, pipeline.DigestByReading)
+	}
 	if err != nil {
 		return err
 	}

@@ -91,6 +91,7 @@ func (s *session) attach(ctx context.Context, f *feedStream) {
 	})
 	s.stream.attached = attached
 	s.Feed.Record.Status.Resume()
+	s.Feed.Health.SetStreaming(true)
 	if xid := f.xid; f.added != nil {
 		s.stream.group.Go(func() error { return s.proveAddition(ctx, f, xid) })
 	}

@@ -146,5 +146,6 @@ func (m *mappedTable) whyCopy(slot *slot, system pglogrepl.IdentifySystemResult)
 // such as an election, all feeds continue from the slot without a copy.
 func isOfFeed(err error) bool {
 	return !fault.IsShared(err) && (fault.IsPermanent(err) || errors.Is(err, fault.ErrRestart) || sqldb.IsAbsent(err) ||
-		errors.Is(err, protocol.ErrUnknownIndicator) || errors.Is(err, protocol.ErrNotFound) || hasState(err, lockNotAvailable))
+		errors.Is(err, protocol.ErrUnknownIndicator) || errors.Is(err, protocol.ErrNotFound) || hasState(err, lockNotAvailable) ||
+		errors.Is(err, pipeline.ErrLeader))
 }
