@@ -243,12 +243,12 @@ func TestADaysReturnSpansAHaltWithPricesOfZero(t *testing.T) {
 
 // Each further column selects another definition of the return.
 func TestADaysReturnIsMissingWithoutAClose(t *testing.T) {
-	for column, value := range map[string]string{"volume": "1", "adj_factor": "1", "adj_close": "", "pre_close": "100"} {
+	for column, value := range map[string]string{"open": "", "adj_factor": "1", "adj_close": "", "pre_close": "100"} {
 		t.Run(column, func(t *testing.T) {
-			m := &marketFiles{tables: map[string]string{"px": "subject,report_date,close," + column + "\n"}}
+			m := &marketFiles{tables: map[string]string{"px": "subject,report_date,volume,close," + column + "\n"}}
 			for i, day := range generator.TradingDays(4) {
 				for key, closes := range map[string][]string{"BLANK": {"100", "100", "100", ""}, "RESUMED": {"100", "100", "", "104"}} {
-					m.add("px", key, dayText(day), closes[i], cmp.Or(value, closes[i]))
+					m.add("px", key, dayText(day), 1, closes[i], cmp.Or(value, closes[i]))
 				}
 			}
 			n := nodes{open(t, server.Options{})}

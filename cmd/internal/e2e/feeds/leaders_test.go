@@ -65,7 +65,7 @@ func (w *world) followLeaders(barKeys, actionKeys string) (f *feeder, config str
 	config = w.file(fmt.Sprintf(ledConfig, w.url, barKeys, actionKeys))
 	f = w.launch("-config", config)
 	for _, name := range words("action bar other") {
-		w.shows(name, protocol.FeedOK)
+		f.says(`"the table equals the source" feed=` + name)
 	}
 	w.hasCloses(100)
 	return f, config
@@ -73,7 +73,7 @@ func (w *world) followLeaders(barKeys, actionKeys string) (f *feeder, config str
 
 func (w *world) hasCloses(price int) {
 	w.Helper()
-	w.screenEquals(fmt.Sprintf("VALUES ('a', '', %d), ('b', '', %[1]d)", price), "bar", "close")
+	w.screenEquals(fmt.Sprintf("VALUES ('a', 'a', %d), ('b', 'b', %[1]d)", price), "bar", "close")
 }
 
 // holdsPrices checks that the prices have stopped at their last right values, and that they alone have.
@@ -81,7 +81,7 @@ func (w *world) holdsPrices(cause string) {
 	w.Helper()
 	w.shows("bar", protocol.FeedFailing, "the feed action, which "+cause)
 	w.db.Exec("UPDATE other SET v = v + 1")
-	w.screenEquals("SELECT subject, '', v FROM other", "other", "v")
+	w.screenEquals("SELECT subject, subject, v FROM other", "other", "v")
 	w.run(0, words("screen -table bar -columns close"), "feed_stopped")
 	w.hasCloses(100)
 }
@@ -89,7 +89,7 @@ func (w *world) holdsPrices(cause string) {
 func (w *world) resumesPrices() {
 	w.Helper()
 	w.hasCloses(50)
-	w.screenEquals("VALUES ('a', '', 2), ('b', '', 2)", "action", "last(split, last 1w)")
+	w.screenEquals("VALUES ('a', 'a', 2), ('b', 'b', 2)", "action", "last(split, last 1w)")
 	w.shows("bar", protocol.FeedOK)
 }
 
