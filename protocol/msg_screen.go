@@ -32,8 +32,8 @@ type Screen struct {
 	TopPer  TopPer  `wire:"top_per"`
 	// Offset is the number of rows to skip. It must not be negative, except that All means 0.
 	Offset int `wire:"offset"`
-	// Limit is the maximum number of rows, at most MaxLimit, or All. 0 means all rows if Subjects or
-	// Only names subjects, and otherwise DefaultLimit.
+	// Limit is the maximum number of rows, at most MaxLimit, or All. 0 means all rows if Subjects
+	// or Only names subjects, and otherwise DefaultLimit.
 	Limit int `wire:"limit"`
 	// Today makes the screen use today's attributes, topics and tags of subjects, instead of those
 	// on the day of At.

@@ -36,7 +36,8 @@ func relate(groups []*group) {
 	}
 }
 
-// dependsOn reports whether a feed of the group shares its subjects with another feed, or comes after it.
+// dependsOn reports whether a feed of the group shares its subjects with another feed, or comes
+// after it.
 func (g *group) dependsOn(other *pipeline.Feed) bool {
 	return slices.ContainsFunc(g.feeds, func(f *pipeline.Feed) bool { return f.Keys.SharedWith(other) || f.ComesAfter(other) })
 }

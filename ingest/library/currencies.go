@@ -88,8 +88,8 @@ func (e *expander) findCurrencies() (*currencies, error) {
 	c := &currencies{stocks: map[string]bool{}}
 	for _, kind := range []string{priceCurrencyTag, reportingCurrencyTag} {
 		tags, err := e.o.readColumn(e.prices.Name, tagCall(kind))
-		// A query fails if no subject has a tag of the kind. The user may also lack the right to read
-		// a table that -role names.
+		// A query fails if no subject has a tag of the kind. The user may also lack the right to
+		// read a table that -role names.
 		if err != nil && !errors.Is(err, protocol.ErrBadRequest) && !errors.Is(err, protocol.ErrForbidden) {
 			return nil, err
 		}

@@ -38,8 +38,8 @@ type Proposal struct {
 	Tables   []*protocol.Table // with only their names, formulas, screens and new settings
 	Warnings []string          // about choices and results that may be wrong
 
-	// Advice has a sentence for each thing that the user must do to get a missing figure, apart from
-	// the open settings.
+	// Advice has a sentence for each thing that the user must do to get a missing figure, apart
+	// from the open settings.
 	Advice []string
 
 	// Statements is the table of the revenue, if the formulas read a flow. Otherwise it is nil.

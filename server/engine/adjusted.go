@@ -62,7 +62,7 @@ func (p *plan) findRowShares(sc *scratch) error {
 	if known.Given {
 		known.Seconds = w.Filter.Known
 	}
-	isDaily := c.Table(p.Slot).Cadence == protocol.CadenceDay
+	readsAsKnown := c.Table(p.Slot).Cadence.Monthly()
 	r := &sc.adjuster
 	r.Start(sc.ctx, &p.Root.Root, &sc.Reader, nil)
 	defer r.End()
@@ -74,9 +74,10 @@ func (p *plan) findRowShares(sc *scratch) error {
 		}
 		own := pit.DayOf(row.report.Date)
 		day := r.LastSplit(row.number, own, pit.DayOf(row.report.KnownFrom()), known)
-		// A daily row sees only what other tables had filed by its day, so it has nothing to undo.
-		// Without a basis of their own, its windows slide from one day to the next.
-		if !isDaily || day != own {
+		// A daily or monthly row sees only the filings and the splits that were known on its day,
+		// so it has nothing to undo. Without a basis of their own, its windows slide from row to
+		// row.
+		if !readsAsKnown || day != own {
 			row.shares = model.ShareBasis{Given: true, Day: day, Known: known}
 		}
 		if err := sc.query.Check(); err != nil {

@@ -193,8 +193,8 @@ func TestAJoinAtATimeOfDaySeesOnlyFinishedDays(t *testing.T) {
 	r.put("ny", "A", "2024-01-02", -1, 2)
 	r.put("ny", "A", "2024-01-03", -1, 3)
 	r.put("ny", "A", "2024-01-04", -1, 4)
-	// In New York, these hours after the end of 3 January in UTC are 20:00 on that day, and 09:00 on
-	// the next.
+	// In New York, these hours after the end of 3 January in UTC are 20:00 on that day, and 09:00
+	// on the next.
 	for hours, want := range map[int64]string{0: "[3 4]", 1: "[2 4]", 14: "[3 4]"} {
 		q := protocol.Panel{Known: protocol.KnownAtDate, RowSubjects: []string{"A", "A"}, RowTimes: endsOf("2024-01-03", "2024-01-06")}
 		q.RowTimes[0] += hours * 3600

@@ -60,7 +60,7 @@ func TestDailyWindows(t *testing.T) {
 			{"pct(close, 3d)", "0.5 - -"},
 			{"quantile(close, 25%, 3d)", "10.5 - -"},
 			{"ema(close, 3d)", "12.125 - 3.333333333"},
-			{"rma(close, 2d)", "12.125 4.5 4"},
+			{"rma(close, 2d)", "12.1875 4.5 4"},
 			{"cov(close, close, 3d)", "9 - -"},
 			{"corr(close, 1, 3d)", "- - -"},
 			{"mean(ago(close, 1d), 2d)", "12 - -"},

@@ -43,8 +43,8 @@ type Polls struct {
 	open  []*pollRequest
 }
 
-// pollRequest is served by the first complete poll that begins after it, even if nobody waits for it
-// any more. So a leader whose polls are always slow does not stop its followers for good.
+// pollRequest is served by the first complete poll that begins after it, even if nobody waits for
+// it any more. So a leader whose polls are always slow does not stop its followers for good.
 type pollRequest struct {
 	made    time.Time
 	digest  string                // The leader's recent rows had this digest before the request.
@@ -141,8 +141,8 @@ func (f *Feed) CheckLeaders() error {
 }
 
 // AwaitLeaders returns once the cluster has the recent rows that the feed's polled leaders have at
-// the source now, and its replicated leaders follow their stream. It returns an ErrLeader if a leader
-// fails, or takes longer than LeaderPatience. The caller must not be within Keys.Use.
+// the source now, and its replicated leaders follow their stream. It returns an ErrLeader if a
+// leader fails, or takes longer than LeaderPatience. The caller must not be within Keys.Use.
 func (f *Feed) AwaitLeaders(ctx context.Context, digest RowDigester) error {
 	for _, l := range f.leaders {
 		if err := l.await(ctx, digest); err != nil {
@@ -152,7 +152,8 @@ func (f *Feed) AwaitLeaders(ctx context.Context, digest RowDigester) error {
 	return nil
 }
 
-// errorOf omits the leader's own error, which may quote rows that the follower's readers must not see.
+// errorOf omits the leader's own error, which may quote rows that the follower's readers must not
+// see.
 func (l *leader) errorOf(state string) error {
 	return fmt.Errorf("%w %s, which %s; this feed continues by itself once that feed runs", ErrLeader, l.feed.Name, state)
 }

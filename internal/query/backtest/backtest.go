@@ -79,7 +79,8 @@ type run struct {
 type period struct {
 	// at is the time at which the screen runs, in seconds.
 	at int64
-	// lacks says which data the period lacks for a test. It is empty if none is known to be lacking.
+	// lacks says which data the period lacks for a test. It is empty if none is known to be
+	// lacking.
 	lacks string
 
 	from, to  int64 // days since 1970-01-01

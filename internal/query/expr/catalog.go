@@ -96,7 +96,8 @@ type Catalog interface {
 // FormulaFaults is implemented by a Catalog whose stored formulas may fail to compile, as when a
 // table begins to hold events. Catalog.Indicator does not find such a formula.
 type FormulaFaults interface {
-	// FormulaFault returns why a formula does not compile, or nil if the name is not such a formula.
+	// FormulaFault returns why a formula does not compile, or nil if the name is not such a
+	// formula.
 	FormulaFault(slot int, name string) error
 }
 

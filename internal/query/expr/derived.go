@@ -61,8 +61,8 @@ type Inputs struct {
 	Keys []KeySource
 	// Dated is true if the column depends on the day of the query.
 	Dated bool
-	// Ages lists the reads whose limit of age counts from the newest day of a table. Like the day of
-	// the query, that day is the same for all subjects.
+	// Ages lists the reads whose limit of age counts from the newest day of a table. Like the day
+	// of the query, that day is the same for all subjects.
 	Ages []Age
 	// DatedWindows is true if the column has a window of a calendar span over a daily table. Its
 	// meaning depends on Table.Events.

@@ -45,7 +45,8 @@ type Usage struct {
 	// Spans lists the flows whose spans affect a comparison in a ranking, which screens reject
 	// instead. It has at most one element for each Kind, and only AddSpans fills it.
 	Spans []SpanUsage
-	// Quarters is the spelling of the first call to sq or ttm that reads the table, if there is any.
+	// Quarters is the spelling of the first call to sq or ttm that reads the table, if there is
+	// any.
 	Quarters string
 
 	// The remaining fields are set only for the query's own table.

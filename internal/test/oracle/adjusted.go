@@ -50,7 +50,7 @@ func (m *Model) SharesOfRow(query protocol.Query, key string, h protocol.Head) *
 			shares.day = max(shares.day, day)
 		}
 	}
-	if t.Cadence == protocol.CadenceDay && shares.day == own {
+	if t.Cadence.Monthly() && shares.day == own {
 		return nil
 	}
 	return shares

@@ -87,8 +87,8 @@ func (m *Model) Trades(q *protocol.Returns) (periods []Traded, equity map[int]fl
 // withPlaces returns the sorted matches that have a part of a place in the portfolio, with their
 // weights multiplied by that part.
 func withPlaces(q *protocol.Returns, matches []Trade, keys []float64, rows []protocol.ScreenRow) (placed []Trade) {
-	// partWithin returns the fraction of the rows that tie with row i which lies between two places.
-	// Each row takes up as many places as its size.
+	// partWithin returns the fraction of the rows that tie with row i which lies between two
+	// places. Each row takes up as many places as its size.
 	partWithin := func(i int, size func(row int) float64, from, to int) float64 {
 		var before, tied float64
 		for row, key := range keys {

@@ -8,7 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Such a quote is the newest report, so it masks the bar of today and falsifies the daily change.
+// Such a quote is no current report, so the screen keeps today's price, which is no longer updated.
 func TestQuoteOfAFutureDayDegradesTheFeed(t *testing.T) {
 	replicatedAndPolled(t, "SELECT 1", func(w *world, keys string) {
 		config := w.file(w.quoteMarket() + keys)
@@ -17,7 +17,7 @@ func TestQuoteOfAFutureDayDegradesTheFeed(t *testing.T) {
 		w.screenEquals("SELECT 'c', 'c', 10", "bar", "close")
 		w.db.Exec("UPDATE quote SET price = 11, quoted_at = quoted_at + interval '3 days'")
 		w.shows("bar", protocol.FeedDegraded, `listing_id="3"`, "has not begun")
-		w.screenEquals("SELECT 'c', 'c', 11", "bar", "close")
+		w.screenEquals("SELECT 'c', 'c', 10", "bar", "close")
 		w.run(0, w.confirmed("verify bar"), "1 rows rejected", "has not begun")
 		w.db.Exec("UPDATE quote SET price = 12, quoted_at = now() AT TIME ZONE 'UTC'")
 		w.screenEquals("SELECT 'c', 'c', 12", "bar", "close")

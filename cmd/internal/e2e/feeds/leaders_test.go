@@ -76,7 +76,8 @@ func (w *world) hasCloses(price int) {
 	w.screenEquals(fmt.Sprintf("VALUES ('a', 'a', %d), ('b', 'b', %[1]d)", price), "bar", "close")
 }
 
-// holdsPrices checks that the prices have stopped at their last right values, and that they alone have.
+// holdsPrices checks that the prices have stopped at their last right values, and that they alone
+// have.
 func (w *world) holdsPrices(cause string) {
 	w.Helper()
 	w.shows("bar", protocol.FeedFailing, "the feed action, which "+cause)

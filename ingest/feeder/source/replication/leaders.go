@@ -19,7 +19,8 @@ const maxLinger = time.Second
 // awaitLeaders precedes a write of a feed's changes. One look at its leaders serves all the
 // transactions that had committed before, so a backlog is applied at full speed.
 func (a *applier) awaitLeaders(ctx context.Context, f *feedStream) error {
-	// The stream cannot wait for the copy of a replicated leader, because that copy waits for the stream.
+	// The stream cannot wait for the copy of a replicated leader, because that copy waits for the
+	// stream.
 	if err := f.feed.CheckLeaders(); err != nil {
 		return err
 	}

@@ -56,8 +56,8 @@ func (v *Visibility) DayOf(c *Catalog, limit protocol.Instant) int64 {
 func (v *Visibility) Narrow(rt *Root, slot int, at protocol.Instant, f *series.Filter) protocol.Instant {
 	info, table := rt.catalog.Table(slot), rt.Table(slot)
 	daily := info.Cadence == protocol.CadenceDay
-	// Each rule is left out where the table has no report that it would hide, because a plain filter
-	// has faster paths.
+	// Each rule is left out where the table has no report that it would hide, because a plain
+	// filter has faster paths.
 	f.Lagged = v.Lagged && f.HasKnown && !info.Cadence.Monthly() && table.calendar.hasUndated()
 	f.Unfinished = protocol.Instant{}
 	if v.Timed && IsTimeOfDay(protocol.Instant{Seconds: f.Known, Given: f.HasKnown}) {

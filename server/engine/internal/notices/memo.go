@@ -103,7 +103,8 @@ func (m *Memo) search(r *remembered, d *pit.Table, of series.Cursor) {
 	}
 	for row := first; row < of.Len(); row++ {
 		if report := of.Report(row); !d.Filter.Knows(report) {
-			// A report of a day that is not over may be due already, and is then searched for again.
+			// A report of a day that is not over may be due already, and is then searched for
+			// again.
 			r.untilKnown = min(r.untilKnown, d.Filter.KnownFrom(report))
 		}
 	}

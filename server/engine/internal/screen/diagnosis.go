@@ -109,8 +109,8 @@ func (d *diagnoser) run(number uint32) (notices.Example, error) {
 		return notices.Example{}, err
 	}
 	u.members.partitionList(u.members.numbers())
-	// Without a function over time, the only possible causes are an overdue report, and an indicator
-	// that the subject's earlier reports have and its current report lacks.
+	// Without a function over time, the only possible causes are an overdue report, and an
+	// indicator that the subject's earlier reports have and its current report lacks.
 	if !d.suspects.OverTime && !u.lacksAny(d.suspects.Indicators, number) && !u.hasOverdueReport(d.program.reads().Ages, number) {
 		return notices.Example{}, cmp.Or(u.reader.Failure(), errNoSuspect)
 	}

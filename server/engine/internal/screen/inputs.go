@@ -54,8 +54,8 @@ func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, inputs 
 		for i, slot := range slots {
 			t := cl.reader.Table(slot)
 			cl.inputTables = append(cl.inputTables, inputTable{Table: t.Base, newest: slices.Contains(inputs.Newest, slot)})
-			// Without "at", only reports of the future are cut off, and the column still follows the
-			// newest data.
+			// Without "at", only reports of the future are cut off, and the column still follows
+			// the newest data.
 			seesAllDates := t.From == series.Earliest && (t.To == series.Latest || !cl.reader.At.Given) && !t.Filter.HasKnown
 			use.live = use.live && seesAllDates
 			// The limits on the first table's dates are already in the fields of derivedKey.

@@ -61,7 +61,8 @@ func expiryOf(s series.Cursor, cutoff int64, ratios []int) (e expiry) {
 		kept := ratiosOfDay(s, first, end, ratios)
 		for position := first; position < end; position++ {
 			at := slices.IndexFunc(kept, func(k keptReport) bool { return k.position == position })
-			// A report may inherit its ratio from one that is removed, and must then file it itself.
+			// A report may inherit its ratio from one that is removed, and must then file it
+			// itself.
 			if at >= 0 && len(kept) == end-first && s.CountValues(position, position+1) == kept[at].count() {
 				continue
 			}
