@@ -43,31 +43,32 @@ func (r Ratios) only(columns []string, values []float64) []float64 {
 
 // ReportDays counts reports by their day.
 type ReportDays struct {
-	all, splits map[int64]int
+	// All counts every report, and Splits those that have a split.
+	All, Splits map[int64]int
 }
 
 // Add counts a report.
 func (r *ReportDays) Add(reportDate int64, hasSplit bool) {
-	if r.all == nil {
-		r.all, r.splits = map[int64]int{}, map[int64]int{}
+	if r.All == nil {
+		r.All, r.Splits = map[int64]int{}, map[int64]int{}
 	}
 	day := protocol.DayStart(reportDate)
-	if r.all[day]++; hasSplit {
-		r.splits[day]++
+	if r.All[day]++; hasSplit {
+		r.Splits[day]++
 	}
 }
 
 // Newest returns the last day, or protocol.MinTime if there is none.
 func (r *ReportDays) Newest() int64 {
-	return slices.Max(slices.AppendSeq([]int64{protocol.MinTime}, maps.Keys(r.all)))
+	return slices.Max(slices.AppendSeq([]int64{protocol.MinTime}, maps.Keys(r.All)))
 }
 
 // Expiring returns the days in ascending order, and the number of reports that a cutoff drops. It
 // leaves out the days before the cutoff that have only splits, since those do not expire.
 func (r *ReportDays) Expiring(cutoff int64) (days []int64, dropped int) {
-	for day, n := range r.all {
+	for day, n := range r.All {
 		if day < cutoff {
-			n -= r.splits[day]
+			n -= r.Splits[day]
 			dropped += n
 		}
 		if n > 0 {

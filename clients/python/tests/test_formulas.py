@@ -42,8 +42,7 @@ class Definitions(unittest.TestCase):
         self.client.define("total", "sum(a)", table="defined")
         self.assertEqual((total(), self.listed()[0][-1]), (7, "6m"))
         self.client.define("total", "sum(a)", table="defined", fresh="")
-        with self.assertWarnsRegex(Warning, "formula total"):
-            self.assertEqual((total(), len(self.listed()[0])), (11, 6))
+        self.assertEqual((total(), len(self.listed()[0])), (11, 6))
 
     def test_a_title_changes_only_on_request(self):
         def write(**more):

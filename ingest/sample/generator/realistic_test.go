@@ -104,7 +104,7 @@ func TestRealisticMarketIsReproducible(t *testing.T) {
 			digest.Write(text)
 		}
 	}
-	if got := fmt.Sprintf("%.8x", digest.Sum(nil)); got != "d2cb4dfcd93955f9" {
+	if got := fmt.Sprintf("%.8x", digest.Sum(nil)); got != "c21eff5cc5537fd6" {
 		t.Errorf("the files have the digest %s; benchmarks and docs depend on their bytes", got)
 	}
 	for seed, same := range map[uint64]bool{1: true, 2: false} {

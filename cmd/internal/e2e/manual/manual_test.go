@@ -31,6 +31,7 @@ var pages = []page{
 	{"docs/guides/a-shares.zh.md", 14, true},
 	{"docs/guides/applications.md", 3, true},
 	{"docs/guides/check.md", 3, true},
+	{"docs/reference/as-of.md", 1, false},
 	{"docs/reference/notices.md", 1, false}, {"docs/reference/watches.md", 1, false}, {"docs/start/concepts.md", 3, false},
 	{"docs/guides/command-line.md", 5, true},
 	{"docs/guides/deleting.md", 8, true},
@@ -38,7 +39,7 @@ var pages = []page{
 	{"docs/guides/formulas.md", 18, true},
 	{"docs/guides/importing.md", 22, true},
 	{"docs/guides/library.md", 9, true},
-	{"docs/guides/markets.md", 31, true},
+	{"docs/guides/markets.md", 30, true},
 	{"docs/guides/us-stocks.md", 8, true},
 
 	{"docs/reference/dates.md", 5, true},
