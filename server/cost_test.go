@@ -23,7 +23,8 @@ func TestWhereRequestsAreAnswered(t *testing.T) {
 	}{
 		{"PING", protocol.RequestHeader{Op: protocol.OpPing}, protocol.Empty{}, true},
 		{"50 subjects", protocol.RequestHeader{Op: protocol.OpSnapshot}, top(50), true},
-		{"1,500 subjects", protocol.RequestHeader{Op: protocol.OpSnapshot}, &protocol.Snapshot{View: view, Subjects: many}, true},
+		{"1,500 subjects", protocol.RequestHeader{Op: protocol.OpSnapshot}, &protocol.Snapshot{View: view, Subjects: many, Ranking: protocol.Ranking{Limit: 10}}, true},
+		{"all rows of 1,500 subjects", protocol.RequestHeader{Op: protocol.OpSnapshot}, &protocol.Snapshot{View: view, Subjects: many}, false},
 		{"50 subjects as of a date", protocol.RequestHeader{Op: protocol.OpSnapshot}, &protocol.Snapshot{View: view, Subjects: many[:50], Timestamp: protocol.At(1)}, true},
 		{"400 subjects as of a date", protocol.RequestHeader{Op: protocol.OpSnapshot}, &protocol.Snapshot{View: view, Subjects: many[:400], Timestamp: protocol.At(1)}, false},
 		{"a small topic", protocol.RequestHeader{Op: protocol.OpSnapshot}, &protocol.Snapshot{View: view, Topic: "all"}, true},

@@ -80,7 +80,7 @@ func TestWhatNoPreparedScreenHasIsRefused(t *testing.T) {
 		"found 0 numbers and 1 texts":                           {Texts: []string{"x"}},
 		"universe_at: found 3":                                  {Whose: 3},
 		"known: allowed only in a screen at many dates":         {Known: protocol.KnownLatest},
-		"known_at: required in a screen at many dates":          {Dates: []int64{1}},
+		`known_at: expected "at"`:                               {Dates: []int64{1}, Known: protocol.KnownByDay},
 		"at: not allowed in a screen at many dates":             {Dates: []int64{1}, At: protocol.At(1), Known: protocol.KnownLatest},
 		"limit": {Limit: protocol.Some(-7)},
 	} {
