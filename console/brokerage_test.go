@@ -141,6 +141,7 @@ func (b brokerage) testFirstTable(p *page) {
 }
 
 func (b brokerage) testAdjusted(p *page) {
+	b.run(p.t, "", "catalog", "set", "-table", "px", "volume=not_shares")
 	p.visit("#/subject?key=x:A&table=filings")
 	p.says(".prices .note", "Adjusted for splits, except the volume")
 	p.click("All")
@@ -148,8 +149,12 @@ func (b brokerage) testAdjusted(p *page) {
 	p.startsWith("[data-chart=eps]", "2")
 	p.says("[data-chart=eps] .note", "Adjusted for splits")
 	p.has(all(".statement td", "textContent"), "3|10|8")
+	b.run(p.t, "", "catalog", "set", "-table", "px", "volume=shares")
+	p.visit(blank)
+	p.visit("#/subject?key=x:A&table=filings")
+	p.says(".prices .note", "Adjusted for splits")
 	b.split(p.t, "2024-01-01", 2) // after the last bar, which the legend shows
-	p.has(all(".prices .legend li:not(.filing) b", "textContent"), "19.50|21.00|19.00|20.00|400")
+	p.has(all(".prices .legend li:not(.filing) b", "textContent"), "19.50|21.00|19.00|20.00|800")
 	b.split(p.t, "2024-01-01", 1)
 
 	b.run(p.t, "", "catalog", "set", "-table", "px", "open=per_share", "high=per_share", "low=per_share", "volume=shares")

@@ -46,6 +46,11 @@ func TestAWriteWakesOnlyTheWatchesThatItTouches(t *testing.T) {
 	if _, err := n.PutTables(t.Context(), &protocol.PutTables{Tables: []protocol.Table{{Name: "news", Indicators: []protocol.Indicator{{ID: "x"}}}}}); err != nil {
 		t.Fatal(err)
 	}
+	// A write that moves the newest day of a table wakes all its watches, so the day exists already.
+	first := protocol.Report{Subject: subject(8), ReportDate: day(2023), Values: []float64{1}}
+	if _, err := n.Put(t.Context(), &protocol.Put{Table: "news", Reports: []protocol.Report{first}}); err != nil {
+		t.Fatal(err)
+	}
 	relative, joined := listOf(7), listOf(1)
 	relative.Where, joined.Where = fmt.Sprintf("assets > of(%q, assets)", subject(9)), "news.x > 0"
 	queries := []*protocol.Screen{listOf(1, 2), listOf(2, 3), listOf(4), relative, joined}
