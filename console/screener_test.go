@@ -229,7 +229,7 @@ func (n node) testBacktest(p *page) {
 	p.visit(screener("table=px&columns=momentum = close / ago(close, 1m) - 1&sort=momentum desc"))
 	p.click("Backtest")
 	p.do(chromedp.WaitVisible(".performance .canvas"))
-	p.until(`document.querySelector("[data-figure=unbought]") !== null`) // the sort key needs a month of prices
+	p.until(`document.querySelector("[data-figure=unbought]") === null`) // The first month has no sort key, and is not tested.
 	p.write("[name=hold]", "5")
 	p.write("[name=weight]", "close")
 	benchmark := n.alwaysTraded(p.t, 200)

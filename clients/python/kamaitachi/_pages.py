@@ -88,7 +88,7 @@ def paged(
     """Returns a request for limit rows from offset on. None or -1 is all rows, and so is 0 if the query has named
     subjects. build returns the request for one page from its offset and limit, and the page's ``more`` tells
     whether another one follows."""
-    wanted = None if limit == -1 or limit == 0 and len(named) > DEFAULT_PAGE else limit
+    wanted = None if limit == -1 or (limit == 0 and len(named) > DEFAULT_PAGE) else limit
     if wanted is not None and wanted <= MAX_PAGE:
         return build(offset, wanted)
     first = build(offset, MAX_PAGE)

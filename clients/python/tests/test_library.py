@@ -72,7 +72,8 @@ class Library(unittest.TestCase):
         figures = {key: expected(bars, stocks[benchmark].adj_close) for key, bars in stocks.items()}
         first = pd.concat({key: frame[FROM_THE_START].iloc[:FULL_MEMORY] for key, frame in figures.items()})
         start = client.panel(", ".join(FROM_THE_START), table="px", start=str(prices.report_date.min())[:10], fresh="0d").to_pandas()
-        np.testing.assert_allclose(start.astype({"subject": str}).set_index(["subject", "date"]).reindex(first.index)[FROM_THE_START].fillna(0),
+        indexed = start.astype({"subject": str}).set_index(["subject", "date"])
+        np.testing.assert_allclose(indexed.reindex(first.index)[FROM_THE_START].fillna(0),
                                    first.fillna(0), rtol=1e-9)  # TA-Lib gives an RSI of 0 for constant prices, and the library none.
 
         want = pd.concat({key: frame.iloc[WARM_UP:] for key, frame in figures.items()})

@@ -62,7 +62,8 @@ class Panels(unittest.TestCase):
 
     def test_a_day_sees_nothing_of_the_next_if_midnights_are_stored_as_instants(self) -> None:
         self.client.put_tables([{"name": "instants", "cadence": "day", "indicators": [{"id": "close"}]}])
-        self.client.put([{"subject": "a", "report_date": f"2024-01-0{day - 1}T15:00:00Z", "close": day} for day in (8, 9)], table="instants")
+        reports = [{"subject": "a", "report_date": f"2024-01-0{day - 1}T15:00:00Z", "close": day} for day in (8, 9)]
+        self.client.put(reports, table="instants")
         midnight = "2024-01-08T00:00:00+09:00"
         self.assertEqual(list(self.client.panel("close", table="instants", rows=[("a", midnight)])["close"]), [8])
         self.assertEqual(list(self.client.screen(table="instants", columns="close", at=midnight)["close"]), [8])
