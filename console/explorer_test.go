@@ -49,7 +49,7 @@ func (n node) testText(t *testing.T) {
 			t.Errorf("%s: column %s is marked, want %s", c.text, got, want)
 		}
 	}
-	p.write("textarea.text", `kamaitachi screen "ttm(eps_basic) > 5" -topic us_listed -columns=eps_basic -limit 7`)
+	p.write("textarea.text", `kamaitachi screen "ttm(eps_basic) > 5" -topic us_listed -columns=eps_basic -at 2017-03-31 -limit 7`)
 	p.do(chromedp.Focus("textarea.text"), chromedp.KeyEvent(kb.Enter, chromedp.KeyModifiers(chromedp.ModifierCtrl)))
 	p.until(`document.querySelectorAll(".rows tr[data-row]").length === 7`)
 	p.click("Form")
@@ -157,7 +157,7 @@ func (n node) testPhone(t *testing.T) {
 		p := n.open(t, blank)
 		p.resize(width, 844)
 		for _, hash := range []string{"#/cluster", link("kind=ranking&topic=us_listed&ids=operating_revenue,assets&field=assets&limit=60&at=2016-03-31"),
-			link("kind=screen&topic=us_listed&where=ttm(eps_basic) > 5&columns=eps_basic")} {
+			link("kind=screen&topic=us_listed&where=ttm(eps_basic) > 5&columns=eps_basic&at=2017-03-31")} {
 			p.fresh(hash)
 			p.do(chromedp.WaitVisible(".chart .canvas, .rows tr[data-row]"))
 			p.choose("", language)

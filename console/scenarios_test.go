@@ -276,7 +276,7 @@ func (n node) testTyping(t *testing.T) {
 	p.do(chromedp.WaitVisible(".rows tr[data-row]"))
 	p.click("Screen")
 	for _, c := range []struct{ field, text, column, marked string }{
-		{"1", "net_profit > 利润 and 1", "14", "利"}, {"2", "report_date, x = eps_basic + ", "29", " "}, {"3", "assets desc, foo asc", "14", "f"},
+		{"3", "assets desc, foo asc", "14", "f"}, {"1", "net_profit > 利润 and 1", "14", "利"}, {"2", "report_date, x = eps_basic + ", "29", " "},
 	} {
 		p.do(evaluate(fmt.Sprintf(`(() => {
 			const all = document.querySelectorAll("textarea")

@@ -267,6 +267,9 @@ func (m *marketFiles) compare(t *testing.T, n nodes, market *generator.Realistic
 			}
 			got, err := strconv.ParseFloat(cmp.Or(figures[c.Key][i], "NaN"), 64)
 			must(t, err)
+			if math.IsNaN(got) && day-bars[len(bars)-1].Day > 14*24*60*60 {
+				continue // The stock's reports in other daily tables are overdue.
+			}
 			if math.IsNaN(got) != math.IsNaN(value) || math.Abs(got-value) > 1e-9*max(1, math.Abs(value)) {
 				t.Errorf("%s: %s of %s is %v, want %v", dayText(day), name, c.Key, got, value)
 			} else if !math.IsNaN(got) {
