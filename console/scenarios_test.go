@@ -150,8 +150,8 @@ var questions = []struct{ name, hash, path, body string }{
 		"/kamaitachi/api/selection/v1/snapshot", `{"selection":{"id":"concept","topic":"stock_a_listing_pool","keyword":"robots","match":"exact"},"ids":"operating_income,report_date","field":"operating_income","limit":10}`},
 	{"selection date by date", "kind=selection&dated=yes&topic=stock_a_listing_pool&tag=concept&keyword=robots&ids=net_profit&field=net_profit&from=2022-01-01&to=2022-12-31&limit=4",
 		"/kamaitachi/api/selection/v1/period", `{"selection":{"id":"concept","topic":"stock_a_listing_pool","keyword":"robots"},"ids":"net_profit","field":"net_profit","from":"2022-01-01","to":"2022-12-31","limit":4}`},
-	{"groups", `kind=groups&topic=stock_a_listing_pool&by=tag("concept")&where=net_profit > 0&figures=n = count(), typical = median(net_profit)&ranked=typical desc&limit=8`,
-		"/api/v2/groups", `{"universe":{"topic":"stock_a_listing_pool"},"by":"tag(\"concept\")","where":"net_profit > 0","columns":[{"as":"n","of":"count()"},{"as":"typical","of":"median(net_profit)"}],"sort":[{"of":"typical"}],"limit":8}`},
+	{"groups", `kind=groups&topic=stock_a_listing_pool&by=tag("concept")&where=net_profit > 0&figures=n = count(), typical = median(ttm(net_profit))&ranked=typical desc&limit=8`,
+		"/api/v2/groups", `{"universe":{"topic":"stock_a_listing_pool"},"by":"tag(\"concept\")","where":"net_profit > 0","columns":[{"as":"n","of":"count()"},{"as":"typical","of":"median(ttm(net_profit))"}],"sort":[{"of":"typical"}],"limit":8}`},
 }
 
 // link returns the address of a query, as the page writes it.
