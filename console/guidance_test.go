@@ -133,9 +133,8 @@ func (n node) testTables(t *testing.T) {
 
 // testExample writes the example of a condition where it stands.
 func (n node) testExample(t *testing.T) {
-	p := n.open(t, "#/explorer")
+	p := n.open(t, link("kind=screen&topic=stock_a_listing_pool&columns=report_date"))
 	p.do(chromedp.WaitVisible(".rows tr[data-row]"))
-	p.click("Screen")
 	p.write("textarea", "net_profit >")
 	p.do(chromedp.WaitVisible("mark"))
 	p.write("textarea", value[string](p, `document.querySelector("textarea").placeholder`))

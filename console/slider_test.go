@@ -158,7 +158,7 @@ func (n node) testEntering(t *testing.T) {
 	}
 	for _, c := range []struct{ subject, hash, reason string }{
 		{"us:IBM", "kind=ranking&topic=giants&ids=assets&field=assets&at=2016-03-31", "It was not in the universe."},
-		{"us:MSFT", "kind=screen&topic=us_listed&where=assets > 1.85e11&columns=assets&sort=assets asc&at=2016-03-31", "It did not satisfy the condition."},
+		{"us:MSFT", "kind=screen&topic=us_listed&where=assets > 1.85e11&columns=assets&sort=assets asc&at=2016-03-31&known=latest", "It did not satisfy the condition."},
 		{"us:CSCO", `kind=screen&topic=us_listed&where=tag("industry") has "networks" or assets > 3e11&columns=assets&sort=assets asc&at=2016-03-31`,
 			`tag("industry"): networks instead of hardware.`},
 	} {

@@ -67,7 +67,7 @@ function Fields({ q, change, open, fault, catalog, topics, tags }) {
 
 // Input is one field of a query, with its fault.
 export const Input = ({ q, change, fault, name, field, wide = false, ...rest }) => <Field name={name} wide={wide}>
-  <input value={q[field]} aria-invalid={fault?.field === field} onInput={e => change({ [field]: e.currentTarget.value })} {...rest} />
+  <input value={field === "known" && q.known === hindsight ? "" : q[field]} aria-invalid={fault?.field === field} onInput={e => change({ [field]: e.currentTarget.value })} {...rest} />
   {fault?.field === field && <Fault text={q[field]} fault={fault} />}
 </Field>
 

@@ -71,7 +71,13 @@ export function Left({ answer, choose }) {
 
 // standing asks how a subject stands in a query.
 async function standing(q, subject) {
-  const found = await get("api/v2/explain", { body: { ...screenOf(q), subject } })
+  const screen = screenOf(q)
+  if (!byExpressions(q)) {
+    // A ranking may sort by a flow of mixed spans, which a screen accepts only as a column.
+    screen.columns = [...new Set([screen.sort[0].of, ...screen.columns || []])]
+    delete screen.sort
+  }
+  const found = await get("api/v2/explain", { body: { ...screen, subject } })
   if (q.kind === "screen" || !q.type) return found
   // A screen takes the newest report of any type, a ranking may want one type: its figures are asked for as such.
   const { path, body } = requestOf({ ...q, kind: "ranking", topic: "", subjects: subject, ids: `${q.ids},report_date,declare_date,report_type` })

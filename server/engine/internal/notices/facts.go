@@ -36,8 +36,6 @@ func (c ChunkRows) count() (n int) {
 	return n
 }
 
-func (c ChunkRows) number(row int) uint32 { return uint32(c.Chunk*expr.BlockSize + row) }
-
 func (c ChunkRows) and(rows expr.Bits) ChunkRows { return ChunkRows{c.Chunk, c.Rows.And(rows)} }
 
 // Fact is a number that follows from the dates, types and labels of one series, from the fiscal
