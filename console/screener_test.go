@@ -287,14 +287,14 @@ func (p *page) onFirstScreen(selector string, count int) {
 	})].join()`, phoneWidth, selector, phoneHeight), "true"+strings.Repeat(",true", count))
 }
 
-// testScreenerOnPhone uses a screen with long titles, many filters and notices.
+// testScreenerOnPhone uses a screen with long titles and many filters.
 func (n node) testScreenerOnPhone(p *page) {
 	p.resize(phoneWidth, phoneHeight)
 	for _, language := range []string{"en", "zh"} {
 		p.choose("", language)
 		p.visit(screener("topic=us_listed&columns=cash_flow_op, return_on_equity&sort=return_on_equity desc&" +
 			"where=net_margin > 1%25 and revenue_ttm > 1e9 and assets > 1e9 and equity > 1e9"))
-		p.do(chromedp.WaitVisible("summary.warn"), chromedp.WaitReady("input[name=known]"))
+		p.do(chromedp.WaitVisible(".rows tr[data-row]"), chromedp.WaitReady("input[name=known]"))
 		p.onFirstScreen(twoValues, 2)
 		for _, c := range [][2]string{{"#/subject?key=us:AAPL", ".statement"}, {"#/catalog", ".indicators"}, {"#/data", ".imports .sheet"}} {
 			p.visit(c[0])

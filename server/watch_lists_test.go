@@ -46,7 +46,7 @@ func TestAWriteWakesOnlyTheWatchesThatItTouches(t *testing.T) {
 	if _, err := n.PutTables(t.Context(), &protocol.PutTables{Tables: []protocol.Table{{Name: "news", Indicators: []protocol.Indicator{{ID: "x"}}}}}); err != nil {
 		t.Fatal(err)
 	}
-	// A write that moves the newest day of a table wakes all its watches, so the day exists already.
+	// A write that moves the newest day of a table wakes all its watches, so that day comes first.
 	first := protocol.Report{Subject: subject(8), ReportDate: day(2023), Values: []float64{1}}
 	if _, err := n.Put(t.Context(), &protocol.Put{Table: "news", Reports: []protocol.Report{first}}); err != nil {
 		t.Fatal(err)
