@@ -310,7 +310,8 @@ terms:
   used_count: ["{daily_shares}", {unless: daily_market_cap, is: "{share_count} * {per_receipt}"}]
   diluted_count: "{shares_diluted} * {per_receipt}"
   implied_count: if(abs(ttm({eps})) >= 0.1, abs({earnings_ttm} / ttm({eps})), missing)
-  usual_count: ["median({filed_count}, 8q, 2)", "median({shares}, 8q, 2)"]
+  # Filed counts that nothing adjusts cannot judge a daily count, which follows a split at once.
+  usual_count: ["median({filed_count}, 8q, 2)", {unless: daily_shares, is: "median({shares}, 8q, 2)"}]
   second_witness: ["coalesce({shares_diluted}, {usual_count}) * {per_receipt}", "{usual_count} * {per_receipt}", "{diluted_count}"]
   outvoted:
     - if: in_formula
