@@ -23,9 +23,8 @@ type Source interface {
 	Equality(context.Context, Relation, sqldb.Column) (sqldb.Equality, error)
 	// Clock reads the clock of the source. It returns nil if the source does not disclose it.
 	Clock(context.Context) (*Clock, error)
-	// Transactions describes the open transactions of other clients. It ignores those that are
-	// older than a limit.
-	Transactions(ctx context.Context, limit time.Duration) (Transactions, error)
+	// Transactions lists the open transactions of other clients.
+	Transactions(context.Context) (Transactions, error)
 	// Replica describes how the source follows its primary. It returns nil if it is no replica.
 	Replica(context.Context) (*Replica, error)
 	// Reach fails if the route to the source is broken.
@@ -112,12 +111,20 @@ type Clock struct {
 
 // Transactions is what a user can see of the open transactions.
 type Transactions struct {
-	Oldest int64 // the Unix time at which the oldest has begun; 0 = none is visible
+	Open []Transaction
+	// Hidden says that the list is incomplete, because the user lacks a privilege, or because rows
+	// are written on another server.
+	Hidden bool
+}
 
-	// Hidden says that the user cannot see those of other users. Grant then has the statements that
-	// show them. If no privilege would help, Failure has the server's reason instead.
-	Hidden         bool
-	Grant, Failure string
+// Transaction is a transaction or a statement that may still commit rows.
+type Transaction struct {
+	// ID stays the same in all readings. It is needed unless Began is the exact start.
+	ID string
+	// Began is a Unix time, or 0 if the source does not disclose it.
+	Began int64
+	// Successor says that the work may have begun earlier, as an entry that is no successor.
+	Successor bool
 }
 
 // Replica is the state of a read replica. A server gives either positions or Lag.

@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -70,59 +69,4 @@ func (w *world) connection() (exec func(string)) {
 		_, err := pool.ExecContext(w.Context(), statement)
 		check(err)
 	}
-}
-
-func checkHiddenTransactions(w *world, attributes string) {
-	kind := "timestamp NULL"
-	if w.isPostgres() {
-		kind = "timestamptz"
-	}
-	w.db.Exec("CREATE TABLE reports (subject varchar(9) PRIMARY KEY, report_date date, declare_date date, v int, version int, changed " + kind + `);
-		INSERT INTO reports VALUES ('a', '2024-01-01', NULL, 1, 1, now()), ('b', '2024-01-01', NULL, 1, 1, now())`)
-	w.url = w.oddUser(attributes)
-	const marked = " -from reports -watermark changed -ignore version -overlap 0s"
-	dryRun := func(flags string) string {
-		return w.run(0, words("feed "+w.url+" -dry-run -table fin -create -poll 1s"+flags))
-	}
-	for _, flags := range []string{" -from reports -ignore changed,version", " -from reports -ignore changed -watermark version",
-		marked + " -overlap 1h", marked + " -compare 1s"} {
-		if out := dryRun(flags); strings.Contains(out, "cannot see") {
-			w.Errorf("%s needs no grant:\n%s", flags, out)
-		}
-	}
-	f := w.start(words(fastPolls + marked)...)
-	f.polls("fin")
-	grant := printedGrant(w.T, f.log())
-	if printed := printedGrant(w.T, dryRun(marked)); printed != grant {
-		w.Errorf("the dry run prints %s, and the feed %s", printed, grant)
-	}
-	w.db.Exec(grant)
-	if out := dryRun(marked); strings.Contains(out, "cannot see") {
-		w.Errorf("%s does not end the warning:\n%s", grant, out)
-	}
-
-	inJob := w.connection()
-	inJob("BEGIN; UPDATE reports SET v = 7, changed = now() WHERE subject = 'a'")
-	for v := range 2 {
-		time.Sleep(1100 * time.Millisecond) // the watermark of b is in a later second
-		w.change(fmt.Sprintf("UPDATE reports SET v = %d, changed = now() WHERE subject = 'b'", 8+v))
-	}
-	f.polls("fin")
-	inJob("COMMIT")
-	w.eventually(w.difference)
-	if printedGrant(w.T, f.log()); f.counter("copies", "fin") != 1 {
-		w.Error("a comparison has found the late commit")
-	}
-}
-
-func TestAFeedPrintsTheGrantThatShowsTransactions(t *testing.T) {
-	t.Parallel()
-	for _, attributes := range []string{"INHERIT", "NOINHERIT"} {
-		t.Run(attributes, func(t *testing.T) { checkHiddenTransactions(postgres(t, "SELECT"), attributes) })
-	}
-}
-
-func TestMariaDBFeedPrintsTheGrantThatShowsTransactions(t *testing.T) {
-	long(t).Parallel()
-	checkHiddenTransactions(newWorld(t, dbtest.StartMariaDB(t).MariaDBDatabase(t), oneNode), "")
 }

@@ -129,7 +129,7 @@ func (c *connection) Clock(ctx context.Context) (*source.Clock, error) {
 }
 
 // Transactions implements source.Source. All changes are committed at once.
-func (c *connection) Transactions(context.Context, time.Duration) (source.Transactions, error) {
+func (c *connection) Transactions(context.Context) (source.Transactions, error) {
 	return source.Transactions{}, nil
 }
 

@@ -252,7 +252,7 @@ func (p *poller) poll(ctx context.Context) error {
 	if w.known = err == nil; !w.known || age >= min(p.feed.Compare, uptime) || w.value > w.now || p.feed.MustFindBadRows() {
 		return p.compare(ctx, "")
 	}
-	recent := w.recent()
+	recent := w.recent(p.replica.last != nil)
 	if p.backfill.isComplete(ctx, p.session, p.plan, recent.Column) {
 		return p.compare(ctx, "")
 	}

@@ -38,14 +38,21 @@ type watermark struct {
 	warn func(string)
 
 	// An open transaction may commit rows with any time since its start.
-	ceiling  int64         // the last value before that start
-	patience time.Duration // for which a transaction holds the watermark back
-	judged   bool          // warnOfHidden has decided
+	ceiling int64    // This is the last value before that start.
+	horizon *horizon // It is nil until the first reading.
+	resumed int64    // The stored watermark precedes the transactions of the first reading.
+	hidden  bool     // The source does not show all transactions.
+	// longest is the number of seconds for which a transaction is assumed to last if nothing shows
+	// its start. It is the interval of comparisons, which find the rows of any longer transaction.
+	longest int64
 }
 
 func newWatermark(f *pipeline.Feed, p *pipeline.Plan) (*watermark, error) {
 	w := &watermark{name: f.Watermark, zone: f.Mapping.Form().Zone(), now: math.MaxInt64, warn: f.Warn.Once,
-		ceiling: math.MaxInt64, patience: f.Compare, judged: f.Compare <= f.Poll}
+		ceiling: math.MaxInt64, resumed: math.MaxInt64, longest: int64(f.Compare / time.Second)}
+	if stored, err := strconv.ParseInt(f.Record.Known().Position, 10, 64); err == nil {
+		w.resumed = stored
+	}
 	if w.field = slices.IndexFunc(p.Fields, func(c sqldb.Column) bool { return c.Name == w.name }); w.field < 0 {
 		return nil, fault.Stopf("-watermark %s: the source has no such column; a query must select it", w.name)
 	}
@@ -127,7 +134,7 @@ func (w *watermark) readClock(ctx context.Context, origin source.Source) (uptime
 	}
 	if clock == nil {
 		w.warn("the source does not report its time and uptime, so only -compare finds a restore, or changes behind a watermark in the future")
-		w.now, w.ceiling = math.MaxInt64, math.MaxInt64
+		w.now, w.ceiling, w.hidden = math.MaxInt64, math.MaxInt64, true
 		return math.MaxInt64, nil
 	}
 	switch now := clock.Now; {
@@ -147,37 +154,17 @@ func (w *watermark) readCeiling(ctx context.Context, origin source.Source, clock
 	if w.kind == sqldb.Decimal {
 		return nil
 	}
-	open, err := origin.Transactions(ctx, w.patience)
+	transactions, err := origin.Transactions(ctx)
 	if err != nil {
 		return err
 	}
-	if w.ceiling = math.MaxInt64; open.Oldest != 0 {
-		w.ceiling = w.now - (clock.Now - open.Oldest) - 1
+	offset := w.now - clock.Now
+	if w.horizon == nil {
+		w.horizon = newHorizon(min(w.now-w.longest, w.resumed) - offset)
 	}
-	if !open.Hidden || w.judged {
-		return nil
-	}
-	return w.warnOfHidden(ctx, origin, open)
-}
-
-// warnOfHidden warns that the feed cannot see the transactions of other users, unless that makes no
-// difference: the overlap may cover all that it would wait for, and no privilege shows the
-// transactions of a replica's primary.
-func (w *watermark) warnOfHidden(ctx context.Context, origin source.Source, open source.Transactions) error {
-	replica, err := origin.Replica(ctx)
-	if err != nil {
-		return err
-	}
-	w.judged = true
-	if replica != nil || time.Duration(w.overlap)*time.Second >= w.patience {
-		return nil
-	}
-	const problem = "this user cannot see the transactions of other users, so the rows of a transaction that outlasts the overlap " +
-		"arrive only with the next comparison; "
-	if open.Grant == "" {
-		w.warn(problem + "raise the overlap to the interval of comparisons, or remove the cause: " + open.Failure)
-	} else {
-		w.warn(problem + "run: " + open.Grant)
+	w.ceiling, w.hidden = math.MaxInt64, transactions.Hidden
+	if earliest := w.horizon.advance(clock.Now, transactions.Open); earliest < clock.Now {
+		w.ceiling = earliest + offset - 1
 	}
 	return nil
 }
@@ -187,10 +174,14 @@ func (w *watermark) offsetAt(seconds int64) int64 {
 	return int64(offset)
 }
 
-// recent selects the rows from the overlap on. Near a change of the local clocks,
-// the overlap grows by that change.
-func (w *watermark) recent() source.Mark {
+// recent selects the rows from the overlap on. The overlap of a time grows to cover the
+// transactions that cannot be seen, such as those of a replica's primary. Near a change of the
+// local clocks, it also grows by that change.
+func (w *watermark) recent(onReplica bool) source.Mark {
 	from := w.value - w.overlap
+	if w.kind != sqldb.Decimal && (w.hidden || onReplica) {
+		from = min(from, w.value-w.longest)
+	}
 	if w.kind == sqldb.Local && w.zone != nil {
 		step := w.offsetAt(from-protocol.SecondsPerDay) - w.offsetAt(w.value+protocol.SecondsPerDay)
 		from -= max(step, -step)

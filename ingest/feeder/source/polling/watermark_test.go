@@ -20,11 +20,8 @@ func (busySource) Clock(context.Context) (*source.Clock, error) {
 	return &source.Clock{Now: oneOClock.Unix()}, nil
 }
 
-func (busySource) Transactions(_ context.Context, limit time.Duration) (source.Transactions, error) {
-	if limit < 2*time.Hour {
-		return source.Transactions{}, nil
-	}
-	return source.Transactions{Oldest: oneOClock.Add(-2 * time.Hour).Unix()}, nil
+func (busySource) Transactions(context.Context) (source.Transactions, error) {
+	return source.Transactions{Open: []source.Transaction{{Began: oneOClock.Add(-2 * time.Hour).Unix()}}}, nil
 }
 
 func TestAWatermarkStaysBeforeAnOpenTransaction(t *testing.T) {
@@ -33,13 +30,13 @@ func TestAWatermarkStaysBeforeAnOpenTransaction(t *testing.T) {
 		mark      watermark
 		row, want string
 	}{
-		{"an instant", watermark{kind: sqldb.Instant, patience: 3 * time.Hour}, "2024-05-02T00:30:00Z", "2024-05-01T22:59:59"},
-		{"an earlier row", watermark{kind: sqldb.Instant, patience: 3 * time.Hour}, "2024-05-01T20:00:00Z", "2024-05-01T20:00:00"},
-		{"beyond compare", watermark{kind: sqldb.Instant, patience: time.Hour}, "2024-05-02T00:30:00Z", "2024-05-02T00:30:00"},
-		{"a date", watermark{kind: sqldb.Local, patience: 3 * time.Hour}, "2024-05-02", "2024-05-01"},
-		{"a local time", watermark{kind: sqldb.Local, zone: time.FixedZone("", 9*3600), patience: 3 * time.Hour},
+		{"an instant", watermark{kind: sqldb.Instant}, "2024-05-02T00:30:00Z", "2024-05-01T22:59:59"},
+		{"an earlier row", watermark{kind: sqldb.Instant}, "2024-05-01T20:00:00Z", "2024-05-01T20:00:00"},
+		{"beyond compare", watermark{kind: sqldb.Instant, longest: 3600}, "2024-05-02T00:30:00Z", "2024-05-01T22:59:59"},
+		{"a date", watermark{kind: sqldb.Local}, "2024-05-02", "2024-05-01"},
+		{"a local time", watermark{kind: sqldb.Local, zone: time.FixedZone("", 9*3600)},
 			"2024-05-02T09:30:00", "2024-05-02T07:59:59"},
-		{"an integer", watermark{kind: sqldb.Decimal, patience: 3 * time.Hour}, "9000000000", "9000000000"},
+		{"an integer", watermark{kind: sqldb.Decimal}, "9000000000", "9000000000"},
 	} {
 		w := &c.mark
 		w.now, w.ceiling = math.MaxInt64, math.MaxInt64
@@ -49,6 +46,31 @@ func TestAWatermarkStaysBeforeAnOpenTransaction(t *testing.T) {
 		err := w.observe(&dataset.Row{Fields: [][]byte{[]byte(c.row)}})
 		if want, _ := w.parse(c.want); err != nil || w.value != want {
 			t.Errorf("%s: the watermark is %s, want %s: %v", c.what, time.Unix(w.value, 0).UTC(), c.want, err)
+		}
+	}
+}
+
+func TestTheHorizonPrecedesEveryTransaction(t *testing.T) {
+	type open = []source.Transaction
+	h := newHorizon(50)
+	for i, reading := range []struct {
+		what string
+		open open
+		want int64
+	}{
+		{"an undated transaction of the first reading", open{{ID: "a"}}, 50},
+		{"a second one beside it", open{{ID: "a"}, {ID: "b"}}, 50},
+		{"the second one alone", open{{ID: "b"}}, 100},
+		{"that one once it is prepared", open{{ID: "p", Began: 390, Successor: true}}, 100},
+		{"a second successor beside it", open{{ID: "p", Began: 390, Successor: true}, {ID: "q", Began: 490, Successor: true}}, 100},
+		{"the second successor alone", open{{ID: "q", Began: 490, Successor: true}}, 400},
+		{"a statement that waits", open{{Began: 610}}, 610},
+		{"its transaction", open{{ID: "r", Began: 790, Successor: true}}, 610},
+		{"an idle source", nil, 900},
+		{"an old transaction that has begun to write", open{{ID: "s", Began: 20, Successor: true}}, 20},
+	} {
+		if got := h.advance(int64(100*(i+1)), reading.open); got != reading.want {
+			t.Errorf("%s: the horizon is %d, want %d", reading.what, got, reading.want)
 		}
 	}
 }

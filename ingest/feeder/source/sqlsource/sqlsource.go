@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/source"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
@@ -15,8 +14,7 @@ import (
 type server struct {
 	db *sqldb.Database
 	dialect
-	channels     channelReader
-	processGrant atomic.Pointer[string] // nil until MySQL or MariaDB has denied its transactions
+	channels channelReader
 }
 
 // New returns the source of a database. It opens no connection.
