@@ -6,15 +6,20 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// CallOption asks more of one call than an answer of any node. Calls take any number of them.
+// CallOption changes how one call is served. Calls take any number of them. Without options, a read
+// sees all writes that were acknowledged to the same Client before the read began.
 type CallOption struct{ o transport.CallOptions }
 
-// AtLeast has a read answered from a state that has the applied index, which Put and the other
-// writes return, so that it sees that write. The node waits for it within the deadline. Of several
-// the greatest counts. Writes ignore it.
+// AtLeast makes a read see the write of another client or process. index is what that write has
+// returned. The node waits for the index within the deadline. Of several indexes the greatest
+// counts. Writes ignore the option.
 func AtLeast(index uint64) CallOption {
 	return CallOption{transport.CallOptions{Flags: protocol.FlagAtLeast, MinIndex: index}}
 }
+
+// AnyAge allows a read to miss the client's own writes, so that any node can serve it at once. It
+// does not cancel AtLeast or Linearizable. Writes ignore it.
+func AnyAge() CallOption { return CallOption{transport.CallOptions{AnyAge: true}} }
 
 // Linearizable has a read see every write, of any client, that was acknowledged before the read
 // began. Writes ignore it.
@@ -44,6 +49,7 @@ func merge(opts []CallOption) (all transport.CallOptions) {
 		o := &opts[i].o
 		all.Flags |= o.Flags
 		all.Log = all.Log || o.Log
+		all.AnyAge = all.AnyAge || o.AnyAge
 		all.MinIndex = max(all.MinIndex, o.MinIndex)
 		if o.Via != "" {
 			all.Via = o.Via

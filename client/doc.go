@@ -20,8 +20,9 @@
 // does, within its deadline. Requests and answers are types of package protocol.
 //
 // Reads go to a healthy node, and to another one when it fails. Writes go to the master and take
-// effect once, however often they are sent. AtLeast, Linearizable and Via ask more of one call. The
-// deadline of the context travels with the request; a call without one gets Timeouts.Request.
+// effect once, however often they are sent. A client reads its own writes. AnyAge, AtLeast,
+// Linearizable and Via change one call. The deadline of the context travels with the request; a
+// call without one gets Timeouts.Request.
 //
 // Watch follows a screen or ranking, and yields the rows that entered, left, moved or changed. It
 // survives the failure of a node.

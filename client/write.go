@@ -7,9 +7,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Writes return once they are durable, with the applied index that shows them: AtLeast reads them
-// on any node. Nothing of a request is changed or kept. One that is greater than the node accepts
-// fails before anything is sent.
+// Writes return once they are durable, with the applied index that shows them. Later reads of the
+// same client see them on any node. Nothing of a request is changed or kept. One that is greater
+// than the node accepts fails before anything is sent.
 //
 // The cluster carries a write out once, however often the client sends it. Where an error is
 // Uncertain nevertheless, it is unknown whether the write took effect; writing the same again does
@@ -81,6 +81,11 @@ func (c *Client) Rename(ctx context.Context, w *protocol.Rename, opts ...CallOpt
 	_, err = write(ctx, c, w, &done, opts)
 	return done, err
 }
+
+// AwaitSpread waits until all nodes of the cluster show the client's writes, so that other programs
+// see them too. It waits for at most a second, and passes over nodes that it cannot reach. A
+// program that writes and then exits should call it before Close.
+func (c *Client) AwaitSpread(ctx context.Context) { c.t.Spread(ctx) }
 
 func write[W any, P interface {
 	*W

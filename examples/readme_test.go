@@ -42,7 +42,7 @@ func TestTheGuideOfTheSDK(t *testing.T) {
 		Revenue     *float64 // nil if it is missing
 	}
 	day := func(y int, m time.Month, d int) time.Time { return time.Date(y, m, d, 0, 0, 0, 0, time.Local) }
-	index, err := client.PutStructs(ctx, c, "income", []filing{
+	_, err = client.PutStructs(ctx, c, "income", []filing{
 		{"33:000001", day(2023, 9, 30), day(2023, 10, 25), new(300.0)},
 		{"33:000001", day(2023, 12, 31), day(2024, 3, 15), new(400.0)},
 		{"33:000002", day(2023, 12, 31), day(2024, 3, 29), new(500.0)},
@@ -61,7 +61,7 @@ func TestTheGuideOfTheSDK(t *testing.T) {
 		// 4. Subjects at a date
 		&protocol.Snapshot{View: view, Subjects: keys[:1], Timestamp: client.EndOfDay(day(2023, 9, 30))},
 	}
-	rows, err := client.Fetch[filing](ctx, c, scenarios[2], client.AtLeast(index))
+	rows, err := client.Fetch[filing](ctx, c, scenarios[2])
 	check(t, err)
 	if rows[0].Subject != "33:000002" {
 		t.Errorf("the ranking is %+v", rows)
@@ -81,7 +81,7 @@ func TestTheGuideOfTheSDK(t *testing.T) {
 		Table: "income", Where: "sales > 100", Limit: 1,
 		Columns: []protocol.ScreenColumn{{As: "sales", Of: "ttm(revenue)"}},
 		Sort:    []protocol.ScreenKey{{Of: "sales"}},
-	}, client.AtLeast(index))
+	})
 	check(t, err)
 	if !slices.Equal(page.Rows, []stock{{"33:000002", 500}}) || page.Total != 2 || !page.More {
 		t.Errorf("the screen gives %+v", page)

@@ -68,6 +68,7 @@ func (f *forwarder) Ask(q protocol.Query, r *protocol.Result, timeout time.Durat
 type requester interface {
 	transport.Requester
 	UserName() string
+	MinApplied() protocol.Optional[uint64]
 }
 
 // newQuery returns a query without its content.
@@ -76,9 +77,13 @@ func (f *forwarder) newQuery(timeout time.Duration, trace []byte, to httpcompat.
 	a.g, a.to, a.To = f.g, to, a
 	if r, ok := to.(requester); ok {
 		a.Requester, a.User = r, r.UserName()
+		if index := r.MinApplied(); index.Given {
+			a.Flags, a.MinIndex = protocol.FlagAtLeast, index.Value
+		}
 	}
 	if trace != nil {
-		a.Flags, a.Trace = protocol.FlagTrace, trace
+		a.Flags |= protocol.FlagTrace
+		a.Trace = trace
 	}
 	if timeout > 0 {
 		a.Deadline = time.Now().Add(timeout)

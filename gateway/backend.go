@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 
+	"github.com/kamaitachi/kamaitachi/httpcompat"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
@@ -16,7 +17,8 @@ func (g *Gateway) Call(ctx context.Context, c operation.Call) (applied uint64, e
 	if err != nil {
 		return 0, err
 	}
-	applied, err = nodes.Do(ctx, c, transport.CallOptions{User: auth.UserOf(ctx)})
+	opts := transport.CallOptions{User: auth.UserOf(ctx), MinIndex: c.AtLeast.Value, AnyAge: c.AtLeast == protocol.Some[uint64](0)}
+	applied, err = nodes.Do(ctx, c, opts)
 	switch {
 	case err != nil:
 	case c.Op.Writes():
@@ -25,4 +27,15 @@ func (g *Gateway) Call(ctx context.Context, c operation.Call) (applied uint64, e
 		g.subjects.intern(c.Response.(*protocol.Result).Subjects)
 	}
 	return applied, answered(err)
+}
+
+var _ httpcompat.IndexedBackend = (*Gateway)(nil)
+
+// Applied implements httpcompat.IndexedBackend. It is the highest index that a node has shown.
+func (g *Gateway) Applied() uint64 { return g.link.client.Shown() }
+
+// Barrier implements httpcompat.IndexedBackend.
+func (g *Gateway) Barrier(ctx context.Context) error {
+	_, err := g.link.client.Newest(ctx)
+	return err
 }

@@ -26,21 +26,35 @@ type openBundle struct {
 	call     *call  // nil = there is none
 	deadline uint32 // of its queries, as their headers have it
 	list     protocol.ListRanking
+	frame    []byte // is the memory of withoutIndex
 }
 
 // suits reports whether a request may be part of a bundle. It is well-formed then, and any node
 // will do. A bundle carries headers unchanged, so it cannot take a header with floats, which a node
 // of the previous release rejects.
 func (o *openBundle) suits(conn *wire.Conn, h *protocol.RequestHeader, payload, body []byte) bool {
-	return h.Op == protocol.OpSnapshot && h.Flags == 0 && !h.HasFloats && len(body) <= maxLoopFrame &&
+	return h.Op == protocol.OpSnapshot && h.Flags&^protocol.FlagAtLeast == 0 && !h.HasFloats && len(body) <= maxLoopFrame &&
 		(userOf(conn) == "" || conn.May(uint8(h.Op))) && o.list.Check(payload)
+}
+
+// withoutIndex returns the body of a request without the index that it demands. A node accepts no
+// flags inside a bundle, so the bundle's call demands the index for all its queries. The body is
+// valid until the next call.
+func (o *openBundle) withoutIndex(h *protocol.RequestHeader, payload []byte) []byte {
+	plain := protocol.RequestHeader{ID: h.ID, Op: h.Op, Deadline: h.Deadline}
+	o.frame = append(protocol.BeginRequest(o.frame[:0], &plain), payload...)
+	return o.frame[protocol.FramePrefix:]
 }
 
 // bundle adds a request that suits to the loop's open bundle, or begins another with it. The error
 // is that of a limit.
-func (f *front) bundle(s *loopState, conn *wire.Conn, h *protocol.RequestHeader, body []byte) error {
+func (f *front) bundle(s *loopState, conn *wire.Conn, h *protocol.RequestHeader, payload, body []byte) error {
+	if h.Flags != 0 {
+		body = s.open.withoutIndex(h, payload)
+	}
 	c := s.open.call
-	if c != nil && c.conn == conn && s.open.deadline == h.Deadline && c.bundled < bundleQueries && len(c.body) < bundleBytes {
+	alike := c != nil && c.conn == conn && s.open.deadline == h.Deadline && c.Flags == h.Flags && c.MinIndex == h.MinIndex
+	if alike && c.bundled < bundleQueries && len(c.body) < bundleBytes {
 		if err := f.AdmitMore(conn, &c.token, len(body)); err != nil {
 			return err
 		}
@@ -86,6 +100,7 @@ func (c *call) split() []*call {
 	for body := range protocol.BundleOf(c.body).Bodies() {
 		var h protocol.RequestHeader
 		payload, _ := h.Read(body) // it was read before
+		h.Flags, h.MinIndex = c.Flags&protocol.FlagAtLeast, c.MinIndex
 		one := c.f.calls.Get().(*call)
 		c.f.recycle(one.next)
 		one.begin(c.conn, c.token.Split(len(body)), &h, payload)

@@ -181,7 +181,7 @@ func TestABundleHasLikeQueriesThatFollowEachOther(t *testing.T) {
 		t.Fatal(err)
 	}
 	hearEach(t, nc, int(id))
-	if got, want := slices.Sorted(slices.Values(node.asked())), []int{1, 1, 1, 2, 3, bundleQueries}; !slices.Equal(got, want) {
+	if got, want := slices.Sorted(slices.Values(node.asked())), []int{1, 2, 2, 3, bundleQueries}; !slices.Equal(got, want) {
 		t.Errorf("the node got requests of %v queries, want %v", got, want)
 	}
 }

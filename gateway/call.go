@@ -63,6 +63,16 @@ func userOf(conn *wire.Conn) string {
 	return ""
 }
 
+// optionsOf returns the options with which the gateway repeats a client's read.
+func optionsOf(conn *wire.Conn, h *protocol.RequestHeader) transport.CallOptions {
+	return transport.CallOptions{
+		Flags:    h.Flags & (protocol.FlagAtLeast | protocol.FlagLinearizable),
+		MinIndex: h.MinIndex,
+		AnyAge:   h.Flags&protocol.FlagAtLeast != 0 && h.MinIndex == 0,
+		User:     userOf(conn),
+	}
+}
+
 // deadline returns when a request that was taken at began must be answered.
 func (f *front) deadline(h *protocol.RequestHeader, began int64) time.Time {
 	return time.Now().Add(time.Duration(h.Deadline)*time.Millisecond - time.Duration(f.Now()-began))

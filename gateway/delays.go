@@ -61,7 +61,7 @@ func (g *Gateway) renewDelays(ctx context.Context, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, g.o.ProbeTimeout)
 	defer cancel()
 	ask := func(op protocol.Op, response protocol.Message) error {
-		_, err := g.link.client.Call(ctx, op, protocol.Empty{}, response, transport.CallOptions{Via: addr})
+		_, err := g.link.client.Call(ctx, op, protocol.Empty{}, response, transport.CallOptions{Via: addr, AnyAge: true})
 		return err
 	}
 	var feeds protocol.FeedList

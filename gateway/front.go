@@ -158,7 +158,7 @@ func (f *front) Answer(c *wire.Conn, out []byte, h *protocol.RequestHeader, payl
 		s.Prefer(c.On())
 	}
 	if s.open.suits(c, h, payload, body) {
-		return f.appendRefusal(c, out, h, f.bundle(s, c, h, body))
+		return f.appendRefusal(c, out, h, f.bundle(s, c, h, payload, body))
 	}
 	s.sendBundle() // requests leave in the order in which they came
 	switch {
@@ -183,6 +183,9 @@ func (f *front) appendRefusal(c *wire.Conn, out []byte, h *protocol.RequestHeade
 // on the slow path.
 func (f *front) sendOne(to *transport.Forwarder, c *wire.Conn, h *protocol.RequestHeader, payload []byte, size int) error {
 	answer := slowAnswers[h.Op]
+	if h.Op == protocol.OpPing && h.Flags&protocol.FlagLinearizable == 0 {
+		answer = (*front).pingAtIndex
+	}
 	slow := answer != nil || h.Op.Operation().Many || f.g.o.Guard != nil && auth.Hides(h.Op)
 	if !slow && size > maxLoopFrame {
 		return f.checkLater(c, h, payload, size)

@@ -3,7 +3,6 @@ package gateway
 import (
 	"context"
 
-	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -17,7 +16,6 @@ func (f *front) ServePanel(ctx context.Context, c *wire.Conn, h *protocol.Reques
 		return err
 	}
 	call.Each = func() error { return send(ctx) }
-	how := transport.CallOptions{Flags: h.Flags & (protocol.FlagAtLeast | protocol.FlagLinearizable), MinIndex: h.MinIndex, User: userOf(c)}
-	_, err = nodes.Do(ctx, call, how.WithTrace(h.Trace))
+	_, err = nodes.Do(ctx, call, optionsOf(c, h).WithTrace(h.Trace))
 	return answered(err)
 }

@@ -160,8 +160,7 @@ func (f *front) prepare(ctx context.Context, c *slowCall) (protocol.Message, err
 	if err != nil {
 		return nil, err
 	}
-	how := transport.CallOptions{Flags: c.h.Flags & (protocol.FlagAtLeast | protocol.FlagLinearizable), MinIndex: c.h.MinIndex, User: userOf(c.conn)}
-	p, err := nodes.Prepare(ctx, query, how)
+	p, err := nodes.Prepare(ctx, query, optionsOf(c.conn, &c.h))
 	if err != nil {
 		return nil, err
 	}

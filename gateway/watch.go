@@ -27,8 +27,16 @@ type upstream struct {
 // that does not exist cannot stall a shared watch.
 func (u *upstream) Await(ctx context.Context, flags protocol.Flags, minIndex uint64) (uint64, error) {
 	nodes, err := u.link.get()
-	if flags &= protocol.FlagAtLeast | protocol.FlagLinearizable; err != nil || flags == 0 {
+	if err != nil {
 		return 0, err
+	}
+	flags &= protocol.FlagAtLeast | protocol.FlagLinearizable
+	if flags == protocol.FlagAtLeast && minIndex == 0 { // The client allows data of any age.
+		return 0, nil
+	}
+	own := nodes.OwnIndex(ctx)
+	if flags&protocol.FlagLinearizable == 0 && minIndex <= own {
+		return own, nil
 	}
 	applied, err := nodes.Call(ctx, protocol.OpPing, protocol.Empty{}, new(protocol.Pong), transport.CallOptions{Flags: flags, MinIndex: minIndex})
 	if errors.Is(err, protocol.ErrNotMaster) {
@@ -73,7 +81,7 @@ func (r *relay) reopen() {
 		if err != nil {
 			return watchError(err)
 		}
-		how := transport.CallOptions{MinIndex: r.feed.MinIndex(), User: endUser}
+		how := transport.CallOptions{MinIndex: r.feed.MinIndex(), AnyAge: true, User: endUser}
 		if how.MinIndex > 0 {
 			how.Flags = protocol.FlagAtLeast
 		}

@@ -26,7 +26,7 @@ type access struct {
 	operation.Handler // is call
 
 	server   Backend
-	direct   operation.Handler  // It is server.Call.
+	direct   operation.Handler  // It is callServer.
 	guard    *auth.Guard        // nil = nobody is asked for credentials
 	endUsers *enduser.Authority // nil = their tokens are not accepted
 	browsers *Browsers
@@ -37,10 +37,13 @@ type access struct {
 	credentials []byte
 	bearer      bool // the scheme of the credentials
 	unverified  bool
+
+	// minApplied is the index that all reads of the request demand (minapplied.go).
+	minApplied protocol.Optional[uint64]
 }
 
 func (a *access) init(server Backend, o *Options) {
-	*a = access{Operations: server, Handler: a.call, server: server, direct: server.Call,
+	*a = access{Operations: server, Handler: a.call, server: server, direct: a.callServer,
 		guard: o.Guard, endUsers: o.EndUsers, browsers: o.Browsers}
 }
 
@@ -49,12 +52,13 @@ func (a *access) clear() {
 	clear(a.credentials)
 	a.user, a.client, a.credentials, a.unverified = nil, auth.Client{}, a.credentials[:0], false
 	a.endUser, a.bearer = nil, false
+	a.minApplied = protocol.Optional[uint64]{}
 }
 
 // detach returns a copy for a stream, which outlives its request.
 func (a *access) detach() *access {
 	own := *a
-	own.Handler, own.credentials = own.call, nil
+	own.Handler, own.direct, own.credentials = own.call, own.callServer, nil
 	return &own
 }
 
@@ -170,11 +174,17 @@ func (a *access) call(ctx context.Context, c operation.Call) (uint64, error) {
 	if !a.permitsAll(c.Op) && c.Op.Writes() {
 		ctx = auth.WithUser(ctx, a.user.Name) // for the audit log of the node
 	}
-	applied, err := a.server.Call(ctx, c)
+	applied, err := a.callServer(ctx, c)
 	if err == nil && auth.Hides(c.Op) {
 		err = a.user.Hide(ctx, c.Response, a.direct)
 	}
 	return applied, err
+}
+
+// callServer passes a call to the backend without checks.
+func (a *access) callServer(ctx context.Context, c operation.Call) (uint64, error) {
+	c.AtLeast = a.minApplied
+	return a.server.Call(ctx, c)
 }
 
 // newWatch returns the watch of a query, if the user may open it.

@@ -106,8 +106,9 @@ func sameSite(origin, host []byte) bool {
 // The request headers that the server reads, and the response headers that it sets, beyond those
 // that browsers always permit. Tracing libraries send tracestate together with traceparent.
 const (
-	allowedHeaders = "Accept, Authorization, Content-Type, If-None-Match, Last-Event-ID, X-Request-Id, X-Kamaitachi-Log, traceparent, tracestate"
-	exposedHeaders = "X-Request-Id, X-Kamaitachi-Applied, Kamaitachi-Ignored, Kamaitachi-Did-You-Mean, " +
+	allowedHeaders = "Accept, Authorization, Content-Type, If-None-Match, Last-Event-ID, X-Request-Id, X-Kamaitachi-Log, " +
+		"X-Kamaitachi-Min-Applied, traceparent, tracestate"
+	exposedHeaders = "X-Request-Id, X-Kamaitachi-Applied, X-Kamaitachi-Min-Applied, Kamaitachi-Ignored, Kamaitachi-Did-You-Mean, " +
 		"Kamaitachi-Notices, Kamaitachi-Notice-Details, Kamaitachi-Next, X-Kamaitachi-Stale, Kamaitachi-Delayed, " +
 		"ETag, Retry-After, Content-Disposition, WWW-Authenticate, Allow"
 )

@@ -135,7 +135,7 @@ func (e *eventStream) open(ctx context.Context, a *access, minIndex, resumed uin
 	if resumed > now.Applied { // the node lags, or the cluster was rebuilt and may never reach that index
 		flags, resumed = protocol.FlagLinearizable, 0
 	}
-	if minIndex = max(minIndex, resumed); minIndex > 0 {
+	if minIndex = max(minIndex, resumed, a.minApplied.Value); minIndex > 0 || a.minApplied.Given {
 		flags |= protocol.FlagAtLeast
 	}
 	var opening sync.WaitGroup

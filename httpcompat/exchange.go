@@ -1,6 +1,7 @@
 package httpcompat
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -96,7 +97,7 @@ func (e *exchange) identify() bool {
 	}
 	e.request.route = e.endpoint.route
 	e.request.decoder.SetMode(e.endpoint.mode)
-	if err := e.access.identify(e.request.http, e.endpoint.route); err != nil {
+	if err := cmp.Or(e.access.identify(e.request.http, e.endpoint.route), e.readMinApplied()); err != nil {
 		e.fail(err)
 		return false
 	}

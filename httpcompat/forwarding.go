@@ -205,3 +205,6 @@ func (f *forwarding) Gone() bool { return f.x.request.Gone() }
 
 // UserName returns the user for whom the gateway sends the query; "" = there are no users.
 func (f *forwarding) UserName() string { return f.x.access.userName() }
+
+// MinApplied returns the index that the client demands, which the gateway passes on to the node.
+func (f *forwarding) MinApplied() protocol.Optional[uint64] { return f.x.access.minApplied }

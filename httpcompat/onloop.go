@@ -49,7 +49,7 @@ func (l *looping) schedule(t *task) progress {
 	if !t.x.access.isSlow() && !t.x.authorize() {
 		return responded
 	}
-	if t.x.authorized && !t.x.ticket.MustWait() {
+	if t.x.authorized && !t.x.ticket.MustWait() && t.x.hasIndex() {
 		if !t.x.admit() || t.x.repeatScreen() {
 			return responded
 		}

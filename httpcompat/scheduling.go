@@ -188,7 +188,7 @@ func (t *task) reply() {
 
 // runAndWait returns when the response is written. The calling goroutine must be allowed to wait.
 func (t *task) runAndWait() {
-	if !t.x.authorize() || !t.x.awaitTurn() || !t.x.admit() {
+	if !t.x.authorize() || !t.x.awaitTurn() || !t.x.awaitIndex() || !t.x.admit() {
 		return
 	}
 	if t.x.repeatScreen() {

@@ -47,7 +47,7 @@ func run(ctx context.Context, c *client.Client) error {
 		return err
 	}
 	year := day(2024, time.December, 31)
-	index, err := client.PutStructs(ctx, c, table, []report{
+	_, err = client.PutStructs(ctx, c, table, []report{
 		{Subject: "demo:north", ReportDate: year, DeclareDate: day(2025, time.March, 1), Revenue: 120, Staff: new(40)},
 		{Subject: "demo:north", ReportDate: year, DeclareDate: day(2025, time.August, 1), Revenue: 90, Staff: new(40)}, // restated
 		{Subject: "demo:south", ReportDate: year, DeclareDate: day(2025, time.March, 10), Revenue: 100},
@@ -62,16 +62,16 @@ func run(ctx context.Context, c *client.Client) error {
 		Subjects: []string{"demo:north", "demo:south"},
 	}
 	fmt.Println("by revenue:")
-	if err := show(ctx, c, q, client.AtLeast(index)); err != nil { // whichever node answers, it has the reports
+	if err := show(ctx, c, q); err != nil {
 		return err
 	}
 	fmt.Println("as known on 1 June 2025:")
 	q.KnownAt = client.EndOfDay(day(2025, time.June, 1))
-	return show(ctx, c, q, client.AtLeast(index))
+	return show(ctx, c, q)
 }
 
-func show(ctx context.Context, c *client.Client, q *protocol.Snapshot, opts ...client.CallOption) error {
-	reports, err := client.Fetch[report](ctx, c, q, opts...)
+func show(ctx context.Context, c *client.Client, q *protocol.Snapshot) error {
+	reports, err := client.Fetch[report](ctx, c, q)
 	if err != nil {
 		return err
 	}

@@ -87,7 +87,11 @@ func (r *Remote) Tables(ctx context.Context) ([]*protocol.Table, error) {
 
 func (r *Remote) Sync() error { return nil } // each was when it was acknowledged
 
-func (r *Remote) Close() error { return r.Client.Close() }
+// Close first waits for the writes to spread, because the next command may meet another node.
+func (r *Remote) Close() error {
+	r.Client.AwaitSpread(context.Background())
+	return r.Client.Close()
+}
 
 // shardedListTimeout bounds the listing of imports if tables are split. It follows each import, and
 // needs all shards, which the import may not have needed.

@@ -149,7 +149,8 @@ func ExampleClient_Prepare() {
 	// 1 rows, first 33:300033 90
 }
 
-// A write returns the index that shows it. AtLeast reads it, whichever node answers.
+// A write returns the index that shows it. With AtLeast, another client reads that write on any
+// node. The client that has written needs no option.
 func ExampleAtLeast() {
 	addr, stop := exampleNode()
 	defer stop()

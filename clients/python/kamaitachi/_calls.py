@@ -11,7 +11,7 @@ import math
 import random
 import re
 import time
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Callable, Dict, Generator, Generic, List, NamedTuple, Optional, Tuple, TypeVar, Union
 
 from ._cluster import Cluster, Node
@@ -115,7 +115,8 @@ class Call(Generic[T]):
     request: Request[T]
     cluster: Cluster
     patience: Patience
-    demands: Demands
+    #: What the caller demands.
+    asked: Demands
     #: The client's id and the number of the write, by which it is carried out once.
     origin: Tuple[bytes, int] = (b"", 0)
 
@@ -129,6 +130,16 @@ class Call(Generic[T]):
     _began: float = field(default_factory=time.monotonic)
     _numbered: bool = False  # the last try had numbers in place of its subjects
     _named: bool = False  # it is to name them, since a node did not know their numbers
+    #: What the current try demands. It also covers the client's own writes.
+    demands: Demands = field(init=False)
+    _written: int = 0  # the index of the client's writes that the response must show
+    _confirms: Optional[int] = None  # the version of OwnWrites, if the current try checks a doubted index
+    _may_confirm: bool = True
+
+    def __post_init__(self) -> None:
+        self.demands = self.asked
+        if not (self.request.writes or self.asked.any_age or self.asked.linearizable or self.request.operation == "PING"):
+            self._written = self.cluster.own_writes.index
 
     @property
     def number(self) -> int:
@@ -142,8 +153,9 @@ class Call(Generic[T]):
 
     def require(self, features: List[str]) -> None:
         """Rejects a node that cannot decode the request: it would close the connection, which other calls share.
-        It also passes over a node that is behind."""
+        It also passes over a node that is behind, and sets the demands for the try."""
         self._require_current()
+        self._demand_own_writes()
         needs = self.request.needs
         if needs and needs not in features:
             raise UnsupportedError(f"the node or gateway runs a version without the feature {needs}: upgrade it")
@@ -154,15 +166,55 @@ class Call(Generic[T]):
         return len(self.cluster.nodes) > 1 and not self._wants_master and self.request.operation != "PING"
 
     def _require_current(self) -> None:
-        if self._moves and self._tried and self._tried[-1].behind and self._tried[-1] not in self._behind:
+        if not self._moves or not self._tried or self._tried[-1] in self._behind:
+            return
+        if self._tried[-1].behind or self._has_better(self._tried[-1]):
             raise _BehindError("the node is behind")
+
+    def _has_better(self, node: Node) -> bool:
+        """Reports whether a node has not shown the client's writes, and an untried node has."""
+        if node.shown >= self._written:
+            return False
+        return any(n.shown >= self._written and not (n.resting or n.behind or n in self._tried) for n in self.cluster.nodes)
+
+    def _demand_own_writes(self) -> None:
+        """Makes the current try see the client's writes."""
+        own = self.cluster.own_writes
+        self._written = min(self._written, own.index)
+        self.demands, self._confirms = self.asked, None
+        if self._written <= self.asked.at_least:
+            return
+        if own.doubted and self._may_confirm and self._tried[-1].shown < self._written:
+            self.demands, self._confirms = replace(self.asked, linearizable=True), own.version
+        else:
+            self.demands = replace(self.asked, at_least=self._written)
+
+    def _note(self, reply: Reply, node: Node) -> None:
+        """Learns from the applied index of a successful response."""
+        node.show(reply.applied)
+        if self.request.writes:
+            self.cluster.own_writes.acknowledge(reply.applied)
+        elif self._confirms is not None and self.request.operation not in ("PAGE", "WATCH"):  # these may show an earlier index
+            self.cluster.own_writes.confirm(self._confirms, reply.applied)
+
+    def _lacks_master(self, fault: Error, node: Node) -> bool:
+        """Reports whether a try could not check a doubted index. The next try then waits for that index."""
+        if self._confirms is None:
+            if node.shown < self._written:
+                self.cluster.own_writes.doubt()
+            return False
+        self._confirms = None
+        if isinstance(fault, (NotMasterError, UnavailableError)):
+            self._may_confirm = False
+        return not self._may_confirm
 
     def _check(self, node: Node) -> Steps[None]:
         """Asks a node whether it is behind, when that is due. A watch or a panel learns it from the HELLO of its own connection."""
-        if self._moves and self.request.operation not in ("WATCH", "PANEL") and node.claim_check():
+        if self._moves and self.request.operation not in ("WATCH", "PANEL") and (node.claim_check() or self._has_better(node)):
             reply = yield Attempt(node, self._attempt_ends(), ping=True)
             assert reply is not None
             node.reported(bool(reply.decode(PONG)["stale"]["code"]))
+            node.show(reply.applied)
 
     def payload(self) -> bytes:
         """Returns the payload of the current try."""
@@ -210,6 +262,7 @@ class Call(Generic[T]):
                 reply = yield Attempt(node, self._attempt_ends())
                 assert reply is not None
                 answers = [part.decode(OPERATIONS[self.request.operation][2]) for part in (*reply.before, reply)]
+                self._note(reply, node)
                 self._learn(answers[0], node)
                 if self.request.replies > 1:
                     answers = [{**answer, "applied": part.applied} for answer, part in zip(answers, (*reply.before, reply))]
@@ -221,7 +274,7 @@ class Call(Generic[T]):
                 if self._behind and isinstance(fault, UnreachableError):
                     node.silent()  # or every read would wait for this node before it settles for one that is behind
                 fault.operation, fault.address = self.request.operation, node.address
-                pause = 0.0 if self._rename(fault, node) else self._again(fault, node)
+                pause = 0.0 if self._lacks_master(fault, node) or self._rename(fault, node) else self._again(fault, node)
                 if pause is None or time.monotonic() + pause >= self.until:
                     self._explain(fault)
                     raise
@@ -237,13 +290,13 @@ class Call(Generic[T]):
             if master is not None and not master.resting and master not in self._tried[-1:]:
                 node = master
         if node is None:
-            node = self.cluster.choose("" if self._wants_master else self.request.key, self._tried, self._behind)
+            node = self.cluster.choose("" if self._wants_master else self.request.key, self._tried, self._behind, self._written)
         self._tried.append(node)
         return node
 
     @property
     def _wants_master(self) -> bool:
-        return self.request.writes or self.demands.linearizable
+        return self.request.writes or self.asked.linearizable
 
     @property
     def _others(self) -> bool:
@@ -275,7 +328,7 @@ class Call(Generic[T]):
         """Returns the pause before another try; None = there is none."""
         if isinstance(fault, NotMasterError):
             return self._redirect(fault, node)
-        if isinstance(fault, UnavailableError) and (self.demands.linearizable or (self.request.writes and self._others)):
+        if isinstance(fault, UnavailableError) and (self.asked.linearizable or (self.request.writes and self._others)):
             return self._await_master()
         if isinstance(fault, UnsupportedError) and self.request.operation in ("WATCH", "PANEL"):  # during a rolling upgrade
             return 0.0 if len(self._tried) < len(self.cluster.nodes) else None

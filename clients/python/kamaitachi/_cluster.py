@@ -10,6 +10,7 @@ from typing import Any, Dict, List, Optional, Sequence, Tuple
 from urllib.parse import unquote
 
 from ._numbers import Numbers
+from ._own_writes import OwnWrites
 
 DEFAULT_ADDRESS = "kama://127.0.0.1:7080"
 
@@ -18,6 +19,8 @@ _FIRST_REST, _LONGEST_REST = 0.05, 2.0
 _SILENT_REST = 10.0
 #: Seconds after which a node is asked again whether it is behind.
 CHECK_EVERY = 2.0
+# Seconds after which a node that lacked an index may have applied it, and is worth another question.
+_CATCH_UP = 0.25
 
 
 class Address:
@@ -48,6 +51,9 @@ class Node:
         self.connections: List[Any] = []
         #: Of the subjects' numbers, as the node said last; 0 = it has none.
         self.epoch = 0
+        #: The highest applied index that it has shown since it was last greeted.
+        self.shown = 0
+        self._shown_at = -_CATCH_UP
         self._rest = 0.0
         self._rests_until = 0.0
         self._behind = self._checking = False
@@ -62,6 +68,14 @@ class Node:
         """Notes whether the node is behind."""
         self._behind, self._checking = behind, False
         self._checked = time.monotonic()
+
+    def show(self, applied: int) -> None:
+        """Notes the applied index of a response."""
+        self.shown, self._shown_at = max(self.shown, applied), time.monotonic()
+
+    def lacks(self, index: int) -> bool:
+        """Reports whether the node had not applied an index a moment ago."""
+        return self.shown < index and time.monotonic() - self._shown_at < _CATCH_UP
 
     def claim_check(self) -> bool:
         """Reports whether the caller must ask the node for its state before a read. While the node was current recently, one
@@ -125,7 +139,7 @@ class Budget:
 class Cluster:
     """The nodes of one cluster, or gateways before it."""
 
-    def __init__(self, addresses: Sequence[str]) -> None:
+    def __init__(self, addresses: Sequence[str], written: int = 0) -> None:
         self.nodes = [Node(address) for address in addresses]
         self._ring = _ring(self.nodes) if len(self.nodes) > 1 else []
         self._unlisted: Dict[str, Node] = {}
@@ -133,6 +147,7 @@ class Cluster:
         self.master: Optional[Node] = None
         self.budget = Budget()
         self.numbers = Numbers()
+        self.own_writes = OwnWrites(written)
 
     def find(self, address: str) -> Node:
         """Returns the node at host:port, which another one has named as the master."""
@@ -145,14 +160,14 @@ class Cluster:
         """Returns all nodes that may have connections."""
         return self.nodes + list(self._unlisted.values())
 
-    def choose(self, key: str, tried: List[Node], behind: Sequence[Node] = ()) -> Node:
+    def choose(self, key: str, tried: List[Node], behind: Sequence[Node] = (), index: int = 0) -> Node:
         """Returns the node for a read: by the first subject where there is one, else by load. Nodes that
-        are away, were tried or are behind come last."""
+        are away, were tried, are behind or lack the index come last."""
         if len(self.nodes) == 1:
             return self.nodes[0]
 
-        def rank(node: Node) -> Tuple[bool, int, bool]:
-            return node.resting, tried.count(node), node.behind or node in behind
+        def rank(node: Node) -> Tuple[bool, int, bool, bool]:
+            return node.resting, tried.count(node), node.behind or node in behind, node.lacks(index)
 
         if key:
             return min(self.ranked(key), key=rank)

@@ -41,11 +41,13 @@ class Shared:
 
     def __init__(self, settings: Settings) -> None:
         self.settings = settings
+        self.cluster = Cluster(())
         self.start()
 
     def start(self) -> None:
-        """Begins without connections, under an identity of its own."""
-        self.cluster, self.identity = Cluster(self.settings.addresses), self.settings.identity
+        """Begins without connections, under an identity of its own. Reads still see the earlier writes."""
+        self.cluster = Cluster(self.settings.addresses, self.cluster.own_writes.index)
+        self.identity = self.settings.identity
         self._id, self._sequence = os.urandom(16), itertools.count(1)
         self._closed = False
         #: The functions that end the running watches.
@@ -75,6 +77,10 @@ class Shared:
         node.answered()
         node.reported(bool(welcome["stale"]["code"]))
         node.epoch = welcome["epoch"]
+        node.shown = 0  # it may have been replaced
+        node.show(welcome["applied"])
+        if node.shown < self.cluster.own_writes.index:
+            self.cluster.own_writes.doubt()
         if welcome["role"] in ("master", "standalone"):
             self.cluster.master = node
         if len(self.cluster.nodes) > 1 and not self.identity.cluster_id:
@@ -161,14 +167,17 @@ class Common:
         self._shared = self._opens(Settings(texts, identity, context, server_name, connections, connect_timeout))
         self._patience, self._demands = Patience(timeout, connect_timeout, retries=retries), Demands()
 
-    def with_options(self: C, *, timeout: Optional[float] = _KEEP, at_least: int = 0, linearizable: bool = False) -> C:
-        """Returns a client over the same connections whose calls ask for more.
+    def with_options(
+        self: C, *, timeout: Optional[float] = _KEEP, at_least: int = 0, linearizable: bool = False, any_age: bool = False
+    ) -> C:
+        """Returns a client over the same connections whose calls have other options.
 
-        ``at_least`` is an applied index, which writes return: reads see that write. ``linearizable`` reads see every
-        write that was acknowledged to anybody before they began.
+        Reads see the client's own writes, unless ``any_age`` allows older data, which any node can serve at once.
+        ``at_least`` is the index that a write of another client has returned: reads see that write too. ``linearizable``
+        reads see every write that was acknowledged to anybody before they began.
         """
         view = object.__new__(type(self))
-        view._shared, view._demands = self._shared, Demands(at_least, linearizable)
+        view._shared, view._demands = self._shared, Demands(at_least, linearizable, any_age)
         view._patience = self._patience if timeout is _KEEP else replace(self._patience, timeout=timeout)
         return view
 

@@ -264,7 +264,7 @@ def warn_of_kept_texts(written: List[Fields], applied: int) -> Steps[None]:
     given = [(t["name"], i) for t in written for i in t["indicators"] if not i["set"] and (i.get("title") or i.get("unit"))]
     if not given:
         return
-    tables = yield replace(_tables(), at_least=applied)
+    tables = yield replace(_tables(), at_least=applied)  # also for a client with any_age
     stored = {(t["name"], i["id"]): i for t in tables for i in t["indicators"]}
     for table, new in given:
         old = stored.get((table, new["id"]), new)

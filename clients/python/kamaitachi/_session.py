@@ -51,6 +51,8 @@ class Demands:
 
     at_least: int = 0
     linearizable: bool = False
+    #: The response may lack the writes of the client, and those of a gateway.
+    any_age: bool = False
 
 
 @dataclass
@@ -111,7 +113,7 @@ class Session:
         if who.token and not who.ambient and "credentials" not in welcome["features"]:
             raise UnguardedError("the node does not check credentials, so they protect nothing")
         check_release(welcome["features"])
-        self.welcome = welcome
+        self.welcome = {**welcome, "applied": reply.applied}
 
     @property
     def last(self) -> int:
@@ -127,7 +129,7 @@ class Session:
         if replies > 1:
             self._parts[self._last] = (replies, [])
         head: List[Any] = [self._last, operation, 0, min(milliseconds, 0xFFFFFFFF)]
-        if demands.at_least:
+        if demands.at_least or demands.any_age:  # the index 0 tells a gateway not to add its own
             head[2] |= _AT_LEAST
             head.append(demands.at_least)
         if demands.linearizable:

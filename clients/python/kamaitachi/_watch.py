@@ -254,7 +254,7 @@ class Follower(Subscriber):
             yield _RESUME_PAUSE
             left = None if timeout is None else max(until - time.monotonic(), _RESUME_PAUSE)
             try:
-                return (yield from self._subscribe(replace(self._patience, timeout=left), Demands(self._index)))
+                return (yield from self._subscribe(replace(self._patience, timeout=left), Demands(self._index, any_age=True)))
             except (*_NODE_FAULTS, UnsupportedError) as fault:  # an upgraded node may come back
                 if time.monotonic() + _RESUME_PAUSE >= until:
                     error = UnreachableError(f"no node resumed the watch within {timeout} s; the last attempt: {fault.message}")

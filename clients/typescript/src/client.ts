@@ -26,6 +26,8 @@ export interface ClusterOptions extends Omit<ClientOptions, "url"> {
 
 export interface CallOptions {
   signal?: AbortSignal
+  /** Allows a read to miss this client's own writes, so that any server can respond at once. */
+  anyAge?: boolean
 }
 
 export interface RequestOptions extends CallOptions {
@@ -47,7 +49,7 @@ function encode(this: Record<string, unknown>, name: string, value: unknown): un
   return value
 }
 
-/** A client of /api/v2. It resumes watches, and with several URLs it repeats a read whose server fails or is behind. */
+/** A client of /api/v2. It reads its own writes and resumes watches, and with several URLs it repeats a read whose server fails or is behind. */
 export class Client {
   readonly #servers: Servers
   readonly #headers: Record<string, string> = {}
@@ -86,8 +88,8 @@ export class Client {
   }
 
   /** The columns of a screen on many days, as a stream. Reading its body fails if it is incomplete. */
-  async panel(request: Bindable<Schemas["PanelQuery"]>, { format = "arrow", signal }: CallOptions & { format?: "arrow" | "csv" | "ndjson" } = {}): Promise<Response> {
-    return this.request(`/api/v2/panel?format=${format}`, { body: bind(request), signal })
+  async panel(request: Bindable<Schemas["PanelQuery"]>, { format = "arrow", ...options }: CallOptions & { format?: "arrow" | "csv" | "ndjson" } = {}): Promise<Response> {
+    return this.request(`/api/v2/panel?format=${format}`, { ...options, body: bind(request) })
   }
 
   /** A panel with the notices of all its days. The server computes the whole panel before it responds, because fetch cannot read trailers. */
@@ -117,8 +119,8 @@ export class Client {
   }
 
   /** The past values of a saved screen's columns for one of its subjects, newest first. A result that may be out of date has `stale`. */
-  async history(request: Bindable<Schemas["HistoryQuery"]>, { signal }: CallOptions = {}): Promise<History> {
-    const response = await this.request("/api/v2/history", { body: bind(request), signal })
+  async history(request: Bindable<Schemas["HistoryQuery"]>, { signal, anyAge }: CallOptions = {}): Promise<History> {
+    const response = await this.request("/api/v2/history", { body: bind(request), signal, anyAge })
     const result: History = await connected(response.json(), signal)
     const delay = /^(\w+); since=(\d+)/.exec(response.headers.get("Kamaitachi-Delayed") ?? "")
     if (delay) result.stale = { code: delay[1], since: Number(delay[2]), message: "the data may be delayed" }
@@ -160,7 +162,7 @@ export class Client {
 
   /** Several watches by their IDs, on one connection. One that fails yields its error, and the others go on. */
   watchAll<ID extends string>(watches: Record<ID, WatchQuery>, options: WatchOptions = {}): AsyncGenerator<LivePage<ID> | WatchFailure<ID>, void> {
-    return follow(how => this.#send("/api/v2/watch", how), this.#servers, watches, options)
+    return follow(how => this.#send("/api/v2/watch", { ...how, anyAge: options.anyAge }), this.#servers, watches, options)
   }
 
   /** Any endpoint that takes a query string and returns JSON. */
@@ -194,17 +196,18 @@ export class Client {
     }
   }
 
-  async #sendOnce(path: string, { body, headers, signal }: RequestOptions): Promise<Served> {
+  async #sendOnce(path: string, { body, headers, signal, anyAge }: RequestOptions): Promise<Served> {
     const init: RequestInit = body === undefined
       ? { signal, headers: { ...this.#headers, ...headers } }
       : { signal, headers: { "Content-Type": "application/json", ...this.#headers, ...headers }, method: "POST", body: JSON.stringify(body, encode) }
-    const served = await this.#servers.send(path, init)
+    const cursor = (body as { cursor?: unknown } | null | undefined)?.cursor
+    const served = await this.#servers.send(path, init, { anyAge, continues: typeof cursor === "string" && cursor !== "" })
     if (served.response.status >= 400) throw await errorOf(served.response)
     return served
   }
 
-  async #json<T>(path: string, body: unknown, { signal }: CallOptions = {}): Promise<T> {
-    const result = await connected((await this.request(path, { body, signal })).json(), signal)
+  async #json<T>(path: string, body: unknown, { signal, anyAge }: CallOptions = {}): Promise<T> {
+    const result = await connected((await this.request(path, { body, signal, anyAge })).json(), signal)
     if (result.error) throw new KamaitachiError(result.error) // of a stream that had begun
     return result
   }

@@ -1,4 +1,5 @@
 import { connected, KamaitachiError } from "./errors.js"
+import { OwnWrites } from "./own-writes.js"
 import { pause } from "./pause.js"
 
 type Fetch = (url: string, init: RequestInit) => Promise<Response>
@@ -29,6 +30,7 @@ export class Servers {
   #urls: string[] // in order of preference
   readonly #avoidedUntil = new Map<string, number>()
   readonly #fetch: Fetch
+  readonly #ownWrites = new OwnWrites()
 
   constructor(urls: readonly (string | URL)[], fetch: Fetch) {
     if (urls.length === 0) throw new TypeError("url is an empty list")
@@ -47,7 +49,7 @@ export class Servers {
   }
 
   /** Sends a request. A read gets the response of a server that is behind only if no other server responds. */
-  async send(path: string, init: RequestInit): Promise<Served> {
+  async send(path: string, init: RequestInit, { anyAge = false, continues = false } = {}): Promise<Served> {
     const reads = init.method !== "POST" || queries.test(path), urls = this.#urls
     let stale: Served | undefined, failed: Served | undefined, lastError: unknown
     for (const url of urls) {
@@ -55,7 +57,9 @@ export class Servers {
       let response: Response
       try {
         const hasAlternative = reads && (stale || url !== urls.at(-1))
-        response = await (hasAlternative ? this.#whileAlive(url, path, init) : connected(this.#fetch(url + path, init), init.signal ?? undefined))
+        const send = (request: RequestInit) =>
+          hasAlternative ? this.#whileAlive(url, path, request) : connected(this.#fetch(url + path, request), init.signal ?? undefined)
+        response = await (reads ? this.#ownWrites.read(send, init, anyAge, continues) : send(init))
       } catch (error) {
         if (init.signal?.reason?.name !== "AbortError") this.avoid(url) // a timeout counts against the server
         if (init.signal?.aborted || !reads && !unsent(error)) throw error
@@ -65,6 +69,8 @@ export class Servers {
       const served = { response, url }, unavailable = [502, 503, 504].includes(response.status)
       const good = !unavailable && !response.headers.has("X-Kamaitachi-Stale")
       if (!good) this.avoid(url)
+      if (!reads) this.#ownWrites.acknowledge(response)
+      if (!reads && good && response.ok) this.#prefer(url) // it is known to have the write
       if (stale && (!good || response.status === 410)) { // only the server that is behind may have the cursor
         discard(served)
       } else if (good || !reads) {

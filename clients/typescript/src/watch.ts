@@ -12,7 +12,9 @@ export type WatchQuery = { screen: Screen } | { snapshot: Schemas["SnapshotQuery
 
 export interface WatchOptions {
   signal?: AbortSignal
-  /** The lowest index of the first page, such as that of a write. */
+  /** Allows the first page to miss this client's own writes. */
+  anyAge?: boolean
+  /** The lowest index of the first page, such as that of another client's write. */
   minIndex?: number
   /** For how long to reconnect before the error is thrown, in milliseconds. Default: one minute. */
   retryFor?: number

@@ -37,5 +37,8 @@ func (l *link) connect(ctx context.Context) (c *client.Client, done func(), err 
 	if err != nil {
 		return nil, nil, err
 	}
-	return c, func() { c.Close() }, nil
+	return c, func() {
+		c.AwaitSpread(ctx) // The next command may meet another node.
+		c.Close()
+	}, nil
 }

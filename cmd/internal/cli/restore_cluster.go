@@ -112,6 +112,9 @@ func (r *restoreSender) send(ctx context.Context, c *client.Client) (uint64, err
 	if !r.force && !begun && errors.Is(err, protocol.ErrBadRequest) {
 		return 0, fmt.Errorf("%w: %w", errHoldsData, err)
 	}
+	if err == nil {
+		c.AwaitSpread(ctx) // The next command may meet another node.
+	}
 	return applied, err
 }
 

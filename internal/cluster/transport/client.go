@@ -28,6 +28,7 @@ type Client struct {
 	greeted atomic.Bool
 	// applied is the highest applied index that any response has carried.
 	applied atomic.Uint64
+	own     ownWrites
 	// epoch is the epoch of subject numbers that a node reported last, or 0 if none has.
 	epoch   atomic.Uint64
 	numbers subjectNumbers

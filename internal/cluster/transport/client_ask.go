@@ -9,12 +9,14 @@ import (
 )
 
 // CallOptions are the options of a single request. The zero value routes the request in the usual
-// way, and demands no particular consistency.
+// way, and makes a read see the client's own writes.
 type CallOptions struct {
 	// Flags may contain FlagAtLeast and FlagLinearizable. Writes ignore it.
 	Flags protocol.Flags
 	// MinIndex is the index that the node must have applied. It applies with FlagAtLeast.
 	MinIndex uint64
+	// AnyAge allows a read to miss the writes of this client, and those of a gateway.
+	AnyAge bool
 	// Via, unless empty, is the host:port of the only node that may receive the request.
 	Via string
 	// User is the end user on whose behalf a gateway sends the request, for the node's audit log.

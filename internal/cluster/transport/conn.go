@@ -55,6 +55,10 @@ type conn struct {
 	maxInFlight int
 	// audits is set if the node checks credentials and keeps an audit log.
 	audits bool
+	// toGateway is set if the peer is a gateway, whose responses may come from different nodes.
+	toGateway bool
+	// shown is the highest applied index that the peer has shown on this connection.
+	shown atomic.Uint64
 	// unsupportedFlags has the request flags that the node does not understand.
 	unsupportedFlags protocol.Flags
 	// epoch is the epoch of subject numbers that the node reported last, or 0 if it has no numbers.
@@ -125,6 +129,7 @@ func newConn(addr string, nc net.Conn, w *protocol.Welcome, o *Options) *conn {
 		maxInFlight:      o.Pool.MaxInFlight + 1,
 		maxAge:           o.MaxQueueAge,
 		audits:           slices.Contains(w.Features, protocol.FeatureCredentials),
+		toGateway:        w.Role == roleGateway,
 		features:         protocol.FeatureSetOf(w.Features...),
 		unsupportedFlags: lackedFlags(w.Features),
 		wake:             make(chan struct{}, 1),
@@ -283,6 +288,13 @@ func (c *conn) send(call *call, now time.Time) {
 	h.Deadline = remainingMillis
 	h.Trace = call.trace
 	h.MinIndex = call.minIndex
+	// The applied index of a node never falls, so a request need not demand an index that the node
+	// has shown. A node reads requests without flags faster, and accepts only those in bundles. An
+	// index that the caller has named is otherwise passed on as it is.
+	call.indexShown = call.minIndex <= c.shown.Load()
+	if call.indexShown && !c.toGateway && (call.askedIndex == 0 || call.flags&protocol.FlagBundle != 0) {
+		h.Flags &^= protocol.FlagAtLeast
+	}
 	// Only a node with an audit log needs the user's name. ForwardedUser is not a name, but marks a
 	// read that one node forwards to another, so it is always sent.
 	if call.user != "" && (c.audits || call.user == operation.ForwardedUser) && len(call.user) <= protocol.MaxUser {

@@ -51,6 +51,9 @@ type call struct {
 	flags protocol.Flags
 	// minIndex is the index that the node must have applied. It applies with protocol.FlagAtLeast.
 	minIndex uint64
+	// askedIndex is the index that the caller has demanded. minIndex also covers the client's own
+	// writes.
+	askedIndex uint64
 	// trace is the trace context that is sent with protocol.FlagTrace. Its memory belongs to the
 	// caller.
 	trace []byte
@@ -91,6 +94,9 @@ type call struct {
 
 	// The connection's lock guards the fields of this group between submit and done.
 	state callState
+	// indexShown is set if the connection had shown minIndex when the request was sent, so that the
+	// request did not wait for it.
+	indexShown bool
 	// entry is the call's index in the call table.
 	entry int
 	// end is the offset just past the request's last byte in the connection's outgoing stream.

@@ -17,9 +17,9 @@ import (
 // helloID is the request id of Hello, the first on its connection.
 const helloID = 1
 
-// greet says Hello over nc, which is new, and returns the node's Welcome. The deadline of ctx
-// bounds it, and so does any other end of ctx.
-func greet(ctx context.Context, nc net.Conn, o *Options) (_ *protocol.Welcome, err error) {
+// greet says Hello over nc, which is new, and returns the node's Welcome and applied index. The
+// deadline of ctx bounds it, and so does any other end of ctx.
+func greet(ctx context.Context, nc net.Conn, o *Options) (_ *protocol.Welcome, applied uint64, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = malformed(fmt.Errorf("panic: %v\n%s", p, debug.Stack()))
@@ -30,22 +30,22 @@ func greet(ctx context.Context, nc net.Conn, o *Options) (_ *protocol.Welcome, e
 	hello := helloOf(o)
 	frame := hello.AppendTo(protocol.BeginRequest(nil, &protocol.RequestHeader{ID: helloID, Op: protocol.OpHello}))
 	if size := len(frame) - protocol.FramePrefix; size > protocol.MaxHelloFrame {
-		return nil, protocol.Errorf(protocol.CodeTooLarge, "hello of %d bytes, at most %d: shorten Name or Credentials", size, protocol.MaxHelloFrame)
+		return nil, 0, protocol.Errorf(protocol.CodeTooLarge, "hello of %d bytes, at most %d: shorten Name or Credentials", size, protocol.MaxHelloFrame)
 	}
 	if _, err := nc.Write(protocol.FinishFrame(frame, 0)); err != nil {
-		return nil, greetFault(ctx, "sending hello", err)
+		return nil, 0, greetFault(ctx, "sending hello", err)
 	}
-	w, err := readWelcome(ctx, nc)
+	w, applied, err := readWelcome(ctx, nc)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	if err := checkWelcome(w, o); err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	if !stop() {
-		return nil, greetFault(ctx, "greeting", ctx.Err())
+		return nil, 0, greetFault(ctx, "greeting", ctx.Err())
 	}
-	return w, nil
+	return w, applied, nil
 }
 
 // helloOf returns the greeting of a client with these options.
@@ -77,37 +77,37 @@ func wrongCluster(theirs, ours string) error {
 }
 
 // readWelcome reads the answer to Hello. The node sends nothing behind it before it is asked.
-func readWelcome(ctx context.Context, nc net.Conn) (*protocol.Welcome, error) {
+func readWelcome(ctx context.Context, nc net.Conn) (_ *protocol.Welcome, applied uint64, _ error) {
 	prefix := make([]byte, protocol.FramePrefix)
 	if _, err := io.ReadFull(nc, prefix); err != nil {
-		return nil, greetFault(ctx, "waiting for welcome", err)
+		return nil, 0, greetFault(ctx, "waiting for welcome", err)
 	}
 	if kind := sniff.Of(prefix); kind != sniff.None {
-		return nil, foreignServer(nc, prefix, kind)
+		return nil, 0, foreignServer(nc, prefix, kind)
 	}
 	size, err := protocol.FrameSize(prefix, protocol.MaxHelloFrame)
 	if err != nil {
-		return nil, fmt.Errorf("welcome: is this the native port of a node? %w", err)
+		return nil, 0, fmt.Errorf("welcome: is this the native port of a node? %w", err)
 	}
 	body := make([]byte, size)
 	if _, err := io.ReadFull(nc, body); err != nil {
-		return nil, greetFault(ctx, "reading welcome", err)
+		return nil, 0, greetFault(ctx, "reading welcome", err)
 	}
 	h, payload, err := protocol.DecodeReply(body)
 	if err != nil {
-		return nil, malformed(err)
+		return nil, 0, malformed(err)
 	}
 	if h.Code != protocol.CodeOK {
-		return nil, serverError(h.Code, payload)
+		return nil, 0, serverError(h.Code, payload)
 	}
 	if h.ID != helloID {
-		return nil, malformed(protocol.Errorf(protocol.CodeProtocol, "welcome responds to request %d, hello was %d", h.ID, helloID))
+		return nil, 0, malformed(protocol.Errorf(protocol.CodeProtocol, "welcome responds to request %d, hello was %d", h.ID, helloID))
 	}
 	w := &protocol.Welcome{}
 	if err := w.Decode(payload); err != nil {
-		return nil, malformed(err)
+		return nil, 0, malformed(err)
 	}
-	return w, nil
+	return w, h.Applied, nil
 }
 
 // foreignAnswer bounds what is read of a server that is no node, in bytes, and foreignWait how

@@ -183,3 +183,18 @@ func (c *conn) sendPing() bool {
 	c.send(ping, time.Now())
 	return true
 }
+
+// pingAt sends a PING that nobody waits for, to which the node responds once it has applied an
+// index, or after probeEvery. It leaves the room that is reserved for sendPing.
+func (c *conn) pingAt(index uint64) {
+	c.mu.Lock()
+	defer c.unlockAndWake()
+	if c.table.used() >= c.maxCalls || c.err != nil {
+		return
+	}
+	now := time.Now()
+	c.send(&call{
+		done: make(chan struct{}, 1), op: protocol.OpPing, noCaller: true, payload: empty.AppendTo(nil),
+		flags: protocol.FlagAtLeast, minIndex: index, deadline: now.Add(probeEvery),
+	}, now)
+}

@@ -184,8 +184,10 @@ func (c *conn) deliver(batch []arrival, own bool) (given bool, err error) {
 	if len(batch) == 0 {
 		return false, nil
 	}
+	applied := newest(batch)
+	raise(&c.shown, applied)
 	if c.node != nil {
-		c.node.noteAnswer(newest(batch))
+		c.node.noteAnswer(applied)
 	}
 	batch, err = c.lookUp(batch)
 	now := int64(0) // when the replies came

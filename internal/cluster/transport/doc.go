@@ -33,7 +33,7 @@
 // Start with client.go and client_ask.go, and follow one request through Client.do in request.go.
 // Then read the groups of files in this order:
 //
-//	client*    the methods and options that callers use, including prepared queries
+//	client*    the methods and options that callers use, including prepared queries and own writes
 //	request*   one request across its attempts
 //	route*     the known nodes, and the choice of a node for an attempt
 //	conn*      one connection and the calls on it

@@ -185,6 +185,7 @@ func (f *Forwarder) sendNow(a *AsyncCall) bool {
 	call.began, a.began = f.began, f.began
 	c.setDeadline(context.Background(), call, &a.req)
 	call.applyOptions(&a.req.opts, &a.RawRequest)
+	c.demandOwnWrites(call, &a.req)
 	call.class = a.req.class
 	call.prepared = a.req.prepared
 	call.extraQueries = a.req.extraQueries
@@ -221,6 +222,12 @@ func (a *AsyncCall) pickConn(loop any) *conn {
 		return nil
 	}
 	if a.Flags&conn.unsupportedFlags != 0 || a.req.needs&^conn.features != 0 {
+		return nil
+	}
+	if call.mayWaitForOwnWrites(conn) && c.own.doubted.Load() {
+		return nil
+	}
+	if a.Flags&protocol.FlagBundle != 0 && call.minIndex > conn.shown.Load() { // A bundle cannot wait.
 		return nil
 	}
 	call.needs = a.req.needs

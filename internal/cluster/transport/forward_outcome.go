@@ -154,9 +154,12 @@ func (a *AsyncCall) finish() Waker {
 	return a.To.Replied(a.single[:])
 }
 
-// report passes the outcome to Options.OnRequest, and releases the call's buffer.
+// report notes the outcome, passes it to Options.OnRequest, and releases the call's buffer.
 func (a *AsyncCall) report() {
 	c := a.client
+	if a.Err == nil && a.Reply.Code == protocol.CodeOK {
+		c.noteSuccess(a.Op, a.Reply.Applied)
+	}
 	if c.opts.OnRequest != nil {
 		s := RequestStats{Op: a.Op, Duration: time.Duration(c.now() - a.began), Attempts: a.history.attempts, Err: a.Err}
 		if a.history.node != nil {

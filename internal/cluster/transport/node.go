@@ -80,7 +80,7 @@ func (n *node) dial(ctx context.Context) (*conn, error) {
 	if config := o.TLS.Client(n.addr); config != nil {
 		nc = tlsconn.Client(nc, config)
 	}
-	w, err := greet(ctx, nc, o)
+	w, applied, err := greet(ctx, nc, o)
 	if err == nil {
 		err = n.client.checkCluster(w.ClusterID)
 	}
@@ -88,14 +88,19 @@ func (n *node) dial(ctx context.Context) (*conn, error) {
 		_ = nc.Close() // its error would say nothing that err does not
 		return nil, fmt.Errorf("handshake: %w", tlsconn.Explain(err))
 	}
-	n.greeted(w)
+	n.greeted(w, applied)
 	conn := newConn(n.addr, nc, w, o)
+	conn.shown.Store(applied)
 	conn.node, conn.hedger = n, n.client.hedger
 	return conn, nil
 }
 
 // greeted notes what the node said of itself.
-func (n *node) greeted(w *protocol.Welcome) {
+func (n *node) greeted(w *protocol.Welcome, applied uint64) {
+	n.health.shown.Store(applied)
+	if applied < n.client.own.index.Load() {
+		n.client.own.doubt()
+	}
 	n.welcome.Store(w)
 	n.noteStaleness(w.Stale)
 	n.client.greeted.Store(true)

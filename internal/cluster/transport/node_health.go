@@ -46,6 +46,13 @@ type health struct {
 	silent   atomic.Bool   // it has answered nothing since a read is overdue (retry_hedge.go)
 	until    atomic.Int64  // when a node that is unready may be asked again
 	breakers breakers
+
+	// shown is the highest applied index that the node has shown since its latest handshake.
+	shown atomic.Uint64
+	// askedIndex is the index for which followLaggards last asked the node to wait, and askedAt is
+	// when it did, on the clock of Client.now.
+	askedIndex atomic.Uint64
+	askedAt    atomic.Int64
 }
 
 // noteAnswer notes the applied index of an answer.
@@ -58,11 +65,9 @@ func (n *node) noteAnswer(applied uint64) {
 	if h.applied.Load() != applied {
 		h.applied.Store(applied)
 	}
-	highest := c.applied.Load()
-	for applied > highest && !c.applied.CompareAndSwap(highest, applied) {
-		highest = c.applied.Load()
-	}
-	lag := max(highest, applied) - applied
+	raise(&h.shown, applied)
+	raise(&c.applied, applied)
+	lag := c.applied.Load() - applied
 	if h.lag.Load() != lag {
 		h.lag.Store(lag)
 	}
@@ -95,7 +100,7 @@ func (n *node) grade(call *call, past *attemptHistory) grade {
 // lags reports whether the node is further behind than MaxLag, or than the call allows.
 func (n *node) lags(call *call) bool {
 	h, lag := &n.health, n.client.opts.MaxLag
-	return lag >= 0 && h.lag.Load() > uint64(lag) || call.flags&protocol.FlagAtLeast != 0 && h.applied.Load() < call.minIndex
+	return lag >= 0 && h.lag.Load() > uint64(lag) || h.shown.Load() < call.minIndex
 }
 
 // staleGrade is the grade of a stale node that the call has not tried. A read must not get old data
@@ -162,6 +167,9 @@ func (c *Client) judge(now int64, call *call, fault *Error, h *health, epoch uin
 		return
 	}
 	h.breakers.of(call.op).Leave(epoch, judged[o], now)
+	if fault != nil && call.minIndex > call.askedIndex && h.shown.Load() < call.minIndex {
+		c.own.doubt()
+	}
 	switch {
 	case call.op.Writes():
 	case o == shedding: // a quick refusal is no speed
@@ -194,7 +202,8 @@ func outcomeOf(call *call, fault *Error, waited time.Duration) outcome {
 	if fault == nil {
 		return success
 	}
-	plain := !call.op.Writes() && call.flags&(protocol.FlagAtLeast|protocol.FlagLinearizable) == 0
+	mayWait := call.flags&protocol.FlagLinearizable != 0 || call.minIndex > 0 && !call.indexShown
+	plain := !call.op.Writes() && !mayWait
 	late := plain && waited >= blameAfter && !mayTakeLong(call.op)
 	var refused *protocol.Error
 	switch {

@@ -170,6 +170,7 @@ func (c *Client) runAttempts(ctx context.Context, req *request) (applied uint64,
 	call.began = c.now()
 	c.setDeadline(ctx, call, req)
 	call.applyOptions(&req.opts, req.raw)
+	c.demandOwnWrites(call, req)
 	call.class = req.class
 	call.prepared = req.prepared
 	if req.replies > 1 {
@@ -181,6 +182,7 @@ func (c *Client) runAttempts(ctx context.Context, req *request) (applied uint64,
 		return 0, history, fault
 	}
 	req.respondedBy = history.node
+	c.noteSuccess(req.op, call.header.Applied)
 	return call.header.Applied, history, nil
 }
 
@@ -280,6 +282,9 @@ func (c *Client) attempt(ctx context.Context, call *call, req *request, history 
 	}
 	if req.needs&^conn.features != 0 {
 		return history.fault(call, StageCheck, errTooOld(conn, req.needs), certainlyUnsent)
+	}
+	if call.mayWaitForOwnWrites(conn) {
+		call.minIndex = max(call.askedIndex, min(call.minIndex, c.OwnIndex(ctx)))
 	}
 	history.conn = conn
 	c.limitAttempt(call, history)

@@ -293,6 +293,7 @@ func (h *hedge) run() {
 	hedgeCall.began = c.now()
 	hedgeCall.class = h.req.class
 	hedgeCall.applyOptions(&h.req.opts, &h.raw)
+	hedgeCall.askedIndex = hedgeCall.minIndex
 	c.setDeadline(context.Background(), hedgeCall, &h.req)
 	history := attemptHistory{attempts: 1, recentNodes: [maxAvoided]*node{h.originalConn.node}}
 	n, err := c.route(hedgeCall, &h.req, &history)

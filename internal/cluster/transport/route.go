@@ -84,6 +84,9 @@ func (c *Client) route(call *call, req *request, history *attemptHistory) (n *no
 	if c.single() {
 		return t.nodes[0], nil
 	}
+	if call.minIndex > call.askedIndex {
+		t.followLaggards(call)
+	}
 	var g grade
 	if req.key != "" && !needsMaster {
 		n, g = t.byKey(call, req.key, history)

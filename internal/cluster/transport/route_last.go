@@ -37,7 +37,7 @@ type routeKind struct {
 func (a *AsyncCall) routeKind() (_ routeKind, ok bool) {
 	suitsAnyNode := a.req.key == "" && a.req.needs == 0 && a.req.prepared == nil
 	ok = suitsAnyNode && a.req.class == classQuick && a.Flags&protocol.FlagBundle == 0
-	return routeKind{a.Op, a.Flags, a.MinIndex}, ok
+	return routeKind{a.Op, a.call.flags, a.call.minIndex}, ok
 }
 
 // remember caches the route that pickConn has chosen for a query. It does so only if the node's

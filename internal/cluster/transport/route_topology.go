@@ -9,6 +9,9 @@ import (
 // roleMaster is what the node calls itself that orders writes.
 const roleMaster = "master"
 
+// roleGateway is the role in the Welcome of a gateway.
+const roleGateway = "gateway"
+
 // maxUnlisted bounds the nodes that are known by redirection only.
 const maxUnlisted = 4
 

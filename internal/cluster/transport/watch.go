@@ -77,7 +77,7 @@ func (c *Client) Watch(ctx context.Context, w *protocol.Watch, opts CallOptions)
 	}
 	// The caller's consistency flags apply only to the first page. Later subscriptions demand the
 	// stream's own index.
-	s.resumeOnFailure(CallOptions{Via: opts.Via, User: opts.User, Log: opts.Log}, 0)
+	s.resumeOnFailure(CallOptions{Via: opts.Via, User: opts.User, Log: opts.Log, AnyAge: true}, 0)
 	return s, nil
 }
 

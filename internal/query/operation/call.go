@@ -22,6 +22,9 @@ type Call struct {
 	Each func() error
 	// Prepared is what PREPARE fills in and an execution runs, in the form that the handler names.
 	Prepared any
+	// AtLeast is the applied index that a gateway demands of the node that serves a read. The index
+	// 0 allows data of any age. A node ignores the field, since its caller has waited for the index.
+	AtLeast protocol.Optional[uint64]
 }
 
 // Handler executes a call, and returns the index of the log that its result shows. It keeps nothing

@@ -1,11 +1,14 @@
-// Package relay forwards TCP connections on loopback, over links that a test can freeze or cut.
+// Package relay forwards TCP connections on loopback, over links that a test can delay, freeze or
+// cut.
 package relay
 
 import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 )
 
 // State is what a link does with its connections.
@@ -23,7 +26,11 @@ type Link struct {
 	mutex   sync.Mutex
 	state   State
 	changed chan struct{} // closed by the next Set
+	delay   atomic.Int64
 }
+
+// SetDelay makes the link hold data back for at least a duration, in both directions.
+func (l *Link) SetDelay(d time.Duration) { l.delay.Store(int64(d)) }
 
 // Set changes the state of the link.
 func (l *Link) Set(s State) {
@@ -112,6 +119,7 @@ func (l *Link) pump(ctx context.Context, to, from net.Conn) {
 	buffer := make([]byte, 32<<10)
 	for {
 		n, end := from.Read(buffer)
+		time.Sleep(time.Duration(l.delay.Load()))
 		if !l.await(ctx, Up) {
 			return
 		}

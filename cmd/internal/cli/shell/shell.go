@@ -88,6 +88,7 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	defer s.client.Close()
+	defer s.client.AwaitSpread(ctx)
 	s.names = &names{client: s.client}
 	if o.Streams.In == os.Stdin && progress.OnTerminal(os.Stdin) && progress.OnTerminal(o.Streams.Out) {
 		return s.converse(ctx)

@@ -18,8 +18,9 @@ type Backend struct {
 }
 
 var (
-	_ httpcompat.Backend      = (*Backend)(nil)
-	_ httpcompat.LocalBackend = (*Backend)(nil)
+	_ httpcompat.Backend        = (*Backend)(nil)
+	_ httpcompat.LocalBackend   = (*Backend)(nil)
+	_ httpcompat.IndexedBackend = (*Backend)(nil)
 )
 
 // NewReplyCache gives the endpoints access to the replies that the node keeps.

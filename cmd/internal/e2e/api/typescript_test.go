@@ -70,6 +70,7 @@ func TestTypeScriptClient(t *testing.T) {
 	run(t, app, nil, "node", "example.js")
 	run(t, app, nil, "node", "stale.test.mjs")
 	run(t, app, nil, "node", "dates.test.mjs")
+	run(t, app, nil, "node", "own-writes.test.mjs")
 
 	var nodes []any
 	for _, n := range c.Nodes {
@@ -78,6 +79,7 @@ func TestTypeScriptClient(t *testing.T) {
 	cluster, _ := json.Marshal(map[string]any{"proxy": proxy, "plainProxy": plain, "nodes": nodes})
 	run(t, app, []string{"CLUSTER=" + string(cluster)}, "node", "client.test.mjs")
 	t.Run("tokens", func(t *testing.T) { testTokens(t, app) })
+	t.Run("own writes", func(t *testing.T) { testOwnWrites(t, app) })
 }
 
 // testTokens tests the renewal of tokens with the client that is installed in the directory app.
