@@ -140,6 +140,23 @@ func (b *Block) KeepReported(slot int) {
 	}
 }
 
+// KeepReportedSince removes the members whose current report in a table is dated before a day, or
+// who have none. The table must have no shortcut in Shown.
+func (b *Block) KeepReportedSince(slot int, day int64) {
+	current := b.Current(slot)
+	first := day * protocol.SecondsPerDay
+	var since expr.Bits
+	if current.section.Valid() {
+		since = current.indexed.And(current.section.Since(first))
+	}
+	for i := range current.searched.Rows {
+		if current.found[i].Date >= first {
+			since.Set(i)
+		}
+	}
+	b.Keep(&since)
+}
+
 // Numbers fills dst with the values of an indicator at a place, adjusted for splits. It does not
 // read formulas.
 func (b *Block) Numbers(at expr.Place, column int, dst []float64) []float64 {

@@ -7,6 +7,7 @@ import (
 	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
@@ -34,6 +35,8 @@ import (
 type columnViews struct {
 	// reported caches the set of rows that have a report.
 	reported atomic.Pointer[expr.Bits]
+	// recent caches the last result of rowsReportedSince.
+	recent atomic.Pointer[recentRows]
 	// newest caches the date of the newest report.
 	newest atomic.Pointer[int64]
 	// columns has one entry for each column that the chunk stores, in the chunk's order.
@@ -314,6 +317,28 @@ func reportedRows(c *model.Chunk) *expr.Bits {
 	}
 	views.reported.Store(b)
 	return b
+}
+
+// recentRows are the rows of a chunk whose report is not dated before a day.
+type recentRows struct {
+	day  int64
+	rows expr.Bits
+}
+
+// rowsReportedSince returns the rows of a chunk whose report is not dated before a day.
+func rowsReportedSince(c *model.Chunk, day int64) *expr.Bits {
+	views := viewsOf(c)
+	if r := views.recent.Load(); r != nil && r.day == day {
+		return &r.rows
+	}
+	r := &recentRows{day: day}
+	for row := range reportedRows(c).Rows {
+		if c.Date(row) >= day*protocol.SecondsPerDay {
+			r.rows.Set(row)
+		}
+	}
+	views.recent.Store(r)
+	return &r.rows
 }
 
 // viewsOf returns the views of a chunk, which are attached to the chunk itself. It creates an empty

@@ -62,7 +62,7 @@ func (s *subjectBlock) dropExcluded() {
 		return
 	}
 	if firstDay, limited := u.firstMemberDay(); limited {
-		s.Keep(new(expr.AtLeast(s.headsOf(u.reader.OwnTable(), expr.ReportDate, s.days()), float64(firstDay))))
+		s.dropReportedBefore(firstDay)
 	}
 	if !u.scope.drops.delisted {
 		return
@@ -75,6 +75,20 @@ func (s *subjectBlock) dropExcluded() {
 		if u.dropsAsDelisted(s.Number(i)) {
 			s.Members[i/64] &^= 1 << (i % 64)
 		}
+	}
+}
+
+// dropReportedBefore removes the members whose current report is dated before a day.
+func (s *subjectBlock) dropReportedBefore(day int64) {
+	table := s.universe.reader.OwnTable()
+	switch {
+	case s.tryDirectRead(table):
+		s.KeepReportedSince(table.Slot, day)
+	case table.Shown != nil && s.readsChunk():
+		// The block still has members, so the chunk exists.
+		s.Keep(rowsReportedSince(table.Shown.Chunk(s.Chunk), day))
+	default:
+		s.Keep(new(expr.AtLeast(s.headsOf(table, expr.ReportDate, s.days()), float64(day))))
 	}
 }
 

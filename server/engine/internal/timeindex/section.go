@@ -141,3 +141,22 @@ func (s *Section) Report(row int) series.Report { return s.order.reports[s.curre
 
 // Position returns the position of that report in its series.
 func (s *Section) Position(row int) int { return int(s.order.links[s.current[row]].position) }
+
+// Since returns the rows of Reported whose current report is not dated before a time.
+func (s *Section) Since(date int64) (rows expr.Bits) {
+	dates := s.order.dates
+	k := sort.Search(len(dates), func(k int) bool { return dates[k].date >= date })
+	if k == len(dates) {
+		return rows
+	}
+	// Entries ascend by date, so comparing their numbers compares their dates.
+	lastEarlier := int64(dates[k].first - 1)
+	for word := range rows {
+		var since uint64
+		for _, e := range (*[64]int32)(s.current[64*word:]) {
+			since = since>>1 | uint64(lastEarlier-int64(e))&(1<<63)
+		}
+		rows[word] = since
+	}
+	return rows
+}
