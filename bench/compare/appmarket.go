@@ -135,8 +135,11 @@ func (l *lab) importApp(ctx context.Context, spec appSpec, a *appMarket) (string
 	if dir, ok := l.app.imported[spec]; ok {
 		return dir, nil
 	}
-	dir := l.newDir("market")
-	if err := l.applyCatalogs(ctx, dir, a.file("catalog.yaml"), a.file("application.yaml")); err != nil {
+	dir, application := l.newDir("market"), "application.yaml"
+	if spec.day && l.release != "" && l.release <= release060 {
+		application = freshCatalogFile
+	}
+	if err := l.applyCatalogs(ctx, dir, a.file("catalog.yaml"), a.file(application)); err != nil {
 		return "", err
 	}
 	for _, file := range a.subjectFiles {

@@ -17,21 +17,24 @@ type dateSpan struct {
 
 const (
 	dateStride = 223 // a prime number of days, so that a few requests cover a whole span
-	// maxPasses leaves the last minute of each day to the checks, which repeat their times.
-	maxPasses = protocol.SecondsPerDay - 61
+	// checkSeconds at the end of each day are left to the checks, which repeat their times.
+	checkSeconds = 60
+	maxPasses    = protocol.SecondsPerDay - 1 - checkSeconds
 )
 
 var errNoNewDate = errors.New("the node has been asked about every second of the history; use fewer or shorter rounds")
 
 // at returns the time of request n, in seconds since 1970. A run has more requests than a span has
-// days, so each pass over the days is one second later than the last. Reports are declared at
-// midnight, so peers need only the day.
+// days, so each pass over the days is one second later than the last.
 func (d dateSpan) at(n int64) int64 {
 	return (d.first+n*dateStride%d.days)*protocol.SecondsPerDay + 1 + n/d.days
 }
 
-// checkTime returns a time on the day of request n that a dateSource never returns.
-func (d dateSpan) checkTime(n int64) int64 { return d.at(n%d.days) + maxPasses }
+// checkTime returns the last second of the day of request n, which a dateSource never returns. It
+// stands for the whole day in every release, so peers need only the day.
+func (d dateSpan) checkTime(n int64) int64 {
+	return protocol.DayStart(d.at(n)) + protocol.SecondsPerDay - 1
+}
 
 // dateSource hands out the times of one node's requests. No time repeats, not even between
 // benchmarks whose spans overlap.
@@ -78,16 +81,13 @@ func (n *node) checkDateCache(ctx context.Context, span dateSpan, send datedCall
 	return expectExactDates(ctx, func() (float64, error) { return n.stat(ctx, columnsMetric) }, span, send)
 }
 
-// expectExactDates returns an error if a node shares cached columns between the seconds of a day,
-// because a new date could then hit the cache. It sends each time twice, since a node may admit a
-// date only at its second use. A screen on another day first builds the indexes.
+// expectExactDates returns an error if requests at different seconds of a day fill the column cache
+// for each other, because a new date could then hit the cache. A node may admit a date at its first
+// or its second use. So after two seconds of a day, a third one that is sent twice must still add
+// columns. A screen on another day first builds the indexes.
 func expectExactDates(ctx context.Context, cachedBytes func() (float64, error), span dateSpan, send datedCaller) error {
-	at := span.checkTime(0)
-	nextSecond := func(ctx context.Context) error {
-		at++
-		return errors.Join(send(ctx, at), send(ctx, at))
-	}
-	if err := nextSecond(ctx); err != nil {
+	twice := func(ctx context.Context, at int64) error { return errors.Join(send(ctx, at), send(ctx, at)) }
+	if err := twice(ctx, span.checkTime(0)); err != nil {
 		return err
 	}
 	indexes, err := cachedBytes()
@@ -98,6 +98,9 @@ func expectExactDates(ctx context.Context, cachedBytes func() (float64, error), 
 		bytes, err := cachedBytes()
 		return bytes - indexes, err
 	}
-	at = span.checkTime(1)
-	return expectMisses(ctx, growth, nextSecond)
+	at := span.checkTime(1) - checkSeconds
+	if err := errors.Join(send(ctx, at+1), send(ctx, at+2)); err != nil {
+		return err
+	}
+	return expectMiss(ctx, growth, func(ctx context.Context) error { return twice(ctx, at+3) })
 }

@@ -47,7 +47,20 @@ func writeDayMarket(dir string, o generator.RealisticOptions) (_ *appMarket, err
 		}
 		fmt.Fprintf(statuses, "%s,%s\n", c.Key, status)
 	}
-	return a, errors.Join(os.WriteFile(a.file("status.csv"), statuses.Bytes(), 0o600), os.WriteFile(a.file("application.yaml"), dayCatalog, 0o600))
+	return a, errors.Join(os.WriteFile(a.file("status.csv"), statuses.Bytes(), 0o600), os.WriteFile(a.file("application.yaml"), dayCatalog, 0o600),
+		os.WriteFile(a.file(freshCatalogFile), a.freshCatalog(), 0o600))
+}
+
+// freshCatalogFile replaces application.yaml for the releases that keep overdue stocks by default.
+const freshCatalogFile = "fresh.yaml"
+
+// freshCatalog returns the catalog of the trading day, with the default limit of age spelt out in
+// the screens that name no stocks. The default counts from the market's last day, but fresh counts
+// from today.
+func (a *appMarket) freshCatalog() []byte {
+	const overdueDays = 14
+	days := overdueDays + (protocol.DayStart(time.Now().Unix())-a.LastDay())/protocol.SecondsPerDay
+	return bytes.ReplaceAll(dayCatalog, []byte("among:"), fmt.Appendf(nil, "fresh: %dd\n        among:", days))
 }
 
 // dayNode is the node of the trading day, which requires tokens.

@@ -52,6 +52,15 @@ type Current struct {
 // current reports must then be searched for, in the series or in the time index.
 func (t *Table) Past() bool { return t.Shown == nil && (t.To != series.Latest || t.Filter.HasKnown) }
 
+// RequestedKnown returns the query's limit on declare dates, before a time of day was reduced to
+// the last finished day. It is 0 if the limit hides no report.
+func (t *Table) RequestedKnown() int64 {
+	if !t.Filter.HasKnown {
+		return 0
+	}
+	return t.reader.KnownIn(t.Slot).Seconds
+}
+
 // open returns a cursor on a subject's series, which the caller must release. The cursor is empty
 // if the subject has no series or the query has failed.
 func (t *Table) open(number uint32) series.Cursor {

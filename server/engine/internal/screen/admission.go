@@ -18,6 +18,9 @@ import (
 // For example, the first screen at 2020-03-31 reads a quarterly table from the time index, and only
 // notes the date. The second screen at that date fills derived columns, which the third screen
 // finds in the cache.
+//
+// Different times of a day are different dates here, even if they see the same reports. A program
+// that screens at the time of each of its trades therefore evicts nothing.
 
 // recentUses is a hash table of the dates and functions that recent queries have used. It stores
 // only their hashes, one in each bucket. If a collision overwrites a hash, the admission of that
@@ -87,7 +90,7 @@ func (a *admissionPolicy) bypassesCache(table *pit.Table) bool {
 	bypass := table.Indexable() || table.Rules().Daily && a.dates.sweep == nil
 	// The table can do without the cache, but enters it if an earlier query has read this date.
 	if bypass && a.dates.caches() {
-		date := [...]int64{int64(table.Slot), table.To, table.Filter.Known}
+		date := [...]int64{int64(table.Slot), table.To, table.RequestedKnown()}
 		usedBefore := a.noteUse(maphash.Comparable(useSeed, date))
 		bypass = !usedBefore
 	}
