@@ -337,7 +337,11 @@ func (c *compiler) compileItem(i int, ctx evalContext) (compiledValue, error) {
 		return c.missingValue(Condition, ctx), nil
 	}
 	if item.Where && root.isConditionFormula() {
-		return c.conditionFormula(root, ctx)
+		v, err := c.conditionFormula(root, ctx)
+		if err != nil {
+			return v, err
+		}
+		return c.withoutOddSpans(root, v, ctx, nil), nil
 	}
 	v, err := c.compileNode(root, ctx)
 	if err != nil {
@@ -350,7 +354,7 @@ func (c *compiler) compileItem(i int, ctx evalContext) (compiledValue, error) {
 		err = c.fail(root, ErrType, "found a value that varies within a group, expected an aggregate such as median(pe) or count()")
 	case item.Key && v.typ == Set:
 		v.typ, v.id = Text, c.emit(ctx, codeFirstText, Text, v.id)
-	case item.Key:
+	case item.Key, item.Where:
 		v = c.withoutOddSpans(root, v, ctx, nil)
 	}
 	return v, err

@@ -104,6 +104,10 @@ func (e *explainer) addPart(n *node, r route, depth int) error {
 	if err != nil {
 		return err
 	}
+	if depth == 0 && e.items[e.item].Where {
+		// The whole condition decides whether the subject passes, so it must equal the screen's.
+		v = e.withoutOddSpans(n, v, r.ctx, nil)
+	}
 	n = e.asSingleQuarter(n, r.ctx)
 	i := e.openPart(n, v, depth)
 	if place, ok := e.reportOf(n); ok {

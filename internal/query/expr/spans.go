@@ -398,23 +398,3 @@ func (c *compiler) testedSpans(n *node) func(Table, Kind) bool {
 	own := c.ownTableAt(n)
 	return func(table Table, kind Kind) bool { return table == own && tests.Settles(kind) }
 }
-
-// withoutOddSpans makes a value that subjects are compared by missing if it depends on the span of
-// a report whose type is among Catalog.OddTypes. n is the expression of the value, and isSettled,
-// which may be nil, exempts flows.
-func (c *compiler) withoutOddSpans(n *node, v compiledValue, ctx evalContext, isSettled func(Table, Kind) bool) compiledValue {
-	if v.typ != Number {
-		return v
-	}
-	for _, p := range c.spansOf(n).dimension {
-		if isSettled != nil && isSettled(p.table, p.kind) {
-			continue
-		}
-		for _, name := range c.catalog.OddTypes(p.table.Slot) {
-			reportType := c.compileAttribute(ReportType, p.table, ctx)
-			odd := c.emitInstruction(ctx, instruction{code: codeImmediateText, bank: bankTexts, text: name})
-			v.id = c.emitSelect(ctx, Number, c.emit(ctx, codeEqualText, Condition, reportType.id, odd), missingRegister, v.id)
-		}
-	}
-	return v
-}

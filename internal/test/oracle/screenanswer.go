@@ -22,7 +22,7 @@ func (s *screened) answer(r *protocol.ScreenResult) {
 		r.Universe++
 		var verdict any = true
 		if s.where != nil {
-			verdict = judge.Value(s.where, of)
+			verdict = judge.Key(s.where, of)
 		}
 		if verdict == true {
 			verdict = s.filtered(func(column int) any { return judge.Value(s.shows[column], of) })

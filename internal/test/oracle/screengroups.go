@@ -35,7 +35,7 @@ func (m *Model) groupsAt(q *protocol.Groups, l *protocol.GroupList) error {
 		return err
 	}
 	matches := slices.DeleteFunc(slices.Clone(s.world.Subjects), func(of *screen.Subject) bool {
-		return s.where != nil && s.judge(s.world).Value(s.where, of) != true
+		return s.where != nil && s.judge(s.world).Key(s.where, of) != true
 	})
 	*l = protocol.GroupList{Applied: m.applied, Universe: len(s.world.Subjects), Total: len(matches)}
 	groups, keys, grouping := map[string][]*screen.Subject{}, map[string]any{}, s.judge(s.world.Among(matches))
@@ -117,22 +117,22 @@ func (m *Model) Explain(q *protocol.Explain, e *protocol.Explanation) error {
 	of := s.subject(q.Subject)
 	if out, excluded := s.excluded[of]; excluded {
 		e.Member, e.Reported, e.ExcludedBy = false, true, out.option
-		s.explain(e, out.option, s.judge(out.world).Parts(out.condition, of))
+		s.explain(e, out.option, s.judge(out.world).Parts(out.condition, of, true))
 		return nil
 	}
 	if !slices.Contains(s.world.Subjects, of) {
 		return nil
 	}
 	judge := s.judge(s.world)
-	e.Reported, e.Passes = true, s.where == nil || judge.Value(s.where, of) == true
+	e.Reported, e.Passes = true, s.where == nil || judge.Key(s.where, of) == true
 	if s.where != nil {
-		s.explain(e, "where", judge.Parts(s.where, of))
+		s.explain(e, "where", judge.Parts(s.where, of, true))
 	}
 	for i, x := range s.sorts {
-		s.explain(e, fmt.Sprintf("sort key %d", i+1), judge.Parts(x, of))
+		s.explain(e, fmt.Sprintf("sort key %d", i+1), judge.Parts(x, of, false))
 	}
 	for i, x := range s.shows {
-		s.explain(e, fmt.Sprintf("column %q", cmp.Or(q.Columns[i].As, q.Columns[i].Of)), judge.Parts(x, of))
+		s.explain(e, fmt.Sprintf("column %q", cmp.Or(q.Columns[i].As, q.Columns[i].Of)), judge.Parts(x, of, false))
 	}
 	return nil
 }

@@ -237,7 +237,7 @@ func (s *screened) narrow() {
 	}
 	if s.among != nil {
 		s.exclude("among", func(of *screen.Subject) (*screen.Expression, bool) {
-			return s.among, s.judge(s.world).Value(s.among, of) != true
+			return s.among, s.judge(s.world).Key(s.among, of) != true
 		})
 		s.world.OnDay = s.onDay(s.among)
 	}

@@ -73,7 +73,7 @@ func (c *check) where(m *Model, text string, v *view, timestamp protocol.Instant
 		s.ranked = keys
 		s.describe(keys)
 		for _, of := range s.world.Subjects {
-			if s.judge(s.world).Value(s.where, of) == true {
+			if s.judge(s.world).Key(s.where, of) == true {
 				kept = append(kept, of.Texts["subject"])
 			}
 		}

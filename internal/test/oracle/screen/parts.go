@@ -15,11 +15,14 @@ type Part struct {
 }
 
 // Parts returns all parts of an expression for a subject, each before those inside it. Literals
-// have none.
-func (e Evaluator) Parts(x *Expression, of *Subject) []*Part {
+// have none. isCondition is true for the condition of a screen.
+func (e Evaluator) Parts(x *Expression, of *Subject, isCondition bool) []*Part {
 	root := e.top(of).part(x.root, 0)
 	if root == nil {
 		return nil
+	}
+	if isCondition {
+		root.Value = e.Key(x, of)
 	}
 	root.blame(true)
 	return root.list(nil)

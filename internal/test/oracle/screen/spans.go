@@ -18,7 +18,8 @@ type Spans struct {
 	// FlowsDiffer and TotalsDiffer are true if the values of the kinds flow and ytd may cover
 	// different numbers of months.
 	FlowsDiffer, TotalsDiffer bool
-	// IsOdd reports whether a report type is left out of sorts and functions of the universe.
+	// IsOdd reports whether a report type is left out of conditions, sorts and functions of the
+	// universe.
 	IsOdd func(reportType string) bool
 }
 
@@ -323,18 +324,24 @@ func (w *World) Differing(e *Expression) []Dependence {
 	})
 }
 
-// compared returns the value of a term by which subjects are compared. It is missing if it depends
-// on the length of a report of an odd type. group is the expression after "by =", or nil.
+// compared returns the value of a term by which subjects are selected or compared. It is missing if
+// it depends on the length of a report of an odd type. group is the expression after "by =", or
+// nil.
 func (r row) compared(t, group *term) any {
 	value := r.eval(t)
-	for _, s := range r.world.lengths(t).scales {
-		isOdd, report := r.world.Spans[s.table].IsOdd, r.in(s.table).report
-		if isOdd != nil && report != nil && isOdd(report.Texts["report_type"]) && (group == nil || !r.world.separates(group)(s.table, s.kind)) {
+	l := r.world.lengths(t)
+	l.matter(l.scales, InCondition)
+	if group != nil {
+		l.forget(r.world.separates(group))
+	}
+	for d := range l.matters {
+		isOdd, report := r.world.Spans[d.Table].IsOdd, r.in(d.Table).report
+		if d.Matter == InCondition && isOdd != nil && report != nil && isOdd(report.Texts["report_type"]) {
 			return nil
 		}
 	}
 	return value
 }
 
-// Key is Value for a sort key.
+// Key is Value for a sort key or a condition.
 func (e Evaluator) Key(x *Expression, of *Subject) any { return e.top(of).compared(x.root, nil) }
