@@ -151,15 +151,20 @@ groups:
           summary: "{{ $labels.instance }} rejects writes because its disk is full"
           meaning: Free space is below the reserve.
           action: See [a full disk](docs/operate/recovery.md#a-full-disk).
+      # Each of three hours must confirm the rate, so that one large import is no trend.
       - alert: KamaitachiDiskFillsUp
         expr: |-
-          (predict_linear(kamaitachi_disk_free_bytes[6h], 86400) < kamaitachi_disk_reserve_bytes)
+          (
+            kamaitachi_disk_free_bytes + 86400 * deriv(kamaitachi_disk_free_bytes[1h]) < kamaitachi_disk_reserve_bytes
+            and kamaitachi_disk_free_bytes + 86400 * deriv(kamaitachi_disk_free_bytes[1h] offset 1h) < kamaitachi_disk_reserve_bytes
+            and kamaitachi_disk_free_bytes + 86400 * deriv(kamaitachi_disk_free_bytes[1h] offset 2h) < kamaitachi_disk_reserve_bytes
+          )
           * on (job, instance) group_left (cluster, cluster_id) kamaitachi:target
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: "the disk of {{ $labels.instance }} will be full within a day"
-          meaning: At the rate of the last six hours, the disk fills within a day.
+          meaning: At the rate of each of the last three hours, the disk fills within a day.
           action: Enlarge it, or take a backup and delete old reports.
       - alert: KamaitachiDiskSlow
         expr: (kamaitachi_disk_slow == 1) * on (job, instance) group_left (cluster, cluster_id) kamaitachi:target

@@ -465,3 +465,23 @@ tests:
           - {labels: '{alertname="KamaitachiClockWrong",cluster="main",host="a"}', value: 1}
           - {labels: '{alertname="KamaitachiClockWrong",cluster="other",host="x"}', value: 1}
           - {labels: '{alertname="KamaitachiTableDelayed",cluster="other",table="px"}', value: 1}
+  # One disk keeps losing 1 GB an hour. A new node and an old node each import 10 GB in half an hour.
+  - interval: 5m
+    input_series:
+      - {series: 'up{instance="filling"}', values: 1x96}
+      - {series: 'kamaitachi_info{instance="filling",cluster="main",role="standalone"}', values: 1x96}
+      - {series: 'kamaitachi_disk_reserve_bytes{instance="filling"}', values: 1e9x96}
+      - {series: 'kamaitachi_disk_free_bytes{instance="filling"}', values: 20e9-83e6x96}
+      - {series: 'up{instance="new"}', values: 1x96}
+      - {series: 'kamaitachi_info{instance="new",cluster="new",role="standalone"}', values: 1x96}
+      - {series: 'kamaitachi_disk_reserve_bytes{instance="new"}', values: 1e9x96}
+      - {series: 'kamaitachi_disk_free_bytes{instance="new"}', values: 20e9-2e9x5 10e9x90}
+      - {series: 'up{instance="old"}', values: 1x96}
+      - {series: 'kamaitachi_info{instance="old",cluster="old",role="standalone"}', values: 1x96}
+      - {series: 'kamaitachi_disk_reserve_bytes{instance="old"}', values: 1e9x96}
+      - {series: 'kamaitachi_disk_free_bytes{instance="old"}', values: 20e9x47 20e9-2e9x5 10e9x42}
+    promql_expr_test:
+      - expr: group by (instance) (count_over_time(ALERTS{alertname="KamaitachiDiskFillsUp",alertstate="firing"}[8h]))
+        eval_time: 8h
+        exp_samples:
+          - {labels: '{instance="filling"}', value: 1}
