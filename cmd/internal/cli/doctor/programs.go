@@ -43,7 +43,7 @@ func (o *Options) programs(r *Report) (all []*program) {
 			continue
 		}
 		p := &program{subject: s, conf: c}
-		p.web = newWeb(p)
+		p.web = newWeb(p, o.Timeout)
 		p.find()
 		all = append(all, p)
 	}
@@ -117,8 +117,6 @@ func (p *program) examine(ctx context.Context, timeout time.Duration) {
 		found, cure, _ := strings.Cut(warning, "; ")
 		p.warn("configuration", cure, "%s", found)
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 	if p.conf.Server.Mode == conf.Gateway {
 		p.runs = p.web.isGateway(ctx)
 		if p.runs {
@@ -138,7 +136,7 @@ func (p *program) examine(ctx context.Context, timeout time.Duration) {
 		p.ready(ctx)
 	}
 	if p.conf.OnJetStream() {
-		p.jetStream(ctx)
+		p.jetStream(ctx, timeout)
 	}
 	if p.runs && p.conf.Server.Mode == conf.Standalone {
 		p.ownFeeds(ctx, timeout)

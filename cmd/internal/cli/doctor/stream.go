@@ -21,7 +21,9 @@ const (
 )
 
 // jetStream checks the node's stream with its credentials, whether it runs or not.
-func (p *program) jetStream(ctx context.Context) {
+func (p *program) jetStream(ctx context.Context, timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	d, err := noded.OpenDriver(p.conf, slog.New(slog.DiscardHandler))
 	if err != nil {
 		p.fault("jetstream", err, "correct the files in [jetstream]")

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 )
@@ -17,10 +18,13 @@ type web struct {
 	addr   string // of the program itself; "" = it has no port that is known
 	scheme string
 	store  *certs.Store // nil = without TLS
+	// timeout applies to each request alone, so that slow checks of this machine do not make a
+	// healthy program look silent.
+	timeout time.Duration
 }
 
-func newWeb(p *program) *web {
-	w := &web{scheme: "http"}
+func newWeb(p *program, timeout time.Duration) *web {
+	w := &web{scheme: "http", timeout: timeout}
 	if s := &p.conf.Server; s.Port.Fixed() {
 		host := s.Bind
 		if ip := net.ParseIP(host); ip == nil || ip.IsUnspecified() {
@@ -50,7 +54,7 @@ func (w *web) get(ctx context.Context, addr, path string) (text string, err erro
 	if w.store != nil {
 		config = w.store.Client(addr)
 	}
-	by := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: config}}
+	by := &http.Client{Timeout: w.timeout, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: config}}
 	q, err := http.NewRequestWithContext(ctx, http.MethodGet, w.scheme+"://"+addr+path, nil)
 	if err != nil {
 		return "", err
