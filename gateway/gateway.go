@@ -24,6 +24,7 @@ type Gateway struct {
 	o        Options
 	link     link // to all nodes
 	members  *members
+	roll     roll
 	subjects *subjectInterner
 	watches  *watch.Hub
 	front    *front                       // nil without Options.Listen

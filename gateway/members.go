@@ -70,8 +70,11 @@ func (m *members) note(list []transport.Member) {
 }
 
 // at returns the node at an address, or nil.
-func (m *members) at(addr string) *peer {
-	for _, p := range m.all() {
+func (m *members) at(addr string) *peer { return peerAt(m.all(), addr) }
+
+// peerAt returns the first of some nodes that has an address, or nil.
+func peerAt(peers []*peer, addr string) *peer {
+	for _, p := range peers {
 		if p.addr == addr {
 			return p
 		}

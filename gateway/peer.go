@@ -97,6 +97,7 @@ func (g *Gateway) probe(ctx context.Context, connected <-chan struct{}) {
 			return nil
 		})
 		g.followDelays(ctx, peers, pongs)
+		g.followMembers(ctx, peers)
 		select {
 		case <-t.C:
 		case <-g.members.changed:

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -24,7 +25,8 @@ func (g *Gateway) Stats(ctx context.Context) (httpcompat.Stats, error) {
 
 // Cluster returns a row for each node, and the cluster's figures.
 func (g *Gateway) Cluster(ctx context.Context) (httpcompat.Stats, error) {
-	peers := g.members.all()
+	listed := g.members.all()
+	peers := slices.Concat(listed, g.roll.absent(listed))
 	names := make([]string, len(peers))
 	for i, p := range peers {
 		names[i] = p.name
@@ -38,7 +40,10 @@ func (g *Gateway) Cluster(ctx context.Context) (httpcompat.Stats, error) {
 	brief, cancel := context.WithTimeout(ctx, awayWait)
 	defer cancel()
 	return ClusterStats("gateway", g.started, names, func(i int) (protocol.StatList, error) {
-		if away[peers[i].addr] {
+		switch {
+		case i >= len(listed):
+			return nil, errUnlisted
+		case away[peers[i].addr]:
 			return g.statsOf(brief, peers[i])
 		}
 		return g.statsOf(ctx, peers[i])

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -346,7 +345,7 @@ func (e *exchange) judge() breaker.Outcome {
 		if e.access.endUser != nil && e.endpoint.op == protocol.OpWatch { // a gateway may have waited for the user's own slow watches
 			return breaker.Nothing
 		}
-		if slices.ContainsFunc(e.h.backend.Ready(e.h.base), func(c Check) bool { return c.Err != nil && !c.Minor }) {
+		if Failure(e.h.backend.Ready(e.h.base)) != nil {
 			return breaker.Nothing
 		}
 		return breaker.Failure

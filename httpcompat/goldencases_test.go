@@ -172,6 +172,7 @@ func operationGoldens() []goldenCase {
 		{"health", "GET", "/health", "", nil},
 		{"health_head", "HEAD", "/health", "", nil},
 		{"health_gateway", "GET", "/health/", "", asGateway},
+		{"health_not", "GET", "/health", "", unready},
 		{"livez", "GET", "/livez", "", nil},
 		{"readyz", "GET", "/readyz", "", nil},
 		{"readyz_verbose", "GET", "/readyz?verbose", "", func(b *modelBackend) { b.checks = []Check{{Name: "data"}, {Name: "replication"}} }},

@@ -27,6 +27,11 @@ func PrintReady(w io.Writer, pairs ...string) {
 	fmt.Fprintln(w, child.ReadyPrefix, strings.Join(pairs, " "))
 }
 
+// PrintWaiting prints the addresses of a program that listens, but cannot serve yet.
+func PrintWaiting(w io.Writer, pairs ...string) {
+	fmt.Fprintln(w, child.WaitingPrefix, strings.Join(pairs, " "))
+}
+
 // UntilInputEnds returns a context that ends when in does. A parent process holds the other end of
 // it.
 func UntilInputEnds(ctx context.Context, in io.Reader) (context.Context, context.CancelFunc) {

@@ -39,7 +39,7 @@ func TestStartingNodeReportsThatItWaitsForEtcd(t *testing.T) {
 	url := "http://" + addr[:strings.Index(addr, `"`)]
 	p.awaitLine(t, "waits to learn which cluster to join")
 
-	for path, want := range map[string]int{"/livez": 200, "/health": 200, "/stats": 200, "/metrics": 200, "/readyz": 503} {
+	for path, want := range map[string]int{"/livez": 200, "/health": 503, "/stats": 200, "/metrics": 200, "/readyz": 503} {
 		if status, body := get(t, url+path); status != want {
 			t.Errorf("%s of a node that waits: %d %s, want %d", path, status, body, want)
 		}

@@ -2,7 +2,8 @@
 // benchmarks, demonstrations and tests.
 //
 // A child prints the line "ready name=host:port ..." on standard output once it answers, and ends
-// when its standard input closes, hence also when its parent dies.
+// when its standard input closes, hence also when its parent dies. A node that listens, but must
+// wait for its cluster, first prints the same line with the word "waiting".
 package child
 
 import (
@@ -19,8 +20,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/term/termtext"
 )
 
-// ReadyPrefix begins the line by which a child says that it answers; name=address pairs follow.
-const ReadyPrefix = "ready"
+// These words begin the lines by which a child says that it listens; name=address pairs follow.
+const (
+	ReadyPrefix   = "ready"   // It serves requests.
+	WaitingPrefix = "waiting" // It cannot serve yet.
+)
 
 // ErrEnded is returned by Start if the child ended before it was ready.
 var ErrEnded = errors.New("it exited before it was ready; see its standard error")
@@ -44,7 +48,8 @@ type Process struct {
 	done  chan error
 }
 
-// Start starts program with args and waits until it is ready.
+// Start starts program with args and waits until it listens. The nodes of a cluster become ready
+// only together, which AwaitReady waits for.
 func Start(ctx context.Context, o Options, program string, args ...string) (*Process, error) {
 	if o.Wait == 0 {
 		o.Wait = DefaultWait
@@ -89,27 +94,29 @@ func (p *Process) name() string {
 	return p.cmd.Path
 }
 
-// scanReady passes on the addresses of the ready line, or nil if there is none, and discards the
-// rest.
+// scanReady passes on the result of ScanAddrs, and discards the rest of the output.
 func scanReady(r io.Reader, ready chan<- map[string]string) {
+	ready <- ScanAddrs(r)
+	_, _ = io.Copy(io.Discard, r) // The pipe only fails when the child has ended.
+}
+
+// ScanAddrs reads the output of a child up to the line that says that it listens, and returns the
+// addresses of that line by name. It returns nil if there is no such line.
+func ScanAddrs(r io.Reader) map[string]string {
 	lines := bufio.NewScanner(r)
-	found := false
 	for lines.Scan() {
 		words := strings.Fields(lines.Text())
-		if found || len(words) == 0 || words[0] != ReadyPrefix {
+		if len(words) == 0 || words[0] != ReadyPrefix && words[0] != WaitingPrefix {
 			continue
 		}
-		found = true
 		addrs := map[string]string{}
 		for _, w := range words[1:] {
 			name, addr, _ := strings.Cut(w, "=")
 			addrs[name] = addr
 		}
-		ready <- addrs
+		return addrs
 	}
-	if !found {
-		ready <- nil
-	}
+	return nil
 }
 
 // PID returns the process id.

@@ -210,6 +210,9 @@ func Ask(address, method, path, body string) (status int, answer string) {
 	return r.StatusCode, string(text)
 }
 
+// Output returns what the node has printed on its standard output since its last start.
+func (n *Node) Output() string { return n.p.output.String() }
+
 // Ready reports whether /readyz succeeds.
 func (n *Node) Ready() bool {
 	if !n.Running() {

@@ -1,7 +1,6 @@
 package clustertest
 
 import (
-	"bufio"
 	"flag"
 	"fmt"
 	"io"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/term/child"
 	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
+	"github.com/kamaitachi/kamaitachi/internal/test/testlog"
 )
 
 // builds are the programs that were built, by the names of their files.
@@ -131,6 +131,8 @@ type process struct {
 	stdin io.Closer
 	ready chan map[string]string // receives the addresses at which it listens; closed after its output ends
 	ended chan struct{}          // closed when it has ended
+	// output is what it has printed on its standard output.
+	output testlog.Log
 }
 
 // launch starts the program and appends its standard error to a file. env is added to the
@@ -155,25 +157,14 @@ func launch(program, log string, env []string, args ...string) (*process, error)
 	if err := p.cmd.Start(); err != nil {
 		return nil, err
 	}
-	go p.read(out)
+	go p.read(io.TeeReader(out, &p.output))
 	return p, nil
 }
 
-// read waits for the ready line and the end of the process.
+// read waits for the line with the addresses, and for the end of the process.
 func (p *process) read(out io.Reader) {
-	lines := bufio.NewScanner(out)
-	for lines.Scan() {
-		words := strings.Fields(lines.Text())
-		if len(words) == 0 || words[0] != child.ReadyPrefix {
-			continue
-		}
-		addrs := map[string]string{}
-		for _, w := range words[1:] {
-			name, addr, _ := strings.Cut(w, "=")
-			addrs[name] = addr
-		}
+	if addrs := child.ScanAddrs(out); addrs != nil {
 		p.ready <- addrs
-		break
 	}
 	close(p.ready)
 	io.Copy(io.Discard, out)

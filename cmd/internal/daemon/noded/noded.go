@@ -79,17 +79,8 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 		return damageHint(memoryHint(err, c), c)
 	}
 	n.Follow(r)
-	log.Info("the node is serving", "at", n.Addrs, "data", o.Dir, "applied", n.node.Applied())
-	announce(r, s, &n.Fronts)
+	defer n.announce(ctx, r, s.Out, o.Dir)()
 	return n.serve(ctx, s.Env, log)
-}
-
-// announce tells whoever started the node that it is ready.
-func announce(r *daemon.Running, s command.Streams, f *daemon.Fronts) {
-	daemon.PrintReady(s.Out, f.Addrs...)
-	if r.Ready != nil {
-		r.Ready(f)
-	}
 }
 
 // CheckDataDir returns an error if the data directory is a database file, or if it is new only
@@ -208,6 +199,7 @@ type ports struct {
 type running struct {
 	daemon.Fronts
 	node      *server.Node
+	backend   *nodehttp.Backend
 	member    *membership.Membership // nil = standalone
 	forwarder *nodehttp.Forwarder    // nil = standalone
 }
@@ -257,6 +249,7 @@ func open(o server.Options, c *conf.Config, m *membership.Membership, p *ports) 
 func (r *running) listen(o server.Options, c *conf.Config, p *ports) error {
 	r.AddNative(r.node.Addr(), p.Ports)
 	backend := &nodehttp.Backend{Node: r.node, Forwarder: r.forwarder}
+	r.backend = backend
 	if replication := r.node.Replication(); replication != "" {
 		r.Addrs = append(r.Addrs, "replication="+replication)
 	}
