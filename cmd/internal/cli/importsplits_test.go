@@ -167,6 +167,15 @@ func TestARetentionKeepsSplits(t *testing.T) {
 	expect("copy")
 }
 
+func TestARetentionKeepsASplitThatACorrectionInherits(t *testing.T) {
+	s := newScript(t)
+	s.pipe("subject,report_date,declare_date,close,split\nA,2024-03-14,2024-03-14,160,\nA,2024-03-15,2024-03-15,40,4\n"+
+		"A,2024-03-15,2024-03-20,41,\nA,2024-08-30,2024-08-30,40,\n", 0, "import - -create -table px -cadence day")
+	s.ok("catalog set -table px -splits px.split -amendments merge close=per_share")
+	s.ok("catalog set -table px -keep 90d -yes")
+	s.ok("export -table px", "A,2024-03-15,", ",,4\n", "!2024-03-14")
+}
+
 func TestAnImportMakesTheSettingsThatASplitShows(t *testing.T) {
 	const before, after = "A,2024-03-13,160,10,\nA,2024-03-14,160,10,\n", "A,2024-03-15,40,40,4\nA,2024-03-18,40,40,\n"
 	const header = "subject,report_date,close,volume,split\n"

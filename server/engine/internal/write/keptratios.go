@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
@@ -12,6 +13,39 @@ import (
 // counts remains, and it loses its other values: an old price among missing days would be read as
 // the price of those days. Such a report depends on no other, so only a new report before the
 // cutoff, or a change of the catalog, can make it expire later.
+
+// ratioRule says which values of a table are split ratios that a retention keeps.
+type ratioRule struct {
+	columns []int // It is the result of keptRatios.
+	// merges is true if amendments inherit values. A draft has the reports as filed, so it must
+	// derive an inherited ratio itself.
+	merges bool
+}
+
+func (d *draft) ratioRule(slot int, columns []int) ratioRule {
+	return ratioRule{columns, d.next.Catalog().Table(slot).Amendments == protocol.AmendmentsMerge}
+}
+
+// value returns what the report at a position has filed or inherited in a column.
+func (r ratioRule) value(s series.Cursor, position, column int) float64 {
+	own := s.Value(position, column)
+	if !r.merges || !protocol.IsMissing(own) {
+		return own
+	}
+	report := s.Report(position)
+	_, end := s.Between(report.Date, report.Date)
+	var from model.Inheritance
+	var inherited []float64
+	for i := int(end) - 1; i >= position; i-- {
+		if earlier := s.Report(i); earlier.Type() == report.Type() {
+			inherited, _ = from.Next(report.Date, earlier.DeclareDate(), []float64{s.Value(i, column)})
+		}
+	}
+	if inherited == nil {
+		return own
+	}
+	return inherited[0]
+}
 
 // keptRatios returns the columns of a table that the current write does not expire.
 func (d *draft) keptRatios(slot int) (columns []int) {
@@ -51,11 +85,11 @@ type keptReport struct {
 	ratios   []float64
 }
 
-// expiryOf returns what expires of a series. ratios is the result of keptRatios.
-func expiryOf(s series.Cursor, cutoff int64, ratios []int) (e expiry) {
+// expiryOf returns what expires of a series.
+func expiryOf(s series.Cursor, cutoff int64, ratios ratioRule) (e expiry) {
 	for first := s.Search(cutoff - 1); first < s.Len(); {
 		end := s.Len()
-		if len(ratios) > 0 {
+		if len(ratios.columns) > 0 {
 			end = s.Search(protocol.DayStart(s.Date(first)) - 1)
 		}
 		kept := ratiosOfDay(s, first, end, ratios)
@@ -77,21 +111,21 @@ func expiryOf(s series.Cursor, cutoff int64, ratios []int) (e expiry) {
 
 // ratiosOfDay returns the reports whose splits count, among those of a day at the positions
 // [first, end). In each column, that is the latest positive ratio that is not superseded.
-func ratiosOfDay(s series.Cursor, first, end int, ratios []int) (kept []keptReport) {
+func ratiosOfDay(s series.Cursor, first, end int, ratios ratioRule) (kept []keptReport) {
 	var all series.Filter
-	for i, column := range ratios {
+	for i, column := range ratios.columns {
 		position := s.NextVisible(first, end, &all)
-		for position < end && !(s.Value(position, column) > 0) {
+		for position < end && !(ratios.value(s, position, column) > 0) {
 			position = s.NextVisible(position+1, end, &all)
 		}
-		if position >= end || !protocol.IsSplit(s.Value(position, column)) {
+		if position >= end || !protocol.IsSplit(ratios.value(s, position, column)) {
 			continue
 		}
 		at := slices.IndexFunc(kept, func(k keptReport) bool { return k.position == position })
 		if at < 0 {
-			at, kept = len(kept), append(kept, keptReport{position, slices.Repeat([]float64{protocol.Missing}, len(ratios))})
+			at, kept = len(kept), append(kept, keptReport{position, slices.Repeat([]float64{protocol.Missing}, len(ratios.columns))})
 		}
-		kept[at].ratios[i] = s.Value(position, column)
+		kept[at].ratios[i] = ratios.value(s, position, column)
 	}
 	return kept
 }
@@ -119,7 +153,7 @@ func (d *draft) expireSeries(slot int, n uint32, cutoff int64, ratios []int, don
 	if err != nil || !s.Exists() {
 		return err
 	}
-	e, t := expiryOf(s, cutoff, ratios), d.next.Catalog().Table(slot)
+	e, t := expiryOf(s, cutoff, d.ratioRule(slot, ratios)), d.next.Catalog().Table(slot)
 	put := protocol.Put{Table: t.Name}
 	for _, kept := range e.again {
 		r := d.reportAt(s, kept.position, d.next.Key(n))

@@ -156,7 +156,7 @@ func (d *draft) findExpired(slot int, r *retained, cutoff int64) {
 	r.due, r.dueAt, r.floor = nil, cutoff, series.Latest
 	d.eachSeries(slot, func(n uint32, s series.Cursor) bool {
 		oldest := s.Date(s.Len() - 1)
-		if oldest < cutoff && len(r.ratios) > 0 && len(expiryOf(s, cutoff, r.ratios).gone) == 0 {
+		if oldest < cutoff && len(r.ratios) > 0 && len(expiryOf(s, cutoff, d.ratioRule(slot, r.ratios)).gone) == 0 {
 			oldest = cutoff
 		}
 		if r.floor = min(r.floor, oldest); oldest < cutoff {
@@ -219,7 +219,7 @@ func (d *draft) countExpired(slot int, keep protocol.Retention) (done protocol.R
 		return done
 	}
 	d.eachSeries(slot, func(_ uint32, s series.Cursor) bool {
-		e := expiryOf(s, cutoff, ratios)
+		e := expiryOf(s, cutoff, d.ratioRule(slot, ratios))
 		if len(e.gone) > 0 {
 			done.Subjects++
 		}
