@@ -30,7 +30,8 @@ func (j *job) query() error {
 		return err
 	}
 	var key string
-	if j.x == nil && reads.NeedsCensus() {
+	// A notice of overdue reports also depends on whether the table holds events.
+	if j.x == nil && (reads.NeedsCensus() || protocol.WantsNotices(p.query)) {
 		key = j.planCensus(&reads, nil)
 	}
 	if err := j.takeCensus(key, nil, nil); err != nil {
