@@ -582,13 +582,14 @@ sets:
       - {name: kdj_d, title: "D of KDJ (9, 3, 3)", format: "0.0", span: 69d, is: "rma({kdj_k}, 3d)"}
       - {name: kdj_j, title: "J of KDJ (9, 3, 3)", format: "0.0", is: "3 * {kdj_k} - 2 * {kdj_d}"}
 
+  # The latest trading day is the latest that most stocks have, so that a few early trades do not cut the list.
   - name: movers
     title: a saved screen of the largest moves of the latest trading day, without halted stocks
     screens:
       - name: movers
         title: largest moves of the latest trading day
         among: "{traded}"
-        where: "{age} = min({age})"
+        where: "{age} <= median({age})"
         columns: [report_date, "{close}", "{return_1d}"]
         sort: abs({return_1d})
         limit: 20

@@ -49,7 +49,7 @@ tables:
       close: {per_share: true}
       volume: {shares: true}
       dividend: {per_share: true}
-    calendars: # for quote-hours in feeds.ini; with real prices, add the holidays, every and due
+    calendars: # a quote outside these hours starts no day; with real prices, add the holidays, every and due
       new_york: {tag: {exchange: XNYS}, zone: America/New_York, hours: 09:30-16:00}
       frankfurt: {tag: {exchange: XETR}, zone: Europe/Berlin, hours: 09:00-17:35}
       shanghai: {tag: {exchange: XSHG}, zone: Asia/Shanghai, hours: "09:30-11:30, 13:00-15:00"}
@@ -82,7 +82,7 @@ tables:
           - net_margin = financial_statement.net_margin
           - return_on_equity = financial_statement.return_on_equity
           - revenue_growth = financial_statement.revenue_growth
-      movers: # the library's screen, but each exchange has its own latest trading day
+      movers: # each exchange has its own latest trading day, which begins with the first quote in its hours
         among: status = "listed" and close > 0 and volume > 0
         where: days(report_date, at) = min(days(report_date, at), by = tag("exchange"))
         sort: [return_1d desc]

@@ -22,7 +22,7 @@ var regularHours = protocol.Calendar{Name: "regular", Zone: newYork, Hours: "09:
 
 func withHours(afterClose string) func(*pipeline.Options) {
 	return func(o *pipeline.Options) {
-		o.QuoteHours = quotes.Hours{Rule: quotes.CalendarHours, AfterClose: afterClose}
+		o.QuoteHours = quotes.Hours{AfterClose: afterClose}
 	}
 }
 
@@ -94,6 +94,8 @@ func TestQuotesOutsideTheHoursStartNoDay(t *testing.T) {
 		"dates":        {regularHours, "1m", []step{{"21 00:00", "1:21=1"}, {"21 00:00", "1:21=2"}, {"25 00:00", "1:21=2"}}},
 	} {
 		runScript(t, name, unmarkedBars, withHours(c.afterClose), func(s *script) {
+			s.put(bars, rowKey{"1", "1999-12-20"}, "99") // No quote repeats this bar.
+			s.commit()
 			s.setCalendars(c.calendar)
 			for i, step := range c.steps {
 				s.quoteAt("1", step.at, fmt.Sprint(i+1))
@@ -156,7 +158,8 @@ func TestHoursThatComeLaterApplyToStoredQuotes(t *testing.T) {
 		s.setCalendars()
 		s.hasPrices("1:22=6")
 	})
-	runScript(t, "key", unmarkedBars, nil, func(s *script) {
+	allHours := func(o *pipeline.Options) { o.QuoteHours.Rule = quotes.AllHours }
+	runScript(t, "key", unmarkedBars, allHours, func(s *script) {
 		s.setCalendars(regularHours)
 		s.quoteAt("1", "21 12:00", "5")
 		s.quoteAt("1", "22 08:00", "6")
@@ -193,6 +196,55 @@ func TestQuotesWaitForTheOpeningByTheClock(t *testing.T) {
 	})
 }
 
+func TestAQuoteThatIsNoNewsStartsNoDay(t *testing.T) {
+	runScript(t, "resent", unmarkedBars, nil, func(s *script) {
+		putBar := func(day, value string) {
+			s.put(bars, rowKey{"1", "1999-12-" + day}, value)
+			s.commit()
+			s.is(protocol.FeedOK)
+		}
+		s.quoteAt("1", "21 02:00", "1") // This is the value of the last bar.
+		s.hasPrices("")
+		s.quoteAt("1", "21 10:00", "2")
+		s.quoteAt("1", "21 11:00", "1")
+		s.hasPrices("1:21=1")
+		s.quoteAt("1", "21 16:00", "3")
+		s.quoteAt("1", "22 02:00", "3")
+		s.hasPrices("1:21=3")
+		s.restart()
+		s.is(protocol.FeedOK)
+		s.hasPrices("1:21=3")
+		putBar("21", "3")
+		s.hasPrices("")
+
+		// The bar that a quote repeats may arrive after it, and may be corrected.
+		s.quoteAt("1", "23 02:00", "4")
+		s.hasPrices("1:23=4")
+		putBar("22", "4")
+		s.hasPrices("")
+		putBar("22", "5")
+		s.hasPrices("1:23=4")
+	})
+}
+
+func TestAQuoteWaitsForItsDay(t *testing.T) {
+	runScript(t, "tomorrow", unmarkedBars, func(o *pipeline.Options) { o.Compare = 24 * time.Hour }, func(s *script) {
+		s.feeders[0].stop()
+		<-s.feeders[0].exited
+		s.wait(4*time.Hour + 50*time.Minute)
+		s.start(0)
+		s.quoteAt("1", "31 18:00", "5")
+		s.quoteAt("1", "01 00:01", "6")
+		s.wait(time.Minute)
+		if stored := s.cluster.stored(bars)[rowKey{"1", "2000-01-01"}]; stored != "" || !strings.Contains(s.record().LastError, "has not begun") {
+			s.t.Fatalf("tomorrow has the report %q, and the feed is %+v", stored, s.record())
+		}
+		s.wait(6 * time.Minute)
+		s.is(protocol.FeedOK)
+		s.hasPrices("1:01=6 1:31=5")
+	})
+}
+
 // logLines collects the lines of a log.
 type logLines struct {
 	mutex sync.Mutex
@@ -216,13 +268,13 @@ func (l *logLines) take(text string) []string {
 }
 
 func TestHoursWithoutEffectGetOneWarning(t *testing.T) {
-	runScript(t, "warnings", unmarkedBars, withHours(""), func(s *script) {
+	runScript(t, "warnings", unmarkedBars, withHours("1m"), func(s *script) {
 		var log logLines
 		s.log = slog.New(slog.NewTextHandler(&log, nil))
 		warns := func(want string) {
 			s.t.Helper()
 			s.is(protocol.FeedOK)
-			if got := log.take("quote-hours"); want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0], want)) {
+			if got := log.take(" hours"); want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0], want)) {
 				s.t.Fatalf("the warnings are %q, want %q", got, want)
 			}
 		}

@@ -38,7 +38,7 @@ func (s *Session) Claim(ctx context.Context, p *Plan) error {
 		return err
 	}
 	if f.Stage != nil {
-		f.Record.QuoteTime, f.Record.QuoteHours = f.Stage.Marker(), f.QuoteHours
+		f.Record.QuoteTime, f.Record.QuoteHours = f.Stage.Marker(), f.QuoteHours.Stored()
 	}
 	w, err := f.Record.Claim(ctx, table)
 	if err != nil {

@@ -101,7 +101,7 @@ func (s *subjectHours) countsFrom(q quotes.Quote) int64 {
 	return s.calendars.Opening(s.tags, q.Day)
 }
 
-// hoursAdvice finds the mistakes with which the key quote-hours has no effect, or ignores all
+// hoursAdvice finds the mistakes with which the hours of calendars have no effect, or rule out all
 // quotes.
 type hoursAdvice struct {
 	hasTimes     bool // A row has had a time of day.
@@ -131,14 +131,17 @@ func (q *quoteLedger) warnOfHours() {
 }
 
 func (q *quoteLedger) hoursWarning() string {
-	const noEffect, page = "quote-hours has no effect, because ", " (docs/reference/catalog.md#calendars)"
+	const page = " (docs/reference/catalog.md#calendars)"
 	days := &q.zones.closed
-	if !slices.ContainsFunc(days.set, (*calendar.Calendar).HasHours) {
-		return fmt.Sprintf(noEffect+"the table %s has no calendar with hours; add one with kamaitachi catalog apply"+page, q.stored.table)
-	}
-	if q.advice.ignoredDates && !q.advice.hasTimes {
-		return fmt.Sprintf("quote-hours ignores the quotes in %s, whose times are all midnights of another zone; if they are dates, "+
-			"read them from a column without a zone and set quote-time-zone = local, or remove quote-hours", q.plan.feed.Quotes.From)
+	switch hasHours := slices.ContainsFunc(days.set, (*calendar.Calendar).HasHours); {
+	case !hasHours && q.plan.stage.rule.IgnoresLate:
+		return fmt.Sprintf("quote-after-close has no effect, because the table %s has no calendar with hours; "+
+			"add one with kamaitachi catalog apply"+page, q.stored.table)
+	case !hasHours:
+		return ""
+	case q.advice.ignoredDates && !q.advice.hasTimes:
+		return fmt.Sprintf("the trading hours rule out the quotes in %s, whose times are all midnights of another zone; if they are dates, "+
+			"read them from a column without a zone and set quote-time-zone = local, or set quote-hours = all", q.plan.feed.Quotes.From)
 	}
 	for key := range q.ids {
 		if days.set.HasHours(days.tags[key]) {
@@ -148,6 +151,6 @@ func (q *quoteLedger) hoursWarning() string {
 	if len(q.ids) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(noEffect+"no calendar with hours covers a subject that has a quote; correct the tags in the calendars of the table %s"+page,
-		q.stored.table)
+	return fmt.Sprintf("the trading hours have no effect, because no calendar with hours covers a subject that has a quote; "+
+		"correct the tags in the calendars of the table %s"+page, q.stored.table)
 }

@@ -24,7 +24,7 @@ type quoteLedger struct {
 	rows      Rows              // the source's current quotes; a deleted row stays as a zero Row
 	truncated bool              // so rows lacks none of them
 	ids       map[string]string // the keys of rows, by subject
-	skipped   map[string]error  // why a row is not stored, or only for a future day
+	skipped   map[string]error  // why a row is not stored
 	moves     int64             // of the directory, for which the keys hold; -1 = none was read
 	outdated  bool              // the rows must all be applied again
 	now       int64
@@ -35,6 +35,9 @@ type quoteLedger struct {
 
 	waiting map[string]quotes.Waiting // by ID
 
+	news    quotes.News
+	counted map[string]quotes.Quote // It has the last quote of each ID whose day has had a report.
+
 	// Only a source that is not behind can retract stored quotes that are newer than its own.
 	current  bool            // the rows that are being applied come from such a source
 	disputed map[string]bool // the IDs whose quotes wait for that
@@ -43,6 +46,7 @@ type quoteLedger struct {
 func newQuoteLedger(p *Plan) *quoteLedger {
 	return &quoteLedger{plan: p, rows: Rows{}, ids: map[string]string{}, skipped: map[string]error{}, moves: -1, opening: calendar.Never,
 		waiting: map[string]quotes.Waiting{}, zones: subjectZones{feed: p.feed}, disputed: map[string]bool{},
+		news: quotes.NewsOf(p.stage.columns), counted: map[string]quotes.Quote{},
 		stored: storedTails{stage: p.stage, table: p.bars.Target().Name, tails: map[string]*quotes.Tail{}}}
 }
 
@@ -147,7 +151,11 @@ func (q *quoteLedger) apply(out []pipeline.Change, c *pipeline.Change) []pipelin
 	likeQuote := cmp.Or(r.Type, typ) == typ && !r.DeclareDate.Given
 	switch {
 	case !c.Removes():
-		return append(q.appendWrites(out, r.Subject, tail.PutBar(r.ReportDate, likeQuote)), *c)
+		out = append(q.appendWrites(out, r.Subject, tail.PutBar(r.ReportDate, q.plan.quotedValues(r), likeQuote)), *c)
+		if !tail.IsNewestBar(r.ReportDate) {
+			return out
+		}
+		return q.followBar(out, r.Subject)
 	case likeQuote && tail.HasQuote(r.ReportDate): // the bar was never stored
 		return out
 	}
@@ -185,12 +193,14 @@ func (q *quoteLedger) applyRow(out []pipeline.Change, id string, retracts bool) 
 	if hours.rule.Applies {
 		clock.DayTime = hours.dayTime
 	}
-	// A stored quote may be older than the calendar or the key that rules it out.
+	// A stored quote may be older than the calendar, the key or the release that rules it out.
 	tail := q.stored.tails[key]
-	out = q.appendWrites(out, key, tail.RemoveQuotes(hours.isPremature))
+	out = q.appendWrites(out, key, tail.RemoveQuotes(func(stored quotes.Quote) bool {
+		return hours.isPremature(stored) || clock.IsAhead(stored) && clock.IsOfLaterDay(stored)
+	}))
 	for _, earlier := range q.waiting[id] {
 		if quote, err := clock.Date(earlier); err == nil { // only the current row can be a fault
-			out = q.appendWrites(out, key, applyQuote(tail, quote, hours.effectOf(quote), &clock))
+			out = q.appendWrites(out, key, q.applyQuote(id, tail, quote, hours.effectOf(quote), &clock))
 		}
 	}
 	delete(q.waiting, id)
@@ -207,34 +217,18 @@ func (q *quoteLedger) applyRow(out []pipeline.Change, id string, retracts bool) 
 	case tooEarly:
 		q.opening = min(q.opening, hours.countsFrom(quote))
 	}
-	out = q.appendWrites(out, key, applyQuote(tail, quote, allowed, &clock))
-	futureDay := clock.CheckDay(quote)
-	if futureDay != nil && (allowed == startsDay || tail.HasQuote(quote.Day)) {
-		q.skipped[id] = futureDay
-	} else if clock.IsAhead(quote) {
+	out = q.appendWrites(out, key, q.applyQuote(id, tail, quote, allowed, &clock))
+	if clock.IsAhead(quote) {
 		f.Warn.Once("a quote in " + f.Quotes.From + " has a time in the future; check the clocks and quote-time-zone")
 	}
 	switch {
-	case futureDay != nil || !tail.Disputes(quote):
+	case !tail.Disputes(quote):
 	case retracts:
 		out = q.appendWrites(out, key, tail.RemoveQuotes(func(stored quotes.Quote) bool { return stored.Day > quote.Day }))
 	default:
 		q.disputed[id] = true
 	}
 	return out
-}
-
-// applyQuote returns the writes of a quote with an effect.
-func applyQuote(tail *quotes.Tail, quote quotes.Quote, allowed effect, clock *quotes.Clock) []quotes.Quote {
-	switch allowed {
-	case onClosedDay:
-		return nil
-	case startsDay:
-		return tail.PutQuote(quote, clock)
-	case updatesDay:
-		return tail.UpdateQuote(quote, clock)
-	}
-	return tail.SkipQuote(quote, clock)
 }
 
 func (q *quoteLedger) appendWrites(out []pipeline.Change, key string, writes []quotes.Quote) []pipeline.Change {

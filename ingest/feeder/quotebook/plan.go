@@ -81,9 +81,6 @@ func (p *Plan) named(err error) error {
 func (p *Plan) setClock() (err error) {
 	f, column := p.feed, p.Source.Fields[1]
 	p.clock.Zone = p.bars.Market().Zone
-	if p.bars.Target().Keep == "" { // otherwise a later day would expire bars
-		p.clock.Lead = quotes.MaxLead
-	}
 	switch wall := cmp.Or(f.Quotes.TimeZone, f.Words["time-zone"]); {
 	case column.Kind == sqldb.Instant || column.Kind == sqldb.Decimal || column.Kind == sqldb.Float64:
 	case column.Kind != sqldb.Local:
@@ -169,6 +166,18 @@ func (p *Plan) change(key string, w quotes.Quote) pipeline.Change {
 		}
 	}
 	return pipeline.ReportChange(r, w.Values == nil)
+}
+
+// quotedValues returns the values of a bar for the columns of the quotes.
+func (p *Plan) quotedValues(bar *protocol.Report) []float64 {
+	values := make([]float64, len(p.bars.Reserved))
+	for i, slot := range p.bars.Reserved {
+		values[i] = protocol.Missing
+		if slot < len(bar.Values) {
+			values[i] = bar.Values[slot]
+		}
+	}
+	return values
 }
 
 func (p *Plan) reportType() string {

@@ -93,6 +93,7 @@ func (q *quoteComparison) findCutoff(ctx context.Context) error {
 func (q *quoteComparison) compare(ctx context.Context, rows Rows) error {
 	l := newQuoteLedger(q.Plan)
 	l.rows = rows
+	l.news.AnyVolume = true // The feeder may know the volume of an earlier quote, which a bar has replaced.
 	if err := l.prepare(ctx); err != nil {
 		return err
 	}
@@ -112,7 +113,7 @@ func (q *quoteComparison) compare(ctx context.Context, rows Rows) error {
 	newest := map[string]int64{}
 	for key, tail := range l.stored.tails {
 		if date, ok := q.newestBars[key]; ok {
-			tail.PutBar(date, true)
+			tail.PutBar(date, nil, true)
 		}
 		newest[key] = tail.Newest()
 	}

@@ -1,26 +1,45 @@
 package quotes
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
 )
 
-// Hours are the keys that limit quotes to the hours of their calendars. The zero value sets no
-// limit.
+// Hours are the keys that say how the hours of calendars limit quotes. With the zero value, a quote
+// outside those hours starts no day.
 //
 // They are not among the Options, because changing them needs no copy. The cluster stores them in
 // the feed's cursor, which an earlier release can read, and not in its definition.
 type Hours struct {
-	Rule       string `json:"rule,omitempty"`        // Rule is CalendarHours, AllHours or "".
-	AfterClose string `json:"after_close,omitempty"` // AfterClose is a duration, or "".
+	Rule       string // Rule is AllHours or "".
+	AfterClose string // AfterClose is a duration, or "".
 }
 
-// The values of the key quote-hours.
-const (
-	CalendarHours = "calendar"
-	AllHours      = "all"
-)
+// AllHours is the value of the key quote-hours with which a quote at any hour starts its day.
+const AllHours = "all"
+
+// StoredHours is the form of Hours in a cursor, where only the rule "calendar" limits quotes.
+type StoredHours struct {
+	Rule       string `json:"rule,omitempty"`
+	AfterClose string `json:"after_close,omitempty"`
+}
+
+const calendarHours = "calendar"
+
+// Stored returns the keys for a cursor.
+func (h *Hours) Stored() StoredHours {
+	return StoredHours{cmp.Or(h.Rule, calendarHours), h.AfterClose}
+}
+
+// Hours returns the keys that have the effect of the stored rule.
+func (s StoredHours) Hours() Hours {
+	if s.Rule == calendarHours {
+		return Hours{AfterClose: s.AfterClose}
+	}
+	return Hours{Rule: AllHours}
+}
 
 // maxAfterClose is the maximum of the key quote-after-close.
 const maxAfterClose = 12 * time.Hour
@@ -42,15 +61,15 @@ type HoursRule struct {
 
 // Parse checks the keys, and returns their rule.
 func (h *Hours) Parse() (HoursRule, error) {
-	rule := HoursRule{Applies: h.Rule == CalendarHours}
+	rule := HoursRule{Applies: h.Rule == ""}
 	switch {
-	case !rule.Applies && h.Rule != "" && h.Rule != AllHours:
-		return rule, fmt.Errorf("quote-hours = %s: expected %s or %s; the hours themselves belong in a calendar of the table "+
-			"(docs/reference/catalog.md#calendars)", h.Rule, CalendarHours, AllHours)
+	case !rule.Applies && h.Rule != AllHours:
+		return rule, fmt.Errorf("quote-hours = %s: expected %s, or remove the key; the hours of the table's calendars apply without it "+
+			"(docs/reference/feeds.md#trading-hours)", h.Rule, AllHours)
 	case h.AfterClose == "":
 		return rule, nil
 	case !rule.Applies:
-		return rule, errors.New("quote-after-close needs quote-hours = " + CalendarHours)
+		return rule, errors.New("quote-after-close has no effect with quote-hours = " + AllHours + "; remove one of them")
 	}
 	margin, err := time.ParseDuration(h.AfterClose)
 	if err != nil || margin < 0 || margin > maxAfterClose {

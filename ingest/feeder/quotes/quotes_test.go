@@ -21,7 +21,7 @@ func zone(t *testing.T, name string) marketzone.Zone {
 }
 
 func TestTail(t *testing.T) {
-	tail, clock := &Tail{Whole: true}, &Clock{Zone: zone(t, "America/New_York"), Now: 20 * day, Lead: MaxLead}
+	tail, clock := &Tail{Whole: true}, &Clock{Zone: zone(t, "America/New_York"), Now: 20 * day}
 	quote := func(at, price float64) []Quote {
 		q, err := clock.Date(Row{Values: []float64{at, price}})
 		if err != nil {
@@ -43,7 +43,7 @@ func TestTail(t *testing.T) {
 			t.Errorf("%s: %q, want %q", what, got, want)
 		}
 	}
-	check("a bar", tail.PutBar(9*day, true), "")
+	check("a bar", tail.PutBar(9*day, nil, true), "")
 	check("an evening quote of the bar's day", quote(10*day, 1), "")
 	check("the next day", quote(10*day+15*hour, 2), "10=2")
 	check("a tick removes nothing", quote(10*day+16*hour, 3), "10=3")
@@ -51,11 +51,11 @@ func TestTail(t *testing.T) {
 	check("another day", quote(11*day+16*hour, 4), "11=4")
 	clock.Zone = zone(t, "Asia/Tokyo")
 	check("a new zone", quote(11*day+16*hour, 4), "-10 -11 11=3 12=4")
-	check("a later bar", tail.PutBar(12*day, true), "-11")
+	check("a later bar", tail.PutBar(12*day, nil, true), "-11")
 	tail.RemoveBar(12 * day)
 	check("without that bar", quote(11*day+16*hour, 4), "12=4")
-	check("the future", quote(22*day, 5), "22=5")
-	check("its correction", quote(19*day, 6), "-22 19=6")
+	check("the future", quote(20*day+hour, 5), "20=5")
+	check("its correction", quote(19*day, 6), "-20 19=6")
 	check("an earlier day", quote(18*day, 7), "18=7")
 	for _, c := range []struct {
 		what     string
@@ -73,8 +73,8 @@ func TestTail(t *testing.T) {
 		}
 	}
 	check("a retraction", tail.RemoveQuotes(func(q Quote) bool { return q.Day > 12*day }), "-19 -18")
-	if _, err := clock.Date(Row{Values: []float64{28 * day}}); err == nil {
-		t.Error("a time beyond the lead is accepted")
+	if _, err := clock.Date(Row{Values: []float64{21 * day}}); err == nil {
+		t.Error("a day that has not begun is accepted")
 	}
 }
 
@@ -115,6 +115,39 @@ func TestInvalidOptions(t *testing.T) {
 	} {
 		if _, err := o.Parse(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want %s", o, err, want)
+		}
+	}
+}
+
+func TestNews(t *testing.T) {
+	const usual = "last_price=close, day_volume, bid"
+	missing := protocol.Missing
+	for _, c := range []struct {
+		what, columns         string
+		quote, previous, last []float64
+		repeats               bool
+	}{
+		{"another bid", usual, []float64{2, 10, 500, 9}, []float64{1, 10, 500, 8}, nil, true},
+		{"another price", usual, []float64{2, 11, 500, 9}, []float64{1, 10, 500, 9}, nil, false},
+		{"a trade at the same price", usual, []float64{2, 10, 3, 9}, []float64{1, 10, 500, 9}, nil, false},
+		{"a volume that was reset", usual, []float64{2, 10, 0, 9}, []float64{1, 10, 500, 9}, nil, true},
+		{"a bar with late trades", usual, []float64{2, 10, 500, 9}, []float64{missing, 10, 510, missing}, []float64{1, 10, 500, 9}, true},
+		{"a bar without a price", usual, []float64{2, 10, 0, 9}, []float64{missing, missing, 0, missing}, nil, false},
+		{"a first report", usual, []float64{2, 10, 0, 9}, nil, nil, false},
+		{"the same mid and spread", "mid, spread", []float64{2, 10, 1}, []float64{1, 10, 1}, nil, true},
+		{"another spread", "mid, spread", []float64{2, 10, 2}, []float64{1, 10, 1}, nil, false},
+	} {
+		columns, err := (&Options{From: "q", Time: "at", Columns: c.columns}).Parse()
+		if err != nil || NewsOf(columns).Repeats(c.quote, c.previous, c.last) != c.repeats {
+			t.Errorf("%s: Repeats is %t: %v", c.what, !c.repeats, err)
+		}
+	}
+}
+
+func TestStoredHoursKeepTheirMeaning(t *testing.T) {
+	for stored, want := range map[StoredHours]Hours{{}: {Rule: AllHours}, {Rule: "all"}: {Rule: AllHours}, {"calendar", "1m"}: {AfterClose: "1m"}} {
+		if got := stored.Hours(); got != want || want.Stored().Hours() != want {
+			t.Errorf("%+v means %+v, want %+v", stored, got, want)
 		}
 	}
 }

@@ -73,13 +73,8 @@ func readTime(text string, t cells.Type) (float64, error) {
 	return 0, errTime
 }
 
-// Limits of a time in the future, in seconds.
-const (
-	// clockSkew is the lead that two clocks may explain.
-	clockSkew = 5 * 60
-	// MaxLead is the lead beyond which a quote is bad. No bar would replace it for a long time.
-	MaxLead = 7 * protocol.SecondsPerDay
-)
+// clockSkew is the lead of a time in the future that two clocks may explain, in seconds.
+const clockSkew = 5 * 60
 
 // Clock gives the quotes of one subject their times and days.
 type Clock struct {
@@ -87,7 +82,6 @@ type Clock struct {
 	Wall  marketzone.Zone // of the source's times; not given = they are instants, or Local
 	Local bool            // the source's times are on the clock of Zone
 	Now   int64
-	Lead  int64 // by which a time may follow Now
 
 	// DayTime returns the instant whose day in Zone is the trading day of a time. If it is nil,
 	// that instant is the time itself.
@@ -101,7 +95,7 @@ func (c *Clock) dayOf(at int64) int64 {
 	return c.Zone.Day(at)
 }
 
-// Date returns the report of a row that has values.
+// Date returns the report of a row that has values. It fails until the day of that report begins.
 func (c *Clock) Date(r Row) (Quote, error) {
 	q, wall := Quote{Values: r.Values}, c.Wall
 	if c.Local {
@@ -112,24 +106,19 @@ func (c *Clock) Date(r Row) (Quote, error) {
 		q.Values = slices.Clone(r.Values)
 		q.Values[0] = float64(time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, wall.Location()).Unix())
 	}
-	if q.Time() > c.Now+max(c.Lead, clockSkew) {
-		return Quote{}, fmt.Errorf("its time, %s UTC, is in the future", protocol.AppendTime(nil, q.Time()))
-	}
 	q.Day = c.dayOf(q.Time())
+	if c.IsOfLaterDay(q) {
+		return Quote{}, fmt.Errorf("its time, %s UTC, is in the future, on a day that has not begun; check the clocks and quote-time-zone",
+			protocol.AppendTime(nil, q.Time()))
+	}
 	return q, nil
 }
 
 // IsAhead reports whether the time of a quote has not come yet.
 func (c *Clock) IsAhead(q Quote) bool { return q.Time() > c.Now+clockSkew }
 
-// CheckDay returns an error if the day of a quote has not begun.
-func (c *Clock) CheckDay(q Quote) error {
-	if q.Day <= c.Zone.Day(c.Now+clockSkew) {
-		return nil
-	}
-	return fmt.Errorf("its time, %s UTC, is on a day that has not begun, so it is stored for that day and not for today; "+
-		"check the clocks and quote-time-zone", protocol.AppendTime(nil, q.Time()))
-}
+// IsOfLaterDay reports whether the day of a quote has not begun.
+func (c *Clock) IsOfLaterDay(q Quote) bool { return q.Day > c.Zone.Day(c.Now+clockSkew) }
 
 // Waiting has the rows of a subject whose zone is not known yet. It keeps the last row of each
 // quarter of an hour, since the day of any zone ends with such a quarter.

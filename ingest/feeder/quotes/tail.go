@@ -1,6 +1,7 @@
 package quotes
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -20,7 +21,7 @@ func (q Quote) Time() int64 { return int64(q.Values[0]) }
 // removal.
 type Tail struct {
 	Whole  bool    // the subject has no older bars
-	bars   []int64 // their dates, in ascending order
+	bars   []Quote // They ascend by date, and have their values for the columns of the quotes.
 	quotes []Quote
 }
 
@@ -30,25 +31,32 @@ func (t *Tail) Add(date int64, values []float64) {
 		t.quotes = append(t.quotes, Quote{date, slices.Clone(values)})
 		return
 	}
-	t.addBar(date)
+	t.addBar(Quote{date, slices.Clone(values)})
 }
 
-func (t *Tail) addBar(date int64) {
-	if at, found := slices.BinarySearch(t.bars, date); !found {
-		t.bars = slices.Insert(t.bars, at, date)
+func (t *Tail) findBar(date int64) (at int, found bool) {
+	return slices.BinarySearchFunc(t.bars, date, func(bar Quote, date int64) int { return cmp.Compare(bar.Day, date) })
+}
+
+func (t *Tail) addBar(bar Quote) {
+	switch at, found := t.findBar(bar.Day); {
+	case !found:
+		t.bars = slices.Insert(t.bars, at, bar)
+	case bar.Values != nil:
+		t.bars[at] = bar
 	}
 }
 
 // Survives reports whether the tail still knows the newest bar after the removal of some dates.
 func (t *Tail) Survives(removed map[int64]bool) bool {
-	return t.Whole || slices.ContainsFunc(t.bars, func(date int64) bool { return !removed[date] })
+	return t.Whole || slices.ContainsFunc(t.bars, func(bar Quote) bool { return !removed[bar.Day] })
 }
 
 // Trim forgets all bars but the newest. It must follow each series of changes, because a bar that
 // was put may be older than bars that the tail does not know.
 func (t *Tail) Trim() {
 	if n := len(t.bars); n > 1 {
-		t.bars, t.Whole = []int64{t.bars[n-1]}, false
+		t.bars, t.Whole = []Quote{t.bars[n-1]}, false
 	}
 }
 
@@ -65,7 +73,28 @@ func (t *Tail) newestBar() int64 {
 	if len(t.bars) == 0 {
 		return protocol.MinTime
 	}
-	return t.bars[len(t.bars)-1]
+	return t.bars[len(t.bars)-1].Day
+}
+
+// IsNewestBar reports whether the newest bar has a date.
+func (t *Tail) IsNewestBar(date int64) bool { return t.HasBar() && date == t.newestBar() }
+
+// FollowsBar reports whether no other quote precedes a stored quote.
+func (t *Tail) FollowsBar(q Quote) bool {
+	return !slices.ContainsFunc(t.quotes, func(other Quote) bool { return other.Day < q.Day })
+}
+
+// Before returns the values of the newest report before a day, or nil if they are unknown.
+func (t *Tail) Before(day int64) []float64 {
+	previous := Quote{Day: protocol.MinTime}
+	for _, reports := range [...][]Quote{t.bars, t.quotes} {
+		for _, r := range reports {
+			if previous.Day < r.Day && r.Day < day {
+				previous = r
+			}
+		}
+	}
+	return previous.Values
 }
 
 func (t *Tail) find(day int64) int {
@@ -79,9 +108,10 @@ func (t *Tail) HasBar() bool { return len(t.bars) > 0 }
 func (t *Tail) HasQuote(day int64) bool { return day > t.newestBar() && t.find(day) >= 0 }
 
 // PutBar notes a bar, and removes the quotes up to its date. If the bar has the identity of its
-// day's quote, it replaces that quote without a removal.
-func (t *Tail) PutBar(date int64, replaces bool) (writes []Quote) {
-	t.addBar(date)
+// day's quote, it replaces that quote without a removal. values are those of the bar for the
+// columns of the quotes, or nil if they are unknown. The tail keeps them.
+func (t *Tail) PutBar(date int64, values []float64, replaces bool) (writes []Quote) {
+	t.addBar(Quote{date, values})
 	t.quotes = slices.DeleteFunc(t.quotes, func(q Quote) bool {
 		if q.Day < date || q.Day == date && !replaces {
 			writes = append(writes, Quote{Day: q.Day})
@@ -94,7 +124,7 @@ func (t *Tail) PutBar(date int64, replaces bool) (writes []Quote) {
 // RemoveBar notes that a report other than those of HasQuote is gone.
 func (t *Tail) RemoveBar(date int64) {
 	t.quotes = slices.DeleteFunc(t.quotes, func(q Quote) bool { return q.Day == date })
-	if at, found := slices.BinarySearch(t.bars, date); found {
+	if at, found := t.findBar(date); found {
 		t.bars = slices.Delete(t.bars, at, at+1)
 	}
 }

@@ -70,7 +70,7 @@ type Cursor struct {
 	Storage  string `json:"storage,omitempty"`  // a digest of the partitions' files
 
 	// QuoteHours are the keys of the owner. An owner of an earlier release drops them.
-	QuoteHours quotes.Hours `json:"quote_hours,omitzero"`
+	QuoteHours quotes.StoredHours `json:"quote_hours,omitzero"`
 
 	// Outage is set while a polled replica has lost its primary.
 	Outage Outage `json:"outage,omitzero"`
@@ -91,7 +91,7 @@ func QuoteHoursOf(f *protocol.Feed) quotes.Hours {
 	if json.Unmarshal([]byte(f.Cursor), &c) != nil {
 		return quotes.Hours{} // Another program may store any text.
 	}
-	return c.QuoteHours
+	return c.QuoteHours.Hours()
 }
 
 // SkippedRows returns Skipped without the vanished columns, the repeated rows and Emptied.

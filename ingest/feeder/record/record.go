@@ -59,7 +59,7 @@ type Record struct {
 	// QuoteTime is stored with each claim, so that nodes can tell quotes from bars.
 	QuoteTime string
 	// QuoteHours is stored with each claim, so that feed verify judges quotes as their feeder does.
-	QuoteHours quotes.Hours
+	QuoteHours quotes.StoredHours
 
 	o       Options
 	owner   string // the ID of this feeder

@@ -8,7 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Such a quote is no current report, so the screen keeps today's price, which is no longer updated.
+// Such a quote waits, so the screen keeps today's price, which is no longer updated.
 func TestQuoteOfAFutureDayDegradesTheFeed(t *testing.T) {
 	replicatedAndPolled(t, "SELECT 1", func(w *world, keys string) {
 		config := w.file(w.quoteMarket() + keys)

@@ -16,7 +16,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-const hoursKey = "quote-hours = calendar\n"
+const allHours = "quote-hours = all\n"
 
 // The listing a trades in New York from 14:30 to 21:00 UTC, and b in Tokyo from 00:00 to 06:00 UTC.
 // The listing c has no calendar.
@@ -30,23 +30,24 @@ func setQuote(id, price int, at string) string {
 
 func checkHours(w *world) {
 	plain := w.quoteMarket()
-	config := w.file(plain + hoursKey)
+	config := w.file(plain)
 	w.db.Exec(`INSERT INTO bar SELECT id, '2024-01-05', 10, 1 FROM listing;
 		INSERT INTO quote VALUES (1, 11, 1, '2024-01-08 21:00:00', ''), (2, 21, 1, '2024-01-08 06:00:00', ''), (3, 31, 1, '2024-01-08 12:00:00', '')`)
-	w.run(0, words("feed -dry-run -config "+config), "the table bar has no calendar with hours")
-	f := w.launch("-config", w.file(plain))
+	w.run(0, words("feed -dry-run -config "+w.file(plain+"quote-after-close = 1m")), "the table bar has no calendar with hours")
+	f := w.launch("-config", w.file(plain+allHours))
 	const bars = "a5=10 b5=10 c5=10 "
 	w.hasReports(bars + "a8~11 b8~21 c8~31")
 
-	// Without the key, a calendar does not keep a trade before the opening from starting its day.
+	// With the key, a calendar does not keep a trade before the opening from starting its day.
 	w.run(0, words("catalog apply "+w.file(hoursCatalog)))
 	w.commits(setQuote(1, 12, "09 13:00:00"), bars+"a8~11 a9~12 b8~21 c8~31")
+	verify := w.confirmed("verify bar")
+	w.run(0, verify, "0 rows rejected")
 	f.stop()
 	f = w.launch("-config", config)
 	w.hasReports(bars + "a8~11 b8~21 c8~31")
-	verify := w.confirmed("verify bar")
 	w.run(0, verify, "0 rows rejected")
-	if strings.HasPrefix(w.url, "postgres") && f.copies() > 0 || strings.Contains(f.log(), "quote-hours") {
+	if strings.HasPrefix(w.url, "postgres") && f.copies() > 0 || strings.Contains(f.log(), "trading hours") {
 		w.Error("the key has caused a copy or a warning")
 	}
 
@@ -66,7 +67,7 @@ func checkHours(w *world) {
 	w.commits(setQuote(1, 14, "09 21:00:20"), bars+"a8~11 a9~14 b8~21 b9~22 c8~31 c9~34")
 	w.shows("bar", protocol.FeedOK)
 	w.run(0, words("catalog apply "+w.file("tables: {bar: {calendars: none}}")))
-	f.says("the table bar has no calendar with hours")
+	w.commits(setQuote(1, 15, "10 13:00:00"), bars+"a8~11 a9~14 a10~15 b8~21 b9~22 c8~31 c9~34")
 }
 
 func TestQuotesKeepTheHoursOfTheirCalendars(t *testing.T) { checkHours(postgres(t, "SELECT 1")) }
@@ -76,10 +77,29 @@ func TestMariaDBQuotesKeepTheHoursOfTheirCalendars(t *testing.T) {
 	checkHours(newWorld(t, dbtest.MariaDB(t), oneNode))
 }
 
+// No calendar rules these quotes out. The bar has more volume than its day's last quote.
+func TestResentAndEarlyQuotesKeepTheMovers(t *testing.T) {
+	replicatedAndPolled(t, "SELECT 1", func(w *world, keys string) {
+		config := strings.Replace(w.quoteMarket(), "price=close, bid", "price=close, bid, day_volume=volume", 1)
+		w.db.Exec(`ALTER TABLE quote ADD day_volume int; UPDATE listing SET zone = 'UTC';
+			INSERT INTO bar SELECT id, date '2024-01-04' + n, 100 + n * id, 510 FROM listing, generate_series(0, 1) n;
+			INSERT INTO quote SELECT id, 100 + id, 1, '2024-01-05 16:00', '', 500 FROM listing`)
+		w.launch("-config", w.file(config+keys))
+		w.screenEquals("SELECT ticker, ticker, 100 + id FROM listing ORDER BY id", "bar", "close")
+		w.commits("UPDATE quote SET price = 90, quoted_at = '2024-01-05 16:01' WHERE listing_id = 1; "+
+			"DELETE FROM bar WHERE listing_id = 1 AND day = '2024-01-05'", "a4=100 a5?90 b4=100 b5=102 c4=100 c5=103")
+		w.commits("UPDATE quote SET bid = 2, quoted_at = '2024-01-08 02:00'; UPDATE quote SET day_volume = 3 WHERE listing_id = 2",
+			"a4=100 a5?90 b4=100 b5=102 b8?102 c4=100 c5=103")
+		w.run(0, w.confirmed("verify bar"), "0 rows rejected")
+		w.run(0, words("catalog library movers -adjusted -apply"))
+		w.run(0, words("screen -saved movers -o csv"), "a,a,2024-01-05,90,", "c,c,2024-01-05,103,")
+	})
+}
+
 // The slot has the closing price, although the source has overwritten it before the feeder returns.
 func TestAFeederThatMissesTheCloseReplaysIt(t *testing.T) {
 	w := postgres(t, "SELECT 1")
-	config := w.file(w.quoteMarket() + hoursKey + "quote-after-close = 1m\n")
+	config := w.file(w.quoteMarket() + "quote-after-close = 1m\n")
 	w.db.Exec("INSERT INTO bar VALUES (1, '2024-01-05', 10, 1); INSERT INTO quote VALUES (1, 11, 1, '2024-01-08 15:00:00', '')")
 	f := w.launch("-config", config).says("streaming")
 	w.hasReports("a5=10 a8~11")
@@ -95,7 +115,7 @@ func TestAFeederThatMissesTheCloseReplaysIt(t *testing.T) {
 
 func TestQuotesWithOnlyADateKeepTheirDays(t *testing.T) {
 	w := postgres(t, "SELECT 1")
-	config := w.quoteMarket() + hoursKey
+	config := w.quoteMarket()
 	w.db.Exec(`ALTER TABLE quote ALTER quoted_at TYPE date; INSERT INTO bar VALUES (1, '2024-01-05', 10, 1)`)
 	f := w.launch("-config", w.file(config))
 	w.hasReports("a5=10")
@@ -110,21 +130,22 @@ func TestInvalidQuoteHoursNameTheirRemedy(t *testing.T) {
 	w := postgres(t, "SELECT 1")
 	config := w.quoteMarket()
 	for keys, text := range map[string]string{
-		"quote-hours = 09:30-16:00":                 "expected calendar or all",
-		"quote-after-close = 5m":                    "needs quote-hours = calendar",
-		hoursKey + "quote-after-close = 5":          "such as 10m",
-		hoursKey + "quote-after-close = -1m":        "from 0s to 12h",
-		hoursKey + "quote-after-close = 13h":        "from 0s to 12h",
-		"[feed other]\nfrom = listing\n" + hoursKey: "move them to the section that has the key quotes",
+		"quote-hours = 09:30-16:00":                 "expected all",
+		"quote-hours = calendar":                    "remove the key",
+		allHours + "quote-after-close = 5m":         "remove one of them",
+		"quote-after-close = 5":                     "such as 10m",
+		"quote-after-close = -1m":                   "from 0s to 12h",
+		"quote-after-close = 13h":                   "from 0s to 12h",
+		"[feed other]\nfrom = listing\n" + allHours: "move them to the section that has the key quotes",
 	} {
 		w.run(2, words("feed -config "+w.file(config+keys)), text)
 	}
 }
 
-// guideBlocks returns the code blocks of the guide's section on trading hours.
-func guideBlocks(w *world) (blocks []string) {
-	_, section, _ := strings.Cut(w.projectFile("docs/guides/feed-a-database.md"), "\n## Trading hours\n")
-	section, _, _ = strings.Cut(section, "\n## ")
+// afterHoursBlocks returns the code blocks of the reference's section on prices after hours.
+func afterHoursBlocks(w *world) (blocks []string) {
+	_, section, _ := strings.Cut(w.projectFile("docs/reference/feeds.md"), "\n### Prices after hours\n")
+	section, _, _ = strings.Cut(section, "\n### ")
 	for _, match := range regexp.MustCompile("(?s)```[^\n]+\n(.*?)```").FindAllStringSubmatch(section, -1) {
 		blocks = append(blocks, match[1])
 	}
@@ -151,8 +172,8 @@ func (w *world) shell(dir, line string) string {
 	return string(out)
 }
 
-// The test follows the guide, on the example's schema and on the file that feed init proposes.
-func TestTheGuideFeedsPricesAfterHours(t *testing.T) {
+// The test follows the reference, on the example's schema and on the file that feed init proposes.
+func TestTheReferenceFeedsPricesAfterHours(t *testing.T) {
 	w := postgres(t, "SELECT 1")
 	w.db.Exec(w.projectFile("examples/screener/schema.sql") + `;
 		INSERT INTO exchange (mic, timezone) VALUES ('XNYS', 'America/New_York'), ('XETR', 'Europe/Berlin');
@@ -163,9 +184,9 @@ func TestTheGuideFeedsPricesAfterHours(t *testing.T) {
 		INSERT INTO stock_split VALUES (3, '2024-01-02', 2);
 		INSERT INTO daily_bar VALUES (3, '2023-12-29', 200, 500);
 		INSERT INTO latest_quote SELECT n, 150, 10, '2024-03-07 15:00Z' FROM generate_series(1, 3) n`)
-	blocks := guideBlocks(w)
+	blocks := afterHoursBlocks(w)
 	if len(blocks) != 4 {
-		t.Fatalf("the guide has the blocks %q", blocks)
+		t.Fatalf("the reference has the blocks %q", blocks)
 	}
 	calendars, keys, secondFeed, commands := blocks[0], blocks[1], blocks[2], strings.Split(strings.TrimSpace(blocks[3]), "\n")
 	path := w.proposedFile()

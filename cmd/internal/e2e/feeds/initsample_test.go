@@ -62,11 +62,11 @@ var sampledProposals = map[string]proposalCase{
 		INSERT INTO t VALUES (1, 5, '2024-01-05', '2024-01-06 03:00')`, []string{fed, "\ndate = trade_date", "!quote-time ="}},
 	"a load time as the time of quotes": {twoCompanies + companyBars + `CREATE TABLE t (company_id int PRIMARY KEY, price int, updated_at timestamp NOT NULL);
 		INSERT INTO t VALUES (1, 5, '2024-01-06 03:00')`,
-		[]string{"quote-time = updated_at", "CHECK: is updated_at of t the time of a trade?", "add quote-hours = calendar", "give the table bars a calendar"}},
+		[]string{"quote-time = updated_at", "!time of a trade", "!calendar"}},
 	"a load time of quotes without bars": {"CREATE TABLE t (ticker varchar(9) PRIMARY KEY, price int, updated_at timestamp NOT NULL)",
 		[]string{"date = updated_at", "CHECK: is updated_at the time of a trade?", "!calendar"}},
 	"the time of a trade": {twoCompanies + companyBars + `CREATE TABLE t (company_id int PRIMARY KEY, price int, traded_at timestamp NOT NULL,
-		updated_at timestamp NULL); INSERT INTO t VALUES (1, 5, '2024-01-05 15:00', NULL)`, []string{"quote-time = traded_at", "add quote-hours = calendar", "!time of a trade"}},
+		updated_at timestamp NULL); INSERT INTO t VALUES (1, 5, '2024-01-05 15:00', NULL)`, []string{"quote-time = traded_at", "!calendar", "!time of a trade"}},
 	"a date in the table of subjects": {twoCompanies + companyBars + `ALTER TABLE companies ADD shares int, ADD as_of date, ADD listed_on date;
 		UPDATE companies SET as_of = '2024-01-05'`, []string{"\n[feed companies_numbers]", "\ndate = as_of", "!dated-by"}},
 	"the end of a listing dates no numbers": {twoCompanies + companyBars + "ALTER TABLE companies ADD shares int, ADD end_date date",

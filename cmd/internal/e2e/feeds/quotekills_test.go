@@ -47,7 +47,7 @@ func (q *quotedListing) commit(earlierBar int) {
 
 // change returns a random statement around a day. deletes says that it has deleted bars.
 func (q *quotedListing) change(r *rand.Rand, today int) (sql string, deletes bool) {
-	day, price, of := today-r.IntN(3), 1+r.IntN(9999), fmt.Sprint(" WHERE listing_id = ", q.id)
+	day, price, of := today-r.IntN(3), 1+r.IntN(999_999_999), fmt.Sprint(" WHERE listing_id = ", q.id) // Prices do not repeat.
 	switch n := r.IntN(20); {
 	case n < 12:
 		at := time.Date(2024, 1, day, r.IntN(24)-q.offset, 0, 0, 0, time.UTC).Format(time.DateTime)

@@ -111,23 +111,23 @@ func checkQuotes(w *world) {
 	f.says("copying the source")
 	// The listing 4 has had no zone so far. The quotes of b show what the feeder has read.
 	w.commits("UPDATE quote SET price = 14 WHERE listing_id = 2", "a5=10 a8~15 a9~17 b9~14")
-	w.commits("UPDATE quote SET price = 16 WHERE listing_id = 2; UPDATE quote SET quoted_at = '2024-01-09 12:00:00' WHERE listing_id = 4",
+	w.commits("UPDATE quote SET price = 16 WHERE listing_id = 2; UPDATE quote SET price = 41, quoted_at = '2024-01-09 12:00:00' WHERE listing_id = 4",
 		"a5=10 a8~15 a9~17 b9~16")
-	w.commits("INSERT INTO listing VALUES (4, 'd', 'UTC')", "a5=10 a8~15 a9~17 b9~16 d8~40 d9~40")
+	w.commits("INSERT INTO listing VALUES (4, 'd', 'UTC')", "a5=10 a8~15 a9~17 b9~16 d8~40 d9~41")
 	w.run(0, verify, "0 rows rejected")
-	w.commits("UPDATE listing SET ticker = 'e' WHERE id = 1; DELETE FROM quote WHERE listing_id = 4", "e5=10 e8~15 e9~17 b9~16 d8~40 d9~40")
-	w.commits("INSERT INTO bar VALUES (1, '2024-01-09', 18, 1, 1); UPDATE quote SET price = 19 WHERE listing_id < 3", "e5=10 e9=18 b9~19 d8~40 d9~40")
+	w.commits("UPDATE listing SET ticker = 'e' WHERE id = 1; DELETE FROM quote WHERE listing_id = 4", "e5=10 e8~15 e9~17 b9~16 d8~40 d9~41")
+	w.commits("INSERT INTO bar VALUES (1, '2024-01-09', 18, 1, 1); UPDATE quote SET price = 19 WHERE listing_id < 3", "e5=10 e9=18 b9~19 d8~40 d9~41")
 
 	w.db.Exec("UPDATE listing SET zone = 'Mars' WHERE id = 2")
 	w.shows("bar", protocol.FeedDegraded, "Mars")
 	w.run(0, verify, "1 rows rejected", "Mars")
-	w.commits("UPDATE listing SET zone = 'Pacific/Auckland' WHERE id = 2", "e5=10 e9=18 b10~19 d8~40 d9~40")
+	w.commits("UPDATE listing SET zone = 'Pacific/Auckland' WHERE id = 2", "e5=10 e9=18 b10~19 d8~40 d9~41")
 	w.db.Exec("UPDATE quote SET quoted_at = '2999-01-01 00:00:00' WHERE listing_id = 2")
 	w.shows("bar", protocol.FeedDegraded, "is in the future")
 	w.db.Exec("TRUNCATE quote")
 	w.shows("bar", protocol.FeedOK)
 	w.db.Exec("ALTER TABLE quote DROP note")
-	w.commits("INSERT INTO quote VALUES (3, 30, 1, '2024-01-09 12:00:00')", "e5=10 e9=18 b10~19 c9~30 d8~40 d9~40")
+	w.commits("INSERT INTO quote VALUES (3, 30, 1, '2024-01-09 12:00:00')", "e5=10 e9=18 b10~19 c9~30 d8~40 d9~41")
 	if f.copies() != 1 {
 		w.Errorf("%d copies, want only that for the new column of the bars", f.copies())
 	}
@@ -139,9 +139,9 @@ func checkQuotes(w *world) {
 	w.shows("bar", protocol.FeedOK)
 	w.db.Exec("ALTER TABLE bar DROP close")
 	w.shows("bar", protocol.FeedDegraded, "no longer has the column close;")
-	w.hasReports("e5=NaN e9=NaN b10~19 c9~30 d8~40 d9~40")
+	w.hasReports("e5=NaN e9=NaN b10~19 c9~30 d8~40 d9~41")
 	w.db.Exec("TRUNCATE bar")
-	w.hasReports("b10~19 c9~30 d8~40 d9~40")
+	w.hasReports("b10~19 c9~30 d8~40 d9~41")
 }
 
 func TestQuotesCompleteBars(t *testing.T) { checkQuotes(postgres(t, "SELECT 1")) }

@@ -124,12 +124,6 @@ func completeBars(bars *section, r *rows, when field, values []string, zoneTag s
 		stamp += "=" + freeName("quoted_at", inBars)
 	}
 	bars.set("quote-time", stamp, "")
-	if colkind.Words("audit").In(when.name) {
-		bars.check("is %s of %s the time of a trade? If not, a quote that is saved again overnight or on a closed day becomes that day's report.",
-			when.name, r.table().Name)
-	}
-	bars.note("A quote starts its day at any hour. To ignore those before the opening and on closed days, add quote-hours = calendar,")
-	bars.note("and give the table %s a calendar with hours in the catalog file: docs/reference/feeds.md#trading-hours", bars.name)
 	last, price := lastOf(r.table()), closeOf(bars.table())
 	free := slices.DeleteFunc(valuesOf(bars.table()), func(c *schema.Column) bool { return c == price })
 	for i, name := range values {
