@@ -55,3 +55,36 @@ func TestQuotesContinueWhileANewColumnIsSearched(t *testing.T) {
 		})
 	}
 }
+
+// slowBars is a source whose bars take long to read.
+type slowBars struct{ source.Source }
+
+func (s slowBars) Read(ctx context.Context, r source.Relation, q source.Query) (*sqldb.Rows, error) {
+	if r.Table == bars && !q.NoRows {
+		if err := pause.For(ctx, 10*scanTime); err != nil {
+			return nil, err
+		}
+	}
+	return s.Source.Read(ctx, r, q)
+}
+
+func TestQuotesContinueDuringALaterCopy(t *testing.T) {
+	for name, cause := range map[string]func(*script){
+		"resume": func(s *script) { s.resume(false) },
+		"another column of the quotes": func(s *script) {
+			s.feeds[1].Quotes.Columns = "value, listing_id=number"
+			s.restart()
+		},
+	} {
+		runScript(t, name, unmarkedBars, nil, func(s *script) {
+			s.wrapSource = func(origin source.Source) source.Source { return slowBars{origin} }
+			s.restart()
+			cause(s)
+			s.wait(2 * scanTime)
+			s.quoteAt("1", "21 12:00", "5")
+			if s.hasQuotes("21"); s.feeders[0].feeds[1].Record.Known().Setup != "" {
+				s.t.Fatal("no copy is running")
+			}
+		})
+	}
+}

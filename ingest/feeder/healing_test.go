@@ -341,7 +341,7 @@ func TestQuotesOfClosedDaysAreIgnored(t *testing.T) {
 		covers   bool
 	}{"table": {whole, true}, "own tag": {own, true}, "another tag": {other, false}} {
 		runScript(t, name, unmarkedBars, nil, func(s *script) {
-			s.setQuote(24, "5")
+			s.setQuote(24, "4")
 			s.setQuote(25, "5")
 			s.hasQuotes("24 25")
 			s.changeTable(func(t *protocol.Table) { t.Calendars = []protocol.Calendar{c.calendar} })

@@ -65,6 +65,17 @@ func (b *Book) Merge(ctx context.Context, changes []pipeline.Change, write func(
 	})
 }
 
+// PrepareCopy follows Session.BeginCopy, and reports whether quotes may be written during that
+// copy. They may unless it is the first, which must find the table as others have left it. It
+// creates the indicators that the reports of quotes need.
+func (b *Book) PrepareCopy(ctx context.Context) (concurrent bool, err error) {
+	if b.session.Cursor.Compared == 0 || b.bars.Target().Number == 0 {
+		return false, nil
+	}
+	_, err = b.session.Widen(ctx, b.bars)
+	return err == nil, err
+}
+
 // IsDisputed reports whether stored quotes are newer than the source's, and wait for a Replace with
 // current rows.
 func (b *Book) IsDisputed() bool {

@@ -185,6 +185,35 @@ func TestPolledQuotesAreIndependentOfBars(t *testing.T) {
 	w.commits("UPDATE bar SET close = 8", "c5=8 c8~12")
 }
 
+// A replicated copy waits for the transactions that change its table, so the test decides how long
+// each copy takes. The listings keep the slot in use, since a new slot would wait too.
+func TestQuotesFlowWhileTheBarsAreCopiedAgain(t *testing.T) {
+	w := postgres(t, "SELECT 1")
+	config := w.file(strings.Replace(w.quoteMarket(), "query = SELECT * FROM listing\npoll = 200ms", "from = listing", 1))
+	w.db.Exec("INSERT INTO bar VALUES (3, '2024-01-05', 10, 1); INSERT INTO quote VALUES (3, 11, 1, '2024-01-08 12:00:00')")
+	f, inJob := w.launch("-config", config).says("streaming"), w.connection()
+	for i, cause := range []func(){
+		func() { w.db.Exec("ALTER TABLE bar ADD trades int DEFAULT 0") },
+		func() { w.db.Exec("ALTER TABLE bar ALTER volume TYPE bigint") },
+		func() { w.run(0, words("feed resume bar")) },
+	} {
+		f.stop()
+		cause()
+		inJob("BEGIN; UPDATE bar SET close = close + 1")
+		f = w.launch("-config", config).says(`"copying the source" feed=bar`)
+		for _, price := range []int{20 + i, 30 + i} {
+			w.commits(fmt.Sprint("UPDATE quote SET price = ", price), fmt.Sprintf("c5=%d c8~%d", 10+i, price))
+		}
+		inJob("COMMIT")
+		w.cluster.Within("the feed follows the stream", func() bool {
+			_, afterCopy, _ := strings.Cut(f.log(), `"the table equals the source" feed=bar`)
+			return strings.Contains(afterCopy, "streaming")
+		})
+		w.commits("UPDATE quote SET price = 40", fmt.Sprintf("c5=%d c8~40", 11+i))
+	}
+	w.run(0, w.confirmed("verify bar"), "0 rows rejected")
+}
+
 // Each error has a remedy that works. The feed has a market zone, no feed of subjects and a
 // retention, which counts from the day of the quotes.
 func TestQuoteRequirements(t *testing.T) {

@@ -228,6 +228,9 @@ func (p *poller) poll(ctx context.Context) error {
 		if err := p.session.BeginCopy(ctx, p.plan); err != nil {
 			return err
 		}
+		if err := p.quotes.duringCopy(ctx); err != nil {
+			return err
+		}
 		if p.mark == nil {
 			return p.pollUnmarked(ctx, why)
 		}

@@ -19,7 +19,7 @@ type quotePoller struct {
 	plan    *quotebook.Plan
 	book    *quotebook.Book
 	session *pipeline.Session
-	copied  chan struct{} // closed once the table has its bars and indicators
+	copied  chan struct{} // It is closed once the table has its indicators, and has had its first copy.
 	// polled asks the goroutine of the bars, which alone may change the cursor, to report.
 	polled chan struct{}
 
@@ -56,14 +56,33 @@ func (q *quotePoller) runBeside(ctx context.Context, p *poller) error {
 	return context.Cause(ctx)
 }
 
-// afterBars follows each poll of the bars. It completes a copy with the quotes.
+func (q *quotePoller) isRunning() bool {
+	select {
+	case <-q.copied:
+		return true
+	default:
+		return false
+	}
+}
+
+// duringCopy follows the start of a copy. It starts the polls of the quotes, if they need not wait.
+func (q *quotePoller) duringCopy(ctx context.Context) error {
+	if q == nil || q.isRunning() {
+		return nil
+	}
+	concurrent, err := q.book.PrepareCopy(ctx)
+	if concurrent {
+		close(q.copied)
+	}
+	return err
+}
+
+// afterBars follows each poll of the bars. It completes a first copy with the quotes.
 func (q *quotePoller) afterBars(ctx context.Context) error {
 	if q == nil {
 		return nil
 	}
-	select {
-	case <-q.copied:
-	default:
+	if !q.isRunning() {
 		if err := q.poll(ctx); err != nil {
 			return err
 		}

@@ -51,17 +51,7 @@ func (s *session) copy(ctx context.Context, m *mappedTable) (err error) {
 	if err != nil {
 		return err
 	}
-	waiting := time.AfterFunc(10*time.Second, func() { s.Feed.Log.Info("the copy waits for the transactions that are changing its table") })
-	for _, t := range m.tables() {
-		if err == nil {
-			err = s.stream.control.awaitWriters(ctx, t.catalog)
-		}
-	}
-	waiting.Stop()
-	if err != nil {
-		return err
-	}
-	copied, err := s.mirror(ctx, m)
+	copied, err := s.copyTables(ctx, m)
 	if err != nil {
 		return err
 	}
@@ -69,11 +59,37 @@ func (s *session) copy(ctx context.Context, m *mappedTable) (err error) {
 		return err
 	}
 	f := newFeedStream(m)
-	f.copied = copied
+	f.catchesUp = true
 	for i, in := range f.inputs {
-		in.relation = layouts[i]
+		in.relation, in.copied = layouts[i], copied[i]
 	}
 	return s.catchUp(ctx, f)
+}
+
+// copyTables copies the tables of a feed whose backlog is open, and returns the snapshot of each.
+// That of the quotes is the later one, so the backlog never takes a polled quote back.
+func (s *session) copyTables(ctx context.Context, m *mappedTable) ([]*snapshot, error) {
+	stop, err := s.pollDuringCopy(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	waiting := time.AfterFunc(10*time.Second, func() { s.Feed.Log.Info("the copy waits for the transactions that are changing its table") })
+	for _, t := range m.tables() {
+		if err == nil {
+			err = s.stream.control.awaitWriters(ctx, t.catalog)
+		}
+	}
+	waiting.Stop()
+	var copied *snapshot
+	if err == nil {
+		copied, err = s.mirror(ctx, m)
+	}
+	stop()
+	if err != nil || m.stage == nil {
+		return []*snapshot{copied}, err
+	}
+	quoted, err := s.pollQuotes(ctx, m)
+	return []*snapshot{copied, quoted}, err
 }
 
 // openBacklog starts to collect the changes of a feed, and returns the layout of the next rows of
@@ -122,10 +138,7 @@ func (s *session) mirror(ctx context.Context, m *mappedTable) (*snapshot, error)
 	err = s.Session.Copy(ctx, s.why, func() (*pipeline.Reader, error) { return s.read(ctx, m, state) }, func(c *record.Cursor) {
 		c.Timeline, c.Storage = s.stream.system.Timeline, m.catalog.storage()
 	})
-	if err != nil {
-		return nil, err
-	}
-	return state, s.copyStage(ctx, m, state)
+	return state, err
 }
 
 // read reads a table, unless it was altered, truncated or rewritten before the query got its locks.
@@ -195,7 +208,10 @@ func (s *session) join(ctx context.Context, f *feedStream) error {
 	if err := s.Session.Advance(ctx, &protocol.FeedWrite{}, next); err != nil {
 		return err
 	}
-	f.copied, f.stored, f.last, f.history = nil, position, next.Last, history{position: position, last: next.Last}
+	for _, in := range f.inputs {
+		in.copied = nil
+	}
+	f.catchesUp, f.stored, f.last, f.history = false, position, next.Last, history{position: position, last: next.Last}
 	f.batch.SetTime(s.stream.seconds)
 	s.attach(ctx, f)
 	return nil

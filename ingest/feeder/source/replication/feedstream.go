@@ -13,10 +13,11 @@ import (
 // feedStream is the part of a stream that one feed applies, from joining the stream to leaving it.
 type feedStream struct {
 	*mappedTable
-	inputs  []*input  // for each of its tables
-	copied  *snapshot // while it applies a backlog, and so has no position; otherwise nil
+	inputs  []*input // for each of its tables
 	batch   *pipeline.Batch
 	history history
+
+	catchesUp bool // The feed applies a backlog, and so has no position.
 
 	reason  error         // why it has left the stream
 	left    chan struct{} // closed then

@@ -22,6 +22,7 @@ type input struct {
 	truncate func()          // applies a TRUNCATE; nil = that interrupts the feed
 	unique   bool            // no two rows ever share an identity
 	altered  chan<- struct{} // see feedStream
+	copied   *snapshot       // It has the transactions that a backlog must skip. It is nil in the stream.
 
 	relation      *pglogrepl.RelationMessage // the layout of the following rows
 	fields        []int                      // see fieldsIn; nil = the layout is not checked yet

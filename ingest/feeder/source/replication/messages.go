@@ -62,7 +62,7 @@ func (a *applier) handle(ctx context.Context, message pglogrepl.Message) error {
 // change applies a change of a table to its attached feeds that lack the open transaction.
 func (a *applier) change(ctx context.Context, table uint32, apply func(*feedStream) error) error {
 	for _, f := range a.attached {
-		if f.inputOf(table) == nil || f.reason != nil || f.copied != nil && f.copied.has(a.xid) {
+		if in := f.inputOf(table); in == nil || f.reason != nil || in.copied != nil && in.copied.has(a.xid) {
 			continue
 		}
 		f.xid = a.xid
@@ -210,7 +210,7 @@ func (a *applier) flush(ctx context.Context, all bool) error {
 			continue
 		}
 		position := a.received.String()
-		if f.copied != nil {
+		if f.catchesUp {
 			position = ""
 		}
 		err := a.store(ctx, f, f.committed, position)

@@ -2,11 +2,13 @@ package replication
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/quotebook"
+	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 )
 
 // A feed with quotes follows two tables at one position. The table of its quotes is checked and
@@ -14,6 +16,9 @@ import (
 
 // reviewInterval limits how long a quote waits after its subject has got a zone.
 const reviewInterval = time.Second
+
+// copyPollPause is the pause before each poll of the quotes during a copy.
+const copyPollPause = 500 * time.Millisecond
 
 // stageTable is the table of a feed's quotes.
 type stageTable struct {
@@ -66,41 +71,73 @@ func (r *replicator) inspectStage(ctx, limited context.Context, m *mappedTable) 
 	return nil
 }
 
-// copyStage applies the quotes of a snapshot, after its bars.
-func (s *session) copyStage(ctx context.Context, m *mappedTable, state *snapshot) error {
-	if m.stage == nil {
-		return nil
+// readQuotes reads all quotes in a new snapshot, which it returns closed. It waits until the stream
+// has passed that snapshot, so the other feeds have stored its subjects and its splits.
+func (s *session) readQuotes(ctx context.Context, q *stageTable) (quotebook.Rows, *snapshot, error) {
+	state, err := exportSnapshot(ctx, s.Feed.Database)
+	if err != nil {
+		return nil, nil, err
 	}
-	rows, err := m.stage.quotes.ReadAll(ctx, state.name)
+	var rows quotebook.Rows
+	end, err := state.end(ctx)
+	if err == nil {
+		rows, err = q.quotes.ReadAll(ctx, state.name)
+	}
+	state.close()
+	if err == nil {
+		err = s.stream.await(ctx, end)
+	}
+	return rows, state, err
+}
+
+// pollQuotes applies the source's present quotes while a feed does not follow the stream, and
+// returns their snapshot.
+func (s *session) pollQuotes(ctx context.Context, m *mappedTable) (*snapshot, error) {
+	rows, state, err := s.readQuotes(ctx, m.stage)
 	if err == nil {
 		err = s.stream.checkUnchanged(ctx, m)
 	}
 	if err == nil {
 		err = s.Feed.AwaitLeaders(ctx, pipeline.DigestByReading)
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		_, err = m.stage.book.Replace(ctx, rows, true)
 	}
-	return m.stage.book.Complete(ctx, rows)
+	return state, err
+}
+
+// pollDuringCopy keeps the quotes current while the bars are copied again, which may take long. It
+// polls them until the caller calls stop, which waits for the running poll.
+func (s *session) pollDuringCopy(ctx context.Context, m *mappedTable) (stop func(), _ error) {
+	if m.stage == nil {
+		return func() {}, nil
+	}
+	if concurrent, err := m.stage.book.PrepareCopy(ctx); !concurrent {
+		return func() {}, err
+	}
+	// Only the pauses are canceled. A canceled query would close the stream's control connection,
+	// and a canceled write would leave the book unusable.
+	pausing, cancel := context.WithCancel(ctx)
+	var polling sync.WaitGroup
+	polling.Go(func() {
+		for warned := false; pause.For(pausing, copyPollPause) == nil; {
+			// A lasting error also fails the poll that ends the copy.
+			if _, err := s.pollQuotes(ctx, m); err != nil && ctx.Err() == nil && !warned {
+				warned = true
+				s.Feed.Log.Warn("a poll of the quotes has failed during the copy", "error", err)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		polling.Wait()
+	}, nil
 }
 
 // recallQuotes reads the quotes for a feed that has continued without a copy. The stream does not
 // repeat them, and they count again when a bar is deleted or a zone changes.
 func (s *session) recallQuotes(ctx context.Context, f *feedStream) error {
-	state, err := exportSnapshot(ctx, s.Feed.Database)
-	if err != nil {
-		return err
-	}
-	end, err := state.end(ctx)
-	if err != nil {
-		state.close()
-		return err
-	}
-	rows, err := f.stage.quotes.ReadAll(ctx, state.name)
-	state.close()
-	if err == nil {
-		err = s.stream.await(ctx, end)
-	}
+	rows, _, err := s.readQuotes(ctx, f.stage)
 	if err != nil {
 		return err
 	}
