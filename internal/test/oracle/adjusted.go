@@ -56,6 +56,20 @@ func (m *Model) SharesOfRow(query protocol.Query, key string, h protocol.Head) *
 	return shares
 }
 
+// InSharesOfRow converts a value of a row to the shares in which the row's formulas count. That
+// changes only a value that the row has inherited from before a split.
+func (m *Model) InSharesOfRow(query protocol.Query, key string, h protocol.Head, id string, stored float64) float64 {
+	shares := m.SharesOfRow(query, key, h)
+	if shares == nil || m.SharesOf(query) != nil {
+		return stored
+	}
+	t := m.tableNamed(query.Asked().Table)
+	column := columnNamed(t, id)
+	row := protocol.Report{ReportDate: h.ReportDate, DeclareDate: h.DeclareDate, Type: h.Type, Values: slices.Repeat([]float64{protocol.Missing}, column+1)}
+	row.Values[column] = stored
+	return m.inShares(shares, t, key, &row).Values[column]
+}
+
 // ratiosOf returns the table and the column of a table's split ratios. The table may be nil.
 func (m *Model) ratiosOf(t *protocol.Table) (source *protocol.Table, column int) {
 	table, indicator, ok := strings.Cut(t.Splits, ".")

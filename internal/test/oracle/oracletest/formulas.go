@@ -289,14 +289,15 @@ func (s *sessionWithFormulas) replacedAtOnce(v *protocol.View, key string, h pro
 }
 
 // checkRows compares each row whose report a screen of its day uses with that screen. In all rows,
-// the formula "same" must repeat the stored value.
+// the formula "same" must repeat the stored value, in the shares of the row.
 func (s *sessionWithFormulas) checkRows(q formulaQuery, got *protocol.Result) error {
 	v := q.query.Asked()
 	for i, h := range got.Heads {
 		key, at := got.Subjects[i].Key, protocol.At(protocol.DayStart(h.ReportDate)+oneDay-1)
 		same := got.Column(slices.Index(got.IDs, "same"))[i]
-		if !sameBits(same, got.Column(1)[i]) && (same == same || !s.replacedAtOnce(v, key, h)) {
-			return fmt.Errorf("%s at %+v: the formula same is %v, its indicator %v", key, h, same, got.Column(1)[i])
+		stored := s.model.InSharesOfRow(q.query, key, h, v.IDs[1], got.Column(1)[i])
+		if !sameBits(same, stored) && (same == same || !s.replacedAtOnce(v, key, h)) {
+			return fmt.Errorf("%s at %+v: the formula same is %v, its indicator %v", key, h, same, stored)
 		}
 		var current protocol.Result
 		one := protocol.Snapshot{View: *v, Subjects: []string{key}, Timestamp: at}
