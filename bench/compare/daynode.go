@@ -48,7 +48,7 @@ func writeDayMarket(dir string, o generator.RealisticOptions) (_ *appMarket, err
 		fmt.Fprintf(statuses, "%s,%s\n", c.Key, status)
 	}
 	return a, errors.Join(os.WriteFile(a.file("status.csv"), statuses.Bytes(), 0o600), os.WriteFile(a.file("application.yaml"), dayCatalog, 0o600),
-		os.WriteFile(a.file(freshCatalogFile), a.freshCatalog(), 0o600))
+		os.WriteFile(a.file(freshCatalogFile), a.freshCatalog(o.To.Seconds), 0o600))
 }
 
 // freshCatalogFile replaces application.yaml for the releases that keep overdue stocks by default.
@@ -57,9 +57,9 @@ const freshCatalogFile = "fresh.yaml"
 // freshCatalog returns the catalog of the trading day, with the default limit of age spelt out in
 // the screens that name no stocks. The default counts from the market's last day, but fresh counts
 // from today.
-func (a *appMarket) freshCatalog() []byte {
+func (a *appMarket) freshCatalog(yesterday int64) []byte {
 	const overdueDays = 14
-	days := overdueDays + (protocol.DayStart(time.Now().Unix())-a.LastDay())/protocol.SecondsPerDay
+	days := overdueDays + 1 + (protocol.DayStart(yesterday)-a.LastDay())/protocol.SecondsPerDay
 	return bytes.ReplaceAll(dayCatalog, []byte("among:"), fmt.Appendf(nil, "fresh: %dd\n        among:", days))
 }
 

@@ -258,18 +258,7 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 	default:
 		inner.steps.sameSpan = !clock.Daily
 	}
-	// When the windows of two rows visit the same report, the Source evaluates it only once if it
-	// can. Tell it in which ways the arguments may differ between the rows.
-	w.walk.Joins = uses.otherSubjects
-	for _, t := range uses.tables {
-		if t.Slot == w.walk.Table {
-			w.walk.Flows = t.flows && inner.steps.sameSpan
-			w.walk.Aged = t.aged
-		} else {
-			w.walk.Joins = true
-			w.walk.OtherFlows = w.walk.OtherFlows || t.flows && inner.steps.sameSpan
-		}
-	}
+	w.walk.noteUses(uses, inner.steps.sameSpan)
 	if ctx.steps.active {
 		w.walk.Age = c.ageOfCall(n, ctx)
 	}
@@ -279,12 +268,33 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 	}
 	w.daily = clock.Daily
 	err := c.checkStep(n, clock)
+	// Any other kind of walk already determines its one step.
+	if err == nil && w.walk.Kind == Counted {
+		err = c.planSteps(n, w)
+	}
+	return w, inner, err
+}
+
+// noteUses records in which ways the arguments of a call may differ between rows. When the windows
+// of two rows visit the same report, the Source evaluates it only once if it can.
+func (w *Walk) noteUses(uses tableUses, sameSpan bool) {
+	w.Joins = uses.otherSubjects
+	for _, t := range uses.tables {
+		if t.Slot == w.Table {
+			w.Flows, w.Aged = t.flows && sameSpan, t.aged
+		} else {
+			w.Joins = true
+			w.OtherFlows = w.OtherFlows || t.flows && sameSpan
+		}
+	}
+}
+
+// planSteps decides which steps a call reads whose walk is Counted.
+func (c *compiler) planSteps(n *node, w *window) error {
 	switch {
-	case err != nil, w.walk.Kind != Counted:
-		// Either the span is invalid, or the kind of the walk already determines its one step.
 	case n.fn.Window:
 		w.walk.OneADay, w.marksCrowded = n.fn.id != fnLast, n.isZeroIfEmpty()
-		err = c.planWindow(n, w)
+		return c.planWindow(n, w)
 	case n.fn.id == fnCumsum:
 		w.fn, w.function = fnCumsum, n.fn
 		w.minValues, w.walk.OneADay = 1, true
@@ -296,7 +306,7 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 		// ago, yoy and similar functions read only step 1, which lies one whole span back.
 		w.walk.Skip = 1
 	}
-	return w, inner, err
+	return nil
 }
 
 // checkStep rejects a span or a step that does not fit the function or the cadence of its clock.

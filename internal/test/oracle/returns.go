@@ -224,7 +224,7 @@ func bucketReturns(trades []Trade, keys []float64, n int) []float64 {
 type exchange struct {
 	q      *protocol.Returns
 	prices map[string]map[int]float64 // by subject and day; positive or 0
-	ratios map[string]map[int]float64 // of splits, by subject and day
+	ratios map[string]map[int]float64 // It has the ratios of splits, by subject and day.
 	days   []int                      // trading days, ascending
 }
 

@@ -83,7 +83,7 @@ type screened struct {
 	day   int64          // whose attributes of subjects count
 
 	purpose Purpose
-	step    narrowing // of the screen of a step
+	step    narrowing // It is set in the screen of a step.
 
 	where *screen.Expression
 	among *screen.Expression

@@ -11,7 +11,7 @@ import (
 // sectionKey identifies the screen of a step's day among those of one query.
 type sectionKey struct {
 	clock string
-	day   int // of a daily clock
+	day   int // It is set under a daily clock.
 	step  narrowing
 	among *screen.Expression
 }

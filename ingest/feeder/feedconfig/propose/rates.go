@@ -179,7 +179,7 @@ func (r *rows) orient(column string, named direction) {
 	}
 }
 
-// rateRanges returns the least and the greatest rate of each currency.
+// rateRanges returns the smallest and the largest rate of each currency.
 func (r *rows) rateRanges() map[string]valueRange {
 	ranges := map[string]valueRange{}
 	cells, _ := r.probes.Query(fmt.Sprintf("SELECT c1, min(c2), max(c2) FROM (%s) probe WHERE c2 > 0 GROUP BY c1 LIMIT 1000", r.q.Select(r.rates.code, r.rates.value)))
