@@ -11,7 +11,8 @@ import (
 // Fetch sends a *protocol.Screen or a protocol.Query, and returns its rows as structs (see Scan).
 // It requests the attributes that T has fields for. If the query names no ids or columns, it also
 // requests T's values: those of untagged fields in snake case, so net_profit for NetProfit. It does
-// not change the query. FetchResult also returns the total and the notices.
+// not change the query. FetchResult also returns the total, the notices, and whether the data is
+// delayed.
 func Fetch[T any](ctx context.Context, c *Client, query protocol.Message, opts ...CallOption) ([]T, error) {
 	fetched, err := fetch[T](ctx, c, query, false, opts)
 	return fetched.Rows, err
@@ -28,6 +29,8 @@ type Fetched[T any] struct {
 	More bool
 	// Notices warn that a screen or a ranking may mislead, for example because a feed has stopped.
 	Notices []protocol.Notice
+	// Stale says why and since when the rows may be out of date. It is zero while they are current.
+	Stale protocol.Staleness
 	// Applied is the index of the data that the rows show, for AtLeast.
 	Applied uint64
 	// Unknown is the number of subjects that lack the data to decide the condition of a screen.
@@ -59,7 +62,8 @@ func fetch[T any](ctx context.Context, c *Client, query protocol.Message, detail
 				return f, err
 			}
 		}
-		f = Fetched[T]{Total: r.Total, Unknown: r.Unknown, More: max(q.Offset, 0)+len(r.Rows) < r.Kept, Notices: r.Notices, Applied: r.Applied}
+		more := max(q.Offset, 0)+len(r.Rows) < r.Kept
+		f = Fetched[T]{Total: r.Total, Unknown: r.Unknown, More: more, Notices: r.Notices, Stale: r.Stale, Applied: r.Applied}
 		f.Rows, err = Collect[T](&r)
 		return f, err
 	case protocol.Query:
@@ -69,7 +73,7 @@ func fetch[T any](ctx context.Context, c *Client, query protocol.Message, detail
 		if err := c.Query(ctx, q, &r, opts...); err != nil {
 			return f, err
 		}
-		f = Fetched[T]{Total: r.Rows(), Notices: r.Notices, Applied: r.Applied}
+		f = Fetched[T]{Total: r.Rows(), Notices: r.Notices, Stale: r.Stale, Applied: r.Applied}
 		if search, ok := q.(*protocol.Search); ok {
 			f.Total, f.More = r.Total, max(search.Offset, 0)+len(r.Groups) < r.Total
 		} else if ranking {

@@ -142,6 +142,8 @@ type RequestStats struct {
 	Duration time.Duration // of the whole call, with waits and repetitions
 	Attempts int           // 1 without repetitions
 	Err      error         // nil, or an *Error
+	// Stale is set if the data of the response is delayed.
+	Stale protocol.Staleness
 }
 
 // Validate returns every option that cannot be, each named, as ErrOptions.

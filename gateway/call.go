@@ -153,7 +153,7 @@ func pass(calls ...*call) (wake bool) {
 			f.Deliver(conn, &c.token, c.id, f.AppendError(nil, f.Shared(), c.id, native(err)), false)
 			continue
 		}
-		h := protocol.ReplyHeader{ID: c.id, Code: c.Reply.Code, Applied: c.Reply.Applied}
+		h := protocol.ReplyHeader{ID: c.id, Code: c.Reply.Code, Applied: c.Reply.Applied, Stale: wire.StaleFor(conn, c.Reply.Stale)}
 		replies = append(replies, wire.Passed{Token: &c.token, Header: h, Payload: payload})
 	}
 	return len(replies) > 0 && f.Pass(conn, replies...)

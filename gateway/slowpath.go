@@ -83,7 +83,8 @@ func (f *front) forward(ctx context.Context, c *slowCall) {
 		if err != nil {
 			return err
 		}
-		return f.Part(c.conn, &protocol.ReplyHeader{ID: c.h.ID, Applied: applied}, &sent, func(dst []byte) []byte { return append(dst, payload...) })
+		h := protocol.ReplyHeader{ID: c.h.ID, Applied: applied, Stale: wire.StaleFor(c.conn, r.Stale)}
+		return f.Part(c.conn, &h, &sent, func(dst []byte) []byte { return append(dst, payload...) })
 	}
 	if err == nil {
 		raw := &transport.RawRequest{Op: c.h.Op, Flags: c.h.Flags, MinIndex: c.h.MinIndex, Trace: c.h.Trace, User: userOf(c.conn), Payload: c.payload}
@@ -112,7 +113,7 @@ func (f *front) forward(ctx context.Context, c *slowCall) {
 		f.refuse(c, err)
 		return
 	}
-	h := protocol.ReplyHeader{ID: c.h.ID, Code: r.Code, Applied: r.Applied}
+	h := protocol.ReplyHeader{ID: c.h.ID, Code: r.Code, Applied: r.Applied, Stale: wire.StaleFor(c.conn, r.Stale)}
 	if f.Pass(c.conn, wire.Passed{Token: &c.token, Header: h, Payload: payload}) {
 		c.conn.Wake()
 	}

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"strconv"
 
+	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/internal/query/delays"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -29,6 +31,33 @@ func (rw *responseWriter) markDelayed(text string) {
 	}
 }
 
+// markStale notes a verdict for the header and the body, unless the response has one already.
+func (rw *responseWriter) markStale(s protocol.Staleness) {
+	if s.IsStale() && rw.delay == "" {
+		rw.stale = new(s)
+		rw.markDelayed(delayText(s))
+	}
+}
+
+// staleField returns the field "stale" of a JSON body with its leading comma, or nil if the body
+// has no such field.
+func (e *exchange) staleField() []byte {
+	if e.writer.stale == nil || !e.endpoint.mode.V2 || !e.endpoint.op.ShowsRows() || e.request.form != formJSON {
+		return nil
+	}
+	return appendStale(nil, *e.writer.stale, e.access.endUser != nil)
+}
+
+// appendStale appends the field "stale", which follows another field of an object.
+func appendStale(dst []byte, s protocol.Staleness, forEndUser bool) []byte {
+	if forEndUser {
+		s.Message = enduser.Delayed
+	}
+	dst = render.AppendField(dst, `,"stale":{"code":`, s.Code)
+	dst = render.AppendInteger(dst, `,"since":`, s.Since)
+	return append(render.AppendField(dst, `,"message":`, s.Message), '}')
+}
+
 // judgeQuery marks the response of a route of serveQuery in advance. The reply cache and a
 // gateway do not decode its body otherwise, so this does only while something is delayed.
 func (e *exchange) judgeQuery() error {
@@ -40,7 +69,7 @@ func (e *exchange) judgeQuery() error {
 	case r.decodeQuery() != nil:
 		r.forget() // the endpoint reports the error
 	default:
-		e.writer.markDelayed(delayText(board.Judge(r.asked)))
+		e.writer.markStale(board.ForUser(r.asked))
 	}
 	return nil
 }
@@ -55,6 +84,6 @@ func (e *exchange) judgeRead(err error) {
 		return
 	}
 	if board := e.h.backend.Delays(); board != nil {
-		e.writer.markDelayed(delayText(board.Judge(cmp.Or(e.request.fetched, e.request.asked))))
+		e.writer.markStale(board.ForUser(cmp.Or(e.request.fetched, e.request.asked)))
 	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
-	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -38,12 +37,7 @@ func (e *eventStream) appendEvent(w *streamWatch, u watch.Update) {
 // endEvent appends the field stale, unless the page is current, and the end of the event.
 func (e *eventStream) endEvent(t []byte, u watch.Update) []byte {
 	if s := u.Staleness(); s.IsStale() {
-		if e.endUser != nil {
-			s.Message = enduser.Delayed
-		}
-		t = render.AppendField(t, `,"stale":{"code":`, s.Code)
-		t = render.AppendInteger(t, `,"since":`, s.Since)
-		t = append(render.AppendField(t, `,"message":`, s.Message), '}')
+		t = appendStale(t, s, e.endUser != nil)
 	}
 	return append(t, "}\n\n"...)
 }

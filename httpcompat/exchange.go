@@ -84,7 +84,7 @@ func (e *exchange) startClock() {
 	e.request.start = time.Now()
 	if s := e.h.backend.Staleness(e.request.start); s.IsStale() {
 		e.writer.header().SetCanonical(headerStale, strconv.AppendInt(nil, s.Since, 10))
-		e.writer.markDelayed(delayText(s))
+		e.writer.markStale(s)
 	}
 }
 
@@ -285,9 +285,12 @@ func (e *exchange) write(res *response) (data []byte, err error) {
 	switch {
 	case res.stream != nil:
 		w.stream = res.stream
+		if stale := e.staleField(); stale != nil { // The rest of the object is not written yet, so the field comes first.
+			w.stream.piece = slices.Concat([]byte("{"), stale[1:], []byte(","), w.stream.piece[1:])
+		}
 	case res.status == fasthttp.StatusNoContent || res.status == fasthttp.StatusNotModified:
 	case r.form == formJSON:
-		data = w.writeJSON(res, e.endpoint.envelope)
+		data = w.writeJSON(res, e.endpoint.envelope, e.staleField())
 	default:
 		err = w.writeTable(res, r.form, r.askedTable())
 	}

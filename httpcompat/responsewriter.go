@@ -24,6 +24,9 @@ type responseWriter struct {
 	out      []byte  // the body
 	borrowed int     // bytes of the body that follow out; see borrow
 	stream   *stream // the body in place of out; nil = none
+
+	// stale is the verdict behind delay. It is nil if there is none, or if the body is cached.
+	stale *protocol.Staleness
 }
 
 // headerNotices lists the notices of a response in CSV, NDJSON or Arrow as CODE=COUNT.
@@ -62,8 +65,9 @@ func (rw *responseWriter) writeHeaders(res *response, f form) {
 	}
 }
 
-// writeJSON writes the body in an envelope, and returns the part inside the envelope.
-func (rw *responseWriter) writeJSON(res *response, wrap envelope) (data []byte) {
+// writeJSON writes the body in an envelope, and returns the part inside the envelope. That part
+// does not include the field stale, which may be nil, so that it can be cached.
+func (rw *responseWriter) writeJSON(res *response, wrap envelope, stale []byte) (data []byte) {
 	out := append(rw.out[:0], opening[wrap]...)
 	if res.content != nil {
 		out = res.content.appendJSON(out)
@@ -78,6 +82,7 @@ func (rw *responseWriter) writeJSON(res *response, wrap envelope) (data []byte) 
 		out = render.AppendField(out, `,"next":`, res.next)
 	}
 	data = out[len(opening[wrap]):]
+	out = append(out, stale...)
 	if wrap != bare {
 		out = append(out, closing...)
 	}

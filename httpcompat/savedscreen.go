@@ -45,7 +45,12 @@ func serveSavedScreen(r *request) (response, error) {
 // withETag returns the response of a result with its entity tag, or 304 if the client has it.
 func withETag(r *request, res response, result *screenResult) response {
 	// The tag is weak, since it leaves out the applied index and the compression.
-	sum := sha256.Sum256(result.AppendTo([]byte{byte(r.form)}))
+	// It covers the field stale of the body.
+	stale := r.backend.Staleness(r.start)
+	if board := r.backend.Delays(); board != nil && !stale.IsStale() {
+		stale = board.Judge(cmp.Or(r.fetched, r.asked))
+	}
+	sum := sha256.Sum256(result.AppendTo(append([]byte{byte(r.form)}, delayText(stale)...)))
 	tag := `"` + hex.EncodeToString(sum[:16]) + `"`
 	if have := r.header(fasthttp.HeaderIfNoneMatch); have == "*" || strings.Contains(have, tag) {
 		res = response{status: fasthttp.StatusNotModified, applied: res.applied, screen: res.screen}

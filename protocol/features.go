@@ -35,6 +35,7 @@ var features = []string{
 	FeatureGrants,
 	FeatureOverdue, FeatureForecasts,
 	FeatureAsFiled,
+	FeatureStaleReplies,
 }
 
 // baseRelease is the oldest release of nodes and gateways that clients work with. Its features are

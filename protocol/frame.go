@@ -3,6 +3,8 @@ package protocol
 import (
 	"encoding/binary"
 	"math"
+	"slices"
+	"strings"
 )
 
 // Limits of frames. A length beyond the one that holds is refused before a byte of the frame is
@@ -32,6 +34,9 @@ const (
 	knownFlags = FlagTrace | FlagAtLeast | FlagLinearizable | FlagUser | FlagJSON | FlagBundle
 )
 
+// FeatureStaleReplies is the HELLO feature of clients that accept ReplyHeader.Stale.
+const FeatureStaleReplies = "stale_replies"
+
 // RequestHeader is what every request says besides its payload.
 type RequestHeader struct {
 	ID       uint64 // echoed by the reply; the client's choice, not 0
@@ -52,6 +57,8 @@ type ReplyHeader struct {
 	ID      uint64 // of the request; 0 = of the connection, which closes
 	Code    Code   // not CodeOK: the payload is an Error
 	Applied uint64 // applied index that the answer shows
+	// Stale is nil unless the data of a read is delayed. It needs FeatureStaleReplies.
+	Stale *Staleness
 }
 
 // FrameSize returns the length of the body that follows the prefix, of which the first FramePrefix
@@ -102,9 +109,29 @@ func BeginRequest(dst []byte, h *RequestHeader) []byte {
 // appended next, then FinishFrame called.
 func BeginReply(dst []byte, h *ReplyHeader) []byte {
 	dst = append(dst, 0, 0, 0, 0, markFixArray|4)
+	array := len(dst) - 1
 	dst = appendUint(dst, h.ID)
 	dst = appendUint(dst, uint64(h.Code))
-	return appendUint(dst, h.Applied)
+	dst = appendUint(dst, h.Applied)
+	if h.Stale != nil {
+		dst[array] = markFixArray | 5
+		dst = h.Stale.appendTo(dst)
+	}
+	return dst
+}
+
+// MarkReply sets ReplyHeader.Stale in the finished frame that begins at start and ends with dst. It
+// changes nothing if stale is nil, if there is no such frame, or if the frame is an error.
+func MarkReply(dst []byte, start int, stale *Staleness) []byte {
+	if stale == nil || len(dst) == start {
+		return dst
+	}
+	h, payload, err := DecodeReply(dst[start+FramePrefix:])
+	if err != nil || h.Code != CodeOK {
+		return dst
+	}
+	h.Stale = stale
+	return FinishFrame(slices.Replace(dst, start, len(dst)-len(payload), BeginReply(nil, &h)...), start)
 }
 
 // FinishFrame fills in the length of the frame that began at start, which was len(dst) before its
@@ -225,6 +252,26 @@ func DecodeReply(body []byte) (h ReplyHeader, payload []byte, err error) {
 	h.Code = Code(c.uint(math.MaxUint8))
 	c.field = "applied"
 	h.Applied = c.uint(math.MaxUint64)
-	payload, err = c.payload(n, 4)
+	elements := 4
+	if n == 5 {
+		elements++
+		s := c.staleness()
+		if c.err == nil && !s.IsStale() {
+			c.fail(CodeProtocol, "5 elements, but no cause of a delay")
+		}
+		h.Stale = &Staleness{Code: strings.Clone(s.Code), Since: s.Since, Message: strings.Clone(s.Message)}
+	}
+	payload, err = c.payload(n, elements)
 	return h, payload, err
+}
+
+// ReplyID reads the ID of a reply from the first bytes of its body.
+func ReplyID(head []byte) (uint64, error) {
+	c := cursor{buf: head, message: "reply", field: "id"}
+	c.array(maxFixArray)
+	id := c.uint(math.MaxUint64)
+	if c.err != nil {
+		return 0, c.failure()
+	}
+	return id, nil
 }

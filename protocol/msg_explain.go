@@ -26,6 +26,9 @@ func (e *Explain) Decode(payload []byte) error { return explainLayout.decodeMess
 // Explanation is the response to Explain.
 type Explanation struct {
 	Applied uint64
+	// Stale says why and since when the data may be out of date. The SDK sets it from the header of
+	// the response.
+	Stale   Staleness
 	Subject ScreenRow `wire:"subject"`
 	// Member is true if the subject belongs to the universe.
 	Member bool `wire:"is"`

@@ -37,6 +37,9 @@ func (g *Groups) Decode(payload []byte) error { return groupsLayout.decodeMessag
 // GroupList is the response to Groups. Its rows are in the requested order.
 type GroupList struct {
 	Applied uint64
+	// Stale says why and since when the data may be out of date. The SDK sets it from the header of
+	// the response.
+	Stale Staleness
 	// Total is the number of subjects that satisfy the condition.
 	Total int `wire:"total"`
 	// Ungrouped is the number of these subjects that belong to no group.

@@ -77,6 +77,9 @@ func (p *Page) decode(c *cursor) {
 // PageResult is the response to Page.
 type PageResult struct {
 	Applied uint64
+	// Stale says why and since when the data may be out of date. The SDK sets it from the header of
+	// the response.
+	Stale Staleness
 	// Result is the encoded response of the query's operation.
 	Result []byte `wire:"result"`
 	// Next is the cursor of the next page, or empty if this page is the last.

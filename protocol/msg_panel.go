@@ -56,6 +56,9 @@ type Panel struct {
 // if it has no rows.
 type PanelBatch struct {
 	Applied uint64
+	// Stale says why and since when the data may be out of date. The SDK sets it from the header of
+	// the response.
+	Stale Staleness
 	// More is true if another batch follows.
 	More bool `wire:"more"`
 	// Done is the number of days, or of rows of a join, that are complete with this batch.

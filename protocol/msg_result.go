@@ -20,9 +20,12 @@ type Head struct {
 //
 // A Result is reused: Reset keeps its slices. It is not safe for concurrent use.
 type Result struct {
-	Applied uint64   // applied index of the moment that the whole answer shows
-	With    With     // what the answer carries besides keys and values
-	IDs     []string // name of each column, as the request spelled it; for Get and Search the table's ids
+	Applied uint64 // applied index of the moment that the whole answer shows
+	// Stale says why and since when the data may be out of date. The SDK sets it from the header of
+	// the response.
+	Stale Staleness
+	With  With     // what the answer carries besides keys and values
+	IDs   []string // name of each column, as the request spelled it; for Get and Search the table's ids
 	// Subjects has one entry per row. Over the wire only Key is filled unless WithSubjects was
 	// asked for.
 	Subjects []*Subject
@@ -107,7 +110,10 @@ func (r *Result) Reset() {
 
 // SubjectList answers ListSubjects: subjects in key order, or the best matches first.
 type SubjectList struct {
-	Applied  uint64
+	Applied uint64
+	// Stale says why and since when the data may be out of date. The SDK sets it from the header of
+	// the response.
+	Stale    Staleness
 	Subjects []*Subject `wire:"subjects,max=MaxLimit"`
 	// History has the versions of those of them that have dated ones, in the same order, where the
 	// query asks for it: of each what counts from the beginning, and then by day.

@@ -70,6 +70,9 @@ func (r *Returns) Decode(payload []byte) error { return returnsLayout.decodeMess
 // its tables; later versions may add columns.
 type Performance struct {
 	Applied uint64
+	// Stale says why and since when the data may be out of date. The SDK sets it from the header of
+	// the response.
+	Stale Staleness
 	// Summary has one row each for the portfolio, the benchmark and every quantile.
 	Summary Figures `wire:"summary,max=MaxIndicators"`
 	// Periods has one row for each date except the last.

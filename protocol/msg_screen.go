@@ -183,6 +183,9 @@ const (
 // ScreenResult is the response to a Screen. Its rows are in the requested order.
 type ScreenResult struct {
 	Applied uint64
+	// Stale says why and since when the data may be out of date. The SDK sets it from the header of
+	// the response.
+	Stale Staleness
 	// Total is the number of subjects that satisfy the condition.
 	Total int `wire:"total"`
 	// Kept is the number of these subjects that remain after TopPer.

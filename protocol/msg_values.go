@@ -51,5 +51,8 @@ type ValueCount struct {
 // none.
 type ValueList struct {
 	Applied uint64
-	Values  []ValueCount `wire:"values,max=MaxLimit"`
+	// Stale says why and since when the data may be out of date. The SDK sets it from the header of
+	// the response.
+	Stale  Staleness
+	Values []ValueCount `wire:"values,max=MaxLimit"`
 }

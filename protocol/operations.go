@@ -344,3 +344,16 @@ func (o Op) Writes() bool { return o.Operation().Kind == KindWrite }
 
 // NeedsMaster reports whether only the node that leads carries the operation out.
 func (o Op) NeedsMaster() bool { return o.Operation().Route == RouteMaster }
+
+// ShowsRows reports whether the operation reads reports or subjects, so that its response says when
+// they are delayed. A watch says so in its events.
+func (o Op) ShowsRows() bool {
+	switch o {
+	case OpTables, OpImports, OpFeeds, OpResolve:
+		return false
+	case OpExecute, OpExecuteScreen:
+		return true
+	}
+	kind := o.Operation().Kind
+	return kind == KindQuery || kind == KindListing
+}

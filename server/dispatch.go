@@ -8,7 +8,21 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine"
 )
 
-// Answer implements wire.Service. A query takes the first of three routes that can serve it; other
+// Answer implements wire.Service. A loop looks for delays once in each wake-up, so that a request
+// pays nothing for them while there are none.
+func (f *front) Answer(c *wire.Conn, out []byte, h *protocol.RequestHeader, payload, body []byte) (_ []byte, hangup bool) {
+	lo := wire.LoopOf(c)
+	sc := lo.State().(*scratch)
+	if sc.delaysAt != lo.Began {
+		sc.delays, sc.delaysAt = f.node.delayState(), lo.Began
+	}
+	if sc.delays.concerns(c, h) {
+		return f.answerDelayed(c, out, h, payload, body)
+	}
+	return f.respond(c, out, h, payload, body)
+}
+
+// respond serves a request. A query takes the first of three routes that can serve it; other
 // requests take the last:
 //
 //  1. fromCache copies a reply that is still valid.
@@ -17,7 +31,7 @@ import (
 //
 // A request that must wait, is large, or exceeds its connection's budget leaves the loop undecoded
 // and takes the third route there. A query in JSON is passed to the HTTP front (json.go).
-func (f *front) Answer(c *wire.Conn, out []byte, h *protocol.RequestHeader, payload, body []byte) (_ []byte, hangup bool) {
+func (f *front) respond(c *wire.Conn, out []byte, h *protocol.RequestHeader, payload, body []byte) (_ []byte, hangup bool) {
 	lo, op := wire.LoopOf(c), h.Op.Operation()
 	sc := lo.State().(*scratch)
 	if !op.Early && op.Kind != protocol.KindWrite && f.node.unready.Load() {

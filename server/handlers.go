@@ -39,6 +39,10 @@ type scratch struct {
 
 	coordinates bool // the request that is being submitted is a screen of a split table
 
+	// delays is the state at the wake-up of an event loop that began at delaysAt.
+	delays   delayState
+	delaysAt int64
+
 	json    JSONAnswers // made when first needed
 	replies repliesScratch
 	counted int // bytes that count as memory of clients
@@ -215,7 +219,7 @@ func (s *scratch) eachDate(dates *[]int64) func() error {
 		if err != nil {
 			return err
 		}
-		return j.f.Part(j.c, &protocol.ReplyHeader{ID: j.h.ID, Applied: s.screened.Applied}, &j.sent, part.AppendTo)
+		return j.f.Part(j.c, &protocol.ReplyHeader{ID: j.h.ID, Applied: s.screened.Applied, Stale: j.stale}, &j.sent, part.AppendTo)
 	}
 }
 

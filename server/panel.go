@@ -33,7 +33,12 @@ func (f *front) ServePanel(ctx context.Context, c *wire.Conn, h *protocol.Reques
 	closed := j.worker.Run(func() {
 		q := running.Begin(ctx, j.origin())
 		defer q.End()
+		var stale *protocol.Staleness
+		if d := f.node.delayState(); d.concerns(c, h) {
+			stale = d.judge(call.Request)
+		}
 		call.Each = func() (err error) {
+			operation.SetStale(call.Response, stale)
 			q.Idle(func() { err = send(q) })
 			return err
 		}

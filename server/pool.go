@@ -34,6 +34,9 @@ type job struct {
 	query  *running.Query  // while a read is computed
 
 	coordinates bool // it is a screen of a split table
+
+	// stale is the verdict on a read whose data is delayed, and otherwise nil.
+	stale *protocol.Staleness
 }
 
 // Request implements wire.Keeper.
@@ -297,10 +300,13 @@ func (f *front) run(ctx context.Context, sc *scratch, j *job) (sound bool) {
 		hangup = wire.ErrorOf(err).Code == protocol.CodeProtocol
 	} else {
 		sc.replies.query.Keep = j.keep
+		if d := f.node.delayState(); d.concerns(j.c, &j.h) {
+			j.stale = d.judge(sc.queryOf(m))
+		}
 		ctx, end := f.begin(ctx, sc, j, m)
 		defer end()
 		out, left := f.answer(ctx, sc.out, f.Shared(), sc, &j.h, m, j.load)
-		if sc.out = out; left != nil {
+		if sc.out = protocol.MarkReply(out, 0, j.stale); left != nil {
 			cold = true
 			return true
 		}

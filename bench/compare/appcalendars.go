@@ -49,9 +49,12 @@ func withCalendars(open func(context.Context, *trial, *appNode) (meter, error)) 
 		}
 		m, err := open(ctx, t, n)
 		return checked(m, func(ctx context.Context) error {
-			delay, err := n.sdk.Delay(ctx, "px")
-			if delay.IsStale() {
-				return fmt.Errorf("the prices are delayed: %s", delay.Message)
+			var list protocol.FeedList
+			err := n.sdk.Feeds(ctx, &list)
+			for _, d := range list.Delays {
+				if d.Table == "px" && d.Stale.IsStale() {
+					return fmt.Errorf("the prices are delayed: %s", d.Stale.Message)
+				}
 			}
 			return err
 		}), err

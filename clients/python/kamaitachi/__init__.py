@@ -13,9 +13,9 @@ kamaitachi.local starts a private node, and returns its client. AsyncClient has 
 """
 
 from . import errors, request
-from ._events import RowChange, Staleness, WatchEvent
+from ._events import RowChange, WatchEvent
 from ._local import LocalClient, local
-from ._notices import Notice, NoticeWarning
+from ._notices import Notice, NoticeWarning, Staleness
 from ._panel_table import Panel
 from ._returns import Performance
 from ._settings import Expired

@@ -17,6 +17,7 @@ from typing import Any, Callable, Dict, Generator, Generic, List, NamedTuple, Op
 from ._cluster import Cluster, Node
 from ._messages import OPERATIONS, PONG
 from ._msgpack import pack
+from ._notices import marked
 from ._numbers import asking, by_number, listed
 from ._session import Demands, Reply
 from .errors import (
@@ -266,7 +267,9 @@ class Call(Generic[T]):
                 self._learn(answers[0], node)
                 if self.request.replies > 1:
                     answers = [{**answer, "applied": part.applied} for answer, part in zip(answers, (*reply.before, reply))]
-                return self.request.read(answers[0] if self.request.replies == 1 else answers, reply.applied)
+                if reply.stale is not None:
+                    answers[0]["delay"] = reply.stale  # for the requests whose result is only a part of the caller's
+                return marked(self.request.read(answers[0] if self.request.replies == 1 else answers, reply.applied), reply.stale)
             except _BehindError:
                 self._behind.append(self._tried.pop())
                 continue

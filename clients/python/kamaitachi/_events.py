@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from datetime import datetime, timezone
 from typing import Any, Callable, Dict, List, NamedTuple, Optional, Tuple
 
+from ._notices import Staleness, staleness_of
 from .errors import ProtocolError
 from .table import Table
 
@@ -29,18 +29,6 @@ class RowChange:
     moved: bool = False
     #: Whether one of its values has changed.
     changed: bool = False
-
-
-@dataclass(frozen=True)
-class Staleness:
-    """Why a watched page may be out of date (docs/reference/watches.md#delayed-data)."""
-
-    #: node_behind, feed_stopped, data_late, watch_delayed or disconnected. Later versions may add codes.
-    code: str
-    #: The time, in UTC, from which changes may be missing.
-    since: datetime
-    #: One sentence for people.
-    message: str
 
 
 @dataclass(frozen=True)
@@ -108,12 +96,6 @@ class Page:
         return {**self.counts, "rows": [row.head for row in self.rows], "columns": columns}
 
 
-def _staleness(fields: Optional[Fields]) -> Optional[Staleness]:
-    if not fields or not fields["code"]:
-        return None
-    return Staleness(fields["code"], datetime.fromtimestamp(fields["since"], timezone.utc), fields["message"])
-
-
 def _page(event: Fields, index: int) -> Page:
     data = event["data"]
     lists = [column[_LISTS.get(column["type"], "numbers")] for column in data["columns"]]
@@ -121,7 +103,7 @@ def _page(event: Fields, index: int) -> Page:
         raise ProtocolError(f"malformed watch event: a column does not have {len(data['rows'])} values")
     rows = [_Row(head, tuple(values)) for head, *values in zip(data["rows"], *lists)]
     counts = {name: data[name] for name in ("total", "kept", "universe")}
-    return Page(counts, [(column["name"], column["type"]) for column in data["columns"]], rows, index, _staleness(event.get("stale")))
+    return Page(counts, [(column["name"], column["type"]) for column in data["columns"]], rows, index, staleness_of(event.get("stale")))
 
 
 def applied(old: Optional[Page], event: Fields, index: int) -> Page:

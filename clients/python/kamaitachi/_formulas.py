@@ -178,6 +178,7 @@ def explain_saved(
     if many:
         raise ValueError(f"the saved screen {name!r} has {len(many['dates'])} dates: give one in at")
     result: Table = yield Request("EXPLAIN", {"screen": fields, "subject": subject}, answers.explanation)
+    warn(result)
     return result
 
 

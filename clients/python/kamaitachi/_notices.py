@@ -5,10 +5,13 @@ from __future__ import annotations
 import inspect
 import warnings
 from dataclasses import dataclass, replace
-from typing import Any, Dict, Iterable, List, Sequence, Tuple
+from datetime import datetime, timezone
+from typing import Any, Dict, Iterable, List, Optional, Sequence, Tuple, TypeVar
 
 from ._text import printable
 from .times import day_of
+
+T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -26,6 +29,18 @@ class Notice:
         return printable(f"{self.code}: {self.message}")
 
 
+@dataclass(frozen=True)
+class Staleness:
+    """Why a result or a watched page may be out of date (docs/reference/watches.md#delayed-data)."""
+
+    #: node_behind, feed_stopped, data_late, watch_delayed or disconnected. Later versions may add codes.
+    code: str
+    #: The time, in UTC, from which changes may be missing.
+    since: datetime
+    #: One sentence for people.
+    message: str
+
+
 class NoticeWarning(UserWarning):
     """The warning of a notice. Its text begins with the code, so that a filter can select one:
     ``warnings.filterwarnings("ignore", "stale", kamaitachi.NoticeWarning)``."""
@@ -38,6 +53,23 @@ class NoticeWarning(UserWarning):
 def notices_of(answer: Dict[str, Any]) -> Tuple[Notice, ...]:
     """Returns the notices of a response. The field "from" of a remedy is the argument ``start`` here."""
     return tuple(Notice(n["code"], n["count"], n["message"].replace("set from to", "set start to")) for n in answer.get("notices", ()))
+
+
+def staleness_of(fields: Optional[Dict[str, Any]]) -> Optional[Staleness]:
+    if not fields or not fields["code"]:
+        return None
+    return Staleness(fields["code"], datetime.fromtimestamp(fields["since"], timezone.utc), fields["message"])
+
+
+def marked(result: T, stale: Optional[Staleness]) -> T:
+    """Returns a result that says that its data is delayed, in its attribute stale and in a notice. It changes nothing if stale
+    is None, or if the result has no such attribute."""
+    if stale is None or not hasattr(result, "stale"):
+        return result
+    found: Any = result
+    object.__setattr__(found, "stale", stale)  # a Performance is frozen
+    object.__setattr__(found, "notices", merged([found.notices, [Notice(stale.code, 0, stale.message)]]))
+    return result
 
 
 def merged(pages: Iterable[Sequence[Notice]]) -> Tuple[Notice, ...]:

@@ -13,6 +13,7 @@ from typing import Any, Callable, Generator, List, Optional, Sequence, TypeVar
 from ._calls import Request
 from ._messages import OPERATIONS
 from ._msgpack import pack, unpack
+from ._notices import marked
 from .errors import DataChangedError, ExpiredError, TooLargeError
 from .table import Table, joined, reordered
 from .times import DAY
@@ -37,7 +38,8 @@ def _by_cursor(first: Request[T], following: Callable[[List[T]], Optional[Reques
     request: Optional[Request[T]] = first
     while request is not None:
         page, applied = yield Request("PAGE", fields, lambda *both: both, at_least=first.at_least)
-        pages.append(request.read(answered.read(unpack(page["result"])), applied))
+        delay = page.get("delay")
+        pages.append(marked(request.read({**answered.read(unpack(page["result"])), "delay": delay}, applied), delay))
         fields, request = {**fields, "cursor": page["next"]}, following(pages) if page["next"] else None
     return pages
 

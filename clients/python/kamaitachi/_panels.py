@@ -14,7 +14,7 @@ from ._common import Shared
 from ._market import Market, after_market, eastern_midnights, in_market, stores_instants
 from ._messages import PANEL, PANEL_BATCH
 from ._msgpack import pack
-from ._notices import warn
+from ._notices import marked, warn
 from ._panel_table import Panel
 from ._params import Params
 from ._screens import _knowledge, _options, _universe
@@ -155,17 +155,21 @@ class Stream(Subscriber):
         """Yields the steps of the connection, and between them each batch, or at the end the whole panel."""
         batch, applied = yield from self._subscribe(self._patience, self._demands)
         result: Optional[Panel] = None
+        stale = batch.get("delay")
         try:
             while True:
                 if batch["total"] or batch["subjects"] or not batch["more"]:  # otherwise it is a heartbeat
                     result = result._add(batch, applied) if self._whole and result is not None else self._read(batch, applied)
                     if not (self._whole and result.more):
-                        warn(result)
+                        marked(result, stale)
+                        if not result.more:  # the last batch has all notices
+                            warn(result)
                         yield result
                 if not batch["more"]:
                     return
                 reply = yield from self._receive(b"", self._silence, math.inf)
                 batch, applied = reply.decode(PANEL_BATCH), reply.applied
+                stale = stale or reply.stale
         except Error as fault:
             fault.operation, fault.address = "PANEL", self._node.address
             raise

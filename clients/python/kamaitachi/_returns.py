@@ -8,7 +8,7 @@ from typing import Any, Dict, Iterable, List, Optional, Sequence, Tuple, Union
 from ._answers import _listing, _screened_columns
 from ._asked import Columns, Expressions, Names, columns_of, expressions, sort_key
 from ._calls import Request
-from ._notices import Notice, notices_of
+from ._notices import Notice, Staleness, notices_of
 from ._params import Params
 from ._screens import _knowledge, _options, _page, _universe
 from .table import Table
@@ -31,6 +31,8 @@ class Performance:
     notices: Sequence[Notice] = ()
     #: The daily equity and its drawdown.
     days: Table = field(default_factory=lambda: _figures([], 0))
+    #: Why and since when the data may be out of date; None while it is current.
+    stale: Staleness | None = None
 
     def __repr__(self) -> str:
         return repr(self.summary)

@@ -12,6 +12,7 @@ from typing import Any, Dict, List, Optional, Tuple
 from . import _messages as messages
 from ._features import FEATURES, check_release
 from ._msgpack import Packed, pack, unpack, unpack_id
+from ._notices import Staleness, staleness_of
 from ._version import __version__
 from .errors import (
     ForeignServerError,
@@ -63,6 +64,7 @@ class Reply:
     code: int
     applied: int
     payload: Any = None
+    stale: Optional[Staleness] = None  # why the data of a read may be out of date
     before: List[Reply] = field(default_factory=list)  # of an answer that has several, of which this is the last
 
     def decode(self, message: messages.Message) -> Dict[str, Any]:
@@ -206,9 +208,10 @@ class Session:
 
 
 def _reply(body: Any) -> Reply:
+    stale = staleness_of(messages.STALENESS.read(body.pop(3))) if type(body) is list and len(body) == 5 else None
     if type(body) is not list or len(body) != 4 or any(type(n) is not int for n in body[:3]):
         raise ProtocolError("malformed message: a response must have an id, a code, an index and a payload")
-    return Reply(*body)
+    return Reply(body[0], body[1], body[2], body[3], stale)
 
 
 def _reason(answer: bytes) -> str:

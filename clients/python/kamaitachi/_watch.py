@@ -20,11 +20,12 @@ from ._calls import Attempt, Call, Patience, Request
 from ._cluster import CHECK_EVERY, Node
 from ._columns import Column
 from ._common import Shared, unreachable
-from ._events import Fields, Page, Staleness, WatchEvent, applied, difference
+from ._events import Fields, Page, WatchEvent, applied, difference
 from ._formulas import overrides
 from ._messages import OPERATIONS, WATCH_EVENT
 from ._msgpack import pack
 from ._pages import MAX_PAGE
+from ._notices import Staleness
 from ._session import Demands, Reply, Session, milliseconds
 from ._socket import SILENCE, Late
 from .errors import (

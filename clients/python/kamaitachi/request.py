@@ -22,6 +22,7 @@ from ._asked import MORE, SUPERSEDED, Names, first, limited, names, ranking, sel
 from ._calls import Request
 from ._feeds import feeds
 from ._market import in_market, local_range, with_local_periods
+from ._notices import Staleness, marked, warn
 from ._pages import MAX_PAGE, at_one_index, joined_by_day, paged, table_indexes
 from ._returns import returns
 from ._screens import backtest, explain, groups, screen
@@ -227,7 +228,7 @@ def search(
         return Request("SEARCH", {**fields, "offset": done}, read) if done < (pages[0].total or 0) else None
 
     pages = yield from at_one_index(Request("SEARCH", {**fields, "offset": 0}, read), following, table_indexes)
-    return joined([page for page in pages if len(page)] or pages[:1])
+    return _warned(joined([page for page in pages if len(page)] or pages[:1]))
 
 
 def subjects(
@@ -249,9 +250,9 @@ def subjects(
     if q:
         _check_limit(limit)
         matches: Table = yield Request("SUBJECTS", {**fields, "q": q, "limit": limit or MAX_PAGE}, answers.subjects)
-        return matches
-    found, applied = yield from _listing("SUBJECTS", fields, "subjects", "key", limit)
-    return answers.subjects({"subjects": found}, applied)
+        return _warned(matches)
+    found, applied, stale = yield from _listing("SUBJECTS", fields, "subjects", "key", limit)
+    return _warned(marked(answers.subjects({"subjects": found}, applied), stale))
 
 
 def values(
@@ -260,11 +261,17 @@ def values(
     """Asks which topics there are, or which texts of a kind of tag (``of="tag.concept"``), and how many subjects
     have each, today or on a day."""
     fields = {"of": of, "topic": topic, "at": upper(at)}
-    found, applied = yield from _listing("VALUES", fields, "values", "value", limit)
-    return answers.values({"values": found}, applied)
+    found, applied, stale = yield from _listing("VALUES", fields, "values", "value", limit)
+    return _warned(marked(answers.values({"values": found}, applied), stale))
 
 
-_Listed = Tuple[List[Dict[str, Any]], int]  # the items of a listing, and their applied index
+_Listed = Tuple[List[Dict[str, Any]], int, Optional[Staleness]]  # the items of a listing, their applied index, and their delay
+
+
+def _warned(result: Table) -> Table:
+    """Issues the warnings of a result of several requests, and returns it."""
+    warn(result)
+    return result
 
 
 def _check_limit(limit: Optional[int]) -> None:
@@ -278,11 +285,12 @@ def _listing(operation: str, fields: Dict[str, Any], items: str, key: str, limit
 
     def page(after: str, done: int) -> Request[_Listed]:
         size = MAX_PAGE if limit is None else min(limit - done, MAX_PAGE)
-        return Request(operation, {**fields, "after": after, "limit": size}, lambda answer, applied: (answer[items], applied))
+        asked = {**fields, "after": after, "limit": size}
+        return Request(operation, asked, lambda answer, applied: (answer[items], applied, answer.get("delay")))
 
     def following(pages: List[_Listed]) -> Optional[Request[_Listed]]:
         last, done = pages[-1][0], len(pages) * MAX_PAGE
         return page(last[-1][key], done) if len(last) == MAX_PAGE and done != limit else None
 
     pages = yield from at_one_index(page("", 0), following, lambda listed: (listed[1],), whole=limit is None)
-    return [item for found, _ in pages for item in found], pages[-1][1]
+    return [item for found, _, _ in pages for item in found], pages[-1][1], next((stale for _, _, stale in pages if stale), None)

@@ -8,7 +8,7 @@ from typing import Any, Dict, Iterable, Iterator, List, Mapping, Optional, Seque
 
 from ._columns import Column, Numbers, show
 from ._formats import formatted
-from ._notices import Notice, merged
+from ._notices import Notice, Staleness, merged
 from ._text import printable
 
 #: Rows and columns that are printed.
@@ -72,6 +72,8 @@ class Table:
     dates: Optional[Table] = None
     #: Why the result is probably not what was meant. Each is also issued as a NoticeWarning. Of a back-test: one for each code.
     notices: Sequence[Notice] = ()
+    #: Why and since when the data may be out of date; None while it is current. ``notices`` then has the same code.
+    stale: Optional[Staleness] = None
     #: Of an explanation: "fresh" if the subject is too old or delisted, "among" if that argument left it out; else None.
     excluded_by: Optional[str] = None
 
@@ -214,6 +216,7 @@ def joined(pages: List[Table]) -> Table:
     columns = {name: column.joined([page._columns[name] for page in rest]) for name, column in first._columns.items()}
     table = _like(rest[-1], columns, sum(map(len, pages)))
     table.notices = merged(page.notices for page in pages)
+    table.stale = next((page.stale for page in pages if page.stale), None)
     return table
 
 
@@ -229,5 +232,5 @@ def _like(other: Table, columns: Mapping[str, Column], rows: int) -> Table:
     table = Table(columns, rows)
     table.applied, table.more, table.total, table.about, table.dates = other.applied, other.more, other.total, other.about, other.dates
     table.notices, table.unknown, table._formats = other.notices, other.unknown, other._formats
-    table.unknown_by_date = other.unknown_by_date
+    table.unknown_by_date, table.stale = other.unknown_by_date, other.stale
     return table

@@ -4,7 +4,7 @@ import { bind, type Bindable } from "./expression.js"
 import type { paths } from "./schema.js"
 import { Servers, type Served } from "./servers.js"
 import { Tokens, type GetToken, type Token } from "./tokens.js"
-import type { Groups, History, Notice, Schemas, Screen } from "./types.js"
+import type { Groups, History, Notice, Schemas, Screen, Staleness } from "./types.js"
 import { follow, type LivePage, type WatchFailure, type WatchOptions, type WatchQuery } from "./watch.js"
 
 export interface ClientOptions {
@@ -47,6 +47,12 @@ function encode(this: Record<string, unknown>, name: string, value: unknown): un
   if (given instanceof Date) return localMidnight(given) ?? value
   if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${name} is ${value}; use null for a missing value`)
   return value
+}
+
+/** Why the data of a raw response, such as a panel or an export, may be out of date; undefined while it is current. */
+export function staleness(response: Response): Staleness | undefined {
+  const delay = /^(\w+); since=(\d+)/.exec(response.headers.get("Kamaitachi-Delayed") ?? "")
+  return delay ? { code: delay[1], since: Number(delay[2]), message: "the data may be delayed" } : undefined
 }
 
 /** A client of /api/v2. It reads its own writes and resumes watches, and with several URLs it repeats a read whose server fails or is behind. */
@@ -93,14 +99,14 @@ export class Client {
   }
 
   /** A panel with the notices of all its days. The server computes the whole panel before it responds, because fetch cannot read trailers. */
-  async panelWithNotices(request: Bindable<Schemas["PanelQuery"]>, options?: CallOptions & { format?: "arrow" | "csv" | "ndjson" }): Promise<{ response: Response; notices: Notice[] }> {
+  async panelWithNotices(request: Bindable<Schemas["PanelQuery"]>, options?: CallOptions & { format?: "arrow" | "csv" | "ndjson" }): Promise<{ response: Response; notices: Notice[]; stale?: Staleness }> {
     const response = await this.panel({ ...request, notices: true }, options)
     const details = response.headers.get("Kamaitachi-Notice-Details")
     if (details === null) {
       await response.body?.cancel()
       throw new Error("the response lacks the header Kamaitachi-Notice-Details; a proxy must pass it on")
     }
-    return { response, notices: JSON.parse(details) as Notice[] }
+    return { response, notices: JSON.parse(details) as Notice[], stale: staleness(response) }
   }
 
   /** Subjects ranked by their latest report, now or at a date. */
@@ -118,13 +124,9 @@ export class Client {
     return this.#json("/api/v2/recent", request, options)
   }
 
-  /** The past values of a saved screen's columns for one of its subjects, newest first. A result that may be out of date has `stale`. */
-  async history(request: Bindable<Schemas["HistoryQuery"]>, { signal, anyAge }: CallOptions = {}): Promise<History> {
-    const response = await this.request("/api/v2/history", { body: bind(request), signal, anyAge })
-    const result: History = await connected(response.json(), signal)
-    const delay = /^(\w+); since=(\d+)/.exec(response.headers.get("Kamaitachi-Delayed") ?? "")
-    if (delay) result.stale = { code: delay[1], since: Number(delay[2]), message: "the data may be delayed" }
-    return result
+  /** The past values of a saved screen's columns for one of its subjects, newest first. */
+  async history(request: Bindable<Schemas["HistoryQuery"]>, options?: CallOptions): Promise<History> {
+    return this.#json("/api/v2/history", bind(request), options)
   }
 
   /** Writes a batch of reports atomically. */
@@ -207,7 +209,10 @@ export class Client {
   }
 
   async #json<T>(path: string, body: unknown, { signal, anyAge }: CallOptions = {}): Promise<T> {
-    const result = await connected((await this.request(path, { body, signal, anyAge })).json(), signal)
+    const response = await this.request(path, { body, signal, anyAge })
+    const result = await connected(response.json(), signal)
+    const stale = result.stale ?? staleness(response) // a server of release 0.6.0 sends only the header
+    if (stale) result.stale = stale
     if (result.error) throw new KamaitachiError(result.error) // of a stream that had begun
     return result
   }

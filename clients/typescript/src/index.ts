@@ -1,4 +1,4 @@
-export { Client, type CallOptions, type ClientOptions, type ClusterOptions, type RequestOptions } from "./client.js"
+export { Client, staleness, type CallOptions, type ClientOptions, type ClusterOptions, type RequestOptions } from "./client.js"
 export { KamaitachiError } from "./errors.js"
 export { expr, Expression, type Bindable, type Param } from "./expression.js"
 export type { paths } from "./schema.js"

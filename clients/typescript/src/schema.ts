@@ -521,6 +521,7 @@ export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
         BacktestResponse: {
+            stale?: components["schemas"]["Staleness"];
             /** Format: int64 */
             applied_index: number;
             /** @description The portfolio, the benchmark and each quantile */
@@ -654,6 +655,7 @@ export interface components {
             params?: components["schemas"]["Params"];
         };
         ExplainResponse: {
+            stale?: components["schemas"]["Staleness"];
             subject: components["schemas"]["Subject"];
             /** @description The row's group under `top_per` */
             group?: string;
@@ -786,6 +788,7 @@ export interface components {
         };
         /** @description For a list or range of dates: one result per date */
         GroupsDatesResponse: {
+            stale?: components["schemas"]["Staleness"];
             data: components["schemas"]["GroupsOfDate"][];
         };
         GroupsOfDate: {
@@ -859,6 +862,7 @@ export interface components {
             notices?: boolean;
         };
         GroupsResponse: {
+            stale?: components["schemas"]["Staleness"];
             /** @description The cursor of the next page; absent on the last page */
             next?: string;
             /**
@@ -906,6 +910,7 @@ export interface components {
             adjusted?: boolean;
         };
         HistoryResponse: {
+            stale?: components["schemas"]["Staleness"];
             subject: string;
             applied_index: number;
             columns: string[];
@@ -1178,6 +1183,7 @@ export interface components {
             to?: string | number;
         };
         PeriodResponse: {
+            stale?: components["schemas"]["Staleness"];
             data: components["schemas"]["SeriesEntry"][];
         };
         /** @description An error, as defined by RFC 9457 */
@@ -1238,6 +1244,7 @@ export interface components {
             limit?: number;
         };
         RecentResponse: {
+            stale?: components["schemas"]["Staleness"];
             data: components["schemas"]["TypedSeriesEntry"][];
         };
         RemoveRequest: {
@@ -1495,6 +1502,7 @@ export interface components {
         };
         /** @description One result per date */
         ScreenDatesResponse: {
+            stale?: components["schemas"]["Staleness"];
             data: components["schemas"]["ScreenOfDate"][];
             /** @description Present if the stream failed, so that `data` is incomplete */
             error?: components["schemas"]["Problem"];
@@ -1596,6 +1604,7 @@ export interface components {
             notices?: boolean;
         };
         ScreenResponse: {
+            stale?: components["schemas"]["Staleness"];
             /** @description The cursor of the next page; absent on the last page */
             next?: string;
             /**
@@ -1683,6 +1692,7 @@ export interface components {
             cursor?: boolean | string;
         };
         SelectPeriodResponse: {
+            stale?: components["schemas"]["Staleness"];
             /** @description True if rows follow the page of any day; absent otherwise */
             more?: boolean;
             data: {
@@ -1749,6 +1759,7 @@ export interface components {
             cursor?: boolean | string;
         };
         SelectSnapshotResponse: {
+            stale?: components["schemas"]["Staleness"];
             /** @description True if rows follow the page of any day; absent otherwise */
             more?: boolean;
             data: components["schemas"]["SnapshotEntry"][];
@@ -1843,6 +1854,7 @@ export interface components {
             cursor?: boolean | string;
         };
         SnapshotResponse: {
+            stale?: components["schemas"]["Staleness"];
             /** @description True if rows follow this page; absent otherwise */
             more?: boolean;
             data: components["schemas"]["SnapshotEntry"][];
@@ -1857,7 +1869,7 @@ export interface components {
             /** @description `desc` (default) or `asc` */
             order?: string | number;
         };
-        /** @description Why a watch is delayed. An event without this field is current */
+        /** @description Why the data may be out of date. A response or an event without this field is current */
         Staleness: {
             /** @description node_behind, feed_stopped, data_late, watch_delayed or disconnected; later versions may add codes */
             code: string;
@@ -1915,6 +1927,7 @@ export interface components {
             };
         };
         SubjectsResponse: {
+            stale?: components["schemas"]["Staleness"];
             /** @description True if subjects follow this page; absent otherwise */
             more?: boolean;
             data: components["schemas"]["FullSubject"][];
@@ -2116,6 +2129,7 @@ export interface components {
             subjects: number;
         };
         ValuesResponse: {
+            stale?: components["schemas"]["Staleness"];
             /** @description True if values follow this page; absent otherwise */
             more?: boolean;
             data: components["schemas"]["ValueCount"][];

@@ -74,7 +74,8 @@ func (c *checker) run(ctx context.Context, format string) error {
 		return err
 	}
 	out := &findingPrinter{w: c.Out, format: format}
-	sum, err := check.Values(ctx, sdkReader{conn}, c.scope, c.o, out.add)
+	reading, delay := watchDelay(ctx)
+	sum, err := check.Values(reading, sdkReader{conn}, c.scope, c.o, out.add)
 	if err != nil {
 		return err
 	}
@@ -96,6 +97,7 @@ func (c *checker) run(ctx context.Context, format string) error {
 		printCoverage(c.Err, check.RuleSplit, sum.Prices, "-prices")
 	}
 	c.printFigureCoverage(figures)
+	printNotices(c.Err, delay.addTo(nil))
 	fmt.Fprintf(c.Err, "read %d reports of %d subjects from table %s\n", sum.Reports, sum.Subjects, c.scope.Table.Name)
 	switch {
 	case len(wrong) > 0:

@@ -18,6 +18,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/tablejson"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/internal/query/byname"
+	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -64,12 +65,18 @@ func (e *exporter) run(ctx context.Context, path string, s Streams) error {
 	if e.from.db != "" {
 		return e.runStopped(ctx, path, s)
 	}
-	r, err := destination.OpenRemote(ctx, e.from.addr)
+	c, err := client.Connect(ctx, client.Options{Addresses: credentials.List(e.from.addr), Name: "kamaitachi export",
+		Timeouts: client.Timeouts{Request: destination.RequestTimeout}, OnRequest: noteDelay})
 	if err != nil {
 		return err
 	}
-	defer r.Close()
-	return e.export(ctx, r, sdkReader{r.Client}, s)
+	defer c.Close()
+	ctx, delay := watchDelay(ctx)
+	if err := e.export(ctx, &destination.Remote{Client: c}, sdkReader{c}, s); err != nil {
+		return err
+	}
+	printNotices(s.Err, delay.addTo(nil))
+	return nil
 }
 
 // runStopped exports from the directory of -db. Its temporary copy lies beside the output file, or

@@ -33,7 +33,7 @@ func (l *link) connect(ctx context.Context) (c *client.Client, done func(), err 
 	if l.shared != nil {
 		return l.shared, func() {}, nil
 	}
-	c, err = client.Connect(ctx, client.Options{Addresses: credentials.List(l.addr), Name: "kamaitachi query"})
+	c, err = client.Connect(ctx, client.Options{Addresses: credentials.List(l.addr), Name: "kamaitachi query", OnRequest: noteDelay})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -87,6 +87,7 @@ func writePanel(ctx context.Context, l *link, q *protocol.Panel, join *times.Joi
 		return err
 	}
 	defer done()
+	ctx, delay := watchDelay(ctx)
 	pull, stop := iter.Pull2(c.Panel(ctx, q))
 	defer stop()
 	unit, status := "days", l.Err
@@ -116,7 +117,7 @@ func writePanel(ctx context.Context, l *link, q *protocol.Panel, join *times.Joi
 		_ = bar.Finish() // likewise
 	}
 	if err == nil {
-		printNotices(l.Err, notices)
+		printNotices(l.Err, delay.addTo(notices))
 		fmt.Fprintf(l.Err, "wrote %d rows in %.2f s\n", rows, time.Since(began).Seconds())
 	}
 	return err

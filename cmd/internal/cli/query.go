@@ -116,7 +116,8 @@ func (a *asked) run(ctx context.Context, l *link, format string, ask asker) erro
 	if err := a.convertBounds(ctx, c, l.set); err != nil {
 		return err
 	}
-	g, err := ask(ctx, c)
+	asking, delay := watchDelay(ctx)
+	g, err := ask(asking, c)
 	if err != nil {
 		return err
 	}
@@ -135,7 +136,7 @@ func (a *asked) run(ctx context.Context, l *link, format string, ask asker) erro
 	if g.more {
 		fmt.Fprintln(s.Err, "more rows follow; -limit -1 shows all")
 	}
-	printNotices(s.Err, g.notices)
+	printNotices(s.Err, delay.addTo(g.notices))
 	return nil
 }
 

@@ -149,7 +149,8 @@ func runReturns(ctx context.Context, l *link, q *protocol.Returns, out returnsOu
 	}
 	defer done()
 	var p protocol.Performance
-	if err := c.Returns(ctx, q, &p); err != nil {
+	asking, delay := watchDelay(ctx)
+	if err := c.Returns(asking, q, &p); err != nil {
 		return err
 	}
 	if err := warnOfUnknown(ctx, c, "backtest", unnoticedKeys(ctx, c, q.Subjects, p.Notices), l.Err); err != nil {
@@ -170,7 +171,7 @@ func runReturns(ctx context.Context, l *link, q *protocol.Returns, out returnsOu
 			fmt.Fprintf(l.Err, "holdings that lacked a price: %d; -show unpriced lists them\n", n)
 		}
 	}
-	printNotices(l.Err, p.Notices)
+	printNotices(l.Err, delay.addTo(p.Notices))
 	return err
 }
 

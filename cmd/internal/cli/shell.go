@@ -24,7 +24,8 @@ func shellCommand(s Streams) *cobra.Command {
 		keep := f.Bool("keep-going", false, "continue after a command from a pipe fails (default false)")
 		return func(ctx context.Context, _ []string) error {
 			return shell.Run(ctx, shell.Options{
-				Streams: s, Client: client.Options{Addresses: credentials.List(addr), Name: "kamaitachi shell"}, Address: shownAddress(addr),
+				Client:  client.Options{Addresses: credentials.List(addr), Name: "kamaitachi shell", OnRequest: noteDelay},
+				Streams: s, Address: shownAddress(addr),
 				Commands: shellCommands, LookUp: lookUp, KeepGoing: *keep,
 			})
 		}

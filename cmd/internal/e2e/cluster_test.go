@@ -31,7 +31,7 @@ func valueAt(t *testing.T, ctx context.Context, sdk *client.Client, n *clusterte
 	t.Helper()
 	var r protocol.Result
 	q := &protocol.Snapshot{View: protocol.View{IDs: []string{"1001"}}, Subjects: []string{subject}}
-	err := sdk.Snapshot(ctx, q, &r, append(how, client.Via(n.Native))...)
+	err := sdk.Snapshot(ctx, q, &r, append(how, client.Via(n.Native), client.AnyAge())...)
 	if err != nil {
 		return 0, err
 	}

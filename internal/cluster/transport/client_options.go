@@ -109,6 +109,8 @@ type RequestStats struct {
 	Attempts int
 	// Err is nil or an *Error.
 	Err error
+	// Stale is set if the data of the response is delayed.
+	Stale protocol.Staleness
 }
 
 // optionErrors collects the errors that Validate finds.

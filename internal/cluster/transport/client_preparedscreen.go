@@ -56,7 +56,7 @@ func (p *Prepared) ForwardScreen(ctx context.Context, raw *RawRequest, change *p
 	*r = RawReply{Payload: r.Payload[:0]}
 	req := p.screenRequest(change, CallOptions{})
 	req.raw, req.reply = raw, r
-	req.each = each
+	req.each = r.passTo(each)
 	_, err := p.client.do(ctx, &req)
 	return r.errorUnlessRejection(err)
 }

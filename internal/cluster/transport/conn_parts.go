@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -16,7 +17,7 @@ import (
 type partialResponses struct {
 	// replies is the number of responses that the request has, including the last.
 	replies int
-	each    func(applied uint64, payload []byte) error
+	each    func(h protocol.ReplyHeader, payload []byte) error
 	// delivered is set once the caller has received a response. The request cannot be retried after
 	// that.
 	delivered bool
@@ -29,7 +30,7 @@ type partialResponses struct {
 
 // partialResponse is a response other than the last response of its request.
 type partialResponse struct {
-	applied uint64
+	header  protocol.ReplyHeader
 	payload []byte
 }
 
@@ -38,9 +39,9 @@ func newParts(req *request) *partialResponses {
 }
 
 // add queues a copy of a response.
-func (p *partialResponses) add(applied uint64, payload []byte) {
+func (p *partialResponses) add(h protocol.ReplyHeader, payload []byte) {
 	p.mu.Lock()
-	p.queue = append(p.queue, partialResponse{applied, bytes.Clone(payload)})
+	p.queue = append(p.queue, partialResponse{h, bytes.Clone(payload)})
 	p.mu.Unlock()
 	select {
 	case p.arrived <- struct{}{}:
@@ -56,7 +57,7 @@ func (p *partialResponses) deliver() error {
 	p.mu.Unlock()
 	for i := range queue {
 		p.delivered = true
-		if err := p.each(queue[i].applied, queue[i].payload); err != nil {
+		if err := p.each(queue[i].header, queue[i].payload); err != nil {
 			return err
 		}
 	}
@@ -115,11 +116,12 @@ func (c *Client) CallMany(ctx context.Context, op protocol.Op, in, response prot
 // doMany sends a request that may have several responses, and delivers them as CallMany describes.
 func (c *Client) doMany(ctx context.Context, req *request, response protocol.Message, each func(applied uint64) error) error {
 	req.out = response
-	req.each = func(applied uint64, payload []byte) error {
+	req.each = func(h protocol.ReplyHeader, payload []byte) error {
 		if err := response.Decode(payload); err != nil {
 			return malformed(err)
 		}
-		return each(applied)
+		operation.SetStale(response, h.Stale)
+		return each(h.Applied)
 	}
 	applied, err := c.do(ctx, req)
 	if err != nil {

@@ -14,7 +14,7 @@ const (
 	readChunk  = 64 << 10 // bytes of a connection's read buffer
 	growChunk  = 1 << 20  // bytes by which the memory of a greater reply grows, as they come
 	replyBatch = 128      // replies that are looked up under one lock
-	maxHeader  = 32       // bytes that hold the longest header of a reply, and more
+	maxHeader  = 32       // bytes that hold the ID of a reply, and more
 
 	// readMost is how many bytes are read at a time. Until a system call ends, nobody else can have
 	// the processor.
@@ -194,7 +194,7 @@ func (c *conn) deliver(batch []arrival, own bool) (given bool, err error) {
 	for i := 0; i < len(batch); i++ {
 		switch call := batch[i].call; {
 		case batch[i].parts != nil:
-			batch[i].parts.add(batch[i].header.Applied, batch[i].payload)
+			batch[i].parts.add(batch[i].header, batch[i].payload)
 		case call == nil:
 		case call.noCaller && c.node != nil:
 			c.node.notePong(&batch[i])
@@ -292,12 +292,12 @@ func (c *conn) errMaxReply(size int) error {
 // come. A reply that belongs to no call breaks the connection.
 func (c *conn) refuse(size int, head []byte) error {
 	limit := c.errMaxReply(size)
-	h, _, err := protocol.DecodeReply(head)
+	id, err := protocol.ReplyID(head)
 	if err != nil {
 		return malformed(errors.Join(err, limit))
 	}
 	c.mu.Lock()
-	call, known := c.table.take(h.ID)
+	call, known := c.table.take(id)
 	c.sendWaiting()
 	c.unlockAndWake()
 	if call != nil {

@@ -36,6 +36,9 @@ type RawReply struct {
 	Code protocol.Code
 	// Applied is the applied index that the response carries.
 	Applied uint64
+	// Stale is the verdict in the header of the response, or nil. While ForwardMany calls each, it
+	// is that of the current response.
+	Stale *protocol.Staleness
 	// Payload is valid until the next Forward with this RawReply, which reuses its memory.
 	Payload []byte
 	// Addr is the host:port of the node that responded.
@@ -63,12 +66,20 @@ func (c *Client) ForwardMany(ctx context.Context, raw *RawRequest, r *RawReply, 
 	*r = RawReply{Payload: r.Payload[:0]}
 	i := inspectors.Get().(*requestInspector)
 	defer inspectors.Put(i)
-	req := request{op: raw.Op, raw: raw, reply: r, each: each}
+	req := request{op: raw.Op, raw: raw, reply: r, each: r.passTo(each)}
 	if err := i.inspect(raw, &req); err != nil {
 		return &Error{Op: raw.Op, Stage: StageCheck, Err: err, Unsent: true}
 	}
 	_, err := c.do(ctx, &req)
 	return r.errorUnlessRejection(err)
+}
+
+// passTo returns the function that gives a partial response to the callback of a proxy.
+func (r *RawReply) passTo(each func(applied uint64, payload []byte) error) func(protocol.ReplyHeader, []byte) error {
+	return func(h protocol.ReplyHeader, payload []byte) error {
+		r.Stale = h.Stale
+		return each(h.Applied, payload)
+	}
 }
 
 // errorUnlessRejection returns nil if err is the node's rejection that r holds, since a proxy
@@ -108,7 +119,7 @@ func (r *request) takeReply(call *call, history *attemptHistory) *Error {
 		history.node.client.noteEpoch(fault)
 	}
 	oldBuffer := r.reply.Payload
-	*r.reply = RawReply{Code: call.header.Code, Applied: call.header.Applied, Payload: call.reply, Addr: history.node.addr}
+	*r.reply = RawReply{Code: call.header.Code, Applied: call.header.Applied, Stale: call.header.Stale, Payload: call.reply, Addr: history.node.addr}
 	call.buf = oldBuffer[:0]
 	call.reply = nil
 	return fault

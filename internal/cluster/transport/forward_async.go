@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kamaitachi/kamaitachi/internal/net/bufpool"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -292,6 +293,7 @@ func (a *AsyncCall) Decode(into *protocol.Result) error {
 		into.Reset()
 	}
 	into.Applied = a.Reply.Applied
+	operation.SetStale(into, a.Reply.Stale)
 	return err
 }
 

@@ -42,7 +42,7 @@ func (a *AsyncCall) replied(h protocol.ReplyHeader, payload []byte, now int64) W
 // acceptReply counts the first attempt, and stores its response without copying the payload.
 func (a *AsyncCall) acceptReply(h *protocol.ReplyHeader, payload []byte) {
 	a.history.attempts++
-	a.Reply = RawReply{Code: h.Code, Applied: h.Applied, Payload: payload, Addr: a.history.node.addr}
+	a.Reply = RawReply{Code: h.Code, Applied: h.Applied, Stale: h.Stale, Payload: payload, Addr: a.history.node.addr}
 }
 
 // repliedAll delivers the first response of a batch, which must belong to an AsyncCall, together

@@ -97,7 +97,10 @@ func (p *panelStream) open(ctx context.Context, call *call, history *attemptHist
 	if fault == nil {
 		fault = p.next(ctx)
 	}
-	call.header.Applied = p.batch.Applied
+	call.header = protocol.ReplyHeader{Applied: p.batch.Applied}
+	if p.batch.Stale.IsStale() {
+		call.header.Stale = new(p.batch.Stale)
+	}
 	return fault
 }
 
@@ -185,6 +188,7 @@ func (p *panelStream) next(ctx context.Context) *Error {
 			return p.fault(StageRead, malformed(err))
 		}
 		p.batch.Applied = h.Applied
+		operation.SetStale(p.batch, h.Stale)
 		isHeartbeat := p.batch.More && p.batch.Total <= 0 && len(p.batch.Subjects) == 0
 		if !isHeartbeat {
 			return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/traceparent"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -61,7 +62,7 @@ type request struct {
 	// replies is the number of responses that the request has. Both 0 and 1 mean a single response.
 	replies int
 	// each receives all responses but the last.
-	each func(applied uint64, payload []byte) (err error)
+	each func(h protocol.ReplyHeader, payload []byte) (err error)
 
 	// extraQueries is the number of queries in a bundle beyond the first. A bundle
 	// (protocol.Bundle) is one request that carries several queries.
@@ -126,6 +127,9 @@ func (c *Client) do(ctx context.Context, req *request) (applied uint64, err erro
 	began := time.Now()
 	applied, history, err := c.runAttempts(ctx, req)
 	s := RequestStats{Op: req.op, Duration: time.Since(began), Attempts: history.attempts, Err: err}
+	if history.stale != nil {
+		s.Stale = *history.stale
+	}
 	if history.node != nil {
 		s.Addr = history.node.addr
 	}
@@ -181,7 +185,7 @@ func (c *Client) runAttempts(ctx context.Context, req *request) (applied uint64,
 	if fault := c.retryUntilDone(ctx, call, req, &history, firstFault); fault != nil {
 		return 0, history, fault
 	}
-	req.respondedBy = history.node
+	req.respondedBy, history.stale = history.node, call.header.Stale
 	c.noteSuccess(req.op, call.header.Applied)
 	return call.header.Applied, history, nil
 }
@@ -362,6 +366,7 @@ func (c *Client) exchange(ctx context.Context, call *call, req *request, history
 		conn.fail(malformed(err))
 		return history.fault(call, StageRead, malformed(err), maybeSent)
 	}
+	operation.SetStale(req.out, call.header.Stale)
 	if len(req.subjectKeys) > 0 {
 		c.learnNumbers(req, conn)
 	}

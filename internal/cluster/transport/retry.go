@@ -41,6 +41,8 @@ type attemptHistory struct {
 	lostHandles int
 	// resendWithKeys is set if the last attempt's node did not recognize its subject numbers.
 	resendWithKeys bool
+	// stale is the verdict in the final response, or nil.
+	stale *protocol.Staleness
 }
 
 // maxAvoided is the number of recently tried nodes that routing avoids while other nodes are

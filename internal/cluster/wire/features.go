@@ -25,3 +25,17 @@ func (l *Listener) negotiate(c *Conn, requested []string) {
 	}
 	c.SetFeatures(uint64(have))
 }
+
+var staleReplies = protocol.FeatureSetOf(protocol.FeatureStaleReplies)
+
+// TakesStale reports whether the client of a connection accepts protocol.ReplyHeader.Stale.
+func TakesStale(c *Conn) bool { return FeaturesOf(c)&staleReplies != 0 }
+
+// StaleFor returns the verdict for the header of a response, or nil if the client does not accept
+// one.
+func StaleFor(c *Conn, stale *protocol.Staleness) *protocol.Staleness {
+	if stale == nil || !TakesStale(c) {
+		return nil
+	}
+	return stale
+}

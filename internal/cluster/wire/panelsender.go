@@ -72,7 +72,11 @@ func (p *panel) encode(ctx context.Context, batch *protocol.PanelBatch) ([]byte,
 	}
 	const framing = 4 << 10
 	out := bufpool.Get(running.SizeOf(batch).Bytes(false) + framing)
-	out = protocol.FinishFrame(batch.AppendTo(protocol.BeginReply(out, &protocol.ReplyHeader{ID: p.h.ID, Applied: batch.Applied})), 0)
+	h := protocol.ReplyHeader{ID: p.h.ID, Applied: batch.Applied}
+	if batch.Stale.IsStale() {
+		h.Stale = StaleFor(p.c, &batch.Stale)
+	}
+	out = protocol.FinishFrame(batch.AppendTo(protocol.BeginReply(out, &h)), 0)
 	if size, limit := len(out)-protocol.FramePrefix, p.l.limits.MaxReply; size > limit {
 		return nil, protocol.Errorf(protocol.CodeTooLarge, "a batch of the panel has %d bytes, the limit is %d; raise [limits] max_reply", size, limit)
 	}

@@ -88,3 +88,39 @@ func Reads(op protocol.Op) bool {
 	return kind == protocol.KindQuery || kind == protocol.KindListing ||
 		op == protocol.OpPrepare || op == protocol.OpExecute || op == protocol.OpExecuteScreen
 }
+
+// Stale returns the field Stale of a response, or nil if it has none.
+func Stale(response protocol.Message) *protocol.Staleness {
+	switch r := response.(type) {
+	case *protocol.Result:
+		return &r.Stale
+	case *protocol.ScreenResult:
+		return &r.Stale
+	case *protocol.GroupList:
+		return &r.Stale
+	case *protocol.Explanation:
+		return &r.Stale
+	case *protocol.Performance:
+		return &r.Stale
+	case *protocol.PanelBatch:
+		return &r.Stale
+	case *protocol.PageResult:
+		return &r.Stale
+	case *protocol.SubjectList:
+		return &r.Stale
+	case *protocol.ValueList:
+		return &r.Stale
+	}
+	return nil
+}
+
+// SetStale stores the verdict of a response's header, which may be nil, in the decoded response.
+func SetStale(response protocol.Message, stale *protocol.Staleness) {
+	switch field := Stale(response); {
+	case field == nil:
+	case stale == nil:
+		*field = protocol.Staleness{}
+	default:
+		*field = *stale
+	}
+}

@@ -20,7 +20,7 @@ func (h Handler) ReadPage(ctx context.Context, op protocol.Op, request protocol.
 	if r, ok := response.(*protocol.Result); ok {
 		r.With &^= protocol.WithIDs // as in the response to the query itself
 	}
-	*Applied(response) = page.Applied
+	*Applied(response), *Stale(response) = page.Applied, page.Stale
 	return page.Next, nil
 }
 

@@ -378,5 +378,5 @@ func (r *round) listedAgain() {
 func (r *rig) seesIts(n *clustertest.Node, register int) (float64, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), clustertest.Timeout)
 	defer cancel()
-	return registerAt(ctx, r.users, register, client.Via(n.Native))
+	return registerAt(ctx, r.users, register, client.Via(n.Native), client.AnyAge())
 }

@@ -231,7 +231,7 @@ func (l *load) hammer(ctx context.Context, n *clustertest.Node) {
 		q := asked[i/again%len(asked)]
 		least := l.r.floors[n.Name].Load()
 		asking, cancel := context.WithTimeout(context.Background(), longest)
-		index, err := ask(asking, l.r.t, l.r.users, l.r.ledger, n.Name, q, client.Via(n.Native))
+		index, err := ask(asking, l.r.t, l.r.users, l.r.ledger, n.Name, q, client.Via(n.Native), client.AnyAge())
 		cancel()
 		if err == nil && index < least {
 			l.r.t.Errorf("%s answers at index %d; %d was acknowledged before it was started", n.Name, index, least)

@@ -175,7 +175,7 @@ func (r *rigOfShards) round(fault func(*rigOfShards)) {
 	for _, n := range r.Nodes {
 		for _, q := range questions() {
 			r.Within(n.Name+" responds", func() bool {
-				_, err := ask(r.t.Context(), r.t, r.users, r.ledger, n.Name, q, client.Via(n.Native), client.AtLeast(r.ledger.floor()))
+				_, err := ask(r.t.Context(), r.t, r.users, r.ledger, n.Name, q, client.Via(n.Native), client.AnyAge(), client.AtLeast(r.ledger.floor()))
 				if err != nil && !expected(err) {
 					r.t.Fatalf("%s: %v", n.Name, err)
 				}

@@ -35,6 +35,10 @@ func TestEveryReadNamesTheCauseOfADelay(t *testing.T) {
 			if named, _, _ = strings.Cut(named, "; since="); named != cause || got[0] > '3' || strings.Contains(got, "X-Kamaitachi-Stale") {
 				t.Errorf("%s %s: want the cause %q, got %.500s", r.path, r.body, cause, got)
 			}
+			inBody := strings.HasPrefix(r.path, "/api/v2/") && got[0] == '2' && strings.Contains(got, "application/json")
+			if strings.Contains(got, `"stale":{"code":"`+cause) != (inBody && cause != "") {
+				t.Errorf("%s %s: the body is wrong about the cause %q: %.900s", r.path, r.body, cause, got)
+			}
 		}
 	}
 	expectAll := func(cause string) {

@@ -78,11 +78,7 @@ func (f *fronts) disagree(want string) error {
 	if err := f.sdk.Screen(f.Context(), &protocol.Screen{Table: f.table, Notices: true}, &page); err != nil {
 		return err
 	}
-	delay, err := f.sdk.Delay(f.Context(), f.table)
-	if err != nil {
-		return err
-	}
-	got := map[string]any{"watch": f.watched.Load(), "Delay": delay.Code, "gateway": f.header(f.gateway.HTTP), "notice": ""}
+	got := map[string]any{"watch": f.watched.Load(), "result": page.Stale.Code, "gateway": f.header(f.gateway.HTTP), "notice": ""}
 	for _, n := range page.Notices {
 		if n.Code == protocol.NoticeDataLate {
 			got["notice"] = n.Code
@@ -210,9 +206,10 @@ func (w *world) hasVerdictOnAllNodes(code string) {
 	w.Helper()
 	for _, n := range w.cluster.Nodes {
 		w.eventually(func() error {
-			delay, err := w.sdk.Delay(w.Context(), w.table, client.Via(n.Native))
-			if err == nil && delay.Code != code {
-				return fmt.Errorf("%s has %+v, want %q", n.Name, delay, code)
+			var page protocol.ScreenResult
+			err := w.sdk.Screen(w.Context(), &protocol.Screen{Table: w.table}, &page, client.Via(n.Native))
+			if err == nil && page.Stale.Code != code {
+				return fmt.Errorf("%s has %+v, want %q", n.Name, page.Stale, code)
 			}
 			return err
 		})
