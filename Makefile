@@ -337,6 +337,11 @@ bench-library: ONLY ?= library,app-import
 bench-library: bench-programs ## the library's figures after a tick against the formulas of 0.6.0, and an import against release 0.5.0 (ONLY=library-rsi tries one)
 	$(COMPARE)
 
+bench-own-writes: AGAINST ?= 86ca348b
+bench-own-writes: ONLY ?= ranking-own-writes
+bench-own-writes: bench-programs ## scenario 3 on three nodes, from a client that also writes, against release 0.6.0
+	$(COMPARE)
+
 bench-scenarios: ONLY ?= period,recent,ranking,as-of,period-http,recent-http,ranking-http,as-of-http
 bench-scenarios: bench-programs ## the four scenarios, native and over HTTP
 	$(COMPARE)

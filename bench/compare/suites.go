@@ -35,7 +35,8 @@ var largeSuite = slices.Concat(
 )
 
 // namedOnly are the benchmarks that only Options.Only selects.
-var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite, pastSuite, applicationSuite, daySuite, librarySuite)
+var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite, pastSuite, applicationSuite, daySuite, librarySuite,
+	[]*benchmark{ownWritesBenchmark})
 
 // IDs returns the names of all benchmarks.
 func IDs() []string { return names(slices.Concat(standardSuite, largeSuite, namedOnly)) }
