@@ -177,13 +177,6 @@ func queryAsText(ctx context.Context, conn driver.Conn, q Query, unprepared erro
 	return rows, nil
 }
 
-// LacksGlobalPrivilege reports whether MySQL or MariaDB has demanded a privilege such as PROCESS.
-func LacksGlobalPrivilege(err error) bool {
-	const specificAccessDenied = 1227
-	e, ok := errors.AsType[*mysql.MySQLError](err)
-	return ok && e.Number == specificAccessDenied
-}
-
 // LacksTablePrivilege reports whether MySQL or MariaDB has denied the access to a table.
 func LacksTablePrivilege(err error) bool {
 	const tableAccessDenied = 1142

@@ -16,9 +16,6 @@ SELECT format(CASE WHEN rolinherit OR version < 150000 THEN 'GRANT pg_read_all_s
   ELSE 'GRANT pg_read_all_stats TO %I WITH INHERIT TRUE;' END, rolname)
 FROM pg_roles, CAST(current_setting('server_version_num') AS int) version WHERE rolname = current_user)`
 
-// hasStats is a condition of PostgreSQL that holds if the user needs no statsGrant.
-const hasStats = `pg_has_role('pg_read_all_stats', CASE WHEN current_setting('server_version_num')::int < 150000 THEN 'MEMBER' ELSE 'USAGE' END)`
-
 // account is a user of MySQL or MariaDB.
 type account struct {
 	name      string // quoted, with its host
