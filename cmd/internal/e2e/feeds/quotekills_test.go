@@ -74,7 +74,7 @@ func quotedReports(all []*quotedListing) (text string) {
 	for _, q := range all {
 		for kind, closes := range map[string]map[int]int{"=": q.bars, "~": q.quotes} {
 			for day, price := range closes {
-				text += fmt.Sprint(q.ticker, day, kind, price, " ")
+				text += fmt.Sprint(q.ticker, day, kind, float64(price), " ")
 			}
 		}
 	}
