@@ -110,7 +110,7 @@ func surviveWithQuotes(w *world, keys string) {
 	for i, offset := range []int{-5, 9, 0} {
 		all = append(all, &quotedListing{id: i + 1, offset: offset, ticker: subjects[i], bars: map[int]int{}, quotes: map[int]int{}})
 	}
-	// The listing z shows that both tables were read after a round. Its quote never repeats its bar.
+	// The listing z shows that both tables were read after a round. Its quote differs from its bar.
 	w.db.Exec("INSERT INTO listing VALUES (9, 'z', 'UTC'); INSERT INTO bar VALUES (9, '2024-01-01', 0, 1); " +
 		"INSERT INTO quote VALUES (9, 0, 1, '2024-01-02 12:00:00', '')")
 	active, marks := w.launch("-config", config), 0
