@@ -112,8 +112,9 @@ const (
 	MaxFeedInterval     = 366 * SecondsPerDay
 )
 
-// Feed is the stored record of a feed. Its times are Unix seconds by the master's clock, and 0
-// means never.
+// Feed is the stored record of a feed. Its times are Unix seconds, and 0 means never. They are
+// stored by the master's clock. A node corrects those that it returns if they do not fit the time
+// that has passed since the last write arrived, so they can be compared with FeedList.Now.
 type Feed struct {
 	Name string `wire:"name"`
 	// Table is empty if the feed writes only attributes of subjects.
@@ -142,7 +143,8 @@ const (
 	FeedFailing = "failing"
 	// FeedSilent means that the feeder has not written for three intervals plus 30 seconds.
 	FeedSilent = "silent"
-	// FeedLagging means that the table may lack recent changes of the source.
+	// FeedLagging means that the table may lack recent changes of the source, or that its first
+	// copy has not ended.
 	FeedLagging = "lagging"
 	// FeedDegraded means that the feed runs but skips invalid rows. Its cursor is then a JSON
 	// object with the key skipped_rows.
@@ -168,6 +170,12 @@ func (f *Feed) Lagging(now int64) bool {
 	return now-f.CurrentAt() > 3*cmp.Or(f.Interval, DefaultFeedInterval)+5
 }
 
+// AwaitsFirstCopy reports whether kamaitachi feed has claimed the feed, and has not completed a
+// copy yet. It is false for the cursors of other programs.
+func (f *Feed) AwaitsFirstCopy() bool {
+	return !strings.Contains(f.Cursor, `"compared":`) && strings.Contains(f.Cursor, `"owner":"`) && strings.Contains(f.Cursor, `"session":`)
+}
+
 // State returns FeedOK or another of the feed states. A feeder that stopped with an error counts as
 // failing, not as silent.
 func (f *Feed) State(now int64) string {
@@ -176,7 +184,7 @@ func (f *Feed) State(now int64) string {
 		return FeedFailing
 	case f.Silent(now):
 		return FeedSilent
-	case f.Lagging(now):
+	case f.Lagging(now), f.AwaitsFirstCopy():
 		return FeedLagging
 	case strings.Contains(f.Cursor, `"skipped_rows":`):
 		return FeedDegraded

@@ -48,7 +48,8 @@ const (
 	NoticeLateRanks = "late_ranks"
 	// NoticeMissingData means that most subjects lack the data for a condition or a sort key.
 	NoticeMissingData = "missing_data"
-	// NoticeDataLate means that data which a calendar expects has not arrived.
+	// NoticeDataLate means that data which a calendar expects has not arrived, or that the newest
+	// report of a fed daily table is overdue.
 	NoticeDataLate = "data_late"
 )
 

@@ -154,8 +154,10 @@ func newNode(e nodeEngine, warm reader, log replica.Log, o Options) *Node {
 	return n
 }
 
-// monitorFreshness gives a member of a cluster its monitor, which startSettling runs.
+// monitorFreshness tells the engine when the node is current. A member of a cluster gets a monitor
+// for that, which startSettling runs.
 func (n *Node) monitorFreshness(st *state.State) {
+	st.Engine().SetServing(func() bool { return !n.unready.Load() })
 	if n.Clustered() {
 		n.freshness = freshness.New()
 		st.Engine().SetStaleness(n.Staleness)

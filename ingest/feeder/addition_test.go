@@ -22,6 +22,9 @@ type slowScans struct {
 }
 
 func (s slowScans) CountFilled(ctx context.Context, r source.Relation, f source.Filled) (int64, error) {
+	if f.Columns == nil { // Polls count all rows to find deletes.
+		return s.Source.CountFilled(ctx, r, f)
+	}
 	s.scans <- struct{}{}
 	if err := pause.For(ctx, scanTime); err != nil {
 		return 0, err

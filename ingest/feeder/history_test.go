@@ -10,7 +10,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -278,10 +277,8 @@ func (h *history) tick() (current int) {
 	synctest.Wait()
 	list := h.cluster.Feeds()
 	for _, f := range list.Feeds {
-		// The lag of a new feed counts from its start, so it is ok during a short first copy.
-		copied := strings.Contains(f.Cursor, `"compared":`)
 		emptied := f.State(list.Now) == protocol.FeedDegraded && feedstate.EmptiedAt(&f) != 0 && len(h.rows[f.Name]) == 0
-		if !copied || f.State(list.Now) != protocol.FeedOK && !emptied || time.Unix(f.CurrentAt(), 0).Before(h.changed[f.Name].Add(statusSlack)) {
+		if f.State(list.Now) != protocol.FeedOK && !emptied || time.Unix(f.CurrentAt(), 0).Before(h.changed[f.Name].Add(statusSlack)) {
 			continue
 		}
 		stored := h.cluster.stored(f.Name)

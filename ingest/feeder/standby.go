@@ -42,7 +42,7 @@ func (g *group) awaitTurn(ctx context.Context) error {
 }
 
 // standBy gives up the feeds that the group still owns. Otherwise two feeders that own some feeds
-// each would wait for each other's leases, which do not expire while the master's clock is behind.
+// each would wait until each other's leases expire.
 func (g *group) standBy(ctx context.Context) {
 	g.release(ctx)
 	g.stepDown()

@@ -19,8 +19,9 @@ func (e *Engine) newCalendarMonitor() *lateness.Monitor {
 
 // JudgeCalendars finds the tables whose data is late. A node calls it each second. It asks the
 // other shards only if its own share lacks expected data. After an error, the tables that it could
-// not judge keep their verdicts.
+// not judge keep their verdicts. It also starts to time the heartbeats that came from the store.
 func (e *Engine) JudgeCalendars(ctx context.Context) error {
+	e.noteArrivals(nil)
 	return errors.Join(e.judgeCalendars(ctx), e.saveVerdicts())
 }
 

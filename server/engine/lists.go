@@ -241,7 +241,7 @@ func (e *Engine) Imports() *protocol.ImportList {
 // Feeds returns the records of all feeds, by name, and the verdict on each table.
 func (e *Engine) Feeds() *protocol.FeedList {
 	rt := e.root.Load()
-	feeds := slices.Clone(rt.Feeds())
+	feeds := slices.Clone(e.observedFeeds(rt))
 	for i := range feeds {
 		feeds[i].Failing = feedstate.Failing(&feeds[i])
 	}

@@ -90,6 +90,9 @@ func (s *screenSource) Staleness() protocol.Staleness {
 	return s.engine.nodeStaleness()
 }
 
+// Feeds implements screen.Host.
+func (s *screenSource) Feeds() []protocol.Feed { return s.engine.observedFeeds(s.root) }
+
 // LateTables implements screen.Host.
 func (s *screenSource) LateTables() []protocol.TableDelay {
 	if s.outset.now != 0 {

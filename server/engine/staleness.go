@@ -38,17 +38,18 @@ func (e *Engine) stalenessOf(feeds []protocol.Feed, tables []string) protocol.St
 	return node
 }
 
-// LateTables returns the tables that lack data which a calendar expects. The caller must not change
-// the list. It is for the node.
+// LateTables returns the tables that lack expected data. The caller must not change the list.
+// It is for the node.
 func (e *Engine) LateTables() []protocol.TableDelay { return e.calendars.Verdicts().Late }
 
 // tableDelays returns the verdict on each table of a root. An unused table is never delayed.
 func (e *Engine) tableDelays(rt *derived.Root) (all []protocol.TableDelay) {
+	feeds := e.observedFeeds(rt)
 	for slot := range rt.Slots() {
 		if t := rt.Catalog().Table(slot); t != model.DeletedTable {
 			delay := protocol.TableDelay{Number: t.Number, Table: t.Name}
 			if !isUnusedBuiltIn(rt, slot) {
-				delay.Stale = e.stalenessOf(rt.Feeds(), []string{t.Name})
+				delay.Stale = e.stalenessOf(feeds, []string{t.Name})
 			}
 			all = append(all, delay)
 		}
@@ -70,10 +71,10 @@ func isUnusedBuiltIn(rt *derived.Root, slot int) bool {
 	return !slices.ContainsFunc(rt.Feeds(), func(f protocol.Feed) bool { return f.Table == t.Name })
 }
 
-// Delayed reports whether a feed has stopped or a table is late. It is for the node.
+// Delayed reports whether a feed delays its table, or a table is late. It is for the node.
 func (e *Engine) Delayed() bool {
-	feeds := e.root.Load().Feeds()
-	return len(e.LateTables()) > 0 || len(feeds) > 0 && feedstate.AnyStopped(feeds, e.now())
+	feeds := e.observedFeeds(e.root.Load())
+	return len(e.LateTables()) > 0 || len(feeds) > 0 && feedstate.AnyDelays(feeds, e.now())
 }
 
 // cachedBoard is a board with all that it depends on.
@@ -120,7 +121,7 @@ func (e *Engine) AppendClockState(dst []byte) (_ []byte, applied uint64, ok bool
 	for _, day := range rt.Catalog().ZoneDays(now) {
 		dst = binary.AppendVarint(dst, day)
 	}
-	return feedstate.AppendProblems(dst, rt.Feeds(), now), rt.Applied(), !e.nodeStaleness().IsStale()
+	return feedstate.AppendProblems(dst, e.observedFeeds(rt), now), rt.Applied(), !e.nodeStaleness().IsStale()
 }
 
 // outset is the moment at which a query began, by which its notices judge its root. Neither the

@@ -55,7 +55,7 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 		scope.Shared, scope.Covers = true, nil
 	}
 	tables := rt.TableNames(slot, reads.Tables)
-	scope.Staleness = func() protocol.Staleness { return t.e.stalenessOf(t.e.root.Load().Feeds(), tables) }
+	scope.Staleness = func() protocol.Staleness { return t.e.stalenessOf(t.e.observedFeeds(t.e.root.Load()), tables) }
 	return scope, nil
 }
 

@@ -34,7 +34,7 @@ func (e *Engine) ApplyAll(entries []protocol.Entry) (outcomes [][]error, err err
 		outcomes = append(outcomes, more...)
 	}
 	if err == nil {
-		e.heartbeats.note(entries, outcomes, e.clockTime)
+		e.noteHeartbeats(entries, outcomes)
 		e.judgeAfterWrite(before)
 	}
 	return outcomes, err

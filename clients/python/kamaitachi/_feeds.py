@@ -50,4 +50,6 @@ def _state(feed: dict[str, Any], now: int) -> str:
         return "silent"
     if now - feed["heartbeat"] + feed["lag_millis"] // 1000 > 3 * (feed["interval"] or 60) + 5:
         return "lagging"
+    if '"compared":' not in feed["cursor"] and '"owner":"' in feed["cursor"] and '"session":' in feed["cursor"]:
+        return "lagging"  # The first copy has not ended.
     return "degraded" if '"skipped_rows":' in feed["cursor"] else "ok"

@@ -90,8 +90,10 @@ func (f *feedFlags) defineKeys(set *pflag.FlagSet) {
 	set.BoolVar(&o.Create, "create", false, "create indicators for unknown columns, and the table if it is unknown")
 	layoutFlags(set, &o.Layout)
 	set.BoolVar(&o.Overwrite, "overwrite", false, "hand the table over: let the first copy remove the reports and values that the source lacks")
-	set.BoolVar(&o.Yes, "yes", false, "let a later copy remove more than half of the table")
-	set.BoolVar(&o.WaitForRows, "wait-for-rows", false, "if a copy or poll would remove more than half of the table, wait until the rows are back")
+	set.BoolVar(&o.Yes, "yes", false, "let the copy at the start remove more than half of the table; with -wait-for-rows=false, any copy")
+	set.BoolVar(&o.WaitForRows, "wait-for-rows", true, "if a copy or poll would remove more than half of the table, wait until the rows are back")
+	set.BoolVar(&o.Archive, "archive", false, "the source gets no new reports, so old reports do not make a daily table delayed")
+	set.BoolVar(&o.TrustReplica, "trust-replica", false, "count a replica as current even if its lag cannot be measured")
 	set.IntVar(&o.MaxErrors, "max-errors", 0, "skip up to this many bad rows; -1 = any number")
 	set.DurationVar(&o.Poll, "poll", 0, "poll at this `interval` (default: replicate a PostgreSQL table, and poll anything else every "+
 		defaultPoll.String()+")")
@@ -99,10 +101,9 @@ func (f *feedFlags) defineKeys(set *pflag.FlagSet) {
 	set.StringVar(&o.Watermark, "watermark", "", "time or integer `column` that grows with each change; without it, polls compare checksums")
 	set.StringVar(&o.Overlap, "overlap", "", "`distance` before the watermark at which a poll starts, for late commits (default: "+
 		polling.DefaultTimeOverlap+" for times, "+polling.DefaultNumberOverlap+" for integers)")
-	set.DurationVar(&o.Compare, "compare", time.Hour, "`interval` of the full comparisons, which repair differences; with replication, "+
-		"only if it is given")
+	set.DurationVar(&o.Compare, "compare", time.Hour, "`interval` of the full comparisons, which repair differences; with replication, 0 = none")
 	set.StringVar(&o.Slot, "slot", "", "`name` of the replication slot and the publication (default: unique to the feed and the cluster)")
-	set.StringVar(&f.onTruncate, "on-truncate", "stop", "`action` when the replicated table is truncated: stop or copy, which -wait-for-rows implies")
+	set.StringVar(&f.onTruncate, "on-truncate", "copy", "`action` when the replicated table is truncated: copy or stop")
 	choices(set, "on-truncate", "stop", "copy")
 	set.DurationVar(&o.Heartbeat, "heartbeat", 5*time.Second, "`interval` of status updates and of checks for changed columns")
 }
@@ -125,13 +126,7 @@ func (f *feedFlags) complete(set *pflag.FlagSet, args []string) (err error) {
 	if o.Poll == 0 && (!o.Database.IsPostgres() || o.From == "" || o.Watermark != "") {
 		o.Poll, o.DefaultPoll = defaultPoll, true
 	}
-	if o.WaitForRows && o.Source == "" && !set.Changed("on-truncate") { // the wait protects the table
-		f.onTruncate = "copy"
-	}
 	o.Name, o.CopyOnTruncate = cmp.Or(o.Name, o.TableName, o.From), f.onTruncate == "copy"
-	if o.Poll == 0 && o.Source == "" && !set.Changed("compare") {
-		o.Compare = 0
-	}
 	switch err := protocol.CheckName(o.Name); {
 	case o.Name == "":
 		return usageError("specify -from; a query needs -table, or -name if its rows are the attributes of subjects")

@@ -118,7 +118,6 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 		}
 	})
 	o.Name, o.Source, o.Create, o.MaxErrors, o.Heartbeat = section.Name, section.Source, true, -1, f.options.Heartbeat
-	one.onTruncate = "copy"
 	for _, k := range section.Keys {
 		if !slices.Contains(keys, k.Name) {
 			return nil, usageError("unknown key %q%s", k.Name, suggest.Hint(k.Name, slices.Values(keys)))

@@ -35,7 +35,7 @@ const (
 		adjusted prices: downloaded` + mappingGroups
 
 	feedGroups = `
-		source database: from query heartbeat compare overwrite wait-for-rows
+		source database: from query heartbeat compare overwrite wait-for-rows archive trust-replica
 		replication: slot on-truncate
 		polling: poll poll-load watermark overlap` + mappingGroups
 

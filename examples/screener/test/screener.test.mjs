@@ -84,10 +84,10 @@ function watchers() {
   return [...stats.matchAll(/"watchers": *(\d+)/g)].map(match => Number(match[1]))
 }
 
-test("feeds.ini is what feed init proposes, with its one change", () => {
+test("feeds.ini is what feed init proposes, with its two changes", () => {
   const settings = text => text.split("\n").filter(line => line && !line.startsWith(";"))
   const proposed = sh("cat proposed.ini")
-  assert.deepEqual(settings(sh("cat feeds.ini").replace(/, (i\.)?next_earnings/g, "")), settings(proposed))
+  assert.deepEqual(settings(sh("cat feeds.ini").replace(/, (i\.)?next_earnings|^archive = .*/gm, "")), settings(proposed))
 })
 
 test("the formulas are those of the library", () => {

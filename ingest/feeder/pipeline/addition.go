@@ -91,7 +91,6 @@ func (s *Session) Widen(ctx context.Context, p *Plan) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	wide.lost = p.lost
 	if s.Feed.ID == "" {
 		return wide, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
@@ -63,6 +64,18 @@ type badRows struct {
 }
 
 func (b *badRows) count() int { return max(len(b.reasons), b.unknown) }
+
+// since returns Findings.SkipsSince, given its stored value. That value stays until a comparison
+// has found the rows of an earlier feeder.
+func (b *badRows) since(stored int64) int64 {
+	switch {
+	case b.count() == 0:
+		return 0
+	case stored == 0 && len(b.reasons) > 0:
+		return time.Now().Unix()
+	}
+	return stored
+}
 
 func (b *badRows) add(row uint64, bad *dataset.RowError) {
 	if !bad.Skip {

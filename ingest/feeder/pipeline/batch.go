@@ -197,6 +197,11 @@ func (b *Batch) store(ctx context.Context, changes []Change, position string, la
 	if err != nil {
 		return err
 	}
+	added, err := b.countNewRows(ctx, changes)
+	if err != nil {
+		return err
+	}
+	b.session.Cursor.Rows += added
 	return b.session.merge(ctx, changes, func(changes []Change) error { return b.write(ctx, changes, position, last) })
 }
 

@@ -71,15 +71,9 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 	return &sum, err
 }
 
-// BeginCopy stores that the table has no valid position, and which columns a plan of Inspect lacks.
-// The copy erases their values, so a crash must not erase their names.
+// BeginCopy stores that the table has no valid position. p is a plan of Inspect.
 func (s *Session) BeginCopy(ctx context.Context, p *Plan) error {
-	s.Cursor.Skipped = max(0, s.Cursor.Skipped-len(s.Cursor.Lost)) + len(p.lost)
 	s.Cursor.Footprint = string(s.Feed.Mapper.footprintOf(p))
-	s.Cursor.Lost = p.lost
-	if len(p.lost) > 0 {
-		s.Feed.Warn.Once(s.Feed.losses.text(p.lost, ""))
-	}
 	return s.RequireCopy(ctx, nil)
 }
 

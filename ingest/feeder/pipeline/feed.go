@@ -53,6 +53,9 @@ type Options struct {
 	WaitForRows    bool // a copy that would do so waits for the rows, unless an operator accepts it
 	CopyOnTruncate bool
 
+	Archive      bool // The source is not expected to get new reports.
+	TrustReplica bool // A replica may count as current although its lag cannot be measured.
+
 	// OnBatch is importer.Options.OnBatch for copies and comparisons. May be nil.
 	OnBatch func(*protocol.Put)
 	// OnCopy is called after a copy that the cursor required. May be nil.

@@ -23,7 +23,6 @@ type Plan struct {
 
 	names  []string // under which the fields are read
 	filled []string // the indicators that fields have values for
-	lost   []string // see Inspect
 
 	stops []int // A value in such a field makes the feed fail: see record.Definition.StopOn.
 

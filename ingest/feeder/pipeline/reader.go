@@ -68,7 +68,7 @@ func (f *Feed) Describe(ctx context.Context) (*Plan, error) {
 	return r.Plan, nil
 }
 
-// Inspect is Describe, and also finds out how IDs compare, and which columns have vanished.
+// Inspect is Describe, and also finds out how IDs compare. It fails if a column has vanished.
 func (f *Feed) Inspect(ctx context.Context) (*Plan, error) {
 	p, err := f.Describe(ctx)
 	if err == nil {

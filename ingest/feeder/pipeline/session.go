@@ -3,7 +3,6 @@ package pipeline
 import (
 	"context"
 	"strings"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -24,7 +23,6 @@ type Session struct {
 	// SourceDelay says why the source itself is late; "" = it is not.
 	SourceDelay string
 
-	reviewed     time.Time // of the last reviewLost
 	completeness completeness
 }
 
@@ -40,6 +38,7 @@ func (s *Session) Claim(ctx context.Context, p *Plan) error {
 	if f.Stage != nil {
 		f.Record.QuoteTime, f.Record.QuoteHours = f.Stage.Marker(), f.QuoteHours.Stored()
 	}
+	f.Record.Archive = f.Archive
 	w, err := f.Record.Claim(ctx, table)
 	if err != nil {
 		return err
@@ -70,19 +69,14 @@ func (f *Feed) tableOfClaim(ctx context.Context, p *Plan) (string, error) {
 	return p.Destination(), nil
 }
 
-// Advance is Writer.Advance with the count of the rows and columns that degrade the feed. It names
-// them in the feed's last error, which only readers of the table see.
+// Advance is Writer.Advance with the count of the rows that degrade the feed. It names them in the
+// feed's last error, which only readers of the table see.
 func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next record.Cursor) error {
 	var reasons []string
-	if len(next.Lost) > 0 {
-		reasons = append(reasons, s.Feed.losses.text(next.Lost, ""))
-	}
-	next.Skipped = len(next.Lost)
-	if s.Feed.Policy.ListsBadRows {
-		next.Skipped += s.Feed.bad.count()
-		if rows := s.Feed.bad.summary(); rows != "" {
-			reasons = append(reasons, rows)
-		}
+	next.Lost = nil // The feed runs, so no column is missing.
+	next.Skipped, next.SkipsSince = s.Feed.bad.count(), s.Feed.bad.since(next.SkipsSince)
+	if rows := s.Feed.bad.summary(); rows != "" {
+		reasons = append(reasons, rows)
 	}
 	next.Repeated, next.Watched = s.Feed.repeats.surplus(), s.Feed.repeats.watched()
 	next.Skipped += next.Repeated
@@ -107,13 +101,10 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 	return s.Explain(ctx, w, next, strings.Join(reasons, "; "))
 }
 
-// Review checks what may change without the source: the table, and the accepted loss of columns.
-func (s *Session) Review(ctx context.Context, p *Plan) error {
+// Review is ReviewTable for a feed that has begun to follow its source.
+func (s *Session) Review(ctx context.Context) error {
 	s.Feed.Holds.started.Store(true)
-	if err := s.ReviewTable(ctx); err != nil {
-		return err
-	}
-	return s.reviewLost(ctx, p)
+	return s.ReviewTable(ctx)
 }
 
 // ReviewTable requires a copy if the retention of the table has become longer, or another writer

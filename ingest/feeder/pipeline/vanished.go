@@ -2,12 +2,9 @@ package pipeline
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
@@ -18,16 +15,11 @@ import (
 // A column has vanished if the cluster has its values, and the source no longer has the column. It
 // is named after its indicator, or after its canonical role, such as declare_date or tag.sector.
 
-// Limits that keep a cursor within protocol.MaxCursorLen.
+// These limits keep a cursor within protocol.MaxCursorLen.
 const (
-	maxLostBytes = 120
-	maxRoles     = 32
-	roleBytes    = 4
+	maxRoles  = 32
+	roleBytes = 4
 )
-
-// otherColumns ends a list of vanished columns that is too long. It then stands for every indicator
-// that the source lacks.
-const otherColumns = "..."
 
 func roleDigest(name string) string { return Digest(name)[:roleBytes] }
 
@@ -62,39 +54,28 @@ type losses struct {
 	mapper *Mapper
 }
 
-// check lists the vanished columns in a plan. It fails if a formula, a saved screen or splits reads
-// one of them, or if the feeder's user cannot rule that out.
+// check fails if a column has vanished. A copy would erase its values, and no catalog shows which
+// columns the applications read.
 func (l *losses) check(ctx context.Context, p *Plan) error {
 	known := l.record.Known()
-	p.lost = l.stillLost(p, &p.table, known.Lost)
-	if known.Compared == 0 || known.Columns == p.digest() && known.Definition == l.mapper.digest {
+	vanished := l.stillLost(p, known.Lost)
+	if known.Compared != 0 && (known.Columns != p.digest() || known.Definition != l.mapper.digest) {
+		found, err := l.findVanished(ctx, p)
+		if err != nil {
+			return err
+		}
+		vanished = append(vanished, found...)
+	}
+	if len(vanished) == 0 {
 		return nil
 	}
-	vanished, err := l.findVanished(ctx, p)
-	if err != nil || len(vanished) == 0 {
-		return err
-	}
-	catalog, err := l.record.Catalog(ctx)
-	if err != nil {
-		return err
-	}
-	for _, name := range vanished {
-		if reader := readerOf(catalog, &p.table, name); reader != "" {
-			return fault.Stopf("%s", l.text(vanished, fmt.Sprintf(", and %s reads %s, so the table is kept as it was", reader, name)))
-		}
-	}
-	hidden, err := l.hiddenTable(ctx, catalog)
-	if err != nil {
-		return err
-	}
-	if hidden != "" {
-		return fault.Stopf("%s", l.text(vanished, ", and this user cannot check the formulas of "+hidden+", so the table is kept as it was"))
-	}
-	p.lost = shortened(append(vanished, p.lost...))
-	return nil
+	list, policy := strings.Join(vanished, ","), l.record.Policy
+	return fault.Stopf("the source no longer has the column %s, so the table is kept as it was; "+
+		"map a new name with %s, or accept the loss with %s; then %s", strings.Join(vanished, ", "), l.mapper.aliasOption(vanished[0]),
+		policy.Option("ignore", strings.Trim(l.o.Words["ignore"]+","+list, ",")), policy.Restart)
 }
 
-// findVanished returns the vanished columns that the cursor does not list yet.
+// findVanished returns the vanished columns that the cursor does not list.
 func (l *losses) findVanished(ctx context.Context, p *Plan) ([]string, error) {
 	known := l.record.Known()
 	isRole := func(name string) bool { return hasRole(known, name) && l.lacks(p, name) }
@@ -136,55 +117,18 @@ func (l *losses) lackingIndicators(p *Plan, t *protocol.Table) (ids []string) {
 	return ids
 }
 
-// stillLost returns the columns of a list that are neither back, nor ignored, nor deleted.
-func (l *losses) stillLost(p *Plan, t *protocol.Table, lost []string) (still []string) {
-	lacking := l.lackingIndicators(p, t)
+// stillLost returns the columns of record.Cursor.Lost that are neither back, nor ignored, nor
+// deleted. That list may end with "...", which stands for every indicator that the source lacks.
+func (l *losses) stillLost(p *Plan, lost []string) (still []string) {
+	lacking := l.lackingIndicators(p, &p.table)
+	if slices.Contains(lost, "...") {
+		return lacking
+	}
 	for _, name := range lost {
-		isIndicator := slices.ContainsFunc(t.Indicators, func(in protocol.Indicator) bool { return in.ID == name })
-		switch {
-		case name == otherColumns:
-			still = append(still, lacking...)
-		case slices.Contains(lacking, name), !isIndicator && l.lacks(p, name):
+		isIndicator := slices.ContainsFunc(p.table.Indicators, func(in protocol.Indicator) bool { return in.ID == name })
+		if slices.Contains(lacking, name) || !isIndicator && l.lacks(p, name) {
 			still = append(still, name)
 		}
 	}
-	return shortened(still)
-}
-
-// shortened returns the distinct names of a list, as far as a cursor has room for them.
-func shortened(names []string) (short []string) {
-	for _, name := range names {
-		if slices.Contains(short, name) {
-			continue
-		}
-		text, _ := json.Marshal(append(short, name)) // every string has a JSON form
-		if len(text) > maxLostBytes {
-			return append(short, otherColumns)
-		}
-		short = append(short, name)
-	}
-	return short
-}
-
-// reviewLost ends the state "degraded" once the loss of the vanished columns is accepted, and until
-// then keeps them in the feed's last error. It does so at most once per heartbeat.
-func (s *Session) reviewLost(ctx context.Context, p *Plan) error {
-	if len(s.Cursor.Lost) == 0 || time.Since(s.reviewed) < s.Feed.Heartbeat {
-		return nil
-	}
-	s.reviewed = time.Now()
-	table, err := s.Feed.Table(ctx)
-	if err != nil {
-		return err
-	}
-	next := s.Cursor
-	next.Lost = s.Feed.losses.stillLost(p, &table, next.Lost)
-	return s.Advance(ctx, &protocol.FeedWrite{}, next)
-}
-
-// text names vanished columns, a consequence and the remedies.
-func (l *losses) text(lost []string, consequence string) string {
-	return fmt.Sprintf("the source no longer has the column %s%s; map a new name with %s, or accept the loss with %s; then %s",
-		strings.Join(lost, ", "), consequence, l.mapper.aliasOption(lost[0]),
-		l.record.Policy.Option("ignore", strings.Trim(l.o.Words["ignore"]+","+strings.Join(lost, ","), ",")), l.record.Policy.Restart)
+	return still
 }

@@ -16,8 +16,6 @@ type Policy struct {
 	StoresHolds bool
 	// TrustsSource lets a later copy with the same definition remove most of the table.
 	TrustsSource bool
-	// ListsBadRows makes skipped rows degrade the feed.
-	ListsBadRows bool
 	// IgnoresTexts lets even the first copy ignore unmapped columns that are not numbers.
 	IgnoresTexts bool
 	// FingerprintsKeys adds id, references, tags and dated-by to the fingerprint in the cursor.
@@ -52,7 +50,7 @@ func For(source, feed string) *Policy {
 	}
 	return &Policy{
 		Leases: true, FailsAlone: true, StoresHolds: true, TrustsSource: true,
-		ListsBadRows: true, IgnoresTexts: true, FingerprintsKeys: true, SharesSlot: true,
+		IgnoresTexts: true, FingerprintsKeys: true, SharesSlot: true,
 		SlotOwner: source + ",all", // no feed's name has a comma
 		Remedies:  fileRemedies(feed),
 	}

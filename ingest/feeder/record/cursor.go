@@ -52,8 +52,13 @@ type Cursor struct {
 	// Filled says that the table has rows. Their loss sets Emptied, which counts once in Skipped.
 	Filled bool `json:"filled,omitempty"`
 
-	Roles string   `json:"roles,omitempty"` // short digests of the canonical columns of the last copy
-	Lost  []string `json:"lost,omitempty"`  // vanished columns; each also counts in Skipped
+	Roles string `json:"roles,omitempty"` // short digests of the canonical columns of the last copy
+	// Lost is stored only by feeders up to release 0.6.0. It has the vanished columns whose values
+	// they have erased. Each also counts in Skipped.
+	Lost []string `json:"lost,omitempty"`
+	// Rows is the least number of rows that a source with a watermark has, unless it has deleted
+	// some since the last comparison.
+	Rows int64 `json:"rows,omitempty"`
 
 	// These describe a feed with an ID column: see subjects.Profile. A feed that references it
 	// stores in IDs how its last copy has matched them.

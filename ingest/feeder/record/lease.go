@@ -49,6 +49,7 @@ func (r *Record) Claim(ctx context.Context, table string) (w *Writer, err error)
 			next.Skipped--
 		}
 		next.QuoteTime, next.QuoteHours = r.QuoteTime, r.QuoteHours
+		next.Archive = r.Archive
 		err := w.move(ctx, &protocol.FeedWrite{Source: d.String()}, next)
 		if err == nil {
 			r.session = next.Session

@@ -60,6 +60,8 @@ type Record struct {
 	QuoteTime string
 	// QuoteHours is stored with each claim, so that feed verify judges quotes as their feeder does.
 	QuoteHours quotes.StoredHours
+	// Archive is stored with each claim, so that nodes expect no new reports.
+	Archive bool
 
 	o       Options
 	owner   string // the ID of this feeder

@@ -13,17 +13,17 @@ func TestAnExplanationIsNoFailure(t *testing.T) {
 	w := c.claim()
 	check := func() {
 		s := c.stored()
-		if s.LastError == "" || s.Feed.State(s.Now) != protocol.FeedDegraded || feedstate.AnyStopped([]protocol.Feed{s.Feed}, s.Now) {
+		if s.LastError == "" || s.Feed.State(s.Now) != protocol.FeedDegraded || feedstate.AnyDelays([]protocol.Feed{s.Feed}, s.Now) {
 			t.Errorf("after an explanation: %+v", s.Feed)
 		}
 	}
 	c.overtake = func() { c.overtake = check } // between the two writes
 	next := w.Cursor
-	next.Skipped = 1
+	next.Compared, next.Skipped = 1, 1
 	c.must(w.Explain(t.Context(), &protocol.FeedWrite{}, next, "skipping bad rows"))
 	check()
 	w.record.StoreFailure(t.Context(), errors.New("too many bad rows"))
-	if s := c.stored(); !feedstate.AnyStopped([]protocol.Feed{s.Feed}, s.Now) {
+	if s := c.stored(); !feedstate.AnyDelays([]protocol.Feed{s.Feed}, s.Now) {
 		t.Errorf("after a failure: %+v", s.Feed)
 	}
 }

@@ -26,7 +26,8 @@ type Source interface {
 	// Transactions lists the open transactions of other clients.
 	Transactions(context.Context) (Transactions, error)
 	// Replica describes how the source follows its primary. It returns nil if it is no replica.
-	Replica(context.Context) (*Replica, error)
+	// If relations are given, it omits the logical subscriptions that fill none of them.
+	Replica(context.Context, ...Relation) (*Replica, error)
 	// Reach fails if the route to the source is broken.
 	Reach(context.Context) error
 	// Ping fails if the source accepts no query at all.
@@ -73,7 +74,8 @@ type Mark struct {
 	OnlyNull bool
 }
 
-// Filled selects the rows in which any of some columns is not NULL.
+// Filled selects the rows in which any of some columns is not NULL. The zero value selects all
+// rows.
 type Filled struct {
 	Columns []string
 	AnyRow  bool  // the count may stop at 1
@@ -127,7 +129,8 @@ type Transaction struct {
 	Successor bool
 }
 
-// Replica is the state of a read replica. A server gives either positions or Lag.
+// Replica is the state of a read replica or a logical subscriber. A server gives either positions
+// or Lag, and a subscriber gives neither.
 type Replica struct {
 	Stopped        bool          // it does not receive its primary's log, or does not apply it
 	Known, Applied uint64        // the end of that log as far as it knows, and its own position
@@ -136,8 +139,8 @@ type Replica struct {
 	Links          []Link
 
 	Unknown bool   // the user may see none of the above
-	Warning string // says what the user may not see; "" = the user sees all
-	Grant   string // the statements that end the warning; "" = none are known
+	Unseen  string // says what the user may not see; "" = the user sees all
+	Grant   string // the statements that show it; "" = none are known
 }
 
 // Link is the connection of a replica to one of its primaries. A duration of 0 is unknown.

@@ -33,7 +33,7 @@ func Late(late []protocol.TableDelay, tables []string) (s protocol.Staleness) {
 			continue
 		}
 		if d.Table != tables[0] {
-			d.Stale.Message = "another table that the query reads lacks data that its calendar expects; kamaitachi status shows which"
+			d.Stale.Message = "another table that the query reads lacks expected data; kamaitachi status shows which"
 		}
 		s = graver(s, d.Stale)
 	}

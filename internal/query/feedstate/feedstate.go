@@ -28,6 +28,10 @@ type Findings struct {
 	QuoteTime string `json:"quote_time,omitempty"`
 	// Emptied is when the table has lost its last row; 0 = it has not, or that was accepted.
 	Emptied int64 `json:"empty,omitempty"`
+	// SkipsSince is when the feed began to skip bad rows; 0 = it skips none.
+	SkipsSince int64 `json:"skips_since,omitempty"`
+	// Archive says that the source is not expected to get new reports.
+	Archive bool `json:"archive,omitempty"`
 }
 
 // Beginning is 1900-01-01, the date of the reports that extend the first copy into the past.
@@ -64,6 +68,12 @@ func EmptiedAt(f *protocol.Feed) int64 {
 	}
 	return FindingsOf(f).Emptied
 }
+
+// skipsRows reports whether Findings.SkipsSince is set, without parsing the cursor.
+func skipsRows(f *protocol.Feed) bool { return strings.Contains(f.Cursor, `"skips_since":`) }
+
+// IsArchive returns Findings.Archive, without parsing the cursor.
+func IsArchive(f *protocol.Feed) bool { return strings.Contains(f.Cursor, `"archive":true`) }
 
 // Overdue reports whether the feeder has missed three heartbeats, so that its status is out of
 // date. Unlike Feed.Silent, which pages people, it allows no time for an election.

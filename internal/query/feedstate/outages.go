@@ -23,7 +23,7 @@ const (
 func Outages(feeds []protocol.Feed, now int64) []int {
 	var stopped []int
 	for i := range feeds {
-		if problemOf(&feeds[i], now) != "" {
+		if outageOf(&feeds[i], now) != "" {
 			stopped = append(stopped, i)
 		}
 	}

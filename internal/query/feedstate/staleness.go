@@ -1,6 +1,7 @@
 package feedstate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -9,7 +10,7 @@ import (
 
 // Staleness judges a query by the feeds of the named tables that it reads, its own table first.
 // Feeds without a table count too, since every result depends on the subjects. If several feeds
-// have stopped, it describes the feed that is furthest behind.
+// delay it, it describes the feed that is furthest behind.
 func Staleness(feeds []protocol.Feed, tables []string, now int64) (s protocol.Staleness) {
 	for i := range feeds {
 		f := &feeds[i]
@@ -17,7 +18,7 @@ func Staleness(feeds []protocol.Feed, tables []string, now int64) (s protocol.St
 		if problem == "" || f.Table != "" && !slices.Contains(tables, f.Table) {
 			continue
 		}
-		if since := stoppedSince(f); !s.IsStale() || since < s.Since {
+		if since := missingSince(f); !s.IsStale() || since < s.Since {
 			s = protocol.Staleness{Code: protocol.NoticeFeedStopped, Since: since,
 				Message: publicName(f, tables[0]) + " " + problem + "; kamaitachi feed status shows why"}
 		}
@@ -37,8 +38,17 @@ func stoppedSince(f *protocol.Feed) int64 {
 	return since
 }
 
-// AnyStopped reports whether Staleness finds a feed for some query.
-func AnyStopped(feeds []protocol.Feed, now int64) bool {
+// missingSince is stoppedSince for a feed that may also skip rows.
+func missingSince(f *protocol.Feed) int64 {
+	since := stoppedSince(f)
+	if skipsRows(f) {
+		since = min(since, cmp.Or(FindingsOf(f).SkipsSince, since))
+	}
+	return since
+}
+
+// AnyDelays reports whether Staleness finds a feed for some query.
+func AnyDelays(feeds []protocol.Feed, now int64) bool {
 	for i := range feeds {
 		if problemOf(&feeds[i], now) != "" {
 			return true
@@ -49,7 +59,7 @@ func AnyStopped(feeds []protocol.Feed, now int64) bool {
 
 // TableStopped reports whether a feed that writes the named table has stopped.
 func TableStopped(feeds []protocol.Feed, table string, now int64) bool {
-	return slices.ContainsFunc(feeds, func(f protocol.Feed) bool { return f.Table == table && problemOf(&f, now) != "" })
+	return slices.ContainsFunc(feeds, func(f protocol.Feed) bool { return f.Table == table && outageOf(&f, now) != "" })
 }
 
 // AppendProblems appends a key that is equal for two times only if Staleness judges them alike.
@@ -63,6 +73,20 @@ func AppendProblems(dst []byte, feeds []protocol.Feed, now int64) []byte {
 // problemOf returns "" for a feed that keeps its table current. The feed's error is left out: it
 // may quote rows.
 func problemOf(f *protocol.Feed, now int64) string {
+	switch outage := outageOf(f, now); {
+	case f.AwaitsFirstCopy() && !Failing(f) && !Overdue(f, now):
+		return "has not finished its first copy"
+	case outage != "":
+		return outage
+	case skipsRows(f):
+		return "skips invalid rows of its source"
+	}
+	return ""
+}
+
+// outageOf is problemOf for a feed that has stopped. A short first copy is no outage, and skipped
+// rows have an alert of their own.
+func outageOf(f *protocol.Feed, now int64) string {
 	switch {
 	case Failing(f) || Overdue(f, now):
 		return "has stopped"

@@ -36,8 +36,8 @@ var declared = []Metric{
 	// tables
 	{Stat: "table_delayed_*", Name: "table_delayed", Label: "table", Help: "1 if queries of a table's newest data are delayed: the node is " +
 		"behind, a feed has stopped, or data is late by a calendar."},
-	{Stat: "table_late_*", Name: "table_late", Label: "table", Help: "1 if data is late by a calendar although no feed of the table " +
-		"has stopped; absent without a calendar."},
+	{Stat: "table_late_*", Name: "table_late", Label: "table", Help: "1 if data is late although no feed of the table " +
+		"has stopped; absent unless the table has a calendar, or is daily and fed."},
 	{Stat: "table_updates_*", Name: "table_updates_total", Kind: Counter, Label: "table", Help: "Updates of a subject's reports since " +
 		"the node loaded the table; absent without a calendar."},
 	{Stat: "table_newest_report_*", Name: "table_newest_report_timestamp_seconds", Label: "table", Help: "Newest report date of a table, or " +

@@ -11,6 +11,7 @@ import (
 // because those use Go's monotonic clock, which never steps.
 var wallClocks = []Exception{
 	{"server/engine/today.go", "today, by which versions of attributes count"},
+	{"server/engine/heartbeats.go", "converts an age by the monotonic clock into the time of a heartbeat"},
 	{"server/engine/internal/series/report.go", "the year of a report date, which is data"},
 	{"server/replica/raftfiles/record.go", "the time of an entry, which is data"},
 	{"server/replica/raftfiles/pebblelog.go", "the time of an entry, which is data"},
@@ -70,7 +71,7 @@ var wallClocks = []Exception{
 	{"ingest/feeder/pipeline/copy.go", "the time of the last comparison, which outlives the process"},
 	{"ingest/feeder/source/polling/poll.go", "the time of the last comparison, which outlives the process"},
 	{"ingest/feeder/source/polling/backfill.go", "when a source got new columns, which outlives the process"},
-	{"ingest/feeder/source/polling/contact.go", "the last contact of a replica, which outlives the process"},
+	{"ingest/feeder/source/replicalag/contact.go", "the last contact of a replica, which outlives the process"},
 	{"ingest/feeder/source/replication/audit.go", "the time of the last comparison, which outlives the process"},
 	{"ingest/feeder/source/replication/evidence.go", "compares times of the source with each other"},
 	{"ingest/feeder/source/sqlsource/statements.go", "watermarks, which are data"},
@@ -80,6 +81,7 @@ var wallClocks = []Exception{
 	{"ingest/feeder/quotebook/ledger.go", "whether the time of a quote is in the future"},
 	{"ingest/feeder/quotes/row.go", "the times of quotes, which are data"},
 	{"ingest/feeder/pipeline/completeness.go", "when a table was emptied, for people; the cutoffs of retentions, which are data"},
+	{"ingest/feeder/pipeline/badrows.go", "since when rows are missing, for people"},
 	{"ingest/feeder/pipeline/undated.go", "the day from which a value counts, which is data"},
 	{"ingest/feeder/record/status.go", "the time of the last success, for people"},
 	{"bench/compare/feeds.go", "the time of a commit in another process"},

@@ -36,7 +36,7 @@ func (p *program) ownFeeds(ctx context.Context, timeout time.Duration) {
 func (s subject) lateData(delayed []clusterview.Delay) {
 	for _, d := range delayed {
 		if d.Code == protocol.NoticeDataLate {
-			s.warn("calendars", "load the missing data, or correct the calendar with kamaitachi catalog apply", "%s", d)
+			s.warn("calendars", "load the missing data, correct the calendar with kamaitachi catalog apply, or mark the feed as an archive", "%s", d)
 		}
 	}
 }

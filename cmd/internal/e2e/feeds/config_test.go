@@ -35,6 +35,9 @@ INSERT INTO prices SELECT id, '2024-05-02', id FROM companies; INSERT INTO price
 INSERT INTO metrics SELECT id, '2023-12-31', 'x', id FROM companies; INSERT INTO metrics VALUES (1, '2023-12-31', 'y', 7)`
 
 func (w *world) file(text string) string {
+	if !w.waitsForRows && w.program == "" {
+		text = strings.ReplaceAll(text, "\nurl =", "\nwait-for-rows = false\nurl =")
+	}
 	path := filepath.Join(w.TempDir(), "feeds.ini")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		w.Fatal(err)
@@ -53,8 +56,7 @@ func (w *world) configure(keys string) string {
 	}
 	out = strings.Replace(out, "url = mysql", "poll = 30s\nurl = mysql", 1)
 	out = strings.Replace(out, "dated-by =", "backfill = true\ndated-by =", 1)
-	// The tests replace most rows for good.
-	return w.file(strings.NewReplacer("poll = 30s", "poll = 200ms", "wait-for-rows = true", "wait-for-rows = false", "url =", keys+"\nurl =").Replace(out))
+	return w.file(strings.NewReplacer("poll = 30s", "poll = 200ms", "url =", keys+"\nurl =").Replace(out))
 }
 
 // marketDifference returns how the tables differ from marketSchema.
@@ -188,7 +190,7 @@ func TestConfiguredFeedsRunUnattended(t *testing.T) {
 		t.Error("a standby copied again")
 	}
 	w.db.Exec("ALTER TABLE companies RENAME shares_outstanding TO shares")
-	w.cluster.Within("the copy", func() bool { return regexp.MustCompile(`(?s)copying the source.*streaming`).MatchString(third.log()) })
+	third.says("no longer has the column shares_outstanding")
 	third.stop()
 	w.run(0, words("screen -table companies -columns shares_outstanding -at 2024-01-01 -o csv"), "a,Alpha,100")
 	for _, name := range marketFeeds[1:] {

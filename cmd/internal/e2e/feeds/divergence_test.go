@@ -24,7 +24,7 @@ INSERT INTO reports SELECT unnest('{a,b,c,d}'::text[]), '2024-01-01', 1`
 func TestChangesOfPartitionsThatAreNotSent(t *testing.T) {
 	w := postgres(t, partitionedTable)
 	w.rows = undeclaredRows
-	f := w.feed().says("streaming")
+	f := w.feed("-on-truncate", "stop").says("streaming")
 	w.db.Exec("VACUUM FULL one")
 	f.says("restarting")
 	w.change("UPDATE reports SET v = 2")

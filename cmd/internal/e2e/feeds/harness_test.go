@@ -53,6 +53,10 @@ type world struct {
 	table   string   // that is compared
 	ids     []string // the indicators that are compared
 	rows    string   // the query of what the table should have: subject, the two dates, the values
+
+	// Most tests replace most rows of a small table for good, so their feeds get wait-for-rows =
+	// false unless this is set.
+	waitsForRows bool
 }
 
 func newWorld(t *testing.T, db *dbtest.Database, o clustertest.Options) *world {
@@ -111,7 +115,7 @@ func (w *world) run(status int, args []string, texts ...string) string {
 }
 
 // prints waits until a command prints a text. The state ok does not prove that a change has
-// arrived: it allows for a lag, and for a copy in progress.
+// arrived: it allows for a lag, and for a later copy in progress.
 func (w *world) prints(command, text string) {
 	w.Helper()
 	w.eventually(func() error {
@@ -144,7 +148,12 @@ func (w *world) feed(more ...string) *feeder {
 	return w.start(append(words("-from reports -table fin -create -ignore id"), more...)...)
 }
 
-func (w *world) start(args ...string) *feeder { return w.launch(append([]string{w.url}, args...)...) }
+func (w *world) start(args ...string) *feeder {
+	if !w.waitsForRows && w.program == "" {
+		args = append([]string{"-wait-for-rows=false"}, args...)
+	}
+	return w.launch(append([]string{w.url}, args...)...)
+}
 
 func (w *world) launch(args ...string) *feeder {
 	w.Helper()

@@ -104,7 +104,7 @@ func TestTheRemediesOfATruncateWorkWithAnEmptyTable(t *testing.T) {
 	t.Parallel()
 	t.Run("single", func(t *testing.T) {
 		w := postgres(long(t), reportsTable)
-		f := w.feed().says("streaming")
+		f := w.feed("-on-truncate", "stop").says("streaming")
 		w.db.Exec("TRUNCATE reports")
 		f.ends(1, "start the feed again", "-yes")
 		w.feed("-yes").says("streaming")

@@ -122,3 +122,48 @@ func TestMariaDBReplicaIsLateFromItsLastContact(t *testing.T) {
 	})
 	checkLostPrimary(w, link, func() bool { return strings.HasPrefix(replica.Exec("SHOW REPLICA STATUS")[0][0], "Waiting for") })
 }
+
+func TestMariaDBReplicaWithoutItsGrantIsDelayed(t *testing.T) {
+	long(t).Parallel()
+	w := newWorld(t, dbtest.StartMariaDB(t).MariaDBDatabase(t), oneNode)
+	w.db.Exec(unmarkedTable)
+	w.url = w.oddUser("")
+	f := w.start(words(pollReports)...)
+	w.shows("fin", protocol.FeedOK)
+	f.stop()
+
+	follow(w.db, "1", "")
+	w.db.Exec("STOP REPLICA") // The server is not read-only, and its replication does not run.
+	f = w.start(words(pollReports)...)
+	w.shows("fin", protocol.FeedLagging, "REPLICA MONITOR", "-trust-replica")
+	w.run(0, words("screen -table fin -columns v"), "feed_stopped")
+	f.stop()
+	w.start(words(pollReports + " -trust-replica")...)
+	w.shows("fin", protocol.FeedOK)
+}
+
+func TestAStoppedSubscriberLags(t *testing.T) {
+	t.Parallel()
+	for name, keys := range map[string]string{"replicated": "", "polled": "poll = 100ms"} {
+		t.Run(name, func(t *testing.T) {
+			long(t).Parallel()
+			publisher := dbtest.StartPostgres(t).PostgresDatabase(t)
+			w := newWorld(t, dbtest.StartPostgres(t).PostgresDatabase(t), oneNode)
+			publisher.Exec(twoTables + "; CREATE PUBLICATION upstream FOR TABLE reports")
+			w.db.Exec(twoTables + "; DELETE FROM reports")
+			w.db.Exec("CREATE SUBSCRIPTION upstream CONNECTION '" + publisher.URL + "' PUBLICATION upstream")
+			w.holds("SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel")
+			w.both(keys)
+			w.shows("fin", protocol.FeedOK)
+
+			w.db.Exec("ALTER SUBSCRIPTION upstream DISABLE")
+			w.holds("SELECT pid IS NULL FROM pg_stat_subscription")
+			publisher.Exec("UPDATE reports SET v = 6")
+			w.isLateSince(time.Now())
+			w.shows("quotes", protocol.FeedOK) // No subscription fills that table.
+			w.db.Exec("ALTER SUBSCRIPTION upstream ENABLE")
+			w.shows("fin", protocol.FeedOK)
+			w.prints("screen -table fin -columns v -o csv", "a,a,6")
+		})
+	}
+}

@@ -165,9 +165,9 @@ func TestChangedColumnsCopyAgain(t *testing.T) {
 	w.change("UPDATE reports SET added = 3 WHERE subject = 'b'")
 }
 
-func TestTruncateStopsByDefault(t *testing.T) {
+func TestTruncateCanStopAFeed(t *testing.T) {
 	w := postgres(t, reportsTable+"; CREATE TABLE saved AS SELECT * FROM reports")
-	f := w.feed().says("streaming")
+	f := w.feed("-on-truncate", "stop").says("streaming")
 	w.db.Exec("TRUNCATE reports")
 	f.ends(1, "public.reports was truncated")
 	w.status(func(f *protocol.Feed) bool { return f.Failing && strings.Contains(f.LastError, "truncated") })
@@ -175,7 +175,7 @@ func TestTruncateStopsByDefault(t *testing.T) {
 		t.Fatalf("the table has %d reports, want 4: %v", r.Rows(), err)
 	}
 	w.db.Exec("INSERT INTO reports SELECT * FROM saved")
-	w.feed("-on-truncate", "copy").says("streaming")
+	w.feed().says("streaming")
 	w.change("TRUNCATE reports; INSERT INTO reports SELECT * FROM saved WHERE subject <> 'a'")
 }
 

@@ -29,7 +29,7 @@ func schemaFixture(t *testing.T, name string) string {
 func (w *world) proposedFile(answers ...string) string {
 	w.Helper()
 	text := w.answeredProposal(answers)
-	text = regexp.MustCompile(`(?m)^(poll-load|wait-for-rows).*`).ReplaceAllString(text, "") // a change may delete most of a small table
+	text = regexp.MustCompile(`(?m)^poll-load.*`).ReplaceAllString(text, "")
 	text = strings.NewReplacer("poll = 30s", "poll = 500ms", "url = mysql", "poll = 500ms\nurl = mysql", "\nquery =", "\npoll = 500ms\nquery =").Replace(text)
 	return w.file(text)
 }
@@ -92,7 +92,7 @@ const (
 
 func TestInitFeedsABrokerage(t *testing.T) {
 	w := postgres(t, schemaFixture(t, "brokerage"))
-	w.run(0, words("feed init -subjects listing "+w.url), "feeds: 8;", "poll-load = 10%", "wait-for-rows = true", "; [feed watchlist_item]", "\nfrom = daily_bar")
+	w.run(0, words("feed init -subjects listing "+w.url), "feeds: 8;", "poll-load = 10%", "; [feed watchlist_item]", "\nfrom = daily_bar")
 	w.run(0, words("feed -dry-run -config "+w.proposedFile()))
 	w.launch("-config", w.proposedFile())
 	w.setFlow("financial_statement", "eps_diluted")

@@ -25,10 +25,12 @@ func TestAStalledStandbyLags(t *testing.T) {
 	w.url = strings.Replace(standby.URL, "admin", reader, 1)
 	f := w.start(words(pollReports)...).says("pg_read_all_stats")
 	w.change("UPDATE reports SET v = 5")
+	w.shows("fin", protocol.FeedLagging, "-trust-replica")
+	w.db.Exec("GRANT pg_read_all_stats TO " + reader)
 	w.shows("fin", protocol.FeedOK)
 
 	standby.Exec("SELECT pg_wal_replay_pause()")
-	w.db.Exec("UPDATE reports SET v = 6; GRANT pg_read_all_stats TO " + reader)
+	w.db.Exec("UPDATE reports SET v = 6")
 	w.shows("fin", protocol.FeedLagging, "is behind its primary")
 	standby.Exec("SELECT pg_wal_replay_resume()")
 	w.shows("fin", protocol.FeedOK)
@@ -124,7 +126,8 @@ func TestAWatermarkWaitsForAnOpenTransaction(t *testing.T) {
 
 func TestAReplicatedTableWaitsForItsReload(t *testing.T) {
 	w := postgres(t, twoTables)
-	w.both("wait-for-rows = true", "-yes").says("streaming")
+	w.waitsForRows = true
+	w.both("", "-yes").says("streaming")
 	w.shows("fin", protocol.FeedOK)
 	w.db.Exec("TRUNCATE reports")
 	w.shows("fin", protocol.FeedFailing, "lacks 3 of the 3")
@@ -171,14 +174,32 @@ func TestAnEmptiedStreamOfSubjectsIsDegraded(t *testing.T) {
 
 func TestASingleFeedWaitsForItsReload(t *testing.T) {
 	w := postgres(t, reportsTable+"; CREATE TABLE saved AS SELECT * FROM reports")
-	f := w.feed("-wait-for-rows").says("streaming")
+	w.waitsForRows = true
+	f := w.feed().says("streaming")
 	w.db.Exec("TRUNCATE reports")
 	w.shows("fin", protocol.FeedFailing, "lacks 4 of the 4")
 	w.change("INSERT INTO reports SELECT * FROM saved WHERE subject <> 'a'")
 	w.shows("fin", protocol.FeedOK)
 	f.stop()
 
-	f = w.feed("-wait-for-rows", "-on-truncate", "stop").says("streaming")
+	f = w.feed("-on-truncate", "stop").says("streaming")
 	w.db.Exec("TRUNCATE reports")
 	f.ends(1, "was truncated")
+}
+
+func TestADailyTableWithoutALoaderIsDelayed(t *testing.T) {
+	w := postgres(t, `CREATE TABLE px (subject text, report_date date, close float8, PRIMARY KEY (subject, report_date));
+		INSERT INTO px SELECT 'a', current_date - n, n FROM generate_series(90, 95) n`)
+	args := words("-from px -create -cadence day")
+	isLate := func() bool { return strings.Contains(w.run(0, words("screen -table px -columns close")), "data_late") }
+	f := w.start(args...).says("streaming")
+	w.cluster.Within("the table is late", isLate)
+	f.stop()
+	f = w.start(append(args, "-archive")...).says("streaming")
+	w.cluster.Within("an archive is current", func() bool { return !isLate() })
+	f.stop()
+	w.start(args...).says("streaming")
+	w.cluster.Within("the table is late again", isLate)
+	w.db.Exec("INSERT INTO px VALUES ('a', current_date - 13, 1)")
+	w.cluster.Within("a recent report ends the delay", func() bool { return !isLate() })
 }

@@ -78,7 +78,7 @@ func advise(ctx context.Context, db *sqldb.Database, sections []*section) (*repl
 	}
 }
 
-// adviseOnReplica adds the grant without which the feeds of a read replica would warn.
+// adviseOnReplica adds the grant without which the feeds of a read replica would be delayed.
 func adviseOnReplica(ctx context.Context, db *sqldb.Database, advice *replication.Advice) error {
 	replica, err := sqlsource.New(db).Replica(ctx)
 	if err == nil && replica != nil && replica.Grant != "" {

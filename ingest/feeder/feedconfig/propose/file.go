@@ -114,7 +114,6 @@ func (f *file) head() []string {
 	if !polls && slices.ContainsFunc(f.sections, func(s *section) bool { return !s.isPlain() }) {
 		lines = append(lines, comment("A section with a query is not replicated. It is polled every "+pollInterval+", unless it has the key poll."))
 	}
-	lines = append(lines, feedconfig.Line("wait-for-rows", "true", "keep a table while its source lacks most rows, as during a reload"))
 	return append(lines, f.market.lines()...)
 }
 

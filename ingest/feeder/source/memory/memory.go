@@ -108,7 +108,7 @@ func (c *connection) Summarize(ctx context.Context, r source.Relation, m source.
 func (c *connection) CountFilled(ctx context.Context, r source.Relation, f source.Filled) (int64, error) {
 	t, err := c.snapshot(ctx, r)
 	t.keep(func(row []string) bool {
-		return slices.ContainsFunc(f.Columns, func(name string) bool { return row[t.field(name)] != "" })
+		return f.Columns == nil || slices.ContainsFunc(f.Columns, func(name string) bool { return row[t.field(name)] != "" })
 	})
 	filled := len(t.rows)
 	if f.Except != nil {
@@ -134,7 +134,7 @@ func (c *connection) Transactions(context.Context) (source.Transactions, error) 
 }
 
 // Replica implements source.Source.
-func (c *connection) Replica(ctx context.Context) (*source.Replica, error) {
+func (c *connection) Replica(ctx context.Context, _ ...source.Relation) (*source.Replica, error) {
 	return c.db.Replica.Load(), c.route(ctx)
 }
 

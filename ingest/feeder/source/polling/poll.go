@@ -11,11 +11,13 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/source"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/source/follow"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/source/replicalag"
 )
 
 // maxRemembered bounds the rows of a poll that are remembered, so that the next poll does not write
@@ -46,11 +48,9 @@ func (m *Method) Check(ctx context.Context) error {
 		if err != nil {
 			return f.Named(err)
 		}
-		replica, err := f.Origin.Replica(ctx)
-		if err != nil {
+		if err := replicalag.Check(ctx, f); err != nil {
 			return f.Named(err)
 		}
-		warnOfPrivileges(f, replica)
 	}
 	return nil
 }
@@ -67,11 +67,13 @@ type poller struct {
 
 	requested bool // Another feed waits for the next poll.
 
-	replica   replicaLag
+	replica   *replicalag.Meter
 	recovered chan struct{} // asks for a poll once the replica has caught up
 
 	addition *pipeline.Addition // that the first poll has to check; nil = there is none
 	backfill backfill
+	deletes  deletes
+	rowsRead int64 // by the last query of rows
 
 	checksums checksumState
 	inherited *pipeline.Checksums // from the previous attempt; may be nil
@@ -85,7 +87,7 @@ type poller struct {
 
 // newPoller checks a polled source. The result has no session yet.
 func newPoller(ctx context.Context, f *pipeline.Feed) (p *poller, err error) {
-	p = &poller{feed: f, pace: pace{feed: f}, replica: replicaLag{feed: f}, recovered: make(chan struct{}, 1)}
+	p = &poller{feed: f, pace: pace{feed: f}, replica: replicalag.New(f), recovered: make(chan struct{}, 1)}
 	if p.plan, err = f.Inspect(ctx); err != nil {
 		return nil, err
 	}
@@ -164,6 +166,7 @@ func blame(ctx context.Context, f *pipeline.Feed, err error) error {
 func (p *poller) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer p.backfill.counting.Wait()
+	defer p.deletes.counting.Wait()
 	defer cancel()
 	for {
 		if err := p.idle(ctx, p.unlessRequested(p.pace.await)); err != nil {
@@ -174,7 +177,7 @@ func (p *poller) run(ctx context.Context) error {
 			return err
 		}
 		began := time.Now()
-		if err := p.replica.measure(ctx); err != nil {
+		if err := p.replica.Measure(ctx); err != nil {
 			return err
 		}
 		if err := p.pace.measure(ctx, p.poll); err != nil {
@@ -189,11 +192,11 @@ func (p *poller) run(ctx context.Context) error {
 		if p.due.IsZero() {
 			p.feed.Log.Info("polling", "interval", p.feed.Poll)
 		}
-		p.feed.Record.Status.SetSourceLag(p.replica.lag)
+		p.feed.Record.Status.SetSourceLag(p.replica.Lag())
 		p.due = began.Add(p.feed.Poll)             // the rows are as old as the start of their query
 		p.feed.Record.Status.SetBehind(new(p.due)) // lag counts from when a poll is due
 		p.feed.Record.Status.CountPoll()
-		if err := p.replica.count(ctx, p.session, p.replica.lag); err != nil {
+		if err := p.replica.Count(ctx, p.session, p.replica.Lag()); err != nil {
 			return err
 		}
 		if err := p.pace.plan(ctx, p.session, p.plan, began); err != nil {
@@ -202,7 +205,7 @@ func (p *poller) run(ctx context.Context) error {
 		if err := p.session.ReportRecovery(ctx); err != nil {
 			return err
 		}
-		if err := p.session.Review(ctx, p.plan); err != nil {
+		if err := p.session.Review(ctx); err != nil {
 			return err
 		}
 		rest := min(p.feed.Poll, p.feed.Heartbeat) // slow polls must not keep the source busy
@@ -255,7 +258,21 @@ func (p *poller) poll(ctx context.Context) error {
 	if w.known = err == nil; !w.known || age >= min(p.feed.Compare, uptime) || w.value > w.now || p.feed.MustFindBadRows() {
 		return p.compare(ctx, "")
 	}
-	recent := w.recent(p.replica.last != nil)
+	return p.pollRecent(ctx)
+}
+
+// pollRecent reads the rows with recent watermarks, or all rows if older rows have changed.
+func (p *poller) pollRecent(ctx context.Context) error {
+	w := p.mark
+	recent := w.recent(p.replica.IsReplica())
+	counted, deleted, err := p.deletes.count(ctx, p.session)
+	if err != nil {
+		return err
+	}
+	if deleted {
+		defer func(began time.Time) { p.deletes.rest(time.Since(began)) }(time.Now())
+		return p.compare(ctx, "")
+	}
 	if p.backfill.isComplete(ctx, p.session, p.plan, recent.Column) {
 		return p.compare(ctx, "")
 	}
@@ -271,7 +288,11 @@ func (p *poller) poll(ctx context.Context) error {
 	}
 	recent.OnlyNull = p.settled
 	p.settled = p.settled || w.settled(time.Since(p.since))
-	return p.readChanges(ctx, recent)
+	if err := p.readChanges(ctx, recent); err != nil {
+		return err
+	}
+	// All counted rows have been read by now, so no later poll adds them again.
+	return storeRows(ctx, p.session, max(counted, p.session.Cursor.Rows))
 }
 
 // sinceComparison returns the age of the last full comparison. The clock may step back.
@@ -289,7 +310,11 @@ func (p *poller) admit(r *pipeline.Reader, err error) (*pipeline.Reader, error) 
 		return nil, errColumns
 	}
 	if p.mark != nil {
-		r.OnRow = p.mark.observe
+		p.rowsRead = 0
+		r.OnRow = func(row *dataset.Row) error {
+			p.rowsRead++
+			return p.mark.observe(row)
+		}
 	}
 	return r, nil
 }
@@ -298,12 +323,15 @@ func (p *poller) admit(r *pipeline.Reader, err error) (*pipeline.Reader, error) 
 func (p *poller) compare(ctx context.Context, why string) error {
 	if p.seen, p.summary = nil, ""; p.mark != nil {
 		p.mark.known = false
+		p.deletes.result = nil // The comparison outdates a running count.
 	}
 	return p.session.Copy(ctx, why, func() (*pipeline.Reader, error) { return p.admit(p.feed.ReadAll(ctx, "")) }, p.finish)
 }
 
 // finish completes the cursor of a comparison.
-func (p *poller) finish(c *record.Cursor) { c.Position, c.Setup = p.mark.position(), p.setup }
+func (p *poller) finish(c *record.Cursor) {
+	c.Position, c.Setup, c.Rows = p.mark.position(), p.setup, p.rowsRead
+}
 
 // readChanges writes the rows of a mark, except those that the previous poll has written.
 func (p *poller) readChanges(ctx context.Context, mark source.Mark) error {

@@ -84,7 +84,7 @@ func (p *poller) tend(ctx context.Context) error {
 	if p.due.IsZero() { // a write would end the state "failing" before any poll has succeeded
 		return nil
 	}
-	recovered, err := p.replica.watch(ctx, p.session)
+	recovered, err := p.replica.Watch(ctx, p.session)
 	if err != nil {
 		return err
 	}

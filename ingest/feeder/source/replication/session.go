@@ -14,6 +14,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/source/replicalag"
 )
 
 // session is that of a replicated feed. The feed follows the stream, or is being copied while a
@@ -24,6 +25,8 @@ type session struct {
 	stream *stream
 	first  *mappedTable // for the first attempt; nil = an attempt inspects the table
 	why    string       // the reason for the next copy
+	// upstream measures a source that is itself a logical subscriber.
+	upstream *replicalag.Meter
 
 	// The stream's mutex guards the rest.
 	table     uint32   // its OID; 0 = unknown
@@ -46,6 +49,7 @@ func (s *session) continues() bool { return s.first != nil && s.why == "" }
 func (s *session) attempt(ctx context.Context) error {
 	m, continues := s.first, s.continues()
 	s.first = nil
+	s.upstream.Recheck(ctx)
 	if !continues {
 		err := s.copy(ctx, m)
 		s.stream.mutex.Lock()
@@ -113,6 +117,7 @@ func (s *session) watch(ctx context.Context, f *feedStream) error {
 		case <-f.altered:
 		case <-ticker.C:
 		}
+		s.upstream.Recheck(ctx)
 		var now *mappedTable
 		problem := s.stream.checkUnchanged(ctx, f.mappedTable)
 		if problem != nil && !s.Feed.Policy.FailsAlone { // a new session continues from the slot
@@ -136,7 +141,10 @@ func (s *session) watch(ctx context.Context, f *feedStream) error {
 			if problem != nil {
 				return s.stream.abandon(ctx, f, problem)
 			}
-			return s.stream.blame(ctx, f, s.Session.Review(ctx, f.plan))
+			if err := s.upstream.Count(ctx, s.Session, s.upstream.Lag()); err != nil {
+				return s.stream.blame(ctx, f, err)
+			}
+			return s.stream.blame(ctx, f, s.Session.Review(ctx))
 		})
 		if err != nil {
 			return err

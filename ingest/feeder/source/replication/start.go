@@ -12,6 +12,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/source/follow"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/source/replicalag"
 )
 
 // follow prepares the publication and the slot, and then streams until an error of all feeds.
@@ -62,7 +63,7 @@ func (s *slot) mayHaveTruncate(one *pipeline.Session) bool {
 // addSession decides whether a feed continues from its position. If not, the feed gives up that
 // position before the slot moves on.
 func (s *stream) addSession(ctx context.Context, one *pipeline.Session, slot *slot) error {
-	st := &session{Session: one, stream: s, claimed: one.Claimed()}
+	st := &session{Session: one, stream: s, claimed: one.Claimed(), upstream: replicalag.New(one.Feed)}
 	s.sessions = append(s.sessions, st)
 	if oid, ok := s.tableOIDs.Load(one.Feed); ok {
 		st.table = numberOf(oid.(string))

@@ -18,10 +18,12 @@ import (
 // earlier versions.
 var channelStatements = []string{"SHOW ALL SLAVES STATUS", "SHOW REPLICA STATUS", "SHOW SLAVE STATUS"}
 
-// replicaSigns return a row if a server seems to be a replica. They need no privilege.
+// replicaSigns return a row if a server seems to be a replica. They need no privilege. MariaDB
+// has a period of heartbeats once it has a primary, even while its replication is stopped.
 var replicaSigns = []string{
 	"SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only') AND Value <> 'OFF'",
-	"SHOW GLOBAL STATUS WHERE Variable_name = 'Slave_running' AND Value = 'ON'",
+	"SHOW GLOBAL STATUS WHERE Variable_name IN ('Slave_running', 'Slaves_running', 'Slave_heartbeat_period') " +
+		"AND Value NOT IN ('', 'OFF', '0', '0.000')",
 }
 
 const timeoutQuery = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('replica_net_timeout', 'slave_net_timeout')"
@@ -94,7 +96,7 @@ func (c *channelReader) guessReplica(ctx context.Context, db *sqldb.Database) (*
 		if c.user.isMariaDB {
 			privileges = []string{"REPLICA MONITOR ON *.*"}
 		}
-		return &source.Replica{Unknown: true, Warning: "the source seems to be a replica, whose lag this user cannot see",
+		return &source.Replica{Unknown: true, Unseen: "the source seems to be a replica, whose lag this user cannot see",
 			Grant: c.user.grant(privileges...)}, nil
 	}
 	return nil, nil
@@ -124,11 +126,11 @@ func (c *channelReader) completeLinks(ctx context.Context, db *sqldb.Database, r
 	}
 	rows, err := db.Texts(ctx, heartbeatQuery)
 	if failure := sqldb.StatementFailure(err); failure != "" {
-		r.Warning = "the source is a replica, and this user cannot see its heartbeats: a silent primary is noticed only after replica_net_timeout"
+		r.Unseen = "the source is a replica, and this user cannot see its heartbeats"
 		if sqldb.LacksTablePrivilege(err) {
 			r.Grant = c.user.grant(heartbeatPrivileges...)
 		} else {
-			r.Warning += "; " + failure
+			r.Unseen += " (" + failure + ")"
 		}
 		return nil
 	}

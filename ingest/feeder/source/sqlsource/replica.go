@@ -10,11 +10,30 @@ import (
 )
 
 // Replica implements source.Source.
-func (s *server) Replica(ctx context.Context) (*source.Replica, error) {
-	if s.db.IsPostgres() {
-		return readStandby(ctx, s.db)
+func (s *server) Replica(ctx context.Context, of ...source.Relation) (*source.Replica, error) {
+	if !s.db.IsPostgres() {
+		return s.channels.read(ctx, s.db)
 	}
-	return s.channels.read(ctx, s.db)
+	r, err := readPostgres(ctx, s.db, of)
+	if failure := sqldb.StatementFailure(err); failure != "" {
+		return &source.Replica{Unknown: true, Unseen: "the source may be a replica, whose lag the feed cannot see (" + failure + ")"}, nil
+	}
+	return r, err
+}
+
+// readPostgres first asks for the role of the server, because not every service has the functions
+// of replicas on its primary.
+func readPostgres(ctx context.Context, db *sqldb.Database, of []source.Relation) (*source.Replica, error) {
+	rows, err := db.Texts(ctx, "SELECT pg_is_in_recovery()::int, (EXISTS (SELECT FROM pg_subscription_rel))::int")
+	switch {
+	case err != nil:
+		return nil, err
+	case rows[0][0] == "1":
+		return readStandby(ctx, db)
+	case rows[0][1] == "1":
+		return readSubscriptions(ctx, db, of)
+	}
+	return nil, nil
 }
 
 // standbyQuery describes a standby of PostgreSQL.
@@ -33,26 +52,27 @@ FROM (SELECT current_setting('wal_block_size')::int, current_setting('wal_receiv
   LATERAL (SELECT greatest(pg_last_wal_receive_lsn(), latest_end_lsn) - '0/0', pg_last_wal_replay_lsn() - '0/0') log(known, applied)`
 
 func readStandby(ctx context.Context, db *sqldb.Database) (*source.Replica, error) {
-	rows, err := db.Texts(ctx, "SELECT 1 WHERE pg_is_in_recovery()")
-	if len(rows) > 0 { // not every service has the functions of standbys on its primary
-		rows, err = db.Texts(ctx, standbyQuery)
-	}
-	if failure := sqldb.StatementFailure(err); failure != "" {
-		return &source.Replica{Unknown: true, Warning: "the source may be a replica, whose lag the feed cannot see: " + failure}, nil
-	}
+	rows, err := db.Texts(ctx, standbyQuery)
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
 	row := rows[0]
-	link := source.Link{Progress: row[5], Timeout: parseSeconds(row[6]), Silence: parseSeconds(row[7])}
-	link.Down = row[3] == "1" || link.Timeout > 0 && link.Silence > link.Timeout/2+source.HeartbeatGrace
+	link := receiverLink(row[3] == "1", row[5], row[6], row[7])
 	r := &source.Replica{Age: parseSeconds(row[2]), Stopped: link.Down, Links: []source.Link{link}, Grant: row[4]}
 	r.Known, _ = strconv.ParseUint(row[0], 10, 64) // NULL = nothing was streamed
 	r.Applied, _ = strconv.ParseUint(row[1], 10, 64)
 	if r.Grant != "" {
-		r.Warning = "the source is a replica, and this user cannot see all of its lag: a silent primary is noticed only after wal_receiver_timeout"
+		r.Unseen = "the source is a replica, and this user cannot see all of its lag"
 	}
 	return r, nil
+}
+
+// receiverLink returns the link of a process of PostgreSQL that receives a log. Its timeout and its
+// silence are in seconds.
+func receiverLink(down bool, progress, timeout, silence string) source.Link {
+	link := source.Link{Progress: progress, Timeout: parseSeconds(timeout), Silence: parseSeconds(silence)}
+	link.Down = down || link.Timeout > 0 && link.Silence > link.Timeout/2+source.HeartbeatGrace
+	return link
 }
 
 // parseSeconds returns 0 for NULL.

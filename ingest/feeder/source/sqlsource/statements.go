@@ -76,6 +76,9 @@ func (s *server) filtered(f *source.Filter) string {
 }
 
 func (s *server) filled(f source.Filled) string {
+	if f.Columns == nil {
+		return ""
+	}
 	var tests []string
 	for _, name := range f.Columns {
 		tests = append(tests, s.db.Quote(name)+" IS NOT NULL")

@@ -10,10 +10,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Finding is what has arrived for the subjects of one calendar.
+// Finding is what has arrived for the subjects of one calendar. A finding without a calendar
+// describes all subjects of a fed daily table.
 type Finding struct {
 	Table, Calendar string
-	Changed         int64 // when a value last changed, or when the wait for a change began if that is later
+	// Changed is when a value last changed, or when the wait for a change began if that is later.
+	// Without a calendar, it is the model.Census.Irregularity of the subjects instead.
+	Changed int64
 	// Reported is the day of their newest report. If that is the due day or later, it may be any
 	// such day.
 	Reported int64
@@ -27,7 +30,12 @@ func (f *Finding) merge(others [][]Finding) bool {
 		if i < 0 {
 			return false
 		}
-		f.Changed, f.Reported = max(f.Changed, shard[i].Changed), max(f.Reported, shard[i].Reported)
+		f.Reported = max(f.Reported, shard[i].Reported)
+		if f.Calendar == "" {
+			f.Changed += shard[i].Changed
+		} else {
+			f.Changed = max(f.Changed, shard[i].Changed)
+		}
 	}
 	return len(others) > 0
 }

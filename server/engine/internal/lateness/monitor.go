@@ -1,6 +1,6 @@
 // Package lateness compares the data of tables with what their calendars expect
-// (docs/reference/catalog.md#calendars). Queries read only its last verdicts, so they pay nothing
-// for calendars.
+// (docs/reference/catalog.md#calendars), and finds the fed daily tables whose newest report is
+// overdue. Queries read only its last verdicts, so they pay nothing for these checks.
 package lateness
 
 import (
@@ -40,13 +40,14 @@ type Monitor struct {
 	reader  series.Reader
 	catalog *model.Catalog // that tables describes
 	epoch   uint64
-	tables  []*table // those with expectations
+	tables  []*table // those that can be late
 }
 
-// table is the state of a table that has expectations.
+// table is the state of a table that is daily, or has expectations.
 type table struct {
 	slot         int
 	expectations []*expectation
+	newest       newestDay
 	err          error // this node cannot interpret the calendars
 	verdict      protocol.TableDelay
 	judged       bool // the verdict is from after the start
@@ -109,7 +110,7 @@ func (m *Monitor) judge(now int64, others [][]Finding) (undecided bool, err erro
 // resume gives a split table the verdict from before the start, until the other shards respond. own
 // is the failure of this shard's share.
 func (m *Monitor) resume(t *table, own protocol.Staleness) {
-	if since := m.source.Times(t.verdict.Number, protocol.Tag{}).Late; since != 0 && !t.judged {
+	if since := m.source.Times(t.verdict.Number, protocol.Tag{}).Late; since != 0 && !t.judged && own.IsStale() {
 		own.Since = since
 		t.verdict.Stale = own
 	}
@@ -137,7 +138,11 @@ func (m *Monitor) judgeTable(rt *model.Root, t *table, now int64, others [][]Fin
 			oldest = s
 		}
 	}
-	return oldest, true, nil
+	if oldest.IsStale() { // A calendar gives the more exact cause.
+		return oldest, true, nil
+	}
+	oldest, decided = t.judgeAge(rt, now, others)
+	return oldest, decided, nil
 }
 
 // Findings returns what this shard has of the data that is expected of split tables at a time.
@@ -156,6 +161,9 @@ func (m *Monitor) Findings(now int64) (all []Finding, _ error) {
 				return nil, err
 			}
 			all = append(all, found)
+		}
+		if expectsNewReports(rt, t.slot) {
+			all = append(all, t.inspectAge(rt, now))
 		}
 	}
 	return all, nil
@@ -191,7 +199,7 @@ func (m *Monitor) follow(now int64) *model.Root {
 		if i := slices.IndexFunc(before, func(old *table) bool { return old.verdict.Number == t.verdict.Number }); i >= 0 {
 			t.inherit(before[i])
 		}
-		if len(t.expectations) > 0 || t.err != nil {
+		if len(t.expectations) > 0 || t.err != nil || m.catalog.Table(slot).Cadence == protocol.CadenceDay {
 			m.tables = append(m.tables, t)
 		}
 	}

@@ -23,8 +23,8 @@ func (r *Root) Feed(name string) (_ protocol.Feed, ok bool) {
 	return protocol.Feed{}, false
 }
 
-// feedOf returns the feed that fills a table; nil = none does.
-func (r *Root) feedOf(slot int) *protocol.Feed {
+// FeedOf returns the feed that fills a table; nil = none does.
+func (r *Root) FeedOf(slot int) *protocol.Feed {
 	for i := range r.feeds {
 		if r.feeds[i].Table == r.Catalog().Table(slot).Name {
 			return &r.feeds[i]
@@ -42,19 +42,19 @@ func (r *Root) TableNames(own int, read []int) []string {
 	return names
 }
 
-// FeedStaleness judges the feeds of those tables at a time in UTC seconds. It does not allocate
-// while all feeds run.
-func (r *Root) FeedStaleness(own int, read []int, now int64) protocol.Staleness {
-	if !feedstate.AnyStopped(r.feeds, now) {
+// FeedStaleness judges the feeds of those tables at a time in UTC seconds. feeds are the root's
+// records, with their times by the same clock. It does not allocate while no feed causes a delay.
+func (r *Root) FeedStaleness(feeds []protocol.Feed, own int, read []int, now int64) protocol.Staleness {
+	if !feedstate.AnyDelays(feeds, now) {
 		return protocol.Staleness{}
 	}
-	return feedstate.Staleness(r.feeds, r.TableNames(own, read), now)
+	return feedstate.Staleness(feeds, r.TableNames(own, read), now)
 }
 
 // QuoteTime returns the column in which a table's feed stores the time of a quote, or -1. A report
 // is a quote exactly if it has a value there.
 func (r *Root) QuoteTime(slot int) int {
-	if f := r.feedOf(slot); f != nil {
+	if f := r.FeedOf(slot); f != nil {
 		name := feedstate.QuoteTime(f)
 		if column, ok := r.Catalog().Indicators(slot).Column(name); ok && name != "" {
 			return column

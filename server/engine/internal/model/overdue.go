@@ -43,6 +43,9 @@ func reportsRegularly(s series.Cursor) bool {
 // The counts of several shards add up.
 type Census struct{ Subjects, Regular int }
 
+// Irregularity is positive if fewer than half of the subjects report regularly. It adds up too.
+func (c Census) Irregularity() int { return c.Subjects - 2*c.Regular }
+
 // Census returns the counts of this node's subjects.
 func (t *Table) Census() Census { return Census{Subjects: t.series, Regular: t.regular} }
 
@@ -58,17 +61,22 @@ func (c *Catalog) MayHoldEvents(slot int) bool {
 // OverdueAfter returns the age beyond which the reports of a table are overdue, if there is a
 // limit.
 func (c *Catalog) OverdueAfter(slot int) (age expr.Span, limited bool) {
-	t := c.tables[slot]
-	switch {
-	case t.Overdue == protocol.OverdueNever, c.HoldsEvents(slot):
+	if c.tables[slot].Overdue == protocol.OverdueNever || c.HoldsEvents(slot) {
 		return age, false
+	}
+	return c.AgeLimit(slot), true
+}
+
+// AgeLimit is OverdueAfter for a table that is known to have a limit.
+func (c *Catalog) AgeLimit(slot int) (age expr.Span) {
+	switch t := c.tables[slot]; {
 	case t.Overdue != "":
 		age.N, age.Unit, _ = lex.ParseAge(t.Overdue) // The write has checked it.
-		return age, true
+		return age
 	case t.Cadence == protocol.CadenceDay:
-		return expr.Span{N: overdueDaily, Unit: 'd'}, true
+		return expr.Span{N: overdueDaily, Unit: 'd'}
 	}
-	return expr.Span{N: overduePeriodic, Unit: 'd'}, true
+	return expr.Span{N: overduePeriodic, Unit: 'd'}
 }
 
 // Edition identifies the catalog together with its verdicts, for the keys of caches.
@@ -81,7 +89,7 @@ func (c *Catalog) judged(census func(slot int) Census) *Catalog {
 	var buffer [8]int
 	events := buffer[:0]
 	for slot := range c.tables {
-		if counts := census(slot); c.MayHoldEvents(slot) && 2*counts.Regular < counts.Subjects {
+		if c.MayHoldEvents(slot) && census(slot).Irregularity() > 0 {
 			events = append(events, slot)
 		}
 	}

@@ -23,6 +23,7 @@ type Query struct {
 
 	Tables []int                 // the slots of all tables that it reads, also through formulas and split ratios
 	Node   protocol.Staleness    // of this node
+	Feeds  []protocol.Feed       // with their times by the clock of Now
 	Late   []protocol.TableDelay // the late tables; none for a query at a past date
 
 	Ranking bool // it is a snapshot or a selection

@@ -26,10 +26,10 @@ func feedNotice(root *model.Root, own int, q *Query) protocol.Notice {
 	if q.Node.IsStale() { // later heartbeats have not reached this node
 		now = q.Node.Since
 	}
-	return delayNotice(root.FeedStaleness(own, q.Tables, now))
+	return delayNotice(root.FeedStaleness(q.Feeds, own, q.Tables, now))
 }
 
-// lateData finds a table that lacks data which its calendar expects.
+// lateData finds a table that lacks expected data.
 func lateData(a *Audit) protocol.Notice { return lateNotice(a.reader.Root, a.reader.Own, &a.Query) }
 
 func lateNotice(root *model.Root, own int, q *Query) protocol.Notice {
@@ -40,7 +40,7 @@ func lateNotice(root *model.Root, own int, q *Query) protocol.Notice {
 }
 
 // WithDelays applies these rules to a request that reads more than its audits have seen, and
-// replaces their notices in all. It uses only Now, Node, Late and Tables of q.
+// replaces their notices in all. It uses only Now, Node, Feeds, Late and Tables of q.
 func WithDelays(all []protocol.Notice, root *model.Root, own int, q *Query) []protocol.Notice {
 	all = slices.DeleteFunc(all, func(n protocol.Notice) bool {
 		return n.Code == protocol.NoticeFeedStopped || n.Code == protocol.NoticeDataLate || n.Code == protocol.NoticeNodeBehind

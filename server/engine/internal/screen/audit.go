@@ -159,6 +159,7 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		Cached:  a.chunked && u.dates.caches(),
 		Tables:  a.reads.Tables,
 		Node:    u.Host.Staleness(),
+		Feeds:   u.Host.Feeds(),
 		Late:    s.lateTables(u.reader.Own, q),
 		Memo:    a.memo,
 	}
@@ -263,6 +264,7 @@ func (s *Session) auditRanking(r *Ranking) error {
 		Cache:   u,
 		Tables:  a.reads.Tables,
 		Node:    u.Host.Staleness(),
+		Feeds:   u.Host.Feeds(),
 		Late:    s.lateTables(r.Slot, r.Asked),
 	})
 	if a.needsReaches(u.Root) {
@@ -333,6 +335,7 @@ func (s *Session) WithDelays(existing []protocol.Notice, request protocol.Messag
 	q := notices.Query{
 		Now:    s.universe.Host.Now(),
 		Node:   s.universe.Host.Staleness(),
+		Feeds:  s.universe.Host.Feeds(),
 		Late:   s.lateTables(tables[0], request),
 		Tables: tables,
 	}

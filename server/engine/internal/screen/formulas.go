@@ -101,6 +101,8 @@ func (f fixedHost) Today(int) int64 { return int64(f) }
 
 func (fixedHost) Staleness() protocol.Staleness { return protocol.Staleness{} }
 
+func (fixedHost) Feeds() []protocol.Feed { return nil }
+
 func (fixedHost) LateTables() []protocol.TableDelay { return nil }
 
 func (fixedHost) DisableBuilds() {}

@@ -163,7 +163,9 @@ type Host interface {
 	Today(slot int) int64
 	// Staleness returns how far the node is behind its cluster.
 	Staleness() protocol.Staleness
-	// LateTables returns the tables that lack data which a calendar expects.
+	// Feeds returns the records of the feeds, with their times by the clock of Now.
+	Feeds() []protocol.Feed
+	// LateTables returns the tables that lack expected data.
 	LateTables() []protocol.TableDelay
 	// AsOf returns an as-of view of the table in a slot. The view's newest reports are the current
 	// reports under the given filter and range of dates, so that a past date can be read like the
