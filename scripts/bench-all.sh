@@ -31,6 +31,7 @@ guard floors-0.2.0 -only trading-tick,trading-sse,trading-native -against "$v2"
 guard floors-0.3.0 -floors -time 1s -only screen-newest,screen-past,trading-latency,feed-idle-poll -against "$v3"
 guard floors-0.5.0 -floors -time 1s -only windows-past,research-panel,research-ranks -against "$v5"
 guard floors-0.6.0 -floors -time 1s -only day-screener,day-live,screen-newest,screen-past-new -against "$v6"
+guard own-writes -only ranking-own-writes -against "$v6"
 guard steady -only trading-steady
 step pictures go run ./docs/pictures
 finish_steps

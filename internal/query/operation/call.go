@@ -23,7 +23,7 @@ type Call struct {
 	// Prepared is what PREPARE fills in and an execution runs, in the form that the handler names.
 	Prepared any
 	// AtLeast is the applied index that a gateway demands of the node that serves a read. The index
-	// 0 allows data of any age. A node ignores the field, since its caller has waited for the index.
+	// 0 allows data of any age. A node ignores the field, since its caller has already waited.
 	AtLeast protocol.Optional[uint64]
 }
 

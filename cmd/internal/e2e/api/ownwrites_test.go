@@ -35,12 +35,12 @@ const replicationDelay = 150 * time.Millisecond
 type writer struct {
 	name string
 	put  func(value int) error
-	// get returns the value, or 0 if there is none. The number selects one of several kinds of reads.
+	// get returns the value, or 0 if there is none. The number selects a kind of read.
 	get func(kind int) (int, error)
 }
 
-// laggingCluster has a node that gets all writes late, and two gateways.
-type laggingCluster struct {
+// clusterWithLag has a node that gets all writes late, and two gateways.
+type clusterWithLag struct {
 	*clustertest.Cluster
 	t        *testing.T
 	links    []*relay.Link
@@ -50,13 +50,13 @@ type laggingCluster struct {
 	value int
 }
 
-func newLaggingCluster(t *testing.T, o clustertest.Options) *laggingCluster {
-	return &laggingCluster{Cluster: clustertest.New(t, o), t: t}
+func newClusterWithLag(t *testing.T, o clustertest.Options) *clusterWithLag {
+	return &clusterWithLag{Cluster: clustertest.New(t, o), t: t}
 }
 
-// startLaggingCluster starts three nodes with the built-in log.
-func startLaggingCluster(t *testing.T) *laggingCluster {
-	c := newLaggingCluster(t, clustertest.Options{})
+// startClusterWithLag starts three nodes with the built-in log.
+func startClusterWithLag(t *testing.T) *clusterWithLag {
+	c := newClusterWithLag(t, clustertest.Options{})
 	for _, n := range c.Nodes {
 		link, port := new(relay.Link), testport.Port(t)
 		n.Args = []string{"-set", "server.replication_port=" + port, "-set", "server.replication_addr=" + relayOver(t, link, "127.0.0.1:"+port)}
@@ -71,14 +71,14 @@ func startLaggingCluster(t *testing.T) *laggingCluster {
 	return c
 }
 
-func (c *laggingCluster) startGateways(placement protocol.Placement) {
+func (c *clusterWithLag) startGateways(placement protocol.Placement) {
 	for _, name := range []string{"first", "second"} {
 		c.gateways = append(c.gateways, c.StartGatewayOf(clustertest.Program(c.t), name))
 	}
 	c.createTable(placement)
 }
 
-func (c *laggingCluster) createTable(placement protocol.Placement) {
+func (c *clusterWithLag) createTable(placement protocol.Placement) {
 	sdk := connect(c.t, c.Nodes[1].Native, "")
 	table := protocol.Table{Name: "t", Indicators: []protocol.Indicator{{ID: "v"}}, Placement: placement}
 	_, err := sdk.PutTables(c.t.Context(), &protocol.PutTables{Tables: []protocol.Table{table}})
@@ -88,7 +88,7 @@ func (c *laggingCluster) createTable(placement protocol.Placement) {
 	sdk.AwaitSpread(c.t.Context())
 }
 
-func (c *laggingCluster) natives() (all []string) {
+func (c *clusterWithLag) natives() (all []string) {
 	for _, n := range c.Nodes {
 		all = append(all, n.Native)
 	}
@@ -101,7 +101,7 @@ func putOf(subject string, value int) *protocol.Put {
 	}}
 }
 
-func (c *laggingCluster) open(addresses ...string) *client.Client {
+func (c *clusterWithLag) open(addresses ...string) *client.Client {
 	sdk, err := client.Open(client.Options{Addresses: addresses, Timeouts: client.Timeouts{Request: 20 * time.Second}})
 	check(c.t, err)
 	c.t.Cleanup(func() { sdk.Close() })
@@ -109,7 +109,7 @@ func (c *laggingCluster) open(addresses ...string) *client.Client {
 }
 
 // goWriter writes through one client and reads through another, which may be the same.
-func (c *laggingCluster) goWriter(name string, writes, reads *client.Client) writer {
+func (c *clusterWithLag) goWriter(name string, writes, reads *client.Client) writer {
 	return writer{
 		name: name,
 		put: func(value int) error {
@@ -120,7 +120,7 @@ func (c *laggingCluster) goWriter(name string, writes, reads *client.Client) wri
 	}
 }
 
-func (c *laggingCluster) goRead(sdk *client.Client, subject string, kind int, opts ...client.CallOption) (int, error) {
+func (c *clusterWithLag) goRead(sdk *client.Client, subject string, kind int, opts ...client.CallOption) (int, error) {
 	ctx, screen := c.t.Context(), &protocol.Screen{Table: "t", Subjects: []string{subject}, Columns: []protocol.ScreenColumn{{Of: "v"}}}
 	valueOf := func(page *protocol.ScreenResult, err error) (int, error) {
 		if err != nil || len(page.Rows) == 0 {
@@ -168,7 +168,7 @@ func firstValue(text string) (int, error) {
 
 // httpReader writes through the native port of a gateway, which does not wait for the nodes, and
 // reads through its HTTP port without an index.
-func (c *laggingCluster) httpReader(name string, g *clustertest.Gateway) writer {
+func (c *clusterWithLag) httpReader(name string, g *clustertest.Gateway) writer {
 	w := c.goWriter(name, c.open(g.Native), nil)
 	w.get = func(kind int) (int, error) {
 		path, query := "/api/v2/snapshot", `{"table":"t","subjects":[%q],"ids":["v"]}`
@@ -185,7 +185,7 @@ func (c *laggingCluster) httpReader(name string, g *clustertest.Gateway) writer 
 }
 
 // commandWriter imports at one address, and queries the slow node with another command.
-func (c *laggingCluster) commandWriter(name, address string) writer {
+func (c *clusterWithLag) commandWriter(name, address string) writer {
 	run := func(input string, args ...string) (string, error) {
 		command := exec.CommandContext(c.t.Context(), clustertest.Program(c.t), args...)
 		command.Stdin = strings.NewReader(input)
@@ -213,7 +213,7 @@ func (c *laggingCluster) commandWriter(name, address string) writer {
 
 // processWriter runs a program that gets its subject as the last argument, reads lines of the forms
 // "put VALUE" and "get KIND", and prints a value for each.
-func (c *laggingCluster) processWriter(name, dir string, args ...string) writer {
+func (c *clusterWithLag) processWriter(name, dir string, args ...string) writer {
 	command := exec.CommandContext(c.t.Context(), args[0], append(args[1:], name)...)
 	python, err := filepath.Abs("../../../../clients/python")
 	command.Dir, command.Stderr = dir, c.t.Output()
@@ -240,12 +240,12 @@ func (c *laggingCluster) processWriter(name, dir string, args ...string) writer 
 	}
 }
 
-func (c *laggingCluster) pythonWriter(name, kind string, addresses ...string) writer {
+func (c *clusterWithLag) pythonWriter(name, kind string, addresses ...string) writer {
 	return c.processWriter(name, "testdata", need.Program(c.t, "python3"), "ownwrites.py", kind, strings.Join(addresses, ","))
 }
 
 // each runs a step for all writers at once, and ends the test if one fails.
-func (c *laggingCluster) each(when string, writers []writer, step func(w writer) error) {
+func (c *clusterWithLag) each(when string, writers []writer, step func(w writer) error) {
 	var all sync.WaitGroup
 	for _, w := range writers {
 		all.Go(func() {
@@ -269,7 +269,7 @@ func (w writer) expect(kind, want int) error {
 }
 
 // writeAndRead has each writer read each of its writes at once, with every kind of read.
-func (c *laggingCluster) writeAndRead(when string, writers []writer) {
+func (c *clusterWithLag) writeAndRead(when string, writers []writer) {
 	for kind := range 4 {
 		c.value++
 		c.each(when, writers, func(w writer) error {
@@ -283,7 +283,7 @@ func (c *laggingCluster) writeAndRead(when string, writers []writer) {
 
 // checkOwnWrites takes writers through a restore and a failover. The survivors also go through a
 // rebuilt cluster, whose indexes are lower than theirs.
-func (c *laggingCluster) checkOwnWrites(survivors, others []writer) {
+func (c *clusterWithLag) checkOwnWrites(survivors, others []writer) {
 	writers := slices.Concat(survivors, others)
 	c.writeAndRead("with a slow slave", writers)
 
@@ -308,7 +308,7 @@ func (c *laggingCluster) checkOwnWrites(survivors, others []writer) {
 }
 
 // rebuild replaces the cluster by an empty one at the same addresses.
-func (c *laggingCluster) rebuild() {
+func (c *clusterWithLag) rebuild() {
 	for _, n := range c.Nodes {
 		n.Kill()
 		n.Wipe()
@@ -328,7 +328,7 @@ func (c *laggingCluster) rebuild() {
 }
 
 func TestClientsReadTheirOwnWrites(t *testing.T) {
-	c := startLaggingCluster(t)
+	c := startClusterWithLag(t)
 	first, second := c.gateways[0], c.gateways[1]
 	all, slow, gateways := c.open(c.natives()...), c.open(c.slow.Native), c.open(first.Native, second.Native)
 	c.checkAnyAge(slow)
@@ -349,7 +349,7 @@ func TestClientsReadTheirOwnWrites(t *testing.T) {
 }
 
 // checkAnyAge reads at the slow node while it gets no writes at all.
-func (c *laggingCluster) checkAnyAge(slow *client.Client) {
+func (c *clusterWithLag) checkAnyAge(slow *client.Client) {
 	link := c.links[slices.Index(c.Nodes, c.slow)]
 	link.Set(relay.Frozen)
 	_, err := slow.Put(c.t.Context(), putOf("other", 2))
@@ -363,7 +363,7 @@ func (c *laggingCluster) checkAnyAge(slow *client.Client) {
 }
 
 func TestClientsReadTheirOwnWritesOnShards(t *testing.T) {
-	c, link, url := newLaggingCluster(t, clustertest.Options{}), new(relay.Link), natstest.Start(t, 1).URLs()[0]
+	c, link, url := newClusterWithLag(t, clustertest.Options{}), new(relay.Link), natstest.Start(t, 1).URLs()[0]
 	c.Shard(3, url)
 	c.slow = c.Nodes[2]
 	c.slow.Args = append(c.slow.Args, "-set", "jetstream.servers=nats://"+relayOver(t, link, strings.TrimPrefix(url, "nats://")))
@@ -383,7 +383,7 @@ func TestClientsReadTheirOwnWritesOnShards(t *testing.T) {
 
 // testOwnWrites tests the TypeScript client that is installed in the directory app.
 func testOwnWrites(t *testing.T, app string) {
-	c := startLaggingCluster(t)
+	c := startClusterWithLag(t)
 	script := func(name, writes, reads string) writer {
 		return c.processWriter(name, app, "node", "own-writes.mjs", "http://"+writes, "http://"+reads)
 	}
