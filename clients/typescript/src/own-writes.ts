@@ -32,7 +32,10 @@ export class OwnWrites {
   async read(send: (init: RequestInit) => Promise<Response>, init: RequestInit, anyAge: boolean, continues: boolean): Promise<Response> {
     const index = anyAge ? 0 : this.#index, writes = this.#writes
     if (continues || index === 0 && !anyAge || new Headers(init.headers).has(minApplied)) return send(init)
-    let request: RequestInit = { ...init, headers: { ...init.headers, [minApplied]: String(index) } }
+    // The response to a watch has no index to compare, but every release resumes a watch at the index of Last-Event-ID.
+    const watches = new Headers(init.headers).get("Accept") === "text/event-stream"
+    const plain = watches && index > 0 ? { ...init, headers: { "Last-Event-ID": String(index), ...init.headers } } : init
+    let request: RequestInit = { ...plain, headers: { ...plain.headers, [minApplied]: String(index) } }
     for (const giveUpAt = performance.now() + catchUpFor; ;) {
       let response: Response
       try {
@@ -40,8 +43,8 @@ export class OwnWrites {
       } catch (error) {
         // A browser reports a header that the server does not allow as a TypeError without a cause.
         const cause = error instanceof Error ? error.cause : undefined
-        if (request === init || !(cause instanceof TypeError) || cause.cause !== undefined) throw error
-        request = init
+        if (request === plain || !(cause instanceof TypeError) || cause.cause !== undefined) throw error
+        request = plain
         continue
       }
       const confirmed = indexIn(response, minApplied), shown = confirmed ?? indexIn(response, "X-Kamaitachi-Applied") ?? index

@@ -66,9 +66,12 @@ func (c *Client) ForwardMany(ctx context.Context, raw *RawRequest, r *RawReply, 
 	*r = RawReply{Payload: r.Payload[:0]}
 	i := inspectors.Get().(*requestInspector)
 	defer inspectors.Put(i)
-	req := request{op: raw.Op, raw: raw, reply: r, each: r.passTo(each)}
+	req := request{op: raw.Op, raw: raw, reply: r}
 	if err := i.inspect(raw, &req); err != nil {
 		return &Error{Op: raw.Op, Stage: StageCheck, Err: err, Unsent: true}
+	}
+	if req.replies > 1 {
+		req.each = r.passTo(each)
 	}
 	_, err := c.do(ctx, &req)
 	return r.errorUnlessRejection(err)
