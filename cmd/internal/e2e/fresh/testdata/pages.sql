@@ -38,7 +38,7 @@ FROM quarters
 WINDOW past AS (PARTITION BY id ORDER BY report_date), this_year AS (past ROWS 3 PRECEDING), last_year AS (past ROWS BETWEEN 7 PRECEDING AND 4 PRECEDING);
 
 CREATE VIEW figures AS
-SELECT l.id, mic || ':' || ticker AS subject, i.name, status, mic AS exchange, sector.name AS sector, currency, next_earnings,
+SELECT l.id, mic || ':' || ticker AS subject, i.name, status, mic AS exchange, sector.name AS sector, 'fx:' || currency AS currency, next_earnings,
        p.report_date, close, previous_close, volume, close / previous_close - 1 AS return_1d,
        close * usd AS price_usd, close * shares * usd AS market_cap_usd, eps_ttm,
        CASE WHEN eps_ttm > 0 THEN close / eps_ttm END AS pe,
