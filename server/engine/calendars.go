@@ -21,7 +21,7 @@ func (e *Engine) newCalendarMonitor() *lateness.Monitor {
 // other shards only if its own share lacks expected data. After an error, the tables that it could
 // not judge keep their verdicts. It also starts to time the heartbeats that came from the store.
 func (e *Engine) JudgeCalendars(ctx context.Context) error {
-	e.noteArrivals(nil)
+	e.noteArrivals(nil, e.clockTime())
 	return errors.Join(e.judgeCalendars(ctx), e.saveVerdicts())
 }
 

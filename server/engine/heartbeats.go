@@ -56,8 +56,9 @@ func (h *heartbeatArrivals) all() map[string]arrival {
 // on, a heartbeat that arrives counts as new whatever its time says. It is for the node.
 func (e *Engine) SetServing(is func() bool) { e.heartbeats.isServing.Store(&is) }
 
-// noteHeartbeats notes the arrivals of the feeds that some applied entries have written.
-func (e *Engine) noteHeartbeats(entries []protocol.Entry, outcomes [][]error) {
+// noteHeartbeats notes the arrivals of the feeds that some applied entries have written. at
+// precedes their application, so a slow commit makes no heartbeat look younger.
+func (e *Engine) noteHeartbeats(entries []protocol.Entry, outcomes [][]error, at time.Time) {
 	var written []string
 	for i := range entries {
 		for j, w := range entries[i].Writes {
@@ -67,13 +68,13 @@ func (e *Engine) noteHeartbeats(entries []protocol.Entry, outcomes [][]error) {
 		}
 	}
 	if len(written) > 0 {
-		e.noteArrivals(written)
+		e.noteArrivals(written, at)
 	}
 }
 
 // noteArrivals notes the arrivals of the named feeds, and of the heartbeats that no write has
 // brought, as after a start or a restore.
-func (e *Engine) noteArrivals(written []string) {
+func (e *Engine) noteArrivals(written []string, now time.Time) {
 	h := &e.heartbeats
 	serving := h.isServing.Load()
 	if serving == nil {
@@ -81,7 +82,7 @@ func (e *Engine) noteArrivals(written []string) {
 	}
 	h.noting.Lock()
 	defer h.noting.Unlock()
-	feeds, known, now := e.root.Load().Feeds(), h.all(), e.clockTime()
+	feeds, known := e.root.Load().Feeds(), h.all()
 	if len(feeds) == 0 && len(known) == 0 {
 		return
 	}

@@ -26,7 +26,7 @@ func (e *Engine) Apply(index uint64, writes []*protocol.Write) (outcomes []error
 // A commit ends early only after an entry with a step of Divide or NextPurge, and before reports
 // that are seconds newer than its first reports.
 func (e *Engine) ApplyAll(entries []protocol.Entry) (outcomes [][]error, err error) {
-	before := e.root.Load().Catalog()
+	before, arrived := e.root.Load().Catalog(), e.clockTime()
 	outcomes, err = e.applyRun(entries)
 	for len(outcomes) < len(entries) { // after an error the writer applies nothing, and repeats it
 		var more [][]error
@@ -34,7 +34,7 @@ func (e *Engine) ApplyAll(entries []protocol.Entry) (outcomes [][]error, err err
 		outcomes = append(outcomes, more...)
 	}
 	if err == nil {
-		e.noteHeartbeats(entries, outcomes)
+		e.noteHeartbeats(entries, outcomes, arrived)
 		e.judgeAfterWrite(before)
 	}
 	return outcomes, err
