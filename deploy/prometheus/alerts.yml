@@ -315,7 +315,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "the table {{ $labels.table }} is delayed: data that its calendar expects has not arrived; check its loader"
+          summary: "the table {{ $labels.table }} is delayed: expected data has not arrived; check its loader"
           meaning: Clients see "Delayed", because data that a [calendar](docs/reference/catalog.md#calendars) expects has not arrived.
           action: >-
             `kamaitachi status` says what is missing. Fix the program that writes the data, or add a missing holiday to the calendar.

@@ -115,7 +115,7 @@ tests:
         alertname: KamaitachiTableDelayed
         exp_alerts:
           - exp_labels: {cluster: main, cluster_id: main, table: px, severity: critical}
-            exp_annotations: {summary: "the table px is delayed: data that its calendar expects has not arrived; check its loader"}
+            exp_annotations: {summary: "the table px is delayed: expected data has not arrived; check its loader"}
       - eval_time: 2m
         alertname: KamaitachiWatchesDelayed
         exp_alerts:

@@ -122,7 +122,7 @@ func (m *monitored) loseMajority(t *testing.T) {
 // The three feeds of a layout share their feeders.
 var (
 	deadFeeder = critical{"KamaitachiFeedStopped", "one of 3 that stopped together, is failing or lagging, or its feeder is not running"}
-	deadLoader = critical{"KamaitachiTableDelayed", "the table prices is delayed: data that its calendar expects has not arrived"}
+	deadLoader = critical{"KamaitachiTableDelayed", "the table prices is delayed: expected data has not arrived"}
 )
 
 func (m *monitored) loseFeeders(t *testing.T) {
