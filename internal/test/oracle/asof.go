@@ -237,7 +237,7 @@ func (s *screened) knownRatios(t *protocol.Table, stored []protocol.Report) []pr
 		knownAt, limit, byDays = shares.known, protocol.Instant{}, false
 	}
 	return slices.DeleteFunc(slices.Clone(stored), func(r protocol.Report) bool {
-		if from := knownFrom(&r); byDays && isDay(from) {
+		if from := knownFrom(&r); byDays && (isDay(from) || dayNumber(from) != dayIn(t, s.table, knownAt.Seconds)) {
 			return !known(&r, limit) || dayNumber(from) > dayIn(t, s.table, knownAt.Seconds)
 		}
 		return !known(&r, earlier(knownAt, limit))

@@ -81,6 +81,17 @@ func (v *Visibility) Narrow(rt *Root, slot int, at protocol.Instant, f *series.F
 	return at
 }
 
+// SplitsKnown returns the limit on the declare dates of a table's split ratios. A split applies
+// from the start of its day in the table's market, so a time of day is moved into the day that
+// stands for the market's day.
+func (v *Visibility) SplitsKnown(c *Catalog, slot int, known protocol.Instant) protocol.Instant {
+	if !v.Timed || !IsTimeOfDay(known) {
+		return known
+	}
+	day := v.zoneIn(c, slot).Day(known.Seconds)
+	return protocol.At(min(max(known.Seconds, day), day+protocol.SecondsPerDay-1))
+}
+
 // firstUnfinishedDay returns the first second of the earliest day that is not over in a table at a
 // time.
 func (v *Visibility) firstUnfinishedDay(c *Catalog, slot int, time int64) int64 {

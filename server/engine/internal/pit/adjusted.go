@@ -60,7 +60,7 @@ func (b *Block) readAdjustedDaily(reports *Reports, adjustment *Adjustment, colu
 // table. In that case no split is dated after a subject's current report, even if the query's day
 // is on a weekend.
 func (t *Table) seesAllSplits(ratios SplitSource) bool {
-	splitsKnown := t.reader.KnownIn(t.Slot)
+	splitsKnown := t.reader.SplitsKnownIn(t.Slot)
 	if ratios.Slot != t.Slot || t.Filter.Types != nil {
 		return false
 	}

@@ -150,7 +150,7 @@ func (b *Block) Recall(
 			To:     EndOfDay(r.Day),
 			Known:  series.Latest,
 		}
-		if known := r.KnownIn(adjustment.Slot); known.Given {
+		if known := r.SplitsKnownIn(adjustment.Slot); known.Given {
 			function.Splits.Known = known.Seconds
 		}
 	}

@@ -199,11 +199,16 @@ func (p *Point) Limit(rt *model.Root, slot int, f *series.Filter) protocol.Insta
 
 // splitLimits returns the last day on which splits apply, and the time by which the splits in the
 // given table must have been declared.
-func (p *Point) splitLimits(slot int) (day int64, known protocol.Instant) {
-	if p.Shares.Given {
-		return p.Shares.Day, p.Shares.Known
+func (r *Reader) splitLimits(slot int) (day int64, known protocol.Instant) {
+	if r.Shares.Given {
+		return r.Shares.Day, r.Shares.Known
 	}
-	return p.Day, p.KnownIn(slot)
+	return r.Day, r.SplitsKnownIn(slot)
+}
+
+// SplitsKnownIn is KnownIn for the split ratios of a table.
+func (r *Reader) SplitsKnownIn(slot int) protocol.Instant {
+	return r.SplitsKnown(r.Root.Catalog(), slot, r.KnownIn(slot))
 }
 
 // Table returns the table in a slot as it is seen at the reader's point.

@@ -91,6 +91,12 @@ func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, inputs 
 			cacheKey = binary.AppendVarint(cacheKey, cl.reader.Day)
 			cacheKey = appendShares(cacheKey, cl.reader.Shares)
 		}
+		// At a time of day, splits have another limit than the reports of their table.
+		if adjusted && cl.reader.Timed {
+			for _, slot := range slots {
+				cacheKey = binary.AppendVarint(cacheKey, limitOf(cl.reader.SplitsKnownIn(slot)))
+			}
+		}
 	}
 	cl.inputs = cacheKey
 	use.tables = cl.inputTables[firstTable:]
