@@ -107,14 +107,15 @@ func (a *application) misprice() {
 		change{sql: "UPDATE latest_quote SET last = last / 100, quoted_at = quoted_at - interval '1 hour' WHERE listing_id = 4"})
 }
 
+// misdate writes a quote whose day has not begun by the real clock, so that it waits.
 func (a *application) misdate() {
-	a.event("a quote has the wrong month", pricePages+" gainers",
-		change{sql: "UPDATE latest_quote SET last = last * 1.1, quoted_at = '2023-12-20 09:30-05' WHERE listing_id = 4"})
+	a.event("a quote has the wrong year", "",
+		change{sql: "UPDATE latest_quote SET last = last * 1.1, quoted_at = '2203-11-20 09:30-05' WHERE listing_id = 4"})
 }
 
 func (a *application) repairDate() {
-	a.event("the month is repaired", pricePages+" gainers",
-		change{sql: "UPDATE latest_quote SET quoted_at = quoted_at - interval '30 days' WHERE listing_id = 4"})
+	a.event("the year is repaired", pricePages+" gainers",
+		change{sql: "UPDATE latest_quote SET quoted_at = '2023-11-20 09:30-05' WHERE listing_id = 4"})
 }
 
 func (a *application) correctBar() {

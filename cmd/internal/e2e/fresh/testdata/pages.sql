@@ -7,14 +7,15 @@ CREATE FUNCTION splits_after(listing integer, day date) RETURNS float8 LANGUAGE 
     SELECT product(ratio) FROM stock_split WHERE listing_id = listing AND ex_date > day AND ex_date <= current_date
 $$;
 
--- A quote counts if its exchange is open, until its day has a bar.
+-- A quote counts if its day has begun and its exchange is open, until its day has a bar.
 CREATE VIEW price AS
 SELECT listing_id AS id, day AS report_date, close / splits_after(listing_id, day) AS close,
        volume * splits_after(listing_id, day) AS volume, dividend / splits_after(listing_id, day) AS dividend
 FROM (SELECT listing_id, trade_date AS day, close, volume, dividend FROM daily_bar
       UNION ALL
       SELECT listing_id, day, last, volume, NULL FROM quote q
-      WHERE is_open(mic, day) AND in_hours AND NOT EXISTS (SELECT FROM daily_bar WHERE listing_id = q.listing_id AND trade_date >= day)) AS traded;
+      WHERE day <= current_date AND is_open(mic, day) AND in_hours
+        AND NOT EXISTS (SELECT FROM daily_bar WHERE listing_id = q.listing_id AND trade_date >= day)) AS traded;
 
 -- The latest filing of each quarter, as single quarters and as trailing years. No issuer skips a quarter.
 CREATE VIEW statement AS
