@@ -24,8 +24,8 @@ from ._events import Fields, Page, WatchEvent, applied, difference
 from ._formulas import overrides
 from ._messages import OPERATIONS, WATCH_EVENT
 from ._msgpack import pack
-from ._pages import MAX_PAGE
 from ._notices import Staleness
+from ._pages import MAX_PAGE
 from ._session import Demands, Reply, Session, milliseconds
 from ._socket import SILENCE, Late
 from .errors import (

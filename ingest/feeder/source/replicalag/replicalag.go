@@ -26,8 +26,8 @@ const (
 	unknownPosition = math.MaxUint64
 	// lateHeartbeats is the lag, in heartbeats, just before which a feed is not lagging yet.
 	lateHeartbeats = 3
-	// lateSeconds are added to those heartbeats for a lag that every node counts as lagging.
-	lateSeconds = 10 * time.Second
+	// lateLag is added to those heartbeats for a lag that every node counts as lagging.
+	lateLag = 10 * time.Second
 	// recheckInterval is the time between two looks at a replicated source that is no subscriber.
 	recheckInterval = time.Minute
 	// recheckTimeout limits such a look, which delays the checks of the table's columns.
@@ -121,7 +121,7 @@ func (m *Meter) Measure(ctx context.Context) error {
 		m.unprovenSince = time.Time{}
 	} else {
 		if m.unprovenSince.IsZero() {
-			m.unprovenSince = began.Add(-max(m.feed.Record.Status.Lag(), lateHeartbeats*m.feed.Heartbeat+lateSeconds))
+			m.unprovenSince = began.Add(-max(m.feed.Record.Status.Lag(), lateHeartbeats*m.feed.Heartbeat+lateLag))
 		}
 		lag = max(lag, time.Since(m.unprovenSince))
 	}

@@ -18,7 +18,7 @@ async def done(result: Any) -> Any:
 
 async def first_page() -> Any:
     events = client.watch(table="t", subjects=subject, columns="v")
-    event = await done(anext(events) if kind == "async" else next(events))
+    event = await done(events.__anext__() if kind == "async" else next(events))
     await done(events.aclose() if kind == "async" else events.close())
     return event.page
 
