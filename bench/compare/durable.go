@@ -25,8 +25,8 @@ var writeBenchmarks = []*benchmark{{
 	ratios: []ratio{{key: "etcd", of: throughput, peers: []string{"etcd"}, aim: 5}},
 }}
 
-// clusterWrites writes restatements of random subjects through the SDK, one report per call.
-func clusterWrites(ctx context.Context, t *trial) (meter, error) {
+// clusterWithMarket starts a cluster for this trial, and imports the market through its first node.
+func (t *trial) clusterWithMarket(ctx context.Context) (*cluster, error) {
 	c, err := t.startCluster(ctx, &t.ends)
 	if err != nil {
 		return nil, err
@@ -35,13 +35,19 @@ func clusterWrites(ctx context.Context, t *trial) (meter, error) {
 	if err != nil {
 		return nil, err
 	}
+	if _, err := t.command(ctx, nil, "import", "-addr", c.first.Addrs["native"], file); err != nil {
+		return nil, err
+	}
+	return c, c.first.askMarket(ctx)
+}
+
+// clusterWrites writes restatements of random subjects through the SDK, one report per call.
+func clusterWrites(ctx context.Context, t *trial) (meter, error) {
+	c, err := t.clusterWithMarket(ctx)
+	if err != nil {
+		return nil, err
+	}
 	n := c.first
-	if _, err := t.command(ctx, nil, "import", "-addr", n.Addrs["native"], file); err != nil {
-		return nil, err
-	}
-	if err := n.askMarket(ctx); err != nil {
-		return nil, err
-	}
 	t.node, t.replySize = n, float64(len(restatement(n, newRand()).AppendTo(nil)))
 	return t.callersMeter(ctx, writers, t.o.Time, c.pids, func() caller {
 		rnd := newRand()

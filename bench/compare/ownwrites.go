@@ -30,21 +30,11 @@ var ownWritesBenchmark = &benchmark{
 // openOwnWrites measures rankings through one client that also writes. Both builds are measured
 // with the SDK of this build. With AnyAge, it routes and encodes reads as that of release 0.6.0.
 func openOwnWrites(ctx context.Context, t *trial) (meter, error) {
-	c, err := t.startCluster(ctx, &t.ends)
+	c, err := t.clusterWithMarket(ctx)
 	if err != nil {
-		return nil, err
-	}
-	file, err := t.marketFile(marketSize{subjects: t.o.Subjects})
-	if err != nil {
-		return nil, err
-	}
-	if _, err := t.command(ctx, nil, "import", "-create", "-addr", c.first.Addrs["native"], file); err != nil {
 		return nil, err
 	}
 	n := c.first
-	if err := n.askMarket(ctx); err != nil {
-		return nil, err
-	}
 	var opts []client.CallOption
 	if t.release == release060 {
 		opts = append(opts, client.AnyAge())
