@@ -3,6 +3,7 @@ package quotebook
 import (
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/quotes"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // repeats reports whether a quote of an ID is no news after the previous report of its subject.
@@ -16,6 +17,11 @@ func (q *quoteLedger) repeats(id string, quote quotes.Quote, tail *quotes.Tail) 
 
 // applyQuote returns the writes of a quote with an effect. A quote that is no news starts no day.
 func (q *quoteLedger) applyQuote(id string, tail *quotes.Tail, quote quotes.Quote, allowed effect, clock *quotes.Clock) (writes []quotes.Quote) {
+	// A bar has replaced the quote that the first one after a start may repeat. So that first quote
+	// stands for it, and only another price or a later change of the volume is news.
+	if _, ok := q.counted[id]; !ok {
+		q.counted[id] = quotes.Quote{Day: protocol.MinTime, Values: quote.Values}
+	}
 	switch {
 	case allowed == onClosedDay:
 		return nil

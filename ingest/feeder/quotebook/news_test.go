@@ -1,0 +1,26 @@
+package quotebook
+
+import (
+	"testing"
+
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/quotes"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+func TestAResentQuoteIsNoNewsAfterAStart(t *testing.T) {
+	const yesterday, today = 100 * protocol.SecondsPerDay, 101 * protocol.SecondsPerDay
+	ledger := &quoteLedger{counted: map[string]quotes.Quote{},
+		news: quotes.NewsOf([]quotes.Column{{Name: "at"}, {Name: "close"}, {Name: "volume"}})}
+	var tail quotes.Tail
+	tail.Add(yesterday, []float64{protocol.Missing, 11, 777})
+	writes := func(volume float64) int {
+		quote := quotes.Quote{Day: today, Values: []float64{today + 60, 11, volume}}
+		return len(ledger.applyQuote("1", &tail, quote, startsDay, &quotes.Clock{Local: true}))
+	}
+	if writes(500) != 0 || writes(500) != 0 {
+		t.Error("the last quote of yesterday, whose bar has a larger volume, has started a day")
+	}
+	if writes(20) != 1 {
+		t.Error("a trade at yesterday's price has started no day")
+	}
+}
