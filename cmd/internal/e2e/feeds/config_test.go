@@ -35,7 +35,7 @@ INSERT INTO prices SELECT id, '2024-05-02', id FROM companies; INSERT INTO price
 INSERT INTO metrics SELECT id, '2023-12-31', 'x', id FROM companies; INSERT INTO metrics VALUES (1, '2023-12-31', 'y', 7)`
 
 func (w *world) file(text string) string {
-	if !w.waitsForRows && w.program == "" {
+	if !w.waitsForRows && w.program == "" && !strings.Contains(text, "\nwait-for-rows =") {
 		text = strings.ReplaceAll(text, "\nurl =", "\nwait-for-rows = false\nurl =")
 	}
 	path := filepath.Join(w.TempDir(), "feeds.ini")
