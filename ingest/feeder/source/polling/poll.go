@@ -18,6 +18,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/source"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/source/follow"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/source/replicalag"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // maxRemembered bounds the rows of a poll that are remembered, so that the next poll does not write
@@ -202,7 +203,7 @@ func (p *poller) run(ctx context.Context) error {
 		if err := p.pace.plan(ctx, p.session, p.plan, began); err != nil {
 			return err
 		}
-		if err := p.session.ReportRecovery(ctx); err != nil {
+		if err := p.reportRecovery(ctx); err != nil {
 			return err
 		}
 		if err := p.session.Review(ctx); err != nil {
@@ -216,6 +217,15 @@ func (p *poller) run(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// reportRecovery follows a successful poll, and stores that a failure or a lag has ended. A poll
+// that has found no change has written nothing that would show it.
+func (p *poller) reportRecovery(ctx context.Context) error {
+	if p.feed.Record.Status.Failing() {
+		return p.session.Advance(ctx, &protocol.FeedWrite{}, p.session.Cursor)
+	}
+	return p.session.ReportRecovery(ctx)
 }
 
 // poll reads the changes, or all rows if the watermark cannot be trusted.
