@@ -204,7 +204,9 @@ func TestTheReferenceFeedsPricesAfterHours(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "hours.yaml"), []byte(calendars), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	f = w.launch("-config", w.file(strings.Replace(string(proposed), "\n[feed daily_bar]\n", "\n[feed daily_bar]\n"+keys, 1)+"\n"+secondFeed))
+	// The bars end in the past, so the source is an archive.
+	edits := strings.NewReplacer("\n[feed daily_bar]\n", "\n[feed daily_bar]\n"+keys, "\nurl =", "\narchive = true\nurl =")
+	f = w.launch("-config", w.file(edits.Replace(string(proposed))+"\n"+secondFeed))
 	f.says(`"the table equals the source" feed=after_hours`)
 	for _, command := range commands {
 		w.shell(dir, command)

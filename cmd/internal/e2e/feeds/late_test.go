@@ -141,7 +141,7 @@ func checkLateWriters(t *testing.T, c *clustertest.Cluster, placement string) {
 	for table, writer := range map[string]func(*world) func(int) error{
 		"fed": func(w *world) func(int) error {
 			w.db.Exec("CREATE TABLE px (subject text, report_date date, v int, PRIMARY KEY (subject, report_date)); INSERT INTO px VALUES ('a', '" + day + "', 1)")
-			w.start(words("-from px -table fed -heartbeat 5s")...)
+			w.start(words("-from px -table fed -heartbeat 5s")...).says("streaming") // The first copy delays the table.
 			return func(value int) error {
 				_, err := w.db.Poll(fmt.Sprint("UPDATE px SET v = ", value))
 				return err
