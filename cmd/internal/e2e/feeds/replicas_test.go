@@ -133,9 +133,15 @@ func TestMariaDBReplicaWithoutItsGrantIsDelayed(t *testing.T) {
 	f.stop()
 
 	follow(w.db, "1", "")
-	w.db.Exec("STOP REPLICA") // The server is not read-only, and its replication does not run.
+	w.db.Exec("STOP REPLICA")
+	grant := "REPLICA MONITOR"
+	// Without a privilege, only MariaDB shows that a writable server has a primary.
+	if !strings.Contains(w.db.Exec("SELECT version()")[0][0], "MariaDB") {
+		w.db.Exec("SET GLOBAL read_only = 1")
+		grant = "REPLICATION CLIENT"
+	}
 	f = w.start(words(pollReports)...)
-	w.shows("fin", protocol.FeedLagging, "REPLICA MONITOR", "-trust-replica")
+	w.shows("fin", protocol.FeedLagging, grant, "-trust-replica")
 	w.run(0, words("screen -table fin -columns v"), "feed_stopped")
 	f.stop()
 	w.start(words(pollReports + " -trust-replica")...)
