@@ -17,8 +17,10 @@ func TestAResentQuoteIsNoNewsAfterAStart(t *testing.T) {
 		quote := quotes.Quote{Day: today, Values: []float64{today + 60, 11, volume}}
 		return len(ledger.applyQuote("1", &tail, quote, startsDay, &quotes.Clock{Local: true}))
 	}
-	if writes(500) != 0 || writes(500) != 0 {
-		t.Error("the last quote of yesterday, whose bar has a larger volume, has started a day")
+	for range 2 {
+		if writes(500) != 0 {
+			t.Error("the last quote of yesterday, whose bar has a larger volume, has started a day")
+		}
 	}
 	if writes(20) != 1 {
 		t.Error("a trade at yesterday's price has started no day")
