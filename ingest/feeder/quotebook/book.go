@@ -34,6 +34,7 @@ func Open(s *pipeline.Session, p *Plan) *Book {
 	now := time.Now()
 	b := &Book{Plan: p, session: s, ledger: newQuoteLedger(p), compared: now, checked: now, reported: now}
 	b.ledger.current = p.feed.Poll == 0 // a stream has each quote in the order of commits
+	b.ledger.resumed = s.Cursor.Compared != 0
 	s.Merger = b
 	return b
 }

@@ -37,6 +37,7 @@ type quoteLedger struct {
 
 	news    quotes.News
 	counted map[string]quotes.Quote // It has the last quote of each ID whose day has had a report.
+	resumed bool                    // An earlier ledger has seen the quotes before these.
 
 	// Only a source that is not behind can retract stored quotes that are newer than its own.
 	current  bool            // the rows that are being applied come from such a source

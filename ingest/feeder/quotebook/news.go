@@ -17,9 +17,9 @@ func (q *quoteLedger) repeats(id string, quote quotes.Quote, tail *quotes.Tail) 
 
 // applyQuote returns the writes of a quote with an effect. A quote that is no news starts no day.
 func (q *quoteLedger) applyQuote(id string, tail *quotes.Tail, quote quotes.Quote, allowed effect, clock *quotes.Clock) (writes []quotes.Quote) {
-	// A bar has replaced the quote that the first one after a start may repeat. So that first quote
-	// stands for it, and only another price or a later change of the volume is news.
-	if _, ok := q.counted[id]; !ok {
+	// A bar has replaced the quote that the first one after a restart may repeat. So that first
+	// quote stands for it, and only another price or a later change of the volume is news.
+	if _, ok := q.counted[id]; !ok && q.resumed {
 		q.counted[id] = quotes.Quote{Day: protocol.MinTime, Values: quote.Values}
 	}
 	switch {

@@ -7,9 +7,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-func TestAResentQuoteIsNoNewsAfterAStart(t *testing.T) {
+func TestAResentQuoteIsNoNewsAfterARestart(t *testing.T) {
 	const yesterday, today = 100 * protocol.SecondsPerDay, 101 * protocol.SecondsPerDay
-	ledger := &quoteLedger{counted: map[string]quotes.Quote{},
+	ledger := &quoteLedger{resumed: true, counted: map[string]quotes.Quote{},
 		news: quotes.NewsOf([]quotes.Column{{Name: "at"}, {Name: "close"}, {Name: "volume"}})}
 	var tail quotes.Tail
 	tail.Add(yesterday, []float64{protocol.Missing, 11, 777})
