@@ -38,9 +38,9 @@ func NewsOf(columns []Column) (n News) {
 }
 
 func isPrice(name string) bool {
-	return slices.ContainsFunc([]string{"close", "last"}, func(role string) bool {
-		return colkind.Names(role).Has(name) || colkind.Words(role).Only(name, colkind.Words("price-filler"))
-	})
+	filler := colkind.Words("price-filler")
+	return colkind.Names("close").Has(name) || colkind.Words("close").Only(name, filler) ||
+		colkind.Names("last").Has(name) || colkind.Words("last").Only(name, filler)
 }
 
 func isVolume(name string) bool {
