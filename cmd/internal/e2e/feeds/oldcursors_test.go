@@ -73,7 +73,7 @@ func TestAnOldFeedStopsAtAnUnloggedPartition(t *testing.T) {
 }
 
 func TestAnOldFeedStopsAtAGeneratedColumn(t *testing.T) {
-	for kind, remedy := range map[string]string{"VIRTUAL": "has a virtual generated column", "STORED": "as the owner of the table"} {
+	for kind, remedy := range map[string]string{"VIRTUAL": "the generated column twice is virtual", "STORED": "as the owner of the table"} {
 		t.Run(kind, func(t *testing.T) {
 			w := postgres(t, serialTable+"ALTER TABLE reports REPLICA IDENTITY FULL")
 			w.needsPostgres(18)
