@@ -316,7 +316,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the table {{ $labels.table }} is delayed: expected data has not arrived; check its loader"
-          meaning: Clients see "Delayed", because data that a [calendar](docs/reference/catalog.md#calendars) expects has not arrived.
+          meaning: Clients see "Delayed", because data that a [calendar](docs/reference/catalog.md#calendars) expects has not arrived, or a fed daily table is [overdue](docs/reference/feeds.md#a-loader-that-has-died).
           action: >-
             `kamaitachi status` says what is missing. Fix the program that writes the data, or add a missing holiday to the calendar.
       - alert: KamaitachiWatchesDelayed

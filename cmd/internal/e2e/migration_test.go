@@ -75,7 +75,7 @@ func TestMigrationWithTheFilesOfTheLegacyServer(t *testing.T) {
 		t.Helper()
 		site.cluster.Within(fmt.Sprintf("the gateway counts %d nodes", count), func() bool {
 			status, health := gateway.ask(http.MethodGet, "/health", "")
-			return status == http.StatusOK && strings.HasSuffix(health, fmt.Sprintf(`"count":%d}`, count))
+			return (status == http.StatusOK) == (count > 0) && strings.HasSuffix(health, fmt.Sprintf(`"count":%d}`, count))
 		})
 	}
 	awaitHealth(2)
