@@ -27,7 +27,7 @@ def child(*command: str) -> Tuple[subprocess.Popen, Dict[str, str]]:
         pipes: Any = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": log}
         process = subprocess.Popen([PROGRAM, *command, "-until-input-ends"], text=True, **pipes)
         for line in process.stdout or ():
-            if line.startswith("ready "):
+            if line.startswith(("ready ", "waiting ")):
                 return process, dict(word.split("=") for word in line.split()[1:])  # type: ignore[misc]
         log.seek(0)
         raise RuntimeError(f"{' '.join(command)} ended before it was ready: {log.read()}")
