@@ -178,7 +178,14 @@ func TestTheTimeThatRemainsTravels(t *testing.T) {
 // Half of the callers give up while their replies come. The others get theirs, and late replies
 // disturb nobody.
 func TestACancellationStormHarmsNobodyElse(t *testing.T) {
-	n := node(t, func(p *peer, q request) { p.reply(q, 1, one(subjectOf(q))) })
+	n := node(t, func(p *peer, q request) {
+		// On a slow machine, a cancelled request waits so long that the client aborts it.
+		if q.Op == protocol.OpAbort {
+			p.reply(q, 1, protocol.Empty{})
+			return
+		}
+		p.reply(q, 1, one(subjectOf(q)))
+	})
 	o := n.options()
 	o.Pool.MaxInFlight = 32 // so that those who wait for room are cancelled too
 	c := open(t, o)
