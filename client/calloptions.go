@@ -11,7 +11,7 @@ import (
 type CallOption struct{ o transport.CallOptions }
 
 // AtLeast makes a read see the write of another client or process. index is what that write has
-// returned. The node waits for the index within the deadline. Of several indexes the greatest
+// returned. The node waits for the index within the deadline. Of several indexes the largest
 // counts. Writes ignore the option.
 func AtLeast(index uint64) CallOption {
 	return CallOption{transport.CallOptions{Flags: protocol.FlagAtLeast, MinIndex: index}}

@@ -53,7 +53,7 @@ func TestAFedDailyTableIsLateOnceItsNewestReportIsOverdue(t *testing.T) {
 func TestAllShardsAgreeWhetherAFedTableIsOverdue(t *testing.T) {
 	const since = rigMonday + protocol.SecondsPerDay
 	for name, c := range map[string]struct {
-		others []protocol.Report // of the shard that lacks the subject a
+		others []protocol.Report // The shard that lacks the subject a has these.
 		since  int64
 	}{
 		"an empty shard":  {nil, since},

@@ -14,8 +14,8 @@ import (
 // readyEvery is the pause between two checks of a node that is not ready.
 const readyEvery = 20 * time.Millisecond
 
-// announce tells whoever started the node that it is ready, as soon as /readyz would succeed. Until
-// then, it says only where the node listens. The result ends the wait.
+// announce prints that the node is ready, as soon as /readyz would succeed. Until then, it prints
+// only where the node listens. The returned function ends the wait.
 func (r *running) announce(ctx context.Context, program *daemon.Running, out io.Writer, dir string) (stop func()) {
 	sayReady := func() {
 		program.Logger.Info("the node is serving", "at", r.Addrs, "data", dir, "applied", r.node.Applied())

@@ -22,9 +22,9 @@ const countPatience = time.Second
 // deletes counts the rows of the source beside the polls.
 type deletes struct {
 	counting sync.WaitGroup
-	result   chan rowCount // of the running count; nil = none is running
-	expected int64         // Cursor.Rows when that count began
-	due      time.Time     // of the next count
+	result   chan rowCount // It is nil unless a count is running.
+	expected int64         // It is Cursor.Rows from the start of that count.
+	due      time.Time     // The next count starts no earlier.
 }
 
 // count starts a count if one is due. It returns the result of a count that has ended, or 0, and

@@ -44,7 +44,7 @@ type awaited struct {
 type Meter struct {
 	feed    *pipeline.Feed
 	last    *source.Replica // nil = the source is no replica
-	readAt  time.Time       // of last
+	readAt  time.Time       // The last reading ended at this time.
 	lag     time.Duration   // at that reading
 	awaited []awaited       // oldest first
 	counted time.Duration   // the largest lag since the start of the last poll

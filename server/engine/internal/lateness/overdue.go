@@ -15,8 +15,8 @@ import (
 // newestDay caches the day of a table's newest report that is not in the future.
 type newestDay struct {
 	day     int64
-	foundAt int64  // the time of the search; 0 = there was none
-	changes uint64 // of the table at that time
+	foundAt int64  // It is the time of the search, or 0 if there was none.
+	changes uint64 // It is the table's count of changes at that time.
 }
 
 // expectsNewReports reports whether the rule applies to a table, unless it holds events.
