@@ -112,11 +112,11 @@ func paged(q protocol.Query) (_ protocol.Query, next func(r *protocol.Result) bo
 	return q, func(*protocol.Result) bool { return false }
 }
 
-// Backtest asks a screen at many dates, and returns the answers in their order. The result is used
-// again for the next date. An error ends them; a loop that ends earlier lets the nodes finish in
-// vain. A saved screen that is named without dates runs at its saved ones.
-func (c *Client) Backtest(ctx context.Context, q *protocol.Backtest, opts ...CallOption) iter.Seq2[*protocol.ScreenResult, error] {
-	return backtest(func(r *protocol.ScreenResult, each func(applied uint64) error) error {
+// ScreenAtDates runs a screen at many dates, and returns the results in the order of the dates. The
+// result is used again for the next date. An error ends them; a loop that ends earlier lets the
+// nodes finish in vain. A saved screen that is named without dates runs at its saved ones.
+func (c *Client) ScreenAtDates(ctx context.Context, q *protocol.Backtest, opts ...CallOption) iter.Seq2[*protocol.ScreenResult, error] {
+	return eachDate(func(r *protocol.ScreenResult, each func(applied uint64) error) error {
 		q := spelledOut(q)
 		if q.Saved != "" && len(q.Dates) == 0 { // the dates determine the number of responses
 			q = new(*q)
@@ -128,8 +128,8 @@ func (c *Client) Backtest(ctx context.Context, q *protocol.Backtest, opts ...Cal
 	})
 }
 
-// backtest returns the answers that ask fills a result with, one after the other.
-func backtest(ask func(r *protocol.ScreenResult, each func(applied uint64) error) error) iter.Seq2[*protocol.ScreenResult, error] {
+// eachDate returns the answers that ask fills a result with, one after the other.
+func eachDate(ask func(r *protocol.ScreenResult, each func(applied uint64) error) error) iter.Seq2[*protocol.ScreenResult, error] {
 	return func(yield func(*protocol.ScreenResult, error) bool) {
 		var r protocol.ScreenResult
 		ended := false

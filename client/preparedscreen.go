@@ -24,15 +24,15 @@ func (c *Client) PrepareScreen(ctx context.Context, q *protocol.Screen, opts ...
 }
 
 // Execute asks the screen with a change, nil = as it was prepared, and fills r as Client.Screen
-// does. Several dates are for Backtest.
+// does. Several dates are for ExecuteAtDates.
 func (p *PreparedScreen) Execute(ctx context.Context, change *protocol.ScreenChange, r *protocol.ScreenResult, opts ...CallOption) error {
 	return failed(p.p.ExecuteScreen(ctx, change, r, merge(opts)))
 }
 
-// Backtest asks the screen at the dates of a change, and returns the answers as Client.Backtest
-// does.
-func (p *PreparedScreen) Backtest(ctx context.Context, change *protocol.ScreenChange, opts ...CallOption) iter.Seq2[*protocol.ScreenResult, error] {
-	return backtest(func(r *protocol.ScreenResult, each func(applied uint64) error) error {
+// ExecuteAtDates runs the screen at the dates of a change, and returns the results as
+// Client.ScreenAtDates does.
+func (p *PreparedScreen) ExecuteAtDates(ctx context.Context, change *protocol.ScreenChange, opts ...CallOption) iter.Seq2[*protocol.ScreenResult, error] {
+	return eachDate(func(r *protocol.ScreenResult, each func(applied uint64) error) error {
 		return p.p.ExecuteMany(ctx, change, r, merge(opts), each)
 	})
 }

@@ -98,8 +98,8 @@ func (c *Client) Groups(ctx context.Context, q *protocol.Groups, l *protocol.Gro
 	return err
 }
 
-// Returns computes what a screen would have earned (docs/reference/queries.md#backtests).
-func (c *Client) Returns(ctx context.Context, q *protocol.Returns, p *protocol.Performance, opts ...CallOption) error {
+// Backtest computes what a screen would have earned (docs/reference/queries.md#backtests).
+func (c *Client) Backtest(ctx context.Context, q *protocol.Returns, p *protocol.Performance, opts ...CallOption) error {
 	spelled := *q
 	spelled.Backtest = *spellKnowledge(&q.Backtest)
 	_, err := c.call(ctx, protocol.OpReturns, &spelled, p, opts)

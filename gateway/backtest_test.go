@@ -29,7 +29,7 @@ func TestBacktestsPassDateByDate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for _, stop := range []int{protocol.MaxBacktestDates, 1, 7, protocol.MaxBacktestDates - 1} {
 				date := 0
-				for r, err := range sdk.Backtest(t.Context(), &q) {
+				for r, err := range sdk.ScreenAtDates(t.Context(), &q) {
 					found := 0
 					if q.Dates[date] > 0 {
 						found = 1
@@ -49,7 +49,7 @@ func TestBacktestsPassDateByDate(t *testing.T) {
 					t.Errorf("after %d dates a snapshot has %d rows, %v", stop, r.Rows(), err)
 				}
 			}
-			for _, err := range sdk.Backtest(t.Context(), &protocol.Backtest{Dates: q.Dates, Known: protocol.KnownByDay}) {
+			for _, err := range sdk.ScreenAtDates(t.Context(), &protocol.Backtest{Dates: q.Dates, Known: protocol.KnownByDay}) {
 				if !errors.Is(err, protocol.ErrBadRequest) {
 					t.Errorf("without the day of known_at: %v", err)
 				}
@@ -80,7 +80,7 @@ func TestBacktestDatesOfMixedSizesArriveInOrder(t *testing.T) {
 	}
 	for name, sdk := range map[string]*client.Client{"a node": straight, "a gateway": sdkOf(t, before(t, wire.Limits{}, n.Addr().String()))} {
 		date := 0
-		for r, err := range sdk.Backtest(t.Context(), &q) {
+		for r, err := range sdk.ScreenAtDates(t.Context(), &q) {
 			if want := date % 2 * subjects; err != nil || r.Total != want {
 				t.Fatalf("%s, date %d: %d subjects, want %d; %v", name, date, r.Total, want, err)
 			}

@@ -138,7 +138,7 @@ class Ours:
 
     def backtest(self) -> Any:
         screen = {"table": "px", "fresh": "0d", "sort": f"{self.columns} asc", "limit": HELD}
-        result = self.client.returns("", self.dates, "at", every="trading-day", price="adj_close", cost=COST, all_holdings=False, **screen)
+        result = self.client.backtest("", self.dates, "at", every="trading-day", price="adj_close", cost=COST, all_holdings=False, **screen)
         return result.periods.to_polars()
 
 

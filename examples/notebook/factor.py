@@ -43,7 +43,7 @@ client.put(filings, table="factor")
 # is older than a year and a half is left out. With `fresh`, that age counts from the month itself, also in 2014, where the data has a gap.
 
 # %%
-answer = client.backtest(
+answer = client.screen_at_dates(
     "net_income / assets is not missing",
     "2008-01..2017-12",
     fresh="550d",

@@ -62,8 +62,8 @@ func (w *world) readEverything(c *client.Client) (all []string) {
 	keep(explanation, c.Explain(ctx, &protocol.Explain{Screen: screen, Subject: "k1"}, explanation))
 	keep(groups, c.Groups(ctx, &protocol.Groups{Screen: screen, By: id}, groups))
 	keep(subjects, c.Subjects(ctx, &protocol.ListSubjects{Table: "px", MinReports: 3}, subjects))
-	keep(returns, c.Returns(ctx, &protocol.Returns{Backtest: many, Price: "px." + id}, returns))
-	for page, err := range c.Backtest(ctx, &many) {
+	keep(returns, c.Backtest(ctx, &protocol.Returns{Backtest: many, Price: "px." + id}, returns))
+	for page, err := range c.ScreenAtDates(ctx, &many) {
 		keep(page, err)
 	}
 	query, err := c.Prepare(ctx, ranking)
@@ -72,7 +72,7 @@ func (w *world) readEverything(c *client.Client) (all []string) {
 	prepared, err := c.PrepareScreen(ctx, &screen)
 	w.must(err)
 	keep(page, prepared.Execute(ctx, &protocol.ScreenChange{Numbers: []float64{5}}, page))
-	for page, err := range prepared.Backtest(ctx, &protocol.ScreenChange{Dates: many.Dates, Known: many.Known}) {
+	for page, err := range prepared.ExecuteAtDates(ctx, &protocol.ScreenChange{Dates: many.Dates, Known: many.Known}) {
 		keep(page, err)
 	}
 	return all

@@ -114,7 +114,7 @@ def screen(grouped: bool, offset: int = 0) -> Callable[[Dict[str, Any], int], Ta
     return read
 
 
-def backtest(dates: Sequence[int], grouped: bool, offset: int = 0) -> Callable[[Any, int], Table]:
+def screen_at_dates(dates: Sequence[int], grouped: bool, offset: int = 0) -> Callable[[Any, int], Table]:
     """Returns the reader of the ScreenResults of a back-test."""
     read_one = screen(grouped, offset)
 

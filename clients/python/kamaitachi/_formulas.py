@@ -85,7 +85,7 @@ def save_screen(
     limit: Optional[int] = 0,
     **arguments: Any,
 ) -> Generator[Request[Any], Any, int]:
-    """Saves a screen under a name, or replaces it whole. It takes the arguments of screen, or with ``dates`` those of backtest.
+    """Saves a screen under a name, or replaces it whole. It takes the arguments of screen, or with ``dates`` those of screen_at_dates.
 
     A ``known_at`` that is relative to ``at`` follows the date that ``run_saved`` gives.
     """
@@ -142,7 +142,7 @@ def run_saved(
 ) -> Generator[Request[Any], Any, Table]:
     """Runs a saved screen. The arguments that are given override its own; ``limit=-1`` is all rows.
 
-    With ``dates``, given or saved, the result is that of backtest, and otherwise that of screen.
+    With ``dates``, given or saved, the result is that of screen_at_dates, and otherwise that of screen.
     ``filters`` are further conditions on its columns, such as ``[{"column": "pe", "max": 20}]`` (docs/reference/end-users.md#filters).
     ``select`` names the columns to return.
     """
@@ -152,7 +152,7 @@ def run_saved(
     def page(skip: int, size: int) -> Request[Table]:
         if not many:
             return Request("SCREEN", _page(fields, skip, size), answers.screen(grouped, skip))
-        read = answers.backtest(many["dates"], grouped, skip)
+        read = answers.screen_at_dates(many["dates"], grouped, skip)
         return Request("BACKTEST", {"screen": _page(fields, skip, size), **many}, read, replies=len(many["dates"]))
 
     skip, size = fields["offset"] if offset is None else offset, fields["limit"] if limit is None else limit

@@ -58,7 +58,7 @@ def panel(
     ``panel`` returns all rows, and ``panel_batches`` yields them in parts of a few megabytes.
 
     Each row is as known on its day, unless ``known_at`` is ``"at-1d"``, ``"latest"`` or a day. ``dates`` or ``every`` choose
-    other days, as in ``backtest``. A subject has no rows while it is overdue or delisted; ``fresh="0d"`` keeps only the days of its
+    other days, as in ``screen_at_dates``. A subject has no rows while it is overdue or delisted; ``fresh="0d"`` keeps only the days of its
     reports.
 
     ``rows`` makes it an as-of join, which returns exactly those rows in their order. It is a list of (subject, time), or a

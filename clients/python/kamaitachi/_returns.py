@@ -38,7 +38,7 @@ class Performance:
         return repr(self.summary)
 
 
-def returns(
+def backtest(
     where: str,
     dates: Union[str, Iterable[Time]],
     known_at: Optional[Time] = None,
@@ -78,7 +78,7 @@ def returns(
     Weights are equal, or proportional to the expression ``weight``. ``every="trading-day"`` rebalances on each one of a range.
     ``quantiles`` (default 5) divides all matches by the first sort key. With ``all_holdings=False``, the result lists
     only the holdings that lacked a price. By default it holds the first 10 subjects, or without ``sort`` all matches,
-    as ``limit=None`` does. The other arguments are those of ``backtest``.
+    as ``limit=None`` does. The other arguments are those of ``screen_at_dates``.
     """
     known, lag, day = _knowledge(known_at)
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, None, day, table)

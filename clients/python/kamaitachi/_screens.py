@@ -67,7 +67,7 @@ def screen(
     return paged(page, offset, limit, named=fields["subjects"])
 
 
-def backtest(
+def screen_at_dates(
     where: str,
     dates: Union[str, Iterable[Time]],
     known_at: Optional[Time] = None,
@@ -110,7 +110,7 @@ def backtest(
 
     def page(skip: int, size: int) -> Request[Table]:
         asked = {"screen": _page(fields, skip, size), "dates": seconds, "known": known, "lag": lag}
-        return Request("BACKTEST", asked, answers.backtest(seconds, top_per is not None, skip), replies=len(seconds))
+        return Request("BACKTEST", asked, answers.screen_at_dates(seconds, top_per is not None, skip), replies=len(seconds))
 
     return paged(page, offset, limit, joined_by_date, fields["subjects"])
 
@@ -154,7 +154,7 @@ def groups(
 
     ``by`` is an expression, such as ``tag("industry")``, category or ``ntile(pe, 5)``. Columns and sort keys are functions
     of the group, such as ``"typical = median(pe), n = count()"``. With ``dates`` in the place of ``at``, the result has
-    the groups of each date, as that of ``backtest`` does. The other arguments are those of a screen.
+    the groups of each date, as that of ``screen_at_dates`` does. The other arguments are those of a screen.
     """
     dated: Dict[str, Any] = {}
     if dates is not None:

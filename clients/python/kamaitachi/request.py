@@ -24,8 +24,8 @@ from ._feeds import feeds
 from ._market import in_market, local_range, with_local_periods
 from ._notices import Staleness, marked, warn
 from ._pages import MAX_PAGE, at_one_index, joined_by_day, paged, table_indexes
-from ._returns import returns
-from ._screens import backtest, explain, groups, screen
+from ._returns import backtest
+from ._screens import explain, groups, screen, screen_at_dates
 from .table import Table, joined
 from .times import Time, bounds, dates, upper
 
@@ -39,8 +39,8 @@ __all__ = [
     "period",
     "ping",
     "recent",
-    "returns",
     "screen",
+    "screen_at_dates",
     "search",
     "select_period",
     "snapshot",

@@ -17,7 +17,7 @@ class Clusters(unittest.TestCase):
         self.addCleanup(lambda: [node.stop() for node in (gateway, *nodes)])
         with Client(gateway.native, timeout=30) as client:
             index = client.put([{"subject": "x", "report_date": str(year), "assets": year} for year in (2018, 2019)])
-            found = client.with_options(at_least=index).backtest("assets > 0", ["2018", "2019"], "at", columns="assets")
+            found = client.with_options(at_least=index).screen_at_dates("assets > 0", ["2018", "2019"], "at", columns="assets")
             self.assertEqual(list(found["assets"]), [2018, 2019])
             self.assertEqual(len(client.pipeline([request.recent("assets", "x")] * 200)), 200)
         with Client(slaves[0].native, timeout=30) as client:  # which knows the master by what the slave says

@@ -33,7 +33,7 @@ class Display(unittest.TestCase):
 
     def test_many_dates_say_how_many_lack_data(self) -> None:
         for limit in (1, None):
-            table = self.client.backtest("a > 0", ["2022-06-30", "2024-06-30"], "latest", table="shown", limit=limit)
+            table = self.client.screen_at_dates("a > 0", ["2022-06-30", "2024-06-30"], "latest", table="shown", limit=limit)
             self.shows(table, "up to 1 lack data, at 1 of 2 dates")
             self.assertEqual(table.unknown_by_date, [0, 1])
 

@@ -25,7 +25,7 @@ class Notices(unittest.TestCase):
         for ask in (
             lambda: self.client.snapshot("assets", subjects=listed, field="assets"),
             lambda: self.client.pipeline([request.groups("category", subjects=listed, fresh="99y")])[0],
-            lambda: self.client.backtest("", "2016-02..2016-02", "at-1d", every="week", subjects=listed),
+            lambda: self.client.screen_at_dates("", "2016-02..2016-02", "at-1d", every="week", subjects=listed),
             lambda: asyncio.run(awaited()),
         ):
             with warnings.catch_warnings(record=True) as caught:

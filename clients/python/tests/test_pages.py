@@ -74,8 +74,8 @@ class Pages(unittest.TestCase):
         self.assertEqual((table["subject"], list(table["1001"])), (KEYS * 2, list(range(CROWD)) * 2))
         self.assertEqual(table["report_date"], [day for day in reversed(YEARS) for _ in KEYS])
 
-    def test_a_backtest_has_all_rows_of_each_date(self):
-        table = self.client.backtest("", ["2023", "2021", "2022"], "latest", topic="crowd", limit=None)
+    def test_a_screen_at_dates_has_all_rows_of_each_date(self):
+        table = self.client.screen_at_dates("", ["2023", "2021", "2022"], "latest", topic="crowd", limit=None)
         self.assertEqual((table["subject"], table["at"]), (KEYS * 2, [day for day in reversed(YEARS) for _ in KEYS]))
         self.assertEqual(table.dates["total"], [CROWD, 0, CROWD])
 

@@ -58,7 +58,7 @@ class Panels(unittest.TestCase):
             for name in ("at", "known_at"):
                 screens = [self.client.screen(table="px", subjects="a", columns="close", **{name: time}) for time in midnights]
                 self.assertEqual([table["close"][0] for table in screens], [8, 10])
-            self.assertEqual(list(self.client.backtest("", midnights, table="px", subjects="a", columns="close")["close"]), [8, 10])
+            self.assertEqual(list(self.client.screen_at_dates("", midnights, table="px", subjects="a", columns="close")["close"]), [8, 10])
 
     def test_a_day_sees_nothing_of_the_next_if_midnights_are_stored_as_instants(self) -> None:
         self.client.put_tables([{"name": "instants", "cadence": "day", "indicators": [{"id": "close"}]}])

@@ -22,7 +22,7 @@ READERS = {
     "GROUPS": answers.groups,
     "FEEDS": feed_table,
     "RETURNS": performance,
-    "BACKTEST": answers.backtest([0], True),
+    "BACKTEST": answers.screen_at_dates([0], True),
     "EXPLAIN": answers.explanation,
     "SUBJECTS": answers.subjects,
     "VALUES": answers.values,

@@ -86,16 +86,16 @@ class Queries(unittest.TestCase):
 
     def test_a_screen_at_many_dates(self) -> None:
         where, columns = "assets > 1e12", "assets, report_date"
-        table = self.client.backtest(where, "2015-01..2016-12", "at+30d", columns=columns, sort="assets", limit=5)
+        table = self.client.screen_at_dates(where, "2015-01..2016-12", "at+30d", columns=columns, sort="assets", limit=5)
         dates = ("-at", "2015-01..2016-12", "-known-at", "at+30d")
         self.same(table, "screen", where, *dates, "-columns", columns, "-sort", "assets", "-limit", "5")
         self.assertEqual(len(table.dates or ()), 24)
         self.assertEqual(sum(min(row["total"], 5) for row in table.dates or ()), len(table))
-        one = self.client.backtest(where, ["2016-06"], dt.date(2016, 3, 31), columns=columns, sort="assets")
+        one = self.client.screen_at_dates(where, ["2016-06"], dt.date(2016, 3, 31), columns=columns, sort="assets")
         single = self.client.screen(where, at="2016-06", known_at="2016-03-31", columns=columns, sort="assets")
         self.assertEqual([tuple(row)[1:] for row in one], [tuple(row) for row in single])
         with self.assertRaisesRegex(kamaitachi.TooLargeError, "5000"):
-            self.client.backtest(where, ["2016"] * 5001, "latest")
+            self.client.screen_at_dates(where, ["2016"] * 5001, "latest")
 
     def test_the_first_of_each_group(self) -> None:
         table = self.client.screen(columns="assets", sort="assets", topic="us_listed", top_per=("category", 2))

@@ -41,30 +41,30 @@ class Returns(unittest.TestCase):
 
         async def awaited():
             async with AsyncClient(self.node.native) as client:
-                return await client.returns("", MONTHS, "at", fresh="1m", **options)
+                return await client.backtest("", MONTHS, "at", fresh="1m", **options)
 
-        for result in (self.client.returns("", MONTHS, "at", fresh="1m", **options), asyncio.run(awaited())):
+        for result in (self.client.backtest("", MONTHS, "at", fresh="1m", **options), asyncio.run(awaited())):
             self.assertEqual(list(result.periods["return"]), [-0.25, 0.875])
             self.assertEqual(result.summary["series"], ["portfolio", "benchmark", "q1", "q2"])
             self.assertEqual([row["note"] or "" for row in result.holdings], ["", "sold_last", "", "not_bought"])
-        own_price = self.client.returns("x > 1", MONTHS[:-1] + "2", "at", table="px", price="close", delay=0, all_holdings=False)
+        own_price = self.client.backtest("x > 1", MONTHS[:-1] + "2", "at", table="px", price="close", delay=0, all_holdings=False)
         self.assertEqual((list(own_price.periods["return"]), len(own_price.holdings)), ([0.5], 0))
         with self.assertRaisesRegex(BadRequestError, "only in output columns"):
-            self.client.returns("ahead(close, 1d) > 0", MONTHS, "at", table="px", price="close")
+            self.client.backtest("ahead(close, 1d) > 0", MONTHS, "at", table="px", price="close")
 
     def test_a_last_price_of_zero_is_a_loss_on_request(self) -> None:
         for loss, earned in ((False, -0.5), (True, -1)):
-            result = self.client.returns("x = 1", MONTHS, "at", table="px", price="close", zero_is_loss=loss)
+            result = self.client.backtest("x = 1", MONTHS, "at", table="px", price="close", zero_is_loss=loss)
             self.assertEqual(result.periods["return"][0], earned)
             self.assertEqual("zero_price" in [notice.code for notice in result.notices], not loss)
 
     def test_weights_and_trading_days(self) -> None:
-        result = self.client.returns("", MONTHS, "at", table="px", price="close", weight="2 * x - $n", params={"n": 1}, every="trading-day")
+        result = self.client.backtest("", MONTHS, "at", table="px", price="close", weight="2 * x - $n", params={"n": 1}, every="trading-day")
         self.assertEqual([row["from"].day for row in result.periods], [31, 1, 15, 29])
         self.assertEqual(list(result.holdings["weight"])[:2], [0.75, 0.25])
         self.assertEqual(list(result.days["equity"]), [1, *result.periods["equity"]])
         with self.assertRaisesRegex(ValueError, "one range"):
-            self.client.returns("", ["2024-01", "2024-02"], "at", table="px", price="close", every="trading-day")
+            self.client.backtest("", ["2024-01", "2024-02"], "at", table="px", price="close", every="trading-day")
 
     def test_groups_at_many_dates(self):
         options = {"table": "px", "columns": "next = mean(ahead(close, 1d))", "fresh": "5d"}

@@ -176,7 +176,7 @@ func fetchBacktest(ctx context.Context, c *client.Client, q protocol.Backtest) (
 		first.Limit = protocol.MaxLimit
 	}
 	var dates []*protocol.ScreenResult
-	for r, err := range c.Backtest(ctx, &first) {
+	for r, err := range c.ScreenAtDates(ctx, &first) {
 		if err != nil {
 			return nil, err
 		}

@@ -150,7 +150,7 @@ func runReturns(ctx context.Context, l *link, q *protocol.Returns, out returnsOu
 	defer done()
 	var p protocol.Performance
 	asking, delay := watchDelay(ctx)
-	if err := c.Returns(asking, q, &p); err != nil {
+	if err := c.Backtest(asking, q, &p); err != nil {
 		return err
 	}
 	if err := warnOfUnknown(ctx, c, "backtest", unnoticedKeys(ctx, c, q.Subjects, p.Notices), l.Err); err != nil {

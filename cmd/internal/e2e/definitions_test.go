@@ -70,7 +70,7 @@ func runSavedNatively(t *testing.T, addr string) {
 	defer c.Close()
 	one, got := protocol.Screen{Saved: "best", At: protocol.At(1704067199), Offset: 1}, ""
 	for _, dates := range [][]int64{nil, {1672531199}} {
-		for r, err := range c.Backtest(t.Context(), &protocol.Backtest{Screen: protocol.Screen{Saved: "best"}, Dates: dates}) {
+		for r, err := range c.ScreenAtDates(t.Context(), &protocol.Backtest{Screen: protocol.Screen{Saved: "best"}, Dates: dates}) {
 			if err != nil {
 				t.Fatal(err)
 			}

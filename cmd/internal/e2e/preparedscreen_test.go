@@ -22,7 +22,7 @@ func (a askingScreen) Execute(c *protocol.ScreenChange, r *protocol.ScreenResult
 
 func (a askingScreen) Backtest(c *protocol.ScreenChange, r *protocol.ScreenResult, each func() error) error {
 	a.before()
-	for date, err := range a.PreparedScreen.Backtest(context.Background(), c) {
+	for date, err := range a.ExecuteAtDates(context.Background(), c) {
 		if err != nil {
 			return err
 		}

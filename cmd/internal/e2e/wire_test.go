@@ -156,7 +156,7 @@ func (w *wired) Groups(q *protocol.Groups, l *protocol.GroupList) error {
 }
 
 func (w *wired) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each func() error) error {
-	for date, err := range w.client.Backtest(context.Background(), q) {
+	for date, err := range w.client.ScreenAtDates(context.Background(), q) {
 		if err != nil {
 			return err
 		}

@@ -164,7 +164,7 @@ func (s *soak) read(ctx context.Context, sdk *client.Client, rng *rand.Rand) err
 	case 7:
 		err = sdk.Subjects(ctx, &protocol.ListSubjects{Topic: soakPool, Limit: 50, After: key(rng.IntN(soakSubjects))}, &protocol.SubjectList{})
 	case 8:
-		for _, failed := range sdk.Backtest(ctx, &protocol.Backtest{Screen: screen, Dates: days[:3], Known: protocol.KnownAtDate}) {
+		for _, failed := range sdk.ScreenAtDates(ctx, &protocol.Backtest{Screen: screen, Dates: days[:3], Known: protocol.KnownAtDate}) {
 			err = failed
 		}
 	}

@@ -105,7 +105,7 @@ func delaysInGo(t *testing.T, sdk *client.Client, table string) map[string]strin
 	check(t, err)
 	got["PAGE"] = page.Stale.Code
 	now := time.Now().Unix()
-	for result, err := range sdk.Backtest(ctx, &protocol.Backtest{Screen: screen, Dates: []int64{now - protocol.SecondsPerDay, now}}) {
+	for result, err := range sdk.ScreenAtDates(ctx, &protocol.Backtest{Screen: screen, Dates: []int64{now - protocol.SecondsPerDay, now}}) {
 		check(t, err)
 		got["BACKTEST, with the code "+result.Stale.Code] = result.Stale.Code
 	}
