@@ -2,13 +2,19 @@ package client
 
 import (
 	"context"
+	"sync"
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Client asks the nodes of one cluster. It is safe for concurrent use; share one.
-type Client struct{ t *transport.Client }
+// Client asks the nodes of one cluster. It is safe for concurrent use; share one. An application
+// passes it to [Fetch], [FetchResult] and [PutStructs], and calls [Client.Page] and [Client.Watch].
+type Client struct {
+	t *transport.Client
+	// spellings maps the name or number of a table to its spellings.
+	spellings sync.Map
+}
 
 // Open returns a client at once, also while no node is up: the first call waits for one, within its
 // deadline. It fails with ErrOptions alone.
@@ -25,7 +31,7 @@ func openOn(o Options, loops transport.Loops) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Client{t}, nil
+	return &Client{t: t}, nil
 }
 
 // Connect returns a client that has a connection to a node. It fails once each known node has

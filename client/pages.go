@@ -15,6 +15,7 @@ import (
 // index of the first (docs/guides/applications.md). A cursor that is gone is protocol.ErrExpired.
 //
 // q is a screen, groups, a ranking, or a list of subjects or values, and r is its usual response.
+// [Collect] turns the page of a screen, of groups or of a ranking into structs.
 func (c *Client) Page(ctx context.Context, q protocol.Message, cursor string, r protocol.Message, opts ...CallOption) (next string, err error) {
 	op := protocol.PreparedOp(q)
 	switch q.(type) {
@@ -31,8 +32,8 @@ func (c *Client) Page(ctx context.Context, q protocol.Message, cursor string, r 
 	return c.handler(opts).ReadPage(ctx, op, spelledOut(q), cursor, r)
 }
 
-// ScreenPages returns the pages of a screen from its Offset on, each as long as its Limit, and all
-// of one applied index. The result is used again for the next page. An error ends the pages.
+// ScreenPages is a loop over Page. It returns the pages of a screen from its Offset on, each as
+// long as its Limit. The result is used again for the next page. An error ends the pages.
 func (c *Client) ScreenPages(ctx context.Context, q *protocol.Screen, opts ...CallOption) iter.Seq2[*protocol.ScreenResult, error] {
 	return func(yield func(*protocol.ScreenResult, error) bool) {
 		var r protocol.ScreenResult

@@ -13,7 +13,7 @@ import (
 
 // PutStructs writes one report for each struct, all or none. A stored report keeps the columns that
 // T has no field for. NewPut describes the fields.
-func PutStructs[T any](ctx context.Context, c *Client, table string, rows []T, opts ...CallOption) (index uint64, err error) {
+func PutStructs[T any](ctx context.Context, c Writer, table string, rows []T, opts ...CallOption) (index uint64, err error) {
 	w, err := NewPut(table, rows)
 	if err != nil {
 		return 0, err
@@ -24,11 +24,11 @@ func PutStructs[T any](ctx context.Context, c *Client, table string, rows []T, o
 // NewPut returns the write of PutStructs. Its Keep is protocol.Merge; set it to 0 to replace stored
 // reports whole. An error matches ErrStruct.
 //
-// Fields name their columns as for Scan, untagged ones in snake case. T needs subject and
-// report_date, and may have declare_date, report_type, period and year. Its other fields are
-// indicators: numbers, or bools, which are stored as 1 and 0. A nil pointer is a missing value, and
-// clears a stored one. Fields with the tag option readonly, as in `kama:"name,readonly"`, are not
-// written.
+// Fields name their columns as for Scan. The write has the names of untagged fields in snake case,
+// and Client.Put corrects those that the table spells differently. T needs subject and report_date,
+// and may have declare_date, report_type, period and year. Its other fields are indicators:
+// numbers, or bools, which are stored as 1 and 0. A nil pointer is a missing value, and clears a
+// stored one. Fields with the tag option readonly, as in `kama:"name,readonly"`, are not written.
 //
 // A time.Time at midnight in its own location stands for that calendar day (see Day), and any other
 // for its second. If that second has another day in UTC, Client.Put stores the report on the day of
@@ -40,8 +40,12 @@ func NewPut[T any](table string, rows []T) (*protocol.Put, error) {
 	}
 	w := &protocol.Put{Table: table, Keep: protocol.Merge, Reports: make([]protocol.Report, len(rows))}
 	for _, f := range fields {
-		if _, isReportField := reportFields[f.column]; !isReportField {
-			w.IDs = append(w.IDs, f.column)
+		if _, isReportField := reportFields[f.column]; isReportField {
+			continue
+		}
+		w.IDs = append(w.IDs, f.column)
+		if !f.tagged {
+			w.GuessedIDs = append(w.GuessedIDs, f.column)
 		}
 	}
 	for i := range rows {
@@ -71,11 +75,11 @@ var reportFields = map[string]protocol.ValueType{
 }
 
 func writtenFields(t reflect.Type) ([]structField, error) {
-	fields, err := fieldsOf(t)
+	row, err := rowTypeOf(t)
 	if err != nil {
 		return nil, err
 	}
-	fields = slices.DeleteFunc(fields, func(f structField) bool { return f.readOnly })
+	fields := slices.DeleteFunc(slices.Clone(row.fields), func(f structField) bool { return f.readOnly })
 	for _, f := range fields {
 		want, isReportField := reportFields[f.column]
 		switch with, _ := withOf(f.column); {

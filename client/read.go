@@ -12,46 +12,52 @@ import (
 // error. A query is not kept, but the strings of its IDs are, as the names of the result's columns.
 // A nil list of subjects, report types or periods is absent, and an empty list selects none.
 
-// Query asks any query. The methods below it ask one kind each.
+// Query sends any query, and fills r with its rows. [Fetch] returns them as structs instead.
 func (c *Client) Query(ctx context.Context, q protocol.Query, r *protocol.Result, opts ...CallOption) error {
 	var how transport.CallOptions
 	if len(opts) > 0 {
 		how = merge(opts)
 	}
-	return failed(c.t.Query(ctx, spelledOut(q), r, how))
+	guesses := guessesOf(opts)
+	if guesses == nil || q.Asked() == nil {
+		return failed(c.t.Query(ctx, spelledOut(q), r, how))
+	}
+	return c.withSpellings(ctx, q.Asked().Table, guesses, opts, func(s spellings) error {
+		return failed(c.t.Query(ctx, spelledOut(s.inQuery(q, guesses)), r, how))
+	})
 }
 
-// Snapshot asks for one report per subject, ranked and paged.
+// Snapshot is Query for one report per subject, ranked and paged.
 func (c *Client) Snapshot(ctx context.Context, q *protocol.Snapshot, r *protocol.Result, opts ...CallOption) error {
 	return c.Query(ctx, q, r, opts...)
 }
 
-// Period asks for all reports of subjects within a range, newest first.
+// Period is Query for all reports of subjects within a range, newest first.
 func (c *Client) Period(ctx context.Context, q *protocol.Period, r *protocol.Result, opts ...CallOption) error {
 	return c.Query(ctx, q, r, opts...)
 }
 
-// Recent asks for the newest reports of each subject.
+// Recent is Query for the newest reports of each subject.
 func (c *Client) Recent(ctx context.Context, q *protocol.Recent, r *protocol.Result, opts ...CallOption) error {
 	return c.Query(ctx, q, r, opts...)
 }
 
-// SelectSnapshot ranks the subjects that a criterion selects.
+// SelectSnapshot is Query for a ranking of the subjects that a criterion selects.
 func (c *Client) SelectSnapshot(ctx context.Context, q *protocol.SelectSnapshot, r *protocol.Result, opts ...CallOption) error {
 	return c.Query(ctx, q, r, opts...)
 }
 
-// SelectPeriod ranks, day by day, the subjects that a criterion selects.
+// SelectPeriod is Query for a ranking, day by day, of the subjects that a criterion selects.
 func (c *Client) SelectPeriod(ctx context.Context, q *protocol.SelectPeriod, r *protocol.Result, opts ...CallOption) error {
 	return c.Query(ctx, q, r, opts...)
 }
 
-// Get asks for all reports of one subject in a table, with all columns.
+// Get is Query for all reports of one subject in a table, with all columns.
 func (c *Client) Get(ctx context.Context, q *protocol.Get, r *protocol.Result, opts ...CallOption) error {
 	return c.Query(ctx, q, r, opts...)
 }
 
-// Search asks for the reports of several subjects, or of all, in key order.
+// Search is Query for the reports of several subjects, or of all, in key order.
 func (c *Client) Search(ctx context.Context, q *protocol.Search, r *protocol.Result, opts ...CallOption) error {
 	return c.Query(ctx, q, r, opts...)
 }
@@ -77,10 +83,14 @@ func (c *Client) Values(ctx context.Context, q *protocol.ListValues, l *protocol
 	return err
 }
 
-// Screen asks which subjects satisfy a condition, ranked, with computed columns.
+// Screen asks which subjects satisfy a condition, ranked, with computed columns. [Fetch] and
+// [FetchResult] return them as structs instead.
 func (c *Client) Screen(ctx context.Context, q *protocol.Screen, r *protocol.ScreenResult, opts ...CallOption) error {
-	_, err := c.call(ctx, protocol.OpScreen, q, r, opts)
-	return err
+	guesses := guessesOf(opts)
+	return c.withSpellings(ctx, q.Table, guesses, opts, func(s spellings) error {
+		_, err := c.call(ctx, protocol.OpScreen, s.inScreen(q, guesses), r, opts)
+		return err
+	})
 }
 
 // Explain asks why a screen has a subject, or has not: what each part of its expressions is for

@@ -3,22 +3,22 @@ package client
 import (
 	"fmt"
 	"iter"
-	"math"
 	"reflect"
 	"slices"
 	"strings"
+	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Scannable is a result whose rows can be scanned into structs: that of a ranking or of a period,
-// recent, get or search query; of a screen, a back-test's date or a watch; or of groups.
+// recent, get or search query; of a screen or a watch; or of groups.
 type Scannable interface {
 	*protocol.Result | *protocol.ScreenResult | *protocol.GroupList
 }
 
-// Scan returns the rows of a result as structs, which share no memory with it. An error matches
-// ErrStruct, and ends the rows.
+// Scan returns the rows of a result as structs, which stay valid when the result is reused. An
+// error matches ErrStruct, and ends the rows.
 //
 // A field takes the column that its tag names, as in `kama:"net_profit"`, or else the one of its
 // name, ignoring case and underscores. Unexported fields and those tagged "-" are skipped, and the
@@ -37,74 +37,94 @@ type Scannable interface {
 // other field.
 func Scan[T any, R Scannable](result R) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
-		var zero T
-		columns, rows := columnsOf(result)
-		bound, err := bind(reflect.TypeFor[T](), columns)
-		if err != nil {
-			yield(zero, err)
-			return
+		var rows []T
+		row, err := rowTypeOf(reflect.TypeFor[T]())
+		if err == nil {
+			rows, err = scanRows[T](row, result)
 		}
-		value := new(T)
-		for row := range rows {
-			*value = zero
-			for i := range bound {
-				if err := bound[i].scan(reflect.ValueOf(value).Elem(), row); err != nil {
-					yield(zero, fmt.Errorf("%s: %w", rowName(columns, row), err))
-					return
-				}
-			}
-			if !yield(*value, nil) {
+		for i := range rows {
+			if !yield(rows[i], nil) {
 				return
 			}
+		}
+		if err != nil {
+			var zero T
+			yield(zero, err)
 		}
 	}
 }
 
 // Collect returns all rows of a result as structs, as Scan does.
 func Collect[T any, R Scannable](result R) ([]T, error) {
-	var all []T
-	for row, err := range Scan[T](result) {
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, row)
-	}
-	return all, nil
-}
-
-// binding is a field with the column that it is scanned from.
-type binding struct {
-	structField
-	from *scanColumn
-}
-
-// bind returns the column of each field of a struct.
-func bind(t reflect.Type, columns []scanColumn) ([]binding, error) {
-	fields, err := fieldsOf(t)
+	row, err := rowTypeOf(reflect.TypeFor[T]())
 	if err != nil {
 		return nil, err
 	}
-	bound := make([]binding, len(fields))
-	for i, f := range fields {
-		at := slices.IndexFunc(columns, func(c scanColumn) bool { return c.name == f.column })
-		if at < 0 {
-			at = slices.IndexFunc(columns, func(c scanColumn) bool { return f.matches(c.name) })
+	return collect[T](row, result)
+}
+
+// collect is Collect for a caller that has the description of T.
+func collect[T any, R Scannable](row *rowType, result R) ([]T, error) {
+	rows, err := scanRows[T](row, result)
+	if err != nil || len(rows) == 0 {
+		return nil, err
+	}
+	return rows, nil
+}
+
+// usualColumns is the number of columns for which scanRows needs no memory on the heap.
+const usualColumns = 24
+
+// scanRows returns the rows of a result as structs. With an error, it returns the rows before the
+// first one that does not fit. row must describe T.
+func scanRows[T any, R Scannable](row *rowType, result R) ([]T, error) {
+	columns, n := appendColumns(make([]scanColumn, 0, usualColumns), result)
+	sources, err := row.bind(make([]int, 0, usualColumns), columns)
+	if err != nil {
+		return nil, err
+	}
+	rows := make([]T, n)
+	structs := structSlice{first: unsafe.Pointer(unsafe.SliceData(rows)), size: row.typ.Size()}
+	for i, source := range sources {
+		if scanned, mismatch := row.fields[i].scan(&columns[source], structs, n); mismatch != nil {
+			n, err = scanned, fmt.Errorf("%s: %w", rowName(columns, scanned), mismatch)
 		}
+	}
+	return rows[:n], err
+}
+
+// bind appends to sources the index of the column of each field. It returns an error unless the
+// fields and the columns fit each other.
+func (r *rowType) bind(sources []int, columns []scanColumn) ([]int, error) {
+	for i := range r.fields {
+		f := &r.fields[i]
+		at := f.find(columns)
 		if at < 0 {
-			return nil, noColumn(&f, columns)
+			return nil, noColumn(f, columns)
 		}
 		c := &columns[at]
 		if f.kind != c.typ && (f.kind != protocol.ValueCondition || c.typ != protocol.ValueNumber) && (f.kind != protocol.ValueText || c.text == nil) {
 			return nil, f.errorf("column %q has %s, which %s cannot hold", c.name, contentsOf(c.typ), f.typ)
 		}
-		bound[i] = binding{f, c}
+		sources = append(sources, at)
 	}
-	for _, c := range columns {
-		if c.requested && !slices.ContainsFunc(bound, func(b binding) bool { return b.from.name == c.name }) {
-			return nil, fmt.Errorf("%w: %s has no field for column %q; add one with the tag `kama:%[3]q`", ErrStruct, t, c.name)
+	for i := range columns {
+		c := &columns[i]
+		if c.requested && !slices.ContainsFunc(sources, func(at int) bool { return columns[at].name == c.name }) {
+			return nil, fmt.Errorf("%w: %s has no field for column %q; add one with the tag `kama:%[3]q`", ErrStruct, r.typ, c.name)
 		}
 	}
-	return bound, nil
+	return sources, nil
+}
+
+// find returns the index of the field's column, or -1. It prefers the exact name.
+func (s *structField) find(columns []scanColumn) int {
+	for i := range columns {
+		if columns[i].name == s.column {
+			return i
+		}
+	}
+	return slices.IndexFunc(columns, func(c scanColumn) bool { return s.matches(c.name) })
 }
 
 func noColumn(f *structField, columns []scanColumn) error {
@@ -144,57 +164,4 @@ func rowName(columns []scanColumn, row int) string {
 		}
 	}
 	return fmt.Sprintf("row %d", row)
-}
-
-// scan sets the field of a struct, which has its zero value.
-func (b *binding) scan(into reflect.Value, row int) error {
-	target := func() reflect.Value {
-		v := into.FieldByIndex(b.index)
-		if b.pointer {
-			v.Set(reflect.New(b.typ))
-		}
-		return reflect.Indirect(v)
-	}
-	switch b.kind {
-	case protocol.ValueText:
-		if text := b.from.text(row); text != "" {
-			target().SetString(strings.Clone(text))
-		}
-	case protocol.ValueSet:
-		if set := slices.Clone(b.from.set(row)); len(set) > 0 {
-			for i := range set {
-				set[i] = strings.Clone(set[i])
-			}
-			target().Set(reflect.ValueOf(set))
-		}
-	default:
-		switch v := b.from.number(row); {
-		case math.IsNaN(v) && !b.pointer:
-			return b.errorf("column %q has no value; use *%s for values that may be missing", b.from.name, b.typ)
-		case !math.IsNaN(v) && !setNumber(target(), v):
-			return b.errorf("column %q is %v, which %s cannot hold", b.from.name, v, b.typ)
-		}
-	}
-	return nil
-}
-
-// setNumber sets a number, bool or time, and reports whether it can hold v.
-func setNumber(dst reflect.Value, v float64) bool {
-	whole := v == math.Trunc(v)
-	switch {
-	case dst.CanFloat():
-		dst.SetFloat(v)
-		return !dst.OverflowFloat(v)
-	case dst.CanInt():
-		dst.SetInt(int64(v))
-		return whole && v >= -(1<<63) && v < 1<<63 && !dst.OverflowInt(int64(v))
-	case dst.CanUint():
-		dst.SetUint(uint64(v))
-		return whole && v >= 0 && v < 1<<64 && !dst.OverflowUint(uint64(v))
-	case dst.Kind() == reflect.Bool:
-		dst.SetBool(v != 0)
-		return v == 0 || v == 1
-	}
-	dst.Set(reflect.ValueOf(Time(int64(v))))
-	return true
 }

@@ -10,18 +10,28 @@ type scanColumn struct {
 	name      string
 	typ       protocol.ValueType
 	requested bool                  // the query names it, so a struct must have a field for it
+	numbers   []float64             // It takes the place of number if the result has the values as a slice.
 	number    func(row int) float64 // NaN = missing; dates are in seconds
 	text      func(row int) string
 	set       func(row int) []string
 }
 
-// columnsOf returns the columns of a result, its values first, and the number of its rows.
-func columnsOf[R Scannable](result R) (columns []scanColumn, rows int) {
-	switch r := any(result).(type) {
+// numberAt returns the value in a row of a column of numbers, conditions or dates.
+func (s *scanColumn) numberAt(row int) float64 {
+	if s.number != nil {
+		return s.number(row)
+	}
+	return s.numbers[row]
+}
+
+// appendColumns appends the columns of a result, its values first. It also returns the number of
+// its rows.
+func appendColumns(columns []scanColumn, result any) (_ []scanColumn, rows int) {
+	switch r := result.(type) {
 	case *protocol.Result:
-		return resultColumns(r), r.Rows()
+		return appendResultColumns(columns, r), r.Rows()
 	case *protocol.ScreenResult:
-		return append(computedColumns(r.Columns),
+		return append(appendComputed(columns, r.Columns),
 			textColumn(protocol.SubjectKeyField, func(i int) string { return r.Rows[i].Subject }),
 			textColumn(protocol.NameField, func(i int) string { return r.Rows[i].Name }),
 			textColumn(statusField, func(i int) string { return r.Rows[i].Status }),
@@ -30,7 +40,7 @@ func columnsOf[R Scannable](result R) (columns []scanColumn, rows int) {
 			textColumn(groupField, func(i int) string { return r.Rows[i].Group })), len(r.Rows)
 	default:
 		l := r.(*protocol.GroupList)
-		return append(computedColumns(l.Columns), textColumn(groupField, func(i int) string { return l.Names[i] })), len(l.Names)
+		return append(appendComputed(columns, l.Columns), textColumn(groupField, func(i int) string { return l.Names[i] })), len(l.Names)
 	}
 }
 
@@ -57,8 +67,9 @@ func listingDateColumn(text func(int) string) scanColumn {
 	return c
 }
 
-func computedColumns(values []protocol.ScreenValues) (columns []scanColumn) {
-	for _, v := range values {
+func appendComputed(columns []scanColumn, values []protocol.ScreenValues) []scanColumn {
+	for column := range values {
+		v := &values[column]
 		_, isAttribute := withOf(v.Name) // the page of a watched ranking has these unasked
 		c := scanColumn{name: v.Name, typ: v.Type, requested: !isAttribute}
 		switch v.Type {
@@ -69,17 +80,17 @@ func computedColumns(values []protocol.ScreenValues) (columns []scanColumn) {
 		case protocol.ValueDate:
 			c.number = func(i int) float64 { return v.Numbers[i] * protocol.SecondsPerDay }
 		default:
-			c.number = func(i int) float64 { return v.Numbers[i] }
+			c.numbers = v.Numbers
 		}
 		columns = append(columns, c)
 	}
 	return columns
 }
 
-func resultColumns(r *protocol.Result) (columns []scanColumn) {
+func appendResultColumns(columns []scanColumn, r *protocol.Result) []scanColumn {
 	for c, id := range r.IDs {
 		if _, isField := protocol.RowField(id); !isField {
-			columns = append(columns, scanColumn{name: id, requested: r.With&protocol.WithIDs == 0, number: func(i int) float64 { return r.Value(i, c) }})
+			columns = append(columns, scanColumn{name: id, requested: r.With&protocol.WithIDs == 0, numbers: r.Column(c)})
 		}
 	}
 	columns = append(columns, textColumn(protocol.SubjectKeyField, func(i int) string { return r.Subjects[i].Key }))

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -23,7 +24,8 @@ const structTag = "kama"
 type structField struct {
 	label    string // Type.Field, for errors
 	index    []int
-	column   string // as tagged, or else the field's name in snake case
+	offset   uintptr // It counts bytes from the start of the outermost struct.
+	column   string  // as tagged, or else the field's name in snake case
 	tagged   bool
 	readOnly bool
 	pointer  bool
@@ -38,7 +40,23 @@ func (s *structField) errorf(format string, args ...any) error {
 // matches reports whether the field stands for a column. A field without a tag ignores case and
 // underscores.
 func (s *structField) matches(column string) bool {
-	return s.column == column || !s.tagged && strings.EqualFold(strings.ReplaceAll(s.column, "_", ""), strings.ReplaceAll(column, "_", ""))
+	return s.column == column || !s.tagged && sameName(s.column, column)
+}
+
+// sameName reports whether two names are equal apart from case and underscores.
+func sameName(a, b string) bool {
+	for {
+		a, b = strings.TrimLeft(a, "_"), strings.TrimLeft(b, "_")
+		if a == "" || b == "" {
+			return a == b
+		}
+		_, sizeA := utf8.DecodeRuneInString(a)
+		_, sizeB := utf8.DecodeRuneInString(b)
+		if !strings.EqualFold(a[:sizeA], b[:sizeB]) {
+			return false
+		}
+		a, b = a[sizeA:], b[sizeB:]
+	}
 }
 
 // fieldsOf returns the fields of a struct, including those of embedded structs.
@@ -46,7 +64,7 @@ func fieldsOf(t reflect.Type) ([]structField, error) {
 	if t.Kind() != reflect.Struct {
 		return nil, fmt.Errorf("%w: %s is not a struct", ErrStruct, t)
 	}
-	fields, err := appendFields(nil, t, nil)
+	fields, err := appendFields(nil, t, nil, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -58,13 +76,15 @@ func fieldsOf(t reflect.Type) ([]structField, error) {
 	return fields, nil
 }
 
-func appendFields(fields []structField, t reflect.Type, parent []int) (_ []structField, err error) {
+// appendFields appends the fields of a struct, which lies at the given index and offset in the
+// outermost struct.
+func appendFields(fields []structField, t reflect.Type, parent []int, offset uintptr) (_ []structField, err error) {
 	for i := range t.NumField() {
 		sf := t.Field(i)
 		tag, hasTag := sf.Tag.Lookup(structTag)
 		name, option, _ := strings.Cut(tag, ",")
 		f := structField{label: strings.TrimPrefix(t.Name()+"."+sf.Name, "."), index: append(slices.Clone(parent), i), column: name,
-			tagged: name != "", readOnly: option == "readonly", pointer: sf.Type.Kind() == reflect.Pointer, typ: sf.Type}
+			offset: offset + sf.Offset, tagged: name != "", readOnly: option == "readonly", pointer: sf.Type.Kind() == reflect.Pointer, typ: sf.Type}
 		if f.pointer {
 			f.typ = f.typ.Elem()
 		}
@@ -72,7 +92,7 @@ func appendFields(fields []structField, t reflect.Type, parent []int) (_ []struc
 		switch f.kind, supported = valueTypeOf(f.typ); {
 		case tag == "-":
 		case sf.Anonymous && !hasTag && !supported && sf.Type.Kind() == reflect.Struct:
-			if fields, err = appendFields(fields, sf.Type, f.index); err != nil {
+			if fields, err = appendFields(fields, sf.Type, f.index, f.offset); err != nil {
 				return nil, err
 			}
 		case !sf.IsExported() && hasTag:

@@ -38,7 +38,7 @@ type WatchEvent struct {
 // ends when the loop does, or with an error: when ctx ends, the client is closed, the query or the
 // credentials become invalid, or no node serves it within Timeouts.Request. AtLeast and
 // Linearizable apply to the first event.
-func (c *Client) Watch(ctx context.Context, query protocol.Message, opts ...CallOption) iter.Seq2[*WatchEvent, error] {
+func (c *Client) Watch(ctx context.Context, query protocol.Watchable, opts ...CallOption) iter.Seq2[*WatchEvent, error] {
 	w, how := protocol.NewWatch(spellEmptyLists(query)), merge(opts)
 	return func(yield func(*WatchEvent, error) bool) {
 		s, err := c.t.Watch(ctx, w, how)

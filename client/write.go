@@ -24,7 +24,11 @@ func (c *Client) Put(ctx context.Context, w *protocol.Put, opts ...CallOption) (
 	if err != nil {
 		return 0, err
 	}
-	return write(ctx, c, w, nil, opts)
+	err = c.withSpellings(ctx, w.Table, w.GuessedIDs, opts, func(s spellings) (err error) {
+		index, err = write(ctx, c, s.inPut(w), nil, opts)
+		return err
+	})
+	return index, err
 }
 
 // Delete removes all reports of subjects in a table.

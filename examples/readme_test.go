@@ -87,6 +87,26 @@ func TestTheGuideOfTheSDK(t *testing.T) {
 		t.Errorf("the screen gives %+v", page)
 	}
 
+	screen := &protocol.Screen{Table: "income", Limit: 1, Columns: []protocol.ScreenColumn{{As: "sales", Of: "ttm(revenue)"}}}
+	var result protocol.ScreenResult
+	cursor, err := c.Page(ctx, screen, "", &result)
+	check(t, err)
+	cursor, err = c.Page(ctx, screen, cursor, &result)
+	check(t, err)
+	stocks, err := client.Collect[stock](&result)
+	if err != nil || cursor != "" || !slices.Equal(stocks, page.Rows) {
+		t.Errorf("the second page is %+v with the cursor %q, %v", stocks, cursor, err)
+	}
+
+	for event, err := range c.Watch(ctx, screen) {
+		check(t, err)
+		stocks, err = client.Collect[stock](event.Page)
+		if err != nil || !slices.Equal(stocks, []stock{{"33:000001", 400}}) {
+			t.Errorf("the watch gives %+v, %v", stocks, err)
+		}
+		break
+	}
+
 	_, err = c.UpdateSubjects(ctx, []protocol.Subject{{Key: "us:AAPL", Name: "Apple Inc.", Topics: []string{"us_listed"}}})
 	check(t, err)
 	var found protocol.SubjectList
@@ -103,7 +123,7 @@ func TestTheGoOfTheREADMEsIsRun(t *testing.T) {
 		check(t, err)
 		return strings.ReplaceAll(string(text), "\t", "")
 	}
-	programs := read("ranking/main.go") + read("readme_test.go")
+	programs := read("ranking/main.go") + read("readme_test.go") + read("../client/internal/faketest/fake_test.go")
 	for _, page := range []string{"../README.md", "../README.zh.md", "../client/README.md"} {
 		blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(read(page), -1)
 		if len(blocks) == 0 {

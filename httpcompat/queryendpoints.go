@@ -64,7 +64,8 @@ func serveQueryPage(r *request) (response, error) {
 // explainDefaultIDs replaces the error about an unknown indicator if the query named none, and the
 // table lacks the default indicators.
 func explainDefaultIDs(d *decode.Decoder, err error) error {
-	if d.DefaultIDs() && errors.Is(err, protocol.ErrUnknownIndicator) {
+	// A name that is unknown in the query's condition is also a bad request.
+	if d.DefaultIDs() && errors.Is(err, protocol.ErrUnknownIndicator) && !errors.Is(err, protocol.ErrBadRequest) {
 		return protocol.Errorf(protocol.CodeBadRequest, "ids: at least one indicator is required (%v)", err)
 	}
 	return err

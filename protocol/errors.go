@@ -72,10 +72,22 @@ func (e *Error) Error() string {
 	return e.Message
 }
 
-// Is reports whether target is an Error of the same code.
+// WithMessage returns an error with the same code and detail, and another message.
+func (e *Error) WithMessage(message string) *Error {
+	return &Error{Code: e.Code, Message: message, Detail: e.Detail}
+}
+
+// UnknownIndicatorInExpression is the Detail of the bad request whose expression has an unknown
+// name in the place of an indicator.
+const UnknownIndicatorInExpression = "unknown indicator"
+
+// Is reports whether target is an Error of the same code. An unknown indicator matches
+// ErrUnknownIndicator wherever the request names it; in an expression it also matches
+// ErrBadRequest, as every faulty expression does.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
-	return ok && t.Code == e.Code
+	inExpression := e.Code == CodeBadRequest && e.Detail == UnknownIndicatorInExpression
+	return ok && (t.Code == e.Code || t.Code == CodeUnknownIndicator && inExpression)
 }
 
 // Sentinels, one per code, for errors.Is. They carry no message of their own.
@@ -122,5 +134,5 @@ func AsError(err error) *Error {
 	if err == error(e) {
 		return e
 	}
-	return &Error{Code: e.Code, Message: err.Error(), Detail: e.Detail}
+	return e.WithMessage(err.Error())
 }

@@ -8,7 +8,7 @@ const maxList = 1 << 18
 
 // Query is a read that a Result answers. Each operation of KindQuery has one.
 type Query interface {
-	Message
+	Fetchable
 	// Op returns the operation that asks it.
 	Op() Op
 	// Asked returns which reports it looks at and which values it wants, or nil where the answer

@@ -66,6 +66,10 @@ type Put struct {
 	// client.NewPut sets it, and the client stores those dates on their own days. It does not
 	// travel.
 	Offsets []TimeOffset
+	// GuessedIDs lists those IDs that client.NewPut has derived from the names of fields. The
+	// client replaces them if the table spells them with another case or other underscores. It does
+	// not travel.
+	GuessedIDs []string
 }
 
 // TimeOffset says that a subject's report date or declare date, in UTC seconds, was given on a

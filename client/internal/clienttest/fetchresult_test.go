@@ -24,7 +24,7 @@ func TestDaysFindLocalMidnightsInEveryZone(t *testing.T) {
 		}
 		for _, at := range []time.Time{day, after.Add(-time.Second)} {
 			keys, end := []string{key}, client.EndOfDay(at)
-			for _, q := range []protocol.Message{
+			for _, q := range []protocol.Fetchable{
 				&protocol.Snapshot{Subjects: keys, Timestamp: end}, &protocol.Snapshot{Subjects: keys, View: protocol.View{KnownAt: end}},
 				&protocol.Period{Subjects: keys, Range: protocol.Range{From: client.OnDay(at), To: end}}, &protocol.Screen{Subjects: keys, At: end},
 			} {
@@ -46,7 +46,7 @@ func TestFetchResultHasTotalsAndNotices(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []struct {
-		query           protocol.Message
+		query           protocol.Fetchable
 		rows, total     int
 		more, lookAhead bool
 	}{

@@ -29,7 +29,7 @@ func date(year int, month time.Month, day int) time.Time {
 	return time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
 }
 
-func expectFetched[T any](t *testing.T, c *client.Client, q protocol.Message, want ...T) {
+func expectFetched[T any](t *testing.T, c *client.Client, q protocol.Fetchable, want ...T) {
 	t.Helper()
 	before := protocol.Words(q)
 	got, err := client.Fetch[T](t.Context(), c, q)
@@ -160,7 +160,7 @@ func TestPutStructsKeepsOtherColumns(t *testing.T) {
 		EPSBasic, Q1Audited bool
 	}
 	w, err := client.NewPut("t", []flags{{Filed{Subject: "a", ReportDate: time.Unix(90_000, 0).UTC()}, true, false}})
-	wanted := &protocol.Put{Table: "t", Keep: protocol.Merge, IDs: []string{"eps_basic", "q1_audited"},
+	wanted := &protocol.Put{Table: "t", Keep: protocol.Merge, IDs: []string{"eps_basic", "q1_audited"}, GuessedIDs: []string{"eps_basic", "q1_audited"},
 		Reports: []protocol.Report{{Subject: "a", ReportDate: 90_000, Values: []float64{1, 0}}}}
 	if diff := cmp.Diff(wanted, w); err != nil || diff != "" {
 		t.Error(err, diff)
@@ -218,5 +218,38 @@ func TestMismatchesNameTheFieldAndTheColumn(t *testing.T) {
 		if !errors.Is(err, client.ErrStruct) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
+	}
+}
+
+func TestScanYieldsTheRowsBeforeTheFirstMismatch(t *testing.T) {
+	r := &protocol.Result{IDs: []string{"v", "w"}, Subjects: []*protocol.Subject{{Key: "a"}, {Key: "b"}, {Key: "c"}},
+		Values: []float64{1, 2, 3.5, 4, 5.5, 6}}
+	var rows []struct{ V, W int }
+	var last error
+	for row, err := range client.Scan[struct{ V, W int }](r) {
+		if last = err; err == nil {
+			rows = append(rows, row)
+		}
+	}
+	if len(rows) != 1 || rows[0].V != 1 || rows[0].W != 4 || last == nil || !strings.Contains(last.Error(), `row 1 ("b")`) {
+		t.Errorf("%+v, %v", rows, last)
+	}
+}
+
+func TestFetchedRowsSurviveLaterCalls(t *testing.T) {
+	c := exampleClient(t)
+	fetch := func(keys ...string) []earnings {
+		rows, err := client.Fetch[earnings](t.Context(), c, &protocol.Snapshot{Subjects: keys})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return rows
+	}
+	first := fetch(bothShares[0])[0]
+	for _, other := range fetch(bothShares...) {
+		*other.DeclareDate = time.Time{}
+	}
+	if first.Subject != bothShares[0] || *first.NetProfit != 10 || !first.DeclareDate.Equal(date(2023, 8, 1)) {
+		t.Errorf("the row has changed: %+v", first)
 	}
 }

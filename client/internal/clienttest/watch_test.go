@@ -321,9 +321,7 @@ func TestWatchSkipsNodesWithoutTheFeature(t *testing.T) {
 	nodes.add()
 	c := open(t, optionsOf(nodes.addrs...))
 	watchAll(t, c).expectError(client.StageCheck, protocol.ErrUnsupported)
-	for _, q := range []protocol.Message{&protocol.Screen{At: protocol.At(1)}, recent("a")} {
-		pullFrom(t, c.Watch(t.Context(), q)).expectError(client.StageCheck, protocol.ErrBadRequest)
-	}
+	pullFrom(t, c.Watch(t.Context(), &protocol.Screen{At: protocol.At(1)})).expectError(client.StageCheck, protocol.ErrBadRequest)
 
 	nodes.add(protocol.FeatureWatch)
 	c = open(t, optionsOf(nodes.addrs...))

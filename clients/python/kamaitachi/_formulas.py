@@ -203,7 +203,7 @@ def saved_returns(
     subjects: Optional[Names] = None,
     weight: str = "",
 ) -> Generator[Request[Any], Any, Performance]:
-    """Computes what a saved screen would have earned, as returns does. The dates and the page override its own."""
+    """Computes what a saved screen would have earned, as backtest does. The dates and the page override its own."""
     if math.isnan(cost):
         raise ValueError("cost is NaN: want a fraction such as 0.001")
     seconds = trading_range(dates) if every == TRADING_DAY else _dates(dates, every)

@@ -88,8 +88,8 @@ class BadRequestError(NodeError):
     code = 1
 
 
-class UnknownIndicatorError(NodeError):
-    """The table has no such indicator or field."""
+class UnknownIndicatorError(BadRequestError):
+    """The table has no such indicator or field. Rankings, writes and the expressions of screens all raise it."""
 
     code = 2
 
@@ -196,12 +196,13 @@ class ExpiredError(NodeError):
     code = 20
 
 
-_CLASSES = {kind.code: kind for kind in NodeError.__subclasses__()}
+_CLASSES = {kind.code: kind for kind in (*NodeError.__subclasses__(), UnknownIndicatorError)}
 
 
 def refusal(code: int, message: str, detail: str = "") -> NodeError:
     """Returns the error for what a node answered."""
-    kind = _CLASSES.get(code)
+    in_expression = code == BadRequestError.code and detail == "unknown indicator"
+    kind = UnknownIndicatorError if in_expression else _CLASSES.get(code)
     if kind is None:
         error = NodeError(message or f"code {code}", detail)
         error.code = code

@@ -159,8 +159,12 @@ class Queries(unittest.TestCase):
         with self.assertRaisesRegex(kamaitachi.NotFoundError, "nowhere") as caught:
             self.client.snapshot("assets", topic="nowhere")
         self.assertEqual((caught.exception.code, caught.exception.uncertain), (3, False))
-        with self.assertRaisesRegex(kamaitachi.BadRequestError, "column 1"):
+        with self.assertRaisesRegex(kamaitachi.UnknownIndicatorError, "column 1") as caught:
             self.client.screen("asets > 1")
+        self.assertIsInstance(caught.exception, kamaitachi.BadRequestError)
+        with self.assertRaises(kamaitachi.BadRequestError) as caught:
+            self.client.screen("assets >")
+        self.assertNotIsInstance(caught.exception, kamaitachi.UnknownIndicatorError)
         for wrong in ({"order": "up"}, {"at": "31.12.2015"}, {"at": 20151231}, {"subjects": "a", "tag": "concept"}):
             with self.subTest(wrong), self.assertRaises(ValueError):
                 self.client.snapshot("assets", topic="us_listed", **wrong)

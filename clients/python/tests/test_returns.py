@@ -59,7 +59,8 @@ class Returns(unittest.TestCase):
             self.assertEqual("zero_price" in [notice.code for notice in result.notices], not loss)
 
     def test_weights_and_trading_days(self) -> None:
-        result = self.client.backtest("", MONTHS, "at", table="px", price="close", weight="2 * x - $n", params={"n": 1}, every="trading-day")
+        result = self.client.backtest("", MONTHS, "at", table="px", price="close", weight="2 * x - $n", params={"n": 1},
+                                      every="trading-day")
         self.assertEqual([row["from"].day for row in result.periods], [31, 1, 15, 29])
         self.assertEqual(list(result.holdings["weight"])[:2], [0.75, 0.25])
         self.assertEqual(list(result.days["equity"]), [1, *result.periods["equity"]])

@@ -166,7 +166,7 @@ func (h *history) read(p *Prices) {
 func aboutPrice(err error) error {
 	if e, ok := errors.AsType[*protocol.Error](err); ok &&
 		slices.Contains([]protocol.Code{protocol.CodeBadRequest, protocol.CodeNotFound, protocol.CodeUnknownIndicator}, e.Code) {
-		return protocol.Errorf(e.Code, "price: %s", e.Message)
+		return e.WithMessage("price: " + e.Message)
 	}
 	return err
 }

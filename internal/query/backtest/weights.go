@@ -21,7 +21,7 @@ func (r *run) checkWeight() error {
 	err := r.source.Backtest(&q, new(protocol.ScreenResult), nil, func() error { return nil })
 	if e, ok := errors.AsType[*protocol.Error](err); ok {
 		if cause, ok := strings.CutPrefix(e.Message, "sort key 1: "); ok {
-			return protocol.Errorf(e.Code, "weight: %s", strings.TrimSuffix(cause, ", a text or a date"))
+			return e.WithMessage("weight: " + strings.TrimSuffix(cause, ", a text or a date"))
 		}
 	}
 	return err

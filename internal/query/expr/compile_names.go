@@ -115,5 +115,5 @@ func (c *compiler) unknownNameError(n *node, table Table) error {
 				"found %q, expected %s before this one: a column cannot use itself or a later one", n.name, expected)
 		}
 	}
-	return c.fail(n, ErrName, "found %q, expected %s%s", n.name, expected, suggest.Hint(n.name, slices.Values(names)))
+	return c.fail(n, ErrIndicator, "found %q, expected %s%s", n.name, expected, suggest.Hint(n.name, slices.Values(names)))
 }

@@ -1,6 +1,10 @@
 package expr
 
-import "github.com/kamaitachi/kamaitachi/internal/base/syntax"
+import (
+	"fmt"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
+)
 
 // Error says what is wrong with an expression, and where. The parser and the compiler share it.
 type Error = syntax.Error
@@ -12,3 +16,6 @@ var (
 	ErrType   = syntax.ErrType
 	ErrLimit  = syntax.ErrLimit
 )
+
+// ErrIndicator is the ErrName of a name that is no indicator, formula, attribute or column.
+var ErrIndicator = fmt.Errorf("%w of an indicator", ErrName)

@@ -56,7 +56,8 @@ func testAccess(t *testing.T, prepare func(*clustertest.Cluster)) {
 		write(fmt.Sprintf(`POST rows {"table":%q,"rows":[{"subject":"x","report_date":"2024","v":1},{"subject":"y","report_date":"2024","v":2}]}`, name))
 	}
 	write(`POST tables [{"name":"secret","formulas":[{"id":"hidden1","expression":"v"}],"screens":[{"name":"hidden2"}]},
-{"name":"a","formulas":[{"id":"f","expression":"2 * secret.v"}],"screens":[{"name":"hidden3","where":"secret.v > 0"}]}]`)
+{"name":"a","formulas":[{"id":"f","expression":"2 * secret.v"},{"id":"sma_20","expression":"v"}],
+"screens":[{"name":"hidden3","where":"secret.v > 0"}]}]`)
 
 	for _, front := range [][2]string{{c.Nodes[0].HTTP, c.Nodes[0].Native}, {g.HTTP, g.Native}} {
 		write(`POST tables [{"name":"a","screens":[{"name":"mine","where":"px.v > 0","columns":["f"]}]}]`)
@@ -72,6 +73,15 @@ func testAccess(t *testing.T, prepare func(*clustertest.Cluster)) {
 			if err := sdk.Screen(t.Context(), &q, &r); !errors.Is(err, protocol.ErrForbidden) || !errors.Is(paged, protocol.ErrForbidden) {
 				t.Errorf("%+v: %v; with a cursor: %v", q, err, paged)
 			}
+		}
+		type shouted struct {
+			V float64 `kama:"V"`
+		}
+		if _, err := client.Fetch[shouted](t.Context(), sdk, &protocol.Screen{Table: "a"}); !errors.Is(err, protocol.ErrUnknownIndicator) {
+			t.Errorf("an unknown column: %v", err)
+		}
+		if rows, err := client.Fetch[struct{ SMA20 float64 }](t.Context(), sdk, &protocol.Screen{Table: "a"}); err != nil || len(rows) != 2 {
+			t.Errorf("a field that needs the catalog: %v, %v", rows, err)
 		}
 		ann.want(200, `POST snapshot {"table":"11","ids":"f","subjects":"x","where":"px.v > 0"}`, `"f":2`)
 		ann.want(403, `POST groups {"table":"a","by":"secret.v"}`)

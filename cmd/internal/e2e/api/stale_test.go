@@ -4,6 +4,7 @@ package api_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"os/exec"
 	"strings"
 	"sync"
@@ -85,6 +86,12 @@ func delaysInGo(t *testing.T, sdk *client.Client, table string) map[string]strin
 			check(t, sdk.Query(ctx, q, &r))
 		}
 		got[q.Op().String()] = r.Stale.Code
+	}
+	for _, q := range []protocol.Fetchable{ranking, &screen} {
+		stale := protocol.Staleness{Code: "of an earlier call"}
+		_, err := client.Fetch[struct{ V *float64 }](ctx, sdk, q, client.StaleInto(&stale))
+		check(t, err)
+		got[fmt.Sprintf("Fetch of a %T", q)] = stale.Code
 	}
 	var pipelined sync.WaitGroup
 	results := make([]protocol.Result, 32)

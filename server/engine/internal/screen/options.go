@@ -99,7 +99,7 @@ func parseAge(text string) (expr.Span, error) {
 func renameExpression(err error, oldField, newField string) error {
 	if e, ok := errors.AsType[*protocol.Error](err); ok {
 		if rest, ok := strings.CutPrefix(e.Message, oldField+": "); ok {
-			return protocol.Errorf(e.Code, "%s: %s", newField, rest)
+			return e.WithMessage(newField + ": " + rest)
 		}
 	}
 	return err

@@ -1,0 +1,3 @@
+// Package faketest tests a service against a fake of the SDK, as client/README.md shows. Its tests
+// import no server.
+package faketest
