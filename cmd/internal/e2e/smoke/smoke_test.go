@@ -92,7 +92,7 @@ func checkScenarios(t *testing.T, stage string, c *client.Client, index uint64, 
 	all := []string{"east", "north", "west"}
 	for _, scenario := range []struct {
 		name  string
-		query protocol.Message
+		query protocol.Query
 		want  []report
 	}{
 		{
