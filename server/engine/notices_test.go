@@ -185,6 +185,30 @@ func TestNoticeOfAssumedFiscalYears(t *testing.T) {
 	checkNotices(t, e, []noticeCase{{&protocol.Screen{Where: quarters.Where}, ""}})
 }
 
+// The rule skips a table in which no subject can lack its year end at any date.
+func TestAssumedFiscalYearsAtPastDatesFollowWrites(t *testing.T) {
+	e := openFilings(t, "finance a 2020-09-30 annual 2020-11-01 1 1 1 1", "finance b 2020-12-31 quarter 2021-02-01 1 1 1 1")
+	expect := func(wantByDate map[string]string) {
+		t.Helper()
+		for date, want := range wantByDate {
+			checkNotices(t, e, []noticeCase{{&protocol.Screen{Where: "yoy(equity) > 0", At: protocol.At(day(date)), Fresh: protocol.FreshNone}, want}})
+		}
+	}
+	setYearEnd := func(from protocol.Instant) {
+		update := protocol.SubjectUpdate{Subject: protocol.Subject{Key: "a", FiscalYearEnd: 9}, Set: protocol.FieldFiscalYearEnd, Effective: from}
+		apply(t, e, &protocol.Write{Subjects: &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{update}}})
+	}
+	const assumed = `assumed_fiscal_year 1: the fiscal year of 1 subject, such as "a"`
+	expect(map[string]string{"2020-06-01": "", "2021-03-01": ""})
+	early := protocol.Report{Subject: "a", ReportDate: day("2020-01-31"), Type: "quarter", DeclareDate: protocol.At(day("2020-03-01")), Values: []float64{1, 1, 1, 1}}
+	apply(t, e, &protocol.Write{Put: &protocol.Put{Table: "finance", Reports: []protocol.Report{early}}})
+	expect(map[string]string{"2020-02-01": "", "2020-06-01": assumed, "2021-03-01": ""})
+	setYearEnd(protocol.At(day("2020-07-01")))
+	expect(map[string]string{"2020-06-01": assumed, "2020-08-01": assumed})
+	setYearEnd(protocol.Instant{})
+	expect(map[string]string{"2020-06-01": ""})
+}
+
 // A feed that fails before its first row is the reason why a ranking is empty.
 func TestAnEmptyRankingNamesItsStoppedFeed(t *testing.T) {
 	e := open().(*target)

@@ -26,6 +26,8 @@ type KeyUsage struct {
 	Literal bool
 	// Tables lists the slots of the tables that the call reads, in order of appearance.
 	Tables []int
+	// Sources lists where a computed key can come from. It is nil for a literal key.
+	Sources []KeySource
 
 	// program computes the key.
 	program   *Program
@@ -225,6 +227,11 @@ func (k *keyFinder) walkOf(n *node, ctx keyContext) {
 	if use.err == nil {
 		k.addResult(key, needBoth)
 		use.program = k.finish()
+	}
+	if use.err == nil && !use.Literal {
+		var computed computedKey
+		use.err = k.addSources(&computed, n.computedKey(), KeySource{})
+		use.Sources = computed.sources
 	}
 }
 

@@ -19,6 +19,7 @@ const maxKeys = 1_024
 type keySet struct {
 	subjects []uint32 // in key order, which is the same on all shards
 	tooMany  bool     // there are more than maxKeys keys, known or not, and subjects is nil
+	unknown  bool     // a key names no subject
 }
 
 // keySets remembers the keySet of all subjects for each source, until an attribute changes.
@@ -74,7 +75,9 @@ func collectKeys(rt *Root, source expr.KeySource, holders []uint32) (set keySet)
 			}
 		}
 	}
+	delete(keys, "") // The literal "missing" is no key.
 	set.subjects = appendFound(nil, rt, slices.Sorted(maps.Keys(keys)))
+	set.unknown = len(set.subjects) < len(keys)
 	return set
 }
 
@@ -115,6 +118,16 @@ func appendFound(dst []uint32, rt *Root, keys []string) []uint32 {
 func (r *Root) KeyedSubjects(source expr.KeySource) (subjects []uint32, ok bool) {
 	set := r.dictionaries.keys.of(r, source)
 	return set.subjects, !set.tooMany
+}
+
+// AllKeysName reports whether every key that a source can give in any query names a subject that
+// passes a test. It is false if the keys cannot be listed.
+func (r *Root) AllKeysName(source expr.KeySource, passes func(number uint32) bool) bool {
+	set := r.dictionaries.keys.of(r, source)
+	if source.Origin == expr.FromConstant || set.tooMany || set.unknown {
+		return false
+	}
+	return !slices.ContainsFunc(set.subjects, func(number uint32) bool { return !passes(number) })
 }
 
 // HasOthers reports whether the query has of().

@@ -32,10 +32,13 @@ type Query struct {
 	Grouped bool // it returns groups
 	Panel   bool // it is one date of a panel
 
-	BeforeFresh []uint32        // the subjects that the option fresh has seen
-	AfterFresh  int             // how many of them it has kept
-	FirstFresh  int64           // the earliest day of a report that it keeps
-	Days        [][]pit.Current // of a ranking by day: the candidates of each day; else nil
+	// The subjects that the option fresh has seen are given either as a list or by chunk.
+	BeforeFresh     []uint32
+	RowsBeforeFresh []ChunkRows
+
+	AfterFresh int             // how many of them it has kept
+	FirstFresh int64           // the earliest day of a report that it keeps
+	Days       [][]pit.Current // of a ranking by day: the candidates of each day; else nil
 
 	Reaches []expr.Reach               // its functions over time; nil if no rule needs them
 	Reached *[BeforeAmong + 1][]uint32 // of a panel: the Subjects of all dates from Since on

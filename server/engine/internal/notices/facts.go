@@ -19,6 +19,8 @@ type Chunks interface {
 	HasFact(t *pit.Table, f *Fact) bool
 	// Fact returns a fact of at least some rows; nil = none of them has a current report.
 	Fact(t *pit.Table, f *Fact, of ChunkRows) []float64
+	// MayHave reports whether any series of a table has a trait. It is true if that is not known.
+	MayHave(t *pit.Table, trait *Trait) bool
 	// Texts returns a column of texts, or nil if it is not cached.
 	Texts(chunk int, key expr.TextKey) *expr.TextColumn
 }
@@ -52,6 +54,14 @@ type Fact struct {
 // Indexed reports whether the fact belongs in the time index, whose results may depend only on
 // visible reports.
 func (f *Fact) Indexed(t *pit.Table) bool { return f.costly && (!f.allTypes || t.Filter.Types == nil) }
+
+// Trait is a property of a whole series, which follows from the same inputs as a Fact. Unlike a
+// fact, it does not depend on the query's date. A rule uses it to skip a table in which it could
+// find nothing at any date.
+type Trait struct {
+	Name string // identifies it in caches
+	Of   func(t *pit.Table, number uint32) bool
+}
 
 var (
 	typeFact = &Fact{Name: "report type", Of: func(_ *pit.Table, c pit.Current) float64 { return float64(c.Type()) }}

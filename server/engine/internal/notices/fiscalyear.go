@@ -20,9 +20,12 @@ func countAssumed(a *Audit, use *expr.Usage, t *tableFindings) {
 		}
 		t.assumed++
 	}
-	affects := offQuarterFact
+	affects, trait := offQuarterFact, offQuarterTrait
 	if use.Fiscal {
-		affects = assumedFact
+		affects, trait = assumedFact, assumedTrait
+	}
+	if a.Chunks != nil && !a.Chunks.MayHave(d, trait) {
+		return
 	}
 	if a.hasFact(d, affects, expr.WholeUniverse) {
 		for _, number := range a.having(d, affects, expr.WholeUniverse) {
@@ -40,6 +43,16 @@ func countAssumed(a *Audit, use *expr.Usage, t *tableFindings) {
 		}
 	}
 }
+
+// A subject without one of these traits has the fact of the same name at no date.
+var (
+	assumedTrait = &Trait{Name: "may assume a year end", Of: func(t *pit.Table, number uint32) bool {
+		return t.MayAssumeYearEnd(number, func(int64) bool { return true })
+	}}
+	offQuarterTrait = &Trait{Name: "may assume a year end without a quarter", Of: func(t *pit.Table, number uint32) bool {
+		return t.MayAssumeYearEnd(number, func(date int64) bool { return !inCalendarQuarter(date) })
+	}}
+)
 
 // quarterDates caches inCalendarQuarter. The current reports of a market have few dates, but during
 // a reporting season those dates alternate from subject to subject.

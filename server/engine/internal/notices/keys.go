@@ -88,6 +88,9 @@ func countKeys(a *Audit, use *expr.Usage, _ *tableFindings) {
 
 // inspect adds the subjects for which a call reads nothing.
 func (k *keyFindings) inspect(a *Audit, use *expr.KeyUsage) {
+	if a.Chunks != nil && allKeysHaveReports(a, use) {
+		return
+	}
 	rows := keyRowsOf(a, use.Scope)
 	defer rows.source.End()
 	faults := map[string]string{}
@@ -105,6 +108,24 @@ func (k *keyFindings) inspect(a *Audit, use *expr.KeyUsage) {
 	}))
 }
 
+// allKeysHaveReports reports whether no key that a call can compute has a fault. A large universe
+// has far fewer keys than subjects, so this is cheaper than computing the key of each subject.
+func allKeysHaveReports(a *Audit, use *expr.KeyUsage) bool {
+	for _, source := range use.Sources {
+		if !a.reader.Root.AllKeysName(source, func(number uint32) bool { return hasAnyReport(a, use, number) }) {
+			return false
+		}
+	}
+	return len(use.Sources) > 0
+}
+
+// hasAnyReport reports whether a subject has a report in one of the tables that a call reads. It
+// is true if the call reads no table.
+func hasAnyReport(a *Audit, use *expr.KeyUsage, number uint32) bool {
+	reportsIn := func(slot int) bool { return hasReport(a.reader.Table(slot), number) }
+	return len(use.Tables) == 0 || slices.ContainsFunc(use.Tables, reportsIn)
+}
+
 // keyFault says what is wrong with a key, or returns "". If no subject has the key, a zero byte and
 // the key follow.
 func keyFault(a *Audit, use *expr.KeyUsage, key string) string {
@@ -112,8 +133,7 @@ func keyFault(a *Audit, use *expr.KeyUsage, key string) string {
 	if !exists {
 		return fmt.Sprintf("no subject has the key %.80q; import its reports, or correct the key\x00%s", key, key)
 	}
-	reportsIn := func(slot int) bool { return hasReport(a.reader.Table(slot), number) }
-	if use.Literal || len(use.Tables) == 0 || slices.ContainsFunc(use.Tables, reportsIn) {
+	if use.Literal || hasAnyReport(a, use, number) {
 		return ""
 	}
 	return fmt.Sprintf("on %s, %.80q has no report%s; import its reports, or correct the key",

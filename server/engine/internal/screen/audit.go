@@ -94,16 +94,18 @@ func (a *auditRecord) add(b *subjectBlock, members, passed expr.Bits) {
 
 // keepReports passes the current reports that a block has looked up to the audit, so that the rules
 // need not search for them again. That helps only for a table that bypasses the column cache
-// (admission.go). For other tables, the rules find what they need in the cache.
+// (admission.go). For other tables, the rules find what they need in the cache. The rules need
+// all current reports mainly to count their types, so nothing is kept if there is only one type.
 func (a *auditRecord) keepReports(b *subjectBlock) {
-	if b.Members == (expr.Bits{}) || b.universe.dates.manyDates || !b.universe.dates.caches() {
+	u := b.universe
+	if b.Members == (expr.Bits{}) || u.dates.manyDates || !u.dates.caches() || len(u.Root.Types()) < 2 {
 		return
 	}
 	// The first chunk with members decides for which tables the reports are kept.
 	isFirstChunk := len(a.Rows[expr.WholeUniverse]) == 0
 	if isFirstChunk {
 		for t := range b.Sought {
-			if b.universe.derived.admission.bypassesCache(t) {
+			if u.derived.admission.bypassesCache(t) {
 				a.ExpectReports(t.Slot)
 			}
 		}
@@ -164,7 +166,10 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		Memo:    a.memo,
 	}
 	if fresh := &narrowing.fresh; fresh.program != nil {
-		query.BeforeFresh = fresh.seenNumbers()
+		query.RowsBeforeFresh = fresh.seenRows
+		if len(fresh.seenRows) == 0 {
+			query.BeforeFresh = fresh.seen
+		}
 		query.AfterFresh = fresh.keptCount
 		query.FirstFresh = narrowing.firstFreshDay(&u.reader)
 	}

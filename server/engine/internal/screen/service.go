@@ -29,6 +29,8 @@ type Service struct {
 	keyHints  memoCache[string]
 	// newestDays caches the newest days of tables that took a scan to find.
 	newestDays memoCache[int64]
+	// traits caches whether any series of a table has a trait (audit_facts.go).
+	traits memoCache[bool]
 	// screenCost, panelCost and maxValues are the limits that NewService describes.
 	screenCost int64
 	panelCost  int64
