@@ -14,6 +14,7 @@ import (
 type Authority struct {
 	secrets  secretFile
 	accounts *accounts
+	verified verifiedTokens
 	lines    *throttle.Log // anybody can cause its lines without end
 	followed *auth.FollowedFile
 }
@@ -27,7 +28,11 @@ func Open(file string, limits Limits, log *slog.Logger) (*Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Authority{secrets: secretFile{name: file, log: log}, accounts: accounts, lines: throttle.New(log)}
+	verified, err := newVerifiedTokens()
+	if err != nil {
+		return nil, err
+	}
+	a := &Authority{secrets: secretFile{name: file, log: log}, accounts: accounts, verified: verified, lines: throttle.New(log)}
 	if a.followed, err = auth.Follow(file, a.secrets.load, a.secrets.reportReload); err != nil {
 		return nil, err
 	}

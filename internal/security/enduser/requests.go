@@ -2,6 +2,7 @@ package enduser
 
 import (
 	"bytes"
+	"reflect"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -11,8 +12,11 @@ import (
 const maxMatches = 20
 
 // Same reports whether two messages are equal. It compares encodings, so a field that a later
-// version adds to a message is denied until it is allowed here.
-func Same(a, b protocol.Message) bool { return bytes.Equal(a.AppendTo(nil), b.AppendTo(nil)) }
+// version adds to a message is denied until it is allowed here. Identical messages need no
+// encoding.
+func Same(a, b protocol.Message) bool {
+	return reflect.DeepEqual(a, b) || bytes.Equal(a.AppendTo(nil), b.AppendTo(nil))
+}
 
 // Screen returns the screen to run for a request, or why the user may not send it. The parameters
 // and the sort depend on the definition, so the node that resolves the screen checks them.

@@ -90,13 +90,23 @@ func (u *User) Limits() Limits { return u.authority.accounts.limits }
 
 // Verify returns the user of a token, or an error of protocol.CodeUnauthenticated. It does not
 // wait. It is no method, since package embedding publishes those of Authority.
-func Verify(a *Authority, token string, from auth.Client) (_ *User, err error) {
-	for _, s := range *a.secrets.current.Load() {
+func Verify(a *Authority, token string, from auth.Client) (*User, error) {
+	secrets := *a.secrets.current.Load()
+	u, err := a.verified.userOf(token, secrets, func() (User, error) { return a.parse(token, secrets, from) })
+	if err != nil {
+		return nil, err
+	}
+	u.account = a.accounts.accountOf(u.name)
+	return &u, nil
+}
+
+// parse checks the signature and the claims of a token, and returns its user without an account.
+func (a *Authority) parse(token string, secrets []*secret, from auth.Client) (_ User, err error) {
+	for _, s := range secrets {
 		var c claims
 		if _, err = parser.ParseWithClaims(token, &c, func(*jwt.Token) (any, error) { return s.key, nil }); err == nil {
 			history, _ := c.History.([]any)
-			name := namePrefix + c.Subject
-			return &User{authority: a, name: name, account: a.accounts.accountOf(name), screens: c.Screens, history: history,
+			return User{authority: a, name: namePrefix + c.Subject, screens: c.Screens, history: history,
 				expires: c.ExpiresAt.Time, secret: s}, nil
 		}
 		if !errors.Is(err, jwt.ErrTokenSignatureInvalid) {
@@ -104,14 +114,14 @@ func Verify(a *Authority, token string, from auth.Client) (_ *User, err error) {
 		}
 	}
 	if errors.Is(err, jwt.ErrTokenExpired) { // which is ordinary, and not logged
-		return nil, errExpired
+		return User{}, errExpired
 	}
 	if _, mistyped := errors.AsType[*json.UnmarshalTypeError](err); mistyped {
 		err = errors.New("a claim has the wrong type: sub must be a text, screens a list of texts, and exp a number")
 	}
 	err = publicError(protocol.CodeUnauthenticated, "%.300s", err.Error())
 	a.lines.Warn("token", "audit", "event", "token refused", "client", from.String(), "port", from.Port, "error", err)
-	return nil, err
+	return User{}, err
 }
 
 // Deny logs that the user may not use a route, and returns the error.
