@@ -60,22 +60,45 @@ func (rw *responseWriter) compress(isQuery bool) {
 		rw.stream.compressed = true
 		return
 	}
-	var packed bytes.Buffer
-	_, _ = writeGzip(&packed, bytes.NewReader(rw.out).WriteTo) // a buffer does not fail
-	rw.out = append(rw.out[:0], packed.Bytes()...)
+	rw.out = gzipInPlace(rw.out)
+}
+
+// compressor is the reusable state of gzip, with a buffer for its output.
+type compressor struct {
+	*gzip.Writer
+	packed bytes.Buffer
 }
 
 var compressors = sync.Pool{New: func() any {
 	w, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
-	return w
+	return &compressor{Writer: w}
 }}
+
+// maxKeptPacked is the size of the largest buffer that a pooled compressor keeps, in bytes.
+const maxKeptPacked = 64 << 10
+
+// gzipInPlace compresses a whole body, and returns the result in the memory of the body.
+func gzipInPlace(body []byte) []byte {
+	c := compressors.Get().(*compressor)
+	defer compressors.Put(c)
+	c.packed.Reset()
+	c.Reset(&c.packed)
+	// Writing to a buffer does not fail.
+	_, _ = c.Write(body)
+	_ = c.Close()
+	body = append(body[:0], c.packed.Bytes()...)
+	if c.packed.Cap() > maxKeptPacked {
+		c.packed = bytes.Buffer{}
+	}
+	return body
+}
 
 // writeGzip leaves the stream incomplete after an error, so that the client notices.
 func writeGzip(to io.Writer, write func(io.Writer) (int64, error)) (n int64, err error) {
-	w := compressors.Get().(*gzip.Writer)
+	w := compressors.Get().(*compressor)
 	defer compressors.Put(w)
 	w.Reset(to)
-	if n, err = write(flushing{w}); err != nil {
+	if n, err = write(flushing{w.Writer}); err != nil {
 		return n, err
 	}
 	return n, w.Close()

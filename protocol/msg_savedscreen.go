@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"reflect"
 	"slices"
 	"strconv"
 
@@ -192,7 +193,7 @@ func (s *Screen) override(by *Screen) error {
 	rest.Topic, rest.Subjects, rest.Selection = "", nil, Selection{}
 	rest.Sort, rest.Only, rest.Filters, rest.Select = nil, nil, nil, nil
 	rest.TopPerFirst, rest.TopPerSkips = false, 0
-	if !bytes.Equal(rest.AppendTo(nil), new(Screen).AppendTo(nil)) {
+	if !reflect.ValueOf(&rest).Elem().IsZero() && !bytes.Equal(rest.AppendTo(nil), new(Screen).AppendTo(nil)) {
 		return Errorf(CodeBadRequest,
 			"saved screen %q: only at, known_at, offset, limit, sort, universe and params can be overridden",
 			by.Saved)
@@ -208,6 +209,11 @@ func (s *Screen) override(by *Screen) error {
 	given := by.Params
 	if len(s.Select) > 0 {
 		s.Columns = s.neededColumns()
+	}
+	if given == "" && s.Params == "" {
+		return nil
+	}
+	if len(s.Select) > 0 {
 		given = Params(lex.WithoutUnused(string(given), string(s.Params), Expressions(s)))
 	}
 	s.overrideParams(given)
