@@ -137,7 +137,7 @@ func runForEndUser(r *request, asked *protocol.Backtest, asksForAll bool, result
 	switch rest := result.Kept - max(q.Offset, 0) - rows; {
 	case rest <= 0 || rows == 0:
 	case cursor.Given && cursor.Value == "":
-		user.CountRows(rest / rows) // the node has encoded all further pages
+		user.CountRows(rest / rows) // The node encodes all further pages at once.
 	case !cursor.Given && asksForAll:
 		return response{}, decode.FieldError("limit", "the result has more than the maximum of %d rows; request it in pages, "+
 			"with a cursor or with offset and limit", rows)

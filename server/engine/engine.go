@@ -200,6 +200,9 @@ func Open(st *store.Store, o Options) (*Engine, error) {
 // next. Queries under way finish on the old one. When Swap returns nil the engine no longer uses
 // the old store, and the caller may close it; after an error nothing has changed.
 func (e *Engine) Swap(st *store.Store) error {
+	if e.evictsHistory() {
+		e.cursors.Complete() // Their roots may need the old store.
+	}
 	err := e.load(st)
 	if err == nil {
 		e.calendars.TryJudge(e.calendarTime())

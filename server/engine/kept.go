@@ -141,11 +141,14 @@ func (e *Engine) holdKept(find func(*keptRoots) *keptRoot) (rt *derived.Root, re
 // newKept returns the entry of a root, at whose index the store must be.
 func (e *Engine) newKept(rt *derived.Root) *keptRoot {
 	r := &keptRoot{root: rt, first: rt.Root}
-	if e.historyBytes > 0 || e.heapBytes > 0 {
+	if e.evictsHistory() {
 		r.rows = e.store.Snapshot()
 	}
 	return r
 }
+
+// evictsHistory reports whether a root may have to read series from the store.
+func (e *Engine) evictsHistory() bool { return e.historyBytes > 0 || e.heapBytes > 0 }
 
 // storeRoot makes rt the current root. Whoever sees it can hold it.
 func (e *Engine) storeRoot(rt *derived.Root) {

@@ -16,6 +16,7 @@ import (
 type Reader struct {
 	e      *Engine
 	root   *derived.Root // held by the caller; nil = the newest
+	outset *outset       // the moment as of which screens run on root; nil = the present
 	memory bool
 	quick  bool
 }
@@ -50,6 +51,9 @@ func (r Reader) attempt(ctx context.Context, ask func(rt *derived.Root, sc *scra
 	sc := e.working(ctx, r.memory)
 	sc.quick = r.quick
 	defer e.end(sc)
+	if r.outset != nil {
+		sc.outset = *r.outset
+	}
 	if r.root != nil {
 		err := sc.try(r.root, ask)
 		if errors.Is(err, series.ErrMoved) {

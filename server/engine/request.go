@@ -70,19 +70,6 @@ func (r Reader) Call(ctx context.Context, c operation.Call) (applied uint64, err
 	return *operation.Applied(c.Response), nil
 }
 
-// page opens a cursor on the newest root, or continues one.
-func (r Reader) page(ctx context.Context, q *protocol.Page) (first protocol.PageResult, err error) {
-	user := running.From(ctx).User()
-	if q.Cursor != "" {
-		return r.e.cursors.Page(user, q)
-	}
-	err = r.onOneRoot("cursor", func(r Reader) (err error) {
-		first, err = r.e.cursors.Open(ctx, r.Call, user, q)
-		return err
-	})
-	return first, err
-}
-
 // onOneRoot holds the newest root for a read that must not start again on another.
 func (r Reader) onOneRoot(name string, read func(Reader) error) error {
 	if r.root == nil {
@@ -90,7 +77,11 @@ func (r Reader) onOneRoot(name string, read func(Reader) error) error {
 		defer release()
 		r.root = rt
 	}
-	err := read(r)
+	return heldRootError(name, read(r))
+}
+
+// heldRootError explains the errors of a read that could not start again on another root.
+func heldRootError(name string, err error) error {
 	if _, mixed := errors.AsType[*exchange.VersionError](err); mixed {
 		err = protocol.Errorf(protocol.CodeUnsupported, "%s: it needs an upgraded node of each shard: %v", name, err)
 	} else if errors.Is(err, ErrNotKept) {

@@ -16,26 +16,75 @@ type pager struct {
 	emit func(page protocol.Message) error
 }
 
-// eachPage calls emit with each page of a query, and so at least once. The limit becomes the length
-// of a page, so that a query for all rows is not rejected.
-func eachPage(ctx context.Context, read operation.Handler, request *protocol.Page, emit func(protocol.Message) error) error {
-	query, err := request.Open()
-	if err != nil {
-		return err
-	}
-	p := pager{emit: emit, read: func(response protocol.Message) error {
+func newPager(ctx context.Context, read operation.Handler, op protocol.Op, query protocol.Message, emit func(protocol.Message) error) pager {
+	return pager{emit: emit, read: func(response protocol.Message) error {
 		if err := running.From(ctx).Check(); err != nil {
 			return err
 		}
-		return read.Read(ctx, request.Op, query, response)
+		return read.Read(ctx, op, query, response)
 	}}
+}
+
+// firstPages calls emit with the first page of a screen, or with each page of any other query, and
+// so at least once. It returns the later pages of a screen, or nil if no page remains.
+func firstPages(ctx context.Context, read operation.Handler, request *protocol.Page, emit func(protocol.Message) error) (*laterPages, error) {
+	query, err := request.Open()
+	if err != nil {
+		return nil, err
+	}
+	p := newPager(ctx, read, request.Op, query, emit)
+	q, isScreen := query.(*protocol.Screen)
+	if !isScreen {
+		return nil, p.allPages(request.Op, query)
+	}
+	if err := read.ResolveSaved(ctx, q); err != nil {
+		return nil, err
+	}
+	q.Limit = protocol.PageRows(q.Limit, q.Named())
+	var first protocol.ScreenResult
+	if err := p.read(&first); err != nil {
+		return nil, err
+	}
+	q.Offset = max(q.Offset, 0) + len(first.Rows)
+	if err := emit(&first); err != nil || first.Kept <= q.Offset {
+		return nil, err
+	}
+	delays := slices.DeleteFunc(first.Notices, func(n protocol.Notice) bool { return !isDelay(n) })
+	return &laterPages{query: *q, count: (first.Kept - q.Offset + q.Limit - 1) / q.Limit, delays: delays}, nil
+}
+
+// laterPages describes the pages of a screen that follow its first page. It is immutable.
+type laterPages struct {
+	// query is the request for the second page, in which a saved screen is filled in.
+	query protocol.Screen
+	count int
+	// delays holds the first page's notices about delayed data. They apply to all pages, whatever
+	// has arrived since.
+	delays []protocol.Notice
+}
+
+func isDelay(n protocol.Notice) bool {
+	return n.Code == protocol.NoticeFeedStopped || n.Code == protocol.NoticeDataLate || n.Code == protocol.NoticeNodeBehind
+}
+
+// each calls emit with each of the pages. read must show the data of the first page.
+func (l *laterPages) each(ctx context.Context, read operation.Handler, emit func(protocol.Message) error) error {
+	q := l.query
+	cut := func(r *protocol.ScreenResult, from, to int) *protocol.ScreenResult {
+		page := screenPage(r, from, to)
+		page.Notices = append(slices.DeleteFunc(slices.Clone(r.Notices), isDelay), l.delays...)
+		return page
+	}
+	count := func(r *protocol.ScreenResult) (rows int, more bool) {
+		return len(r.Rows), r.Kept-q.Offset > len(r.Rows)
+	}
+	return inChunks(newPager(ctx, read, protocol.OpScreen, &q, emit), &q.Offset, &q.Limit, cut, count)
+}
+
+// allPages emits each page of a query other than a screen. The limit becomes the length of a page,
+// so that a query for all rows is not rejected.
+func (p pager) allPages(op protocol.Op, query protocol.Message) error {
 	switch q := query.(type) {
-	case *protocol.Screen:
-		if err := read.ResolveSaved(ctx, q); err != nil {
-			return err
-		}
-		q.Limit = protocol.PageRows(q.Limit, q.Named())
-		return inChunks(p, &q.Offset, &q.Limit, screenPage, func(r *protocol.ScreenResult) (int, bool) { return len(r.Rows), r.Kept-max(q.Offset, 0) > len(r.Rows) })
 	case *protocol.Groups:
 		q.Limit = protocol.PageRows(q.Limit, 0)
 		if len(q.Dates) > 0 {
@@ -66,7 +115,7 @@ func eachPage(ctx context.Context, read operation.Handler, request *protocol.Pag
 			return continueAfter(&q.After, q.Limit, r.Values, func(v protocol.ValueCount) string { return v.Value })
 		})
 	}
-	return operation.Unsupported(request.Op)
+	return operation.Unsupported(op)
 }
 
 // offsetAfter returns the offset of the next page, without an overflow.

@@ -1,8 +1,8 @@
 // Package cursor keeps the pages of a result, so that all of them show one applied index.
 //
-// The first request computes the whole result. Its encoded pages are far smaller than the old
-// versions of the data from which they could be computed later, their size is exact, and other
-// shards need to keep nothing.
+// A cursor keeps encoded pages. Their size is exact, it does not grow with later writes, and other
+// shards need to keep nothing. But most readers of a screen never request its second page, so a
+// screen's later pages are deferred where that is safe (deferred.go).
 package cursor
 
 import (
@@ -33,7 +33,8 @@ const (
 // The memory of a cursor and of a page besides their data.
 const cursorBytes, pageBytes = 512, 32
 
-var errExpired = protocol.Errorf(protocol.CodeExpired, "cursor: it has expired, or its node has restarted; request the first page again")
+// ErrExpired is the error of a cursor whose pages are lost.
+var ErrExpired = protocol.Errorf(protocol.CodeExpired, "cursor: it has expired, or its node has restarted; request the first page again")
 
 var errOtherRequest = protocol.Errorf(protocol.CodeBadRequest, "cursor: it belongs to another request; change nothing but the cursor between pages, "+
 	"and request the first page again if a saved screen was redefined")
@@ -50,6 +51,13 @@ type Store struct {
 	users     map[string]*account // by owner.account
 	ofEndUser map[owner][]*list.Element
 	bytes     int
+
+	// deferring lists the cursors with deferred pages, the oldest first.
+	deferring list.List
+	// watching is set while a call of checkSnapshots is scheduled or running.
+	watching bool
+	// overdrawn is set while the snapshots of these cursors take too much memory.
+	overdrawn bool
 }
 
 // account has the cursors of a user, the least recently used first.
@@ -79,6 +87,8 @@ type cursor struct {
 	pages        [][]byte
 	bytes        int
 	opened, used time.Time
+	// deferred is nil if pages has all pages. Otherwise pages has only the first page.
+	deferred *deferral
 }
 
 func digest(q *protocol.Page) [sha256.Size]byte {
@@ -90,38 +100,78 @@ func (c *cursor) page(n int) protocol.PageResult {
 	if c.op == protocol.OpScreen {
 		r.Op = c.op
 	}
-	if n+1 < len(c.pages) {
+	if n+1 < len(c.pages) || c.deferred != nil {
 		r.Next = c.id + "-" + strconv.Itoa(n+1)
 	}
 	return r
 }
 
-// Open computes a result with read, which must stay at one index, and returns its first page.
-func (s *Store) Open(ctx context.Context, read operation.Handler, user string, q *protocol.Page) (protocol.PageResult, error) {
-	c := &cursor{id: rand.Text(), owner: owner{user, strings.Clone(q.EndUser)}, op: q.Op, request: digest(q), bytes: cursorBytes + len(q.EndUser)}
-	err := eachPage(ctx, read, q, func(response protocol.Message) error {
-		page := bytes.Clone(response.AppendTo(nil))
-		c.applied, c.pages, c.bytes = *operation.Applied(response), append(c.pages, page), c.bytes+cap(page)+pageBytes
-		if limit := s.MaxBytes / 2; c.bytes > limit && len(c.pages) > 1 {
-			return protocol.Errorf(protocol.CodeTooLarge, "cursor: the whole result exceeds %d bytes; request fewer subjects or columns", limit)
-		}
-		return running.From(ctx).Hold(running.Pages, c.bytes)
+// Open computes the first page of a result from data, which it releases when it needs it no longer.
+func (s *Store) Open(ctx context.Context, data Snapshot, user string, q *protocol.Page) (protocol.PageResult, error) {
+	c := &cursor{id: rand.Text(), owner: owner{user, strings.Clone(q.EndUser)}, op: q.Op, request: digest(q)}
+	pages := encodedPages{bytes: cursorBytes + len(q.EndUser), limit: s.MaxBytes / 2, query: running.From(ctx)}
+	later, err := firstPages(ctx, data.Call, q, func(response protocol.Message) error {
+		c.applied = *operation.Applied(response)
+		return pages.add(response)
 	})
+	if later != nil {
+		c.deferred = s.mayDefer(data, later, pages.bytes, len(q.Query)+later.count*pages.sizeOf(0))
+	}
+	if c.deferred == nil {
+		defer data.Release()
+	}
+	if later != nil && c.deferred == nil {
+		err = later.each(ctx, data.Call, pages.add)
+	}
 	if err != nil {
 		return protocol.PageResult{}, err
 	}
-	if len(c.pages) > 1 {
+	c.pages, c.bytes = pages.list, pages.bytes
+	first := c.page(0)
+	if first.Next != "" {
 		s.add(c, max(q.MaxCursors, 1))
 	}
-	return c.page(0), nil
+	return first, nil
+}
+
+// encodedPages collects the pages of a cursor.
+type encodedPages struct {
+	list [][]byte
+	// bytes is the memory of the cursor, which may exceed limit only if it has a single page.
+	bytes, limit int
+	query        *running.Query
+}
+
+func (e *encodedPages) sizeOf(page int) int { return cap(e.list[page]) + pageBytes }
+
+func (e *encodedPages) add(response protocol.Message) error {
+	e.list = append(e.list, bytes.Clone(response.AppendTo(nil)))
+	e.bytes += e.sizeOf(len(e.list) - 1)
+	if e.bytes > e.limit && len(e.list) > 1 {
+		return protocol.Errorf(protocol.CodeTooLarge, "cursor: the whole result exceeds %d bytes; request fewer subjects or columns", e.limit)
+	}
+	return e.query.Hold(running.Pages, e.bytes)
 }
 
 // Page returns the page of q.Cursor, which may be requested again. Its Result must not be changed.
-func (s *Store) Page(user string, q *protocol.Page) (r protocol.PageResult, _ error) {
+func (s *Store) Page(ctx context.Context, user string, q *protocol.Page) (protocol.PageResult, error) {
+	page, incomplete, err := s.find(user, q)
+	if incomplete == nil {
+		return page, err
+	}
+	if err := s.complete(ctx, incomplete); err != nil {
+		return page, err
+	}
+	page, _, err = s.find(user, q)
+	return page, err
+}
+
+// find returns the page of q.Cursor, or else its cursor if that has deferred the page.
+func (s *Store) find(user string, q *protocol.Page) (r protocol.PageResult, incomplete *cursor, _ error) {
 	id, number, _ := strings.Cut(q.Cursor, "-")
 	n, err := strconv.Atoi(number)
 	if err != nil || n < 1 {
-		return r, ErrMalformed
+		return r, nil, ErrMalformed
 	}
 	request := digest(q)
 	s.mu.Lock()
@@ -129,27 +179,29 @@ func (s *Store) Page(user string, q *protocol.Page) (r protocol.PageResult, _ er
 	s.expire()
 	e := s.byID[id]
 	if e == nil {
-		return r, errExpired
+		return r, nil, ErrExpired
 	}
 	c := e.Value.(*cursor)
 	switch {
 	case time.Since(c.opened) > maxAge:
 		s.remove(e)
-		return r, errExpired
+		return r, nil, ErrExpired
 	case c.owner != owner{user, q.EndUser}:
-		return r, protocol.Errorf(protocol.CodeForbidden, "cursor: it belongs to another user")
+		return r, nil, protocol.Errorf(protocol.CodeForbidden, "cursor: it belongs to another user")
 	case c.request != request:
-		return r, errOtherRequest
-	case n >= len(c.pages):
-		return r, ErrMalformed
+		return r, nil, errOtherRequest
+	case n >= len(c.pages) && c.deferred == nil:
+		return r, nil, ErrMalformed
 	}
 	s.users[c.owner.account()].cursors.MoveToBack(e)
 	c.used = time.Now()
-	return c.page(n), nil
+	if c.deferred != nil {
+		return r, c, nil
+	}
+	return c.page(n), nil, nil
 }
 
-// add makes room at the expense of the user who has most. An end user keeps at most
-// maxOwn cursors.
+// add stores a new cursor. An end user keeps at most maxOwn cursors.
 func (s *Store) add(c *cursor, maxOwn int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -159,10 +211,10 @@ func (s *Store) add(c *cursor, maxOwn int) {
 	for len(s.ofEndUser[c.owner]) >= maxOwn {
 		s.remove(slices.MinFunc(s.ofEndUser[c.owner], func(a, b *list.Element) int { return a.Value.(*cursor).used.Compare(b.Value.(*cursor).used) }))
 	}
-	for s.bytes+c.bytes > s.MaxBytes {
-		largest := slices.MaxFunc(slices.Collect(maps.Values(s.users)), func(a, b *account) int { return a.bytes - b.bytes })
-		s.remove(largest.cursors.Front())
+	if c.deferred != nil {
+		s.beginDeferring(c)
 	}
+	s.makeRoom(c.bytes)
 	a := cmp.Or(s.users[c.owner.account()], new(account))
 	c.opened, c.used = time.Now(), time.Now()
 	s.users[c.owner.account()], s.byID[c.id], a.bytes, s.bytes = a, a.cursors.PushBack(c), a.bytes+c.bytes, s.bytes+c.bytes
@@ -171,8 +223,17 @@ func (s *Store) add(c *cursor, maxOwn int) {
 	}
 }
 
+// makeRoom frees memory for so many more bytes, at the expense of the user who has most.
+func (s *Store) makeRoom(size int) {
+	for s.bytes+size > s.MaxBytes {
+		largest := slices.MaxFunc(slices.Collect(maps.Values(s.users)), func(a, b *account) int { return a.bytes - b.bytes })
+		s.remove(largest.cursors.Front())
+	}
+}
+
 func (s *Store) remove(e *list.Element) {
 	c := e.Value.(*cursor)
+	s.endDeferring(c)
 	a := s.users[c.owner.account()]
 	a.cursors.Remove(e)
 	delete(s.byID, c.id)

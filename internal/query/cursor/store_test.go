@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -26,13 +27,37 @@ func rows(n int) operation.Handler {
 	}
 }
 
+// snapshot counts the rows that were computed from it.
+type snapshot struct {
+	read     operation.Handler
+	lasts    bool
+	retained atomic.Int64
+	computed atomic.Int64
+	released atomic.Int64
+}
+
+func lasting(n int) *snapshot { return &snapshot{read: rows(n), lasts: true} }
+
+func (s *snapshot) Lasts() bool              { return s.lasts }
+func (s *snapshot) BytesBeyond(Snapshot) int { return int(s.retained.Load()) }
+func (s *snapshot) Release()                 { s.released.Add(1) }
+
+func (s *snapshot) Call(ctx context.Context, c operation.Call) (uint64, error) {
+	applied, err := s.read(ctx, c)
+	if s.released.Load() != 0 {
+		return 0, errors.New("the snapshot was read after its release")
+	}
+	s.computed.Add(int64(len(c.Response.(*protocol.ScreenResult).Rows)))
+	return applied, err
+}
+
 func request(cursor string) *protocol.Page {
 	return &protocol.Page{Op: protocol.OpScreen, Query: (&protocol.Screen{Limit: 7}).AppendTo(nil), Cursor: cursor}
 }
 
 func TestPagesContinueAcrossChunks(t *testing.T) {
 	s, seen := Store{MaxBytes: 1 << 20}, 0
-	for page, err := s.Open(t.Context(), rows(12_345), "", request("")); ; page, err = s.Page("", request(page.Next)) {
+	for page, err := s.Open(t.Context(), lasting(12_345), "", request("")); ; page, err = s.Page(t.Context(), "", request(page.Next)) {
 		var r protocol.ScreenResult
 		if err != nil || r.Decode(page.Result) != nil || len(r.Rows) != min(7, 12_345-seen) || r.Rows[0].Subject != fmt.Sprint(seen) {
 			t.Fatalf("after %d rows: %v (%v)", seen, r.Rows, err)
@@ -47,7 +72,7 @@ func TestCursorsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := Store{MaxBytes: 20_000}
 		open := func(user string) string {
-			page, err := s.Open(t.Context(), rows(100), user, request(""))
+			page, err := s.Open(t.Context(), lasting(100), user, request(""))
 			if _, size := s.Counts(); err != nil || size > s.MaxBytes {
 				t.Fatalf("%d bytes (%v)", size, err)
 			}
@@ -55,7 +80,7 @@ func TestCursorsAreBounded(t *testing.T) {
 		}
 		want := func(user, cursor string, want error) {
 			t.Helper()
-			if _, err := s.Page(user, request(cursor)); !errors.Is(err, want) {
+			if _, err := s.Page(t.Context(), user, request(cursor)); !errors.Is(err, want) {
 				t.Fatalf("%v, want %v", err, want)
 			}
 		}
@@ -74,7 +99,7 @@ func TestCursorsAreBounded(t *testing.T) {
 		want("ann", idle, protocol.ErrExpired)
 		time.Sleep(time.Second)
 		want("ann", modest, protocol.ErrExpired)
-		_, err := s.Open(t.Context(), rows(2_000), "ann", request(""))
+		_, err := s.Open(t.Context(), lasting(2_000), "ann", request(""))
 		if n, size := s.Counts(); !errors.Is(err, protocol.ErrTooLarge) || n+size != 0 {
 			t.Errorf("%d cursors of %d bytes remain after %v", n, size, err)
 		}
