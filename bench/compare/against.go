@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,19 +13,13 @@ const otherSuffix = " (other build)"
 // againstKey is the key of the ratio between the two builds.
 const againstKey = "against"
 
-// The releases against which floors are set. A floor keeps its release, so that small losses do not
-// add up.
-const (
-	baseRelease = "0.2.0"
-	release030  = "0.3.0"
-	release040  = "0.4.0"
-	release050  = "0.5.0"
-	release060  = "0.6.0"
-)
+const release060 = "0.6.0"
 
-// defaultsFloor limits what the default limits of age and knowledge may cost. Release 0.6.0 has
-// none.
-var defaultsFloor = ratio{release: release060, of: serverCPU, floor: 1.1, aim: 1}
+// baseRelease is the release against which all floors are set, so that a run builds only one.
+const baseRelease = release060
+
+// noWorse returns the ratio to baseRelease that guards a metric against regressions.
+func noWorse(of metric) ratio { return ratio{of: of, floor: 1.1, aim: 1} }
 
 // openOther opens the lab of Options.Against, which closes with l, and returns that build's
 // version.
@@ -69,7 +62,7 @@ func (b *benchmark) planned(l *lab) *benchmark {
 	p.ratios = slices.Clone(b.ratios)
 	if b.hasTwin(l.other) {
 		twin := otherBuild{b.sides[0]}
-		builds := b.ratioTo(l.other)
+		builds := b.ratioToOther()
 		builds.key, builds.peers = againstKey, []string{twin.label()}
 		p.sides = []side{b.sides[0], twin}
 		if l.o.Floors {
@@ -81,9 +74,9 @@ func (b *benchmark) planned(l *lab) *benchmark {
 	}
 	for i := range p.ratios {
 		r := &p.ratios[i]
-		if release := cmp.Or(r.release, baseRelease); r.comparesBuilds() && r.floor != 0 && l.other != nil && l.other.release != release {
+		if r.comparesBuilds() && r.floor != 0 && l.other != nil && l.other.release != baseRelease {
 			r.floor, r.aim = 0, 0
-			r.unjudged = "not judged: the floor is against release " + release + ", and the other build is " + l.other.release
+			r.unjudged = "not judged: the floor is against release " + baseRelease + ", and the other build is " + l.other.release
 		}
 	}
 	return &p
@@ -93,28 +86,23 @@ func (b *benchmark) planned(l *lab) *benchmark {
 // build, that side shows that a floor was not judged.
 func (b *benchmark) hasTwin(other *lab) bool {
 	if b.alone {
-		return b.builds.release != "" && (other == nil || other.release == b.builds.release)
+		return b.hasFloor() && (other == nil || other.release == baseRelease)
 	}
 	return other != nil || b.hasFloor() || len(b.ratios) == 0
 }
 
 func (r *ratio) comparesBuilds() bool { return strings.HasSuffix(r.peers[0], otherSuffix) }
 
-// ratioTo selects the metric and the targets of the ratio to another build, which may be nil.
-func (b *benchmark) ratioTo(other *lab) ratio {
-	switch {
-	case b.laterBuilds.release != "" && other != nil && other.release == b.laterBuilds.release:
-		return b.laterBuilds
-	case b.builds.release != "" && (b.floor == 0 || other != nil && other.release == b.builds.release):
+// ratioToOther selects the metric and the targets of the ratio to another build.
+func (b *benchmark) ratioToOther() ratio {
+	if b.builds.of.take != nil {
 		return b.builds
-	case b.floor != 0:
-		return ratio{of: serverCPU, floor: b.floor}
 	}
 	return ratio{of: b.ratios[0].of}
 }
 
 // hasFloor reports whether Options.Floors can run the benchmark.
-func (b *benchmark) hasFloor() bool { return b.floor != 0 || b.builds.floor != 0 }
+func (b *benchmark) hasFloor() bool { return b.builds.floor != 0 }
 
 // otherBuild is a side whose programs are those of Options.Against. The load generator stays that
 // of this build.

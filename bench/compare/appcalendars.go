@@ -29,16 +29,12 @@ func (a *appMarket) calendarOf(e *generator.Exchange) protocol.Calendar {
 	return c
 }
 
-// withCalendars returns a side on a node whose prices have a calendar for each exchange. A release
-// that has no calendars runs the same load without them.
+// withCalendars returns a side on a node whose prices have a calendar for each exchange.
 func withCalendars(open func(context.Context, *trial, *appNode) (meter, error)) side {
 	return sideFunc{subject, func(ctx context.Context, t *trial) (meter, error) {
 		n, err := t.startApp(ctx, &t.ends, appSpec{subjects: t.o.Subjects}, "")
 		if err != nil {
 			return nil, err
-		}
-		if t.release != "" && t.release <= release040 {
-			return open(ctx, t, n)
 		}
 		prices := protocol.Table{Name: "px"}
 		for _, e := range n.data.Exchanges {

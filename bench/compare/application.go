@@ -28,19 +28,19 @@ var applicationSuite = []*benchmark{
 		cached: "ours: columns; peer: the newest values of the formulas",
 		sides:  append([]side{sideFunc{subject, savedScreener.open}}, savedScreener.libraries()...),
 		ratios: []ratio{againstPolars, againstNumPy},
-		builds: cpuOf040(0.2, 0),
+		builds: noWorse(serverCPU),
 	},
 	{
 		name: "app-sectors", what: "P/E and market value in dollars, in three sectors, with fresh",
 		cached: "columns",
 		sides:  []side{sideFunc{subject, sectorScreen.open}},
-		builds: cpuOf040(0.4, 0.1),
+		builds: noWorse(serverCPU),
 	},
 	{
 		name: "app-watch", what: "the screener watched with each user's own max_pe, per user and tick",
 		cached: "the pages from before the tick",
 		sides:  []side{sideFunc{subject, openWatchedScreeners}},
-		builds: cpuOf040(0.1, 0.03), // 10,000 users on a core that serves 300 with release 0.4.0
+		builds: noWorse(serverCPU),
 	},
 	{
 		name: "app-repeated", what: "the same saved screen again, with the tokens of end users", alone: true,
@@ -62,14 +62,17 @@ var applicationSuite = []*benchmark{
 		name: "app-past", what: "P/E and market value at a new past date each time",
 		cached: "both: ttm per report; ours: time index; peer: prices by day, days of validity",
 		sides:  append([]side{sideFunc{subject, pastValueScreen.open}}, pastValueScreen.libraries()...),
-		ratios: []ratio{{key: "polars", of: serverCPU, peers: againstPolars.peers, aim: 0.5}, {key: "numpy", of: serverCPU, peers: againstNumPy.peers}},
-		builds: cpuOf040(0.7, 0),
+		ratios: []ratio{
+			{key: "polars", of: serverCPU, peers: againstPolars.peers, floor: 1, aim: 0.5},
+			{key: "numpy", of: serverCPU, peers: againstNumPy.peers},
+		},
+		builds: noWorse(serverCPU),
 	},
 	{
 		name: "app-variety", what: "new dates, with filters chosen among 28 indicators and 8 yoy",
 		cached: "as much of the time index as fits",
 		sides:  []side{sideFunc{subject, variedScreen.open}},
-		builds: cpuOf040(0.25, 0.1),
+		builds: noWorse(serverCPU),
 	},
 	{
 		name: "app-scale", what: "new dates with yoy and ttm on 50,000 stocks, per 5,000 stocks", alone: true, rounds: DefaultLargeRounds,
@@ -96,32 +99,26 @@ var applicationSuite = []*benchmark{
 		rounds: 9, // the compactions of a round vary
 		cached: nothingCached,
 		sides:  []side{sideFunc{subject, openAppImport}},
-		builds: ratio{release: release040, of: totalCPU, floor: 1.1, aim: 1},
-		// The checks of the library's figures follow an import since release 0.6.0.
-		laterBuilds: ratio{release: release050, of: totalCPU, floor: 1.15, aim: 1},
+		builds: noWorse(totalCPU),
 	},
 	{
 		name: "app-calendars-tick", what: "a tick of all stocks, with a calendar for each of three exchanges",
 		cached: nothingCached,
 		sides:  []side{withCalendars(openStockTicks)},
-		builds: cpuOf040(1.1, 1),
+		builds: noWorse(serverCPU),
 	},
 	{
 		name: "app-calendars-ranking", what: "scenario 3 over HTTP, with a calendar for each of three exchanges",
 		cached: "sort order",
 		sides:  []side{withCalendars(openListRankings)},
-		builds: cpuOf040(1.1, 1),
+		builds: noWorse(serverCPU),
 	},
 	{
 		name: "app-memory", what: "a node's RSS after the loads of app-screener, app-sectors and app-watch", rounds: DefaultLargeRounds,
 		cached: "what those loads left",
 		sides:  []side{sideFunc{subject, openAppMemory}},
-		builds: ratio{release: release040, of: size, floor: 1.25, aim: 1},
+		builds: noWorse(size),
 	},
-}
-
-func cpuOf040(floor, aim float64) ratio {
-	return ratio{release: release040, of: serverCPU, floor: floor, aim: aim}
 }
 
 func afterTickBenchmark(name, formula, title string) *benchmark {
@@ -130,13 +127,14 @@ func afterTickBenchmark(name, formula, title string) *benchmark {
 		cached: "what the screen before the tick left",
 		sides:  []side{screensAfterTicks(subject, formula), screensAfterTicks(byPELabel, "pe")},
 		ratios: []ratio{{key: "pe", of: serverCPU, peers: []string{byPELabel}, aim: 2}},
-		builds: cpuOf040(0.5, 0),
+		builds: noWorse(serverCPU),
 	}
 }
 
 const (
 	screenRoute = "/api/v2/screen"
 	periodRoute = "/api/v2/period"
+	rowsRoute   = "/api/v2/rows"
 )
 
 var (
@@ -152,16 +150,19 @@ var (
 		return valueFields(rnd, fmt.Sprintf(more, upToTwice(rnd, 1e8))) + `,"fresh":"10d"`
 	}}
 	pastValueScreen = appScreen{
-		columns: valueColumns, past: true, warmup: 60,
+		columns: valueColumns, past: true, warmup: 60, firstFreshDay: (*appMarket).firstFreshDay,
 		fields: func(rnd *rand.Rand) string { return valueFields(rnd, "") },
 		call: func(rnd *rand.Rand, day int64) string {
 			return fmt.Sprintf(`@["value",{"pe":%s,"cap":%s,"day":%d}]`, upToTwice(rnd, 20), upToTwice(rnd, 1e8), day)
 		},
 	}
-	variedScreen = appScreen{columns: statementColumns, past: true, warmup: 400, fields: func(rnd *rand.Rand) string {
-		return statementFields(rnd, fmt.Sprintf("indicator_%03d > %s and indicator_%03d > %s and yoy(indicator_%03d) > %s",
-			7+rnd.IntN(24), upToTwice(rnd, 1e6), 7+rnd.IntN(24), upToTwice(rnd, 1e6), 7+rnd.IntN(8), upToTwice(rnd, -0.1)))
-	}}
+	variedScreen = appScreen{
+		columns: statementColumns, past: true, warmup: 400, firstFreshDay: (*appMarket).firstFreshStatement,
+		fields: func(rnd *rand.Rand) string {
+			return statementFields(rnd, fmt.Sprintf("indicator_%03d > %s and indicator_%03d > %s and yoy(indicator_%03d) > %s",
+				7+rnd.IntN(24), upToTwice(rnd, 1e6), 7+rnd.IntN(24), upToTwice(rnd, 1e6), 7+rnd.IntN(8), upToTwice(rnd, -0.1)))
+		},
+	}
 	growthScreen = appScreen{columns: statementColumns, past: true, warmup: 40, fields: func(rnd *rand.Rand) string {
 		return statementFields(rnd, fmt.Sprintf("yoy(revenue) > %s and ttm(profit) > %s", upToTwice(rnd, -0.1), upToTwice(rnd, 1e6)))
 	}}
@@ -185,8 +186,8 @@ func valueFields(rnd *rand.Rand, more string) string {
 }
 
 func statementFields(rnd *rand.Rand, more string) string {
-	return fmt.Sprintf(`"table":"finance","where":"revenue > %s and assets < %s and equity > %s and %s",`+
-		`"columns":[{"as":"roe","of":"profit / equity"},"revenue"],"sort":[{"of":"roe"}]`,
+	return fmt.Sprintf(`"table":"finance","where":"ttm(revenue) > %s and assets < %s and equity > %s and %s",`+
+		`"columns":[{"as":"roe","of":"ttm(profit) / equity"},"revenue"],"sort":[{"of":"roe"}]`,
 		upToTwice(rnd, 1e7), upToTwice(rnd, 1e11), upToTwice(rnd, 1e7), more)
 }
 

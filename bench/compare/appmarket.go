@@ -52,6 +52,8 @@ type appMarket struct {
 	subjectFiles []string
 	tables       []string
 	live         []liveStock
+	// firstDeclared has the first declare date of any statement, by report date.
+	firstDeclared map[int64]int64
 }
 
 // liveStock is a stock that is neither delisted nor halted, with its last bar.
@@ -89,17 +91,24 @@ func writeAppMarket(dir string, o generator.RealisticOptions, statementsOnly boo
 	if a.Realistic, err = generator.NewRealistic(o); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(a.WriteFiles(a.dir, files...), os.WriteFile(a.file("application.yaml"), applicationCatalog, 0o600)); err != nil {
+	if err := errors.Join(a.WriteFiles(a.dir, files...), a.writeCatalogs(applicationCatalog, "where:", o.To.Seconds)); err != nil {
 		return nil, err
 	}
 	if !statementsOnly {
-		a.findLive()
+		a.survey()
 	}
 	return a, nil
 }
 
-func (a *appMarket) findLive() {
+// survey finds the live stocks and the first declare dates.
+func (a *appMarket) survey() {
+	a.firstDeclared = map[int64]int64{}
 	for c := range a.Companies() {
+		for _, s := range c.Statements {
+			if first, ok := a.firstDeclared[s.End]; !ok || s.Declared < first {
+				a.firstDeclared[s.End] = s.Declared
+			}
+		}
 		last := c.Bars[len(c.Bars)-1]
 		if !slices.ContainsFunc(a.Days, func(day int64) bool { return day > last.Day && c.Exchange.IsOpen(day) }) {
 			a.live = append(a.live, liveStock{c.Key, last})
@@ -111,6 +120,23 @@ func (a *appMarket) file(name string) string { return filepath.Join(a.dir, name)
 
 func (a *appMarket) pastDates() dateSpan {
 	return dateSpan{first: a.LastDay()/protocol.SecondsPerDay - appPastDays, days: appPastDays}
+}
+
+// firstFreshDay returns the earliest day of a bar that is not overdue on a day, in seconds.
+func (a *appMarket) firstFreshDay(day int64) int64 {
+	after, _ := slices.BinarySearch(a.Days, day+1)
+	return a.Days[max(after-1, 0)] - overdueDays*protocol.SecondsPerDay
+}
+
+// firstFreshStatement is firstFreshDay for the statements that were known on a day.
+func (a *appMarket) firstFreshStatement(day int64) int64 {
+	newest := int64(0)
+	for date, declared := range a.firstDeclared {
+		if declared <= day {
+			newest = max(newest, date)
+		}
+	}
+	return newest - overdueStatementDays*protocol.SecondsPerDay
 }
 
 // someStocks returns n distinct live stocks. The smallest market has over 90.
@@ -136,7 +162,7 @@ func (l *lab) importApp(ctx context.Context, spec appSpec, a *appMarket) (string
 		return dir, nil
 	}
 	dir, application := l.newDir("market"), "application.yaml"
-	if spec.day && l.release != "" && l.release <= release060 {
+	if l.keepsOverdue() {
 		application = freshCatalogFile
 	}
 	if err := l.applyCatalogs(ctx, dir, a.file("catalog.yaml"), a.file(application)); err != nil {
@@ -178,6 +204,8 @@ type appNode struct {
 	data  *appMarket
 	web   webClient
 	index uint64 // of the last quotes
+	// keepsOverdue is set if requests must spell out the default limits of age.
+	keepsOverdue bool
 }
 
 // startApp starts a node on a copy of a market. The other arguments are those of startNode and
@@ -203,7 +231,7 @@ func (l *lab) startApp(ctx context.Context, ends *[]func() error, spec appSpec, 
 	}
 	web := l.web(n.Addrs["http"])
 	web.token = token
-	return &appNode{node: n, data: a, web: web}, n.awaitIdle(ctx)
+	return &appNode{node: n, data: a, web: web, keepsOverdue: l.keepsOverdue()}, n.awaitIdle(ctx)
 }
 
 // renewClient gives a node that outlives a benchmark a client whose connections close with the

@@ -72,10 +72,11 @@ func (a *appMarket) writePeerFiles() error {
 	filed := bytes.NewBufferString("stock,known,eps,shares\n")
 	dates, stock := a.pastDates(), 0
 	for c := range a.Companies() {
-		writeNewest(newest, c, a.LastDay())
+		a.writeNewest(newest, c)
 		for day := dates.first; day < dates.first+dates.days; day++ {
 			last := generator.Bar{Close: protocol.Missing, SplitFactor: 1}
-			if bars := c.BarsUntil(day * protocol.SecondsPerDay); len(bars) > 0 {
+			bars := c.BarsUntil(day * protocol.SecondsPerDay)
+			if len(bars) > 0 && bars[len(bars)-1].Day >= a.firstFreshDay(day*protocol.SecondsPerDay) {
 				last = bars[len(bars)-1]
 			}
 			fmt.Fprintf(closes, "%d,%s,%v\n", day, valueText(last.Close), last.SplitFactor)
@@ -90,12 +91,18 @@ func (a *appMarket) writePeerFiles() error {
 		os.WriteFile(a.file("filed.csv"), filed.Bytes(), 0o600))
 }
 
-func writeNewest(w *bytes.Buffer, c *generator.Company, day int64) {
-	last, before, f := &c.Bars[len(c.Bars)-1], &c.Bars[len(c.Bars)-2], c.FiguresOn(day)
+// writeNewest writes the row of a stock. Like a screen, the peers leave out an overdue stock, so
+// its row has no values.
+func (a *appMarket) writeNewest(w *bytes.Buffer, c *generator.Company) {
+	last, before, f := &c.Bars[len(c.Bars)-1], &c.Bars[len(c.Bars)-2], c.FiguresOn(a.LastDay())
 	fmt.Fprintf(w, "%s,%s,", c.Key, c.Sector)
+	isOverdue := last.Day < a.firstFreshDay(a.LastDay())
 	for _, v := range []float64{last.Close, last.Close/before.AdjustedClose(last) - 1, last.Close / f.Trailing.EPS, last.Close * f.Shares,
 		(f.Trailing.Revenue - f.YearBefore.Revenue) / f.YearBefore.Revenue} {
-		w.WriteString(valueText(v) + ",")
+		if !isOverdue {
+			w.WriteString(valueText(v))
+		}
+		w.WriteString(",")
 	}
 	fmt.Fprintln(w, times.Format(last.Day))
 }

@@ -14,12 +14,8 @@ type benchmark struct {
 	cached string // what each side has computed before a request arrives
 	sides  []side // the first one is the subject: this build, in the situation of interest
 	ratios []ratio
-	// floor limits the subject's CPU time, as a multiple of that of baseRelease; 0 = no limit.
-	floor float64
-	// builds is the ratio to a later release, without key and peers; zero = none.
+	// builds is the ratio to baseRelease, without key and peers; zero = none.
 	builds ratio
-	// laterBuilds takes the place of builds if the other build is its release; zero = none.
-	laterBuilds ratio
 	// parts splits each round into this many shorter ones; 0 = 1. The speed of a shared machine
 	// changes within seconds, and short rounds in alternation are affected alike.
 	parts int
@@ -29,18 +25,11 @@ type benchmark struct {
 	once time.Duration
 	// pinned gives the load generator one core and the servers another.
 	pinned bool
-	// alone leaves out Options.Against, unless that is the release of builds: release 0.1.0 cannot
-	// run the benchmark, or not in time.
+	// alone leaves out Options.Against, unless that is baseRelease and builds has a floor. Older
+	// releases cannot run the benchmark, or not in time.
 	alone bool
 	quick bool // part of a run with Options.Quick
 }
-
-// Floors of the standard suite: CPU time as a multiple of that of baseRelease.
-const (
-	readFloor   = 1.1
-	screenFloor = 1.2
-	writeFloor  = 1.2
-)
 
 // ratio relates a metric of the subject to that of the best of some other sides.
 type ratio struct {
@@ -49,7 +38,6 @@ type ratio struct {
 	peers      []string // labels of sides; the one that makes the subject look worst counts
 	inverse    bool     // the peer's value is divided by the subject's: "30 x cheaper"
 	floor, aim float64  // 0 = none
-	release    string   // of the other build, for which floor and aim hold; "" = baseRelease
 	unjudged   string   // why this run has removed floor and aim
 }
 

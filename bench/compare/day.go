@@ -31,39 +31,45 @@ var usualPages = pageCounts{screeners: 100, movers: 50, watchlists: 150}
 // day-screener compares the results of the builds before their data differs, and day-memory
 // precedes the loads that only this build gets.
 var daySuite = []*benchmark{
-	dayScenario("day-ranking", "scenario 3", ours{shape: rankings}, cpuOf050(1.1, 1)),
-	dayScenario("day-ranking-http", "scenario 3 as JSON, 50 connections", ours{shape: httpRankings, scheme: "http"}, cpuOf050(1.1, 1)),
+	dayScenario("day-ranking", "scenario 3", ours{shape: rankings}),
+	dayScenario("day-ranking-http", "scenario 3 as JSON, 50 connections", ours{shape: httpRankings, scheme: "http"}),
 	dayScenario("day-period-http", "scenario 1 as JSON, 50 connections",
-		ours{shape: shape{scenario: bench.PeriodOfSome, conns: httpRankings.conns, pipeline: 1}, scheme: "http"}, cpuOf050(0.6, 0.4)),
+		ours{shape: shape{scenario: bench.PeriodOfSome, conns: httpRankings.conns, pipeline: 1}, scheme: "http"}),
 	{
 		name: "day-screener", what: "the example's screener, with one to three of nine filters",
 		cached: "ours: columns; peer: the newest values of the formulas",
-		sides:  []side{sideFunc{subject, openDayScreener}, dayLibrary{polarsDatabase}, dayLibrary{numpyDatabase}},
-		ratios: []ratio{againstPolars, againstNumPy},
-		builds: cpuOf050(0.4, 0.15), laterBuilds: defaultsFloor,
+		sides:  []side{sideFunc{subject, openDayScreener}, dayLibrary{polarsDatabase}, dayLibrary{servedPolars}, dayLibrary{numpyDatabase}},
+		ratios: []ratio{againstPolars, {key: "served", of: serverCPU, peers: []string{servedPolars.name}}, againstNumPy},
+		builds: ratio{of: serverCPU, floor: 0.8, aim: 0.5},
 	},
-	mixBenchmark("day-mix-quiet", 0, cpuOf050(0, 0)),
-	mixBenchmark("day-mix", usualWrites, cpuOf050(0.55, 0.3)),
-	mixBenchmark("day-mix-busy", busyWrites, cpuOf050(0, 0)),
+	{
+		name: "day-cursor", what: "the first page of that screener with a cursor",
+		cached: "columns",
+		sides:  []side{sideFunc{subject, openDayCursors}},
+		builds: ratio{of: serverCPU, floor: 0.5, aim: 0.1},
+	},
+	mixBenchmark("day-mix-quiet", 0, ratio{of: serverCPU}),
+	mixBenchmark("day-mix", usualWrites, noWorse(serverCPU)),
+	mixBenchmark("day-mix-busy", busyWrites, ratio{of: serverCPU}),
 	{
 		name: "day-live", what: "300 live pages at 10 writes a second, per event",
 		cached: previousPages,
 		sides:  []side{liveLoad{name: subject, pages: usualPages, writes: usualWrites, perEvent: true}},
 		// A build must not make an event cheaper by sending fewer of them.
-		ratios: []ratio{{key: "events", of: throughput, peers: []string{subject + otherSuffix}, floor: 1, release: release050}},
-		builds: cpuOf050(0.4, 0.1), laterBuilds: defaultsFloor,
+		ratios: []ratio{{key: "events", of: throughput, peers: []string{subject + otherSuffix}, floor: 1}},
+		builds: noWorse(serverCPU),
 	},
 	{
 		name: "day-live-busy", what: "300 live pages at 100 writes a second, per page and second",
 		cached: previousPages,
 		sides:  []side{liveLoad{name: subject, pages: usualPages, writes: busyWrites}},
-		builds: cpuOf050(0.8, 0.15),
+		builds: noWorse(serverCPU),
 	},
 	{
 		name: "day-memory", what: "the node's RSS after the trading day", rounds: DefaultLargeRounds,
 		cached: "what the day has left",
 		sides:  []side{sideFunc{subject, openDayMemory}},
-		builds: ratio{release: release050, of: size, floor: 1.25, aim: 1},
+		builds: noWorse(size),
 	},
 	{
 		name: "day-screeners", what: "300 live screeners at 10 writes a second, per page and second", alone: true,
@@ -84,7 +90,7 @@ var daySuite = []*benchmark{
 		name: "day-period", what: "a chart of 250 closes from `period`",
 		cached: nothingCached,
 		sides:  []side{sideFunc{subject, openDayCharts}},
-		builds: cpuOf050(0.6, 0.4),
+		builds: noWorse(serverCPU),
 	},
 	proxiedRequest{(*lab).publicDayNode, periodRoute, closesChart}.benchmark("day-gateway", "a chart of 250 closes", 1.2, 0.8),
 }
@@ -94,18 +100,14 @@ const (
 	busyWritesLabel = "100 writes a second"
 )
 
-func cpuOf050(floor, aim float64) ratio {
-	return ratio{release: release050, of: serverCPU, floor: floor, aim: aim}
-}
-
-// dayScenario compares a scenario of the standard suite with release 0.5.0.
-func dayScenario(name, what string, load ours, builds ratio) *benchmark {
+// dayScenario compares a scenario of the standard suite with baseRelease.
+func dayScenario(name, what string, load ours) *benchmark {
 	load.processes = floorProcesses
 	cached := nothingCached
 	if load.scenario == bench.RankingOfMany {
 		cached = "sort order"
 	}
-	return &benchmark{name: name, what: what, cached: cached, parts: loadParts, sides: []side{load}, builds: builds}
+	return &benchmark{name: name, what: what, cached: cached, parts: loadParts, sides: []side{load}, builds: noWorse(serverCPU)}
 }
 
 func mixBenchmark(name string, writes int, builds ratio) *benchmark {

@@ -4,7 +4,13 @@ daypeers.go writes a file with a row for each stock that is not delisted, in whi
 already computed. A filter is that of a request, such as {"column": "p_e", "max": 20}.
 """
 
+import base64
+import gzip
+import hmac
 import importlib
+import json
+import os
+import time
 from typing import Any
 
 pl: Any = importlib.import_module("polars")
@@ -39,6 +45,37 @@ class Polars:
             .sort(SORT_KEY, descending=True, nulls_last=True)
             .collect()
         )
+
+
+class ServedPolars(Polars):
+    """Also does the other work of a request, except for HTTP and the notices. peer.py has parsed the filters from JSON."""
+
+    def __init__(self, file: str, shown: list[str]) -> None:
+        super().__init__(file, shown)
+        self.secret = os.urandom(32)
+        claims = {"sub": "u1", "aud": "kamaitachi", "exp": int(time.time()) + 7200, "screens": ["screener", "movers", "stock"]}
+        signed = encode(b'{"alg":"HS256"}') + b"." + encode(json.dumps(claims).encode())
+        self.token = signed + b"." + self.signature(signed)
+
+    def signature(self, signed: bytes) -> bytes:
+        return encode(hmac.digest(self.secret, signed, "sha256"))
+
+    def check_token(self) -> None:
+        signed, _, signature = self.token.rpartition(b".")
+        header, claims = (json.loads(base64.urlsafe_b64decode(part + b"==")) for part in signed.split(b"."))
+        is_valid = header["alg"] == "HS256" and hmac.compare_digest(signature, self.signature(signed)) and claims["exp"] > time.time()
+        if not is_valid or claims["aud"] != "kamaitachi" or "screener" not in claims["screens"]:
+            raise PermissionError("the token is rejected")
+
+    def screener(self, filters: Filters) -> Any:
+        self.check_token()
+        page = super().screener(filters)
+        self.response = gzip.compress(page.write_json().encode(), compresslevel=1)
+        return page
+
+
+def encode(data: bytes) -> bytes:
+    return base64.urlsafe_b64encode(data).rstrip(b"=")
 
 
 class NumPy:

@@ -47,21 +47,26 @@ func writeDayMarket(dir string, o generator.RealisticOptions) (_ *appMarket, err
 		}
 		fmt.Fprintf(statuses, "%s,%s\n", c.Key, status)
 	}
-	return a, errors.Join(os.WriteFile(a.file("status.csv"), statuses.Bytes(), 0o600), os.WriteFile(a.file("application.yaml"), dayCatalog, 0o600),
-		os.WriteFile(a.file(freshCatalogFile), a.freshCatalog(o.To.Seconds), 0o600))
+	return a, errors.Join(os.WriteFile(a.file("status.csv"), statuses.Bytes(), 0o600), a.writeCatalogs(dayCatalog, "among:", o.To.Seconds))
 }
 
 // freshCatalogFile replaces application.yaml for the releases that keep overdue stocks by default.
 const freshCatalogFile = "fresh.yaml"
 
-// freshCatalog returns the catalog of the trading day, with the default limit of age spelt out in
-// the screens that name no stocks. The default counts from the market's last day, but fresh counts
-// from today.
-func (a *appMarket) freshCatalog(yesterday int64) []byte {
-	const overdueDays = 14
+// The default limits of age of a daily and of a quarterly table, in days.
+const overdueDays, overdueStatementDays = 14, 550
+
+// writeCatalogs writes an application's catalog, and a copy in which the default limit of age is
+// spelt out. That applies to the screens that name no stocks, which are those with the given field.
+// The default counts from the market's last day, but fresh counts from today.
+func (a *appMarket) writeCatalogs(catalog []byte, field string, yesterday int64) error {
 	days := overdueDays + 1 + (protocol.DayStart(yesterday)-a.LastDay())/protocol.SecondsPerDay
-	return bytes.ReplaceAll(dayCatalog, []byte("among:"), fmt.Appendf(nil, "fresh: %dd\n        among:", days))
+	speltOut := bytes.ReplaceAll(catalog, []byte(field), fmt.Appendf(nil, "fresh: %dd\n        %s", days, field))
+	return errors.Join(os.WriteFile(a.file("application.yaml"), catalog, 0o600), os.WriteFile(a.file(freshCatalogFile), speltOut, 0o600))
 }
+
+// keepsOverdue reports whether the lab's build is a release that has no default limits of age.
+func (l *lab) keepsOverdue() bool { return l.release != "" && l.release <= release060 }
 
 // dayNode is the node of the trading day, which requires tokens.
 type dayNode struct {
@@ -159,5 +164,5 @@ func (d *dayNode) customers(rnd *rand.Rand, next requestMaker) caller {
 
 // writeQuotes replaces the last bars of some random stocks.
 func (d *dayNode) writeQuotes(ctx context.Context, rnd *rand.Rand, stocks int) error {
-	return d.web.send(ctx, "/api/v2/rows", d.data.quotes(rnd, stocks))
+	return d.web.send(ctx, rowsRoute, d.data.quotes(rnd, stocks))
 }

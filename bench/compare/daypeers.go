@@ -6,6 +6,7 @@ import (
 	_ "embed" // the screener
 	"encoding/csv"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"slices"
 
@@ -15,25 +16,40 @@ import (
 //go:embed day.py
 var dayScreener string
 
+// servedPolars is polars with the other work of a request: it checks a token, parses the body, and
+// returns JSON compressed with gzip. It still has no socket.
+var servedPolars = &database{name: polarsDatabase.name + " with a token, JSON and gzip", class: "ServedPolars", start: polarsDatabase.start}
+
 func openDayScreener(ctx context.Context, t *trial) (meter, error) {
+	return openDayRequests(ctx, t, (*appMarket).screener)
+}
+
+func openDayCursors(ctx context.Context, t *trial) (meter, error) {
+	return openDayRequests(ctx, t, func(a *appMarket, rnd *rand.Rand) dayRequest {
+		return dayRequest{screenRoute, withFields(a.screener(rnd).body, `"cursor":true`)}
+	})
+}
+
+// openDayRequests measures a request for the screener's first page.
+func openDayRequests(ctx context.Context, t *trial, next requestMaker) (meter, error) {
 	d, err := t.dayNode(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := d.checkScreener(ctx, t); err != nil {
+	if err := d.checkScreener(ctx, t, next); err != nil {
 		return nil, err
 	}
-	return t.callersMeter(ctx, screeners, t.o.Time, []int{d.PID()}, func() caller { return d.customers(newRand(), (*appMarket).screener) })
+	return t.callersMeter(ctx, screeners, t.o.Time, []int{d.PID()}, func() caller { return d.customers(newRand(), next) })
 }
 
 // checkScreener compares some pages with those of the other build, and records them for the peers
 // by their seeds. It skips a page with a stock that has no market value, since the peers put such
 // stocks in any order.
-func (d *dayNode) checkScreener(ctx context.Context, t *trial) error {
+func (d *dayNode) checkScreener(ctx context.Context, t *trial, next requestMaker) error {
 	const seeds = 20
 	sortCell := 1 + slices.Index(screenerColumns, "market_cap_usd")
 	for seed := range int64(seeds) {
-		cells, err := d.web.screenCells(ctx, d.data.screener(seededRand(seed)).body, screenerColumns)
+		cells, err := d.web.screenCells(ctx, next(d.data, seededRand(seed)).body, screenerColumns)
 		if err != nil {
 			return err
 		}

@@ -19,7 +19,7 @@ const writers = 64
 // writeBenchmarks measure single writes. Both sides acknowledge one when two of three replicas have
 // it on disk.
 var writeBenchmarks = []*benchmark{{
-	name: "writes", what: "durable, three nodes, 64 writers", floor: writeFloor,
+	name: "writes", what: "durable, three nodes, 64 writers", builds: noWorse(serverCPU),
 	cached: nothingCached,
 	sides:  []side{sideFunc{subject, clusterWrites}, sideFunc{"etcd", etcdWrites}},
 	ratios: []ratio{{key: "etcd", of: throughput, peers: []string{"etcd"}, aim: 5}},

@@ -16,7 +16,7 @@ var pollBenchmarks = []*benchmark{{
 	name: "feed-idle-poll", what: "an idle poll of a join with 400,000 rows in PostgreSQL; feeder and node",
 	cached: "a checksum for each subject",
 	sides:  []side{sideFunc{subject, openIdlePolls}},
-	builds: ratio{release: release030, of: serverCPU, floor: 0.1, aim: 0.01},
+	builds: noWorse(serverCPU),
 }}
 
 const (

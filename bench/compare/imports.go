@@ -25,7 +25,7 @@ var replicaCPU = metric{name: "CPU per replica", take: func(s *sample) float64 {
 
 func importBenchmark(name, what string, open func(context.Context, *trial) (meter, error), aim float64, more ...ratio) *benchmark {
 	return &benchmark{
-		name: name, what: what, floor: writeFloor,
+		name: name, what: what, builds: noWorse(serverCPU),
 		cached: nothingCached,
 		sides:  []side{sideFunc{subject, open}, sideFunc{"SQLite", importSQLite}},
 		ratios: append([]ratio{{key: "sqlite", of: throughput, peers: []string{"SQLite"}, aim: aim}}, more...),

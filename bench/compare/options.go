@@ -12,7 +12,7 @@ import (
 // Options select the benchmarks and their duration. With only Program set, a run measures the
 // standard suite.
 type Options struct {
-	Only      []string      // names of benchmarks, or a group: trading, research, past, application, day, library; in any case
+	Only      []string      // names of benchmarks, or a group: trading, research, past, application, day, dates, library; in any case
 	Quick     bool          // only the four scenarios and HTTP, with shorter rounds
 	Floors    bool          // only the benchmarks that have a floor against Against, without peers, with shorter rounds
 	LargeRows bool          // the large suite instead of the standard one
@@ -25,7 +25,7 @@ type Options struct {
 	Scale    float64 // multiplies the data sizes of the large suite and the lists of the trading day; default 1
 
 	Program   string // path of kamaitachi, for nodes and built-in peers. Required
-	Against   string // path of another kamaitachi; the floors against its release are judged
+	Against   string // path of another kamaitachi; floors are judged if it is release 0.6.0
 	Redis     string // path of redis-server; default the one on PATH
 	Valkey    string // path of valkey-server; default the one on PATH
 	Tarantool string // path of tarantool; default the one on PATH

@@ -24,7 +24,7 @@ var ownWritesBenchmark = &benchmark{
 	name: "ranking-own-writes", what: "scenario 3 on three nodes, with ten writes a second from the same client",
 	cached: "sort order; the queries come from a fixed set", alone: true,
 	sides:  []side{sideFunc{subject, openOwnWrites}},
-	builds: ratio{release: release060, of: throughput, floor: 0.9, aim: 1},
+	builds: ratio{of: throughput, floor: 0.9, aim: 1},
 }
 
 // openOwnWrites measures rankings through one client that also writes. Both builds are measured

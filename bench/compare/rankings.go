@@ -14,7 +14,7 @@ const floorProcesses = 3
 
 var rankingBenchmarks = []*benchmark{
 	{
-		name: "ranking", what: "50 subjects (scenario 3)", floor: readFloor, parts: loadParts, quick: true,
+		name: "ranking", what: "50 subjects (scenario 3)", builds: noWorse(serverCPU), parts: loadParts, quick: true,
 		cached: ranksAndResponse,
 		sides:  append(withGets(ours{shape: rankings, processes: floorProcesses}), echo{rankings}),
 		ratios: []ratio{
@@ -50,13 +50,13 @@ var rankingBenchmarks = []*benchmark{
 		},
 	},
 	{
-		name: "ranking-http", what: "scenario 3 as JSON, 50 connections", floor: readFloor, parts: loadParts, quick: true,
+		name: "ranking-http", what: "scenario 3 as JSON, 50 connections", builds: noWorse(serverCPU), parts: loadParts, quick: true,
 		cached: ranksAndResponse,
 		sides:  []side{ours{shape: httpRankings, scheme: "http", processes: floorProcesses}, nullHTTP{httpRankings}},
 		ratios: []ratio{{key: "constant", of: serverCPU, peers: []string{nullHTTPLabel}, aim: 1.1}},
 	},
 	{
-		name: "ranking-wide", what: "a table of 200 indicators", floor: screenFloor, parts: loadParts,
+		name: "ranking-wide", what: "a table of 200 indicators", builds: noWorse(serverCPU), parts: loadParts,
 		cached: ranksOnBoth,
 		sides:  []side{ours{shape: rankings, wide: true}, ours{shape: rankings, name: "6 indicators"}},
 		ratios: []ratio{{key: "narrow", of: serverCPU, peers: []string{"6 indicators"}}},

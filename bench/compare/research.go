@@ -82,10 +82,10 @@ func (r researchTask) benchmark(what string, floor, aim float64) *benchmark {
 }
 
 // guardedBenchmark is for a task whose ratio to polars depends on the processor. Its floor is
-// against release 0.5.0.
+// against baseRelease.
 func (r researchTask) guardedBenchmark(what string, aim float64) *benchmark {
 	b := r.benchmark(what, 0, aim)
-	b.builds = ratio{release: release050, of: totalCPU, floor: 1.1}
+	b.builds = noWorse(totalCPU)
 	return b
 }
 

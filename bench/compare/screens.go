@@ -13,22 +13,14 @@ import (
 // screenBenchmarks run the same screens in a node and in databases. The databases have their data
 // in memory, with the indexes and tables of newest reports that their users would keep.
 var screenBenchmarks = []*benchmark{
-	repeatedScreenBenchmark("screen-newest", "3 conditions, top 20 by a ratio", "ours: columns; peer: newest reports", &newestScreen),
-	repeatedScreenBenchmark("screen-past", "at a past date, as known then",
+	screenBenchmark("screen-newest", "3 conditions, top 20 by a ratio", "ours: columns; peer: newest reports", &newestScreen),
+	screenBenchmark("screen-past", "at a past date, as known then",
 		"ours: columns at that one date; peer: each report's days of validity", &pastScreen),
 	screenBenchmark("screen-periods", "with yoy and ttm", "ours, polars and NumPy: columns, yoy and ttm; SQL: latest reports", &periodScreen),
 	screenBenchmark("screen-groups", "with pct by group",
 		"ours, polars and NumPy: columns and pct; SQL: newest reports", &groupScreen),
 	// This comes last, because it can fill the column cache of the shared node.
 	newDateBenchmark(),
-}
-
-// repeatedScreenBenchmark is a screen that must not pay for the time index.
-func repeatedScreenBenchmark(name, what, cached string, q *query) *benchmark {
-	b := screenBenchmark(name, what, cached, q)
-	b.builds = ratio{release: release030, of: serverCPU, floor: screenFloor, aim: 1}
-	b.laterBuilds = defaultsFloor
-	return b
 }
 
 func newDateBenchmark() *benchmark {
@@ -38,12 +30,11 @@ func newDateBenchmark() *benchmark {
 	best.aim = 0
 	polars.floor, polars.aim = 0.55, 0.11
 	b.ratios = []ratio{best, polars, againstNumPy}
-	b.laterBuilds = defaultsFloor
 	return b
 }
 
 func screenBenchmark(name, what, cached string, q *query) *benchmark {
-	b := &benchmark{name: name, what: what, cached: cached, floor: screenFloor, sides: []side{sideFunc{subject, q.openNode}}}
+	b := &benchmark{name: name, what: what, cached: cached, builds: noWorse(serverCPU), sides: []side{sideFunc{subject, q.openNode}}}
 	best := ratio{key: "best", of: serverCPU, inverse: true, aim: 180}
 	for _, d := range databases {
 		b.sides, best.peers = append(b.sides, queried{d, q}), append(best.peers, d.name)

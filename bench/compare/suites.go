@@ -35,7 +35,7 @@ var largeSuite = slices.Concat(
 )
 
 // namedOnly are the benchmarks that only Options.Only selects.
-var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite, pastSuite, applicationSuite, daySuite, librarySuite,
+var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite, pastSuite, applicationSuite, daySuite, datesSuite, librarySuite,
 	[]*benchmark{ownWritesBenchmark})
 
 // IDs returns the names of all benchmarks.
@@ -90,6 +90,8 @@ func resolve(only, known []string) (wanted []string, err error) {
 			wanted = append(wanted, names(applicationSuite)...)
 		case name == dayGroup:
 			wanted = append(wanted, names(daySuite)...)
+		case name == datesGroup:
+			wanted = append(wanted, names(datesSuite)...)
 		case name == libraryGroup:
 			wanted = append(wanted, names(librarySuite)...)
 		case name == pastGroup:

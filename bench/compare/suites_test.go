@@ -55,97 +55,54 @@ func TestFloorsCompareTheCPUOfTwoBuilds(t *testing.T) {
 		}
 		got[b.name] = p.ratios[0].floor
 	}
-	want := map[string]float64{"ranking": 1.1, "period": 1.1, "recent": 1.1, "as-of": 1.1, "ranking-http": 1.1, "ranking-wide": 1.2,
-		"screen-newest": 1.2, "screen-past": 1.2, "screen-periods": 1.2, "screen-groups": 1.2, "writes": 1.2, "import-offline": 1.2,
-		"import-cluster": 1.2, "screen-past-new": 1.2}
+	want := map[string]float64{"ranking": 1.1, "period": 1.1, "recent": 1.1, "as-of": 1.1, "ranking-http": 1.1, "ranking-wide": 1.1,
+		"screen-newest": 1.1, "screen-past": 1.1, "screen-periods": 1.1, "screen-groups": 1.1, "writes": 1.1, "import-offline": 1.1,
+		"import-cluster": 1.1, "screen-past-new": 1.1}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
-func TestFloorsAreJudgedOnlyAgainstTheirRelease(t *testing.T) {
-	for release, want := range map[string]map[string]float64{
-		"0.2.0": {"ranking": 1.1, "trading-tick": 0.7, "screen-past": 1.2},
-		"0.3.0": {"screen-past": 1.2, "trading-latency": 0.5, "start": 0.65},
-		"0.4.0": {},
-	} {
-		o := Options{Only: []string{"ranking", "trading-tick", "screen-past", "trading-latency", "start"}}
-		run, err := o.selected(standardSuite, largeSuite)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, b := range run {
-			ratios := b.planned(&lab{o: &o, other: &lab{release: release}}).ratios
-			r := ratios[slices.IndexFunc(ratios, func(r ratio) bool { return r.key == againstKey })]
-			if r.floor != want[b.name] || (r.unjudged == "") != (r.floor != 0) {
-				t.Errorf("%s against %s: floor %v (%s), want %v", b.name, release, r.floor, r.unjudged, want[b.name])
-			}
-		}
-	}
-}
-
-func TestFloorsAgainstRelease050(t *testing.T) {
-	o := Options{Only: []string{dayGroup, "windows-past", "research-panel", "research-ranks"}}
+// floorsAgainst returns the floors that a run of some benchmarks judges against a release.
+func floorsAgainst(t *testing.T, release string, only ...string) map[string]float64 {
+	t.Helper()
+	o := Options{Only: only}
 	run, err := o.selected(standardSuite, largeSuite)
 	if err != nil {
 		t.Fatal(err)
 	}
-	floors := func(release string) map[string]float64 {
-		got := map[string]float64{}
-		for _, b := range run {
-			for _, r := range b.planned(&lab{o: &o, other: &lab{release: release}}).ratios {
-				if r.floor != 0 {
-					got[b.name+"/"+r.key] = r.floor
-				}
+	floors := map[string]float64{}
+	for _, b := range run {
+		for _, r := range b.planned(&lab{o: &o, other: &lab{release: release}}).ratios {
+			if r.floor != 0 {
+				floors[b.name+"/"+r.key] = r.floor
+			} else if r.key == againstKey && b.hasFloor() && r.unjudged == "" {
+				t.Errorf("%s does not say why its floor is not judged against %s", b.name, release)
 			}
 		}
-		return got
 	}
-	want := map[string]float64{"day-gateway/nginx": 1.2}
-	if got := floors(release040); !maps.Equal(got, want) {
+	return floors
+}
+
+func TestFloorsAreJudgedOnlyAgainstTheirRelease(t *testing.T) {
+	only := []string{"recent", "trading-tick", "start", "day-live", "day-gateway", libraryGroup}
+	want := map[string]float64{"day-gateway/nginx": 1.2, "library-pe/baseline": 1.3, "library-return/baseline": 1.3, "library-rsi/baseline": 1.3}
+	if got := floorsAgainst(t, "0.5.0", only...); !maps.Equal(got, want) {
 		t.Errorf("against another release: got %v, want %v", got, want)
 	}
-	maps.Copy(want, map[string]float64{"day-screener/against": 0.4, "day-mix/against": 0.55, "day-live/against": 0.4, "day-live/events": 1,
-		"day-live-busy/against": 0.8, "day-period/against": 0.6, "day-period-http/against": 0.6, "day-ranking/against": 1.1,
-		"day-ranking-http/against": 1.1, "day-memory/against": 1.25, "windows-past/against": 1.1, "research-panel/against": 1.1,
-		"research-ranks/against": 1.1})
-	if got := floors(release050); !maps.Equal(got, want) {
+	maps.Copy(want, map[string]float64{"recent/against": 1.1, "trading-tick/against": 1.1, "start/against": 1.1, "day-live/against": 1.1,
+		"day-live/events": 1})
+	if got := floorsAgainst(t, baseRelease, only...); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
-func TestFloorsOfTheDefaults(t *testing.T) {
-	o := Options{Only: []string{"day-screener", "day-live", "screen-newest", "screen-past-new"}, Floors: true}
-	run, err := o.selected(standardSuite, largeSuite)
-	if err != nil || len(run) != len(o.Only) {
-		t.Fatalf("%d benchmarks, %v", len(run), err)
-	}
-	for _, b := range run {
-		ratios := b.planned(&lab{o: &o, other: &lab{release: release060}}).ratios
-		if r := ratios[len(ratios)-1]; r.key != againstKey || r.floor != 1.1 {
-			t.Errorf("%s has the ratio %+v", b.name, r)
-		}
-	}
-}
-
-func TestFloorsOfTheLibrary(t *testing.T) {
-	o := Options{Only: []string{libraryGroup, "app-import"}}
-	run, err := o.selected(standardSuite, largeSuite)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for release, importFloor := range map[string]float64{release030: 0, release040: 1.1, release050: 1.15} {
-		got := map[string]float64{}
-		for _, b := range run {
-			for _, r := range b.planned(&lab{o: &o, other: &lab{release: release}}).ratios {
-				got[b.name+"/"+r.key] = r.floor
-			}
-		}
-		want := map[string]float64{"app-import/against": importFloor,
-			"library-pe/baseline": 1.3, "library-return/baseline": 1.3, "library-rsi/baseline": 1.3}
-		if !maps.Equal(got, want) {
-			t.Errorf("against %s: got %v, want %v", release, got, want)
-		}
+func TestFloorsOfPastDatesAndTheScreener(t *testing.T) {
+	want := map[string]float64{"app-past/polars": 1, "app-past/against": 1.1, "day-screener/against": 0.8, "day-cursor/against": 0.5,
+		"dates-fresh/against": 0.3, "dates-library/against": 0.25, "dates-ranking/against": 0.2, "dates-screener/against": 0.5,
+		"dates-chart/against": 0.33, "dates-memory/against": 1.25, "dates-quote/before": 1.5, "dates-new-day/before": 1.5}
+	if got := floorsAgainst(t, baseRelease, datesGroup, "app-past", "day-screener", "day-cursor"); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 

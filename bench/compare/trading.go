@@ -41,17 +41,17 @@ var (
 	publishLabels = []string{publish{store: redisStore}.label(), publish{store: valkeyStore}.label()}
 
 	nativeWatches = watchLoad{lists: someLists, conns: sharedConns, stream: nativeStream}
+	sseWatches    = watchLoad{lists: someLists, stream: v2Stream}
 )
 
 // tradingSuite is what `make bench-trading` runs: personal lists on a market whose prices all
-// change twice a second. Benchmarks that are alone name the other build among their sides, because
-// it needs other routes or has a floor of its own.
+// change twice a second. Benchmarks that are alone name the other build among their sides.
 var tradingSuite = []*benchmark{
 	{
 		name: "trading-tick", what: "one tick, per row", cached: nothingCached, alone: true,
 		sides: []side{sideFunc{subject, openTicks}, otherBuild{sideFunc{subject, openTicks}}, storedTicks{redisStore}, storedTicks{valkeyStore}},
 		ratios: []ratio{
-			{key: againstKey, of: serverCPU, peers: otherLabels, floor: 0.7},
+			{key: againstKey, of: serverCPU, peers: otherLabels, floor: 1.1, aim: 1},
 			{key: "hset", of: serverCPU, peers: []string{storedTicks{redisStore}.label(), storedTicks{valkeyStore}.label()}, aim: 1},
 		},
 	},
@@ -64,16 +64,16 @@ var tradingSuite = []*benchmark{
 		name: "trading-latency", what: "the same at half load", cached: sinceTick,
 		sides:  []side{openLoop{liveRankings{}}, openLoop{liveRankings{quiet: true}}},
 		ratios: []ratio{{key: "quiet", of: p99, peers: []string{quietLabel}, aim: 1.5}},
-		builds: ratio{release: release030, of: p99, floor: 0.5},
+		builds: noWorse(p99),
 	},
 	polledBenchmark("trading-http", "1,000 lists a tick, as rankings over HTTP", false, 1.6),
 	polledBenchmark("trading-screens", "the same as screens", true, 2),
 	{
 		name: "trading-sse", what: "1,000 lists watched over SSE, a connection each, per event", cached: lastPages, alone: true,
-		sides: []side{watchLoad{lists: someLists, stream: v2Stream}, otherBuild{sideFunc{subject, openOtherSSE}},
+		sides: []side{sseWatches, otherBuild{sseWatches},
 			watchLoad{name: "50 streams", lists: someLists, conns: sharedConns, stream: v2Stream}},
 		ratios: []ratio{
-			{key: againstKey, of: serverCPU, peers: otherLabels, inverse: true, floor: 5, aim: 25},
+			{key: againstKey, of: serverCPU, peers: otherLabels, floor: 1.1, aim: 1},
 			{key: "shared", of: serverCPU, peers: []string{"50 streams"}},
 		},
 	},
@@ -87,7 +87,7 @@ var tradingSuite = []*benchmark{
 		sides: []side{nativeWatches, otherBuild{nativeWatches},
 			watchLoad{name: "as screens", lists: someLists, conns: sharedConns, stream: nativeStream, screens: true}},
 		ratios: []ratio{
-			{key: againstKey, of: serverCPU, peers: otherLabels, inverse: true, floor: 4, aim: 50},
+			{key: againstKey, of: serverCPU, peers: otherLabels, floor: 1.1, aim: 1},
 			{key: "screens", of: serverCPU, peers: []string{"as screens"}},
 		},
 	},

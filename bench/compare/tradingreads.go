@@ -80,7 +80,6 @@ func (liveDialect) AppendRequest(dst []byte, id uint64, q *bench.Query) []byte {
 type polled struct {
 	screens bool
 	stored  bool // storedColumns without ticks
-	legacy  bool // The node is of baseRelease, which has no /api/v2.
 }
 
 func (p polled) label() string {
@@ -95,7 +94,6 @@ func (p polled) open(ctx context.Context, t *trial) (meter, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.legacy = t.release == baseRelease
 	web, columns, each := t.web(n.Addrs["http"]), liveColumns, t.scaled(someLists/bench.DefaultConns)
 	if p.stored {
 		columns = storedColumns
@@ -136,17 +134,11 @@ func (p polled) open(ctx context.Context, t *trial) (meter, error) {
 	}), step(ctx)
 }
 
-var legacyRoutes = map[string]string{"snapshot": "/kamaitachi/api/data/v1/snapshot", "screen": "/api/v1/screen"}
-
 // request requests lists in turn, and copies the responses to w.
 func (p polled) request(ctx context.Context, web webClient, w io.Writer, lists ...watchlist) error {
 	for _, list := range lists {
 		endpoint, fields := list.asJSON()
-		path := legacyRoutes[endpoint]
-		if !p.legacy {
-			path, fields = "/api/v2/"+endpoint, fields+`,"notices":false`
-		}
-		if err := web.copy(ctx, w, path, "{"+fields+"}"); err != nil {
+		if err := web.copy(ctx, w, "/api/v2/"+endpoint, "{"+fields+`,"notices":false}`); err != nil {
 			return err
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -86,13 +85,6 @@ func (c *crowd) nativeEvent(some []follower, size int, h protocol.ReplyHeader, p
 	}
 	c.count(f, h.Applied, size)
 	return nil
-}
-
-// v1Stream watches a single list on a node of baseRelease.
-func v1Stream(ctx context.Context, c *crowd, some []follower) (func() error, error) {
-	endpoint, fields := some[0].asJSON()
-	body, err := c.web.open(ctx, "/api/v1/watch?"+endpoint+"="+url.QueryEscape("{"+fields+"}"), "")
-	return func() error { return c.readSSE(body, some) }, err
 }
 
 func v2Stream(ctx context.Context, c *crowd, some []follower) (func() error, error) {

@@ -55,16 +55,6 @@ func (w watchLoad) openGateway(ctx context.Context, t *trial) (meter, error) {
 	return w.ticking(t, p, t.schedule()), w.warm(ctx, t, p)
 }
 
-// openOtherSSE watches the lists of trading-sse on the other build. The floor of that benchmark is
-// against baseRelease, which has no /api/v2.
-func openOtherSSE(ctx context.Context, t *trial) (meter, error) {
-	load := watchLoad{lists: someLists, stream: v2Stream}
-	if t.release == baseRelease {
-		load.stream = v1Stream
-	}
-	return load.open(ctx, t)
-}
-
 // openUnrelated measures writes of one report to a table that no list reads. They are as far apart
 // as ticks, so that the node cannot combine the work that they cause.
 func (w watchLoad) openUnrelated(ctx context.Context, t *trial) (meter, error) {

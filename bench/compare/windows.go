@@ -28,7 +28,7 @@ func windowBenchmark(name, what string, newest bool, floor, aim float64) *benchm
 	if newest {
 		b.cached = "ours: the windows' results; peer: row numbers"
 	} else { // the ratio to polars depends on the processor
-		b.builds = cpuOf050(1.1, 0)
+		b.builds = noWorse(serverCPU)
 	}
 	best := ratio{key: "best", of: serverCPU, inverse: true, floor: floor, aim: aim}
 	for _, p := range windowPeers {

@@ -27,7 +27,7 @@ type flags struct {
 func (f *flags) define(set *pflag.FlagSet) {
 	set.StringVar(&f.only, "only", "", "run only these `benchmarks`, comma separated: "+strings.Join(compare.IDs(), ", ")+
 		"; trading selects all trading-* except trading-steady, research all research-*, application all app-*, day all day-*, "+
-		"library all library-*, and past those of make bench-past")
+		"dates all dates-*, library all library-*, and past those of make bench-past")
 	set.BoolVar(&f.Quick, "quick", false, "run only the four scenarios and HTTP, with shorter rounds")
 	set.BoolVar(&f.Floors, "floors", false, "run only the benchmarks that have a floor, without peers; needs -against")
 	set.BoolVar(&f.LargeRows, "large-rows", false, fmt.Sprintf("run the large suite instead, with %d rounds by default",
