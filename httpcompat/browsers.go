@@ -109,7 +109,7 @@ const (
 	allowedHeaders = "Accept, Authorization, Content-Type, If-None-Match, Last-Event-ID, X-Request-Id, X-Kamaitachi-Log, " +
 		"X-Kamaitachi-Min-Applied, traceparent, tracestate"
 	exposedHeaders = "X-Request-Id, X-Kamaitachi-Applied, X-Kamaitachi-Min-Applied, Kamaitachi-Ignored, Kamaitachi-Did-You-Mean, " +
-		"Kamaitachi-Notices, Kamaitachi-Notice-Details, Kamaitachi-Next, X-Kamaitachi-Stale, Kamaitachi-Delayed, " +
+		"Kamaitachi-Notices, Kamaitachi-Notice-Details, Kamaitachi-Next, Kamaitachi-Renamed, X-Kamaitachi-Stale, Kamaitachi-Delayed, " +
 		"ETag, Retry-After, Content-Disposition, WWW-Authenticate, Allow"
 )
 

@@ -12,7 +12,7 @@ import (
 // appendWatchPage appends the fields of a page that follow its index, each after a comma. Rows have
 // the form of those of a screen.
 func appendWatchPage(d *watch.Diff, dst []byte) []byte {
-	dst = appendCounts(dst, d.Counts)
+	dst = render.AppendRenamed(appendCounts(dst, d.Counts), d.Renamed)
 	dst = render.AppendArray(append(dst, `,"columns":`...), d.Columns, func(dst []byte, c *protocol.ScreenValues) []byte {
 		return render.AppendText(dst, c.Name)
 	})

@@ -86,8 +86,11 @@ func (h *historyResult) response() response {
 }
 
 func (h *historyResult) appendJSON(dst []byte) []byte {
-	return render.AppendHistory(dst, h.subject, h.Applied, h.Dates, h.Columns)
+	dst = render.AppendHistory(dst, protocol.CurrentKey(h.Renamed, h.subject), h.Applied, h.Dates, h.Columns)
+	return render.AppendRenamed(dst, h.Renamed)
 }
+
+func (h *historyResult) renamed() []protocol.Renamed { return h.Renamed }
 
 func (h *historyResult) frame() *dataframe.Frame {
 	f := &dataframe.Frame{Rows: len(h.Dates), Columns: []dataframe.Column{{Name: protocol.ReportDateField, Type: dataframe.Time, Integers: h.Dates}}}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
@@ -45,6 +46,9 @@ func servePanel(r *request) (response, error) {
 		d.page = d.encoder.Append(d.encoder.Begin(nil, first), first)
 		return p.applied, nil
 	})
+	if err == nil && len(p.renamed) > 0 {
+		res.headers = append(res.headers, headerField{headerRenamed, render.RenamedForHeader(p.renamed)})
+	}
 	if err != nil || !q.Notices {
 		return res, err
 	}
@@ -60,6 +64,7 @@ type panelFrames struct {
 	taken   chan struct{}         // the last frame is no longer in use
 	applied uint64                // set before each frame
 	notices []protocol.Notice     // of the latest frame
+	renamed []protocol.Renamed    // of the latest frame; all frames have the same
 	last    bool                  // no frame follows the latest
 	err     error                 // set before frames is closed; io.EOF after the last batch
 }
@@ -80,7 +85,7 @@ func (p *panelFrames) compute(ctx context.Context, env *environment, backend ope
 			if err = cmp.Or(err, env.memory.roomFor(&batch, formCSV)); err != nil {
 				return err
 			}
-			p.notices, p.last = slices.Clone(batch.Notices), !batch.More
+			p.notices, p.renamed, p.last = slices.Clone(batch.Notices), slices.Clone(batch.Renamed), !batch.More
 			if p.applied = batch.Applied; !batch.More {
 				end = io.EOF
 			}

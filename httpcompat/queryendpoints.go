@@ -99,8 +99,11 @@ func (q *queryResult) appendJSON(dst []byte) []byte {
 	if q.adapted.rows {
 		q.labels.KeyZone = q.adapted.keyZone()
 	}
-	return render.AppendMore(q.render(dst, &q.Result, &q.labels), q.tellsMore && q.With&protocol.WithMore != 0)
+	dst = render.AppendRenamed(q.render(dst, &q.Result, &q.labels), q.Renamed)
+	return render.AppendMore(dst, q.tellsMore && q.With&protocol.WithMore != 0)
 }
+
+func (q *queryResult) renamed() []protocol.Renamed { return q.Renamed }
 
 // frame has every field of a report if the JSON has, and otherwise the fields that the query names.
 func (q *queryResult) frame() *dataframe.Frame {

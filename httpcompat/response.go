@@ -37,6 +37,12 @@ type content interface {
 	frame() *dataframe.Frame
 }
 
+// renamedContent is content whose request may have listed subjects by former keys. Its JSON has the
+// field renamed, and its other forms have a header.
+type renamedContent interface {
+	renamed() []protocol.Renamed
+}
+
 // contentOf returns a value as content, given its two renderers.
 func contentOf[T any](value T, asJSON func([]byte, T) []byte, asTable func(T) *dataframe.Frame) content {
 	return &renderable[T]{value, asJSON, asTable}

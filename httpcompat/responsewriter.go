@@ -29,6 +29,9 @@ type responseWriter struct {
 	stale *protocol.Staleness
 }
 
+// headerRenamed has the field renamed of a response in CSV, NDJSON or Arrow.
+const headerRenamed = "Kamaitachi-Renamed"
+
 // headerNotices lists the notices of a response in CSV, NDJSON or Arrow as CODE=COUNT.
 var headerNotices = []byte("Kamaitachi-Notices")
 
@@ -102,6 +105,9 @@ func (rw *responseWriter) writeTable(res *response, f form, described *protocol.
 	rw.out = dataframe.All(rw.out[:0], forms[f].encoder(), frame)
 	if res.withNotices && len(res.notices) > 0 {
 		rw.header().SetCanonical(headerNotices, noticeCounts(res.notices))
+	}
+	if c, ok := res.content.(renamedContent); ok && len(c.renamed()) > 0 {
+		rw.header().Set(headerRenamed, render.RenamedForHeader(c.renamed()))
 	}
 	if res.next != "" {
 		rw.header().Set(headerNext, res.next)

@@ -109,7 +109,7 @@ var apiRoutes = []route{
 	{method: "POST", path: "/api/v2/tables", operation: "put_tables", op: protocol.OpPutTables,
 		group: groupDefault, envelope: dataV2, mode: apiMode, handle: servePutTables},
 	{method: "POST", path: "/api/v2/subjects", operation: "put_subjects", op: protocol.OpPutSubjects,
-		group: groupDefault, envelope: dataV2, mode: apiMode, handle: servePutSubjects, parameters: []string{"replace"}},
+		group: groupDefault, envelope: dataV2, mode: apiMode, handle: servePutSubjects, parameters: []string{"replace", "reuse_keys"}},
 	{method: "POST", path: "/api/v2/subjects/rename", operation: "rename", op: protocol.OpRename,
 		group: groupDefault, envelope: dataV2, mode: apiMode, handle: serveRename},
 	{method: "POST", path: "/api/v2/delete", operation: "remove", op: protocol.OpRemove,

@@ -61,9 +61,10 @@ func save(ctx context.Context, a *access, w *protocol.Put) (applied uint64, err 
 }
 
 // putAsGiven writes reports even if the node doubts that they are meant, as the legacy server did.
+// A former key then becomes that of a new subject.
 func putAsGiven(ctx context.Context, a *access, w *protocol.Put) (applied uint64, err error) {
 	applied, err = a.Put(ctx, w)
-	if protocol.IsAmbiguous(err) {
+	if protocol.IsAmbiguous(err) || protocol.IsFormerKeyWrite(err) {
 		return a.Feed(ctx, &protocol.FeedWrite{Put: *w})
 	}
 	return applied, err

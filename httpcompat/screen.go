@@ -50,8 +50,10 @@ func (s *screenResult) response(q *protocol.Screen) response {
 }
 
 func (s *screenResult) appendJSON(dst []byte) []byte {
-	return render.AppendScreen(dst, &s.ScreenResult, s.grouped)
+	return render.AppendRenamed(render.AppendScreen(dst, &s.ScreenResult, s.grouped), s.Renamed)
 }
+
+func (s *screenResult) renamed() []protocol.Renamed { return s.Renamed }
 
 func (s *screenResult) frame() *dataframe.Frame {
 	return dataframe.OfScreen(&s.ScreenResult, s.grouped)

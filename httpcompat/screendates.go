@@ -101,7 +101,7 @@ func (m *moreDates) appendPiece(ctx context.Context, dst []byte, send func([]byt
 			m.any, m.applied = true, m.r.Applied
 		}
 		dst = render.AppendDay(append(dst, `{"at":`...), protocol.At(q.Dates[done]))
-		dst = render.AppendScreen(append(dst, ','), &m.r, q.TopPer.By != "")
+		dst = render.AppendRenamed(render.AppendScreen(append(dst, ','), &m.r, q.TopPer.By != ""), m.r.Renamed)
 		if q.Notices {
 			dst = render.AppendNotices(dst, m.r.Notices)
 		}

@@ -64,12 +64,16 @@ func servePutSubjects(r *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
+	reuseKeys, err := queryBool(r.args(), "reuse_keys")
+	if err != nil {
+		return response{}, err
+	}
 	for i := range updates {
 		if u := &updates[i]; !replace && u.Set&protocol.FieldTopics != 0 {
 			u.TopicMode = protocol.AddUndatedTopics
 		}
 	}
-	w := &protocol.PutSubjects{Subjects: updates, Tell: true}
+	w := &protocol.PutSubjects{Subjects: updates, Tell: true, ReuseKeys: reuseKeys}
 	r.asked = w
 	ctx, cancel := r.writeContext()
 	defer cancel()

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"strings"
@@ -36,6 +37,7 @@ var features = []string{
 	FeatureOverdue, FeatureForecasts,
 	FeatureAsFiled,
 	FeatureStaleReplies,
+	FeatureFormerKeys,
 }
 
 // baseRelease is the oldest release of nodes and gateways that clients work with. Its features are
@@ -147,11 +149,19 @@ func (o Op) Downgrade(m Message, have FeatureSet) (Message, error) {
 	if !o.NeedsDowngrade(have) {
 		return m, nil
 	}
+	if r, ok := m.(*Result); ok && len(r.Renamed) == 0 { // The most frequent response needs no reflection.
+		return m, nil
+	}
 	if responseGates[o].used(m)&^have == 0 {
 		return m, nil
 	}
 	return o.decodeDowngraded(m.AppendTo(nil), have)
 }
+
+var (
+	resultType, screenResultType = reflect.TypeFor[*Result](), reflect.TypeFor[*ScreenResult]()
+	screenDetailsFeature         = FeatureSetOf(FeatureScreenDetails)
+)
 
 // DowngradePayload is like Downgrade, but takes and returns an encoded response. The response must
 // not be an error.
@@ -159,8 +169,10 @@ func (o Op) DowngradePayload(payload []byte, have FeatureSet) ([]byte, error) {
 	if !o.NeedsDowngrade(have) {
 		return payload, nil
 	}
-	isScreenResult := responseGates[o].messageType == reflect.TypeFor[*ScreenResult]()
-	if isScreenResult && hasNoScreenDetails(payload) {
+	// The frequent responses are decoded only if they have a field that the client may not know.
+	switch t := responseGates[o].messageType; {
+	case o.ListsRenamed(payload):
+	case t == resultType, t == screenResultType && (hasNoScreenDetails(payload) || have&screenDetailsFeature != 0):
 		return payload, nil
 	}
 	m, err := o.decodeDowngraded(payload, have)
@@ -177,9 +189,9 @@ func (o Op) decodeDowngraded(payload []byte, have FeatureSet) (Message, error) {
 	if err := m.Decode(payload); err != nil {
 		return nil, err
 	}
-	if p, ok := m.(*PageResult); ok && p.Op == OpScreen {
+	if p, ok := m.(*PageResult); ok && hasPages(cmp.Or(p.Op, p.RenamedIn)) {
 		var err error
-		p.Result, err = p.Op.DowngradePayload(p.Result, have)
+		p.Result, err = cmp.Or(p.Op, p.RenamedIn).DowngradePayload(p.Result, have)
 		if err != nil {
 			return nil, err
 		}

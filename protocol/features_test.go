@@ -138,18 +138,18 @@ func TestUnnegotiatedFieldsAreFound(t *testing.T) {
 	}
 }
 
-// Result and Error are never downgraded: the reply cache and bundles share encoded results between
-// clients, and errors are passed on as they are.
+// The reply cache shares encoded results between clients, and errors are passed on as they are. So
+// neither has a field with a feature, except Result.Renamed, with which no result is cached.
 func TestResultAndErrorAreTheSameForAllClients(t *testing.T) {
 	if gatesOf(reflect.TypeFor[Error]()).all != 0 {
 		t.Error("Error cannot have a field with a feature")
 	}
 	for op, o := range operations {
-		if (o.Kind == KindQuery || o.Depends == DependsOnScope) && Op(op).NeedsDowngrade(0) {
+		if (o.Kind == KindQuery || o.Depends == DependsOnScope) && Op(op).NeedsDowngrade(FeatureSetOf(FeatureFormerKeys)) {
 			t.Errorf("responses of %s are cached, so they cannot depend on features", o.Name)
 		}
 	}
-	const released = 13 // with notices, which only a request for them gets
+	const released = 14 // with notices, which only a request for them gets, and renamed
 	longer := append([]byte{markFixArray | (released + 1)}, bytes.Repeat(appendNil(nil), released+1)...)
 	if err := new(Result).Decode(longer); err == nil {
 		t.Error("Result has a new field. Send it only when the request asks for it, by a field with a feature; then update this test")

@@ -2,17 +2,13 @@ package protocol
 
 // This file is the hand-written codec for the notices of Result and ScreenResult.
 
-// appendNotices appends the field "notices" of a message, and tells w that the field is present. It
-// appends nothing if the list is empty.
+// appendNotices appends the field "notices" of a message, and tells w whether it is present.
 func appendNotices(dst []byte, w *fieldWriter, notices []Notice) []byte {
-	if len(notices) == 0 {
-		return dst
-	}
 	dst = appendArray(dst, len(notices))
 	for i := range notices {
 		dst = notices[i].appendTo(dst)
 	}
-	w.wrote(dst, true)
+	w.wrote(dst, len(notices) > 0)
 	return dst
 }
 

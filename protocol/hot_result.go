@@ -46,13 +46,14 @@ func (r *Result) appendRows(dst []byte, w *fieldWriter) []byte {
 	w.wrote(dst, len(r.Stamps) > 0)
 	dst = appendInt(dst, int64(r.Total))
 	w.wrote(dst, r.Total != 0)
-	if r.With&(WithIDs|WithNumbers) != 0 || len(r.Notices) > 0 {
+	if r.With&(WithIDs|WithNumbers) != 0 || len(r.Notices)+len(r.Renamed) > 0 {
 		dst = r.appendOptional(dst, w)
 	}
 	return w.finish(dst)
 }
 
-// appendOptional appends the last fields, which most results lack: ids, numbers and notices.
+// appendOptional appends the last fields, which most results lack: ids, numbers, notices and
+// renamed keys.
 func (r *Result) appendOptional(dst []byte, w *fieldWriter) []byte {
 	var ids []string
 	if r.With&WithIDs != 0 {
@@ -67,7 +68,7 @@ func (r *Result) appendOptional(dst []byte, w *fieldWriter) []byte {
 		dst = appendNil(dst)
 		w.wrote(dst, false)
 	}
-	return appendNotices(dst, w, r.Notices)
+	return appendRenamed(appendNotices(dst, w, r.Notices), w, r.Renamed)
 }
 
 // Decode reads the message, which owns what it holds: subjects are new and may be kept, slices are
@@ -76,7 +77,7 @@ func (r *Result) appendOptional(dst []byte, w *fieldWriter) []byte {
 func (r *Result) Decode(payload []byte) error {
 	r.Reset()
 	c := cursor{buf: payload, message: "Result"}
-	f := c.fields(13)
+	f := c.fields(resultFields)
 	if f.next(&c, "with") {
 		r.With = With(c.uint(math.MaxUint8))
 	}
@@ -149,6 +150,9 @@ func (r *Result) decodeRows(c *cursor, f *fields, rows int) {
 	}
 	if f.next(c, "notices") {
 		r.Notices = c.notices()
+	}
+	if f.next(c, "renamed") {
+		r.Renamed = c.renamed()
 	}
 }
 

@@ -24,16 +24,12 @@ func (s *ScreenResult) AppendTo(dst []byte) []byte {
 	}
 	w.wrote(dst, len(s.Columns) > 0)
 	dst = appendNotices(dst, &w, s.Notices)
-	if s.Unknown != 0 || len(s.Formats) > 0 {
-		// appendNotices omits an empty list, but the later fields need it as a placeholder.
-		if len(s.Notices) == 0 {
-			dst = appendArray(dst, 0)
-			w.wrote(dst, false)
-		}
+	if s.Unknown != 0 || len(s.Formats)+len(s.Renamed) > 0 {
 		dst = appendInt(dst, int64(s.Unknown))
 		w.wrote(dst, s.Unknown != 0)
 		dst = appendStrings(dst, s.Formats)
 		w.wrote(dst, len(s.Formats) > 0)
+		dst = appendRenamed(dst, &w, s.Renamed)
 	}
 	return w.finish(dst)
 }
@@ -54,7 +50,7 @@ func (s *ScreenResult) Decode(payload []byte) error {
 }
 
 func (s *ScreenResult) decode(c *cursor) {
-	f := c.fields(8)
+	f := c.fields(screenResultFields)
 	if f.next(c, "total") {
 		s.Total = c.count()
 	}
@@ -84,6 +80,9 @@ func (s *ScreenResult) decode(c *cursor) {
 	}
 	if f.next(c, "formats") {
 		s.Formats = c.strings(nil, MaxIndicators)
+	}
+	if f.next(c, "renamed") {
+		s.Renamed = c.renamed()
 	}
 }
 

@@ -59,7 +59,7 @@ func TestOptionsAndNoticesNeedTheirFeatures(t *testing.T) {
 		if got := tt.op.RequestFeatures(tt.m).Names(); !slices.Equal(got, tt.want) {
 			t.Errorf("case %d needs %v, want %v", i, got, tt.want)
 		}
-		if tt.op.NeedsDowngrade(FeatureSetOf(FeatureScreenDetails)) {
+		if tt.op.NeedsDowngrade(FeatureSetOf(FeatureScreenDetails, FeatureFormerKeys)) {
 			t.Errorf("the response of case %d depends on features", i)
 		}
 	}

@@ -87,6 +87,9 @@ type PageResult struct {
 	// Op is OpScreen if Result is a ScreenResult, and otherwise 0. It tells a gateway that Result
 	// may need a downgrade for the client.
 	Op Op `wire:"operation,feature=screen_details"`
+	// RenamedIn is the query's operation if Result has the field Renamed, and otherwise 0. It has
+	// the same purpose as Op.
+	RenamedIn Op `wire:"renamed_in,feature=former_keys"`
 }
 
 // AppendTo appends the message.

@@ -75,6 +75,9 @@ type PanelBatch struct {
 	// Notices is set only if the request asks for notices. The last batch has all notices. Notices
 	// about delayed data are also in the first batch.
 	Notices []Notice `wire:"notices,max=MaxNotices"`
+	// Renamed has all former keys that the request lists, in byte order, in every batch. The rows
+	// of a join keep the requested keys, and those of any other panel have the current keys.
+	Renamed []Renamed `wire:"renamed,max=maxList,feature=former_keys"`
 }
 
 // PanelValues is a column of a PanelBatch. Its fields mean the same as in ScreenValues.
@@ -112,13 +115,13 @@ func (p *PanelBatch) Decode(payload []byte) error {
 			cloneTexts(set.Texts)
 		}
 	}
-	if len(p.Notices) > 0 {
-		// Encoding the notices and decoding them again copies all their strings.
+	if len(p.Notices)+len(p.Renamed) > 0 {
+		// Encoding these lists and decoding them again copies all their strings.
 		var own PanelBatch
-		if err := panelBatchLayout.decodeMessage((&PanelBatch{Notices: p.Notices}).AppendTo(nil), &own); err != nil {
+		if err := panelBatchLayout.decodeMessage((&PanelBatch{Notices: p.Notices, Renamed: p.Renamed}).AppendTo(nil), &own); err != nil {
 			return err
 		}
-		p.Notices = own.Notices
+		p.Notices, p.Renamed = own.Notices, own.Renamed
 	}
 	return p.check()
 }

@@ -323,9 +323,9 @@ type ListSubjects struct {
 	// included; 0 = all. Table is a name or number; "" = table 1.
 	MinReports int    `wire:"min_reports,feature=counts"`
 	Table      string `wire:"table,feature=counts"`
-	// Query keeps only subjects whose key, name or pinyin initials match this text, and orders them
-	// by how well they do (docs/internals/spec/semantics.md, rule 36). It has at most MaxKeyLen
-	// bytes, and excludes After.
+	// Query keeps only subjects whose key, name, aliases or pinyin initials match this text, and
+	// orders them by how well they do (docs/internals/spec/semantics.md, rule 36). It has at most
+	// MaxKeyLen bytes, and excludes After.
 	Query string `wire:"q,feature=search"`
 	// Permitted keeps only the subjects that have a report in one of these tables; empty = all.
 	// Nodes and gateways set it for a restricted user. It is ignored if MinReports is positive.

@@ -68,6 +68,7 @@ const FeatureJoin = "join"
 
 // Rename gives a subject another key, in all tables, with its attributes, topics and tags. Without
 // Join the other key must be of no subject. A name that was the key becomes the other key.
+// From becomes a former key of the subject, by which reads still find it.
 type Rename struct {
 	From   string `wire:"from"`
 	To     string `wire:"to"`
@@ -77,6 +78,9 @@ type Rename struct {
 	// fails if both have a report of the same identity.
 	Join  bool  `wire:"join,feature=join"`
 	Fence Fence `wire:"fence,feature=fence"` // a dry run ignores it
+	// ReuseKeys allows To to be a former key of another subject, which then loses it. A rename with
+	// a fence comes from a feed that knows the subject by its ID, and does not need it.
+	ReuseKeys bool `wire:"reuse_keys,feature=former_keys"`
 }
 
 // Op returns OpRename.

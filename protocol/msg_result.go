@@ -53,6 +53,10 @@ type Result struct {
 	Total int
 	// Notices are those of a ranking that requests them. They may be kept.
 	Notices []Notice
+	// Renamed has the former keys by which the query has listed the subjects of some rows, in byte
+	// order. It may be kept. A response with this field is never cached, because clients without
+	// the feature must not get it.
+	Renamed []Renamed `wire:"renamed,max=maxList,feature=former_keys"`
 	// Disk reports that the answer took rows from disk (docs/internals/spec/semantics.md, rule 24).
 	// It is not encoded.
 	Disk bool

@@ -203,6 +203,9 @@ type ScreenResult struct {
 	// formula. It is set under the same conditions as Unknown, and is empty if no column has a
 	// format.
 	Formats []string `wire:"formats,max=MaxIndicators,feature=screen_details"`
+	// Renamed has the former keys by which the request has listed the subjects of some rows, in
+	// byte order. It may be kept.
+	Renamed []Renamed `wire:"renamed,max=maxList,feature=former_keys"`
 }
 
 // FeatureScreenDetails is the HELLO feature for ScreenResult.Unknown and ScreenResult.Formats.

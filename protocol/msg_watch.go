@@ -149,7 +149,7 @@ type RowChange struct {
 // page's counts are 0. If the result has report metadata, it follows the values as five more
 // columns. The page shares only strings with r.
 func RankingPage(r *Result) *ScreenResult {
-	page := &ScreenResult{Applied: r.Applied, Rows: make([]ScreenRow, r.Rows())}
+	page := &ScreenResult{Applied: r.Applied, Rows: make([]ScreenRow, r.Rows()), Renamed: r.Renamed}
 	for i, s := range r.Subjects {
 		page.Rows[i].Subject = s.Key
 		if r.With&WithSubjects != 0 {

@@ -13,10 +13,10 @@ import (
 // their relative order, and fill the remaining positions.
 
 // DiffPages returns the event that turns the page old into the page next. The event is a WatchPage
-// if old is nil or has different columns, a WatchHeartbeat if the pages are equal, and otherwise a
-// WatchChange. It shares memory with next.
+// if old is nil or has different columns or renamed keys, a WatchHeartbeat if the pages are equal,
+// and otherwise a WatchChange. It shares memory with next.
 func DiffPages(old, next *ScreenResult) *WatchEvent {
-	if old == nil || !sameColumns(old, next) {
+	if old == nil || !sameColumns(old, next) || !slices.Equal(old.Renamed, next.Renamed) {
 		return &WatchEvent{Applied: next.Applied, Kind: WatchPage, Data: *next}
 	}
 	if samePage(old, next) {
@@ -77,6 +77,7 @@ func (w *WatchEvent) Apply(old *ScreenResult) (page *ScreenResult, err error) {
 		for i := range w.Data.Rows {
 			page.appendRow(&w.Data, i)
 		}
+		page.Renamed = w.Data.Renamed
 	case old == nil:
 		return nil, Errorf(CodeProtocol, "watch event: a %s before the first page", w.Kind)
 	case w.Kind == WatchChange && len(w.Changes) == 0 && len(w.Data.Rows) == 0:
@@ -87,6 +88,7 @@ func (w *WatchEvent) Apply(old *ScreenResult) (page *ScreenResult, err error) {
 			Universe: w.Data.Universe,
 			Rows:     old.Rows,
 			Columns:  old.Columns,
+			Renamed:  old.Renamed,
 		}
 	case w.Kind == WatchChange:
 		page, err = w.applyChanges(old)
@@ -118,7 +120,7 @@ func (w *WatchEvent) applyChanges(old *ScreenResult) (*ScreenResult, error) {
 	}
 	page := emptyPage(old, len(sources))
 	unlisted := 0
-	page.Total, page.Kept, page.Universe = w.Data.Total, w.Data.Kept, w.Data.Universe
+	page.Total, page.Kept, page.Universe, page.Renamed = w.Data.Total, w.Data.Kept, w.Data.Universe, old.Renamed
 	for _, s := range sources {
 		if s.page == nil {
 			for listed[unlisted] {

@@ -131,6 +131,10 @@ type PutSubjects struct {
 	// Expected makes the write conditional: it fails with ErrCursorMismatch unless this is the sum
 	// of SubjectDigest over its distinct subjects, as they are stored. 0 = no condition.
 	Expected uint64 `wire:"expected,feature=expected_subjects"`
+	// ReuseKeys says that new companies have taken the former keys among the keys of Subjects. They
+	// become new subjects, and the renamed subjects lose these former keys. Without it, a write
+	// under a former key is rejected.
+	ReuseKeys bool `wire:"reuse_keys,feature=former_keys"`
 }
 
 // Op returns OpPutSubjects.

@@ -119,5 +119,5 @@ func (e *Engine) splitsUntracked(rt *model.Root, q protocol.Query) bool {
 		}
 	}
 	_, keys := q.Scope()
-	return slices.ContainsFunc(keys, func(key string) bool { return announces(rt.Find(key)) })
+	return slices.ContainsFunc(keys, func(key string) bool { return announces(rt.Resolve(key)) })
 }

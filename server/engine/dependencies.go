@@ -28,6 +28,10 @@ func (e *Engine) AppendDependencies(dst []Dependency, q protocol.Query) (_ []Dep
 	if topic == "" && len(subjects) == 0 || q.Op().Operation().Depends != protocol.DependsOnScope {
 		return dst, false
 	}
+	// The response to a former key differs between clients, since only some know its field Renamed.
+	if len(e.root.Load().Renamed(listedBy(q))) > 0 {
+		return dst, false
+	}
 	dst = append(dst, versions.Catalog)
 	if topic != "" {
 		return append(dst, versions.Topic(topic)), true

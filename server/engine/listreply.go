@@ -112,7 +112,7 @@ func (p *plan) resolveOrder(k *protocol.Ranking, v *listView) error {
 // Execute is Find for a prepared query with a change.
 func (l *Lists) Execute(p *Prepared, c *protocol.Change) (applied uint64, ok bool) {
 	rt, n := l.e.current(), p.names.Load()
-	if p.list == nil || c.Timestamp.Given || n == nil || !n.hold(rt) || n.with != 0 || len(n.columns) > protocol.MaxPageColumns {
+	if p.list == nil || c.Timestamp.Given || n == nil || !n.hold(rt) || n.former || n.with != 0 || len(n.columns) > protocol.MaxPageColumns {
 		return 0, false
 	}
 	q := plan{TableRef: derived.TableRef{Root: rt, Slot: n.slot, Table: rt.Table(n.slot)}, view: n.view}
@@ -170,7 +170,7 @@ func (p *plan) list(q *protocol.ListRanking, sc *scratch) (ok bool) {
 	}
 	if len(q.Numbers) == 0 {
 		p.Numbers = p.Root.DropHidden(p.Root.FindAll(&sc.Resolver, q.Subjects))
-		return true
+		return !sc.takeFormer()
 	}
 	numbers, err := p.Root.FindNumbers(&sc.Resolver, q.Numbers)
 	p.Numbers = p.Root.DropHidden(numbers)

@@ -33,6 +33,7 @@ type resolvedNames struct {
 	hidden         uint64 // see Root.HiddenVersion
 	subjects       uint32 // how many there were
 	unknownSubject bool   // a subject of the list was not among them: it may come to exist
+	former         bool   // the list has a former key
 	types          int    // how many report types there were
 	unknownType    bool   // a type of the filter was not among them
 
@@ -113,6 +114,7 @@ func (p *Prepared) at(rt *derived.Root, sc *scratch, c *protocol.Change, r *prot
 		}
 		p.names.Store(n)
 	}
+	sc.Resolver.FoundFormer = n.former
 	r.Applied, r.With, r.IDs, r.Numbers = rt.Applied(), n.with, append(r.IDs[:0], n.ids...), r.Numbers[:0]
 	q := plan{TableRef: derived.TableRef{Root: rt, Slot: n.slot, Table: rt.Table(n.slot)}, view: n.view}
 	q.Numbers, q.Distinct, q.Sorted, q.days = n.numbers, true, n.sorted, n.days
@@ -151,6 +153,7 @@ func (p *Prepared) resolve(rt *derived.Root, sc *scratch, r *protocol.Result) (*
 		_, known := rt.Find(key)
 		return !known
 	})
+	n.former = len(rt.Renamed(listedBy(p.query))) > 0
 	n.numbers = slices.Clone(rt.Distinct(&sc.Resolver, q.Numbers))
 	if p.op == protocol.OpSnapshot { // the order of the list shows nowhere in the answer, and places settle ties then
 		rt.SortByKey(n.numbers)

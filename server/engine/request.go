@@ -110,17 +110,13 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 	switch e := sc.engine; response := r.response.(type) {
 	case *protocol.Result:
 		response.Reset()
-		switch {
-		case j != nil:
-			return j.query()
-		case r.prices != nil:
-			return r.prices.query(rt, sc, r.message.(protocol.Query))
-		case r.prepared != nil:
-			return r.prepared.at(rt, sc, &r.change, response)
+		err := r.query(rt, sc, j, response)
+		if sc.takeFormer() && err == nil {
+			response.SetRenamed(rt.Renamed(listedBy(r.message.(protocol.Query))))
 		}
-		return e.query(rt, sc, r.message.(protocol.Query), response)
+		return err
 	case *protocol.ScreenResult, *protocol.Explanation, *protocol.GroupList, *protocol.PanelBatch:
-		return r.screening(rt, sc, j)
+		return r.withRenamed(rt, func() error { return r.screening(rt, sc, j) })
 	case *protocol.Performance:
 		return r.returns(rt, sc, j != nil)
 	case *protocol.SubjectList, *protocol.ValueList:
@@ -151,6 +147,19 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 		return operation.Unsupported(r.op)
 	}
 	return nil
+}
+
+// query executes a request whose response is a protocol.Result.
+func (r *request) query(rt *derived.Root, sc *scratch, j *job, response *protocol.Result) error {
+	switch {
+	case j != nil:
+		return j.query()
+	case r.prices != nil:
+		return r.prices.query(rt, sc, r.message.(protocol.Query))
+	case r.prepared != nil:
+		return r.prepared.at(rt, sc, &r.change, response)
+	}
+	return sc.engine.query(rt, sc, r.message.(protocol.Query), response)
 }
 
 // screening executes a screen, or a request of its kind.

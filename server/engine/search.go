@@ -38,7 +38,7 @@ func (s *searchIndex) of(rt *model.Root) []*searchChunk {
 		c = &searchChunk{version: rt.AttributeVersion(i)}
 		for row := range c.entries {
 			if subject := rt.LookupSubject(uint32(i<<model.ChunkBits | row)); subject != nil {
-				c.entries[row] = search.NewEntry(subject.Key, subject.Name)
+				c.entries[row] = search.EntryOf(subject)
 			}
 		}
 		chunks[i] = c
@@ -73,8 +73,8 @@ func (e *Engine) search(p *plan, q *protocol.ListSubjects, from model.Members, l
 	for at, n := range from {
 		entry := &chunks[n>>model.ChunkBits].entries[n&model.ChunkMask]
 		if p.Past {
-			if then := p.subject(n); then.Name != p.Root.Subject(n).Name {
-				entry = new(search.NewEntry(then.Key, then.Name))
+			if then := p.subject(n); then != p.Root.Subject(n) {
+				entry = new(search.EntryOf(then))
 			}
 		}
 		score, ok := query.Match(entry)

@@ -71,7 +71,7 @@ func (p *plan) listSeries(op protocol.Op, q *protocol.ListSeries, sc *scratch) (
 		p.Numbers = p.Root.FindAll(&sc.Resolver, q.Subjects)
 	}
 	p.Numbers = p.Root.Distinct(&sc.Resolver, p.Numbers)
-	return err == nil
+	return err == nil && !sc.takeFormer()
 }
 
 // pick gathers the reports that count in l.page.

@@ -15,14 +15,19 @@ import (
 type admitting struct{ *sharded }
 
 func (a admitting) Apply(w *protocol.Write) (uint64, error) {
-	w.Level = protocol.StrictLevel
-	leader := a.next()
-	if leader.Check(w) == nil {
-		if err := leader.Admit(context.Background(), w, func(context.Context) error { return nil }); err != nil {
-			return 0, err
-		}
+	if err := a.admit(w); err != nil {
+		return 0, err
 	}
 	return a.sharded.Apply(w)
+}
+
+// admit makes a write strict, and makes the checks that precede the log.
+func (a admitting) admit(w *protocol.Write) error {
+	w.Level = protocol.StrictLevel
+	if leader := a.next(); leader.Check(w) == nil {
+		return leader.Admit(context.Background(), w, func(context.Context) error { return nil })
+	}
+	return nil
 }
 
 func TestStrictWritesAreAppliedAsByTheOracle(t *testing.T) {
@@ -33,6 +38,7 @@ func TestStrictWritesAreAppliedAsByTheOracle(t *testing.T) {
 	}
 	histories := map[string]func(*rapid.T, func() oracletest.Target){
 		"strict": oracletest.CheckStrict, "undo": oracletest.CheckUndo, "retention": oracletest.CheckRetention, "settings": oracletest.CheckSettings,
+		"identity": oracletest.CheckIdentity,
 	}
 	for name, l := range layouts {
 		for history, check := range histories {

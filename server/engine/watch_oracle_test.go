@@ -114,6 +114,7 @@ func (w *watching) add(q protocol.Message, listed func([]string) protocol.Messag
 	lists := [3][]string{{"nobody"}, {"nobody"}, {"nobody"}}
 	for i, s := range all.Subjects {
 		lists[i%2], lists[2] = append(lists[i%2], s.Key), append(lists[2], s.Key, s.Key)
+		lists[1] = slices.AppendSeq(lists[1], protocol.FormerKeys(s))
 	}
 	for _, q := range []protocol.Message{q, listed(lists[0]), listed(lists[1]), listed(lists[2])} {
 		if watcher, _, err := w.watch(q); err == nil {
@@ -193,6 +194,16 @@ func (w *watching) check(q protocol.Message) error {
 
 func (l layout) watched() oracletest.Target { return l.watching() }
 
+// strictlyWatching is watching with strict writes.
+type strictlyWatching struct{ *watching }
+
+func (s strictlyWatching) Apply(w *protocol.Write) (uint64, error) {
+	if err := (admitting{s.sharded}).admit(w); err != nil {
+		return 0, err
+	}
+	return s.watching.Apply(w)
+}
+
 var watchedHistories = map[string]func(*rapid.T, layout){
 	"all":       func(t *rapid.T, l layout) { oracletest.Check(t, l.watched) },
 	"screens":   func(t *rapid.T, l layout) { oracletest.CheckScreens(t, l.watched) },
@@ -200,6 +211,9 @@ var watchedHistories = map[string]func(*rapid.T, layout){
 	"settings":  func(t *rapid.T, l layout) { oracletest.CheckSettings(t, l.watched) },
 	"undo":      func(t *rapid.T, l layout) { oracletest.CheckUndo(t, l.watched) },
 	"feeds":     func(t *rapid.T, l layout) { oracletest.CheckFeeds(t, func() oracletest.Feeder { return l.watching() }) },
+	"identity": func(t *rapid.T, l layout) {
+		oracletest.CheckIdentity(t, func() oracletest.Target { return strictlyWatching{l.watching()} })
+	},
 	"formulas": func(t *rapid.T, l layout) {
 		w := l.watching()
 		failure := oracletest.RunFormulas(rapid.Uint64().Draw(t, "market"), w)

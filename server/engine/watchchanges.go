@@ -82,8 +82,8 @@ func (t *tracker) currentJournal() screen.Journal {
 func (t *tracker) compare(old, next *model.Root) {
 	c := &t.changes
 	for _, n := range slices.AppendSeq(model.RedatedSince(old, next), model.ReplacedSubjects(old, next)) {
-		c.Attributes.Add(old.Key(n))
-		c.Attributes.Add(next.Key(n))
+		addKeys(&c.Attributes, old, n)
+		addKeys(&c.Attributes, next, n)
 		// A query that names a kind of tag fails once no subject has it.
 		for _, kind := range tagKinds(old, n) {
 			c.Everything = c.Everything || !slices.Contains(tagKinds(next, n), kind)
@@ -101,7 +101,7 @@ func (t *tracker) compare(old, next *model.Root) {
 		}
 		written := c.In(slot)
 		for _, n := range numbers {
-			written.Add(next.Key(n))
+			addKeys(written, next, n)
 		}
 		// The newest day decides which other subjects are overdue.
 		written.All = written.All || slices.ContainsFunc(t.days, func(today int64) bool {
@@ -116,6 +116,14 @@ func (t *tracker) compare(old, next *model.Root) {
 				t.addForeign(next, history, w)
 			}
 		}
+	}
+}
+
+// addKeys adds all keys by which a watch may list a subject.
+func addKeys(to *impact.Subjects, rt *model.Root, n uint32) {
+	to.Add(rt.Key(n))
+	for _, key := range rt.FormerKeysOf(n) {
+		to.Add(key)
 	}
 }
 
@@ -154,7 +162,7 @@ func (t *tracker) addForeign(rt *model.Root, history *series.Reader, w *protocol
 	}
 	add := func(key string) {
 		if n, ok := rt.Find(key); ok {
-			written.Add(rt.Key(n)) // the write's own strings are borrowed
+			addKeys(written, rt, n) // the write's own strings are borrowed
 		}
 	}
 	newest := int64(model.NoDay)

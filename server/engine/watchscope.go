@@ -54,6 +54,7 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 	if q.KnownAt.Given { // A delayed screen has the members of an earlier day.
 		scope.Shared, scope.Covers = true, nil
 	}
+	scope.Renamed = func(keys []string) []protocol.Renamed { return t.e.root.Load().Renamed(keys) }
 	tables := rt.TableNames(slot, reads.Tables)
 	scope.Staleness = func() protocol.Staleness { return t.e.stalenessOf(t.e.observedFeeds(t.e.root.Load()), tables) }
 	return scope, nil

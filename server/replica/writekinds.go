@@ -23,7 +23,7 @@ const (
 // differently. It is called for every write, so it must be cheap.
 func isNewKind(w *protocol.Write) bool {
 	if w.Tables == nil {
-		return false
+		return w.Subjects != nil && w.Subjects.ReuseKeys || w.Rename != nil && w.Rename.ReuseKeys
 	}
 	return slices.ContainsFunc(w.Tables.Tables, hasNewSetting) || hasNewFormula(w.Tables.Tables)
 }

@@ -911,6 +911,7 @@ export interface components {
         };
         HistoryResponse: {
             stale?: components["schemas"]["Staleness"];
+            renamed?: components["schemas"]["Renamed"];
             subject: string;
             applied_index: number;
             columns: string[];
@@ -1088,6 +1089,7 @@ export interface components {
         };
         PageEvent: {
             watch: string;
+            renamed?: components["schemas"]["Renamed"];
             applied_index: number;
             total: number;
             kept: number;
@@ -1184,6 +1186,7 @@ export interface components {
         };
         PeriodResponse: {
             stale?: components["schemas"]["Staleness"];
+            renamed?: components["schemas"]["Renamed"];
             data: components["schemas"]["SeriesEntry"][];
         };
         /** @description An error, as defined by RFC 9457 */
@@ -1245,6 +1248,7 @@ export interface components {
         };
         RecentResponse: {
             stale?: components["schemas"]["Staleness"];
+            renamed?: components["schemas"]["Renamed"];
             data: components["schemas"]["TypedSeriesEntry"][];
         };
         RemoveRequest: {
@@ -1315,11 +1319,17 @@ export interface components {
             to: string;
             /** @description Merge into the existing subject `to`. Fails if both subjects have the same report */
             join?: boolean;
+            /** @description Allow `to` to be a former key of another subject, which then loses it */
+            reuse_keys?: boolean;
             /** @description Only count what would be moved */
             dry_run?: boolean;
         };
         RenameResponse: {
             data: components["schemas"]["Removed"];
+        };
+        /** @description The current key of each row that the request has listed by a former key, by that former key. Absent if there is none */
+        Renamed: {
+            [key: string]: string;
         };
         /** @description A report. The requested values follow these fields, under their IDs or codes */
         Report: {
@@ -1526,6 +1536,7 @@ export interface components {
         };
         ScreenOfDate: {
             at: string;
+            renamed?: components["schemas"]["Renamed"];
             /** Format: int64 */
             total: number;
             /** Format: int64 */
@@ -1605,6 +1616,7 @@ export interface components {
         };
         ScreenResponse: {
             stale?: components["schemas"]["Staleness"];
+            renamed?: components["schemas"]["Renamed"];
             /** @description The cursor of the next page; absent on the last page */
             next?: string;
             /**
@@ -1693,6 +1705,7 @@ export interface components {
         };
         SelectPeriodResponse: {
             stale?: components["schemas"]["Staleness"];
+            renamed?: components["schemas"]["Renamed"];
             /** @description True if rows follow the page of any day; absent otherwise */
             more?: boolean;
             data: {
@@ -1760,6 +1773,7 @@ export interface components {
         };
         SelectSnapshotResponse: {
             stale?: components["schemas"]["Staleness"];
+            renamed?: components["schemas"]["Renamed"];
             /** @description True if rows follow the page of any day; absent otherwise */
             more?: boolean;
             data: components["schemas"]["SnapshotEntry"][];
@@ -1855,6 +1869,7 @@ export interface components {
         };
         SnapshotResponse: {
             stale?: components["schemas"]["Staleness"];
+            renamed?: components["schemas"]["Renamed"];
             /** @description True if rows follow this page; absent otherwise */
             more?: boolean;
             data: components["schemas"]["SnapshotEntry"][];
@@ -2879,7 +2894,7 @@ export interface operations {
     subjects: {
         parameters: {
             query?: {
-                /** @description Search codes, names and pinyin initials, ignoring case; the best match comes first. Not allowed with `after` */
+                /** @description Search codes, names, aliases and pinyin initials, ignoring case; the best match comes first. Not allowed with `after` */
                 q?: string;
                 /** @description Only subjects in this topic */
                 topic?: string;
@@ -2928,6 +2943,8 @@ export interface operations {
             query?: {
                 /** @description `topics` replaces the subject's topics instead of adding to them */
                 replace?: boolean;
+                /** @description New companies have taken the former keys among these subjects. Without it, a former key is rejected */
+                reuse_keys?: boolean;
             };
             header?: never;
             path?: never;

@@ -42,10 +42,11 @@ var removeFields = map[string]func(*removeBody, *reader){
 
 // renameFields are the fields of POST /api/v2/subjects/rename.
 var renameFields = map[string]func(*protocol.Rename, *reader){
-	"from":    func(w *protocol.Rename, r *reader) { w.From = r.Text() },
-	"to":      func(w *protocol.Rename, r *reader) { w.To = r.Text() },
-	"join":    func(w *protocol.Rename, r *reader) { w.Join = r.OptionalBool() },
-	"dry_run": func(w *protocol.Rename, r *reader) { w.Dry = r.OptionalBool() },
+	"from":       func(w *protocol.Rename, r *reader) { w.From = r.Text() },
+	"to":         func(w *protocol.Rename, r *reader) { w.To = r.Text() },
+	"join":       func(w *protocol.Rename, r *reader) { w.Join = r.OptionalBool() },
+	"reuse_keys": func(w *protocol.Rename, r *reader) { w.ReuseKeys = r.OptionalBool() },
+	"dry_run":    func(w *protocol.Rename, r *reader) { w.Dry = r.OptionalBool() },
 }
 
 // undoFields are the fields of POST /api/v2/imports/undo.

@@ -76,6 +76,9 @@ func (p *panel) encode(ctx context.Context, batch *protocol.PanelBatch) ([]byte,
 	if batch.Stale.IsStale() {
 		h.Stale = StaleFor(p.c, &batch.Stale)
 	}
+	if FeaturesOf(p.c)&protocol.FeatureSetOf(protocol.FeatureFormerKeys) == 0 {
+		batch.Renamed = nil
+	}
 	out = protocol.FinishFrame(batch.AppendTo(protocol.BeginReply(out, &h)), 0)
 	if size, limit := len(out)-protocol.FramePrefix, p.l.limits.MaxReply; size > limit {
 		return nil, protocol.Errorf(protocol.CodeTooLarge, "a batch of the panel has %d bytes, the limit is %d; raise [limits] max_reply", size, limit)

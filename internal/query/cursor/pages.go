@@ -193,6 +193,7 @@ func columnsPart(all []protocol.ScreenValues, from, to int) (columns []protocol.
 func screenPage(r *protocol.ScreenResult, from, to int) *protocol.ScreenResult {
 	page := *r
 	page.Rows, page.Columns = r.Rows[from:to], columnsPart(r.Columns, from, to)
+	page.SetRenamed(r.Renamed)
 	return &page
 }
 
@@ -205,6 +206,7 @@ func groupPage(r *protocol.GroupList, from, to int) *protocol.GroupList {
 func rankingPage(r *protocol.Result, from, to int) *protocol.Result {
 	page := &protocol.Result{Applied: r.Applied, With: r.With | protocol.WithIDs, IDs: r.IDs, Subjects: r.Subjects[from:to],
 		Heads: part(r.Heads, from, to), Notices: r.Notices}
+	page.SetRenamed(r.Renamed)
 	if to < r.Rows() {
 		page.With |= protocol.WithMore
 	}

@@ -100,6 +100,9 @@ func (c *cursor) page(n int) protocol.PageResult {
 	if c.op == protocol.OpScreen {
 		r.Op = c.op
 	}
+	if c.op.ListsRenamed(r.Result) {
+		r.RenamedIn = c.op
+	}
 	if n+1 < len(c.pages) || c.deferred != nil {
 		r.Next = c.id + "-" + strconv.Itoa(n+1)
 	}

@@ -29,6 +29,8 @@ type Result struct {
 	Dates   []int64 // UTC seconds
 	Columns []protocol.ScreenValues
 	More    bool // the range has older reports
+	// Renamed has the current key if the request has named the subject by a former key.
+	Renamed []protocol.Renamed
 }
 
 // errNoSubject is the same for unknown, hidden and excluded subjects.
@@ -72,7 +74,8 @@ func Read(ctx context.Context, backend operation.Handler, screen protocol.Screen
 	if err != nil {
 		return nil, err
 	}
-	result := &Result{Applied: row.Applied}
+	result := &Result{Applied: row.Applied, Renamed: row.Renamed}
+	r.Subject = row.Rows[0].Subject
 	for _, c := range columns {
 		result.Columns = append(result.Columns, protocol.ScreenValues{Name: c.name})
 	}

@@ -75,6 +75,9 @@ type Scope struct {
 	Separable bool
 	// Covers reports whether a subject is in the universe of Query now; nil = any may be.
 	Covers func(key string) bool
+	// Renamed returns the former keys in a list with their current keys, as they are now. Changes
+	// names a subject by its former keys too.
+	Renamed func(keys []string) []protocol.Renamed
 	// Valid reports whether the catalog is still the one from which all this follows.
 	Valid func() bool
 	// Staleness says whether the node, or a feed of those tables, is behind now.

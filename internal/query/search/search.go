@@ -8,6 +8,9 @@ package search
 import (
 	"strings"
 	"unicode/utf8"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Entry is a subject in the form in which it is matched. The zero value matches nothing.
@@ -17,25 +20,61 @@ type Entry struct {
 	code     string // the key after its market
 	name     string
 	initials []initial
+	aliases  []alias
 }
 
-// NewEntry returns the entry of a subject.
-func NewEntry(key, name string) Entry {
+// alias is another name of a subject, as an entry that has only a key or only a name.
+type alias struct {
+	Entry
+	isKey bool
+}
+
+// EntryOf returns the entry of a subject with its aliases.
+func EntryOf(s *protocol.Subject) Entry {
+	e := NewEntry(s.Key, s.Name)
+	for _, tag := range s.Tags {
+		var a alias
+		switch {
+		case tag.Kind == tagkind.FormerKey:
+			a = alias{Entry: keyEntry(tagkind.KeyOfText(tag.Text)), isKey: true}
+		case tagkind.IsAlias(tag.Kind):
+			a.name = fold(tag.Text)
+			a.initials = initialsOf(a.name)
+		default:
+			continue
+		}
+		a.noteChars()
+		e.aliases, e.chars = append(e.aliases, a), e.chars|a.chars
+	}
+	return e
+}
+
+func keyEntry(key string) Entry {
 	e := Entry{key: fold(key)}
 	if e.code = e.key; strings.Contains(key, ":") {
 		e.code = fold(key[strings.IndexByte(key, ':')+1:])
 	}
+	return e
+}
+
+// NewEntry returns the entry of a subject without aliases.
+func NewEntry(key, name string) Entry {
+	e := keyEntry(key)
 	if name == key { // it has no name, and its market must not count as one
 		e.initials = initialsOf(e.code)
 	} else {
 		e.name = fold(name)
 		e.initials = initialsOf(e.name)
 	}
+	e.noteChars()
+	return e
+}
+
+func (e *Entry) noteChars() {
 	e.chars = charsOf(e.key) | charsOf(e.name)
 	for _, in := range e.initials {
 		e.chars |= charSet(in.letters)
 	}
-	return e
 }
 
 // Query is typed text in the form in which it is matched.
@@ -66,6 +105,7 @@ type rank uint8
 const (
 	exactCode rank = iota
 	exactName
+	exactAlias // a former key, or all of another name
 	firstWords // the code or the name begins with these whole words, or these are all its initials
 	codePrefix
 	namePrefix // also of the initials
@@ -87,15 +127,44 @@ func (q *Query) Match(e *Entry) (Score, bool) {
 	if q.chars&^e.chars != 0 || q.joined == "" {
 		return 0, false
 	}
-	code := e.code
-	if q.qualified {
-		code = e.key
-	}
+	code := q.codeOf(e)
 	ofCode, ofName := q.matchCode(code), q.matchName(e)
+	best := scoreOf(ofName, len(e.name))
 	if ofCode < ofName {
-		return scoreOf(ofCode, len(code)), true
+		best = scoreOf(ofCode, len(code))
 	}
-	return scoreOf(ofName, len(e.name)), ofName != noMatch
+	for i := range e.aliases {
+		best = min(best, q.matchAlias(&e.aliases[i]))
+	}
+	return best, best < scoreOf(noMatch, 0)
+}
+
+// codeOf returns the part of a key with which the query is compared.
+func (q *Query) codeOf(e *Entry) string {
+	if q.qualified {
+		return e.key
+	}
+	return e.code
+}
+
+// matchAlias scores another name of a subject. A former key matches only as a whole. A text that
+// begins in ASCII does not match in the middle of a word, since most short texts occur in some
+// ISIN.
+func (q *Query) matchAlias(a *alias) Score {
+	if q.chars&^a.chars != 0 {
+		return scoreOf(noMatch, 0)
+	}
+	if a.isKey {
+		if code := q.codeOf(&a.Entry); q.matchCode(code) == exactCode {
+			return scoreOf(exactAlias, len(code))
+		}
+		return scoreOf(noMatch, 0)
+	}
+	r := max(q.matchName(&a.Entry), exactAlias)
+	if first, _ := utf8.DecodeRuneInString(q.phrase); r == substring && first < utf8.RuneSelf {
+		r = noMatch
+	}
+	return scoreOf(r, len(a.name))
 }
 
 func (q *Query) matchCode(code string) rank {

@@ -47,6 +47,7 @@ type batch struct {
 
 	all       *page
 	positions []int32 // in all, by the id of a subject; or one of the following
+	former    formerMembers
 }
 
 const (
@@ -70,7 +71,8 @@ func (r *runner) evaluateBatch(ctx context.Context, feeds []*followed, scope *im
 	if len(union) > protocol.MaxLimit {
 		return protocol.ErrTooLarge
 	}
-	result, err := r.query(ctx, b.widen(scope.Query, union), nil)
+	renamed := scope.Renamed(union)
+	result, err := r.query(ctx, b.widen(scope.Query, b.former.resolve(feeds[0].plan, union, renamed, len(b.positions))), nil)
 	if err != nil {
 		return err
 	}
@@ -81,7 +83,7 @@ func (r *runner) evaluateBatch(ctx context.Context, feeds []*followed, scope *im
 		}
 		b.reject(feeds[0].plan, members)
 	}
-	if !scope.Valid() {
+	if !scope.Valid() || !slices.Equal(renamed, scope.Renamed(union)) {
 		return errReplan
 	}
 	b.locate(feeds[0].plan, result)
@@ -89,7 +91,7 @@ func (r *runner) evaluateBatch(ctx context.Context, feeds []*followed, scope *im
 	for group := range slices.Chunk(feeds, prefetchedFeeds) {
 		prefetchFeeds(group)
 		for _, f := range group {
-			r.publish(f, b.pageOf(f.subjects), result.Applied)
+			r.publish(f, b.pageOfList(f.subjects), result.Applied)
 		}
 	}
 	return nil
@@ -172,7 +174,9 @@ func (b *batch) reject(p *plan, keys []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, key := range keys {
-		if id, listed := p.ids[key]; listed && int(id) < len(b.positions) {
+		if id, listed := b.former.standIns[key]; listed {
+			b.positions[id] = rejected
+		} else if id, listed := p.ids[key]; listed && int(id) < len(b.positions) {
 			b.positions[id] = rejected
 		}
 	}
@@ -187,6 +191,9 @@ func (b *batch) locate(p *plan, result *protocol.ScreenResult) {
 	ids := make([]int32, len(result.Rows))
 	b.all = p.pageOf(result, nil, ids)
 	for i, id := range ids {
+		if standIn, ok := b.former.standIns[result.Rows[i].Subject]; ok {
+			id = standIn
+		}
 		switch {
 		case id < 0 || int(id) >= len(b.positions): // all feeds of the batch that had it have ended
 		case b.filtered && passed[i] != 1:

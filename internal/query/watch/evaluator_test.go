@@ -34,7 +34,8 @@ func (m *market) Changed() <-chan struct{} { return m.changed }
 func (m *market) Catalog(context.Context, *protocol.Catalog) error { return nil }
 
 func (m *market) Scope(q protocol.Message) (*impact.Scope, error) {
-	return &impact.Scope{Query: q, Separable: true, Valid: func() bool { return true }, Staleness: m.staleness}, nil
+	return &impact.Scope{Query: q, Separable: true, Valid: func() bool { return true }, Staleness: m.staleness,
+		Renamed: func([]string) []protocol.Renamed { return nil }}, nil
 }
 
 func (m *market) Take() impact.Changes {

@@ -16,8 +16,9 @@ type Format uint8
 const (
 	Native Format = iota
 	JSON
-	Delta       // JSON with only the changed values
-	olderNative // for clients without protocol.FeatureStaleness
+	Delta                // JSON with only the changed values
+	olderNative          // for clients without protocol.FeatureStaleness
+	nativeWithoutRenamed // for clients without protocol.FeatureFormerKeys
 
 	formats = iota
 )
@@ -67,6 +68,7 @@ type Diff struct {
 	Columns   []protocol.ScreenValues // without values
 	Old, Rows []*Row                  // of the two pages
 	Changes   []reorder.Change
+	Renamed   []protocol.Renamed // of the new page; only a whole page changes it
 }
 
 // Append appends the event in a format. If watchers share it, only the first call for each format
@@ -80,16 +82,27 @@ func (e *Event) AppendNative(dst []byte) []byte {
 	return e.appendWith(dst, Native, func(d *differ, dst []byte) []byte { return d.appendNative(dst, e) })
 }
 
-var stalenessFeature = protocol.FeatureSetOf(protocol.FeatureStaleness)
+var (
+	stalenessFeature  = protocol.FeatureSetOf(protocol.FeatureStaleness)
+	formerKeysFeature = protocol.FeatureSetOf(protocol.FeatureFormerKeys)
+)
 
 // AppendNativeFor is AppendNative for a client with these features.
 func (e *Event) AppendNativeFor(dst []byte, have protocol.FeatureSet) []byte {
-	if have&stalenessFeature != 0 || !e.Staleness().IsStale() {
+	var format Format
+	switch {
+	case have&stalenessFeature == 0 && e.Staleness().IsStale():
+		format = olderNative
+	case have&formerKeysFeature == 0 && e.Kind() == protocol.WatchPage && len(e.page.renamed) > 0:
+		format = nativeWithoutRenamed
+	default:
 		return e.AppendNative(dst)
 	}
-	return e.appendWith(dst, olderNative, func(d *differ, dst []byte) []byte {
+	return e.appendWith(dst, format, func(d *differ, dst []byte) []byte {
 		m := d.messageOf(e)
-		m.Stale = protocol.Staleness{}
+		if m.Data.Renamed = nil; format == olderNative {
+			m.Stale = protocol.Staleness{}
+		}
 		return m.AppendTo(dst)
 	})
 }
@@ -138,7 +151,7 @@ var differs = sync.Pool{New: func() any { return new(differ) }}
 // compare sets the Diff.
 func (d *differ) compare(e *Event) {
 	if d.Diff = (Diff{Kind: e.Kind()}); e.page != nil {
-		d.Counts, d.Columns, d.Rows = e.page.Counts, e.page.layout.columns, e.page.rows
+		d.Counts, d.Columns, d.Rows, d.Renamed = e.page.Counts, e.page.layout.columns, e.page.rows, e.page.renamed
 	}
 	if e.old == nil {
 		return
@@ -181,6 +194,7 @@ func (d *differ) messageOf(e *Event) *protocol.WatchEvent {
 	m.Kind, m.Heartbeat, m.Changes, d.sent = d.Kind, e.heartbeat, sized(m.Changes, len(d.Changes)), d.sent[:0]
 	if d.Kind == protocol.WatchPage {
 		e.page.fill(&m.Data, d.Rows)
+		m.Data.Renamed = d.Renamed
 		return m
 	}
 	for i, c := range d.Changes {

@@ -193,7 +193,7 @@ func (f *Feed) replace(r *Round, next *page, crowded bool) {
 // eventFrom returns the event that leads from a page, or from none, to the current one; f.mu is
 // held.
 func (f *Feed) eventFrom(old *page) *Event {
-	if old != nil && !old.layout.equal(f.page.layout) {
+	if old != nil && !old.sameFrame(f.page) {
 		old = nil
 	}
 	for _, known := range [...]*Event{f.change, f.whole} {

@@ -15,8 +15,10 @@ type page struct {
 	Counts
 	layout *layout
 	rows   []*Row
-	stale  *protocol.Staleness // nil = the page is current
-	copies int                 // further forms in which it is held: as shared events, or by a gateway's stream
+	// renamed has the former keys by which the feed lists the subjects of some rows.
+	renamed []protocol.Renamed
+	stale   *protocol.Staleness // nil = the page is current
+	copies  int                 // further forms in which it is held: as shared events, or by a gateway's stream
 
 	// Guarded by the mutex of its feed.
 	number uint64 // counts the pages of the feed
@@ -39,7 +41,12 @@ const (
 
 // equal reports whether a page, which may be nil, has the contents of another.
 func (p *page) equal(other *page) bool {
-	return p != nil && p.Counts == other.Counts && p.stale == other.stale && p.layout.equal(other.layout) && slices.EqualFunc(p.rows, other.rows, (*Row).equal)
+	return p != nil && p.Counts == other.Counts && p.stale == other.stale && p.sameFrame(other) && slices.EqualFunc(p.rows, other.rows, (*Row).equal)
+}
+
+// sameFrame reports whether two pages agree in all that only a whole page can tell a client.
+func (p *page) sameFrame(other *page) bool {
+	return p.layout.equal(other.layout) && slices.Equal(p.renamed, other.renamed)
 }
 
 // use adds 1 or -1 to the references of its rows. It returns the memory that only this page needs,
@@ -57,6 +64,6 @@ func (p *page) use(delta int32) (own, whole int) {
 
 // fill makes r a result with the counts of the page and some of its rows.
 func (p *page) fill(r *protocol.ScreenResult, rows []*Row) {
-	r.Total, r.Kept, r.Universe = p.Total, p.Kept, p.Universe
+	r.Total, r.Kept, r.Universe, r.Renamed = p.Total, p.Kept, p.Universe, nil
 	p.layout.fill(r, rows)
 }

@@ -53,6 +53,7 @@ func Diff(want, got *protocol.Result, withHeads ...bool) string {
 	expect(&d, want.Total, got.Total, "total")
 	d.slices("groups", want.Groups, got.Groups)
 	d.stamps(want.Stamps, got.Stamps)
+	d.renamed(want.Renamed, got.Renamed)
 	if len(withHeads) == 0 || withHeads[0] {
 		expect(&d, want.With&protocol.WithReports, got.With&protocol.WithReports, "with reports")
 		d.heads(want, got)
@@ -89,6 +90,12 @@ func (d *differences) list(what string, want, got []string) bool {
 func (d *differences) slices(what string, want, got []int32) {
 	if !slices.Equal(want, got) {
 		d.addf("%s: want %v, got %v", what, want, got)
+	}
+}
+
+func (d *differences) renamed(want, got []protocol.Renamed) {
+	if !slices.Equal(want, got) {
+		d.addf("renamed: want %q, got %q", want, got)
 	}
 }
 

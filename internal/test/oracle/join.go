@@ -40,7 +40,7 @@ func (m *Model) join(from, to string, done *protocol.Removed) error {
 		c.badIf(len(next.reports) > protocol.MaxSubjectRows, "more than %d reports of %q", protocol.MaxSubjectRows, to)
 		joined[key] = next
 	}
-	s, days := m.joinedSubject(from, to), m.joinedDays(from, to)
+	s, days := m.inheritKeys(m.joinedSubject(from, to), from), m.joinedDays(from, to)
 	c.attributeLimits(&s, days)
 	if err := c.err(); err != nil {
 		return err
@@ -51,6 +51,7 @@ func (m *Model) join(from, to string, done *protocol.Removed) error {
 	}
 	delete(m.subjects, from)
 	delete(m.dated, from)
+	m.freeKey(m.subjects, from)
 	m.subjects[to], m.dated[to] = &s, days
 	for i, o := range m.imports {
 		m.imports[i] = &imported{Import: o.Import, rows: joinMarks(o.rows, from, to, moved), changed: joinMarks(o.changed, from, to, moved)}

@@ -11,7 +11,7 @@ import (
 // keptRatios returns the columns of a table whose splits the current write keeps.
 func (m *Model) keptRatios(t *protocol.Table) (columns []int) {
 	for i := range m.tables {
-		if source, column := m.ratiosOf(&m.tables[i]); m.keepsSplits && source != nil && source.Number == t.Number && !slices.Contains(columns, column) {
+		if source, column := m.ratiosOf(&m.tables[i]); m.strict && source != nil && source.Number == t.Number && !slices.Contains(columns, column) {
 			columns = append(columns, column)
 		}
 	}

@@ -23,8 +23,8 @@ type Model struct {
 	// Shares makes the rows of a history adjusted; it may be nil.
 	Shares *Shares
 
-	keepsSplits bool // The current write is strict, or a dry run.
-	previews    bool
+	strict   bool // The current write is strict, or a dry run.
+	previews bool
 
 	applied        uint64
 	catalogVersion uint64

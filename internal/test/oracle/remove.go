@@ -228,7 +228,13 @@ func (m *Model) rename(r *protocol.Rename, done *protocol.Removed) error {
 	if s.Name == from {
 		s.Name = to
 	}
+	s = m.inheritKeys(s, from)
+	if c.badIf(len(s.Tags) > protocol.MaxTags, "too many tags of %q", to); c.err() != nil {
+		return c.err()
+	}
 	delete(m.subjects, from)
+	m.freeKey(m.subjects, from)
+	m.freeKey(m.subjects, to)
 	m.subjects[to] = &s
 	m.dated[to] = m.dated[from]
 	delete(m.dated, from)

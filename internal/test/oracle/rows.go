@@ -8,6 +8,11 @@ import (
 
 // Get answers all reports of one subject in a table, in full table width, oldest first (rule 20).
 func (m *Model) Get(q *protocol.Get, r *protocol.Result) error {
+	current := *q
+	return m.ofCurrentKeys(r, nil, &current.Subject, func() error { return m.answerGet(&current, r) })
+}
+
+func (m *Model) answerGet(q *protocol.Get, r *protocol.Result) error {
 	r.Reset()
 	var c check
 	t := c.table(m, q.Table)
@@ -24,6 +29,11 @@ func (m *Model) Get(q *protocol.Get, r *protocol.Result) error {
 // Search answers the rows of subjects in key order, their reports cut to a range, and counts them
 // before paging (rule 21, decision 3).
 func (m *Model) Search(q *protocol.Search, r *protocol.Result) error {
+	current := *q
+	return m.ofCurrentKeys(r, &current.Subjects, nil, func() error { return m.answerSearch(&current, r) })
+}
+
+func (m *Model) answerSearch(q *protocol.Search, r *protocol.Result) error {
 	r.Reset()
 	var c check
 	t := c.table(m, q.Table)

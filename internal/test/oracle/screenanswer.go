@@ -160,6 +160,7 @@ func DiffScreens(want, got *protocol.ScreenResult) string {
 	expect(&d, want.Kept, got.Kept, "kept")
 	expect(&d, want.Universe, got.Universe, "universe")
 	expect(&d, want.Unknown, got.Unknown, "unknown")
+	d.renamed(want.Renamed, got.Renamed)
 	expect(&d, len(want.Rows), len(got.Rows), "number of rows")
 	for i := range min(len(want.Rows), len(got.Rows)) {
 		expect(&d, want.Rows[i], got.Rows[i], "row %d", i)

@@ -98,6 +98,7 @@ func DiffGroups(want, got *protocol.GroupList) string {
 
 // Explain answers why a screen has a subject, or has not. Texts of parts are left to the target.
 func (m *Model) Explain(q *protocol.Explain, e *protocol.Explanation) error {
+	q = &protocol.Explain{Screen: q.Screen, Subject: m.CurrentKey(q.Subject)}
 	whole := q.Screen
 	whole.Offset, whole.Limit = 0, 0
 	s, keys, err := m.ask(&whole, func(c *check, _ *screened) {

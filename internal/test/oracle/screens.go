@@ -18,12 +18,14 @@ func (m *Model) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
 	}
 	*r = protocol.ScreenResult{Applied: m.applied}
 	s.answer(r)
+	r.Renamed = m.renamedInScreen(q, r)
 	return nil
 }
 
 // ask checks a screen and describes its universe; keys are those of its subjects, whether they have
 // reports or not.
 func (m *Model) ask(q *protocol.Screen, more func(c *check, s *screened)) (s *screened, keys []string, err error) {
+	q = m.withCurrentKeys(q)
 	var c check
 	c.page(q.Offset, q.Limit, protocol.MaxLimit)
 	c.instant("at", q.At)

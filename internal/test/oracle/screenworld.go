@@ -17,7 +17,8 @@ func (s *screened) openWorld() {
 	if s.ages == nil {
 		s.ages = map[uint32]*tableAges{}
 	}
-	s.world = &screen.World{Day: s.date(), Find: s.subject, Columns: map[string]string{},
+	find := func(key string) *screen.Subject { return s.subject(s.model.CurrentKey(key)) }
+	s.world = &screen.World{Day: s.date(), Find: find, Columns: map[string]string{},
 		Tables: map[string]map[string]string{}, Cadences: map[string]screen.Cadence{}, Spans: map[string]screen.Spans{},
 		Aliases: map[string]string{}, LastDay: s.lastDay, FirstTimely: s.firstTimely, AgesFrom: s.agesFrom}
 	if !s.model.mistakes("a window over events ends at the last event") {

@@ -10,6 +10,11 @@ import (
 // Period answers all reports of the subjects within a range, newest first, one group per subject
 // that has any, in the order of the request (rule 17).
 func (m *Model) Period(q *protocol.Period, r *protocol.Result) error {
+	current := *q
+	return m.ofCurrentKeys(r, &current.Subjects, nil, func() error { return m.answerPeriod(&current, r) })
+}
+
+func (m *Model) answerPeriod(q *protocol.Period, r *protocol.Result) error {
 	r.Reset()
 	var c check
 	v := c.view(m, &q.View)
@@ -29,6 +34,11 @@ func (m *Model) Period(q *protocol.Period, r *protocol.Result) error {
 
 // Recent answers the newest reports of each subject, or those of the given period ends (rule 18).
 func (m *Model) Recent(q *protocol.Recent, r *protocol.Result) error {
+	current := *q
+	return m.ofCurrentKeys(r, &current.Subjects, nil, func() error { return m.answerRecent(&current, r) })
+}
+
+func (m *Model) answerRecent(q *protocol.Recent, r *protocol.Result) error {
 	r.Reset()
 	var c check
 	v := c.view(m, &q.View)
@@ -88,6 +98,11 @@ func (m *Model) bySubject(r *protocol.Result, v *view, subjects []string, cut fu
 // SelectPeriod answers the reports of the selected subjects, one group per UTC day, days
 // descending; within a day one row per subject, ranked and then paged (rule 19, decision 4).
 func (m *Model) SelectPeriod(q *protocol.SelectPeriod, r *protocol.Result) error {
+	current := *q
+	return m.ofCurrentKeys(r, nil, &current.Selection.Subject, func() error { return m.answerSelectPeriod(&current, r) })
+}
+
+func (m *Model) answerSelectPeriod(q *protocol.SelectPeriod, r *protocol.Result) error {
 	r.Reset()
 	var c check
 	keys := c.selection(m, &q.Selection, m.moment(q.KnownAt, m.today(m.tableNamed(q.Table))))

@@ -10,6 +10,11 @@ import (
 
 // Snapshot answers one report per subject, the newest that passes, sorted and paged.
 func (m *Model) Snapshot(q *protocol.Snapshot, r *protocol.Result) error {
+	current := *q
+	return m.ofCurrentKeys(r, &current.Subjects, nil, func() error { return m.answerSnapshot(&current, r) })
+}
+
+func (m *Model) answerSnapshot(q *protocol.Snapshot, r *protocol.Result) error {
 	r.Reset()
 	var c check
 	c.badIf(len(q.Subjects) > 0 && q.Topic != "", "both subjects and topic") // decision 11
@@ -24,6 +29,11 @@ func (m *Model) Snapshot(q *protocol.Snapshot, r *protocol.Result) error {
 
 // SelectSnapshot answers a snapshot over the subjects of a selection.
 func (m *Model) SelectSnapshot(q *protocol.SelectSnapshot, r *protocol.Result) error {
+	current := *q
+	return m.ofCurrentKeys(r, nil, &current.Selection.Subject, func() error { return m.answerSelectSnapshot(&current, r) })
+}
+
+func (m *Model) answerSelectSnapshot(q *protocol.SelectSnapshot, r *protocol.Result) error {
 	r.Reset()
 	var c check
 	keys := c.selection(m, &q.Selection, m.moment(q.Timestamp, q.KnownAt, m.today(m.tableNamed(q.Table))))

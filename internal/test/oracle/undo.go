@@ -217,6 +217,9 @@ func (m *Model) undoSubject(key string, steps []step, done *protocol.Removed) {
 	for _, s := range steps {
 		if s.was == nil {
 			used := slices.ContainsFunc(slices.Collect(maps.Keys(m.series)), func(k seriesKey) bool { return k.subject == key })
+			if m.strict { // A rename alone does not keep a subject.
+				a.Subject = *withFormerKeys(&a.Subject, nil, "")
+			}
 			if left || used || fingerprint(a) != fingerprint(attributes{Subject: protocol.NewSubject(key)}) {
 				done.LeftSubjects++
 				return

@@ -14,9 +14,14 @@ import (
 // that the entry never had one. Nothing of w is kept.
 func (m *Model) Apply(index uint64, w *protocol.Write) error {
 	m.applied = max(m.applied, index)
-	m.keepsSplits = w.Strict() || m.previews
+	m.strict = w.Strict() || m.previews
 	if w.Strict() {
 		if err := m.unowned(w); err != nil {
+			return err
+		}
+	}
+	if m.strict {
+		if err := m.UnderCurrentKeys(w); err != nil {
 			return err
 		}
 	}
@@ -113,9 +118,18 @@ func (m *Model) putChecked(index uint64, t *protocol.Table, columns []int, p *pr
 	if p.Import.Given() {
 		m.noteImport(index, now, p, reports)
 	}
+	for _, w := range reports {
+		if key := w.id.subject; m.subjects[key] == nil {
+			for _, s := range m.freeKey(m.subjects, key) {
+				if o := m.importNamed(p.Import); o != nil {
+					o.keep(s)
+				}
+			}
+			m.ensureSubject(key)
+		}
+	}
 	for key, s := range touched {
 		m.series[seriesKey{t.Number, key}] = s
-		m.ensureSubject(key)
 	}
 	m.expire(t, t.Keep, &protocol.Removed{})
 	return nil
@@ -270,7 +284,7 @@ func (m *Model) putSubjects(index uint64, p *protocol.PutSubjects, now int64) er
 		if old := next[u.Key]; old != nil {
 			s = *old
 		} else {
-			steps = append(steps, step{id: subjectIdentity(s.Key)})
+			steps = append(append(steps, step{id: subjectIdentity(s.Key)}), m.freeKey(next, s.Key)...)
 		}
 		own, was := *u, attributes{s, days[s.Key]}
 		if u.Effective.Given {

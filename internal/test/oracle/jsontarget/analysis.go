@@ -55,6 +55,7 @@ func (t *Target) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each f
 		Total, Kept, Universe, Unknown int
 		AppliedIndex                   uint64 `json:"applied_index"`
 		Data                           []screenRowJSON
+		Renamed                        renamedJSON
 	}
 	body, dates := screenBody(&q.Screen), []any{}
 	for _, date := range q.Dates {
@@ -82,7 +83,8 @@ func (t *Target) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each f
 		if day := string(protocol.AppendDay(nil, q.Dates[i])); date.At != day || i >= len(want) {
 			return fmt.Errorf("back-test: date %d of %d is %s, want %s", i, len(want), date.At, day)
 		}
-		*r = protocol.ScreenResult{Applied: date.AppliedIndex, Total: date.Total, Kept: date.Kept, Universe: date.Universe, Unknown: date.Unknown}
+		*r = protocol.ScreenResult{Applied: date.AppliedIndex, Total: date.Total, Kept: date.Kept, Universe: date.Universe, Unknown: date.Unknown,
+			Renamed: date.Renamed.list()}
 		if err := addRows(r, date.Data, want[i].Columns); err != nil {
 			return err
 		}

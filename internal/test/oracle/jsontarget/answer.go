@@ -180,7 +180,7 @@ func fixedFields(withType bool) func(string, *protocol.Head) fieldsJSON {
 func (t *Target) ranked(path string, o object, asked []string, q oracletest.Query, r *protocol.Result) error {
 	var data []entryJSON
 	d := t.direct(q)
-	applied, err := t.call("POST", path, o.String(), &data, d.Err)
+	envelope, applied, err := t.callWhole("POST", path, o.String(), &data, d.Err)
 	if err != nil {
 		return err
 	}
@@ -188,6 +188,7 @@ func (t *Target) ranked(path string, o object, asked []string, q oracletest.Quer
 		return fmt.Errorf("%s: data is null", path)
 	}
 	rows := newTable(r, applied, d.Result)
+	r.Renamed = envelope.Renamed.list()
 	var rest []fieldsJSON
 	for _, e := range data {
 		rows.add(e.Subject.subject(), e.Data)
@@ -201,7 +202,7 @@ func (t *Target) ranked(path string, o object, asked []string, q oracletest.Quer
 func (t *Target) series(path string, o object, withType bool, q protocol.Query, r *protocol.Result) error {
 	var data []seriesJSON
 	d := t.direct(q)
-	applied, err := t.call("POST", path, o.String(), &data, d.Err)
+	envelope, applied, err := t.callWhole("POST", path, o.String(), &data, d.Err)
 	if err != nil {
 		return err
 	}
@@ -209,6 +210,7 @@ func (t *Target) series(path string, o object, withType bool, q protocol.Query, 
 		return fmt.Errorf("%s: data is null", path)
 	}
 	rows := newTable(r, applied, d.Result)
+	r.Renamed = envelope.Renamed.list()
 	var rest []fieldsJSON
 	for _, e := range data {
 		s := e.Subject.subject()
@@ -224,7 +226,7 @@ func (t *Target) series(path string, o object, withType bool, q protocol.Query, 
 func (t *Target) byDay(path string, o object, asked []string, q oracletest.Query, r *protocol.Result) error {
 	var data map[string][]entryJSON
 	d := t.direct(q)
-	applied, err := t.call("POST", path, o.String(), &data, d.Err)
+	envelope, applied, err := t.callWhole("POST", path, o.String(), &data, d.Err)
 	if err != nil {
 		return err
 	}
@@ -232,6 +234,7 @@ func (t *Target) byDay(path string, o object, asked []string, q oracletest.Query
 		return fmt.Errorf("%s: data is null", path)
 	}
 	rows := newTable(r, applied, d.Result)
+	r.Renamed = envelope.Renamed.list()
 	var days []string
 	for day := range data {
 		days = append(days, day)

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strconv"
@@ -52,11 +53,23 @@ type envelopeJSON struct {
 	Groups, Ungrouped              int    // of groups
 	AppliedIndex                   uint64 `json:"applied_index"`
 
+	Renamed renamedJSON
+
 	Subject          subjectJSON // of an explanation, as what follows
 	Group            string
 	Reported, Passes bool
 	InUniverse       bool   `json:"in_universe"`
 	ExcludedBy       string `json:"excluded_by"`
+}
+
+// renamedJSON has current keys by former keys.
+type renamedJSON map[string]string
+
+func (r renamedJSON) list() (list []protocol.Renamed) {
+	for _, from := range slices.Sorted(maps.Keys(r)) {
+		list = append(list, protocol.Renamed{From: from, To: r[from]})
+	}
+	return list
 }
 
 // call sends a request and reads data from its answer; err is what the model says, which tells
@@ -283,11 +296,13 @@ func (t *Target) get(q *protocol.Get, r *protocol.Result) error {
 	}
 	var data rowJSON
 	d := t.direct(q)
-	applied, err := t.call("GET", path, "", &data, d.Err)
+	envelope, applied, err := t.callWhole("GET", path, "", &data, d.Err)
 	if err != nil {
 		return err
 	}
-	return t.rows(applied, []rowJSON{data}, 0, d.Result, r)
+	err = t.rows(applied, []rowJSON{data}, 0, d.Result, r)
+	r.Renamed = envelope.Renamed.list()
+	return err
 }
 
 func (t *Target) search(q *protocol.Search, r *protocol.Result) error {
@@ -306,11 +321,13 @@ func (t *Target) search(q *protocol.Search, r *protocol.Result) error {
 		Count int
 	}
 	d := t.direct(q)
-	applied, err := t.call("POST", "/data/v1/search", o.String(), &data, d.Err)
+	envelope, applied, err := t.callWhole("POST", "/data/v1/search", o.String(), &data, d.Err)
 	if err != nil {
 		return err
 	}
-	return t.rows(applied, data.Rows, data.Count, d.Result, r)
+	err = t.rows(applied, data.Rows, data.Count, d.Result, r)
+	r.Renamed = envelope.Renamed.list()
+	return err
 }
 
 func (t *Target) Subjects(q *protocol.ListSubjects, l *protocol.SubjectList) error {
@@ -364,6 +381,9 @@ func (t *Target) Apply(w *protocol.Write) (uint64, error) {
 		var data json.RawMessage
 		direct := wouldSay(t.Model.Catalog().Tables, w)
 		return t.call(method, path, body, &data, direct)
+	}
+	if t.Model.UnderCurrentKeys(w) != nil { // A save would take the key, where a put is rejected.
+		return t.Direct.Apply(w)
 	}
 	if body, ok := saveBodyOf(w.Put); ok {
 		return send("POST", "/data/v1/save?id="+url.QueryEscape(tableOf(w.Put.Table)), body)

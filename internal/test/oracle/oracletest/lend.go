@@ -36,7 +36,7 @@ func lend(w *protocol.Write) *loan {
 	case w.Feed != nil:
 		l.write.Feed = l.feed(w.Feed)
 	case w.Rename != nil:
-		l.write.Rename = &protocol.Rename{From: l.text(w.Rename.From), To: l.text(w.Rename.To), Join: w.Rename.Join}
+		l.write.Rename = &protocol.Rename{From: l.text(w.Rename.From), To: l.text(w.Rename.To), Join: w.Rename.Join, ReuseKeys: w.Rename.ReuseKeys}
 	}
 	return l
 }
@@ -99,7 +99,7 @@ func (l *loan) put(p *protocol.Put) *protocol.Put {
 }
 
 func (l *loan) subjects(p *protocol.PutSubjects) *protocol.PutSubjects {
-	out := &protocol.PutSubjects{Subjects: slices.Clone(p.Subjects), Import: p.Import, Source: l.text(p.Source)}
+	out := &protocol.PutSubjects{Subjects: slices.Clone(p.Subjects), Import: p.Import, Source: l.text(p.Source), ReuseKeys: p.ReuseKeys}
 	for i := range out.Subjects {
 		s := &out.Subjects[i]
 		s.Key, s.Name, s.Status = l.text(s.Key), l.text(s.Name), l.text(s.Status)

@@ -87,6 +87,7 @@ func (b *Builder) DropSubject(n uint32) {
 	chunk, row := b.ownSubject(n), int(n&ChunkMask)
 	b.next.subjectBytes -= subjectBytes(chunk.all[row])
 	b.setTimeline(n, nil)
+	b.indexFormerKeys(n, nil)
 	if number := chunk.numbers[row]; number != 0 { // it is never assigned again
 		if !b.ownNumbers {
 			b.ownNumbers, b.next.numbers.of = true, slices.Clone(b.next.numbers.of)
@@ -150,6 +151,7 @@ func (b *Builder) AdvanceDay(now int64) {
 
 // SetSubject replaces the initial attributes and the dated versions of a subject.
 func (b *Builder) SetSubject(n uint32, s *protocol.Subject, versions []protocol.SubjectVersion) {
+	b.indexFormerKeys(n, s)
 	t := newTimeline(s, versions)
 	b.setTimeline(n, t)
 	if t != nil {

@@ -46,6 +46,9 @@ func (v *Validator) subjects() {
 				if n, ok := r.numbers.find(c.numbers[row]); c.numbers[row] != 0 && (!ok || n != number) {
 					v.Fail("subject %d has client number %d, which resolves to %d (%t)", number, c.numbers[row], n, ok)
 				}
+				if initial, _ := r.Attributes(number); !slices.Equal(slices.Collect(protocol.FormerKeys(initial)), r.FormerKeysOf(number)) {
+					v.Fail("subject %q is indexed under the former keys %q", s.Key, r.FormerKeysOf(number))
+				}
 				if n, ok := r.Find(s.Key); !ok || n != number {
 					v.Fail("subject %q has number %d and is found as %d (%t)", s.Key, number, n, ok)
 				}

@@ -106,7 +106,7 @@ func keyText(s *protocol.Subject, source expr.KeySource) (text string) {
 
 func appendFound(dst []uint32, rt *Root, keys []string) []uint32 {
 	for _, key := range keys {
-		if n, ok := rt.Find(key); ok {
+		if n, ok := rt.Resolve(key); ok {
 			dst = append(dst, n)
 		}
 	}

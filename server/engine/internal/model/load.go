@@ -63,6 +63,7 @@ func OpenStore(st *store.Store, shared *Dictionaries, now int64, draft uint64, f
 // loadSubject adds the next subject in key order. own are the chunks of timelines that there are.
 func (r *Root) loadSubject(s *protocol.Subject, versions []protocol.SubjectVersion, own map[int]bool) error {
 	n, hashSlot := r.allot(s.Key)
+	r.loadFormerKeys(n, s)
 	if t := newTimeline(s, versions); t != nil {
 		r.dated = r.dated.put(n, t, own)
 		r.subjectBytes += t.bytes()

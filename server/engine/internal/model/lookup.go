@@ -183,7 +183,12 @@ func (r *Root) AllTopics() iter.Seq2[string, Members] { return maps.All(r.topics
 func (r *Root) FindType(name string) (uint32, bool) { return r.dictionaries.Types.Find(r.types, name) }
 
 // KeyNumbering returns a value that changes whenever a key may resolve to another subject number.
-func (r *Root) KeyNumbering() uint64 { return r.keys.Numbering() }
+func (r *Root) KeyNumbering() uint64 {
+	if r.former == nil {
+		return r.keys.Numbering()
+	}
+	return r.keys.Numbering() + r.former.edit
+}
 
 // NumberEpoch returns the epoch of the client numbers; 0 = there are none.
 func (r *Root) NumberEpoch() uint64 { return r.numbers.epoch }

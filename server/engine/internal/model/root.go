@@ -26,6 +26,7 @@ type Root struct {
 	applied      uint64
 	catalog      *Catalog
 	keys         *keytable.Table // may know subjects numbered count and above; they are not of this moment
+	former       *formerKeys
 	hidden       *hiddenSet
 	hiddenEdit   uint64    // the number of the draft that last hid or showed a subject
 	numbers      numbering // by which clients know subjects
@@ -268,7 +269,8 @@ func (r *Root) KeyToCompare(number uint32) string {
 	return r.Key(number)
 }
 
-// Find returns the number of a subject that exists at this moment.
+// Find returns the number of the subject that has a key at this moment. Resolve also finds a
+// subject by a former key.
 func (r *Root) Find(key string) (uint32, bool) {
 	n, ok := r.keys.Find(key, r.Key)
 	return n, ok && n < r.count && !r.gap.has(n)

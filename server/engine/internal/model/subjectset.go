@@ -133,15 +133,17 @@ func (r *Root) ResolveSelection(p *Selection, s *protocol.Selection, sc *Resolve
 		return err
 	}
 	p.Set, sc.numbers = SubjectSet{}, sc.numbers[:0]
-	if n, ok := r.Find(s.Subject); ok && set.Has(r.SubjectIn(p, n)) {
+	if n, ok := r.Resolve(s.Subject); ok && set.Has(r.SubjectIn(p, n)) {
+		sc.FoundFormer = sc.FoundFormer || r.Key(n) != s.Subject
 		sc.numbers = append(sc.numbers, n)
 	}
 	p.Numbers = sc.numbers
 	return nil
 }
 
-// FindAll returns the subjects of keys that exist, in the order of keys and as often as they are
-// listed (docs/internals/spec/semantics.md, rule 8).
+// FindAll returns the subjects that keys name for a read, in the order of keys and as often as they
+// are listed (docs/internals/spec/semantics.md, rule 8). It looks for former keys only if some key
+// is not current.
 func (r *Root) FindAll(s *Resolver, keys []string) []uint32 {
 	if cap(s.numbers) < len(keys) {
 		s.numbers = make([]uint32, len(keys)+len(keys)/4)
@@ -150,6 +152,9 @@ func (r *Root) FindAll(s *Resolver, keys []string) []uint32 {
 	s.numbers = numbers[:r.keys.FindAll(numbers, keys, r.count, &s.probes, r.Key)]
 	if r.gap.size > 0 {
 		s.numbers = slices.DeleteFunc(s.numbers, r.gap.has)
+	}
+	if len(s.numbers) < len(keys) && r.former != nil {
+		return r.resolveAll(s, keys)
 	}
 	return s.numbers
 }
@@ -190,6 +195,9 @@ type Selection struct {
 
 // Resolver is the working memory for resolving subjects. A result is valid until its next use.
 type Resolver struct {
+	// FoundFormer is set when a former key has named a subject. Only its reader clears it.
+	FoundFormer bool
+
 	numbers []uint32
 	seen    []uint64 // bit set over subject numbers; all zero between calls
 	probes  keytable.Probes

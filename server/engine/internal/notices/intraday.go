@@ -53,7 +53,7 @@ func subjectsOf(a *Audit, reach *expr.Reach) []uint32 {
 	if reach.Subject == "" {
 		return a.reader.Root.AllSubjects()
 	}
-	if number, ok := a.reader.Root.Find(reach.Subject); ok {
+	if number, ok := a.reader.Root.Resolve(reach.Subject); ok {
 		return []uint32{number}
 	}
 	return nil

@@ -129,7 +129,7 @@ func hasAnyReport(a *Audit, use *expr.KeyUsage, number uint32) bool {
 // keyFault says what is wrong with a key, or returns "". If no subject has the key, a zero byte and
 // the key follow.
 func keyFault(a *Audit, use *expr.KeyUsage, key string) string {
-	number, exists := a.reader.Root.Find(key)
+	number, exists := a.reader.Root.Resolve(key)
 	if !exists {
 		return fmt.Sprintf("no subject has the key %.80q; import its reports, or correct the key\x00%s", key, key)
 	}

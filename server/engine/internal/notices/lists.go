@@ -15,7 +15,7 @@ import (
 func unknownListed(a *Audit) protocol.Notice {
 	var unknown map[string]bool
 	for _, key := range a.Listed {
-		if _, ok := a.reader.Root.Find(key); !ok && key != protocol.NoSubject {
+		if _, ok := a.reader.Root.Resolve(key); !ok && key != protocol.NoSubject {
 			if unknown == nil {
 				unknown = map[string]bool{}
 			}
@@ -28,7 +28,7 @@ func unknownListed(a *Audit) protocol.Notice {
 	key := slices.Min(slices.Collect(maps.Keys(unknown)))
 	hint := a.Cache.KeyHint(key)
 	if hint == "" {
-		hint = "; correct their keys, which may have been renamed"
+		hint = "; correct their keys"
 	}
 	return notice(protocol.NoticeUnknownSubjects, len(unknown), "subjects that do not exist have no rows: %d, such as %.80q%s", len(unknown), key, hint)
 }

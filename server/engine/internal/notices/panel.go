@@ -98,7 +98,7 @@ func unknownSubjects(p *Panel) protocol.Notice {
 	unknown, anyHidden := map[string]bool{}, false
 	for _, keys := range [][]string{p.Request.Subjects, p.Request.RowSubjects} {
 		for _, key := range keys {
-			if n, ok := p.Root.Find(key); !ok || p.Root.Hidden(n) {
+			if n, ok := p.Root.Resolve(key); !ok || p.Root.Hidden(n) {
 				unknown[key] = true
 				anyHidden = anyHidden || ok
 			}

@@ -262,7 +262,7 @@ func (w *walker) sameSpan(r series.Report, m moment) bool {
 
 // walkToSubject adds the steps of the function of(), which reads the subject with the given key.
 func (w *walker) walkToSubject(key string, runs []stepRun, row int32) {
-	other, exists := w.reader.Root.Find(key)
+	other, exists := w.reader.Root.Resolve(key)
 	table := w.out.table
 	switch {
 	case !exists:

@@ -257,7 +257,7 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 	// The clause may also read other subjects, which of() names either literally or by a computed
 	// key.
 	for _, other := range reads.Subjects {
-		if number, ok := u.Root.Find(other); ok {
+		if number, ok := u.Root.Resolve(other); ok {
 			key = d.appendSubject(key, number)
 		}
 	}

@@ -117,7 +117,7 @@ func (s *Session) showParts(r *protocol.Explanation, p *expr.Program, parts []ex
 func (s *Session) showReport(out *protocol.ExplainedPart, part *expr.Part, otherKey string, number uint32, position int) {
 	if otherKey != "" {
 		// The subject exists, because the part has read its report.
-		number, _ = s.universe.Root.Find(otherKey)
+		number, _ = s.universe.Root.Resolve(otherKey)
 	}
 	s.universe.reader.Table(part.Table).WithSeries(number, func(cursor series.Cursor) {
 		report := cursor.Report(position)

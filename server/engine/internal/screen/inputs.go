@@ -108,7 +108,7 @@ func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, inputs 
 // formula. If historyOnly is set, the column does not read the newest report, so the version
 // ignores ticks.
 func (cl *columnLookup) appendSubject(cacheKey []byte, t *pit.Table, subjectKey string, historyOnly bool) []byte {
-	number, exists := cl.reader.Root.Find(subjectKey)
+	number, exists := cl.reader.Root.Resolve(subjectKey)
 	if !exists {
 		return append(cacheKey, 0)
 	}
@@ -127,7 +127,7 @@ func (cl *columnLookup) appendSubject(cacheKey []byte, t *pit.Table, subjectKey 
 // tick of that series from other writes.
 func allReportLastDay(rt *model.Root, t *model.Table, keys []string) bool {
 	return !slices.ContainsFunc(keys, func(key string) bool {
-		number, exists := rt.Find(key)
+		number, exists := rt.Resolve(key)
 		if !exists {
 			return true
 		}

@@ -198,7 +198,7 @@ func (b *batchWriter) addSubjects(rows []matchEntry, at int64) {
 	b.batch.Times = times
 }
 
-// addUnknown is like addSubjects, for one row of a join whose key names no subject.
+// addUnknown is like addSubjects, for one row of a join whose key is that of no subject.
 func (b *batchWriter) addUnknown(key string, at int64) {
 	if b.unknown[key] == 0 {
 		putInMap(&b.unknown, key, b.addKey(key))

@@ -94,7 +94,7 @@ func (p *panelRun) beginJoin(keys []string, times []int64) (*joinSegment, error)
 	subjects := map[uint32]bool{}
 	for i, key := range keys {
 		j.requested[i] = matchOf(unknownSubject, i)
-		if n, ok := s.universe.Root.Find(key); ok {
+		if n, ok := s.universe.Root.Resolve(key); ok {
 			j.requested[i] = matchOf(p.ordinals[n], i)
 			subjects[n] = true
 		}
@@ -219,9 +219,10 @@ func (j *joinSegment) deliver(earlierRows int) error {
 		}
 		added := writer.addValues(j.values, j.requested[first:])
 		for _, entry := range added {
-			at := j.times[entry.row()]
-			if entry.ordinal() == unknownSubject {
-				writer.addUnknown(j.keys[entry.row()], at)
+			key, at := j.keys[entry.row()], j.times[entry.row()]
+			// A row keeps the key that it was requested by, even a former key.
+			if _, isFormer := writer.root.CurrentKey(key); isFormer || entry.ordinal() == unknownSubject {
+				writer.addUnknown(key, at)
 			} else {
 				writer.addSubjects([]matchEntry{entry}, at)
 			}

@@ -379,7 +379,7 @@ func (s screenCatalog) allTagKinds() iter.Seq[string] {
 // HasSubject reports whether a key names a subject. Like HasTagKind, it accepts every key for a
 // screen that is saved before any subjects exist.
 func (s screenCatalog) HasSubject(key string) bool {
-	_, ok := s.root.Find(key)
+	_, ok := s.root.Resolve(key)
 	return ok || s.root.AwaitsSubjects()
 }
 

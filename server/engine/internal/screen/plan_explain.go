@@ -52,7 +52,7 @@ func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	if err != nil {
 		return err
 	}
-	number, exists := u.Root.Find(q.Subject)
+	number, exists := u.Root.Resolve(q.Subject)
 	if !exists {
 		hint := suggest.Hint(q.Subject, u.Root.KeysNear(q.Subject))
 		return protocol.Errorf(protocol.CodeNotFound, "unknown subject %q%s", q.Subject, hint)

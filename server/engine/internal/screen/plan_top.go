@@ -41,7 +41,8 @@ func (p Plan) screenTopFirst(q *protocol.Screen, r *protocol.ScreenResult) error
 		return err
 	}
 	if len(q.Only) > 0 {
-		limited.Only = slices.DeleteFunc(slices.Clone(q.Only), func(key string) bool { return kept[key] == 0 })
+		renamed := p.Session.universe.Root.Renamed(q.Only)
+		limited.Only = slices.DeleteFunc(slices.Clone(q.Only), func(key string) bool { return kept[protocol.CurrentKey(renamed, key)] == 0 })
 	} else {
 		limited.Only = slices.Collect(maps.Keys(kept))
 	}

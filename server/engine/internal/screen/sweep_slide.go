@@ -195,7 +195,7 @@ func (s *sweep) segmentStartsOf(r *pit.Reader, c *sweptColumn, track *pit.Track,
 	}
 	// The function may also read the past of other subjects, such as an index.
 	for _, key := range c.inputs.Subjects {
-		if other, ok := r.Root.Find(key); ok {
+		if other, ok := r.Root.Resolve(key); ok {
 			starts = union(starts, s.tile.LateReports(r, s.trackOf(c.slot, other)))
 			starts = union(starts, s.splitDates(r, c, other))
 		}

@@ -168,6 +168,11 @@ func (d *draft) write(w *protocol.Write) error {
 	if err := cmp.Or(checkFence(d.next, w.Fence()), checkOwner(d.next, w)); err != nil {
 		return err
 	}
+	if d.strict {
+		if err := checkFormerKeys(d.next, w); err != nil {
+			return err
+		}
+	}
 	if d.next.Share() != nil {
 		return d.writeShare(w)
 	}

@@ -32,6 +32,10 @@ func (d *draft) changes() changes {
 	for n := range d.build.ChangedSubjects() {
 		t.subject(d.next, n)
 		t.subject(d.base, n) // it may be removed
+		// A cached response may list a key that is unknown, and has become a former key.
+		for _, key := range slices.Concat(d.base.FormerKeysOf(n), d.next.FormerKeysOf(n)) {
+			t.add(versions.Subject(key))
+		}
 	}
 	for _, edit := range d.tables {
 		t.list = slices.Grow(t.list, len(edit.numbers))

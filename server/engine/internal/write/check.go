@@ -17,6 +17,11 @@ func Check(rt *model.Root, w *protocol.Write) error {
 	if err := cmp.Or(checkFence(rt, w.Fence()), checkOwner(rt, w)); err != nil {
 		return err
 	}
+	if w.Strict() {
+		if err := checkFormerKeys(rt, w); err != nil {
+			return err
+		}
+	}
 	switch {
 	case w.Put != nil:
 		_, err := checkPut(rt.Catalog(), w.Put)

@@ -49,6 +49,7 @@ func (d *draft) join(r *protocol.Rename, done *protocol.Removed) error {
 		}
 	}
 	p.subject, p.versions = joinAttributes(d.next.Timeline(p.from), d.next.Timeline(p.to))
+	d.inheritKeys(&p.subject, p.from)
 	if err := checkAttributeLimits(&p.subject, p.versions); err != nil {
 		return err
 	}
@@ -148,6 +149,8 @@ func (d *draft) applyJoin(p *joinPlan, done *protocol.Removed) error {
 	d.dropSubject(p.from)
 	d.build.DropKeys(map[uint32]bool{p.from: true})
 	d.releaseHashSlot(fromKey)
+	notes := importer{d: d}
+	notes.freeKey(fromKey)
 	d.setSubject(p.to, &p.subject, p.versions)
 	done.Subjects++
 	return d.moveJournals(store.UndoOfSubjects, fromKey, "")

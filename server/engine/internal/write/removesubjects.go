@@ -111,6 +111,16 @@ func (d *draft) rename(r *protocol.Rename, done *protocol.Removed) error {
 		return d.join(r, done)
 	}
 	n, _ := d.next.Find(r.From)
+	base, versions := d.next.Attributes(n)
+	s := *base
+	s.Key = strings.Clone(r.To)
+	if s.Name == r.From {
+		s.Name = s.Key
+	}
+	d.inheritKeys(&s, n)
+	if err := checkAttributeLimits(&s, versions); err != nil {
+		return err
+	}
 	moved := make([]series.Cursor, d.next.Slots())
 	for slot := range moved {
 		var err error
@@ -118,14 +128,11 @@ func (d *draft) rename(r *protocol.Rename, done *protocol.Removed) error {
 			return d.failed(err)
 		}
 	}
-	base, versions := d.next.Attributes(n)
-	s := *base
-	s.Key = strings.Clone(r.To)
-	if s.Name == r.From {
-		s.Name = s.Key
-	}
 	d.dropSubject(n)
 	d.build.DropKeys(map[uint32]bool{n: true})
+	notes := importer{d: d}
+	notes.freeKey(r.From)
+	notes.freeKey(r.To)
 	d.setHashSlot(s.Key, d.next.HashSlot(r.From))
 	d.releaseHashSlot(r.From)
 	to := d.addSubject(&s, versions...)

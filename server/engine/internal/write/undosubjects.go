@@ -166,6 +166,9 @@ func (d *draft) undoSubject(n uint32, steps []store.SubjectStep, used bool, done
 			continue
 		}
 		fresh := protocol.NewSubject(s.Key)
+		if d.strict { // A rename alone does not keep a subject.
+			s.Tags = withFormerKeys(s.Tags, nil)
+		}
 		if !left && model.SameSubject(&s.Subject, &fresh) && len(s.Versions) == 0 && !used && !d.hasReports(n) {
 			return true
 		}
