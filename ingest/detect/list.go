@@ -48,6 +48,7 @@ func (g *guess) findAttributes() {
 		}
 	}
 	g.findDelisting()
+	g.findAliases()
 	for _, c := range g.Of(colkind.Text) {
 		if attribute, isTag := tagOf(c); isTag || isShort(c) && !c.IsDates() && (c.IsClass() || repeats(c, len(c.Values))) {
 			g.use(attribute, c)

@@ -9,18 +9,24 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/detect/colkind"
 	"github.com/kamaitachi/kamaitachi/ingest/detect/roles"
 	"github.com/kamaitachi/kamaitachi/ingest/detect/vendors"
+	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // tagOf returns the attribute of a column as a tag, "" if its name gives none, and whether the
-// column is already named so.
+// column is already named so. A column with other names of the subject becomes an alias.
 func tagOf(c *column) (attribute string, isTag bool) {
 	name, isTag := strings.CutPrefix(strings.ToLower(c.Name), protocol.TagPrefix)
+	prefix := protocol.TagPrefix
+	name, isAlias := strings.CutPrefix(name, tagkind.AliasPrefix)
+	if isAlias || !isTag && colkind.IsAlias(c.Name) && name != tagkind.Alias {
+		prefix += tagkind.AliasPrefix
+	}
 	words := strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	if len(words) == 0 {
 		return "", false
 	}
-	return protocol.TagPrefix + strings.Join(words, "_"), isTag
+	return prefix + strings.Join(words, "_"), isTag
 }
 
 // use makes a column an attribute, unless another column is. c may be nil.
@@ -36,6 +42,7 @@ func (g *guess) use(attribute string, c *column) {
 // findTags proposes tags beside figures. A tag applies to all dates, so its column must have one
 // value for each subject. It returns comments on the classes that do not.
 func (g *guess) findTags() (comments []string) {
+	g.findAliases()
 	for _, c := range g.Of(colkind.Text) {
 		attribute, isTag := tagOf(c)
 		reserved := isTag || protocol.CheckIndicator(strings.ReplaceAll(strings.ToLower(c.Name), " ", "_")) != nil
@@ -53,6 +60,19 @@ func (g *guess) findTags() (comments []string) {
 		}
 	}
 	return comments
+}
+
+// findAliases proposes the unused columns with other names of the subjects. Such a column may be an
+// open candidate for the subject too, since a mapping can use a column twice.
+func (g *guess) findAliases() {
+	for _, c := range g.Of(colkind.Text, colkind.Code) {
+		// Beside figures no column gives the name, so a column of plain names is no other name.
+		isName := !g.list && colkind.Names("list-name").Has(c.Name)
+		if _, constant := g.perSubject(c); colkind.IsAlias(c.Name) && !isName && (constant || g.list) && isShort(c) {
+			attribute, _ := tagOf(c)
+			g.use(attribute, c)
+		}
+	}
 }
 
 // perSubject returns the number of subjects that have a value in a column, and whether each has

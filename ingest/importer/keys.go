@@ -8,6 +8,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/base/keycode"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -23,7 +24,10 @@ type Keys struct {
 	Subjects Lister
 	// Table is the table of the reports; "" = it does not exist yet.
 	Table string
+	// Reused lists the former keys that new companies have taken. Other former keys are rejected.
+	Reused []string
 
+	renamed     map[string]string // It has the current keys of stored subjects, by their former keys.
 	known       map[string]knownKey
 	spellings   map[string][]string // It has the keys by foldedKey, once all subjects are listed.
 	probes      int
@@ -43,11 +47,16 @@ func foldedKey(key string) string {
 }
 
 // Admit reports whether a key is not stored. It returns ErrAmbiguous if such a key resembles
-// another. hasReport says that the row writes to the table, and does not only describe its subject.
+// another, or is a former key. hasReport says that the row writes to the table, and does not only
+// describe its subject.
 func (k *Keys) Admit(ctx context.Context, key string, hasReport bool) (isNew bool, err error) {
 	known, ok, err := k.find(ctx, key)
 	if err != nil || ok && (known.inTable || !hasReport) {
 		return known.isNew, err
+	}
+	if current, isFormer := k.renamed[key]; !ok && isFormer && !slices.Contains(k.Reused, key) {
+		return false, ambiguous("the subject %q was renamed to %q; use that key, or translate it with -keys; if a new company has taken "+
+			"the key, add -reuse-keys %s", key, current, shellword.Quote(key))
 	}
 	key = strings.Clone(key)
 	known.isNew, known.inTable = known.isNew || !ok, hasReport
@@ -138,7 +147,7 @@ func (k *Keys) find(ctx context.Context, key string) (_ knownKey, ok bool, err e
 		return known, ok, nil
 	}
 	if k.known == nil {
-		k.known = map[string]knownKey{}
+		k.known, k.renamed = map[string]knownKey{}, map[string]string{}
 	}
 	k.probes++
 	if k.Subjects != nil && k.probes <= probedKeys {
@@ -171,4 +180,7 @@ func (k *Keys) addStored(s *protocol.Subject, _ []protocol.SubjectVersion) {
 		}
 	}
 	k.known[strings.Clone(s.Key)] = known
+	for former := range protocol.FormerKeys(s) {
+		k.renamed[strings.Clone(former)] = strings.Clone(s.Key)
+	}
 }

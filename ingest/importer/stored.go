@@ -3,6 +3,7 @@ package importer
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -10,12 +11,19 @@ import (
 
 // EachStored runs a query whose range has both ends, and calls fn with each result that has rows;
 // fn may keep it. While a request or result is too large, it halves the subjects, then the range.
+// It leaves out former keys: a write under such a key never reaches the renamed subject.
 func EachStored(ctx context.Context, stored func(context.Context, *protocol.Period, *protocol.Result) error, q protocol.Period,
 	fn func(*protocol.Result)) error {
 	var r protocol.Result
 	err := stored(ctx, &q, &r)
 	first, second := q, q
 	switch from, to := q.Range.From.Seconds, q.Range.To.Seconds; {
+	case err == nil && len(r.Renamed) > 0:
+		isFormer := func(key string) bool { return protocol.CurrentKey(r.Renamed, key) != key }
+		if q.Subjects = slices.DeleteFunc(slices.Clone(q.Subjects), isFormer); len(q.Subjects) == 0 {
+			return nil
+		}
+		return EachStored(ctx, stored, q, fn)
 	case err == nil && len(r.Subjects) > 0:
 		fn(&r)
 		return nil

@@ -36,6 +36,9 @@ type Options struct {
 	Catalog string            // a file that describes what is created; "" = none
 	Layout  Layout
 
+	// ReuseKeys lists the former keys of stored subjects that new companies have taken.
+	ReuseKeys []string
+
 	// Downloaded is the day up to which the vendor has adjusted the files of an adjusted source.
 	Downloaded protocol.Instant
 
@@ -163,7 +166,7 @@ func (j *Job) CheckClaims(ctx context.Context) {
 func (j *Job) Load(ctx context.Context, stdin io.Reader) error {
 	reserveHeap()
 	j.paths = withoutEmptyFiles(j.paths, j.report)
-	j.identity = newImportIdentity(j.paths)
+	j.identity, j.subjects.Reused = newImportIdentity(j.paths, j.o.ReuseKeys), j.o.ReuseKeys
 	err := j.surveyFiles(ctx, stdin)
 	for err == nil && j.done < len(j.paths) {
 		path := j.paths[j.done]

@@ -30,7 +30,7 @@ func (gatedTarget) PutSubjects(_ context.Context, w *protocol.PutSubjects) error
 }
 
 func TestARejectedWriteIsNotRepeatedWithoutUndo(t *testing.T) {
-	sink := newImportIdentity([]string{"-"}).sink(gatedTarget{})
+	sink := newImportIdentity([]string{"-"}, nil).sink(gatedTarget{})
 	if err := sink.Put(t.Context(), &protocol.Put{}); !errors.Is(err, protocol.ErrUnsupported) {
 		t.Errorf("reports: %v", err)
 	}

@@ -23,13 +23,14 @@ import (
 type importIdentity struct {
 	id      protocol.ImportID
 	source  string
+	reused  []string     // These former keys are taken by new subjects.
 	written atomic.Bool  // A write of any file succeeded, or may have.
 	current *importSink  // It is nil until the current file begins to write.
 	reports atomic.Int64 // This many reports were in the writes that succeeded.
 }
 
-func newImportIdentity(paths []string) *importIdentity {
-	i := &importIdentity{source: sourceOf(paths)}
+func newImportIdentity(paths, reused []string) *importIdentity {
+	i := &importIdentity{source: sourceOf(paths), reused: reused}
 	rand.Read(i.id[:]) // never fails: it ends the process instead
 	return i
 }
@@ -88,7 +89,10 @@ func sourceOf(paths []string) string {
 // Put writes reports with the id and source of the import.
 func (i *importSink) Put(ctx context.Context, w *protocol.Put) error {
 	w.Import, w.Source, w.Undoable = i.id, i.source, true
-	err := i.Target.Put(ctx, w)
+	names := func(key string) bool {
+		return slices.ContainsFunc(w.Reports, func(r protocol.Report) bool { return r.Subject == key })
+	}
+	err := i.reusingKeys(ctx, names, func() error { return i.Target.Put(ctx, w) })
 	if i.copies && protocol.IsAmbiguous(err) {
 		err = i.Feed(ctx, &protocol.FeedWrite{Put: *w})
 	}
@@ -97,6 +101,29 @@ func (i *importSink) Put(ctx context.Context, w *protocol.Put) error {
 	}
 	i.noteOutcome(err)
 	return err
+}
+
+// reusingKeys sends a write. If a former key gets it rejected, it creates the subjects of the
+// reused keys that the write names, and sends the write again.
+func (i *importSink) reusingKeys(ctx context.Context, names func(key string) bool, send func() error) error {
+	err := send()
+	if !protocol.IsFormerKeyWrite(err) {
+		return err
+	}
+	created := &protocol.PutSubjects{Import: i.id, Source: i.source, ReuseKeys: true}
+	for _, key := range i.reused {
+		if names(key) {
+			created.Subjects = append(created.Subjects, protocol.SubjectUpdate{Subject: protocol.Subject{Key: key}})
+		}
+	}
+	if len(created.Subjects) == 0 {
+		return err
+	}
+	if err := i.Target.PutSubjects(ctx, created); err != nil {
+		return err
+	}
+	i.noteWritten()
+	return send()
 }
 
 // noteOutcome notes a write of reports, unless it has certainly failed.
@@ -110,7 +137,10 @@ func (i *importSink) noteOutcome(err error) {
 func (i *importSink) PutSubjects(ctx context.Context, w *protocol.PutSubjects) error {
 	marked := *w
 	marked.Import, marked.Source = i.id, i.source
-	err := i.Target.PutSubjects(ctx, &marked)
+	names := func(key string) bool {
+		return slices.ContainsFunc(w.Subjects, func(u protocol.SubjectUpdate) bool { return u.Key == key })
+	}
+	err := i.reusingKeys(ctx, names, func() error { return i.Target.PutSubjects(ctx, &marked) })
 	if err == nil {
 		i.noteWritten()
 	}

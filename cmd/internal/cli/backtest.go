@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -116,13 +117,16 @@ func screenAtDates(ctx context.Context, l *link, format string, q *protocol.Back
 		all := &grid{notices: noticesOfDates(q.Dates, results)}
 		for date, r := range results {
 			g, day := screenGrid(r, q.TopPer.By != ""), textCell(string(protocol.AppendDay(nil, q.Dates[date])))
+			all.renamed = addRenamed(all.renamed, r.Renamed)
 			all.more = all.more || q.Limit == 0 && r.Kept-max(q.Offset, 0) > len(r.Rows)
 			all.columns = append([]string{"at"}, g.columns...)
 			for _, row := range g.rows {
 				all.rows = append(all.rows, append([]cell{day}, row...))
 			}
 		}
-		return all, warnOfUnknown(ctx, c, "query", unnoticedKeys(ctx, c, q.Subjects, all.notices), l.Err)
+		isRenamed := func(key string) bool { return protocol.CurrentKey(all.renamed, key) != key } // a.run warns of these.
+		keys := slices.DeleteFunc(slices.Clone(q.Subjects), isRenamed)
+		return all, warnOfUnknown(ctx, c, "query", unnoticedKeys(ctx, c, keys, all.notices), l.Err)
 	})
 	if err == nil && format == "table" {
 		printMostUnknown(l.Err, q.Dates, results)

@@ -184,11 +184,12 @@ func subjectCommand(s Streams) *cobra.Command {
 		var c confirmation
 		c.flags(f, s)
 		join := f.Bool("join", false, "merge OLD into the existing subject NEW; fails if both have the same report")
+		reuse := f.Bool("reuse-keys", false, "allow NEW to be a former key of another subject, which then loses it")
 		return func(ctx context.Context, args []string) error {
 			if len(args) != 2 {
 				return usageError("subject rename needs the old and the new key; got %d arguments", len(args))
 			}
-			w := protocol.Rename{From: args[0], To: args[1], Join: *join}
+			w := protocol.Rename{From: args[0], To: args[1], Join: *join, ReuseKeys: *reuse}
 			verb, done := "rename", "renamed"
 			if w.Join {
 				verb, done = "join", "joined"

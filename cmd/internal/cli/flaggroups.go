@@ -32,7 +32,8 @@ const (
 
 	importGroups = `
 		source database: from query rows-table keep-kinds
-		adjusted prices: downloaded` + mappingGroups
+		adjusted prices: downloaded
+		renamed subjects: reuse-keys` + mappingGroups
 
 	feedGroups = `
 		source database: from query heartbeat compare overwrite wait-for-rows archive trust-replica

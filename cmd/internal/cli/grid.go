@@ -54,7 +54,8 @@ func (c cell) value() (v float64, ok bool) {
 
 // grid is an answer as rows and columns, printed in one of the formats.
 type grid struct {
-	notices []protocol.Notice // printed to standard error, after the rows
+	notices []protocol.Notice  // printed to standard error, after the rows
+	renamed []protocol.Renamed // printed to standard error, before the rows
 	columns []string
 	rows    [][]cell
 	frame   *dataframe.Frame // the same with its types, for the formats of files; nil = they are guessed
@@ -201,7 +202,7 @@ func (g *grid) printCSV(w io.Writer) error {
 
 // resultGrid returns a result as a grid: subject, name, report, values.
 func resultGrid(r *protocol.Result) *grid {
-	g := &grid{columns: []string{"subject", "name"}, frame: resultFrame(r)}
+	g := &grid{columns: []string{"subject", "name"}, frame: resultFrame(r), renamed: r.Renamed}
 	if len(r.Heads) > 0 {
 		g.columns = append(g.columns, "report_date", "report_type", "declare_date", "period", "year")
 	}

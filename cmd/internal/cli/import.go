@@ -88,6 +88,7 @@ func (i *importFlags) define(f *pflag.FlagSet, s Streams) {
 	f.BoolVar(&i.list, "list", false, "list the most recent imports, and import nothing")
 	f.BoolVar(&i.options.Yes, "yes", false, "do not ask for confirmation; accept what looks like a loss, such as a truncated file, or a "+
 		"mirror that removes more than half of the table")
+	listVar(f, &i.options.ReuseKeys, "reuse-keys", "former `keys` of renamed subjects that new companies have taken, comma separated")
 	f.BoolVar(&i.options.NoUndo, "no-undo", false, "overwrite stored values even if the import is too large to be undone")
 }
 

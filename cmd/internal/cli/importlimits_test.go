@@ -192,7 +192,7 @@ func TestSubjectRenameJoinsAChangedCode(t *testing.T) {
 		{rename + "-join -dry-run", 0, "would join 1 reports with 1 values"},
 		{rename + "-join", 2, "confirm with -yes"},
 		{rename + "-join -yes", 0, "joined 1 reports"},
-		{rename + "-join -yes", 1, `unknown subject "830932.BJ"`},
+		{rename + "-join -yes", 1, `"830932.BJ" was renamed to "920932.BJ"`},
 		{"screen -table t -columns growth=yoy(revenue)", 0, "0.2"},
 	} {
 		status, out, errs := run(t, nil, append(strings.Fields(step.args), target.flags...)...)

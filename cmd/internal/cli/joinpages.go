@@ -30,7 +30,7 @@ func joinResults(pages []*protocol.Result, byDay bool) *protocol.Result {
 	first := pages[0]
 	all := &protocol.Result{Applied: first.Applied, With: first.With, IDs: first.IDs}
 	for _, page := range pages {
-		all.Notices = addNotices(all.Notices, page.Notices)
+		all.Notices, all.Renamed = addNotices(all.Notices, page.Notices), addRenamed(all.Renamed, page.Renamed)
 	}
 	for _, s := range rows {
 		all.Subjects = append(all.Subjects, s.page.Subjects[s.row])
@@ -48,10 +48,20 @@ func joinResults(pages []*protocol.Result, byDay bool) *protocol.Result {
 
 // appendScreen appends a copy of a page to all, and takes over its totals.
 func appendScreen(all, page *protocol.ScreenResult) {
-	rows, columns, notices := all.Rows, all.Columns, all.Notices
+	rows, columns, notices, renamed := all.Rows, all.Columns, all.Notices, all.Renamed
 	*all = *page
-	all.Notices = addNotices(notices, page.Notices)
+	all.Notices, all.Renamed = addNotices(notices, page.Notices), addRenamed(renamed, page.Renamed)
 	all.Rows, all.Columns = append(rows, page.Rows...), appendColumns(columns, page.Columns)
+}
+
+// addRenamed adds the renamed keys of another page of a result, unless all has them.
+func addRenamed(all, page []protocol.Renamed) []protocol.Renamed {
+	for _, r := range page {
+		if !slices.Contains(all, r) {
+			all = append(all, r)
+		}
+	}
+	return all
 }
 
 // appendColumns appends a copy of the values of each column of a page to that column of all.

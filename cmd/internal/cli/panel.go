@@ -99,6 +99,7 @@ func writePanel(ctx context.Context, l *link, q *protocol.Panel, join *times.Joi
 	}
 	began, rows, frameOf, bar := time.Now(), 0, dataframe.OfPanel(q, join.Days), progress.NewBar(status, 1, "panel", unit)
 	var notices []protocol.Notice
+	var renamed []protocol.Renamed
 	err = out.write(ctx, nil, func(context.Context) (*dataframe.Frame, error) {
 		batch, err, ok := pull()
 		if !ok {
@@ -107,6 +108,7 @@ func writePanel(ctx context.Context, l *link, q *protocol.Panel, join *times.Joi
 		if err != nil {
 			return nil, err
 		}
+		renamed = batch.Renamed
 		if rows, notices = rows+len(batch.Subjects), batch.Notices; bar != nil {
 			bar.ChangeMax(max(batch.Total, 1))
 			_ = bar.Set(batch.Done) // only a terminal's error
@@ -117,6 +119,7 @@ func writePanel(ctx context.Context, l *link, q *protocol.Panel, join *times.Joi
 		_ = bar.Finish() // likewise
 	}
 	if err == nil {
+		warnOfRenamed(l.Err, "panel", renamed)
 		printNotices(l.Err, delay.addTo(notices))
 		fmt.Fprintf(l.Err, "wrote %d rows in %.2f s\n", rows, time.Since(began).Seconds())
 	}

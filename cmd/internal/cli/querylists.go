@@ -15,7 +15,7 @@ import (
 
 func askSubjects(f *pflag.FlagSet, a *asked) asker {
 	var q protocol.ListSubjects
-	f.StringVar(&q.Query, "q", "", "search codes, names and pinyin initials for this `text`; the best match comes first")
+	f.StringVar(&q.Query, "q", "", "search codes, names, aliases and pinyin initials for this `text`; the best match comes first")
 	f.StringVar(&q.Topic, "topic", "", "only subjects of this `topic`")
 	f.StringVar(&q.After, "after", "", "only keys greater than this `key`")
 	f.IntVar(&q.Limit, "limit", 0, "subjects; -1 = all (default 100, but all in other formats than table)")

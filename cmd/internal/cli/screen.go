@@ -202,7 +202,7 @@ func opensText(before string) bool { return strings.ContainsAny(before, "=(") }
 
 // screenGrid returns the answer to a screen as a grid.
 func screenGrid(r *protocol.ScreenResult, grouped bool) *grid {
-	g := &grid{columns: []string{"subject", "name"}, frame: dataframe.OfBriefScreen(r, grouped), notices: r.Notices}
+	g := &grid{columns: []string{"subject", "name"}, frame: dataframe.OfBriefScreen(r, grouped), notices: r.Notices, renamed: r.Renamed}
 	if grouped {
 		g.columns = append(g.columns, "group")
 	}

@@ -52,13 +52,17 @@ func unnoticedKeys(ctx context.Context, c *client.Client, keys []string, notices
 	return keys
 }
 
-// warnOfUnanswered prints a warning for each unknown subject of a query. Answers also omit subjects
-// without reports, so it looks up the missing ones.
+// warnOfUnanswered prints a warning for each unknown or former key of a query. Answers also omit
+// subjects without reports, so it looks up the missing ones.
 func warnOfUnanswered(ctx context.Context, c *client.Client, asked []string, answer *grid, w io.Writer) error {
 	answered := map[string]bool{}
 	for _, row := range answer.rows {
 		answered[row[0].text] = true
 	}
+	for _, r := range answer.renamed {
+		answered[r.From] = true
+	}
+	warnOfRenamed(w, "query", answer.renamed)
 	missing := slices.DeleteFunc(slices.Clone(asked), func(key string) bool { return answered[key] })
 	return warnOfUnknown(ctx, c, "query", missing, w)
 }
@@ -101,7 +105,8 @@ func (a *asked) noteKind(ctx context.Context, c *client.Client, kind, topic stri
 }
 
 // lookUp reports whether a subject exists, and otherwise returns a hint at a similar key. It
-// returns true if it cannot decide cheaply. A subject that exists has a hint only if it is hidden.
+// returns true if it cannot decide cheaply. A subject that exists has a hint only if it is hidden,
+// or if the key is a former one.
 func lookUp(ctx context.Context, c *client.Client, key string) (hint string, known bool, err error) {
 	keys, subjects, err := keysFrom(ctx, c, key, 1)
 	if err != nil {
@@ -113,6 +118,13 @@ func lookUp(ctx context.Context, c *client.Client, key string) (hint string, kno
 	if slices.Contains(keys, key) || len(keys) == neighbours && keys[len(keys)-1] < key { // it may come later
 		return "", true, nil
 	}
+	var holders protocol.SubjectList
+	if err := c.Subjects(ctx, protocol.ListFormerHolders(key), &holders); err != nil {
+		return "", false, err
+	}
+	if len(holders.Subjects) == 1 && key != protocol.NoSubject {
+		return renamedText(key, holders.Subjects[0].Key), true, nil
+	}
 	if keys, _, err = keysFrom(ctx, c, key, sharedEnding); err != nil {
 		return "", false, err
 	}
@@ -120,6 +132,17 @@ func lookUp(ctx context.Context, c *client.Client, key string) (hint string, kno
 		hint = named(ctx, c, key)
 	}
 	return hint, false, nil
+}
+
+// warnOfRenamed prints a warning for each former key that a command has listed.
+func warnOfRenamed(w io.Writer, command string, renamed []protocol.Renamed) {
+	for _, r := range renamed {
+		fmt.Fprintf(w, "kamaitachi %s: warning: %s\n", command, renamedText(r.From, r.To))
+	}
+}
+
+func renamedText(from, to string) string {
+	return fmt.Sprintf("the subject %q was renamed to %q", from, to)
 }
 
 // maxNamed is how many subjects are suggested by their names.

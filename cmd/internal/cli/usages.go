@@ -143,7 +143,8 @@ var subjectText = command.Text{Name: "subject", Args: "COMMAND", Short: "rename 
 var renameText = command.Text{
 	Name: "rename", Args: "[flags] OLD NEW", Short: "change the key of a subject",
 	Long: "Renames a subject in all tables, with its attributes, topics and tags. With -join, NEW exists and receives the reports\n" +
-		"of OLD, its topics, and the attributes that NEW lacks. A join cannot be undone.",
+		"of OLD, its topics, and the attributes that NEW lacks. A join cannot be undone.\n" +
+		"OLD becomes a former key: reads still find the subject by it, and writes under it are rejected.",
 	Examples: subjectExamples}
 
 const subjectExamples = `

@@ -16,6 +16,7 @@ type eventLine struct {
 	Total    int               `json:"total"`
 	Kept     int               `json:"kept"`
 	Universe int               `json:"universe"`
+	Renamed  map[string]string `json:"renamed,omitempty"`
 	Data     []json.RawMessage `json:"data,omitzero"`
 	Changes  []changeLine      `json:"changes,omitzero"`
 	Stale    staleLine         `json:"stale,omitzero"`
@@ -44,6 +45,10 @@ func writeEvent(w io.Writer, e *client.WatchEvent) (err error) {
 	g := pageGrid(e.Page)
 	if e.Reset {
 		line.Event, line.Data = protocol.WatchPage.String(), make([]json.RawMessage, len(g.rows))
+		line.Renamed = map[string]string{}
+		for _, r := range e.Page.Renamed {
+			line.Renamed[r.From] = r.To
+		}
 	} else {
 		line.Event, line.Changes = protocol.WatchChange.String(), make([]changeLine, len(e.Changes))
 	}

@@ -106,5 +106,6 @@ func (n nodes) run(t *testing.T, d *datadriven.TestData) string {
 		return ""
 	}
 	text := regexp.MustCompile(`(?m)^(wrote \d+ rows?) in .*`).ReplaceAllString(out.String()+messages.String(), "$1")
+	text = regexp.MustCompile(`by log entry \d+`).ReplaceAllString(text, "by a log entry")
 	return regexp.MustCompile(`127\.0\.0\.1:\d+`).ReplaceAllString(text, "NODE")
 }

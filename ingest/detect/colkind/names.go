@@ -98,3 +98,11 @@ func isDateName(name string) bool {
 	return Pattern("date").MatchString(name) && !Pattern("to-date").MatchString(name) || Names("declare-date").Has(name) ||
 		Names("date").Has(name) && !Names("vague-date").Has(name)
 }
+
+// IsAlias reports whether the name of a column suggests other names of a subject, by which a search
+// should find it: an ISIN or a similar code, a former name or ticker, or a name in another
+// language.
+func IsAlias(name string) bool {
+	plain := Plain(name)
+	return Pattern("alias-code").MatchString(plain) || Pattern("alias-name").MatchString(plain) || Pattern("language-name").MatchString(plain)
+}

@@ -123,7 +123,7 @@ func changesOf(subjects []*changedSubject) (changes []Change) {
 	for _, s := range subjects {
 		changes = append(changes, s.removals...)
 		for i := range s.rows {
-			changes = append(changes, Change{subject: new(s.rows[i].SubjectUpdate)})
+			changes = append(changes, Change{subject: new(s.rows[i].SubjectUpdate), delisted: s.rows[i].Delisted})
 		}
 	}
 	return changes

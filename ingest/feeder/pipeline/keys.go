@@ -123,6 +123,7 @@ func (k *Keys) readWanted(ctx context.Context, open func() (*Reader, error)) (ma
 				wanted[rec.Attributes.Key] = key
 			}
 			k.directory.NoteName(rec.Attributes.Key, rec.Attributes.Name)
+			noteDelisted(k.directory, &rec.Attributes, rec.Delisted)
 		}
 	}
 	if err != io.EOF {

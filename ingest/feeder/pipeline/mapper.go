@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -17,6 +18,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
 	"github.com/kamaitachi/kamaitachi/ingest/importer/members"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
+	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -143,20 +145,35 @@ func (m *Mapper) tags() (names []string) {
 	return names
 }
 
+// tagColumns returns the kinds of the feed's tags by their columns. A tag has the name of its
+// column, except that alias.NAME is read from the column NAME unless a column has the whole name.
+func (m *Mapper) tagColumns(columns []string) map[string]string {
+	kinds := map[string]string{}
+	for _, kind := range m.tags() {
+		column := kind
+		if !slices.Contains(columns, kind) {
+			column = strings.TrimPrefix(kind, tagkind.AliasPrefix)
+		}
+		kinds[column] = kind
+	}
+	return kinds
+}
+
 func (m *Mapper) planWithout(table protocol.Table, columns []sqldb.Column, ignored []string) (*Plan, error) {
 	var names []string
 	for _, c := range columns {
 		names = append(names, m.ReadAs(c.Name))
 	}
-	for _, name := range append(m.tags(), m.o.ID, m.o.StopOn) {
+	kinds := m.tagColumns(names)
+	for _, name := range append(slices.Sorted(maps.Keys(kinds)), m.o.ID, m.o.StopOn) {
 		if name != "" && !slices.Contains(names, name) {
 			return nil, fault.Stopf("the source has no column %q%s", name, suggest.Hint(name, slices.Values(names)))
 		}
 	}
 	key, stop := slices.Index(names, m.o.ID), slices.Index(names, m.o.StopOn)
 	for i, name := range names {
-		if slices.Contains(m.tags(), name) {
-			names[i] = protocol.TagPrefix + name
+		if kind, isTag := kinds[name]; isTag {
+			names[i] = protocol.TagPrefix + kind
 		} else if slices.Contains(ignored, name) || i == stop || i == key && !m.o.Mapping.Mentions(name) {
 			names[i] = dataset.Unused
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/hiding"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/subjects"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -76,11 +77,23 @@ func (b *Batch) assign(ctx context.Context, changes []Change) error {
 		rows.Returned[s.Key] = !changes[i].removes || changes[i].badRow
 		wanted[s.Key] = d.WantedKey(s)
 		d.NoteName(s.Key, s.Name)
+		if !changes[i].removes {
+			noteDelisted(d, changes[i].subject, changes[i].delisted)
+		}
 	}
 	for _, id := range b.attributes.badIDs {
 		rows.Returned[id] = true
 	}
 	return b.session.withHiding(ctx, rows, func() error { return d.Assign(ctx, b.session, wanted) })
+}
+
+// noteDelisted tells a directory whether the row of a subject is delisted, if the feed maps a
+// status or a delisting date. The update is addressed by ID.
+func noteDelisted(d *subjects.Directory, u *protocol.SubjectUpdate, day protocol.Instant) {
+	hasStatus := u.Set&protocol.FieldStatus != 0
+	if hasStatus || day.Given {
+		d.NoteDelisted(u.Key, day.Given && day.Seconds != dataset.NotDelisted || hasStatus && strings.EqualFold(u.Status, protocol.StatusDelisted))
+	}
 }
 
 // resolve replaces the IDs in changes by the keys of their subjects.

@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
+	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -100,7 +101,7 @@ func (l *losses) findVanished(ctx context.Context, p *Plan) ([]string, error) {
 // lacks reports whether a plan has no values for a column, although the operator has neither
 // ignored the column nor given it another use.
 func (l *losses) lacks(p *Plan, name string) bool {
-	bare := strings.TrimPrefix(name, protocol.TagPrefix)
+	bare := strings.TrimPrefix(strings.TrimPrefix(name, protocol.TagPrefix), tagkind.AliasPrefix)
 	inSource := slices.ContainsFunc(p.Fields, func(c sqldb.Column) bool { return c.Name == name || c.Name == bare })
 	return !inSource && !slices.Contains(p.filled, name) && !p.Provides(name) && !l.o.Mapping.Ignores(name) && !l.o.Mapping.Ignores(bare)
 }

@@ -57,6 +57,7 @@ func (s *storedTails) read(ctx context.Context, keys []string, limit int) error 
 	if limit <= protocol.MaxRecentLimit {
 		var r protocol.Result
 		switch err := s.stage.feed.Record.Recent(ctx, &protocol.Recent{View: view, Subjects: keys, Limit: limit}, &r); {
+		case err == nil && len(r.Renamed) > 0: // The query below leaves out the former keys.
 		case err == nil:
 			for key, n := range s.add(&r) {
 				s.tails[key].Whole = n < limit

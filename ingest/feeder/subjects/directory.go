@@ -53,6 +53,7 @@ type Directory struct {
 	strays   spellings         // the unknown IDs that Key was asked for
 	names    map[string]string // by ID: see NoteName
 	observer func(key string)
+	delisted delistings
 }
 
 // The kinds of a feed's tags are its name with these suffixes.
@@ -67,6 +68,7 @@ type Writer interface {
 // NewDirectory returns the directory of a feed with an ID column. It is empty until Load or Settle.
 func NewDirectory(feed string, list sqldb.Subjects) *Directory {
 	d := &Directory{Warn: func(string) {}, feed: feed, list: list, strays: newSpellings(0), names: map[string]string{}, unknown: make(chan struct{}, 1)}
+	d.delisted = delistings{rows: map[string]bool{}, changed: map[string]bool{}}
 	d.circle = &circle{members: []*Directory{d}}
 	d.Expire()
 	return d
@@ -224,11 +226,14 @@ func (d *Directory) publish(keys map[string]string, known spellings) {
 
 func highestFirst(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(b, a)) }
 
-// targets returns the key that each ID must have. Of several that want one key, the highest gets
-// it, unless a peer keeps it.
+// targets returns the key that each ID must have. Of several that want one key, the first by
+// byClaim gets it, unless a peer keeps it.
 func (d *Directory) targets() map[string]string {
 	targets, taken := map[string]string{}, map[string]bool{}
-	for _, id := range slices.SortedFunc(maps.Keys(d.wanted), highestFirst) {
+	d.mutex.Lock()
+	ids := slices.SortedFunc(maps.Keys(d.wanted), d.byClaim)
+	d.mutex.Unlock()
+	for _, id := range ids {
 		key, present := d.wanted[id], d.keys[id]
 		if key == "" {
 			continue
@@ -300,6 +305,7 @@ func (d *Directory) Assign(ctx context.Context, w Writer, wanted map[string]stri
 		for id, key := range wanted {
 			changed = changed || d.wanted[id] != key
 		}
+		changed = changed || d.delistingMovesKey()
 		return nil
 	})
 	if err != nil || !changed {
@@ -315,12 +321,19 @@ func (d *Directory) Settle(ctx context.Context, w Writer, wanted map[string]stri
 	err := d.settle(ctx, w, wanted)
 	if err != nil { // the last write may have been applied
 		d.Expire()
+		return err
 	}
-	return err
+	d.mutex.Lock()
+	defer d.mutex.Unlock()
+	clear(d.delisted.changed)
+	return nil
 }
 
 func (d *Directory) settle(ctx context.Context, w Writer, wanted map[string]string) error {
 	if err := d.Load(ctx); err != nil { // others create subjects too
+		return err
+	}
+	if err := d.readDelistings(ctx, wanted); err != nil {
 		return err
 	}
 	if err := w.UpdateSubjects(ctx, d.want(wanted)); err != nil {

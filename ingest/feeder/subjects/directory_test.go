@@ -81,3 +81,30 @@ func TestMovesCountOnlyWhatOutdatesAKey(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCompanyThatTradesGetsTheTicker(t *testing.T) {
+	c := &cluster{writes: 99, byKey: map[string]*protocol.Subject{"A": {Key: "A", Name: "older"}, "B": {Key: "B", Name: "newer"}}}
+	d := NewDirectory("companies", c.list)
+	assign := func(step string, wanted map[string]string, holder, aside string) {
+		t.Helper()
+		if err := d.Assign(t.Context(), c, wanted); err != nil {
+			t.Fatal(err)
+		}
+		if c.byKey["B"].Name != holder || c.byKey[aside] == nil {
+			t.Fatalf("%s: %s has B, want %s; the keys are %q, want %s among them", step, c.byKey["B"].Name, holder, slices.Sorted(maps.Keys(c.byKey)), aside)
+		}
+	}
+	assign("at first", map[string]string{"1": "A", "2": "B"}, "newer", "A")
+	assign("while both trade", map[string]string{"1": "B"}, "newer", "B~1")
+	d.NoteDelisted("2", true)
+	assign("after a delisting", map[string]string{"2": "B"}, "older", "B~2")
+
+	c.byKey["B~2"].Status = protocol.StatusDelisted
+	d = NewDirectory("companies", c.list)
+	if err := d.Settle(t.Context(), c, nil); err != nil {
+		t.Fatal(err)
+	}
+	assign("after a restart", nil, "older", "B~2")
+	d.NoteDelisted("2", false)
+	assign("after a relisting", map[string]string{"2": "B"}, "newer", "B~1")
+}

@@ -48,14 +48,37 @@ func (e *Export) layout(ctx context.Context) (l dataframe.Layout, err error) {
 				"export some of the subjects at a time", maxKinds)
 		}
 	}
-	for _, key := range e.o.Subjects {
-		if wanted[key] { // choose takes away what it finds
-			return l, protocol.Errorf(protocol.CodeNotFound, "there is no subject %.80q%s", key, e.ofTopic())
+	e.listed, e.after = false, ""
+	if slices.ContainsFunc(e.o.Subjects, func(key string) bool { return wanted[key] }) { // choose takes away what it finds
+		if err := e.replaceFormerKeys(ctx, wanted); err != nil {
+			return l, err
 		}
+		return e.layout(ctx)
 	}
 	l.Kinds = slices.Sorted(maps.Keys(kinds))
-	e.listed, e.after = false, ""
 	return l, nil
+}
+
+// replaceFormerKeys replaces the missing keys in Options.Subjects by the current keys of their
+// subjects. It fails for a key that is no former key either.
+func (e *Export) replaceFormerKeys(ctx context.Context, missing map[string]bool) error {
+	e.o.Subjects = slices.Clone(e.o.Subjects)
+	for i, key := range e.o.Subjects {
+		if !missing[key] {
+			continue
+		}
+		var l protocol.SubjectList
+		q := protocol.ListFormerHolders(key)
+		q.Topic = e.o.Topic
+		if err := e.reader.Subjects(ctx, q, &l); err != nil {
+			return err
+		}
+		if len(l.Subjects) != 1 || key == protocol.NoSubject || missing[l.Subjects[0].Key] {
+			return protocol.Errorf(protocol.CodeNotFound, "there is no subject %.80q%s", key, e.ofTopic())
+		}
+		e.o.Subjects[i] = l.Subjects[0].Key
+	}
+	return nil
 }
 
 func (e *Export) ofTopic() string {

@@ -56,7 +56,11 @@ func describeSubjects(s *section, f *family, tables []*schema.Table) {
 	if !s.isPlain() {
 		s.set("hide-missing", "true", "hide the subjects that the query does not return")
 	}
-	s.set("tags", roles.Join(d.tags, ", ", func(t tag) string { return t.Name }), "")
+	comment := ""
+	if slices.ContainsFunc(d.tags, func(t tag) bool { return t.isAlias }) {
+		comment = "a search finds a subject by the columns marked alias"
+	}
+	s.set("tags", roles.Join(d.tags, ", ", tag.kind), comment)
 	s.identity = s.q.Base.Columns(f.id)
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/probe"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -23,7 +24,16 @@ const (
 // tag is a selected column, and the source that it describes.
 type tag struct {
 	query.Output
-	of *query.Source
+	of      *query.Source
+	isAlias bool // Its texts are other names of the subject, by which a search finds it.
+}
+
+// kind returns the entry of the tag in the key tags of a feed.
+func (t tag) kind() string {
+	if t.isAlias {
+		return tagkind.AliasPrefix + t.Name
+	}
+	return t.Name
 }
 
 // addTags selects the tags. The nearest columns go first, and so get the shortest names.
@@ -33,6 +43,9 @@ func (d *describer) addTags() {
 			e := s.Column(c)
 			switch l := s.Table.LinkOf(c); {
 			case isDate(c) && c.CastsToDate() && colkind.Names("delisted").Has(c.Name): // It is an attribute.
+			case colkind.IsAlias(c.Name) && (c.Type() == schema.Text || c.Class == schema.List) && l == nil && !d.selects(e):
+				d.tag(e, c.Name, s)
+				d.tags[len(d.tags)-1].isAlias = true
 			case c.Type() != schema.Text && c.Class != schema.List || d.selects(e) || isMarker(c) || l != nil || colkind.Words("id").Ends(c.Name):
 			case !colkind.Names("table-name").Has(c.Name) &&
 				d.isTag(e, colkind.Words("lookup").In(c.Name) || colkind.Words("zone").In(c.Name) || s.Table.InKey(c) && c == tickerOf(s.Table)):
@@ -90,7 +103,7 @@ func (d *describer) tag(e query.Expr, name string, of *query.Source) {
 	if d.hasOutput(name) || isReserved(name) {
 		name = noun(of.Table) + "_" + name
 	}
-	d.tags = append(d.tags, tag{query.Output{Name: d.outputAs(e, name), Expr: e}, of})
+	d.tags = append(d.tags, tag{Output: query.Output{Name: d.outputAs(e, name), Expr: e}, of: of})
 }
 
 // chooseMarketTags finds the zone and the currency of prices. Those of the exchange go before those

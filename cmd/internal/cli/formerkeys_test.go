@@ -1,0 +1,57 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+)
+
+// renamedStock returns a script whose subject FB has been renamed to META.
+func renamedStock(t *testing.T) script {
+	s := newScript(t)
+	s.pipe("subject,report_date,close\nFB,2022-06-08,196\nKO,2022-06-08,63\n", 0, "import - -create -cadence day -table t")
+	s.ok("subject rename -yes FB META")
+	return s
+}
+
+func TestAnImportUnderAFormerKeyNeedsAFlag(t *testing.T) {
+	s, late := renamedStock(t), tempFile(t, "late.csv", "subject,report_date,close\nKO,2022-06-09,62\nFB,2022-06-09,40\n")
+	for _, flags := range []string{"", " -dry-run", " -pad 0", " -reuse-keys KO", " -mirror -yes"} {
+		s.pipe("", 1, "import -table t "+late+flags, `renamed to "META"`, "-reuse-keys")
+	}
+	s.pipe("subject,name\nFB,Facebook\n", 1, "import -", `renamed to "META"`)
+	s.pipe("", 1, "delete -yes -whole-subject FB", `renamed to "META"`)
+	s.ok("export -table t -subjects FB", "\nMETA,2022-06-08", "!2022-06-09")
+
+	s.ok("import -table t -reuse-keys FB " + late)
+	s.ok("screen -table t -subjects FB -columns close -o csv", "\nFB,FB,40", "!META")
+	s.ok("subject rename -yes FB FUND")
+	s.pipe("", 1, "subject rename -yes KO FB", `renamed to "FUND"`, "-reuse-keys")
+	s.ok("subject rename -yes FUND FB")
+	s.ok("subject rename -yes -reuse-keys KO FUND")
+	s.ok("screen -table t -subjects KO,FUND -columns close -o csv", "\nFUND,FUND,62", `"KO" was renamed to "FUND"`)
+}
+
+func TestAnExportKeepsFormerKeys(t *testing.T) {
+	from, to := renamedStock(t), newScript(t)
+	from.ok("subject rename -yes KO K;O")
+	from.ok("subject rename -yes K;O COKE")
+	file := tempFile(t, "t.csv", "")
+	from.ok("export -table t " + file)
+	to.ok("import -create -table t " + file)
+	to.ok("screen -table t -subjects FB,K;O -columns close -o csv", "\nMETA,META,196", "\nCOKE,COKE,63")
+}
+
+func TestDetectProposesAliases(t *testing.T) {
+	for name, text := range map[string]string{
+		"list":           "ticker,name,ISIN,name_zh,sector\nA,Alder,US0378331005,赤杨科技,Tech\nB,Birch,US5949181045,桦木集团,Tech\n",
+		"beside figures": "ticker,date,close,CUSIP,Chinese Name\nA,2024-02-14,1.5,037833100,赤杨科技\nB,2024-02-14,2.5,594918104,桦木集团\n",
+	} {
+		s, path := newScript(t), tempFile(t, "in.csv", text)
+		_, mapping, _ := run(t, nil, "import", "-detect", path)
+		mapping = strings.Replace(mapping, "subject = ?", "subject = ticker", 1) // An ISIN could be the key too.
+		s.ok("import -create -table t " + path + " -map " + tempFile(t, "m.ini", mapping))
+		s.ok("query subjects -o csv -q 桦木", "\nB,", "!\nA,")
+		code := map[string]string{"list": "us0378331005", "beside figures": "037833100"}[name]
+		s.ok("query subjects -o csv -q "+code, "\nA,", "!\nB,")
+	}
+}
