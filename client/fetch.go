@@ -39,6 +39,9 @@ type Fetched[T any] struct {
 	Applied uint64
 	// Unknown is the number of subjects that lack the data to decide the condition of a screen.
 	Unknown int
+	// Renamed has the former keys by which the query has listed the subjects of some rows. These
+	// rows have the current keys; see [protocol.CurrentKey].
+	Renamed []protocol.Renamed
 }
 
 // FetchResult is Fetch with the total and the notices. It requests the notices itself, which costs
@@ -88,7 +91,7 @@ func fetchScreen[T any](ctx context.Context, c Reader, row *rowType, q protocol.
 		}
 	}
 	more := max(q.Offset, 0)+len(r.Rows) < r.Kept
-	f = Fetched[T]{Total: r.Total, Unknown: r.Unknown, More: more, Notices: r.Notices, Stale: r.Stale, Applied: r.Applied}
+	f = Fetched[T]{Total: r.Total, Unknown: r.Unknown, More: more, Notices: r.Notices, Stale: r.Stale, Applied: r.Applied, Renamed: r.Renamed}
 	f.Rows, err = collect[T](row, &r)
 	return f, err
 }
@@ -131,7 +134,7 @@ func fetchQuery[T any](ctx context.Context, c Reader, row *rowType, q protocol.Q
 	if err := c.Query(ctx, q, r, opts...); err != nil {
 		return f, err
 	}
-	f = Fetched[T]{Total: r.Rows(), Notices: r.Notices, Stale: r.Stale, Applied: r.Applied}
+	f = Fetched[T]{Total: r.Rows(), Notices: r.Notices, Stale: r.Stale, Applied: r.Applied, Renamed: r.Renamed}
 	if search, ok := q.(*protocol.Search); ok {
 		f.Total, f.More = r.Total, max(search.Offset, 0)+len(r.Groups) < r.Total
 	} else if ranking {

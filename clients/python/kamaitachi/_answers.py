@@ -22,6 +22,11 @@ KINDS = ("", "stock", "ytd", "flow", "ratio", "none")
 CADENCES = ("", "quarter", "month", "day")
 
 
+def renamed_of(answer: Dict[str, Any]) -> Dict[str, str]:
+    """Returns the current keys of a response by the former keys that its request has listed."""
+    return {entry["from"]: entry["to"] for entry in answer.get("renamed", ())}
+
+
 def result(ids: Sequence[str]) -> Callable[[Dict[str, Any], int], Table]:
     """Returns the reader of a Result whose columns are the ids of the query; none = the answer names them."""
     asked = [name for name in dict.fromkeys(ids) if name and name not in _ROW_FIELDS]
@@ -33,7 +38,7 @@ def result(ids: Sequence[str]) -> Callable[[Dict[str, Any], int], Table]:
         columns.update(_values(answer, names))
         table = Table(columns, rows)
         table.applied, table.more = applied, bool(answer["with"] & _SHOWS_MORE)
-        table.notices = notices_of(answer)
+        table.notices, table.renamed = notices_of(answer), renamed_of(answer)
         if not ids:
             table.total = answer["total"]
         return table
@@ -108,7 +113,7 @@ def screen(grouped: bool, offset: int = 0) -> Callable[[Dict[str, Any], int], Ta
         table.unknown = answer.get("unknown", 0)  # the page of a watch has neither this nor formats
         table._formats = {column["name"]: text for column, text in zip(answer["columns"], answer.get("formats", ()))}
         table.more = max(offset, 0) + len(rows) < answer["kept"]
-        table.notices = notices_of(answer)
+        table.notices, table.renamed = notices_of(answer), renamed_of(answer)
         return table
 
     return read
@@ -137,7 +142,7 @@ def _of_dates(dates: Sequence[int], tables: List[Table], counts: Sequence[str], 
     columns.update({name: Column("whole", [table.about[name] for table in tables]) for name in counts})
     table.dates = _listing(columns, len(days), applied)
     table.notices = of_dates(dates, [date.notices for date in tables])
-    table._formats = rows._formats
+    table._formats, table.renamed = rows._formats, rows.renamed
     table.more = any(date.more for date in tables)
     table._indexes, table._rows_by_date = [date.applied for date in tables], [len(date) for date in tables]
     return table

@@ -86,6 +86,7 @@ class Page:
     rows: List[_Row]
     index: int = field(compare=False)
     stale: Optional[Staleness] = None
+    renamed: Tuple[Fields, ...] = ()  # only a whole page changes them
 
     def fields(self) -> Fields:
         """Returns the page as a ScreenResult."""
@@ -93,7 +94,7 @@ class Page:
             {"name": name, "type": kind, "numbers": [], _LISTS.get(kind, "numbers"): [row.values[i] for row in self.rows]}
             for i, (name, kind) in enumerate(self.columns)
         ]
-        return {**self.counts, "rows": [row.head for row in self.rows], "columns": columns}
+        return {**self.counts, "rows": [row.head for row in self.rows], "columns": columns, "renamed": self.renamed}
 
 
 def _page(event: Fields, index: int) -> Page:
@@ -103,7 +104,8 @@ def _page(event: Fields, index: int) -> Page:
         raise ProtocolError(f"malformed watch event: a column does not have {len(data['rows'])} values")
     rows = [_Row(head, tuple(values)) for head, *values in zip(data["rows"], *lists)]
     counts = {name: data[name] for name in ("total", "kept", "universe")}
-    return Page(counts, [(column["name"], column["type"]) for column in data["columns"]], rows, index, staleness_of(event.get("stale")))
+    columns = [(column["name"], column["type"]) for column in data["columns"]]
+    return Page(counts, columns, rows, index, staleness_of(event.get("stale")), tuple(data.get("renamed", ())))
 
 
 def applied(old: Optional[Page], event: Fields, index: int) -> Page:
@@ -128,7 +130,7 @@ def applied(old: Optional[Page], event: Fields, index: int) -> Page:
         raise ProtocolError("malformed watch event: a change does not fit the page") from None
     if data.rows and data.columns != old.columns:
         raise ProtocolError("malformed watch event: its rows do not have the columns of the page")
-    return Page(data.counts, old.columns, rows, index, data.stale)
+    return Page(data.counts, old.columns, rows, index, data.stale, old.renamed)
 
 
 def difference(old: Optional[Page], new: Page, read: Callable[[Fields, int], Table]) -> WatchEvent:

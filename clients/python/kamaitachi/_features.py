@@ -19,7 +19,9 @@ REQUIRED: List[str] = [
 ]
 
 #: A server may lack these features, so a request that uses one names it in Request.needs. Those of later releases belong here.
-OPTIONAL: List[str] = ["watch", "panel", "add_topics", "stale_replies", *(setting.feature for setting in SETTINGS if setting.feature)]
+OPTIONAL: List[str] = [
+    "watch", "panel", "add_topics", "stale_replies", "former_keys", *(setting.feature for setting in SETTINGS if setting.feature),
+]
 
 FEATURES: List[str] = [*REQUIRED, *OPTIONAL]
 

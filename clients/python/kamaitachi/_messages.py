@@ -252,7 +252,7 @@ RETURNS = Message(
     "weight str, trading_days u8",
 )
 PAGE = Message("Page", "operation u8, query bin, cursor str")
-PAGE_RESULT = Message("PageResult", "result bin, next str, operation u8")
+PAGE_RESULT = Message("PageResult", "result bin, next str, operation u8, renamed_in u8")
 PANEL = Message(
     "Panel", "screen Screen, from instant, to instant, dates [i64], known u8, lag i64, row_subjects [str], row_times [i64], total_rows i64"
 )
@@ -270,7 +270,9 @@ SUBJECT_UPDATE = Message(
     "key str, set u8, name str, status str, listing_date str, category str, topics [str], tags [Tag], fiscal_year_end u8,"
     " effective instant, topic_mode u8",
 )
-PUT_SUBJECTS = Message("PutSubjects", "subjects [SubjectUpdate], client bin, sequence u64, tell u8, import bin, source str, expected u64")
+PUT_SUBJECTS = Message(
+    "PutSubjects", "subjects [SubjectUpdate], client bin, sequence u64, tell u8, import bin, source str, expected u64, reuse_keys u8"
+)
 SHADOWED = Message("Shadowed", "subjects [str]")
 INDICATOR = Message("Indicator", "id str, code str, title str, unit str, retired u8, kind u8, per_share u8, format str, set u8, shares u8")
 FORMULA = Message("Formula", "id str, expression str, title str, unit str, format str, topic str, delete u8, fresh str")
@@ -288,7 +290,7 @@ REMOVE = Message(
     "kind u8, table str, subjects [str], range Range, types [str], declared Range, undeclared u8, indicator str, import bin,"
     " dry u8, client bin, sequence u64, keep str, undo u8",
 )
-RENAME = Message("Rename", "from str, to str, dry u8, client bin, sequence u64, join u8, fence Fence")
+RENAME = Message("Rename", "from str, to str, dry u8, client bin, sequence u64, join u8, fence Fence, reuse_keys u8")
 REMOVED = Message(
     "Removed",
     "reports i64, values i64, subjects i64, indicators i64, tables i64, left i64, repeated u8, newest instant, cutoff instant,"
@@ -297,6 +299,7 @@ REMOVED = Message(
 
 # Answers.
 NOTICE = Message("Notice", "code str, count i64, message str")
+RENAMED = Message("Renamed", "from str, to str")
 ATTRIBUTES = Message("Attributes", "names plain, statuses texts, listing_dates plain, categories texts", optional=True)
 HEADS = Message(
     "Heads",
@@ -306,7 +309,7 @@ HEADS = Message(
 RESULT = Message(
     "Result",
     "with u8, rows u32, values bin, missing bin, subjects [str], attributes Attributes, groups [u32], heads Heads, stamps [i64],"
-    " total i64, ids [str], numbers bin, notices [Notice]",
+    " total i64, ids [str], numbers bin, notices [Notice], renamed [Renamed]",
 )
 SUBJECT = Message(
     "Subject",
@@ -326,11 +329,13 @@ TEXT_SET = Message("TextSet", "texts [str]")
 SCREEN_VALUES = Message("ScreenValues", "name str, type u8, numbers [num], texts [str], sets [TextSet]")
 PANEL_VALUES = Message("PanelValues", "name str, type u8, numbers bin, texts [str], sets [TextSet]")
 PANEL_BATCH = Message(
-    "PanelBatch", "more u8, done i64, total i64, keys [str], subjects bin, times bin, columns [PanelValues], notices [Notice]"
+    "PanelBatch",
+    "more u8, done i64, total i64, keys [str], subjects bin, times bin, columns [PanelValues], notices [Notice], renamed [Renamed]",
 )
 SCREEN_RESULT = Message(
     "ScreenResult",
-    "total i64, kept i64, universe i64, rows [ScreenRow], columns [ScreenValues], notices [Notice], unknown i64, formats [str]",
+    "total i64, kept i64, universe i64, rows [ScreenRow], columns [ScreenValues], notices [Notice], unknown i64, formats [str],"
+    " renamed [Renamed]",
 )
 EXPLAINED_PART = Message(
     "ExplainedPart",

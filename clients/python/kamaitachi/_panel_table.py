@@ -8,7 +8,7 @@ from functools import cached_property
 from itertools import accumulate
 from typing import Any, Dict, List, Tuple
 
-from ._answers import _screened, _times, _wrong
+from ._answers import _screened, _times, _wrong, renamed_of
 from ._columns import Column, Numbers, texts
 from ._notices import notices_of
 from .table import _ROWS, Table
@@ -79,6 +79,7 @@ class Panel(Table):
         self._times.append(batch["times"])
         self._rows, self.applied = self._rows + rows, applied
         self.notices = () if batch["more"] else notices_of(batch)  # the last batch has all
+        self.renamed = renamed_of(batch)
         self.more, self.done, self.total = bool(batch["more"]), batch["done"], batch["total"]
         return self
 

@@ -108,7 +108,7 @@ def put(
         raise
 
 
-def put_subjects(rows: Rows, *, replace: bool = False) -> Writing:
+def put_subjects(rows: Rows, *, replace: bool = False, reuse_keys: bool = False) -> Writing:
     """Creates and changes subjects, and returns the applied index that shows it.
 
     Each has a ``subject`` (its key) and whichever of these are to change: ``name``, ``status``, ``listing_date``,
@@ -118,6 +118,8 @@ def put_subjects(rows: Rows, *, replace: bool = False) -> Writing:
 
     Topics are added, and stored memberships keep their dates. With ``replace`` or ``effective``, the topics of a subject's rows
     are its whole list. It warns before it writes if rows replace each other's tags.
+
+    The former key of a renamed subject is rejected, unless ``reuse_keys`` says that a new company has taken it.
     """
     columns = columns_of(rows)
     if not columns:
@@ -126,7 +128,7 @@ def put_subjects(rows: Rows, *, replace: bool = False) -> Writing:
     if unknown or "subject" not in columns:
         raise ValueError(f"subjects have no column {unknown[0]!r}" if unknown else "rows have no column 'subject'")
     updates = _subject_updates(enumerate(dict(zip(columns, values)) for values in zip(*columns.values())), replace)
-    return (yield from _update_subjects(updates))
+    return (yield from _update_subjects(updates, reuse_keys))
 
 
 class _Updates(NamedTuple):
@@ -151,7 +153,7 @@ def _subject_updates(rows: Iterable[Tuple[int, Dict[str, Any]]], replace: bool) 
     return _Updates(packed, lists.needs)
 
 
-def _update_subjects(updates: _Updates) -> Writing:
+def _update_subjects(updates: _Updates, reuse_keys: bool = False) -> Writing:
     def shadowed(answer: Dict[str, Any], applied: int) -> int:
         if answer["subjects"]:
             some = ", ".join(answer["subjects"][:3])
@@ -160,7 +162,8 @@ def _update_subjects(updates: _Updates) -> Writing:
         return applied
 
     def request(part: List[bytes]) -> Request[int]:
-        return Request("PUT_SUBJECTS", {"subjects": part, "tell": 1}, shadowed, needs=updates.needs)
+        fields = {"subjects": part, "tell": 1, "reuse_keys": int(reuse_keys)}
+        return Request("PUT_SUBJECTS", fields, shadowed, needs="former_keys" if reuse_keys else updates.needs)
 
     return (yield from _in_parts(updates.packed, request))
 
@@ -245,13 +248,14 @@ def remove(
     return Request("REMOVE", fields, _removed)
 
 
-def rename(subject: str, to: str, *, dry_run: bool = False, join: bool = False) -> Request[Removed]:
+def rename(subject: str, to: str, *, dry_run: bool = False, join: bool = False, reuse_keys: bool = False) -> Request[Removed]:
     """Gives a subject another key, in all tables. ``dry_run`` returns what would be moved.
 
     ``join`` merges it into the existing subject ``to``, and fails if both have a report of the same identity.
+    ``reuse_keys`` allows ``to`` to be a former key of another subject. Reads still find the subject by its old key.
     """
-    fields = {"from": subject, "to": to, "dry": int(dry_run), "join": int(join)}
-    return Request("RENAME", fields, _removed)
+    fields = {"from": subject, "to": to, "dry": int(dry_run), "join": int(join), "reuse_keys": int(reuse_keys)}
+    return Request("RENAME", fields, _removed, needs="former_keys" if reuse_keys else "")
 
 
 def _removed(answer: Dict[str, int], applied: int) -> Removed:

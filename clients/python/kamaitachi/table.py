@@ -72,6 +72,8 @@ class Table:
     dates: Optional[Table] = None
     #: Why the result is probably not what was meant. Each is also issued as a NoticeWarning. Of a back-test: one for each code.
     notices: Sequence[Notice] = ()
+    #: The current key of each subject that was listed by a former key, by that former key (docs/reference/keys.md).
+    renamed: Mapping[str, str] = {}
     #: Why and since when the data may be out of date; None while it is current. ``notices`` then has the same code.
     stale: Optional[Staleness] = None
     #: Of an explanation: "fresh" if the subject is too old or delisted, "among" if that argument left it out; else None.
@@ -216,6 +218,7 @@ def joined(pages: List[Table]) -> Table:
     columns = {name: column.joined([page._columns[name] for page in rest]) for name, column in first._columns.items()}
     table = _like(rest[-1], columns, sum(map(len, pages)))
     table.notices = merged(page.notices for page in pages)
+    table.renamed = {former: key for page in pages for former, key in page.renamed.items()}
     table.stale = next((page.stale for page in pages if page.stale), None)
     return table
 
@@ -232,5 +235,5 @@ def _like(other: Table, columns: Mapping[str, Column], rows: int) -> Table:
     table = Table(columns, rows)
     table.applied, table.more, table.total, table.about, table.dates = other.applied, other.more, other.total, other.about, other.dates
     table.notices, table.unknown, table._formats = other.notices, other.unknown, other._formats
-    table.unknown_by_date, table.stale = other.unknown_by_date, other.stale
+    table.unknown_by_date, table.stale, table.renamed = other.unknown_by_date, other.stale, other.renamed
     return table

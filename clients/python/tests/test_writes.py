@@ -69,6 +69,26 @@ class Writes(unittest.TestCase):
         self.assertEqual(self.client.rename("j:1", "j:2", join=True).reports, 1)
         self.assertEqual(self.client.remove("subjects", subjects=["j:1", "j:2"]).reports, 2)
 
+    def test_a_former_key_finds_its_subject_until_it_is_reused(self) -> None:
+        client, row = self.client, {"subject": "k:old", "report_date": "2020", "assets": 5}
+        client.put([row])
+        self.addCleanup(client.remove, "subjects", subjects=["k:old", "k:new"])
+        with client.watch(columns="assets", subjects="k:old") as watch:
+            self.assertEqual(next(watch).page.renamed, {})
+            client.rename("k:old", "k:new")
+            self.assertEqual(next(watch).page.renamed, {"k:old": "k:new"})
+            client.put([{**row, "subject": "k:new", "assets": 6}])
+            page = next(watch).page
+            self.assertEqual((page["assets"][0], page.renamed), (6, {"k:old": "k:new"}))
+        panel = client.panel("assets", subjects="k:old", start="2020", end="2020")
+        for table in (client.recent("assets", "k:old"), client.screen(columns="assets", subjects="k:old"), panel):
+            self.assertEqual((table["subject"][0], table.renamed), ("k:new", {"k:old": "k:new"}))
+        with self.assertRaisesRegex(kamaitachi.BadRequestError, 'renamed to "k:new"'):
+            client.put([row])
+        client.put_subjects([{"subject": "k:old"}], reuse_keys=True)
+        client.put([row])
+        self.assertEqual(client.recent("assets", "k:old").renamed, {})
+
     def test_subjects_are_created_changed_renamed_and_removed(self) -> None:
         write: Any = self.client.put_subjects
         write([{"subject": "t:1", "name": "上证", "topics": ["pool"], "tags": {"concept": ["ai", "robots"]}, "fiscal_year_end": 6}])

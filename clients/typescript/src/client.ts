@@ -134,6 +134,11 @@ export class Client {
     return this.#json("/api/v2/rows", request, options)
   }
 
+  /** Creates and changes subjects atomically. A former key is rejected, unless `reuseKeys` says that a new company has taken it. */
+  async putSubjects(subjects: Schemas["SubjectUpdate"][], { reuseKeys, ...options }: CallOptions & { reuseKeys?: boolean } = {}): Promise<Schemas["PutSubjectsResponse"]> {
+    return this.#json(`/api/v2/subjects${reuseKeys ? "?reuse_keys=true" : ""}`, subjects, options)
+  }
+
   /** A screen at a list or range of dates. */
   async screenAtDates(request: Screen, options?: CallOptions): Promise<Schemas["ScreenDatesResponse"]> {
     return this.#json("/api/v2/screen/dates", bind(request), options)
