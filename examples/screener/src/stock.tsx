@@ -4,7 +4,7 @@ import { Chart } from "./chart.js"
 import { useHistory, useWatch } from "./cluster.js"
 import { amount, columns, currencyOf, day, optional, price, select, type ColumnID } from "./columns.js"
 import { Problem } from "./status.js"
-import { Change, Price, Star, Table } from "./table.js"
+import { Change, currentKey, Price, Star, Table, useCurrentKeys } from "./table.js"
 
 const quarters = 8, maxPeers = 6
 const peerColumns: ColumnID[] = ["market_cap_usd", "pe", "revenue_growth"]
@@ -46,9 +46,11 @@ function Peers({ subject, sector }: { subject: string; sector: string }) {
   </section>
 }
 
-export function Stock({ subject }: { subject: string }) {
-  const { page, problem } = useWatch({ saved: "stock", universe: { subjects: [subject] } }), row = page?.data[0]
-  if (!row) return <><h1>{subject}</h1><Problem text={page ? "There is no data for this ticker. It may have been renamed or removed." : problem} /></>
+export function Stock({ subject: bookmarked }: { subject: string }) {
+  const { page, problem } = useWatch({ saved: "stock", universe: { subjects: [bookmarked] } }), row = page?.data[0]
+  const subject = currentKey(page, bookmarked)
+  useCurrentKeys(page)
+  if (!row) return <><h1>{subject}</h1><Problem text={page ? "There is no data for this ticker. It may have been removed." : problem} /></>
   return <>
     <div class="bar" id="quote">
       <h1>{row.subject.name} <Star subject={subject} /><small>{subject} · {currencyOf(row)}</small></h1>

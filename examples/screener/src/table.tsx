@@ -1,6 +1,7 @@
 // A list of stocks. Price and change come first, so that a phone shows them without scrolling.
-import type { Row } from "kamaitachi"
+import type { LivePage, Row } from "kamaitachi"
 import type { ComponentChildren } from "preact"
+import { useEffect } from "preact/hooks"
 import { change, columns, currencyOf, day, price, type ColumnID } from "./columns.js"
 import { persistent, toggled } from "./store.js"
 
@@ -9,6 +10,17 @@ export interface Sort { of: ColumnID; order: "asc" | "desc" }
 export const maxWatched = 100
 export const watched = persistent<string[]>(localStorage, "watchlist", [])
 export const linkTo = (subject: string) => `#stock?${new URLSearchParams({ subject })}`
+
+/** Returns the key of the row that a listed key has found. They differ after a change of ticker. */
+export const currentKey = (page: LivePage | undefined, key: string) => new Map(Object.entries(page?.renamed ?? {})).get(key) ?? key
+
+/** Replaces the former tickers in the stored watchlist, before another company can take them. */
+export function useCurrentKeys(page: LivePage | undefined) {
+  useEffect(() => {
+    const stored = watched.get(), current = stored.map(key => currentKey(page, key))
+    if (current.some((key, i) => key !== stored[i])) watched.set([...new Set(current)])
+  }, [page?.renamed])
+}
 
 export function Star({ subject }: { subject: string }) {
   const list = watched.use(), on = list.includes(subject), full = !on && list.length >= maxWatched

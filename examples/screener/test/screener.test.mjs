@@ -240,20 +240,42 @@ test("a watchlist follows quick clicks and quotes", async t => {
   await hasStatus(/^Live$/)
 })
 
-test("a watchlist keeps renamed and deleted keys, a new listing has a page, and text stays text", async t => {
-  const name = '<img src=x onerror=alert(1)>") or (name != "$x', [renamed, deleted, other] = ranking()
+test("a starred stock stays in the watchlist when its ticker changes", async t => {
+  const [, renamed, other] = ranking(), both = `id IN (${renamed.id}, ${other.id})`, key = renamed.key.replace(/:.*/, ":RENAMED")
   await open(t)
-  for (const { key } of [renamed, deleted, other]) await click(`Watch ${key}`)
+  for (const stock of [renamed, other]) await click(`Watch ${stock.key}`)
+  await go("watchlist")
+  await shows("watchlist", stocks(both))
+  sql(`UPDATE listing SET ticker = 'RENAMED' WHERE id = ${renamed.id}`)
+  await hasText("#watchlist", new RegExp(key))
+  multiplyPrice(renamed, 1.05)
+  await shows("watchlist", stocks(both))
+  await eventually(async () => assert.deepEqual(JSON.parse(await page.evaluate(() => localStorage.watchlist)), [key, other.key]))
+  await page.reload()
+  await shows("watchlist", stocks(both))
+
+  // A browser that was closed during the change has the former ticker, in its watchlist and in a bookmark.
+  await page.evaluate(keys => localStorage.watchlist = JSON.stringify(keys), [renamed.key, other.key])
+  await page.reload()
+  await shows("watchlist", stocks(both))
+  await go(`stock?subject=${renamed.key}`)
+  await hasText("main h1", new RegExp(`★.*${key}`))
+})
+
+test("a watchlist keeps deleted keys, a new listing has a page, and text stays text", async t => {
+  const name = '<img src=x onerror=alert(1)>") or (name != "$x', [, deleted, other] = ranking()
+  await open(t)
+  for (const { key } of [deleted, other]) await click(`Watch ${key}`)
   await go("watchlist")
   sql(`BEGIN; UPDATE issuer SET name = '${name}' WHERE id = ${other.id}; UPDATE issuer SET fiscal_year_end = 11 WHERE id = 60;
-    UPDATE listing SET ticker = 'RENAMED' WHERE id = ${renamed.id}; UPDATE listing SET deleted_at = now() WHERE id = ${deleted.id};
+    UPDATE listing SET deleted_at = now() WHERE id = ${deleted.id};
     INSERT INTO issuer (name, sector_id) VALUES ('Newcomer', 1);
     INSERT INTO listing (issuer_id, exchange_id, ticker, currency) SELECT currval('issuer_id_seq'), id, 'NEW', 'USD' FROM exchange WHERE mic = 'XNYS';
     INSERT INTO latest_quote VALUES (lastval(), 12, 100, '2023-12-29 11:00-05'); COMMIT`)
-  await shows("watchlist", [{ ...other, name }, { key: renamed.key }, { key: deleted.key }])
-  await screenshot("-absent")
-  await click(`Watch ${renamed.key}`)
   await shows("watchlist", [{ ...other, name }, { key: deleted.key }])
+  await screenshot("-absent")
+  await click(`Watch ${deleted.key}`)
+  await shows("watchlist", [{ ...other, name }])
   await go(`stock?subject=${deleted.key}`)
   await hasText("main", /no data for this ticker/)
   await go("stock?subject=XNYS:NEW")
