@@ -3,6 +3,7 @@
 import datetime as dt
 import unittest
 import warnings
+from contextlib import closing
 from typing import Any
 
 import pandas as pd
@@ -73,7 +74,7 @@ class Writes(unittest.TestCase):
         client, row = self.client, {"subject": "k:old", "report_date": "2020", "assets": 5}
         client.put([row])
         self.addCleanup(client.remove, "subjects", subjects=["k:old", "k:new"])
-        with client.watch(columns="assets", subjects="k:old") as watch:
+        with closing(client.watch(columns="assets", subjects="k:old")) as watch:
             self.assertEqual(next(watch).page.renamed, {})
             client.rename("k:old", "k:new")
             self.assertEqual(next(watch).page.renamed, {"k:old": "k:new"})
