@@ -349,6 +349,11 @@ bench-own-writes: ONLY ?= ranking-own-writes
 bench-own-writes: bench-programs ## scenario 3 on three nodes, from a client that also writes, against release 0.6.0
 	$(COMPARE)
 
+.PHONY: bench-fetch
+bench-fetch: ONLY ?= ranking-fetch
+bench-fetch: bench-programs ## the client's CPU time for scenario 3 into Go structs, against the SDK of release 0.6.0 and go-redis
+	$(COMPARE)
+
 bench-scenarios: ONLY ?= period,recent,ranking,as-of,period-http,recent-http,ranking-http,as-of-http
 bench-scenarios: bench-programs ## the four scenarios, native and over HTTP
 	$(COMPARE)

@@ -36,7 +36,7 @@ var largeSuite = slices.Concat(
 
 // namedOnly are the benchmarks that only Options.Only selects.
 var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite, pastSuite, applicationSuite, daySuite, datesSuite, librarySuite,
-	[]*benchmark{ownWritesBenchmark})
+	[]*benchmark{ownWritesBenchmark, fetchBenchmark})
 
 // IDs returns the names of all benchmarks.
 func IDs() []string { return names(slices.Concat(standardSuite, largeSuite, namedOnly)) }
