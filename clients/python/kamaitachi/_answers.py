@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from typing import Any, Callable, Dict, List, Optional, Sequence, TypeVar
 
 from ._columns import Column, Numbers, Times, numbers, texts
@@ -216,9 +217,16 @@ def subjects(answer: Dict[str, Any], applied: int) -> Table:
         columns[name] = texts([s[name] for s in found])
     columns["fiscal_year_end"] = Column("whole", [s["fiscal_year_end"] or None for s in found])
     columns["topics"] = Column("texts", [s["topics"] or None for s in found])
-    for kind in sorted({tag["kind"] for s in found for tag in s["tags"]}):
-        tags = [[tag["text"] for tag in s["tags"] if tag["kind"] == kind] or None for s in found]
-        columns[f"tag.{kind}"] = Column("texts", tags)
+    by_kind: Dict[str, List[Any]] = defaultdict(lambda: [None] * len(found))
+    for row, subject in enumerate(found):
+        for tag in subject["tags"]:
+            column = by_kind[tag["kind"]]
+            if column[row] is None:
+                column[row] = [tag["text"]]
+            else:
+                column[row].append(tag["text"])
+    for kind in sorted(by_kind):
+        columns[f"tag.{kind}"] = Column("texts", by_kind[kind])
     return _listing(columns, len(found), applied)
 
 

@@ -6,6 +6,8 @@ What is left out of a dict has its default. Tests compare these tables with SPEC
 
 from __future__ import annotations
 
+from functools import lru_cache
+from itertools import chain, repeat
 from operator import index
 from typing import Any, Callable, Dict, List, Mapping, Tuple
 
@@ -64,10 +66,12 @@ class Message:
             raise _malformed(self.name, wire)
         if len(wire) > len(self.fields):
             raise ProtocolError(f"malformed message: {self.name} has {len(wire)} fields, want at most {len(self.fields)}")
-        values = {}
-        for i, (label, _, kind) in enumerate(self.fields):
-            value = wire[i] if i < len(wire) else None
-            values[label] = kind.default() if value is None else kind.read(value)
+        values: Dict[str, Any] = {}
+        for (label, name, kind), value in zip(self.fields, chain(wire, repeat(None))):
+            if type(value) is str and name == "str":  # This is the most frequent field, and needs no call.
+                values[label] = value
+            else:
+                values[label] = kind.default() if value is None else kind.read(value)
         return values
 
 
@@ -137,7 +141,7 @@ def _list(of: _Type) -> _Type:
         if type(wire) is not list:
             raise _malformed("a list", wire)
         if of.read is _read_str and set(map(type, wire)) == {str}:
-            return wire
+            return list(wire)  # Other values may share the unpacked list.
         return [of.default() if value is None else of.read(value) for value in wire]
 
     return _Type(write, read, list)
@@ -189,6 +193,18 @@ _TYPES["instant"] = _Type(_same, _TYPES["i64"].read, _none, True)
 _TYPES["i64?"] = _Type(lambda n: None if n is None else _TYPES["i64"].write(n), _TYPES["i64"].read, _none, True)  # nil = not given
 
 
+def _read_tag(wire: Any) -> Dict[str, Any]:
+    """Reads a Tag. Many subjects have the same tag, so equal tags may be one dict, which must not be modified."""
+    if type(wire) is list and len(wire) == 2 and type(wire[0]) is str and type(wire[1]) is str:
+        return _tag(*wire)
+    return TAG.read(wire)
+
+
+@lru_cache(maxsize=4096)
+def _tag(kind: str, text: str) -> Dict[str, Any]:
+    return {"kind": kind, "text": text}
+
+
 def _type(kind: str) -> _Type:
     if kind.startswith("["):
         return _list(_type(kind[1:-1]))
@@ -211,6 +227,7 @@ RANKING = Message("Ranking", "field str, order i8, offset i64, limit i64")
 RANGE = Message("Range", "from instant, to instant")
 SELECTION = Message("Selection", "kind str, topic str, subject str, keyword str, match u8")
 TAG = Message("Tag", "kind str, text str")
+_TYPES["Tag"].read = _read_tag
 SNAPSHOT = Message(
     "Snapshot",
     "view View, ranking Ranking, subjects [str], topic str, timestamp instant, range Range, where str, notices u8",

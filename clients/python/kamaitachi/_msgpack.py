@@ -7,7 +7,7 @@ before anything is made of it, and arrays lie inside each other at most MAX_DEPT
 from __future__ import annotations
 
 import struct
-from typing import Any, List, Tuple
+from typing import Any, Dict, List, Tuple
 
 from .errors import ProtocolError
 
@@ -90,9 +90,11 @@ def _pack_int(n: int, out: bytearray) -> None:
 
 
 def unpack(data: bytes) -> Any:
-    """Returns the one value that data is. Text that is not UTF-8 is returned as bytes."""
+    """Returns the one value that data is. Text that is not UTF-8 is returned as bytes.
+
+    Equal pairs of short texts, such as tags, may be one list, so the caller must not modify the lists."""
     try:
-        value, end = _unpack(data, 0, 0)
+        value, end = _unpack(data, 0, 0, {})
     except (IndexError, struct.error):
         raise ProtocolError("malformed message: truncated inside a value") from None
     if end != len(data):
@@ -103,7 +105,7 @@ def unpack(data: bytes) -> Any:
 def unpack_id(data: bytes) -> int:
     """Returns the first element of an array, of which data has the beginning."""
     try:
-        value, _ = _unpack(data, 1, 0)
+        value, _ = _unpack(data, 1, 0, {})
     except (IndexError, struct.error):
         value = None
     if data[0] & 0xF0 != 0x90 or type(value) is not int:
@@ -120,9 +122,11 @@ _FORMS = {
     0xD0: ("int", 1), 0xD1: ("int", 2), 0xD2: ("int", 4), 0xD3: ("int", 8),
 }  # fmt: skip
 _double, _single = struct.Struct(">d").unpack_from, struct.Struct(">f").unpack_from
+#: The pairs of short texts that a message has had so far, by their bytes.
+_Pairs = Dict[bytes, List[Any]]
 
 
-def _unpack(data: bytes, at: int, depth: int) -> Tuple[Any, int]:
+def _unpack(data: bytes, at: int, depth: int, pairs: _Pairs) -> Tuple[Any, int]:
     """Returns the value at an offset, and the offset behind it."""
     form = data[at]
     at += 1
@@ -133,7 +137,7 @@ def _unpack(data: bytes, at: int, depth: int) -> Tuple[Any, int]:
     if 0xA0 <= form < 0xC0:
         return _text(data, at, form & 31)
     if 0x90 <= form < 0xA0:
-        return _array(data, at, form & 15, depth)
+        return _array(data, at, form & 15, depth, pairs)
     if form == 0xCB:
         return _double(data, at)[0], at + 8
     if form == 0xC0:
@@ -154,7 +158,7 @@ def _unpack(data: bytes, at: int, depth: int) -> Tuple[Any, int]:
     if kind == "str":
         return _text(data, at, n)
     if kind == "array":
-        return _array(data, at, n, depth)
+        return _array(data, at, n, depth, pairs)
     return n, at
 
 
@@ -184,15 +188,42 @@ def _short_texts(data: bytes, at: int, n: int) -> Tuple[List[Any], int]:
     return (texts, end) if list(data[at:end].translate(_TO_LENGTHS, _ASCII)) == lengths else ([], at)
 
 
-def _array(data: bytes, at: int, n: int, depth: int) -> Tuple[List[Any], int]:
-    if n > len(data) - at:
+def _array(data: bytes, at: int, n: int, depth: int, pairs: _Pairs) -> Tuple[List[Any], int]:
+    size = len(data)
+    if n > size - at:
         raise IndexError
     if depth == MAX_DEPTH:
         raise ProtocolError(f"malformed message: more than {MAX_DEPTH} nested arrays")
     elements: List[Any] = []
     if n >= _MANY and 0xA0 <= data[at] < 0xC0:
         elements, at = _short_texts(data, at, n - 1)
-    for _ in range(n - len(elements)):
-        element, at = _unpack(data, at, depth + 1)
+        n -= len(elements)
+    # Short texts, pairs of them and short arrays make up most of a listing, so they are read without a call of _unpack.
+    element: Any
+    while n:
+        n -= 1
+        form = data[at]
+        if 0xA0 <= form < 0xC0:
+            start = at + 1
+            at = start + form - 0xA0
+            if at > size:
+                raise IndexError
+            try:
+                element = data[start:at].decode()
+            except UnicodeDecodeError:
+                element = data[start:at]
+        elif form == 0x92 and depth + 1 < MAX_DEPTH and 0xA0 <= data[at + 1] < 0xC0:
+            second = at + 2 + data[at + 1] - 0xA0
+            if 0xA0 <= data[second] < 0xC0:
+                packed = data[at : second + 1 + data[second] - 0xA0]
+                if packed not in pairs:
+                    pairs[packed], _ = _array(data, at + 1, 2, depth + 1, pairs)
+                element, at = pairs[packed], at + len(packed)
+            else:
+                element, at = _array(data, at + 1, 2, depth + 1, pairs)
+        elif 0x90 <= form < 0xA0:
+            element, at = _array(data, at + 1, form - 0x90, depth + 1, pairs)
+        else:
+            element, at = _unpack(data, at, depth + 1, pairs)
         elements.append(element)
     return elements, at

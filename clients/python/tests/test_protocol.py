@@ -79,6 +79,41 @@ def deep(arrays: int) -> bytes:
     return b"\x91" * arrays + b"\xc0"
 
 
+def listed_subject(i: int) -> Any:
+    """Returns a subject as it is on the wire. The subjects differ in their numbers of topics and tags."""
+    tags = [["sector", f"s{i % 3}"], ["concept", "股票"], ["concept", "x" * 40]][: i % 4]
+    return [f"k{i}", None, "listed", "", "stock", ["a", "b"][: i % 3], tags, i % 13]
+
+
+class LongListings(unittest.TestCase):
+    def test_pairs_that_begin_alike_stay_apart(self) -> None:
+        others: Any = ("b", "bb", "", "x" * 31, "x" * 32, "股票", 1, -1, 300, None, ["b"], b"b", 1.5)
+        pairs = [["a", other] for other in others] + [[other, "a"] for other in others]
+        self.assertEqual(unpack(pack([pairs, pairs, 1])), [pairs, pairs, 1])
+
+    def test_equal_tags_take_no_objects_of_their_own(self) -> None:
+        wire = unpack(pack([[listed_subject(9), listed_subject(21)]]))
+        self.assertIs(wire[0][0][6][0], wire[0][1][6][0])
+        first, second = messages.SUBJECT_LIST.read(wire)["subjects"]
+        self.assertIs(first["tags"][0], second["tags"][0])
+
+    def test_rows_share_no_lists(self) -> None:
+        table = answers.subjects(messages.SUBJECT_LIST.read(unpack(pack([[listed_subject(17), listed_subject(29)]]))), 1)
+        for column in ("topics", "tag.sector"):
+            self.assertEqual(table[column][0], table[column][1])
+            self.assertIsNot(table[column][0], table[column][1])
+
+    def test_a_malformed_tag_is_refused(self) -> None:
+        for tag in (["a", 1], ["a", ["b"]], ["a", "b", "c"], ["a", b"\xff"], "ab"):
+            with self.subTest(tag), self.assertRaises(ProtocolError):
+                messages.SUBJECT_LIST.read([[["k", "", "", "", "", [], [tag]]]])
+
+    def test_a_subject_has_all_its_tags_of_a_kind(self) -> None:
+        table = answers.subjects(messages.SUBJECT_LIST.read([[listed_subject(i) for i in range(8, 40)]]), 1)
+        self.assertEqual(table["tag.sector"][:4], [None, ["s0"], ["s1"], ["s2"]])
+        self.assertEqual(table["tag.concept"][:4], [None, None, ["股票"], ["股票", "x" * 40]])
+
+
 class HostileBytes(unittest.TestCase):
     def test_lengths_are_refused_before_anything_is_made_of_them(self) -> None:
         for data in (
@@ -86,6 +121,10 @@ class HostileBytes(unittest.TestCase):
             b"\xc6\xff\xff\xff\xff\x00",
             b"\xdb\x7f\xff\xff\xff",
             b"\xdc\x00",
+            b"\x91\xa3ab",  # a text that ends early
+            b"\x92\xa1a",
+            b"\x92\x92\xa1a\xa1b\x92\xa1a\xa1",  # a repeated pair that ends early
+            b"\x91" * MAX_DEPTH + b"\x92\xa1a\xa1b",
             b"\xcb\x00",
             b"",
             b"\x80",  # a map
