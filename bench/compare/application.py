@@ -6,7 +6,8 @@ apppeers.go writes the data, in which a stock's number is its row in newest.csv:
 - closes.csv has each stock's last close on each day, and the product of its splits until then;
 - filed.csv has the trailing EPS and the shares from each declaration on, both before all splits.
 
-An overdue stock has no values in the first two files. As in an application's own code, a filter that is not set is no part of the query.
+An overdue or delisted stock has no values in the first two files.
+As in an application's own code, a filter that is not set is no part of the query.
 """
 
 import importlib

@@ -76,7 +76,7 @@ func (a *appMarket) writePeerFiles() error {
 		for day := dates.first; day < dates.first+dates.days; day++ {
 			last := generator.Bar{Close: protocol.Missing, SplitFactor: 1}
 			bars := c.BarsUntil(day * protocol.SecondsPerDay)
-			if len(bars) > 0 && bars[len(bars)-1].Day >= a.firstFreshDay(day*protocol.SecondsPerDay) {
+			if len(bars) > 0 && a.isScreened(c, bars[len(bars)-1].Day, day*protocol.SecondsPerDay) {
 				last = bars[len(bars)-1]
 			}
 			fmt.Fprintf(closes, "%d,%s,%v\n", day, valueText(last.Close), last.SplitFactor)
@@ -91,15 +91,20 @@ func (a *appMarket) writePeerFiles() error {
 		os.WriteFile(a.file("filed.csv"), filed.Bytes(), 0o600))
 }
 
-// writeNewest writes the row of a stock. Like a screen, the peers leave out an overdue stock, so
-// its row has no values.
+// isScreened reports whether a screen on a day has a stock by default, given the day of its last
+// bar. The peers get no values for the other stocks, which are overdue or delisted.
+func (a *appMarket) isScreened(c *generator.Company, lastBar, day int64) bool {
+	isDelisted := c.Delisted.Given && c.Delisted.Seconds <= day
+	return !isDelisted && lastBar >= a.firstFreshDay(day)
+}
+
 func (a *appMarket) writeNewest(w *bytes.Buffer, c *generator.Company) {
 	last, before, f := &c.Bars[len(c.Bars)-1], &c.Bars[len(c.Bars)-2], c.FiguresOn(a.LastDay())
 	fmt.Fprintf(w, "%s,%s,", c.Key, c.Sector)
-	isOverdue := last.Day < a.firstFreshDay(a.LastDay())
+	isScreened := a.isScreened(c, last.Day, a.LastDay())
 	for _, v := range []float64{last.Close, last.Close/before.AdjustedClose(last) - 1, last.Close / f.Trailing.EPS, last.Close * f.Shares,
 		(f.Trailing.Revenue - f.YearBefore.Revenue) / f.YearBefore.Revenue} {
-		if !isOverdue {
+		if isScreened {
 			w.WriteString(valueText(v))
 		}
 		w.WriteString(",")

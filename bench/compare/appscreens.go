@@ -116,7 +116,7 @@ func repeat(ctx context.Context, times int, call caller) error {
 func (a appScreen) check(ctx context.Context, t *trial, n *appNode) error {
 	for i := range int64(checkedScreens) {
 		at := n.data.pastDates().checkTime(i)
-		cells, err := n.web.screenCells(ctx, a.bodyFor(n, seededRand(at), at), a.columns)
+		cells, err := n.web.screenCells(ctx, n.forCheck(a.bodyFor(n, seededRand(at), at)), a.columns)
 		if err != nil {
 			return err
 		}

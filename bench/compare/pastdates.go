@@ -105,7 +105,7 @@ func (p pastLoad) check(ctx context.Context, t *trial, n *appNode) error {
 	outcome := errNoRows
 	for i := range int64(checkedScreens) {
 		at := n.data.pastDates().checkTime(i)
-		rows, err := n.web.rows(ctx, p.route, p.body(n.data, seededRand(at), at))
+		rows, err := n.web.rows(ctx, p.route, n.forCheck(p.body(n.data, seededRand(at), at)))
 		switch {
 		case err == nil:
 			outcome = nil
