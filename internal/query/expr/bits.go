@@ -41,6 +41,14 @@ func (b *Bits) Or(other Bits) Bits {
 	return other
 }
 
+// AndNot returns the rows of b that are not in the other bitmap.
+func (b *Bits) AndNot(other Bits) Bits {
+	for i := range other {
+		other[i] = b[i] &^ other[i]
+	}
+	return other
+}
+
 // Rows iterates over the rows whose bits are set, in ascending order.
 func (b *Bits) Rows(yield func(int) bool) {
 	for word, unvisited := range b {

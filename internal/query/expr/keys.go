@@ -218,6 +218,9 @@ func (m *Machine) windowOfBlock(w *window, state *windowState, blockIndex int, b
 		m.runBlock(f, list, blockIndex, b)
 		key.rows.numbers = f.numbers[list.outputs[0]]
 	}
+	if reported, ok := w.currentRows(b); ok {
+		return m.lastOfBlock(w, state, blockIndex, b, reported, dst)
+	}
 	return m.computeWindow(w, state, b.Source, dst)
 }
 

@@ -107,7 +107,7 @@ type windowState struct {
 	walk Walk
 	// results holds the result for each row if the rows are the steps of an outer window.
 	results []float64
-	// open marks the rows whose streak has not ended yet.
+	// open marks the rows that need a further walk, such as those whose streak has not ended yet.
 	open []bool
 	// key is nil unless the key is computed.
 	key *keyState

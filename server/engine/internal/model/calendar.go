@@ -146,5 +146,8 @@ func (t *Table) Unwritten() bool { return t.calendar == nil }
 // HasDeclareDates reports whether a report of the table has, or had, a declare date.
 func (t *Table) HasDeclareDates() bool { return t.calendar != nil && t.calendar.declared }
 
+// HasFirstCopy reports whether a report of the table has, or had, the date FirstCopyDate.
+func (t *Table) HasFirstCopy() bool { return t.calendar != nil && t.calendar.firstCopy }
+
 // Intraday reports whether a series of the table has, or had, several report dates in one day.
 func (t *Table) Intraday() bool { return t.calendar != nil && t.calendar.intraday }

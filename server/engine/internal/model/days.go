@@ -91,18 +91,29 @@ type DaySearch struct {
 // Guess returns an upper bound of the newest day, and whether the bound is exact. It reads at most
 // one subject.
 func (d *DaySearch) Guess() (day int64, exact bool, err error) {
-	c := d.Root.Table(d.Slot).calendar
-	if c == nil || d.Filter.NoTypes {
+	listed := d.Root.Table(d.Slot).lastListed(d.Filter, d.To)
+	if listed.start == NoDay {
 		return NoDay, true, nil
 	}
-	for _, listed := range slices.Backward(c.days.list[:c.days.upTo(d.To)]) {
-		if !d.Filter.HasKnown || listed.known <= d.Filter.Known {
-			date, err := d.newestOf(listed.witness, listed.start)
-			return listed.start, date >= listed.start, err
+	date, err := d.newestOf(listed.witness, listed.start)
+	return listed.start, date >= listed.start, err
+}
+
+// lastListed returns the last day up to a time on which a report may pass a filter.
+func (t *Table) lastListed(f *series.Filter, to int64) reportDay {
+	if c := t.calendar; c != nil && !f.NoTypes {
+		for _, listed := range slices.Backward(c.days.list[:c.days.upTo(to)]) {
+			if !f.HasKnown || listed.known <= f.Known {
+				return listed
+			}
 		}
 	}
-	return NoDay, true, nil
+	return reportDay{start: NoDay}
 }
+
+// LastVisibleDay returns the first second of a day after which no report up to a time passes a
+// filter. It reads no subject.
+func (t *Table) LastVisibleDay(f *series.Filter, to int64) int64 { return t.lastListed(f, to).start }
 
 // Scan returns the newest day, given an upper bound. It may read every subject.
 func (d *DaySearch) Scan(bound int64) (day int64, err error) {

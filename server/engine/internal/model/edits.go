@@ -12,7 +12,8 @@ import (
 // drafts have changed it from which day on. A quote of today then leaves valid what was computed
 // for earlier days, and from other tables.
 
-// tableEdit says that a draft may have changed any report from a date on.
+// tableEdit says that a draft may have changed any report from a date on. In the edits of a chunk,
+// the index of a log entry stands for the draft.
 type tableEdit struct {
 	since int64
 	draft uint64
@@ -58,15 +59,20 @@ func (t tableEdits) version(until int64) uint64 {
 // NoteEdit records that reports of a table may have changed from a report date on, on any shard.
 // series.Earliest stands for all reports.
 func (b *Builder) NoteEdit(slot int, since int64) {
-	if since != series.Earliest {
-		since = protocol.DayStart(since) // a split applies to its whole day
-	}
 	if !b.ownEdits || slot >= len(b.next.edits) {
 		own := make([]tableEdits, len(b.next.tables))
 		copy(own, b.next.edits)
 		b.ownEdits, b.next.edits = true, own
 	}
-	b.next.edits[slot] = b.next.edits[slot].with(tableEdit{since, b.next.draft})
+	b.next.edits[slot] = b.next.edits[slot].with(tableEdit{startOfEdit(since), b.next.draft})
+}
+
+// startOfEdit extends an edit to its whole day, because a split applies to that day.
+func startOfEdit(since int64) int64 {
+	if since == series.Earliest {
+		return since
+	}
+	return protocol.DayStart(since)
 }
 
 // UniverseVersion returns the last draft that may have changed any subject, or a report of some

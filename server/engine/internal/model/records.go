@@ -16,7 +16,8 @@ type records struct {
 	series [ChunkRows]*series.Series // nil where the subject has no report, or its series is not on the heap
 	sums   summaries
 
-	history uint64 // see Chunk.HistoryVersion
+	history uint64     // see Chunk.HistoryVersion
+	edits   tableEdits // see Chunk.EditVersion
 	origins chunkOrigins
 	// regular marks the subjects for which reportsRegularly holds.
 	regular expr.Bits

@@ -30,8 +30,9 @@ func (t *TableBuilder) row(number uint32) (*Chunk, int) {
 }
 
 // Set replaces the series of a subject by that of a cursor, which may have none.
-// origins is nil unless the series has inherited values.
-func (t *TableBuilder) Set(number uint32, s series.Cursor, origins Origins, version uint64) {
+// origins is nil unless the series has inherited values. Both series have the same reports before
+// the date since.
+func (t *TableBuilder) Set(number uint32, s series.Cursor, origins Origins, version uint64, since int64) {
 	c, row := t.row(number)
 	t.t.count(c, row, -1)
 	refiled := c.origins.set(row, origins) // equal values may then be adjusted for other splits
@@ -39,8 +40,9 @@ func (t *TableBuilder) Set(number uint32, s series.Cursor, origins Origins, vers
 		t.tick(c, row, next, version)
 		c.show(row, s, 0, t.shapes)
 	} else {
+		before := c.Summary(row)
 		t.t.set(c, number, s, version, t.shapes)
-		c.history = version
+		c.noteEdit(before, c.Summary(row), since, version)
 	}
 	t.t.count(c, row, 1)
 }

@@ -30,6 +30,40 @@ func (t *TableBuilder) tick(c *Chunk, row int, next *series.Series, version uint
 // than by a tick.
 func (c *Chunk) HistoryVersion() uint64 { return c.history }
 
+// EditVersion is like HistoryVersion, but leaves out the entries that changed only reports after a
+// time, such as a new day's prices.
+func (c *Chunk) EditVersion(until int64) uint64 { return c.edits.version(until) }
+
+// EditedSince returns the start of the earliest day that a change after a HistoryVersion may have
+// affected.
+func (c *Chunk) EditedSince(version uint64) int64 {
+	for _, e := range c.edits.earlier {
+		if e.draft > version {
+			return e.since
+		}
+	}
+	return c.edits.last.since
+}
+
+// noteEdit records a change of a series, from a date on, that is not a tick.
+//
+// A cache may leave it to its reader to take the values of a subject's newest report from the chunk,
+// and so ignore ticks. The edit therefore also covers a report that has had ticks and may no longer
+// be the newest, and a report that has become the newest.
+func (c *Chunk) noteEdit(before, after series.Summary, since int64, version uint64) {
+	if before.Version > before.History {
+		since = min(since, before.Newest.Date)
+	}
+	if after.Reports > 0 {
+		since = min(since, after.Newest.Date)
+	}
+	// A new chunk may replace another, as it does when a table is cleared.
+	if c.edits.last.draft == 0 || after.Reports == 0 {
+		since = series.Earliest
+	}
+	c.history, c.edits = version, c.edits.with(tableEdit{startOfEdit(since), version})
+}
+
 // Ticking reports whether the table has had a tick since it was loaded.
 func (t *Table) Ticking() bool { return t.ticking }
 

@@ -1,9 +1,11 @@
 package pit
 
 import (
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
 // This file holds two shortcuts that adjust many values for splits at once: a run of one series,
@@ -32,28 +34,40 @@ func (r *Reader) LastSplit(number uint32, after, through int64, known protocol.I
 }
 
 // readAdjustedDaily fills dst with a column of the current reports of a daily table, adjusted for
-// splits. It requires that reports.shown is nil, so all reports were found by a search: daily
-// tables have no time index. It reads the stored values as one batch, and opens a series again only
-// if a split may have followed the filing.
+// splits. It requires that reports.shown is nil. It reads the stored values as one batch, and opens a
+// series again only if a split may have followed the filing.
 func (b *Block) readAdjustedDaily(reports *Reports, adjustment *Adjustment, column int, dst []float64) {
 	b.readStored(reports, column, dst)
 	r := b.reader
-	rows := reports.searched.And(b.Members)
+	rows := b.Members.And(reports.searched.Or(b.indexedBeforeSplits(reports, adjustment)))
 	queryDayStart := r.Day * protocol.SecondsPerDay
 	seesAllSplits := reports.table.seesAllSplits(adjustment.SplitSource)
 	for i := range rows.Rows {
-		filed := reports.found[i].KnownFrom()
+		report := reports.foundReport(i)
+		filed := report.KnownFrom()
 		if adjustment.merges {
-			filed = r.splits.filedAt(adjustment, b.Number(i), reports.found[i])
+			filed = r.splits.filedAt(adjustment, b.Number(i), report)
 		}
 		// A split applies only if it is dated after the filing, and by the day of the query. If the
 		// table sees all splits, the split must also be dated by the current report, so only a
 		// value that was filed before the date of that report can change.
-		splitMayFollow := filed < queryDayStart && (!seesAllSplits || filed < reports.found[i].Date)
+		splitMayFollow := filed < queryDayStart && (!seesAllSplits || filed < report.Date)
 		if r.Shares.Given || splitMayFollow {
 			dst[i] = r.splits.adjust(adjustment, b.Number(i), filed, dst[i])
 		}
 	}
+}
+
+// indexedBeforeSplits returns the rows from the time index whose values a split may change.
+func (b *Block) indexedBeforeSplits(reports *Reports, adjustment *Adjustment) expr.Bits {
+	r := b.reader
+	// The index lists only this shard's ratios, and compares them with the date of a report.
+	borrowsRatios := r.Root.Partial(adjustment.Slot) && !r.Root.Partial(reports.table.Slot)
+	mayUndoSplits := r.Shares.Given || reports.table.Base.HasFirstCopy()
+	if !reports.section.Valid() || borrowsRatios || mayUndoSplits {
+		return reports.indexed
+	}
+	return reports.section.SplitAfter(&timeindex.Splits{Slot: adjustment.Slot, Column: adjustment.Column, To: EndOfDay(r.Day)})
 }
 
 // seesAllSplits reports whether every split that applies to the query is a visible report of this

@@ -47,6 +47,9 @@ func (r *Reader) TopicMembers(topic string) []uint32 {
 // The value is missing for a row without a report.
 func (b *Block) Heads(slot int, a expr.Attribute, dst []float64) []float64 {
 	reports := b.Current(slot)
+	if a == expr.ReportDate && reports.section.Valid() {
+		return b.indexedDays(reports, dst)
+	}
 	for i := range dst {
 		dst[i] = protocol.Missing
 		if r, ok := reports.Report(b, i); ok && b.Members.Has(i) {

@@ -147,7 +147,7 @@ func (b *Block) KeepReportedSince(slot int, day int64) {
 	first := day * protocol.SecondsPerDay
 	var since expr.Bits
 	if current.section.Valid() {
-		since = current.indexed.And(current.section.Since(first))
+		since = current.indexed.And(current.section.Since(day))
 	}
 	for i := range current.searched.Rows {
 		if current.found[i].Date >= first {
@@ -212,7 +212,12 @@ func (b *Block) computeColumn(reports *Reports, column int, flow expr.Reading, d
 
 // readStored fills dst with the stored values of a column. It requires that reports.shown is nil.
 func (b *Block) readStored(reports *Reports, column int, dst []float64) {
-	readFromIndex := reports.section.Valid() && reports.section.Column(column, dst)
+	readFromIndex := reports.section.Valid() && reports.section.Column(column, b.Members, dst)
+	if !readFromIndex && reports.section.Valid() && reports.table.Rules().Daily {
+		// Daily series are compressed, so a search in one batch is faster than single reads.
+		reports.dropFound()
+		b.searchMembers(reports)
+	}
 	if !readFromIndex {
 		// The index may know the positions of the reports although it lacks this column.
 		b.readEach(reports, reports.indexed.And(b.Members), column, AllMissing(dst))

@@ -2,6 +2,7 @@ package pit
 
 import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
@@ -16,8 +17,8 @@ import (
 // index is out of date, and whose series must therefore be searched.
 
 // UseIndex lets the reader use and fill a cache of time indexes until End. It must follow Start.
-func (r *Reader) UseIndex(c *timeindex.Cache, budget timeindex.Budget) {
-	r.index.Start(c, r.Root, r.history, budget)
+func (r *Reader) UseIndex(c *timeindex.Cache, budget timeindex.Budget, admission timeindex.Admission) {
+	r.index.Start(c, r.Root, r.history, budget, admission)
 }
 
 // Indexable reports whether the table's current reports must be searched for, and the time index
@@ -25,18 +26,36 @@ func (r *Reader) UseIndex(c *timeindex.Cache, budget timeindex.Budget) {
 func (t *Table) Indexable() bool { return t.Past() && t.Covered() }
 
 // Covered reports whether the time index supports the table and its limits. Unlike Indexable, it
-// does not ask whether a search is needed at all. Daily tables are excluded, because their index
-// would be several times as large as their encoded history.
+// does not ask whether a search is needed at all. Daily tables are excluded, because the index
+// has only the months of them that queries read, and no results of functions (see seekMonth).
 func (t *Table) Covered() bool {
+	return t.hasIndexableLimits() && !t.Rules().Daily && t.reader.index.Covers(t.Base)
+}
+
+func (t *Table) hasIndexableLimits() bool {
 	// The index has one time of knowledge for each report, so it can only delay all reports alike.
 	delaysSome := t.Filter.Unfinished.Given || t.Filter.Lagged && t.Base.HasDeclareDates()
-	supportsLimits := t.From == series.Earliest && !t.Empty && !t.Filter.Superseded && !delaysSome
-	return supportsLimits && t.reader.index.Covers(t.Base) && !t.Rules().Daily
+	return t.From == series.Earliest && !t.Empty && !t.Filter.Superseded && !delaysSome
+}
+
+// seekMonth implements seekIndex for a daily table.
+func (t *Table) seekMonth(s *timeindex.Section, chunk int, build bool) bool {
+	if !t.lastVisible.Given {
+		t.lastVisible = protocol.At(t.Base.LastVisibleDay(&t.Filter, t.To))
+	}
+	// A report that was declared before its date can be visible while the others of its day are not.
+	last := t.lastVisible.Seconds
+	seesWholeDay := last != model.NoDay && (!t.Filter.HasKnown || last <= t.Filter.Known)
+	return seesWholeDay && t.hasIndexableLimits() && !t.Filter.Lagged && t.reader.err == nil &&
+		t.reader.index.SeekDay(s, timeindex.DayQuery{Slot: t.Slot, Chunk: chunk, Day: DayOf(last), Filter: &t.Filter, Build: build})
 }
 
 // seekIndex sets s to the current reports of a chunk from the time index, and reports whether it
 // succeeded. If build is true, it builds the chunk's index if necessary.
 func (t *Table) seekIndex(s *timeindex.Section, chunk int, build bool) bool {
+	if t.Rules().Daily {
+		return t.seekMonth(s, chunk, build)
+	}
 	if !t.Covered() || t.reader.err != nil {
 		return false
 	}
@@ -94,11 +113,33 @@ func (b *Block) indexSection(slot int) *timeindex.Section {
 	return &b.reportsWithoutSearch(expr.Place{Table: slot}).section
 }
 
+// Reported implements expr.CurrentSource.
+func (b *Block) Reported(slot int) (rows expr.Bits, ok bool) {
+	if !b.Indexed(slot) {
+		return rows, false
+	}
+	current := b.Current(slot)
+	return b.Members.And(current.indexed.Or(current.searched)), true
+}
+
+// indexedDays implements Heads for the report dates of a chunk in the time index.
+func (b *Block) indexedDays(reports *Reports, dst []float64) []float64 {
+	reports.section.Days(dst)
+	for i := range reports.searched.Rows {
+		dst[i] = float64(DayOf(reports.found[i].Date))
+	}
+	others := new(expr.FirstBits(b.Len)).AndNot(b.Members)
+	for i := range others.Rows {
+		dst[i] = protocol.Missing
+	}
+	return dst
+}
+
 // IndexedNumbers fills dst with a stored column of the current reports. It returns false if the
 // time index lacks the column.
 func (b *Block) IndexedNumbers(slot, column int, dst []float64) bool {
 	section := b.indexSection(slot)
-	readFromIndex := section.Valid() && section.Column(column, dst)
+	readFromIndex := section.Valid() && section.Column(column, b.Members, dst)
 	if !readFromIndex {
 		return false
 	}

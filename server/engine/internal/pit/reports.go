@@ -46,6 +46,11 @@ type Reports struct {
 // reset releases the data of the previous place.
 func (r *Reports) reset() {
 	r.table, r.shown = nil, nil
+	r.dropFound()
+}
+
+// dropFound forgets the reports that the time index and the search have found.
+func (r *Reports) dropFound() {
 	r.searchDone = false
 	r.indexed, r.searched, r.unbatched = expr.Bits{}, expr.Bits{}, expr.Bits{}
 	r.section.Reset()

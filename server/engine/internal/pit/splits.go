@@ -4,9 +4,11 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
 // This file adjusts values for stock splits. A per-share value refers to the shares of the day on
@@ -84,7 +86,16 @@ type splitCache struct {
 	completeAfterDay int64
 	list             []split
 	// ratios is the buffer of scan.
-	ratios [64]float64
+	ratios  [64]float64
+	unsplit unsplitRows
+}
+
+// unsplitRows caches the subjects of one chunk that have no splits.
+type unsplitRows struct {
+	valid  bool
+	source SplitSource
+	chunk  int
+	rows   expr.Bits
 }
 
 // splitKey identifies the splits of a subject that a query sees: the field day limits their dates,
@@ -105,7 +116,7 @@ type split struct {
 }
 
 // end empties the cache, because the next query may read another root.
-func (s *splitCache) end() { s.resolved, s.key = false, splitKey{} }
+func (s *splitCache) end() { s.resolved, s.key, s.unsplit = false, splitKey{}, unsplitRows{} }
 
 // splitsAfter returns a subject's splits after the given day and up to the day of the query, newest
 // first. The result may also include earlier splits that are already cached. It scans no further
@@ -121,7 +132,10 @@ func (s *splitCache) splitsAfter(source SplitSource, number uint32, day int64) [
 	if day >= s.completeAfterDay || s.reader.err != nil {
 		return s.list
 	}
-	cursor := s.reader.openSeries(source.Slot, number)
+	var cursor series.Cursor
+	if !s.isUnsplit(source, number) {
+		cursor = s.reader.openSeries(source.Slot, number)
+	}
 	if cursor.Exists() && hasColumn(cursor, source.Column) {
 		s.scan(cursor, cursor.Search(EndOfDay(s.completeAfterDay)), cursor.Search(EndOfDay(day)))
 		s.completeAfterDay = day
@@ -131,6 +145,15 @@ func (s *splitCache) splitsAfter(source SplitSource, number uint32, day int64) [
 	}
 	cursor.Release()
 	return s.list
+}
+
+// isUnsplit reports whether the time index knows that a subject has never had a split.
+func (s *splitCache) isUnsplit(source SplitSource, number uint32) bool {
+	u := &s.unsplit
+	if chunk := int(number >> model.ChunkBits); !u.valid || u.source != source || u.chunk != chunk {
+		*u = unsplitRows{true, source, chunk, s.reader.index.Unsplit(&timeindex.Splits{Slot: source.Slot, Column: source.Column}, chunk)}
+	}
+	return u.rows.Has(int(number & model.ChunkMask))
 }
 
 // hasColumn reports whether any report of a series can have a value in a column.

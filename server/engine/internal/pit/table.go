@@ -40,6 +40,8 @@ type Table struct {
 	unlimited *Table
 	// newestDay caches the result of NewestDay.
 	newestDay protocol.Optional[int64]
+	// lastVisible caches model.Table.LastVisibleDay for seekMonth.
+	lastVisible protocol.Instant
 }
 
 // Current is a subject's number together with its current report.
@@ -82,7 +84,7 @@ func (t *Table) WithSeries(number uint32, read func(cursor series.Cursor)) {
 // AppendCurrent appends the current reports of the given subjects. It skips subjects without a
 // visible report.
 func (t *Table) AppendCurrent(dst []Current, numbers []uint32) []Current {
-	if len(numbers) >= minIndexedRun && t.Indexable() {
+	if len(numbers) >= minIndexedRun && t.Past() && (t.Rules().Daily || t.Covered()) {
 		return t.appendIndexed(dst, numbers)
 	}
 	return t.appendWithoutIndex(dst, numbers)
@@ -134,6 +136,7 @@ func (t *Table) withLimits(to, known int64, dst *Table) *Table {
 	// DateRange.Newest (the newest reports are current) and Shown.
 	dst.Newest = false
 	dst.Shown = nil
+	dst.lastVisible = protocol.Instant{}
 	if known != series.Latest && (!t.Filter.HasKnown || known < t.Filter.Known) {
 		dst.Filter.HasKnown, dst.Filter.Known = true, known
 	}

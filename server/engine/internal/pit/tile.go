@@ -324,7 +324,7 @@ func (t *Tile) SplitDates(r *Reader, track *Track, column int) expr.Bits {
 // report of that day, because each such report may correct the ratio.
 func (t *Tile) findSplits(track *Track, column int, cursor series.Cursor) (dates expr.Bits) {
 	lastDay := DayOf(t.dates[len(t.dates)-1].At)
-	for position := range cursor.SplitReports(column, cursor.Search(EndOfDay(lastDay))) {
+	for position := range cursor.SplitReports(column, cursor.Search(EndOfDay(lastDay)), cursor.Len()) {
 		r := cursor.Report(position)
 		// A split applies from the start of its day. The first call finds the date that reaches
 		// this day, and the second call finds the date that also knows of the report. If nothing

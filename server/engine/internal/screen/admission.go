@@ -14,6 +14,7 @@ import (
 //
 //   - The columns of a past date enter the column cache when a second query reads that date.
 //   - The results of a function enter the time index when a second query uses that function.
+//   - A month of a daily table enters the time index when a second query reads that month.
 //
 // For example, the first screen at 2020-03-31 reads a quarterly table from the time index, and only
 // notes the date. The second screen at that date fills derived columns, which the third screen
@@ -75,9 +76,9 @@ func (a *admissionPolicy) noteUse(hash uint64) (usedBefore bool) {
 // for a table at a date makes the decision, and counts as a use of that date.
 //
 // Only a table at a past date bypasses the cache, and only if there is another fast way to read the
-// table. The time index is that way for most tables. A daily table has no time index, but the
-// series of a whole block can be read in one batch. A sweep is faster than such batches, so a daily
-// table never bypasses the cache in a query with a sweep.
+// table. That way is the time index. If it lacks the month of a daily table, the series of a whole
+// block are read in one batch. A sweep is faster than such batches, so a daily table never bypasses
+// the cache in a query with a sweep.
 func (a *admissionPolicy) bypassesCache(table *pit.Table) bool {
 	if !table.Past() {
 		return false
@@ -105,6 +106,12 @@ func (a *admissionPolicy) admitsResults(id derivedID) bool {
 		return true
 	}
 	return a.noteUse(maphash.String(useSeed, id.id) + uint64(id.column))
+}
+
+// Admits implements timeindex.Admission. A query with a sweep builds no month, because it reads
+// each subject's series once for many dates.
+func (a *admissionPolicy) Admits(hash uint64) bool {
+	return a.dates.sweep == nil && (a.seen.admitResults || a.noteUse(hash))
 }
 
 // end records the first uses of a query. A failed query does not count as a use. Otherwise a quick

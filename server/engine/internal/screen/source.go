@@ -76,17 +76,14 @@ func (s *subjectBlock) end() {
 // column cache and without the sweep. That applies to a chunk at a past date that is not worth
 // caching; see admissionPolicy.bypassesCache.
 //
-// A daily table is then read from its series. tryDirectRead charges a quick screen for that, and
-// returns false if the screen cannot pay. Any other table is read directly only if the time index
-// has the chunk's reports.
+// A daily table that the time index lacks is then read from its series. tryDirectRead charges a
+// quick screen for that, and returns false if the screen cannot pay. Any other table is read
+// directly only if the time index has the chunk's reports.
 func (s *subjectBlock) tryDirectRead(table *pit.Table) bool {
 	if !s.readsChunk() || !s.universe.derived.admission.bypassesCache(table) {
 		return false
 	}
-	if table.Rules().Daily {
-		return s.universe.budget.Spend(countBits(&s.Members))
-	}
-	return s.Indexed(table.Slot)
+	return s.Indexed(table.Slot) || table.Rules().Daily && s.universe.budget.Spend(countBits(&s.Members))
 }
 
 // dropUnreported removes the members that have no visible report in the query's table. It uses the
@@ -147,8 +144,8 @@ func (s *subjectBlock) Numbers(place expr.Place, column int, dst []float64) []fl
 	// adjusted is set if the column's values must be adjusted for stock splits.
 	_, adjusted := s.universe.reader.SplitsOf(place.Table, column)
 	readsCurrent := place.Earlier == 0
-	// A direct read normally uses the time index, which has only unadjusted values. A daily table
-	// is read from its series instead, which works for adjusted values too.
+	// A direct read normally uses the time index, which has only unadjusted values. Those of a daily
+	// table are cheap to adjust, since a split rarely follows the current report.
 	mayReadDirectly := readsCurrent && (!adjusted || table.Rules().Daily)
 	if mayReadDirectly && s.tryDirectRead(table) {
 		if table.Rules().Daily {
@@ -349,7 +346,13 @@ const costPerSpare = 512
 // block.
 func (s *subjectBlock) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 	if first == 0 {
-		charge := w.Cost * float64(countBits(&s.Members)) / costPerSpare
+		rows := s.Members
+		for i, isWanted := range wanted {
+			if !isWanted {
+				rows[i/64] &^= 1 << (i % 64)
+			}
+		}
+		charge := w.Cost * float64(countBits(&rows)) / costPerSpare
 		// The cap keeps a huge cost from overflowing an int.
 		s.universe.budget.Spend(int(min(charge, exceedsQuickSpare)))
 	}

@@ -94,7 +94,7 @@ func (u *universe) init(s *Service) {
 func (u *universe) start(ctx context.Context, view View) {
 	u.ctx, u.View = ctx, view
 	u.reader.Start(ctx, view.Root, view.History, u)
-	u.reader.UseIndex(u.service.columns.index, &u.budget)
+	u.reader.UseIndex(u.service.columns.index, &u.budget, &u.derived.admission)
 	u.ends = tableEnds{}
 	u.reader.Ends = &u.ends
 	u.reader.NewestDays = u

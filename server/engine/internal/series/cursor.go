@@ -2,6 +2,7 @@ package series
 
 import (
 	"math"
+	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -92,6 +93,12 @@ func (c Cursor) Column(dst []float64, column, from int) {
 // Dates fills dst with the report dates of the positions [from, from+len(dst)).
 func (c Cursor) Dates(dst []int64, from int) {
 	c.gather(bitsOf(dst), 1, dateField, from, from+len(dst))
+}
+
+// Reports fills dst with the metadata of the positions [from, from+len(dst)).
+func (c Cursor) Reports(dst []Report, from int) {
+	words := unsafe.Slice((*uint64)(unsafe.Pointer(unsafe.SliceData(dst))), headWords*len(dst))
+	gatherRows[int](c, words, nil, from, from+len(dst))
 }
 
 // Search returns the position of the newest report with date <= to, or Len if there is none.

@@ -7,13 +7,13 @@ import (
 )
 
 // SplitReports yields the positions of all reports of those days on which a column of ratios has a
-// split. Any of these reports may correct the ratio. The search begins at a position.
-func (c Cursor) SplitReports(column, first int) iter.Seq[int] {
+// split. Any of these reports may correct the ratio. The search covers the positions [first, last).
+func (c Cursor) SplitReports(column, first, last int) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		var buffer [maxBlockRows]float64
 		next := 0 // the first position that has not been yielded
-		for from, end := first, 0; from < c.Len() && c.Shape().Index(column) >= 0; from = end {
-			end = c.pieceEnd(from, min(from+len(buffer), c.Len()))
+		for from, end := first, 0; from < last && c.Shape().Index(column) >= 0; from = end {
+			end = c.pieceEnd(from, min(from+len(buffer), last))
 			if c.constantInBlock(from, column) && !isSplit(c.Value(from, column)) {
 				continue // as most blocks are
 			}

@@ -11,9 +11,9 @@ import (
 
 // Cache holds the parts of all indexes within a limit. It is safe for concurrent use.
 //
-// A part costs several queries to build, so a new part displaces only parts that are idle, and
-// stored columns if it is not one itself. If the queries need more than the limit, some parts stay
-// and the others are never built.
+// A part costs several queries to build, so a new part displaces only parts that are idle, and those
+// of a lower worth. If the queries need more than the limit, some parts stay and the others are
+// never built.
 type Cache struct {
 	least, most int // the bounds of limit
 	limit       atomic.Int64
@@ -22,6 +22,7 @@ type Cache struct {
 
 	mu    sync.Mutex
 	sets  map[key]*partSet
+	daily int         // This many of the bytes belong to daily tables.
 	now   uint64      // counts the queries
 	swept uint64      // when dropIdle ran last
 	lose  func() bool // see DropOnLookup; nil outside of tests
@@ -31,6 +32,9 @@ type Cache struct {
 const (
 	idleAfter     = 128
 	sweepInterval = idleAfter / 4
+	// Queries at random dates return to a month only after many other months. With idleAfter, they
+	// would spend their time on replacing one month by another.
+	idleForMonthsAfter = 16 * idleAfter
 )
 
 type kind uint8
@@ -40,12 +44,30 @@ const (
 	columnKind
 	resultsKind
 	splitsKind
+	monthKind
+	monthColumnKind
 )
+
+func (k kind) isDaily() bool { return k == monthKind || k == monthColumnKind }
+
+// worth ranks the kinds by the work that a byte of them saves. A query reads one value for each
+// subject in place of a column, but walks a series in place of a result. A column of a month serves
+// only the dates of that month.
+func (k kind) worth() int {
+	switch {
+	case k.isDaily():
+		return 0
+	case k == columnKind:
+		return 1
+	}
+	return 2
+}
 
 // name identifies a partSet within a root.
 type name struct {
 	kind            kind
 	slot, column    int
+	month           int64  // It is the first day of a month of a daily table.
 	function, types string // see Function
 }
 
@@ -176,6 +198,9 @@ func (c *Cache) put(s *partSet, chunk int, value any, bytes int) {
 func (c *Cache) count(s *partSet, bytes int) {
 	s.bytes += bytes
 	c.bytes.Add(int64(bytes))
+	if s.key.kind.isDaily() {
+		c.daily += bytes
+	}
 }
 
 // growth returns the memory that the set gains if a chunk gets a part of a size.
@@ -186,46 +211,60 @@ func (p *partSet) growth(chunk, bytes int) int {
 	return bytes + partBytes
 }
 
-// makeRoom reports whether a part may take more memory. The last eighth is reserved for orders, on
-// which the other parts depend.
+// makeRoom reports whether a part may take more memory.
 func (c *Cache) makeRoom(of kind, bytes int) bool {
+	if c.lacking(of, bytes) > 0 && c.now-c.swept >= sweepInterval {
+		idle := uint64(idleAfter)
+		if of.isDaily() {
+			idle = idleForMonthsAfter
+		}
+		c.dropIdle(idle)
+	}
+	if lacking := c.lacking(of, bytes); lacking > 0 && !of.isDaily() {
+		c.dropLesser(of, lacking)
+	}
+	return c.lacking(of, bytes) <= 0
+}
+
+// lacking returns by how many bytes a part would exceed its limit. The last eighth is reserved for
+// orders, on which the other parts depend. The limit does not grow with daily tables, and they leave
+// a third of it to others.
+func (c *Cache) lacking(of kind, bytes int) int {
 	limit := int(c.limit.Load())
 	if of != orderKind {
 		limit -= limit / 8
 	}
-	if c.Bytes()+bytes > limit && c.now-c.swept >= sweepInterval {
-		c.dropIdle()
+	if of.isDaily() {
+		return bytes + max(c.Bytes()-limit, c.daily-c.least*2/3)
 	}
-	if lacking := c.Bytes() + bytes - limit; lacking > 0 && of != columnKind {
-		c.dropColumns(lacking)
-	}
-	return c.Bytes()+bytes <= limit
+	return bytes + c.Bytes() - limit
 }
 
-// dropColumns frees so many bytes of the least recently used stored columns, if they have as many.
-// A query reads one value for each subject in place of a column, but walks a series in place of a
-// result.
-func (c *Cache) dropColumns(bytes int) {
-	var columns []*partSet
+// dropLesser frees so many bytes of the parts that are worth less than a kind, if they have as many.
+// It begins with the least worth, and then with the least recently used.
+func (c *Cache) dropLesser(than kind, bytes int) {
+	var lesser []*partSet
 	total := 0
 	for _, s := range c.sets {
-		if s.key.kind == columnKind {
-			columns, total = append(columns, s), total+s.bytes
+		if s.key.kind.worth() < than.worth() {
+			lesser, total = append(lesser, s), total+s.bytes
 		}
 	}
 	if total < bytes {
 		return
 	}
-	slices.SortFunc(columns, func(a, b *partSet) int { return cmp.Compare(a.used, b.used) })
+	slices.SortFunc(lesser, func(a, b *partSet) int {
+		return cmp.Or(cmp.Compare(a.key.kind.worth(), b.key.kind.worth()), cmp.Compare(a.used, b.used))
+	})
 	for i := 0; bytes > 0; i++ {
-		bytes -= columns[i].bytes
-		c.drop(columns[i])
+		bytes -= lesser[i].bytes
+		c.drop(lesser[i])
 	}
 }
 
-func (c *Cache) dropIdle() {
+func (c *Cache) dropIdle(after uint64) {
 	c.swept = c.now
-	c.dropIf(func(s *partSet) bool { return c.now-s.used >= idleAfter })
+	c.dropIf(func(s *partSet) bool { return c.now-s.used >= after })
 }
 
 func (c *Cache) dropIf(choose func(*partSet) bool) {
@@ -251,7 +290,7 @@ func (c *Cache) Age() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.now += idleAfter / 2
-	c.dropIdle()
+	c.dropIdle(idleAfter)
 }
 
 // DropOnLookup makes each lookup drop the parts for which choose returns true, so that tests lose

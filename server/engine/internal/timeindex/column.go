@@ -16,8 +16,11 @@ type column struct {
 }
 
 // Column fills dst with the stored values of the rows of Reported, and makes the others missing. It
-// reports false if the cache cannot supply the column.
-func (s *Section) Column(number int, dst []float64) bool {
+// reports false if the cache cannot supply the column. Only the wanted rows need be right.
+func (s *Section) Column(number int, wanted expr.Bits, dst []float64) bool {
+	if s.month != nil {
+		return s.monthColumn(number, wanted, dst)
+	}
 	set := s.reader.set(name{kind: columnKind, slot: s.slot, column: number}, true)
 	c := load[column](set, s.chunk)
 	if c == nil || c.version != s.order.version {

@@ -13,24 +13,31 @@ type Budget interface {
 	Spend(series int) bool
 }
 
+// Admission decides whether a query builds a month, which few other queries may need.
+type Admission interface {
+	// Admits counts a use of the part with a hash, and reports whether to build that part.
+	Admits(hash uint64) bool
+}
+
 // buildCost is more than any limited Budget has.
 const buildCost = math.MaxInt16
 
 // Reader is one query's access to a Cache. The zero value covers no table.
 type Reader struct {
-	cache   *Cache
-	root    *model.Root
-	history *series.Reader
-	budget  Budget
-	limit   int             // of the cache for this root; 0 = not computed yet
-	sets    []*partSet      // that were looked up since Forget
-	counted bool            // in Cache.now
-	reports []series.Report // scratch of buildOrder
+	cache     *Cache
+	root      *model.Root
+	history   *series.Reader
+	budget    Budget
+	admission Admission
+	limit     int             // of the cache for this root; 0 = not computed yet
+	sets      []*partSet      // that were looked up since Forget
+	counted   bool            // in Cache.now
+	reports   []series.Report // scratch of buildOrder
 }
 
 // Start begins a query on a root.
-func (r *Reader) Start(c *Cache, rt *model.Root, history *series.Reader, budget Budget) {
-	r.cache, r.root, r.history, r.budget = c, rt, history, budget
+func (r *Reader) Start(c *Cache, rt *model.Root, history *series.Reader, budget Budget, admission Admission) {
+	r.cache, r.root, r.history, r.budget, r.admission = c, rt, history, budget, admission
 }
 
 // Forget makes the reader look up its parts again. A query calls it at each date, so that they do
@@ -89,12 +96,12 @@ func (r *Reader) mayBuild(s *partSet, chunk, bytes int) bool {
 }
 
 // eachSeries calls read with each series of a chunk, until a load fails. It passes the series on
-// the heap, or nil, to prefetch a few rows earlier.
+// the heap, or nil, to prefetch a few rows earlier. prefetch may be nil.
 func (r *Reader) eachSeries(slot, chunk int, prefetch func(*series.Series), read func(row int, of series.Cursor)) {
 	const ahead = 4
 	c := r.root.Table(slot).Chunk(chunk)
 	for row := 0; row < model.ChunkRows && r.history.Err() == nil; row++ {
-		if row+ahead < model.ChunkRows {
+		if prefetch != nil && row+ahead < model.ChunkRows {
 			prefetch(c.Resident(row + ahead))
 		}
 		if of, err := r.root.OpenSeries(r.history, slot, uint32(chunk<<model.ChunkBits|row)); err == nil && of.Exists() {

@@ -84,7 +84,7 @@ func (s *Section) Recall(call *Recall, f *Function, wanted expr.Bits, dst []floa
 // resultsOf returns the results of a function, or nil.
 func (s *Section) resultsOf(f *Function) *results {
 	r, o := s.reader, s.order
-	set := r.set(name{resultsKind, s.slot, f.Column, f.ID, f.Types}, f.Admit)
+	set := r.set(name{kind: resultsKind, slot: s.slot, column: f.Column, function: f.ID, types: f.Types}, f.Admit)
 	if found := load[results](set, s.chunk); found != nil && found.version == o.version {
 		return found
 	}

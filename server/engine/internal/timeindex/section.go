@@ -5,6 +5,8 @@ import (
 	"sort"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
@@ -22,11 +24,16 @@ type Section struct {
 	Changed  expr.Bits // the rows that the caller must read from their series
 
 	reader      *Reader
-	order       *order
 	slot, chunk int
-	known       int64
 	behind      bool // the root is older than the index
 
+	// A section of a daily table has a month, and a bit for each day of it that the query sees.
+	month *month
+	upTo  uint32
+
+	// Any other section has the remaining fields.
+	order   *order
+	known   int64
 	current entries
 	// last has each subject's last entry that passes the filter. It differs from current if the
 	// filter prefers another report type of the same date.
@@ -36,10 +43,13 @@ type Section struct {
 }
 
 // Valid reports whether Seek has filled the section.
-func (s *Section) Valid() bool { return s.order != nil }
+func (s *Section) Valid() bool { return s.order != nil || s.month != nil }
 
 // Reset makes the section invalid, and releases the index.
-func (s *Section) Reset() { s.order = nil }
+func (s *Section) Reset() { s.order, s.month = nil, nil }
+
+// rows returns the chunk of the section.
+func (s *Section) rows() *model.Chunk { return s.reader.root.Table(s.slot).Chunk(s.chunk) }
 
 // Seek fills a section, and reports whether there is an index for it. The reader must cover the
 // table.
@@ -137,14 +147,47 @@ func (s *Section) prefer(f *series.Filter) {
 }
 
 // Report returns the current report of a row of Reported.
-func (s *Section) Report(row int) series.Report { return s.order.reports[s.current[row]] }
+func (s *Section) Report(row int) series.Report {
+	if s.month != nil {
+		return s.month.report(row, s.upTo)
+	}
+	return s.order.reports[s.current[row]]
+}
+
+// Days fills dst with the day of each current report. The other rows are missing.
+func (s *Section) Days(dst []float64) {
+	out := (*[model.ChunkRows]float64)(dst)
+	if m := s.month; m != nil {
+		for row := range out {
+			out[row] = float64(m.day(row, s.upTo))
+		}
+	} else {
+		for row, e := range &s.current {
+			out[row] = float64(protocol.DayStart(s.order.reports[e].Date) / protocol.SecondsPerDay)
+		}
+	}
+	others := new(expr.FirstBits(model.ChunkRows)).AndNot(s.Reported)
+	for row := range others.Rows {
+		out[row] = protocol.Missing
+	}
+}
 
 // Position returns the position of that report in its series.
-func (s *Section) Position(row int) int { return int(s.order.links[s.current[row]].position) }
+func (s *Section) Position(row int) int {
+	if s.month != nil {
+		return s.month.position(s.rows(), row, s.upTo)
+	}
+	return int(s.order.links[s.current[row]].position)
+}
 
-// Since returns the rows of Reported whose current report is not dated before a time.
-func (s *Section) Since(date int64) (rows expr.Bits) {
-	dates := s.order.dates
+// Since returns the rows of Reported whose current report is not dated before a day.
+func (s *Section) Since(day int64) (rows expr.Bits) {
+	if s.month != nil {
+		var days [model.ChunkRows]float64
+		s.Days(days[:])
+		return expr.AtLeast(days[:], float64(day))
+	}
+	date, dates := day*protocol.SecondsPerDay, s.order.dates
 	k := sort.Search(len(dates), func(k int) bool { return dates[k].date >= date })
 	if k == len(dates) {
 		return rows

@@ -24,6 +24,7 @@ type splitList struct {
 	version  uint64 // see model.Chunk.HistoryVersion
 	reports  []splitReport
 	unlisted expr.Bits // the subjects with evicted history, or with too many such reports
+	unsplit  expr.Bits // These subjects have a series, and no such report.
 }
 
 // splitReport is a report of a day on which its subject has a split.
@@ -44,16 +45,8 @@ var splitSeed = maphash.MakeSeed()
 // adds the subjects that have none to unlisted. It reports false if the cache lacks the splits.
 func (r *Reader) fingerprint(of *Splits, chunk int, dst *[model.ChunkRows]uint64, unlisted *expr.Bits) bool {
 	clear(dst[:])
-	c := r.root.Table(of.Slot).Chunk(chunk)
-	if c == nil {
-		return true
-	}
-	set := r.set(name{kind: splitsKind, slot: of.Slot, column: of.Column}, true)
-	list := load[splitList](set, chunk)
-	if list == nil || list.version < c.HistoryVersion() {
-		list = r.listSplits(set, of, chunk, list)
-	}
-	if list == nil || list.version != c.HistoryVersion() {
+	list := r.splitsOf(of, chunk, true)
+	if list == nil {
 		return false
 	}
 	for _, report := range list.reports {
@@ -72,8 +65,54 @@ func (r *Reader) fingerprint(of *Splits, chunk int, dst *[model.ChunkRows]uint64
 	return true
 }
 
+var noSplits splitList
+
+// splitsOf returns the list of a chunk, or nil if the cache lacks it.
+func (r *Reader) splitsOf(of *Splits, chunk int, build bool) *splitList {
+	c := r.root.Table(of.Slot).Chunk(chunk)
+	if c == nil {
+		return &noSplits
+	}
+	set := r.set(name{kind: splitsKind, slot: of.Slot, column: of.Column}, build)
+	list := load[splitList](set, chunk)
+	if build && (list == nil || list.version < c.HistoryVersion()) {
+		list = r.listSplits(set, of, chunk, list)
+	}
+	if list == nil || list.version != c.HistoryVersion() {
+		return nil
+	}
+	return list
+}
+
+// SplitAfter returns the rows of Reported that may have a split after the day of their current
+// report, and up to of.To. It ignores of.Known.
+func (s *Section) SplitAfter(of *Splits) expr.Bits {
+	list := s.reader.splitsOf(of, s.chunk, true)
+	if list == nil {
+		return s.Reported
+	}
+	rows := list.unlisted
+	for _, split := range list.reports {
+		if s.Reported.Has(split.row) && split.date <= of.To && split.date > s.Report(split.row).Date {
+			rows.Set(split.row)
+		}
+	}
+	return rows.And(s.Reported)
+}
+
+// Unsplit returns the subjects of a chunk whose series are known to have no split at all. It builds
+// nothing.
+func (r *Reader) Unsplit(of *Splits, chunk int) expr.Bits {
+	if r.cache != nil {
+		if list := r.splitsOf(of, chunk, false); list != nil {
+			return list.unsplit
+		}
+	}
+	return expr.Bits{}
+}
+
 // listSplits builds and caches the list of a chunk, or returns nil if it may not. It scans only the
-// series that have changed since an earlier list, which may be nil.
+// series and the days that have changed since an earlier list, which may be nil.
 func (r *Reader) listSplits(set *partSet, of *Splits, chunk int, earlier *splitList) *splitList {
 	expected := maxSplitReports
 	if earlier != nil {
@@ -84,31 +123,44 @@ func (r *Reader) listSplits(set *partSet, of *Splits, chunk int, earlier *splitL
 	}
 	c := r.root.Table(of.Slot).Chunk(chunk)
 	list := &splitList{version: c.HistoryVersion()}
-	unchanged := func(row int) bool {
-		summary := c.Summary(row)
-		return earlier != nil && summary.Reports > 0 && summary.History <= earlier.version && !earlier.unlisted.Has(row)
+	// outdatedFrom returns the first date from which the earlier list does not hold for a row.
+	outdatedFrom := func(row int) int64 {
+		switch summary := c.Summary(row); {
+		case earlier == nil || summary.Reports == 0 || earlier.unlisted.Has(row):
+			return series.Earliest
+		case summary.History <= earlier.version:
+			return series.Latest
+		}
+		return c.EditedSince(earlier.version)
 	}
 	if earlier != nil {
-		list.reports = slices.DeleteFunc(slices.Clone(earlier.reports), func(s splitReport) bool { return !unchanged(s.row) })
+		list.reports = slices.DeleteFunc(slices.Clone(earlier.reports), func(s splitReport) bool { return s.date >= outdatedFrom(s.row) })
 	}
 	for row := range model.ChunkRows {
-		if c.Summary(row).Reports == 0 || unchanged(row) {
+		if c.Summary(row).Reports == 0 {
 			continue
 		}
 		// The query itself reads only recent ratios, so it does not load a whole series for this.
-		if s := c.Resident(row); !s.Whole() || !list.add(r.history.Open(s), of.Column, row) {
+		from, s := outdatedFrom(row), c.Resident(row)
+		if from == series.Latest || s.Whole() && list.add(r.history.Open(s), of.Column, row, from) {
+			list.unsplit.Set(row)
+		} else {
 			list.unlisted.Set(row)
 		}
+	}
+	for _, split := range list.reports {
+		list.unsplit[split.row/64] &^= 1 << (split.row % 64)
 	}
 	list.reports = slices.Clone(list.reports)
 	r.cache.put(set, chunk, list, len(list.reports)*splitBytes)
 	return list
 }
 
-// add appends the reports of a subject, and reports whether they fit.
-func (s *splitList) add(of series.Cursor, column, row int) bool {
+// add appends the reports of a subject from the start of a day on, and reports whether they fit.
+func (s *splitList) add(of series.Cursor, column, row int, from int64) bool {
 	before := len(s.reports)
-	for position := range of.SplitReports(column, 0) {
+	_, end := of.Between(from, series.Latest)
+	for position := range of.SplitReports(column, 0, int(end)) {
 		if len(s.reports) == maxSplitReports {
 			s.reports = s.reports[:before]
 			return false

@@ -151,14 +151,15 @@ func (t *tableEdit) finish(d *draft, slot int) error {
 		}
 		staged := t.series[number]
 		declared = declared || staged.declared
-		first = min(first, staged.firstChanged(t.base.Summary(number).Reports))
+		since := staged.firstChanged(t.base.Summary(number).Reports)
+		first = min(first, since)
 		base, err := d.baseOf(slot, number, staged)
 		if err != nil {
 			return err
 		}
 		after, origins := d.inheriting(slot, number, staged, d.reader.Open(staged.merge(base, d.w.editor())))
 		existed := t.base.Summary(number).Reports > 0
-		next.Set(number, after, origins, d.next.Applied())
+		next.Set(number, after, origins, d.next.Applied(), since)
 		d.w.lengths.loaded = max(d.w.lengths.loaded, int(next.Table().Summary(number).Reports))
 		d.admit(slot, number)
 		subject := d.next.Subject(number)

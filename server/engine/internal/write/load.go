@@ -146,7 +146,7 @@ func (l *loading) subject(key string, stamp protocol.Stamp, rows []protocol.Repo
 	}
 	l.noteDates(l.reader.Open(s))
 	l.noteResidue(n, l.reader.Open(s))
-	l.build.EditTable(l.slot).Set(n, l.reader.Open(s), origins, l.rt.Applied())
+	l.build.EditTable(l.slot).Set(n, l.reader.Open(s), origins, l.rt.Applied(), series.Earliest)
 	if err := l.w.fits(int64(l.rt.ColumnBytes())); err != nil {
 		return err
 	}

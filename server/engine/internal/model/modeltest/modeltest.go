@@ -58,7 +58,7 @@ func Root(t testing.TB, subjects []protocol.Subject, tables ...Table) *model.Roo
 			if err != nil {
 				t.Fatal(err)
 			}
-			b.EditTable(slot).Set(number, new(series.Reader).Open(s), nil, 1)
+			b.EditTable(slot).Set(number, new(series.Reader).Open(s), nil, 1, series.Earliest)
 		}
 	}
 	b.Finish()
