@@ -100,7 +100,12 @@ func (p *plan) fillPicked(items []rank.Item, sc *scratch, r *protocol.Result) er
 			return err
 		}
 		r.AppendRow(p.refOf(it.Number))
-		row := int(sc.rows[it.Place])
+		var row int
+		if len(sc.rows) > 0 {
+			row = int(sc.rows[it.Place])
+		} else if row = s.Newest(&p.filter, p.From, p.To); row < 0 {
+			return sc.Reader.Err() // Only a failed load can hide the report of a candidate.
+		}
 		if r.With&protocol.WithReports != 0 {
 			r.Heads = append(r.Heads, p.head(s.Report(row)))
 		}

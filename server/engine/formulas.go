@@ -198,7 +198,11 @@ func (p *plan) rankEvaluated(sc *scratch, r *protocol.Result) error {
 	if byFormula {
 		p.Column = byReportDate // any column finds the candidates
 	}
-	err := p.pick(sc)
+	pick := p.pick
+	if byFormula && !p.Newest && len(p.Numbers) > model.ChunkRows {
+		pick = p.pickReported
+	}
+	err := pick(sc)
 	if p.Column = field; err != nil {
 		return err
 	}

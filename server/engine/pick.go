@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
@@ -11,10 +12,7 @@ import (
 // by the value that the page is ranked by. Of a plan that is not of newest reports sc.rows has the
 // place of each candidate's report in its series, by Item.Place.
 func (p *plan) pick(sc *scratch) error {
-	numbers := p.Root.Matching(&p.Set, p.Numbers, &sc.Resolver)
-	if !p.Distinct {
-		numbers = p.Root.Distinct(&sc.Resolver, numbers)
-	}
+	numbers := p.distinctMatches(sc)
 	sc.texts = sc.texts[:0]
 	switch {
 	case !p.Newest:
@@ -28,6 +26,30 @@ func (p *plan) pick(sc *scratch) error {
 	}
 	p.rankTexts(sc)
 	return nil
+}
+
+func (p *plan) distinctMatches(sc *scratch) []uint32 {
+	numbers := p.Root.Matching(&p.Set, p.Numbers, &sc.Resolver)
+	if !p.Distinct {
+		numbers = p.Root.Distinct(&sc.Resolver, numbers)
+	}
+	return numbers
+}
+
+// pickReported is pick for many subjects at a past date, if the caller computes the sort keys. It
+// finds the candidates as a screen does, without a search in each series, and leaves sc.rows empty.
+func (p *plan) pickReported(sc *scratch) error {
+	if sc.Reader.MemoryOnly {
+		return ErrNotResident
+	}
+	c := screen.Condition{Slot: p.Slot, Filter: p.filter, Dates: p.DateRange}
+	reported, err := sc.engine.screens.AppendReported(sc.ctx, sc.view(p.Root), &c, sc.Page[:0], p.distinctMatches(sc))
+	sc.Page, sc.rows = reported, sc.rows[:0]
+	sc.makeRoom(len(reported))
+	for i, n := range reported {
+		sc.Items = append(sc.Items, rank.Item{Number: n, Place: uint32(i)})
+	}
+	return err
 }
 
 // makeRoom empties the items and makes room for so many candidates. Grown by append, those of

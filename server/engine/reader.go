@@ -85,7 +85,8 @@ func (s *scratch) try(rt *derived.Root, ask func(rt *derived.Root, sc *scratch) 
 	s.Reader.Reset()
 	err := ask(rt, s)
 	if failed := s.Reader.Err(); failed != nil {
-		return failed
+		err = failed
 	}
+	s.engine.derived.EndAttempt(&s.Session, err == nil)
 	return err
 }

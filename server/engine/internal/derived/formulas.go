@@ -117,7 +117,7 @@ func (m *Manager) FormulaView(ctx context.Context, at TableRef, e *model.Evaluat
 		if m.wantAsOf(at, &key, size, sc) {
 			m.formulasAside(at.Root, key, slices.Clone(e.Columns))
 		}
-	case !m.wanted(at.Root, key.hash(), size, bytes):
+	case !m.wanted(at.Root, key.hash(), size, bytes, sc):
 	case sc.Reader.MemoryOnly:
 		return nil, series.ErrNotResident
 	default:

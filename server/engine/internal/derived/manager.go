@@ -140,7 +140,7 @@ func (a *asOfKey) hash() uint64 {
 
 // wanted reports whether a view that does not exist is worth building: it is asked for again, has
 // enough members, and fits.
-func (m *Manager) wanted(rt *Root, hash uint64, members, bytes int) bool {
+func (m *Manager) wanted(rt *Root, hash uint64, members, bytes int, sc *Session) bool {
 	if members < m.least || bytes > m.Limit(rt.SubjectLimit()) {
 		return false
 	}
@@ -148,8 +148,22 @@ func (m *Manager) wanted(rt *Root, hash uint64, members, bytes int) bool {
 		return true
 	}
 	hash = max(hash, 1)
-	slot := &m.asked[hash>>32%askedSlots]
-	return slot.Load() == hash || slot.Swap(hash) == hash
+	if m.asked[hash>>32%askedSlots].Load() == hash {
+		return true
+	}
+	sc.firstUses = append(sc.firstUses, hash)
+	return false
+}
+
+// EndAttempt records the views that a query was the first to ask for, if the query has succeeded.
+// An attempt that gives up and is repeated must not count as two uses.
+func (m *Manager) EndAttempt(sc *Session, succeeded bool) {
+	if succeeded {
+		for _, hash := range sc.firstUses {
+			m.asked[hash>>32%askedSlots].Store(hash)
+		}
+	}
+	sc.firstUses = sc.firstUses[:0]
 }
 
 // Index returns the sorted index that a plan of a set takes its page from: one of an as-of
@@ -176,7 +190,7 @@ func (m *Manager) Index(at TableRef, in *AsOfView, of *model.Selection, column i
 		hash ^= in.key.hash()
 	}
 	switch {
-	case !m.wanted(at.Root, hash, size, indexBytes(size)):
+	case !m.wanted(at.Root, hash, size, indexBytes(size), sc):
 		return nil, nil
 	case size <= smallIndex:
 		return m.buildIndex(at, in, key, sc)
@@ -271,7 +285,7 @@ func (m *Manager) AsOf(at TableRef, f *series.Filter, dates *model.DateRange, si
 	}
 	subjects := at.Table.SeriesCount()
 	switch {
-	case sc.Waited || size*asOfShare < subjects || !m.wanted(at.Root, key.hash(), size, at.Table.ColumnBytes()):
+	case sc.Waited || size*asOfShare < subjects || !m.wanted(at.Root, key.hash(), size, at.Table.ColumnBytes(), sc):
 		return nil, nil
 	case subjects <= smallAsOf:
 		return m.buildAsOf(at.Root, key, sc)

@@ -76,6 +76,8 @@ type Session struct {
 	Page   []uint32 // subjects of the page
 	model.Resolver
 
+	firstUses []uint64 // These are the hashes of the views that only this query has asked for.
+
 	unranked uint // lists that were ranked without a rankColumn
 	settled  uint // lists in which subjects shared a rank
 	unseen   uint // lists that were ranked without an as-of view

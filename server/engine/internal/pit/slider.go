@@ -23,6 +23,7 @@ type Slider struct {
 	// segment holds the rows of the last segment, and block presents these rows to package expr.
 	segment steps
 	block   expr.Block
+	days    dayBlock
 }
 
 // Start begins to read the same root as source. ownSlot is the slot of the table that Date.OwnKnown

@@ -2,6 +2,7 @@ package screen
 
 import (
 	"context"
+	"iter"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -12,9 +13,9 @@ import (
 
 // A request for a subject's series may include formulas. The history of a formula gives, for each
 // report, the value that a screen would have seen at the moment of that report. The caller groups
-// the rows of its response by their moments, and this file evaluates the formulas at one moment
-// after the other. Where possible, consecutive moments share a timeline (timeline.go), so that a
-// window slides from one moment to the next instead of being read again.
+// the rows of its response by their moments. The days of a daily table are usually computed in one
+// pass for each subject (history_days.go). Otherwise this file evaluates the formulas at one moment
+// after the other, on a timeline (timeline.go), so that windows still slide.
 
 // Rows describes the rows of a history that have the same moment. There is one row for each element
 // of Subjects.
@@ -26,28 +27,61 @@ type Rows struct {
 // EvaluateRows computes the history of the formulas in columns. The moments must ascend. dst
 // receives the values of one moment after the other, each laid out as by Evaluate.
 func (s *Service) EvaluateRows(ctx context.Context, view View, moments []Rows, columns []int, dst []float64) error {
-	return s.eachMoment(ctx, view, moments, func(u *universe, rows *Rows) error {
+	for group := range similarMoments(moments) {
+		rows := 0
+		for i := range group {
+			rows += len(group[i].Subjects)
+		}
+		if err := s.evaluateSimilar(ctx, view, group, columns, dst[:rows*len(columns)]); err != nil {
+			return err
+		}
+		dst = dst[rows*len(columns):]
+	}
+	return nil
+}
+
+// evaluateSimilar does the work of EvaluateRows for one group of similarMoments.
+func (s *Service) evaluateSimilar(ctx context.Context, view View, moments []Rows, columns []int, dst []float64) error {
+	u, _ := s.openEvaluation(ctx, view, &moments[0].Evaluation)
+	defer s.release(u)
+	if pass := newDayPass(u, moments, columns); pass != nil {
+		return pass.evaluate(dst)
+	}
+	return u.alongMoments(moments, func(u *universe, rows *Rows) error {
 		values := dst[:len(columns)*len(rows.Subjects)]
 		dst = dst[len(values):]
 		return u.evaluate(columns, rows.Subjects, values)
 	})
 }
 
-// eachMoment calls visit for each moment, with an empty universe at that moment. A timeline
-// requires the same report types and share basis at all its dates, so eachMoment starts a new
-// timeline wherever they change.
+// eachMoment calls visit for each moment, with an empty universe at that moment.
 func (s *Service) eachMoment(ctx context.Context, view View, moments []Rows, visit func(*universe, *Rows) error) error {
-	for len(moments) > 0 {
-		n := 1
-		for n < len(moments) && selectSameReportTypes(&moments[0].Filter, &moments[n].Filter) && moments[0].Shares == moments[n].Shares {
-			n++
-		}
-		if err := s.alongMoments(ctx, view, moments[:n], visit); err != nil {
+	for group := range similarMoments(moments) {
+		u, _ := s.openEvaluation(ctx, view, &group[0].Evaluation)
+		err := u.alongMoments(group, visit)
+		s.release(u)
+		if err != nil {
 			return err
 		}
-		moments = moments[n:]
 	}
 	return nil
+}
+
+// similarMoments divides moments wherever the report types or the share basis change, because only
+// moments that agree on them can share work.
+func similarMoments(moments []Rows) iter.Seq[[]Rows] {
+	return func(yield func([]Rows) bool) {
+		for rest := moments; len(rest) > 0; {
+			n := 1
+			for n < len(rest) && selectSameReportTypes(&rest[0].Filter, &rest[n].Filter) && rest[0].Shares == rest[n].Shares {
+				n++
+			}
+			if !yield(rest[:n]) {
+				return
+			}
+			rest = rest[n:]
+		}
+	}
 }
 
 // selectSameReportTypes reports whether two filters list the same report types, and agree on
@@ -56,10 +90,8 @@ func selectSameReportTypes(a, b *series.Filter) bool {
 	return a.Ranked == b.Ranked && slices.Equal(a.Types, b.Types)
 }
 
-// alongMoments does the work of eachMoment for moments with the same report types, on one timeline.
-func (s *Service) alongMoments(ctx context.Context, view View, moments []Rows, visit func(*universe, *Rows) error) error {
-	u, _ := s.openEvaluation(ctx, view, &moments[0].Evaluation)
-	defer s.release(u)
+// datesOf returns the limits of some moments.
+func datesOf(moments []Rows) []pit.Date {
 	dates := make([]pit.Date, len(moments))
 	for i := range moments {
 		e := &moments[i]
@@ -71,7 +103,13 @@ func (s *Service) alongMoments(ctx context.Context, view View, moments []Rows, v
 		}
 		dates[i] = pit.Date{At: e.At.Seconds, Known: min(ownKnown, limitOf(e.OthersKnown)), OwnKnown: ownKnown, Lagged: e.Lagged}
 	}
-	t := u.dates.beginTimeline(dates, len(moments[0].Subjects))
+	return dates
+}
+
+// alongMoments calls visit at each of a group of similarMoments, on one timeline. The universe must
+// be open at the first moment.
+func (u *universe) alongMoments(moments []Rows, visit func(*universe, *Rows) error) error {
+	t := u.dates.beginTimeline(datesOf(moments), len(moments[0].Subjects))
 	// Only the moments of a daily table have work to share. Other tables have a new report at each
 	// moment, so their timeline is sparse: it computes each moment on its own, as a single screen
 	// would.

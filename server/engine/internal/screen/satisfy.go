@@ -1,6 +1,8 @@
 package screen
 
 import (
+	"context"
+
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
@@ -76,26 +78,59 @@ func (s *Session) openCondition(c *Condition, program *screenProgram) error {
 
 // appendPassed evaluates the condition, which the machine m has loaded, and appends the members
 // that satisfy it to dst.
-//
-// The members must be appended in the order of the ranking's list, but chunks are evaluated in the
-// order of subject numbers. appendPassed therefore first records one bit for each member in
-// s.passed, and then goes through the list. In a universe of chunks, a member's bit is at its
-// subject number. Otherwise it is at the member's index in the list.
 func (s *Session) appendPassed(dst []uint32, m *expr.Machine) ([]uint32, error) {
 	u := &s.universe
-	s.passed = buffers.Sized(s.passed, max(u.Blocks(), u.Root.ChunkCount()))
+	u.beginMarking()
 	err := m.Finish(u, func(block int, results *expr.Results) error {
-		index := block
-		if u.members.chunked {
-			index = u.block.Chunk
-		}
-		s.passed[index] = results.Passed(whereResult)
+		u.mark(block, results.Passed(whereResult))
 		return nil
 	})
-	if err == nil {
-		err = u.reader.Failure()
-	}
 	if err != nil {
+		return dst, err
+	}
+	return u.appendMarked(dst)
+}
+
+// AppendReported appends to dst those of a ranking's distinct subjects that have a report which
+// counts. It uses only the table, the filter and the dates of c.
+func (s *Service) AppendReported(ctx context.Context, view View, c *Condition, dst, numbers []uint32) ([]uint32, error) {
+	u := s.idleUniverse()
+	defer s.release(u)
+	view.Host = fixedHost(0)
+	u.start(ctx, view)
+	u.openRanking(c, numbers)
+	u.members.partition(numbers)
+	u.beginMarking()
+	for i := 0; i < u.Blocks() && u.reader.Proceed(); i++ {
+		// The column cache is left out, because the evaluation of the ranking's formula would
+		// otherwise be the second use of this date.
+		block := u.beginBlock(i)
+		block.KeepReported(c.Slot)
+		u.mark(i, block.Members)
+	}
+	return u.appendMarked(dst)
+}
+
+// A ranking needs its subjects in the order of its list, but chunks are evaluated in the order of
+// subject numbers. The next three methods therefore first record one bit for each member, and then
+// go through the list. In a universe of chunks, a member's bit is at its subject number. Otherwise
+// it is at the member's index in the list.
+
+func (u *universe) beginMarking() {
+	u.marked = buffers.Sized(u.marked, max(u.Blocks(), u.Root.ChunkCount()))
+}
+
+// mark records the marked rows of the current block, which has the given index.
+func (u *universe) mark(block int, rows expr.Bits) {
+	if u.members.chunked {
+		block = u.block.Chunk
+	}
+	u.marked[block] = rows
+}
+
+// appendMarked appends the marked members, unless reading them has failed.
+func (u *universe) appendMarked(dst []uint32) ([]uint32, error) {
+	if err := u.reader.Failure(); err != nil {
 		return dst, err
 	}
 	for i, number := range u.members.numbers() {
@@ -103,7 +138,7 @@ func (s *Session) appendPassed(dst []uint32, m *expr.Machine) ([]uint32, error) 
 		if u.members.chunked {
 			bit = int(number)
 		}
-		if s.passed[bit/expr.BlockSize].Has(bit % expr.BlockSize) {
+		if u.marked[bit/expr.BlockSize].Has(bit % expr.BlockSize) {
 			dst = append(dst, number)
 		}
 	}

@@ -23,8 +23,6 @@ type Session struct {
 	page screenPage
 	// audit records what the query has read and matched, from which its notices are derived.
 	audit auditRecord
-	// passed holds the subjects that satisfy the condition of a ranking, by chunk or by block.
-	passed []expr.Bits
 
 	// These two fields hold the findings about missing values (missing.go and diagnosis.go). They
 	// have one entry for each clause: the condition, the option "among" and the first sort key.

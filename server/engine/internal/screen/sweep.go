@@ -2,6 +2,7 @@ package screen
 
 import (
 	"math/bits"
+	"slices"
 	"sync"
 	"unsafe"
 
@@ -315,13 +316,19 @@ func (s *subjectBlock) sweptColumn(key sweptKey, inputs *expr.Inputs) *sweptColu
 	for _, slot := range inputs.Tables {
 		c.repeatable = c.repeatable && !u.reader.Table(slot).Rules().Daily
 	}
-	for _, input := range inputs.Columns {
-		if source, ok := u.reader.SplitsOf(input.Table, input.Column); ok {
-			c.splits = append(c.splits, source.SplitSource)
-		}
-	}
+	c.splits = splitSourcesOf(&u.reader, inputs.Columns)
 	putInMap(&sw.columns, key, c)
 	return c
+}
+
+// splitSourcesOf returns the distinct sources of the splits that adjust some columns.
+func splitSourcesOf(r *pit.Reader, columns []expr.Column) (sources []pit.SplitSource) {
+	for _, c := range columns {
+		if adjustment, ok := r.SplitsOf(c.Table, c.Column); ok && !slices.Contains(sources, adjustment.SplitSource) {
+			sources = append(sources, adjustment.SplitSource)
+		}
+	}
+	return sources
 }
 
 // rowOf returns a subject's row in the columns of the tile, and assigns a row if necessary.

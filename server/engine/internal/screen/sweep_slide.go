@@ -67,13 +67,18 @@ func (s *sweep) sliderOf(r *pit.Reader, c *sweptColumn) *slider {
 		s.slider = sliderPool.Get().(*slider)
 		s.slider.reports.Start(r, s.ownSlot)
 	}
-	for _, slot := range c.inputs.Tables {
-		s.slider.reports.AddTable(r, slot)
-	}
-	for _, source := range c.splits {
-		s.slider.reports.AddTable(r, source.Slot)
-	}
+	s.slider.addTables(r, c.inputs.Tables, c.splits)
 	return s.slider
+}
+
+// addTables opens the tables of some inputs, and those of their split ratios.
+func (s *slider) addTables(r *pit.Reader, slots []int, splits []pit.SplitSource) {
+	for _, slot := range slots {
+		s.reports.AddTable(r, slot)
+	}
+	for _, source := range splits {
+		s.reports.AddTable(r, source.Slot)
+	}
 }
 
 // slidesOn reports whether a column whose inputs allow sliding can slide for the subject of a

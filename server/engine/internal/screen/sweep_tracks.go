@@ -24,13 +24,18 @@ func union(a, b expr.Bits) expr.Bits {
 // nextDate returns the first date in the set that comes after a previous date, or the length of the
 // tile if there is none.
 func (t *timeline) nextDate(dates *expr.Bits, previous int) int {
+	return nextInSet(dates, previous, t.tileLength())
+}
+
+// nextInSet is nextDate for a tile of the given length.
+func nextInSet(dates *expr.Bits, previous, length int) int {
 	// Each iteration searches the rest of one word, and then moves to the start of the next word.
-	for date := previous + 1; date < t.tileLength(); date = date&^63 + 64 {
+	for date := previous + 1; date < length; date = date&^63 + 64 {
 		if word := dates[date/64] >> (date % 64); word != 0 {
 			return date + bits.TrailingZeros64(word)
 		}
 	}
-	return t.tileLength()
+	return length
 }
 
 // trackOf returns the track of a subject in the table in a slot, and creates the track if

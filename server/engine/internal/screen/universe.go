@@ -62,6 +62,8 @@ type universe struct {
 	// this table on the cross-section's day or in its period, and the method Block removes the
 	// other members.
 	clock *pit.Table
+	// marked holds the subjects that a ranking keeps, by chunk or by block (satisfy.go).
+	marked []expr.Bits
 	// freshMembers is the buffer of keepFresh.
 	freshMembers []uint32
 	// aggregateReads is the buffer of aggregateVersion.
@@ -227,6 +229,23 @@ func (u *universe) Block(i int) (expr.Block, error) {
 	if !u.reader.Proceed() {
 		return expr.Block{}, u.reader.Err()
 	}
+	block := u.beginBlock(i)
+	// Do not look for members without a report if an earlier pass has removed them. That is so for
+	// a page that was picked from chunks. It is also so after the option "fresh" or "among" has
+	// narrowed a universe of chunks that is being swept.
+	checkedByOption := u.members.narrowed && u.members.chunked && len(u.members.masks) > 0 && u.sweeping()
+	if !u.members.paged && !checkedByOption {
+		block.dropUnreported()
+		block.dropExcluded()
+	}
+	if u.clock != nil {
+		block.keepAligned(u.clock)
+	}
+	return block.exprBlock(), u.reader.Failure()
+}
+
+// beginBlock points u.block at block i, with all its members.
+func (u *universe) beginBlock(i int) *subjectBlock {
 	block := &u.block
 	// There are three kinds of block: a chunk with a mask of its members, a chunk whose rows are
 	// all members, and a piece of the list of members.
@@ -243,18 +262,7 @@ func (u *universe) Block(i int) (expr.Block, error) {
 		block.first = first
 		block.Members = expr.FirstBits(block.Len)
 	}
-	// Do not look for members without a report if an earlier pass has removed them. That is so for
-	// a page that was picked from chunks. It is also so after the option "fresh" or "among" has
-	// narrowed a universe of chunks that is being swept.
-	checkedByOption := u.members.narrowed && masked && u.sweeping()
-	if !u.members.paged && !checkedByOption {
-		block.dropUnreported()
-		block.dropExcluded()
-	}
-	if u.clock != nil {
-		block.keepAligned(u.clock)
-	}
-	return block.exprBlock(), u.reader.Failure()
+	return block
 }
 
 // countBits returns how many bits are set.
