@@ -92,3 +92,22 @@ func TestStatesOfKnowledge(t *testing.T) {
 		t.Errorf("%d histories have %d of %d states", len(states), len(histories), k.count()-1)
 	}
 }
+
+func TestMonthsYieldToOtherPartsAndDoNotChurn(t *testing.T) {
+	c := NewCache(48_000, func() {})
+	useMonth := func(number int) bool { return useKind(c, monthColumnKind, number) }
+	if !useMonth(0) || !useMonth(1) || !useMonth(2) || useMonth(3) {
+		t.Fatal("three months did not fill their two thirds of the limit")
+	}
+	for range 2 * idleAfter {
+		if useMonth(3) {
+			t.Fatal("a month was displaced after a short pause")
+		}
+	}
+	useMonth(0)
+	useMonth(1)
+	useMonth(2)
+	if !use(c, 0) || !use(c, 1) || useMonth(0) || !useMonth(2) {
+		t.Error("the columns did not take the place of the oldest month")
+	}
+}

@@ -1,6 +1,6 @@
-// Package timeindex arranges the history of quarterly and monthly tables by time. Series lie by
-// subject, so a screen at a past date misses the processor's cache for each value. In the index,
-// the reports that are current at one date lie together.
+// Package timeindex arranges the history of tables by time. Series lie by subject, so a screen at a
+// past date misses the processor's cache for each value. In the index, the reports that are current
+// at one date lie together.
 //
 // The unit is a chunk of 256 subjects. Each of its parts is built when a query first needs it:
 //
@@ -8,6 +8,8 @@
 //   - A stored column, in that order (column.go).
 //   - The results of a function over time, for each report and state of knowledge (results.go).
 //   - The splits of its subjects, on which such results may depend (splits.go).
+//   - For a daily table, in place of the first three: a month (month.go), and a stored column of
+//     that month (monthsection.go).
 //
 // Invariants:
 //
