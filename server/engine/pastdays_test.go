@@ -291,3 +291,18 @@ func (b *barMarket) compareChart(q protocol.Period, expression string) {
 		}
 	}
 }
+
+func TestAMonthSeesTicksOfAReportThatHasBecomeTheNewest(t *testing.T) {
+	b := openBarMarket(t, 1, filers, engine.Options{})
+	const december1 = (firstBarDay + 16) * protocol.SecondsPerDay
+	screen := func(second int64) {
+		b.compare(protocol.Screen{Table: "bars", At: protocol.At(december1 - second), KnownAt: protocol.At(december1 - 1), Limit: filers,
+			Columns: []protocol.ScreenColumn{{As: "r", Of: "rank(close)"}, {Of: "close"}}})
+	}
+	screen(2)
+	screen(3)
+	b.apply(protocol.Write{Remove: &protocol.Remove{Kind: protocol.RemoveReports, Table: "bars", Subjects: []string{marketKey(1)},
+		Range: protocol.Range{From: protocol.At(december1)}}})
+	b.tick(1)
+	screen(4)
+}
