@@ -27,7 +27,7 @@ var barFormulas = []string{
 	"last(close, 5d) / ttm(fin.eps)", "mean(close, 5d, 1) * fin.shares", "sum(volume, last 2w) + days(report_date, at)",
 	"if(category = \"a\", close, -close)", "close * of(tag(\"peer\"), mon.x)", "close / of(\"" + marketKey(1) + "\", close)",
 	"close / of(tag(\"peer\"), close)", "mon.x within 40d", "ago(last(close, 3d), 1m) + yoy(fin.rev)", "mean(close / ttm(fin.eps), 4d, 1)",
-	"mean(days(report_date, at), 3d)", "close - max(sq(fin.eps), last 1y)", "eom(close, 1m)", "rank(close)", "bars.close within 2d",
+	"mean(days(report_date, at), 3d)", "close - max(sq(fin.eps), last 1y)", "eom(close, 1m)", "rank(close)", "bars.close within 2d", "f13 + close",
 }
 
 func openBarMarket(t *testing.T, seed uint64, stocks int, options ...engine.Options) *barMarket {
@@ -296,7 +296,7 @@ func TestAMonthSeesTicksOfAReportThatHasBecomeTheNewest(t *testing.T) {
 	b := openBarMarket(t, 1, filers, engine.Options{})
 	const december1 = (firstBarDay + 16) * protocol.SecondsPerDay
 	screen := func(second int64) {
-		b.compare(protocol.Screen{Table: "bars", At: protocol.At(december1 - second), KnownAt: protocol.At(december1 - 1), Limit: filers,
+		b.compare(protocol.Screen{Table: "bars", At: protocol.At(december1 + second), Limit: filers,
 			Columns: []protocol.ScreenColumn{{As: "r", Of: "rank(close)"}, {Of: "close"}}})
 	}
 	screen(2)

@@ -3,8 +3,9 @@ package expr
 import "slices"
 
 // The history of a formula has a value for each report of a subject, as a screen on the day of that
-// report would compute it. In a daily table, one run can compute many days: each row of its block is
-// then a report, and stands for the subject on that day. This file tells which formulas allow that.
+// report would compute it. In a daily table, one run can compute many days: each row of its block
+// is then a report, and stands for the subject on that day. This file tells which formulas allow
+// that.
 
 // History describes what a formula reads of other subjects, and whether its rows may be days.
 type History struct {

@@ -8,8 +8,8 @@ import "slices"
 
 // CurrentSource is an optional interface of a Source whose rows are subjects.
 type CurrentSource interface {
-	// Reported returns the members that have a current report in a table. ok is false unless reading
-	// those reports is much cheaper than a walk.
+	// Reported returns the members that have a current report in a table. ok is false unless
+	// reading those reports is much cheaper than a walk.
 	Reported(table int) (rows Bits, ok bool)
 }
 

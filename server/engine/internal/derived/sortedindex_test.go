@@ -44,7 +44,7 @@ func (m *moments) change(edits []subjectEdit) (next *moments, changed []uint32) 
 		if e.value != nil {
 			edit.Puts = []series.Put{{Values: []float64{*e.value}}}
 		}
-		b.EditTable(0).Set(n, new(series.Reader).Open(editor.Apply(series.Cursor{}, edit)), nil, m.Applied()+1)
+		b.EditTable(0).Set(n, new(series.Reader).Open(editor.Apply(series.Cursor{}, edit)), nil, m.Applied()+1, series.Earliest)
 		changed = append(changed, n)
 	}
 	slices.Sort(changed)

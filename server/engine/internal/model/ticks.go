@@ -47,9 +47,9 @@ func (c *Chunk) EditedSince(version uint64) int64 {
 
 // noteEdit records a change of a series, from a date on, that is not a tick.
 //
-// A cache may leave it to its reader to take the values of a subject's newest report from the chunk,
-// and so ignore ticks. The edit therefore also covers a report that has had ticks and may no longer
-// be the newest, and a report that has become the newest.
+// A cache may leave it to its reader to take the values of a subject's newest report from the
+// chunk, and so ignore ticks. The edit therefore also covers a report that has had ticks and may no
+// longer be the newest, and a report that has become the newest.
 func (c *Chunk) noteEdit(before, after series.Summary, since int64, version uint64) {
 	if before.Version > before.History {
 		since = min(since, before.Newest.Date)

@@ -34,8 +34,8 @@ func (r *Reader) LastSplit(number uint32, after, through int64, known protocol.I
 }
 
 // readAdjustedDaily fills dst with a column of the current reports of a daily table, adjusted for
-// splits. It requires that reports.shown is nil. It reads the stored values as one batch, and opens a
-// series again only if a split may have followed the filing.
+// splits. It requires that reports.shown is nil. It reads the stored values as one batch, and opens
+// a series again only if a split may have followed the filing.
 func (b *Block) readAdjustedDaily(reports *Reports, adjustment *Adjustment, column int, dst []float64) {
 	b.readStored(reports, column, dst)
 	r := b.reader

@@ -43,7 +43,8 @@ func (t *Table) seekMonth(s *timeindex.Section, chunk int, build bool) bool {
 	if !t.lastVisible.Given {
 		t.lastVisible = protocol.At(t.Base.LastVisibleDay(&t.Filter, t.To))
 	}
-	// A report that was declared before its date can be visible while the others of its day are not.
+	// A report that was declared before its date can be visible while the others of its day are
+	// not.
 	last := t.lastVisible.Seconds
 	seesWholeDay := last != model.NoDay && (!t.Filter.HasKnown || last <= t.Filter.Known)
 	return seesWholeDay && t.hasIndexableLimits() && !t.Filter.Lagged && t.reader.err == nil &&

@@ -74,12 +74,15 @@ func newDayPass(u *universe, moments []Rows, columns []int) *dayPass {
 	for _, column := range columns {
 		f := dayFormula{Formula: u.Root.Catalog().Formula(own, column)}
 		history := f.History(own)
+		if !history.OnePass {
+			return nil
+		}
 		f.inputs = f.Inputs()
 		f.splits = splitSourcesOf(&u.reader, f.inputs.Columns)
 		// The splits of a subject with a computed key are not known before the run.
 		unknownSplits := len(f.inputs.Keys) > 0 && len(splitSourcesOf(&u.reader, history.OthersColumns)) > 0
 		p.maxDays = min(p.maxDays, u.reader.Query.Modest(maxStepsBytes)/stepBytes/int(f.Cost()+1))
-		if !history.OnePass || unknownSplits || p.maxDays < minTile {
+		if unknownSplits || p.maxDays < minTile {
 			return nil
 		}
 		p.formulas = append(p.formulas, f)

@@ -144,8 +144,8 @@ func (s *subjectBlock) Numbers(place expr.Place, column int, dst []float64) []fl
 	// adjusted is set if the column's values must be adjusted for stock splits.
 	_, adjusted := s.universe.reader.SplitsOf(place.Table, column)
 	readsCurrent := place.Earlier == 0
-	// A direct read normally uses the time index, which has only unadjusted values. Those of a daily
-	// table are cheap to adjust, since a split rarely follows the current report.
+	// A direct read normally uses the time index, which has only unadjusted values. Those of a
+	// daily table are cheap to adjust, since a split rarely follows the current report.
 	mayReadDirectly := readsCurrent && (!adjusted || table.Rules().Daily)
 	if mayReadDirectly && s.tryDirectRead(table) {
 		if table.Rules().Daily {

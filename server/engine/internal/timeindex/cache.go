@@ -11,9 +11,9 @@ import (
 
 // Cache holds the parts of all indexes within a limit. It is safe for concurrent use.
 //
-// A part costs several queries to build, so a new part displaces only parts that are idle, and those
-// of a lower worth. If the queries need more than the limit, some parts stay and the others are
-// never built.
+// A part costs several queries to build, so a new part displaces only parts that are idle, and
+// those of a lower worth. If the queries need more than the limit, some parts stay and the others
+// are never built.
 type Cache struct {
 	least, most int // the bounds of limit
 	limit       atomic.Int64
@@ -227,8 +227,8 @@ func (c *Cache) makeRoom(of kind, bytes int) bool {
 }
 
 // lacking returns by how many bytes a part would exceed its limit. The last eighth is reserved for
-// orders, on which the other parts depend. The limit does not grow with daily tables, and they leave
-// a third of it to others.
+// orders, on which the other parts depend. The limit does not grow with daily tables, and they
+// leave a third of it to others.
 func (c *Cache) lacking(of kind, bytes int) int {
 	limit := int(c.limit.Load())
 	if of != orderKind {
@@ -240,8 +240,8 @@ func (c *Cache) lacking(of kind, bytes int) int {
 	return bytes + c.Bytes() - limit
 }
 
-// dropLesser frees so many bytes of the parts that are worth less than a kind, if they have as many.
-// It begins with the least worth, and then with the least recently used.
+// dropLesser frees so many bytes of the parts that are worth less than a kind, if they have as
+// many. It begins with the least worth, and then with the least recently used.
 func (c *Cache) dropLesser(than kind, bytes int) {
 	var lesser []*partSet
 	total := 0

@@ -29,15 +29,16 @@ type month struct {
 
 	// present marks the subjects with any report, and begun those with a report before the month.
 	present, begun expr.Bits
-	// ended marks the subjects without a later report. A tick can change a value that they have here.
+	// ended marks the subjects without a later report. A tick can change a value that they have
+	// here.
 	ended expr.Bits
 	// traded has a bit for each day on which any subject has a report.
 	traded uint32
 
 	// days has a bit for each day on which the subject has a report.
 	days [model.ChunkRows]uint32
-	// earlier counts the subject's reports before the month, and lastEarlier is the day of the last.
-	// Counting from the oldest report keeps a month valid while later reports arrive.
+	// earlier counts the subject's reports before the month, and lastEarlier is the day of the
+	// last. Counting from the oldest report keeps a month valid while later reports arrive.
 	earlier, lastEarlier [model.ChunkRows]int32
 	// form and earlierForm are indexes into forms, for the reports of the month and the one before.
 	form, earlierForm [model.ChunkRows]uint8
@@ -89,7 +90,8 @@ func (r *Reader) buildMonth(set *partSet, slot, chunk int, day int64) *month {
 // add adds a subject whose last report up to the end of the month is at a position. It reports
 // whether the subject is plain.
 func (m *month) add(row int, of series.Cursor, position int) bool {
-	// The last two reports are the one before the month, and the proof that it is alone on its date.
+	// The last two reports are the one before the month, and the proof that it is alone on its
+	// date.
 	var buffer [maxMonthDays + 2]series.Report
 	reports := buffer[:min(len(buffer), of.Len()-position)]
 	of.Reports(reports, position)
@@ -175,8 +177,8 @@ type monthPatch struct {
 	count         int       // It is the number of changed rows.
 }
 
-// patchFor returns the patch for a chunk, or nil if the chunk is from before a change that the month
-// has. Writes to later days change no row.
+// patchFor returns the patch for a chunk, or nil if the chunk is from before a change that the
+// month has. Writes to later days change no row.
 func (m *month) patchFor(c *model.Chunk) *monthPatch {
 	last := m.patch.Load()
 	from := last

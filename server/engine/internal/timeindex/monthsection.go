@@ -81,7 +81,8 @@ func (s *Section) findInMonth(f *series.Filter) {
 
 // monthColumn is a stored column of a month.
 type monthColumn struct {
-	// history identifies the month, and version is that of the chunk from which the values were read.
+	// history identifies the month, and version is that of the chunk from which the values were
+	// read.
 	history, version uint64
 	// days has the current values at the start of the month, and on each day of month.traded.
 	days [][model.ChunkRows]float64
