@@ -66,5 +66,6 @@ export const createList = (name: string) => replaceCurrent(l => [l, { name, subj
 export const renameList = (name: string) => replaceCurrent(l => [{ ...l, name }], name)
 export const deleteList = () => replaceCurrent(() => [])
 export const setListed = (subject: string, listed: boolean) => replaceCurrent(l => [{ ...l, subjects: [...l.subjects.filter(s => s !== subject), ...listed ? [subject] : []] }])
+export const replaceListed = (former: string, key: string) => replaceCurrent(l => [{ ...l, subjects: [...new Set(l.subjects.map(s => s === former ? key : s))] }])
 
 export const listTitle = (list: List): string => list.name || t("My watchlist")

@@ -52,6 +52,14 @@ export async function lookUp(key, signal) {
   return next?.subject === key ? next : undefined
 }
 
+// resolve is lookUp, but also finds a subject by a former key, as a query does.
+export async function resolve(key, signal) {
+  const current = await lookUp(key, signal)
+  if (current) return current
+  const holders = (await get(`api/v2/subjects?limit=2&tag.alias.former_key=${encodeURIComponent(key.replaceAll(";", ","))}`, { signal })).data
+  return holders.length === 1 ? holders[0] : undefined
+}
+
 const most = 5 // subjects that are looked up
 
 // Missing names the subjects that a query asked for and its answer lacks, and what they may have been.
@@ -62,8 +70,11 @@ export function Missing({ q, rows, move }) {
     if (q.topic && hasRanks(q) || q.kind === "selection" || byExpressions(q) || hasRanks(q) && rows.length >= Number(q.limit || 10)) return
     const answered = new Set(rows.map(row => row.subject)), missing = [...new Set(list(q.subjects))].filter(key => key && !answered.has(key)).slice(0, most)
     const abort = new AbortController(), { signal } = abort
-    const look = async key => await lookUp(key, signal) ? { key, known: true, found: [] } : { key, found: await findSubjects(key, signal) }
-    Promise.all(missing.map(look)).then(setAll, () => {})
+    const look = async key => {
+      const known = await resolve(key, signal)
+      return { key, known, found: known ? [] : await findSubjects(key, signal) }
+    }
+    Promise.all(missing.map(look)).then(looked => setAll(looked.filter(({ known }) => !answered.has(known?.subject))), () => {})
     return () => abort.abort()
   }, [rows])
   return all.map(({ key, known, found }) => <div key={key} class="notice" data-missing={key}>

@@ -1,9 +1,9 @@
 // The page of watchlists: their live prices, and their names.
 import { Fragment, h } from "preact"
-import { useState } from "preact/hooks"
+import { useEffect, useState } from "preact/hooks"
 import { know, readable } from "./fields.ts"
 import { useLoaded } from "./hooks.ts"
-import { choose, createList, damagedKey, deleteList, listTitle, renameList, setListed, useLists } from "./lists.ts"
+import { choose, createList, damagedKey, deleteList, listTitle, renameList, replaceListed, setListed, useLists } from "./lists.ts"
 import { useLive } from "./live.ts"
 import { LiveState } from "./marks.tsx"
 import { firstOpening } from "./opening.ts"
@@ -16,7 +16,7 @@ import { Result } from "./result.tsx"
 import { Search } from "./search.tsx"
 import { Confirm } from "./sheet.tsx"
 import { Star } from "./star.tsx"
-import { lookUp } from "./subjects.jsx"
+import { resolve } from "./subjects.jsx"
 import type { PageProps, Query, Table } from "./types.ts"
 import { fill, t } from "./words.js"
 
@@ -81,7 +81,10 @@ function Members({ subjects, catalog, opening, theme }: { subjects: string[]; ca
 
 // Absent is a subject without a row. It stays in the list, because it may be imported again.
 function Absent({ subject }: { subject: string }) {
-  const { value, error, busy } = useLoaded(signal => lookUp(subject, signal), [])
+  const { value, error, busy } = useLoaded(signal => resolve(subject, signal), [])
+  useEffect(() => { // The list follows a change of key.
+    if (value && value.subject !== subject) replaceListed(subject, value.subject)
+  }, [value])
   return <div class="bar" data-absent={subject}>
     <Star subject={subject} />
     {value ? <span><a href={subjectLink(subject, "")}>{value.name || subject}</a> {t("has no price")}</span> : busy || error ? subject : <span class="warn">{t("There is no subject")} “{subject}”</span>}
