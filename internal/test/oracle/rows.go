@@ -9,15 +9,16 @@ import (
 // Get answers all reports of one subject in a table, in full table width, oldest first (rule 20).
 func (m *Model) Get(q *protocol.Get, r *protocol.Result) error {
 	current := *q
-	return m.ofCurrentKeys(r, nil, &current.Subject, func() error { return m.answerGet(&current, r) })
+	return m.ofCurrentKeys(r, nil, &current.Subject, func() error { return m.answerGet(&current, q.Subject, r) })
 }
 
-func (m *Model) answerGet(q *protocol.Get, r *protocol.Result) error {
+// answerGet is Get of a current key. An error names the key that was asked for.
+func (m *Model) answerGet(q *protocol.Get, asked string, r *protocol.Result) error {
 	r.Reset()
 	var c check
 	t := c.table(m, q.Table)
 	if t != nil && m.reportsOf(t, q.Subject) == nil {
-		c.unknown(protocol.CodeNotFound, "subject", q.Subject)
+		c.unknown(protocol.CodeNotFound, "subject", asked)
 	}
 	if err := c.err(); err != nil {
 		return err

@@ -126,6 +126,28 @@ func TestMariaDBInitFeedsASchemaWithoutForeignKeys(t *testing.T) {
 	w.screenEquals("SELECT 'ALD', 'Alder', 'Materials'", "eod_prices", `s = tag("sector")`, "-topic", "BIG")
 }
 
+const mergerSchema = `
+CREATE TABLE security (id int PRIMARY KEY, ticker varchar(9), name text, isin char(12), name_zh text, delisted_on date);
+CREATE TABLE bars (security_id int REFERENCES security, day date, close int, PRIMARY KEY (security_id, day));
+INSERT INTO security VALUES (1, 'A', 'Alder', 'US0378331005', '赤杨科技', NULL), (2, 'B', 'Birch', 'US5949181045', '桦木集团', NULL);
+INSERT INTO bars VALUES (1, '2024-01-02', 1), (2, '2024-01-02', 2)`
+
+func TestInitFeedsAliasesAndAMerger(t *testing.T) {
+	w := postgres(t, mergerSchema)
+	w.run(0, words("feed init "+w.url), "tags = alias.isin, alias.name_zh")
+	w.launch("-config", w.proposedFile())
+	w.screenEquals("VALUES ('A', 'Alder', 1), ('B', 'Birch', 2)", "bars", "close")
+	w.run(0, words("query subjects -o csv -q US5949181045"), "\nB,Birch,")
+	w.run(0, words("query subjects -o csv -q 赤杨"), "\nA,Alder,")
+
+	// The acquirer takes the ticker first, and the delisting follows.
+	w.db.Exec("UPDATE security SET ticker = 'B' WHERE id = 1")
+	w.screenEquals("VALUES ('B~1', 'Alder', 1)", "bars", "close", "-subjects", "A")
+	w.db.Exec("UPDATE security SET delisted_on = current_date + 1 WHERE id = 2")
+	w.screenEquals("VALUES ('B', 'Alder', 1)", "bars", "close", "-subjects", "A,B,B~1")
+	w.run(0, w.confirmed("verify security"))
+}
+
 const compositeSchema = `
 CREATE TABLE listings (mic char(6), ticker varchar(9), name text, PRIMARY KEY (mic, ticker));
 CREATE TABLE bars (ticker varchar(9), mic char(6), day date, close int, PRIMARY KEY (ticker, mic, day),

@@ -56,17 +56,21 @@ func listPage(name string, limit int, further, request, sql string) page {
 
 // stockPages returns the figures, the chart and the statements of a stock.
 func stockPages(prefix, key string) []page {
+	found := "subject = '" + key + "'"
+	if key == oldKey { // A former key still finds its stock.
+		found = "id = 1"
+	}
 	history := func(saved string, limit int, sql string) page {
 		return page{name: prefix + saved, route: "history", limit: limit, mayBeEmpty: key != featured,
 			body: fmt.Sprintf(`{"saved":%q,"subject":%q,"adjusted":true,"limit":%d}`, saved, key, limit),
-			sql:  sql + " WHERE id = (SELECT id FROM figures WHERE subject = '" + key + "') ORDER BY report_date DESC"}
+			sql:  sql + " WHERE id = (SELECT id FROM figures WHERE " + found + ") ORDER BY report_date DESC"}
 	}
 	return []page{
 		{name: prefix + "stock", route: "screen", limit: 1, mayBeEmpty: key != featured,
 			body: `{"saved":"stock","universe":{"subjects":["` + key + `"]}}`,
 			sql: `SELECT subject, name, status, exchange, sector, currency, next_earnings, report_date, close, previous_close, volume, price_usd,
 				market_cap_usd, pe, pb, return_1d, eps_ttm, net_margin, return_on_equity, revenue_growth, trends.*
-				FROM figures, trends(id, report_date, close) WHERE subject = '` + key + "'"},
+				FROM figures, trends(id, report_date, close) WHERE ` + found},
 		history("chart", 520, "SELECT report_date, close FROM price"),
 		history("statements", 8, "SELECT report_date, revenue_q, net_income_q, eps_q, equity, assets FROM statement"),
 	}
@@ -89,7 +93,7 @@ var pages = slices.Concat(stockPages("", featured), stockPages("old-", oldKey), 
 		AND next_earnings BETWEEN '2023-11-27' AND '2024-01-05' ORDER BY market_cap_usd DESC NULLS LAST`),
 	listPage("watchlist", 100, "market_cap_usd pe next_earnings",
 		`"saved":"stock","universe":{"subjects":["`+strings.Join(watchlist, `","`)+`"]}`,
-		"subject IN ('"+strings.Join(watchlist, "', '")+"') ORDER BY name"),
+		"(id = 1 OR subject IN ('"+strings.Join(watchlist, "', '")+"')) ORDER BY name"),
 	listPage("peers", 7, "market_cap_usd pe revenue_growth",
 		`"saved":"screener","filters":[{"column":"sector","in":["Energy"]}]`,
 		"status <> 'delisted' AND sector = 'Energy' ORDER BY market_cap_usd DESC NULLS LAST"),

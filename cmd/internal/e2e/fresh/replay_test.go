@@ -149,7 +149,7 @@ func (a *application) split() {
 }
 
 func (a *application) rename() {
-	a.event("a ticker is renamed", "watchlist old-stock old-chart old-statements new-stock new-chart new-statements", change{
+	a.event("a ticker is renamed", "watchlist old-stock new-stock new-chart new-statements", change{
 		sql: "UPDATE listing SET ticker = 'NEW' WHERE id = 1", undo: "UPDATE listing SET ticker = 'S00001' WHERE id = 1"})
 }
 

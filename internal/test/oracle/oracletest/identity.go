@@ -23,7 +23,7 @@ func CheckIdentity(t *rapid.T, open func() Target) {
 	for _, w := range s.world.Setup() {
 		s.write(w)
 	}
-	s.write(&protocol.Write{Put: densePut(t, s.world.Keys)})
+	s.write(s.world.quarters("finance", 0))
 	s.world.Keys = identityKeys
 	write := func(t *rapid.T) {
 		for _, w := range s.identityWrites(t) {
