@@ -7,6 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/http1"
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
+	"github.com/kamaitachi/kamaitachi/internal/base/clip"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/net/bufpool"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -158,7 +159,7 @@ func (rw *responseWriter) writeError(wrap envelope, code int, message string) {
 	} else {
 		h.SetContentType(jsonType)
 	}
-	rw.out = wrap.appendError(rw.out[:0], code, message)
+	rw.out = wrap.appendError(rw.out[:0], code, clip.Message(message))
 	rw.setStatus(code)
 }
 

@@ -137,16 +137,19 @@ func (d *decoder) value(f *field, v reflect.Value) *Error {
 		return d.list(f, v)
 	}
 	if f.typ == putType {
-		return d.put(v.Addr().Interface().(*Put))
+		return d.put(f, v.Addr().Interface().(*Put))
 	}
 	return d.group(f.group, v)
 }
 
 // put decodes a nested Put with its hand-written codec.
-func (d *decoder) put(p *Put) *Error {
+func (d *decoder) put(f *field, p *Put) *Error {
 	c := cursor{buf: d.rest(), message: "Put"}
 	p.decode(&c)
 	if c.err != nil {
+		if c.fault != "" {
+			d.failedField = f.name + "." + c.fault
+		}
 		return c.err
 	}
 	d.floatForInteger = d.floatForInteger || c.floatForInteger

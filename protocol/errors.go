@@ -3,6 +3,8 @@ package protocol
 import (
 	"errors"
 	"fmt"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/clip"
 )
 
 // Code is the numbered class of an error. The numbers are part of the protocol and never change
@@ -119,9 +121,9 @@ var (
 const ShardUnavailable = "shard"
 
 // Errorf returns an Error of the code with a formatted message, which should name what was wrong,
-// where, and what to do.
+// where, and what to do. Oversized input in the message is shortened.
 func Errorf(code Code, format string, args ...any) *Error {
-	return &Error{Code: code, Message: fmt.Sprintf(format, args...)}
+	return &Error{Code: code, Message: clip.Message(fmt.Sprintf(format, args...))}
 }
 
 // AsError returns err as it should travel: the *Error in its chain, with the whole chain's text as
@@ -129,10 +131,11 @@ func Errorf(code Code, format string, args ...any) *Error {
 func AsError(err error) *Error {
 	var e *Error
 	if !errors.As(err, &e) {
-		return &Error{Code: CodeInternal, Message: err.Error()}
+		return &Error{Code: CodeInternal, Message: clip.Message(err.Error())}
 	}
-	if err == error(e) {
+	message := clip.Message(err.Error())
+	if err == error(e) && len(message) == len(e.Error()) {
 		return e
 	}
-	return e.WithMessage(err.Error())
+	return e.WithMessage(message)
 }

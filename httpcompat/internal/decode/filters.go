@@ -27,7 +27,7 @@ func (b *bodyOfScreen) readFilters(r *reader) {
 	readItems(r, protocol.MaxFilters, func() {
 		var f protocol.ScreenFilter
 		readObject(r, &f, screenFilterFields)
-		if r.Field = "filters"; f.Column == "" {
+		if f.Column == "" {
 			r.Fail(`a filter is an object such as {"column": "pe", "max": 20}`)
 		}
 		b.Filters = append(b.Filters, f)

@@ -58,7 +58,7 @@ func (b *bodyOfScreen) readJoin(r *reader) {
 	readItems(r, protocol.MaxPanelRows, func() {
 		var row joinRow
 		readObject(r, &row, joinRowFields)
-		if r.Field = "rows"; row.subject == "" || !row.at.Given {
+		if row.subject == "" || !row.at.Given {
 			r.Fail(`row %d is not an object such as {"subject": "us:AAPL", "date": "2024-01-31"}`, len(written)+1)
 		}
 		q.RowSubjects = append(q.RowSubjects, row.subject)

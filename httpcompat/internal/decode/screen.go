@@ -74,9 +74,9 @@ func readItems(r *reader, most int, read func()) {
 	if r.Null() || !r.Open('[', "a list") {
 		return
 	}
-	items := 0
+	items, field := 0, r.Field
 	for first := true; r.Next(']', &first); items++ {
-		if items == most {
+		if r.Field = field; items == most { // The previous item may have named its position.
 			r.Fail("a list of more than %d items", most)
 		}
 		read()

@@ -36,11 +36,9 @@ func (r *reader) savedScreen() protocol.SavedScreen {
 	var b bodyOfScreen
 	readObject(r, &b, savedFields)
 	if b.saved.Name == "" {
-		r.Field = "screens"
 		r.Fail("the screen's name is required")
 	}
 	if slices.Equal(b.Subjects, []string{protocol.NoSubject}) || slices.Equal(b.ReportTypes, []string{noReportType}) {
-		r.Field = "screens"
 		r.Fail("screen %q has an empty list of subjects or report types, so it would never have a row; omit the list to select all", b.saved.Name)
 	}
 	if err := b.expandRanges(); err != nil {

@@ -8,11 +8,16 @@ import (
 	"log/slog"
 	"slices"
 	"strconv"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/clip"
 )
+
+// stackKey is the key of a stack trace, which is long without repeating any input.
+const stackKey = "stack"
 
 // NewLogger returns a logger that writes to next, and never repeats a key in a line. The first use
 // of a key keeps its name, and later ones get the suffix _2, _3 and so on. The timestamp, the level
-// and the message come first.
+// and the message come first. Oversized texts are shortened by package clip.
 func NewLogger(next slog.Handler) *slog.Logger {
 	if _, ok := next.(*handler); ok {
 		return slog.New(next)
@@ -37,7 +42,7 @@ func (h *handler) Enabled(ctx context.Context, level slog.Level) bool {
 // Handle implements slog.Handler.
 func (h *handler) Handle(ctx context.Context, r slog.Record) error {
 	used := append(make(keys, 0, len(h.used)+r.NumAttrs()), h.used...)
-	renamed := slog.NewRecord(r.Time, r.Level, r.Message, r.PC)
+	renamed := slog.NewRecord(r.Time, r.Level, clip.Message(r.Message), r.PC)
 	for a := range r.Attrs {
 		renamed.AddAttrs(used.rename(h.prefix, a))
 	}
@@ -87,9 +92,22 @@ func (k *keys) rename(prefix string, a slog.Attr) slog.Attr {
 		}
 		a.Value = slog.GroupValue(k.renameAll(prefix, a.Value.Group())...)
 	case !a.Equal(slog.Attr{}): // Handlers omit an empty attribute.
+		a.Value = shortened(a)
 		a.Key = k.claim(prefix, a.Key)
 	}
 	return a
+}
+
+// shortened returns the value of an attribute without the oversized input that it may repeat.
+func shortened(a slog.Attr) slog.Value {
+	if kind := a.Value.Kind(); kind != slog.KindString && kind != slog.KindAny || a.Key == stackKey {
+		return a.Value
+	}
+	text := a.Value.String()
+	if short := clip.Message(text); len(short) < len(text) {
+		return slog.StringValue(short)
+	}
+	return a.Value
 }
 
 func (k *keys) renameAll(prefix string, attrs []slog.Attr) []slog.Attr {

@@ -3,6 +3,7 @@ package logkeys
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"strings"
 	"testing"
@@ -49,4 +50,15 @@ func TestHandlerKeepsTheRulesOfSlog(t *testing.T) {
 		}
 		return object
 	})
+}
+
+func TestOversizedInputIsNotLoggedButAStackIs(t *testing.T) {
+	var out bytes.Buffer
+	name, stack := strings.Repeat("x", 100_000), strings.Repeat("main.f() main.go:1\n", 500)
+	NewLogger(slog.NewJSONHandler(&out, nil)).With("user", name).Info("no table "+name,
+		"error", errors.New(name), slog.Group("request", "table", name), "stack", stack)
+	var line struct{ Stack string }
+	if err := json.Unmarshal(out.Bytes(), &line); err != nil || line.Stack != stack || strings.Count(out.String(), "x") > 500 {
+		t.Errorf("%d bytes, %v: %.600s", out.Len(), err, &out)
+	}
 }

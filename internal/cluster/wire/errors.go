@@ -28,9 +28,9 @@ func ErrorOf(err error) *protocol.Error {
 	case errors.As(err, &e):
 		return protocol.AsError(err)
 	case errors.Is(err, context.DeadlineExceeded):
-		return &protocol.Error{Code: protocol.CodeDeadline, Message: err.Error()}
+		return protocol.Errorf(protocol.CodeDeadline, "%v", err)
 	case errors.Is(err, context.Canceled):
-		return &protocol.Error{Code: protocol.CodeUnavailable, Message: err.Error()}
+		return protocol.Errorf(protocol.CodeUnavailable, "%v", err)
 	}
 	return protocol.AsError(err)
 }

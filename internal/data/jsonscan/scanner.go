@@ -31,7 +31,9 @@ var (
 type Scanner struct {
 	// Name is what errors call the input. Default "input". Reset keeps it.
 	Name string
-	// Field is the field that errors name. The caller sets it while reading an object.
+	// Field is the field that errors name. The caller sets it while reading an object. At the end
+	// of an object it becomes again what it was at the start, so that an error about a list does
+	// not name a field of the previous item.
 	Field string
 	// Strict makes invalid UTF-8 and unpaired surrogates in strings errors. Reset clears it.
 	Strict bool
@@ -39,13 +41,17 @@ type Scanner struct {
 	data     []byte
 	pos      int
 	depth    int
-	arena    []byte // unescaped strings
+	outer    []string // Field at the start of each open object
+	arena    []byte   // unescaped strings
 	err      error
 	replaced error
 }
 
 // Reset begins to read data. It invalidates all strings that were returned.
-func (s *Scanner) Reset(data []byte) { *s = Scanner{Name: s.Name, data: data, arena: s.arena[:0]} }
+func (s *Scanner) Reset(data []byte) {
+	clear(s.outer) // They may point into the previous input.
+	*s = Scanner{Name: s.Name, data: data, outer: s.outer[:0], arena: s.arena[:0]}
+}
 
 // Release is Reset without an input, and frees the buffer if an input has made it large.
 func (s *Scanner) Release() {
@@ -164,6 +170,9 @@ func (s *Scanner) Open(start byte, what string) bool {
 		s.Fail("nested more than %d deep", maxDepth)
 		return false
 	}
+	if start == '{' {
+		s.outer = append(s.outer, s.Field)
+	}
 	s.pos++
 	return true
 }
@@ -178,6 +187,10 @@ func (s *Scanner) Next(end byte, first *bool) bool {
 	case c == end:
 		s.pos++
 		s.depth--
+		if last := len(s.outer) - 1; end == '}' && last >= 0 {
+			s.Field, s.outer[last] = s.outer[last], ""
+			s.outer = s.outer[:last]
+		}
 		return false
 	case *first:
 		*first = false

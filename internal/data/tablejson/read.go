@@ -136,7 +136,6 @@ func readList[T any](r reader, maximum int, readItem func() T) (list []T) {
 	}
 	for first := true; r.Next(']', &first); {
 		if len(list) == maximum {
-			r.Field = key
 			r.Fail("more than %d %s in one table", maximum, key)
 			break
 		}
