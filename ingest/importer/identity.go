@@ -121,6 +121,24 @@ func (h *hashSet) put(hash uint64, mark uint32) (known bool, old uint32) {
 	return known, old
 }
 
+// merge adds the hashes of another set, as far as its limit allows. Neither set may be used for
+// marks afterwards, and the other set not at all.
+func (h *hashSet) merge(other *hashSet) {
+	small := *other
+	if small.used > h.used { // A set that grows while it is filled in the order of slots is very slow.
+		small, *h = *h, small
+	}
+	h.marks = nil
+	for min(h.used+small.used, h.limit) > len(h.slots)/4*3 {
+		h.grow()
+	}
+	for _, hash := range small.slots {
+		if hash != 0 {
+			h.add(hash)
+		}
+	}
+}
+
 // prefetch prefetches what put reads for up to examinedAtOnce hashes.
 func (h *hashSet) prefetch(hashes []uint64) {
 	if h.marks == nil {

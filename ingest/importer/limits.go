@@ -27,12 +27,26 @@ type Limits struct {
 	// Pace has the MaxRequest of the destination. After a dry run it is the pace for the import.
 	Pace Pace
 
-	ids     identities
-	loads   map[uint64]*load // by the hash of the subject
-	last    *load
-	earlier []*hashSet // the identities of each finished dry run
+	ids   identities
+	loads map[uint64]*load // by the hash of the subject
+	last  *load
+	// touched lists the loads that the current dry run has changed. Only they need to be checked.
+	touched []*load
+	// earlier has the identities of the finished dry runs.
+	earlier hashSet
 	reports int
 	values  int // of the reports; counted only if MemoryMax is set
+
+	// all counts the memory of all subjects, and stored that of the subjects which the destination
+	// has already. It has not been asked about those in unknown.
+	all, stored subjectSum
+	unknown     []*load
+}
+
+// subjectSum counts subjects for an estimate of their memory.
+type subjectSum struct {
+	bytes     int // without their values
+	reporting int // subjects that have a report
 }
 
 // load is what files write to one subject.
@@ -43,7 +57,14 @@ type load struct {
 	distinct int // identities among them
 	changes  []attributeChange
 	topics   []protocol.SubjectUpdate
+	// checkedChanges and checkedTopics count the items of those lists that earlier dry runs added.
+	checkedChanges, checkedTopics int
+	touched                       bool // It is in Limits.touched.
+	stored                        bool // The destination is known to have the subject.
 }
+
+// bytes returns the memory of the subject on a node, without its values.
+func (l *load) bytes() int { return subjectMemory + len(l.key) }
 
 // identities returns the hash functions of an import: the same for all that share l, which may be
 // nil.
@@ -63,6 +84,11 @@ func (l *Limits) load(hash uint64, key string) *load {
 		if l.last = l.loads[hash]; l.last == nil {
 			l.last = &load{key: key, hash: hash}
 			l.loads[hash] = l.last
+			l.all.bytes += l.last.bytes()
+			l.unknown = append(l.unknown, l.last)
+		}
+		if !l.last.touched {
+			l.last.touched, l.touched = true, append(l.touched, l.last)
 		}
 	}
 	return l.last
@@ -74,19 +100,15 @@ func (l *Limits) count(subject hashedText, identity uint64, known bool) {
 		return
 	}
 	s := l.load(subject.hash, subject.text)
-	if s.rows++; !known && !l.has(identity) {
-		s.distinct++
-	}
-}
-
-// has reports whether a finished dry run had an identity.
-func (l *Limits) has(identity uint64) bool {
-	for _, set := range l.earlier {
-		if _, ok := set.mark(identity); ok {
-			return true
+	if s.rows == 0 {
+		l.all.reporting++
+		if s.stored {
+			l.stored.reporting++
 		}
 	}
-	return false
+	if s.rows++; !known && !l.earlier.has(identity) {
+		s.distinct++
+	}
 }
 
 // checkTables checks a write that creates a table or indicators.
@@ -118,11 +140,13 @@ func (l *Limits) checkBatch(ctx context.Context, b *batch) error {
 }
 
 // finish ends a dry run that had the identities seen, and checks all that depends on stored data.
+// It takes over the memory of seen.
 func (l *Limits) finish(ctx context.Context, table *protocol.Table, seen *hashSet) error {
 	if l == nil {
 		return nil
 	}
-	l.earlier = append(l.earlier, seen)
+	l.earlier.merge(seen)
+	defer l.untouch()
 	l.Pace.reports, l.Pace.versions = map[string]int{}, map[string]int{}
 	if err := l.checkReports(ctx, table); err != nil {
 		return err
@@ -133,9 +157,17 @@ func (l *Limits) finish(ctx context.Context, table *protocol.Table, seen *hashSe
 	return l.checkMemory(ctx, table)
 }
 
-// keys returns the subjects whose load keep accepts, sorted.
-func (l *Limits) keys(keep func(*load) bool) (keys []string) {
-	for _, s := range l.loads {
+// untouch prepares for the next dry run.
+func (l *Limits) untouch() {
+	for _, s := range l.touched {
+		s.touched, s.checkedChanges, s.checkedTopics = false, len(s.changes), len(s.topics)
+	}
+	l.touched, l.last = l.touched[:0], nil
+}
+
+// keysOf returns the subjects whose load keep accepts, sorted.
+func keysOf(loads []*load, keep func(*load) bool) (keys []string) {
+	for _, s := range loads {
 		if keep(s) {
 			keys = append(keys, s.key)
 		}
@@ -158,7 +190,7 @@ func (l *Limits) checkReports(ctx context.Context, table *protocol.Table) error 
 		err := EachStored(ctx, l.Stored, q, func(r *protocol.Result) {
 			for i, s := range r.Subjects {
 				h, hash := &r.Heads[i], subject.of(&l.ids, s.Key)
-				if stored[hash]++; !l.has(l.ids.hash(hash, typ.of(&l.ids, h.Type), h.ReportDate, h.DeclareDate)) {
+				if stored[hash]++; !l.earlier.has(l.ids.hash(hash, typ.of(&l.ids, h.Type), h.ReportDate, h.DeclareDate)) {
 					kept[hash]++
 				}
 			}
@@ -167,7 +199,7 @@ func (l *Limits) checkReports(ctx context.Context, table *protocol.Table) error 
 			return fmt.Errorf("count the stored reports: %w", err)
 		}
 	}
-	for _, key := range l.keys(func(s *load) bool { return stored[s.hash]+s.rows > protocol.MaxSubjectRows }) {
+	for _, key := range keysOf(l.touched, func(s *load) bool { return stored[s.hash]+s.rows > protocol.MaxSubjectRows }) {
 		s := l.loads[l.ids.text(key)]
 		what := fmt.Sprintf("reports in table %q", table.Name)
 		if l.Pace.reports[key], err = headroom(key, what, stored[s.hash], kept[s.hash]+s.distinct, protocol.MaxSubjectRows); err != nil {
@@ -191,11 +223,11 @@ func headroom(subject, what string, stored, total, limit int) (int, error) {
 	return limit - total, nil
 }
 
-// longSubjects returns the subjects of the files that may have too many stored reports to take all
+// longSubjects returns the subjects of the file that may have too many stored reports to take all
 // their rows.
 func (l *Limits) longSubjects(ctx context.Context, table *protocol.Table) (keys []string, err error) {
 	longest := 0
-	for _, s := range l.loads {
+	for _, s := range l.touched {
 		longest = max(longest, s.rows)
 	}
 	if table.Number == 0 || longest == 0 {
@@ -208,7 +240,7 @@ func (l *Limits) longSubjects(ctx context.Context, table *protocol.Table) (keys 
 			return nil, err
 		}
 		for _, s := range page.Subjects {
-			if own := l.loads[l.ids.text(s.Key)]; own != nil && own.rows > 0 {
+			if own := l.loads[l.ids.text(s.Key)]; own != nil && own.touched && own.rows > 0 {
 				keys = append(keys, own.key)
 			}
 			q.After = s.Key
@@ -231,19 +263,20 @@ func (l *Limits) checkMemory(ctx context.Context, table *protocol.Table) error {
 	if l.MemoryMax == 0 {
 		return nil
 	}
-	newest := func(s *load) int { return min(s.rows, 1) * valueMemory * (l.values / max(l.reports, 1)) }
-	need := 0
-	for _, s := range l.loads {
-		need += subjectMemory + len(s.key) + newest(s)
-	}
+	newest := valueMemory * (l.values / max(l.reports, 1))
+	need := l.all.bytes + l.all.reporting*newest
 	if l.MemoryUsed+need <= l.MemoryMax {
 		return nil
 	}
-	err := l.eachSubject(ctx, l.keys(func(*load) bool { return true }), func(s *load, _ []protocol.SubjectVersion) {
-		if need -= subjectMemory + len(s.key); table.Number != 0 {
-			need -= newest(s)
-		}
+	err := l.eachSubject(ctx, keysOf(l.unknown, func(*load) bool { return true }), func(s *load, _ []protocol.SubjectVersion) {
+		s.stored = true
+		l.stored.bytes += s.bytes()
+		l.stored.reporting += min(s.rows, 1)
 	})
+	l.unknown = nil
+	if need -= l.stored.bytes; table.Number != 0 {
+		need -= l.stored.reporting * newest
+	}
 	if err == nil && need > 0 && l.MemoryUsed+need > l.MemoryMax {
 		err = fmt.Errorf("%w: the new subjects and their newest values need about %d bytes of memory, and the node has %d of %d left "+
 			"for them; raise memory.limit", ErrLimit, need, max(l.MemoryMax-l.MemoryUsed, 0), l.MemoryMax)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"reflect"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/topics"
@@ -53,7 +55,10 @@ func (l *load) note(u *protocol.SubjectUpdate) {
 
 // checkAttributes checks the numbers of topics, tags and dated versions of each subject.
 func (l *Limits) checkAttributes(ctx context.Context) error {
-	keys := l.keys(func(s *load) bool { return len(s.changes)+len(s.topics) > 0 })
+	for _, s := range l.touched {
+		s.changes, s.topics = withoutRepeat(s.changes, s.checkedChanges), withoutRepeat(s.topics, s.checkedTopics)
+	}
+	keys := keysOf(l.touched, func(s *load) bool { return len(s.changes) > s.checkedChanges || len(s.topics) > s.checkedTopics })
 	stored, histories := map[*load][]attributeChange{}, map[*load]*topics.History{}
 	err := l.eachSubject(ctx, keys, func(s *load, versions []protocol.SubjectVersion) {
 		if len(s.topics) > 0 {
@@ -71,6 +76,15 @@ func (l *Limits) checkAttributes(ctx context.Context) error {
 		err = cmp.Or(l.checkChanges(s, stored[s]), s.checkTopics(histories[s]))
 	}
 	return err
+}
+
+// withoutRepeat drops the updates from position first on if they repeat those directly before them,
+// as the attributes in a vendor's file of each day do. The repetition changes nothing.
+func withoutRepeat[T any](updates []T, first int) []T {
+	if n := len(updates) - first; n <= first && reflect.DeepEqual(updates[first-n:first], updates[first:]) {
+		return slices.Delete(updates, first, len(updates))
+	}
+	return updates
 }
 
 // checkTopics applies the topics of a subject to its stored ones, which are nil for a new subject.
@@ -121,11 +135,16 @@ func (l *Limits) checkChanges(s *load, stored []attributeChange) (err error) {
 // subjectsPage is the number of subjects that one query lists.
 const subjectsPage = 1_000
 
+// nearSubjects is about how many subjects differ from a key only in its last character.
+const nearSubjects = 32
+
 // eachSubject calls fn for those of the sorted keys that are stored, with their initial lists and
 // their dated versions. It skips the pages that have none of the keys.
 func (l *Limits) eachSubject(ctx context.Context, keys []string, fn func(*load, []protocol.SubjectVersion)) error {
-	q := protocol.ListSubjects{History: true, Limit: subjectsPage}
-	for len(keys) > 0 {
+	// The file of one stock must not cost a whole page. Pages grow while they do not reach all
+	// keys.
+	q := protocol.ListSubjects{History: true, Limit: min(len(keys)+nearSubjects, subjectsPage)}
+	for ; len(keys) > 0; q.Limit = min(4*q.Limit, subjectsPage) {
 		_, size := utf8.DecodeLastRuneInString(keys[0])
 		q.After = max(q.After, keys[0][:len(keys[0])-size])
 		page, err := Lister(l.Subjects).page(ctx, &q)
