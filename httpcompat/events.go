@@ -1,6 +1,7 @@
 package httpcompat
 
 import (
+	"slices"
 	"errors"
 	"strconv"
 
@@ -17,10 +18,11 @@ func (e *eventStream) begin(u watch.Update) []byte {
 	return strconv.AppendUint(append(append(append(e.text, "event: "...), u.Kind().String()...), "\nid: "...), e.index, 10)
 }
 
-// appendEvent appends an event of a watch. The heartbeats of the first watch serve for all.
+// appendEvent appends an event of a watch. The heartbeats of the first watch that has a page
+// serve for all.
 func (e *eventStream) appendEvent(w *streamWatch, u watch.Update) {
 	if u.Kind() == protocol.WatchHeartbeat {
-		if w == e.watches[0] {
+		if w == e.watches[slices.IndexFunc(e.watches, func(w *streamWatch) bool { return w.started })] {
 			e.text = append(e.begin(u), "\ndata: {}\n\n"...)
 		}
 		return

@@ -55,6 +55,7 @@ type streamWatch struct {
 	watcher *watch.Watcher
 	first   watch.Update // until it is sent
 	err     error        // why it did not open
+	started bool         // It has had its first page.
 }
 
 func (s *streamWatch) next() (u watch.Update, err error) {
@@ -118,7 +119,7 @@ func (e *eventStream) resume(r *request, minIndex uint64, lastID string) (err er
 	return e.redact(err)
 }
 
-// open waits for the first page of each watch. It fails if all watches do, or if one should be
+// open waits for the first pages of the watches. It fails if all watches do, or if one should be
 // tried again.
 func (e *eventStream) open(ctx context.Context, a *access, minIndex, resumed uint64) error {
 	hub := a.watches()
@@ -138,29 +139,57 @@ func (e *eventStream) open(ctx context.Context, a *access, minIndex, resumed uin
 	if minIndex = max(minIndex, resumed, a.minApplied.Value); minIndex > 0 || a.minApplied.Given {
 		flags |= protocol.FlagAtLeast
 	}
-	var opening sync.WaitGroup
-	for _, w := range e.watches {
-		if e.endUser != nil {
-			w.request.EndUser = e.endUser.Name()
-		}
-		if w.request.Flags, w.request.MinIndex, w.request.Notify = flags, minIndex, e.signal; w.err == nil {
-			opening.Go(func() { w.watcher, w.first, w.err = hub.Open(ctx, w.request) })
-		}
-	}
-	opening.Wait()
+	e.openWatches(ctx, hub, flags, minIndex)
 	err := e.watches[0].err
 	for _, w := range e.watches {
 		if w.request = (watch.Request{}); w.err == nil {
 			err = nil
-			if e.endUser != nil {
-				e.endUser.CountRows(w.first.Len())
-			}
+			e.start(w, w.first)
 		} else if ctx.Err() != nil && errors.Is(w.err, ctx.Err()) || resumable(w.err) {
 			return w.err
 		}
 	}
 	e.heartbeat = hub.Heartbeat()
 	return err
+}
+
+// openWatches returns when each watch has its first page or has failed, or laterPagesWait after
+// the earliest page.
+func (e *eventStream) openWatches(ctx context.Context, hub *watch.Hub, flags protocol.Flags, minIndex uint64) {
+	var opening sync.WaitGroup
+	var earliest sync.Once
+	var wait *time.Timer
+	enough := make(chan struct{})
+	for _, w := range e.watches {
+		if w.err != nil {
+			continue
+		}
+		if e.endUser != nil {
+			w.request.EndUser = e.endUser.Name()
+		}
+		w.request.Flags, w.request.MinIndex, w.request.Notify, w.request.Enough = flags, minIndex, e.signal, enough
+		opening.Go(func() {
+			w.watcher, w.first, w.err = hub.Open(ctx, w.request)
+			if w.err == nil {
+				earliest.Do(func() { wait = time.AfterFunc(laterPagesWait, func() { close(enough) }) })
+			}
+		})
+	}
+	opening.Wait()
+	if wait != nil {
+		wait.Stop()
+	}
+}
+
+// start notes the first page of a watch, if the update is that page.
+func (e *eventStream) start(w *streamWatch, u watch.Update) {
+	if w.started || u.Event == nil {
+		return
+	}
+	w.started = true
+	if e.endUser != nil {
+		e.endUser.CountRows(u.Len())
+	}
 }
 
 func (e *eventStream) signal() {
@@ -228,6 +257,7 @@ func (e *eventStream) collect() bool {
 			e.fail(w, err)
 			continue
 		case u.Event != nil:
+			e.start(w, u)
 			e.appendEvent(w, u)
 		}
 		e.turn++

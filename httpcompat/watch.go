@@ -14,6 +14,10 @@ const (
 	eventStreamType = "text/event-stream"
 	// watchOpenTimeout bounds the wait for the first page, unless Options.QueryTimeout does.
 	watchOpenTimeout = 30 * time.Second
+	// laterPagesWait is how long a stream that has a first page waits for those of its other
+	// watches before it begins. If it waited for all, a busy node might time out on each of the
+	// client's attempts, and lose the pages that it had computed.
+	laterPagesWait = 2 * time.Second
 )
 
 // serveWatches is POST /api/v2/watch. A watch that is rejected gets an event, unless all are.

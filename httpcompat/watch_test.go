@@ -255,3 +255,42 @@ func TestWatchChecksTablesAndOriginsAndEndsWithItsUser(t *testing.T) {
 	}
 	s.want("end", `"status":401`)
 }
+
+// lateSource holds back the first page of a screen with the limit 7.
+type lateSource struct {
+	modelSource
+	release chan struct{}
+}
+
+func (l lateSource) Follow(f *watch.Feed) {
+	ctx, cancel := context.WithCancel(context.Background())
+	f.Followed(follower(cancel))
+	f.Go(func() error {
+		if f.Query().(*protocol.Screen).Limit == 7 {
+			select {
+			case <-l.release:
+			case <-ctx.Done():
+			}
+		}
+		return l.follow(ctx, f)
+	})
+}
+
+func TestAStreamBeginsWithoutAFirstPageThatIsLate(t *testing.T) {
+	t.Parallel()
+	b := newLiveBackend(t, time.Hour)
+	late := lateSource{modelSource{b.modelBackend, b.pages}, make(chan struct{})}
+	b.hub = watch.NewHub(late, watch.Options{MaxWatchers: 8, MaxBytes: 1 << 20, Heartbeat: 100 * time.Millisecond})
+	t.Cleanup(b.hub.Close)
+	_, url := start(t, b, quiet())
+	s := listenTo(t, http.DefaultClient, url, `{"watches":[{"id":"late","screen":{"limit":7}},{"id":"early","screen":{}}]}`)
+	s.want("page", `"watch":"early"`)
+	s.want("heartbeat")
+	close(late.release)
+	for line := ""; !strings.Contains(line, `"watch":"late"`); {
+		var err error
+		if line, err = s.lines.ReadString('\n'); err != nil {
+			t.Fatalf("the late page is lost: %v", err)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/internal/sys/maxprocs"
+	"github.com/kamaitachi/kamaitachi/internal/sys/priority"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -13,9 +14,11 @@ func (e *Engine) newScheduler(o *Options) *running.Scheduler {
 		Processors:  maxprocs.Processors,
 		MaxLong:     cmp.Or(o.MaxLongQueries, running.DefaultMaxLong),
 		NeverReject: o.MaxLongQueries == 0,
+		WorkerTime:  priority.ThreadTime,
 	}
 	if own := o.QueryBytes; own > 0 {
 		limits.Room = func() int64 { return own + e.unusedBytes() }
+		limits.MaxLong = min(limits.MaxLong, running.LongQueriesWithin(own))
 	}
 	return running.NewScheduler(limits)
 }

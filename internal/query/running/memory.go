@@ -52,6 +52,13 @@ const (
 	optionalShare = 8
 )
 
+// LongQueriesWithin returns how many long queries a budget of so many bytes allows. Each may use a
+// unit without reserving it, so together they take at most that budget again.
+func LongQueriesWithin(budget int64) int {
+	const least = 8
+	return int(max(budget/unit, least))
+}
+
 // Limited reports whether Hold can fail.
 func (q *Query) Limited() bool { return q.bound() && q.scheduler.o.Room != nil }
 

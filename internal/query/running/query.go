@@ -50,6 +50,7 @@ type Query struct {
 	request   protocol.Message
 	began     time.Time
 	waited    time.Duration // for other nodes and queries
+	workerAt  time.Duration // Options.WorkerTime when it was first needed; 0 = not yet
 	vacated   bool          // another worker has taken the place of its own
 	revoked   bool          // by an administrator; guarded by Scheduler.mu
 	costly    bool

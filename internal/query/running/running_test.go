@@ -257,3 +257,30 @@ func TestNeverRejectFinishesQueriesBeyondTheMaximum(t *testing.T) {
 		all.Wait()
 	})
 }
+
+func TestWaitingForAProcessorDoesNotMakeAQueryLong(t *testing.T) {
+	for _, c := range []struct {
+		name        string
+		work, pause time.Duration // between two checks
+		first, last time.Duration // it becomes long within these bounds
+	}{
+		{"an idle machine", time.Millisecond, 0, longAfter, longAfter},
+		{"a busy machine", time.Millisecond, 19 * time.Millisecond, 20 * leastWork, 22 * leastWork},
+		{"a slow disk", 0, 20 * time.Millisecond, stalledAfter, stalledAfter},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			used, workers := time.Hour, admission.NewPool(admission.Options{Workers: 1, Room: 1})
+			defer workers.Close()
+			s := NewScheduler(Options{Processors: 1, MaxLong: 1, WorkerTime: func() (time.Duration, bool) { return used, true }})
+			q := start(t, s, Origin{Worker: workers})
+			defer q.End()
+			for q.Check() == nil && q.long == nil {
+				time.Sleep(c.work + c.pause)
+				used += c.work
+			}
+			if ran := q.ran(); ran < c.first || ran > c.last {
+				t.Errorf("on %s it became long after %v", c.name, ran)
+			}
+		})
+	}
+}

@@ -24,6 +24,9 @@ type Options struct {
 	NeverReject bool
 	// Room returns the bytes that all queries together may use now; nil = any.
 	Room func() int64
+	// WorkerTime returns the processor time that the calling worker has used, if it is known. It
+	// tells a slow query from a small one on a busy machine; nil = only the clock decides.
+	WorkerTime func() (time.Duration, bool)
 }
 
 // Scheduler has the long queries of a node, and the memory of all its queries. It is safe for

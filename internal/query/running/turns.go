@@ -1,6 +1,7 @@
 package running
 
 import (
+	"cmp"
 	"fmt"
 	"runtime"
 	"slices"
@@ -20,6 +21,11 @@ const (
 	longAfter   = 50 * time.Millisecond
 	costlyAfter = 2 * time.Millisecond
 	highCost    = 20_000_000
+	// On a busy machine a small query may spend longAfter waiting for a processor. If all such
+	// queries became long, they would be in progress together, each with its memory, and none would
+	// finish soon. So a query must also compute for leastWork, unless it has run for stalledAfter.
+	leastWork    = 10 * time.Millisecond
+	stalledAfter = 500 * time.Millisecond
 	// overstay is how long a query with a low estimate may keep its worker while the queue is full.
 	// A small query that is slow because the machine is busy must not be rejected.
 	overstay = time.Second
@@ -83,15 +89,38 @@ func (q *Query) check() error {
 			// interval, and the query would otherwise yield at every check.
 			l.yielded = q.ran()
 		}
-	case l == nil && ran < longAfter && (!q.costly || ran < costlyAfter):
+	case l == nil && q.isShort(ran):
 	case l != nil || s.admit(q):
 		return q.awaitTurn()
 	case !s.o.NeverReject && (q.costly || ran >= overstay):
 		s.rejected.Add(1)
 		q.cancel(&protocol.Error{Code: protocol.CodeOverloaded, Detail: time.Second.String(), Message: fmt.Sprintf(
-			"%d long queries are in progress, the maximum of [limits] max_long_queries; try again later", s.o.MaxLong)})
+			"%d long queries are in progress, the maximum of [limits] max_long_queries%s; try again later", s.o.MaxLong, s.memoryNote())})
 	}
 	return q.Err()
+}
+
+// memoryNote names the other setting that can lower the number of long queries.
+func (s *Scheduler) memoryNote() string {
+	if s.o.Room == nil {
+		return ""
+	}
+	return " or of [memory] limit"
+}
+
+// isShort reports whether a query that has run for some time may stay on its worker.
+func (q *Query) isShort(ran time.Duration) bool {
+	if q.costly || ran < leastWork {
+		return ran < costlyAfter || !q.costly
+	}
+	workerTime := q.scheduler.o.WorkerTime
+	if workerTime == nil || q.origin.Worker == nil || ran >= stalledAfter || q.workerAt != 0 && ran < longAfter {
+		return ran < longAfter
+	}
+	// Asking the system takes time, so the first leastWork of a query is not measured.
+	used, known := workerTime()
+	q.workerAt = cmp.Or(q.workerAt, used)
+	return ran < longAfter || known && used-q.workerAt < leastWork
 }
 
 // awaitTurn ends the query's turn, and waits for its next one.

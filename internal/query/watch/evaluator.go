@@ -62,17 +62,19 @@ type planState struct {
 // followed is a feed of an Evaluator, whose mutex guards it.
 type followed struct {
 	*Feed
-	e     *Evaluator
-	state *planState
-	owner *owner // nil = it belongs to no end user
-	brief bool   // its last job took less than workerSlice
-	dirty bool
-	valid bool      // its own query has succeeded
-	job   *job      // that has it; nil = none
-	rests time.Time // before which it joins no job
-	asked bool      // to catch up, while it was in a job
-	delay delay
-	pace  pace
+	e       *Evaluator
+	state   *planState
+	owner   *owner // nil = it belongs to no end user
+	brief   bool   // its last job took less than workerSlice
+	dirty   bool
+	valid   bool      // its own query has succeeded
+	updated bool      // a query has succeeded after that of its first page
+	began   time.Time // when it was opened
+	job     *job      // that has it; nil = none
+	rests   time.Time // before which it joins no job
+	asked   bool      // to catch up, while it was in a job
+	delay   delay
+	pace    pace
 
 	// The saved screen of the query with its parameters filled in, and whether the catalog still
 	// has that screen. Only the job that has the feed uses them; nil = not resolved yet.
@@ -114,7 +116,7 @@ func (e *Evaluator) Follow(f *Feed) {
 	if e.plans[f.plan] == nil {
 		e.plans[f.plan] = &planState{}
 	}
-	w := &followed{Feed: f, e: e, state: e.plans[f.plan], dirty: true}
+	w := &followed{Feed: f, e: e, state: e.plans[f.plan], dirty: true, began: time.Now()}
 	f.Followed(w)
 	w.state.feeds++
 	e.queue.adopt(w)

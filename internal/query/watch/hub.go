@@ -55,6 +55,9 @@ type Request struct {
 	Notify func()
 	// Mark is like Notify, but precedes the signals of all watchers whose pages change together.
 	Mark func()
+	// Enough, if set, is closed when Open should no longer wait for the first page. Open then
+	// returns a watcher without an event, and the page or the error comes from Watcher.Next.
+	Enough <-chan struct{}
 }
 
 // ErrClosed ends the watches of a hub that is closed.
@@ -134,7 +137,7 @@ func (h *Hub) Open(ctx context.Context, r Request) (_ *Watcher, _ Update, err er
 			w.feed.follower.CatchUp(&round)
 			round.Flush()
 		}
-		first, err := w.first(ctx)
+		first, err := w.first(ctx, r.Enough)
 		if err == nil {
 			return w, first, nil
 		}

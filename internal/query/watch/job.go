@@ -20,6 +20,7 @@ type job struct {
 	abandoned int // feeds that have ended
 	cancel    context.CancelFunc
 	kind      int
+	queuedAs  int    // the kind of jobs among which it waits
 	owner     *owner // nil = it serves several end users, or other clients
 	long      bool   // it counts in owner.long
 }
@@ -39,9 +40,16 @@ func (j *job) abandon() {
 func (j *job) hasLists() bool { return len(j.feeds[0].subjects) > 0 }
 
 // enqueue queues a job; e.mu is held.
+//
+// The first update of a feed waits behind the first pages that are queued. A client that opens many
+// watches needs all their pages before it reads an update, so under frequent writes the updates of
+// the early watches would otherwise take the time that the later watches need.
 func (e *Evaluator) enqueue(j *job) {
+	j.queuedAs = firstPages
 	for _, f := range j.feeds {
-		f.job = j
+		if f.job = j; f.updated {
+			j.queuedAs = j.kind
+		}
 	}
 	e.queue.push(j)
 	e.addRunner(j.feeds[0].hub)
@@ -150,12 +158,20 @@ func (r *runner) runNext() {
 		return
 	}
 	// Other long queries may leave it no room yet.
-	again := errors.Is(err, protocol.ErrOverloaded) || errors.Is(err, errReplan)
+	again := errors.Is(err, protocol.ErrOverloaded) && j.feeds[0].mayWait() || errors.Is(err, errReplan)
 	for i := 0; err != nil && !again && i < len(j.feeds); i++ {
 		j.feeds[i].End(err)
 	}
 	r.finish(j, again, time.Since(began))
 }
+
+// maxFirstWait is how long a feed without a page repeats a query that is rejected for overload.
+// After that its client gets the rejection, and can try another node.
+const maxFirstWait = 5 * time.Second
+
+// mayWait reports whether a feed goes on after its query was rejected for overload. Only the job
+// that has the feed calls it.
+func (f *followed) mayWait() bool { return f.valid || time.Since(f.began) < maxFirstWait }
 
 // evaluate runs the query of a job, and publishes its pages.
 func (r *runner) evaluate(ctx context.Context, j *job, scope *impact.Scope) (err error) {
@@ -182,8 +198,12 @@ func (r *runner) evaluate(ctx context.Context, j *job, scope *impact.Scope) (err
 	if err != nil {
 		return err
 	}
-	if first.resolved != nil && (!scope.Valid() || !first.current()) { // the saved screen may have changed
-		return errReplan
+	if first.resolved != nil && (!scope.Valid() || !first.current()) {
+		// Most changes of the catalog leave the saved screen as it is. To repeat the query after
+		// each of them would give no page until they pause.
+		if now, err := first.resolve(); err != nil || keyOf(now) != keyOf(query) {
+			return errReplan
+		}
 	}
 	r.publish(first, page, index)
 	return nil
@@ -262,6 +282,7 @@ func (r *runner) finish(j *job, again bool, took time.Duration) {
 	for _, f := range j.feeds {
 		if f.brief = took < workerSlice; !again {
 			f.delay.finish()
+			f.updated = f.valid
 		}
 		if f.dirty = f.dirty || again; f.dirty {
 			r.due = append(r.due, f)

@@ -17,7 +17,7 @@ type jobList struct {
 	turn  int
 }
 
-func (j *jobList) push(next *job) { j.kinds[next.kind] = append(j.kinds[next.kind], next) }
+func (j *jobList) push(next *job) { j.kinds[next.queuedAs] = append(j.kinds[next.queuedAs], next) }
 
 func (j *jobList) empty() bool {
 	return len(j.kinds[firstPages])+len(j.kinds[laterPages])+len(j.kinds[expensivePages]) == 0
@@ -37,9 +37,9 @@ func (j *jobList) pop() (next *job) {
 
 // remove reports whether the list had a job.
 func (j *jobList) remove(old *job) bool {
-	at := slices.Index(j.kinds[old.kind], old)
+	at := slices.Index(j.kinds[old.queuedAs], old)
 	if at >= 0 {
-		j.kinds[old.kind] = slices.Delete(j.kinds[old.kind], at, at+1)
+		j.kinds[old.queuedAs] = slices.Delete(j.kinds[old.queuedAs], at, at+1)
 	}
 	return at >= 0
 }

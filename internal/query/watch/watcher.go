@@ -35,14 +35,16 @@ func (w *Watcher) signal() {
 	}
 }
 
-// first waits for the first event.
-func (w *Watcher) first(ctx context.Context) (Update, error) {
+// first waits for the first event, or until enough is closed.
+func (w *Watcher) first(ctx context.Context, enough <-chan struct{}) (Update, error) {
 	for {
 		if u, err := w.Next(); err != nil || u.Event != nil {
 			return u, err
 		}
 		select {
 		case <-w.ready:
+		case <-enough:
+			return w.Next()
 		case <-ctx.Done():
 			return Update{}, fmt.Errorf("wait for the first page of the watch: %w", ctx.Err())
 		}
