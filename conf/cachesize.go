@@ -3,7 +3,8 @@ package conf
 import "strings"
 
 // Under a small memory limit, the default of cache.max_bytes grows in steps. A cache allocates
-// multiples of 32 MiB, and a step adds that much to each of the two caches.
+// multiples of 32 MiB, and a step adds that much to each of the two caches. The smallest limits
+// have room only for the block cache.
 const (
 	cacheStep      = 64 << 20  // bytes of both caches
 	limitPerStep   = 128 << 20 // bytes of memory.limit
@@ -16,7 +17,12 @@ const (
 const byLimit = " (by memory.limit)"
 
 // cachesFor returns the bytes of both caches that suit a memory limit.
-func cachesFor(limit int64) int64 { return cacheStep * max(limit/limitPerStep-freeSteps, 1) }
+func cachesFor(limit int64) int64 {
+	return max(cacheStep*(limit/limitPerStep-freeSteps), leastBlockSize)
+}
+
+// repliesOf returns the default part of both caches that is for responses.
+func repliesOf(caches int64) int64 { return min(caches/2, caches-leastBlockSize) }
 
 // CacheAt returns the [cache] section that the configuration would have if memory.limit were raised
 // to limit bytes. Only the sizes that follow the limit differ from c.Cache.
@@ -26,7 +32,7 @@ func (c *Config) CacheAt(limit int64) Cache {
 		cache.MaxBytes = max(cache.MaxBytes, min(cachesFor(limit), fullCaches))
 	}
 	if strings.HasSuffix(c.origins["cache.reply_bytes"].source, byLimit) {
-		cache.ReplyBytes = cache.MaxBytes / 2
+		cache.ReplyBytes = repliesOf(cache.MaxBytes)
 	}
 	return cache
 }
@@ -50,6 +56,6 @@ func (c *Config) deriveCaches() {
 	derived := origin{source: from.source + byLimit, shown: "by memory.limit, " + from.shown}
 	c.Cache.MaxBytes, c.origins["cache.max_bytes"] = total, derived
 	if !repliesGiven {
-		c.Cache.ReplyBytes, c.origins["cache.reply_bytes"] = total/2, derived
+		c.Cache.ReplyBytes, c.origins["cache.reply_bytes"] = repliesOf(total), derived
 	}
 }

@@ -19,7 +19,8 @@ func (c *Cache) keys() []Key {
 		{Name: "reply_bytes", Default: "128MiB", Doc: "Part of `max_bytes` available for encoded responses; a response is cached the " +
 			"second time the same request arrives. At least 32 MiB are used; `0` disables this cache. If it leaves nothing for " +
 			"series blocks although `[memory]` bounds the history, the node warns and halves `max_bytes` between the two; " +
-			"below 64 MiB, blocks get all of it. If `memory.limit` lowers the default of `max_bytes`, this default is half of that.",
+			"below 64 MiB, blocks get all of it. If `memory.limit` lowers the default of `max_bytes`, this default is half of that, " +
+			"and `0` under a limit below 384 MiB.",
 			setting: sizeSetting{&c.ReplyBytes, 0, 1 << 40}},
 		{Name: "snapshot_path", Default: "", Doc: "File from which a restarted node warms its caches, if it was last written by a node " +
 			"with the same data. It is only a hint and may be deleted. With `-db DIR` it is `DIR_snapshot.dat` unless `-set` overrides " +
@@ -43,8 +44,8 @@ type Memory struct {
 
 func (m *Memory) keys() []Key {
 	return []Key{
-		{Name: "limit", Default: "0", Doc: "Memory limit of the whole node, including `cache.max_bytes`, or of a gateway; `0` = no " +
-			"limit. With the default caches a node needs at least 176 MiB, and a gateway 192 MiB. " +
+		{Name: "limit", Default: "0", Doc: "Memory limit of the whole node, including the program and `cache.max_bytes`, or of a gateway; " +
+			"`0` = no limit. With the default caches a node needs at least 176 MiB, and a gateway 192 MiB. " +
 			"Subjects and newest values must fit, or the node does not start; as much history as fits is kept in memory, and the " +
 			"rest is read from the cache or from disk. It also sets GOMEMLIMIT, unless the environment does, and lowers the `max_` " +
 			"limits of `[limits]` that apply across all connections until unread responses, requests and prepared queries fit.",

@@ -19,8 +19,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// exportPause is the time between two attempts to get a worker for the next page.
-const exportPause = 20 * time.Millisecond
+const (
+	// exportPause is the time between two attempts to read a page that is rejected for overload,
+	// and exportPatience the time after which the export ends instead.
+	exportPause    = 20 * time.Millisecond
+	exportPatience = 30 * time.Second
+	// The pages of all exports together take at most 1/exportShare of Options.Memory.
+	exportShare = 4
+)
 
 // serveExport is GET /api/v2/export: the reports of a table as a stream.
 func serveExport(r *request) (response, error) {
@@ -45,7 +51,7 @@ func serveExport(r *request) (response, error) {
 	}
 	o.Table, o.Described, o.Range = *table, r.form == formArrow, scope.Range
 	scope.IDs, scope.KnownAt, r.fetched = o.IDs, o.KnownAt, &scope
-	o.AsFiled = true
+	o.AsFiled, o.PageBytes = true, r.env.options.Memory.Size()/exportShare/maxExports
 	reader := &exportReader{backend: r.backend.detach(), timeout: r.env.options.QueryTimeout, origin: r.origin(r.env.workers.Cold, connOf(r.http))}
 	return serveDownload(r, func(d *download) (uint64, error) {
 		x, err := export.Open(r.env.base, reader, o)
@@ -130,9 +136,14 @@ func (e *exportReader) ask(ctx context.Context, query func(context.Context) erro
 		ctx, cancel = context.WithTimeout(ctx, e.timeout)
 		defer cancel()
 	}
-	for {
-		err = computePiece(ctx, e.origin, func(q *running.Query) error { return query(q) })
-		if !e.patient || !errors.Is(err, protocol.ErrOverloaded) || e.origin.Peer.Gone() || pause.For(ctx, exportPause) != nil {
+	compute := computePiece
+	if e.patient {
+		compute = computeLaterPiece
+	}
+	for began := time.Now(); ; {
+		err = compute(ctx, e.origin, func(q *running.Query) error { return query(q) })
+		if !e.patient || time.Since(began) >= exportPatience ||
+			!errors.Is(err, protocol.ErrOverloaded) || e.origin.Peer.Gone() || pause.For(ctx, exportPause) != nil {
 			return err
 		}
 	}

@@ -260,13 +260,26 @@ func asQuery(ctx context.Context, from running.Origin, read func(q *running.Quer
 
 // computePiece runs a read of a stream as a query: on the worker of its origin, or without a worker
 // on this goroutine.
-func computePiece(ctx context.Context, from running.Origin, read func(q *running.Query) error) (err error) {
-	if from.Worker == nil {
-		return asQuery(ctx, from, read)
+func computePiece(ctx context.Context, from running.Origin, read func(q *running.Query) error) error {
+	if from.Worker != nil {
+		if err := from.Worker.Enter(0); err != nil {
+			return err
+		}
 	}
-	if err := from.Worker.Enter(0); err != nil {
-		return err
+	return computeEntered(ctx, from, read)
+}
+
+// computeLaterPiece is computePiece for a stream that has begun. It waits for a worker instead of
+// being rejected for overload.
+func computeLaterPiece(ctx context.Context, from running.Origin, read func(q *running.Query) error) error {
+	if from.Worker != nil {
+		from.Worker.Stay()
 	}
+	return computeEntered(ctx, from, read)
+}
+
+// computeEntered runs a read that has a place in the queue of its worker, if it has a worker.
+func computeEntered(ctx context.Context, from running.Origin, read func(q *running.Query) error) (err error) {
 	if closed := from.Worker.Run(func() { err = asQuery(ctx, from, read) }); closed != nil {
 		return closed
 	}

@@ -144,7 +144,7 @@ func (m *moreDates) next(send func([]byte) error) (text []byte, _ error) {
 		ctx, cancel = context.WithDeadline(ctx, m.until)
 	}
 	defer cancel()
-	err := computePiece(ctx, m.origin, func(q *running.Query) (err error) {
+	err := computeLaterPiece(ctx, m.origin, func(q *running.Query) (err error) {
 		q.Continues(m.last)
 		m.last = q
 		text, err = m.appendPiece(q, nil, send)

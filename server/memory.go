@@ -7,16 +7,18 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/server/cache"
 	"github.com/kamaitachi/kamaitachi/server/engine"
+	"github.com/kamaitachi/kamaitachi/server/replica"
 )
 
 // Memory is how Options.MemoryBytes is divided, in bytes. All is 0 where it is 0, but for OffHeap.
 //
-//	MemoryBytes = OffHeap + Heap,   Heap = Store + Working + Engine
+//	MemoryBytes = Program + OffHeap + Heap,   Heap = Store + Working + Engine
 //
 // OffHeap is memory of fastcache that the Go runtime neither sees nor counts.
 type Memory struct {
+	Program int64 // Options.ProgramBytes
 	OffHeap int64 // kept replies and series blocks
-	Heap    int64 // what the Go runtime may use: its limit, GOMEMLIMIT
+	Heap    int64 // what the node may allocate from the Go runtime
 	Store   int64 // Pebble's cache and memtables
 	Working int64 // for requests, the index of the caches, and the collector to work with
 	Engine  int64 // subjects, columns and as much history as fits
@@ -48,7 +50,8 @@ func (o Options) Memory() (Memory, error) {
 	if o.MemoryBytes == 0 {
 		return m, nil
 	}
-	m.Heap = o.MemoryBytes - m.OffHeap
+	m.Program = o.ProgramBytes
+	m.Heap = o.MemoryBytes - m.Program - m.OffHeap
 	m.Store = o.Store.MemoryBytes()
 	m.Working = max(m.Heap, 0)/workingShare + m.OffHeap/indexShare
 	m.Engine = m.Heap - m.Store - m.Working
@@ -70,12 +73,42 @@ func (o *Options) budget() (*cache.Store, error) {
 		o.Engine.HeapBytes = m.Engine
 	}
 	o.Engine.QueryBytes = cmp.Or(o.Engine.QueryBytes, m.Working/queryShare)
+	if m.Working > 0 {
+		o.boundWrites(m.Working)
+	}
 	if !o.bounded() || o.BlockBytes < 0 || o.Engine.Blocks != nil {
 		return nil, nil
 	}
 	blocks := cache.NewStore(o.BlockBytes)
 	o.Engine.Blocks = blocks
 	return blocks, nil
+}
+
+// boundWrites fits the writes that wait, and those that are applied together, into the working
+// memory.
+func (o *Options) boundWrites(working int64) {
+	const (
+		queueShare = 4
+		// To apply an entry takes several times its size, for the store's batch, the undo journal
+		// and the new versions of series.
+		entryShare = 32
+	)
+	o.Log.QueueBytes = cmp.Or(o.Log.QueueBytes, int(min(working/queueShare, replica.DefaultQueueBytes)))
+	if o.Cluster == nil { // The entries of the built-in log are small under any limit.
+		entry := min(max(working/entryShare, replica.DefaultRaftEntryBytes), replica.DefaultEntryBytes)
+		o.Log.EntryBytes = cmp.Or(o.Log.EntryBytes, int(entry))
+	}
+}
+
+// OffHeapBytes returns how much of Memory.OffHeap the caches have taken so far.
+func (n *Node) OffHeapBytes() (bytes int64) {
+	if n.warmStart != nil {
+		bytes += int64(n.warmStart.kept.Usage().Bytes)
+	}
+	if n.blocks != nil {
+		bytes += int64(n.blocks.Usage().Bytes)
+	}
+	return bytes
 }
 
 // tooSmall says of an engine that does not fit which budget it would need.

@@ -80,6 +80,9 @@ type Options struct {
 	// and Open fails with engine.ErrHeapBytes where the columns do not fit. Memory returns how it
 	// is divided. Default 0: no bound.
 	MemoryBytes int64
+	// ProgramBytes is the part of MemoryBytes that the process takes without a node: its code, and
+	// the tables of its packages and of the Go runtime. Default 0.
+	ProgramBytes int64
 	// Workers is how many goroutines answer reads that are too expensive for an event loop. Default
 	// maxprocs.Processors.
 	Workers int
@@ -135,8 +138,8 @@ func (o Options) Validate() error {
 	if o.ScrubEvery < 0 || o.ScrubRate < 0 {
 		return fmt.Errorf("%w: ScrubEvery (%v) and ScrubRate (%d) must not be negative", ErrOptions, o.ScrubEvery, o.ScrubRate)
 	}
-	if o.MemoryBytes < 0 {
-		return fmt.Errorf("%w: MemoryBytes is %d, must not be negative", ErrOptions, o.MemoryBytes)
+	if o.MemoryBytes < 0 || o.ProgramBytes < 0 {
+		return fmt.Errorf("%w: MemoryBytes (%d) and ProgramBytes (%d) must not be negative", ErrOptions, o.MemoryBytes, o.ProgramBytes)
 	}
 	if err := o.Disk.Validate(); err != nil {
 		return fmt.Errorf("%w: %w", ErrOptions, err)

@@ -89,10 +89,8 @@ func TestTheLargestReadsStayWithinTheMemoryLimit(t *testing.T) {
 				t.Errorf("%s at %s: %s", name, addr, head)
 			}
 			for who, pid := range map[string]int{"node": n.PID(), "gateway": gateway.cmd.Process.Pid} {
-				// The pages of the program itself are not part of the limit.
-				code, _ := procfile.Bytes(procfile.Status(pid), "RssFile")
-				if peak, _ := procfile.Bytes(procfile.Status(pid), "VmHWM"); peak-code > limit {
-					t.Errorf("%s: the %s has used %d MiB", name, who, (peak-code)>>20)
+				if peak, _ := procfile.Bytes(procfile.Status(pid), "VmHWM"); peak > limit {
+					t.Errorf("%s: the %s has used %d MiB", name, who, peak>>20)
 				}
 				_ = os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0) // else later reads fail too
 			}

@@ -53,6 +53,9 @@ type Options struct {
 	// that inherit it. An import would take a repeated value as filed again, and so as counted in
 	// the shares of a later day. Latest overrides it, since it drops the declarations that filed.
 	AsFiled bool
+	// PageBytes bounds the memory of a page, with its rows and their text. Default 0: pages have
+	// the size that is fastest.
+	PageBytes int64
 }
 
 // Export reads a table. It is not safe for concurrent use.
@@ -97,12 +100,25 @@ const (
 	listPage     = 1_000   // subjects that are listed at a time
 	firstSize    = 16      // subjects of the first query
 	wantedValues = 1 << 18 // of an answer
+	leastValues  = 1 << 13 // of an answer, however small Options.PageBytes is
+	valueBytes   = 64      // of memory for a value of a page, in all its forms
 	maxKinds     = 1_000   // of tags: each is a column of every row
 )
+
+// pageValues returns how many values an answer should have.
+func (o *Options) pageValues() int {
+	if o.PageBytes == 0 {
+		return wantedValues
+	}
+	return int(min(max(o.PageBytes/valueBytes, leastValues), wantedValues))
+}
 
 // Open begins an export. It looks at all subjects once, for the columns that their attributes need.
 func Open(ctx context.Context, r Reader, o Options) (*Export, error) {
 	e := &Export{reader: r, o: o, size: firstSize}
+	if o.pageValues() < wantedValues { // It is not known yet how many reports a subject has.
+		e.size = 1
+	}
 	indicators, err := indicatorsOf(&o.Table, o.IDs)
 	if err != nil {
 		return nil, err
@@ -181,7 +197,7 @@ func (e *Export) Next(ctx context.Context) (*dataframe.Frame, error) {
 		return nil, a.err
 	}
 	n, cells := len(a.subjects), len(a.Values)+len(a.Heads)*e.kinds
-	e.size = max(min(n*wantedValues/max(cells, 1), 4*n, listPage), 1)
+	e.size = max(min(n*e.o.pageValues()/max(cells, 1), 4*n, listPage), 1)
 	if e.o.Ahead {
 		if err := e.ask(ctx); err != nil && err != io.EOF {
 			return nil, err

@@ -163,3 +163,22 @@ func TestExportOfManyKindsOfTagsIsRefused(t *testing.T) {
 		t.Errorf("one subject: %v", err)
 	}
 }
+
+func TestPagesKeepToTheirMemory(t *testing.T) {
+	m, table := oracle.New(), protocol.Table{Number: 1, Name: "prices", Indicators: []protocol.Indicator{{ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "d"}}}
+	put := &protocol.Put{}
+	for i := range 20 * 400 {
+		put.Reports = append(put.Reports, protocol.Report{Subject: fmt.Sprint("s", i/400), ReportDate: int64(i % 400), Values: []float64{1, 2, 3, 4}})
+	}
+	for i, w := range []*protocol.Write{{Tables: &protocol.PutTables{Tables: []protocol.Table{table}}}, {Put: put}} {
+		if err := m.Apply(uint64(i+1), w); err != nil {
+			t.Fatal(err)
+		}
+	}
+	reader := &limited{Model: m, most: len(put.Reports)}
+	want, unbounded, _ := all(t, reader, export.Options{Table: table})
+	got, longest, _ := all(t, reader, export.Options{Table: table, PageBytes: 512 << 10})
+	if !slices.Equal(got, want) || longest != 2000 || unbounded <= longest {
+		t.Errorf("%d lines of %d; the longest page has %d rows, and %d without a bound", len(got), len(want), longest, unbounded)
+	}
+}

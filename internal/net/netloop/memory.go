@@ -31,6 +31,14 @@ func (m *Memory) Add(bytes int64) {
 	}
 }
 
+// Size returns the bound in bytes, or 0 if there is none.
+func (m *Memory) Size() int64 {
+	if m == nil {
+		return 0
+	}
+	return m.most
+}
+
 // Used returns how many bytes are taken.
 func (m *Memory) Used() int64 {
 	if m == nil {

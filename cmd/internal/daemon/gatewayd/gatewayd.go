@@ -62,6 +62,9 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 		return errors.Join(err, g.shutdown(context.Background()))
 	}
 	g.Follow(r)
+	holding, stopHolding := context.WithCancel(ctx)
+	defer stopHolding()
+	go daemon.HoldLimit(holding, c.Memory.Limit, func() int64 { return 0 }, s.Env)
 	log.Info("the gateway is listening", "at", g.Addrs, "waits_for", g.gateway.WaitsFor())
 	if g.gateway.AwaitReady(ctx) == nil { // otherwise ctx has ended
 		log.Info("the gateway is serving requests")

@@ -17,6 +17,7 @@ import (
 // memoryOptions sets the options for [memory], [cache] and [disk].
 func memoryOptions(o *server.Options, c *conf.Config, log *slog.Logger) {
 	o.MemoryBytes, o.Engine.HistoryBytes, o.Engine.ColumnBytes = c.Memory.Limit, c.Memory.History, c.Memory.Columns
+	o.ProgramBytes = programBytes
 	if !c.ColumnsGiven() && c.Memory.Columns == engine.DefaultColumnBytes {
 		o.Engine.ColumnBytes = 0 // the same size, but the time index may grow
 	}
@@ -45,7 +46,7 @@ func limitHeap(o *server.Options, c *conf.Config, env []string, log *slog.Logger
 		return err
 	}
 	o.Limits.Memory = netloop.NewMemory(m.Working / 4 * 3) // the rest is for what computes
-	if daemon.LimitHeap(m.Heap, env, log) {
+	if daemon.LimitHeap(o.MemoryBytes-m.OffHeap, env, log) {
 		log.Info("memory limit set", "limit", o.MemoryBytes, "off_heap", m.OffHeap, "heap", m.Heap, "data", m.Engine)
 	}
 	return nil

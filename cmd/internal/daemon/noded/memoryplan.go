@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/internal/sys/programfile"
 	"github.com/kamaitachi/kamaitachi/server"
 	"github.com/kamaitachi/kamaitachi/server/cache"
 	"github.com/kamaitachi/kamaitachi/server/store"
@@ -17,24 +18,26 @@ const (
 
 	dataShare     = 3         // the store shrinks until the data has a third of the limit,
 	ampleData     = 320 * mib // or this many bytes
-	leastStore    = 48 * mib  // bytes of its cache and memtables
+	leastStore    = 24 * mib  // bytes of its cache and memtables
 	memTableShare = 6         // a memtable has a sixth of the store, as in the default
-	leastData     = 32 * mib  // bytes; a limit that leaves fewer is rejected
-	maxLimit      = 16 << 40  // bytes; the maximum of memory.limit
+	leastData     = 34 * mib  // bytes; a limit that leaves fewer is rejected
+	// programBytes is the resident part of the program's file, and the heap of an empty node.
+	programBytes = programfile.UsualBytes + 16*mib
+	// programPart is what the data would lose to programBytes. The rest is taken from working
+	// memory.
+	programPart = programBytes / 4 * 3
+	maxLimit    = 16 << 40 // bytes; the maximum of memory.limit
 )
 
-// fitStore shrinks the store's cache and memtables if memory.limit is small. The data thus gets at
-// least what it would get beside a store of the default size, and never less from a higher limit:
-// when the default caches grow by a step, the store gives up the memory.
+// fitStore shrinks the store's cache and memtables to make room for the program, and further if
+// memory.limit is small. The data thus never gets less from a higher limit: when the default caches
+// grow by a step, the store gives up the memory.
 func fitStore(o *server.Options) {
 	if o.MemoryBytes == 0 {
 		return
 	}
 	m, _ := o.Memory() // it has the division even if nothing is left
-	lacking := min(o.MemoryBytes/dataShare, ampleData) - m.Engine
-	if lacking <= 0 {
-		return
-	}
+	lacking := max(min(o.MemoryBytes/dataShare, ampleData)-m.Engine, programPart)
 	size := max(m.Store-lacking, leastStore)
 	o.Store.MemTableBytes = size / memTableShare
 	memTables := store.Options{CacheBytes: 1, MemTableBytes: o.Store.MemTableBytes}.MemoryBytes() - 1
@@ -48,9 +51,10 @@ func Memory(c *conf.Config) (server.Memory, error) {
 	if ok {
 		return m, nil
 	}
-	return m, fmt.Errorf("%w: memory.limit is %d MiB, but the caches take %d MiB, the store %d MiB and working memory %d MiB, and the "+
-		"data needs at least %d MiB; %s",
-		server.ErrMemory, c.Memory.Limit/mib, m.OffHeap/mib, m.Store/mib, m.Working/mib, leastData/mib, memoryRemedy(c, leastData))
+	return m, fmt.Errorf("%w: memory.limit is %d MiB, but the program takes %d MiB, the caches %d MiB, the store %d MiB and working "+
+		"memory %d MiB, and the data needs at least %d MiB; %s",
+		server.ErrMemory, c.Memory.Limit/mib, m.Program/mib, m.OffHeap/mib, m.Store/mib, m.Working/mib, leastData/mib,
+		memoryRemedy(c, leastData))
 }
 
 // memoryRemedy says how the data gets a number of bytes. It mentions the caches only if smaller

@@ -62,7 +62,7 @@ func TestDataNeverGetsLessThanBeforeNorLessFromAHigherLimit(t *testing.T) {
 				if before := dataOf050(whole+more, c.offHeap); m.Engine < max(before, previous) {
 					t.Fatalf("%q, limit %d: the data gets %d, but %d in 0.5.0 and %d from a lower limit", c.set, whole+more, m.Engine, before, previous)
 				}
-				if starts && m.OffHeap+m.Store+m.Working+m.Engine != whole+more {
+				if starts && m.Program+m.OffHeap+m.Store+m.Working+m.Engine != whole+more {
 					t.Fatalf("%q, limit %d: the parts are %+v", c.set, whole+more, m)
 				}
 				previous = m.Engine
@@ -85,20 +85,21 @@ func TestDefaultsFollowTheLimitAndGivenSizesStay(t *testing.T) {
 		set                          []string
 		replies, blocks, store, data int64 // MiB
 	}{
-		{[]string{"memory.limit=176MiB"}, 32, 32, 48, 32},
-		{[]string{"memory.limit=256MiB"}, 32, 32, 54, 85},
-		{[]string{"memory.limit=512MiB"}, 64, 64, 109, 170},
-		{[]string{"memory.limit=768MiB"}, 128, 128, 112, 256},
-		{[]string{"memory.limit=1GiB"}, 128, 128, 192, 368},
-		{[]string{"memory.limit=2GiB"}, 128, 128, 192, 1136},
-		{[]string{"memory.limit=512MiB", "cache.max_bytes=256MiB"}, 128, 128, 48, 128},
-		{[]string{"memory.limit=512MiB", "cache.reply_bytes=128MiB"}, 128, 32, 83, 170},
+		{[]string{"memory.limit=176MiB"}, 0, 32, 24, 34},
+		{[]string{"memory.limit=256MiB"}, 0, 32, 32, 85},
+{[]string{"memory.limit=384MiB"}, 32, 32, 60, 128},
+		{[]string{"memory.limit=512MiB"}, 64, 64, 61, 170},
+		{[]string{"memory.limit=768MiB"}, 128, 128, 64, 256},
+		{[]string{"memory.limit=1GiB"}, 128, 128, 144, 368},
+		{[]string{"memory.limit=2GiB"}, 128, 128, 144, 1136},
+		{[]string{"memory.limit=512MiB", "cache.max_bytes=256MiB"}, 128, 128, 24, 104},
+		{[]string{"memory.limit=512MiB", "cache.reply_bytes=128MiB"}, 128, 32, 35, 170},
 	} {
 		var o server.Options
 		var log bytes.Buffer
 		memoryOptions(&o, load(t, c.set...), slog.New(slog.NewTextHandler(&log, nil)))
 		m, err := o.Memory()
-		got := []int64{int64(o.ReplyBytes) / mib, int64(o.BlockBytes) / mib, m.Store / mib, m.Engine / mib}
+		got := []int64{int64(max(o.ReplyBytes, 0)) / mib, int64(o.BlockBytes) / mib, m.Store / mib, m.Engine / mib}
 		if want := []int64{c.replies, c.blocks, c.store, c.data}; err != nil || !slices.Equal(got, want) || log.Len() > 0 {
 			t.Errorf("%q: %v, want %v; error %v, log %q", c.set, got, want, err, &log)
 		}
@@ -130,7 +131,7 @@ func TestSmallerCachesAreAdvisedOnlyIfTheyHelp(t *testing.T) {
 	}{
 		{[]string{"memory.limit=100MiB", "cache.max_bytes=32MiB", "cache.reply_bytes=0"}, false},
 		{[]string{"memory.limit=100MiB"}, false},
-		{[]string{"memory.limit=175MiB"}, true},
+		{[]string{"memory.limit=200MiB", "cache.max_bytes=64MiB"}, true},
 	} {
 		if _, err := Memory(load(t, c.set...)); err == nil || strings.Contains(err.Error(), "lower cache") != c.advised {
 			t.Errorf("%q: %v", c.set, err)

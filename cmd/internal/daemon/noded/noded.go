@@ -80,6 +80,7 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 	}
 	n.Follow(r)
 	defer n.announce(ctx, r, s.Out, o.Dir)()
+	go daemon.HoldLimit(ctx, c.Memory.Limit, n.node.OffHeapBytes, s.Env)
 	return n.serve(ctx, s.Env, log)
 }
 

@@ -139,8 +139,9 @@ func (p *panelRun) prepare() error {
 		prepareColumn(&p.frame[i], columnName(&p.dated.Columns[i]), p.program.shows.Type(i), 0)
 	}
 	p.out.begin(s.universe.Root, p.frame)
-	// A batch can grow beyond batchBytes before it is sent, so leave a margin.
-	return s.universe.reader.Query.Hold(running.Response, 2*batchBytes)
+	query := s.universe.reader.Query
+	p.out.limit = max(query.Modest(batchCopies*maxBatchBytes)/batchCopies, minBatchBytes)
+	return query.Hold(running.Response, batchCopies*p.out.limit)
 }
 
 // beginDates starts the panel's timeline. A panel adds no derived columns to the cache, where its

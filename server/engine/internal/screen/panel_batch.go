@@ -28,11 +28,14 @@ type Progress struct {
 	notices *notices.Panel
 }
 
-// A batch is sent when it has about batchBytes, or after batchAge, so that a panel with few matches
-// still shows progress.
+// A batch is sent when it has about batchWriter.limit bytes, or after batchAge, so that a panel
+// with few matches still shows progress.
 const (
-	batchBytes = 2 << 20
-	batchAge   = time.Second
+	minBatchBytes = 128 << 10
+	maxBatchBytes = 2 << 20
+	batchAge      = time.Second
+	// batchCopies is how many times its size a batch takes while it is converted, encoded and sent.
+	batchCopies = 8
 )
 
 // batchWriter collects the rows of a panel into batches, and sends them.
@@ -54,6 +57,8 @@ type batchWriter struct {
 	indexes []uint32
 	// unknown is like indexes, for the keys in a join that name no subject.
 	unknown map[string]uint32
+	// limit is the size in bytes at which a batch is full.
+	limit int
 	// bytes estimates the size of the current batch. The field begun is when the batch was started.
 	bytes int
 	begun time.Time
@@ -74,7 +79,7 @@ func (b *batchWriter) begin(rt *model.Root, columns []protocol.ScreenValues) {
 // it has received the batch. The last batch is left for the caller to flush, because the notices of
 // the panel must be added first.
 func (b *batchWriter) makeRoom(progress Progress) error {
-	full := b.bytes >= batchBytes || len(b.batch.Times) == protocol.MaxBatchRows
+	full := b.bytes >= b.limit || len(b.batch.Times) == protocol.MaxBatchRows
 	due := full || time.Since(b.begun) >= batchAge
 	isLast := progress.Done == b.batch.Total
 	if !due || isLast {
@@ -131,8 +136,8 @@ func (b *batchWriter) addValues(frame []protocol.ScreenValues, rows []matchEntry
 	const maxTextRows = 64
 	// A row has a subject, a time and one value for each column.
 	rowBytes := valueBytes * (2 + len(frame))
-	// The last row may exceed batchBytes, so that the batch becomes full and is sent.
-	fitBySize := (batchBytes-b.bytes)/rowBytes + 1
+	// The last row may exceed the limit, so that the batch becomes full and is sent.
+	fitBySize := (b.limit-b.bytes)/rowBytes + 1
 	fitByCount := protocol.MaxBatchRows - len(b.batch.Times)
 	rows = rows[:min(len(rows), fitBySize, fitByCount)]
 	holdsTexts := func(c protocol.ScreenValues) bool { return c.Numbers == nil }

@@ -12,7 +12,7 @@ import (
 // must evict whatever else it builds. Restore brings that back once the old root is gone.
 const (
 	draftShare    = 4
-	minDraftBytes = 16 << 20
+	minDraftBytes = 4 << 20
 )
 
 // displaced is a series that a draft evicted although its previous version was on the heap.
