@@ -88,15 +88,18 @@ func (o *Options) budget() (*cache.Store, error) {
 // memory.
 func (o *Options) boundWrites(working int64) {
 	const (
-		queueShare = 4
+		queueShare = 2
 		// To apply an entry takes several times its size, for the store's batch, the undo journal
 		// and the new versions of series.
 		entryShare = 32
+		// importBytes is about what one import has in flight.
+		importBytes = 8 << 20
 	)
 	o.Log.QueueBytes = cmp.Or(o.Log.QueueBytes, int(min(working/queueShare, replica.DefaultQueueBytes)))
-	if o.Cluster == nil { // The entries of the built-in log are small under any limit.
-		entry := min(max(working/entryShare, replica.DefaultRaftEntryBytes), replica.DefaultEntryBytes)
-		o.Log.EntryBytes = cmp.Or(o.Log.EntryBytes, int(entry))
+	// The entries of the built-in log are small under any limit.
+	entry := max(working/entryShare, replica.DefaultRaftEntryBytes)
+	if o.Cluster == nil && o.Log.EntryBytes == 0 && entry < replica.DefaultEntryBytes {
+		o.Log.EntryBytes, o.Log.BurstBytes = int(entry), importBytes
 	}
 }
 

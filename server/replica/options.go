@@ -29,6 +29,9 @@ type Options struct {
 	// EntryBytes bounds the memory of the writes of one entry, in bytes. A larger write gets an
 	// entry of its own. Default 4 MiB.
 	EntryBytes int
+	// BurstBytes of queued writes do not count towards the wait that MaxQueueAge bounds. With them,
+	// small entries do not make one import look like an overload. Default 0.
+	BurstBytes int
 	// MaxQueueAge is how long a write may wait while the queue stands; one that would wait longer,
 	// or beyond its deadline, is refused. Default 0: any time.
 	MaxQueueAge time.Duration
@@ -52,7 +55,7 @@ func (o Options) Validate() error {
 		value int
 	}{
 		{"QueueWrites", o.QueueWrites}, {"QueueBytes", o.QueueBytes},
-		{"EntryWrites", o.EntryWrites}, {"EntryBytes", o.EntryBytes},
+		{"EntryWrites", o.EntryWrites}, {"EntryBytes", o.EntryBytes}, {"BurstBytes", o.BurstBytes},
 	} {
 		if f.value < 0 {
 			return fmt.Errorf("replica: %s is %d, must not be negative", f.name, f.value)

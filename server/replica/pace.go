@@ -35,7 +35,7 @@ func (q *queue) Admit(left time.Duration) error {
 // admit is Admit with the lock held. A write waits for the entries that those before it fill; that
 // it also waits for the one that is on its way is the usual thing.
 func (q *queue) admit(left time.Duration) error {
-	ahead := max(len(q.mu.queue)/q.o.EntryWrites, q.mu.bytes/q.o.EntryBytes)
+	ahead := max(len(q.mu.queue)/q.o.EntryWrites, (q.mu.bytes-q.o.BurstBytes)/q.o.EntryBytes)
 	return q.gate.Admit(time.Duration(ahead)*q.mu.pace.entry, left)
 }
 

@@ -25,7 +25,7 @@ func TestChecksRejectWhatCannotStart(t *testing.T) {
 	)
 	for name, c := range map[string]struct{ keys, catalog, cause string }{
 		"memory":                {keys: "memory.limit=128MiB", cause: "memory.limit is 128 MiB"},
-		"caches":                {keys: "memory.limit=1GiB cache.max_bytes=1GiB", cause: "the caches take 1024 MiB"},
+		"caches":                {keys: "memory.limit=1GiB cache.max_bytes=1GiB", cause: "the caches 1024 MiB"},
 		"log below a file":      {keys: "log.file=DIR/file/node.log", cause: "not a directory"},
 		"log is a directory":    {keys: "log.file=DIR", cause: "is a directory"},
 		"data is a file":        {keys: "server.data_dir=DIR/file", cause: "not a directory"},
