@@ -1,8 +1,8 @@
 package httpcompat
 
 import (
-	"slices"
 	"errors"
+	"slices"
 	"strconv"
 
 	"github.com/valyala/fasthttp"

@@ -87,7 +87,7 @@ func TestDefaultsFollowTheLimitAndGivenSizesStay(t *testing.T) {
 	}{
 		{[]string{"memory.limit=176MiB"}, 0, 32, 24, 34},
 		{[]string{"memory.limit=256MiB"}, 0, 32, 32, 85},
-{[]string{"memory.limit=384MiB"}, 32, 32, 60, 128},
+		{[]string{"memory.limit=384MiB"}, 32, 32, 60, 128},
 		{[]string{"memory.limit=512MiB"}, 64, 64, 61, 170},
 		{[]string{"memory.limit=768MiB"}, 128, 128, 64, 256},
 		{[]string{"memory.limit=1GiB"}, 128, 128, 144, 368},
