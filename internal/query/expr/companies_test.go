@@ -210,7 +210,7 @@ func worldOf(table *protocol.Table, columns []string, reports []protocol.Report,
 		}
 		values := map[string]float64{}
 		of := &screen.Report{Value: valuesOf(values), Day: int(r.ReportDate / protocol.SecondsPerDay), Months: series.Months(r.Type),
-			Period: month, Quarter: (month-end+11)%12/3 + 1, Texts: map[string]string{"report_type": r.Type}}
+			Series: screen.Listed, Period: month, Quarter: (month-end+11)%12/3 + 1, Texts: map[string]string{"report_type": r.Type}}
 		for i, v := range r.Values {
 			if !protocol.IsMissing(v) {
 				values[columns[i]] = v

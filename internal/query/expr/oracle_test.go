@@ -20,15 +20,22 @@ var tables = map[string]map[string]string{
 	"us-reports": {"f": "flow"},
 }
 
-func drawReport(t *rapid.T, table string, back int) *screen.Report {
-	day := 19_000 - back*30 - rapid.IntRange(0, 20).Draw(t, "late")
+// quarterlyReport returns the report that lies some months before a third quarter. Its type is
+// listed, because a block gives every report a span, and only the engine infers other spans.
+func quarterlyReport(values map[string]float64, day, back int) *screen.Report {
 	quarter := 3 - back/3%4
 	if quarter <= 0 {
 		quarter += 4
 	}
+	return &screen.Report{Value: valuesOf(values), Texts: map[string]string{}, Day: day, Year: 2022 - back/12,
+		Series: screen.Listed, Quarter: quarter, Months: 3, Period: 1_000 - back}
+}
+
+func drawReport(t *rapid.T, table string, back int) *screen.Report {
+	day := 19_000 - back*30 - rapid.IntRange(0, 20).Draw(t, "late")
 	values := map[string]float64{}
-	r := &screen.Report{Value: valuesOf(values), Texts: map[string]string{}, Day: day, Year: 2022 - back/12, Quarter: quarter, Months: 3, Period: 1_000 - back}
-	if quarter == 4 && rapid.IntRange(0, 3).Draw(t, "annual") > 0 {
+	r := quarterlyReport(values, day, back)
+	if r.Quarter == 4 && rapid.IntRange(0, 3).Draw(t, "annual") > 0 {
 		r.Months = 12
 	}
 	if rapid.Bool().Draw(t, "declared") {
@@ -181,6 +188,20 @@ func TestExpressionsAgreeWithTheOracle(t *testing.T) {
 			t.Fatal(diff)
 		}
 	})
+}
+
+func TestAListedQuarterNeedsNoNeighbor(t *testing.T) {
+	alone := []*screen.Report{quarterlyReport(map[string]float64{"f": 3}, 19_000, 0)}
+	subject := &screen.Subject{History: historyOf(map[string][]*screen.Report{"": alone, "finance": alone})}
+	for _, text := range []string{"sq(f)", "sq(finance.f)"} {
+		q := question{world: &screen.World{Day: 19_010, Tables: tables, Subjects: []*screen.Subject{subject}}, text: text}
+		if q.got, q.err = evaluate(q.world, text, 1); q.err != nil || q.got[0] != 3.0 {
+			t.Fatalf("%s is %v (%v), want 3", text, q.got, q.err)
+		}
+		if diff := q.differs(""); diff != "" {
+			t.Error(diff)
+		}
+	}
 }
 
 // TestTheOracleWouldNotice compares the answers with oracles that are wrong in one rule each: every

@@ -86,7 +86,7 @@ func (c *calendar) span(typ string) (months int, series string) {
 			if err != nil {
 				panic(err)
 			}
-			return months, "series"
+			return months, screen.Listed
 		}
 	}
 	return 3, "type " + typ

@@ -88,7 +88,7 @@ func (r row) disjoint(name string) any {
 // singleQuarter returns sq of an indicator in the row's report.
 func (r row) singleQuarter(name string) any {
 	ytd := r.world.Tables[r.table][name] == "ytd"
-	if !ytd && r.report.Series != "series" && r.before(span{1, "q"}) == nil && r.before(span{-1, "q"}) == nil {
+	if !ytd && r.report.Series != Listed && r.before(span{1, "q"}) == nil && r.before(span{-1, "q"}) == nil {
 		return nil // Nothing shows that the report is that of a quarter.
 	}
 	return number(quarters{r, name, ytd}.single(0).settled().value)

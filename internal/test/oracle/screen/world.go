@@ -125,6 +125,10 @@ type Cut struct {
 // Uncut leaves a history as the query sees it.
 var Uncut = Cut{Until: math.MaxInt32, Known: math.MaxInt32}
 
+// Listed is the Series of a report whose type has a span in the table's series. The span of any
+// other report is known only from its neighbors.
+const Listed = "series"
+
 // Report is one report.
 type Report struct {
 	Value   func(indicator string) float64 // adjusted for splits; NaN if it is missing
