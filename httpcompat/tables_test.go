@@ -27,3 +27,9 @@ func TestTablesAreWrittenAsTheyAreShown(t *testing.T) {
 		t.Errorf("series and kind were removed, and are shown: %s", after.body)
 	}
 }
+
+func TestTablesWithConflictingNumbersAreAdopted(t *testing.T) {
+	url := "http://" + startStrict(t, Options{}) + "/api/v2/tables"
+	send(t, "POST", url, `[{"number":1,"name":"other"},{"number":7,"name":"finance"}]`).want(t, 200, `"count":2`)
+	send(t, "GET", url, "").want(t, 200, `"number":1,"name":"finance"`, `"number":3,"name":"other"`)
+}

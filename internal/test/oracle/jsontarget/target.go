@@ -24,7 +24,8 @@ import (
 // What JSON does not say is taken from Model: the seconds of a date within its day, the type of a
 // report outside recent answers, column names of rows, the catalog's version, which of several
 // faults an error may name. It is taken only where what JSON does say agrees. What JSON cannot ask
-// or write goes to Direct alone; see zeroMeansAbsent, wholeDays, saveBodyOf and subjectsBodyOf.
+// or write goes to Direct alone; see zeroMeansAbsent, wholeDays, saveBodyOf, subjectsBodyOf and
+// needsAdoption.
 type Target struct {
 	TB     testing.TB
 	URL    string            // of the server, without a slash at the end
@@ -394,7 +395,7 @@ func (t *Target) Apply(w *protocol.Write) (uint64, error) {
 	if body, ok := subjectsBodyOf(w.Subjects); ok {
 		return send("POST", "/api/v2/subjects?replace=true", body)
 	}
-	if body, ok := tablesBodyOf(w.Tables); ok {
+	if body, ok := tablesBodyOf(w.Tables); ok && !needsAdoption(t.Model.Catalog().Tables, w.Tables.Tables) {
 		return send("POST", "/api/v2/tables", body)
 	}
 	return t.Direct.Apply(w)

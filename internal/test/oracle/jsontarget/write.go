@@ -1,6 +1,7 @@
 package jsontarget
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -160,4 +161,40 @@ func tablesBodyOf(p *protocol.PutTables) (string, bool) {
 		list = append(list, o.String())
 	}
 	return "[" + strings.Join(list, ",") + "]", true
+}
+
+// needsAdoption reports whether the numbers or codes of a write conflict with the catalog. JSON
+// cannot say such a write: a server takes its tables for those of another cluster and renumbers
+// them (docs/reference/catalog.md, Over HTTP), whereas the native write means its numbers.
+func needsAdoption(catalog []*protocol.Table, written []protocol.Table) bool {
+	known := slices.Clone(catalog)
+	for i := range written {
+		t := &written[i]
+		if at := slices.IndexFunc(known, func(o *protocol.Table) bool { return o.Name == t.Name }); at >= 0 {
+			if t.Number != 0 && (t.Number != known[at].Number || codesConflict(known[at], t)) {
+				return true
+			}
+			continue
+		}
+		next := uint32(1)
+		for _, other := range known {
+			if other.Number == t.Number {
+				return true
+			}
+			next = max(next, other.Number+1)
+		}
+		known = append(known, &protocol.Table{Name: t.Name, Number: cmp.Or(t.Number, next)})
+	}
+	return false
+}
+
+// codesConflict reports whether a written indicator has a numeric code that names another stored
+// indicator, or that differs from its own stored code.
+func codesConflict(stored, written *protocol.Table) bool {
+	return slices.ContainsFunc(written.Indicators, func(in protocol.Indicator) bool {
+		numeric := in.Code != "" && strings.Trim(in.Code, "0123456789") == ""
+		return numeric && slices.ContainsFunc(stored.Indicators, func(have protocol.Indicator) bool {
+			return (have.ID == in.ID) != (have.Code == in.Code || have.ID == in.Code)
+		})
+	})
 }
