@@ -116,7 +116,14 @@ func (m *Meter) Measure(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	lag := m.note(state, began)
+	m.setLag(state, began, m.note(state, began))
+	m.last, m.readAt = state, time.Now()
+	return nil
+}
+
+// setLag stores the lag of a reading that began at some time. It raises that lag if the state of
+// the source cannot prove it.
+func (m *Meter) setLag(state *source.Replica, began time.Time, lag time.Duration) {
 	if m.unproven = whyUnproven(m.feed, state); m.unproven == "" {
 		m.unprovenSince = time.Time{}
 	} else {
@@ -126,15 +133,14 @@ func (m *Meter) Measure(ctx context.Context) error {
 		lag = max(lag, time.Since(m.unprovenSince))
 	}
 	m.lag, m.since = lag.Truncate(time.Second), time.Now().Add(-lag)
-	m.last, m.readAt = state, time.Now()
 	if m.keepsFallingBehind() { // The poll that follows must not pass for current.
 		m.noteStop()
 	}
-	return nil
 }
 
 // Recheck is Measure for a replicated feed, whose stream must continue if a reading fails. A known
-// subscriber is then late from its last reading.
+// subscriber is then late from its last reading. A source without any reading may be a subscriber
+// that has stopped, so it is late until a reading succeeds.
 func (m *Meter) Recheck(ctx context.Context) {
 	if m.last == nil && time.Since(m.readAt) < recheckInterval {
 		return
@@ -144,6 +150,10 @@ func (m *Meter) Recheck(ctx context.Context) {
 	if err := m.Measure(limited); err != nil && ctx.Err() == nil {
 		m.feed.Log.Warn("cannot tell yet whether the source is a subscriber that has stopped", "error", err)
 		m.stopped = m.last != nil
+		if m.readAt.IsZero() {
+			unread := &source.Replica{Unknown: true, Unseen: "the feed cannot tell yet whether the source is a subscriber that has stopped"}
+			m.setLag(unread, time.Now(), 0)
+		}
 	}
 }
 
