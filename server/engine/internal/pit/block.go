@@ -321,6 +321,7 @@ func (b *Block) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 		// If the current reports must be searched for, the walks of the block share one search.
 		if w.Kind != expr.OtherSubject && b.reader.Table(w.Table).Shown == nil {
 			subjects.current = b.reportsAt(expr.Place{Table: w.Table})
+			b.prefetchWalk(subjects.current, w, wanted)
 		}
 	}
 	return b.subjects.Walk(w, first, wanted)

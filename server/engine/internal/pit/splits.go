@@ -279,7 +279,7 @@ func scaled(x, factor float64, multiply bool) float64 {
 // belongs to the position first, and the other values to the following positions.
 func (s *splitCache) adjustRange(slot, column int, cursor series.Cursor, number uint32, first int, values []float64) {
 	adjustment, ok := s.reader.SplitsOf(slot, column)
-	if !ok {
+	if !ok || s.isUnsplit(adjustment.SplitSource, number) {
 		return
 	}
 	if len(values) > 1 && s.filedInOrder(cursor, first, first+len(values)) {

@@ -114,6 +114,31 @@ func (s *steps) prefetchColumn(column int) {
 	series.PrefetchColumn(extents, column)
 }
 
+// prefetchWalk prefetches the dates that a walk by the calendar searches in a daily table. Without
+// the time index, the search for the current reports has brought them into the processor's cache.
+func (b *Block) prefetchWalk(current *Reports, w *expr.Walk, wanted []bool) {
+	const tradingDaysPerMonth = 21
+	if w.Reports > 0 || wanted != nil || !current.table.Rules().Daily {
+		return
+	}
+	reach := int32(min((w.Skip+w.Count)*(w.Months*tradingDaysPerMonth+w.Days), maxPrefetchedReach)) + 1
+	var buffer [expr.BlockSize]series.Extent
+	extents := buffer[:0]
+	rows := b.Members.And(current.indexed)
+	for i := range rows.Rows {
+		if inMemory, _ := current.table.Base.Resident(b.Number(i)); inMemory != nil {
+			position := int32(current.position(i))
+			extents = append(extents, series.Extent{Series: inMemory, From: position, End: position + reach})
+		}
+	}
+	if len(extents) > 0 {
+		series.PrefetchDates(extents)
+	}
+}
+
+// maxPrefetchedReach limits the reports of one subject whose dates prefetchWalk prefetches.
+const maxPrefetchedReach = 384
+
 // readScattered is the fast path for a block in which a subject has many short pieces, as in a walk
 // by months through daily data. It fills dst with a stored column by decoding one range that spans
 // all pieces of a subject, instead of decoding each piece separately. It returns false, and does

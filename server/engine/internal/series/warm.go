@@ -55,6 +55,21 @@ func (e Extent) blocks() []block {
 	return d.blocks[d.indexAt(max(int(e.From)-head, 0)) : d.indexAt(int(e.End)-1-head)+1]
 }
 
+// PrefetchDates prefetches the report dates of some extents, whose series have not been read yet.
+// There must be 1 to BatchSize extents. It cuts off those that reach beyond their series.
+func PrefetchDates(extents []Extent) {
+	var list [BatchSize]*Series
+	for i := range extents {
+		list[i] = extents[i].Series
+	}
+	prefetchDirectories(&Search{Series: list[:len(extents)], Near: int(extents[0].From)})
+	for i := range extents {
+		e := &extents[i]
+		e.End = min(e.End, e.Series.count)
+	}
+	PrefetchColumn(extents, dateField)
+}
+
 // PrefetchColumn prefetches the encoded values of a column in some extents.
 func PrefetchColumn(extents []Extent, column int) {
 	for _, codes := range [...]bool{false, true} {
