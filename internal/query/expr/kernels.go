@@ -121,10 +121,8 @@ func (f *frame) condition(in *instruction, dst *Truth, n int) {
 	case codeEqual:
 		equalNumbers(f.numbers[in.args[0]][:n], f.numbers[in.args[1]][:n], dst, in.needs)
 	case codeMissing:
-		for i, x := range f.numbers[in.args[0]][:n] {
-			dst.True[i/64] |= bit(x != x) << (i % 64)
-		}
-		dst.False = without(FirstBits(n), dst.True)
+		dst.False = Present(f.numbers[in.args[0]][:n])
+		dst.True = without(FirstBits(n), dst.False)
 	case codeMissingText:
 		for i, x := range f.texts[in.args[0]][:n] {
 			dst.True[i/64] |= bit(x == "") << (i % 64)

@@ -1,7 +1,7 @@
 package expr
 
 import (
-	"math"
+	"math/bits"
 	"slices"
 	"strings"
 )
@@ -167,17 +167,29 @@ func (f *frame) numbersOf(register int32) []float64 {
 }
 
 // chooseNumbers sets dst[i] to ifTrue[i] if bit i of the condition is set, and to otherwise[i] if
-// it is not.
+// it is not. dst may be one of the operands.
+//
+// Most conditions are nearly constant, as that of coalesce is. It therefore copies the operand that
+// most rows take, and then replaces the other rows.
 func chooseNumbers(dst []float64, condition *Bits, ifTrue, otherwise []float64) {
-	ifTrue, otherwise = ifTrue[:len(dst)], otherwise[:len(dst)]
-	for i := range dst {
-		// A choice between integers compiles to a conditional move, but a choice between floats
-		// needs a branch.
-		chosen, trueBits := math.Float64bits(otherwise[i]), math.Float64bits(ifTrue[i])
-		if condition.Has(i) {
-			chosen = trueBits
+	if len(dst) == 0 {
+		return
+	}
+	all := FirstBits(len(dst))
+	replaced, set := all.And(*condition), 0
+	for _, word := range replaced {
+		set += bits.OnesCount64(word)
+	}
+	usual, other := otherwise, ifTrue
+	if &dst[0] == &ifTrue[0] || 2*set > len(dst) && &dst[0] != &otherwise[0] {
+		usual, other, replaced = ifTrue, otherwise, all.AndNot(replaced)
+	}
+	copy(dst, usual[:len(dst)])
+	for word, rows := range replaced {
+		for ; rows != 0; rows &= rows - 1 {
+			i := word*64 + bits.TrailingZeros64(rows)
+			dst[i] = other[i]
 		}
-		dst[i] = math.Float64frombits(chosen)
 	}
 }
 

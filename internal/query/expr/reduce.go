@@ -272,7 +272,9 @@ func (w *window) drawdownResult(p drawdownSummary) float64 {
 // plain mean, and each later value has the weight w.param.
 func (w *window) smooth(n int, mean float64, x []float64) (int, float64) {
 	alpha := w.param
-	for _, v := range slices.Backward(x) {
+	// With slices.Backward, the mean would be stored in memory at each step.
+	for i := range x {
+		v := x[len(x)-1-i]
 		if v != v {
 			continue
 		}

@@ -84,6 +84,9 @@ func narrowSum(s *exactSum, x []float64) bool {
 func quickSum(s *exactSum, x []float64) bool {
 	high, low, lost := 0.0, 0.0, uint64(0)
 	for _, v := range x {
+		if v == 0 {
+			continue // A series of events, such as dividends, has almost nothing else.
+		}
 		// high takes the value, and low takes the rounding error of high. Any rounding error of low
 		// is lost, and a missing value also counts as a loss.
 		high, v = twoSum(high, v)

@@ -89,9 +89,13 @@ func (p *packed) exception(j uint64) uint64 {
 
 // word returns the word of report i.
 func (p *packed) word(i int) uint64 {
-	bit, mask := uint(i)*uint(p.width), p.mask()
-	code := binary.LittleEndian.Uint64(p.data[uint(p.offset)+bit>>3:]) >> (bit & 7) & mask
-	if j := mask - code; j < uint64(p.exceptions) {
+	bit := uint(i) * uint(p.width)
+	return p.wordOf(binary.LittleEndian.Uint64(p.data[uint(p.offset)+bit>>3:]) >> (bit & 7) & p.mask())
+}
+
+// wordOf returns the word for which a code stands.
+func (p *packed) wordOf(code uint64) uint64 {
+	if j := p.mask() - code; j < uint64(p.exceptions) {
 		return p.exception(j)
 	}
 	n := p.base + int64(p.step)*int64(code)
@@ -100,6 +104,10 @@ func (p *packed) word(i int) uint64 {
 	}
 	return decimal(n, powers[p.exponent])
 }
+
+// maxListedWidth is the width up to which decode lists the words of all codes beforehand. Such a
+// column is mostly missing, as one of dividends is.
+const maxListedWidth = 3
 
 // decode stores the words of n reports, starting with report from, in dst[0], dst[stride] and so
 // on.
@@ -119,6 +127,15 @@ func (p *packed) decode(dst []uint64, stride, from, n int) {
 		word := p.word(0)
 		for at := 0; at < len(dst); at += stride {
 			dst[at] = word
+		}
+	case width <= maxListedWidth && p.exceptions > 0:
+		var words [1 << maxListedWidth]uint64
+		for code := range mask + 1 {
+			words[code] = p.wordOf(code)
+		}
+		codes := p.codes(from + n - 1)
+		for at := 0; at < len(dst); at, bit = at+stride, bit+width {
+			dst[at] = words[codeAt(codes, bit)&mask%uint64(len(words))]
 		}
 	case p.exceptions == 0 && p.exponent == notDecimal:
 		codes := p.codes(from + n - 1)
