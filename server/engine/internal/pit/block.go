@@ -298,7 +298,7 @@ func (b *Block) AdjustedCurrent(table *Table, column int, dst []float64) []float
 // its own (see stepRun.group), and the number of that group is the subject's row.
 func (b *Block) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 	if b.subjects == nil {
-		b.subjects = new(steps)
+		b.subjects = &steps{ofBlock: true}
 	}
 	if first == 0 {
 		subjects := b.subjects

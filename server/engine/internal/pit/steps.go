@@ -39,6 +39,8 @@ type steps struct {
 	// ahead(), and for all steps that are reached from them.
 	hindsight bool
 
+	// ofBlock is true if the rows are the subjects of a Block.
+	ofBlock bool
 	// current is set only if the rows are the subjects of a Block. It holds their current reports
 	// in the table of the walk, which all walks of the block share. If it is nil, the walk searches
 	// for the reports.

@@ -1,5 +1,7 @@
 package pit
 
+import "github.com/kamaitachi/kamaitachi/internal/query/expr"
+
 // This file implements of() with a computed key, such as of(tag("currency"), fx.usd). It divides
 // the rows into ranges with equal keys, and treats each range like a call with a fixed key
 // (walkToSubject). Many subjects usually have the same key, so their equal steps are merged.
@@ -12,6 +14,9 @@ type keyedWalk struct {
 	// rows maps each step that later groups may share to its row in the current batch. A step can
 	// be shared if it is the only step of its group.
 	rows map[keyedStep]int32
+	// byKey is like rows, for a walk from subjects that visits no report. All subjects have one
+	// moment, so the key alone decides their step.
+	byKey map[string]int32
 }
 
 // keyedStep identifies a step regardless of its group.
@@ -28,6 +33,7 @@ func (w *walker) walkToKeys(runs []stepRun, row int32) {
 	if w.out.rows == 0 {
 		// A new batch has begun, so the steps of the previous batch are gone.
 		clear(k.rows)
+		clear(k.byKey)
 	}
 	// The current range begins at rangeStart, and its rows have this key.
 	rangeStart := row
@@ -64,6 +70,11 @@ func (w *walker) walkToKey(key string, row int32) {
 		return
 	}
 	out := &w.out
+	keyDecides := w.outer.ofBlock && out.table == nil
+	if step, ok := w.keyed.byKey[key]; ok && keyDecides {
+		out.windows = append(out.windows, expr.Window{Row: row, From: step, To: step + 1})
+		return
+	}
 	rowsBefore, windowsBefore := out.rows, len(out.windows)
 	// The new group needs a number that no earlier group of the batch has. The count of steps so
 	// far is such a number, because every group with steps increases it.
@@ -72,6 +83,12 @@ func (w *walker) walkToKey(key string, row int32) {
 	addedOneStep := out.rows == rowsBefore+1 && len(out.windows) == windowsBefore+1
 	if addedOneStep {
 		w.keyed.shareLast(out)
+	}
+	if addedOneStep && keyDecides {
+		if w.keyed.byKey == nil {
+			w.keyed.byKey = map[string]int32{}
+		}
+		w.keyed.byKey[key] = out.windows[len(out.windows)-1].From
 	}
 }
 

@@ -128,10 +128,10 @@ func (c *columnView) set(row uint32, value float64) {
 	}
 }
 
-// complete stores the values of all pending rows. values is indexed by row. The caller holds
-// derivedColumn.mu of the column that the view belongs to.
-func (c *columnView) complete(values []float64) {
-	for i, word := range c.pendingRows() {
+// completeRows stores the values of those rows that are pending. values is indexed by row. The
+// caller holds derivedColumn.mu of the column that the view belongs to.
+func (c *columnView) completeRows(rows expr.Bits, values []float64) {
+	for i, word := range rows.And(c.pendingRows()) {
 		if ^word == 0 {
 			// All 64 rows of this word are pending, so copy them at once.
 			copy(c.values[64*i:][:64], values[64*i:])
@@ -141,7 +141,7 @@ func (c *columnView) complete(values []float64) {
 			row := 64*i + bits.TrailingZeros64(word)
 			c.values[row] = values[row]
 		}
-		c.pending[i].Store(0)
+		c.pending[i].And(^rows[i])
 	}
 }
 

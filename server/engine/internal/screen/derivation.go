@@ -21,8 +21,8 @@ import (
 //
 //  1. Find each chunk's view for the root of the query. After a write, the view is a copy of the
 //     previous view in which the changed rows are pending.
-//  2. Compute the pending rows: all pending rows of a chunk, or only the rows of a list's members.
-//     The time index may have some of these rows from other dates.
+//  2. Compute the pending rows: usually all pending rows of a chunk, and only the members of a
+//     list. The time index may have some of these rows from other dates.
 //  3. Store the computed rows in the views, and in the time index.
 //
 // To recall a row is to take its value from the time index. At the first use of a past date, a
@@ -50,6 +50,8 @@ type derivation struct {
 	recall timeindex.Recall
 	// views holds the view of each pending member of a list, or the single view of a chunk.
 	views []*columnView
+	// onlyMembers is set if a chunk leaves its other rows pending. dst is then a copy of the view.
+	onlyMembers bool
 	// dst is the column that StoreDerived returns. It already has the values that were cached.
 	dst []float64
 	// values is a scratch buffer in which callers may compute the pending rows.
@@ -184,6 +186,11 @@ func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *exp
 		pending = v.pendingRows()
 		values = v.use()
 		work.views = append(work.views[:0], v)
+		// At the first use of a date, the other rows are not worth a walk through daily reports.
+		work.onlyMembers = inputs != nil && table.Rules().Daily && u.derived.admission.bypassesCache(table)
+		if work.onlyMembers {
+			values, pending = dst, s.Members.And(v.copyTo((*[model.ChunkRows]float64)(dst)))
+		}
 	} else {
 		return nil, nil
 	}
@@ -363,8 +370,15 @@ func (s *subjectBlock) StoreDerived(values []float64) []float64 {
 	}
 	work.column.mu.Lock()
 	defer work.column.mu.Unlock()
+	if s.Chunk >= 0 && work.onlyMembers {
+		work.views[0].completeRows(work.block.Members, values)
+		for row := range work.block.Members.Rows {
+			work.dst[row] = values[row]
+		}
+		return work.dst
+	}
 	if s.Chunk >= 0 {
-		work.views[0].complete(values)
+		work.views[0].completeRows(expr.FirstBits(model.ChunkRows), values)
 		return work.dst
 	}
 	// gather has recorded one view for each pending row, in this order.
