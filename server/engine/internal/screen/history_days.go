@@ -163,7 +163,7 @@ func (d *dayPass) segmentStarts(f *dayFormula, number uint32) (starts expr.Bits)
 	r := &d.universe.reader
 	subjects := []uint32{number}
 	for _, key := range f.inputs.Subjects {
-		if other, ok := r.Root.Find(key); ok {
+		if other, ok := r.Root.Resolve(key); ok {
 			subjects = append(subjects, other)
 		}
 	}
