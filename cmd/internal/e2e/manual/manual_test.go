@@ -35,7 +35,7 @@ var pages = []page{
 	{"docs/reference/notices.md", 1, false}, {"docs/reference/watches.md", 1, false}, {"docs/start/concepts.md", 3, false},
 	{"docs/guides/command-line.md", 5, true},
 	{"docs/guides/deleting.md", 8, true},
-	{"docs/reference/keys.md", 6, true},
+	{"docs/reference/keys.md", 5, true},
 	{"docs/guides/exporting.md", 8, true},
 	{"docs/guides/formulas.md", 18, true},
 	{"docs/guides/importing.md", 22, true},
