@@ -124,8 +124,8 @@ func TestNumbersPassThroughAGatewayAndEndWithARestore(t *testing.T) {
 			if _, err := straight.Rename(t.Context(), &protocol.Rename{From: "s8", To: "other"}); err != nil {
 				t.Fatal(err)
 			}
-			ask("after one has another key", 2, 5, 3, 1)
-			ask("again", 1, 5, 3, 1)
+			ask("by a former key, which has no number", 2, 8, 5, 3, 1)
+			ask("again", 1, 8, 5, 3, 1)
 			if _, err := straight.Rename(t.Context(), &protocol.Rename{From: "other", To: "s8"}); err != nil {
 				t.Fatal(err)
 			}
