@@ -18,7 +18,7 @@ type WatchEvent struct {
 	// Previous is the page of the previous event; nil in the first one.
 	Previous *protocol.ScreenResult
 	// Reset reports that Page replaces what came before, without Changes: in the first event, and
-	// when the columns have changed.
+	// when the columns or Page.Renamed have changed.
 	Reset bool
 	// Changes lists the rows that left, then those that entered, moved or changed. From is a row of
 	// Previous, and To one of Page. It is empty if only the counts or Stale have changed.

@@ -39,7 +39,7 @@ class WatchEvent:
     index: int
     #: The current page.
     page: Table = field(repr=False)
-    #: Whether ``page`` replaces what came before, without ``changes``: in the first event, and when the columns have changed.
+    #: Whether ``page`` replaces what came before, without ``changes``: at first, and when its columns or ``renamed`` have changed.
     reset: bool
     #: The rows that left, then those that entered, moved or changed. It is empty if only ``stale`` or the counts have changed.
     changes: Tuple[RowChange, ...]
@@ -136,7 +136,7 @@ def applied(old: Optional[Page], event: Fields, index: int) -> Page:
 def difference(old: Optional[Page], new: Page, read: Callable[[Fields, int], Table]) -> WatchEvent:
     """Returns the event that leads from one page to another. read makes a table of a ScreenResult."""
     table = read(new.fields(), new.index)
-    if old is None or old.columns != new.columns:
+    if old is None or (old.columns, old.renamed) != (new.columns, new.renamed):
         return WatchEvent(new.index, table, True, (), new.stale)
     positions = {row.key: at for at, row in enumerate(old.rows)}
     before = [positions.pop(row.key, None) for row in new.rows]

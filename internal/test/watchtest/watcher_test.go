@@ -80,7 +80,7 @@ func (w *watcher) newest() (s sighting, ok bool) {
 // checkEvent verifies that an event is the difference between the previous page and its own, by the
 // rules of the specification and without the code of package protocol.
 func checkEvent(previous *protocol.ScreenResult, state protocol.Staleness, index uint64, e *client.WatchEvent) error {
-	switch reset := previous == nil || head(previous) != head(e.Page); {
+	switch reset := previous == nil || head(previous) != head(e.Page) || !slices.Equal(previous.Renamed, e.Page.Renamed); {
 	case e.Index < index:
 		return fmt.Errorf("it follows index %d", index)
 	case e.Previous != previous || e.Reset != reset:
