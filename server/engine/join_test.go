@@ -65,7 +65,7 @@ func TestRejectedJoinsAndUpdatesChangeNothing(t *testing.T) {
 			joining("old", "new")},
 		"would have 100001 reports": {
 			reportsOn("first", "old", "1700-01-01", 50_001), reportsOn("first", "new", "1900-01-01", 50_000), joining("old", "new")},
-		`"new" would have 1200 tags`: {updating(tagged("old", "a", 600), tagged("new", "b", 600)), joining("old", "new")},
+		`"new" would have 1201 tags`: {updating(tagged("old", "a", 600), tagged("new", "b", 600)), joining("old", "new")},
 		`"old" would have 1201 tags`: {updating(tagged("old", "a", 600)), updating(tagged("old", "b", 601))},
 		`"old" would have 1200 tags`: {datedTags("a"), datedTags("b")},
 		"joined with itself":         {reportsOn("first", "old", "2020-01-01", 1), joining("old", "old")},
