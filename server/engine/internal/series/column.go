@@ -129,13 +129,14 @@ func (p *packed) decode(dst []uint64, stride, from, n int) {
 			dst[at] = word
 		}
 	case width <= maxListedWidth && p.exceptions > 0:
+		// The list repeats if the codes are narrower, so the bits of the next code do no harm.
 		var words [1 << maxListedWidth]uint64
-		for code := range mask + 1 {
-			words[code] = p.wordOf(code)
+		for code := range words {
+			words[code] = p.wordOf(uint64(code) & mask)
 		}
 		codes := p.codes(from + n - 1)
 		for at := 0; at < len(dst); at, bit = at+stride, bit+width {
-			dst[at] = words[codeAt(codes, bit)&mask%uint64(len(words))]
+			dst[at] = words[codeAt(codes, bit)%uint64(len(words))]
 		}
 	case p.exceptions == 0 && p.exponent == notDecimal:
 		codes := p.codes(from + n - 1)
