@@ -132,7 +132,7 @@ func (p *plan) evaluateRows(sc *scratch, columns []int) ([]float64, error) {
 	}
 	total := len(columns) * len(w.rows)
 	w.values = sized(w.values, 2*total)
-	all, computed, rows := p.groupRows(sc), w.values[total:], w.rows
+	all, computed, rows := p.groupRows(sc, moments), w.values[total:], w.rows
 	if err := sc.engine.screens.EvaluateRows(sc.ctx, sc.view(p.Root), all, columns, computed); err != nil {
 		return nil, err
 	}
@@ -150,8 +150,8 @@ func (p *plan) evaluateRows(sc *scratch, columns []int) ([]float64, error) {
 }
 
 // groupRows returns the evaluations of rows that are sorted by moment.
-func (p *plan) groupRows(sc *scratch) (all []screen.Rows) {
-	w := &sc.formulas
+func (p *plan) groupRows(sc *scratch, moments int) []screen.Rows {
+	w, all := &sc.formulas, make([]screen.Rows, 0, moments)
 	w.subjects = sized(w.subjects, len(w.rows))
 	for first, i := 0, 0; i < len(w.rows) && w.rows[i].rowMoment != noMoment; i++ { // noMoment sorts last
 		if w.subjects[i] = w.rows[i].number; i+1 == len(w.rows) || w.rows[i+1].rowMoment != w.rows[i].rowMoment {
@@ -194,7 +194,7 @@ func (p *plan) rowsByMoment(sc *scratch) (_ []screen.Rows, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.groupRows(sc), nil
+	return p.groupRows(sc, moments), nil
 }
 
 // othersKnown returns the time by which the reports of other tables must have been declared for a
