@@ -25,7 +25,7 @@ func (s *screened) answer(r *protocol.ScreenResult) {
 			verdict = judge.Key(s.where, of)
 		}
 		if verdict == true {
-			verdict = s.filtered(func(column int) any { return judge.Value(s.shows[column], of) })
+			verdict = s.filtered(judge, of)
 		}
 		if verdict != true {
 			if s.q.Notices && verdict != false {

@@ -29,12 +29,36 @@ func (s *screened) selected() (positions []int) {
 	return positions
 }
 
+// comparisonOf returns a filter as a condition, for the rules of spans. It returns nil if the
+// filter's column is rejected.
+func (s *screened) comparisonOf(f protocol.ScreenFilter) *screen.Expression {
+	column := s.shows[s.position(f.Column)]
+	if column == nil {
+		return nil
+	}
+	return column.ComparedWith(f.Min.Or(0), f.Max.Or(0)) // A missing bound matters as little as 0.
+}
+
+// periodFilters returns the columns of the filters that test the period or the type of reports.
+func (s *screened) periodFilters() (columns []*screen.Expression) {
+	for _, f := range s.q.Filters {
+		if f.Column == "period" || f.Column == "report_type" {
+			column, _ := screen.Parse(f.Column) // Both names are valid.
+			columns = append(columns, column)
+		}
+	}
+	return columns
+}
+
 // filtered returns whether a row passes all filters: true, false, or nil for unknown.
-func (s *screened) filtered(valueOf func(column int) any) (verdict any) {
+func (s *screened) filtered(judge screen.Evaluator, of *screen.Subject) (verdict any) {
 	verdict = true
 	for _, f := range s.q.Filters {
-		passes := true
-		switch v := valueOf(s.position(f.Column)).(type) {
+		passes, value := true, judge.Value(s.shows[s.position(f.Column)], of)
+		if judge.DependsOnOdd(s.comparisonOf(f), of) {
+			value = nil
+		}
+		switch v := value.(type) {
 		case float64:
 			passes = v >= f.Min.Or(v) && v <= f.Max.Or(v)
 		case screen.Day:

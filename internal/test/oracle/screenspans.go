@@ -72,7 +72,7 @@ func (s *screened) choosesTypes() bool {
 		x, err := screen.Parse(text)
 		return err == nil && s.world.Separates(x, "", "flow")
 	}
-	return s.purpose == ofCondition || tests(s.q.Where) || tests(s.q.Among)
+	return s.purpose == ofCondition || tests(s.q.Where) || tests(s.q.Among) || len(s.periodFilters()) > 0
 }
 
 // checkSpans rejects an expression in which the lengths of flows matter and may differ. Its own
@@ -94,10 +94,13 @@ var selecting = []screen.Matter{screen.InCondition, screen.InSort}
 
 // checkAllSpans applies checkSpans to the expressions of a screen.
 func (s *screened) checkAllSpans(c *check) {
-	universe, matches := []*screen.Expression{s.among}, []*screen.Expression{s.among, s.where}
+	universe, matches := []*screen.Expression{s.among}, append(s.periodFilters(), s.among, s.where)
 	s.checkSpans(c, s.among, selecting, universe, nil)
 	for _, x := range append(slices.Clone(s.sorts), s.where) {
 		s.checkSpans(c, x, selecting, matches, universe)
+	}
+	for _, f := range s.q.Filters {
+		s.checkSpans(c, s.comparisonOf(f), selecting, matches, universe)
 	}
 	for _, x := range s.shows {
 		s.checkSpans(c, x, nil, matches, universe)

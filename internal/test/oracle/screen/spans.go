@@ -329,6 +329,14 @@ func (w *World) Differing(e *Expression) []Dependence {
 // nil.
 func (r row) compared(t, group *term) any {
 	value := r.eval(t)
+	if r.dependsOnOdd(t, group) {
+		return nil
+	}
+	return value
+}
+
+// dependsOnOdd reports whether a term depends on the length of a report of an odd type.
+func (r row) dependsOnOdd(t, group *term) bool {
 	l := r.world.lengths(t)
 	l.matter(l.scales, InCondition)
 	if group != nil {
@@ -337,11 +345,26 @@ func (r row) compared(t, group *term) any {
 	for d := range l.matters {
 		isOdd, report := r.world.Spans[d.Table].IsOdd, r.in(d.Table).report
 		if d.Matter == InCondition && isOdd != nil && report != nil && isOdd(report.Texts["report_type"]) {
-			return nil
+			return true
 		}
 	}
-	return value
+	return false
 }
 
 // Key is Value for a sort key or a condition.
 func (e Evaluator) Key(x *Expression, of *Subject) any { return e.top(of).compared(x.root, nil) }
+
+// ComparedWith returns the comparison of a column with the bounds of a filter. It serves only the
+// rules of this file, and cannot be evaluated.
+func (e *Expression) ComparedWith(bounds ...float64) *Expression {
+	t := &term{what: "in", args: []*term{e.root}}
+	for _, bound := range bounds {
+		t.args = append(t.args, &term{what: "number", value: bound})
+	}
+	return &Expression{t}
+}
+
+// DependsOnOdd reports whether a comparison is missing because of a report of an odd type.
+func (e Evaluator) DependsOnOdd(x *Expression, of *Subject) bool {
+	return e.top(of).dependsOnOdd(x.root, nil)
+}
