@@ -50,6 +50,7 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 	// The tracker follows the newest days of the default report types only.
 	scope.Shared = scope.Shared || len(q.ReportTypes) > 0 && (reads.NeedsNewestDays() || q.Fresh == "" && len(q.Subjects) == 0)
 	scope.Separable = q.TopPer == protocol.TopPer{} && (independent || filtered)
+	scope.ComparesSpans = s.ComparesSpans(q)
 	scope.Covers = t.covers(catalog.Zone(slot), q.Topic, q.Subjects)
 	if q.KnownAt.Given { // A delayed screen has the members of an earlier day.
 		scope.Shared, scope.Covers = true, nil

@@ -73,6 +73,9 @@ type Scope struct {
 	// Separable means that neither a subject's row nor the order of two rows depends on the
 	// list. The result for a list is then a subsequence of that for any larger list.
 	Separable bool
+	// ComparesSpans means that the result may depend on the spans of flows. Only a condition has
+	// the rules for mixed spans, so a column with the same expression cannot replace it.
+	ComparesSpans bool
 	// Covers reports whether a subject is in the universe of Query now; nil = any may be.
 	Covers func(key string) bool
 	// Renamed returns the former keys in a list with their current keys, as they are now. Changes

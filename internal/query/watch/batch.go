@@ -41,8 +41,8 @@ type batch struct {
 	offset, limit int
 	counted       bool // a screen has counts, and a ranking none
 	filtered      bool // the last column of the query is the condition
-	// members is set for a screen with filters, which cannot be a column. It lists the subjects
-	// that count towards the universe.
+	// members is set for a screen with filters, or with another condition that cannot be a column.
+	// It lists the subjects that count towards the universe.
 	members *protocol.Screen
 
 	all       *page
@@ -72,7 +72,7 @@ func (r *runner) evaluateBatch(ctx context.Context, feeds []*followed, scope *im
 		return protocol.ErrTooLarge
 	}
 	renamed := scope.Renamed(union)
-	result, err := r.query(ctx, b.widen(scope.Query, b.former.resolve(feeds[0].plan, union, renamed, len(b.positions))), nil)
+	result, err := r.query(ctx, b.widen(scope, b.former.resolve(feeds[0].plan, union, renamed, len(b.positions))), nil)
 	if err != nil {
 		return err
 	}
@@ -117,21 +117,21 @@ func (b *batch) unite(feeds []*followed) (union []string) {
 }
 
 // widen returns a query for all rows of another list, and notes the page of the original.
-func (b *batch) widen(query protocol.Message, union []string) protocol.Message {
+func (b *batch) widen(scope *impact.Scope, union []string) protocol.Message {
 	unpage := func(offset, limit *int) {
 		b.offset, b.limit = max(*offset, 0), protocol.PageRows(*limit, len(union))
 		*offset, *limit = 0, len(union)
 	}
-	if ranking, ok := query.(*protocol.Snapshot); ok {
+	if ranking, ok := scope.Query.(*protocol.Snapshot); ok {
 		q := *ranking
 		q.Subjects = union
 		unpage(&q.Offset, &q.Limit)
 		return &q
 	}
-	q := *query.(*protocol.Screen)
+	q := *scope.Query.(*protocol.Screen)
 	*screenList(&q) = union
 	unpage(&q.Offset, &q.Limit)
-	if b.counted = true; len(q.Filters) > 0 {
+	if b.counted = true; len(q.Filters) > 0 || q.Where != "" && scope.ComparesSpans {
 		b.members = membersOf(q)
 	} else if b.filtered = q.Where != ""; b.filtered {
 		if len(q.Select) > 0 {

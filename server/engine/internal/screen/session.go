@@ -108,6 +108,9 @@ func (s *Session) CheckParams(q protocol.Screening) error { return s.compiler.Ch
 // universe.
 func (s *Session) Independent(q *protocol.Screen) bool { return s.compiler.Independent(q) }
 
+// ComparesSpans reports whether the spans of flows may affect the result of a screen.
+func (s *Session) ComparesSpans(q *protocol.Screen) bool { return s.compiler.comparesSpans(q) }
+
 // Reads returns the tables, formulas and other subjects that a request reads.
 func (s *Session) Reads(q protocol.Screening) (model.Reads, error) { return s.compiler.Reads(q) }
 

@@ -115,6 +115,17 @@ func (c *compiler) checkSpans(q *protocol.Screen, by string, p *screenProgram, n
 	return nil
 }
 
+// comparesSpans reports whether the program of a screen has flows whose spans affect its result, or
+// does not compile.
+func (c *compiler) comparesSpans(q *protocol.Screen) bool {
+	slot, found := c.root.Catalog().Find(q.Table)
+	if !found {
+		return true
+	}
+	p, err := c.programs.programFor(q, screenCatalog{c.root, slot}, &c.expressions, kindOf(q))
+	return err != nil || len(p.spans) > 0
+}
+
 // checkGroupingSpans is checkSpans for the field "by" of a request for groups.
 func checkGroupingSpans(q *protocol.Groups, g *groupingProgram, names screenCatalog) error {
 	uses, err := expr.SpanUses(names, g.items, len(g.items))
