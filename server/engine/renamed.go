@@ -30,8 +30,8 @@ func listedBy(q protocol.Query) []string {
 	return keys
 }
 
-// listedByScreen returns the keys that the caller of a screen has listed. With Only, the list of
-// the universe may be that of a saved screen, which an end user must not learn.
+// listedByScreen returns the keys that a screen lists, once its saved screen is filled in. With
+// Only, these are the caller's own keys, since an end user must not learn the list of the universe.
 func listedByScreen(q *protocol.Screen) []string {
 	switch {
 	case len(q.Only) > 0:
@@ -43,9 +43,9 @@ func listedByScreen(q *protocol.Screen) []string {
 }
 
 // withRenamed runs a screen or a request of its kind, and sets the field Renamed of each response
-// that has one.
-func (r *request) withRenamed(rt *derived.Root, run func() error) error {
-	listed := listedByScreen(r.message.(protocol.Screening).Question())
+// that has one. asked is the request with its saved screen filled in.
+func (r *request) withRenamed(rt *derived.Root, asked protocol.Screening, run func() error) error {
+	listed := listedByScreen(asked.Question())
 	if panel, ok := r.message.(*protocol.Panel); ok && len(panel.RowSubjects) > 0 && rt.HasFormerKeys() {
 		listed = slices.Concat(listed, panel.RowSubjects)
 	}

@@ -116,7 +116,11 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 		}
 		return err
 	case *protocol.ScreenResult, *protocol.Explanation, *protocol.GroupList, *protocol.PanelBatch:
-		return r.withRenamed(rt, func() error { return r.screening(rt, sc, j) })
+		asked, err := fillSaved(rt, sc, r.message.(protocol.Screening))
+		if err != nil {
+			return err
+		}
+		return r.withRenamed(rt, asked, func() error { return r.screening(rt, sc, j, asked) })
 	case *protocol.Performance:
 		return r.returns(rt, sc, j != nil)
 	case *protocol.SubjectList, *protocol.ValueList:
@@ -163,14 +167,12 @@ func (r *request) query(rt *derived.Root, sc *scratch, j *job, response *protoco
 }
 
 // screening executes a screen, or a request of its kind.
-func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
+func (r *request) screening(rt *derived.Root, sc *scratch, j *job, asked protocol.Screening) (err error) {
 	const manyColumns = 1_000 // compiling them takes tens of milliseconds
-	asked, err := fillSaved(rt, sc, r.message.(protocol.Screening))
-	if err == nil && len(asked.Question().Columns) > manyColumns {
-		err = sc.query.Lengthy()
-	}
-	if err != nil {
-		return err
+	if len(asked.Question().Columns) > manyColumns {
+		if err := sc.query.Lengthy(); err != nil {
+			return err
+		}
 	}
 	if r.screen != nil && r.screenChange.Params != "" { // they may name other subjects
 		asked = new(r.screenChange.Screen(r.screen.Query))

@@ -22,9 +22,6 @@ func (r *runner) ownPage(ctx context.Context, f *followed, query protocol.Messag
 		f.countMemo(0)
 		return nil, 0, err
 	}
-	if f.resolved != nil && len(f.subjects) == 0 { // The list is that of the saved screen, not the watcher's.
-		result.Renamed = nil
-	}
 	var p *page
 	if f.memo.Reused == nil {
 		p = f.pageOf(result)
