@@ -10,6 +10,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
+	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/data/export"
 	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
@@ -53,16 +54,21 @@ func serveExport(r *request) (response, error) {
 	scope.IDs, scope.KnownAt, r.fetched = o.IDs, o.KnownAt, &scope
 	o.AsFiled, o.PageBytes = true, r.env.options.Memory.Size()/exportShare/maxExports
 	reader := &exportReader{backend: r.backend.detach(), timeout: r.env.options.QueryTimeout, origin: r.origin(r.env.workers.Cold, connOf(r.http))}
-	return serveDownload(r, func(d *download) (uint64, error) {
+	var renamed []protocol.Renamed
+	res, err := serveDownload(r, func(d *download) (uint64, error) {
 		x, err := export.Open(r.env.base, reader, o)
 		if err != nil {
 			return 0, err
 		}
 		d.frames, d.page = x.Next, d.encoder.Begin(nil, x.Columns())
 		err = d.appendPage()
-		reader.patient = true
+		reader.patient, renamed = true, x.Renamed
 		return x.Applied, err
 	})
+	if err == nil && len(renamed) > 0 {
+		res.headers = append(res.headers, headerField{headerRenamed, render.RenamedForHeader(renamed)})
+	}
+	return res, err
 }
 
 // exportOptions reads the query parameters.

@@ -119,6 +119,7 @@ func (e *exporter) export(ctx context.Context, catalog destination.Catalog, r ex
 	if err != nil {
 		return err
 	}
+	warnOfRenamed(s.Err, "export", x.Renamed)
 	if e.catalog != "" {
 		err = os.WriteFile(e.catalog, append(tablejson.Describe(x.Columns().Table), '\n'), 0o600)
 	}

@@ -31,6 +31,12 @@ func TestAnImportUnderAFormerKeyNeedsAFlag(t *testing.T) {
 	s.ok("screen -table t -subjects KO,FUND -columns close -o csv", "\nFUND,FUND,62", `"KO" was renamed to "FUND"`)
 }
 
+func TestAnExportWarnsOfAFormerKey(t *testing.T) {
+	s := renamedStock(t)
+	s.ok("export -table t -subjects FB,KO", "\nMETA,2022-06-08", `export: warning: the subject "FB" was renamed to "META"`)
+	s.ok("export -table t -subjects META,KO", "!warning")
+}
+
 func TestAnExportKeepsFormerKeys(t *testing.T) {
 	from, to := renamedStock(t), newScript(t)
 	from.ok("subject rename -yes KO K;O")

@@ -64,6 +64,8 @@ type Export struct {
 	Subjects, Reports int
 	// Applied is the applied index of the latest answer.
 	Applied uint64
+	// Renamed has the former keys in Options.Subjects, in byte order.
+	Renamed []protocol.Renamed
 
 	reader  Reader
 	o       Options

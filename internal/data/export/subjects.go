@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -77,7 +78,10 @@ func (e *Export) replaceFormerKeys(ctx context.Context, missing map[string]bool)
 			return protocol.Errorf(protocol.CodeNotFound, "there is no subject %.80q%s", key, e.ofTopic())
 		}
 		e.o.Subjects[i] = l.Subjects[0].Key
+		e.Renamed = append(e.Renamed, protocol.Renamed{From: key, To: e.o.Subjects[i]})
 	}
+	slices.SortFunc(e.Renamed, func(a, b protocol.Renamed) int { return strings.Compare(a.From, b.From) })
+	e.Renamed = slices.Compact(e.Renamed)
 	return nil
 }
 

@@ -39,6 +39,10 @@ func TestAnEndUserFindsOnlyGrantedSubjectsByOtherNames(t *testing.T) {
 		}
 	}
 
+	if header := r.want(200, "GET export?table=quotes&subjects=s28,s01,s02,s28").Header.Get("Kamaitachi-Renamed"); header != "s01=OTHER&s28=NEW" {
+		t.Errorf("the header of an export is %q", header)
+	}
+
 	r.want(400, `POST rows {"table":"quotes","rows":[{"subject":"s28","report_date":"2024-01-02","last":1}]}`, `renamed to \"NEW\"`)
 	r.want(400, `POST subjects [{"subject":"s28"}]`, "reuse_keys")
 	r.write(`POST subjects?reuse_keys=true [{"subject":"s28"}]`)
