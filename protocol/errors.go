@@ -83,13 +83,17 @@ func (e *Error) WithMessage(message string) *Error {
 // name in the place of an indicator.
 const UnknownIndicatorInExpression = "unknown indicator"
 
+// UnknownColumnOfScreen is the Detail of the bad request that selects or filters a column that its
+// screen lacks. Like an error with ForEndUser, it may be shown to an end user.
+const UnknownColumnOfScreen = "unknown column"
+
 // Is reports whether target is an Error of the same code. An unknown indicator matches
-// ErrUnknownIndicator wherever the request names it; in an expression it also matches
-// ErrBadRequest, as every faulty expression does.
+// ErrUnknownIndicator wherever the request names it; in an expression, a filter or a selection of
+// columns it also matches ErrBadRequest, as every faulty expression does.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
-	inExpression := e.Code == CodeBadRequest && e.Detail == UnknownIndicatorInExpression
-	return ok && (t.Code == e.Code || t.Code == CodeUnknownIndicator && inExpression)
+	unknownName := e.Code == CodeBadRequest && (e.Detail == UnknownIndicatorInExpression || e.Detail == UnknownColumnOfScreen)
+	return ok && (t.Code == e.Code || t.Code == CodeUnknownIndicator && unknownName)
 }
 
 // Sentinels, one per code, for errors.Is. They carry no message of their own.

@@ -10,6 +10,9 @@ from __future__ import annotations
 
 from ._text import printable
 
+#: The names by which users know the operations that the protocol names differently.
+_CALL_NAMES = {"BACKTEST": "SCREEN_AT_DATES", "RETURNS": "BACKTEST"}
+
 
 class Error(Exception):
     """A call that failed."""
@@ -28,7 +31,7 @@ class Error(Exception):
         self.message = message
 
     def __str__(self) -> str:
-        where = " at ".join(part for part in (self.operation, self.address) if part)
+        where = " at ".join(part for part in (_CALL_NAMES.get(self.operation, self.operation), self.address) if part)
         return printable(f"{where}: {self.message}" if where else self.message)
 
 
@@ -201,8 +204,8 @@ _CLASSES = {kind.code: kind for kind in (*NodeError.__subclasses__(), UnknownInd
 
 def refusal(code: int, message: str, detail: str = "") -> NodeError:
     """Returns the error for what a node answered."""
-    in_expression = code == BadRequestError.code and detail == "unknown indicator"
-    kind = UnknownIndicatorError if in_expression else _CLASSES.get(code)
+    unknown_name = code == BadRequestError.code and detail in ("unknown indicator", "unknown column")
+    kind = UnknownIndicatorError if unknown_name else _CLASSES.get(code)
     if kind is None:
         error = NodeError(message or f"code {code}", detail)
         error.code = code

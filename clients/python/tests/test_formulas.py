@@ -70,6 +70,25 @@ class Definitions(unittest.TestCase):
         with self.assertRaisesRegex(kamaitachi.NotFoundError, "top"):
             values()
 
+    def test_an_unknown_column_has_its_own_error(self) -> None:
+        self.client.save_screen("some", table="defined", columns="a")
+        self.addCleanup(self.client.delete_screen, "some")
+        with self.assertRaisesRegex(kamaitachi.UnknownIndicatorError, "clsoe"):
+            self.client.define("q", "clsoe + 1", table="defined")
+        with self.assertRaisesRegex(kamaitachi.UnknownIndicatorError, "clsoe"):
+            self.client.save_screen("wrong", "clsoe > 1", table="defined")
+        with self.assertRaisesRegex(kamaitachi.UnknownIndicatorError, "zz"):
+            self.client.run_saved("some", select="zz")
+        with self.assertRaises(kamaitachi.BadRequestError) as caught:
+            self.client.define("q", "a +", table="defined")
+        self.assertNotIsInstance(caught.exception, kamaitachi.UnknownIndicatorError)
+
+    def test_an_error_names_the_call_that_failed(self) -> None:
+        with self.assertRaisesRegex(kamaitachi.BadRequestError, "^SCREEN_AT_DATES at "):
+            self.client.screen_at_dates("a >", ["2022", "2023"], table="defined")
+        with self.assertRaisesRegex(kamaitachi.BadRequestError, "^BACKTEST at "):
+            self.client.backtest("a >", ["2022", "2023"], price="a", table="defined")
+
     def test_the_async_client_does_the_same(self):
         async def run():
             async with AsyncClient(filings().native) as client:

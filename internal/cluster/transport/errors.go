@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -119,8 +120,11 @@ func (e *Error) Error() string {
 	if e.Addr != "" {
 		at = " at " + e.Addr
 	}
-	return e.Op.String() + at + ": " + e.Stage.String() + ": " + e.Err.Error()
+	return cmp.Or(callNames[e.Op], e.Op.String()) + at + ": " + e.Stage.String() + ": " + e.Err.Error()
 }
+
+// callNames has the names by which users know the operations that the protocol names differently.
+var callNames = map[protocol.Op]string{protocol.OpBacktest: "SCREEN_AT_DATES", protocol.OpReturns: "BACKTEST"}
 
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }

@@ -46,7 +46,7 @@ func (u *User) Redact(err error) error {
 		known = protocol.ErrDeadline
 	case !ok: // nil, or an internal error, which no client is shown
 		return err
-	case known.Detail == protocol.ForEndUser:
+	case known.Detail == protocol.ForEndUser, known.Detail == protocol.UnknownColumnOfScreen:
 		return known
 	}
 	message, ok := errorMessages[known.Code]

@@ -137,7 +137,7 @@ func (c *Catalog) compileFormula(slot, column int, users []*Formula) *Formula {
 	switch {
 	case f.Err != nil: // a cycle, or the error of a formula that it uses
 	case err != nil:
-		f.Err = validate.BadRequest("formula %s: %v", f.name, err)
+		f.Err = ExpressionError("formula "+f.name, err)
 	default:
 		f.Formula = compiled
 		f.spans, f.mistake = compiled.SpanUses()
@@ -333,4 +333,14 @@ func (r *Root) universeOf(f *Formula) (subjects int) {
 		subjects = max(subjects, n)
 	}
 	return min(subjects, len(r.all))
+}
+
+// ExpressionError returns the bad request for a faulty expression at some place of a request. Its
+// detail tells clients whether the fault is an unknown indicator.
+func ExpressionError(place string, err error) error {
+	rejection := protocol.Errorf(protocol.CodeBadRequest, "%s: %v", place, err)
+	if errors.Is(err, expr.ErrIndicator) {
+		rejection.Detail = protocol.UnknownIndicatorInExpression
+	}
+	return rejection
 }

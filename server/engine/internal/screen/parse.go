@@ -256,13 +256,7 @@ func nameOfColumn(c *protocol.ScreenColumn) string { return fmt.Sprintf("column 
 
 // expressionError returns a bad-request error that prefixes err with the place of its expression in
 // the request, such as "where" or "sort key 1".
-func expressionError(place string, err error) error {
-	rejection := protocol.Errorf(protocol.CodeBadRequest, "%s: %v", place, err)
-	if errors.Is(err, expr.ErrIndicator) {
-		rejection.Detail = protocol.UnknownIndicatorInExpression
-	}
-	return rejection
-}
+func expressionError(place string, err error) error { return model.ExpressionError(place, err) }
 
 // parseTopPer validates top_per and returns the key that it groups by, or nil if top_per is not
 // given.

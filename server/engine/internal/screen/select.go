@@ -39,7 +39,9 @@ func findColumn(q *protocol.Screen, field, name string) (expr.ColumnRef, error) 
 		names[i] = columnName(&q.Columns[i])
 	}
 	hint := suggest.Hint(name, slices.Values(names))
-	return expr.ColumnRef{}, publicError("%s: %.80q is not a column of the screen%s", field, name, hint)
+	rejection := protocol.Errorf(protocol.CodeBadRequest, "%s: %.80q is not a column of the screen%s", field, name, hint)
+	rejection.Detail = protocol.UnknownColumnOfScreen
+	return expr.ColumnRef{}, rejection
 }
 
 // selectColumns applies the field "select" to e.shows, which holds one item for each column. It
