@@ -198,7 +198,7 @@ const AllSubjectFields = FieldName | FieldStatus | FieldListingDate | FieldCateg
 // SubjectUpdate creates a subject or changes the attributes named in Set; the others stay as they
 // are (or get the defaults of NewSubject). FieldTopics changes the topics as TopicMode says.
 // FieldTags replaces the tags of each kind that Tags mentions and leaves other kinds alone; a tag
-// with an empty Text removes its kind.
+// with an empty Text removes its kind. Former keys are the exception: see AddsFormerKeys.
 type SubjectUpdate struct {
 	Subject `wire:",inline"`
 	Set     SubjectField `wire:"set,at=1"`

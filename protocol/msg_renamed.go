@@ -41,6 +41,20 @@ func ListFormerHolders(key string) *ListSubjects {
 	return &ListSubjects{Tags: []Tag{{Kind: FormerKeyTag, Text: tagkind.TextOfKey(key)}}, Limit: 2}
 }
 
+// AddsFormerKeys reports whether the update writes former keys and keeps the stored ones. An
+// undated update does so unless it also has the tag FormerKeyTag with an empty text.
+func (s *SubjectUpdate) AddsFormerKeys() bool {
+	return s.Set&FieldTags != 0 && !s.Effective.Given && !slices.Contains(s.Tags, Tag{Kind: FormerKeyTag}) &&
+		slices.ContainsFunc(s.Tags, func(tag Tag) bool { return tag.Kind == FormerKeyTag })
+}
+
+// ReplaceFormerKeys makes the former keys of the update, if it has any, the subject's whole list.
+func (s *SubjectUpdate) ReplaceFormerKeys() {
+	if s.AddsFormerKeys() {
+		s.Tags = append(slices.Clip(s.Tags), Tag{Kind: FormerKeyTag})
+	}
+}
+
 // FormerKeyWrite is the Detail of the bad request with which a node rejects a write under a former
 // key. A FeedWrite is never rejected for this reason: it takes the key for a new subject.
 const FormerKeyWrite = "former key"

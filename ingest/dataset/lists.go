@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
@@ -13,10 +14,9 @@ const none = ";"
 
 // clearLists lets the topics and tags end that the row says there are none of.
 func (a *assembler) clearLists() {
-	if !a.update.Effective.Given {
-		return
-	}
-	if a.noTopics {
+	if !a.update.Effective.Given { // Former keys have no dates, so only such a row can clear them.
+		a.noTags = slices.DeleteFunc(a.noTags, func(tag protocol.Tag) bool { return tag.Kind != tagkind.FormerKey })
+	} else if a.noTopics {
 		a.update.Set |= protocol.FieldTopics
 	}
 	if len(a.noTags) > 0 && len(a.update.Tags)+len(a.noTags) <= protocol.MaxTags {

@@ -43,7 +43,7 @@ func (r *replacedTags) add(u *protocol.SubjectUpdate) {
 	}
 	place, tags := subjectDay{u.Key, dayOf(u.Effective)}, slices.Clip(u.Tags)
 	for _, tag := range r.tags[place] {
-		if !hasKind(u.Tags, tag.Kind) {
+		if !hasKind(u.Tags, tag.Kind) || tag.Kind == protocol.FormerKeyTag && u.AddsFormerKeys() && !slices.Contains(u.Tags, tag) {
 			tags = append(tags, tag)
 		} else if tag.Text != "" && !slices.Contains(u.Tags, tag) {
 			r.inFile[u.Key] = tag.Text

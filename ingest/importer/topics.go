@@ -12,7 +12,8 @@ import (
 type topicRules struct {
 	// constant are the topics of the mapping. They say nothing about a subject's other topics.
 	constant []string
-	// replace makes the topics of undated rows the subject's whole list.
+	// replace makes the topics of undated rows the subject's whole list, and likewise their former
+	// keys.
 	replace bool
 	// lists are the whole lists that the rows so far have given, by subject and day.
 	lists map[string]map[int64][]string
@@ -32,6 +33,9 @@ func dayOf(effective protocol.Instant) int64 {
 // apply sets the mode of a row's update, and completes a whole list. It keeps the update's strings.
 // With a nil receiver, each row replaces the topics.
 func (t *topicRules) apply(u *protocol.SubjectUpdate) {
+	if t != nil && t.replace {
+		u.ReplaceFormerKeys()
+	}
 	if t == nil || u.Set&protocol.FieldTopics == 0 {
 		return
 	}

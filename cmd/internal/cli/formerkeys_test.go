@@ -37,6 +37,29 @@ func TestAnExportWarnsOfAFormerKey(t *testing.T) {
 	s.ok("export -table t -subjects META,KO", "!warning")
 }
 
+func TestAnImportAddsFormerKeys(t *testing.T) {
+	const header, list = "subject,tag.alias.former_key\n", "query subjects -o csv -q META"
+	s := renamedStock(t)
+	id := s.printed(s.typed(header+"META,OLD1\nMETA,OLD2\n", 0, "kamaitachi import -"), `-undo (\w+)`)
+	s.ok(list, "=FB", "=OLD1", "=OLD2")
+	s.ok("import -yes -undo " + id)
+	s.ok(list, "=FB", "!OLD")
+
+	for _, flags := range []string{"-replace", "-mirror -yes"} {
+		s.pipe(header+"META,OLD1\nMETA,OLD3\n", 0, "import -", "!replace each other")
+		s.ok("import " + flags + " " + tempFile(t, "keys.csv", header+"META,OLD2\n"))
+		s.ok(list, "=OLD2", "!=FB", "!=OLD1")
+	}
+	s.pipe(header+"META,;\n", 0, "import -")
+	s.ok(list, "META", "!former_key")
+}
+
+func TestARenameToATakenKeyNamesItsRemedies(t *testing.T) {
+	s := renamedStock(t)
+	s.pipe("", 1, "subject rename -yes META KO", "rename it first", "(-join)")
+	s.pipe("", 1, "subject rename -yes META META", "already has that key", "!join")
+}
+
 func TestAnExportKeepsFormerKeys(t *testing.T) {
 	from, to := renamedStock(t), newScript(t)
 	from.ok("subject rename -yes KO K;O")

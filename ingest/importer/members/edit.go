@@ -45,6 +45,7 @@ func stepOf(key string, from, to version) step {
 	case !to.Effective.Given:
 		u.Set = protocol.FieldTopics | protocol.FieldTags
 		u.Tags = append(slices.Compact(dropped), u.Tags...)
+		u.ReplaceFormerKeys()
 	case to.Set == 0:
 		s.growth = -1
 	case from.Set == 0:

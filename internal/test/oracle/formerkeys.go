@@ -36,6 +36,15 @@ func withFormerKeys(s *protocol.Subject, keys []string, except string) *protocol
 	return &next
 }
 
+// withStoredFormerKeys returns the tags of an update and the former keys of its subject, unless the
+// update clears them with an empty text or the write is not strict.
+func (m *Model) withStoredFormerKeys(update []protocol.Tag, s *protocol.Subject) []protocol.Tag {
+	if !m.strict || slices.Contains(update, protocol.Tag{Kind: FormerKind}) {
+		return update
+	}
+	return slices.Concat(update, slices.DeleteFunc(slices.Clone(s.Tags), func(tag protocol.Tag) bool { return tag.Kind != FormerKind }))
+}
+
 // holdersOf returns the keys of the subjects that have a key among their former keys.
 func holdersOf(subjects map[string]*protocol.Subject, key string) (holders []string) {
 	for _, holder := range slices.Sorted(maps.Keys(subjects)) {

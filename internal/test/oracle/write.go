@@ -291,6 +291,7 @@ func (m *Model) putSubjects(index uint64, p *protocol.PutSubjects, now int64) er
 			days[s.Key] = putDated(days[s.Key], u)
 			own.Set &^= protocol.DatedFields // the others have no versions
 		}
+		own.Tags = m.withStoredFormerKeys(own.Tags, &s)
 		updateSubject(&s, &own)
 		c.badIf(len(s.Topics) > protocol.MaxTopics, "more than %d topics of %q", protocol.MaxTopics, u.Key)
 		c.badIf(len(s.Tags) > protocol.MaxTags, "more than %d tags of %q", protocol.MaxTags, u.Key)

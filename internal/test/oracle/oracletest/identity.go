@@ -72,6 +72,9 @@ func (s *session) identityWrites(t *rapid.T) []*protocol.Write {
 		w.Feed.Put.Table, w.Feed.Put.IDs, w.Feed.Put.Import, w.Feed.Put.Undoable = "1", nil, id, true
 	case "tag":
 		tags := []protocol.Tag{{Kind: oracle.FormerKind, Text: pick(t, "former key", []string{"", "a", "b", "c,d"})}}
+		if seldom(t, "replace") {
+			tags = append(tags, protocol.Tag{Kind: oracle.FormerKind})
+		}
 		w.Subjects = &protocol.PutSubjects{Import: id,
 			Subjects: []protocol.SubjectUpdate{{Subject: protocol.Subject{Key: current(0), Tags: tags}, Set: protocol.FieldTags}}}
 	case "delete":

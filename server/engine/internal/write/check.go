@@ -30,7 +30,7 @@ func Check(rt *model.Root, w *protocol.Write) error {
 		_, err := checkDelete(rt.Catalog(), w.Delete)
 		return err
 	case w.Subjects != nil:
-		return checkSubjects(rt, w.Subjects)
+		return checkSubjects(rt, w.Subjects, w.Strict())
 	case w.Tables != nil:
 		grown, err := GrowCatalog(rt.Catalog(), w.Tables, rt.Applied()+1)
 		if err != nil {
@@ -163,7 +163,7 @@ func checkKeys(keys []string) error {
 	return nil
 }
 
-func checkSubjects(rt *model.Root, p *protocol.PutSubjects) error {
+func checkSubjects(rt *model.Root, p *protocol.PutSubjects, strict bool) error {
 	if len(p.Subjects) > protocol.MaxWriteRows {
 		return validate.BadRequest("%d subjects in one write, at most %d are allowed", len(p.Subjects), protocol.MaxWriteRows)
 	}
@@ -181,7 +181,7 @@ func checkSubjects(rt *model.Root, p *protocol.PutSubjects) error {
 	if err := checkVersions(rt, p); err != nil {
 		return err
 	}
-	return checkTags(rt, p)
+	return checkTags(rt, p, strict)
 }
 
 func checkUpdate(u *protocol.SubjectUpdate) error {

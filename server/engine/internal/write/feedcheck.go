@@ -25,7 +25,8 @@ func checkFeed(rt *model.Root, w *protocol.FeedWrite) (plan putPlan, err error) 
 			return plan, err
 		}
 	}
-	if err := checkSubjects(rt, &protocol.PutSubjects{Subjects: w.Subjects}); err != nil || !changesReports(w) {
+	// The stricter limit on former keys is checked when the subjects are applied.
+	if err := checkSubjects(rt, &protocol.PutSubjects{Subjects: w.Subjects}, false); err != nil || !changesReports(w) {
 		return plan, err
 	}
 	if plan, err = checkPut(rt.Catalog(), &w.Put); err != nil {

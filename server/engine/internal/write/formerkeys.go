@@ -90,6 +90,15 @@ func withFormerKeys(tags []protocol.Tag, keys []string) []protocol.Tag {
 	return model.ReplaceKinds(tags, update)
 }
 
+// applyUpdate returns the initial attributes of a subject after an update. A strict write adds to
+// the former keys, because most of them come from renames that the writer does not know of.
+func applyUpdate(s protocol.Subject, u protocol.SubjectUpdate, strict bool) protocol.Subject {
+	if strict && u.AddsFormerKeys() {
+		u.Tags = slices.Concat(u.Tags, tagsOf(s.Tags, tagkind.FormerKey))
+	}
+	return model.ApplyUpdate(s, &u)
+}
+
 // withoutKey returns a copy of a list of keys that lacks one of them.
 func withoutKey(keys []string, key string) []string {
 	return slices.DeleteFunc(slices.Clone(keys), func(other string) bool { return other == key })

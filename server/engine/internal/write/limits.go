@@ -27,7 +27,7 @@ func checkAttributeLimits(s *protocol.Subject, versions []protocol.SubjectVersio
 
 // checkTags rejects a write after which a subject would have too many tags: those of other kinds
 // add up over several updates.
-func checkTags(rt *model.Root, p *protocol.PutSubjects) error {
+func checkTags(rt *model.Root, p *protocol.PutSubjects, strict bool) error {
 	bounds := map[string]int{}
 	for i := range p.Subjects {
 		u := &p.Subjects[i]
@@ -63,7 +63,7 @@ func checkTags(rt *model.Root, p *protocol.PutSubjects) error {
 		if u.Effective.Given {
 			versions = withUpdate(versions, *u, p.DatedFields())
 		} else {
-			s = model.ApplyUpdate(s, u)
+			s = applyUpdate(s, *u, strict)
 		}
 		if err := checkAttributeLimits(&s, versions); err != nil {
 			return err

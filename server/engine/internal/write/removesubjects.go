@@ -96,8 +96,12 @@ func checkRename(rt *model.Root, r *protocol.Rename) error {
 	if r.Join {
 		return checkJoinKeys(rt, r)
 	}
+	if r.From == r.To {
+		return validate.BadRequest("subject %q already has that key", r.To)
+	}
 	if _, ok := rt.Find(r.To); ok {
-		return validate.BadRequest("subject %q already exists; to merge the two subjects, set the option join (-join)", r.To)
+		return validate.BadRequest("subject %q already exists; if it is another company, rename it first; "+
+			"if both are the same company, merge them with the option join (-join), which cannot be undone", r.To)
 	}
 	return nil
 }

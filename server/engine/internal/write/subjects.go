@@ -46,7 +46,7 @@ func (d *draft) putSubjects(p *protocol.PutSubjects) error {
 		d.renumber(epoch)
 		return nil
 	}
-	if err := checkSubjects(d.next, p); err != nil {
+	if err := checkSubjects(d.next, p, d.strict); err != nil {
 		return err
 	}
 	notes := d.importerOf(p.Import, noTable, p.Source, true, d.w.time)
@@ -67,7 +67,7 @@ func (d *draft) putSubjects(p *protocol.PutSubjects) error {
 			versions = withUpdate(versions, u, p.DatedFields())
 			u.Set &^= p.DatedFields() // the rest has no versions
 		}
-		s := model.ApplyUpdate(*base, &u)
+		s := applyUpdate(*base, u, d.strict)
 		notes.keepAttributes(before, store.Attributes{Subject: s, Versions: versions}, u.Effective)
 		switch {
 		case !ok:
