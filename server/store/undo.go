@@ -85,6 +85,11 @@ func (s *Store) EachUndo(id protocol.ImportID, fn func(table uint32, subject str
 	return s.eachUndo(appendUndoPrefix(nil, id), fn)
 }
 
+// EachSubjectUndo is EachUndo for the records of UndoOfSubjects.
+func (s *Store) EachSubjectUndo(id protocol.ImportID, fn func(table uint32, subject string, r UndoRecord)) error {
+	return s.eachUndo(binary.BigEndian.AppendUint32(appendUndoPrefix(nil, id), UndoOfSubjects), fn)
+}
+
 func (s *Store) eachUndo(prefix []byte, fn func(table uint32, subject string, r UndoRecord)) error {
 	return s.each(prefix, behind(prefix), func(key, value []byte) error {
 		table, subject, sequence, err := parseUndoKey(key)

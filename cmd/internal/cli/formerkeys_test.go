@@ -54,6 +54,36 @@ func TestAnImportAddsFormerKeys(t *testing.T) {
 	s.ok(list, "META", "!former_key")
 }
 
+func TestAKeyThatADefinitionNamesCannotBeReused(t *testing.T) {
+	s := renamedStock(t)
+	reuse := "import -table t -reuse-keys FB " + tempFile(t, "new.csv", "subject,report_date,close\nFB,2022-06-09,40\n")
+	s.ok(`catalog define -table t relative=close/of("FB",close) other=of("KO",if(name="FB",1,close))`)
+	s.ok("catalog save listed -table t -subjects FB,KO -columns close")
+	s.ok(`catalog save reading close>of("FB",close) -table t`)
+	for _, line := range []string{reuse, "subject rename -yes -reuse-keys KO FB"} {
+		s.pipe("", 1, line, `with "META" in: formula t.relative, saved screen "listed", saved screen "reading"`)
+	}
+	s.ok("subject rename -yes -reuse-keys META FB")
+	s.ok("subject rename -yes FB META")
+
+	s.ok(`catalog define -table t relative=close/of("META",close)`)
+	s.ok("catalog save listed -table t -subjects META,KO -columns close")
+	s.ok(`catalog save reading close>of("META",close) -table t`)
+	s.ok(reuse)
+}
+
+func TestAnImportThatReusedAKeyIsUndoneInsteadOfDeleted(t *testing.T) {
+	s := renamedStock(t)
+	load := func(row string) string {
+		return s.printed(s.typed("subject,report_date,close\n"+row, 0, "kamaitachi import - -table t -reuse-keys FB"), `-undo (\w+)`)
+	}
+	s.ok("delete -yes -import "+load("NEW,2022-06-09,1\n"), "deleted 1 reports")
+	id := load("FB,2022-06-09,40\n")
+	s.pipe("", 1, "delete -yes -import "+id, "import -undo "+id, "!would delete")
+	s.ok("import -yes -undo " + id)
+	s.ok("screen -table t -subjects FB -columns close -o csv", "\nMETA,META,196")
+}
+
 func TestARenameToATakenKeyNamesItsRemedies(t *testing.T) {
 	s := renamedStock(t)
 	s.pipe("", 1, "subject rename -yes META KO", "rename it first", "(-join)")

@@ -147,11 +147,58 @@ func (m *Model) UnderCurrentKeys(w *protocol.Write) error {
 		}
 	}
 	var c check
+	c.reusedKeys(m, w)
 	for _, key := range keys {
 		deletesCurrent := (w.Delete != nil || w.Remove != nil) && slices.Contains(keys, m.CurrentKey(key))
 		c.badIf(m.CurrentKey(key) != key && !deletesCurrent, "%q is a former key", key)
 	}
 	return c.err()
+}
+
+// reusedKeys rejects a write that reuses a former key which a formula or a saved screen names. It
+// knows the lists of screens, and the calls of of that begin with a text.
+func (c *check) reusedKeys(m *Model, w *protocol.Write) {
+	var keys []string
+	if w.Subjects != nil && w.Subjects.ReuseKeys {
+		for _, u := range w.Subjects.Subjects {
+			keys = append(keys, u.Key)
+		}
+	}
+	if r := w.Rename; r != nil && r.ReuseKeys && !r.Fence.Given() && m.CurrentKey(r.To) != r.From {
+		keys = append(keys, r.To)
+	}
+	var listed, texts []string
+	for _, t := range m.tables {
+		for _, f := range t.Formulas {
+			texts = append(texts, f.Expression)
+		}
+		for _, s := range t.Screens {
+			listed = slices.Concat(listed, s.Screen.Subjects, s.Screen.Only, []string{s.Screen.Selection.Subject})
+			texts = append(texts, protocol.Expressions(&s.Screen)...)
+		}
+	}
+	for _, key := range keys {
+		reads := func(text string) bool { return strings.Contains(text, `of("`+key+`"`) }
+		named := slices.Contains(listed, key) || slices.ContainsFunc(texts, reads)
+		c.badIf(named && m.CurrentKey(key) != key, "a definition names %q", key)
+	}
+}
+
+// tookFormerKey reports whether an import has created a subject under a key that it took from the
+// former keys of another subject.
+func (i *imported) tookFormerKey() bool {
+	for _, s := range i.steps {
+		if s.was == nil || s.is == nil {
+			continue
+		}
+		for _, key := range formerKeysOf(&s.was.Subject) {
+			creates := func(other step) bool { return other.id == subjectIdentity(key) && other.was == nil }
+			if !slices.Contains(formerKeysOf(&s.is.Subject), key) && slices.ContainsFunc(i.steps, creates) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // freeKey takes a key from the former keys of some subjects, if the write is strict. It returns the

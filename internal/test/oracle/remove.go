@@ -83,6 +83,8 @@ func (c *check) removal(m *Model, r *protocol.Remove) (t *protocol.Table) {
 		c.unknown(protocol.CodeNotFound, "import", r.Import.String())
 	}
 	c.badIf(r.Undo && r.Kind != protocol.RemoveImport, "undo")
+	tookKey := slices.ContainsFunc(m.imports, func(o *imported) bool { return o.ID == r.Import && o.tookFormerKey() })
+	c.badIf(m.strict && !r.Undo && tookKey, "the import has reused a former key")
 	c.badIf(r.Undo && slices.ContainsFunc(m.imports, func(o *imported) bool { return o.ID == r.Import && o.Undo != protocol.UndoAvailable }),
 		"import %s cannot be undone", r.Import)
 	c.badIf(subjects && len(r.Subjects) == 0, "no subjects")

@@ -10,8 +10,8 @@ import (
 )
 
 // The former keys of a subject are tags, so they are stored, exported and undone like other tags.
-// The rules of this file apply only to strict writes. They depend only on the subjects, so all
-// shards agree on them.
+// The rules of this file apply only to strict writes. They depend only on the subjects and the
+// catalog, so all shards agree on them.
 
 // The remedies of a write under a former key.
 const (
@@ -31,9 +31,9 @@ func checkFormerKeys(rt *model.Root, w *protocol.Write) error {
 				return err
 			}
 		}
-	case w.Subjects != nil && !w.Subjects.ReuseKeys:
+	case w.Subjects != nil:
 		for i := range w.Subjects.Subjects {
-			if err := checkCurrent(rt, reuseBySubjects, w.Subjects.Subjects[i].Key); err != nil {
+			if err := checkNewKey(rt, w.Subjects.ReuseKeys, reuseBySubjects, w.Subjects.Subjects[i].Key); err != nil {
 				return err
 			}
 		}
@@ -54,10 +54,18 @@ func checkRenamedKeys(rt *model.Root, r *protocol.Rename) error {
 	if r.Join {
 		return checkCurrent(rt, "", r.To)
 	}
-	if holder, _ := rt.CurrentKey(r.To); holder == r.From || r.ReuseKeys || r.Fence.Given() {
+	if holder, _ := rt.CurrentKey(r.To); holder == r.From || r.Fence.Given() {
 		return nil
 	}
-	return checkCurrent(rt, reuseByRename, r.To)
+	return checkNewKey(rt, r.ReuseKeys, reuseByRename, r.To)
+}
+
+// checkNewKey checks a key that a write may give to a subject.
+func checkNewKey(rt *model.Root, reuse bool, remedy, key string) error {
+	if reuse {
+		return checkReusable(rt, key)
+	}
+	return checkCurrent(rt, remedy, key)
 }
 
 // checkDeletedKeys rejects a delete that lists a subject only by a former key.

@@ -219,10 +219,16 @@ func (d *draft) joinJournals(m *protocol.Import, table uint32, from, to string, 
 }
 
 // readJournals returns all journals of an import, as the draft has them.
-func (d *draft) readJournals(id protocol.ImportID) (all map[place][]store.UndoRecord, err error) {
+func (d *draft) readJournals(id protocol.ImportID) (map[place][]store.UndoRecord, error) {
+	return d.readJournalsWith(id, d.w.store.EachUndo)
+}
+
+// readJournalsWith is readJournals with only those stored records that a function lists.
+func (d *draft) readJournalsWith(id protocol.ImportID,
+	each func(protocol.ImportID, func(uint32, string, store.UndoRecord)) error) (all map[place][]store.UndoRecord, err error) {
 	all = map[place][]store.UndoRecord{}
 	if !d.freshImports[id] {
-		err = d.w.store.EachUndo(id, func(table uint32, subject string, r store.UndoRecord) {
+		err = each(id, func(table uint32, subject string, r store.UndoRecord) {
 			at := place{id, table, subject}
 			if j := d.journals[at]; (j == nil || j.obsolete == nil) && !d.cleared[table] {
 				all[at] = append(all[at], r)

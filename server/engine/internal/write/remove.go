@@ -129,9 +129,12 @@ func (d *draft) remove(r *protocol.Remove, done *protocol.Removed) error {
 	case protocol.RemoveImport:
 		if r.Undo {
 			err = d.undoImport(r.Import, done)
-		} else {
-			err = d.removeImport(r.Import, done)
+			break
 		}
+		if err := d.checkNoKeyTaken(r.Import); err != nil {
+			return err
+		}
+		err = d.removeImport(r.Import, done)
 	case protocol.RemoveExpired:
 		return d.removeExpired(p.slot, r, done)
 	}
