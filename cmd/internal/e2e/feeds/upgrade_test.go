@@ -159,7 +159,7 @@ func (w *world) through(addr string) *world {
 
 func rankingScreen() *protocol.Screen {
 	return &protocol.Screen{Table: "fin", Sort: []protocol.ScreenKey{{Of: "v"}}, Limit: len(subjects),
-		Columns: []protocol.ScreenColumn{{As: "place", Of: "rank(v)"}, {Of: "v"}, {As: "recent", Of: "sum(v, 1y, 1)"}}}
+		Columns: []protocol.ScreenColumn{{As: "place", Of: "rank(v)"}, {Of: "v"}, {As: "recent", Of: "sum(v, 4q, 1)"}}}
 }
 
 func pageText(r *protocol.ScreenResult) (text string) {
