@@ -1,6 +1,7 @@
 // Running a query, and keeping its result.
 import { useEffect, useRef, useState } from "preact/hooks"
 import { get } from "./api.js"
+import { useRetry } from "./hooks.ts"
 import { requestOf, rowsOf, toHash } from "./query.js"
 import type { Answer, Query } from "./types.ts"
 
@@ -14,11 +15,13 @@ function baseline(last: Answer | null, q: Query): Answer["before"] {
 }
 
 // useAnswer returns the latest result, and the function that runs a complete query in place of the one in progress.
+// A query that fails in an outage is repeated until the outage is over.
 export function useAnswer() {
   const [answer, setAnswer] = useState<Answer | null>(null)
-  const running = useRef<AbortController | null>(null)
+  const running = useRef<AbortController | null>(null), asked = useRef<Query | null>(null)
   useEffect(() => () => running.current?.abort(), [])
   const run = async (q: Query) => {
+    asked.current = q
     running.current?.abort()
     const { signal } = running.current = new AbortController()
     try {
@@ -30,5 +33,6 @@ export function useAnswer() {
       if (!signal.aborted) setAnswer({ q, rows: [], error: error as Error })
     }
   }
+  useRetry(answer?.error, () => run(asked.current!))
   return { answer, run }
 }

@@ -28,5 +28,14 @@ export async function ask(path, { body, accept, signal } = {}) {
   return client().request("/" + path, { body: body && withUsedParams(body), signal, headers: accept ? { Accept: accept } : {} })
 }
 
-// get returns the answer to a request as an object.
-export const get = async (path, options) => (await ask(path, options)).json()
+// get returns the answer to a request as an object. A response that breaks off counts as a lost connection.
+export async function get(path, options) {
+  const response = await ask(path, options)
+  return response.json().catch(cause => {
+    options?.signal?.throwIfAborted()
+    throw new KamaitachiError({ status: 0, detail: cause.message }, { cause })
+  })
+}
+
+// isOutage reports whether a request has failed for a reason that passes, such as a restart of the server.
+export const isOutage = error => error instanceof KamaitachiError && error.transient

@@ -1,5 +1,6 @@
 // Hooks that several pages use.
-import { useEffect, useState } from "preact/hooks"
+import { useEffect, useRef, useState } from "preact/hooks"
+import { isOutage } from "./api.js"
 
 interface Loaded<T> {
   value?: T
@@ -7,8 +8,37 @@ interface Loaded<T> {
   busy: boolean
 }
 
+// useVisible reports whether the tab is in sight.
+export function useVisible() {
+  const [visible, setVisible] = useState(!document.hidden)
+  useEffect(() => {
+    const changed = () => setVisible(!document.hidden)
+    document.addEventListener("visibilitychange", changed)
+    return () => document.removeEventListener("visibilitychange", changed)
+  }, [])
+  return visible
+}
+
+// The wait before a retry doubles from the first of these numbers of milliseconds to the second.
+const firstRetryWait = 1000, maxRetryWait = 8000
+
+// useRetry calls retry some time after each error that an outage has caused. A hidden tab waits until it is visible.
+export function useRetry(error: Error | null | undefined, retry: () => void) {
+  const wait = useRef(firstRetryWait), latest = useRef(retry), visible = useVisible()
+  latest.current = retry
+  useEffect(() => {
+    if (!error) wait.current = firstRetryWait
+    if (!isOutage(error) || !visible) return
+    const timer = setTimeout(() => {
+      wait.current = Math.min(2 * wait.current, maxRetryWait)
+      latest.current()
+    }, wait.current)
+    return () => clearTimeout(timer)
+  }, [error, visible])
+}
+
 // useLoaded calls load whenever one of deps changes, after delay milliseconds, and aborts the previous
-// call. The last value stays while the next one loads. reload calls it again.
+// call. The last value stays while the next one loads. reload calls it again, as does an outage until it is over.
 export function useLoaded<T>(load: (signal: AbortSignal) => Promise<T>, deps: unknown[], delay = 0) {
   const [state, setState] = useState<Loaded<T>>({ busy: true })
   const [round, setRound] = useState(0)
@@ -22,7 +52,9 @@ export function useLoaded<T>(load: (signal: AbortSignal) => Promise<T>, deps: un
       abort.abort()
     }
   }, [...deps, round])
-  return { ...state, reload: () => setRound(n => n + 1) }
+  const reload = () => setRound(n => n + 1)
+  useRetry(state.error, reload)
+  return { ...state, reload }
 }
 
 // usePolled is useLoaded, repeated some milliseconds after each response while the tab is visible.

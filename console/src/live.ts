@@ -2,6 +2,7 @@
 import type { Schemas, Staleness } from "kamaitachi"
 import { useEffect, useState } from "preact/hooks"
 import { client, get } from "./api.js"
+import { useVisible } from "./hooks.ts"
 import { rowsOf, screenOf, toHash } from "./query.js"
 import type { Answer, Notice, Query, Row } from "./types.ts"
 
@@ -41,16 +42,6 @@ async function follow(queries: Query[], signal: AbortSignal, show: (answers: Ans
 export function liveNotices(notices: Notice[] = [], stale?: Staleness): Notice[] {
   const lasting = notices.filter(({ code }) => !["feed_stopped", "data_late", "node_behind"].includes(code))
   return stale ? [{ ...stale, count: 0 }, ...lasting] : lasting
-}
-
-function useVisible() {
-  const [visible, setVisible] = useState(!document.hidden)
-  useEffect(() => {
-    const changed = () => setVisible(!document.hidden)
-    document.addEventListener("visibilitychange", changed)
-    return () => document.removeEventListener("visibilitychange", changed)
-  }, [])
-  return visible
 }
 
 export interface Live {
