@@ -63,7 +63,20 @@ func (h headline) ratios(run *compare.Report) (*compare.ContestResult, []*compar
 	if slices.ContainsFunc(ratios, func(l *compare.LineResult) bool { return l.Metric != "CPU" }) {
 		return nil, nil, fmt.Errorf("the table of speed compares CPU time, but %s has another metric", b.ID)
 	}
+	for i, l := range ratios {
+		ratios[i] = asQuotient(b, l)
+	}
 	return b, ratios, nil
+}
+
+// asQuotient returns a ratio as a reader of the table of speed would compute it, from the two times
+// in its row. The sides are about equal if those differ by less than the factor clearLoss.
+func asQuotient(b *compare.ContestResult, l *compare.LineResult) *compare.LineResult {
+	shown := func(label string) float64 { return benchfmt.Round(side(b, label).ServerCPU.Median) }
+	row, quotient := *l, shown(subject)/shown(l.Peer)
+	row.AtMost = true
+	row.Figure.Median, row.Figure.Min, row.Figure.Max = quotient, quotient/clearLoss, quotient*clearLoss
+	return &row
 }
 
 // headlineTable returns the table of speed. It compares CPU time, because a node has more callers

@@ -91,6 +91,7 @@ func pageSections(run *compare.Report, losses []comparison) (map[string]docsecti
 	for _, lang := range []language{english, chinese} {
 		pages["README"+fileSuffixes[lang]+".md"] = docsection.Sections{
 			"headlines": check(headlineTable(run, lang)) + lossSentence(losses, lang),
+			"ranking":   check(rankingSentence(run.Contests, lang)),
 			"scenarios": check(scenarioTable(run.Contests, lang)),
 		}
 	}

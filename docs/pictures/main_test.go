@@ -138,8 +138,9 @@ func setAdvantage(t *testing.T, run *compare.Report, id string, advantage float6
 
 func TestAHeadlineShowsEachLossWithItsSize(t *testing.T) {
 	run := load(t, os.DirFS("../.."))
-	b, _ := setAdvantage(t, run, "app-past/polars", 2)
-	setAdvantage(t, run, "app-past/numpy", 0.25)
+	// The medians of the rounds differ from the quotients of the times, which a row must show.
+	b, _ := setAdvantage(t, run, "app-past/polars", 3)
+	setAdvantage(t, run, "app-past/numpy", 1)
 	for label, microseconds := range map[string]float64{subject: 1_000, "polars": 2_000, "NumPy": 250} {
 		side(b, label).ServerCPU.Median = microseconds
 	}

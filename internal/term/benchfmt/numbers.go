@@ -30,9 +30,10 @@ func Number(v float64) string {
 }
 
 // Rounded formats a number with three significant digits: 5.20, 212,000.
-func Rounded(v float64) string { return Number(round(v)) }
+func Rounded(v float64) string { return Number(Round(v)) }
 
-func round(v float64) float64 {
+// Round returns the number that Rounded shows.
+func Round(v float64) float64 {
 	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'g', significant, 64), 64) // the syntax is valid
 	return rounded
 }
@@ -53,7 +54,7 @@ func Millis(v float64) string { return Micros(1e3 * v) }
 
 // Micros formats a time in microseconds with a suitable unit.
 func Micros(v float64) string {
-	switch v = round(v); {
+	switch v = Round(v); {
 	case v >= 1e6:
 		return Number(v/1e6) + " s"
 	case v >= 1e3:
@@ -64,7 +65,7 @@ func Micros(v float64) string {
 
 // Bytes formats a size in bytes, or a difference of sizes, with a suitable unit.
 func Bytes(v float64) string {
-	if math.Abs(round(v)) >= 1e6 {
+	if math.Abs(Round(v)) >= 1e6 {
 		return Rounded(v/1e6) + " MB"
 	}
 	return Rounded(v) + " B"
