@@ -306,3 +306,18 @@ func TestAMonthSeesTicksOfAReportThatHasBecomeTheNewest(t *testing.T) {
 	b.tick(1)
 	screen(4)
 }
+
+func TestACostlyFilterAtANewDateReadsOnlyTheUndecidedRows(t *testing.T) {
+	b := openBarMarket(t, 1, 600, engine.Options{})
+	steps := func(second int64, filters ...protocol.ScreenFilter) int {
+		before := b.engines[1].ScreenWork().Steps
+		b.compare(protocol.Screen{Table: "bars", At: protocol.At((firstBarDay+50)*protocol.SecondsPerDay + second), Notices: true, Limit: 5,
+			Columns: []protocol.ScreenColumn{{As: "m", Of: "mean(close, 20d, 1)"}, {As: "c", Of: "close"}, {As: "h", Of: "max(close, 9d, 1)"}},
+			Sort:    []protocol.ScreenKey{{Of: "h"}}, Filters: filters})
+		return b.engines[1].ScreenWork().Steps - before
+	}
+	costly, cheap := protocol.ScreenFilter{Column: "m", Min: protocol.Some(50.0)}, protocol.ScreenFilter{Column: "c", Min: protocol.Some(400.0)}
+	if alone, both := steps(1, costly), steps(2, costly, cheap); both > alone/2 {
+		t.Errorf("%d steps were walked beside a selective filter, and %d without it", both, alone)
+	}
+}

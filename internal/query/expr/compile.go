@@ -84,6 +84,8 @@ type Program struct {
 	units      []Unit
 	conditions int
 	hasWhere   bool
+	// filterOrder holds the indexes of the filters among the units, the cheapest first.
+	filterOrder []int
 
 	// unitInputs records what this program reads if it comes from CompileUnit, and is nil
 	// otherwise. A linked program then need not analyze its units again.

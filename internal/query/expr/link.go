@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"cmp"
 	"slices"
 	"unsafe"
 )
@@ -51,6 +52,12 @@ func Link(whereUnits, filterUnits, resultUnits []Unit) *Program {
 		p.types = append(p.types, Condition)
 		p.unitCost = float64(p.conditions - 1) // Each "and" between two conditions costs one node.
 	}
+	for i := len(whereUnits); i < p.conditions; i++ {
+		p.filterOrder = append(p.filterOrder, i)
+	}
+	slices.SortStableFunc(p.filterOrder, func(a, b int) int {
+		return cmp.Compare(p.units[a].Program.unitCost, p.units[b].Program.unitCost)
+	})
 	for _, u := range resultUnits {
 		p.types = append(p.types, u.Program.types[0])
 	}
@@ -139,23 +146,42 @@ func (m *Machine) unit(i int) *Machine {
 	return m
 }
 
-// joinConditions combines the query's condition and the filters of a linked program for the current
-// block. See Filtered.
-func (m *Machine) joinConditions() Truth {
-	joined := Truth{True: FirstBits(BlockSize)}
-	conditions := m.units[:m.program.conditions]
-	filters := conditions
+// PartialSource is an optional interface of a Source that can save work on the members that a
+// filter has rejected.
+type PartialSource interface {
+	// Need says that the following reads may return any number in all other rows.
+	Need(rows Bits)
+}
+
+// runFiltered runs the units of a linked program with conditions on the current block, and returns
+// their combined condition (see Filtered). Each unit needs only the rows that are still undecided,
+// and the results need only the rows that pass.
+func (m *Machine) runFiltered(blockIndex int) Truth {
+	all := FirstBits(BlockSize)
+	source, isPartial := m.block.Source.(PartialSource)
+	run := func(unit *Machine, needed Bits) {
+		if isPartial {
+			source.Need(needed)
+		}
+		unit.runLastPass(blockIndex, &m.block)
+	}
+	where, filters := Truth{True: all}, Truth{True: all}
 	if m.program.hasWhere {
-		filters = conditions[1:]
+		run(m.units[0], all)
+		where = *m.units[0].blockResults.Condition(0)
 	}
-	for _, filter := range filters {
-		t := filter.blockResults.Condition(0)
-		joined = Truth{True: joined.True.And(t.True), False: joined.False.Or(t.False)}
+	for _, i := range m.program.filterOrder {
+		run(m.units[i], where.True.AndNot(filters.False))
+		t := m.units[i].blockResults.Condition(0)
+		filters = Truth{True: filters.True.And(t.True), False: filters.False.Or(t.False)}
 	}
-	if !m.program.hasWhere {
-		return joined
-	}
-	where := conditions[0].blockResults.Condition(0)
 	// The filters count only in the rows in which the query's condition is true.
-	return Truth{True: where.True.And(joined.True), False: where.False.Or(where.True.And(joined.False))}
+	joined := Truth{True: where.True.And(filters.True), False: where.False.Or(where.True.And(filters.False))}
+	for _, unit := range m.units[m.program.conditions:len(m.program.units)] {
+		run(unit, joined.True)
+	}
+	if isPartial {
+		source.Need(all)
+	}
+	return joined
 }

@@ -211,7 +211,7 @@ type Results struct {
 	*Block
 	machine *Machine
 	// joined holds item 0 of a linked program that selects subjects. The query's condition and each
-	// filter are separate units there, and Machine.joinConditions combines their results.
+	// filter are separate units there, and Machine.runFiltered combines their results.
 	joined Truth
 }
 

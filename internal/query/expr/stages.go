@@ -164,20 +164,23 @@ func (m *Machine) Finish(u Universe, onBlock func(block int, r *Results) error) 
 		if err != nil {
 			return err
 		}
-		for k := range m.Units() {
-			unit := m.unit(k)
-			last := len(unit.frames) - 1
-			unit.runBlock(unit.frames[last], unit.program.passes[last], i, &m.block)
-		}
 		if m.program.conditions > 0 {
-			// The program is linked, and its condition combines the conditions of its units.
-			m.blockResults.joined = m.joinConditions()
+			m.blockResults.joined = m.runFiltered(i)
+		} else {
+			for k := range m.Units() {
+				m.unit(k).runLastPass(i, &m.block)
+			}
 		}
 		if err := onBlock(i, &m.blockResults); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (m *Machine) runLastPass(blockIndex int, b *Block) {
+	last := len(m.frames) - 1
+	m.runBlock(m.frames[last], m.program.passes[last], blockIndex, b)
 }
 
 // endRun drops the references to the caller's memory that the run has held.

@@ -189,7 +189,7 @@ func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *exp
 		// At the first use of a date, the other rows are not worth a walk through daily reports.
 		work.onlyMembers = inputs != nil && table.Rules().Daily && u.derived.admission.bypassesCache(table)
 		if work.onlyMembers {
-			values, pending = dst, s.Members.And(v.copyTo((*[model.ChunkRows]float64)(dst)))
+			values, pending = dst, s.Members.And(s.needed.And(v.copyTo((*[model.ChunkRows]float64)(dst))))
 		}
 	} else {
 		return nil, nil

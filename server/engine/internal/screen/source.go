@@ -35,6 +35,9 @@ type subjectBlock struct {
 	// derivedUse.live.
 	live bool
 
+	// needed holds the rows whose values the program still uses. See Need.
+	needed expr.Bits
+
 	// derivation is nil until the block reads a derived column.
 	derivation *derivation
 	// dates is the buffer that the method days returns.
@@ -60,11 +63,16 @@ func (s *subjectBlock) days() []float64 {
 // list of subjects in numbers.
 func (s *subjectBlock) begin(u *universe, chunk int, numbers []uint32) {
 	s.universe = u
+	s.needed = expr.FirstBits(expr.BlockSize)
 	s.Begin(&u.reader, chunk, numbers)
 	if s.derivation != nil {
 		s.derivation.begun = false
 	}
 }
+
+// Need implements expr.PartialSource. It spares the other rows the functions over time of a date
+// that is not worth caching.
+func (s *subjectBlock) Need(rows expr.Bits) { s.needed = rows }
 
 // end drops the block's references to the data of the query.
 func (s *subjectBlock) end() {

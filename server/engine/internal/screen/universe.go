@@ -77,6 +77,7 @@ type universe struct {
 var (
 	_ expr.CachingUniverse = (*universe)(nil)
 	_ expr.DerivedSource   = (*subjectBlock)(nil)
+	_ expr.PartialSource   = (*subjectBlock)(nil)
 	_ expr.TextSource      = (*subjectBlock)(nil)
 )
 
