@@ -703,7 +703,7 @@ export interface components {
             /** @description The source, without secrets */
             source: string;
             /**
-             * @description `degraded`: the feed skips bad rows, or an unlogged partition has rows. `failing`: the feeder reported an error. `silent`: it has not written for three heartbeats plus 30 seconds. `lagging`: the table may lack recent changes
+             * @description `degraded`: the feed skips a part of its source, such as bad rows, or its table was emptied. `failing`: the feeder reported an error. `silent`: it has not written for three heartbeats plus 30 seconds. `lagging`: the table may lack recent changes
              * @enum {string}
              */
             state: "ok" | "failing" | "silent" | "degraded" | "lagging";
