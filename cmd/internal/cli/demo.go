@@ -22,6 +22,7 @@ func demoCommand(s Streams) *cobra.Command {
 		f.BoolVar(&o.Keep, "keep", false, "keep everything running and print commands to try")
 		f.BoolVar(&o.TLS, "tls", false, "encrypt every port, with temporary certificates")
 		f.IntVar(&o.Port, "port", 0, "HTTP `port` of the console and the API, on the gateway if there is one (default: a free port)")
+		f.IntVar(&o.NativePort, "native-port", 0, "native `port` for commands and clients, on the gateway if there is one (default: a free port)")
 		f.IntVar(&o.Nodes, "nodes", demo.ClusterNodes, "`number` of nodes: 3 with an etcd and a gateway, or 1")
 		f.IntVar(&o.Shards, "shards", 0, "instead, split generated prices over this `number` of shards; needs nats-server")
 		f.IntVar(&o.Requests, "requests", 50_000, "maximum requests per scenario and transport")
@@ -33,8 +34,8 @@ func demoCommand(s Streams) *cobra.Command {
 					return usageError("-live runs one node until Ctrl-C; omit -%s", name)
 				}
 			}
-			if o.Port < 0 || o.Port > math.MaxUint16 {
-				return usageError("-port %d: want 1 to %d, or 0 for a free port", o.Port, math.MaxUint16)
+			if err := checkDemoPorts(&o); err != nil {
+				return err
 			}
 			if o.Requests < 1 {
 				return usageError("-requests %d: want at least 1", o.Requests)
@@ -58,6 +59,19 @@ func demoCommand(s Streams) *cobra.Command {
 			return demo.Run(ctx, o)
 		}
 	})
+}
+
+// checkDemoPorts rejects ports that are out of range, or equal.
+func checkDemoPorts(o *demo.Options) error {
+	for flag, port := range map[string]int{"-port": o.Port, "-native-port": o.NativePort} {
+		if port < 0 || port > math.MaxUint16 {
+			return usageError("%s %d: want 1 to %d, or 0 for a free port", flag, port, math.MaxUint16)
+		}
+	}
+	if o.Port != 0 && o.Port == o.NativePort {
+		return usageError("-port and -native-port are both %d; they must differ", o.Port)
+	}
+	return nil
 }
 
 // loadBundled writes the reports that ship with the program to the node at addr.

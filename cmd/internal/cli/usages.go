@@ -33,6 +33,7 @@ var demoText = command.Text{
 	Examples: `
   kamaitachi demo -live                                      # a live screener and backtests in the console
   kamaitachi demo -live -port 8080                           # the same at http://localhost:8080/console/
+  kamaitachi demo -live -native-port 7080                    # the same, for commands and clients without an address
   kamaitachi demo                                            # three nodes, an etcd and a gateway; the master is killed
   kamaitachi demo -nodes 1 -keep                             # one node, which keeps running
   kamaitachi demo -tls                                       # the same over TLS, on every port

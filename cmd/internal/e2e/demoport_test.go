@@ -28,10 +28,10 @@ func TestKeptDemosServeOnTheirPorts(t *testing.T) {
 	})
 }
 
-// checkDemoPort runs a demo that keeps running, and requests the console on the chosen port.
+// checkDemoPort runs a demo that keeps running, and uses both of its chosen ports.
 func checkDemoPort(t *testing.T, args ...string) {
-	port := testport.Port(t)
-	c := exec.Command(kamaitachi(t), append([]string{"demo", "-port", port}, args...)...)
+	port, native := testport.Port(t), testport.Port(t)
+	c := exec.Command(kamaitachi(t), append([]string{"demo", "-port", port, "-native-port", native}, args...)...)
 	c.Stderr = t.Output()
 	stdout, err := c.StdoutPipe()
 	if err := errors.Join(err, c.Start()); err != nil {
@@ -57,6 +57,9 @@ func checkDemoPort(t *testing.T, args ...string) {
 	if response.StatusCode != http.StatusOK {
 		t.Errorf("%s: %s", url, response.Status)
 	}
+	if stats := must(t, "query", "stats", "-addr", "127.0.0.1:"+native); !strings.Contains(stats, "applied_index") {
+		t.Errorf("the native port has the statistics %s", stats)
+	}
 }
 
 func TestDemoRejectsAPortBeforeItStarts(t *testing.T) {
@@ -68,12 +71,17 @@ func TestDemoRejectsAPortBeforeItStarts(t *testing.T) {
 	defer taken.Close()
 	_, port, _ := net.SplitHostPort(taken.Addr().String())
 	for _, mode := range []string{"-live", "-nodes=1", "-nodes=3", "-shards=2", "-tls"} {
-		status, out, errs := run(t, "demo", mode, "-port", port)
-		if status != 1 || out != "" || !strings.Contains(errs, "port "+port+" is in use; choose another with -port") {
-			t.Errorf("%s: exit status %d: %s%s", mode, status, out, errs)
+		for _, flag := range []string{"-port", "-native-port"} {
+			status, out, errs := run(t, "demo", mode, flag, port)
+			if status != 1 || out != "" || !strings.Contains(errs, "port "+port+" is in use; choose another with "+flag) {
+				t.Errorf("%s %s: exit status %d: %s%s", mode, flag, status, out, errs)
+			}
 		}
 	}
-	for _, flag := range []string{"-port=-1", "-port=65536"} {
+	if status, _, errs := run(t, "demo", "-port", port, "-native-port", port); status != 2 || !strings.Contains(errs, "they must differ") {
+		t.Errorf("equal ports: exit status %d: %s", status, errs)
+	}
+	for _, flag := range []string{"-port=-1", "-port=65536", "-native-port=65536"} {
 		if status, _, errs := run(t, "demo", flag); status != 2 || !strings.Contains(errs, "want 1 to 65535") {
 			t.Errorf("%s: exit status %d: %s", flag, status, errs)
 		}

@@ -54,7 +54,7 @@ func (d *demo) start(ctx context.Context) (err error) {
 	d.nodes = make([]*child.Process, d.Nodes)
 	if d.Nodes == 1 {
 		fmt.Fprintln(d.Out, "Starting a node, with its data in", d.dir)
-		d.nodes[0], err = d.startChild(ctx, child.NodeArgs(filepath.Join(d.dir, "data"), d.frontPort())...)
+		d.nodes[0], err = d.startChild(ctx, append(child.NodeArgs(filepath.Join(d.dir, "data")), d.frontPorts()...)...)
 		return err
 	}
 	fmt.Fprintln(d.Out, "Starting an etcd, a master, two slaves and a gateway, with data and logs in", d.dir)
@@ -67,7 +67,7 @@ func (d *demo) start(ctx context.Context) (err error) {
 		g.Go(func() error { return d.startNode(starting, i) })
 	}
 	g.Go(func() (err error) {
-		d.gateway, err = d.startMember(starting, "gateway", "gateway", "-set", d.frontPort())
+		d.gateway, err = d.startMember(starting, "gateway", "gateway", d.frontPorts()...)
 		return err
 	})
 	if err := g.Wait(); err != nil {

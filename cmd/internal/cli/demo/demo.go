@@ -38,11 +38,14 @@ type Options struct {
 
 	Nodes    int  // 1, or ClusterNodes with an etcd and a gateway
 	Shards   int  // 2 to MaxShards: show a split table instead, ignoring Nodes, Requests and Time
-	Live     bool // serve a fictional market until ctx ends; of the others only TLS and Port apply
-	Port     int  // HTTP port of the gateway, or of the only node; 0 = a free port
+	Live     bool // serve a fictional market until ctx ends; only TLS and the ports apply
 	Requests int  // of each scenario and transport
 	Keep     bool // keep everything running until ctx ends, and print commands to try
 	TLS      bool // encrypt every port, with certificates made for this
+
+	// Port and NativePort are the HTTP port and the native port of the gateway, or of the only
+	// node. A port of 0 means a free port.
+	Port, NativePort int
 
 	// Time ends the load of a scenario and transport if Requests has not ended it; 0 = no limit.
 	Time time.Duration
@@ -53,7 +56,7 @@ type Options struct {
 
 // Run runs the demonstration and removes its data.
 func Run(ctx context.Context, o Options) error {
-	if err := checkPort(o.Port); err != nil {
+	if err := errors.Join(checkPort("-port", o.Port), checkPort("-native-port", o.NativePort)); err != nil {
 		return err
 	}
 	dir, err := os.MkdirTemp("", "kamaitachi-demo-")

@@ -51,7 +51,7 @@ func (d *demo) runLive(ctx context.Context) error {
 		os.WriteFile(filepath.Join(d.dir, "catalog.ini"), []byte(liveCatalog), 0o600)); err != nil {
 		return err
 	}
-	node, err := d.startChild(ctx, append(child.NodeArgs(filepath.Join(d.dir, "data"), d.frontPort()), "-config", config)...)
+	node, err := d.startChild(ctx, slices.Concat(child.NodeArgs(filepath.Join(d.dir, "data")), d.frontPorts(), []string{"-config", config})...)
 	if err != nil {
 		return err
 	}

@@ -59,7 +59,7 @@ func (d *demo) startShards(ctx context.Context) (err error) {
 	if err := g.Wait(); err != nil {
 		return err
 	}
-	if d.gateway, err = d.startMember(ctx, "gateway", "gateway", "-set", d.frontPort()); err != nil {
+	if d.gateway, err = d.startMember(ctx, "gateway", "gateway", d.frontPorts()...); err != nil {
 		return err
 	}
 	if err := child.AwaitReady(ctx, d.gateway.Addrs["http"], child.DefaultWait); err != nil {
