@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -29,7 +30,7 @@ func Range(r *protocol.Range) (from, to int64, err error) {
 		to = r.To.Seconds
 	}
 	if from > to {
-		return 0, 0, protocol.Errorf(protocol.CodeBadRequest, "from %d is after to %d", from, to)
+		return 0, 0, protocol.Errorf(protocol.CodeBadRequest, "from %s is after to %s", times.Format(from), times.Format(to))
 	}
 	return from, to, nil
 }
