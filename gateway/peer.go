@@ -19,6 +19,14 @@ type peer struct {
 	down atomic.Pointer[error] // why it does not answer; nil = it does
 	// missed is the index of the last write that it did not show in time; see Gateway.spread.
 	missed atomic.Uint64
+
+	// failures counts the probes in a row that the node has failed. Only the prober uses this field
+	// and those below.
+	failures int
+	// shard is the shard of a node on JetStream.
+	shard int
+	// replaced reports that the node's shard has gained a new node while this node was failing.
+	replaced bool
 }
 
 // errUnprobed is the error of a peer before the first look.
@@ -91,9 +99,12 @@ func (g *Gateway) probe(ctx context.Context, connected <-chan struct{}) {
 		askAll(peers, func(i int, p *peer) error {
 			pong := new(protocol.Pong)
 			err := g.ask(ctx, p, protocol.OpPing, pong)
-			if p.note(err); err == nil {
-				pongs[i] = pong
+			p.note(err)
+			if err != nil {
+				p.failures++
+				return nil
 			}
+			pongs[i], p.failures, p.replaced = pong, 0, false
 			return nil
 		})
 		g.followDelays(ctx, peers, pongs)
