@@ -273,12 +273,13 @@ type cluster struct {
 	gateway   node
 }
 
-func startCluster(t *testing.T) (c cluster) {
+// startCluster starts a cluster whose nodes stay listed in etcd for a lease after they are killed.
+func startCluster(t *testing.T, lease string) (c cluster) {
 	t.Helper()
 	dir := t.TempDir()
 	etcd := launch(t, "etcd", "-dir", filepath.Join(dir, "etcd"), "-listen", "127.0.0.1:0").ready().native
 	settings := func(more ...string) (args []string) {
-		more = append(more, "etcd.ttl=2m") // a killed node stays listed while a busy browser looks at its circuit breaker
+		more = append(more, "etcd.ttl="+lease)
 		for _, s := range append(more, "server.port=0", "server.native_port=0", "etcd.endpoints="+etcd, "log.level=error", "ratelimit.default=0", "log.large_log=100000") {
 			args = append(args, "-set", s)
 		}
@@ -301,7 +302,7 @@ func startCluster(t *testing.T) (c cluster) {
 // killed.
 func TestACluster(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t)
+	c := startCluster(t, "2m") // a killed node stays listed while a busy browser looks at its circuit breaker
 	p := browse(t, c.gateway.http, "#/cluster")
 	p.do(chromedp.WaitVisible(".nodes li"))
 	run(t, "", "import", "-addr", c.gateway.native, "-map", "us-reports", "../ingest/sample/bundled/us_reports.csv.gz")
@@ -346,6 +347,37 @@ func TestACluster(t *testing.T) {
 		t.Errorf("after a write the page shows %s reports, want %s", got, want)
 	}
 	p.numbersAreAnswers()
+}
+
+func TestAGatewayShowsTheLossOfNodesAndOfTheMaster(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, "3s")
+	p := browse(t, c.gateway.http, "#/cluster")
+	const nodesUp, stopped = `[data-figure="Nodes up"]`, "[data-figure=stopped]"
+	kill := func(role string) {
+		t.Helper()
+		p.do(chromedp.WaitVisible(".nodes ." + role))
+		address := value[string](p, `document.querySelector(".nodes .`+role+`").dataset.node`)
+		_, port, _ := strings.Cut(address, ":")
+		i := slices.IndexFunc(c.nodes[:], func(n node) bool { return strings.HasSuffix(n.http, ":"+port) })
+		if err := c.processes[i].cmd.Process.Kill(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p.says(nodesUp, "3 of 3")
+	kill("master")
+	p.until(`document.querySelector(".nodes .down")?.textContent.includes("its lease has expired")`)
+	p.says(nodesUp+".bad", "2 of 3")
+	p.says(stopped, "")
+	kill("master")
+	p.says(stopped, "No master, writes have stopped.")
+	p.says(nodesUp+".bad", "1 of 3")
+	p.accessible("a cluster without a master")
+	kill("slave")
+	p.says(stopped, "No node answers, reads and writes have stopped.")
+	p.says("[data-figure=Reports]", "–")
+	p.says(".cluster > .card", "")
+	p.leave("status of 503")
 }
 
 // reports returns how many the page has shown.

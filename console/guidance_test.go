@@ -52,7 +52,7 @@ func (n node) testUnranked(t *testing.T) {
 func (n node) testNotices(t *testing.T) {
 	const ranking = "kind=ranking&topic=us_listed&ids=operating_revenue&field=operating_revenue&limit=3"
 	p := n.open(t, link(ranking))
-	p.until(`document.querySelector("[data-notice=mixed_spans] .message")?.textContent.endsWith('set report_types to "annual"') === true`)
+	p.until(`document.querySelector("[data-notice=mixed_spans] .message")?.textContent.endsWith('set “Report type” to "annual"') === true`)
 	p.press(".notice-line summary")
 	p.click("Use only annual reports")
 	p.says("[data-notice=mixed_spans]", "")

@@ -19,7 +19,7 @@ func TestPictures(t *testing.T) {
 	if *pictures == "" {
 		return // they are taken on demand
 	}
-	c := startCluster(t)
+	c := startCluster(t, "2m")
 	p := browse(t, startDemo(t), "")
 	p.until(`document.querySelector(".rows .name") !== null`)
 	subject := value[string](p, `document.querySelector(".rows .name").hash`)

@@ -332,12 +332,7 @@ func TestAServerThatIsGoneIsSeen(t *testing.T) {
 	if got := value[string](p, `document.querySelector("[role=alert]").textContent + document.querySelectorAll(".nodes li").length`); got != "The server does not answer1" {
 		t.Errorf("the page says %s", got)
 	}
-	p.do(chromedp.Navigate("about:blank"))
-	for _, text := range p.said() {
-		if !strings.Contains(text, "net::ERR_") {
-			t.Errorf("the browser's console has %s", text)
-		}
-	}
+	p.leave("net::ERR_")
 }
 
 func TestUsersSeeWhatTheyMay(t *testing.T) {

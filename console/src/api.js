@@ -15,11 +15,21 @@ export const signIn = ({ token, user, password }) => session.set(key, JSON.strin
 
 export const signOut = () => session.set(key, null)
 
+// rejections has an event "rejected" whenever the server no longer accepts the credentials, as after their user was removed.
+export const rejections = new EventTarget()
+
+// send is the fetch of all requests and watches. Without "omit" a browser would show its own question for a password.
+async function send(credentials, url, init) {
+  const response = await fetch(url, { ...init, credentials: "omit", cache: "no-store" })
+  if (response.status === 401 && credentials === session.get(key)) rejections.dispatchEvent(new Event("rejected"))
+  return response
+}
+
 // client returns that of the user who is signed in.
 export function client() {
   if (usersAreAsked && !hasCredentials()) throw new KamaitachiError({ status: 401, detail: "" }) // a page that polls may outlive the sign-out by a moment
-  // Without "omit" a browser would show its own question for a password.
-  return new Client({ url: "..", ...JSON.parse(session.get(key)), fetch: (url, init) => fetch(url, { ...init, credentials: "omit", cache: "no-store" }) })
+  const credentials = session.get(key)
+  return new Client({ url: "..", ...JSON.parse(credentials), fetch: (url, init) => send(credentials, url, init) })
 }
 
 // ask sends a request and returns the response. A body makes it a POST. Most screens only count something, so notices are off by default.

@@ -36,7 +36,9 @@ export function Catalog({ user }: PageProps) {
 }
 
 function Definitions({ table, admin, changed }: { table: Table; admin: boolean; changed: () => void }) {
-  const [edited, edit] = useState<Formula | null>(null)
+  // Each formula has its own form, so that opening one discards nothing that was typed into another.
+  const [edited, setEdited] = useState<Formula[]>([])
+  const edit = (f: Formula) => setEdited(all => all.some(open => open.id === f.id) ? all.map(open => open.id === f.id ? { ...open } : open) : [...all, f])
   const [doomed, setDoomed] = useState<{ name: string; change: object } | null>(null)
   const write = (change: object) => get("api/v2/tables", { body: [{ name: table.name, ...change }] }).then(changed)
   const remove = (name: string, change: object) => <button type="button" class="link" aria-label={`${t("Delete")} ${name}`} onClick={() => setDoomed({ name, change })}>{t("Delete")}</button>
@@ -45,7 +47,8 @@ function Definitions({ table, admin, changed }: { table: Table; admin: boolean; 
     <section class="formulas">
       <div class="bar"><h2>{t("Formulas")} <small>{t("Named expressions that work wherever an indicator does.")}</small></h2>
         <span class="right">{admin ? <button type="button" onClick={() => edit({ id: "", expression: "" })}>{t("New formula")}</button> : <span class="dim">{t("Defining one requires the role admin.")}</span>}</span></div>
-      {edited && <FormulaForm key={edited.id} table={table} formula={edited} save={f => write({ formulas: [f] })} close={() => edit(null)} />}
+      {edited.map(formula => <FormulaForm key={formula.id} table={table} formula={formula} save={f => write({ formulas: [f] })}
+        close={() => setEdited(all => all.filter(open => open.id !== formula.id))} />)}
       {formulas.length === 0 ? <p class="dim">{t("None yet.")}</p> : <Sheet stacked name={t("Formulas")} columns={[t("Name"), t("Title"), t("Expression"), t("Unit"), t("Format"), ""]} rows={formulas.map(f => [
         <code data-formula={f.id}>{f.id}</code>, f.title && titleOf(f), <code class="long">{f.expression}</code>, f.unit, f.format,
         admin && <span class="actions"><button type="button" class="link" aria-label={`${t("Edit")} ${f.id}`} onClick={() => edit(f)}>{t("Edit")}</button>{remove(f.id, { formulas: [{ id: f.id, delete: true }] })}</span>,

@@ -1,32 +1,20 @@
 // What is wrong with a query while somebody writes it: the server is asked, and says in which column.
-import { useEffect, useState } from "preact/hooks"
-import { get } from "./api.js"
+import { get, isOutage } from "./api.js"
+import { useLoaded } from "./hooks.ts"
 import { byExpressions, columnsOf, expressionsOf, keysOf, probeOf } from "./query.js"
 
 // length counts characters as the server does, and as people see them.
 const length = text => Array.from(text).length
 
 // useCheck returns the fault of a query: {field, at, message}, at being the character of the field, or null.
+// An outage is no fault of the query.
 export function useCheck(q) {
-  const [fault, setFault] = useState(null)
   const { path, body } = probeOf(q)
-  const asked = path + JSON.stringify(body)
-  useEffect(() => {
-    const abort = new AbortController()
-    const timer = setTimeout(async () => {
-      try {
-        await get(path, { body, signal: abort.signal })
-        setFault(null)
-      } catch (error) {
-        if (error.name !== "AbortError") setFault(placeOf(q, error.message))
-      }
-    }, 250)
-    return () => {
-      clearTimeout(timer)
-      abort.abort()
-    }
-  }, [asked])
-  return fault
+  const check = signal => get(path, { body, signal }).then(() => null, error => {
+    if (isOutage(error)) throw error
+    return placeOf(q, error.message)
+  })
+  return useLoaded(check, [path + JSON.stringify(body)], 250).value ?? null
 }
 
 // placeOf finds the field that an error is about, and the character in it: "column "margin": column 12: found ...". field is "" where none is named.

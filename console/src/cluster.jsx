@@ -34,10 +34,11 @@ export function Cluster({ user, theme }) {
   }, [user])
   const now = samples[samples.length - 1]
   if (!now) return <Trouble error={error} />
-  return <div class="cluster">
+  return <div class={error ? "cluster lost" : "cluster"}>
     <Trouble error={error} />
+    <Stopped nodes={now.nodes} />
     <Silent nodes={now.nodes} />
-    {now.total.reports === 0 && user.roles.includes("read") && <p class="card">{t("There is no data yet")}{" — "}<a href="#/screener">{t("load the sample or import a file")}</a></p>}
+    {now.total.nodes_up === now.total.node_count && now.total.reports === 0 && user.roles.includes("read") && <p class="card">{t("There is no data yet")}{" — "}<a href="#/screener">{t("load the sample or import a file")}</a></p>}
     <Summary total={now.total} />
     <Nodes now={now} before={samples[samples.length - 2]} />
     <Activity samples={samples} theme={theme} />
@@ -52,16 +53,30 @@ export function Cluster({ user, theme }) {
   </div>
 }
 
+// Stopped says what the cluster can no longer do. A slave names its master, which a gateway may not list.
+function Stopped({ nodes }) {
+  const up = nodes.filter(n => n.up !== 0), all = is => up.length > 0 && up.every(is)
+  const faults = [
+    up.length === 0 && t("No node answers, reads and writes have stopped."),
+    all(n => n.role === "slave" && !n.master) && t("No master, writes have stopped."),
+    all(n => n.stream_unusable) && `${t("No node can use the log, writes have stopped.")} ${up[0].stream_problem}`,
+    all(n => n.shard_min_readers === 0) && t("A shard has no node, queries that need it fail."),
+  ]
+  return faults.filter(Boolean).map(fault => <p key={fault} class="notice" role="alert"><strong data-figure="stopped">{fault}</strong></p>)
+}
+
 // Silent says which nodes do not answer.
 function Silent({ nodes }) {
   const silent = nodes.filter(n => n.up === 0)
   return silent.length > 0 && <p class="notice" role="alert"><strong data-figure="silent">{silent.length}</strong> {t("of")} {nodes.length} {t(silent.length === 1 ? "nodes does not answer" : "nodes do not answer")}: {silent.map(n => n.address).join(", ")}</p>
 }
 
+// Summary has the totals of the nodes that answer. Without such a node they are unknown.
 function Summary({ total }) {
+  const shown = value => typeof value !== "number" ? value : total.nodes_up > 0 ? number(value) : "–"
   const figures = [["Nodes up", `${total.nodes_up} ${t("of")} ${total.node_count}`], ["Subjects", total.subjects], ["Reports", total.reports], ["Values", total.values], ["Applied index", total.applied_index]]
   return <dl class="summary">
-    {figures.map(([name, value]) => <div key={name}><dt>{t(name)}</dt><dd data-figure={name}>{typeof value === "number" ? number(value) : value}</dd></div>)}
+    {figures.map(([name, value]) => <div key={name}><dt>{t(name)}</dt><dd data-figure={name} class={name === "Nodes up" && total.nodes_up < total.node_count ? "bad" : ""}>{shown(value)}</dd></div>)}
   </dl>
 }
 

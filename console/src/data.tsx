@@ -1,8 +1,8 @@
 // Where the data comes from: imports, which can be undone, and feeds.
 import type { Schemas } from "kamaitachi"
 import { Fragment, h } from "preact"
-import { useState } from "preact/hooks"
-import { get } from "./api.js"
+import { useEffect, useState } from "preact/hooks"
+import { get, isOutage } from "./api.js"
 import { bytes, clock, duration, number } from "./format.js"
 import { useAction, usePolled } from "./hooks.ts"
 import { Trouble } from "./parts.jsx"
@@ -38,6 +38,7 @@ function Imports({ writes }: { writes: boolean }) {
   const [asked, setAsked] = useState<{ of: Import; would: Undone } | null>(null)
   const [done, setDone] = useState<Undone | null>(null)
   const count = useAction()
+  useEffect(() => { if (imports && isOutage(count.error)) count.clear() }, [imports]) // The outage is over.
   const action = (m: Import) => m.undo !== "available" ? <span class="dim">{m.undo === "too_large" ? t("too large to undo") : t("recorded without undo")}</span>
     : writes && <button type="button" data-undo={m.id} disabled={count.busy} onClick={() => count.act(async () => setAsked({ of: m, would: await undo(m.id, true) }))}>{t("Undo")}</button>
   return <section class="imports">

@@ -1,11 +1,12 @@
 // The part "Explorer": a query by form or text, its answer as a table, and the same query for other programs.
 import { h } from "preact"
-import { useEffect, useState } from "preact/hooks"
+import { useLayoutEffect, useState } from "preact/hooks"
 import { useAnswer } from "./answer.ts"
 import { get } from "./api.js"
 import { Export, Same } from "./export.tsx"
 import { know, tableOf } from "./fields.ts"
 import { Form } from "./form.jsx"
+import { useLoaded } from "./hooks.ts"
 import { Kept } from "./kept.jsx"
 import { aggregates, topicsOf } from "./opening.ts"
 import { Trouble } from "./parts.jsx"
@@ -13,6 +14,7 @@ import { pricesFirst } from "./prices.ts"
 import { complete, empty, fromHash, hasRanks, nameOf, requestOf, screenOf, toHash } from "./query.js"
 import { Result } from "./result.tsx"
 import { Missing } from "./subjects.jsx"
+import { fromText } from "./text.js"
 import { Welcome } from "./welcome.tsx"
 import { fill, t } from "./words.js"
 
@@ -52,67 +54,58 @@ async function opening(known) {
   return { ...empty, table, ...topics.every(topic => 2 * topic.subjects <= first?.subjects) && { kind: "screen" } }
 }
 
-export function Explorer({ hash, theme, user }) {
-  const [known, setKnown] = useState(null) // see know
-  const [q, setQ] = useState(() => fromHash(hash))
-  const [topics, setTopics] = useState([]) // of the table in the form
-  const [failure, setFailure] = useState(null)
-  const { answer, run: send } = useAnswer()
+// Explorer stays while its links are followed. visits counts them, since the same link may be followed again.
+export function Explorer({ hash, visits, theme, user }) {
+  const { value, error } = useLoaded(async signal => {
+    const known = await know(user, signal), linked = hash.includes("?") ? fromHash(hash) : await opening(known)
+    return { known, first: await filled(linked, known, await topicsOf(linked.table, known)), firstVisit: visits }
+  }, [])
+  if (!value) return <Trouble error={error} />
+  if (value.known.empty) return <Welcome user={user} filled={() => { location.hash = "#/screener" }} />
+  return <Workspace {...value} hash={hash} visits={visits} theme={theme} />
+}
 
-  const run = (asked, catalog = known.catalog) => {
-    const query = complete(asked, tableOf(asked.table, catalog))
+function Workspace({ known, first, firstVisit, hash, visits, theme }) {
+  // The query and the text from which it was read change together. While the text has a fault, q is the last valid query.
+  const [{ q, typed }, setForm] = useState({ q: first })
+  const [rejection, setRejection] = useState(null) // why the text was not run
+  const { answer, run: send } = useAnswer()
+  const fault = typed === undefined ? undefined : fromText(typed).fault
+  const change = part => setForm(now => ({ q: { ...now.q, ...part } }))
+  const write = text => setForm(now => ({ q: { ...now.q, ...fromText(text).fields }, typed: text }))
+  const run = asked => {
+    const query = complete(asked, tableOf(asked.table, known.catalog))
     history.replaceState(null, "", toHash(query))
+    setRejection(null)
     send(query)
   }
-  useEffect(() => {
-    const ready = async () => {
-      try {
-        const found = await know(user), linked = hash.includes("?") ? q : await opening(found)
-        const first = await filled(linked, found, await topicsOf(linked.table, found))
-        setKnown(found)
-        setQ(first)
-        if (first.ids || first.columns || first.by) run(first, found.catalog)
-      } catch (error) {
-        setFailure(error)
-      }
-    }
-    ready()
-  }, [])
-  useEffect(() => { // somebody opened another link
-    if (known && hash.includes("?") && hash !== toHash(q)) {
-      const linked = fromHash(hash)
-      setQ(linked)
-      run(linked)
-    }
-  }, [hash])
-  const table = known && tableOf(q.table, known.catalog)?.name
-  useEffect(() => {
-    let open = true
-    if (known) topicsOf(table, known).then(found => open && setTopics(found), () => {})
-    return () => { open = false }
-  }, [known, table])
+  const show = next => {
+    change(next)
+    run(next)
+  }
+  useLayoutEffect(() => {
+    if (visits !== firstVisit && hash.includes("?")) show(fromHash(hash))
+    else if (!answer && (q.ids || q.columns || q.by)) run(q)
+  }, [visits])
+  const table = tableOf(q.table, known.catalog)?.name
+  const topics = useLoaded(() => topicsOf(table, known), [table]).value ?? []
 
   // open fills the form with what another table has.
   const open = async table => {
     const bare = { ...empty, kind: q.kind, order: q.order, limit: q.limit, table }
-    setQ(start(bare, { ...known, topics: [] }))
+    change(start(bare, { ...known, topics: [] }))
     const found = await topicsOf(table, known).catch(() => known.topics) // the answer will say what is wrong
     const { topic } = start(bare, { ...known, topics: found }), subjects = found.length ? "" : await someSubjects(table)
-    setQ(now => now.table === table && !now.topic && !now.subjects ? { ...now, topic, subjects } : now)
+    setForm(now => now.q.table === table && !now.q.topic && !now.q.subjects ? { q: { ...now.q, topic, subjects } } : now)
   }
-  const move = moment => {
-    const moved = { ...answer.q, ...moment }
-    setQ(moved)
-    run(moved)
-  }
-  if (!known) return <Trouble error={failure} />
-  if (known.empty) return <Welcome user={user} filled={() => { location.hash = "#/screener" }} />
+  const move = moment => show({ ...answer.q, ...moment })
+  const shown = rejection ? { q, error: rejection } : answer
   return <div class="explorer">
     <div class="side">
-      <Form q={q} change={part => setQ(now => ({ ...now, ...part }))} run={() => run(q)} open={open} {...known} topics={topics} />
-      <Kept link={toHash(q)} />
+      <Form q={q} change={change} typed={typed} write={write} run={() => fault ? setRejection(fault) : run(q)} open={open} {...known} topics={topics} />
+      <Kept link={!fault && toHash(q)} />
     </div>
-    {answer && (answer.q.kind === q.kind && answer.q.table === q.table ? <Answer answer={answer} move={move} theme={theme} catalog={known.catalog} />
+    {shown && (shown.q.kind === q.kind && shown.q.table === q.table ? <Answer answer={shown} move={move} theme={theme} catalog={known.catalog} />
       : <p class="dim" data-figure="stale">{t("Run shows the answer.")}</p>)}
   </div>
 }
@@ -137,14 +130,9 @@ const most = 10000 // rows of an answer
 // More says how many rows there are beyond those of a ranked answer, and asks for them.
 function More({ q, rows, total, move }) {
   const cut = hasRanks(q) && rows.length > 0 && rows.length >= Number(q.limit || 10)
-  const [all, setAll] = useState(undefined)
-  useEffect(() => {
-    setAll(total)
-    if (!cut || total !== undefined || q.type || q.from) return
-    const abort = new AbortController()
-    get("api/v2/screen", { body: { ...screenOf(q), columns: undefined, sort: undefined, limit: 1 }, signal: abort.signal }).then(found => setAll(found.total), () => {})
-    return () => abort.abort()
-  }, [rows])
+  const counted = useLoaded(async signal => cut && total === undefined && !q.type && !q.from
+    ? { rows, ...await get("api/v2/screen", { body: { ...screenOf(q), columns: undefined, sort: undefined, limit: 1 }, signal }) } : null, [rows]).value
+  const all = counted?.rows === rows ? counted.total : total
   if (!cut || all !== undefined && all <= rows.length) return null
   return <span>{" "}{total === undefined && all !== undefined && <span>{t("of")} <span data-figure="all">{all}</span></span>}{" "}
     {rows.length < most && <button type="button" onClick={() => move({ limit: String(Math.min(most, 10 * rows.length)) })}>{t("More rows")}</button>}</span>

@@ -1,27 +1,33 @@
 // The form of a query, and the same as a text. What is wrong is marked while somebody types.
 import { Fragment, h } from "preact"
-import { useEffect, useRef, useState } from "preact/hooks"
+import { useState } from "preact/hooks"
 import { get } from "./api.js"
 import { inText, useCheck } from "./check.js"
 import { Choice, Field, Tabs } from "./parts.jsx"
 import { offered, titleOf } from "./fields.ts"
 import { Help } from "./help.jsx"
+import { useLoaded } from "./hooks.ts"
+import { inPlainWords } from "./messages.ts"
 import { byExpressions, hasRanks, hindsight } from "./query.js"
 import { SubjectKeys } from "./subjects.jsx"
 import { fromText, toText } from "./text.js"
 import { t } from "./words.js"
 
-// open is called with another table.
-export function Form({ q, change, run, open, catalog, topics, tags }) {
+// open is called with another table. typed is the text that stands for q, if one was typed, and write is called with the next.
+export function Form({ q, change, typed, write, run, open, catalog, topics, tags }) {
   const fault = useCheck(q)
   const [written, setWritten] = useState(false)
   const submit = event => {
     event.preventDefault()
     run()
   }
+  const choose = byText => {
+    if (!byText) change({}) // The form shows the last valid query, so Run must not look at the text.
+    setWritten(byText)
+  }
   return <form class="query" onSubmit={submit}>
-    <Tabs label={t("Query by")} value={written} change={setWritten} options={[[false, t("Form")], [true, t("Text")]]} />
-    {written ? <Text q={q} change={change} run={run} fault={fault} /> : <Fields q={q} change={change} open={open} fault={fault} catalog={catalog} topics={topics} tags={tags} />}
+    <Tabs label={t("Query by")} value={written} change={choose} options={[[false, t("Form")], [true, t("Text")]]} />
+    {written ? <Text text={typed ?? toText(q)} write={write} run={run} fault={fault} /> : <Fields q={q} change={change} open={open} fault={fault} catalog={catalog} topics={topics} tags={tags} />}
     <button class="main">{t("Run")}</button>
   </form>
 }
@@ -81,16 +87,8 @@ export function Exceptions({ q, change }) {
 
 // Keywords suggests the texts of the tags of a kind.
 function Keywords({ q }) {
-  const [texts, setTexts] = useState([])
-  useEffect(() => {
-    const abort = new AbortController()
-    const from = `api/v2/values?of=tag.${encodeURIComponent(q.tag)}&topic=${encodeURIComponent(q.topic)}&limit=200`
-    const timer = setTimeout(() => get(from, { signal: abort.signal }).then(found => setTexts(found.data.map(v => v.value)), () => setTexts([])), 250) // the check says what is wrong
-    return () => {
-      clearTimeout(timer)
-      abort.abort()
-    }
-  }, [q.tag, q.topic])
+  const from = `api/v2/values?of=tag.${encodeURIComponent(q.tag)}&topic=${encodeURIComponent(q.topic)}&limit=200`
+  const texts = useLoaded(signal => get(from, { signal }), [from], 250).value?.data.map(v => v.value) ?? [] // the check says what is wrong
   return <datalist id="keywords">{texts.map(text => <option key={text} value={text} />)}</datalist>
 }
 
@@ -118,35 +116,22 @@ export const Expressions = ({ q, change, fault, example }) => <>{expressions[q.k
   </Field>)}<Help /></>
 
 // Text is the query as the command line takes it. Control and Enter run it.
-function Text({ q, change, run, fault }) {
-  const [text, setText] = useState(() => toText(q))
-  const mine = useRef(toText(q)) // what the query became by this text
-  useEffect(() => { // somebody moved the slider, or opened a link
-    if (toText(q) === mine.current) return
-    mine.current = toText(q)
-    setText(mine.current)
-  }, [q])
+function Text({ text, write, run, fault }) {
   const read = fromText(text)
-  const type = event => {
-    const { fields } = fromText(event.currentTarget.value)
-    setText(event.currentTarget.value)
-    if (!fields) return
-    mine.current = toText({ ...q, ...fields })
-    change(fields)
-  }
   const wrong = read.fault ? { ...read.fault, at: Array.from(text.slice(0, read.fault.at)).length } : fault && inText(fault, text, read.fields, read.places)
   return <Field name="As on the command line" wide>
-    <textarea class="text" rows={9} spellcheck={false} value={text} aria-invalid={!!wrong} onInput={type} onKeyDown={e => e.key === "Enter" && e.ctrlKey && !read.fault && run()} />
+    <textarea class="text" rows={9} spellcheck={false} value={text} aria-invalid={!!wrong} onInput={e => write(e.currentTarget.value)}
+      onKeyDown={e => e.key === "Enter" && e.ctrlKey && run()} />
     {wrong && <Fault text={text} fault={wrong} />}
   </Field>
 }
 
 // Fault shows what is wrong with a text, and marks the character at which it was seen.
 function Fault({ text, fault }) {
-  const characters = Array.from(text)
-  if (fault.at === null) return <span class="trouble" role="alert">{fault.message}</span>
+  const characters = Array.from(text), message = inPlainWords(fault.message)
+  if (fault.at === null) return <span class="trouble" role="alert">{message}</span>
   return <span class="trouble" role="alert">
     <code>{characters.slice(Math.max(0, fault.at - 24), fault.at).join("")}<mark>{characters[fault.at] || "\u00a0"}</mark>{characters.slice(fault.at + 1, fault.at + 12).join("")}</code>
-    <span>{t("column")} <span data-figure="column">{fault.at + 1}</span>: {fault.message}</span>
+    <span>{t("column")} <span data-figure="column">{fault.at + 1}</span>: {message}</span>
   </span>
 }

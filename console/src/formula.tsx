@@ -1,11 +1,12 @@
 // The form that defines a formula. It previews the largest values while one types.
 import { h } from "preact"
-import { useState } from "preact/hooks"
+import { useLayoutEffect, useRef, useState } from "preact/hooks"
 import { get } from "./api.js"
 import { display } from "./fields.ts"
 import { Help } from "./help.jsx"
 import { useAction, useLoaded } from "./hooks.ts"
 import { Choice, Field, Trouble } from "./parts.jsx"
+import { Confirm } from "./sheet.tsx"
 import type { Entry, Formula, Table } from "./types.ts"
 import { fill, t } from "./words.js"
 
@@ -21,17 +22,35 @@ async function previewOf(table: Table, { expression, topic, fresh }: Formula, si
   })
 }
 
+// storedFormula returns the formula that has a name now. Somebody may have defined or changed it since the page was loaded.
+async function storedFormula(table: Table, id: string): Promise<Formula | undefined> {
+  const tables: Table[] = (await get("api/v2/tables")).data
+  return tables.find(({ number }) => number === table.number)?.formulas?.find(f => f.id === id)
+}
+
+// FormulaForm comes into sight whenever it is given a formula. It asks before it replaces a definition that it has not shown.
 export function FormulaForm({ table, formula, save, close }: { table: Table; formula: Formula; save: (f: Formula) => Promise<unknown>; close: () => void }) {
   const [f, setF] = useState(formula)
-  const { act, busy, error } = useAction()
+  const [replaced, setReplaced] = useState<Formula | null>(null)
+  const { act, busy, error, clear } = useAction(), form = useRef<HTMLFormElement>(null)
+  useLayoutEffect(() => {
+    form.current!.querySelector<HTMLElement>(formula.id ? "[name=expression]" : "[name=id]")!.focus({ preventScroll: true })
+    form.current!.scrollIntoView({ block: "nearest" })
+  }, [formula])
+  useLayoutEffect(clear, [f])
   const preview = useLoaded(signal => previewOf(table, f, signal), [f.expression, f.fresh], 250)
   const bind = (name: keyof Formula) => ({ name, value: f[name] ?? "", onInput: (e: Event) => setF(now => ({ ...now, [name]: (e.target as HTMLInputElement).value })) })
   const example = (format: string) => `${display(format.endsWith("%") ? 0.2038 : format.endsWith("M") ? 270_610_000 : format.endsWith("B") ? 27_061_000_000 : 1234.567, { format })}  (${format})`
+  const write = () => save({ ...f, id: f.id.trim() }).then(close)
   const submit = (event: Event) => {
     event.preventDefault()
-    act(() => save({ ...f, id: f.id.trim() }).then(close))
+    act(async () => {
+      const stored = await storedFormula(table, f.id.trim())
+      if (stored && JSON.stringify(stored) !== JSON.stringify(formula)) setReplaced(stored)
+      else await write()
+    })
   }
-  return <form class="card formula" onSubmit={submit}>
+  return <form class="card formula" onSubmit={submit} ref={form}>
     <div class="settings">
       <Field name="Name"><input {...bind("id")} required readOnly={formula.id !== ""} placeholder="cash_ratio" spellcheck={false} autocomplete="off" /></Field>
       <Field name="Title"><input {...bind("title")} autocomplete="off" /></Field>
@@ -46,8 +65,11 @@ export function FormulaForm({ table, formula, save, close }: { table: Table; for
       {preview.value.data.map(row => `${row.subject.name || row.subject.subject}: ${display(row.data.previewed, f)}`).join(" · ")}</p>}
     <Help />
     <div class="bar">
-      <button class="main" disabled={busy}>{table.formulas?.some(other => other.id === f.id.trim()) ? t("Replace") : t("Define")}</button>
+      <button class="main" disabled={busy}>{formula.id ? t("Replace") : t("Define")}</button>
       <button type="button" onClick={close}>{t("Cancel")}</button>
     </div>
+    {replaced && <Confirm verb={t("Replace")} action={write} close={() => setReplaced(null)}>
+      <p>{fill(t("Replace the formula {0} for all users? It is now:"), replaced.id)}</p><code class="long">{replaced.expression}</code>
+    </Confirm>}
   </form>
 }

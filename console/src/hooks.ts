@@ -68,7 +68,7 @@ export function usePolled<T>(load: (signal: AbortSignal) => Promise<T>, interval
   return loaded
 }
 
-// useAction runs writes, and keeps whether one is in progress and why the last one failed.
+// useAction runs writes, and keeps whether one is in progress and why the last one failed. clear forgets that error.
 export function useAction() {
   const [state, setState] = useState<{ busy: boolean; error?: Error }>({ busy: false })
   const act = async (action: () => Promise<unknown>) => {
@@ -80,7 +80,7 @@ export function useAction() {
       setState({ busy: false, error: error as Error })
     }
   }
-  return { ...state, act }
+  return { ...state, act, clear: () => setState(({ busy }) => ({ busy })) }
 }
 
 // useMedia reports whether a media query matches.

@@ -1,6 +1,7 @@
 // The notices of a result: why it is valid, but probably not what was meant.
 import { h } from "preact"
 import { describe, type Scope } from "./fields.ts"
+import { inPlainWords } from "./messages.ts"
 import { remediesOf } from "./remedies.ts"
 import { headlines } from "./schema.ts"
 import type { Change, Notice } from "./types.ts"
@@ -28,7 +29,7 @@ export function Notices({ notices, scope, change, ownDates }: Props) {
     <summary class="warn">{notices.length > 1 && <b>{fill(t("{0} notices:"), notices.length)} </b>}{summary}</summary>
     <ul class="notices" aria-label={t("Notices")}>
       {notices.map(notice => <li key={notice.code} data-notice={notice.code}>
-        <span><strong title={notice.code}>{headline(notice.code)}</strong> <span class="message" lang="en">{notice.message}</span></span>
+        <span><strong title={notice.code}>{headline(notice.code)}</strong> <span class="message" lang="en">{inPlainWords(notice.message)}</span></span>
         {applicable(notice).map(remedy => <button key={remedy.label} type="button" onClick={() => change(remedy.change)}>{remedy.label}</button>)}
       </li>)}
     </ul>

@@ -1,6 +1,7 @@
 // Small parts of all pages.
 import { h } from "preact"
 import { useEffect, useRef, useState } from "preact/hooks"
+import { messageOf } from "./messages.ts"
 import { t } from "./words.js"
 
 // Field is a named input.
@@ -19,8 +20,7 @@ export const Tabs = ({ value, options, change, label }) =>
   </div>
 
 // Trouble shows why there is no answer.
-export const Trouble = ({ error }) => error
-  ? <p class="trouble" role="alert">{error.status === 0 ? t("The server does not answer") : error.message}</p> : null
+export const Trouble = ({ error }) => error ? <p class="trouble" role="alert">{messageOf(error)}</p> : null
 
 export const Unsaved = () => <p class="notice unsaved" role="alert">{t("The browser's storage is blocked or full. Your changes last only until this page is closed.")}</p>
 

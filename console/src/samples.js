@@ -1,5 +1,5 @@
 // What a cluster does over time: figures that are asked for again and again while somebody looks.
-import { get, ask } from "./api.js"
+import { ask, get, isOutage } from "./api.js"
 
 export const interval = 2000 // ms between two samples
 const kept = 300 // samples: ten minutes
@@ -9,9 +9,14 @@ let samples = []
 export async function sample(user) {
   const monitors = user.roles.includes("monitor"), admin = user.roles.includes("admin"), imports = user.roles.some(role => role === "read" || role === "write") && !user.tables.length
   const list = path => get(path).then(answer => answer.data)
+  // A cluster in trouble may fail these lists, and that is when its nodes must be shown.
+  const optional = path => list(path).catch(error => {
+    if (!isOutage(error)) throw error
+    return null
+  })
   const [cluster, text, breakers, requests, loads] = await Promise.all([
     list("api/v2/cluster"), monitors ? ask("metrics").then(r => r.text()) : "", monitors ? get("metrics/circuit_breaker") : null,
-    admin ? list("api/v2/requests") : null, imports ? list("api/v2/imports") : null,
+    admin ? optional("api/v2/requests") : null, imports ? optional("api/v2/imports") : null,
   ])
   const nodes = cluster.nodes.map(n => ({ address: n.node, ...n.figures }))
   const now = { time: Date.now() / 1000, total: cluster.total, nodes, operations: readTimings(text), breakers: breakers && Object.values(breakers), requests: requests && requests.filter(r => !isOwn(r)), imports: loads }

@@ -3,6 +3,7 @@ import { h } from "preact"
 import { useEffect, useRef, useState } from "preact/hooks"
 import { get } from "./api.js"
 import { useLoaded } from "./hooks.ts"
+import { messageOf } from "./messages.ts"
 import { subjectLink } from "./query.js"
 import type { Subject } from "./types.ts"
 import { t } from "./words.js"
@@ -61,6 +62,6 @@ export function Search({ id = "matches", label = t("Search by name or code"), pi
         <span>{s.name || s.subject}</span><code>{s.subject}</code>
       </li>)}
     </ul>
-    {open && !listed && (current || error) && <p class="popover dim" role="status">{error ? error.message || t("The server does not answer") : t("No subject matches.")}</p>}
+    {open && !listed && (current || error) && <p class="popover dim" role="status">{error ? messageOf(error) : t("No subject matches.")}</p>}
   </div>
 }

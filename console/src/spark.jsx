@@ -2,6 +2,7 @@
 import { h } from "preact"
 import { useRef, useState } from "preact/hooks"
 import { get } from "./api.js"
+import { useRetry } from "./hooks.ts"
 import { dayOf, timeOf } from "./plot.ts"
 import { columnsOf, keysOf, knownDay, valuesOf } from "./query.js"
 
@@ -59,6 +60,7 @@ export function useLines(q, id, table, adjusted, revision) {
   const cache = useRef({ about: "" })
   const lastSeen = useRef({})
   const [, redraw] = useState(0)
+  const [failure, setFailure] = useState(null)
   const see = async (rows, first) => {
     if (!id) return
     if (cache.current.about !== about) cache.current = { about, lines: new Map(), askedAt: new Map() }
@@ -66,19 +68,25 @@ export function useLines(q, id, table, adjusted, revision) {
     // An outdated line that a write moves into sight waits for the next revision. Otherwise a ranking
     // whose rows keep changing places would send a request for each write.
     const renews = lastSeen.current.revision !== revision || lastSeen.current.first !== first
-    lastSeen.current = { revision, first }
+    lastSeen.current = { revision, first, rows }
     const subjects = rows.map(row => row.subject).filter(s => !askedAt.has(s) || renews && askedAt.get(s) !== revision)
     if (subjects.length === 0) return
     for (const subject of subjects) askedAt.set(subject, revision)
-    const loaded = await linesOf(q, id, table, subjects, adjusted).then(pairs => new Map(pairs), () => null)
+    const loaded = await linesOf(q, id, table, subjects, adjusted).then(pairs => new Map(pairs), setFailure)
+    if (loaded) setFailure(null)
     // A slow response must not replace that of a later revision.
     for (const subject of subjects.filter(s => askedAt.get(s) === revision)) {
-      // After a failure no line is better than an outdated line. The next scroll or revision asks again.
+      // After a failure no line is better than an outdated line. The next scroll, revision or retry asks again.
       lines.set(subject, loaded?.get(subject))
       if (!loaded) askedAt.set(subject, null)
     }
     redraw(n => n + 1)
   }
+  useRetry(failure, () => {
+    const { rows, first } = lastSeen.current
+    lastSeen.current = { rows }
+    see(rows, first)
+  })
   return [cache.current.about === about ? cache.current.lines : new Map(), see]
 }
 

@@ -20,6 +20,7 @@ const kinds = {
   groups: { command: "groups", first: "where", flags: [["by", "by"], ["columns", "figures"], ["sort", "ranked"], ...universe, ...options, ["at", "at"], ...moment, ["limit", "limit"]] },
 }
 const switches = ["superseded", "adjusted", "dated"] // fields whose flags have no value
+const lists = ["ids", "subjects", "type", "columns", "sort", "figures", "ranked"] // A repeated flag adds to these fields.
 
 // flagsOf returns the parts of a query that are there, [flag, value, field], without the one that has no flag.
 export const flagsOf = q => kinds[q.kind].flags.map(([flag, field]) => [flag, q[field], field]).filter(([, value, field]) =>
@@ -36,6 +37,13 @@ export function toText(q) {
   return [command, ...(first && q[first] ? [quoted(q[first])] : []), ...parts].join(" ")
 }
 
+// ignored returns the continuation of a line, or the comment, with which the rest of a text begins. Between words, a backslash
+// also counts before a space, because a command that was copied from a page may have lost its line breaks.
+function ignored(rest, quote, word) {
+  if (quote === "'") return undefined
+  return (word ? /^\\(\n|$)/ : /^(\\(\s|$)|#.*)/).exec(rest)?.[0]
+}
+
 // words cuts a text as a shell does. at has the place in the text of each character of a word, and of its end.
 function words(text) {
   const found = []
@@ -46,6 +54,11 @@ function words(text) {
   }
   for (let i = 0; i < text.length; i++) {
     const c = text[i]
+    const skipped = ignored(text.slice(i), quote, word)
+    if (skipped) {
+      i += skipped.length - 1
+      continue
+    }
     if (/\s/.test(c) && !quote) {
       if (word) found.push({ ...word, at: [...word.at, i] })
       word = null
@@ -65,7 +78,7 @@ function words(text) {
 export function fromText(text) {
   const { found, fault } = words(text)
   if (fault) return { fault }
-  if (found[0]?.text === "kamaitachi") found.shift()
+  if (/(^|\/)kamaitachi$/.test(found[0]?.text)) found.shift()
   const wrong = (word, message) => ({ fault: { at: word ? word.start : text.length, message } })
   const kind = Object.keys(kinds).find(k => kinds[k].command.split(" ").every((name, i) => found[i]?.text === name))
   if (!kind) {
@@ -76,9 +89,14 @@ export function fromText(text) {
   const { command, first, flags } = kinds[kind]
   const fields = { kind, ...Object.fromEntries([...flags, ...(first ? [["", first]] : [])].map(([, field]) => [field, field === "order" ? empty.order : ""])) }
   const places = {}
+  let flagsEnded = false
   for (let i = command.split(" ").length; i < found.length; i++) {
     const word = found[i]
-    if (!word.text.startsWith("-")) {
+    if (word.text === "--" && !flagsEnded) {
+      flagsEnded = true
+      continue
+    }
+    if (flagsEnded || !word.text.startsWith("-")) {
       if (!first || places[first]) return wrong(word, t("Expected a flag"))
       fields[first] = word.text
       places[first] = word.at
@@ -87,14 +105,17 @@ export function fromText(text) {
     const [, name, , value] = /^--?([^=]*)(=(.*))?$/s.exec(word.text)
     const field = flags.find(([flag, field]) => flag === name || field === "type" && /^report-types?$/.test(name))?.[1]
     if (!field) return wrong(word, `${t("Expected")} ${flags.map(([flag]) => `-${flag}`).join(", ")}`)
-    if (switches.includes(field)) fields[field] = "yes"
-    else if (value !== undefined) {
-      fields[field] = value
-      places[field] = word.at.slice(word.text.length - value.length)
-    } else if (++i < found.length) {
-      fields[field] = found[i].text
-      places[field] = found[i].at
-    } else return wrong(null, `-${name}: ${t("Expected a value")}`)
+    if (switches.includes(field)) {
+      const on = value === undefined || /^(1|t|T|true|True|TRUE)$/.test(value)
+      if (!on && !/^(0|f|F|false|False|FALSE)$/.test(value)) return wrong(word, `${t("Expected")} -${name}=true, -${name}=false`)
+      fields[field] = on ? "yes" : ""
+      continue
+    }
+    const given = value === undefined ? found[++i] : { text: value, at: word.at.slice(word.text.length - value.length) }
+    if (!given) return wrong(null, `-${name}: ${t("Expected a value")}`)
+    const adds = lists.includes(field) && fields[field] !== ""
+    fields[field] = adds ? `${fields[field]},${given.text}` : given.text
+    places[field] = adds ? [...places[field], ...given.at] : given.at
     const known = { order: ["asc", "desc"], match: ["contains", "exact"] }[field]
     if (known && !known.includes(fields[field])) return wrong(found[i], `${t("Expected")} ${known.join(", ")}`)
     if (field === "limit" && !/^\d{1,5}$/.test(fields.limit)) return wrong(found[i], `${t("Expected")} 1 ... 10000`)

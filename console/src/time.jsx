@@ -7,7 +7,7 @@ import { useDates } from "./dates.ts"
 import { brief, describe, display, tableOf } from "./fields.ts"
 import { text } from "./format.js"
 import { maxReports } from "./history.ts"
-import { useNarrow } from "./hooks.ts"
+import { useNarrow, useRetry } from "./hooks.ts"
 import { Trouble } from "./parts.jsx"
 import { byExpressions, hasRanks, hindsight, knownDay, plain, requestOf, screenOf, subjectLink, valuesOf } from "./query.js"
 import { ofOneType } from "./spark.jsx"
@@ -120,6 +120,8 @@ export function Why({ answer, row, catalog, indicators, theme, close }) {
   const [found, setFound] = useState(null)
   // A tick waits for the load in progress. If it restarted the load, frequent ticks would let none finish.
   const [explained, setExplained] = useState(row.data)
+  const [attempts, setAttempts] = useState(0)
+  useRetry(found?.error, () => setAttempts(attempts + 1))
   useEffect(() => { if (found?.explained === explained) setExplained(row.data) }, [found, row.data])
   useEffect(() => {
     let open = true
@@ -137,7 +139,7 @@ export function Why({ answer, row, catalog, indicators, theme, close }) {
     }
     ask().catch(error => open && setFound({ error, explained }))
     return () => { open = false }
-  }, [answer.q, answer.before, row.subject, explained]) // not for the other rows of a live result
+  }, [answer.q, answer.before, row.subject, explained, attempts]) // not for the other rows of a live result
   const report = part => part?.report_date ? `${part.report_date}${part.declare_date ? `, ${t("declared")} ${part.declare_date}` : ""}` : ""
   const styleOf = expression => describe(expression, { q: answer.q, catalog })
   const cell = part => <td class="number" title={part?.value}>{display(part?.value, part && styleOf(part.expression))}</td>
