@@ -73,8 +73,9 @@ func (c *Client) Remove(ctx context.Context, w *protocol.Remove, opts ...CallOpt
 }
 
 // UndoImport removes what an import added, and restores what it changed or removed, except where
-// later writes changed that again. With dry it returns what it would do. Imports says which imports
-// can be undone: the recent ones whose writes were all undoable (protocol.Put.Undoable).
+// later writes changed that again. If a newer import did so, it is rejected until that import has
+// been undone. With dry it returns what it would do. Imports says which imports can be undone: the
+// recent ones whose writes were all undoable (protocol.Put.Undoable).
 func (c *Client) UndoImport(ctx context.Context, id protocol.ImportID, dry bool, opts ...CallOption) (protocol.Removed, error) {
 	return c.Remove(ctx, &protocol.Remove{Kind: protocol.RemoveImport, Import: id, Undo: true, Dry: dry}, opts...)
 }

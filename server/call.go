@@ -108,6 +108,7 @@ func (n *Node) remove(ctx context.Context, w *protocol.Write) (protocol.Removed,
 		w.Rename = new(*w.Rename)
 		w.Rename.Fence = protocol.Fence{}
 	}
+	w.Level = n.writeLevel()
 	return n.engine.PreviewAll(ctx, w)
 }
 

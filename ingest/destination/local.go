@@ -194,7 +194,7 @@ func (l *Local) Imports(context.Context) ([]protocol.Import, error) {
 }
 
 func (l *Local) Undo(_ context.Context, id protocol.ImportID, dry bool) (protocol.Removed, error) {
-	w := &protocol.Write{Remove: &protocol.Remove{Kind: protocol.RemoveImport, Import: id, Undo: true}}
+	w := &protocol.Write{Level: protocol.StrictLevel, Remove: &protocol.Remove{Kind: protocol.RemoveImport, Import: id, Undo: true}}
 	if err := l.engine.Check(w); err != nil {
 		return protocol.Removed{}, err
 	}

@@ -55,6 +55,9 @@ func (e *Engine) Survey(ctx context.Context, w *protocol.Write) error {
 	if err := e.surveyRoom(ctx, rt, w, growth); err != nil {
 		return e.unlessRepeated(w, err)
 	}
+	if err := e.surveyOrder(ctx, w); err != nil {
+		return e.unlessRepeated(w, err)
+	}
 	s := write.Survey{ID: newSurveyID(), Index: rt.Applied(), Zones: write.ZonesOf(w)}
 	if write.DependsOnShards(rt, w) {
 		if err := e.surveyReports(ctx, rt, w, &s); err != nil {
@@ -81,6 +84,34 @@ func (e *Engine) surveyRoom(ctx context.Context, rt *model.Root, w *protocol.Wri
 	return e.gather(ctx, rt.Applied(), shards, q, func(i int, r *partial.Reader) {
 		e.writer.Headroom.Learn(shards[i], r.Int64(), growth)
 	})
+}
+
+// surveyOrder rejects the undo or delete of an import if, on any shard, a newer import has to be
+// undone first.
+func (e *Engine) surveyOrder(ctx context.Context, w *protocol.Write) error {
+	if !write.NeedsOrder(w) {
+		return nil
+	}
+	q := newQuestion(askOverwriters)
+	q.Bytes(encodeWrite(&protocol.Write{Remove: w.Remove}))
+	var overwriters []protocol.ImportID
+	err := e.gather(ctx, e.Applied(), nil, q, func(_ int, r *partial.Reader) {
+		for range r.Count(protocol.MaxKeptImports + 1) {
+			id, err := protocol.ParseImportID(r.String())
+			if err != nil {
+				r.Fail()
+			}
+			overwriters = append(overwriters, id)
+		}
+	})
+	if err != nil || len(overwriters) == 0 {
+		return err
+	}
+	l, err := e.AllImports(ctx)
+	if err != nil {
+		return err
+	}
+	return write.CheckOrder(w.Remove, l.Imports, overwriters)
 }
 
 // surveyReports adds what the shards find in their reports to s.
@@ -156,7 +187,7 @@ func (e *Engine) PreviewAll(ctx context.Context, w *protocol.Write) (protocol.Re
 		return protocol.Removed{}, err
 	}
 	if rt := &e.root.Load().Root; write.Summed(rt, w) {
-		w = &protocol.Write{Remove: w.Remove, Rename: w.Rename}
+		w = &protocol.Write{Remove: w.Remove, Rename: w.Rename, Level: w.Level}
 		if err := write.Check(rt, w); err != nil {
 			return protocol.Removed{}, err
 		}

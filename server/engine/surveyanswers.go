@@ -14,13 +14,14 @@ import (
 type question int
 
 const (
-	askRoom       question = iota // table, then keys with their new reports -> Headroom.Longest
-	askInspect                    // whether the oldest date is needed, write -> write.Survey
-	askCounts                     // index, ID of the survey -> protocol.Removed
-	askPreview                    // write -> protocol.Removed
-	askImports                    // -> protocol.ImportList
-	askFindings                   // time -> lateness.Finding of each calendar; asked only once all nodes have calendars
-	askUndeclared                 // write -> write.DeclaredTables.Numbers; asked only for strict writes
+	askRoom        question = iota // table, then keys with their new reports -> Headroom.Longest
+	askInspect                     // whether the oldest date is needed, write -> write.Survey
+	askCounts                      // index, ID of the survey -> protocol.Removed
+	askPreview                     // write -> protocol.Removed
+	askImports                     // -> protocol.ImportList
+	askFindings                    // time -> lateness.Finding of each calendar; asked only once all nodes have calendars
+	askUndeclared                  // write -> write.DeclaredTables.Numbers; asked only for strict writes
+	askOverwriters                 // write -> the IDs of write.Writer.Overwriters; asked only for strict writes
 	questions
 )
 
@@ -61,6 +62,8 @@ func (e *Engine) answerSurvey(_ context.Context, q []byte) (_ []byte, err error)
 		err = e.answerFindings(r, &answer)
 	case askUndeclared:
 		err = e.answerUndeclared(r, &answer)
+	case askOverwriters:
+		err = e.answerOverwriters(r, &answer)
 	default:
 		answer.Bytes(e.Imports().AppendTo(nil))
 		err = r.Close()
@@ -92,6 +95,22 @@ func (e *Engine) answerInspect(r *partial.Reader, answer *partial.Writer) error 
 	defer e.done()
 	s, err := e.writer.Inspect(w, oldest)
 	answer.Bytes(s.Encode())
+	return err
+}
+
+func (e *Engine) answerOverwriters(r *partial.Reader, answer *partial.Writer) error {
+	w, err := readWrite(r)
+	if err != nil {
+		return err
+	}
+	var ids []protocol.ImportID
+	if w.Remove != nil {
+		e.betweenWrites(func() { ids, err = e.writer.Overwriters(w.Remove) })
+	}
+	answer.Int(len(ids))
+	for _, id := range ids {
+		answer.String(id.String())
+	}
 	return err
 }
 

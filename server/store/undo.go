@@ -85,9 +85,9 @@ func (s *Store) EachUndo(id protocol.ImportID, fn func(table uint32, subject str
 	return s.eachUndo(appendUndoPrefix(nil, id), fn)
 }
 
-// EachSubjectUndo is EachUndo for the records of UndoOfSubjects.
-func (s *Store) EachSubjectUndo(id protocol.ImportID, fn func(table uint32, subject string, r UndoRecord)) error {
-	return s.eachUndo(binary.BigEndian.AppendUint32(appendUndoPrefix(nil, id), UndoOfSubjects), fn)
+// EachTableUndo is EachUndo for the records of one table, or of UndoOfSubjects.
+func (s *Store) EachTableUndo(id protocol.ImportID, table uint32, fn func(table uint32, subject string, r UndoRecord)) error {
+	return s.eachUndo(binary.BigEndian.AppendUint32(appendUndoPrefix(nil, id), table), fn)
 }
 
 func (s *Store) eachUndo(prefix []byte, fn func(table uint32, subject string, r UndoRecord)) error {

@@ -33,7 +33,7 @@ func TestUndoOfAStoppedNode(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
 	export := func() string { return must(t, "export", "-db", dir, "-table", "t") }
-	importRows(t, undoFirst, "-db", dir)
+	first := importRows(t, undoFirst, "-db", dir)
 	before := export()
 	id := importRows(t, undoSecond, "-db", dir, "-replace")
 	imported := export()
@@ -45,7 +45,7 @@ func TestUndoOfAStoppedNode(t *testing.T) {
 	}
 	for want, args := range map[string][]string{"confirm with -yes": {"-db", dir, "-undo", id}, "32 hexadecimal": {"-db", dir, "-undo", "1d"},
 		"take no file": {"-db", dir, "-undo", id, "a.csv"}, "unknown import": {"-db", dir, "-undo", strings.Repeat("1", 32)},
-		"data-missing": {"-db", dir + "-missing", "-undo", id}} {
+		"data-missing": {"-db", dir + "-missing", "-undo", id}, "the newer import " + id: {"-db", dir, "-undo", first, "-dry-run"}} {
 		if status, _, errs := run(t, append([]string{"import"}, args...)...); status == 0 || !strings.Contains(errs, want) {
 			t.Errorf("%q: status %d, want %q in %q", args, status, want, errs)
 		}
@@ -74,7 +74,10 @@ func TestUndoInAClusterAfterARestore(t *testing.T) {
 	c.Within("the gateway is ready", gateway.Ready)
 	importRows(t, undoFirst, "-addr", gateway.Native)
 	id := importRows(t, undoSecond, "-addr", gateway.Native, "-replace")
-	importRows(t, "subject,report_date,revenue\nB,2023-12-31,250\n", "-addr", gateway.Native)
+	const correction = `{"table":"t","rows":[{"subject":"B","report_date":"2023-12-31","revenue":250}]}`
+	if status, body := master.Post("/api/v2/rows", correction); status != http.StatusOK {
+		t.Fatalf("the later write: %d %s", status, body)
+	}
 	backup := filepath.Join(t.TempDir(), "backup.kama")
 	must(t, "backup", "-addr", master.Native, backup)
 	const counts = "restored 2 reports and 1 subjects, removed 1 reports and 1 subjects, and left 1 reports and 0 subjects"
@@ -83,7 +86,7 @@ func TestUndoInAClusterAfterARestore(t *testing.T) {
 	}
 	must(t, "restore", "-addr", master.Native, "-force", backup)
 	c.Level()
-	if _, got := clustertest.Ask(gateway.HTTP, http.MethodGet, "/api/v2/imports", ""); strings.Count(got, `"undo":"available"`) != 3 {
+	if _, got := clustertest.Ask(gateway.HTTP, http.MethodGet, "/api/v2/imports", ""); strings.Count(got, `"undo":"available"`) != 2 {
 		t.Errorf("after the restore the imports are %s", got)
 	}
 	_, got := c.Slaves()[0].Post("/api/v2/imports/undo", `{"import":"`+id+`"}`)

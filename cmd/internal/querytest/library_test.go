@@ -24,14 +24,22 @@ import (
 // command runs a command on the next node, and returns its standard output and error.
 func (n nodes) command(t *testing.T, input string, args ...string) (output, messages string) {
 	t.Helper()
+	status, output, messages := n.attempt(t, input, args...)
+	if status != 0 {
+		t.Fatalf("%q: status %d: %s", args, status, messages)
+	}
+	return output, messages
+}
+
+// attempt is command for a command that may fail.
+func (n nodes) attempt(t *testing.T, input string, args ...string) (status int, output, messages string) {
+	t.Helper()
 	copy(n, append(slices.Clone(n[1:]), n[0]))
 	must(t, n[0].Barrier(t.Context()))
 	var out, errs bytes.Buffer
 	streams := cli.Streams{In: strings.NewReader(input), Out: &out, Err: &errs, Program: "kamaitachi"}
-	if status := cli.Main(append(args, "-addr", n[0].Native()), streams); status != 0 {
-		t.Fatalf("%q: status %d: %s", args, status, &errs)
-	}
-	return out.String(), errs.String()
+	status = cli.Main(append(args, "-addr", n[0].Native()), streams)
+	return status, out.String(), errs.String()
 }
 
 func date(day int64) time.Time { return time.Unix(day, 0).UTC() }

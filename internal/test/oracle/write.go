@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -16,7 +17,7 @@ func (m *Model) Apply(index uint64, w *protocol.Write) error {
 	m.applied = max(m.applied, index)
 	m.strict = w.Strict() || m.previews
 	if w.Strict() {
-		if err := m.unowned(w); err != nil {
+		if err := cmp.Or(m.unowned(w), m.inOrder(w.Remove)); err != nil {
 			return err
 		}
 	}

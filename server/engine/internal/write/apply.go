@@ -161,7 +161,7 @@ func (d *draft) once(w *protocol.Write) error {
 
 // write applies one write wholly or returns why not.
 func (d *draft) write(w *protocol.Write) error {
-	d.strict = w.Strict() || d.preview // A dry run has no level, and counts by the newest rules.
+	d.strict = w.Strict() || d.preview // A dry run counts by the newest rules.
 	if logstep.Is(w) && !d.preview {   // a dry run comes from a client
 		return d.step(w.Remove)
 	}
@@ -203,7 +203,7 @@ func (d *draft) execute(w *protocol.Write) error {
 		return d.putTables(w.Tables, w.Time)
 	case w.Remove != nil:
 		w.Removed = protocol.Removed{}
-		return d.remove(w.Remove, &w.Removed)
+		return d.remove(w)
 	case w.Rename != nil:
 		w.Removed = protocol.Removed{}
 		return d.rename(w.Rename, &w.Removed)

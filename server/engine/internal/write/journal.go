@@ -223,6 +223,30 @@ func (d *draft) readJournals(id protocol.ImportID) (map[place][]store.UndoRecord
 	return d.readJournalsWith(id, d.w.store.EachUndo)
 }
 
+// readTableJournals is readJournals for one table, by subject.
+func (d *draft) readTableJournals(id protocol.ImportID, table uint32) (map[string][]store.UndoRecord, error) {
+	all, err := d.readJournalsWith(id, func(id protocol.ImportID, visit func(uint32, string, store.UndoRecord)) error {
+		return d.w.store.EachTableUndo(id, table, visit)
+	})
+	bySubject := map[string][]store.UndoRecord{}
+	for at, records := range all {
+		if at.table == table {
+			bySubject[at.subject] = records
+		}
+	}
+	return bySubject, err
+}
+
+// decodeSteps returns the steps of a subject's journal, oldest first.
+func decodeSteps[S any](subject string, records []store.UndoRecord, decode func([]S, string, []byte) ([]S, error)) (steps []S, err error) {
+	for _, r := range records {
+		if steps, err = decode(steps, subject, r.Steps); err != nil {
+			return nil, err
+		}
+	}
+	return steps, nil
+}
+
 // readJournalsWith is readJournals with only those stored records that a function lists.
 func (d *draft) readJournalsWith(id protocol.ImportID,
 	each func(protocol.ImportID, func(uint32, string, store.UndoRecord)) error) (all map[place][]store.UndoRecord, err error) {

@@ -111,8 +111,9 @@ func checkConditions(r *protocol.Remove) error {
 	return nil
 }
 
-// remove applies a Remove, and counts what it removes.
-func (d *draft) remove(r *protocol.Remove, done *protocol.Removed) error {
+// remove applies a Remove, and counts what it removes in w.Removed.
+func (d *draft) remove(w *protocol.Write) error {
+	r, done := w.Remove, &w.Removed
 	p, err := checkRemove(d.next, r)
 	if err != nil {
 		return err
@@ -127,6 +128,9 @@ func (d *draft) remove(r *protocol.Remove, done *protocol.Removed) error {
 	case protocol.RemoveTable:
 		err = d.removeTable(p.slot, done)
 	case protocol.RemoveImport:
+		if err := d.checkOrder(w); err != nil {
+			return err
+		}
 		if r.Undo {
 			err = d.undoImport(r.Import, done)
 			break

@@ -84,24 +84,19 @@ func (d *draft) checkNoKeyTaken(id protocol.ImportID) error {
 	if !d.strict || d.next.Share() != nil && !d.preview {
 		return nil
 	}
-	journals, err := d.readJournalsWith(id, d.w.store.EachSubjectUndo)
+	journals, err := d.readTableJournals(id, store.UndoOfSubjects)
 	if err != nil {
 		return d.failed(err)
 	}
 	created := map[string]bool{}
 	var freed []string
-	for at, records := range journals {
-		if at.table != store.UndoOfSubjects {
-			continue
-		}
-		var steps []store.SubjectStep
-		for _, r := range records {
-			if steps, err = store.DecodeSubjectSteps(steps, at.subject, r.Steps); err != nil {
-				return d.failed(err)
-			}
+	for subject, records := range journals {
+		steps, err := decodeSteps(subject, records, store.DecodeSubjectSteps)
+		if err != nil {
+			return d.failed(err)
 		}
 		for i := range steps {
-			created[at.subject] = created[at.subject] || steps[i].Created
+			created[subject] = created[subject] || steps[i].Created
 			for _, tag := range tagsOf(steps[i].Before.Tags, tagkind.FormerKey) {
 				if !slices.Contains(steps[i].After.Tags, tag) {
 					freed = append(freed, tagkind.KeyOfText(tag.Text))

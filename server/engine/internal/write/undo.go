@@ -188,11 +188,9 @@ func (d *draft) undoReports(at place, records []store.UndoRecord, oldest map[int
 // reverseSteps returns the reports that a journal is about, with its steps reversed. Those that the
 // import created count as removed beforehand.
 func (d *draft) reverseSteps(u *placeUndo, subject string, records []store.UndoRecord) (list []reversal, err error) {
-	var steps []store.ReportStep
-	for _, r := range records {
-		if steps, err = store.DecodeReportSteps(steps, subject, r.Steps); err != nil {
-			return nil, err
-		}
+	steps, err := decodeSteps(subject, records, store.DecodeReportSteps)
+	if err != nil {
+		return nil, err
 	}
 	indicators := d.next.Catalog().Table(u.slot).Indicators
 	positions := make(map[series.ID]int, len(steps)) // in list

@@ -125,15 +125,12 @@ func reverseAttributes(s *store.Attributes, step *store.SubjectStep, left *bool)
 
 // undoSubjects restores the attributes that an import changed, and removes the subjects that it
 // created. It follows the undo of the reports.
-func (d *draft) undoSubjects(places []place, journals map[place][]store.UndoRecord, done *protocol.Removed) (err error) {
+func (d *draft) undoSubjects(places []place, journals map[place][]store.UndoRecord, done *protocol.Removed) error {
 	dead := map[uint32]bool{}
-	var steps []store.SubjectStep
 	for i, at := range places {
-		steps = steps[:0]
-		for _, r := range journals[at] {
-			if steps, err = store.DecodeSubjectSteps(steps, at.subject, r.Steps); err != nil {
-				return err
-			}
+		steps, err := decodeSteps(at.subject, journals[at], store.DecodeSubjectSteps)
+		if err != nil {
+			return err
 		}
 		if n, ok := d.next.Find(at.subject); ok && d.undoSubject(n, steps, d.usedElsewhere(i), done) {
 			dead[n] = true
