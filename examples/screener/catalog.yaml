@@ -99,8 +99,8 @@ tables:
         expression: market_cap
         title: market cap in USD
         format: '#,##0M'
-      price_usd:
-        expression: close * currency_rate
+      price_usd: # A quote of 0 is no price, and must pass no filter.
+        expression: if(close > 0, close * currency_rate, missing)
         title: price in USD
         format: "0.00"
       # The rest is from: kamaitachi catalog library valuation returns range rsi

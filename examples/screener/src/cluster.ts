@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks"
 import { useStatus } from "./status.js"
 
 const grace = 3_000, retryAfter = 5_000, historyTimeout = 20_000, historyInterval = 30_000 // milliseconds
+const unavailable = "Market data is unavailable."
 
 export const client = new Client({
   url: "/",
@@ -23,7 +24,7 @@ export function explain(error: unknown): string {
   console.error(error)
   if (statusOf(error) === 410) return "These results have expired. Resume to see the current ones."
   if (statusOf(error) === 429) return "Too many requests. Wait a moment, or close some tabs."
-  return "Market data is unavailable."
+  return unavailable
 }
 
 /** Repeats a task until the component is removed or `key` changes. After an error, it calls `failed` and waits. */
@@ -43,7 +44,7 @@ function useLoop(key: string, task: (signal: AbortSignal) => Promise<void>, fail
   }, [key])
 }
 
-/** Watches a saved screen. While `pending`, the page is absent or belongs to the previous request. */
+/** Watches a saved screen. While `pending`, the page is absent or, for a few seconds, belongs to the previous request. */
 export function useWatch(screen: Screen) {
   const request = JSON.stringify(screen)
   const [state, setState] = useState<{ page?: LivePage; request?: string; since?: number; problem?: string }>({})
@@ -56,9 +57,11 @@ export function useWatch(screen: Screen) {
     }
   }, problem => setState(old => ({ problem, since: old.since ?? now() })))
 
-  useEffect(() => { // the client reports no delay before a first page
+  // The client reports no delay before a first page. If that page is late, the previous request's rows must not pass for its result.
+  useEffect(() => {
     if (!pending) return
-    const began = now(), timer = setTimeout(() => setState(old => old.request ? old : { ...old, since: old.since ?? began }), grace)
+    const began = now()
+    const timer = setTimeout(() => setState(old => old.request ? old : { problem: old.problem ?? unavailable, since: old.since ?? began }), grace)
     return () => clearTimeout(timer)
   }, [pending])
   useStatus({ hasData: !!state.page, since: state.since })

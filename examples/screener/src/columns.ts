@@ -60,5 +60,7 @@ export const optional = columnIDs.filter(id => id !== "name" && id !== "return_1
 
 /** What a list selects: the quote, and some optional columns. */
 export const select = (shown: ColumnID[] = []) => ["close", "currency", "report_date", "return_1d", ...shown]
+/** Returns a close if it is a price. Vendors send 0 for a stock that has no trade. */
+export const traded = (close: unknown) => typeof close === "number" && close > 0 ? close : undefined
 /** XXX is the ISO code for no currency: an amount without the tag must not look like dollars. */
 export const currencyOf = (row: Row) => String(row.data.currency ?? "XXX").replace("fx:", "")

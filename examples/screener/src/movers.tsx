@@ -1,8 +1,8 @@
 // The largest moves of each exchange's latest trading day.
-import { useState } from "preact/hooks"
 import { useWatch } from "./cluster.js"
 import { exchanges, select } from "./columns.js"
 import { Problem } from "./status.js"
+import { persistent } from "./store.js"
 import { Table } from "./table.js"
 
 const leastMove = 0.00005 // anything less is shown as 0.00%
@@ -10,6 +10,8 @@ const sides = {
   gainers: { title: "Gainers", bound: { min: leastMove }, order: "desc" },
   losers: { title: "Losers", bound: { max: -leastMove }, order: "asc" },
 } as const
+
+const savedExchange = persistent(sessionStorage, "exchange", "")
 
 function Side({ id, exchange }: { id: keyof typeof sides; exchange: string }) {
   const { title, bound, order } = sides[id]
@@ -24,14 +26,15 @@ function Side({ id, exchange }: { id: keyof typeof sides; exchange: string }) {
 }
 
 export function Movers() {
-  const [exchange, setExchange] = useState("")
+  const exchange = savedExchange.use()
   return <>
     <div class="bar">
       <h1>Movers</h1>
       <div class="chips">
-        {Object.entries({ "": "All", ...exchanges }).map(([id, title]) => <button aria-pressed={id === exchange} onClick={() => setExchange(id)}>{title}</button>)}
+        {Object.entries({ "": "All", ...exchanges }).map(([id, title]) => <button aria-pressed={id === exchange} onClick={() => savedExchange.set(id)}>{title}</button>)}
       </div>
     </div>
-    <div class="pair"><Side id="gainers" exchange={exchange} /><Side id="losers" exchange={exchange} /></div>
+    {/* The key discards the rows of the previous exchange at once. */}
+    <div class="pair" key={exchange}><Side id="gainers" exchange={exchange} /><Side id="losers" exchange={exchange} /></div>
   </>
 }

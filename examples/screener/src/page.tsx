@@ -5,6 +5,7 @@ import { Screener } from "./screener.js"
 import { Search } from "./search.js"
 import { Status } from "./status.js"
 import { Stock } from "./stock.js"
+import { enter } from "./visits.js"
 import { Watchlist } from "./watchlist.js"
 
 const views = [
@@ -13,21 +14,20 @@ const views = [
   { path: "#watchlist", title: "Watchlist", View: Watchlist },
 ]
 
-function show() {
+function show(visit: string) {
   const [path, query] = location.hash.split("?"), subject = path === "#stock" && new URLSearchParams(query).get("subject")
   const current = views.find(view => view.path === path) ?? views[0]
   document.title = subject || current.title
   render(<>
     <header>
       <nav>{views.map(view => <a href={view.path} aria-current={!subject && view === current && "page"}>{view.title}</a>)}</nav>
-      <Search key={location.hash} />
+      <Search key={visit} />
       <Status />
     </header>
-    <main>{subject ? <Stock key={subject} subject={subject} /> : <current.View />}</main>
+    <main key={visit}>{subject ? <Stock subject={subject} /> : <current.View />}</main>
     <footer><small>A fictional market, served by Kamaitachi</small></footer>
   </>, document.body)
-  scrollTo(0, 0)
 }
 
-addEventListener("hashchange", show)
-show()
+addEventListener("popstate", () => enter(show)) // A link to a fragment fires it too.
+enter(show)

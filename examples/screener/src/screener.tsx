@@ -1,12 +1,13 @@
 // One saved screen, with the filters, columns and order that the customer chooses.
 import type { Schemas, Screen } from "kamaitachi"
-import { useEffect, useState } from "preact/hooks"
+import { useEffect, useLayoutEffect, useState } from "preact/hooks"
 import { client, explain, useWatch } from "./cluster.js"
 import { columnIDs, columns, optional, select, type ColumnID } from "./columns.js"
 import { Filter, filtersOf, type Draft } from "./filters.js"
 import { Problem, useStatus } from "./status.js"
 import { persistent, toggled } from "./store.js"
 import { Table, type Sort } from "./table.js"
+import { useRemembered } from "./visits.js"
 
 const pageSize = 25, typingPause = 250 // milliseconds
 const delayCodes = ["node_behind", "feed_stopped", "data_late"]
@@ -27,14 +28,16 @@ function useSettled<T>(value: T): T {
 
 /** The pages beyond the live page. A cursor reads the first page again too, so that all rows are of one moment. */
 function useMorePages(screen: Screen) {
-  const [state, setState] = useState<{ paused?: Schemas["ScreenResponse"]; busy?: boolean; problem?: string }>({})
+  const request = JSON.stringify(screen)
+  const [state, setState] = useRemembered<{ request?: string; paused?: Schemas["ScreenResponse"]; busy?: boolean; problem?: string }>("pages", {})
   const resume = () => setState({})
-  useEffect(resume, [JSON.stringify(screen)])
+  // Another request discards the pages. A return by Back keeps them, but not the wait for a page that was under way.
+  useLayoutEffect(() => setState(old => old.request === request ? { ...old, busy: false } : {}), [request])
   useStatus({ hasData: !!state.paused, paused: !!state.paused })
 
   async function more() {
     let { paused } = state, problem: string | undefined
-    const waiting = { paused, busy: true }
+    const waiting = { request, paused, busy: true }
     setState(waiting)
     try {
       do {
@@ -45,7 +48,7 @@ function useMorePages(screen: Screen) {
     } catch (error) {
       problem = explain(error)
     }
-    setState(current => current === waiting ? { paused, problem } : current) // the customer may have moved on
+    setState(current => current === waiting ? { request, paused, problem } : current) // the customer may have moved on
   }
   return { ...state, more, resume }
 }
@@ -63,7 +66,7 @@ function Results({ drafts }: { drafts: Draft[] }) {
         {optional.map(id => <button aria-pressed={shown.includes(id)} onClick={() => savedColumns.set(toggled(shown, id))}>{columns[id].title}</button>)}
       </div>
     </details>
-    <Table rows={page?.data} pending={live.pending} shown={shown} sort={sort} onSort={savedSort.set} />
+    <Table rows={page?.data} pending={!paused && live.pending} shown={shown} sort={sort} onSort={savedSort.set} />
     {page?.total === 0 && <p>No stock passes these filters.</p>}
     <Problem text={problem ?? live.problem} />
     <p class="chips">

@@ -6,6 +6,11 @@ import { linkTo } from "./table.js"
 export function Search() {
   const [text, setText] = useState(""), q = text.trim()
   const [result, setResult] = useState<{ q: string; found: { subject: string; name: string }[]; problem?: string }>()
+  const [entered, setEntered] = useState(false) // Enter waits for the results of the text, unless the customer types on.
+  function edit(next: string) {
+    setText(next)
+    setEntered(false)
+  }
   useEffect(() => {
     if (!q) return setResult(undefined)
     const stop = new AbortController()
@@ -14,16 +19,16 @@ export function Search() {
       error => stop.signal.aborted || setResult({ q, found: [], problem: explain(error) }))
     return () => stop.abort()
   }, [q])
-  function openFirst() {
-    if (result?.q !== q || result.found.length === 0) return
-    setText("")
+  useEffect(() => {
+    if (!entered || result?.q !== q || result.found.length === 0) return
+    edit("")
     location.hash = linkTo(result.found[0].subject)
-  }
+  }, [entered, result])
   return <search>
     <input type="search" aria-label="Find a stock" placeholder="Find a stock" maxLength={60} value={text}
-      onInput={event => setText(event.currentTarget.value)} onKeyDown={event => event.key === "Enter" && !event.isComposing && openFirst()} />
+      onInput={event => edit(event.currentTarget.value)} onKeyDown={event => event.key === "Enter" && !event.isComposing && setEntered(true)} />
     {result && <div>
-      {result.found.map(({ subject, name }) => <a href={linkTo(subject)} onClick={() => setText("")}>{name} <small>{subject}</small></a>)}
+      {result.found.map(({ subject, name }) => <a href={linkTo(subject)} onClick={() => edit("")}>{name} <small>{subject}</small></a>)}
       {result.found.length === 0 && <p>{result.problem ?? "No stock found."}</p>}
     </div>}
   </search>

@@ -2,7 +2,7 @@
 import type { LivePage, Row } from "kamaitachi"
 import type { ComponentChildren } from "preact"
 import { useEffect } from "preact/hooks"
-import { change, columns, currencyOf, day, price, type ColumnID } from "./columns.js"
+import { change, columns, currencyOf, day, price, traded, type ColumnID } from "./columns.js"
 import { persistent, toggled } from "./store.js"
 
 export interface Sort { of: ColumnID; order: "asc" | "desc" }
@@ -30,7 +30,7 @@ export function Star({ subject }: { subject: string }) {
 
 /** A price has its date, because a stock keeps its last price during a halt or a holiday. */
 export const Price = ({ row }: { row: Row }) =>
-  <><span data-column="close">{price(row.data.close, currencyOf(row))}</span><small data-column="report_date">{day(row.data.report_date)}</small></>
+  <><span data-column="close">{price(traded(row.data.close), currencyOf(row))}</span><small data-column="report_date">{day(row.data.report_date)}</small></>
 
 /** The last move of a stock that no longer trades is not today's change. */
 export function Change({ row: { subject: { status }, data: { return_1d } } }: { row: Row }) {

@@ -204,6 +204,96 @@ test("Enter opens the first match of a search, and another view ends the search"
   await hasText("search", /^$/)
 })
 
+test("Enter waits for the results of a search, unless the customer types on", async t => {
+  await open(t, "movers")
+  for (const [more, selector, expected] of [["3", "search", /XETR:S00023/], ["", "#quote", /:S0002\d/]]) {
+    const { promise: released, resolve: release } = Promise.withResolvers()
+    await page.route("**/api/v2/subjects?*", route => released.then(() => route.continue()))
+    await fill("Find a stock", "S0002")
+    await page.keyboard.press("Enter")
+    await page.keyboard.type(more)
+    release()
+    await hasText(selector, expected)
+    assert.equal(page.url().includes("#stock"), !more)
+    await page.unrouteAll({ behavior: "ignoreErrors" })
+  }
+})
+
+test("a quote of 0 is no price", async t => {
+  const [{ key, name, close }] = stocks("id = 7"), setQuote = last => sql(`UPDATE latest_quote SET last = ${last} WHERE listing_id = 7`)
+  const [previous] = rows("SELECT close, 'USD' AS currency FROM price WHERE listing_id = 7 ORDER BY day DESC OFFSET 1 LIMIT 1")
+  await open(t, `stock?subject=${key}`)
+  await showsStock(7)
+  t.after(() => setQuote(close))
+  setQuote(0)
+  for (const column of ["close", "return_1d"]) await hasText(`#quote [data-column=${column}]`, /^–$/)
+  await hasText("#figures [data-column=price_usd]", /^–$/)
+  assert.ok(denotes(await page.locator("figcaption b").textContent(), "close", previous))
+  assert.doesNotMatch(await page.locator("#chart").textContent(), /\$0\.00|-100/)
+
+  await go("screener")
+  await fill("Company contains", name)
+  await hasText("#results tbody", new RegExp(`^.${name}${key}–`))
+  await addFilter("Price (USD)")
+  await fill("Price (USD) to", "1000000")
+  await hasText("#results", /No stock passes/)
+  setQuote(close)
+  await shows("results", stocks("id = 7"))
+})
+
+test("a bar of 0 is left out of the chart", async t => {
+  const bar = "listing_id = 7 AND trade_date = '2023-12-20'", close = sql(`SELECT close FROM daily_bar WHERE ${bar}`)
+  const points = async () => (await page.locator("polyline").getAttribute("points")).split(" ").length
+  await open(t, "stock?subject=XNYS:S00007")
+  const before = await points()
+  t.after(() => sql(`UPDATE daily_bar SET close = ${close} WHERE ${bar}`))
+  sql(`UPDATE daily_bar SET close = 0 WHERE ${bar}`)
+  await eventually(async () => {
+    await page.reload()
+    assert.equal(await points(), before - 1)
+  })
+})
+
+test("Back returns to the same rows, position, exchange and period", async t => {
+  const position = () => page.evaluate(() => globalThis.scrollY)
+  async function leaveAndReturn(section, showsSame) {
+    const link = page.locator(`#${section} tbody a`).last()
+    await link.scrollIntoViewIfNeeded()
+    const top = await position(), name = await link.textContent()
+    assert.ok(top > 0)
+    await link.click()
+    await hasText("#quote h1", new RegExp(name))
+    assert.equal(await position(), 0)
+    await page.goBack()
+    await showsSame()
+    assert.equal(await position(), top)
+  }
+  await open(t, "movers")
+  await page.setViewportSize({ width: 390, height: 600 })
+  await click("Frankfurt")
+  await showsMovers("mic = 'XETR'")
+  await leaveAndReturn("losers", () => showsMovers("mic = 'XETR'"))
+
+  const all = ranking()
+  await go("screener")
+  await showsRanking()
+  await page.getByRole("link", { name: "Screener" }).click() // A link to the current view replaces its entry in the history.
+  await click("Show more")
+  await shows("results", all.slice(0, 50))
+  await leaveAndReturn("results", () => shows("results", all.slice(0, 50)))
+  await hasStatus(/^Paused$/)
+  await click("Show more")
+  await shows("results", all.slice(0, 75))
+
+  await go("stock?subject=XSHG:S00003")
+  await showsStock(3)
+  await leaveAndReturn("peers", async () => {
+    await page.locator("polyline").waitFor()
+    await page.locator("#peers tbody a").last().waitFor()
+    await hasText("#chart [aria-pressed=true]", /^2Y$/)
+  })
+})
+
 test("quotes and exchange rates reorder the screener", async t => {
   await open(t)
   await showsRanking()
@@ -424,6 +514,48 @@ test("nginx passes over a node that hangs", async t => {
     await fill("P/E to", max)
     await showsRanking(`pe <= ${max}`)
   }
+})
+
+test("during an outage, no list shows the rows of another exchange or filter", async t => {
+  const signal = name => nodes.forEach(node => node.kill(name))
+  t.after(() => signal("SIGCONT"))
+  await open(t, "movers")
+  await click("New York")
+  await showsMovers("mic = 'XNYS'")
+  signal("SIGSTOP")
+  await click("Frankfurt")
+  await hasText("main [aria-pressed=true]:not(.star)", /^Frankfurt$/)
+  assert.equal(await page.locator("tbody tr").count(), 0)
+  await hasText("#gainers .problem", /unavailable/)
+  signal("SIGCONT")
+  await showsMovers("mic = 'XETR'")
+
+  await go("screener")
+  await showsRanking()
+  signal("SIGSTOP")
+  await fill("P/E to", "10")
+  await says(/unavailable/)
+  await shows("results", [])
+  await hasStatus(/^Not connected$/)
+  signal("SIGCONT")
+  await showsRanking("pe <= 10")
+  await hasStatus(/^Live$/)
+})
+
+test("the page is delayed while the database refuses the feeders, and then catches up", async t => {
+  const asAdmin = text => sql(text, "-U admin market"), admit = () => asAdmin("ALTER ROLE app LOGIN")
+  await open(t)
+  await showsRanking()
+  await hasStatus(/^Live$/)
+  const before = ranking().slice(0, 25)
+  t.after(admit)
+  asAdmin("ALTER ROLE app NOLOGIN; SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE usename = 'app'")
+  asAdmin(`UPDATE latest_quote SET last = last * 1.1 WHERE listing_id = ${before[0].id}`)
+  await hasStatus(delayed)
+  await shows("results", before)
+  admit()
+  await showsRanking()
+  await hasStatus(/^Live$/)
 })
 
 test("the page says since when it is delayed, if both feeders or all nodes hang", async t => {
