@@ -202,6 +202,10 @@ func TestWritesKeepTheMonthsThatTheyDoNotChange(t *testing.T) {
 		"a new day":         b.addDay,
 		"a correction":      func() { correct(2, day) },
 		"later corrections": func() { b.put("bars", 2000, func() protocol.Report { return b.bar(b.rnd.IntN(b.stocks), day+40) }) },
+		"a removal of later days": func() {
+			b.apply(protocol.Write{Remove: &protocol.Remove{Kind: protocol.RemoveReports, Table: "bars", AllSubjects: true,
+				Range: protocol.Range{From: protocol.At((day + 45) * protocol.SecondsPerDay)}}})
+		},
 		"a removal of one stock": func() {
 			b.apply(protocol.Write{Delete: &protocol.Delete{Table: "bars", Subjects: []string{marketKey(300)}}})
 		},

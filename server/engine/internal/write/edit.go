@@ -32,8 +32,10 @@ type staged struct {
 	base  series.Summary // of the series before; zero when there was none or it was deleted in this entry
 	whole *series.Series // what replaces that of the root, if not nil
 	// redo derives whole from the series of the root, if the draft had no room to hold it.
-	redo  func(series.Cursor) *series.Series
-	edits []series.Put
+	redo func(series.Cursor) *series.Series
+	// sameBefore, if given, is a date before which whole has the reports of the root's series.
+	sameBefore protocol.Instant
+	edits      []series.Put
 	// latest is the latest report date of edits, if there are any.
 	latest int64
 	last   map[series.ID]series.Put // the last edit of each identity; nil until there are many and one is asked for
@@ -122,13 +124,15 @@ func (s *staged) replace(by series.Cursor) {
 }
 
 // rewrite replaces the series of a subject, which seriesNow has returned, by derive(now), and
-// returns the result. Where memory is short, the draft keeps derive instead and calls it again
-// later.
-func (d *draft) rewrite(slot int, number uint32, now series.Cursor, derive func(series.Cursor) *series.Series) series.Cursor {
+// returns the result. derive changes no report before the date since. Where memory is short, the
+// draft keeps derive instead and calls it again later.
+func (d *draft) rewrite(slot int, number uint32, now series.Cursor, since int64, derive func(series.Cursor) *series.Series) series.Cursor {
 	edit := d.table(slot)
 	_, changed := edit.series[number]
 	after, s := d.reader.Open(derive(now)), edit.staged(number)
+	since = min(since, s.firstChanged(edit.base.Summary(number).Reports))
 	s.replace(after)
+	s.sameBefore = protocol.At(since)
 	s.anywhere = changed // removing reports or values makes none inherit where none did
 	if s.whole != nil && !d.hasRoom(slot, number, s.whole) && !changed {
 		s.whole, s.redo = nil, derive

@@ -8,10 +8,12 @@ import (
 // firstChanged returns the earliest report date at which a staged series may differ from the series
 // of the root, which has so many reports.
 func (s *staged) firstChanged(reports uint32) int64 {
-	if s.whole != nil || s.redo != nil || s.base.Reports != reports {
+	first := int64(series.Latest)
+	if s.sameBefore.Given {
+		first = s.sameBefore.Seconds
+	} else if s.whole != nil || s.redo != nil || s.base.Reports != reports {
 		return series.Earliest
 	}
-	first := int64(series.Latest)
 	for i := range s.edits {
 		first = min(first, s.edits[i].Date)
 	}

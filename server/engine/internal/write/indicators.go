@@ -51,7 +51,7 @@ func (d *draft) stripColumns(slot int, n uint32, columns []int) (values int, err
 	if values == 0 {
 		return 0, nil
 	}
-	out := d.rewrite(slot, n, s, func(c series.Cursor) *series.Series { return d.w.editor().DropColumns(c, columns...) })
+	out := d.rewrite(slot, n, s, series.Earliest, func(c series.Cursor) *series.Series { return d.w.editor().DropColumns(c, columns...) })
 	d.putSeries(d.next.Catalog().Table(slot).Number, d.next.Key(n), out, func(i int) bool {
 		return slices.ContainsFunc(columns, func(column int) bool { return !protocol.IsMissing(s.Value(i, column)) })
 	})

@@ -94,7 +94,7 @@ func (d *draft) take(slot int, n uint32, s series.Cursor, gone []int, done *prot
 		}
 	}
 	all := len(gone) == s.Len()
-	d.rewrite(slot, n, s, func(c series.Cursor) *series.Series {
+	d.rewrite(slot, n, s, s.Date(gone[len(gone)-1]), func(c series.Cursor) *series.Series {
 		if all {
 			return nil
 		}
