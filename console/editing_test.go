@@ -138,6 +138,11 @@ func (n node) testErrorWords(t *testing.T) {
 			t.Errorf("%s: the error is %q, want %q", c.query, got, c.want)
 		}
 	}
+	p.fresh(screener("table=px&columns=close&sort=close desc&tab=backtest&price=px.close&start=2024-03-01&end=2024-01-01"))
+	p.says(".backtest .trouble", "“To” 2024-01-01 is before “From”")
+	p = n.openText(t)
+	p.write("textarea.text", "query snapshot -table px -subjects A -ids close -at 20x")
+	p.until(`document.querySelector(".query .trouble")?.textContent.startsWith('“Date”: "20x": not a date')`)
 }
 
 func (n node) testFormulaQuestion(t *testing.T) {

@@ -322,6 +322,27 @@ func (n node) testCluster(t *testing.T) {
 	p.do(chromedp.WaitVisible(`[role=status]`))
 }
 
+// brokenStream gives a node the figures of one on JetStream that has lost its log and another shard.
+// Real ones need NATS servers.
+const brokenStream = `{
+	const ask = window.fetch
+	window.fetch = async (url, how) => {
+		if (!url.endsWith("/cluster")) return ask(url, how)
+		const body = await (await ask(url, how)).json()
+		Object.assign(body.data.nodes[0].figures, {role: "master", stream_unusable: 1, stream_problem: "no NATS server is connected", shard_min_readers: 0})
+		return Response.json(body)
+	}
+}`
+
+func TestTheFaultsOfAClusterOnJetStreamAreNamed(t *testing.T) {
+	t.Parallel()
+	p := browse(t, start(t).http, blank)
+	p.do(evaluate(brokenStream))
+	p.visit("#/cluster")
+	p.has(all("[data-figure=stopped]", "textContent"),
+		"No node can use the log, writes have stopped. no NATS server is connected|A shard has no node, queries that need it fail.")
+}
+
 func TestAServerThatIsGoneIsSeen(t *testing.T) {
 	t.Parallel()
 	n, kill := startUntil(t)

@@ -96,7 +96,7 @@ function Settings({ test, prices, run }: { test: Test; prices: Price[]; run: (te
     <Field name="Trade at"><Choice name="delay" value={typed.delay} change={(delay: string) => setTyped(now => ({ ...now, delay }))} options={[["1", t("the next price")], ["0", t("that day's price")]]} /></Field>
     <Field name="Holdings"><input {...bind("hold")} type="number" min={1} max={10000} required /></Field>
     <Field name="Weight"><input {...bind("weight")} placeholder={t("equal")} spellcheck={false} /></Field>
-    <Field name="Cost per trade, %"><input {...bind("cost")} type="number" min={0} step="any" required /></Field>
+    <Field name="Cost per trade, %"><input {...bind("cost")} type="number" min={0} max={99} step="any" required /></Field>
     <Field name="Quantiles"><input {...bind("buckets")} type="number" min={2} required /></Field>
     <Field name="Benchmark"><input {...bind("benchmark")} placeholder={t("Subject")} spellcheck={false} /></Field>
     <Field name="A last price of 0"><Choice name="zero" value={typed.zero} change={(zero: string) => setTyped(now => ({ ...now, zero }))} options={[["ignore", t("is ignored")], ["loss", t("is a total loss")]]} /></Field>

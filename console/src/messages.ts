@@ -2,11 +2,12 @@
 import { t } from "./words.js"
 
 const labels = (): Record<string, string> => ({
-  where: t("Condition"), among: t("Only among"), columns: t("Columns"), sort: t("Sort by"), field: t("Sort by"), by: t("Group by"), top_per: t("Top per group"),
+  where: t("Condition"), among: t("Only among"), columns: t("Columns"), sort: t("Sort by"), field: t("Sort by"), by: t("Group by"),
+  top_per: t("Top per group"), "top_per.by": t("Top per group"), "top_per.limit": t("Top per group"),
   ids: t("Indicators"), subjects: t("Subject keys"), "selection.id": t("Kind of tag"), "selection.topic": t("Topic"), params: t("Parameters"),
   fresh: t("Maximum age"), report_type: t("Report type"), report_types: t("Report type"), limit: t("Rows"),
   at: t("Date"), timestamp: t("Date"), known_at: t("Known at"), from: t("From"), to: t("To"),
-  price: t("Price"), weight: t("Weight"), cost: t("Cost per trade, %"), quantiles: t("Quantiles"), benchmark: t("Benchmark"), delay: t("Trade at"), zero_is_loss: t("A last price of 0"),
+  price: t("Price"), weight: t("Weight"), quantiles: t("Quantiles"), benchmark: t("Benchmark"), delay: t("Trade at"), zero_is_loss: t("A last price of 0"),
 })
 
 // Many names of fields are ordinary words too, so they count only in these places.
@@ -22,6 +23,8 @@ const fields = new RegExp([/"(?:[^"\\]|\\.)*"/, ...placesOfFields].map(pattern =
 export function inPlainWords(message: string): string {
   const named = labels()
   return message
+    .replace(/^(?:body, byte \d+, )?field "([^"]+)": /, "$1: ")
+    .replace(/^at: (\S+) is before the first \w+$/, `“${named.to}” $1 is before “${named.from}”`)
     .replace(fields, name => Object.hasOwn(named, name) ? `“${named[name]}”` : name)
     .replace(/^(\S+ \S+ is after \S+ [\d-]+)T23:59:59Z$/, "$1") // A date in a form means its whole day.
     .replace(/ \(-report-types [^)]*\)/, "")
