@@ -46,6 +46,10 @@ func serveConsole(r *request) (response, error) {
 	if file.Lasting {
 		caching = "public, max-age=31536000, immutable"
 	}
+	// The native port may open after the handler was made.
+	if port := r.env.options.Ports.NativePort(); name == "" && port != "" {
+		file.Body = console.WithNative(file.Body, port, r.env.options.TLS != nil)
+	}
 	return response{text: file.Body, headers: []headerField{
 		{fasthttp.HeaderContentType, file.Type},
 		{fasthttp.HeaderContentSecurityPolicy, console.Policy},

@@ -6,7 +6,22 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/kamaitachi/kamaitachi/internal/net/sniff"
 )
+
+func TestTheConsoleLearnsTheNativePort(t *testing.T) {
+	o := quiet()
+	o.Ports = &sniff.Ports{}
+	_, url := start(t, newModelBackend().load(t), o)
+	if got := ask(t, "GET", url+"/console/", ""); !strings.Contains(got.body, `name="native" content=""`) {
+		t.Errorf("without a native port the page is %s", got.body)
+	}
+	o.Ports.SetNative("[::]:7081")
+	if got := ask(t, "GET", url+"/console/", ""); !strings.Contains(got.body, `name="native" content="kama 7081"`) {
+		t.Errorf("the page is %s", got.body)
+	}
+}
 
 func TestBrowsersAreLedToTheConsole(t *testing.T) {
 	o := quiet()

@@ -8,6 +8,10 @@ const key = "credentials"
 // usersAreAsked reports whether the server wants to know who asks.
 export const usersAreAsked = document.querySelector("meta[name=users]").content === "yes"
 
+// nativeAddress is where the command line and the SDKs reach this server. It is undefined if the native port is off.
+const [nativeScheme, nativePort] = document.querySelector("meta[name=native]").content.split(" ")
+export const nativeAddress = nativePort && `${nativeScheme}://${location.hostname}:${nativePort}`
+
 export const hasCredentials = () => session.get(key) !== null
 
 // signIn takes a token, or a user and a password.

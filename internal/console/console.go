@@ -52,6 +52,16 @@ func New(users bool) Files {
 	return files
 }
 
+// WithNative returns the page with the scheme and the port of the server's native protocol, which
+// the commands that it offers for copying need.
+func WithNative(page []byte, port string, encrypted bool) []byte {
+	scheme := "kama"
+	if encrypted {
+		scheme = "kamas"
+	}
+	return bytes.Replace(page, []byte(`name="native" content=""`), []byte(`name="native" content="`+scheme+" "+port+`"`), 1)
+}
+
 var types = map[string]string{
 	".html": "text/html; charset=utf-8",
 	".js":   "text/javascript; charset=utf-8",

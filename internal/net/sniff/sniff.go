@@ -116,6 +116,14 @@ func (p *Ports) SetHTTP(address string) { p.http.Store(&address) }
 // SetNative sets the address of the native protocol.
 func (p *Ports) SetNative(address string) { p.native.Store(&address) }
 
+// NativePort returns the port of the native protocol, or "" if it is off or not open yet.
+func (p *Ports) NativePort() string {
+	if p == nil {
+		return ""
+	}
+	return portOf("", p.native.Load())
+}
+
 // NeedsTLS is told to HTTP clients without TLS at a port that speaks it.
 const NeedsTLS = "that is the HTTP port, which speaks TLS; use https://"
 
