@@ -123,6 +123,11 @@ addEventListener("click", event => {
   event.stopPropagation()
 }, { capture: true })
 
+// A slider and a list act when the button goes down, before there is a click.
+addEventListener("mousedown", event => {
+  if (event.detail > 1 && event.target.closest("input[type=range], select")) event.preventDefault()
+}, { capture: true })
+
 speak(languageNow())
 document.documentElement.dataset.theme = local.get("theme") || ""
 render(<App />, document.body)
