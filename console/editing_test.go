@@ -66,7 +66,7 @@ func (n node) testCommandLine(t *testing.T) {
 		{recent + " -superseded=F -adjusted=true", `{"ids":"close","table":"px","subjects":"A","adjusted":true}`},
 		{"bin/kamaitachi query recent \\\n  -table px -subjects A \\\n  -ids clo\\\nse # the price", `{"ids":"close","table":"px","subjects":"A"}`},
 		{recent + ` \ -ids volume -subjects=B`, `{"ids":"close,volume","table":"px","subjects":"A,B"}`},
-		{"screen -table px -- '-close < 0'", `{"table":"px","where":"-close < 0","columns":["report_date"]}`},
+		{"screen -table px -- '-close < 0'", `{"table":"px","where":"-close < 0","columns":["report_date"],"limit":-1}`},
 	} {
 		p.write("textarea.text", c.text)
 		p.click("Run")

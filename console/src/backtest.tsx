@@ -2,7 +2,9 @@
 import { h } from "preact"
 import { useEffect, useState } from "preact/hooks"
 import { get } from "./api.js"
-import { Export } from "./export.tsx"
+import { literalOf, valueOf } from "./conditions.ts"
+import { download } from "./download.ts"
+import { Files } from "./export.tsx"
 import { indicatorsOf, qualified, readable, titleOf } from "./fields.ts"
 import { useLoaded, useNarrow } from "./hooks.ts"
 import { Notices } from "./notices.tsx"
@@ -44,9 +46,15 @@ async function rangeOf({ table, id }: Price, signal: AbortSignal): Promise<Parti
   return { start: monthEnd(reports.at(-1).end_date, 0), end: monthEnd(reports[0].end_date, -1) } // a trade needs a price after its date
 }
 
+// costOf reads a typed percentage as a fraction, or returns NaN. A field of the type "number" would drop the comma of 0,1 and read 1.
+function costOf(typed: string): number {
+  const literal = literalOf(typed, "number", true)
+  return literal?.endsWith("%") ? Number(valueOf(literal)) : NaN
+}
+
 function requestOf(q: Query, test: Test) {
   const screen = screenOf({ ...q, at: "", known: "", limit: test.hold })
-  const body = { ...screen, at: `${test.start}..${test.end}`, every: test.every, delay: Number(test.delay), price: test.price, cost: Number(test.cost) / 100, quantiles: Number(test.buckets) }
+  const body = { ...screen, at: `${test.start}..${test.end}`, every: test.every, delay: Number(test.delay), price: test.price, cost: costOf(test.cost), quantiles: Number(test.buckets) }
   return { path: "api/v2/backtest", body: { ...body, ...test.weight && { weight: test.weight }, ...test.benchmark && { benchmark: test.benchmark }, ...test.zero === "loss" && { zero_is_loss: true } } }
 }
 
@@ -76,7 +84,7 @@ export function Backtest({ q, change, catalog, test, setTest, theme, hash }: Pro
     {value && !busy && <Notices notices={value.notices} scope={{ q, catalog }} change={change} ownDates />}
     {value && !busy && <Performance returns={value} theme={theme} />}
     {value && !busy && <p class="dim">{t("Dividends count only if the price includes them.")}</p>}
-    {value && !busy && request && <div class="bar"><Export request={request} name="backtest" hash={hash} /></div>}
+    {value && !busy && request && <div class="bar"><Files label={t("Save as")} save={form => download(request, "backtest", form, false)} hash={hash} /></div>}
   </section>
 }
 
@@ -88,6 +96,7 @@ function Settings({ test, prices, run }: { test: Test; prices: Price[]; run: (te
     event.preventDefault()
     run(typed)
   }
+  const cost = costOf(typed.cost)
   return <form class="settings" onSubmit={submit}>
     <Field name="Price"><input {...bind("price")} list="prices" required spellcheck={false} /></Field>
     <Field name="From"><input {...bind("start")} type="date" required /></Field>
@@ -96,7 +105,9 @@ function Settings({ test, prices, run }: { test: Test; prices: Price[]; run: (te
     <Field name="Trade at"><Choice name="delay" value={typed.delay} change={(delay: string) => setTyped(now => ({ ...now, delay }))} options={[["1", t("the next price")], ["0", t("that day's price")]]} /></Field>
     <Field name="Holdings"><input {...bind("hold")} type="number" min={1} max={10000} required /></Field>
     <Field name="Weight"><input {...bind("weight")} placeholder={t("equal")} spellcheck={false} /></Field>
-    <Field name="Cost per trade, %"><input {...bind("cost")} type="number" min={0} max={99} step="any" required /></Field>
+    <Field name="Cost per trade, %">
+      <input {...bind("cost")} inputMode="decimal" required ref={input => input?.setCustomValidity(cost >= 0 && cost <= 0.99 ? "" : t("Type a percentage from 0 to 99, such as 0.1."))} />
+    </Field>
     <Field name="Quantiles"><input {...bind("buckets")} type="number" min={2} required /></Field>
     <Field name="Benchmark"><input {...bind("benchmark")} placeholder={t("Subject")} spellcheck={false} /></Field>
     <Field name="A last price of 0"><Choice name="zero" value={typed.zero} change={(zero: string) => setTyped(now => ({ ...now, zero }))} options={[["ignore", t("is ignored")], ["loss", t("is a total loss")]]} /></Field>

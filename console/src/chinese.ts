@@ -2,6 +2,11 @@
 export const screenerWords = {
   "Screener": "选股器", "Catalog": "目录", "Data": "数据", "Search by name or code": "搜索名称、代码或拼音首字母", "No subject matches.": "没有匹配的标的。",
   "Results": "结果", "Backtest": "回测", "View": "视图", "Overview": "概览", "Saved screens": "已保存的筛选", "Save this screen for everybody": "为所有用户保存此筛选",
+  "Save all rows as": "将全部行另存为", "Save the top {0} as": "将前 {0} 行另存为", "Only the rows of the table": "仅表格中的行",
+  "The screen {0} exists already. Replace it for everybody?": "筛选 {0} 已存在。要为所有人替换它吗？",
+  "The filter {0} uses this column. Remove the filter first.": "条件 {0} 用到了此列。请先移除该条件。",
+  "The column {0} uses this column. Remove that one first.": "列 {0} 用到了此列。请先移除该列。",
+  "Which number is this? Write it like 0.125, 1250 or 2.5B.": "这是哪个数？请写成 0.125、1250 或 2.5亿。", "Type a percentage from 0 to 99, such as 0.1.": "请输入 0 至 99 的百分数，例如 0.1。",
   "Name of the screen": "筛选名称", "Save": "保存", "Replace": "替换", "Shown without its {0}": "未应用其 {0}", "Edit as text": "以文本编辑", "Hide text": "收起文本",
   "of {0} match": "/ {0} 符合条件", "Export": "导出", "The first {0} rows": "前 {0} 行", "Open in the screener": "在选股器中打开", "Charts and reports": "图表与报告",
   "Delayed since {0}": "自 {0} 起延迟", "A feed is delayed": "数据同步延迟", "Data is late": "数据未按时到达", "The node is behind": "节点数据落后", "The node is busy": "节点繁忙", "No connection": "连接中断", "lagging": "滞后",

@@ -8,10 +8,10 @@ import { know, tableOf } from "./fields.ts"
 import { Form } from "./form.jsx"
 import { useLoaded } from "./hooks.ts"
 import { Kept } from "./kept.jsx"
-import { aggregates, topicsOf } from "./opening.ts"
+import { aggregates, comparableOf, topicsOf } from "./opening.ts"
 import { Trouble } from "./parts.jsx"
 import { pricesFirst } from "./prices.ts"
-import { complete, empty, fromHash, hasRanks, nameOf, requestOf, screenOf, toHash } from "./query.js"
+import { complete, empty, fromHash, hasRanks, maxRows, nameOf, screenOf, toHash } from "./query.js"
 import { Result } from "./result.tsx"
 import { Missing } from "./subjects.jsx"
 import { fromText } from "./text.js"
@@ -20,12 +20,13 @@ import { fill, t } from "./words.js"
 
 // start completes a query that says nothing yet with what the server has.
 function start(q, { catalog, topics, tags }) {
-  const ids = (tableOf(q.table, catalog)?.indicators || []).filter(i => !i.retired).map(i => i.id)
+  const table = tableOf(q.table, catalog), indicators = (table?.indicators || []).filter(i => !i.retired), ids = indicators.map(i => i.id)
   if (q.ids || q.columns || q.where || q.by || ids.length === 0) return q
   const topic = q.topic || q.subjects || q.kind === "screen" ? q.topic : [...topics].sort((a, b) => b.subjects - a.subjects)[0]?.value || ""
+  const figure = comparableOf(indicators[0], table) // A ranking accepts a bare flow, but a screen and groups do not.
   return {
-    ...q, topic, ids: [...ids.slice(0, 3), "report_date"].join(","), field: ids[0], columns: `report_date, ${ids.slice(0, 3).join(", ")}`, sort: `${ids[0]} desc`,
-    tag: tags[0] || "", by: tags[0] ? `tag("${tags[0]}")` : "category", figures: `n = count(), typical = median(${ids[0]}), total = sum(${ids[0]})`, ranked: "total desc",
+    ...q, topic, ids: [...ids.slice(0, 3), "report_date"].join(","), field: ids[0], columns: `report_date, ${ids.slice(0, 3).map(nameOf).join(", ")}`, sort: `${figure} desc`,
+    tag: tags[0] || "", by: tags[0] ? `tag("${tags[0]}")` : "category", figures: `n = count(), typical = median(${figure}), total = sum(${figure})`, ranked: "total desc",
   }
 }
 
@@ -117,15 +118,13 @@ function Answer({ answer, move, theme, catalog }) {
     <div class="bar">
       <span role="status"><strong data-figure="rows">{rows.length}</strong> {t("rows")}{total !== undefined && <span>, <span data-figure="total">{total}</span> {unknown ? fill(t("match, {0} do not, {1} lack data"), universe - total - unknown, unknown) : t("satisfy the condition")}</span>}
         <More q={q} rows={rows} total={total} move={move} /></span>
-      <span class="right">{q.kind === "screen" && <a href={toHash(q, "screener")}>{t("Open in the screener")}</a>}<Export request={requestOf(q)} q={q} name={q.kind} hash={toHash(q)} /></span>
+      <span class="right">{q.kind === "screen" && <a href={toHash(q, "screener")}>{t("Open in the screener")}</a>}<Export q={q} catalog={catalog} hash={toHash(q)} /></span>
     </div>
     <Missing q={q} rows={rows} move={move} />
     <Result answer={answer} move={move} theme={theme} catalog={catalog} />
-    <Same q={q} />
+    <Same q={q} catalog={catalog} />
   </section>
 }
-
-const most = 10000 // rows of an answer
 
 // More says how many rows there are beyond those of a ranked answer, and asks for them.
 function More({ q, rows, total, move }) {
@@ -135,5 +134,5 @@ function More({ q, rows, total, move }) {
   const all = counted?.rows === rows ? counted.total : total
   if (!cut || all !== undefined && all <= rows.length) return null
   return <span>{" "}{total === undefined && all !== undefined && <span>{t("of")} <span data-figure="all">{all}</span></span>}{" "}
-    {rows.length < most && <button type="button" onClick={() => move({ limit: String(Math.min(most, 10 * rows.length)) })}>{t("More rows")}</button>}</span>
+    {rows.length < maxRows && <button type="button" onClick={() => move({ limit: String(Math.min(maxRows, 10 * rows.length)) })}>{t("More rows")}</button>}</span>
 }

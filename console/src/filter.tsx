@@ -2,12 +2,13 @@
 import { h } from "preact"
 import { useLayoutEffect, useRef, useState } from "preact/hooks"
 import { get } from "./api.js"
-import { arity, filtersOf, filterText, literalOf, typedOf, valueOf, type Filter } from "./conditions.ts"
+import { arity, filtersOf, literalOf, typedOf, valueOf, type Filter } from "./conditions.ts"
 import { brief, describe, fieldsOf, isPercent, type Field, type Scope } from "./fields.ts"
 import { Histogram, rounded, useDistribution } from "./histogram.tsx"
-import { useLoaded } from "./hooks.ts"
+import { useAction, useLoaded } from "./hooks.ts"
 import { Choice, Trouble } from "./parts.jsx"
-import { FieldList } from "./picker.tsx"
+import { checkColumns, FieldList } from "./picker.tsx"
+import { caselessFilter, listOf } from "./spellings.ts"
 import type { Topic } from "./types.ts"
 import { languageNow, t } from "./words.js"
 
@@ -41,8 +42,12 @@ interface Props {
 export function FilterEditor({ scope, tags, filter, apply }: Props) {
   const [field, setField] = useState(filter?.op ? fieldOfFilter(filter, scope) : null)
   if (filter && !filter.op) return <TextEditor text={filter.text} apply={apply} />
-  // A whole comparison that is typed into the search is a filter already.
-  const custom = (text: string) => filtersOf(text).length > 1 || /[<>=]|\s(has|contains|between|in|is|or)\s/.test(text.replace(/\(.*\)/, "")) ? apply(text) : setField(describe(text, scope))
+  const custom = async (text: string) => {
+    // A whole comparison that is typed into the search is a filter already.
+    if (filtersOf(text).length > 1 || /[<>=]|\s(has|contains|between|in|is|or)\s/.test(text.replace(/\(.*\)/, ""))) return apply(text)
+    await checkColumns(scope.q, text)
+    setField(describe(text, scope))
+  }
   if (!field) return <FieldList fields={fieldsOf(scope, tags)} pick={setField} custom={custom} />
   return <Comparison scope={scope} field={field} filter={filter?.of === field.of ? filter : undefined} back={() => setField(null)} apply={text => apply(text, field)} />
 }
@@ -56,8 +61,8 @@ function TextEditor({ text, apply }: { text: string; apply: (text: string) => vo
 }
 
 // useSuggestions loads the values of a tag or of the topics.
-function useSuggestions({ q }: Scope, field: Field): Topic[] {
-  const of = field.type !== "set" ? "" : field.of === "topic" ? "topic" : field.of.startsWith("tag(") ? `tag.${field.title}` : ""
+function useSuggestions(scope: Scope, field: Field): Topic[] {
+  const { q } = scope, of = listOf(field, scope)
   const query = new URLSearchParams({ of, limit: "500", ...q.topic && { topic: q.topic } })
   return useLoaded(async signal => of ? (await get(`api/v2/values?${query}`, { signal })).data : [], [of]).value ?? []
 }
@@ -83,9 +88,10 @@ function Comparison({ scope, field, filter, back, apply }: { scope: Scope; field
     setOp(to)
     set(0, typedFor(rounded(quantile)))
   }}>{label}</button>
+  const applying = useAction(), invalid = literals.map((literal, i) => typed[i] !== "" && literal === null)
   const submit = (event: Event) => {
     event.preventDefault()
-    apply(filterText(field.of, op, literals as string[]))
+    applying.act(async () => apply(await caselessFilter(field, op, literals as string[], scope)))
   }
   return <form class="editor" onSubmit={submit}>
     <div class="bar"><strong>{field.title}</strong><button type="button" class="link right" onClick={back}>{t("Change")}</button></div>
@@ -98,13 +104,15 @@ function Comparison({ scope, field, filter, back, apply }: { scope: Scope; field
     </div>}
     <div class="comparison">
       <Choice aria-label={t("Operator")} value={op} change={setOp} options={[...new Set([...operators[field.type], op, "is not missing", "is missing"])].map(o => [o, operatorName(o)])} />
-      {literals.map((literal, i) => <label key={i} class="value">
+      {literals.map((_, i) => <label key={i} class="value">
         <input ref={i === 0 ? first : undefined} name={`value${i}`} type={field.type === "date" ? "date" : "text"} list="filter-values" autocomplete="off" aria-label={i === 0 ? t("Value") : t("Upper value")}
-          aria-invalid={typed[i] !== "" && literal === null} placeholder={field.type === "number" && !percent ? t("such as 2.5 or 10B") : ""} value={typed[i]} onInput={e => set(i, e.currentTarget.value)} />
+          aria-invalid={invalid[i]} placeholder={field.type === "number" && !percent ? t("such as 2.5 or 10B") : ""} value={typed[i]} onInput={e => set(i, e.currentTarget.value)} />
         {percent && <span>%</span>}
       </label>)}
-      <button class="main" disabled={literals.includes(null)}>{t("Apply")}</button>
+      <button class="main" disabled={literals.includes(null) || applying.busy}>{t("Apply")}</button>
     </div>
+    {field.type === "number" && invalid.includes(true) && <p class="trouble" role="alert">{t("Which number is this? Write it like 0.125, 1250 or 2.5B.")}</p>}
+    <Trouble error={applying.error} />
     <datalist id="filter-values">{suggestions.map(s => <option key={s.value} value={s.value}>{s.subjects}</option>)}</datalist>
   </form>
 }

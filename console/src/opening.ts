@@ -4,7 +4,7 @@ import { indicatorsOf, tableOf } from "./fields.ts"
 import { marketsOf, quoteColumns, returnColumn, type Market } from "./prices.ts"
 import { empty, inQuotes, nameOf, screenOf } from "./query.js"
 import { unquoted } from "./syntax.ts"
-import type { Known, Query, Table, Topic } from "./types.ts"
+import type { Indicator, Known, Query, Table, Topic } from "./types.ts"
 
 const maxColumns = 6, maxFormulas = 16, maxIndicators = 256
 const batchSize = 32 // candidates that one request counts
@@ -23,6 +23,12 @@ export async function aggregates(screen: { table?: string; columns?: unknown[] }
   return expressions.map((_, i) => row?.data[`aggregate_${i}`] ?? undefined)
 }
 
+// isSummable reports whether an indicator is a flow that ttm sums over twelve months.
+const isSummable = ({ kind }: Indicator, table: Table) => (kind === "flow" || kind === "ytd") && (table.cadence ?? "quarter") === "quarter"
+
+// comparableOf returns the expression by which subjects can be compared in an indicator. The reports of a flow may cover different spans.
+export const comparableOf = (indicator: Indicator, table: Table) => isSummable(indicator, table) ? `ttm(${nameOf(indicator.id)})` : nameOf(indicator.id)
+
 interface Candidate {
   name: string
   of: string
@@ -33,7 +39,7 @@ interface Candidate {
 function candidates(table: Table): Candidate[][] {
   const plain = ({ id }: { id: string }) => ({ name: nameOf(id), of: nameOf(id) })
   const indicators = indicatorsOf(table).slice(0, maxIndicators), taken = new Set([...table.indicators, ...table.formulas ?? []].map(e => e.id))
-  const summable = indicators.filter(i => (i.kind === "flow" || i.kind === "ytd") && (table.cadence ?? "quarter") === "quarter" && nameOf(i.id) === i.id)
+  const summable = indicators.filter(i => isSummable(i, table) && nameOf(i.id) === i.id)
   const comparable = indicators.map(i => summable.includes(i) && !taken.has(`${i.id}_ttm`) ? { name: `${i.id}_ttm`, of: `ttm(${i.id})` } : plain(i))
   return [(table.formulas ?? []).slice(0, maxFormulas).map(plain), comparable, summable.map(plain)]
     .flatMap(group => Array.from({ length: Math.ceil(group.length / batchSize) }, (_, i) => group.slice(i * batchSize, (i + 1) * batchSize)))

@@ -14,6 +14,9 @@ function namesIn(part: unknown): string[] {
   return Object.values(part ?? {}).flatMap(namesIn)
 }
 
+// paramsText is the inverse of paramsOf. Without any parameter the text is empty.
+export const paramsText = (params: unknown = "") => typeof params === "string" ? params : Object.keys(params ?? {}).length ? JSON.stringify(params) : ""
+
 // withUsedParams drops the parameters that a request no longer uses, as after a filter was removed. The server rejects those.
 export function withUsedParams<T extends object>(body: T): T {
   const { params, ...rest } = body as { params?: unknown }

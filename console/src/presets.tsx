@@ -3,12 +3,13 @@ import { Fragment, h } from "preact"
 import { useState } from "preact/hooks"
 import { get } from "./api.js"
 import { conditionOf } from "./conditions.ts"
-import { readable, tableOf, titleOf, type Scope } from "./fields.ts"
+import { catalogOf, readable, tableOf, titleOf, type Scope } from "./fields.ts"
 import { useAction } from "./hooks.ts"
 import { Kept } from "./kept.jsx"
 import { Trouble } from "./parts.jsx"
 import { Popover } from "./popover.tsx"
-import { columnsText, empty, hindsight, inQuotes, screenOf, toHash } from "./query.js"
+import { columnsText, empty, hindsight, inQuotes, maxRows, screenOf, toHash } from "./query.js"
+import { Confirm } from "./sheet.tsx"
 import type { Query, SavedScreen, Table, User } from "./types.ts"
 import { fill, t } from "./words.js"
 
@@ -28,7 +29,7 @@ export function queryOf(s: SavedScreen, table: Table): Query {
     ...empty, kind: "screen", table: table.name, topic: topic ?? selection?.topic ?? "", subjects: String(subjects ?? ""), where: s.where ?? "", params: JSON.stringify(s.params) ?? "",
     among: conditionOf([tag ?? "", selection?.subject ? `subject = ${inQuotes(selection.subject)}` : "", s.among ?? ""]), fresh: s.fresh ?? "", type: String(s.report_types ?? ""),
     columns: columnsText((s.columns ?? []).map(c => typeof c === "string" ? { of: c } : c)), sort: (s.sort ?? []).map(k => `${k.of} ${k.order}`).join(", "),
-    top: String(s.top_per?.limit ?? ""), per: s.top_per?.by ?? "", at, known: knownAt(String(s.known_at ?? ""), at), limit: String(limit < 0 ? 10000 : limit),
+    top: String(s.top_per?.limit ?? ""), per: s.top_per?.by ?? "", at, known: knownAt(String(s.known_at ?? ""), at), limit: String(limit < 0 ? maxRows : limit),
   }
 }
 
@@ -57,7 +58,7 @@ export function Presets({ scope: { q, catalog }, user, open, overview, saved }: 
     {all.slice(0, maxShown).map(p => button(p))}
     <Popover label={t("Saved screens")} name={t("Saved screens")} kind="menu">{close => <>
       {all.length > 0 && <div class="options">{all.map(p => button(p, close))}</div>}
-      {user.roles.includes("admin") && <Save q={q} table={tableOf(q.table, catalog)} names={all.map(p => p.screen.name)} done={() => { close(); saved() }} />}
+      {user.roles.includes("admin") && <Save q={q} table={tableOf(q.table, catalog)} user={user} done={() => { close(); saved() }} />}
       <Kept link={toHash(q, "screener")} />
     </>}</Popover>
     {unused.length > 0 && <span class="warn">{fill(t("Shown without its {0}"), unused.join(", "))}</span>}
@@ -67,20 +68,31 @@ export function Presets({ scope: { q, catalog }, user, open, overview, saved }: 
 // screenQuery drops the spelling of the table, which does not distinguish screens.
 const screenQuery = (q: Query) => ({ ...q, table: "" })
 
-function Save({ q, table, names, done }: { q: Query; table: Table; names: string[]; done: () => void }) {
-  const [name, setName] = useState("")
+// Save asks before it replaces a screen. It reads the catalog again, because someone may have taken the name since the page opened.
+function Save({ q, table, user, done }: { q: Query; table: Table; user: User; done: () => void }) {
+  const [typed, setTyped] = useState("")
+  const [existing, setExisting] = useState<SavedScreen>()
   const { act, busy, error } = useAction()
+  const save = (name: string, title?: string) =>
+    get("api/v2/tables", { body: [{ name: table.name, screens: [{ ...screenOf({ ...q, table: "" }), name, title }] }] }).then(done)
   const submit = (event: Event) => {
     event.preventDefault()
-    const screen = { ...screenOf({ ...q, table: "" }), name: name.trim(), title: table.screens?.find(s => s.name === name.trim())?.title }
-    act(() => get("api/v2/tables", { body: [{ name: table.name, screens: [screen] }] }).then(done))
+    act(async () => {
+      const name = typed.trim(), found = tableOf(table.name, await catalogOf(user)).screens?.find(s => s.name === name)
+      if (found) setExisting(found)
+      else await save(name)
+    })
   }
   return <form class="save" onSubmit={submit}>
     <h2>{t("Save this screen for everybody")}</h2>
     <div class="bar">
-      <input name="screen" value={name} required aria-label={t("Name of the screen")} placeholder="my_screen" autocomplete="off" onInput={e => setName(e.currentTarget.value)} />
-      <button disabled={busy}>{names.includes(name.trim()) ? t("Replace") : t("Save")}</button>
+      <input name="screen" value={typed} required aria-label={t("Name of the screen")} placeholder="my_screen" autocomplete="off" onInput={e => setTyped(e.currentTarget.value)} />
+      <button disabled={busy}>{t("Save")}</button>
     </div>
     <Trouble error={error} />
+    {existing && <Confirm verb={t("Replace")} action={() => save(existing.name, existing.title)} close={() => setExisting(undefined)}>
+      <p>{fill(t("The screen {0} exists already. Replace it for everybody?"), existing.name)}</p>
+      {existing.where && <p><code>{existing.where}</code></p>}
+    </Confirm>}
   </form>
 }

@@ -7,6 +7,9 @@ export const empty = {
   from: "", to: "", superseded: "", adjusted: "", where: "", columns: "", sort: "", by: "", figures: "", ranked: "", among: "", fresh: "", params: "", top: "", per: "", limit: "100",
 }
 
+// maxRows is the most rows that one response has, and allRows is the limit that asks for all rows.
+export const maxRows = 10000, allRows = "-1"
+
 export function fromHash(hash) {
   const given = new URLSearchParams(hash.split("?")[1] || "")
   const q = Object.fromEntries(Object.entries(empty).map(([name, usual]) => [name, given.get(name) ?? usual]))

@@ -108,6 +108,9 @@ function columnsFor(props: Props, narrow: boolean, choose: (row: Row) => void, t
   return [...subject, reportDate, ...narrow ? [...values, ...details] : [...details, ...values]]
 }
 
+// orderOf identifies the order of a query's rows. More rows, other columns and other dates keep the place in the table.
+const orderOf = (q: Query) => timeless({ ...q, limit: "", columns: "" })
+
 export function Result(props: Props) {
   const { answer, move, theme, catalog } = props, { q, rows, before } = answer
   const [chosen, choose] = useState<Row | null>(null)
@@ -123,7 +126,7 @@ export function Result(props: Props) {
     <Notices notices={answer.notices} scope={{ q, catalog }} change={move} />
     {before && <Left answer={answer} choose={choose} />}
     {row && <Why answer={answer} row={row} theme={theme} catalog={catalog} indicators={table.indicators.map(i => i.id)} close={() => choose(null)} />}
-    <Grid about={timeless(q)} name={t("Results")} columns={columnsFor(props, narrow, choose, line ? [trendColumn(table, line, adjusted, lines)] : [])}
+    <Grid about={orderOf(q)} name={t("Results")} columns={columnsFor(props, narrow, choose, line ? [trendColumn(table, line, adjusted, lines)] : [])}
       rows={rows} chosen={row} see={see} revision={revision} narrow={narrow} />
   </>
 }

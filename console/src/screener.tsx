@@ -2,12 +2,13 @@
 import { Fragment, h } from "preact"
 import { useEffect, useRef, useState } from "preact/hooks"
 import { useAnswer } from "./answer.ts"
+import { isOutage } from "./api.js"
 import { Backtest, testFromHash, type Test } from "./backtest.tsx"
 import { useCheck } from "./check.js"
 import { Chips } from "./chips.tsx"
 import { Counts, useRecount } from "./counts.tsx"
 import { tablesRead } from "./dates.ts"
-import { Export, Same } from "./export.tsx"
+import { ScreenExport } from "./export.tsx"
 import { display, indicatorsOf, isCalled, know, offered, readable, tableOf, type Scope } from "./fields.ts"
 import { Exceptions, Expressions, Input } from "./form.jsx"
 import { useAction, useLoaded } from "./hooks.ts"
@@ -20,7 +21,7 @@ import { ColumnPicker } from "./picker.tsx"
 import { Popover } from "./popover.tsx"
 import { Presets } from "./presets.tsx"
 import { marketsOf, pricesFirst } from "./prices.ts"
-import { complete, empty, fromHash, requestOf, toHash } from "./query.js"
+import { complete, empty, fromHash, maxRows, toHash } from "./query.js"
 import { useRefresh } from "./refresh.ts"
 import { Result } from "./result.tsx"
 import { ListChoice } from "./star.tsx"
@@ -29,7 +30,6 @@ import { Welcome } from "./welcome.tsx"
 import { fill, t } from "./words.js"
 
 const typingPause = 300 // ms without a key before a typed screen runs
-const maxRows = 10000
 
 // left is the link of the screen that a user last had open, for a return from another page.
 let left: { user: User; hash: string } | null = null
@@ -79,11 +79,24 @@ function Workspace({ first, link, fed, user, theme, ...props }: Props) {
   }
   const change: Change = part => open({ ...q, ...part })
   const hash = toHash({ ...q, ...live && { live: "yes" }, ...switched === "no" && { live: "no" }, ...tab === "backtest" && { tab, ...test } }, "screener")
+  // An edit replaces the entry in the browser's history. Another screen gets an entry of its own, so that Back returns to the user's work.
+  const isAnother = useRef(false)
   useEffect(() => {
     left = { user, hash }
-    if (!location.hash.startsWith("#/") || location.hash.startsWith("#/screener")) history.replaceState(null, "", hash)
+    if (!location.hash.startsWith("#/") || location.hash.startsWith("#/screener")) history[isAnother.current ? "pushState" : "replaceState"](null, "", hash)
+    isAnother.current = false
   }, [hash])
-  const overview = (table: string, topic?: string) => act(async () => open(await openingOf(table, known, topic) ?? { ...empty, kind: "screen", table, topic: topic ?? "" }))
+  const openAnother = (next: Query) => {
+    isAnother.current ||= toHash(next) !== toHash(q)
+    open(next)
+  }
+  // An overview that was not edited is chosen anew for another topic, whose subjects may have other indicators.
+  const lastOverview = useRef(link ? null : first)
+  const overview = (table: string, topic = "") => act(async () => {
+    lastOverview.current = await openingOf(table, known, topic) ?? { ...empty, kind: "screen", table, topic }
+    openAnother(lastOverview.current)
+  })
+  const chooseTopic = (topic: string) => q === lastOverview.current ? overview(q.table, topic) : change({ topic, subjects: "" })
   const scope = { q, catalog: known.catalog }
   const tabs = <Tabs label={t("View")} value={tab} change={setTab} options={[["results", t("Results")], ["backtest", t("Backtest")]]} />
   const goLive = (on: boolean) => {
@@ -93,8 +106,8 @@ function Workspace({ first, link, fed, user, theme, ...props }: Props) {
   return <div class="screener">
     <h1 class="unseen">{t("Screener")}</h1>
     <div class="bar top">
-      <Universe q={q} known={known} table={overview} topic={topic => q.where ? change({ topic, subjects: "" }) : overview(q.table, topic)} />
-      <Presets scope={scope} user={user} open={open} overview={() => overview(q.table, q.topic)} saved={() => act(async () => setKnown(await know(user)))} />
+      <Universe q={q} known={known} table={overview} topic={chooseTopic} />
+      <Presets scope={scope} user={user} open={openAnother} overview={() => overview(q.table, q.topic)} saved={() => act(async () => setKnown(await know(user)))} />
     </div>
     <div class="bar filters">
       <Chips scope={scope} tags={known.tags} change={change} revision={revision} />
@@ -154,12 +167,15 @@ function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash, 
   const query: Query = complete(asked, null), { answer, run } = useAnswer(), watched = useLive(live ? [query] : [])
   useEffect(() => { run(query) }, [toHash(query), live])
   useRecount(answer, live && watched.current ? watched.answers[0] : undefined, () => { run(query) })
-  // The last good table stays, dimmed, while a screen that is being typed has an error.
-  const good = useRef<Answer | null>(null)
-  if (answer && !answer.error) good.current = answer
-  const shown = live && watched.current ? { ...watched.answers[0], unknown: answer?.unknown, notices: liveNotices(answer?.notices, watched.stale) } : good.current
+  // The last good table stays until the next one arrives. It is dimmed while the screen has an error.
+  const good = useRef<Answer | null>(null), isWatched = live && watched.current
+  if (isWatched) good.current = { ...watched.answers[0], unknown: answer?.unknown, notices: liveNotices(answer?.notices, watched.stale) }
+  else if (answer && !answer.error && toHash(answer.q) === toHash(query)) good.current = answer
+  const shown = good.current
+  // A watch shows an outage by its own state, and is back before the read that only adds the notices.
+  const error = isWatched && isOutage(answer?.error) ? undefined : answer?.error
   useRefresh(shown ? [shown] : [], watched, refresh)
-  const more = shown && shown.rows.length >= Number(query.limit || 10) && shown.rows.length < Math.min(shown.total ?? 0, maxRows)
+  const cut = !!shown && shown.rows.length >= Number(shown.q.limit || 10) && shown.rows.length < (shown.total ?? 0)
   return <section class="answer">
     <div class="bar">
       {tabs}
@@ -168,16 +184,16 @@ function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash, 
         <LiveSwitch on={live} live={watched} change={goLive} />
         <ListChoice />
         <ColumnPicker scope={scope} tags={tags} change={change} />
-        <Popover label={t("Export")} name={t("Export")} kind="menu">{() => <div class="editor"><Export request={requestOf(query)} q={query} name="screen" hash={hash} /><Same q={query} /></div>}</Popover>
+        <Popover label={t("Export")} name={t("Export")} kind="menu">{() => <ScreenExport q={query} catalog={scope.catalog} hash={hash} cut={cut} />}</Popover>
       </span>
     </div>
-    <Trouble error={answer?.error ?? watched.error} />
-    <Remedies error={answer?.error} scope={scope} change={change} />
-    {shown && <div class={answer?.error ? "answer outdated" : "answer"} inert={!!answer?.error}>
+    <Trouble error={error ?? watched.error} />
+    <Remedies error={error} scope={scope} change={change} />
+    {shown && <div class={error ? "answer outdated" : "answer"} inert={!!error}>
       <Result answer={shown} asked={asked} move={change} theme={theme} catalog={scope.catalog} revision={live ? revision : undefined} keepOrder />
     </div>}
-    {more && <div class="bar dim">{shown.rows.length === 1 ? t("The first row") : fill(t("The first {0} rows"), display(shown.rows.length))}
-      <button type="button" onClick={() => change({ limit: String(Math.min(maxRows, 10 * shown.rows.length)) })}>{t("More rows")}</button></div>}
+    {cut && <div class="bar dim">{shown.rows.length === 1 ? t("The first row") : fill(t("The first {0} rows"), display(shown.rows.length))}
+      {shown.rows.length < maxRows && <button type="button" onClick={() => change({ limit: String(Math.min(maxRows, 10 * shown.rows.length)) })}>{t("More rows")}</button>}</div>}
   </section>
 }
 

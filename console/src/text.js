@@ -1,5 +1,6 @@
 // A query as a text: what the command line takes behind "kamaitachi".
-import { byExpressions, empty, hindsight } from "./query.js"
+import { nativeAddress } from "./api.js"
+import { allRows, byExpressions, empty, hindsight } from "./query.js"
 import { t } from "./words.js"
 
 // Of each kind its command, the field that stands without a flag, and its flags with their fields.
@@ -30,11 +31,13 @@ export const flagsOf = q => kinds[q.kind].flags.map(([flag, field]) => [flag, q[
 // quoted writes a text as a shell reads it.
 export const quoted = text => /^[\w.,:/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
 
-// toText writes a query.
-export function toText(q) {
+// toText writes a query, for the node at an address if one is given. A condition that begins with a minus would be read as a flag, so it follows "--".
+export function toText(q, address) {
   const { command, first } = kinds[q.kind]
   const parts = flagsOf(q).map(([flag, value, field]) => switches.includes(field) ? `-${flag}` : `-${flag} ${quoted(value)}`)
-  return [command, ...(first && q[first] ? [quoted(q[first])] : []), ...parts].join(" ")
+  if (address) parts.push(`-addr ${quoted(address)}`)
+  const condition = first && q[first] ? [quoted(q[first])] : []
+  return [command, ...q[first]?.startsWith("-") ? [...parts, "--", ...condition] : [...condition, ...parts]].join(" ")
 }
 
 // ignored returns the continuation of a line, or the comment, with which the rest of a text begins. Between words, a backslash
@@ -102,6 +105,10 @@ export function fromText(text) {
       places[first] = word.at
       continue
     }
+    if (word.text === "-addr" && nativeAddress && found[i + 1]?.text === nativeAddress) { // A copied command names this server.
+      i++
+      continue
+    }
     const [, name, , value] = /^--?([^=]*)(=(.*))?$/s.exec(word.text)
     const field = flags.find(([flag, field]) => flag === name || field === "type" && /^report-types?$/.test(name))?.[1]
     if (!field) return wrong(word, `${t("Expected")} ${flags.map(([flag]) => `-${flag}`).join(", ")}`)
@@ -118,6 +125,7 @@ export function fromText(text) {
     places[field] = adds ? [...places[field], ...given.at] : given.at
     const known = { order: ["asc", "desc"], match: ["contains", "exact"] }[field]
     if (known && !known.includes(fields[field])) return wrong(found[i], `${t("Expected")} ${known.join(", ")}`)
+    if (field === "limit" && fields.limit === allRows && kind !== "recent") fields.limit = empty.limit // The default page exports all rows.
     if (field === "limit" && !/^\d{1,5}$/.test(fields.limit)) return wrong(found[i], `${t("Expected")} 1 ... 10000`)
   }
   return { fields, places }
