@@ -325,3 +325,19 @@ func TestACostlyFilterAtANewDateReadsOnlyTheUndecidedRows(t *testing.T) {
 		t.Errorf("%d steps were walked beside a selective filter, and %d without it", both, alone)
 	}
 }
+
+func TestAnExplanationComputesInnerWindowsOnlyAtTheListedSteps(t *testing.T) {
+	e := openBarMarket(t, 1, 3).engines[0]
+	q := protocol.Explain{Subject: marketKey(1), Screen: protocol.Screen{Table: "bars", Subjects: []string{marketKey(1)},
+		Columns: []protocol.ScreenColumn{{As: "x", Of: "sum(max(mean(close, last 3m), last 3m), last 3m)"}}}}
+	q.At = protocol.At((firstBarDay + 80) * protocol.SecondsPerDay)
+	err := e.Screen(t.Context(), &q.Screen, new(protocol.ScreenResult))
+	screen := e.ScreenWork().Steps
+	var explanation protocol.Explanation
+	if err := errors.Join(err, e.Explain(t.Context(), &q, &explanation)); err != nil {
+		t.Fatal(err)
+	}
+	if steps := e.ScreenWork().Steps - screen; steps > 8*screen || len(explanation.Parts) < 100 {
+		t.Errorf("%d parts take %d steps, and the screen takes %d", len(explanation.Parts), steps, screen)
+	}
+}

@@ -170,7 +170,7 @@ func (e *explainer) addWindowSteps(n *node, w *window, r route, inner evalContex
 		return nil
 	case w.walk.Kind == Dated:
 		// The number of steps depends on the data. A negative step picks the oldest step, unless
-		// that step is among those already listed. See window.nth.
+		// that step is among those already listed. See Window.Step.
 		return e.addStepIfReported(n, r.then(w.pickStep(-listedSteps), inner), depth)
 	case count < w.walk.Count:
 		return e.addStepIfReported(n, r.then(w.pickStep(w.walk.Count-1), inner), depth)

@@ -46,7 +46,7 @@ func isShort(chain []Window) bool { return chain[0].To-chain[0].From <= shortWin
 // it overwrites x.
 func (r *reducerState) reduce(w *window, x, y []float64, windows []Window, dst []float64) {
 	if w.fn == fnAgo {
-		pickSteps(w.nth, x, windows, dst)
+		pickSteps(w.walk.Nth, x, windows, dst)
 		return
 	}
 	if w.fn == fnStreak {
@@ -132,16 +132,11 @@ func chainLength(windows []Window) int {
 	return len(windows)
 }
 
-// pickSteps takes the value at one step of each window: the step nth, counted from 0. A negative
-// nth selects the oldest step, provided that the window has more than -nth steps.
+// pickSteps takes the value at one step of each window (see Window.Step).
 func pickSteps(nth int, x []float64, windows []Window, dst []float64) {
 	for _, w := range windows {
-		step := int(w.From) + nth
-		if nth < 0 {
-			step = int(w.To) - 1
-		}
-		switch {
-		case max(nth, -nth) >= int(w.To-w.From):
+		switch step, ok := w.Step(nth); {
+		case !ok:
 			// The window is too short, so the result stays missing.
 		case w.More > 0:
 			copy(dst[w.Row:], x[step:][:w.More+1])

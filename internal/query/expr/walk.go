@@ -93,6 +93,11 @@ type Walk struct {
 	// Joins is true if the arguments read other tables or other subjects.
 	Joins bool
 
+	// Picks is true if only one step of each window is read, which Window.Step gives for Nth. A
+	// Walker may then present the other steps as steps without a report.
+	Picks bool
+	Nth   int
+
 	// Cost is the cost of the whole function for one subject. It is 0 in a nested walk.
 	Cost float64
 	// Vectors is how many numbers the machine holds for each step. A Walker can use it to limit the
@@ -149,6 +154,16 @@ type Window struct {
 	// back. For example, {Row: 0, From: 0, To: 3, More: 1} also stands for {Row: 1, From: 1, To:
 	// 4}.
 	More int32
+}
+
+// Step returns the index of the window's step nth, counted from 0, and whether the window has it. A
+// negative nth selects the oldest step, provided that the window has more than -nth steps.
+func (w Window) Step(nth int) (index int, ok bool) {
+	index = int(w.From) + nth
+	if nth < 0 {
+		index = int(w.To) - 1
+	}
+	return index, max(nth, -nth) < int(w.To-w.From)
 }
 
 // LastYearEnd returns the latest day, on or before day, that is the last day of the given month (1

@@ -37,9 +37,6 @@ type window struct {
 	// seedValues is the number of values whose plain mean starts ema and rma. It is at least
 	// minValues.
 	seedValues int
-	// nth is the step whose value fnAgo takes, counted from 0. A negative value selects the oldest
-	// step instead: with -3, the oldest step of a window that has more than 3 steps.
-	nth int
 	// marksCrowded is true if the rows of Steps.Crowded get the result crowded, to tell them from
 	// the rows whose window is empty.
 	marksCrowded bool
@@ -68,7 +65,7 @@ func (w *window) pickStep(k int) *window {
 	} else {
 		// Other walks cannot skip steps, so walk the whole window and pick the step afterwards.
 		picker.walk.Whole = false
-		picker.nth = k
+		picker.walk.Picks, picker.walk.Nth = w.walk.Kind == Dated, k
 	}
 	return picker
 }
@@ -82,7 +79,7 @@ func (w *window) describe(dst []byte) []byte {
 	if w.function != nil {
 		dst = append(dst, w.function.Name...)
 	}
-	return fmt.Appendf(dst, "%v %q %d %d %v %d %t;", walk, w.walk.Subject, w.fn, w.minValues, w.param, w.nth, w.marksCrowded)
+	return fmt.Appendf(dst, "%v %q %d %d %v %t;", walk, w.walk.Subject, w.fn, w.minValues, w.param, w.marksCrowded)
 }
 
 // identity returns a text that is equal for equal windows of one program.
@@ -201,7 +198,7 @@ func (w *window) soleColumn() *instruction {
 func (m *Machine) reduceStored(w *window, steps Steps, dst []float64) bool {
 	in := w.soleColumn()
 	source, canBorrow := steps.(StoredSteps)
-	picksNewest := w.fn == fnAgo && w.nth == 0
+	picksNewest := w.fn == fnAgo && w.walk.Nth == 0
 	reducesSeveralSteps := w.function != nil && !w.isDeviation() && (w.walk.Count > 1 || w.walk.Kind == Dated)
 	supported := picksNewest || reducesSeveralSteps
 	if !canBorrow || in == nil || !supported || !source.Stored(in.place, in.operand) {

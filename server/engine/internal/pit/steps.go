@@ -1,6 +1,10 @@
 package pit
 
-import "github.com/kamaitachi/kamaitachi/internal/query/expr"
+import (
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+)
 
 // This file holds steps, the result of a walk. For mean(close, 3d), the walk from a block of
 // subjects gives each subject three steps, which are its three newest visible reports, and one
@@ -222,6 +226,9 @@ func (s *steps) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 		s.walkedRuns += len(runs)
 		first += rows
 	}
+	if w.Picks {
+		nested.out.keepPicked(w.Nth)
+	}
 	nested.reserveMemory()
 	r.work.Steps += nested.out.rows
 	if r.Failure() != nil {
@@ -234,6 +241,31 @@ func (s *steps) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 		nested.out.useHindsight()
 	}
 	return &nested.out, first
+}
+
+// keepPicked takes the reports from all steps but one of each window. An explanation picks single
+// steps of nested windows, whose inner windows would otherwise be computed at every step.
+func (s *steps) keepPicked(nth int) {
+	picked := make([]bool, s.rows)
+	for _, w := range s.windows {
+		if first, ok := w.Step(nth); ok {
+			for i := range int(w.More) + 1 {
+				picked[first+i] = true
+			}
+		}
+	}
+	runs := slices.Clone(s.runs)
+	s.runs, s.rows = s.runs[:0], 0
+	for _, r := range runs {
+		for i := range r.length {
+			step := r
+			step.position, step.length = r.position+i, 1
+			if r.position == noReport || !picked[s.rows] {
+				step.position = noReport
+			}
+			s.add(step)
+		}
+	}
 }
 
 // Len implements expr.Steps.
