@@ -73,6 +73,7 @@ func TestRejectedJoinsAndUpdatesChangeNothing(t *testing.T) {
 		"(-join)":                    {updating(tagged("old", "a", 1), tagged("new", "a", 1)), {Rename: &protocol.Rename{From: "old", To: "new"}}},
 	} {
 		last := writes[len(writes)-1]
+		last.Level = protocol.StrictLevel // Check assumes this level, at which a join adds a former key.
 		e := engineAfter(t, writes[:len(writes)-1]...)
 		before := e.Stats()
 		checked := e.Check(last)
