@@ -114,3 +114,25 @@ func TestAFilterHasTheRulesOfSpansOfACondition(t *testing.T) {
 		}
 	}
 }
+
+func TestAWatchLosesASubjectWhileItsFormerKeyIsAmbiguous(t *testing.T) {
+	w := watchingSales(t)
+	w.mustApply(t, &protocol.Write{Rename: &protocol.Rename{From: "a", To: "new"}, Level: protocol.StrictLevel})
+	q := &protocol.Screen{Table: "fin", Subjects: []string{"a"}, Only: []string{"new"}, Columns: []protocol.ScreenColumn{{Of: "sales"}}}
+	watcher, _, err := w.watch(q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer watcher.Close()
+	w.queries = append(w.queries, q)
+	for rows, formerKey := range []string{"a", ""} {
+		tag := protocol.Tag{Kind: protocol.FormerKeyTag, Text: formerKey}
+		w.mustApply(t, &protocol.Write{Subjects: &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{
+			{Subject: protocol.Subject{Key: "b", Tags: []protocol.Tag{tag}}, Set: protocol.FieldTags},
+		}}})
+		var r protocol.ScreenResult
+		if err := w.twin.Screen(q, &r); err != nil || r.Total != rows {
+			t.Errorf("with the former key %q, the list has %d rows, want %d: %v", tag.Text, r.Total, rows, err)
+		}
+	}
+}

@@ -84,6 +84,13 @@ func (t *tracker) compare(old, next *model.Root) {
 	for _, n := range slices.AppendSeq(model.RedatedSince(old, next), model.ReplacedSubjects(old, next)) {
 		addKeys(&c.Attributes, old, n)
 		addKeys(&c.Attributes, next, n)
+		// A former key that several subjects have names none, so a subject that gains or loses one
+		// can take another out of a universe, or bring it back.
+		for _, key := range slices.Concat(old.FormerKeysOf(n), next.FormerKeysOf(n)) {
+			for _, holder := range next.FormerHolders(key) {
+				addKeys(&c.Attributes, next, holder)
+			}
+		}
 		// A query that names a kind of tag fails once no subject has it.
 		for _, kind := range tagKinds(old, n) {
 			c.Everything = c.Everything || !slices.Contains(tagKinds(next, n), kind)
