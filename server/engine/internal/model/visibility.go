@@ -18,6 +18,9 @@ type Visibility struct {
 	// the slot of the table whose zone applies to the tables without one.
 	Timed bool
 	Zone  int
+	// StepEnd is the last second of the step for which a cross-section is computed. It is given only
+	// if at is a time of day, which may stand for a later day in a market east of UTC.
+	StepEnd protocol.Instant
 	// AgesFromDay makes the age of a report count from the query's day, and not from the newest day
 	// of a table. It is set for the row of a history, and for a cross-section.
 	AgesFromDay bool
@@ -71,6 +74,9 @@ func (v *Visibility) Narrow(rt *Root, slot int, at protocol.Instant, f *series.F
 	switch {
 	case v.Timed && IsTimeOfDay(at):
 		endOfDay := min(v.zoneIn(rt.catalog, slot).Day(at.Seconds)+protocol.SecondsPerDay-1, protocol.MaxTime)
+		if v.StepEnd.Given {
+			endOfDay = min(endOfDay, v.StepEnd.Seconds)
+		}
 		if daily && info.MarketZone != "" {
 			return protocol.At(max(endOfDay, protocol.MinTime))
 		}

@@ -40,6 +40,9 @@ func (u *universe) pointAt(slot int, at, knownAt protocol.Instant, v model.Visib
 	default:
 		p.Day = pit.DayOf(u.Host.Today(slot))
 	}
+	if v.StepEnd.Given {
+		p.Day = min(p.Day, pit.DayOf(v.StepEnd.Seconds))
+	}
 	return p
 }
 

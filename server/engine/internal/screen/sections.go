@@ -77,9 +77,10 @@ type sectionUse struct {
 	until int64
 	// lagged is the query's model.Visibility.Lagged.
 	lagged bool
-	// timedDay is the first second of the query's day if at is a time of day, and otherwise
-	// series.Earliest.
-	timedDay int64
+	// timed is set if at is a time of day.
+	timed bool
+	// stepEnd is the query's model.Visibility.StepEnd.
+	stepEnd protocol.Instant
 	// openDay is the first second of the earliest day that is not over if known is a time of day,
 	// and otherwise series.Latest.
 	openDay int64
@@ -286,7 +287,7 @@ func (s *sectionResults) valuesOfDays(use sectionUse, days []int32) [][]float64 
 		path.values = path.values[:first+same]
 		for _, day := range days[same:] {
 			end := pit.EndOfDay(int64(day))
-			date := sectionDate{at: use.atOfStep(end, series.Latest), known: use.knownOfStep(end), lagged: use.lagged}
+			date := use.dateOfStep(end, series.Latest, use.knownOfStep(end))
 			path.values = append(path.values, s.valuesAt(date, day, use.demands))
 		}
 	}
@@ -312,7 +313,8 @@ func (s *sectionResults) valuesOfPeriods(use sectionUse, clock *pit.Table, piece
 		// The path differs from this step on, so replace the rest of the path. A period's reports
 		// are declared after it ends, so only the query limits their declare dates.
 		period, end := step.Period(clock.Rules().Monthly, use.until)
-		date := sectionDate{at: use.atOfStep(end, period.Until), known: use.known, lagged: use.lagged, period: period}
+		date := use.dateOfStep(end, period.Until, use.known)
+		date.period = period
 		values := s.valuesAt(date, step.Day, use.demands)
 		path.periods = append(path.periods[:index], step)
 		path.values = append(path.values[:index], values)
@@ -421,7 +423,7 @@ func (u *universe) openScope(date sectionDate, filter series.Filter) error {
 		Filter:     filter,
 		Period:     date.period,
 		Shares:     u.reader.Shares,
-		Visibility: model.Visibility{Lagged: date.lagged, Timed: u.reader.Timed, Zone: u.reader.Zone, AgesFromDay: true},
+		Visibility: model.Visibility{Lagged: date.lagged, Timed: u.reader.Timed, Zone: u.reader.Zone, StepEnd: date.stepEnd, AgesFromDay: true},
 	})
 	if u.reader.Err() != nil {
 		return u.reader.Err()
@@ -453,6 +455,10 @@ func (u *universe) openScope(date sectionDate, filter series.Filter) error {
 func (s *subjectBlock) keepAligned(table *pit.Table) {
 	days := s.headsOf(table, expr.ReportDate, s.days())
 	day := float64(s.universe.reader.Day)
+	// At a time of day, the step may be a day ahead of the query's table.
+	if end := s.universe.reader.StepEnd; end.Given {
+		day = float64(pit.DayOf(end.Seconds))
+	}
 	// The reader sees no report after the end of the period, so only the start needs a check.
 	if period := s.universe.reader.Period; period.Given {
 		s.Keep(new(expr.AtLeast(days, float64(period.First))))

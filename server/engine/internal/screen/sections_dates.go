@@ -36,6 +36,8 @@ type sectionDate struct {
 	// at is the latest report date, and known is the latest declare date, that the cross-section
 	// sees. Both are UTC seconds, and series.Latest means no limit.
 	at, known int64
+	// stepEnd is the model.Visibility.StepEnd of the cross-section.
+	stepEnd protocol.Instant
 	// lagged is the model.Visibility.Lagged of the query that needs the cross-section.
 	lagged bool
 	// period is the range of report dates that count as the same month or quarter. It is not given
@@ -51,24 +53,20 @@ func isTimeOfDay(limit int64) bool {
 // readTimesOfDay completes the use of a query that may have a time of day. The order of two times
 // does not tell which of them sees more, because a market's day is not that of UTC.
 func (s *sectionUse) readTimesOfDay(r *pit.Reader) {
-	s.timedDay, s.openDay = series.Earliest, series.Latest
-	if r.Timed && isTimeOfDay(s.at) {
-		s.timedDay = r.Day * protocol.SecondsPerDay
-	}
+	s.timed, s.stepEnd, s.openDay = r.Timed && isTimeOfDay(s.at), r.StepEnd, series.Latest
 	if r.Timed && isTimeOfDay(s.known) {
 		s.openDay = r.FirstOpenDay(r.Root, s.known)
 	}
 }
 
-// atOfStep returns the limit on report dates of a step whose day or period has the last second end.
-// until is a further limit.
-func (s *sectionUse) atOfStep(end, until int64) int64 {
-	limit := min(s.at, until)
-	// East of UTC, the query's time may precede that second, and still stand for the next day.
-	if limit == s.at && end < s.timedDay {
-		return end
+// dateOfStep returns the date of a step whose day or period has the last second end. until is a
+// further limit on report dates, and known is the step's limit on declare dates.
+func (s *sectionUse) dateOfStep(end, until, known int64) sectionDate {
+	date := sectionDate{at: min(s.at, until, end), known: known, lagged: s.lagged}
+	if s.timed && date.at == s.at {
+		date.stepEnd = protocol.At(min(end, limitOf(s.stepEnd)))
 	}
-	return min(limit, end)
+	return date
 }
 
 // knownOfStep returns the limit on declare dates of a daily step whose day has the last second end.
@@ -85,6 +83,7 @@ func (s *sectionUse) knownOfStep(end int64) int64 {
 func (s sectionDate) compare(o sectionDate) int {
 	return cmp.Or(
 		cmp.Compare(s.at, o.at),
+		cmp.Compare(s.stepEnd.Seconds, o.stepEnd.Seconds),
 		cmp.Compare(s.known, o.known),
 		cmp.Compare(boolToInt(s.lagged), boolToInt(o.lagged)),
 		cmp.Compare(s.period.Until, o.period.Until),
@@ -99,6 +98,10 @@ func (s sectionDate) encode() string {
 	w.Int64(s.at)
 	w.Int64(s.known)
 	w.Bool(s.lagged)
+	w.Bool(s.stepEnd.Given)
+	if s.stepEnd.Given {
+		w.Int64(s.stepEnd.Seconds)
+	}
 	if s.period.Given {
 		w.Bool(s.period.Monthly)
 		w.Int64(s.period.First)
@@ -110,6 +113,9 @@ func (s sectionDate) encode() string {
 // decodeSectionDate reads the result of sectionDate.encode. It records any error in the reader.
 func decodeSectionDate(in *partial.Reader) sectionDate {
 	s := sectionDate{at: in.Int64(), known: in.Int64(), lagged: in.Bool()}
+	if in.Bool() {
+		s.stepEnd = protocol.At(in.Int64())
+	}
 	if in.More() {
 		s.period = model.Period{Given: true, Monthly: in.Bool(), First: in.Int64(), Until: in.Int64()}
 	}
