@@ -18,8 +18,8 @@ type Visibility struct {
 	// the slot of the table whose zone applies to the tables without one.
 	Timed bool
 	Zone  int
-	// StepEnd is the last second of the step for which a cross-section is computed. It is given only
-	// if at is a time of day, which may stand for a later day in a market east of UTC.
+	// StepEnd is the last second of the step for which a cross-section is computed. It is given
+	// only if at is a time of day, which may stand for a later day in a market east of UTC.
 	StepEnd protocol.Instant
 	// AgesFromDay makes the age of a report count from the query's day, and not from the newest day
 	// of a table. It is set for the row of a history, and for a cross-section.
