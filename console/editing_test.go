@@ -33,6 +33,7 @@ func TestEditing(t *testing.T) {
 	t.Run("errors have the words of the forms", n.testErrorWords)
 	t.Run("a formula is replaced only after a question", n.testFormulaQuestion)
 	t.Run("the form of a formula is in sight", n.testFormulaInSight)
+	t.Run("the form of a formula outlasts a look at another table", n.testFormulaKept)
 }
 
 const shownRowCount = "[data-figure=rows]"
@@ -197,4 +198,18 @@ func (n node) testFormulaInSight(t *testing.T) {
 	edit("z58")
 	edit("z59")
 	p.has(all("[name=expression]", "value"), "close + 100|close + 58")
+}
+
+func (n node) testFormulaKept(t *testing.T) {
+	run(t, "subject,report_date,sales\nA,2023-12-31,5\n", "import", "-create", "-table", "fin", "-addr", n.native, "-")
+	p := n.open(t, "#/catalog")
+	p.click("New formula")
+	p.write("[name=id]", "doubled")
+	p.write("[name=expression]", "close * 2")
+	p.click("fin")
+	p.do(chromedp.WaitNotVisible(".formula"))
+	p.click("px")
+	p.has(all("[name=expression]", "value"), "close * 2")
+	p.click("Define")
+	p.do(chromedp.WaitNotPresent(".formula"), chromedp.WaitVisible("[data-formula=doubled]"))
 }

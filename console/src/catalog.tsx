@@ -30,15 +30,21 @@ export function Catalog({ user }: PageProps) {
       {shown.length < tables.length && <button type="button" class="link" onClick={() => setShowsAll(true)}>{t("Show all tables")}</button>}
     </div>
     <ul class="labels">{settings.map(([setting, v]) => <li key={setting}>{setting}: {v}</li>)}</ul>
-    <Definitions key={table.name} table={table} admin={user.roles.includes("admin")} changed={reload} />
+    <Definitions tables={tables} table={table} admin={user.roles.includes("admin")} changed={reload} />
     <Indicators indicators={indicatorsOf(table)} />
   </div>
 }
 
-function Definitions({ table, admin, changed }: { table: Table; admin: boolean; changed: () => void }) {
-  // Each formula has its own form, so that opening one discards nothing that was typed into another.
-  const [edited, setEdited] = useState<Formula[]>([])
-  const edit = (f: Formula) => setEdited(all => all.some(open => open.id === f.id) ? all.map(open => open.id === f.id ? { ...open } : open) : [...all, f])
+// OpenForm is a formula that is being edited, with the name of its table.
+type OpenForm = { of: string; formula: Formula }
+
+function Definitions({ tables, table, admin, changed }: { tables: Table[]; table: Table; admin: boolean; changed: () => void }) {
+  // Each formula has its own form, which is only hidden while another table is shown. So no click discards what was typed.
+  const [forms, setForms] = useState<OpenForm[]>([])
+  const edit = (f: Formula) => setForms(all => {
+    const same = all.find(open => open.of === table.name && open.formula.id === f.id)
+    return same ? all.map(open => open === same ? { ...open, formula: { ...open.formula } } : open) : [...all, { of: table.name, formula: f }]
+  })
   const [doomed, setDoomed] = useState<{ name: string; change: object } | null>(null)
   const write = (change: object) => get("api/v2/tables", { body: [{ name: table.name, ...change }] }).then(changed)
   const remove = (name: string, change: object) => <button type="button" class="link" aria-label={`${t("Delete")} ${name}`} onClick={() => setDoomed({ name, change })}>{t("Delete")}</button>
@@ -47,8 +53,10 @@ function Definitions({ table, admin, changed }: { table: Table; admin: boolean; 
     <section class="formulas">
       <div class="bar"><h2>{t("Formulas")} <small>{t("Named expressions that work wherever an indicator does.")}</small></h2>
         <span class="right">{admin ? <button type="button" onClick={() => edit({ id: "", expression: "" })}>{t("New formula")}</button> : <span class="dim">{t("Defining one requires the role admin.")}</span>}</span></div>
-      {edited.map(formula => <FormulaForm key={formula.id} table={table} formula={formula} save={f => write({ formulas: [f] })}
-        close={() => setEdited(all => all.filter(open => open.id !== formula.id))} />)}
+      {tables.flatMap(owner => forms.filter(open => open.of === owner.name).map(({ of, formula }) => <div key={`${of}.${formula.id}`} hidden={owner !== table}>
+        <FormulaForm table={owner} formula={formula} save={f => write({ name: of, formulas: [f] })}
+          close={() => setForms(all => all.filter(open => open.of !== of || open.formula.id !== formula.id))} />
+      </div>))}
       {formulas.length === 0 ? <p class="dim">{t("None yet.")}</p> : <Sheet stacked name={t("Formulas")} columns={[t("Name"), t("Title"), t("Expression"), t("Unit"), t("Format"), ""]} rows={formulas.map(f => [
         <code data-formula={f.id}>{f.id}</code>, f.title && titleOf(f), <code class="long">{f.expression}</code>, f.unit, f.format,
         admin && <span class="actions"><button type="button" class="link" aria-label={`${t("Edit")} ${f.id}`} onClick={() => edit(f)}>{t("Edit")}</button>{remove(f.id, { formulas: [{ id: f.id, delete: true }] })}</span>,
