@@ -153,8 +153,9 @@ example-test: example ## test examples/screener in a browser, on three nodes; ne
 console: ## bundle console/src; the built files are committed
 	cd console && go run .
 
+# The tests mostly wait for timers of the page, so more of them run at a time than there are cores.
 console-test: program ## check the bundle and test the console in a browser; needs Debian's chromium
-	cd console && go vet ./... && $(VERBOSE) -timeout 5m ./... -program ../bin/kamaitachi
+	cd console && go vet ./... && $(VERBOSE) -timeout 15m -parallel 4 ./... -program ../bin/kamaitachi
 
 console-pictures: program ## take the screenshots in docs/images
 	cd console && go test -count=1 -run Pictures -program ../bin/kamaitachi -pictures ../docs/images

@@ -75,7 +75,7 @@ func (b brokerage) testOpening(p *page) {
 	p.has(shownKeys, "x:A|x:B")
 	p.has(`[...[...document.querySelectorAll("select")].find(e => e.value === "px")].map(e => e.value).join("|")`, used)
 	b.run(p.t, "subject,topics\nx:B,small\n", "import", "-members", "-")
-	p.visit(blank)
+	p.forget()
 	p.visit("#/explorer")
 	p.says("[data-figure=total]", "2")
 	p.visit(screener("table=funds&columns=close"))

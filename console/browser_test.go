@@ -86,15 +86,21 @@ func start(t *testing.T, settings ...string) node {
 // further response, while a node that shuts down may still respond with 503.
 func startUntil(t *testing.T, settings ...string) (n node, kill func()) {
 	t.Helper()
-	args := []string{"node", "-db", filepath.Join(t.TempDir(), "data")}
-	for _, s := range append(settings, "server.port=0", "server.native_port=0", "log.level=error", "ratelimit.default=0") {
-		args = append(args, "-set", s)
-	}
-	p := launch(t, args...)
+	p := launchNode(t, settings...)
 	return p.ready(), func() {
 		p.cmd.Process.Kill()
 		p.stop()
 	}
+}
+
+// launchNode starts a node on free ports, and does not wait for it.
+func launchNode(t *testing.T, settings ...string) *process {
+	t.Helper()
+	args := []string{"node", "-db", filepath.Join(t.TempDir(), "data")}
+	for _, s := range append(settings, "server.port=0", "server.native_port=0", "log.level=error", "ratelimit.default=0") {
+		args = append(args, "-set", s)
+	}
+	return launch(t, args...)
 }
 
 // process is a running command of kamaitachi.

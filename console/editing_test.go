@@ -33,7 +33,7 @@ func TestEditing(t *testing.T) {
 	t.Run("errors have the words of the forms", n.testErrorWords)
 	t.Run("a formula is replaced only after a question", n.testFormulaQuestion)
 	t.Run("the form of a formula is in sight", n.testFormulaInSight)
-	t.Run("the form of a formula outlasts a look at another table", n.testFormulaKept)
+	t.Run("the form of a formula outlasts a look at another table and page", n.testFormulaKept)
 }
 
 const shownRowCount = "[data-figure=rows]"
@@ -51,8 +51,17 @@ func (n node) testTypo(t *testing.T) {
 	p := n.openText(t)
 	p.write("textarea.text", "screen -table px -columns close -att 2024-01-03")
 	p.click("Run")
-	p.until(`document.querySelector(".answer .trouble")?.textContent.startsWith("Expected -topic") && !document.querySelector(".rows")`)
+	p.until(`document.querySelector(".answer .trouble")?.textContent.startsWith("The console has no flag -att. Expected -topic") && !document.querySelector(".rows")`)
 	p.has(all(".kept .bar button", "disabled"), "true")
+
+	// The text outlasts a look at the form, and at another page.
+	p.click("Form")
+	p.says(".trouble", "")
+	p.click("Catalog")
+	p.do(chromedp.WaitVisible(".catalog"))
+	p.click("Explorer")
+	p.has(all("textarea.text", "value"), "screen -table px -columns close -att 2024-01-03")
+
 	p.write("textarea.text", "screen -table px -columns close -at 2024-01-03")
 	p.click("Run")
 	p.has(all(".rows td[title='210']", "title"), "210")
@@ -202,13 +211,17 @@ func (n node) testFormulaInSight(t *testing.T) {
 
 func (n node) testFormulaKept(t *testing.T) {
 	run(t, "subject,report_date,sales\nA,2023-12-31,5\n", "import", "-create", "-table", "fin", "-addr", n.native, "-")
-	p := n.open(t, "#/catalog")
+	p := n.open(t, blank)
+	p.forget()
+	p.visit("#/catalog")
 	p.click("New formula")
 	p.write("[name=id]", "doubled")
 	p.write("[name=expression]", "close * 2")
 	p.click("fin")
-	p.do(chromedp.WaitNotVisible(".formula"))
-	p.click("px")
+	p.do(chromedp.WaitNotPresent(".formula"))
+	p.click("Cluster")
+	p.do(chromedp.WaitVisible(".cluster"))
+	p.click("Catalog")
 	p.has(all("[name=expression]", "value"), "close * 2")
 	p.click("Define")
 	p.do(chromedp.WaitNotPresent(".formula"), chromedp.WaitVisible("[data-formula=doubled]"))

@@ -28,7 +28,9 @@ func (p *page) write(selector, text string) {
 }
 
 func (n node) testText(t *testing.T) {
-	p := n.open(t, "#/explorer")
+	p := n.open(t, blank)
+	p.forget()
+	p.visit("#/explorer")
 	p.do(chromedp.WaitVisible(".rows tr[data-row]"))
 	p.click("Text")
 	if got := value[string](p, `document.querySelector("textarea.text").value`); !strings.HasPrefix(got, "query snapshot -topic ") {

@@ -27,6 +27,13 @@ func (p *page) fresh(hash string) {
 	p.visit(hash)
 }
 
+// forget reloads the page, so that no part returns to what the user had left open in it.
+func (p *page) forget() {
+	p.t.Helper()
+	p.visit(blank)
+	p.do(chromedp.Reload(), chromedp.WaitVisible("nav a"))
+}
+
 // lend gives the tab to a subtest, which fails for what the browser complains about meanwhile. A
 // tab of its own would take a second longer.
 func (p *page) lend(t *testing.T) *page {

@@ -53,3 +53,6 @@ export async function get(path, options) {
 
 // isOutage reports whether a request has failed for a reason that passes, such as a restart of the server.
 export const isOutage = error => error instanceof KamaitachiError && error.transient
+
+// noResponse returns the error of a request that the server has left unanswered.
+export const noResponse = () => new KamaitachiError({ status: 0, detail: "no response" })

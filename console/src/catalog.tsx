@@ -1,6 +1,6 @@
 // The catalog: tables with their settings, formulas, saved screens and indicators.
 import { Fragment, h } from "preact"
-import { useState } from "preact/hooks"
+import { useLayoutEffect, useState } from "preact/hooks"
 import { get } from "./api.js"
 import { catalogOf, indicatorsOf, markUnused, offered, titleOf } from "./fields.ts"
 import { FormulaForm } from "./formula.tsx"
@@ -11,7 +11,7 @@ import { pricesFirst } from "./prices.ts"
 import { toHash } from "./query.js"
 import { settingsOf } from "./schema.ts"
 import { Confirm, Sheet } from "./sheet.tsx"
-import type { Formula, Indicator, PageProps, Table } from "./types.ts"
+import type { Formula, Indicator, PageProps, Table, User } from "./types.ts"
 import { fill, t } from "./words.js"
 
 export function Catalog({ user }: PageProps) {
@@ -30,21 +30,25 @@ export function Catalog({ user }: PageProps) {
       {shown.length < tables.length && <button type="button" class="link" onClick={() => setShowsAll(true)}>{t("Show all tables")}</button>}
     </div>
     <ul class="labels">{settings.map(([setting, v]) => <li key={setting}>{setting}: {v}</li>)}</ul>
-    <Definitions tables={tables} table={table} admin={user.roles.includes("admin")} changed={reload} />
+    <Definitions table={table} user={user} changed={reload} />
     <Indicators indicators={indicatorsOf(table)} />
   </div>
 }
 
-// OpenForm is a formula that is being edited, with the name of its table.
-type OpenForm = { of: string; formula: Formula }
+// OpenForm is a formula that is being edited: the name of its table, its definition when the form was opened, and what was typed.
+type OpenForm = { of: string; formula: Formula; draft: Formula }
 
-function Definitions({ tables, table, admin, changed }: { tables: Table[]; table: Table; admin: boolean; changed: () => void }) {
-  // Each formula has its own form, which is only hidden while another table is shown. So no click discards what was typed.
-  const [forms, setForms] = useState<OpenForm[]>([])
-  const edit = (f: Formula) => setForms(all => {
-    const same = all.find(open => open.of === table.name && open.formula.id === f.id)
-    return same ? all.map(open => open === same ? { ...open, formula: { ...open.formula } } : open) : [...all, { of: table.name, formula: f }]
-  })
+// left has the forms that a user last had open, for a return from another page.
+let left: { user: User; forms: OpenForm[] } | null = null
+
+function Definitions({ table, user, changed }: { table: Table; user: User; changed: () => void }) {
+  const admin = user.roles.includes("admin")
+  // Each formula has its own form, which stays open until it is saved or cancelled. So no other click discards what was typed.
+  const [forms, setForms] = useState(left?.user === user ? left.forms : [])
+  useLayoutEffect(() => { left = { user, forms } }, [forms])
+  const isFormOf = (f: Formula) => (open: OpenForm) => open.of === table.name && open.formula.id === f.id
+  const update = (f: Formula, part: (open: OpenForm) => Partial<OpenForm>) => setForms(all => all.map(open => isFormOf(f)(open) ? { ...open, ...part(open) } : open))
+  const edit = (f: Formula) => forms.some(isFormOf(f)) ? update(f, open => ({ formula: { ...open.formula } })) : setForms([...forms, { of: table.name, formula: f, draft: f }])
   const [doomed, setDoomed] = useState<{ name: string; change: object } | null>(null)
   const write = (change: object) => get("api/v2/tables", { body: [{ name: table.name, ...change }] }).then(changed)
   const remove = (name: string, change: object) => <button type="button" class="link" aria-label={`${t("Delete")} ${name}`} onClick={() => setDoomed({ name, change })}>{t("Delete")}</button>
@@ -53,10 +57,9 @@ function Definitions({ tables, table, admin, changed }: { tables: Table[]; table
     <section class="formulas">
       <div class="bar"><h2>{t("Formulas")} <small>{t("Named expressions that work wherever an indicator does.")}</small></h2>
         <span class="right">{admin ? <button type="button" onClick={() => edit({ id: "", expression: "" })}>{t("New formula")}</button> : <span class="dim">{t("Defining one requires the role admin.")}</span>}</span></div>
-      {tables.flatMap(owner => forms.filter(open => open.of === owner.name).map(({ of, formula }) => <div key={`${of}.${formula.id}`} hidden={owner !== table}>
-        <FormulaForm table={owner} formula={formula} save={f => write({ name: of, formulas: [f] })}
-          close={() => setForms(all => all.filter(open => open.of !== of || open.formula.id !== formula.id))} />
-      </div>))}
+      {forms.filter(open => open.of === table.name).map(({ of, formula, draft }) => <FormulaForm key={`${of}.${formula.id}`} table={table} formula={formula} draft={draft}
+        change={part => update(formula, open => ({ draft: { ...open.draft, ...part } }))} save={f => write({ formulas: [f] })}
+        close={() => setForms(all => all.filter(open => !isFormOf(formula)(open)))} />)}
       {formulas.length === 0 ? <p class="dim">{t("None yet.")}</p> : <Sheet stacked name={t("Formulas")} columns={[t("Name"), t("Title"), t("Expression"), t("Unit"), t("Format"), ""]} rows={formulas.map(f => [
         <code data-formula={f.id}>{f.id}</code>, f.title && titleOf(f), <code class="long">{f.expression}</code>, f.unit, f.format,
         admin && <span class="actions"><button type="button" class="link" aria-label={`${t("Edit")} ${f.id}`} onClick={() => edit(f)}>{t("Edit")}</button>{remove(f.id, { formulas: [{ id: f.id, delete: true }] })}</span>,

@@ -1,37 +1,19 @@
 // The part "Cluster": nodes, and what they do.
 import { h } from "preact"
-import { useEffect, useState } from "preact/hooks"
+import { useRef, useState } from "preact/hooks"
 import { get } from "./api.js"
 import { Activity } from "./activity.jsx"
 import { bytes, duration, number } from "./format.js"
+import { usePolled } from "./hooks.ts"
 import { Trouble } from "./parts.jsx"
 import { Breakers, Caches, Imports, Operations, Requests } from "./reports.jsx"
 import { interval, rate, sample } from "./samples.js"
 import { t } from "./words.js"
 
 export function Cluster({ user, theme }) {
-  const [samples, setSamples] = useState([])
-  const [error, setError] = useState(null)
-  useEffect(() => {
-    let timer, open = true
-    const again = async () => {
-      try {
-        const all = document.hidden ? null : await sample(user)
-        if (open && all) {
-          setSamples(all)
-          setError(null)
-        }
-      } catch (refused) {
-        if (open) setError(refused)
-      }
-      if (open) timer = setTimeout(again, interval)
-    }
-    again()
-    return () => {
-      open = false
-      clearTimeout(timer)
-    }
-  }, [user])
+  const { value, error } = usePolled(() => sample(user), interval)
+  // The last samples stay on the page during an outage.
+  const latest = useRef([]), samples = latest.current = value ?? latest.current
   const now = samples[samples.length - 1]
   if (!now) return <Trouble error={error} />
   return <div class={error ? "cluster lost" : "cluster"}>

@@ -3,6 +3,7 @@ import { h } from "preact"
 import { useLayoutEffect, useState } from "preact/hooks"
 import { useAnswer } from "./answer.ts"
 import { get } from "./api.js"
+import { useDefinitions } from "./definitions.ts"
 import { Export, Same } from "./export.tsx"
 import { know, tableOf } from "./fields.ts"
 import { Form } from "./form.jsx"
@@ -55,23 +56,31 @@ async function opening(known) {
   return { ...empty, table, ...topics.every(topic => 2 * topic.subjects <= first?.subjects) && { kind: "screen" } }
 }
 
+// left is the form that a user last had open, for a return from another page.
+let left = null
+
 // Explorer stays while its links are followed. visits counts them, since the same link may be followed again.
 export function Explorer({ hash, visits, theme, user }) {
   const { value, error } = useLoaded(async signal => {
-    const known = await know(user, signal), linked = hash.includes("?") ? fromHash(hash) : await opening(known)
-    return { known, first: await filled(linked, known, await topicsOf(linked.table, known)), firstVisit: visits }
+    const known = await know(user, signal)
+    if (!hash.includes("?") && left?.user === user) return { known, first: left.form, firstVisit: visits }
+    const linked = hash.includes("?") ? fromHash(hash) : await opening(known)
+    return { known, first: { q: await filled(linked, known, await topicsOf(linked.table, known)) }, firstVisit: visits }
   }, [])
   if (!value) return <Trouble error={error} />
   if (value.known.empty) return <Welcome user={user} filled={() => { location.hash = "#/screener" }} />
-  return <Workspace {...value} hash={hash} visits={visits} theme={theme} />
+  return <Workspace {...value} hash={hash} visits={visits} theme={theme} user={user} />
 }
 
-function Workspace({ known, first, firstVisit, hash, visits, theme }) {
+function Workspace({ first, firstVisit, hash, visits, theme, user, ...props }) {
+  const { catalog } = useDefinitions(props.known.catalog, user), known = { ...props.known, catalog }
   // The query and the text from which it was read change together. While the text has a fault, q is the last valid query.
-  const [{ q, typed }, setForm] = useState({ q: first })
+  const [form, setForm] = useState(first), { q, typed } = form
+  useLayoutEffect(() => { left = { user, form } }, [form])
   const [rejection, setRejection] = useState(null) // why the text was not run
   const { answer, run: send } = useAnswer()
-  const fault = typed === undefined ? undefined : fromText(typed).fault
+  const [written, setWritten] = useState(typed !== undefined)
+  const fault = written && typed !== undefined ? fromText(typed).fault : undefined // The fields show the last valid query.
   const change = part => setForm(now => ({ q: { ...now.q, ...part } }))
   const write = text => setForm(now => ({ q: { ...now.q, ...fromText(text).fields }, typed: text }))
   const run = asked => {
@@ -86,8 +95,10 @@ function Workspace({ known, first, firstVisit, hash, visits, theme }) {
   }
   useLayoutEffect(() => {
     if (visits !== firstVisit && hash.includes("?")) show(fromHash(hash))
-    else if (!answer && (q.ids || q.columns || q.by)) run(q)
+    else if (!answer && !fault && (q.ids || q.columns || q.by)) run(q)
   }, [visits])
+  // The result is computed again with the definitions by which it is shown.
+  useLayoutEffect(() => { if (answer) send(answer.q) }, [catalog])
   const table = tableOf(q.table, known.catalog)?.name
   const topics = useLoaded(() => topicsOf(table, known), [table]).value ?? []
 
@@ -100,10 +111,10 @@ function Workspace({ known, first, firstVisit, hash, visits, theme }) {
     setForm(now => now.q.table === table && !now.q.topic && !now.q.subjects ? { q: { ...now.q, topic, subjects } } : now)
   }
   const move = moment => show({ ...answer.q, ...moment })
-  const shown = rejection ? { q, error: rejection } : answer
+  const shown = written && rejection ? { q, error: rejection } : answer
   return <div class="explorer">
     <div class="side">
-      <Form q={q} change={change} typed={typed} write={write} run={() => fault ? setRejection(fault) : run(q)} open={open} {...known} topics={topics} />
+      <Form q={q} change={change} typed={typed} write={write} written={written} setWritten={setWritten} run={() => fault ? setRejection(fault) : run(q)} open={open} {...known} topics={topics} />
       <Kept link={!fault && toHash(q)} />
     </div>
     {shown && (shown.q.kind === q.kind && shown.q.table === q.table ? <Answer answer={shown} move={move} theme={theme} catalog={known.catalog} />

@@ -1,6 +1,5 @@
 // The form of a query, and the same as a text. What is wrong is marked while somebody types.
 import { Fragment, h } from "preact"
-import { useState } from "preact/hooks"
 import { get } from "./api.js"
 import { inText, useCheck } from "./check.js"
 import { Choice, Field, Tabs } from "./parts.jsx"
@@ -14,19 +13,15 @@ import { fromText, toText } from "./text.js"
 import { t } from "./words.js"
 
 // open is called with another table. typed is the text that stands for q, if one was typed, and write is called with the next.
-export function Form({ q, change, typed, write, run, open, catalog, topics, tags }) {
+// written says whether the text is shown instead of the fields.
+export function Form({ q, change, typed, write, written, setWritten, run, open, catalog, topics, tags }) {
   const fault = useCheck(q)
-  const [written, setWritten] = useState(false)
   const submit = event => {
     event.preventDefault()
     run()
   }
-  const choose = byText => {
-    if (!byText) change({}) // The form shows the last valid query, so Run must not look at the text.
-    setWritten(byText)
-  }
   return <form class="query" onSubmit={submit}>
-    <Tabs label={t("Query by")} value={written} change={choose} options={[[false, t("Form")], [true, t("Text")]]} />
+    <Tabs label={t("Query by")} value={written} change={setWritten} options={[[false, t("Form")], [true, t("Text")]]} />
     {written ? <Text text={typed ?? toText(q)} write={write} run={run} fault={fault} /> : <Fields q={q} change={change} open={open} fault={fault} catalog={catalog} topics={topics} tags={tags} />}
     <button class="main">{t("Run")}</button>
   </form>

@@ -28,9 +28,17 @@ async function storedFormula(table: Table, id: string): Promise<Formula | undefi
   return tables.find(({ number }) => number === table.number)?.formulas?.find(f => f.id === id)
 }
 
+interface Props {
+  table: Table
+  formula: Formula // as it was defined when the form was opened
+  draft: Formula
+  change: (part: Partial<Formula>) => void
+  save: (f: Formula) => Promise<unknown>
+  close: () => void
+}
+
 // FormulaForm comes into sight whenever it is given a formula. It asks before it replaces a definition that it has not shown.
-export function FormulaForm({ table, formula, save, close }: { table: Table; formula: Formula; save: (f: Formula) => Promise<unknown>; close: () => void }) {
-  const [f, setF] = useState(formula)
+export function FormulaForm({ table, formula, draft: f, change, save, close }: Props) {
   const [replaced, setReplaced] = useState<Formula | null>(null)
   const { act, busy, error, clear } = useAction(), form = useRef<HTMLFormElement>(null)
   useLayoutEffect(() => {
@@ -39,7 +47,7 @@ export function FormulaForm({ table, formula, save, close }: { table: Table; for
   }, [formula])
   useLayoutEffect(clear, [f])
   const preview = useLoaded(signal => previewOf(table, f, signal), [f.expression, f.fresh], 250)
-  const bind = (name: keyof Formula) => ({ name, value: f[name] ?? "", onInput: (e: Event) => setF(now => ({ ...now, [name]: (e.target as HTMLInputElement).value })) })
+  const bind = (name: keyof Formula) => ({ name, value: f[name] ?? "", onInput: (e: Event) => change({ [name]: (e.target as HTMLInputElement).value }) })
   const example = (format: string) => `${display(format.endsWith("%") ? 0.2038 : format.endsWith("M") ? 270_610_000 : format.endsWith("B") ? 27_061_000_000 : 1234.567, { format })}  (${format})`
   const write = () => save({ ...f, id: f.id.trim() }).then(close)
   const submit = (event: Event) => {
@@ -56,7 +64,7 @@ export function FormulaForm({ table, formula, save, close }: { table: Table; for
       <Field name="Title"><input {...bind("title")} autocomplete="off" /></Field>
       <Field name="Unit"><input {...bind("unit")} placeholder="currency" /></Field>
       <Field name="Maximum age"><input {...bind("fresh")} placeholder={t("automatic")} spellcheck={false} autocomplete="off" /></Field>
-      <Field name="Format"><Choice name="format" value={f.format ?? ""} change={(format: string) => setF({ ...f, format })}
+      <Field name="Format"><Choice name="format" value={f.format ?? ""} change={(format: string) => change({ format })}
         options={[["", t("automatic")], ...[...new Set([...formats, formula.format || formats[0]])].map(format => [format, example(format)])]} /></Field>
     </div>
     <Field name="Expression"><textarea {...bind("expression")} rows={2} required spellcheck={false} placeholder="cash / assets" aria-invalid={!!preview.error} /></Field>

@@ -1,6 +1,6 @@
 // Hooks that several pages use.
 import { useEffect, useRef, useState } from "preact/hooks"
-import { isOutage } from "./api.js"
+import { isOutage, noResponse } from "./api.js"
 
 interface Loaded<T> {
   value?: T
@@ -57,15 +57,20 @@ export function useLoaded<T>(load: (signal: AbortSignal) => Promise<T>, deps: un
   return { ...state, reload }
 }
 
+// patience is the number of milliseconds after which a poll without a response counts as an outage.
+const patience = 8000
+
 // usePolled is useLoaded, repeated some milliseconds after each response while the tab is visible.
+// A server that hangs keeps its connections open, so a late response is an error until it arrives.
 export function usePolled<T>(load: (signal: AbortSignal) => Promise<T>, interval: number) {
   const loaded = useLoaded(load, [])
+  const [late, setLate] = useState<Error>()
   useEffect(() => {
-    if (loaded.busy) return
-    const timer = setInterval(() => document.hidden || loaded.reload(), interval)
-    return () => clearInterval(timer)
+    setLate(undefined)
+    const timer = loaded.busy ? setTimeout(() => setLate(noResponse()), patience) : setInterval(() => document.hidden || loaded.reload(), interval)
+    return () => clearTimeout(timer)
   }, [loaded.busy, loaded.value, loaded.error])
-  return loaded
+  return { ...loaded, error: loaded.error ?? late }
 }
 
 // useAction runs writes, and keeps whether one is in progress and why the last one failed. clear forgets that error.

@@ -51,6 +51,9 @@ export interface Live {
   error?: Error
 }
 
+// rejectedWait is the number of milliseconds after which a rejected watch is tried again. Somebody may have defined the formula that it lacked.
+const rejectedWait = 5000
+
 // useLive watches complete screens over one connection. After they change, the previous answers stay,
 // and are not current, until the new ones arrive. A hidden tab disconnects, because a browser has only
 // six connections to a server.
@@ -62,9 +65,17 @@ export function useLive(queries: Query[]): Live & { current: boolean } {
     const stop = new AbortController()
     setLive(({ answers }) => ({ state: "connecting", answers }))
     if (!visible) return
-    follow(queries, stop.signal, (answers, stale) => setLive({ state: stale ? "delayed" : "live", answers, stale }))
-      .catch(error => stop.signal.aborted || setLive(last => ({ ...last, state: "failed", stale: undefined, error })))
-    return () => stop.abort()
+    let retry: ReturnType<typeof setTimeout> | undefined
+    const watch = () => follow(queries, stop.signal, (answers, stale) => setLive({ state: stale ? "delayed" : "live", answers, stale })).catch(error => {
+      if (stop.signal.aborted) return
+      setLive(last => ({ ...last, state: "failed", stale: undefined, error }))
+      retry = setTimeout(watch, rejectedWait)
+    })
+    watch()
+    return () => {
+      stop.abort()
+      clearTimeout(retry)
+    }
   }, [identity, visible])
   return { ...live, current: live.answers.map(a => toHash(a.q)).join() === identity }
 }

@@ -92,6 +92,7 @@ function Save({ q, table, user, done }: { q: Query; table: Table; user: User; do
     <Trouble error={error} />
     {existing && <Confirm verb={t("Replace")} action={() => save(existing.name, existing.title)} close={() => setExisting(undefined)}>
       <p>{fill(t("The screen {0} exists already. Replace it for everybody?"), existing.name)}</p>
+      {existing.title && <p>{fill(t("It keeps its title “{0}”."), savedTitle(existing))}</p>}
       {existing.where && <p><code>{existing.where}</code></p>}
     </Confirm>}
   </form>

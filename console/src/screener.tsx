@@ -8,6 +8,7 @@ import { useCheck } from "./check.js"
 import { Chips } from "./chips.tsx"
 import { Counts, useRecount } from "./counts.tsx"
 import { tablesRead } from "./dates.ts"
+import { useDefinitions } from "./definitions.ts"
 import { ScreenExport } from "./export.tsx"
 import { display, indicatorsOf, isCalled, know, offered, readable, tableOf, type Scope } from "./fields.ts"
 import { Exceptions, Expressions, Input } from "./form.jsx"
@@ -58,7 +59,7 @@ const isPast = (q: Query) => !!(q.at || q.known)
 
 function Workspace({ first, link, fed, user, theme, ...props }: Props) {
   const given = new URLSearchParams(link.split("?")[1])
-  const [known, setKnown] = useState(props.known)
+  const { catalog, reload } = useDefinitions(props.known.catalog, user), known = { ...props.known, catalog }
   const [q, setQ] = useState(first)
   const [asked, setAsked] = useState(first) // q, after a pause in typing
   const [tab, setTab] = useState(given.get("tab") === "backtest" ? "backtest" : "results")
@@ -107,7 +108,7 @@ function Workspace({ first, link, fed, user, theme, ...props }: Props) {
     <h1 class="unseen">{t("Screener")}</h1>
     <div class="bar top">
       <Universe q={q} known={known} table={overview} topic={chooseTopic} />
-      <Presets scope={scope} user={user} open={openAnother} overview={() => overview(q.table, q.topic)} saved={() => act(async () => setKnown(await know(user)))} />
+      <Presets scope={scope} user={user} open={openAnother} overview={() => overview(q.table, q.topic)} saved={reload} />
     </div>
     <div class="bar filters">
       <Chips scope={scope} tags={known.tags} change={change} revision={revision} />
@@ -165,8 +166,8 @@ interface ResultsProps {
 
 function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash, revision, refresh }: ResultsProps) {
   const query: Query = complete(asked, null), { answer, run } = useAnswer(), watched = useLive(live ? [query] : [])
-  useEffect(() => { run(query) }, [toHash(query), live])
-  useRecount(answer, live && watched.current ? watched.answers[0] : undefined, () => { run(query) })
+  useEffect(() => { run(query) }, [toHash(query), live, scope.catalog])
+  useRecount(answer, live && watched.current && !watched.error ? watched.answers[0] : undefined, () => { run(query) })
   // The last good table stays until the next one arrives. It is dimmed while the screen has an error.
   const good = useRef<Answer | null>(null), isWatched = live && watched.current
   if (isWatched) good.current = { ...watched.answers[0], unknown: answer?.unknown, notices: liveNotices(answer?.notices, watched.stale) }
@@ -179,7 +180,7 @@ function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash, 
   return <section class="answer">
     <div class="bar">
       {tabs}
-      {shown && <Counts of={shown} />}
+      {shown && <Counts of={shown} outdated={!!error} />}
       <span class="right">
         <LiveSwitch on={live} live={watched} change={goLive} />
         <ListChoice />

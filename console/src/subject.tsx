@@ -2,6 +2,7 @@
 import { Fragment, h } from "preact"
 import { useState } from "preact/hooks"
 import { Chart, type Line } from "./chart.tsx"
+import { useDefinitions } from "./definitions.ts"
 import { brief, catalogOf, display, indicatorsOf, readable, reportDateTitle, tableOf, titleOf } from "./fields.ts"
 import { historyOf, maxReports, periodOf, reportsOf, type History, type Report, type Restatement } from "./history.ts"
 import { useLoaded } from "./hooks.ts"
@@ -33,8 +34,9 @@ export function SubjectPage({ user, theme, hash }: PageProps) {
   const [chosen, choose] = useState(given.get("table") ?? "")
   const [revision, setRevision] = useState(0)
   const { value, error } = useLoaded(async signal => key ? locate(key, user, signal) : { subject: undefined, tables: [] }, [key])
+  const { catalog: tables } = useDefinitions(value?.tables, user)
   if (!value) return <Trouble error={error} />
-  const { subject, tables } = value, table = tableOf(chosen, [...withoutRatios(tables), ...tables]), [market] = marketsOf(tables)
+  const { subject } = value, table = tableOf(chosen, [...withoutRatios(tables), ...tables]), [market] = marketsOf(tables)
   if (!subject) return <p class="notice" role="alert">{t("There is no subject")} “{key}”</p>
   const labels = [subject.category, subject.listing_date && `${t("Listed")} ${subject.listing_date}`, ...subject.topics ?? [],
     ...Object.entries(subject.tags ?? {}).map(([kind, texts]) => `${kind}: ${texts.join(", ")}`)].filter(Boolean)
@@ -51,7 +53,7 @@ export function SubjectPage({ user, theme, hash }: PageProps) {
 }
 
 function Reports({ subject, table, tables, revision, theme }: { subject: string; table: Table; tables: Table[]; revision: number; theme: string }) {
-  const { value: history, error } = useLoaded(signal => historyOf(subject, table, signal), [revision])
+  const { value: history, error } = useLoaded(signal => historyOf(subject, table, signal), [revision, table])
   const [chosenType, setType] = useState<string | null>(null)
   const [chosenCharts, setCharts] = useState<string[] | null>(null)
   if (!history) return <Trouble error={error} />

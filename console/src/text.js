@@ -1,7 +1,7 @@
 // A query as a text: what the command line takes behind "kamaitachi".
 import { nativeAddress } from "./api.js"
 import { allRows, byExpressions, empty, hindsight } from "./query.js"
-import { t } from "./words.js"
+import { fill, t } from "./words.js"
 
 // Of each kind its command, the field that stands without a flag, and its flags with their fields.
 const moment = [["known-at", "known"], ["table", "table"]]
@@ -111,7 +111,7 @@ export function fromText(text) {
     }
     const [, name, , value] = /^--?([^=]*)(=(.*))?$/s.exec(word.text)
     const field = flags.find(([flag, field]) => flag === name || field === "type" && /^report-types?$/.test(name))?.[1]
-    if (!field) return wrong(word, `${t("Expected")} ${flags.map(([flag]) => `-${flag}`).join(", ")}`)
+    if (!field) return wrong(word, `${fill(t("The console has no flag {0}."), `-${name}`)} ${t("Expected")} ${flags.map(([flag]) => `-${flag}`).join(", ")}`)
     if (switches.includes(field)) {
       const on = value === undefined || /^(1|t|T|true|True|TRUE)$/.test(value)
       if (!on && !/^(0|f|F|false|False|FALSE)$/.test(value)) return wrong(word, `${t("Expected")} -${name}=true, -${name}=false`)

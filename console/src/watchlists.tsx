@@ -1,6 +1,7 @@
 // The page of watchlists: their live prices, and their names.
 import { Fragment, h } from "preact"
 import { useEffect, useState } from "preact/hooks"
+import { useDefinitions } from "./definitions.ts"
 import { know, readable } from "./fields.ts"
 import { useLoaded } from "./hooks.ts"
 import { choose, createList, damagedKey, deleteList, listTitle, renameList, replaceListed, setListed, useLists } from "./lists.ts"
@@ -27,6 +28,7 @@ export function Watchlists({ user, theme }: PageProps) {
     const known = await know(user, signal)
     return { catalog: known.catalog, opening: await firstOpening(readable(known.catalog), known) }
   }, [])
+  const { catalog } = useDefinitions(value?.catalog, user)
   return <div class="document watchlists">
     <h1 class="unseen">{t("Watchlists")}</h1>
     {damaged && <p class="notice" role="alert">{fill(t("Some of the stored watchlists cannot be read. Your next change copies the original to {0} in the browser's storage."), damagedKey)}</p>}
@@ -40,7 +42,7 @@ export function Watchlists({ user, theme }: PageProps) {
     {deleting && <Confirm verb={t("Delete")} action={async () => deleteList()} close={() => setDeleting(false)}><p>{fill(t("Delete the list {0}?"), listTitle(current))}</p></Confirm>}
     <Trouble error={error} />
     {current.subjects.length === 0 ? <p class="card dim" data-figure="empty-list">{t("This list is empty. Add a subject above, or press its star in the screener or on its page.")}</p>
-      : value && <Members key={current.name} subjects={current.subjects} {...value} theme={theme} />}
+      : value && <Members key={current.name} subjects={current.subjects} catalog={catalog} opening={value.opening} theme={theme} />}
   </div>
 }
 

@@ -31,7 +31,7 @@ const chinese = {
   "Ranking": "排名", "Period": "区间", "Recent": "最近报告", "Screen": "条件筛选", "Selection": "按标签选取", "Groups": "分组",
   "Form": "表单", "Text": "文本", "Query by": "查询方式", "Kind of query": "查询类型", "Kind of tag": "标签类别", "Tag contains": "标签包含", "Date by date": "逐个报告期",
   "Group by": "分组依据", "Group": "分组", "Trend": "走势", "As on the command line": "与命令行相同",
-  "This quote does not end": "引号没有结束", "Expected": "应为", "Expected a flag": "应为选项", "Expected a value": "缺少取值",
+  "This quote does not end": "引号没有结束", "Expected": "应为", "Expected a flag": "应为选项", "It keeps its title “{0}”.": "其标题“{0}”保持不变。", "The console has no flag {0}.": "控制台不支持选项 {0}。", "Expected a value": "缺少取值",
   "Kept in this browser": "保存在此浏览器中", "Name of the query": "查询名称", "Keep": "保存", "Delete": "删除",
   "Table": "表", "Topic": "池", "all subjects": "全部标的", "a list of subjects": "标的列表", "Subject keys": "标的代码", "Indicators": "指标", "add": "添加",
   "Sort by": "排序", "Order": "顺序", "descending": "降序", "ascending": "升序", "Rows": "行数", "Report type": "报告类型", "any": "不限",
