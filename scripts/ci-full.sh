@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 
 readonly parts=(tests-server tests-commands tests-ingest tests-libraries invariants
 	race-{engine,server,commands,ingest,programs-{1..3},clusters,feeds-{1..3},faults,libraries}
-	histories-{1..4} upgrade feeds example torture freshness replay alerts simulation torture-mutants simulation-mutants python windows arm release fuzz)
+	histories-{1..4} upgrade feeds example torture freshness replay alerts simulation torture-mutants simulation-mutants python windows arm deploy release fuzz)
 readonly budget=$((30 * 60))
 
 readonly not_libraries='/kamaitachi/(server|cmd)(/|$)'
@@ -45,7 +45,7 @@ part() {
 	feeds) scripts/feed-tests.sh ;;
 	example) PATH="$PATH:$linters/bin" make example-test ;; # Node.js may come with the linters
 	torture) make -k soak torture ROUNDS=20 ;;
-	freshness | replay | alerts) make "$1" ;;
+	freshness | replay | alerts | deploy) make "$1" ;;
 	simulation) make simulation MINUTES=10 ;;
 	python) make -k python-frames wheels-test ;;
 	release) make -k image-test release vet-others ;;
