@@ -113,6 +113,12 @@ func (a appScreen) checkAtFixedPrices(ctx context.Context, t *trial, n *appNode)
 	return a.check(ctx, t, n)
 }
 
+// startsAveragesEarly reports whether a formula has an exponential average that the lab's release
+// starts with one value instead of a mean. Its results then differ from those of this build.
+func (l *lab) startsAveragesEarly(formula string) bool {
+	return l.keepsOverdue() && (formula == "rsi" || formula == "macd_signal")
+}
+
 func screensAfterTicks(label, formula string) side {
 	screen := priceScreen(formula)
 	return sideFunc{label, func(ctx context.Context, t *trial) (meter, error) {
@@ -121,7 +127,7 @@ func screensAfterTicks(label, formula string) side {
 			return nil, err
 		}
 		m, err := t.firstAfter(ctx, n, n.tick, screen.caller(n))
-		if err != nil || label != subject {
+		if err != nil || label != subject || t.startsAveragesEarly(formula) {
 			return m, err
 		}
 		return m, screen.checkAtFixedPrices(ctx, t, n)

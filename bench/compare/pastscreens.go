@@ -188,6 +188,7 @@ func openCorrectedScreens(ctx context.Context, t *trial) (meter, error) {
 		_, err := n.sdk.Put(ctx, c.next())
 		return err
 	}
+	var round int64
 	return func(ctx context.Context) (*sample, error) {
 		total := &sample{Outcome: &bench.Outcome{Requests: correctedScreens, Latency: bench.NewLatency()}}
 		var writing float64
@@ -200,7 +201,8 @@ func openCorrectedScreens(ctx context.Context, t *trial) (meter, error) {
 			if err != nil {
 				return nil, err
 			}
-			s, err := t.screenOnce(ctx, n, newDateScreen.build, at)
+			q := newDateScreen.build(seededRand(at), at)
+			s, err := once(ctx, n.PID(), func(ctx context.Context) error { return n.sdk.Screen(ctx, q, new(protocol.ScreenResult)) })
 			if err != nil {
 				return nil, err
 			}
@@ -209,6 +211,9 @@ func openCorrectedScreens(ctx context.Context, t *trial) (meter, error) {
 			total.ServerCPU += s.ServerCPU
 		}
 		total.note(writeFigure, writing/correctedScreens)
-		return total, nil
+		// The measured times lie within a day, for which releases have different rules.
+		round++
+		_, err := t.screenOnce(ctx, n, newDateScreen.build, marketDates.checkTime(round))
+		return total, err
 	}, n.awaitIdle(ctx)
 }
