@@ -13,6 +13,7 @@ pl: Any = importlib.import_module("polars")
 c = pl.col
 
 JOINED_ROWS = 20_000
+MAX_AGE = dt.timedelta(days=14)  # the default limit of a daily table
 YEAR, HELD, QUANTILES, COST, MAX_WAIT = 250, 50, 5, 0.001, dt.timedelta(days=5)
 TOLERANCE = 1e-6  # the rolling sums of polars accumulate rounding errors
 
@@ -97,7 +98,10 @@ class Polars:
         columns = per("subject", quarter=change(p, 60), stretch=p / p.rolling_mean(10), risk=change(p).rolling_std(20))
         factors = self.px.select("subject", "date", c.close.alias("price"), *columns)
         rows = self.rows.lazy().cast({"subject": self.key}).with_row_index().sort("date")
-        return rows.join_asof(factors, on="date", by="subject", check_sortedness=False).sort("index").drop("index").collect()
+        # A report's age counts from the last trading day, as on the node.
+        rows = rows.join_asof(self.days.rename("day").to_frame().lazy(), left_on="date", right_on="day")
+        joined = rows.join_asof(factors.rename({"date": "day"}), on="day", by="subject", tolerance=MAX_AGE, check_sortedness=False)
+        return joined.sort("index").drop("index", "day").collect()
 
     def backtest(self) -> Any:
         """Follows docs/reference/queries.md#backtests: each trade takes the subject's first price from the next trading day on."""
