@@ -43,6 +43,8 @@ func (s *Store) pebbleOptions(o Options) *pebble.Options {
 	p.Levels[1].Compression = func() *sstable.CompressionProfile { return sstable.SnappyCompression }
 	if o.Bulk {
 		p.DisableWAL = true
+		// The flushes at the end of a bulk load stay as they are until a node opens the store.
+		p.Levels[0].Compression = p.Levels[1].Compression
 		p.L0CompactionThreshold = int(bulkUnmerged / o.MemTableBytes)
 		p.L0StopWritesThreshold = 2 * p.L0CompactionThreshold
 	}
