@@ -129,20 +129,27 @@ const confirmingSubjects = 2 * splitSubjects
 // Prices applies RuleAdjusted to some prices of a table, once with the flag per_share and once
 // without it.
 func (s *Splits) Prices(ctx context.Context, table *protocol.Table, ids []string) (map[string]Basis, error) {
-	var judges [2]*priceMoves
-	for n, perShare := range []bool{false, true} {
+	newJudge := func(ids []string, perShare bool) *priceMoves {
 		supposed := suppose(table, func(in *protocol.Indicator) { in.PerShare, in.Shares = perShare, false })
-		judges[n] = newPriceMoves(&inquiry{Scope: Scope{IDs: ids}, source: s.source, table: supposed})
-		for _, subject := range s.subjects {
-			if err := judges[n].judge(ctx, subject, s.bySubject[subject], nil); err != nil {
-				return nil, err
-			}
+		return newPriceMoves(&inquiry{Scope: Scope{IDs: ids}, source: s.source, table: supposed})
+	}
+	found, unflagged := map[string]Basis{}, newJudge(ids, false)
+	if len(unflagged.ids) == 0 {
+		return found, nil
+	}
+	flagged := newJudge(unflagged.ids, true) // It has the same columns, so both share each response.
+	for _, subject := range s.subjects {
+		splits := s.bySubject[subject]
+		err := unflagged.read(ctx, subject, splits, func(h *history) {
+			unflagged.count(h, splits, nil)
+			flagged.count(h, splits, nil)
+		})
+		if err != nil {
+			return nil, err
 		}
 	}
-	found := map[string]Basis{}
-	for column, id := range judges[0].ids {
-		unflagged, flagged := &judges[0].tallies[column], &judges[1].tallies[slices.Index(judges[1].ids, id)]
-		found[id] = basisOf(unflagged.judged, unflagged.against, flagged.against)
+	for column, id := range unflagged.ids {
+		found[id] = basisOf(unflagged.tallies[column].judged, unflagged.tallies[column].against, flagged.tallies[column].against)
 	}
 	return found, nil
 }

@@ -54,20 +54,30 @@ func (p *priceMoves) judge(ctx context.Context, subject string, splits, changes 
 	if len(p.ids) == 0 || len(changes) == 0 && !p.inquiry.applies(RuleAdjusted) {
 		return nil
 	}
+	return p.read(ctx, subject, splits, func(h *history) { p.count(h, splits, changes) })
+}
+
+// read passes the prices of a subject around its splits to visit.
+func (p *priceMoves) read(ctx context.Context, subject string, splits []split, visit func(*history)) error {
 	q := p.inquiry.query(p.ids)
 	q.Range = widened(protocol.Range{From: protocol.At(splits[0].day * protocol.SecondsPerDay),
 		To: protocol.At(splits[len(splits)-1].day * protocol.SecondsPerDay)}, 2*maxGapDays)
 	s := scanner{source: p.inquiry.source, query: q, budget: tableValues, visit: func(h *history) error {
-		for column := range p.ids {
-			moves := movesOf(h, column)
-			p.countSplits(h, column, moves, splits)
-			if column == p.closing {
-				p.countChanges(moves, changes)
-			}
-		}
+		visit(h)
 		return nil
 	}}
 	return s.read(ctx, []string{subject})
+}
+
+// count adds the moves of a history, whose columns are those of p.ids, to the tallies.
+func (p *priceMoves) count(h *history, splits, changes []split) {
+	for column := range p.ids {
+		moves := movesOf(h, column)
+		p.countSplits(h, column, moves, splits)
+		if column == p.closing {
+			p.countChanges(moves, changes)
+		}
+	}
 }
 
 // move is the step between two consecutive positive values of one report type.

@@ -37,6 +37,7 @@ type flagInference struct {
 	presume    bool   // A column that no split has tested counts as traded or as filed.
 	levelSoFar bool   // A filing after a split has the shares of the filings before it.
 	samples    map[string]*check.Splits
+	prices     map[priceTest]map[string]check.Basis
 	measured   map[*role]check.Basis // It has what the values of each column show.
 	bases      map[*role]check.Basis // It also has what follows from similar columns.
 }
@@ -44,7 +45,7 @@ type flagInference struct {
 // inferFlags finds the flags, and the setting splits that makes them take effect.
 func (i *inference) inferFlags(ctx context.Context, o *Options) error {
 	f := &flagInference{inference: i, samples: map[string]*check.Splits{}, measured: map[*role]check.Basis{},
-		bases: map[*role]check.Basis{}}
+		bases: map[*role]check.Basis{}, prices: map[priceTest]map[string]check.Basis{}}
 	if err := f.chooseRoles(o.Adjusted != nil && *o.Adjusted); err != nil || len(f.flagged) == 0 {
 		return err
 	}
@@ -239,9 +240,7 @@ func (f *flagInference) compare(ctx context.Context, r *role, splits *check.Spli
 		q.Total = total.indicator.ID
 	}
 	if r.isPrice() {
-		var bases map[string]check.Basis
-		bases, err = splits.Prices(ctx, c.table, []string{q.ID})
-		basis = bases[q.ID]
+		basis, err = f.comparePrice(ctx, c, splits)
 	} else if r.Total == "" || q.Total != "" {
 		basis, err = splits.Quantity(ctx, c.table, q)
 	}
@@ -252,6 +251,28 @@ func (f *flagInference) compare(ctx context.Context, r *role, splits *check.Spli
 		f.levelSoFar, basis = true, check.BasisUnknown
 	}
 	return basis, nil
+}
+
+// priceTest identifies the comparison of a table's prices with a sample.
+type priceTest struct {
+	table  *protocol.Table
+	splits *check.Splits
+}
+
+// comparePrice returns the basis of a price. All prices of its table are read at once, because each
+// subject of the sample takes a request.
+func (f *flagInference) comparePrice(ctx context.Context, c *column, splits *check.Splits) (_ check.Basis, err error) {
+	test := priceTest{c.table, splits}
+	if f.prices[test] == nil {
+		var ids []string
+		for _, r := range f.flagged {
+			if other := f.layout.found[r]; r.isPrice() && other.table == c.table {
+				ids = append(ids, other.indicator.ID)
+			}
+		}
+		f.prices[test], err = splits.Prices(ctx, c.table, ids)
+	}
+	return f.prices[test][c.indicator.ID], err
 }
 
 // basisOf returns the basis of a role's values or, if they show none, that of the role Like. Where
