@@ -229,7 +229,7 @@ func (b *Block) searchBatch(reports *Reports, rows *expr.Bits, lastSearched int)
 		Series: resident[:n],
 		Rows:   residentRows[:n],
 		From:   table.From,
-		To:     table.To,
+		To:     table.searchLimit(),
 		Filter: &table.Filter,
 		Near:   b.near,
 	}, reports.set)
@@ -240,7 +240,7 @@ func (b *Block) searchBatch(reports *Reports, rows *expr.Bits, lastSearched int)
 func (b *Block) searchSeries(cursor series.Cursor, reports, current *Reports, i int) int {
 	table, at := reports.table, &reports.place
 	if current == nil {
-		b.near = cursor.SearchNear(table.To, b.near)
+		b.near = cursor.SearchNear(table.searchLimit(), b.near)
 		return cursor.NewestFrom(b.near, &table.Filter, table.From)
 	}
 	r, ok := current.Report(b, i)

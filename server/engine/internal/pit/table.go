@@ -63,6 +63,16 @@ func (t *Table) RequestedKnown() int64 {
 	return t.reader.KnownIn(t.Slot).Seconds
 }
 
+// searchLimit returns the date from which a search for a current report goes back. Without declare
+// dates, no report after the limit of knowledge is visible. At a time of day, this skips the bar of
+// that day, on which every search would otherwise land first.
+func (t *Table) searchLimit() int64 {
+	if t.Filter.HasKnown && !t.Base.HasDeclareDates() {
+		return min(t.To, t.Filter.Known)
+	}
+	return t.To
+}
+
 // open returns a cursor on a subject's series, which the caller must release. The cursor is empty
 // if the subject has no series or the query has failed.
 func (t *Table) open(number uint32) series.Cursor {
@@ -101,7 +111,7 @@ func (t *Table) appendWithoutIndex(dst []Current, numbers []uint32) []Current {
 			continue
 		}
 		t.WithSeries(n, func(cursor series.Cursor) {
-			near = cursor.SearchNear(t.To, near)
+			near = cursor.SearchNear(t.searchLimit(), near)
 			if position := cursor.NewestFrom(near, &t.Filter, t.From); position >= 0 {
 				dst = append(dst, Current{n, cursor.Report(position)})
 			}
