@@ -78,15 +78,15 @@ func (i *importer) judgeRow(rec *dataset.Record) error {
 		return &dataset.RowError{File: j.File, Line: rec.Line, Column: protocol.ReportDateField, Value: "0", Reason: errZeroDate}
 	}
 	if key != i.seen.last.text && !j.form.ExactKeys {
-		isNew, err := j.Keys.Admit(i.ctx, key, !rec.NoReport || rec.Empty)
+		known, err := j.Keys.admit(i.ctx, key, !rec.NoReport || rec.Empty)
 		if j.Stream && errors.Is(err, ErrAmbiguous) { // One message must not end a pipe that may skip rows.
 			return &dataset.RowError{File: j.File, Line: rec.Line, Column: "subject", Reason: err}
 		}
 		if err != nil {
 			return fmt.Errorf("line %d: %w", rec.Line, err)
 		}
-		if isNew {
-			j.totals.consider(key)
+		if known.statistic != dataset.NoStatistic {
+			j.totals.consider(key, known.statistic)
 		}
 	}
 	if j.totals.add(rec, i.current) {

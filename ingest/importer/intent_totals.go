@@ -50,12 +50,15 @@ func (r *rowSums) has(statistic dataset.Statistic, values []float64) bool {
 	return r.rows > 1 && statistic != dataset.OtherStatistic && mostlyEqual(values, want)
 }
 
-// consider notes a subject that is not stored.
-func (t *totals) consider(key string) {
-	label := key[strings.LastIndexByte(strings.TrimSuffix(key, ":"), ':')+1:]
-	statistic := dataset.StatisticOf(label)
-	if statistic != dataset.NoStatistic && key != t.key && !t.companies[key] {
-		t.key, t.statistic, t.isTicker = strings.Clone(key), statistic, dataset.IsShortTicker(label)
+// labelOf returns a key without the prefix of its market.
+func labelOf(key string) string {
+	return key[strings.LastIndexByte(strings.TrimSuffix(key, ":"), ':')+1:]
+}
+
+// consider notes a subject that is not stored, and is named like a statistic.
+func (t *totals) consider(key string, statistic dataset.Statistic) {
+	if key != t.key && !t.companies[key] {
+		t.key, t.statistic, t.isTicker = strings.Clone(key), statistic, dataset.IsShortTicker(labelOf(key))
 	}
 }
 

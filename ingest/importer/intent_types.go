@@ -16,7 +16,7 @@ const maxTypedDates = 4 << 20
 // judgeTypes rejects reports that queries would not see, or would choose by the alphabet. An export
 // describes a table that has had its reports in this way, so it is copied as it is.
 func (i *importer) judgeTypes(b *batch) error {
-	j, t, ids := i.judge, &i.table, &i.seen.identities
+	j, t := i.judge, &i.table
 	if i.o.About != nil {
 		return nil
 	}
@@ -26,15 +26,32 @@ func (i *importer) judgeTypes(b *batch) error {
 	if j.typeNames == nil && !slices.ContainsFunc(b.put.Reports, func(r protocol.Report) bool { return r.Type != "" }) {
 		return nil
 	}
+	for some := range slices.Chunk(b.put.Reports, examinedAtOnce) {
+		if err := i.judgeRivals(some); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// judgeRivals compares the types of up to examinedAtOnce reports with those of the earlier reports
+// of their subjects and dates.
+func (i *importer) judgeRivals(reports []protocol.Report) error {
+	j, ids := i.judge, &i.seen.identities
 	var subject hashedText
-	for n := 0; n < len(b.put.Reports) && i.sum.PreferredTypes == nil; n++ {
-		r := &b.put.Reports[n]
+	var hashes [examinedAtOnce]uint64
+	for n := range reports {
+		hashes[n] = ids.mix(subject.of(ids, reports[n].Subject), uint64(reports[n].ReportDate))
+	}
+	j.types.prefetch(hashes[:len(reports)])
+	for n := 0; n < len(reports) && i.sum.PreferredTypes == nil; n++ {
+		r := &reports[n]
 		own := cmp.Or(r.Type, ids.defaultType)
 		place := slices.Index(j.typeNames, own)
 		if place < 0 {
 			place, j.typeNames = len(j.typeNames), append(j.typeNames, own)
 		}
-		known, other := j.types.put(ids.mix(subject.of(ids, r.Subject), uint64(r.ReportDate)), uint32(place))
+		known, other := j.types.put(hashes[n], uint32(place))
 		if !known || int(other) == place {
 			continue
 		}

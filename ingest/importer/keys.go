@@ -38,6 +38,8 @@ type knownKey struct {
 	isNew    bool
 	inTable  bool   // The subject is known to have or to get reports in the table.
 	currency string // It is the text of the stored currency tag.
+	// statistic is what a new key is named like. A file by date asks for it in every row.
+	statistic dataset.Statistic
 }
 
 // foldedKey returns a key without what spreadsheets and keyboards change: the leading zeros of its
@@ -46,31 +48,39 @@ func foldedKey(key string) string {
 	return keycode.Unpad(dataset.Spelling(key))
 }
 
-// Admit reports whether a key is not stored. It returns ErrAmbiguous if such a key resembles
-// another, or is a former key. hasReport says that the row writes to the table, and does not only
-// describe its subject.
-func (k *Keys) Admit(ctx context.Context, key string, hasReport bool) (isNew bool, err error) {
+// Admit returns ErrAmbiguous if a key that is not stored resembles another, or is a former key.
+// hasReport says that the row writes to the table, and does not only describe its subject.
+func (k *Keys) Admit(ctx context.Context, key string, hasReport bool) error {
+	_, err := k.admit(ctx, key, hasReport)
+	return err
+}
+
+// admit is Admit, and also returns what is known of the key.
+func (k *Keys) admit(ctx context.Context, key string, hasReport bool) (knownKey, error) {
 	known, ok, err := k.find(ctx, key)
 	if err != nil || ok && (known.inTable || !hasReport) {
-		return known.isNew, err
+		return known, err
 	}
 	if current, isFormer := k.renamed[key]; !ok && isFormer && !slices.Contains(k.Reused, key) {
-		return false, ambiguous("the subject %q was renamed to %q; use that key, or translate it with -keys; if a new company has taken "+
+		return known, ambiguous("the subject %q was renamed to %q; use that key, or translate it with -keys; if a new company has taken "+
 			"the key, add -reuse-keys %s", key, current, shellword.Quote(key))
 	}
 	key = strings.Clone(key)
-	known.isNew, known.inTable = known.isNew || !ok, hasReport
+	known.inTable = hasReport
+	if !ok {
+		known.isNew, known.statistic = true, dataset.StatisticOf(labelOf(key))
+	}
 	if k.spellings != nil {
 		folded := foldedKey(key)
 		if err := k.checkTwins(ctx, key, known, k.spellings[folded]); err != nil {
-			return known.isNew, err
+			return known, err
 		}
 		if !ok {
 			k.spellings[folded] = append(k.spellings[folded], key)
 		}
 	}
 	k.known[key] = known
-	return known.isNew, nil
+	return known, nil
 }
 
 // checkTwins compares a key with the keys that have its foldedKey. Two stored keys never conflict.

@@ -58,7 +58,7 @@ func Read(ctx context.Context, src *dataset.MemberRows, keys *importer.Keys, max
 		switch {
 		case err == nil:
 			if keys != nil {
-				if _, err := keys.Admit(ctx, rec.Attributes.Key, false); err != nil {
+				if err := keys.Admit(ctx, rec.Attributes.Key, false); err != nil {
 					return nil, fmt.Errorf("line %d: %w", rec.Line, err)
 				}
 			}
