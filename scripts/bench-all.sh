@@ -6,6 +6,15 @@ cd "$(dirname "$0")/.."
 . scripts/steps.sh
 git diff --quiet HEAD || { echo "$0: commit your changes first; the page names the commit that it measures" >&2; exit 2; }
 
+# Without the real prices, some benchmarks would be skipped, and only the last step would fail.
+prices=../shared/data/us-prices previous=
+for flag; do
+	case $previous in -prices | --prices) prices=$flag ;; esac
+	case $flag in -prices=* | --prices=*) prices=${flag#*=} ;; esac
+	previous=$flag
+done
+[ -f "$prices/us_prices.csv.gz" ] || { echo "$0: $prices has no us_prices.csv.gz; name its directory with ARGS='-prices DIR'" >&2; exit 2; }
+
 # All floors are set against release 0.6.0.
 base=$(scripts/other-build.sh 86ca348b)
 
