@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"time"
 )
 
 // appImportPercent of Options.Subjects have a million daily bars by default.
@@ -41,6 +42,13 @@ func openAppImport(_ context.Context, t *trial) (meter, error) {
 		if err != nil {
 			return nil, err
 		}
+		// Compactions begin half a second after the last write. Otherwise they would count only as far
+		// as the checks of a build last longer.
+		settling, err := once(ctx, n.PID(), func(ctx context.Context) error { return n.awaitIdleFor(ctx, time.Second) })
+		if err != nil {
+			return nil, err
+		}
+		s.ServerCPU += settling.ServerCPU
 		s.note("rows", float64(lines-1))
 		return s, n.expectReports(ctx, lines-1)
 	}, nil

@@ -95,7 +95,7 @@ var applicationSuite = []*benchmark{
 		ratios: []ratio{{key: "unadjusted", of: serverCPU, peers: []string{unadjustedLabel}, floor: 1.5, aim: 1.1}},
 	},
 	{
-		name: "app-import", what: "an import of a million daily bars, with the checks that follow it",
+		name: "app-import", what: "an import of a million daily bars, with the checks and compactions that follow it",
 		rounds: 9, // the compactions of a round vary
 		cached: nothingCached,
 		sides:  []side{sideFunc{subject, openAppImport}},
