@@ -19,6 +19,8 @@ type appScreen struct {
 	call   func(rnd *rand.Rand, day int64) string
 	past   bool // at a new past date each time, as known then
 	warmup int  // requests that fill the time index, whatever their speed
+	// tolerance is the relative difference that its check accepts, if that exceeds rounding errors.
+	tolerance float64
 	// firstFreshDay returns the earliest report day that a past screen accepts by default.
 	firstFreshDay func(a *appMarket, at int64) int64
 }
@@ -120,7 +122,7 @@ func (a appScreen) check(ctx context.Context, t *trial, n *appNode) error {
 		if err != nil {
 			return err
 		}
-		if err := t.agree(at, cells); err != nil {
+		if err := t.agreeWithin(at, cells, max(a.tolerance, maxRelativeError)); err != nil {
 			return err
 		}
 	}

@@ -113,24 +113,30 @@ func (a appScreen) checkAtFixedPrices(ctx context.Context, t *trial, n *appNode)
 	return a.check(ctx, t, n)
 }
 
-// startsAveragesEarly reports whether a formula has an exponential average that the lab's release
-// starts with one value instead of a mean. Its results then differ from those of this build.
-func (l *lab) startsAveragesEarly(formula string) bool {
-	return l.keepsOverdue() && (formula == "rsi" || formula == "macd_signal")
+// averageScreen returns the screen that checks a formula with an exponential average. Releases start
+// such averages differently, so it takes only long histories, in which the start weighs less than
+// the tolerance, and its order does not depend on the formula.
+func averageScreen(formula string) appScreen {
+	return appScreen{columns: []string{formula}, tolerance: 1e-3, fields: func(rnd *rand.Rand) string {
+		return priceFields("count(close > 0, 400d) > 360 and close > "+upToTwice(rnd, 5), "close", formula)
+	}}
 }
 
 func screensAfterTicks(label, formula string) side {
-	screen := priceScreen(formula)
+	screen, checked := priceScreen(formula), priceScreen(formula)
+	if formula == "rsi" || formula == "macd_signal" {
+		checked = averageScreen(formula)
+	}
 	return sideFunc{label, func(ctx context.Context, t *trial) (meter, error) {
 		n, err := t.sharedApp(ctx)
 		if err != nil {
 			return nil, err
 		}
 		m, err := t.firstAfter(ctx, n, n.tick, screen.caller(n))
-		if err != nil || label != subject || t.startsAveragesEarly(formula) {
+		if err != nil || label != subject {
 			return m, err
 		}
-		return m, screen.checkAtFixedPrices(ctx, t, n)
+		return m, checked.checkAtFixedPrices(ctx, t, n)
 	}}
 }
 

@@ -72,15 +72,20 @@ func (t *trial) checkSampleScreen(ctx context.Context, web webClient, at int64) 
 // seededRand returns a generator that gives every side the same numbers.
 func seededRand(seed int64) *rand.Rand { return rand.New(rand.NewPCG(uint64(seed), 1)) }
 
+// measureScreen measures one screen at a time, and returns its result.
+func (n *node) measureScreen(ctx context.Context, build screenBuilder, at int64) (*sample, *protocol.ScreenResult, error) {
+	q, r := build(seededRand(at), at), new(protocol.ScreenResult)
+	s, err := once(ctx, n.PID(), func(ctx context.Context) error { return n.sdk.Screen(ctx, q, r) })
+	return s, r, err
+}
+
 // screenOnce measures one screen, and compares its result with that of the other build.
 func (t *trial) screenOnce(ctx context.Context, n *node, build screenBuilder, at int64) (*sample, error) {
-	var r protocol.ScreenResult
-	q := build(seededRand(at), at)
-	s, err := once(ctx, n.PID(), func(ctx context.Context) error { return n.sdk.Screen(ctx, q, &r) })
+	s, r, err := n.measureScreen(ctx, build, at)
 	if err != nil {
 		return nil, err
 	}
-	return s, t.agree(at, screenCells(&r))
+	return s, t.agree(at, screenCells(r))
 }
 
 func openFirstScreen(ctx context.Context, t *trial) (meter, error) {
@@ -201,8 +206,7 @@ func openCorrectedScreens(ctx context.Context, t *trial) (meter, error) {
 			if err != nil {
 				return nil, err
 			}
-			q := newDateScreen.build(seededRand(at), at)
-			s, err := once(ctx, n.PID(), func(ctx context.Context) error { return n.sdk.Screen(ctx, q, new(protocol.ScreenResult)) })
+			s, _, err := n.measureScreen(ctx, newDateScreen.build, at)
 			if err != nil {
 				return nil, err
 			}
