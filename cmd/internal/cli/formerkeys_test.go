@@ -54,22 +54,41 @@ func TestAnImportAddsFormerKeys(t *testing.T) {
 	s.ok(list, "META", "!former_key")
 }
 
-func TestAKeyThatADefinitionNamesCannotBeReused(t *testing.T) {
-	s := renamedStock(t)
-	reuse := "import -table t -reuse-keys FB " + tempFile(t, "new.csv", "subject,report_date,close\nFB,2022-06-09,40\n")
-	s.ok(`catalog define -table t relative=close/of("FB",close) other=of("KO",if(name="FB",1,close))`)
-	s.ok("catalog save listed -table t -subjects FB,KO -columns close")
-	s.ok(`catalog save reading close>of("FB",close) -table t`)
-	for _, line := range []string{reuse, "subject rename -yes -reuse-keys KO FB"} {
-		s.pipe("", 1, line, `with "META" in: formula t.relative, saved screen "listed", saved screen "reading"`)
+// namingFB returns a script with definitions that name META by its former key, and a function that
+// checks that they still read that company, under a given key.
+func namingFB(t *testing.T) (s script, check func(key string)) {
+	s = renamedStock(t)
+	s.ok(`catalog define -table t gap=close-of("FB",close)`)
+	s.ok("catalog save listed -table t -subjects FB -columns close")
+	s.ok(`catalog save reading close=of("FB",close) -table t -columns close`)
+	check = func(key string) {
+		t.Helper()
+		s.ok("screen close=63 -table t -columns gap -o csv", ",-133\n")
+		for _, name := range []string{"listed", "reading"} {
+			s.ok("screen -o csv -saved "+name, "\n"+key+","+key+",196\n", "!,40\n", "!,63\n")
+		}
 	}
-	s.ok("subject rename -yes -reuse-keys META FB")
-	s.ok("subject rename -yes FB META")
+	check("META")
+	return s, check
+}
 
-	s.ok(`catalog define -table t relative=close/of("META",close)`)
-	s.ok("catalog save listed -table t -subjects META,KO -columns close")
-	s.ok(`catalog save reading close>of("META",close) -table t`)
-	s.ok(reuse)
+func TestDefinitionsKeepTheirCompanyWhenAnImportReusesItsKey(t *testing.T) {
+	s, check := namingFB(t)
+	id := s.printed(s.typed("subject,report_date,close\nFB,2022-06-08,40\n", 0, "kamaitachi import - -table t -reuse-keys FB"), `-undo (\w+)`)
+	check("META")
+	s.ok("import -yes -undo " + id)
+	check("META")
+}
+
+func TestDefinitionsKeepTheirCompanyWhenARenameReusesItsKey(t *testing.T) {
+	s, check := namingFB(t)
+	s.ok("subject rename -yes -reuse-keys KO FB")
+	check("META")
+	for _, keys := range []string{"META ASIDE", "FB META", "ASIDE FB"} {
+		s.ok("subject rename -yes -reuse-keys " + keys)
+	}
+	check("FB")
+	s.ok("screen -saved listed", "!warning")
 }
 
 func TestAnImportThatReusedAKeyIsUndoneInsteadOfDeleted(t *testing.T) {

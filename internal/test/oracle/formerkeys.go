@@ -57,11 +57,13 @@ func holdersOf(subjects map[string]*protocol.Subject, key string) (holders []str
 
 // CurrentKey returns the key of the subject that a key names in a read, or the key itself if it
 // names none. A current key wins, and a former key of several subjects names none.
-func (m *Model) CurrentKey(key string) string {
-	if m.subjects[key] != nil {
+func (m *Model) CurrentKey(key string) string { return currentKeyIn(m.subjects, key) }
+
+func currentKeyIn(subjects map[string]*protocol.Subject, key string) string {
+	if subjects[key] != nil {
 		return key
 	}
-	if holders := holdersOf(m.subjects, key); len(holders) == 1 {
+	if holders := holdersOf(subjects, key); len(holders) == 1 {
 		return holders[0]
 	}
 	return key
@@ -147,7 +149,6 @@ func (m *Model) UnderCurrentKeys(w *protocol.Write) error {
 		}
 	}
 	var c check
-	c.reusedKeys(m, w)
 	for _, key := range keys {
 		deletesCurrent := (w.Delete != nil || w.Remove != nil) && slices.Contains(keys, m.CurrentKey(key))
 		c.badIf(m.CurrentKey(key) != key && !deletesCurrent, "%q is a former key", key)
@@ -155,32 +156,34 @@ func (m *Model) UnderCurrentKeys(w *protocol.Write) error {
 	return c.err()
 }
 
-// reusedKeys rejects a write that reuses a former key which a formula or a saved screen names. It
-// knows the lists of screens, and the calls of of that begin with a text.
-func (c *check) reusedKeys(m *Model, w *protocol.Write) {
-	var keys []string
-	if w.Subjects != nil && w.Subjects.ReuseKeys {
-		for _, u := range w.Subjects.Subjects {
-			keys = append(keys, u.Key)
+// replaceKey puts another key into the formulas, if the write is strict. It knows the calls of of
+// that begin with a plain text. The model has no saved screens.
+func (m *Model) replaceKey(index uint64, from, to string) {
+	if !m.strict || from == to {
+		return
+	}
+	m.tables = slices.Clone(m.tables)
+	for i := range m.tables {
+		t := &m.tables[i]
+		t.Formulas = slices.Clone(t.Formulas)
+		for j, f := range t.Formulas {
+			if text := strings.ReplaceAll(f.Expression, `of("`+from+`"`, `of("`+to+`"`); text != f.Expression {
+				t.Formulas[j].Expression, m.catalogVersion = text, index
+			}
 		}
 	}
-	if r := w.Rename; r != nil && r.ReuseKeys && !r.Fence.Given() && m.CurrentKey(r.To) != r.From {
-		keys = append(keys, r.To)
+}
+
+// replaceRenamedKeys keeps the meaning of formulas before a rename that takes a former key of
+// another subject, and leaves no temporary key in them.
+func (m *Model) replaceRenamedKeys(index uint64, from, to string) {
+	holder := m.CurrentKey(to)
+	takesKey := holder != to && holder != from
+	if takesKey {
+		m.replaceKey(index, to, holder)
 	}
-	var listed, texts []string
-	for _, t := range m.tables {
-		for _, f := range t.Formulas {
-			texts = append(texts, f.Expression)
-		}
-		for _, s := range t.Screens {
-			listed = slices.Concat(listed, s.Screen.Subjects, s.Screen.Only, []string{s.Screen.Selection.Subject})
-			texts = append(texts, protocol.Expressions(&s.Screen)...)
-		}
-	}
-	for _, key := range keys {
-		reads := func(text string) bool { return strings.Contains(text, `of("`+key+`"`) }
-		named := slices.Contains(listed, key) || slices.ContainsFunc(texts, reads)
-		c.badIf(named && m.CurrentKey(key) != key, "a definition names %q", key)
+	if takesKey || strings.Contains(from, "~") {
+		m.replaceKey(index, from, to)
 	}
 }
 

@@ -211,7 +211,7 @@ func (m *Model) removeTable(t *protocol.Table, done *protocol.Removed) {
 }
 
 // rename moves a subject to another key, which nobody has, or joins two.
-func (m *Model) rename(r *protocol.Rename, done *protocol.Removed) error {
+func (m *Model) rename(index uint64, r *protocol.Rename, done *protocol.Removed) error {
 	var c check
 	if m.subjects[r.From] == nil {
 		c.unknown(protocol.CodeNotFound, "subject", r.From)
@@ -234,6 +234,7 @@ func (m *Model) rename(r *protocol.Rename, done *protocol.Removed) error {
 	if c.badIf(len(s.Tags) > protocol.MaxTags, "too many tags of %q", to); c.err() != nil {
 		return c.err()
 	}
+	m.replaceRenamedKeys(index, from, to)
 	delete(m.subjects, from)
 	m.freeKey(m.subjects, from)
 	m.freeKey(m.subjects, to)

@@ -42,7 +42,7 @@ func (m *Model) Apply(index uint64, w *protocol.Write) error {
 		return m.remove(index, w.Remove, w.Time, &w.Removed)
 	case w.Rename != nil:
 		w.Removed = protocol.Removed{}
-		return m.rename(w.Rename, &w.Removed)
+		return m.rename(index, w.Rename, &w.Removed)
 	case w.Feed != nil:
 		return m.feed(index, w.Feed, w.Time)
 	}
@@ -121,6 +121,7 @@ func (m *Model) putChecked(index uint64, t *protocol.Table, columns []int, p *pr
 	}
 	for _, w := range reports {
 		if key := w.id.subject; m.subjects[key] == nil {
+			m.replaceKey(index, key, m.CurrentKey(key))
 			for _, s := range m.freeKey(m.subjects, key) {
 				if o := m.importNamed(p.Import); o != nil {
 					o.keep(s)
@@ -274,6 +275,7 @@ func (m *Model) delete(d *protocol.Delete) error {
 func (m *Model) putSubjects(index uint64, p *protocol.PutSubjects, now int64) error {
 	var c check
 	var steps []step
+	var taken []protocol.Renamed
 	c.badIf(p.Source != "" && !p.Import.Given(), "source")
 	c.text("source", p.Source)
 	c.badIf(len(p.Subjects) > protocol.MaxWriteRows, "more than %d subjects in one write", protocol.MaxWriteRows)
@@ -285,6 +287,7 @@ func (m *Model) putSubjects(index uint64, p *protocol.PutSubjects, now int64) er
 		if old := next[u.Key]; old != nil {
 			s = *old
 		} else {
+			taken = append(taken, protocol.Renamed{From: s.Key, To: currentKeyIn(next, s.Key)})
 			steps = append(append(steps, step{id: subjectIdentity(s.Key)}), m.freeKey(next, s.Key)...)
 		}
 		own, was := *u, attributes{s, days[s.Key]}
@@ -303,6 +306,9 @@ func (m *Model) putSubjects(index uint64, p *protocol.PutSubjects, now int64) er
 		return err
 	}
 	m.subjects, m.dated = next, days
+	for _, key := range taken {
+		m.replaceKey(index, key.From, key.To)
+	}
 	if p.Import.Given() {
 		o := m.importOf(index, now, p.Import, p.Source, true)
 		for _, s := range steps {

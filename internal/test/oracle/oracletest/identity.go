@@ -25,6 +25,7 @@ func CheckIdentity(t *rapid.T, open func() Target) {
 	}
 	s.write(s.world.quarters("finance", 0))
 	s.world.Keys = identityKeys
+	s.write(formulaOfKeys(identityKeys))
 	write := func(t *rapid.T) {
 		for _, w := range s.identityWrites(t) {
 			if p, ok := target.(Previewer); ok && w.Remove != nil {
@@ -57,11 +58,14 @@ func (s *session) identityWrites(t *rapid.T) []*protocol.Write {
 	}
 	id := protocol.ImportID{0: pick(t, "import", []byte{1, 2}), 15: 255}
 	w := new(protocol.Write)
-	switch pick(t, "kind", []string{"rename", "rename", "rename", "swap", "join", "reuse", "feed", "tag", "delete", "undo", "other"}) {
+	switch pick(t, "kind", []string{"rename", "rename", "rename", "swap", "join", "reuse", "feed", "tag", "delete", "undo", "define", "other"}) {
 	case "rename":
 		w = rename(pick(t, "from", []string{current(0), current(0), keys[0]}), keys[1], often(t, "reuse"))
 	case "swap":
-		return []*protocol.Write{rename(current(0), "aside", true), rename(current(1), current(0), true), rename("aside", current(1), true)}
+		aside, last := pick(t, "aside", []string{"aside", "aside~1"}), pick(t, "last", []string{current(1), current(1), keys[2]})
+		return []*protocol.Write{rename(current(0), aside, true), rename(current(1), current(0), true), rename(aside, last, true)}
+	case "define":
+		w = formulaOfKeys(keys)
 	case "join":
 		w.Rename = &protocol.Rename{From: current(0), To: pick(t, "into", []string{current(1), keys[1]}), Join: true}
 	case "reuse":
@@ -85,6 +89,13 @@ func (s *session) identityWrites(t *rapid.T) []*protocol.Write {
 		w = s.world.RandomUndoWrite(t)
 	}
 	return []*protocol.Write{w}
+}
+
+// formulaOfKeys defines a formula that names two keys. It reads no indicator, so that other writes
+// may delete any.
+func formulaOfKeys(keys []string) *protocol.Write {
+	f := protocol.Formula{ID: "of_keys", Expression: fmt.Sprintf("of(%q, 1) + of(%q, 2)", keys[0], keys[1])}
+	return &protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: "finance", Formulas: []protocol.Formula{f}}}}}
 }
 
 // askByKeys asks the same queries after each step, so that caches and watches meet each change of a

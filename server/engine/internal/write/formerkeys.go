@@ -31,9 +31,9 @@ func checkFormerKeys(rt *model.Root, w *protocol.Write) error {
 				return err
 			}
 		}
-	case w.Subjects != nil:
+	case w.Subjects != nil && !w.Subjects.ReuseKeys:
 		for i := range w.Subjects.Subjects {
-			if err := checkNewKey(rt, w.Subjects.ReuseKeys, reuseBySubjects, w.Subjects.Subjects[i].Key); err != nil {
+			if err := checkCurrent(rt, reuseBySubjects, w.Subjects.Subjects[i].Key); err != nil {
 				return err
 			}
 		}
@@ -54,18 +54,10 @@ func checkRenamedKeys(rt *model.Root, r *protocol.Rename) error {
 	if r.Join {
 		return checkCurrent(rt, "", r.To)
 	}
-	if holder, _ := rt.CurrentKey(r.To); holder == r.From || r.Fence.Given() {
+	if holder, _ := rt.CurrentKey(r.To); holder == r.From || r.ReuseKeys || r.Fence.Given() {
 		return nil
 	}
-	return checkNewKey(rt, r.ReuseKeys, reuseByRename, r.To)
-}
-
-// checkNewKey checks a key that a write may give to a subject.
-func checkNewKey(rt *model.Root, reuse bool, remedy, key string) error {
-	if reuse {
-		return checkReusable(rt, key)
-	}
-	return checkCurrent(rt, remedy, key)
+	return checkCurrent(rt, reuseByRename, r.To)
 }
 
 // checkDeletedKeys rejects a delete that lists a subject only by a former key.
@@ -119,6 +111,12 @@ func (d *draft) inheritKeys(heir *protocol.Subject, from uint32) {
 		keys := slices.AppendSeq(append(slices.Clone(d.next.FormerKeysOf(from)), d.next.Key(from)), protocol.FormerKeys(heir))
 		heir.Tags = withFormerKeys(heir.Tags, withoutKey(keys, heir.Key))
 	}
+}
+
+// takeKey prepares the creation of a subject, whose key may be a former key of others.
+func (i *importer) takeKey(key string) {
+	i.d.pinDefinitions(key)
+	i.freeKey(key)
 }
 
 // freeKey takes a key from the former keys of all subjects. The key then cannot lead back to them

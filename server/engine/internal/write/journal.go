@@ -133,7 +133,7 @@ func (i *importer) subjectNumber(key string) uint32 {
 		return n
 	}
 	i.keepSubject(key, &store.SubjectStep{Created: true})
-	i.freeKey(key)
+	i.takeKey(key)
 	return i.d.subjectNumber(key)
 }
 

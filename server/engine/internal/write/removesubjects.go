@@ -125,6 +125,7 @@ func (d *draft) rename(r *protocol.Rename, done *protocol.Removed) error {
 	if err := checkAttributeLimits(&s, versions); err != nil {
 		return err
 	}
+	d.pinBeforeRename(r)
 	moved := make([]series.Cursor, d.next.Slots())
 	for slot := range moved {
 		var err error

@@ -1,12 +1,9 @@
 package write
 
 import (
-	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -15,66 +12,47 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
-// checkReusable rejects giving a former key to another company while a formula or a saved screen
-// names it, because that definition would then read the other company.
-func checkReusable(rt *model.Root, key string) error {
-	current, isFormer := rt.CurrentKey(key)
-	if !isFormer {
-		return nil
+// asideMark is in the keys to which a feeder moves subjects whose keys are needed, as in KEY~ID.
+const asideMark = "~"
+
+// pinDefinitions must precede a change that gives a key to a subject. If it is the former key of
+// another subject, the formulas and saved screens that name it get that subject's current key, so
+// that they do not read the new company. An undo leaves them, since they still mean the same.
+func (d *draft) pinDefinitions(key string) {
+	if current, isFormer := d.next.CurrentKey(key); isFormer && d.strict {
+		d.replaceKey(keyReplacement{from: key, to: current})
 	}
-	var users []string
-	for slot := range rt.Slots() {
-		t := rt.Catalog().Table(slot)
-		for i := range t.Formulas {
-			if f := &t.Formulas[i]; readsSubject(f.Expression, "", key) {
-				users = append(users, fmt.Sprintf("formula %s.%s", t.Name, f.ID))
-			}
-		}
-		for i := range t.Screens {
-			if s := &t.Screens[i]; namesSubject(&s.Screen, key) {
-				users = append(users, fmt.Sprintf("saved screen %q", s.Name))
-			}
-		}
-	}
-	if len(users) == 0 {
-		return nil
-	}
-	slices.Sort(users) // Slots differ between nodes.
-	return validate.BadRequest("the key %q cannot be reused while definitions name the renamed subject by it; "+
-		"first replace it with %q in: %s", key, current, strings.Join(users, ", "))
 }
 
-// namesSubject reports whether a screen lists a key, or reads its subject.
-func namesSubject(q *protocol.Screen, key string) bool {
-	return slices.Contains(q.Subjects, key) || slices.Contains(q.Only, key) || q.Selection.Subject == key ||
-		slices.ContainsFunc(protocol.Expressions(q), func(text string) bool { return readsSubject(text, q.Params, key) })
+// pinBeforeRename is pinDefinitions for a rename. In a swap, a definition is pinned to the
+// temporary key of the subject that has stepped aside, and must follow it to its final key. That
+// last step takes a former key too, or leaves a key that a feeder has made up.
+func (d *draft) pinBeforeRename(r *protocol.Rename) {
+	if !d.strict {
+		return
+	}
+	holder, isFormer := d.next.CurrentKey(r.To)
+	takesKey := isFormer && holder != r.From
+	if takesKey {
+		d.pinDefinitions(r.To)
+	}
+	if takesKey || strings.Contains(r.From, asideMark) {
+		d.replaceKey(keyReplacement{from: r.From, to: strings.Clone(r.To)})
+	}
 }
 
-// readsSubject reports whether an expression has a key in the first argument of the function of, as
-// a text or as the value of a parameter.
-func readsSubject(expression string, params protocol.Params, key string) bool {
-	var previous, token lex.Token
-	var inKey []bool // For each open bracket, it says whether the lexer is in the first argument of of.
-	for lexer := lex.New(expression); lexer.Next(&token) == nil && token.Kind != lex.End; previous = token {
-		switch {
-		case token.Is("("):
-			inKey = append(inKey, previous.Kind == lex.Name && previous.Text == "of")
-		case len(inKey) == 0:
-		case token.Is(")"):
-			inKey = inKey[:len(inKey)-1]
-		case token.Is(","):
-			inKey[len(inKey)-1] = false
-		case !slices.Contains(inKey, true):
-		case token.Kind == lex.Text && token.Text == key:
-			return true
-		case token.Kind == lex.Param:
-			var values map[string]any
-			if json.Unmarshal([]byte(params), &values) == nil && values[token.Text] == key {
-				return true
-			}
+// replaceKey replaces a key in all definitions. The catalog keeps its version if none names the key.
+func (d *draft) replaceKey(r keyReplacement) {
+	tables, changed := d.next.Catalog().CopyTables(), false
+	for slot, t := range tables {
+		if replaced := r.inTable(t); !sameDefinitions(replaced, t) {
+			tables[slot], changed = replaced, true
+			d.batch.PutTable(replaced)
 		}
 	}
-	return false
+	if changed {
+		d.build.SetCatalog(model.NewCatalog(tables, d.index))
+	}
 }
 
 // checkNoKeyTaken rejects deleting only the reports of an import that has given a former key to a

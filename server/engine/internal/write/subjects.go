@@ -60,7 +60,7 @@ func (d *draft) putSubjects(p *protocol.PutSubjects) error {
 			s := protocol.NewSubject(strings.Clone(u.Key))
 			base = &s
 			notes.keepSubject(u.Key, &store.SubjectStep{Created: true})
-			notes.freeKey(u.Key)
+			notes.takeKey(u.Key)
 		}
 		before := store.Attributes{Subject: *base, Versions: versions}
 		if u.Effective.Given {
