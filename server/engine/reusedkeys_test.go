@@ -136,3 +136,20 @@ func TestAFormulaThatOutgrowsItsLimitIsRejectedUntilItIsShortened(t *testing.T) 
 	s.must(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{definitionsOf("new", "b")}}})
 	s.expectDefinitions("new", "b")
 }
+
+func TestShardsRejectDeletingAnImportThatReusedAKey(t *testing.T) {
+	s := openDefinedPair(t)
+	s.renameAsFeed("a", "new")
+	reuse := &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{{Subject: protocol.Subject{Key: "a"}}},
+		ReuseKeys: true, Import: protocol.ImportID{1}}
+	s.mustStrictly(&protocol.Write{Subjects: reuse})
+	s.mustStrictly(undoably(1, 7, daysOf("a", 1)))
+	s.mustStrictly(undoably(2, 8, daysOf("b", 2)))
+	deleting := func(id byte) *protocol.Write {
+		return &protocol.Write{Level: protocol.StrictLevel, Remove: &protocol.Remove{Kind: protocol.RemoveImport, Import: protocol.ImportID{id}}}
+	}
+	s.rejects(deleting(1), protocol.CodeBadRequest, "undo the import instead")
+	s.must(deleting(2))
+	s.mustStrictly(undoing(1))
+	s.expect("new:1 b:2")
+}

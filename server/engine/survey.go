@@ -87,7 +87,7 @@ func (e *Engine) surveyRoom(ctx context.Context, rt *model.Root, w *protocol.Wri
 }
 
 // surveyOrder rejects the undo or delete of an import if, on any shard, a newer import has to be
-// undone first.
+// undone first. A shard also rejects the delete of an import that has reused a key.
 func (e *Engine) surveyOrder(ctx context.Context, w *protocol.Write) error {
 	if !write.NeedsOrder(w) {
 		return nil

@@ -105,7 +105,11 @@ func (e *Engine) answerOverwriters(r *partial.Reader, answer *partial.Writer) er
 	}
 	var ids []protocol.ImportID
 	if w.Remove != nil {
-		e.betweenWrites(func() { ids, err = e.writer.Overwriters(w.Remove) })
+		e.betweenWrites(func() {
+			if err = e.writer.CheckNoKeyTaken(w.Remove); err == nil {
+				ids, err = e.writer.Overwriters(w.Remove)
+			}
+		})
 	}
 	answer.Int(len(ids))
 	for _, id := range ids {

@@ -84,7 +84,7 @@ func (s *session) identityWrites(t *rapid.T) []*protocol.Write {
 	case "delete":
 		w.Remove = &protocol.Remove{Kind: protocol.RemoveSubjects, Subjects: keys[:1]}
 	case "undo":
-		w.Remove = &protocol.Remove{Kind: protocol.RemoveImport, Import: id, Undo: true}
+		w.Remove = &protocol.Remove{Kind: protocol.RemoveImport, Import: id, Undo: !seldom(t, "only reports")}
 	default:
 		w = s.world.RandomUndoWrite(t)
 	}

@@ -55,11 +55,19 @@ func (d *draft) replaceKey(r keyReplacement) {
 	}
 }
 
+// CheckNoKeyTaken is checkNoKeyTaken for the survey of a strict Remove of an import.
+func (w *Writer) CheckNoKeyTaken(r *protocol.Remove) error {
+	if r.Undo {
+		return nil
+	}
+	return w.preview(func(d *draft) error { return d.checkNoKeyTaken(r.Import) })
+}
+
 // checkNoKeyTaken rejects deleting only the reports of an import that has given a former key to a
 // new subject. That subject would stay, empty, and hide the renamed one. Shards may have different
-// journals, so they check it only in a dry run.
+// journals, so each is asked before the write enters the log.
 func (d *draft) checkNoKeyTaken(id protocol.ImportID) error {
-	if !d.strict || d.next.Share() != nil && !d.preview {
+	if !d.preview && (!d.strict || d.next.Share() != nil) {
 		return nil
 	}
 	journals, err := d.readTableJournals(id, store.UndoOfSubjects)
