@@ -32,7 +32,7 @@ func definitionsOf(first, second string) protocol.Table {
 	}
 }
 
-// openDefinedPair returns shards whose definitions name a, with the value 1, and b, with the value 2.
+// openDefinedPair returns shards whose definitions name a and b, which have the values 1 and 2.
 func openDefinedPair(t *testing.T) splitPair {
 	s := openSplitPair(t, "")
 	s.must(valued(daysOf("a", 1), 1))

@@ -16,31 +16,31 @@ import (
 type keyReplacement struct{ from, to string }
 
 // inTable returns a copy of a table with the new key in its formulas and saved screens.
-func (r keyReplacement) inTable(t *protocol.Table) *protocol.Table {
+func (k keyReplacement) inTable(t *protocol.Table) *protocol.Table {
 	next := *t
 	next.Formulas, next.Screens = slices.Clone(t.Formulas), slices.Clone(t.Screens)
 	for i, f := range t.Formulas {
-		next.Formulas[i].Expression, _ = r.inExpression(f.Expression, false)
+		next.Formulas[i].Expression, _ = k.inExpression(f.Expression, false)
 	}
 	for i := range t.Screens {
-		next.Screens[i].Screen = r.inScreen(t.Screens[i].Screen)
+		next.Screens[i].Screen = k.inScreen(t.Screens[i].Screen)
 	}
 	return &next
 }
 
-func (r keyReplacement) inScreen(q protocol.Screen) protocol.Screen {
+func (k keyReplacement) inScreen(q protocol.Screen) protocol.Screen {
 	q.Subjects, q.Columns, q.Sort = slices.Clone(q.Subjects), slices.Clone(q.Columns), slices.Clone(q.Sort)
 	for i, key := range q.Subjects {
-		if key == r.from {
-			q.Subjects[i] = r.to
+		if key == k.from {
+			q.Subjects[i] = k.to
 		}
 	}
-	if q.Selection.Subject == r.from {
-		q.Selection.Subject = r.to
+	if q.Selection.Subject == k.from {
+		q.Selection.Subject = k.to
 	}
 	var sources []lex.Token
 	replace := func(expression *string, isKey bool) {
-		replaced, found := r.inExpression(*expression, isKey)
+		replaced, found := k.inExpression(*expression, isKey)
 		*expression, sources = replaced, append(sources, found...)
 	}
 	replace(&q.Where, false)
@@ -59,7 +59,7 @@ func (r keyReplacement) inScreen(q protocol.Screen) protocol.Screen {
 		column := slices.IndexFunc(q.Columns, func(c protocol.ScreenColumn) bool { return c.As == source.Text })
 		switch {
 		case source.Kind == lex.Param:
-			q.Params = r.inParam(q.Params, source.Text)
+			q.Params = k.inParam(q.Params, source.Text)
 		case column >= 0 && !followed[column]:
 			followed[column] = true
 			replace(&q.Columns[column].Of, true)
@@ -69,20 +69,20 @@ func (r keyReplacement) inScreen(q protocol.Screen) protocol.Screen {
 }
 
 // inParam replaces the value of one parameter.
-func (r keyReplacement) inParam(params protocol.Params, name string) protocol.Params {
+func (k keyReplacement) inParam(params protocol.Params, name string) protocol.Params {
 	var values map[string]json.RawMessage
 	var value string
-	if json.Unmarshal([]byte(params), &values) != nil || json.Unmarshal(values[name], &value) != nil || value != r.from {
+	if json.Unmarshal([]byte(params), &values) != nil || json.Unmarshal(values[name], &value) != nil || value != k.from {
 		return params
 	}
-	values[name], _ = json.Marshal(r.to) // A text can always be encoded, and so can what was decoded.
+	values[name], _ = json.Marshal(k.to) // A text can always be encoded, and so can what was decoded.
 	text, _ := json.Marshal(values)
 	return protocol.Params(text)
 }
 
 // inExpression replaces the texts that can become the first argument of the function of. isKey says
 // that the whole expression can. It also returns the parameters and names in such places.
-func (r keyReplacement) inExpression(expression string, isKey bool) (replaced string, sources []lex.Token) {
+func (k keyReplacement) inExpression(expression string, isKey bool) (replaced string, sources []lex.Token) {
 	var out strings.Builder
 	var previous, token lex.Token
 	copied, open := 0, []bracket{{givesKey: isKey}}
@@ -100,8 +100,8 @@ func (r keyReplacement) inExpression(expression string, isKey bool) (replaced st
 		case token.Is(","):
 			inner.argument++
 		case !inner.holdsKey():
-		case token.Kind == lex.Text && token.Text == r.from:
-			out.WriteString(expression[copied:token.Pos] + `"` + strings.ReplaceAll(r.to, `"`, `""`) + `"`)
+		case token.Kind == lex.Text && token.Text == k.from:
+			out.WriteString(expression[copied:token.Pos] + `"` + strings.ReplaceAll(k.to, `"`, `""`) + `"`)
 			copied = token.End
 		case token.Kind == lex.Param, token.Kind == lex.Name, token.Kind == lex.Quoted:
 			sources = append(sources, token)
@@ -118,7 +118,7 @@ type bracket struct {
 }
 
 // holdsKey reports whether the value of the current argument can become a key. A condition or the
-// kind of a tag cannot, although it may equal a ticker, as in of(if(tag("country") = "US", ...), x).
+// kind of a tag cannot, even if it equals a ticker: of(if(tag("country") = "US", ...), x).
 func (b *bracket) holdsKey() bool {
 	switch b.function {
 	case syntax.OfName:

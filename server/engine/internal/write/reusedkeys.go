@@ -41,7 +41,7 @@ func (d *draft) pinBeforeRename(r *protocol.Rename) {
 	}
 }
 
-// replaceKey replaces a key in all definitions. The catalog keeps its version if none names the key.
+// replaceKey replaces a key in all definitions. If none names it, the catalog keeps its version.
 func (d *draft) replaceKey(r keyReplacement) {
 	tables, changed := d.next.Catalog().CopyTables(), false
 	for slot, t := range tables {
